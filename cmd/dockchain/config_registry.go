@@ -29,9 +29,9 @@ type upstreamConfig struct {
 	PerHost        int               `toml:"per_host" value:"6" about:"concurrent downloads per registry"`
 	Transfers      int               `toml:"transfers" value:"24" about:"concurrent downloads in total"`
 	BytesPerSecond int64             `toml:"bytes_per_second" value:"0" about:"total download rate limit; 0 for none"`
-	Stall          fileDuration      `toml:"stall" value:"30s" about:"idle timeout for a registry"`
+	Stall          fileDuration      `toml:"stall" value:"30s" about:"idle timeout for a registry; if unset, the first byte may take 5m"`
 	Fresh          fileDuration      `toml:"fresh" value:"0s" about:"how long a tag lookup is cached; 0 checks on every pull"`
-	SwarmBudget    fileDuration      `toml:"swarm_budget" value:"200ms" about:"time to find a peer who has a layer, before the registry is asked"`
+	SwarmBudget    fileDuration      `toml:"swarm_budget" value:"200ms" about:"head start of peers for a layer, before the registry is asked too"`
 	SwarmPatience  fileDuration      `toml:"swarm_patience" value:"5s" about:"time without data from peers, before the registry is asked too"`
 }
 

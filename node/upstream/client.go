@@ -76,7 +76,8 @@ type Config struct {
 	PerHost, InAll int
 	// BytesPerSecond limits the combined rate of blob downloads. Default 0: no limit.
 	BytesPerSecond int64
-	// Stall is the idle timeout for responses. Default 30 s.
+	// Stall is how long a registry may send nothing. Default: 5 minutes before the first byte of a response, and 30 s
+	// after it.
 	Stall time.Duration
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
@@ -130,9 +131,6 @@ func New(cfg Config) *Client {
 	}
 	if cfg.InAll <= 0 {
 		cfg.InAll = 24
-	}
-	if cfg.Stall <= 0 {
-		cfg.Stall = 30 * time.Second
 	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now

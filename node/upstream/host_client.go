@@ -78,30 +78,11 @@ func (s *hostClient) transport(check dialControl, certs *tls.Config) *http.Trans
 		MaxIdleConnsPerHost:    s.c.cfg.PerHost,
 		IdleConnTimeout:        30 * time.Second,
 		TLSHandshakeTimeout:    dialTimeout,
-		ResponseHeaderTimeout:  s.c.cfg.Stall,
+		HTTP2:                  &http.HTTP2Config{SendPingTimeout: pingInterval},
 		DisableCompression:     true, // blobs must arrive byte for byte
 		MaxResponseHeaderBytes: 64 << 10,
-		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-			conn, err := d.DialContext(ctx, network, address)
-			if err != nil {
-				return nil, err
-			}
-			return &idleTimeoutConn{Conn: conn, stall: s.c.cfg.Stall}, nil
-		},
+		DialContext:            d.DialContext,
 	}
-}
-
-// idleTimeoutConn is a net.Conn whose reads time out if no data arrives for stall.
-type idleTimeoutConn struct {
-	net.Conn
-	stall time.Duration
-}
-
-func (c *idleTimeoutConn) Read(p []byte) (int, error) {
-	if err := c.SetReadDeadline(time.Now().Add(c.stall)); err != nil {
-		return 0, err
-	}
-	return c.Conn.Read(p)
 }
 
 // recordOrigin is a dial hook that records whether the registry's address is public, on a private network or on

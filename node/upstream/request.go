@@ -212,6 +212,8 @@ func (v *request) isWrongScheme(scheme string, res *http.Response, err error) bo
 // send sends the request and follows redirects. Each host receives only its own credentials.
 func (v *request) send(scheme string) (*http.Response, error) {
 	u := v.url(scheme)
+	untimed := func(req *http.Request) (*http.Response, error) { return v.roundTrip(scheme, req) }
+	timed := func(req *http.Request) (*http.Response, error) { return v.c.cfg.timeouts().roundTrip(req, untimed) }
 	for range maxRedirects {
 		req, err := http.NewRequestWithContext(v.ctx, v.method, u.String(), nil)
 		if err != nil {
@@ -221,7 +223,7 @@ func (v *request) send(scheme string) (*http.Response, error) {
 		if v.c.cfg.UserAgent != "" {
 			req.Header.Set("User-Agent", v.c.cfg.UserAgent)
 		}
-		res, err := v.keys.Do(req, v.scope, func(req *http.Request) (*http.Response, error) { return v.roundTrip(scheme, req) })
+		res, err := v.keys.Do(req, v.scope, timed)
 		if err != nil {
 			return nil, err
 		}

@@ -1,0 +1,101 @@
+package upstream
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+)
+
+// These timeouts apply if Config.Stall is not set.
+const (
+	// defaultFirstByteTimeout is long because some registries scan a blob for viruses, or fill their own cache, before
+	// they send it. Callers that have another source stop waiting sooner.
+	defaultFirstByteTimeout = 5 * time.Minute
+	defaultIdleTimeout      = 30 * time.Second
+)
+
+// pingInterval is how long an HTTP/2 connection may be silent before a ping tests it. The ping distinguishes a dead
+// connection from a slow registry.
+const pingInterval = 15 * time.Second
+
+// timeouts limit how long a registry may send nothing.
+type timeouts struct {
+	firstByte time.Duration // for the header, and again for the first byte of a successful response's body
+	idle      time.Duration // for each other read
+}
+
+func (c Config) timeouts() timeouts {
+	if c.Stall > 0 {
+		return timeouts{firstByte: c.Stall, idle: c.Stall}
+	}
+	return timeouts{firstByte: defaultFirstByteTimeout, idle: defaultIdleTimeout}
+}
+
+// roundTrip sends req with send, and cancels it if the header or a read of the body takes too long.
+func (t timeouts) roundTrip(req *http.Request, send func(*http.Request) (*http.Response, error)) (*http.Response, error) {
+	ctx, cancel := context.WithCancelCause(req.Context())
+	timer := cancelAfter(t.firstByte, cancel)
+	res, err := send(req.WithContext(ctx))
+	timer.Stop()
+	if err != nil {
+		cancel(nil)
+		return nil, stallOr(ctx, err)
+	}
+	body := &timedBody{ReadCloser: res.Body, ctx: ctx, cancel: cancel, timeout: t.idle, idle: t.idle}
+	if res.StatusCode < http.StatusMultipleChoices {
+		body.timeout = t.firstByte
+	}
+	res.Body = body
+	return res, nil
+}
+
+// timedBody is a response body whose reads time out. The time between reads does not count.
+type timedBody struct {
+	io.ReadCloser
+	ctx     context.Context
+	cancel  context.CancelCauseFunc
+	timeout time.Duration // for the next read
+	idle    time.Duration // for reads after the first byte
+}
+
+func (b *timedBody) Read(p []byte) (int, error) {
+	defer cancelAfter(b.timeout, b.cancel).Stop()
+	n, err := b.ReadCloser.Read(p)
+	if n > 0 {
+		b.timeout = b.idle
+	}
+	if err != nil {
+		err = stallOr(b.ctx, err)
+	}
+	return n, err
+}
+
+func (b *timedBody) Close() error {
+	defer b.cancel(nil)
+	return b.ReadCloser.Close()
+}
+
+func cancelAfter(d time.Duration, cancel context.CancelCauseFunc) *time.Timer {
+	return time.AfterFunc(d, func() { cancel(stallError(d)) })
+}
+
+// stallOr returns the stallError that canceled ctx, or err if there is none.
+func stallOr(ctx context.Context, err error) error {
+	if stalled, ok := errors.AsType[stallError](context.Cause(ctx)); ok {
+		return stalled
+	}
+	return err
+}
+
+// stallError is the net.Error for a registry that sent nothing for this long.
+type stallError time.Duration
+
+func (e stallError) Error() string {
+	return fmt.Sprintf("it sent nothing for %s (to wait longer, raise stall in [upstream])", time.Duration(e))
+}
+
+func (stallError) Timeout() bool   { return true }
+func (stallError) Temporary() bool { return true }

@@ -102,7 +102,7 @@ type Client struct {
 	mu           sync.Mutex
 	hosts        *cache.LRU[endpoint, *hostClient]
 	visibility   visibilityCache
-	privateAddrs *cache.LRU[string, privateAddrResult] // by host
+	privateAddrs *cache.LRU[string, privateAddrResult] // whether each registry host has a non-public address
 	// anonymous is set for the Client that sends no logins or client certificates.
 	anonymous bool
 	// distance classifies addresses and pause sleeps. Tests replace both.
@@ -116,7 +116,7 @@ type sharedState struct {
 	limit *rate.Limiter // nil if the bandwidth is unlimited
 
 	allowances allowances
-	private    sync.Map // repositories of private networks, by privateKey
+	private    sync.Map // set of the repository prefixes that belong to private networks; see privateKey
 
 	requests, transfers, bytes, rateLimited atomic.Uint64
 }

@@ -296,8 +296,8 @@ func Site(s string) (string, error) {
 	if why != "" || host == "" || host == "*" {
 		return "", syntaxError("the registry", s, "use HOST or HOST:PORT, such as quay.io")
 	}
-	if port == "" || scheme == "https" && port == "443" {
-		return host, nil
+	if scheme == "https" && port == "443" {
+		port = ""
 	}
-	return net.JoinHostPort(host, port), nil
+	return strings.TrimSuffix(net.JoinHostPort(host, port), ":"), nil // IPv6 needs brackets even without a port
 }

@@ -173,6 +173,15 @@ func TestHost(t *testing.T) {
 	}, map[string]string{"": "name of one host", "*.hub.example": "name of one host", "a/b": "name of one host", "hub example": "name of one host"})
 }
 
+func TestSite(t *testing.T) {
+	t.Parallel()
+	reads(t, Site, map[string][]string{
+		"quay.io":        {"Quay.io", "https://quay.io:443/v2/"},
+		"[fd00::1]":      {"[fd00::1]", "fd00::1", "https://[fd00::1]:443"},
+		"[fd00::1]:5000": {"[fd00::1]:5000"},
+	}, map[string]string{":5000": "HOST:PORT"})
+}
+
 func TestPeerAddresses(t *testing.T) {
 	t.Parallel()
 	const id = "12D3KooWGVoz2gua6GDFAkVFz6njFucdfzjvNf7G2YQnpaRSG9Zc"

@@ -133,7 +133,7 @@ func (s *settings) checkCertificate() error {
 		return errors.New("guests-cert and guests-key: give both")
 	case s.Cert != "" && s.ACME != "":
 		return errors.New("guests-cert and guests-acme: use one of the two")
-	case s.ACME != "" && (err != nil || u.Scheme != "https" || u.Host == ""):
+	case s.ACME != "" && (err != nil || u.Scheme != "https" || u.Hostname() == ""):
 		return fmt.Errorf("guests-acme: %q is not the https URL of an authority's directory", s.ACME)
 	case s.Cert == "" && !s.plainHTTP && s.host != "" && (notAddress == nil || !strings.Contains(s.host, ".")):
 		return fmt.Errorf("guests: no authority gives a certificate for %s; use a domain, --guests-cert, or --guests-listen behind a proxy", s.host)

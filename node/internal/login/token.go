@@ -24,7 +24,7 @@ const (
 // redirects to other origins.
 func (k *Authorizer) fetchToken(asked *http.Request, u tokenKey, params map[string]string, secret Secret, send Send) (token, error) {
 	realm, err := url.Parse(params["realm"])
-	if err != nil || realm.Host == "" {
+	if err != nil || realm.Hostname() == "" {
 		return token{}, fmt.Errorf("%w: the address of its token server is not a URL", ErrDenied)
 	}
 	if Upgrade(realm, asked.URL) {

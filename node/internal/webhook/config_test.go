@@ -42,6 +42,7 @@ func TestParseURL(t *testing.T) {
 		"https://h:8443/p?a=b": true,
 		"":                     false,
 		"ftp://h/":             false,
+		"http://:5000/":        false,
 		"http:///p":            false,
 		"http://u:p@h/":        false,
 		"http://h/%zz":         false,

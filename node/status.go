@@ -7,6 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 func (b backend) Status(ctx context.Context) (views.Status, error) {
@@ -20,7 +21,7 @@ func (b backend) Status(ctx context.Context) (views.Status, error) {
 		s.Private = &private
 	}
 	s.Timestamps, s.MissingKeys = b.node.services.Stamper.Status(), b.node.services.Sealer.Problems()
-	s.RateLimits = b.node.rateLimits()
+	s.RateLimits, s.Proxy = b.node.rateLimits(), upstream.Proxy()
 	if err == nil {
 		s.News, err = b.node.newsCounts(ctx)
 	}

@@ -48,7 +48,7 @@ func (g *global) withNode(ctx context.Context, do func(*api.Client) error) error
 			return fmt.Errorf("%w: the running node is too old to know --network; restart it: %w", api.ErrNoNetwork, err)
 		}
 	}
-	return do(c.In(g.network))
+	return withProxyHint(ctx, c, do(c.In(g.network)))
 }
 
 // errRootNode means that a command run with sudo looked for root's node. The user probably meant their own.

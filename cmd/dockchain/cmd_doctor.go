@@ -22,6 +22,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // allowBadConfig is the annotation for commands that run even if the configuration is invalid.
@@ -37,8 +38,8 @@ func newDoctorCommand(g *global) *cobra.Command {
 		Use:   "doctor",
 		Short: "Diagnose problems and suggest fixes",
 		Long: `Diagnose problems of the node and its surroundings: configuration, data, disk, records, image
-files, keys, your author's log, witnesses, ports, registry, peers, clock, Docker, and clients that
-use a node or bypass your trust rules. Nothing is changed.
+files, keys, your author's log, witnesses, ports, registry, proxy, peers, clock, Docker, and clients
+that use a node or bypass your trust rules. Nothing is changed.
 
 Each line says ok, warn or fail. The lines below it explain the cause and suggest a fix. If a
 check fails, the exit code is 1. Without a running node, the command opens the data itself.`,
@@ -72,6 +73,7 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 		Home: g.home, Policy: c.Policy, ConfigErr: g.configErr, Samples: samples, Room: doctor.Room, Now: time.Now, OpenEngine: openEngine,
 		Clients: g.clients(), Installed: doctor.Installed, StartsEarly: pathExists(setup.UnitOf(systemRoot)),
 		InContainer: inContainer,
+		ShellProxy:  upstream.Proxy(),
 		Listeners:   map[string]string{"registry": c.Registry, "mirror": c.Mirror, "api": c.API, "bittorrent": c.BitTorrent, "peer": peerPort(c.Peer)},
 	}
 	if !g.configSet {

@@ -23,6 +23,7 @@ import (
 
 type runOptions struct {
 	node      node.Config
+	proxy     proxyOptions
 	readyFile string
 	relay     bool
 	preheat   bool
@@ -145,6 +146,7 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.BoolVar(&c.WatchDocker, "watch-docker", false, "record in the journal what Docker or podman does with "+
 		"containers and images, without labels, environment or arguments")
 
+	o.proxy.addFlags(f)
 	o.addWitnessFlags(cmd)
 	f.IntVar(&c.WorkBits, "work", 0, "`bits`: proof of work when your author is created (default 18)")
 	addRateFlags(cmd, c)
@@ -245,6 +247,9 @@ func runRun(ctx context.Context, g *global, o *runOptions) error {
 	for _, n := range g.file.notes {
 		g.ui.note("dockchain: reading the configuration: %s", n)
 	}
+	if warning := o.proxy.passwordWarning(g.args, g.file); warning != "" {
+		g.ui.printMarked("dockchain: warning:", toneWarn, " "+warning)
+	}
 	g.ui.startSpinner("starting the node")
 	n, err := g.newNode(ctx, o.node, log)
 	if err != nil {
@@ -262,7 +267,8 @@ func runRun(ctx context.Context, g *global, o *runOptions) error {
 	return errors.Join(err, n.Close(), removeReadyFile(o.readyFile))
 }
 
-// configure completes the node's configuration with the settings that have no flag, and validates it.
+// configure completes the node's configuration with the settings that have no flag, and validates it. It also
+// sets the proxy for the whole process.
 func (o *runOptions) configure(g *global) error {
 	if err := g.useUserHome(); err != nil {
 		return err
@@ -288,7 +294,7 @@ func (o *runOptions) configure(g *global) error {
 	if err := o.node.Validate(); err != nil {
 		return &usageError{err: err, command: "dockchain run"}
 	}
-	return nil
+	return o.proxy.export(os.Setenv)
 }
 
 // serveAndNotify runs n. Once the API responds, it reports readiness through readyFile, the ready pipe, systemd and

@@ -52,6 +52,8 @@ type fileConfig struct {
 	Relay            *bool    `toml:"relay"`
 	PortMapping      *bool    `toml:"port_mapping"`
 	EncryptLAN       *bool    `toml:"encrypt_lan"`
+	Proxy            *string  `toml:"proxy"`
+	NoProxy          []string `toml:"no_proxy"`
 	BitTorrent       *string  `toml:"bittorrent"`
 	Bootstrap        []string `toml:"bootstrap"`
 	MDNS             *bool    `toml:"mdns"`
@@ -161,6 +163,8 @@ func (c fileConfig) settings() []setting {
 		{"relay", truth(c.Relay)},
 		{"port_mapping", truth(c.PortMapping)},
 		{"encrypt_lan", truth(c.EncryptLAN)},
+		{"proxy", text(c.Proxy)},
+		{"no_proxy", c.NoProxy},
 		{"bittorrent", text(c.BitTorrent)},
 		{"bootstrap", c.Bootstrap},
 		{"mdns", truth(c.MDNS)},

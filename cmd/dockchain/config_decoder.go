@@ -87,7 +87,7 @@ func (f *configDecoder) decodeTable(path string, in map[string]any, t reflect.Ty
 		to[key] = v
 		if _, one := in[given].(map[string]any); one && !sameKind(v, in[given]) {
 			f.notes = append(f.notes, fmt.Sprintf("%s[%s] is read as [[%[2]s]]", f.lines.Prefix(at), at))
-		} else if !sameKind(v, in[given]) {
+		} else if !sameKind(v, in[given]) && key != "proxy" { // a note would show the proxy's password
 			f.notes = append(f.notes, fmt.Sprintf("%s%s = %s is read as %s", f.lines.Prefix(at), at, formatTOML(in[given]), formatTOML(v)))
 		}
 	}

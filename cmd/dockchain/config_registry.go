@@ -33,6 +33,8 @@ type upstreamConfig struct {
 	Fresh          fileDuration      `toml:"fresh" value:"0s" about:"how long a tag lookup is cached; 0 checks on every pull"`
 	SwarmBudget    fileDuration      `toml:"swarm_budget" value:"200ms" about:"head start of peers for a layer, before the registry is asked too"`
 	SwarmPatience  fileDuration      `toml:"swarm_patience" value:"5s" about:"time without data from peers, before the registry is asked too"`
+
+	PrivateHosts map[string][]string `toml:"private_hosts" value:"{}" about:"private storage and token servers, such as { \"hub.example\" = [\"s3.example\"] }"`
 }
 
 // applyRegistry copies the [door] and [upstream] settings into n. Omitted keys keep their defaults.
@@ -55,7 +57,7 @@ func (c fileConfig) applyRegistry(n *node.Config) error {
 	n.Door.Requests, n.Door.Manifests, n.Door.Page, n.Door.Stall = d.Requests, d.ManifestBytes, d.Page, d.Stall.Duration
 	n.Pull.Patience, n.Pull.Fresh = d.Patience.Duration, u.Fresh.Duration
 	n.Pull.SwarmBudget, n.Pull.SwarmPatience = u.SwarmBudget.Duration, u.SwarmPatience.Duration
-	n.Upstream.Insecure, n.Upstream.Instead = u.Insecure, u.Instead
+	n.Upstream.Insecure, n.Upstream.Instead, n.Upstream.PrivateHosts = u.Insecure, u.Instead, u.PrivateHosts
 	n.Upstream.PerHost, n.Upstream.InAll = u.PerHost, u.Transfers
 	n.Upstream.BytesPerSecond, n.Upstream.Stall = u.BytesPerSecond, u.Stall.Duration
 	if u.Login != nil {

@@ -82,6 +82,9 @@ func normalizerFor(f *pflag.Flag) normalizer {
 		}
 		return eachValue(typed.PeerAddress)
 	case "URL":
+		if f.Name == "proxy" {
+			break // parsed later, because errors here quote the value with its password
+		}
 		if f.Name == "web-seed" {
 			return commaSeparated(typed.URLs, singleValue(typed.Folder))
 		}

@@ -37,6 +37,7 @@ func runHeadings() []heading {
 	return []heading{
 		newHeading("Start here", "bootstrap network registry mirror api peer bittorrent storage-quota upload-limit download-limit"),
 		newHeading("Network", "invitation find-peers site site-secret login-valid accept-preheat reach relay port-mapping mdns encrypt-lan"),
+		newHeading("Behind a proxy", "proxy no-proxy"),
 		newHeading("BitTorrent", "mainline-dht mainline-listen mainline-bootstrap tracker local-discovery web-seed local-links"),
 		newHeading("Registry and API for other machines",
 			"serve serve-public registry-cert registry-key registry-htpasswd registry-readers logins-for "+

@@ -42,6 +42,9 @@ func hint(err error) string {
 	if errors.As(err, &listed) {
 		return listed.list + " lists what there is"
 	}
+	if missing, ok := errors.AsType[*missingProxyError](err); ok {
+		return missing.hint()
+	}
 	var nobody *noPeersError
 	if errors.As(err, &nobody) {
 		return nobody.hint

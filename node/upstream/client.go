@@ -11,8 +11,9 @@
 // back to plain HTTP.
 //
 // A registry cannot redirect the node to a more private network than its own: a public registry cannot redirect to
-// loopback, link-local or private addresses. Each host receives only its own credentials. The same rules apply to
-// token servers (CVE-2020-15157). Responses are limited in size, and stalled connections time out.
+// loopback, link-local or private addresses, except as Config.PrivateHosts allows. Each host receives only its own
+// credentials. The same rules apply to token servers (CVE-2020-15157). Responses are limited in size, and stalled
+// connections time out.
 //
 // Registries are not trusted: callers must verify the digests of blobs.
 package upstream
@@ -24,6 +25,7 @@ import (
 	"io"
 	"net/http"
 	"net/netip"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -61,6 +63,9 @@ type Config struct {
 	// Instead maps registries (host[:port]) to mirrors to use in their place, as [scheme://]host[:port][/path]. The
 	// path is prepended to repository names. A mirror's responses are checked only against their digests.
 	Instead map[string]string
+	// PrivateHosts maps registries or mirrors (host[:port]) to the hosts and networks (10.1.0.0/16) with private
+	// addresses that they may redirect to, or name as token servers. Link-local addresses are never allowed.
+	PrivateHosts map[string][]string
 	// Logins returns the credentials for a registry (host[:port]) and repository, best match first. Redirect targets
 	// are looked up separately. If Logins and Credentials are both nil, all requests are anonymous.
 	Logins func(host, repo string) ([]login.Secret, error)
@@ -99,13 +104,14 @@ type Client struct {
 	cfg Config
 	*sharedState
 
-	mu           sync.Mutex
-	hosts        *cache.LRU[endpoint, *hostClient]
-	visibility   visibilityCache
-	privateAddrs *cache.LRU[string, privateAddrResult] // whether each registry host has a non-public address
+	mu         sync.Mutex
+	hosts      *cache.LRU[endpoint, *hostClient]
+	visibility visibilityCache
 	// anonymous is set for the Client that sends no logins or client certificates.
 	anonymous bool
-	// distance classifies addresses and pause sleeps. Tests replace both.
+	// Tests replace these functions, which choose proxies, resolve names, classify addresses and sleep.
+	proxy    func(*http.Request) (*url.URL, error)
+	lookUp   func(ctx context.Context, host string) ([]netip.Addr, error)
 	distance func(netip.AddrPort) reach.Distance
 	pause    func(context.Context, time.Duration) bool
 }
@@ -117,6 +123,9 @@ type sharedState struct {
 
 	allowances allowances
 	private    sync.Map // set of the repository prefixes that belong to private networks; see privateKey
+
+	privateAddrs *cache.LRU[string, privateAddrResult] // whether each registry host has a non-public address
+	rechecked    *cache.LRU[string, time.Time]         // when hasMovedInside last resolved each host
 
 	requests, transfers, bytes, rateLimited atomic.Uint64
 }
@@ -139,8 +148,10 @@ func New(cfg Config) *Client {
 		cfg.CertDirs = certDirs()
 	}
 	c := newSharingClient(cfg, &sharedState{
-		slots:      make(chan struct{}, cfg.InAll),
-		allowances: allowances{byKey: cache.New[allowanceKey, Allowance](maxAllowances)},
+		slots:        make(chan struct{}, cfg.InAll),
+		allowances:   allowances{byKey: cache.New[allowanceKey, Allowance](maxAllowances)},
+		privateAddrs: cache.New[string, privateAddrResult](maxHosts),
+		rechecked:    cache.New[string, time.Time](maxHosts),
 	})
 	if cfg.BytesPerSecond > 0 {
 		c.limit = rate.NewLimiter(rate.Limit(cfg.BytesPerSecond), int(max(cfg.BytesPerSecond/4, 64<<10)))
@@ -151,20 +162,21 @@ func New(cfg Config) *Client {
 // newSharingClient returns a Client with empty caches that uses the counters and limits in shared.
 func newSharingClient(cfg Config, shared *sharedState) *Client {
 	return &Client{
-		cfg:          cfg,
-		sharedState:  shared,
-		hosts:        cache.New[endpoint, *hostClient](maxHosts),
-		visibility:   visibilityCache{entries: cache.New[string, visibilityEntry](maxVisibilityEntries)},
-		privateAddrs: cache.New[string, privateAddrResult](maxHosts),
-		distance:     distanceOf,
-		pause:        retry.Sleep,
+		cfg:         cfg,
+		sharedState: shared,
+		hosts:       cache.New[endpoint, *hostClient](maxHosts),
+		visibility:  visibilityCache{entries: cache.New[string, visibilityEntry](maxVisibilityEntries)},
+		proxy:       http.ProxyFromEnvironment,
+		lookUp:      lookUpHost,
+		distance:    distanceOf,
+		pause:       retry.Sleep,
 	}
 }
 
 // withConfig returns a Client with another configuration that shares c's counters and limits.
 func (c *Client) withConfig(cfg Config) *Client {
 	other := newSharingClient(cfg, c.sharedState)
-	other.distance, other.pause = c.distance, c.pause
+	other.proxy, other.lookUp, other.distance, other.pause = c.proxy, c.lookUp, c.distance, c.pause
 	return other
 }
 

@@ -104,19 +104,23 @@ func TestCVE202015157RedirectToLoopback(t *testing.T) {
 // Redirects to private networks and cloud metadata addresses are refused without connecting.
 func TestCVE202015157Distances(t *testing.T) {
 	t.Parallel()
-	s := newHostClient(newClient(t, Config{}), "", "registry.example")
-	if err := s.recordOrigin(t.Context(), "tcp", "93.184.216.34:443", nil); err != nil {
+	g := newHostClient(newClient(t, Config{}), "http", "registry.example").guard
+	if err := g.checkRegistry("registry.example", netip.MustParseAddrPort("93.184.216.34:443")); err != nil {
 		t.Fatal(err)
 	}
+	g.reached(reach.Public)
 	for to, allowed := range map[string]bool{
 		"93.184.216.35": true, "1.1.1.1": true,
 		"127.0.0.1": false, "0.0.0.0": false, "::1": false, "::ffff:127.0.0.1": false,
 		"10.0.0.1": false, "192.168.1.1": false, "100.100.100.200": false, "fd00::1": false, "64:ff9b::10.0.0.1": false,
 		"169.254.169.254": false, "fe80::1": false,
 	} {
-		at := netip.AddrPortFrom(netip.MustParseAddr(to), 443).String()
-		for name, judge := range map[string]dialControl{"led there": s.checkDial, "its name means that now": s.recordOrigin} {
-			if err := judge(t.Context(), "tcp", at, nil); (err == nil) != allowed || err != nil && !errors.Is(err, ErrDenied) {
+		at := netip.AddrPortFrom(netip.MustParseAddr(to), 443)
+		for name, err := range map[string]error{
+			"redirect":              g.checkTarget("files.example", at),
+			"rebinding without TLS": g.checkRegistry("registry.example", at),
+		} {
+			if (err == nil) != allowed || err != nil && !errors.Is(err, ErrDenied) {
 				t.Errorf("%s: %s: %v", to, name, err)
 			}
 		}

@@ -93,10 +93,11 @@ func registryName(s string) (string, error) {
 	return host, nil
 }
 
-// Validate checks Instead and Insecure. node lists the node's own listeners as host:port. They cannot be mirrors,
-// because the node would query itself in a loop.
+// Validate checks Instead, Insecure and PrivateHosts. node lists the node's own listeners as host:port. They cannot be
+// mirrors, because the node would query itself in a loop.
 func (c Config) Validate(node ...string) error {
-	var errs []error
+	_, err := parsePrivateHosts(c.PrivateHosts)
+	errs := []error{err}
 	for name, value := range c.Instead {
 		if _, err := registryName(name); err != nil {
 			errs = append(errs, fmt.Errorf("instead: %w", err))

@@ -1,20 +1,14 @@
 package upstream
 
 import (
-	"context"
 	"crypto/tls"
-	"fmt"
 	"io"
-	"net"
 	"net/http"
-	"net/netip"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/login"
-	"github.com/dockchains/dockchain/p2p/reach"
 )
 
 const dialTimeout = 10 * time.Second
@@ -30,7 +24,7 @@ type hostClient struct {
 	certErr                      error // error from loading the certificate files
 	transfers                    chan struct{}
 	keys                         *login.Authorizer
-	origin                       reach.Origin
+	guard                        *addressGuard
 	limits                       rateLimits
 
 	mu         sync.Mutex
@@ -52,9 +46,16 @@ func newHostClient(c *Client, scheme, host string) *hostClient {
 		own = others.Clone()
 	}
 	own.InsecureSkipVerify = c.isInsecure(host)
-	s.direct = s.transport(s.recordOrigin, own)
-	s.redirected = s.transport(s.checkDial, others)
-	s.insecure = s.transport(s.checkDial, &tls.Config{InsecureSkipVerify: true})
+	allowed, _ := parsePrivateHosts(c.cfg.PrivateHosts) // Validate reports invalid entries
+	s.guard = &addressGuard{
+		registry: host,
+		verified: scheme != "http" && !own.InsecureSkipVerify,
+		allowed:  allowed[host],
+		distance: c.distance,
+	}
+	s.direct = s.transport(s.dialRegistry, own)
+	s.redirected = s.transport(s.dialTarget, others)
+	s.insecure = s.transport(s.dialTarget, &tls.Config{InsecureSkipVerify: true})
 	if c.isInsecure(host) {
 		s.direct.TLSHandshakeTimeout = 3 * time.Second // a plain HTTP server may never answer the handshake
 	}
@@ -67,12 +68,9 @@ func (s *hostClient) close() {
 	}
 }
 
-type dialControl func(ctx context.Context, network, address string, c syscall.RawConn) error
-
-func (s *hostClient) transport(check dialControl, certs *tls.Config) *http.Transport {
-	d := &net.Dialer{Timeout: dialTimeout, ControlContext: check}
+func (s *hostClient) transport(dial dialFunc, certs *tls.Config) *http.Transport {
 	return &http.Transport{
-		Proxy:                  http.ProxyFromEnvironment,
+		Proxy:                  s.c.proxy,
 		TLSClientConfig:        certs,
 		ForceAttemptHTTP2:      true,
 		MaxIdleConnsPerHost:    s.c.cfg.PerHost,
@@ -81,43 +79,8 @@ func (s *hostClient) transport(check dialControl, certs *tls.Config) *http.Trans
 		HTTP2:                  &http.HTTP2Config{SendPingTimeout: pingInterval},
 		DisableCompression:     true, // blobs must arrive byte for byte
 		MaxResponseHeaderBytes: 64 << 10,
-		DialContext:            d.DialContext,
+		DialContext:            dial,
 	}
-}
-
-// recordOrigin is a dial hook that records whether the registry's address is public, on a private network or on
-// loopback. To prevent DNS rebinding, it rejects an address that is more local than the registry's earlier ones. It
-// always rejects link-local addresses.
-func (s *hostClient) recordOrigin(_ context.Context, _, address string, _ syscall.RawConn) error {
-	ap, err := netip.ParseAddrPort(address)
-	if err != nil {
-		return err
-	}
-	d := s.c.distance(ap)
-	if d == reach.Link {
-		return fmt.Errorf("%w: %s is link-local", ErrDenied, ap.Addr())
-	}
-	return s.denyUnless(ap, s.origin.Found(d))
-}
-
-// checkDial is a dial hook that rejects addresses in a more private network than the registry's.
-func (s *hostClient) checkDial(_ context.Context, _, address string, _ syscall.RawConn) error {
-	ap, err := netip.ParseAddrPort(address)
-	if err != nil {
-		return err
-	}
-	return s.allow(ap)
-}
-
-func (s *hostClient) allow(ap netip.AddrPort) error {
-	return s.denyUnless(ap, s.origin.Allows(s.c.distance(ap)))
-}
-
-func (s *hostClient) denyUnless(ap netip.AddrPort, allowed bool) error {
-	if allowed {
-		return nil
-	}
-	return fmt.Errorf("%w: %s leads to %s, which is in a more private network", ErrDenied, s.host, ap)
 }
 
 // discard drains up to 4 KiB of a response and closes it, so that the connection can be reused.

@@ -16,6 +16,10 @@ const (
 	resolveTimeout = 3 * time.Second
 	// privateAddrTTL is how long IsInner caches its result for a host.
 	privateAddrTTL = 10 * time.Minute
+	// recheckInterval and recheckTimeout limit how often and how long IsFor resolves a host that was public. Pulls
+	// wait for that, also while DNS is down.
+	recheckInterval = 2 * time.Second
+	recheckTimeout  = 250 * time.Millisecond
 )
 
 type privateAddrResult struct {
@@ -35,28 +39,45 @@ func (c *Client) IsInner(ctx context.Context, ref Ref) bool {
 	if ok && now.Before(known.until) {
 		return known.private
 	}
-	a := privateAddrResult{isPrivateHost(ctx, host), now.Add(privateAddrTTL)}
+	a := privateAddrResult{c.isPrivateHost(ctx, host), now.Add(privateAddrTTL)}
 	c.privateAddrs.Set(host, a)
 	return a.private
+}
+
+// markInner records that host was just seen at a private address, whatever IsInner found earlier.
+func (c *Client) markInner(host string) {
+	c.privateAddrs.Set(host, privateAddrResult{true, c.cfg.Now().Add(privateAddrTTL)})
+}
+
+// hasMovedInside reports whether host, which was public, now has a private address, as after joining a VPN.
+func (c *Client) hasMovedInside(ctx context.Context, host string) bool {
+	if last, ok := c.rechecked.Get(host); ok && c.cfg.Now().Sub(last).Abs() < recheckInterval {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recheckTimeout) // other callers rely on the result
+	defer cancel()
+	all, _ := c.lookUp(ctx, host) // without an answer, the earlier result stands
+	moved := slices.ContainsFunc(all, isPrivateAddr)
+	if moved {
+		c.markInner(host)
+	}
+	c.rechecked.Set(host, c.cfg.Now())
+	return moved
 }
 
 // IsFor reports whether clients on other machines could presumably reach ref's registry themselves: each of its
 // addresses is public or satisfies near. It is always true for a registry with a configured mirror.
 func (c *Client) IsFor(ctx context.Context, ref Ref, near func(netip.Addr) bool) bool {
 	p, mirrored, err := c.endpointOf(ref)
-	if err != nil || mirrored || !c.IsInner(ctx, ref) {
+	if err != nil || mirrored {
 		return err == nil
 	}
 	host := bareHost(p.host)
-	all, err := []netip.Addr{}, error(nil)
-	if a, parseErr := netip.ParseAddr(host); parseErr == nil {
-		all = append(all, a)
-	} else {
-		ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
-		defer cancel()
-		all, err = net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	if !c.IsInner(ctx, ref) && !c.hasMovedInside(ctx, host) {
+		return true
 	}
-	isFar := func(a netip.Addr) bool { return reach.Of(a) != reach.Public && !near(a) }
+	all, err := c.lookUp(ctx, host)
+	isFar := func(a netip.Addr) bool { return isPrivateAddr(a) && !near(a) }
 	return err == nil && len(all) > 0 && !slices.ContainsFunc(all, isFar)
 }
 
@@ -74,17 +95,24 @@ func HasInnerName(name string) bool {
 	return hasPrivateName(host)
 }
 
-func isPrivateHost(ctx context.Context, host string) bool {
-	if a, err := netip.ParseAddr(host); err == nil {
-		return reach.Of(a) != reach.Public
-	}
-	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
-	defer cancel()
-	all, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+func (c *Client) isPrivateHost(ctx context.Context, host string) bool {
+	all, err := c.lookUp(ctx, host)
 	if err != nil {
 		return hasPrivateName(host) // a proxy may resolve it, so judge by the name
 	}
-	return slices.ContainsFunc(all, func(a netip.Addr) bool { return reach.Of(a) != reach.Public })
+	return slices.ContainsFunc(all, isPrivateAddr)
+}
+
+func isPrivateAddr(a netip.Addr) bool { return reach.Of(a) != reach.Public }
+
+// lookUpHost returns the addresses of host, which may itself be an IP address.
+func lookUpHost(ctx context.Context, host string) ([]netip.Addr, error) {
+	if a, err := netip.ParseAddr(host); err == nil {
+		return []netip.Addr{a}, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
+	defer cancel()
+	return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 }
 
 // hasPrivateName reports whether host is a special-use name (RFC 6761, RFC 6762, RFC 8375), or has a suffix that is

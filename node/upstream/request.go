@@ -142,7 +142,7 @@ func (v *request) isRetryable(res *http.Response, err error) bool {
 
 func isDial(err error) bool {
 	var oe *net.OpError
-	return errors.As(err, &oe) && oe.Op == "dial"
+	return errors.As(err, &oe) && (oe.Op == "dial" || oe.Op == "proxyconnect")
 }
 
 func (v *request) url(scheme string) *url.URL {
@@ -254,7 +254,7 @@ func (v *request) roundTrip(scheme string, req *http.Request) (*http.Response, e
 	case v.c.cfg.Transport != nil:
 		return v.c.cfg.Transport.RoundTrip(req)
 	case login.SameOrigin(u, v.url(scheme)):
-		return v.direct.RoundTrip(req)
+		return sendOver(v.direct, req)
 	case u.User != nil:
 		return nil, fmt.Errorf("%w: it redirects to a URL with credentials", ErrDenied)
 	case u.Scheme != "https" && !clear:
@@ -262,17 +262,15 @@ func (v *request) roundTrip(scheme string, req *http.Request) (*http.Response, e
 	}
 	if a, err := netip.ParseAddr(u.Hostname()); err == nil {
 		port, _ := strconv.ParseUint(u.Port(), 10, 16)
-		if err := v.allow(netip.AddrPortFrom(a, uint16(port))); err != nil {
+		if err := v.guard.checkTarget(u.Hostname(), netip.AddrPortFrom(a, uint16(port))); err != nil {
 			return nil, err
 		}
 	}
-	if via, err := v.direct.Proxy(req); err != nil || via != nil {
-		return v.direct.RoundTrip(req) // the proxy dials, and has its own rules
-	}
+	// Host names are checked when they are dialled. A proxy resolves them itself, and has its own rules.
 	if v.c.isInsecure(u.Host) {
-		return v.insecure.RoundTrip(req)
+		return sendOver(v.insecure, req)
 	}
-	return v.redirected.RoundTrip(req)
+	return sendOver(v.redirected, req)
 }
 
 // errorFromResponse converts an error status to one of this package's errors. It returns nil for success.

@@ -66,7 +66,7 @@ func (c *Client) IsOpen(ctx context.Context, ref Ref) (bool, error) {
 	switch {
 	case errors.Is(err, ErrNotFound): // applies to this image, not to the repository
 		about, a.err = ref.String(), err
-	case err != nil && !errors.Is(err, ErrDenied):
+	case err != nil && !IsAccessDenied(err):
 		a.err, a.until = fmt.Errorf("asking without a login: %w", err), now.Add(unknownVisibilityTTL)
 	}
 	c.visibility.entries.Set(about, a)

@@ -69,6 +69,8 @@ type Patient struct {
 	ConfigErr error
 	// ConfigSkipped is why the default configuration file could not be read, or nil.
 	ConfigSkipped error
+	// ShellProxy is the command's HTTPS_PROXY without credentials, or empty.
+	ShellProxy string
 
 	// Node is the API of the node being checked. It is nil if the data directory does not exist, or cannot be opened
 	// (see OpenErr).
@@ -107,7 +109,8 @@ func Examine(ctx context.Context, p *Patient) []Line {
 	for _, check := range []func(context.Context, *Patient) []Line{
 		checkConfig, checkData, checkDisk, checkStore, checkBlobs, checkRevoked, checkKeys, checkAuthor, checkNames,
 		checkGuests, checkDates, checkReaders, checkMembers, checkWitnesses,
-		checkPorts, checkRegistry, checkPeers, checkSite, checkRateLimits, checkClock, checkDocker, checkLoads, checkMounts, checkClients,
+		checkPorts, checkRegistry, checkProxy, checkPeers, checkSite, checkRateLimits,
+		checkClock, checkDocker, checkLoads, checkMounts, checkClients,
 	} {
 		lines = append(lines, check(ctx, p)...)
 	}

@@ -41,8 +41,11 @@ func causes() []cause {
 	}
 }
 
-// withCauseHint replaces the general hint of a bad request or unknown alias, if err has a more specific cause.
+// withCauseHint replaces the general hint of a denial, bad request or unknown alias, if err has a specific cause.
 func withCauseHint(p Problem, err error) Problem {
+	if p.Hint == loginHint && errors.Is(err, upstream.ErrPrivateAddress) {
+		p.Hint = privateAddressHint
+	}
 	if p.Err != ErrBadRequest && p.Err != ErrNoAlias {
 		return p
 	}

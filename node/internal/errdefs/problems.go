@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/node/transport"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // A Problem describes how a sentinel error is presented by the API and the command line.
@@ -185,13 +186,11 @@ func Problems() []Problem {
 		{people.ErrBadName, "bad_name", http.StatusBadRequest, 2, "dockchain trust --help has examples of names"},
 		{ErrBadRequest, "bad_request", http.StatusBadRequest, 2,
 			"correct the command as the message says; --help after the command explains it"},
-		{ErrUpstreamDenied, "upstream_denied", http.StatusForbidden, 1,
-			"log in to that registry with docker login, on the node's machine and as the user that runs the node"},
+		{ErrUpstreamDenied, "upstream_denied", http.StatusForbidden, 1, loginHint},
 		{ErrUpstreamLimited, "upstream_limited", http.StatusTooManyRequests, 1,
 			"wait, or log in to that registry with docker login: most registries have higher limits for users who " +
 				"are logged in"},
-		{ErrUpstream, "upstream", http.StatusBadGateway, 1,
-			"check that the node's machine can reach that registry; dockchain pulls shows its answers"},
+		{ErrUpstream, "upstream", http.StatusBadGateway, 1, unreachableHint},
 		{ErrTimeout, "timeout", http.StatusGatewayTimeout, 10,
 			"check your peers with dockchain peers, or wait longer with --timeout 5m"},
 		{ErrNotFound, "not_found", http.StatusNotFound, 10,
@@ -216,6 +215,9 @@ func Problems() []Problem {
 		{transport.ErrBadArchive, "bad_archive", http.StatusUnprocessableEntity, 1,
 			"use an archive of docker save, podman save or skopeo copy: docker-archive:FILE, " +
 				"or oci:DIR for a directory"},
+		// Imports from a registry return these two, which may wrap one of the more specific errors above.
+		{upstream.ErrDenied, "upstream_denied", http.StatusForbidden, 1, loginHint},
+		{upstream.ErrUnreachable, "upstream", http.StatusBadGateway, 1, unreachableHint},
 		{ErrSiteSecret, "", 0, 2,
 			"create one with openssl rand -hex 32 > FILE, " +
 				"and use the same file for --site-secret on each node of the site. " +

@@ -35,7 +35,7 @@ func (c RemoteClients) AdmitGuest(ctx context.Context, name, reference string) (
 		return ctx, fmt.Errorf("%w: %s is in a network that this node does not serve", errdefs.ErrUpstreamDenied, host)
 	}
 	admitted, err := c.Admit(ctx, name, reference)
-	if errors.Is(err, errdefs.ErrUpstreamDenied) {
+	if errors.Is(err, errdefs.ErrUpstreamDenied) && !errors.Is(err, upstream.ErrPrivateAddress) {
 		return ctx, fmt.Errorf("%w: %s requires a login for %s, "+
 			"and this node gives other machines only images that need none", errdefs.ErrUpstreamDenied, host, name)
 	}

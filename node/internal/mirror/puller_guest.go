@@ -53,7 +53,7 @@ func (p *Puller) AdmitGuest(ctx context.Context, name, reference string) (contex
 	switch {
 	case open && err == nil:
 		return ctx, nil
-	case err != nil && isTag && !isRefusal(err) && p.wasTagPublic(ref):
+	case err != nil && isTag && !isTagRefusal(err) && p.wasTagPublic(ref):
 		return withPublicOnly(ctx), nil // serve the cached tag while the registry is unreachable
 	case err != nil:
 		return ctx, errdefs.UpstreamError(err)

@@ -212,7 +212,7 @@ func (ts *Tags) recordResult(ctx context.Context, t *querySlot, q *tagQuery, err
 		}
 		ts.refusals.set(q.ref, time.Time{})
 		return ts.save(q.ref, TagRecord{Root: q.root, Checked: ts.deps.Clock.Now().UTC()})
-	case isRefusal(err):
+	case isTagRefusal(err):
 		ts.markReachable(q.ref)
 		ts.recordSuccess(q.ref)
 		if ts.queue.markAnswered(t) {

@@ -90,7 +90,13 @@ func (ts *Tags) awaitResponse(ctx context.Context, q *queryTask, timeout time.Du
 // isDefinitive reports whether q finished with a result that rules out a stale fallback: success, not found, access
 // denied, or a full local disk.
 func isDefinitive(q *queryTask) bool {
-	return q.IsDone() && (q.Err == nil || isRefusal(q.Err) || errors.Is(q.Err, errdefs.ErrNoSpace))
+	return q.IsDone() && (q.Err == nil || isTagRefusal(q.Err) || errors.Is(q.Err, errdefs.ErrNoSpace))
+}
+
+// isTagRefusal reports whether the registry itself refused a tag. A private address that this node may not connect to
+// counts as an outage instead, so that cached tags keep working.
+func isTagRefusal(err error) bool {
+	return errors.Is(err, upstream.ErrNotFound) || upstream.IsAccessDenied(err)
 }
 
 func isRefusal(err error) bool {

@@ -47,6 +47,8 @@ type Status struct {
 	Site *mirror.Status `json:"site,omitempty"`
 	// RegistriesAway lists the upstream registries that clients use and that are currently unreachable.
 	RegistriesAway []mirror.UnreachableRegistry `json:"registries_away,omitempty"`
+	// Proxy is the URL of the node's proxy for HTTPS, without credentials; absent if it has none.
+	Proxy string `json:"proxy,omitempty"`
 	// RateLimits lists the remaining pull allowance at each registry that reports one.
 	RateLimits []mirror.RateLimit `json:"rate_limits,omitempty"`
 	// Members lists all nodes of this node's site, this node first, if the request was about the site. A site is a

@@ -1,0 +1,81 @@
+package upstream
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"sync"
+
+	"github.com/dockchains/dockchain/p2p/reach"
+)
+
+// ErrPrivateAddress means that a registry leads to a private address that Config.PrivateHosts does not allow. Errors
+// that match it also match ErrDenied.
+var ErrPrivateAddress = errors.New("the registry leads to a private address")
+
+// IsAccessDenied reports whether err says that this node may not read an image. That excludes ErrPrivateAddress, where
+// the node itself ended the request and so never got the registry's decision.
+func IsAccessDenied(err error) bool {
+	return errors.Is(err, ErrDenied) && !errors.Is(err, ErrPrivateAddress)
+}
+
+// An addressGuard decides which addresses the requests to one registry may connect to. It prevents server-side request
+// forgery through redirects, token servers and DNS rebinding. It is safe for concurrent use.
+type addressGuard struct {
+	registry string // host[:port]
+	verified bool   // the registry must present a valid certificate
+	allowed  privateHosts
+	distance func(netip.AddrPort) reach.Distance
+	first    reach.Origin // the scope of an unverified registry's first address
+
+	mu sync.Mutex
+	// widest is the most public scope in which the registry was reached, or reach.Link if it never was. It only grows,
+	// so a public registry gains nothing by adding a private address to its DNS records.
+	widest reach.Distance
+}
+
+// checkRegistry returns an error unless the registry itself may be dialled at addr. A verified registry may move, as
+// when the machine joins a VPN: no request reaches a server without its certificate. An unverified one may not become
+// more local than it was at first.
+func (g *addressGuard) checkRegistry(host string, addr netip.AddrPort) error {
+	return g.check(host, addr, func(d reach.Distance) bool { return g.verified || g.first.Found(d) })
+}
+
+// checkTarget returns an error unless host, a redirect target or token server, may be dialled at addr. It must be at
+// least as public as the registry.
+func (g *addressGuard) checkTarget(host string, addr netip.AddrPort) error {
+	return g.check(host, addr, func(d reach.Distance) bool {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		return d == reach.Public || g.widest != reach.Link && d >= g.widest
+	})
+}
+
+// check accepts addr if inScope does, or if the user allowed it. It always rejects link-local addresses, where clouds
+// have their metadata services.
+func (g *addressGuard) check(host string, addr netip.AddrPort, inScope func(reach.Distance) bool) error {
+	switch d := g.distance(addr); {
+	case d == reach.Link:
+		return fmt.Errorf("%w: %s is link-local", ErrDenied, addr.Addr())
+	case inScope(d), g.allowed.contains(host, addr.Addr()):
+		return nil
+	}
+	return &privateAddressError{registry: g.registry, host: host}
+}
+
+// reached records that the registry has an address of scope d.
+func (g *addressGuard) reached(d reach.Distance) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.widest = max(g.widest, d)
+}
+
+// A privateAddressError is an ErrPrivateAddress that names the setting which would allow the connection.
+type privateAddressError struct{ registry, host string }
+
+func (e *privateAddressError) Error() string {
+	return fmt.Sprintf("the address is private; to allow it, add private_hosts = { %q = [%.255q] } to [upstream]",
+		e.registry, e.host)
+}
+
+func (e *privateAddressError) Unwrap() []error { return []error{ErrPrivateAddress, ErrDenied} }

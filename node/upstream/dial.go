@@ -1,0 +1,54 @@
+package upstream
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"syscall"
+
+	"github.com/dockchains/dockchain/p2p/reach"
+)
+
+type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
+
+// dialRegistry connects to the registry, or to the proxy for it, and records the scope of the registry's address.
+func (s *hostClient) dialRegistry(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := dialChecked(ctx, network, address, s.guard.checkRegistry)
+	if err != nil {
+		return nil, err
+	}
+	host, scope := bareHost(s.host), reach.Public // the proxy's address says nothing about the registry's
+	if remote, ok := conn.RemoteAddr().(*net.TCPAddr); ok && !isProxied(ctx) {
+		scope = s.c.distance(netip.AddrPortFrom(remote.AddrPort().Addr().Unmap(), remote.AddrPort().Port()))
+	} else if addr, err := netip.ParseAddr(host); err == nil {
+		scope = reach.Of(addr)
+	}
+	s.guard.reached(scope)
+	if scope != reach.Public {
+		s.c.markInner(host)
+	}
+	return conn, nil
+}
+
+// dialTarget connects to a redirect target or token server, or to the proxy for it.
+func (s *hostClient) dialTarget(ctx context.Context, network, address string) (net.Conn, error) {
+	return dialChecked(ctx, network, address, s.guard.checkTarget)
+}
+
+// dialChecked connects to address, using only those of its IP addresses that check accepts. A proxy is exempt, because
+// the user chose it.
+func dialChecked(
+	ctx context.Context, network, address string, check func(host string, addr netip.AddrPort) error,
+) (net.Conn, error) {
+	d := net.Dialer{Timeout: dialTimeout}
+	if !isProxied(ctx) {
+		d.Control = func(_, resolved string, _ syscall.RawConn) error {
+			addr, err := netip.ParseAddrPort(resolved)
+			if err != nil {
+				return err
+			}
+			return check(bareHost(address), addr)
+		}
+	}
+	return d.DialContext(ctx, network, address)
+}

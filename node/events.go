@@ -67,7 +67,7 @@ func (n *Node) openEvents() error {
 		return err
 	}
 	door := api.Door{Hosts: []string{host}}
-	if door.Certificate, err = certificate(n.cfg.EventsCert, n.cfg.EventsKey); err != nil {
+	if door.Certificate, err = n.certificate(n.cfg.EventsCert, n.cfg.EventsKey); err != nil {
 		return err
 	}
 	l, err := n.listen(n.cfg.Events, door)

@@ -105,7 +105,7 @@ func (n *Node) loadListenerAuth() (err error) {
 	if c.OnlyThisMachine {
 		n.registryGuard.Only, n.apiGuard.Only = listeners.IsThisMachine, listeners.IsThisMachine
 	}
-	if n.registryGuard.Certificate, err = certificate(c.RegistryCert, c.RegistryKey); err != nil {
+	if n.registryGuard.Certificate, err = n.certificate(c.RegistryCert, c.RegistryKey); err != nil {
 		return fmt.Errorf("opening the registry: %w", err)
 	}
 	if c.RegistryHtpasswd != "" {
@@ -121,17 +121,17 @@ func (n *Node) loadListenerAuth() (err error) {
 	if c.RegistryHtpasswd != "" || c.RegistryReaders != "" {
 		n.registryGuard.LoaderPassword = rand.Text()
 	}
-	if n.apiGuard.Certificate, err = certificate(c.APICert, c.APIKey); err != nil {
+	if n.apiGuard.Certificate, err = n.certificate(c.APICert, c.APIKey); err != nil {
 		return fmt.Errorf("opening the API: %w", err)
 	}
 	return nil
 }
 
-func certificate(cert, key string) (*api.Certificate, error) {
+func (n *Node) certificate(cert, key string) (*api.Certificate, error) {
 	if cert == "" {
 		return nil, nil
 	}
-	return api.LoadCertificate(cert, key)
+	return api.NewCertificate(cert, key, n.log)
 }
 
 // listen binds the TCP address addr with the TLS and authentication settings in d. It returns nil if addr is empty.

@@ -190,7 +190,7 @@ func (n *Node) guestsEnvironment() (*guests.Environment, error) {
 		Observe: n.notify.Observe,
 	}
 	if cfg.Cert != "" {
-		cert, err := api.LoadCertificate(cfg.Cert, cfg.Key)
+		cert, err := api.NewCertificate(cfg.Cert, cfg.Key, n.log.With("component", "guests"))
 		if err != nil {
 			return nil, fmt.Errorf("guests-cert: %w", err)
 		}

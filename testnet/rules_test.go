@@ -218,6 +218,8 @@ var groups = []struct {
 		{"internal/units", 0, "formats sizes and durations", ""},
 		{"internal/lazyregexp", 0, "regular expressions, compiled at their first use", ""},
 		{"internal/gzipat", 0, "random access to the contents of a gzip file", ""},
+		{"internal/keypair", 0, "loads TLS certificate chains, in any order, with their keys", `
+			typed`},
 		{"internal/passphrase", 0, "normalizes passphrases and other secrets, however they were typed or saved", ""},
 		{"internal/pushredirect", 0, "how the node redirects the pushes of clients that have no other host", ""},
 		{"internal/statusline", 0, "puts the reason for refusing a HEAD request into the status line", ""},

@@ -2,17 +2,11 @@ package api
 
 import (
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"net/netip"
-	"os"
 	"strings"
-	"sync"
-	"time"
-
-	"github.com/dockchains/dockchain/typed"
 )
 
 // Door configures TLS and access control for a TCP listener. The zero value suits loopback: the Host header must name
@@ -98,73 +92,6 @@ func (d Door) Listen(ln net.Listener) net.Listener {
 		NextProtos:     []string{"http/1.1"},
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return d.Certificate.Current() },
 	})
-}
-
-// ErrBadCertificate: a certificate and key that cannot be used.
-var ErrBadCertificate = errors.New("the certificate cannot be used")
-
-// Certificate is a certificate with its key in two PEM files, which are read again
-// when they change: renewing needs no restart.
-type Certificate struct {
-	certFile, keyFile string
-
-	mu       sync.Mutex
-	cert     *tls.Certificate
-	modTimes [2]time.Time // modification times of the files when cert was loaded
-}
-
-// LoadCertificate loads a certificate and its key from PEM files.
-func LoadCertificate(certFile, keyFile string) (*Certificate, error) {
-	c := &Certificate{certFile: certFile, keyFile: keyFile}
-	_, err := c.Current()
-	return c, err
-}
-
-// Current returns the certificate, reloading it if the files changed. If they cannot be loaded, such as halfway
-// through a renewal, it returns the previous certificate.
-func (c *Certificate) Current() (*tls.Certificate, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	changed, err := modTimes(c.certFile, c.keyFile)
-	if err == nil && c.cert != nil && changed == c.modTimes {
-		return c.cert, nil
-	}
-	if err == nil {
-		var cert tls.Certificate
-		if cert, err = loadPair(c.certFile, c.keyFile); err == nil {
-			c.cert, c.modTimes = &cert, changed
-			return c.cert, nil
-		}
-	}
-	if c.cert != nil {
-		return c.cert, nil
-	}
-	return nil, fmt.Errorf("%w: %w", ErrBadCertificate, err)
-}
-
-func loadPair(certFile, keyFile string) (tls.Certificate, error) {
-	cert, certErr := typed.ReadPEM(certFile)
-	key, keyErr := typed.ReadPEM(keyFile)
-	if err := errors.Join(certErr, keyErr); err != nil {
-		return tls.Certificate{}, err
-	}
-	return tls.X509KeyPair(cert, key)
-}
-
-func (c *Certificate) coversHost(host string) bool {
-	cert, err := c.Current()
-	return err == nil && cert.Leaf != nil && cert.Leaf.VerifyHostname(host) == nil
-}
-
-func modTimes(files ...string) (out [2]time.Time, err error) {
-	for i, f := range files {
-		info, err := os.Stat(f)
-		if err != nil {
-			return out, err
-		}
-		out[i] = info.ModTime()
-	}
-	return out, nil
 }
 
 // URL returns the URL at which a browser on this machine reaches ln.

@@ -16,6 +16,8 @@ import (
 	"github.com/docker/cli/cli/context/docker"
 	"github.com/docker/cli/cli/context/store"
 	"github.com/moby/moby/client"
+
+	"github.com/dockchains/dockchain/internal/keypair"
 )
 
 // Place is the endpoint of a Docker Engine.
@@ -212,9 +214,19 @@ func (p Place) String() string {
 	return p.Host
 }
 
+// clientOpts returns the Docker client's options for p. The client's certificate chain may be in any order.
+func (p Place) clientOpts() ([]client.Opt, error) {
+	if p.endpoint.TLSData != nil {
+		ordered := *p.endpoint.TLSData
+		ordered.Cert = keypair.LeafFirst(ordered.Cert, ordered.Key)
+		p.endpoint.TLSData = &ordered
+	}
+	return p.endpoint.ClientOpts()
+}
+
 // Open connects to the Engine at p and pings it.
 func (p Place) Open(ctx context.Context) (*Engine, error) {
-	opts, err := p.endpoint.ClientOpts()
+	opts, err := p.clientOpts()
 	if err != nil {
 		return nil, fmt.Errorf("%w at %s: %w", ErrNoEngine, p, err)
 	}
@@ -224,7 +236,7 @@ func (p Place) Open(ctx context.Context) (*Engine, error) {
 // Dialer returns a function that connects to the Engine at p. The connections carry plain HTTP; TLS and ssh are
 // handled underneath. Dialer itself does not connect.
 func (p Place) Dialer() (func(context.Context) (net.Conn, error), error) {
-	opts, err := p.endpoint.ClientOpts()
+	opts, err := p.clientOpts()
 	if err != nil {
 		return nil, fmt.Errorf("%w at %s: %w", ErrNoEngine, p, err)
 	}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/keypair"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -55,13 +56,7 @@ func addCert(c *tls.Config, path string) error {
 			return fmt.Errorf("%s contains no PEM certificate", path)
 		}
 	case ".cert":
-		cert, certErr := typed.ReadPEM(path)
-		key, keyErr := typed.ReadPEM(base + ".key")
-		err := errors.Join(certErr, keyErr)
-		var pair tls.Certificate
-		if err == nil {
-			pair, err = tls.X509KeyPair(cert, key)
-		}
+		pair, err := keypair.Load(path, base+".key")
 		if err != nil {
 			return fmt.Errorf("reading %s and its key: %w", path, err)
 		}

@@ -72,6 +72,7 @@ func (d *Server) Run(ctx context.Context) {
 			wg.Go(func() { _ = s.Serve(d.wrapTLS(&limitListener{ln, d})) }) // returns when s is closed
 			if d.tls != nil {
 				wg.Go(func() { d.tls.run(ctx) })
+				wg.Go(func() { d.watchCertificate(ctx) })
 			}
 		}
 		select {

@@ -18,8 +18,8 @@ import (
 type endpoint struct {
 	scheme string // "" to detect the scheme
 	host   string // host[:port]
-	base   string // empty, or with a leading slash
-	prefix string // empty, or with a trailing slash
+	base   string // URL path before /v2/; empty, or with a leading slash
+	prefix string // prepended to repository names; empty, or with a trailing slash
 }
 
 var (

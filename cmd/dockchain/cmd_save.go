@@ -5,13 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 
+	"github.com/opencontainers/go-digest"
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/archive"
 	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/transport"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 func newSaveCommand(g *global) *cobra.Command {
@@ -36,7 +40,7 @@ standard output.`,
 			if len(keys) > 0 {
 				return &usageError{err: errors.New("--openpgp can only sign a file: name one instead of -"), command: cmd.CommandPath()}
 			}
-			return runSaveStream(cmd, args[0])
+			return runSaveStream(cmd, g, args[0])
 		},
 	}
 	cmd.Flags().StringArrayVar(&keys, "openpgp", nil, "`key`: your gpg key to sign with, by id or mail address; repeatable")
@@ -45,11 +49,11 @@ standard output.`,
 
 func runSave(ctx context.Context, g *global, s archive.Saving) error {
 	doing := "saving " + shorten(s.Image, 80)
-	e, err := engine.Open(ctx)
+	e, done, err := g.openEngineForSave(ctx)
 	if err != nil {
-		return fmt.Errorf("%s: %w", doing, noEngineError{err})
+		return fmt.Errorf("%s: %w", doing, err)
 	}
-	defer e.Close()
+	defer done()
 	g.ui.startSpinner("Docker is exporting " + s.Image)
 	s.Signing = g.ui.stopSpinner
 	res, err := archive.Save(ctx, e, s)
@@ -59,19 +63,39 @@ func runSave(ctx context.Context, g *global, s archive.Saving) error {
 	return g.ui.print(savedView(res))
 }
 
-func runSaveStream(cmd *cobra.Command, image string) error {
+func runSaveStream(cmd *cobra.Command, g *global, name string) error {
 	if f, ok := cmd.OutOrStdout().(*os.File); ok && isTerminal(f) {
 		return &usageError{err: errors.New("an archive cannot be shown on a terminal: name a file"), command: cmd.CommandPath()}
 	}
-	e, err := engine.Open(cmd.Context())
+	e, done, err := g.openEngineForSave(cmd.Context())
 	if err != nil {
-		return fmt.Errorf("saving %s: %w", shorten(image, 80), noEngineError{err})
+		return fmt.Errorf("saving %s: %w", shorten(name, 80), err)
 	}
-	defer e.Close()
-	if err := e.SaveArchive(cmd.Context(), image, cmd.OutOrStdout()); err != nil {
-		return fmt.Errorf("saving %s: %w", shorten(image, 80), err)
+	defer done()
+	if err := e.SaveArchive(cmd.Context(), name, cmd.OutOrStdout()); err != nil {
+		return fmt.Errorf("saving %s: %w", shorten(name, 80), err)
 	}
 	return nil
+}
+
+// openEngineForSave connects to Docker. Blobs that Docker lacks come from the data directory, if the user can read it,
+// or from the image's registry. The node need not run.
+func (g *global) openEngineForSave(ctx context.Context) (_ *engine.Engine, done func() error, _ error) {
+	e, err := engine.Open(ctx)
+	if err != nil {
+		return nil, nil, noEngineError{err}
+	}
+	registries := upstream.New(upstream.Config{Logins: upstream.Logins(), UserAgent: "dockchain"})
+	e = e.WithFallback(transport.Fallback{Local: g.openStoredBlob, Registries: registries})
+	return e, func() error { return errors.Join(registries.Close(), e.Close()) }, nil
+}
+
+// openStoredBlob opens a blob in the data directory. d must be valid.
+func (g *global) openStoredBlob(d digest.Digest) (*os.File, error) {
+	if g.homeErr != nil {
+		return nil, g.homeErr
+	}
+	return os.Open(filepath.Join(g.home, "blobs", d.Algorithm().String(), d.Encoded()))
 }
 
 func savedView(s archive.Saved) view {

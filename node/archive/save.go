@@ -123,7 +123,7 @@ func containsImage(ctx context.Context, e Saver, s Saving) (bool, error) {
 		return false, err
 	}
 	defer f.Close()
-	id, err := e.ID(ctx, s.Image)
+	id, err := savedID(ctx, e, s.Image)
 	if err != nil {
 		return false, err
 	}
@@ -137,6 +137,16 @@ func containsImage(ctx context.Context, e Saver, s Saving) (bool, error) {
 		return false, context.Cause(ctx)
 	}
 	return err == nil && slices.Contains(ids, id), nil
+}
+
+// savedID returns the ID that an image has in the archives that e writes.
+func savedID(ctx context.Context, e Saver, ref string) (string, error) {
+	if e, ok := e.(interface {
+		SavedID(ctx context.Context, ref string) (string, error)
+	}); ok {
+		return e.SavedID(ctx, ref)
+	}
+	return e.ID(ctx, ref)
 }
 
 // writeAtomic creates or replaces path atomically. Special files such as pipes are written directly.

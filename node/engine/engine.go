@@ -36,7 +36,8 @@ var (
 
 // Engine is a client for a reachable Docker Engine. It is safe for concurrent use.
 type Engine struct {
-	api *client.Client
+	api      *client.Client
+	fallback *transport.Fallback // has the blobs that Docker lacks; never nil
 }
 
 // Open connects to the Engine that the docker command would use; see [Find].
@@ -77,7 +78,7 @@ func connect(ctx context.Context, at string, opts ...client.Opt) (_ *Engine, err
 		}
 		return nil, fmt.Errorf("%w%s: %w", ErrNoEngine, at, err)
 	}
-	return &Engine{api: api}, nil
+	return &Engine{api: api, fallback: &transport.Fallback{}}, nil
 }
 
 // Close closes the connections to the Engine.

@@ -9,11 +9,11 @@ import (
 	"strings"
 
 	"github.com/moby/moby/client"
+	"github.com/moby/moby/client/pkg/versions"
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/transport"
 )
 
 // Image describes an image in the Engine.
@@ -27,6 +27,13 @@ type Image struct {
 
 	layers []digest.Digest // digests of the uncompressed layers (diff IDs), base layer first
 	sizes  []int64         // sizes of the non-empty layers, base layer first
+
+	classic bool // whether the Engine stores it without blobs, and creates them for each export
+
+	// Only the containerd image store reports platforms, from Docker 28 on.
+	manifests []image.Descriptor // all platforms, local or not
+	variants  []variant          // the local platforms
+	sparse    bool               // whether the Engine has only a part of the image's index
 }
 
 // maxConcurrentRequests limits parallel requests to the Engine.
@@ -34,11 +41,27 @@ const maxConcurrentRequests = 8
 
 // Image describes one image: ref is a name as the docker command takes it, or an id.
 func (e *Engine) Image(ctx context.Context, ref string) (Image, error) {
-	got, err := e.api.ImageInspect(ctx, ref)
+	img, err := e.inspect(ctx, ref)
 	if err != nil {
-		return Image{}, fmt.Errorf("asking the Docker Engine for %s: %w", ref, imageError(err))
+		return Image{}, fmt.Errorf("asking the Docker Engine for %s: %w", ref, err)
 	}
-	img := Image{ID: digest.Digest(got.ID), Names: realNames(got.RepoTags), Origins: realNames(got.RepoDigests), Size: got.Size}
+	return img, nil
+}
+
+func (e *Engine) inspect(ctx context.Context, ref string) (Image, error) {
+	listsManifests := versions.GreaterThanOrEqualTo(e.api.ClientVersion(), "1.48")
+	got, err := e.api.ImageInspect(ctx, ref, client.ImageInspectWithManifests(listsManifests))
+	if err != nil {
+		return Image{}, imageError(err)
+	}
+	img := Image{
+		ID:      digest.Digest(got.ID),
+		Names:   realNames(got.RepoTags),
+		Origins: realNames(got.RepoDigests),
+		Size:    got.Size,
+		classic: got.GraphDriver != nil && len(got.GraphDriver.Data) > 0,
+	}
+	img.setPlatforms(got.Manifests)
 	for _, l := range got.RootFS.Layers {
 		img.layers = append(img.layers, digest.Digest(l))
 	}
@@ -63,7 +86,7 @@ func (e *Engine) Images(ctx context.Context) ([]Image, error) {
 		g.Go(func() error {
 			img, err := e.Image(gctx, item.ID)
 			switch {
-			case errors.Is(err, ErrNoSuchImage):
+			case errors.Is(err, ErrNoSuchImage) && e.isRemoved(gctx, digest.Digest(item.ID)):
 				return nil
 			case gctx.Err() != nil:
 				return context.Cause(gctx)
@@ -170,90 +193,4 @@ func SizeOf(all []Image) (n int64) {
 		}
 	}
 	return n
-}
-
-// Hash exports and hashes the images, and calls found with each result as soon as it is known. Shared layers are
-// hashed once. The error passed to found satisfies [IsAltered] if the image is corrupt, and is ErrNoSuchImage if it
-// was removed meanwhile.
-func (e *Engine) Hash(ctx context.Context, all []Image, p transport.Progress, found func(Image, transport.Passed, error)) error {
-	var full []Image
-	for _, img := range all {
-		if len(img.layers) > 0 || img.Size > 0 {
-			full = append(full, img)
-			continue
-		}
-		// The image has only a config, and Docker before 25 cannot save such images.
-		found(img, transport.Passed{Root: image.Descriptor{Digest: img.ID}, Configs: []digest.Digest{img.ID}}, nil)
-	}
-	for _, batch := range batches(full) {
-		if err := e.hashBatch(ctx, batch, p, found); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// hashBatch hashes the images in one export. On failure it bisects the batch, because the Engine's error does not name
-// the image.
-func (e *Engine) hashBatch(ctx context.Context, batch []Image, p transport.Progress, found func(Image, transport.Passed, error)) error {
-	err := e.hashArchive(ctx, batch, p, found)
-	if err == nil {
-		return nil
-	}
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	if _, gone := e.api.Ping(ctx, client.PingOptions{}); gone != nil {
-		return fmt.Errorf("%w any more: %w", ErrNoEngine, gone)
-	}
-	if len(batch) == 1 {
-		found(batch[0], transport.Passed{}, err)
-		return nil
-	}
-	half := len(batch) / 2
-	if err := e.hashBatch(ctx, batch[:half], p, found); err != nil {
-		return err
-	}
-	return e.hashBatch(ctx, batch[half:], p, found)
-}
-
-// hashArchive exports batch as one archive. It calls found only after hashing the whole archive.
-func (e *Engine) hashArchive(ctx context.Context, batch []Image, p transport.Progress, found func(Image, transport.Passed, error)) (err error) {
-	h, err := transport.NewHasher()
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, h.Close()) }()
-	ctx, cancel := context.WithCancel(ctx) // ends the Engine's work when reading ends early
-	defer cancel()
-	ids := make([]string, len(batch))
-	for i, img := range batch {
-		ids[i] = img.ID.String()
-	}
-	tar, err := e.api.ImageSave(ctx, ids)
-	if err != nil {
-		return imageError(err)
-	}
-	defer func() { err = errors.Join(err, tar.Close()) }()
-	archive, err := h.HashStream(ctx, tar, p)
-	if err != nil {
-		return err
-	}
-	for _, img := range batch {
-		got, err := archive.Image(ctx, img.ID.String())
-		found(img, got, err)
-	}
-	return nil
-}
-
-// IsAltered reports whether err means that an image's content does not match its digests. This includes failures of
-// the Engine's own checksums during an export.
-func IsAltered(err error) bool {
-	if err == nil || errors.Is(err, ErrNoSuchImage) {
-		return false
-	}
-	text := err.Error()
-	return transport.IsAltered(err) || strings.Contains(text, "integrity checksum failed") ||
-		strings.Contains(text, "could not verify layer data") ||
-		strings.Contains(text, "no such file or directory") && !strings.Contains(text, "/tmp/")
 }

@@ -2,11 +2,10 @@ package engine
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
+	"io"
 
-	"github.com/distribution/reference"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/transport"
@@ -16,40 +15,35 @@ import (
 // command takes it, or an image id. Layers stream into dst as the Engine sends
 // them. Importing the same image again gives the same digest.
 func (e *Engine) Import(ctx context.Context, ref string, dst transport.Blobs, p transport.Progress) (image.Descriptor, error) {
-	d, err := e.save(ctx, ref, dst, p)
+	return e.ImportFor(ctx, ref, nil, dst, p)
+}
+
+// ImportFor is like Import for a caller that needs only one platform. The result may include others. If platform is
+// nil and the Engine has several of the image's platforms but not all, it returns [transport.ErrSomePlatforms].
+func (e *Engine) ImportFor(
+	ctx context.Context, ref string, platform *ocispec.Platform, dst transport.Blobs, p transport.Progress,
+) (root image.Descriptor, err error) {
+	x, err := e.importedExport(ctx, ref, platform)
+	if err == nil {
+		err = e.withExport(ctx, x, func(tar io.Reader) (err error) {
+			root, err = transport.ReadStream(ctx, tar, "", dst, p)
+			return err
+		})
+	}
 	if err != nil {
 		return image.Descriptor{}, fmt.Errorf("importing %s from the Docker Engine: %w", ref, err)
 	}
-	return d, nil
+	return root, nil
 }
 
-func (e *Engine) save(ctx context.Context, ref string, dst transport.Blobs, p transport.Progress) (_ image.Descriptor, err error) {
-	name, err := e.saveName(ctx, ref)
-	if err != nil {
-		return image.Descriptor{}, err
+func (e *Engine) importedExport(ctx context.Context, ref string, platform *ocispec.Platform) (export, error) {
+	x, err := e.newExport(ctx, ref)
+	switch {
+	case err != nil || !e.needsPlatform(ctx, x.img):
+	case platform != nil:
+		x.only, err = x.img.variantFor(ctx, *platform)
+	default:
+		x.only, err = x.img.onlyVariant()
 	}
-	// Ends the Engine's work when reading ends early.
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	tar, err := e.api.ImageSave(ctx, []string{name})
-	if err != nil {
-		return image.Descriptor{}, imageError(err)
-	}
-	defer func() { err = errors.Join(err, tar.Close()) }()
-	return transport.ReadStream(ctx, tar, "", dst, p)
-}
-
-// saveName returns the name or ID that makes docker save export exactly the image ref. A name without a tag would
-// export all tags of the repository.
-func (e *Engine) saveName(ctx context.Context, ref string) (string, error) {
-	got, err := e.api.ImageInspect(ctx, ref)
-	if err != nil {
-		return "", imageError(err)
-	}
-	if n, err := reference.ParseDockerRef(ref); err == nil {
-		if name := reference.FamiliarString(n); slices.Contains(got.RepoTags, name) {
-			return name, nil
-		}
-	}
-	return got.ID, nil
+	return x, err
 }

@@ -36,6 +36,9 @@ type Loading struct {
 	Yields func(digests []digest.Digest) bool
 	// Progress receives updates while the image is sent to the Docker Engine. It may be nil.
 	Progress transport.Progress
+	// Index is the index that lists the image, if the image is one platform of a tag. It may be nil. The containerd
+	// image store uses its digest as the image ID, as after docker pull.
+	Index *image.Descriptor
 }
 
 // Load loads one platform of an image into the Engine, and returns the image ID. name, such as "alice/debian:12", is
@@ -64,17 +67,24 @@ func (e *Engine) load(ctx context.Context, root image.Descriptor, src transport.
 			return "", err
 		}
 	}
-	manifest, config, err := e.selectManifest(ctx, root, l.Platform, src)
+	selected, config, err := e.selectManifest(ctx, root, l.Platform, src)
 	if err != nil {
 		return "", err
 	}
-	// The id is the config's digest, or the manifest's where the Engine keeps
-	// images in containerd's store.
-	ids := []digest.Digest{config.Digest, manifest.Digest}
-	if err := e.checkNameFree(ctx, l, append(ids, root.Digest)); err != nil {
+	img, err := e.blobsToLoad(ctx, selected, l.Index)
+	if err != nil {
 		return "", err
 	}
-	if err := e.send(ctx, manifest, l.Name, src, l.Progress); err != nil {
+	manifest := selected.manifest
+	// The ID is the config's digest, or that of the archive's root with the containerd image store.
+	ids := []digest.Digest{config.Digest, img.Root.Digest}
+	if err := e.checkNameFree(ctx, l, append(ids, manifest.Digest, root.Digest)); err != nil {
+		return "", err
+	}
+	err = e.send(ctx, func(w io.Writer) error {
+		return transport.WriteSparseArchive(ctx, w, img, manifest, l.Name, src, l.Progress)
+	})
+	if err != nil {
 		return "", err
 	}
 	for _, id := range ids {
@@ -82,7 +92,7 @@ func (e *Engine) load(ctx context.Context, root image.Descriptor, src transport.
 			continue
 		}
 		if l.Platform == nil {
-			err = e.checkUnpacked(ctx, manifest.Digest)
+			err = e.checkUnpacked(ctx, id, manifest.Digest)
 		}
 		return id.String(), err
 	}
@@ -121,8 +131,8 @@ const minUnpackCheckSize = 1 << 20
 // checkUnpacked returns ErrRefused if the Engine stored an image but failed to unpack it. Only the Engine's own
 // platform gets unpacked. This failure occurs only with the containerd image store, and is detectable from API 1.48
 // on.
-func (e *Engine) checkUnpacked(ctx context.Context, manifest digest.Digest) error {
-	got, err := e.api.ImageInspect(ctx, manifest.String(), client.ImageInspectWithManifests(true))
+func (e *Engine) checkUnpacked(ctx context.Context, id, manifest digest.Digest) error {
+	got, err := e.api.ImageInspect(ctx, id.String(), client.ImageInspectWithManifests(true))
 	if err != nil {
 		return nil // this Engine does not report it
 	}
@@ -137,15 +147,16 @@ func (e *Engine) checkUnpacked(ctx context.Context, manifest digest.Digest) erro
 // selectManifest finds the manifest to load, and its config.
 func (e *Engine) selectManifest(
 	ctx context.Context, root image.Descriptor, platform *ocispec.Platform, src transport.Source,
-) (manifest, config image.Descriptor, err error) {
+) (s loadSelection, config image.Descriptor, err error) {
 	if platform == nil {
-		v, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})
+		own, err := e.platform(ctx)
 		if err != nil {
-			return manifest, config, err
+			return s, config, err
 		}
-		platform = &ocispec.Platform{OS: v.Os, Architecture: v.Arch}
+		platform = &own
 	}
-	manifest, config, err = transport.Loadable(ctx, root, platform, src)
+	s = loadSelection{src: src, root: root, platform: *platform}
+	s.manifest, config, err = transport.Loadable(ctx, root, platform, src)
 	if errors.Is(err, image.ErrNoPlatform) {
 		// Content with no platform at all is an artifact.
 		if _, _, other := transport.Loadable(ctx, root, nil, src); errors.Is(other, image.ErrNoPlatform) || errors.Is(other, transport.ErrArtifact) {
@@ -155,16 +166,15 @@ func (e *Engine) selectManifest(
 	if errors.Is(err, transport.ErrArtifact) {
 		err = fmt.Errorf("%w: %w", ErrRefused, err)
 	}
-	return manifest, config, err
+	return s, config, err
 }
 
-// send uploads the image with the given manifest to the Docker Engine under name. It streams the tar archive while
-// building it from the blobs in src.
-func (e *Engine) send(ctx context.Context, manifest image.Descriptor, name string, src transport.Source, p transport.Progress) error {
+// send streams the archive that write produces to the Docker Engine.
+func (e *Engine) send(ctx context.Context, write func(io.Writer) error) error {
 	pr, pw := io.Pipe()
 	written := make(chan error, 1)
 	go func() {
-		err := transport.WriteArchive(ctx, pw, manifest, name, nil, src, p)
+		err := write(pw)
 		pw.CloseWithError(err)
 		written <- err
 	}()

@@ -10,20 +10,33 @@ import (
 )
 
 // SaveArchive writes an image to w like docker save. ref is a name or an image ID. The output is not reproducible.
-func (e *Engine) SaveArchive(ctx context.Context, ref string, w io.Writer) (err error) {
-	name, err := e.saveName(ctx, ref)
+// It returns [transport.ErrIncomplete] rather than finish an archive that docker load could not use.
+func (e *Engine) SaveArchive(ctx context.Context, ref string, w io.Writer) error {
+	x, err := e.savedExport(ctx, ref)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx) // ends the Engine's work when writing fails
 	defer cancel()
-	tar, err := e.api.ImageSave(ctx, []string{name})
-	if err != nil {
-		return imageError(err)
+	return e.writeExport(ctx, x, w)
+}
+
+// SavedID is like [Engine.ID], but returns the ID that the image has in the output of [Engine.SaveArchive]. The two
+// differ for an image of another platform, which is saved without its index.
+func (e *Engine) SavedID(ctx context.Context, ref string) (string, error) {
+	x, err := e.savedExport(ctx, ref)
+	if errors.Is(err, ErrNoSuchImage) {
+		return "", nil
 	}
-	defer func() { err = errors.Join(err, tar.Close()) }()
-	_, err = io.Copy(w, tar)
-	return err
+	return x.id().String(), err
+}
+
+func (e *Engine) savedExport(ctx context.Context, ref string) (export, error) {
+	x, err := e.newExport(ctx, ref)
+	if err == nil && e.isForeign(ctx, x.img) {
+		x.only, err = x.img.onlyVariant()
+	}
+	return x, err
 }
 
 // ID returns the Engine's ID of an image, or "" if the image does not exist.

@@ -24,6 +24,10 @@ var (
 	ErrSeveral = errors.New("source contains several images")
 	// ErrIncomplete means that a source lacks some of the image's files.
 	ErrIncomplete = errors.New("image is incomplete")
+	// ErrMissingBlobs is the ErrIncomplete of an image that Docker has only unpacked, if no [Fallback] has its blobs.
+	ErrMissingBlobs = fmt.Errorf("%w: Docker does not have its original layers", ErrIncomplete)
+	// ErrSomePlatforms is the ErrIncomplete of an image that Docker has for several of its platforms, but not for all.
+	ErrSomePlatforms = fmt.Errorf("%w: Docker has only some of its platforms", ErrIncomplete)
 	// ErrCorrupt means that content does not match its digest.
 	ErrCorrupt = errors.New("content does not match its digest")
 	// ErrArtifact means that the content is an OCI artifact, not a runnable image.
@@ -129,7 +133,8 @@ func copyVerified(ctx context.Context, w io.Writer, src Source, d image.Descript
 
 // openBlob opens a blob and returns its size. For an Arriving source, the size is taken from d.
 func openBlob(src Source, d image.Descriptor) (io.ReadCloser, int64, error) {
-	if a, ok := src.(Arriving); ok {
+	// Indexes are stored before the download starts, and that of a shared platform is no part of it.
+	if a, ok := src.(Arriving); ok && !image.IsIndex(d.MediaType) {
 		f, err := a.Arrive(d.Digest)
 		return f, d.Size, err
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // ImageIDs returns the possible Docker IDs of the images in an uncompressed archive: the config digests and, for the
-// containerd image store, the digests in index.json.
+// containerd image store, the digests in index.json. It returns ErrIncomplete if Docker left out an image's blobs.
 func ImageIDs(ctx context.Context, r io.Reader) (all []string, err error) {
 	l := &relay{tar: tar.NewWriter(io.Discard), buffer: make([]byte, copyBuffer), documents: map[string][]byte{}}
 	if err := l.copy(ctx, r); err != nil {
@@ -22,6 +22,9 @@ func ImageIDs(ctx context.Context, r io.Reader) (all []string, err error) {
 			return nil, fmt.Errorf("reading %s: %w", archiveFile, err)
 		}
 		for _, it := range items {
+			if _, ok := l.files[it.Config]; !ok {
+				return nil, fmt.Errorf("%.100q is missing: %w", it.Config, ErrIncomplete)
+			}
 			if d := it.configDigest(); d != "" {
 				all = append(all, d.String())
 			}

@@ -66,7 +66,8 @@ func readNamedHybrid(ctx context.Context, t tree, items []archiveItem, refName s
 		return image.Descriptor{}, err
 	}
 	for _, it := range items {
-		if ok, err := it.describes(img, t); err != nil {
+		// An item without its config is another image, because img is complete.
+		if ok, err := it.describes(img, t); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return image.Descriptor{}, err
 		} else if ok {
 			return img.Root, copyImage(ctx, img, t, dst, m)

@@ -80,17 +80,11 @@ func readRegistry(ctx context.Context, ref string, o RegistryOptions, dst Blobs,
 	}
 	c, done := o.client(of.Host)
 	defer func() { err = errors.Join(err, done()) }()
-	r := &remoteRepo{c: c, ref: of, documents: map[digest.Digest][]byte{}}
-	root, err := r.root(ctx)
-	var clear tls.RecordHeaderError
-	if errors.As(err, &clear) && isPrivateRegistry(of.Host) {
-		r.c = c.Insecurely(of.Host, true) // no credentials over plain HTTP unless the user allowed it
-		defer func() { err = errors.Join(err, r.c.Close()) }()
-		root, err = r.root(ctx)
-	}
+	r, root, err := openRemote(ctx, c, of)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
+	defer func() { err = errors.Join(err, r.close()) }()
 	if o.Platform != nil {
 		if root, err = image.Select(ctx, root, *o.Platform, r.document); err != nil {
 			return image.Descriptor{}, err
@@ -105,6 +99,22 @@ func readRegistry(ctx context.Context, ref string, o RegistryOptions, dst Blobs,
 		return img.Root, err
 	}
 	return img.Root, attachAll(ctx, r, img, dst, m, *o.Attach)
+}
+
+// openRemote returns the repository of ref, which the caller must close, and the manifest or index that ref names.
+func openRemote(ctx context.Context, c *upstream.Client, ref upstream.Ref) (*remoteRepo, image.Descriptor, error) {
+	r := &remoteRepo{c: c, ref: ref, close: func() error { return nil }, documents: map[digest.Digest][]byte{}}
+	root, err := r.root(ctx)
+	var clear tls.RecordHeaderError
+	if errors.As(err, &clear) && isPrivateRegistry(ref.Host) {
+		r.c = c.Insecurely(ref.Host, true) // no credentials over plain HTTP unless the user allowed it
+		r.close = r.c.Close
+		root, err = r.root(ctx)
+	}
+	if err != nil {
+		return nil, image.Descriptor{}, errors.Join(err, r.close())
+	}
+	return r, root, nil
 }
 
 // isPrivateRegistry reports whether host is a local or private address, which may lack TLS.
@@ -128,9 +138,11 @@ func parseDockerRef(s string) (upstream.Ref, error) {
 
 // remoteRepo is one repository of a registry.
 type remoteRepo struct {
-	c   *upstream.Client
-	ref upstream.Ref
-	mu  sync.Mutex
+	c     *upstream.Client
+	ref   upstream.Ref
+	close func() error // closes c if only this repository uses it
+
+	mu sync.Mutex
 	// documents caches manifests and configs: both the walk and the copy read them, and some registries count
 	// requests. The walk limits it to image.MaxDocuments bytes.
 	documents map[digest.Digest][]byte

@@ -44,6 +44,7 @@ type relay struct {
 	tar       *tar.Writer
 	buffer    []byte
 	documents map[string][]byte // contents of the archive's files that list image names
+	files     tarTree           // all files copied so far
 	holes     int64
 }
 
@@ -53,7 +54,8 @@ func namesImages(name string) bool {
 }
 
 func (l *relay) copy(ctx context.Context, r io.Reader) error {
-	t, tr := make(tarTree), tar.NewReader(r)
+	l.files = make(tarTree)
+	tr := tar.NewReader(r)
 	for n := 0; ; n++ {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
@@ -74,11 +76,11 @@ func (l *relay) copy(ctx context.Context, r io.Reader) error {
 		if err := l.header(h); err != nil {
 			return err
 		}
-		if err := t.add(h, tr, l.copyFile); err != nil {
+		if err := l.files.add(h, tr, l.copyFile); err != nil {
 			return badTar(ctx, err)
 		}
 	}
-	if err := t.checkLinks(); err != nil {
+	if err := l.files.checkLinks(); err != nil {
 		return err
 	}
 	_, err := io.CopyBuffer(io.Discard, struct{ io.Reader }{r}, l.buffer)

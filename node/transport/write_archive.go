@@ -43,6 +43,23 @@ func WriteNamedArchive(ctx context.Context, w io.Writer, root image.Descriptor, 
 	return archiveAs(ctx, w, root, nameAsChosen(refName), platform, src, p, nil)
 }
 
+// WriteSparseArchive is like WriteArchive, but writes only img.Blobs, which may leave out platforms of img.Root.
+// manifest.json describes manifest, whose blobs must all be included.
+func WriteSparseArchive(
+	ctx context.Context, w io.Writer, img *image.Image, manifest image.Descriptor, refName string, src Source,
+	p Progress,
+) error {
+	n := nameAsSaved(refName)
+	docker, err := describeForDocker(ctx, manifest, n, nil, src, nil)
+	if err == nil {
+		err = writeFiles(ctx, w, img, n, docker, src, &meter{report: p})
+	}
+	if err != nil {
+		return fmt.Errorf("writing archive of %s: %w", img.Root.Digest, err)
+	}
+	return nil
+}
+
 // foreignLayersFunc builds the manifest.json entry for an image that lacks non-distributable layers. If the function
 // is nil, manifest.json is omitted.
 type foreignLayersFunc func(c *runnableImage, n imageName) *dockerEntry
@@ -69,10 +86,17 @@ func writeArchive(
 	if err != nil {
 		return err
 	}
-	docker, err := describeForDocker(ctx, img, n, platform, src, elsewhere)
+	docker, err := describeForDocker(ctx, img.Root, n, platform, src, elsewhere)
 	if err != nil {
 		return err
 	}
+	return writeFiles(ctx, w, img, n, docker, src, m)
+}
+
+// writeFiles writes a tar with img's blobs and the files that describe them. docker may be nil.
+func writeFiles(
+	ctx context.Context, w io.Writer, img *image.Image, n imageName, docker *dockerEntry, src Source, m *meter,
+) error {
 	a := &archiveWriter{tar: tar.NewWriter(w), written: make(map[string]bool)}
 	if err := a.file(layoutFile, []byte(image.LayoutJSON)); err != nil {
 		return err
@@ -119,14 +143,14 @@ type dockerEntry struct {
 	foreign    []image.Descriptor
 }
 
-// describeForDocker builds the manifest.json entry for img. An OCI artifact cannot have one, so the result is then
+// describeForDocker builds the manifest.json entry for root. An OCI artifact cannot have one, so the result is then
 // nil. If the callback elsewhere is not nil, the archive is meant only for Docker, and an artifact causes ErrArtifact
 // instead.
 func describeForDocker(
-	ctx context.Context, img *image.Image, n imageName, platform *ocispec.Platform, src Source,
+	ctx context.Context, root image.Descriptor, n imageName, platform *ocispec.Platform, src Source,
 	elsewhere foreignLayersFunc,
 ) (*dockerEntry, error) {
-	m, err := selectPlatform(ctx, img.Root, platform, Documents(src))
+	m, err := selectPlatform(ctx, root, platform, Documents(src))
 	if err != nil {
 		switch {
 		case platform != nil || !errors.Is(err, image.ErrNoPlatform):
@@ -170,9 +194,6 @@ func (p *dockerEntry) writeExtraLayers(ctx context.Context, a *archiveWriter, sr
 		return nil
 	}
 	for _, d := range p.foreign {
-		if a.written[blobPath(d.Digest)] {
-			continue
-		}
 		if err := a.blob(ctx, src, d, m); err != nil {
 			return err
 		}
@@ -298,6 +319,9 @@ func (a *archiveWriter) file(name string, b []byte) error {
 }
 
 func (a *archiveWriter) blob(ctx context.Context, src Source, d image.Descriptor, m *meter) error {
+	if a.written[blobPath(d.Digest)] {
+		return nil
+	}
 	if err := a.header(blobPath(d.Digest), d.Size); err != nil {
 		return err
 	}

@@ -5,11 +5,13 @@ import (
 	"errors"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/transport"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // Engine loads images into the Docker Engine. It connects for each call, because Docker may start and stop
@@ -52,6 +54,7 @@ func (Engine) LoadAs(ctx context.Context, root image.Descriptor, src images.Sour
 	id, err := e.LoadAs(ctx, root, src, engine.Loading{
 		Name:     l.Name,
 		Platform: p,
+		Index:    l.Index,
 		Yields:   l.Yields,
 		Progress: func(_ string, done, total int64) { l.Progress(done, total) },
 	})
@@ -92,6 +95,15 @@ func OpenEngine(ctx context.Context) (e *engine.Engine, err error) {
 		err = classifiedError{err, errdefs.ErrNoEngine}
 	}
 	return e, err
+}
+
+// openForExport is like OpenEngine, but takes the blobs that Docker lacks from store or from the image's registry.
+func openForExport(ctx context.Context, store *blobs.Store, registries *upstream.Client) (*engine.Engine, error) {
+	e, err := OpenEngine(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return e.WithFallback(transport.Fallback{Local: store.Open, Registries: registries}), nil
 }
 
 // classifiedError adds an errdefs sentinel to an error without changing its message.

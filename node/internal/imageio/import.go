@@ -84,14 +84,18 @@ func (im importer) fromRegistry(
 }
 
 func (im importer) fromEngine(
-	ctx context.Context, ref string, _ images.PublishRequest, report progressFunc,
+	ctx context.Context, ref string, req images.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
-	e, err := OpenEngine(ctx)
+	platform, err := parsePlatform(req.Platform)
+	if err != nil {
+		return image.Descriptor{}, err
+	}
+	e, err := openForExport(ctx, im.blobs, im.registries)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
 	defer e.Close()
-	root, err := e.Import(ctx, ref, im.blobs, report)
+	root, err := e.ImportFor(ctx, ref, platform, im.blobs, report)
 	if errors.Is(err, engine.ErrNoSuchImage) {
 		err = fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
 	}

@@ -50,7 +50,7 @@ func (r Reader) Read(
 		ctx, path, name := resolvePath(ctx, rest)
 		img, err = hashResult(h.HashPath(ctx, path, name, report))
 	default:
-		img, err = fromEngine(ctx, strings.TrimPrefix(source, images.EngineTransport+":"), report)
+		img, err = r.fromEngine(ctx, strings.TrimPrefix(source, images.EngineTransport+":"), report)
 	}
 	return img, errors.Join(err, h.Close())
 }
@@ -79,8 +79,8 @@ func (r Reader) fromRegistry(
 	return img, err
 }
 
-func fromEngine(ctx context.Context, ref string, report progressFunc) (trustpolicy.Image, error) {
-	e, err := OpenEngine(ctx)
+func (r Reader) fromEngine(ctx context.Context, ref string, report progressFunc) (trustpolicy.Image, error) {
+	e, err := openForExport(ctx, r.blobs, r.registries)
 	if err != nil {
 		return trustpolicy.Image{}, err
 	}
@@ -115,8 +115,8 @@ func engineResult(img engine.Image, p transport.Passed, err error) trustpolicy.I
 }
 
 // ReadEngine hashes every image in the Docker Engine, and calls found for each.
-func (Reader) ReadEngine(ctx context.Context, report func(done, total int64), found func(trustpolicy.Image)) error {
-	e, err := OpenEngine(ctx)
+func (r Reader) ReadEngine(ctx context.Context, report func(done, total int64), found func(trustpolicy.Image)) error {
+	e, err := openForExport(ctx, r.blobs, r.registries)
 	if err != nil {
 		return err
 	}

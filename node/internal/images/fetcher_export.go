@@ -87,6 +87,10 @@ func (f *Fetcher) load(
 	if l.Name == "" {
 		l.Name = c.ExportName(f.deps.Catalog, req.Target)
 	}
+	if c.Share != nil && c.Share.Index != nil && c.ByName {
+		index := c.Share.Index
+		l.Index = &image.Descriptor{MediaType: index.MediaType, Digest: index.Digest, Size: index.Size}
+	}
 	l.Progress = func(done, total int64) {
 		report(transfers.Progress{Step: "load", Item: l.Name, Done: done, Total: total})
 	}

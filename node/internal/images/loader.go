@@ -49,6 +49,8 @@ type Loading struct {
 	// identify that image. If Yields is nil, the tag may always be moved.
 	Yields   func(digests []digest.Digest) bool
 	Progress func(done, total int64)
+	// Index is the upstream index of which the image is one platform, or nil.
+	Index *image.Descriptor
 }
 
 // An Exporter writes an image to path, for example as an OCI layout. path may end in an image name, in skopeo's

@@ -269,6 +269,9 @@ func (s *Sharer) FetchUpstream(
 		got.Sources = map[string]int64{ref.Host: rest}
 	}
 	share := &ledger.Share{Registry: ref.Host, Release: ledger.Release{Repo: ref.Repo, Tag: ref.Tag}}
+	if root.Digest != img.Root.Digest {
+		share.Index = &ledger.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size}
+	}
 	handed, err := images.ExportLocal(ctx, s.deps.Fetcher, req, images.NamedImage{Release: &share.Release, Share: share, ByName: true}, img.Root, report)
 	got.Loaded, got.Exported, got.Seconds = handed.Loaded, handed.Exported, time.Since(start).Seconds()
 	if err = errdefs.DamageError(err); errors.Is(err, errdefs.ErrDamaged) {

@@ -1,0 +1,195 @@
+//go:build e2e
+
+package clients
+
+import (
+	"encoding/json"
+	"net/http"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/tool"
+)
+
+const (
+	nativePlatform  = "linux/" + runtime.GOARCH
+	foreignPlatform = "linux/s390x"
+)
+
+// storeLab has Docker, a node and a registry, for tests of what Docker's image store holds.
+type storeLab struct {
+	t                 *testing.T
+	origin            *fixture.Origin
+	docker, dockchain tool.Client
+}
+
+func newStoreLab(t *testing.T) storeLab {
+	t.Helper()
+	program, home := fixture.Program(t), testnet.Home(t)
+	l := storeLab{t, fixture.NewOrigin(t), tool.Docker(t), tool.New(t, program, "--home", home)}
+	testnet.Run(t, program, home)
+	return l
+}
+
+// put uploads content, as JSON unless it is a []byte.
+func (l storeLab) put(mediaType string, content any, tags ...string) ocispec.Descriptor {
+	b, ok := content.([]byte)
+	if !ok {
+		b, _ = json.Marshal(content)
+	}
+	d := ocispec.Descriptor{MediaType: mediaType, Digest: digest.FromBytes(b), Size: int64(len(b))}
+	if mediaType != ocispec.MediaTypeImageManifest && mediaType != ocispec.MediaTypeImageIndex {
+		l.origin.Send(http.MethodPost, "/v2/org/app/blobs/uploads/?digest="+d.Digest.String(), "", b)
+		return d
+	}
+	for _, name := range append(tags, d.Digest.String()) {
+		l.origin.Send(http.MethodPut, "/v2/org/app/manifests/"+name, mediaType, b)
+	}
+	return d
+}
+
+// push uploads an image for three platforms, and returns its name. Images with the same content have the same
+// unpacked layers.
+func (l storeLab) push(content string, compress bool) string {
+	var manifests []ocispec.Descriptor
+	for _, arch := range []string{runtime.GOARCH, "s390x", "mips64le"} {
+		layer := fixture.TarOfFiles(l.t, 1, func(int) (string, []byte) { return "file", []byte(content + arch) })
+		config := ocispec.Image{
+			Platform: ocispec.Platform{OS: "linux", Architecture: arch},
+			RootFS:   ocispec.RootFS{Type: "layers", DiffIDs: []digest.Digest{digest.FromBytes(layer.Data)}},
+		}
+		if compress {
+			layer = fixture.GzipLayer(l.t, layer.Data)
+		}
+		d := l.put(ocispec.MediaTypeImageManifest, map[string]any{
+			"schemaVersion": 2,
+			"mediaType":     ocispec.MediaTypeImageManifest,
+			"config":        l.put(ocispec.MediaTypeImageConfig, config),
+			"layers":        []ocispec.Descriptor{l.put(layer.MediaType, layer.Data)},
+		})
+		d.Platform = &config.Platform
+		manifests = append(manifests, d)
+	}
+	tag := fixture.Unique()
+	l.put(ocispec.MediaTypeImageIndex,
+		map[string]any{"schemaVersion": 2, "mediaType": ocispec.MediaTypeImageIndex, "manifests": manifests}, tag)
+	return l.origin.Host + "/org/app:" + tag
+}
+
+// pullWithoutBlobs pulls an image whose layer Docker has already unpacked, and returns its name.
+func (l storeLab) pullWithoutBlobs(platform string) string {
+	content := fixture.Unique()
+	l.docker.Must("pull", "--platform", platform, l.push(content, true))
+	name := l.push(content, false)
+	l.docker.Must("pull", "--platform", platform, name)
+	return name
+}
+
+// wantUsable checks that the commands which read an image from Docker work for name.
+func (l storeLab) wantUsable(name, platform string) {
+	l.t.Helper()
+	file := filepath.Join(l.t.TempDir(), "app.tar")
+	l.dockchain.Must("save", name, file)
+	if err := os.WriteFile(file+".sig", nil, 0o600); err != nil {
+		l.t.Fatal(err)
+	}
+	fixture.WantWords(l.t, "save", l.dockchain.Must("save", name, file), "already has")
+	fixture.WantWords(l.t, "verify --all", l.dockchain.Must("verify", "--all"), name)
+	l.dockchain.Must("publish", name, "--as", "me/app:1", "--platform", platform, "--yes")
+	l.dockchain.Must("verify", "docker-daemon:"+name)
+	l.dockchain.Must("diff", "me/app:1", "docker-daemon:"+name, "--platform", platform)
+	l.docker.Must("rmi", name)
+	fixture.WantWords(l.t, "docker load", l.docker.Must("load", "-i", file), name)
+	l.docker.Must("create", "--pull=never", "--platform", platform, name, "/file")
+}
+
+// Images are usable if Docker lacks their blobs, or has only another platform than its own.
+func TestStoreExports(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t) {
+		return
+	}
+	l := newStoreLab(t)
+	for _, platform := range []string{nativePlatform, foreignPlatform} {
+		l.wantUsable(l.pullWithoutBlobs(platform), platform)
+	}
+	for _, platforms := range [][]string{{foreignPlatform}, {nativePlatform, foreignPlatform}} {
+		name := l.push(fixture.Unique(), true)
+		for _, platform := range platforms {
+			l.docker.Must("pull", "--platform", platform, name)
+		}
+		l.wantUsable(name, foreignPlatform)
+	}
+}
+
+// If nobody has the blobs, commands fail with a hint that repairs the image.
+func TestStoreNoBlobs(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newStoreLab(t)
+	name, file := l.pullWithoutBlobs(nativePlatform), filepath.Join(t.TempDir(), "app.tar")
+	const renamed = "localhost/renamed:1"
+	l.docker.Must("tag", name, renamed)
+	l.docker.Must("rmi", name)
+	commands := [][]string{
+		{"save", renamed, file},
+		{"publish", renamed, "--as", "me/app:1", "--yes"},
+		{"verify", "docker-daemon:" + renamed},
+		{"diff", "docker-daemon:" + renamed, "docker-daemon:" + renamed},
+	}
+	for _, args := range commands {
+		if out, err := l.dockchain.Try(args...); err == nil || !strings.Contains(out, "dockchain fetch") {
+			t.Errorf("%s: %v: %s", args[0], err, out)
+		}
+	}
+	if _, err := os.Stat(file); err == nil {
+		t.Error("save left a file")
+	}
+	if out, _ := l.dockchain.Try("verify", "--all", "-o", "json"); strings.Count(out, `"unread"`) != 1 {
+		t.Errorf("want one unread image: %s", out)
+	}
+	l.dockchain.Must("fetch", name, "--load")
+	l.docker.Must("save", "--platform", nativePlatform, "-o", file, renamed)
+	for _, args := range commands {
+		l.dockchain.Must(args...)
+	}
+}
+
+// fetch --load gives an image the same ID as docker pull, for releases and for other registries' images.
+func TestStoreLoadID(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t) {
+		return
+	}
+	l := newStoreLab(t)
+	name := l.push("app", true)
+	l.dockchain.Must("publish", "docker://"+name, "--as", "me/app:1", "--yes")
+	takeID := func(name string) string {
+		defer l.docker.Must("rmi", name)
+		return l.docker.Must("image", "inspect", "-f", "{{.Id}}", name)
+	}
+	for _, platform := range []string{nativePlatform, foreignPlatform} {
+		l.docker.Must("pull", "--platform", platform, name)
+		want := takeID(name)
+		for _, target := range []string{"me/app:1", name} {
+			l.dockchain.Must("fetch", target, "--platform", platform, "--load-as", "app:1")
+			l.dockchain.Must("verify", "docker-daemon:app:1")
+			l.docker.Must("create", "--pull=never", "--name", "app", "app:1", "/file")
+			l.docker.Must("rm", "app")
+			if got := takeID("app:1"); got != want {
+				t.Errorf("%s for %s has the ID %s, want %s", target, platform, got, want)
+			}
+		}
+	}
+}

@@ -94,6 +94,18 @@ func (c *Comparer) open(ctx context.Context, target string, insecure bool, repor
 	return img, err
 }
 
+// openSide opens one of the two images of req. If Docker has only some of its platforms, it opens req.Platform alone.
+func (c *Comparer) openSide(
+	ctx context.Context, target string, req DiffRequest, report func(transfers.Progress),
+) (openImage, error) {
+	img, err := c.open(ctx, target, req.Insecure, report)
+	if !errors.Is(err, transport.ErrSomePlatforms) || req.Platform == "" {
+		return img, err
+	}
+	root, err := c.deps.Publisher.ImportPlatform(ctx, target, req.Platform, report)
+	return openImage{root: root, open: c.openLocalBlob, source: target}, errdefs.SpaceError(err)
+}
+
 func (c *Comparer) openLocalBlob(_ context.Context, d digest.Digest) (io.ReadCloser, error) {
 	c.deps.Blobs.CheckLater(d)
 	return c.deps.Blobs.Open(d)

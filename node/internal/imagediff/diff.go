@@ -73,7 +73,7 @@ func (c *Comparer) Diff(ctx context.Context, req DiffRequest, report func(transf
 	var all, chosen [2][]platform
 	for i, target := range []string{req.From, req.To} {
 		var err error
-		if sides[i], err = c.open(ctx, strings.TrimSpace(target), req.Insecure, report); err == nil {
+		if sides[i], err = c.openSide(ctx, strings.TrimSpace(target), req, report); err == nil {
 			all[i], err = sides[i].platforms(ctx)
 		}
 		if err == nil {

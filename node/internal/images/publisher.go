@@ -53,3 +53,10 @@ func (p *Publisher) Import(
 ) (image.Descriptor, error) {
 	return p.importImage(ctx, PublishRequest{Source: source, Insecure: insecure}, report)
 }
+
+// ImportPlatform is like [Publisher.Import], but returns the manifest of one platform.
+func (p *Publisher) ImportPlatform(
+	ctx context.Context, source, platform string, report func(transfers.Progress),
+) (image.Descriptor, error) {
+	return p.importImage(ctx, PublishRequest{Source: source, Platform: platform}, report)
+}

@@ -227,13 +227,14 @@ func (p *Publisher) importImage(
 	if !ok {
 		return image.Descriptor{}, fmt.Errorf("%w: unknown transport %q", errdefs.ErrBadRequest, transport)
 	}
+	req.Platform = typed.Word(req.Platform)
 	root, err := imp(ctx, name, req, func(item string, done, total int64) {
 		report(transfers.Progress{Step: "import", Item: item, Done: done, Total: total})
 	})
 	if err != nil || req.Platform == "" {
 		return root, err
 	}
-	parsed, err := image.ParsePlatform(typed.Word(req.Platform))
+	parsed, err := image.ParsePlatform(req.Platform)
 	if err != nil {
 		return root, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}

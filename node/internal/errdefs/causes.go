@@ -6,6 +6,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/typed"
@@ -17,7 +18,7 @@ var ErrOtherRegistry = errors.New("a name that begins with a host belongs to ano
 // ErrOwnName means that the user tried to publish under an unknown author name instead of "me".
 var ErrOwnName = errors.New("you publish under your own name, which is me")
 
-// A cause is a specific kind of bad request. It shares the general error code, but has a more precise hint.
+// A cause is a specific kind of a general error. It shares that error's code, but has a more precise hint.
 type cause struct {
 	err  error
 	hint string
@@ -38,15 +39,20 @@ func causes() []cause {
 		{upstream.ErrBadReference, "an image of a registry is HOST/REPO[:TAG], such as quay.io/org/app:1.0"},
 		{image.ErrNoPlatform, "a platform is OS/ARCH, such as linux/amd64"},
 		{typed.ErrBadWord, "write it as the message shows"},
+		{transport.ErrMissingBlobs,
+			"give Docker the layers with dockchain fetch NAME --load, where NAME is the image's release or its " +
+				"HOST/REPO:TAG; docker pull skips them. If you built the image, do that for its base image"},
+		{transport.ErrSomePlatforms,
+			"choose one with --platform OS/ARCH; to save it, use docker save --platform OS/ARCH"},
 	}
 }
 
-// withCauseHint replaces the general hint of a denial, bad request or unknown alias, if err has a specific cause.
+// withCauseHint replaces the general hint of p if err has a specific cause.
 func withCauseHint(p Problem, err error) Problem {
 	if p.Hint == loginHint && errors.Is(err, upstream.ErrPrivateAddress) {
 		p.Hint = privateAddressHint
 	}
-	if p.Err != ErrBadRequest && p.Err != ErrNoAlias {
+	if p.Err != ErrBadRequest && p.Err != ErrNoAlias && p.Err != transport.ErrIncomplete {
 		return p
 	}
 	for _, c := range causes() {

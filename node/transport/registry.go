@@ -239,7 +239,7 @@ type blobReader struct {
 	d      image.Descriptor
 	offset int64
 	tries  int
-	body   io.ReadCloser // positioned at offset; nil: not requested yet
+	body   io.ReadCloser // response body, positioned at offset; nil until it is requested
 }
 
 // maxResumeAttempts limits consecutive attempts that return no data.

@@ -116,6 +116,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("a shared image: %w", err))
 		}
 	}
+	if needs(plan, "slow-peers") {
+		if err := r.slowPeers(ctx, plan, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("slow peers: %w", err))
+		}
+	}
 	if needs(plan, "page") {
 		if err := r.page(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("the page: %w", err))

@@ -51,7 +51,7 @@
 // resolve tags while a registry is unreachable, provided that all trusted authors agree and the record is newer than
 // the cached result.
 //
-// [Puller] downloads upstream images. It tries peers first for layers, gets the rest from the registry, and merges
+// [Puller] downloads upstream images. It takes layers from peers as long as they keep up with the registry, and merges
 // concurrent downloads of a blob.
 //
 // [Sharer] makes an upstream image public at the user's request: it downloads the image, records the tag's digest on

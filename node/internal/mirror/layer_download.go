@@ -8,23 +8,18 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
-	"github.com/dockchains/dockchain/reputation"
 )
 
 const (
@@ -48,8 +43,8 @@ func (p *Puller) UpstreamStats() UpstreamStats {
 	return UpstreamStats{Bytes: p.upstreamStats.bytes.Load(), Stale: p.upstreamStats.stale.Load()}
 }
 
-// layerDownload is a running download of an upstream blob. It gets as much as possible from the swarm, and the rest
-// from neighbours or the registry.
+// layerDownload is a running download of an upstream blob. It uses the swarm while that keeps up with the registry,
+// and gets the rest from neighbours or the registry.
 type layerDownload struct {
 	puller       *Puller
 	ref          upstream.Ref // the blob's registry, repository and digest
@@ -60,6 +55,10 @@ type layerDownload struct {
 
 	// background is set while no client waits for the blob. The download then yields to client pulls.
 	background atomic.Bool
+
+	swarmBytes     atomic.Int64 // verified bytes of the running swarm download
+	winner         *raceWinner  // the stream that beat the swarm, until the download continues on it
+	registryFailed bool         // the registry failed or was silent, so slow sources are acceptable
 
 	lan         neighbourState
 	badTorrents []metainfo.Infohash     // torrents whose content did not match the digest
@@ -72,7 +71,7 @@ type neighbourState struct {
 	want       *Want
 	sources    []peer.ID        // neighbours that sent part of the layer
 	unverified bool             // the partial file has unverified bytes from neighbours
-	slow       *NeighbourReader // a slow nearby node whose speed is to be compared with the registry's
+	latest     *NeighbourReader // the stream from a neighbour that was opened last
 }
 
 // sourceReason collects the user-facing explanation of why a download used the sources it did.
@@ -150,21 +149,9 @@ func (l *layerDownload) download(ctx context.Context, stall *transfers.Stall) er
 	if l.desc.Size == 0 {
 		return l.puller.deps.Blobs.Put(ctx, l.desc.Digest, 0, bytes.NewReader(nil))
 	}
-	unreachable, budget := l.puller.isUnreachable(l.ref), l.puller.deps.Transfers.PullConfig.SwarmBudget
-	if unreachable {
-		budget = fallbackBudget
-	}
-	have, err := l.fromSwarm(ctx, stall, budget, unreachable)
-	if err == nil {
-		return nil
-	}
-	err = l.fromRegistry(ctx, have, stall)
-	if err != nil && isUpstreamError(err) && ctx.Err() == nil {
-		// With the registry failing, a longer search for peers is worthwhile.
-		l.setReason("the registry failed: " + err.Error())
-		if l.retrySwarm(ctx, stall) == nil {
-			return nil
-		}
+	have, err := l.fromFastest(ctx, stall, l.puller.isUnreachable(l.ref))
+	if isUpstreamError(err) && ctx.Err() == nil {
+		have, err = l.withoutRegistry(ctx, stall, have, err)
 	}
 	for tries := 1; (len(have) > 0 || l.resumedBytes > 0 || len(l.lan.sources) > 0) && errors.Is(err, blobs.ErrDigestMismatch); tries++ {
 		// A peer sent corrupt data, or the resumed data was damaged on disk. Download the blob again.
@@ -174,11 +161,13 @@ func (l *layerDownload) download(ctx context.Context, stall *transfers.Stall) er
 			return aerr
 		}
 		l.clearUnverified()
-		if tries == maxCorruptAttempts {
+		if tries >= maxCorruptAttempts {
 			l.lan.want.SkipNeighbours()
 		}
 		have, l.resumedBytes = nil, 0
-		err = l.fromRegistry(ctx, nil, stall)
+		if err = l.fromRegistry(ctx, nil, stall); errors.Is(err, errRegistrySilent) {
+			have, err = l.withoutRegistry(ctx, stall, nil, err)
+		}
 	}
 	if errors.Is(err, blobs.ErrDigestMismatch) {
 		err = fmt.Errorf("%w: %w: %w", errdefs.ErrUpstream, swarm.ErrWrongContent, errors.Join(err, l.restart(false)))
@@ -186,111 +175,10 @@ func (l *layerDownload) download(ctx context.Context, stall *transfers.Stall) er
 	return err
 }
 
-// fallbackBudget is how long to search for peers when the registry has failed.
-const fallbackBudget = 5 * time.Second
-
-// retrySwarm repeats the swarm download as long as it makes progress. After corrupt content, it retries up to
-// maxCorruptAttempts times.
-func (l *layerDownload) retrySwarm(ctx context.Context, stall *transfers.Stall) error {
-	had := int64(-1)
-	for tries := 0; ; tries++ {
-		have, err := l.fromSwarm(ctx, stall, fallbackBudget, true)
-		n := bytesOf(have)
-		if err == nil || ctx.Err() != nil || tries >= maxCorruptAttempts || n <= had && !errors.Is(err, swarm.ErrWrongContent) {
-			return err
-		}
-		if n > had {
-			had, tries = n, 0
-		}
-	}
-}
-
 // isUpstreamError reports whether err was caused by a registry rather than by this node.
 func isUpstreamError(err error) bool {
 	return errors.Is(err, errdefs.ErrUpstream) || errors.Is(err, errdefs.ErrUpstreamDenied) ||
 		errors.Is(err, errdefs.ErrUpstreamLimited) || errors.Is(err, errdefs.ErrNotFound)
-}
-
-// fromSwarm tries to download the blob through its layer torrent. On failure it returns the ranges that reached the
-// partial file. It requests small blobs from peers only if the registry is unavailable.
-func (l *layerDownload) fromSwarm(ctx context.Context, stall *transfers.Stall, budget time.Duration, registryDown bool) ([]swarm.Extent, error) {
-	x := l.puller
-	if x.deps.Swarm == nil || x.deps.Net == nil {
-		return nil, ErrNoHolders
-	}
-	if x.deps.Pause.Active() {
-		l.setReason("traffic with peers is paused")
-		return nil, ErrNoHolders
-	}
-	small := l.desc.Size < images.MinProvidedBlobSize
-	if small && !registryDown {
-		l.setReason("small blobs come from the registry")
-		return nil, ErrNoHolders
-	}
-	swarms := x.publicImagesWith(l.ref.Name(), l.desc.Digest)
-	if len(swarms) == 0 {
-		l.setReason("nobody has released or shared it, so only neighbours are asked for it")
-		return nil, ErrNoHolders
-	}
-	if small {
-		return nil, l.fromHolders(ctx, swarms)
-	}
-	found, err := x.deps.HolderFinder.Layer(ctx, l.desc, budget, l.badTorrents)
-	if err != nil {
-		l.setReason(ErrNoHolders.Error())
-		return nil, err
-	}
-	grown := transfers.OnAdvance(stall.Progressed)
-	job := swarm.Job{
-		Infohash: found.Infohash, Info: found.Info, Name: l.desc.Digest.Encoded(), Size: l.desc.Size,
-		Partial: x.deps.Blobs.Partial(l.desc.Digest), Peers: peers.PeerStrings(found.Peers),
-		Patience: x.deps.Transfers.PullConfig.SwarmPatience, TakeOnly: true, Near: l.partial.ReadOffset,
-		Progress: func(p swarm.Progress) {
-			grown(transfers.Progress{Step: "fetch", Done: p.Done})
-		},
-	}
-	if found.Trusted {
-		job.Content = l.partial.VerifiedWriter() // pieces of an untrusted torrent must wait for the digest check
-	}
-	stall.PauseWhile(x.deps.Pause.Active)
-	sent := l.transfer.StartPhase(transfers.PhasePeers)
-	res, err := images.FetchBlob(ctx, x.deps.Seeder, l.desc.Digest, job)
-	sent()
-	stall.PauseWhile(nil)
-	for _, n := range res.FromPeers {
-		l.transfer.AddBytes(transfers.Sources{Peers: n})
-	}
-	if err != nil {
-		if errors.Is(err, swarm.ErrWrongContent) {
-			for p := range res.FromPeers {
-				if id, derr := peer.Decode(p); derr == nil {
-					x.deps.Peers.Penalize(id, reputation.BadPiece)
-				}
-			}
-			l.badTorrents = append(l.badTorrents, found.Infohash)
-			l.partial.Restart()
-			l.setReason("peers sent other content")
-			return nil, err
-		}
-		l.setReason(fmt.Sprintf("the swarm stalled after %s, the registry continues", units.Bytes(bytesOf(res.Have))))
-		return res.Have, err
-	}
-	if err := x.deps.Blobs.AdoptHashed(l.desc.Digest, l.desc.Size, res.Digest); err != nil {
-		return nil, err
-	}
-	if !x.deps.Seeder.MayServeBlob(ctx, l.desc.Digest) {
-		x.deps.Swarm.Unseed(found.Infohash)
-	}
-	return nil, x.deps.Store.PutTorrent(store.Torrent{
-		Infohash: found.Infohash.String(), Kind: store.LayerTorrent, Digest: l.desc.Digest, Size: l.desc.Size, Info: res.Info,
-	})
-}
-
-func bytesOf(have []swarm.Extent) (n int64) {
-	for _, e := range have {
-		n += e.To - e.From
-	}
-	return n
 }
 
 // holdIfReleased starts seeding the images pulled under name that contain blob d, if they are now complete and an

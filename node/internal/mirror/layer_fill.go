@@ -167,6 +167,9 @@ func (l *layerDownload) fill(ctx context.Context, f *os.File, gap swarm.Extent, 
 		if errors.Is(err, errPrefixMismatch) {
 			return err
 		}
+		if errors.Is(err, errRegistrySilent) {
+			return errdefs.UpstreamError(err)
+		}
 		if errors.Is(err, errNeighbourSlow) {
 			gap.From += l.race(ctx, f, gap, tee, stall)
 			continue
@@ -214,25 +217,27 @@ func (l *layerDownload) fillOnce(
 	ctx, leave := context.WithCancelCause(ctx)
 	defer leave(nil)
 	stall.Stop() // open may wait in a queue, and has its own timeouts
-	body, neighbour, from, err := l.open(ctx, gap, tee != nil, whole)
+	s, err := l.open(ctx, gap, tee != nil, whole)
 	stall.Progressed()
 	if err != nil {
 		return 0, err
 	}
-	defer body.Close()
+	defer s.Close()
 	idleTimeout := l.puller.deps.Transfers.PullConfig.Patience / 2 // leaves time to retry before the download times out
 	silence := time.AfterFunc(idleTimeout, func() { leave(errRegistryStalled) })
 	defer silence.Stop()
 	sending, last := transfers.PhaseRegistry, time.Now()
-	if neighbour != "" {
+	if s.neighbour != "" {
 		sending = transfers.PhaseNeighbours
 	}
 	sent := l.transfer.StartPhase(sending)
-	done, err = l.copyRange(f, body, rangeCopy{gap: gap, from: from, tee: tee, neighbour: neighbour, onProgress: func() {
+	onProgress := func() {
 		silence.Reset(idleTimeout)
 		stall.Progressed()
 		last = time.Now()
-	}})
+	}
+	params := rangeCopy{gap: gap, from: s.from, tee: tee, neighbour: s.neighbour, onProgress: onProgress}
+	done, err = l.copyRange(f, s.ReadCloser, params)
 	if sent(); errors.Is(err, errNeighbour) {
 		l.transfer.AddPhase(transfers.PhaseIdle, time.Since(last))
 	}
@@ -290,7 +295,7 @@ func (l *layerDownload) copyRange(f *os.File, body io.Reader, p rangeCopy) (done
 			}
 			at += int64(n)
 		}
-		if rerr == nil && l.isTooSlow(body, p.gap.To-at) {
+		if rerr == nil && l.isSlowRelay(body, p.gap.To-at) {
 			rerr = errNeighbourSlow
 		}
 		if rerr != nil {
@@ -303,38 +308,18 @@ func (l *layerDownload) copyRange(f *os.File, body io.Reader, p rangeCopy) (done
 	return done, nil
 }
 
-// open requests gap from a neighbour or, failing that, from the registry. from is the blob offset at which body
-// starts. A registry request may start before the gap, to verify a short range that neighbours sent. If whole is set,
-// it starts at 0.
-func (l *layerDownload) open(ctx context.Context, gap swarm.Extent, inOrder, whole bool) (body io.ReadCloser, neighbour peer.ID, from int64, err error) {
-	if inOrder && !whole {
-		waited := l.transfer.StartPhase(transfers.PhaseIdle)
-		part := l.lan.want.OpenFromNeighbour(ctx, gap.From)
-		waited()
-		if part != nil {
-			return part, part.Peer, gap.From, nil
-		}
-	}
-	from = gap.From
-	if shown, _, _ := l.partial.State(); inOrder && l.lan.unverified && from-shown <= transfers.SmallGap {
-		from = min(from, shown)
-	}
-	if whole {
-		from = 0
-	}
-	queued := func() func() { return l.transfer.StartPhase(transfers.PhaseQueue) }
-	body, err = l.puller.requestBlob(upstream.WithQueue(ctx, queued), l.ref, l.desc.Digest, from, gap.To)
-	return body, "", from, err
-}
-
 // recordReceived counts n received bytes and records their source; "" means the registry. Call it before writing them.
 func (l *layerDownload) recordReceived(n int, neighbour peer.ID) error {
 	if neighbour == "" {
-		l.transfer.AddBytes(transfers.Sources{Upstream: int64(n)})
-		l.puller.upstreamStats.bytes.Add(int64(n))
+		l.countUpstream(int64(n))
 		return nil
 	}
 	l.transfer.AddBytes(transfers.Sources{Neighbours: int64(n)})
 	l.lan.want.OnReceived()
 	return l.recordNeighbour(neighbour)
+}
+
+func (l *layerDownload) countUpstream(n int64) {
+	l.transfer.AddBytes(transfers.Sources{Upstream: n})
+	l.puller.upstreamStats.bytes.Add(n)
 }

@@ -11,52 +11,88 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
+// A slowLimit says when a neighbour is slow.
+type slowLimit struct {
+	rate   float64 // bytes per second below which the neighbour is compared with the registry
+	margin float64 // how many times faster the registry must be to replace the neighbour
+}
+
+// slowLimit returns the limit for p. It is lenient for a neighbour that is still downloading the layer. That node
+// usually passes on all that the site's line can carry, and more requests to the registry would only slow it down.
+func (p *NeighbourReader) slowLimit() slowLimit {
+	if p.isComplete {
+		return slowLimit{rate: 4 << 20, margin: 1.15}
+	}
+	return slowLimit{rate: 512 << 10, margin: 2}
+}
+
 const (
-	// slowRate is the download rate from a nearby node, in bytes per second, below which this node tests whether the
-	// registry is faster.
-	slowRate = 512 << 10
-	// raceSize is the number of bytes requested to measure the registry's speed. They count towards the download.
-	raceSize = 512 << 10
-	// raceCooldown is how long to wait before measuring a registry's speed again, after it proved no better than a
-	// nearby node. Many nodes probing a slow registry would only make it slower.
-	raceCooldown = time.Minute
+	// minRaceSize is the least number of bytes requested to measure the registry's speed.
+	minRaceSize = 256 << 10
+	// raceTTL is how long the result of a comparison with the registry is reused.
+	raceTTL = time.Minute
+	// maxRegistryRates limits the registries whose speed is remembered.
+	maxRegistryRates = 256
 )
+
+// A rateSample is the measured speed of a registry.
+type rateSample struct {
+	bytesPerSecond float64
+	at             time.Time
+}
 
 // errNeighbourSlow means that a neighbour is so slow that the registry may be faster.
 var errNeighbourSlow = errors.New("a neighbour is slow")
 
-// isTooSlow reports whether body comes from a slow nearby node and enough bytes are missing to justify trying the
-// registry. If so, it remembers that node, to compare its speed with the registry's later.
-func (l *layerDownload) isTooSlow(body io.Reader, missing int64) bool {
-	part, ok := body.(*NeighbourReader)
-	if !ok || part.Rate() == 0 || part.Rate() >= slowRate || missing < 2*raceSize || l.puller.slowHosts.Active(l.ref.Host, time.Now()) {
-		return false
+// minRate returns the rate, in bytes per second, below which the registry may be a better source than p. It is 0 if
+// the two should not be compared.
+func (l *layerDownload) minRate(p *NeighbourReader) float64 {
+	if l.background.Load() || l.registryFailed {
+		return 0
 	}
-	l.lan.slow = part
-	return true
+	limit := p.slowLimit()
+	if last, ok := l.puller.registryRates.Peek(l.ref.Host); ok && time.Since(last.at) < raceTTL {
+		return min(limit.rate, last.bytesPerSecond/limit.margin)
+	}
+	return limit.rate
 }
 
-// race measures whether the registry is faster than the slow nearby node that is sending the layer. It downloads the
-// next raceSize bytes from the registry, and returns how many arrived. If the registry is at least twice as fast, the
-// node is marked as slow and avoided.
-func (l *layerDownload) race(ctx context.Context, f *os.File, gap swarm.Extent, tee *sequentialWriter, stall *transfers.Stall) int64 {
-	slow := l.lan.slow
-	l.lan.slow = nil
-	gap.To = min(gap.From+raceSize, gap.To)
-	within := time.Duration(float64(gap.To-gap.From) / float64(slow.Rate()) / 2 * float64(time.Second))
-	ctx, cancel := context.WithTimeout(ctx, min(within, l.puller.deps.Transfers.PullConfig.Patience/4))
+// isSlowRelay reports whether body comes slowly from a neighbour that is still downloading the layer, and enough bytes
+// are missing to justify trying the registry.
+func (l *layerDownload) isSlowRelay(body io.Reader, missing int64) bool {
+	p, ok := body.(*NeighbourReader)
+	return ok && !p.isComplete && p.Rate() > 0 && missing >= transfers.SmallGap && float64(p.Rate()) < l.minRate(p)
+}
+
+// race measures whether the registry is faster than the slow neighbour that was sending the layer, and if so avoids
+// that neighbour. It downloads from the registry what the neighbour sends in a second, and returns how many bytes of
+// gap that filled.
+func (l *layerDownload) race(
+	ctx context.Context, f *os.File, gap swarm.Extent, tee *sequentialWriter, stall *transfers.Stall,
+) (n int64) {
+	slow := l.lan.latest
+	toBeat := float64(slow.Rate()) * slow.slowLimit().margin
+	size := max(minRaceSize, slow.Rate())
+	gap.To = min(gap.From+size, gap.To)
+	ctx, cancel := context.WithTimeout(ctx, min(transferTime(size, toBeat), minIdleTimeout))
 	defer cancel()
-	n := int64(0)
-	body, err := l.puller.requestBlob(ctx, l.ref, l.desc.Digest, gap.From, gap.To)
-	if err == nil {
-		n, _ = l.copyRange(f, body, rangeCopy{gap: gap, from: gap.From, tee: tee, onProgress: stall.Progressed}) // a short count signals failure
-		_ = body.Close()                                                                                         // read-only
+	defer l.transfer.StartPhase(transfers.PhaseRegistry)()
+	began := time.Now()
+	if body, err := l.puller.requestBlob(ctx, l.ref, l.desc.Digest, gap.From, gap.To); err == nil {
+		// A failure shows as a low rate.
+		n, _ = l.copyRange(f, body, rangeCopy{gap: gap, from: gap.From, tee: tee, onProgress: stall.Progressed})
+		_ = body.Close() // read-only
 	}
-	if n == gap.To-gap.From {
+	if rate := bytesPerSecond(n, time.Since(began)); rate > toBeat {
 		l.setReason("the registry is faster than a slow neighbour")
 		slow.MarkSlow()
 	} else {
-		l.puller.slowHosts.Set(l.ref.Host, time.Now().Add(raceCooldown))
+		l.puller.registryRates.Set(l.ref.Host, rateSample{rate, time.Now()})
 	}
 	return n
+}
+
+// transferTime returns how long n bytes take at a positive rate in bytes per second, but at most a day.
+func transferTime(n int64, rate float64) time.Duration {
+	return time.Duration(min(float64(n)/rate*float64(time.Second), float64(24*time.Hour)))
 }

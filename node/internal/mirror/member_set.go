@@ -145,10 +145,12 @@ func (s *Site) IsMember(p peer.ID) bool {
 	return s.members.connected[p]
 }
 
-// Members returns the connected peers that have proved that they know this site's shared secret, and that can
-// currently be queried.
-func (s *Site) Members() (out []peer.ID) {
-	for _, p := range s.neighbours() {
+// Members returns the connected peers that have proved that they know this site's shared secret, except those that
+// sent corrupt data.
+func (s *Site) Members() []peer.ID { return s.membersIn(allNeighbours) }
+
+func (s *Site) membersIn(scope neighbourScope) (out []peer.ID) {
+	for _, p := range s.neighbours(scope) {
 		if s.IsMember(p) {
 			out = append(out, p)
 		}

@@ -56,7 +56,7 @@ func (p *Puller) loginVisibility(ref upstream.Ref) *Visibility {
 	o := NewVisibility()
 	o.host = hostOf(ref)
 	o.authorize = func(ctx context.Context, q blobAccess) bool {
-		members := p.deps.Site.Members()
+		members := p.deps.Site.membersIn(q.scope)
 		if len(members) == 0 {
 			return o.MayQuery()
 		}

@@ -48,8 +48,9 @@ type Puller struct {
 	tags             *Tags
 	log              *slog.Logger
 	layers           *transfers.Tasks[*layerDownload]
-	slowHosts        transfers.Cooldown // registries that proved even slower than a slow nearby node
-	stalledHosts     transfers.Cooldown // registries that failed to respond before peers did
+	registryRates    *cache.LRU[string, rateSample] // of registries that were no faster than a slow neighbour
+	slowSwarms       transfers.Cooldown             // repositories whose peers were slower than the registry
+	stalledHosts     transfers.Cooldown             // registries that failed to respond before peers did
 	available        availabilityCache
 	heads            headCache
 	probes           visibilityProbes
@@ -67,6 +68,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		visibilityChecks: transfers.NewTasks[*Visibility](maxVisibilityChecks, visibilityCheckTimeout),
 		available:        availabilityCache{at: cache.New[digest.Digest, time.Time](maxAvailableImages)},
 		probes:           visibilityProbes{lastProbe: cache.New[string, time.Time](maxVisibilityProbes)},
+		registryRates:    cache.New[string, rateSample](maxRegistryRates),
 		probedLayers:     cache.New[string, struct{}](maxPermits),
 	}
 	p.tags = newTags(TagsDeps{

@@ -16,13 +16,13 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 const (
-	// ensureTimeout limits the check that an image's blobs are available before its manifest is served.
+	// ensureTimeout limits the check that an image's blobs are available before its manifest is served, unless the
+	// check is waiting for a slow registry's first byte.
 	ensureTimeout = 15 * time.Second
 	// availabilityTTL is how long a successful availability check is reused for requests by digest. A pull requests an
 	// index by tag, and then a platform's manifest by digest.
@@ -50,11 +50,25 @@ func (a *availabilityCache) add(d digest.Digest, now time.Time) { a.at.Set(d, no
 // For an index, it checks the image for this machine's platform. For clients on other platforms, this at least shows
 // that the registry serves blobs.
 func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfers.Pulled) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, ensureTimeout, errdefs.ErrTimeout)
+	unreachable := !got.Stale.IsZero() || p.isUnreachable(ref)
+	err := p.checkBlobs(ctx, ref, got.Root, unreachable)
+	if err != nil && unreachable && ctx.Err() == nil && p.tags.mayBeSlow(ref) {
+		return p.checkBlobs(ctx, ref, got.Root, false) // no other source has the image
+	}
+	return err
+}
+
+// checkBlobs checks that the blobs of the image at root are available. If unreachable is set, they must be here or on
+// other nodes.
+func (p *Puller) checkBlobs(ctx context.Context, ref upstream.Ref, root image.Descriptor, unreachable bool) error {
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	if unreachable {
+		ctx, cancel = context.WithTimeoutCause(ctx, ensureTimeout, errdefs.ErrTimeout)
+		defer cancel()
+	}
 	name := ref.Name()
 	get := func(ctx context.Context, d image.Descriptor) ([]byte, error) { return p.readUpstream(ctx, name, d) }
-	root := got.Root
 	if image.IsIndex(root.MediaType) {
 		sub, err := image.Select(ctx, root, ocispec.Platform{OS: "linux", Architecture: runtime.GOARCH}, get)
 		if errors.Is(err, image.ErrNoPlatform) {
@@ -65,12 +79,11 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 		}
 		root = sub
 	}
-	unreachable := !got.Stale.IsZero() || p.isUnreachable(ref)
 	if ref.Digest != "" && p.available.has(root.Digest, p.deps.Clock.Now()) {
 		return nil
 	}
 	shared := len(p.publicImagesWith(name, root.Digest)) > 0
-	if unreachable && !shared && !p.HasBlob(root) && !p.neighboursHave(ctx, ref, root) {
+	if unreachable && !shared && !p.HasBlob(root) && !p.neighboursHave(ctx, ref, root, allNeighbours) {
 		return fmt.Errorf("%w: %s is not here", errdefs.ErrUpstream, root.Digest)
 	}
 	before := p.upstreamStats.bytes.Load()
@@ -82,11 +95,14 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 	if err != nil || doc.Config == nil {
 		return nil //nolint:nilerr // not an image; the client decides whether it is valid
 	}
+	hasProgress := func(context.Context) bool { return p.upstreamStats.bytes.Load() > before }
+	ctx, stop := cancelWhen(ctx, errdefs.ErrTimeout, ensureTimeout, hasProgress)
+	defer stop()
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(maxProbes)
 	if !p.HasBlob(*doc.Config) {
 		g.Go(func() error {
-			if unreachable && !shared && !p.neighboursHave(ctx, ref, *doc.Config) {
+			if unreachable && !shared && !p.neighboursHave(ctx, ref, *doc.Config, allNeighbours) {
 				return fmt.Errorf("%w: %s is not here", errdefs.ErrUpstream, doc.Config.Digest)
 			}
 			_, err := get(ctx, *doc.Config) // the client needs the config next anyway
@@ -101,7 +117,7 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 		}
 	}
 	err = g.Wait()
-	if errors.Is(err, errdefs.ErrTimeout) && p.upstreamStats.bytes.Load() > before {
+	if errors.Is(err, errdefs.ErrTimeout) && hasProgress(ctx) {
 		return nil // the probe was queued behind downloads that made progress
 	}
 	if err != nil {
@@ -125,47 +141,57 @@ func (p *Puller) readUpstream(ctx context.Context, name string, d image.Descript
 	return io.ReadAll(c)
 }
 
-// neighboursHave reports whether nearby nodes may be asked for blob d of image ref, and one of them has it.
-func (p *Puller) neighboursHave(ctx context.Context, ref upstream.Ref, d image.Descriptor) bool {
+// neighboursHave reports whether a neighbour in scope has blob d of image ref, or is downloading it.
+func (p *Puller) neighboursHave(ctx context.Context, ref upstream.Ref, d image.Descriptor, scope neighbourScope) bool {
+	return p.mayAskNeighbours(ctx, ref, d, scope) &&
+		p.deps.Site.anyInState(ctx, d.Digest, scope, blobComplete, blobDownloading)
+}
+
+// neighboursStore reports whether any neighbour, even a slow one, can send blob d of image ref without the registry.
+func (p *Puller) neighboursStore(ctx context.Context, ref upstream.Ref, d image.Descriptor) bool {
+	return p.mayAskNeighbours(ctx, ref, d, allNeighbours) && p.deps.Site.NeighbourHas(ctx, d.Digest)
+}
+
+func (p *Puller) mayAskNeighbours(ctx context.Context, ref upstream.Ref, d image.Descriptor, in neighbourScope) bool {
 	isDocument := image.IsManifest(d.MediaType) || image.IsIndex(d.MediaType)
-	return p.checkVisibility(ref).mayQueryBlob(ctx, blobAccess{d, isDocument, false}) && p.deps.Site.NeighbourHas(ctx, d.Digest)
+	return p.checkVisibility(ref).mayQueryBlob(ctx, blobAccess{blob: d, isDocument: isDocument, scope: in})
 }
 
 // probeLayer checks that a layer is available. It queries neighbours, then requests one byte from the registry, and
-// finally searches the swarm.
+// finally asks the neighbours that it passed over and the swarm.
 func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor, unreachable bool) error {
 	ref, err := upstream.ParseRef(name + "@" + l.Digest.String())
 	if err != nil {
 		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	if p.neighboursHave(ctx, ref, l) {
-		return nil
-	}
 	err = upstream.ErrUnreachable
 	if !unreachable {
-		var body io.ReadCloser
-		next := p.resumeOffset(l)
-		if body, err = p.requestBlob(ctx, ref, l.Digest, next, next+1); err == nil {
-			return body.Close()
+		if p.neighboursHave(ctx, ref, l, healthyNeighbours) {
+			return nil
 		}
+		if err = p.probeRegistry(ctx, ref, l); err == nil || errors.Is(err, errRegistrySilent) {
+			return nil
+		}
+	}
+	if p.neighboursHave(ctx, ref, l, allNeighbours) || p.swarmHas(ctx, name, l, p.searchBudget(unreachable)) {
+		return nil
 	}
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if p.deps.Net != nil && p.deps.Swarm != nil && !p.deps.Pause.Active() && len(p.publicImagesWith(name, l.Digest)) > 0 {
-		if l.Size < images.MinProvidedBlobSize {
-			_, err := p.readUpstream(ctx, name, l) // downloading costs no more than searching
-			return err
-		}
-		budget := p.deps.Transfers.PullConfig.SwarmBudget
-		if unreachable {
-			budget = fallbackBudget
-		}
-		if _, serr := p.deps.HolderFinder.Layer(ctx, l, budget, nil); serr == nil {
-			return nil
-		}
-	}
 	return fmt.Errorf("%s: %w", l.Digest, errdefs.UpstreamError(err))
+}
+
+// probeRegistry requests one byte of layer l. It returns errRegistrySilent if another node offers l during a long wait.
+func (p *Puller) probeRegistry(ctx context.Context, ref upstream.Ref, l image.Descriptor) error {
+	ctx, stop := p.untilOtherSource(ctx, ref, l)
+	defer stop()
+	next := p.resumeOffset(l)
+	body, err := p.requestBlob(ctx, ref, l.Digest, next, next+1)
+	if err != nil {
+		return wrapTimeout(ctx, err)
+	}
+	return body.Close()
 }
 
 // resumeOffset returns the offset at which a download of layer l would resume.

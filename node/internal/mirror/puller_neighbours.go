@@ -65,22 +65,7 @@ func (p *Puller) fetchDocument(ctx context.Context, ref upstream.Ref) (image.Des
 // seeders of released or shared images. For a tag it uses only the registry.
 func (p *Puller) downloadDocument(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
 	if ref.Digest != "" {
-		want := p.deps.Site.Want(image.Descriptor{Digest: ref.Digest}, p.checkVisibility(ref), nil)
-		defer want.End()
-		if d, ok, err := p.tryNeighbourDocument(ctx, ref, want); ok {
-			return d, err
-		}
-		d, b, err := p.fetchDocumentHedged(ctx, ref)
-		if err == nil {
-			return d, p.storeDocument(ctx, d, b)
-		}
-		if want.upstreamDown = upstream.IsAway(err); want.upstreamDown {
-			if d, ok, err := p.tryNeighbourDocument(ctx, ref, want); ok {
-				return d, err
-			}
-		}
-		want.Fail()
-		return image.Descriptor{}, err
+		return p.downloadByDigest(ctx, ref)
 	}
 	d, b, err := p.fetchDocumentHedged(ctx, ref)
 	if err != nil {
@@ -89,6 +74,38 @@ func (p *Puller) downloadDocument(ctx context.Context, ref upstream.Ref) (image.
 	ref.Tag, ref.Digest = "", d.Digest
 	defer p.deps.Site.Want(d, p.checkVisibility(ref), nil).End()
 	return d, p.storeDocument(ctx, d, b)
+}
+
+// downloadByDigest downloads and stores the manifest or index ref.Digest. If the registry fails or stays silent, it asks
+// the neighbours again, including those that it passed over.
+func (p *Puller) downloadByDigest(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	want := p.deps.Site.Want(image.Descriptor{Digest: ref.Digest}, p.checkVisibility(ref), nil)
+	defer want.End()
+	near, found, nearErr := p.tryNeighbourDocument(ctx, ref, want)
+	if found {
+		return near, nearErr
+	}
+	askAll := func(ctx context.Context, upstreamDown bool) bool {
+		want.upstreamDown = upstreamDown
+		want.AskAll()
+		near, found, nearErr = p.tryNeighbourDocument(ctx, ref, want)
+		return found
+	}
+	waiting, stop := cancelWhen(ctx, errRegistrySilent, p.searchInterval(ref), func(ctx context.Context) bool {
+		return askAll(ctx, true)
+	})
+	d, b, err := p.fetchDocumentHedged(waiting, ref)
+	stop()
+	switch {
+	case err == nil:
+		return d, p.storeDocument(ctx, d, b)
+	case !isRefusal(err) && (found || askAll(ctx, upstream.IsAway(err))):
+		return near, nearErr
+	}
+	want.Fail()
+	return image.Descriptor{}, err
 }
 
 // tryNeighbourDocument downloads a manifest or index from neighbours and stores it. ok is false if none delivers it.

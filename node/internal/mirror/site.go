@@ -103,15 +103,23 @@ func (s *Site) isOnIntranet(p peer.ID) bool {
 	return s.IsMember(p) || ok && local.IsHere(p)
 }
 
-// neighbours returns the connected peers on the local network or in the site, except those that are temporarily
-// skipped after a failure.
-func (s *Site) neighbours() (out []peer.ID) {
+// A neighbourScope selects neighbours by their recent behaviour. No scope includes those that sent corrupt data.
+type neighbourScope int
+
+const (
+	healthyNeighbours neighbourScope = iota
+	allNeighbours                    // also slow and unresponsive ones, for when the registry cannot deliver
+)
+
+// neighbours returns the connected peers in scope that are on the local network or in the site.
+func (s *Site) neighbours(scope neighbourScope) (out []peer.ID) {
 	if !s.isEnabled() {
 		return nil
 	}
 	now := time.Now()
 	for _, p := range s.deps.Net.Connected() {
-		if len(out) < maxNeighboursQueried && !s.health.isSkipped(p, now) && s.IsNeighbour(p) {
+		skip := s.health.isCorrupt(p, now) || scope == healthyNeighbours && s.health.isUnresponsive(p, now)
+		if len(out) < maxNeighboursQueried && !skip && s.IsNeighbour(p) {
 			out = append(out, p)
 		}
 	}
@@ -120,7 +128,7 @@ func (s *Site) neighbours() (out []peer.ID) {
 
 // HasNeighbours reports whether any neighbour can currently be asked for blobs. Neighbours are nodes on the local
 // network, or nodes configured with the same site secret.
-func (s *Site) HasNeighbours() bool { return len(s.neighbours()) > 0 }
+func (s *Site) HasNeighbours() bool { return len(s.neighbours(healthyNeighbours)) > 0 }
 
 // maxNeighboursQueried bounds the neighbours asked for one blob.
 const maxNeighboursQueried = 128

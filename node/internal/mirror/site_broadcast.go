@@ -23,7 +23,7 @@ func (s *Site) Broadcast(ctx context.Context, op string, question []byte) (answe
 		defer mu.Unlock()
 		answers = append(answers, b)
 	}
-	for _, p := range s.neighbours() {
+	for _, p := range s.neighbours(allNeighbours) {
 		wg.Go(func() { ask(p) })
 	}
 	wg.Wait()

@@ -50,6 +50,12 @@ func (s *peerHealth) isSkipped(p peer.ID, now time.Time) bool {
 	return now.Before(expiry(s.unresponsive, p)) || now.Before(expiry(s.corrupt, p))
 }
 
+func (s *peerHealth) isCorrupt(p peer.ID, now time.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return now.Before(expiry(s.corrupt, p))
+}
+
 func (s *peerHealth) isUnresponsive(p peer.ID, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

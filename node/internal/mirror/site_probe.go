@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"context"
+	"slices"
 
 	"github.com/opencontainers/go-digest"
 
@@ -12,9 +13,14 @@ import (
 // is not about to download it.
 const probeOffset = -1
 
-// NeighbourHas reports whether a neighbour has blob d or is downloading it.
+// NeighbourHas reports whether any neighbour, even a slow one, has all of blob d.
 func (s *Site) NeighbourHas(ctx context.Context, d digest.Digest) bool {
-	neighbours := s.neighbours()
+	return s.anyInState(ctx, d, allNeighbours, blobComplete)
+}
+
+// anyInState reports whether a neighbour in scope has blob d in one of the given states, such as blobComplete.
+func (s *Site) anyInState(ctx context.Context, d digest.Digest, scope neighbourScope, states ...string) bool {
+	neighbours := s.neighbours(scope)
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
 	defer cancel()
 	question := peers.Encode(seekRequest{Digest: d, Offset: probeOffset})
@@ -23,7 +29,7 @@ func (s *Site) NeighbourHas(ctx context.Context, d digest.Digest) bool {
 		go func() { answers <- s.querySeek(ctx, p, question).State }()
 	}
 	for range neighbours {
-		if a := <-answers; a == blobComplete || a == blobDownloading {
+		if slices.Contains(states, <-answers) {
 			return true
 		}
 	}

@@ -77,11 +77,15 @@ type Tags struct {
 // maxQueries limits concurrent tag queries to registries.
 const maxQueries = 512
 
+// queryLinger is how long a tag query continues after its callers have left, so that a slow registry's answer serves
+// the next pull.
+const queryLinger = 90 * time.Second
+
 // newTags returns a Tags that caches its results in deps.Records.
 func newTags(deps TagsDeps, log *slog.Logger) *Tags {
 	x := &Tags{deps: deps, pullConfig: deps.Transfers.PullConfig, log: log}
 	x.Trusted = x.trustedRecord
-	x.queries = transfers.NewTasks[*tagQuery](maxQueries, x.pullConfig.Patience)
+	x.queries = transfers.NewTasks[*tagQuery](maxQueries, queryLinger)
 	x.refusals.at = cache.New[string, time.Time](maxCachedTags)
 	x.unreachable.lastSuccess = cache.New[string, time.Time](maxUnreachable)
 	x.unreachable.ctx, x.unreachable.stop = context.WithCancel(context.Background())

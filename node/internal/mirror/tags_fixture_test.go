@@ -71,6 +71,8 @@ var _ visibilityRegistry = (*upstream.Client)(nil) // or members would tell each
 
 // says nothing, as when the machine stopped; after some time the rest of a question fails.
 func silent(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
+	defer cancel()
 	<-ctx.Done()
 	return fmt.Errorf("%w: %w", upstream.ErrUnreachable, ctx.Err())
 }

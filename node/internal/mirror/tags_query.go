@@ -3,7 +3,6 @@ package mirror
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -122,8 +121,6 @@ func (s *queryQueue) remove(name string, t *querySlot) {
 
 func (ts *Tags) runQuery(ctx context.Context, t *querySlot, q *tagQuery) (err error) {
 	defer ts.queue.remove(canonicalTag(q.ref), t)
-	ctx, cancel := context.WithTimeout(ctx, ts.pullConfig.Patience)
-	defer cancel()
 	ts.coalesce(ctx, q)
 	ts.queue.markSent(t)
 	q.last, q.hasLast = ts.Cached(q.ref)
@@ -136,6 +133,8 @@ func (ts *Tags) runQuery(ctx context.Context, t *querySlot, q *tagQuery) (err er
 		q.byTag = t.task
 	}
 	close(q.sent)
+	silent := time.AfterFunc(ts.pullConfig.Patience, func() { ts.markUnreachable(q.ref, q.at, nil) })
+	defer silent.Stop()
 	q.failFast = q.hasLast || len(ts.deps.Site.Members()) > 0 || ts.hasTrustedRecord(q.ref)
 	q.noFallback.Store(!q.failFast && q.last.Root.Digest == "")
 	if q.failFast {
@@ -224,9 +223,6 @@ func (ts *Tags) recordResult(ctx context.Context, t *querySlot, q *tagQuery, err
 		}
 	case errors.Is(ctx.Err(), context.Canceled): // all callers left, or the node is stopping
 	case upstream.IsAway(err):
-		if ctx.Err() != nil {
-			err = errdefs.UpstreamError(fmt.Errorf("%w: %s does not answer", upstream.ErrUnreachable, q.ref.Host))
-		}
 		ts.markUnreachable(q.ref, q.at, err)
 	default:
 		ts.markReachable(q.ref)

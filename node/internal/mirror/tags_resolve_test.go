@@ -145,8 +145,8 @@ func TestSlowRegistry(t *testing.T) {
 		// Where nobody has an answer, it is waited for.
 		other := app
 		other.Tag = "2.0"
-		r.set(func(r *registry) { r.fails = slow(20 * time.Second) })
-		if got, took := x.pull(t, other, "two"); took != 20*time.Second || !got.Stale.IsZero() {
+		r.set(func(r *registry) { r.fails = slow(100 * time.Second) })
+		if got, took := x.pull(t, other, "two"); took != 100*time.Second || !got.Stale.IsZero() {
 			t.Errorf("a new tag: %v after %v", got, took)
 		}
 	})

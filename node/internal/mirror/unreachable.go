@@ -108,6 +108,12 @@ func (ts *Tags) IsUnreachable(ref upstream.Ref) bool {
 	return is
 }
 
+// mayBeSlow reports whether ref's registry is marked as unreachable although no request to it has failed yet.
+func (ts *Tags) mayBeSlow(ref upstream.Ref) bool {
+	a, is := ts.unreachable.touch(ref)
+	return is && a.err == nil
+}
+
 // timeout returns how long ref's registry may stay silent before it counts as unreachable: the given default, doubled
 // if it responded recently.
 func (s *unreachableHosts) timeout(ref upstream.Ref, base time.Duration) time.Duration {
@@ -199,12 +205,14 @@ func (ts *Tags) probeUntilReachable(ctx context.Context, a *outage) {
 	}
 }
 
-// probe queries the registry for ref and waits for the query to finish.
+// probe queries the registry for ref and waits a limited time for the answer.
 func (ts *Tags) probe(ctx context.Context, ref upstream.Ref) {
 	q, leave, err := ts.startQuery(ref)
 	if err != nil {
 		return
 	}
 	defer leave()
+	ctx, cancel := context.WithTimeout(ctx, ts.pullConfig.Patience)
+	defer cancel()
 	_, _ = awaitQuery(ctx, q) // the query records its own result
 }

@@ -44,6 +44,7 @@ type blobAccess struct {
 	blob         image.Descriptor
 	isDocument   bool
 	upstreamDown bool // the registry is known to be unreachable
+	scope        neighbourScope
 }
 
 // NewVisibility returns a pending result for a check of who can download a repository. [Visibility.Resolve] completes

@@ -24,6 +24,8 @@ type Want struct {
 	partial    *transfers.PartialBlob // the data so far; nil for manifests, which are buffered in memory
 
 	failures     int                      // peers that stalled in a row; only the downloader uses these fields
+	slowHolders  int                      // neighbours with the whole blob that were slower than the registry
+	scope        neighbourScope           // which neighbours to ask
 	upstreamDown bool                     // the registry is unreachable
 	corruptPeers []peer.ID                // peers that definitely sent corrupt data
 	misled       []peer.ID                // peers that redirected to one of corruptPeers
@@ -150,6 +152,14 @@ func (w *Want) claimDownload() (first peer.ID) {
 		}
 	})
 	return first
+}
+
+// Withdraw undoes [Want.OpenFromNeighbour] if nothing from the chosen source was used. Neighbours are no longer told
+// that this node downloads the blob, and those that sent nothing are asked again.
+func (w *Want) Withdraw() {
+	w.failures = 0
+	w.resetSources()
+	w.update(func() { w.wantStatus, w.failedPeers = wantStatus{state: blobAbsent}, nil })
 }
 
 // onPeerSeek answers peer p, which wants the same blob and already has at bytes of it, with this node's download

@@ -84,11 +84,17 @@ func (w *Want) resetSources() {
 // SkipNeighbours makes the rest of the download bypass neighbours.
 func (w *Want) SkipNeighbours() { w.failures = maxNeighbourFailures }
 
+// AskAll gives slow and unresponsive neighbours one more chance. Call it when the registry cannot deliver.
+func (w *Want) AskAll() {
+	w.scope, w.failures, w.slowHolders = allNeighbours, 0, 0
+	w.update(func() { w.failedPeers = nil })
+}
+
 // candidates returns the neighbours to query for the blob.
 func (w *Want) candidates() []peer.ID {
-	all := w.site.neighbours()
+	all := w.site.neighbours(w.scope)
 	if w.visibility.current() == AudienceAuthenticated {
-		all = w.site.Members()
+		all = w.site.membersIn(w.scope)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -42,6 +42,9 @@ type NeighbourReader struct {
 	Peer peer.ID
 	Size int64 // size of the whole blob
 
+	isComplete bool    // Peer has the whole blob
+	minRate    float64 // bytes per second; Read returns errNeighbourSlow if Peer lags behind it; 0 for no limit
+
 	origin    peer.ID // Peer's claimed source; "" if Peer vouches for the data
 	want      *Want
 	conn      net.Conn
@@ -54,6 +57,7 @@ type NeighbourReader struct {
 // rateMeter measures the download rate from a neighbour.
 type rateMeter struct {
 	received int64         // total bytes received from the peer
+	blocked  time.Duration // total time spent waiting for the peer
 	waited   time.Duration // time spent waiting for the next minProgressBytes
 	due      int64         // value of received at which waited is reset
 
@@ -75,7 +79,12 @@ func (p *rateMeter) measure(now time.Time, over time.Duration) {
 func (p *NeighbourReader) Rate() int64 { return p.rate }
 
 // MarkSlow makes this node skip the sending peer for a while, because the registry is faster.
-func (p *NeighbourReader) MarkSlow() { p.want.site.health.skipFor(p.Peer, neighbourCooldown) }
+func (p *NeighbourReader) MarkSlow() {
+	p.want.site.health.skipFor(p.Peer, neighbourCooldown)
+	if p.isComplete {
+		p.want.slowHolders++
+	}
+}
 
 // openFirst tries the given neighbours, following redirects, until one serves the blob from offset at. It returns nil
 // if none does.
@@ -125,6 +134,9 @@ func isTimeout(err error) bool {
 func (w *Want) markStalled(p peer.ID) {
 	w.site.health.skipFor(p, neighbourCooldown)
 	w.failures++
+	if w.scope == allNeighbours { // which ignores the cooldown
+		w.markFailed([]peer.ID{p})
+	}
 }
 
 // openFrom requests the blob from p, starting at offset at. It returns a reader or redirect targets. p responds only
@@ -177,7 +189,7 @@ func (w *Want) request(c net.Conn, r *bufio.Reader, q downloadRequest) (download
 	return got, err
 }
 
-// Read reads the next bytes of the blob. It fails if the neighbour stalls.
+// Read reads the next bytes of the blob. It fails if the neighbour stalls, or lags behind minRate.
 func (p *NeighbourReader) Read(b []byte) (int, error) {
 	if p.remaining <= 0 {
 		return 0, io.EOF
@@ -185,17 +197,17 @@ func (p *NeighbourReader) Read(b []byte) (int, error) {
 	if p.failed != nil {
 		return 0, p.failed
 	}
-	began, patience := time.Now(), p.want.site.idleTimeout()
-	if p.origin != "" {
-		patience += relayGrace
-	}
-	if err := p.conn.SetReadDeadline(began.Add(patience - p.waited)); err != nil {
+	began := time.Now()
+	timeout, errTimeout := p.readTimeout()
+	if err := p.conn.SetReadDeadline(began.Add(timeout)); err != nil {
 		return 0, err
 	}
 	n, err := p.r.Read(b[:min(int64(len(b)), p.remaining)])
 	p.remaining -= int64(n)
 	p.received += int64(n)
-	p.waited += time.Since(began)
+	took := time.Since(began)
+	p.waited += took
+	p.blocked += took
 	if p.received >= p.due {
 		p.waited, p.due = 0, p.received+minProgressBytes
 	}
@@ -205,15 +217,33 @@ func (p *NeighbourReader) Read(b []byte) (int, error) {
 	}
 	switch {
 	case isTimeout(err):
-		err = errNeighbourStalled
+		err = errTimeout
 	case errors.Is(err, io.EOF):
 		err = io.ErrUnexpectedEOF
 	}
-	if p.received == 0 || errors.Is(err, errNeighbourStalled) {
+	if errors.Is(err, errNeighbourSlow) {
+		p.rate = max(1, int64(bytesPerSecond(p.received, p.blocked)))
+	} else if p.received == 0 || errors.Is(err, errNeighbourStalled) {
 		p.want.markStalled(p.Peer)
 	}
 	p.failed = err
 	return 0, err
+}
+
+// readTimeout returns how long the next read may block, and the error for exceeding that time.
+func (p *NeighbourReader) readTimeout() (time.Duration, error) {
+	site := p.want.site
+	idle := site.idleTimeout() - p.waited
+	if p.origin != "" {
+		idle += relayGrace
+	}
+	if p.minRate > 0 {
+		maxLag := site.cfg.AnswerWithin / 3
+		if left := transferTime(p.received, p.minRate) + maxLag - p.blocked; left < idle {
+			return left, errNeighbourSlow
+		}
+	}
+	return idle, errNeighbourStalled
 }
 
 // Close closes the stream to the neighbour.

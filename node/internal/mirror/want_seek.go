@@ -13,6 +13,8 @@ import (
 const (
 	// maxNeighbourFailures is how many neighbours in a row may stall before the download falls back to the registry.
 	maxNeighbourFailures = 2
+	// maxSlowHolders is how many neighbours with the whole blob may prove slow before the others are ignored.
+	maxSlowHolders = 2
 	// maxRounds limits how often OpenFromNeighbour queries all neighbours.
 	maxRounds = 8
 )
@@ -23,11 +25,11 @@ func (w *Want) OpenFromNeighbour(ctx context.Context, at int64) *NeighbourReader
 	for range maxRounds {
 		w.beginSeek(at)
 		if len(w.candidates()) == 0 || w.failures >= maxNeighbourFailures || ctx.Err() != nil ||
-			!w.visibility.mayQueryBlob(ctx, blobAccess{w.blob, w.partial == nil, w.upstreamDown}) {
+			!w.visibility.mayQueryBlob(ctx, blobAccess{w.blob, w.partial == nil, w.upstreamDown, w.scope}) {
 			break
 		}
 		neighbours := w.candidates()
-		from := w.seek(ctx, neighbours, at)
+		from, isComplete := w.seek(ctx, neighbours, at)
 		if len(from) == 0 {
 			first := w.claimDownload()
 			if first == "" {
@@ -36,6 +38,7 @@ func (w *Want) OpenFromNeighbour(ctx context.Context, at int64) *NeighbourReader
 			from = []peer.ID{first}
 		}
 		if part := w.openFirst(ctx, from, at); part != nil {
+			part.isComplete = isComplete && part.Peer == from[0]
 			return part
 		}
 	}
@@ -49,9 +52,9 @@ type seekResult struct {
 	seekResponse
 }
 
-// seek queries the given neighbours concurrently. It returns the first that has the blob, or else all that are
-// downloading it, in random order.
-func (w *Want) seek(ctx context.Context, neighbours []peer.ID, at int64) []peer.ID {
+// seek queries the given neighbours concurrently. It returns the first that has the complete blob, or else all that
+// are downloading it, in random order.
+func (w *Want) seek(ctx context.Context, neighbours []peer.ID, at int64) (from []peer.ID, isComplete bool) {
 	ctx, cancel := context.WithTimeout(ctx, w.site.cfg.AnswerWithin)
 	defer cancel()
 	question := peers.Encode(seekRequest{Digest: w.blob.Digest, Offset: at})
@@ -64,7 +67,9 @@ func (w *Want) seek(ctx context.Context, neighbours []peer.ID, at int64) []peer.
 		a := <-answers
 		switch a.State {
 		case blobComplete:
-			return []peer.ID{a.peer}
+			if w.slowHolders < maxSlowHolders {
+				return []peer.ID{a.peer}, true
+			}
 		case blobDownloading:
 			downloading = append(downloading, a.peer)
 		case blobSeeking:
@@ -72,7 +77,7 @@ func (w *Want) seek(ctx context.Context, neighbours []peer.ID, at int64) []peer.
 		}
 	}
 	rand.Shuffle(len(downloading), func(i, j int) { downloading[i], downloading[j] = downloading[j], downloading[i] })
-	return downloading
+	return downloading, false
 }
 
 // querySeek asks peer p whether it has a blob; question is the encoded seekRequest. After a timeout or an invalid

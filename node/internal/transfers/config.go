@@ -23,7 +23,7 @@ type PullConfig struct {
 	// Away and AwayMost are the initial and maximum backoff for an unreachable registry. Default 1 s and 30 s.
 	Away, AwayMost time.Duration
 	// SwarmBudget is how long to search for peers that have an upstream layer before downloading it from its registry.
-	// Default 200 ms.
+	// It is also their head start before their speed is compared with the registry's. Default 200 ms.
 	SwarmBudget time.Duration
 	// SwarmPatience is how long peers may send nothing before the rest of a layer is downloaded from its registry.
 	// Default 5 s.

@@ -1,0 +1,119 @@
+package mirror
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/internal/retry"
+)
+
+const (
+	// A trial ends when the registry has sent maxTrialSize bytes, or maxTrialTime after its first byte. That time is
+	// well below minIdleTimeout, because neighbours that wait for this node get no data during a trial.
+	maxTrialSize = 4 << 20
+	maxTrialTime = 1500 * time.Millisecond
+	// minTrialTime lets the registry's connection speed up. After it, a swarm that is twice as fast wins at once.
+	minTrialTime = 500 * time.Millisecond
+	// firstTrialPause is the time between the first two trials. It then doubles.
+	firstTrialPause = 4 * time.Second
+	// maxSwarmLag is how far a swarm that won a trial may fall behind the rate that the registry had in it.
+	maxSwarmLag = 500 * time.Millisecond
+)
+
+// A blobStream is an open download of a blob.
+type blobStream struct {
+	io.ReadCloser
+	neighbour peer.ID // the sender; "" for the registry
+	from      int64   // blob offset of the first byte
+	buffered  int64   // leading bytes that have arrived already
+}
+
+// readCloser reads from a wrapper of a stream, and closes the stream.
+type readCloser struct {
+	io.Reader
+	io.Closer
+}
+
+// A swarmRace compares a running swarm download with the registry. In each trial, it reads the start of the layer from
+// the registry into memory. If the registry wins, the download continues on the same stream, so the trial costs no
+// time.
+type swarmRace struct {
+	// swarmBytes returns how much of the layer the swarm has delivered.
+	swarmBytes func() int64
+	// open requests the whole layer and waits for its first byte. Among neighbours, only one node asks the registry.
+	// The others get that node's stream once the registry has won there.
+	open func(context.Context) (*blobStream, error)
+	// onLost is called after each trial that the registry lost or failed, with the number of bytes that it sent.
+	onLost func(wasted int64)
+}
+
+// run reports whether the swarm proved slower before ctx ended. winner, if not nil, is the stream that beat it, which
+// can be read until ctx ends.
+func (r swarmRace) run(ctx context.Context, headStart time.Duration) (winner *blobStream, beaten bool) {
+	retry.Sleep(ctx, headStart)
+	for pause := firstTrialPause; ctx.Err() == nil; pause *= 2 {
+		winner, rate := r.trial(ctx)
+		if winner != nil || r.fallsBehind(ctx, rate, pause) {
+			return winner, true
+		}
+	}
+	return nil, false
+}
+
+// trial returns a stream that is preferable to the swarm. If there is none, it returns the registry's rate in bytes per
+// second, which is 0 if the registry failed.
+func (r swarmRace) trial(ctx context.Context) (winner *blobStream, rate float64) {
+	s, err := r.open(ctx)
+	if err != nil {
+		r.onLost(0)
+		return nil, 0
+	}
+	if s.neighbour != "" {
+		return s, 0
+	}
+	var head bytes.Buffer
+	won, rate := r.compare(io.TeeReader(s, &head))
+	if s.buffered = int64(head.Len()); !won {
+		_ = s.Close() // read-only
+		r.onLost(s.buffered)
+		return nil, rate
+	}
+	s.ReadCloser = readCloser{io.MultiReader(&head, s.ReadCloser), s.ReadCloser}
+	return s, 0
+}
+
+// compare reads from the registry for the length of a trial, and reports whether it kept up with the swarm.
+func (r swarmRace) compare(registry io.Reader) (won bool, rate float64) {
+	began, before := time.Now(), r.swarmBytes()
+	buf := make([]byte, 64<<10)
+	for got := int64(0); ; {
+		n, err := registry.Read(buf)
+		if err != nil {
+			return err == io.EOF, 0
+		}
+		got += int64(n)
+		took, swarm := time.Since(began), r.swarmBytes()-before
+		if got >= maxTrialSize || took >= maxTrialTime || took >= minTrialTime && swarm > 2*got {
+			return got >= swarm, bytesPerSecond(got, took)
+		}
+	}
+}
+
+// fallsBehind watches the swarm for d, and reports whether it lags behind a source with the given rate.
+func (r swarmRace) fallsBehind(ctx context.Context, rate float64, d time.Duration) bool {
+	began, before := time.Now(), r.swarmBytes()
+	for time.Since(began) < d && retry.Sleep(ctx, maxSwarmLag/5) {
+		if float64(r.swarmBytes()-before) < rate*(time.Since(began)-maxSwarmLag).Seconds() {
+			return true
+		}
+	}
+	return false
+}
+
+func bytesPerSecond(n int64, took time.Duration) float64 {
+	return float64(n) / max(took, time.Microsecond).Seconds()
+}

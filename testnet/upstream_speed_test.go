@@ -1,0 +1,84 @@
+package main_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/exchange"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+)
+
+// A slow stranger who released a registry's image does not hold up its pull, and the site still takes one copy.
+func TestSlowStranger(t *testing.T) {
+	t.Parallel()
+	const size = 12 << 20
+	o := fixture.NewOrigin(t)
+	l := testnet.Image{Seed: 95, Layers: []int64{size}}.Lay(t)
+	o.Push(l, "1.0")
+	o.Throttle(8 << 20)
+	nodes := site(testnet.New(t, 4).Configure(func(i int, cfg *node.Config) {
+		cfg.Site.AnswerWithin, cfg.Pull.SwarmBudget = testnet.Patience, time.Second // on a busy machine
+		if i == 0 {
+			cfg.Site.Off, cfg.UploadLimit = true, 500_000
+		}
+	}))
+	pub, name := nodes.Node(0).PublishLayout("app:1.0", l), o.Host+"/org/app"
+	var pullers []fixture.Puller
+	for _, n := range nodes.Nodes()[1:] {
+		n.AwaitSearch("app", pub.Digest)
+		p := fixture.NewPuller(t, n)
+		p.Pull(name + ":1.0")
+		pullers = append(pullers, p)
+	}
+	var wg sync.WaitGroup
+	for _, p := range pullers {
+		wg.Go(func() { p.WantAllBlobs(name, l) })
+	}
+	wg.Wait()
+	if n := o.BytesSent(fixture.LargestBlob(l)); n < size/2 || n > size {
+		t.Errorf("the registry sent %d bytes of a layer of %d", n, size)
+	}
+	pullers[0].AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+		return strings.Contains(r.Why, "peers were too slow")
+	})
+}
+
+// A neighbour that was dropped for being slow is asked again when the registry cannot deliver.
+func TestSlowNeighbourIsTheLastResort(t *testing.T) {
+	t.Parallel()
+	faults := map[string]http.Handler{"fails": testnet.Status(http.StatusBadGateway), "hangs": testnet.Silence}
+	for fault, handler := range faults {
+		t.Run(fault, func(t *testing.T) {
+			t.Parallel()
+			const size = 2 << 20
+			o := fixture.NewOrigin(t)
+			l := testnet.Image{Seed: 96, Layers: []int64{size}}.Lay(t)
+			o.Push(l, "1.0")
+			nodes := site(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 400_000 }))
+			name, layer := o.Host+"/org/app", o.BlobPath(fixture.LargestBlob(l))
+			holder, p := fixture.NewPuller(t, nodes.Node(0)), fixture.NewPuller(t, nodes.Node(1))
+			holder.Pull(name + ":1.0")
+			holder.WantAllBlobs(name, l)
+			o.Set(func() { // the registry wins the comparison, but does not send the rest
+				o.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
+					isRest := r.URL.Path == layer && strings.HasSuffix(r.Header.Get("Range"), fmt.Sprint(size-1))
+					if isRest {
+						handler.ServeHTTP(w, r)
+					}
+					return isRest
+				}
+			})
+			p.Pull(name + ":1.0")
+			p.WantAllBlobs(name, l)
+			p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+				return strings.Contains(r.Why, "the registry failed")
+			})
+		})
+	}
+}

@@ -44,6 +44,7 @@ import (
 	"github.com/blevesearch/bleve/v2"
 	"github.com/blevesearch/bleve/v2/index/scorch"
 
+	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -91,7 +92,7 @@ func Open(dir string, log *slog.Logger) (*Index, error) {
 	if dir == "" {
 		return Create("", log)
 	}
-	if names, err := os.ReadDir(dir); errors.Is(err, os.ErrNotExist) || err == nil && len(names) == 0 {
+	if names, err := dirtree.List(dir); err == nil && len(names) == 0 {
 		return Create(dir, log)
 	} else if err != nil {
 		return nil, fmt.Errorf("opening index: %w", err)
@@ -129,9 +130,19 @@ func bleveConfig() map[string]any {
 	return map[string]any{"bolt_timeout": "1s", "unsafe_batch": true}
 }
 
+// removeIndex deletes the index in dir. If dir is a link or a mount point, it stays, and so do other people's files
+// in it.
+func removeIndex(dir string) error {
+	info, err := os.Stat(dir)
+	if err != nil || !info.IsDir() || !dirtree.IsLink(dir) && !dirtree.OnDifferentMounts(filepath.Dir(dir), dir) {
+		return dirtree.Remove(dir)
+	}
+	return errors.Join(os.RemoveAll(filepath.Join(dir, "index_meta.json")), dirtree.Remove(filepath.Join(dir, "store")))
+}
+
 func (index *Index) create() error {
 	if index.dir != "" {
-		if err := os.RemoveAll(index.dir); err != nil {
+		if err := removeIndex(index.dir); err != nil {
 			return err
 		}
 	}

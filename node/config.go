@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/internal/authorkeys"
+	"github.com/dockchains/dockchain/node/internal/datadir"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/news"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -365,5 +366,6 @@ func (c Config) dhtNodes() string          { return filepath.Join(c.Home, "mainl
 func (c Config) tokenPath() string         { return filepath.Join(c.Home, "api.token") }
 func (c Config) socketPath() string        { return SocketPath(c.Home) }
 
-// SocketPath returns the path of the API socket in the data directory home.
-func SocketPath(home string) string { return filepath.Join(home, "api.sock") }
+// SocketPath returns the path of the API socket of the data directory home. The socket is in home, unless a node runs
+// there on a file system without sockets.
+func SocketPath(home string) string { return datadir.SocketPath(home) }

@@ -16,7 +16,7 @@ func (b backend) Images(ctx context.Context, req retention.ImagesRequest) (reten
 		return here, err
 	}
 	home := b.node.cfg.Home
-	staging, content := filepath.Join(home, "staging"), filepath.Join(home, "blobs")
+	staging, content := b.node.blobs.StagingDir(), filepath.Join(home, "blobs")
 	unfinished, err := blobs.SizeOf(staging, func(string) bool { return false })
 	if err != nil {
 		return here, fmt.Errorf("measuring unfinished downloads: %w", err)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/datadir"
@@ -22,12 +23,12 @@ import (
 
 // IsNew reports whether a data directory belongs to no network yet.
 func IsNew(home string) bool {
-	for _, name := range []string{"network", invitationFile, "db", datadir.RestoringDir} {
+	for _, name := range []string{"network", invitationFile, datadir.RestoringDir} {
 		if _, err := os.Stat(filepath.Join(home, name)); !errors.Is(err, fs.ErrNotExist) {
 			return false
 		}
 	}
-	return true
+	return dirtree.IsEmpty(filepath.Join(home, "db")) // it may be an empty volume
 }
 
 // isInvitation reports whether s is an invitation, or a fragment of one with secrets, rather than a file name.

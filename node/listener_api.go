@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/datadir"
 	"github.com/dockchains/dockchain/node/internal/listeners"
 )
 
@@ -12,7 +13,7 @@ func (n *Node) openAPI() (err error) {
 	if n.token, err = listeners.LoadOrCreateToken(n.cfg.tokenPath()); err != nil {
 		return fmt.Errorf("reading the API token: %w", err)
 	}
-	if n.apiSocket, err = api.ListenSocket(n.cfg.socketPath()); err != nil {
+	if n.apiSocket, err = datadir.ListenSocket(n.cfg.Home, api.ListenSocket); err != nil {
 		return fmt.Errorf("listening for commands: %w", err)
 	}
 	n.onClose(n.apiSocket.Close)

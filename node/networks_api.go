@@ -12,9 +12,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/datadir"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/members"
 )
@@ -215,12 +217,14 @@ func (all networksAPI) checkName(ctx context.Context, name string) error {
 
 func (all networksAPI) add(ctx context.Context, i members.Invitation, localName string) (_ *Node, err error) {
 	home := FurtherHome(all.primary.cfg.Home, localName)
-	if err := os.RemoveAll(home); err != nil { // leftovers of an interrupted add or removal
-		return nil, err
+	if !dirtree.IsEmpty(home) { // leftovers of an interrupted add or removal
+		if err := dirtree.Remove(home); err != nil {
+			return nil, err
+		}
 	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, all.closeNetwork(localName), os.RemoveAll(home))
+			err = errors.Join(err, all.closeNetwork(localName), datadir.Remove(home))
 			all.forget(localName)
 		}
 	}()
@@ -305,7 +309,7 @@ func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Lef
 			return out, err
 		}
 		all.forget(name)
-		return out, os.RemoveAll(home)
+		return out, datadir.Remove(home)
 	}
 }
 

@@ -164,6 +164,7 @@ func open(cfg Config, log *slog.Logger, online bool, primary *Node) (_ *Node, er
 			return nil, err
 		}
 	}
+	n.warnOfExposedSecrets()
 	if err := n.joinInvited(ctx, invitation); err != nil {
 		return nil, err
 	}
@@ -186,11 +187,15 @@ func (n *Node) openData() (err error) {
 	if err := os.MkdirAll(n.cfg.Home, 0o700); err != nil {
 		return fmt.Errorf("making the data directory: %w", err)
 	}
+	if err := datadir.CheckLinks(n.cfg.Home); err != nil {
+		return err
+	}
 	last := lastWritten(filepath.Join(n.cfg.dbDir(), "records"))
 	if n.store, err = store.Open(n.cfg.dbDir(), n.log); err != nil {
 		return fmt.Errorf("opening the database: %w", err)
 	}
 	n.onClose(n.store.Close)
+	n.protectSecrets()
 	if err := n.markPrivate(); err != nil {
 		return err
 	}

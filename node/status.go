@@ -32,7 +32,7 @@ func (b backend) Status(ctx context.Context) (views.Status, error) {
 	s.JournalEndpoints = b.node.journalEndpoints()
 	s.JournalCopiedTo, s.JournalCopies = b.node.services.StatusReader.JournalCopies(b.node.journal.Size())
 	if s.Storage != nil {
-		s.Storage.Fault = b.node.disk.Fault(b.node.cfg.Home)
+		s.Storage.Fault = b.node.diskFault()
 	}
 	if b.node.host != nil {
 		s.Joined = string(b.node.host.CameBy())

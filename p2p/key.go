@@ -14,6 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/crypto"
 
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/filemode"
 )
 
 const maxKeyFile = 4096
@@ -21,7 +22,8 @@ const maxKeyFile = 4096
 // LoadOrCreateKey returns the Ed25519 identity kept in a file, and creates it
 // (mode 0600) when there is none. The file is PEM with a PKCS #8 key (RFC 5208,
 // RFC 8410), as `openssl genpkey -algorithm ed25519` writes it. A file that
-// others may read is refused. The file appears whole or not at all.
+// others may read is refused, unless this user cannot change that, as on exFAT.
+// The file appears whole or not at all.
 func LoadOrCreateKey(path string) (crypto.PrivKey, error) {
 	key, err := loadKey(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -41,7 +43,7 @@ func loadKey(path string) (crypto.PrivKey, error) {
 	if err != nil {
 		return nil, err
 	}
-	if info.Mode().Perm()&0o077 != 0 {
+	if !filemode.IsPrivate(info.Mode()) && filemode.CanMakePrivate(path) {
 		return nil, fmt.Errorf("%w: mode is %o, want 600", ErrKeyMode, info.Mode().Perm())
 	}
 	if info.Size() > maxKeyFile {
@@ -85,7 +87,7 @@ func createKey(path string) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, os.Remove(f.Name())) }()
+	defer func() { err = errors.Join(err, os.RemoveAll(f.Name())) }()
 	err = pem.Encode(f, &pem.Block{Type: "PRIVATE KEY", Bytes: der})
 	if err == nil {
 		err = f.Sync()
@@ -93,8 +95,20 @@ func createKey(path string) (err error) {
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	if err := os.Link(f.Name(), path); err != nil { // unlike a rename it never replaces
+	if err := linkOrRename(f.Name(), path); err != nil {
 		return err
 	}
 	return durable.SyncDir(filepath.Dir(path))
+}
+
+// linkOrRename gives the file from the name to, or returns fs.ErrExist if that name is taken. It is atomic only on
+// file systems that have hard links.
+func linkOrRename(from, to string) error {
+	if err := os.Link(from, to); err == nil {
+		return nil
+	}
+	if _, err := os.Lstat(to); err == nil {
+		return fs.ErrExist
+	}
+	return os.Rename(from, to)
 }

@@ -163,7 +163,7 @@ var groups = []struct {
 	}},
 	{"Network", []rule{
 		{"p2p", 0, "libp2p host, DHT, gossip, direct protocol; moves opaque bytes", `
-			p2p/lan p2p/mdns`},
+			p2p/lan p2p/mdns p2p/reach`},
 		{"p2p/swarm", 0, "BitTorrent behind a few functions", `
 			p2p/lan p2p/lanes p2p/press p2p/reach p2p/swarm/metainfo`},
 		{"p2p/swarm/metainfo", 0, "info dicts, infohashes, magnet links, .torrent files; pure", `
@@ -214,6 +214,8 @@ var groups = []struct {
 		{"internal/retry", 0, "exponential backoff, and a sleep that a context can cancel", ""},
 		{"internal/congestion", 0, "chooses TCP's congestion control by the distance of the peer", ""},
 		{"internal/durable", 0, "replaces whole files so that they survive a power cut", ""},
+		{"internal/dirtree", 0, "walks and clears directories whose folders may be on other disks", ""},
+		{"internal/filemode", 0, "file permissions, also on file systems that have none", ""},
 		{"internal/diskspace", 0, "the size and free space of a file system", ""},
 		{"internal/units", 0, "formats sizes and durations", ""},
 		{"internal/lazyregexp", 0, "regular expressions, compiled at their first use", ""},

@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"github.com/dockchains/dockchain/internal/filemode"
 )
 
 // Write atomically creates or replaces the file at path, and syncs it to disk.
@@ -25,7 +27,7 @@ func WriteFunc(path string, mode fs.FileMode, write func(io.Writer) error) error
 	if err != nil {
 		return err
 	}
-	err = errors.Join(write(out), out.Chmod(mode), Sync(out), out.Close())
+	err = errors.Join(write(out), filemode.TrySet(out, mode), Sync(out), out.Close())
 	if err == nil {
 		err = os.Rename(out.Name(), path)
 	}

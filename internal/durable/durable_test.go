@@ -69,6 +69,7 @@ func TestWhatCannotBeSynced(t *testing.T) {
 var losable = []string{
 	"cmd/dockchain/cmd_quickstart_image.go",    // an image that is made for each try
 	"cmd/dockchain/cmd_run.go",                 // the ready file, which a new start writes anew
+	"internal/dirtree/mount_unix.go",           // a probe that renames nothing
 	"node/blobs/damage.go",                     // the damage is found again
 	"node/internal/images/chunk_list_store.go", // lists that are made again
 	"node/journal/tally/persistence.go",        // counted again from the journal

@@ -21,10 +21,10 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// Unpack restores a backup archive into the empty directory dir, and syncs it to disk. After an error, dir is
+// Unpack restores a backup archive into dir, which must hold no files, and syncs it to disk. After an error, dir is
 // unusable.
 func Unpack(ctx context.Context, r io.Reader, dir string, log *slog.Logger) (Summary, error) {
-	if err := os.Mkdir(filepath.Join(dir, authorDir), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Join(dir, authorDir), 0o700); err != nil {
 		return Summary{}, err
 	}
 	d := &dirSink{ctx: ctx, dir: dir, log: log}

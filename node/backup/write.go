@@ -121,7 +121,7 @@ func (a *archiveWriter) files() (map[string][]byte, error) {
 			return nil, err
 		}
 		for _, e := range entries {
-			if name := dir + e.Name(); e.Type().IsRegular() && isFile(name) {
+			if name := dir + e.Name(); isFile(name) && isRegular(filepath.Join(a.Home, name)) {
 				from[name] = filepath.Join(a.Home, name)
 			}
 		}
@@ -138,6 +138,12 @@ func (a *archiveWriter) files() (map[string][]byte, error) {
 		files[name] = b
 	}
 	return files, nil
+}
+
+// isRegular reports whether path is a regular file, or a link to one.
+func isRegular(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
 }
 
 // plainFiles are the top-level files of the data directory that are backed up verbatim.

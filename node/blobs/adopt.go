@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/filemode"
 )
 
 // Partial returns the path for a partial download of d, or "" if d is invalid. The caller creates the file, fills it
@@ -108,7 +110,7 @@ func (s *Store) commitFile(path string, d digest.Digest) (err error) {
 	if err := s.commit(path, d); err != nil {
 		return err
 	}
-	if err := f.Chmod(blobMode); err != nil {
+	if err := filemode.TrySet(f, blobMode); err != nil {
 		return fmt.Errorf("making read-only: %w", noSpace(err))
 	}
 	return nil

@@ -131,7 +131,11 @@ func (s *Store) setAside(d digest.Digest, damaged *os.File) (moved bool, err err
 	if exists(s.Partial(d)) || damaged.Chmod(0o600) != nil {
 		return true, s.moveOut(d) // a download is under way, or none could write to this file
 	}
-	if err := s.withAccounting(d, func() error { return s.files.Rename(s.Path(d), s.Partial(d)) }); err != nil {
+	err = s.withAccounting(d, func() error { return s.files.Rename(s.Path(d), s.Partial(d)) })
+	if errors.Is(err, syscall.EXDEV) {
+		return true, s.moveOut(d)
+	}
+	if err != nil {
 		return false, err
 	}
 	if s.reserved[d] == nil {

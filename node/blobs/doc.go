@@ -9,6 +9,9 @@
 // DIR/blobs has the structure of the blobs directory of an OCI image layout
 // (https://github.com/opencontainers/image-spec, image-layout.md).
 //
+// Any of these directories may be on another disk. If DIR/staging is not on the disk of DIR/blobs/sha256, the store
+// uses DIR/blobs/.staging or DIR/blobs/sha256/.staging instead.
+//
 // Blobs appear atomically. The bytes are hashed while they are written to staging. If the digest matches, the file is
 // synced and renamed into place, and its directory is synced. A crash leaves either no blob or a complete one, and at
 // most a file in staging. Open removes torn writes and keeps partial downloads. Once a call has succeeded, the blob

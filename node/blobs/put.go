@@ -9,8 +9,11 @@ import (
 	"io/fs"
 	"math"
 	"path/filepath"
+	"syscall"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/filemode"
 )
 
 // blobMode makes complete blobs read-only.
@@ -107,7 +110,7 @@ func fill(
 
 // finish makes a file read-only and its content durable.
 func finish(f file) error {
-	if err := f.Chmod(blobMode); err != nil {
+	if err := filemode.TrySet(f, blobMode); err != nil {
 		return fmt.Errorf("making read-only: %w", noSpace(err))
 	}
 	if err := f.Sync(); err != nil {
@@ -118,7 +121,11 @@ func finish(f file) error {
 
 // commit atomically renames a finished file into place, and syncs the directory.
 func (s *Store) commit(path string, d digest.Digest) error {
-	if err := s.moveIn(path, d); err != nil {
+	err := s.moveIn(path, d)
+	if errors.Is(err, syscall.EXDEV) {
+		err = s.copyIn(path, d)
+	}
+	if err != nil {
 		return fmt.Errorf("moving into place: %w", noSpace(err))
 	}
 	return s.syncName(d)

@@ -56,7 +56,7 @@ func (u Usage) Used() int64 { return u.Bytes + u.Staged }
 
 // Usage returns the store's disk usage, its limits and the free space.
 func (s *Store) Usage() Usage {
-	space, _ := diskspace.Of(s.dir) // zero if unknown
+	space, _ := diskspace.Of(s.putDir()) // zero if unknown
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return Usage{
@@ -220,7 +220,7 @@ func (s *Store) checkSpace(more, disk int64) error {
 		}
 	}
 	if s.limits.KeepFree > 0 && disk > 0 {
-		space, err := diskspace.Of(s.dir)
+		space, err := diskspace.Of(s.putDir())
 		free := int64(space.Free)
 		if over := disk + s.limits.KeepFree - free; err == nil && over > 0 {
 			return &fullError{fmt.Errorf("%w: %d more bytes are needed; %d are free, and %d of them must stay free",

@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/dirtree"
 )
 
 var algorithms = []digest.Algorithm{digest.SHA256, digest.SHA512}
@@ -23,9 +24,10 @@ type Store struct {
 	monitor  Monitor
 	verified *cache.LRU[digest.Digest, verification]
 
-	dir    string
-	files  fileSystem
-	hashes Hashes
+	dir     string
+	staging string // see StagingDir
+	files   fileSystem
+	hashes  Hashes
 	usage
 }
 
@@ -39,6 +41,7 @@ func Open(dir string) (*Store, error) {
 func storeAt(dir string, fsys fileSystem) *Store {
 	return &Store{
 		dir:      dir,
+		staging:  filepath.Join(dir, "staging"),
 		files:    fsys,
 		hashes:   digestsOnly{},
 		monitor:  noMonitor{},
@@ -52,11 +55,12 @@ func open(dir string, fsys fileSystem) (*Store, error) {
 		return nil, fmt.Errorf("opening blobs: %w", err)
 	}
 	s := storeAt(dir, fsys)
-	for _, sub := range []string{"", "blobs", "blobs/sha256", "blobs/sha512", "staging", "staging/put", "staging/fetch", "staging/upload"} {
-		path := filepath.Join(dir, filepath.FromSlash(sub))
-		if err := makeDir(fsys, filepath.Dir(path), path); err != nil {
-			return nil, fmt.Errorf("opening blobs: %w", noSpace(err))
-		}
+	err = s.makeDirs(dir, filepath.Join(dir, "blobs"), s.blobDir(digest.SHA256), s.blobDir(digest.SHA512))
+	if err != nil {
+		return nil, fmt.Errorf("opening blobs: %w", err)
+	}
+	if err := s.openStaging(); err != nil {
+		return nil, fmt.Errorf("opening blobs: %w", err)
 	}
 	if err := s.clean(); err != nil {
 		return nil, fmt.Errorf("opening blobs: removing torn writes: %w", err)
@@ -70,6 +74,11 @@ func open(dir string, fsys fileSystem) (*Store, error) {
 // clean removes the leftovers of interrupted Put and Ingest calls, and partial downloads of blobs that are already
 // stored.
 func (s *Store) clean() error {
+	for _, alg := range algorithms {
+		if err := dirtree.Clear(s.copyDir(alg)); err != nil {
+			return err
+		}
+	}
 	torn, err := os.ReadDir(s.putDir())
 	if err != nil {
 		return err
@@ -99,10 +108,6 @@ func (s *Store) clean() error {
 func partialDigest(name string) digest.Digest {
 	return digest.Digest(strings.Replace(name, "-", ":", 1))
 }
-
-func (s *Store) putDir() string    { return filepath.Join(s.dir, "staging", "put") }
-func (s *Store) fetchDir() string  { return filepath.Join(s.dir, "staging", "fetch") }
-func (s *Store) uploadDir() string { return filepath.Join(s.dir, "staging", "upload") }
 
 // Path returns the path of a blob, which need not exist, or "" if d is invalid. Do not modify the file: it was
 // verified and is being served.
@@ -168,7 +173,7 @@ func (s *Store) Delete(d digest.Digest) error {
 // or removed concurrently may or may not be seen. Other files are skipped.
 func (s *Store) Walk(fn func(d digest.Digest, size int64) error) error {
 	for _, alg := range algorithms {
-		entries, err := os.ReadDir(filepath.Join(s.dir, "blobs", alg.String()))
+		entries, err := os.ReadDir(s.blobDir(alg))
 		if err != nil {
 			return fmt.Errorf("listing blobs: %w", err)
 		}

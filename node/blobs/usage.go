@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/dirtree"
 )
 
 // usage tracks the store's size and which blobs are in use. An unreferenced blob may be about to be referenced: a
@@ -336,12 +338,12 @@ func (s *Store) eachPartial(fn func(d digest.Digest, info fs.FileInfo) error) er
 	return nil
 }
 
-// SizeOf returns the disk usage of the files below dir, except in directories for which skip returns true. Files
-// deleted concurrently are ignored.
+// SizeOf returns the disk usage of the files below dir, except in directories for which skip returns true. It follows
+// links, and ignores files that it may not read or that are deleted concurrently.
 func SizeOf(dir string, skip func(path string) bool) (sum int64, err error) {
-	err = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+	err = dirtree.Walk(dir, func(path string, e fs.DirEntry, err error) error {
 		switch {
-		case errors.Is(err, fs.ErrNotExist):
+		case errors.Is(err, fs.ErrPermission):
 			return nil
 		case err != nil:
 			return err
@@ -351,9 +353,6 @@ func SizeOf(dir string, skip func(path string) bool) (sum int64, err error) {
 			return nil
 		}
 		info, err := e.Info()
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
 		if err == nil {
 			sum += onDisk(info)
 		}

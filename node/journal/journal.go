@@ -142,7 +142,7 @@ func selectJournal(dir string, noted uint64) (uint64, error) {
 	var at time.Time
 	for _, e := range entries {
 		n, err := ParseNumber(e.Name())
-		if err != nil || !e.IsDir() {
+		if err != nil || e.Type().IsRegular() { // the directory may be a link
 			continue
 		}
 		if n == noted {

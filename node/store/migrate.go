@@ -10,6 +10,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
+	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
 )
 
@@ -143,7 +144,7 @@ func (s *Store) backupDB(format int) error {
 
 // copyDatabase copies a database directory, except for the lock file and the file that reserves disk space.
 func copyDatabase(from, to string) error {
-	err := filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
+	err := dirtree.Walk(from, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -153,7 +154,7 @@ func copyDatabase(from, to string) error {
 			return err
 		case d.IsDir():
 			return os.Mkdir(filepath.Join(to, rel), 0o700)
-		case !d.Type().IsRegular(), rel == "lock", rel == "reserve":
+		case !d.Type().IsRegular(), rel == "lock", d.Name() == "reserve":
 			return nil
 		}
 		return copyFile(path, filepath.Join(to, rel))

@@ -22,6 +22,7 @@ import (
 // allocated before Badger writes.
 type diskReserve struct {
 	dir   string
+	split bool       // the records are on another disk than dir
 	tight bool       // space was low when the database was opened
 	mu    sync.Mutex // held while a write uses the reserve
 }
@@ -38,12 +39,20 @@ const (
 	slackBytes = 64 << 10
 )
 
-func (d *diskReserve) path() string    { return filepath.Join(d.dir, "reserve") }
+// spaceDir returns an existing directory on the disk that holds the records.
+func (d *diskReserve) spaceDir() string {
+	if d.split {
+		return d.records()
+	}
+	return d.dir
+}
+
+func (d *diskReserve) path() string    { return filepath.Join(d.spaceDir(), "reserve") }
 func (d *diskReserve) records() string { return filepath.Join(d.dir, "records") }
 
 // freeBytes returns the free space of the file system, and whether it could be determined.
 func (d *diskReserve) freeBytes() (free int64, known bool) {
-	space, err := diskspace.Of(d.dir)
+	space, err := diskspace.Of(d.spaceDir())
 	return int64(space.Free), err == nil
 }
 
@@ -174,7 +183,7 @@ func (d *diskReserve) preallocManifest() {
 
 // grow extends the reserve file as far toward its full size as possible. The caller holds mu.
 func (d *diskReserve) grow() error {
-	space, err := diskspace.Of(d.dir)
+	space, err := diskspace.Of(d.spaceDir())
 	kept, want := d.size(), min(int64(space.Size)/16, maxReserve)
 	if err != nil || kept >= want {
 		return nil

@@ -44,7 +44,7 @@ func (s *Store) closeDB() error {
 
 // checkWritable returns an error if a file cannot be created and written in the directory.
 func (d *diskReserve) checkWritable() error {
-	f, err := os.CreateTemp(d.dir, ".room-*")
+	f, err := os.CreateTemp(d.spaceDir(), ".room-*")
 	if err != nil {
 		return err
 	}

@@ -23,10 +23,13 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"sync"
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
+
+	"github.com/dockchains/dockchain/internal/dirtree"
 )
 
 // Errors of the store, other than I/O errors.
@@ -95,7 +98,8 @@ func openAs(dir string, log *slog.Logger, l schema) (_ *Store, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("making data directory: %w", err)
 	}
-	s := &Store{disk: diskReserve{dir: dir}, log: log}
+	split := dirtree.OnDifferentMounts(dir, filepath.Join(dir, "records"))
+	s := &Store{disk: diskReserve{dir: dir, split: split}, log: log}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.Close())

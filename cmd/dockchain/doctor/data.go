@@ -13,10 +13,13 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filemode"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -30,7 +33,8 @@ const (
 
 // ReadOnlyFix is the suggested fix for a data directory on a read-only file system.
 const ReadOnlyFix = "check with sudo dmesg whether the disk has errors: if so, save its data first; " +
-	"if not, use sudo mount -o remount,rw. In a container, put the data on a volume"
+	"if not, use sudo mount -o remount,rw. In a container, put the data on a volume. " +
+	"For the system service, list folders on other disks in ReadWritePaths="
 
 // checkData checks that the data directory exists and is writable.
 func checkData(_ context.Context, p *Patient) []Line {
@@ -85,6 +89,7 @@ func readOnly(err error) []Line {
 const freeSpaceFix = "free disk space: dockchain gc removes unneeded files, " +
 	"and more after dockchain repo rm or dockchain unpin; or move the directory and choose it with --home DIR"
 
+// checkDisk checks the free space of the data directory, and of each of its folders that is on another disk.
 func checkDisk(_ context.Context, p *Patient) []Line {
 	dir := p.Home
 	for dir != filepath.Dir(dir) {
@@ -93,6 +98,22 @@ func checkDisk(_ context.Context, p *Patient) []Line {
 		}
 		dir = filepath.Dir(dir)
 	}
+	lines := checkSpace(p, dir, "")
+	checked := []string{dir}
+	folders, _ := fs.Glob(os.DirFS(p.Home), "*") // the pattern is well-formed
+	for _, name := range append(folders, "blobs/sha256", "db/records") {
+		folder := filepath.Join(p.Home, name)
+		sameDisk := func(other string) bool { return !dirtree.OnDifferentMounts(folder, other) }
+		if info, err := os.Stat(folder); err == nil && info.IsDir() && !slices.ContainsFunc(checked, sameDisk) {
+			lines = append(lines, checkSpace(p, folder, " for "+name+"/")...)
+			checked = append(checked, folder)
+		}
+	}
+	return lines
+}
+
+// checkSpace checks the free space on the disk of dir. If there is enough, the line ends in suffix.
+func checkSpace(p *Patient, dir, suffix string) []Line {
 	bytes, files, err := p.Room(dir)
 	switch {
 	case err != nil:
@@ -104,7 +125,7 @@ func checkDisk(_ context.Context, p *Patient) []Line {
 	case bytes < lowDiskBytes:
 		return warn("disk", fmt.Sprintf("the disk is nearly full: %d MB are free", bytes>>20), "the disk of "+dir, freeSpaceFix)
 	}
-	return ok("disk", fmt.Sprintf("%d GB are free", bytes>>30))
+	return ok("disk", fmt.Sprintf("%d GB are free%s", bytes>>30, suffix))
 }
 
 // checkStore checks that the database can be opened and read.
@@ -159,7 +180,9 @@ func checkBlobs(ctx context.Context, p *Patient) []Line {
 			return fail("blobs", "cannot list the files of images", err.Error(), "chmod -R u+rX "+filepath.Join(p.Home, "blobs"))
 		}
 		for _, e := range entries {
-			paths = append(paths, filepath.Join(p.Home, "blobs", algorithm, e.Name()))
+			if !e.IsDir() {
+				paths = append(paths, filepath.Join(p.Home, "blobs", algorithm, e.Name()))
+			}
 		}
 	}
 	if len(paths) == 0 {
@@ -222,6 +245,7 @@ func checkKeys(_ context.Context, p *Patient) []Line {
 		return nil
 	}
 	var lines []Line
+	var unfixable []string
 	look := func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
@@ -230,17 +254,26 @@ func checkKeys(_ context.Context, p *Patient) []Line {
 		if err != nil {
 			return err
 		}
-		if info.Mode().Perm()&0o077 != 0 {
+		switch {
+		case filemode.IsPrivate(info.Mode()):
+		case !filemode.CanMakePrivate(path):
+			unfixable = append(unfixable, path)
+		default:
 			lines = append(lines, fail("keys", "other users can read a secret",
 				fmt.Sprintf("%s has mode %04o", path, info.Mode().Perm()), "chmod 600 "+path)...)
 		}
 		return nil
 	}
 	for _, name := range []string{"author", "peer.key", "witness.key", "api.token"} {
-		err := filepath.WalkDir(filepath.Join(p.Home, name), look)
+		err := dirtree.Walk(filepath.Join(p.Home, name), look)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			lines = append(lines, fail("keys", "cannot read the keys", err.Error(), "ls -lR "+filepath.Join(p.Home, name))...)
 		}
+	}
+	if unfixable != nil {
+		lines = append(lines, warn("keys", "other users can read secrets, and chmod cannot change that",
+			strings.Join(unfixable, ", "),
+			"make the node's user their owner; on exFAT, mount the disk with -o uid=$(id -u),umask=077")...)
 	}
 	if lines != nil {
 		return lines

@@ -22,6 +22,9 @@ func NotYours(home string) (path string) {
 		return path
 	}
 	_ = filepath.WalkDir(home, func(at string, d fs.DirEntry, err error) error {
+		if err == nil && d.Name() == "lost+found" { // belongs to root on any mounted disk
+			return fs.SkipDir
+		}
 		if err == nil && d.IsDir() && filepath.Dir(at) == home && (d.Name() == "blobs" || d.Name() == "staging") {
 			return fs.SkipDir
 		}

@@ -9,6 +9,7 @@ import (
 	"os"
 
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/filemode"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -25,7 +26,8 @@ func LoadOrCreateKey(path string) (ledger.Key, error) {
 	return createKey(path)
 }
 
-// loadKey reads the private key at path, if it exists. It refuses a file that other users can access.
+// loadKey reads the private key at path, if it exists. It refuses a file that other users can access, unless this
+// user cannot change that, as on exFAT. The node warns about such files when it starts.
 func loadKey(path string) (key ledger.Key, found bool, err error) {
 	b, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -38,13 +40,17 @@ func loadKey(path string) (key ledger.Key, found bool, err error) {
 	if err != nil {
 		return key, false, err
 	}
-	if info.Mode().Perm()&0o077 != 0 {
-		return key, false, fmt.Errorf("key %s can be read by others: run chmod 600 on it", path)
+	if !filemode.IsPrivate(info.Mode()) && filemode.CanMakePrivate(path) {
+		return key, false, exposedKeyError(path)
 	}
 	if key, err = readKey(b); err != nil {
 		return key, false, fmt.Errorf("reading key %s: %w", path, err)
 	}
 	return key, true, nil
+}
+
+func exposedKeyError(path string) error {
+	return fmt.Errorf("key %s can be read by others: run chmod 600 on it", path)
 }
 
 func readKey(b []byte) (ledger.Key, error) {
@@ -73,6 +79,9 @@ func createKey(path string) (ledger.Key, error) {
 
 // loadExistingKey reads the private key at path. It fails if the file is missing or other users can access it.
 func loadExistingKey(path string) (ledger.Key, error) {
+	if info, err := os.Stat(path); err == nil && !info.IsDir() && !filemode.IsPrivate(info.Mode()) {
+		return ledger.Key{}, exposedKeyError(path)
+	}
 	key, found, err := loadKey(path)
 	if err == nil && !found {
 		err = fmt.Errorf("%w: %s", fs.ErrNotExist, path)

@@ -2,4 +2,6 @@
 
 package datadir
 
-func chownLike(string, string) error { return nil }
+import "io/fs"
+
+func ownerOf(fs.FileInfo) (user, group int) { return 0, 0 }

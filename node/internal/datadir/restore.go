@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/node/backup"
 	"github.com/dockchains/dockchain/node/internal/authorkeys"
@@ -25,6 +26,9 @@ var (
 // RestoringDir is the subdirectory of a data directory into which a backup is unpacked. While it exists, the restore
 // is unfinished, and the other files in the data directory came from the backup and are not in use. Unpacking there
 // works even if the data directory is a mount point or has a read-only parent.
+//
+// Empty folders that the data directory has beforehand may be on other disks. RestoringDir has a link to each, so
+// that their files are unpacked in place.
 const RestoringDir = ".restoring"
 
 // CheckComplete returns [ErrHalfRestored] if a restore into home has not finished.
@@ -35,17 +39,17 @@ func CheckComplete(home string) error {
 	return nil
 }
 
-// MayRestore returns [ErrHasData] if home holds anything but an interrupted restore.
+// MayRestore returns [ErrHasData] if home holds anything but empty folders or an interrupted restore.
 func MayRestore(home string) error {
 	if CheckComplete(home) != nil {
 		return nil
 	}
-	entries, err := os.ReadDir(home)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+	if err := CheckLinks(home); err != nil {
+		return err
 	}
+	entries, err := dirtree.List(home)
 	for _, e := range entries {
-		if e.Name() != "lost+found" { // home may be the root of a file system
+		if !isFolder(e.Name()) || !dirtree.IsEmpty(filepath.Join(home, e.Name())) {
 			return fmt.Errorf("%w: %s", ErrHasData, home)
 		}
 	}
@@ -67,6 +71,9 @@ func Restore(
 	if err := clearRestored(home); err != nil {
 		return backup.Summary{}, fmt.Errorf("removing an interrupted restore: %w", err)
 	}
+	if err := MayRestore(home); err != nil { // a disk with data may have been attached since the interruption
+		return backup.Summary{}, err
+	}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, clearRestored(home))
@@ -76,7 +83,7 @@ func Restore(
 		}
 	}()
 	part := filepath.Join(home, RestoringDir)
-	if err := errors.Join(os.Mkdir(part, 0o700), durable.SyncDir(home)); err != nil {
+	if err := beginRestore(home); err != nil {
 		return backup.Summary{}, err
 	}
 	s, err := backup.Unpack(ctx, archive, part, log)
@@ -117,33 +124,69 @@ func Create(dir string) error {
 	return chownLike(filepath.Dir(dir), dir)
 }
 
-// clearRestored removes the remains of an interrupted restore.
+// beginRestore creates RestoringDir, with a link to each folder that home already has.
+func beginRestore(home string) error {
+	folders, err := dirtree.List(home)
+	if err != nil {
+		return err
+	}
+	part := filepath.Join(home, RestoringDir)
+	if err := os.Mkdir(part, 0o700); err != nil {
+		return err
+	}
+	for _, e := range folders {
+		folder := filepath.Join(home, e.Name())
+		if err := walkTrusted(folder, func(string, fs.DirEntry) error { return nil }); err != nil {
+			return err
+		}
+		if err := os.Symlink(filepath.Join("..", e.Name()), filepath.Join(part, e.Name())); err != nil {
+			return err
+		}
+	}
+	return errors.Join(durable.SyncDir(part), durable.SyncDir(home))
+}
+
+// clearRestored removes the remains of an interrupted restore. Links and mount points stay.
 func clearRestored(home string) error {
 	if CheckComplete(home) == nil {
 		return nil
 	}
-	entries, err := os.ReadDir(home)
+	entries, err := dirtree.List(home)
 	if err != nil {
 		return err
 	}
 	for _, e := range entries {
-		if e.Name() == RestoringDir || e.Name() == "lost+found" {
-			continue
+		switch path := filepath.Join(home, e.Name()); {
+		case dirtree.IsLink(filepath.Join(home, RestoringDir, e.Name())):
+			err = walkTrusted(path, removeFile)
+		case e.Name() == RestoringDir, dirtree.IsLink(path), e.IsDir() && dirtree.OnDifferentMounts(home, path):
+		default:
+			err = os.RemoveAll(path)
 		}
-		if err := os.RemoveAll(filepath.Join(home, e.Name())); err != nil {
+		if err != nil {
 			return err
 		}
 	}
 	return os.RemoveAll(filepath.Join(home, RestoringDir))
 }
 
-// moveUp moves the contents of from into to, and then removes from. The removal commits the restore.
+func removeFile(path string, e fs.DirEntry) error {
+	if e.IsDir() {
+		return nil
+	}
+	return os.Remove(path)
+}
+
+// moveUp moves the contents of from, except links, into to, and then removes from. The removal commits the restore.
 func moveUp(from, to string) error {
 	entries, err := os.ReadDir(from)
 	if err != nil {
 		return err
 	}
 	for _, e := range entries {
+		if e.Type() == fs.ModeSymlink {
+			continue
+		}
 		if err := os.Rename(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())); err != nil {
 			return err
 		}
@@ -151,7 +194,7 @@ func moveUp(from, to string) error {
 	if err := durable.SyncDir(to); err != nil {
 		return err
 	}
-	if err := os.Remove(from); err != nil {
+	if err := os.RemoveAll(from); err != nil {
 		return err
 	}
 	return durable.SyncDir(to)

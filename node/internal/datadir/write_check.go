@@ -18,20 +18,23 @@ type WriteCheck struct {
 // polls the status.
 const writeCheckTTL = 5 * time.Second
 
-// Fault returns why no file can be created in dir, such as a lack of inodes, or "" if one can.
-func (d *WriteCheck) Fault(dir string) string {
+// Fault returns why no file can be created in one of dirs, such as a lack of inodes, or "" if one can.
+func (d *WriteCheck) Fault(dirs ...string) string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.at.IsZero() && time.Since(d.at) < writeCheckTTL {
 		return d.problem
 	}
-	f, err := os.CreateTemp(dir, ".status-*")
-	if err == nil {
-		err = errors.Join(f.Close(), os.Remove(f.Name()))
-	}
 	d.at, d.problem = time.Now(), ""
-	if err != nil {
-		d.problem = err.Error()
+	for _, dir := range dirs {
+		f, err := os.CreateTemp(dir, ".status-*")
+		if err == nil {
+			err = errors.Join(f.Close(), os.Remove(f.Name()))
+		}
+		if err != nil {
+			d.problem = err.Error()
+			break
+		}
 	}
 	return d.problem
 }

@@ -1,0 +1,6 @@
+//go:build !unix
+
+package dirtree
+
+// OnDifferentMounts returns false on this platform.
+func OnDifferentMounts(_, _ string) bool { return false }

@@ -1,0 +1,61 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/dockchains/dockchain/internal/dirtree"
+)
+
+// The folders of a data directory. Each may be a link to another disk, or a mount point.
+var (
+	dataFolders = []string{
+		"author", "blobs", "db", "guests", "journal", "journal-copies", "networks", "sealed", "staging", "talk",
+		"talk-private",
+	}
+	cacheFolders = []string{"chunks", "index"} // the node can rebuild these
+	// contentFolders hold nothing but the node's files, even if their parent is a link to the top of a shared disk.
+	contentFolders = []string{
+		"blobs/sha256", "blobs/sha512", "blobs/.staging", "db/records", "index/store", "staging/fetch", "staging/put",
+		"staging/upload",
+	}
+)
+
+func isFolder(name string) bool {
+	return slices.Contains(dataFolders, name) || slices.Contains(cacheFolders, name)
+}
+
+// CheckLinks returns an error if a folder of home is a link to nothing. The node would otherwise take the data on a
+// disk that is not mounted for deleted.
+func CheckLinks(home string) error {
+	for _, name := range dataFolders {
+		path := filepath.Join(home, name)
+		target, err := os.Readlink(path)
+		if err != nil {
+			continue
+		}
+		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("%s is a link to %s, which does not exist: mount its disk, or remove the link",
+				path, target)
+		}
+	}
+	return nil
+}
+
+// Remove deletes the data directory home, with the images, records and keys that it keeps on other disks. Other files
+// behind links stay, because they may not be the node's.
+func Remove(home string) (err error) {
+	for _, name := range contentFolders {
+		err = errors.Join(err, dirtree.Clear(filepath.Join(home, name)))
+	}
+	for _, path := range secretFiles(home) {
+		if filepath.Ext(path) == ".key" {
+			err = errors.Join(err, os.Remove(path))
+		}
+	}
+	return errors.Join(err, dirtree.Remove(home))
+}

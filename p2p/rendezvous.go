@@ -32,13 +32,19 @@ const (
 	maxLookupInterval     = time.Hour
 	backoffResetInterval  = 10 * time.Minute // minimum time between backoff resets
 
+	// An address that one DHT node names is dialled only within the first maxUnconfirmedProbes dials of a
+	// probeWindow. Each further node that names it adds probesPerVote.
+	maxUnconfirmedProbes = 48
+	probesPerVote        = 4
+
 	rendezvousInterval   = 15 * time.Minute // time between announcements; the DHT drops them after 30 minutes
 	rendezvousLeadTime   = 6 * time.Hour
 	rendezvousRetryDelay = time.Minute
 )
 
-// A FindFunc looks up a rendezvous key and calls heard for each address found, from one goroutine. If port is not 0,
-// it also announces this node under the key, with that port and the node's external IP.
+// A FindFunc looks up a rendezvous key. From one goroutine, it calls heard with each address found, once for each DHT
+// node that names it. If port is not 0, it also announces this node under the key, with that port and the node's
+// external IP.
 type FindFunc func(ctx context.Context, at Rendezvous, port uint16, heard func(netip.AddrPort)) error
 
 // A memberFinder finds other nodes of this network in the BitTorrent DHT while few are connected, and announces this
@@ -153,13 +159,13 @@ func (h *Host) knowsPeers() bool {
 func (s *memberFinder) lookup(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	found := newLookupResults(s.shouldDial)
+	found := newLookupResults(s.shouldDial, s.allowProbe)
 	var wg sync.WaitGroup
 	for range maxConcurrentProbes {
 		wg.Go(func() {
 			for s.members() < minMembers {
 				at, ok := found.next(ctx)
-				if !ok || !s.allowProbe(time.Now()) {
+				if !ok {
 					return
 				}
 				s.probe(ctx, at)
@@ -169,7 +175,7 @@ func (s *memberFinder) lookup(ctx context.Context) {
 	err := s.find(ctx, RendezvousOf(s.network, time.Now()), 0, found.add)
 	found.end()
 	wg.Wait()
-	s.log.Debug("rendezvous lookup finished", "heard", found.count, "dialled", found.taken, "err", err)
+	s.log.Debug("rendezvous lookup finished", "heard", len(found.votes), "dialled", found.taken, "err", err)
 }
 
 func (s *memberFinder) probe(ctx context.Context, at netip.AddrPort) {
@@ -200,12 +206,14 @@ func (s *memberFinder) shouldDial(at netip.AddrPort) bool {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_, failed := s.failed[at]
-	return !failed
+	when, failed := s.failed[at]
+	return !failed || time.Since(when) >= probeCooldown
 }
 
-// allowProbe reports whether the rate limit allows another dial, and counts it. It also expires old failures.
-func (s *memberFinder) allowProbe(now time.Time) bool {
+// allowProbe reports whether the rate limit allows dialling an address that votes DHT nodes named, and counts the
+// dial. It also expires old failures.
+func (s *memberFinder) allowProbe(votes int) bool {
+	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for at, when := range s.failed {
@@ -216,7 +224,7 @@ func (s *memberFinder) allowProbe(now time.Time) bool {
 	for len(s.probes) > 0 && now.Sub(s.probes[0]) >= probeWindow {
 		s.probes = s.probes[1:]
 	}
-	if len(s.probes) >= maxProbes {
+	if len(s.probes) >= min(maxUnconfirmedProbes+(votes-1)*probesPerVote, maxProbes) {
 		return false
 	}
 	s.probes = append(s.probes, now)

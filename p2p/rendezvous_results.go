@@ -5,48 +5,76 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 
 	ma "github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// maxLookupSites limits the distinct subnets whose addresses one lookup collects.
-const maxLookupSites = 4096
+// maxLookupAddrs limits the addresses that one lookup collects.
+const maxLookupAddrs = 1 << 14
 
-// lookupResults queues the addresses of a running lookup. It keeps one per subnet and returns them in random order,
-// which an attacker cannot influence.
+// lookupResults ranks the addresses of a running lookup by their votes: the number of DHT nodes that named them. A real
+// node announces itself to eight, while a bogus address usually comes from one. Addresses with equal votes are handed
+// out in random order, which an attacker cannot influence.
+//
+// Bogus answers often arrive first. So until the lookup ends, an address is handed out only within the first
+// probesPerVote dials for each of its votes.
 type lookupResults struct {
 	allow func(netip.AddrPort) bool
-	count int // accepted addresses; read only after the lookup ends
-	taken int
+	spend func(votes int) bool // takes one dial from the budget, if there is one for an address with so many votes
 
 	mu    sync.Mutex
-	sites map[netip.Prefix]bool
-	queue []netip.AddrPort // addresses that were found but not yet handed out
+	votes map[netip.AddrPort]int
+	sites map[netip.Prefix]netip.AddrPort // the address of each subnet that was handed out last
+	queue []netip.AddrPort                // addresses that were found but not yet handed out, in random order
+	taken int
 	done  bool
 	more  *signal
 }
 
-func newLookupResults(may func(netip.AddrPort) bool) *lookupResults {
-	return &lookupResults{allow: may, sites: map[netip.Prefix]bool{}, more: newSignal()}
+func newLookupResults(allow func(netip.AddrPort) bool, spend func(votes int) bool) *lookupResults {
+	return &lookupResults{
+		allow: allow,
+		spend: spend,
+		votes: map[netip.AddrPort]int{},
+		sites: map[netip.Prefix]netip.AddrPort{},
+		more:  newSignal(),
+	}
 }
 
+// add counts one vote for an address.
 func (f *lookupResults) add(at netip.AddrPort) {
 	at = netip.AddrPortFrom(at.Addr().Unmap(), at.Port())
-	if !f.allow(at) {
-		return
-	}
-	site := siteOfAddr(at.Addr())
+	allowed := f.allow(at)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.sites[site] || len(f.sites) >= maxLookupSites {
-		return
+	if f.votes[at] == 0 {
+		if !allowed || len(f.votes) >= maxLookupAddrs {
+			return
+		}
+		f.queue = append(f.queue, at)
+		i, last := rand.IntN(len(f.queue)), len(f.queue)-1
+		f.queue[i], f.queue[last] = f.queue[last], f.queue[i]
 	}
-	f.sites[site] = true
-	f.queue = append(f.queue, at)
-	f.count++
-	f.more.broadcast()
+	if f.votes[at]++; f.isDue(f.votes[at]) {
+		f.more.broadcast()
+	}
+}
+
+// isDue reports whether an address with so many votes need not wait for better ones. The caller holds mu.
+func (f *lookupResults) isDue(votes int) bool { return f.done || f.taken < votes*probesPerVote }
+
+// best returns the position and the votes of the best address in the queue; votes is 0 if there is none. A subnet gets
+// another turn only for an address with more votes than its last. The caller holds mu.
+func (f *lookupResults) best() (index, votes int) {
+	for i, at := range f.queue {
+		if n := f.votes[at]; n > votes && n > f.votes[f.sites[siteOfAddr(at.Addr())]] {
+			index, votes = i, n
+		}
+	}
+	return index, votes
 }
 
 // end marks the lookup as finished.
@@ -77,18 +105,19 @@ func (f *lookupResults) next(ctx context.Context) (netip.AddrPort, bool) {
 func (f *lookupResults) tryNext() (at netip.AddrPort, more <-chan struct{}, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	switch n := len(f.queue); {
-	case f.taken >= maxFound, n == 0 && f.done:
+	switch i, votes := f.best(); {
+	case f.taken >= maxFound:
 		return at, nil, false
-	case n == 0:
-		return at, f.more.wait(), false
-	default:
-		i := rand.IntN(n)
-		at, f.queue[i] = f.queue[i], f.queue[n-1]
-		f.queue = f.queue[:n-1]
+	case votes > 0 && f.isDue(votes) && f.spend(votes):
+		at = f.queue[i]
+		f.queue = slices.Delete(f.queue, i, i+1)
+		f.sites[siteOfAddr(at.Addr())] = at
 		f.taken++
 		return at, nil, true
+	case f.done:
+		return at, nil, false
 	}
+	return at, f.more.wait(), false
 }
 
 func multiaddrOf(at netip.AddrPort) ma.Multiaddr {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"net/netip"
 	"time"
@@ -111,8 +110,8 @@ func (m *mainline) port() int {
 }
 
 // AskMainline looks up a key, which need not be an infohash, in the mainline DHT. Unless port is 0, it also announces
-// this node with that port. It calls heard on the calling goroutine for each address found; the addresses are
-// untrusted.
+// this node with that port. It calls heard on the calling goroutine for each address found, once for each machine
+// that names it. The addresses are untrusted.
 func (s *Swarm) AskMainline(ctx context.Context, key [20]byte, port uint16, heard func(netip.AddrPort)) error {
 	if s.mainline == nil {
 		return errors.New("asking mainline DHT: it is off")
@@ -136,6 +135,7 @@ func (m *mainline) lookup(ctx context.Context, ih Infohash, port int, heard func
 		return fmt.Errorf("starting: %w", err)
 	}
 	defer a.Close()
+	seen := mentions{}
 	for {
 		select {
 		case found, ok := <-a.Peers:
@@ -145,11 +145,8 @@ func (m *mainline) lookup(ctx context.Context, ih Infohash, port int, heard func
 				}
 				return nil
 			}
-			rand.Shuffle(len(found.Peers), func(i, j int) { found.Peers[i], found.Peers[j] = found.Peers[j], found.Peers[i] })
-			for _, p := range found.Peers[:min(len(found.Peers), maxResponsePeers)] {
-				if ip, ok := netip.AddrFromSlice(p.IP); ok && p.Port > 0 && p.Port < 1<<16 {
-					heard(netip.AddrPortFrom(ip.Unmap(), uint16(p.Port)))
-				}
+			for _, at := range seen.add(found.NodeInfo.Addr, found.Peers) {
+				heard(at)
 			}
 		case <-ctx.Done():
 			return ctx.Err()

@@ -16,6 +16,7 @@ const maxBans = 4096
 // banList is the connection gater: peers on it can neither dial nor be dialled.
 type banList struct {
 	auth *authenticator // nil unless the network is private
+	gate *dialGate      // nil if every address may be dialled
 
 	mu    sync.Mutex
 	until map[peer.ID]time.Time
@@ -65,7 +66,9 @@ func (b *banList) has(id peer.ID) bool {
 
 func (b *banList) InterceptPeerDial(id peer.ID) bool { return !b.has(id) && !b.auth.hasLeft() }
 
-func (b *banList) InterceptAddrDial(peer.ID, ma.Multiaddr) bool { return true }
+func (b *banList) InterceptAddrDial(id peer.ID, a ma.Multiaddr) bool {
+	return b.gate == nil || b.gate.allows(id, a)
+}
 
 func (b *banList) InterceptAccept(network.ConnMultiaddrs) bool { return !b.auth.hasLeft() }
 

@@ -40,6 +40,7 @@ func (b *backoff) failed(now time.Time) {
 func (h *Host) bootstrap(ctx context.Context) error {
 	history := map[peer.ID]*backoff{}
 	for {
+		h.permitBootstrap() // each time, because other permits can evict these
 		lost := h.presence.lost.wait()
 		wait := maxBackoff
 		if h.memberCount() < minMembers {
@@ -53,6 +54,15 @@ func (h *Host) bootstrap(ctx context.Context) error {
 		case <-lost:
 			timer.Stop()
 		case <-timer.C:
+		}
+	}
+}
+
+// permitBootstrap lets the configured bootstrap peers pass the dial gate.
+func (h *Host) permitBootstrap() {
+	for _, s := range h.cfg.Bootstrap {
+		if info, err := ParseAddr(s); err == nil {
+			h.gate.permit(info, bootstrapPermit)
 		}
 	}
 }
@@ -127,6 +137,7 @@ func (h *Host) dialSuccessor(ctx context.Context, info peer.AddrInfo, way Way) {
 	if h.cfg.Members == nil || info.ID == h.ID() {
 		return
 	}
+	h.gate.permit(info, dialTimeout)
 	if err := h.connectBy(ctx, info, way); err != nil {
 		h.log.Debug("cannot reach the new node at a bootstrap address", "peer", info.ID, "err", err)
 	}

@@ -63,7 +63,8 @@ type Config struct {
 	Announce []string
 	// AllowPrivate makes a node with public addresses also announce its
 	// private ones (10/8, 192.168/16, ...) and accept those of others. A node
-	// without public addresses always does.
+	// without public addresses always does. AllowPrivate also makes any node
+	// dial private addresses that seem to be in other people's networks.
 	AllowPrivate bool
 	// Bootstrap holds the multiaddrs of bootstrap nodes. For an address without /p2p/ID, the peer ID is discovered on
 	// every attempt.

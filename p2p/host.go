@@ -26,6 +26,8 @@ type Host struct {
 	log            *slog.Logger
 	bans           *banList
 	policy         *addrPolicy
+	gate           *dialGate
+	publicIPs      *publicIPs
 	base           host.Host // the plain libp2p host
 	routed         host.Host // base, with DHT lookup of peer addresses
 	dht            *dht.IpfsDHT
@@ -72,7 +74,7 @@ func New(cfg Config, log *slog.Logger) (_ *Host, err error) {
 	cfg = cfg.withDefaults()
 	prefix := "/dockchain/" + cfg.Network
 	h := &Host{
-		cfg: cfg, log: log, bans: newBanList(), policy: newAddrPolicy(cfg),
+		cfg: cfg, log: log, bans: newBanList(), policy: newAddrPolicy(cfg), publicIPs: newPublicIPs(),
 		announcements: newAnnouncements(), provideLimiter: rate.NewLimiter(provideRate, provideBurst), presence: newPresence(), conns: newConnTracker(),
 		budget: newRelayBudget(cfg.RelayBytes), relays: newRelayManager(), plain: newPlainTransport(cfg.EncryptLAN), copies: newCopyTracker(),
 		joinState: newJoinState(cfg.Bootstrap), holders: newHolderCache(), joinTracker: newJoinTracker(),
@@ -83,6 +85,10 @@ func New(cfg Config, log *slog.Logger) (_ *Host, err error) {
 		plainProto: protocol.ID(prefix + "/plain/2.0.0"),
 	}
 	h.bans.auth = newAuthenticator(cfg.Members)
+	h.gate = newDialGate(hostTopology{h, newRouteCache()})
+	if !cfg.AllowPrivate {
+		h.bans.gate = h.gate
+	}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, h.Close())
@@ -110,6 +116,7 @@ func New(cfg Config, log *slog.Logger) (_ *Host, err error) {
 	h.server = newRequestServer(cfg, log, &h.stats)
 	h.server.add(opInstance, instanceResponseSize+maxSignature, h.handleInstance)
 	h.server.add(opCopies, maxObservationSize, h.handleCopies)
+	h.server.add(opPublicIPs, maxPublicIPs*ipSize, h.publicIPs.handle)
 	h.base.SetStreamHandler(h.syncProto, h.server.serve)
 	h.base.SetStreamHandler(h.btProto, h.acceptStream)
 	if !cfg.EncryptLAN {
@@ -261,6 +268,14 @@ func (h *Host) Connect(ctx context.Context, addrs ...string) error {
 		}
 		info.ID, info.Addrs = a.ID, append(info.Addrs, a.Addrs...)
 	}
+	// A stranger's link lists LAN addresses beside a relay. Those are the last resort of a node without internet.
+	if slices.ContainsFunc(info.Addrs, isRelayed) {
+		err := h.connect(ctx, info)
+		if err == nil || h.gate.net.isOnInternet() || !slices.ContainsFunc(info.Addrs, isLANAddr) {
+			return err
+		}
+	}
+	h.gate.permit(info, dialTimeout)
 	return h.connect(ctx, info)
 }
 

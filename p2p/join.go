@@ -153,6 +153,7 @@ func (h *Host) dialJoinAddrs(ctx context.Context) (met int) {
 			if fromDNS[string(a.Bytes())] {
 				way = ByDNS
 			}
+			h.gate.permit(peer.AddrInfo{Addrs: []ma.Multiaddr{a}}, bootstrapPermit)
 			if err := h.dialMember(ctx, a, way); err != nil {
 				h.log.Debug("cannot reach a bootstrap address", "addr", a, "err", err)
 				return

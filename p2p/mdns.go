@@ -169,6 +169,7 @@ func (n *neighbours) connect(ctx context.Context, info peer.AddrInfo) error {
 			return ctx.Err()
 		}
 	}
+	n.host.gate.permit(info, dialTimeout) // routers can forward mDNS between their subnets
 	return n.host.connectBy(ctx, info, ByNeighbour)
 }
 

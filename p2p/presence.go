@@ -86,6 +86,11 @@ func (h *Host) onEvent(e any) {
 	switch e := e.(type) {
 	case event.EvtPeerIdentificationCompleted:
 		h.storePeerRecord(e.SignedPeerRecord)
+		if h.onlyRelayed(e.Peer) {
+			go h.dialIfSameNAT(e.Peer)
+		} else if isPublicDirect(e.Conn.RemoteMultiaddr()) && !e.Conn.IsClosed() {
+			h.publicIPs.observe(e.Peer, e.ObservedAddr)
+		}
 		switch {
 		case h.base.Network().Connectedness(e.Peer) != network.Connected:
 		case h.isMember(e.Peer):
@@ -96,6 +101,7 @@ func (h *Host) onEvent(e any) {
 	case event.EvtPeerConnectednessChanged:
 		if e.Connectedness == network.NotConnected {
 			h.relays.forget(e.Peer)
+			h.publicIPs.forget(e.Peer)
 			h.presence.mark(e.Peer, roleAbsent)
 		}
 	}

@@ -90,6 +90,7 @@ func (h *Host) openDirect(ctx context.Context, to peer.ID, wait time.Duration) (
 		ctx, cancel = context.WithTimeout(ctx, wait)
 		defer cancel()
 		go h.dialDirect(to)
+		go h.dialIfSameNAT(to)
 	}
 	return h.routed.NewStream(ctx, to, h.rawProtocols(to)...)
 }

@@ -5,7 +5,9 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"io"
+	"math/bits"
 	"net/netip"
+	"strconv"
 	"strings"
 )
 
@@ -43,6 +45,24 @@ func defaultRoutes(v4, v6 io.Reader) (out []route) {
 		}
 	}
 	return kept
+}
+
+// hasRoute reports whether a table in the format of /proc/net/route has a route to ip. Routes wider than a /8 do not
+// count, because VPNs use them to override the default route.
+func hasRoute(v4 io.Reader, ip netip.Addr) (found bool) {
+	if !ip.Is4() {
+		return false
+	}
+	want := uint64(binary.NativeEndian.Uint32(ip.AsSlice()))
+	scanFields(v4, func(f []string) {
+		if len(f) < 8 {
+			return
+		}
+		to, errTo := strconv.ParseUint(f[1], 16, 32)
+		mask, errMask := strconv.ParseUint(f[7], 16, 32)
+		found = found || errTo == nil && errMask == nil && bits.OnesCount64(mask) >= 8 && want&mask == to
+	})
+	return found
 }
 
 func scanFields(r io.Reader, each func(fields []string)) {

@@ -32,6 +32,9 @@ func Gateways() (out []netip.Addr) {
 	return out
 }
 
+// HasRoute reports whether the main IPv4 routing table has a route to ip other than the default route.
+func HasRoute(ip netip.Addr) bool { return hasRoute(table("/proc/net/route"), ip) }
+
 func table(path string) io.Reader {
 	b, _ := os.ReadFile(path) // a missing file means no routes
 	return strings.NewReader(string(b))

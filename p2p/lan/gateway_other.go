@@ -9,3 +9,6 @@ func HostOfContainer() []netip.Addr { return nil }
 
 // Gateways returns nil, because reading the routing table is implemented only on Linux.
 func Gateways() []netip.Addr { return nil }
+
+// HasRoute returns false, because reading the routing table is implemented only on Linux.
+func HasRoute(netip.Addr) bool { return false }

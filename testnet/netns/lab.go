@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -35,6 +36,8 @@ type Lab struct {
 	name string // the lab's name, unique within this process
 	done chan struct{}
 	wg   sync.WaitGroup
+
+	stray atomic.Int64 // see StrayPackets
 
 	mu         sync.RWMutex
 	byAddr     map[netip.Addr]*Place
@@ -147,15 +150,23 @@ func (l *Lab) Home(nat NAT, link Link) (*Place, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.mu.Lock()
-	l.homes++
-	p.lan = &lan{net: fmt.Sprintf("192.168.%d", l.homes)}
-	l.mu.Unlock()
+	p.lan = l.newLAN("lan")
 	if err := p.build(nat); err != nil {
 		return nil, fmt.Errorf("building a home: %w", err)
 	}
 	return p, nil
 }
+
+// newLAN allocates the addresses of a LAN.
+func (l *Lab) newLAN(bridge string) *lan {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.homes++
+	return &lan{net: fmt.Sprintf("192.168.%d", l.homes), bridge: bridge}
+}
+
+// StrayPackets returns how many packets for private addresses have reached the lab's internet.
+func (l *Lab) StrayPackets() int64 { return l.stray.Load() }
 
 // attach connects the namespace outer to the lab's switch with a new public address. The returned Place runs its
 // processes in inner.
@@ -203,6 +214,9 @@ func (l *Lab) forward(packet []byte) {
 		return
 	}
 	to := netip.AddrFrom4([4]byte(packet[16:20]))
+	if to.IsPrivate() {
+		l.stray.Add(1)
+	}
 	l.mu.RLock()
 	p := l.byAddr[to]
 	l.mu.RUnlock()

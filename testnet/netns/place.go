@@ -28,24 +28,30 @@ type Place struct {
 // A lan is the local network behind a router: a kernel bridge with a veth pair for each host.
 type lan struct {
 	net    string       // first three octets of the LAN's addresses; the router is .1
+	bridge string       // name of the router's interface
 	places atomic.Int32 // number of hosts
 }
 
 // maxLANHosts limits the number of hosts behind one router.
 const maxLANHosts = 40
 
-// build sets up the NAT router and LAN of p.
-func (p *Place) build(nat NAT) error {
+// buildLAN sets up the LAN of p at its router, and connects p to it.
+func (p *Place) buildLAN() error {
 	err := runAll(
-		[]string{"ip", "-n", p.outer, "link", "add", "lan", "type", "bridge"},
-		[]string{"ip", "-n", p.outer, "addr", "add", p.lan.net + ".1/24", "dev", "lan"},
-		[]string{"ip", "-n", p.outer, "link", "set", "lan", "up"},
+		[]string{"ip", "-n", p.outer, "link", "add", p.lan.bridge, "type", "bridge"},
+		[]string{"ip", "-n", p.outer, "addr", "add", p.lan.net + ".1/24", "dev", p.lan.bridge},
+		[]string{"ip", "-n", p.outer, "link", "set", p.lan.bridge, "up"},
 		[]string{"ip", "netns", "exec", p.outer, "sysctl", "-qw", "net.ipv4.ip_forward=1"},
 	)
 	if err != nil {
 		return err
 	}
-	if err := p.join(); err != nil {
+	return p.join()
+}
+
+// build sets up the NAT router and LAN of p.
+func (p *Place) build(nat NAT) error {
+	if err := p.buildLAN(); err != nil {
 		return err
 	}
 	// The router drops unsolicited packets silently, because a rejection would break hole punching.
@@ -80,14 +86,14 @@ func (p *Place) join() error {
 	if n > maxLANHosts {
 		return fmt.Errorf("a home has %d places at most", maxLANHosts)
 	}
-	addr, port := fmt.Sprintf("%s.%d", p.lan.net, n+1), fmt.Sprintf("port%d", n)
+	addr, port := fmt.Sprintf("%s.%d", p.lan.net, n+1), fmt.Sprintf("%s-%d", p.lan.bridge, n)
 	var err error
 	if p.Inside, err = netip.ParseAddr(addr); err != nil {
 		return err
 	}
 	return runAll(
 		[]string{"ip", "-n", p.outer, "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", p.inner},
-		[]string{"ip", "-n", p.outer, "link", "set", port, "master", "lan", "up"},
+		[]string{"ip", "-n", p.outer, "link", "set", port, "master", p.lan.bridge, "up"},
 		[]string{"ip", "-n", p.inner, "addr", "add", addr + "/24", "dev", "eth0"},
 		[]string{"ip", "-n", p.inner, "link", "set", "eth0", "up"},
 		[]string{"ip", "-n", p.inner, "route", "add", "default", "via", p.lan.net + ".1"},
@@ -115,6 +121,17 @@ func (p *Place) Neighbour() (*Place, error) {
 	n := *p
 	n.inner = space
 	return &n, n.join()
+}
+
+// OtherSubnet adds a host on a second LAN behind the router of p. It can be called once for each router.
+func (p *Place) OtherSubnet() (*Place, error) {
+	space, err := p.lab.newNamespace()
+	if err != nil {
+		return nil, err
+	}
+	n := *p
+	n.inner, n.lan = space, p.lab.newLAN("lan2")
+	return &n, n.buildLAN()
 }
 
 // Within returns the command prefix that runs a program in p's network namespace.

@@ -1,0 +1,112 @@
+package p2p
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	ma "github.com/multiformats/go-multiaddr"
+
+	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/p2p/reach"
+)
+
+const (
+	maxPermits = 4096
+	// bootstrapPermit is how long a bootstrap address may be dialled. In effect, it never expires.
+	bootstrapPermit = 10 * 365 * 24 * time.Hour
+)
+
+// topology is what a dialGate knows about the network around this node.
+type topology interface {
+	// isRouted reports whether this machine has a route to ip other than the default route.
+	isRouted(ip netip.Addr) bool
+	// connectedIPs returns the remote IPs of the direct connections.
+	connectedIPs() []netip.Addr
+	// isOnInternet reports whether this node has a public address, or was ever seen at one.
+	isOnInternet() bool
+	// isPeerOnInternet reports whether a peer has a public address or a public relay.
+	isPeerOnInternet(id peer.ID) bool
+	// sharesPublicIP reports whether a peer is behind the same public address as this node.
+	sharesPublicIP(id peer.ID) bool
+}
+
+// A dialGate decides which private addresses of peers the node dials. Packets for other people's private networks
+// follow the default route to the provider, who takes them for a port scan. But the default route also leads to the
+// other subnets of a company or a cluster, so the gate looks for evidence that an address is on this side of the NAT.
+type dialGate struct {
+	net     topology
+	permits *cache.LRU[permit, time.Time] // when each expires
+}
+
+// A permit allows dials to one IP, or to all addresses of one peer.
+type permit struct {
+	ip netip.Addr
+	id peer.ID
+}
+
+func newDialGate(net topology) *dialGate {
+	return &dialGate{net: net, permits: cache.New[permit, time.Time](maxPermits)}
+}
+
+// permit allows dials to the addresses of info for at least d, wherever they lead.
+func (g *dialGate) permit(info peer.AddrInfo, d time.Duration) {
+	until := time.Now().Add(d)
+	for _, a := range info.Addrs {
+		ip, _ := remoteIP(a)
+		p := permit{ip: ip}
+		if !ip.IsValid() { // a DNS name, which the gate sees only after it is resolved
+			p.id = info.ID
+		}
+		if before, _ := g.permits.Get(p); before.Before(until) {
+			g.permits.Set(p, until)
+		}
+	}
+}
+
+func (g *dialGate) has(p permit) bool {
+	until, _ := g.permits.Get(p)
+	return time.Now().Before(until)
+}
+
+// allows reports whether the node may dial a peer at a.
+func (g *dialGate) allows(id peer.ID, a ma.Multiaddr) bool {
+	ip, relayed := remoteIP(a)
+	if relayed || !isPrivateIP(ip) { // the dial to a relay passes the gate separately
+		return true
+	}
+	if g.has(permit{ip: ip}) || g.has(permit{id: id}) || g.net.isRouted(ip) || g.net.sharesPublicIP(id) {
+		return true
+	}
+	// These connections prove that the default route leads to private networks.
+	intranet := slices.DeleteFunc(g.net.connectedIPs(), func(ip netip.Addr) bool {
+		return !isPrivateIP(ip) || g.net.isRouted(ip)
+	})
+	// Public addresses can be compared only if both sides have one.
+	we, they := g.net.isOnInternet(), g.net.isPeerOnInternet(id)
+	switch {
+	case we && they:
+		return slices.ContainsFunc(intranet, privateBlock(ip).Contains)
+	case we || they:
+		return len(intranet) > 0
+	}
+	return true
+}
+
+// isPrivateIP reports whether ip is a private, link-local or carrier-grade NAT address.
+func isPrivateIP(ip netip.Addr) bool {
+	scope := reach.Of(ip)
+	return ip.IsValid() && (scope == reach.Site || scope == reach.Link)
+}
+
+var homeNetworks = netip.MustParsePrefix("192.168.0.0/16")
+
+// privateBlock returns the range around a private IP that is probably routed as a whole. Clouds and clusters use a
+// /16. In 192.168.0.0/16 it is only a /24, because nearly every home uses some part of that range.
+func privateBlock(ip netip.Addr) netip.Prefix {
+	if ip.Is6() || homeNetworks.Contains(ip) {
+		return siteOfAddr(ip)
+	}
+	return netip.PrefixFrom(ip, 16).Masked()
+}

@@ -1,0 +1,132 @@
+package p2p
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/network"
+	"github.com/libp2p/go-libp2p/core/peer"
+	ma "github.com/multiformats/go-multiaddr"
+
+	"github.com/dockchains/dockchain/internal/cache"
+)
+
+// Nodes that meet through a relay ask each other for their public IPs, to learn whether they are behind the same NAT.
+// The request is empty. The response has 16 bytes for each IP, with IPv4 addresses mapped to IPv6 (RFC 4291).
+const (
+	opPublicIPs  = "public-ips"
+	maxPublicIPs = 8 // a large NAT has several
+	ipSize       = 16
+
+	publicIPsInterval = 10 * time.Second // minimum time between two requests to a peer
+	maxAskedPeers     = 2048
+)
+
+// publicIPs records the public IPs of this node and of the peers that it asked.
+type publicIPs struct {
+	seen atomic.Bool // whether any peer has ever seen this node at a public IP
+
+	mu       sync.Mutex             // guards observed, and makes changes of asked atomic
+	observed map[peer.ID]netip.Addr // where each connected peer sees this node
+	asked    *cache.LRU[peer.ID, time.Time]
+	answers  *cache.LRU[peer.ID, []netip.Addr]
+}
+
+func newPublicIPs() *publicIPs {
+	return &publicIPs{
+		observed: map[peer.ID]netip.Addr{},
+		asked:    cache.New[peer.ID, time.Time](maxAskedPeers),
+		answers:  cache.New[peer.ID, []netip.Addr](maxAskedPeers),
+	}
+}
+
+// observe records that a peer sees this node at a, if that is a public address.
+func (p *publicIPs) observe(by peer.ID, a ma.Multiaddr) {
+	ip, _ := remoteIP(a)
+	if !ip.IsValid() || !isPublicDirect(a) {
+		return
+	}
+	p.seen.Store(true)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.observed[by] = ip
+}
+
+// forget drops the observation of a disconnected peer.
+func (p *publicIPs) forget(by peer.ID) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delete(p.observed, by)
+}
+
+// own returns the IPs at which the most peers see this node.
+func (p *publicIPs) own() []netip.Addr {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	count := map[netip.Addr]int{}
+	for _, ip := range p.observed {
+		count[ip]++
+	}
+	ips := slices.SortedFunc(maps.Keys(count), func(a, b netip.Addr) int { return cmp.Compare(count[b], count[a]) })
+	return ips[:min(len(ips), maxPublicIPs)]
+}
+
+// of returns the IPs in a peer's last response.
+func (p *publicIPs) of(id peer.ID) []netip.Addr {
+	ips, _ := p.answers.Get(id)
+	return slices.Clone(ips)
+}
+
+// allowRequest reports whether the rate limit allows another request to a peer, and counts it.
+func (p *publicIPs) allowRequest(id peer.ID) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if last, ok := p.asked.Get(id); ok && time.Since(last) < publicIPsInterval {
+		return false
+	}
+	p.asked.Set(id, time.Now())
+	return true
+}
+
+// handle answers an opPublicIPs request.
+func (p *publicIPs) handle(context.Context, network.Conn, []byte) (res []byte, _ error) {
+	for _, ip := range p.own() {
+		b := ip.As16()
+		res = append(res, b[:]...)
+	}
+	return res, nil
+}
+
+// parsePublicIPs returns the IPs in an opPublicIPs response, or nil if it is malformed.
+func parsePublicIPs(res []byte) (ips []netip.Addr) {
+	if len(res)%ipSize != 0 || len(res) > maxPublicIPs*ipSize {
+		return nil
+	}
+	for b := range slices.Chunk(res, ipSize) {
+		ips = append(ips, netip.AddrFrom16([ipSize]byte(b)).Unmap())
+	}
+	return ips
+}
+
+// dialIfSameNAT asks a relayed peer for its public IPs, and dials its private addresses if this node has one of them.
+func (h *Host) dialIfSameNAT(id peer.ID) {
+	isRefused := func(a ma.Multiaddr) bool { return !h.bans.InterceptAddrDial(id, a) }
+	if !slices.ContainsFunc(h.base.Peerstore().Addrs(id), isRefused) || !h.publicIPs.allowRequest(id) {
+		return
+	}
+	res, err := h.request(network.WithNoDial(context.Background(), opPublicIPs), id, opPublicIPs, nil)
+	if err != nil {
+		h.log.Debug("cannot learn the public address of a peer", "peer", id, "err", oneLine(err))
+	} else {
+		h.publicIPs.answers.Set(id, parsePublicIPs(res))
+	}
+	if h.gate.net.sharesPublicIP(id) {
+		h.dialDirect(id)
+	}
+}

@@ -2,25 +2,16 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 
-	"github.com/opencontainers/go-digest"
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/typed"
 )
-
-// maxPredicateFile is a rough size limit, in bytes, for a predicate embedded in a log entry. The ledger enforces the
-// exact limit.
-const maxPredicateFile = 64 << 10
-
-var errPredicateTooLarge = errors.New("the predicate is too large for a log entry")
 
 type attestOptions struct {
 	file, kind, mediaType string
@@ -41,9 +32,10 @@ CycloneDX), or what a scan found. A statement does not vouch for the image.
 TARGET is any image that dockchain endorse accepts: AUTHOR/REPO:TAG, a magnet link, a name in
 another registry, or a digest that this node knows.
 
-FILE is the predicate of the statement, a JSON object of up to about 44 KB, or a whole in-toto
-statement about this image, which includes its type; - is standard input. With --by-digest the log
-entry refers to FILE by its digest, so FILE can have any size. You then distribute FILE yourself.
+FILE is the predicate of the statement, a JSON object of up to about 44 KB; - is standard input.
+It can also be a whole in-toto statement, a DSSE envelope or a Sigstore bundle. These include their
+type, and must be about this image. With --by-digest the log entry refers to FILE by its digest, so
+FILE can have any size. You then distribute FILE yourself.
 
 With --for or --trustees the statement is sealed, and can have up to 64 KiB. Everybody sees that it
 exists, and for whom. Only you and its readers can read it, with dockchain open. Trustees cannot
@@ -84,6 +76,9 @@ func runAttest(cmd *cobra.Command, g *global, o attestOptions, target string) er
 	if err != nil {
 		return fmt.Errorf("reading %s: %w", o.file, err)
 	}
+	if req.Content != nil && req.Content.Size > maxCheckedFile {
+		g.ui.printMarked("dockchain: warning:", toneWarn, " the file is too large to check which image it is about")
+	}
 	return g.appendOrPropose(cmd.Context(), o.proposeFlag, "attesting "+shorten(target, 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
 		if isSealed {
 			return c.Seal(ctx, api.SealRequest{AttestRequest: req, For: o.readers, Trustees: o.trustees})
@@ -91,12 +86,6 @@ func runAttest(cmd *cobra.Command, g *global, o attestOptions, target string) er
 		return c.Attest(ctx, req)
 	})
 }
-
-// notJSONError reports a predicate that is not valid JSON. It also matches typed.ErrNotText, to get that error's hint.
-type notJSONError struct{}
-
-func (notJSONError) Error() string   { return api.ErrBadRequest.Error() + ": it is not valid JSON" }
-func (notJSONError) Unwrap() []error { return []error{api.ErrBadRequest, typed.ErrNotText} }
 
 func (o attestOptions) request(stdin io.Reader, target string) (api.AttestRequest, error) {
 	req := api.AttestRequest{Target: target, PredicateType: o.kind, Way: o.mode()}
@@ -106,21 +95,9 @@ func (o attestOptions) request(stdin io.Reader, target string) (api.AttestReques
 	}
 	defer in.Close()
 	if o.byDigest {
-		digester := digest.Canonical.Digester()
-		size, err := io.Copy(digester.Hash(), in)
-		req.Content = &api.AttestedContent{MediaType: o.mediaType, Digest: digester.Digest().String(), Size: size}
-		return req, err
+		req.Content, req.Predicate, err = describeContent(in, o.mediaType)
+	} else {
+		req.Predicate, err = loadPredicate(in)
 	}
-	b, err := io.ReadAll(io.LimitReader(in, 4*maxPredicateFile+1)) // allow for whitespace, which is stripped later
-	if err != nil {
-		return req, err
-	}
-	if len(b) > 4*maxPredicateFile {
-		return req, errPredicateTooLarge
-	}
-	if b, err = typed.Saved(b); err == nil && !json.Valid(b) {
-		err = notJSONError{}
-	}
-	req.Predicate = b
 	return req, err
 }

@@ -5,9 +5,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/intoto"
 	"github.com/dockchains/dockchain/ledger"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -18,8 +20,8 @@ import (
 type AttestRequest struct {
 	Target        string `json:"target"` // the image: a name, a magnet link or a digest
 	PredicateType string `json:"predicate_type,omitempty"`
-	// Predicate is a JSON object, or a complete in-toto statement about this image, which has its own
-	// type.
+	// Predicate is a JSON object. It can also be an in-toto statement about this image, which has its own type: plain,
+	// in a DSSE envelope, in a Sigstore bundle, or in an array of these. With Content, the statement is only checked.
 	Predicate json.RawMessage  `json:"predicate,omitempty"`
 	Content   *AttestedContent `json:"content,omitempty"` // where the predicate is, instead of Predicate
 	Way
@@ -41,7 +43,7 @@ func (signer *Signer) BuildAttest(ctx context.Context, req AttestRequest, in Sou
 		st.Content = &ledger.Descriptor{MediaType: c.MediaType, Digest: digest.Digest(c.Digest), Size: c.Size}
 	}
 	if len(req.Predicate) > 0 {
-		if err := predicateOf(st, req.Predicate); err != nil {
+		if err := setPredicate(st, req.Predicate); err != nil {
 			return nil, err
 		}
 	}
@@ -63,36 +65,61 @@ func (signer *Signer) Attest(ctx context.Context, req AttestRequest, in Sources)
 	})
 }
 
-// inTotoStatement is the type of statements of in-toto's attestation framework, v1.
-const inTotoStatement = "https://in-toto.io/Statement/v1"
-
-// predicateOf sets st's predicate from document, which is either a bare predicate or an in-toto statement about the
-// same image.
-func predicateOf(st *ledger.Attest, document []byte) error {
+// setPredicate sets st's predicate from document, which is a bare predicate or holds an in-toto statement about
+// st.Subject. If st refers to its content by digest, only the statement's type is used.
+func setPredicate(st *ledger.Attest, document []byte) error {
+	statements, err := intoto.Parse(document)
+	if err != nil {
+		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	if len(statements) > 0 {
+		s, err := selectStatement(statements, st.Subject, st.PredicateType)
+		if err != nil {
+			return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		}
+		st.PredicateType, document = s.PredicateType, s.Predicate
+		if st.Content != nil {
+			return nil
+		}
+		if len(document) == 0 || string(document) == "null" { // in-toto treats a missing predicate as empty
+			document = []byte("{}")
+		}
+	}
 	var compact bytes.Buffer
 	if err := json.Compact(&compact, document); err != nil {
 		return fmt.Errorf("%w: the predicate is not JSON: %w", errdefs.ErrBadRequest, err)
 	}
 	st.Predicate = compact.Bytes()
-	var s struct {
-		Type    string `json:"_type"`
-		Subject []struct {
-			Digest map[string]string `json:"digest"`
-		} `json:"subject"`
-		PredicateType string          `json:"predicateType"`
-		Predicate     json.RawMessage `json:"predicate"`
+	return nil
+}
+
+// selectStatement returns the only statement about image that has the predicate type kind, or any type if kind is "".
+// all must not be empty, and is modified.
+func selectStatement(all []intoto.Statement, image digest.Digest, kind string) (*intoto.Statement, error) {
+	subjects := all[0].Subject
+	all = slices.DeleteFunc(all, func(s intoto.Statement) bool { return !s.IsAbout(image) })
+	if len(all) == 0 {
+		err := fmt.Errorf("the statement is not about %s", image)
+		if len(subjects) > 0 && subjects[0].Digest["sha256"] != "" {
+			err = fmt.Errorf("%w, but about sha256:%.64s", err, subjects[0].Digest["sha256"])
+		}
+		return nil, err
 	}
-	if json.Unmarshal(st.Predicate, &s) != nil || s.Type != inTotoStatement {
-		return nil // a bare predicate
-	}
-	if st.PredicateType != "" && st.PredicateType != s.PredicateType {
-		return fmt.Errorf("%w: the statement has the type %q, not %q", errdefs.ErrBadRequest, s.PredicateType, st.PredicateType)
-	}
-	st.PredicateType, st.Predicate = s.PredicateType, s.Predicate
-	for _, subject := range s.Subject {
-		if subject.Digest[string(st.Subject.Algorithm())] == st.Subject.Encoded() {
-			return nil
+	var found *intoto.Statement
+	for _, s := range all {
+		switch {
+		case kind != "" && s.PredicateType != kind:
+		case found == nil:
+			found = &s
+		case s.PredicateType != found.PredicateType:
+			return nil, fmt.Errorf("the statements have several types, such as %q and %q; choose one with --type",
+				found.PredicateType, s.PredicateType)
+		case !bytes.Equal(s.Predicate, found.Predicate):
+			return nil, fmt.Errorf("several statements have the type %q; attest them one at a time", s.PredicateType)
 		}
 	}
-	return fmt.Errorf("%w: the statement is not about %s", errdefs.ErrBadRequest, st.Subject)
+	if found == nil {
+		return nil, fmt.Errorf("the statement has the type %q, not %q", all[0].PredicateType, kind)
+	}
+	return found, nil
 }

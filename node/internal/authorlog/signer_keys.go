@@ -78,7 +78,7 @@ func (signer *Signer) Author(ctx context.Context, name string) (AuthorStatus, er
 	if err := signer.describeQuota(ctx, author, &s); err != nil {
 		return AuthorStatus{}, err
 	}
-	if s.Retired, err = signer.isRetired(author); err != nil {
+	if s.Retired, err = signer.IsRetired(author); err != nil {
 		return AuthorStatus{}, err
 	}
 	if s.Frozen, err = signer.deps.Reader.FrozenReason(author); err != nil {
@@ -118,7 +118,8 @@ func (signer *Signer) addRevocationsAndVouches(ctx context.Context, author ledge
 	return err
 }
 
-func (signer *Signer) isRetired(author ledger.AuthorID) (bool, error) {
+// IsRetired reports whether author has ended their log for good.
+func (signer *Signer) IsRetired(author ledger.AuthorID) (bool, error) {
 	_, err := signer.deps.Store.Ledgers().State(author, stateRetired)
 	if errors.Is(err, ledger.ErrNotFound) {
 		return false, nil

@@ -180,7 +180,7 @@ func (signer *Signer) nextKey(ctx context.Context) (ledger.Key, error) {
 	if err := signer.EnsureReady(ctx); err != nil {
 		return ledger.Key{}, err
 	}
-	switch retired, err := signer.isRetired(signer.deps.Me.ID); {
+	switch retired, err := signer.IsRetired(signer.deps.Me.ID); {
 	case err != nil:
 		return ledger.Key{}, err
 	case retired:

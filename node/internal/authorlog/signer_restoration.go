@@ -240,7 +240,7 @@ func (r *Restoration) Replaced() bool {
 		return false
 	}
 	next, err := x.deps.Me.Files.Next()
-	retired, rerr := x.isRetired(x.deps.Me.ID)
+	retired, rerr := x.IsRetired(x.deps.Me.ID)
 	speaks := err == nil && (keys.Has(next.Public()) || slices.Contains(keys.Next, next.Public().Fingerprint()))
 	return !speaks && rerr == nil && !retired
 }

@@ -3,6 +3,7 @@ package authorlog
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -28,18 +29,28 @@ func (signer *Signer) Vouch(ctx context.Context, req VouchRequest) (Appended, er
 		return Appended{}, fmt.Errorf("%w: you cannot vouch for yourself", errdefs.ErrBadRequest)
 	}
 	st := &ledger.Vouch{For: author, Expires: req.Until.UTC().Truncate(time.Second)}
-	return signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
-		vouches, err := signer.vouchesBy(ctx, signer.deps.Me.ID)
+	return signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) { return signer.findVouch(st) })
+}
+
+// findVouch reports whether st repeats this author's current vouch for the same author, and returns its index.
+func (signer *Signer) findVouch(st *ledger.Vouch) (entry uint64, isSame bool, err error) {
+	places, err := signer.deps.Store.About(string(st.For), signer.deps.Me.ID)
+	if err != nil {
+		return 0, false, err
+	}
+	for _, at := range slices.Backward(places) {
+		e, whyVoid, err := signer.deps.Catalog.EntryAt(at)
+		if errors.Is(err, ledger.ErrNotFound) {
+			continue // the log was replaced by a shorter one
+		}
 		if err != nil {
 			return 0, false, err
 		}
-		for _, v := range vouches {
-			if v.Author == string(author) && v.Until.Equal(st.Expires) {
-				return v.Entry, true, nil
-			}
+		if v, ok := e.Statement.(*ledger.Vouch); ok && v.For == st.For && whyVoid == "" {
+			return at.Index, v.Expires.Equal(st.Expires) && v.Expires.After(signer.deps.Clock.Now()), nil
 		}
-		return 0, false, nil
-	})
+	}
+	return 0, false, nil
 }
 
 // vouchesBy returns the unexpired vouches that the given author has made.

@@ -49,11 +49,12 @@ type subjectIndex interface {
 // A List is the member list of a private network, according to the logs on this node.
 // It implements p2p.Members and authorlog.MemberList.
 type List struct {
-	cfg    ListConfig
-	deps   ListDeps
-	log    *slog.Logger
-	opened time.Time
-	seen   *presenceTable
+	cfg     ListConfig
+	deps    ListDeps
+	log     *slog.Logger
+	opened  time.Time
+	seen    *presenceTable
+	entries *entryCache
 
 	invitation  atomic.Pointer[Invitation]
 	left        atomic.Bool
@@ -80,6 +81,7 @@ func OpenList(cfg ListConfig, deps ListDeps, log *slog.Logger) (*List, error) {
 		log:     log.With("component", "members"),
 		opened:  time.Now(),
 		seen:    seen,
+		entries: newEntryCache(deps.Ledger),
 		changed: make(chan struct{}),
 		offered: cache.New[ledger.AuthorID, []keyID](maxOffered),
 	}
@@ -131,7 +133,7 @@ func (l *List) reload() (changed bool, err error) {
 	l.reloadMu.Lock()
 	defer l.reloadMu.Unlock()
 	i := l.Invitation()
-	now, err := readSnapshot(l.deps.Subjects, l.deps.Ledger, i.Founder)
+	now, err := readSnapshot(l.deps.Subjects, l.entries, l.deps.Ledger, i.Founder)
 	if err != nil {
 		return false, err
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/kv"
@@ -172,5 +173,22 @@ func TestLateRefusalOfAnEarlierKey(t *testing.T) {
 	b.Heard(renewed.key, "ci was removed")
 	if state, why := b.state(nil); state != StateRefused {
 		t.Errorf("after a refusal of its key it is %s: %s", state, why)
+	}
+}
+
+func TestInvitationsAreReadOnce(t *testing.T) {
+	t.Parallel()
+	b, reads := newBench(t), 0
+	b.entries = authorlog.NewEntryCache(b.here.Ledger, func(e *ledger.Entry, isValid bool) listEntry {
+		reads++
+		return listEntryOf(e, isValid)
+	})
+	names := []string{"bob", "carol", "dave"}
+	for _, name := range names {
+		b.invite(name, false)
+		b.hear(b.founder)
+	}
+	if reads != len(names) {
+		t.Errorf("%d invitations took %d reads", len(names), reads)
 	}
 }

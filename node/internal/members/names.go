@@ -51,7 +51,7 @@ func (l *List) mayHaveReleased(author ledger.AuthorID, size uint64) bool {
 
 // InvitedNames returns the sorted names, except the founder's, that have a valid invitation in the stored logs.
 func InvitedNames(index subjectIndex, l *ledger.Ledger, founder ledger.AuthorID, now time.Time) ([]string, error) {
-	snap, err := readSnapshot(index, l, founder)
+	snap, err := readSnapshot(index, newEntryCache(l), l, founder)
 	if err != nil {
 		return nil, err
 	}

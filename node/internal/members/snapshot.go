@@ -3,12 +3,10 @@ package members
 import (
 	"cmp"
 	"crypto/ed25519"
-	"errors"
 	"maps"
 	"slices"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/store"
 )
 
 // keyID is the public key of a private network's member, as a string so that it can be a map key.
@@ -44,7 +42,7 @@ type snapshot struct {
 }
 
 // readSnapshot builds a snapshot from all stored entries about members.
-func readSnapshot(index subjectIndex, l *ledger.Ledger, founder ledger.AuthorID) (*snapshot, error) {
+func readSnapshot(index subjectIndex, cached *entryCache, l *ledger.Ledger, founder ledger.AuthorID) (*snapshot, error) {
 	out := &snapshot{
 		byKey:       map[keyID]*member{},
 		keysOf:      map[ledger.AuthorID][]keyID{},
@@ -53,32 +51,19 @@ func readSnapshot(index subjectIndex, l *ledger.Ledger, founder ledger.AuthorID)
 	if head, err := l.Head(founder); err == nil {
 		out.size = head.Size
 	}
-	var places []store.EntryAt
-	err := index.EachAbout(string(ledger.MembersSubject), "", func(at store.EntryAt) bool {
-		places = append(places, at)
-		return true
-	})
+	entries, err := listEntries(index, cached)
 	if err != nil {
 		return nil, err
 	}
+	_, err = l.Fault(founder)
+	isFrozen := err == nil
 	since := map[keyID][]author{}
-	for _, at := range places {
-		e, err := entryAt(l, at)
-		if err != nil {
-			return nil, err
-		}
-		if e == nil {
-			continue
-		}
-		if m, ok := ledger.MemberIn(e); ok && e.Author == founder {
-			if err := out.add(l, e, m); err != nil {
-				return nil, err
-			}
-		} else if w, ok := ledger.WithdrawalIn(e); ok && e.Author == founder {
-			if err := out.addWithdrawal(l, e, w); err != nil {
-				return nil, err
-			}
-		} else if m, ok := ledger.MembershipIn(e); ok && m.Founder == founder && e.Author != founder &&
+	for _, e := range entries {
+		if e.member != nil && e.Author == founder {
+			out.add(e, isFrozen)
+		} else if e.withdrawal != nil && e.Author == founder {
+			out.addWithdrawal(e, isFrozen)
+		} else if m := e.membership; m != nil && m.Founder == founder && e.Author != founder &&
 			!slices.Contains(out.keysOf[e.Author], keyID(m.Key)) {
 			out.keysOf[e.Author] = append(out.keysOf[e.Author], keyID(m.Key))
 			since[keyID(m.Key)] = append(since[keyID(m.Key)], author{e.Author, m.Since.Unix()})
@@ -96,35 +81,14 @@ func readSnapshot(index subjectIndex, l *ledger.Ledger, founder ledger.AuthorID)
 	return out, nil
 }
 
-// entryAt returns an entry, or nil if its log was deleted or replaced by a shorter one.
-func entryAt(l *ledger.Ledger, at store.EntryAt) (*ledger.Entry, error) {
-	head, err := l.Head(at.Author)
-	if errors.Is(err, ledger.ErrUnknownAuthor) || err == nil && at.Index >= head.Size {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	leaves, err := l.Leaves(at.Author, at.Index, at.Index+1)
-	if err != nil {
-		return nil, err
-	}
-	return ledger.DecodeEntry(at.Author, at.Index, leaves[0])
-}
-
-// add applies m, the invitation or removal in the founder's log entry e, to the member list. It ignores entries that
+// add applies the invitation or removal in the founder's log entry e to the member list. It ignores entries that
 // the founder invalidated after a key theft. If the log is frozen because of a fork, removals still apply, so that a
 // fork cannot readmit anyone.
-func (s *snapshot) add(led *ledger.Ledger, e *ledger.Entry, m ledger.Member) error {
+func (s *snapshot) add(e listEntry, isFrozen bool) {
 	s.synced = true
-	why, err := led.Stands(e)
-	if err != nil {
-		return err
-	}
-	if why != "" {
-		if _, err := led.Fault(e.Author); err != nil || !m.Removed {
-			return nil //nolint:nilerr // there is no fault
-		}
+	m := *e.member
+	if applies := e.isValid || isFrozen && m.Removed; !applies {
+		return
 	}
 	known := s.byKey[keyID(m.Key)]
 	switch {
@@ -138,7 +102,6 @@ func (s *snapshot) add(led *ledger.Ledger, e *ledger.Entry, m ledger.Member) err
 	case m.Removed && !known.Removed:
 		known.Removed, known.Logs = true, m.Logs
 	}
-	return nil
 }
 
 // suffixSize is how many characters of an author id are appended to a network member's name, if that member publishes

@@ -13,19 +13,15 @@ type withdrawal struct {
 	entry uint64 // index of the revocation in the network founder's log
 }
 
-// addWithdrawal records w, the founder's revocation of a former member's releases in log entry e, unless e was
+// addWithdrawal records the founder's revocation of a former member's releases in log entry e, unless e was
 // invalidated. The revocation still applies while the founder's log is frozen because of a fork.
-func (s *snapshot) addWithdrawal(l *ledger.Ledger, e *ledger.Entry, w ledger.Withdrawal) error {
-	why, err := l.Stands(e)
-	if err != nil {
-		return err
-	}
+func (s *snapshot) addWithdrawal(e listEntry, isFrozen bool) {
+	w := *e.withdrawal
 	valid := s.withdrawals[w.Author]
-	if _, err := l.Fault(e.Author); why == "" || err == nil {
+	if e.isValid || isFrozen {
 		valid = append(valid, withdrawal{w, e.Index})
 	}
 	s.withdrawals[w.Author] = valid
-	return nil
 }
 
 // WithdrawnReason returns why the founder withdrew a release, as the end of a sentence, or "".

@@ -61,6 +61,7 @@ type Rater struct {
 	events    standingEvents
 	announced map[string]bool // records put in the DHT; used only by runDiscovery
 	followed  watchedAuthors
+	ratings   *authorlog.EntryCache[*rating]
 	reportMu  sync.Mutex // serializes publishReports
 	scoreMu   sync.Mutex // serializes Rescore
 	byAuthor  map[ledger.AuthorID]*statements
@@ -83,6 +84,7 @@ func NewRater(deps RaterDeps, log *slog.Logger) *Rater {
 		events:    standingEvents{make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1), make(chan metainfo.Infohash, 16)},
 		announced: map[string]bool{},
 		followed:  watchedAuthors{dirty: map[ledger.AuthorID]bool{}, remote: map[ledger.AuthorID][]*ledger.Entry{}, awaited: map[string]bool{}},
+		ratings:   authorlog.NewEntryCache(deps.Ledger, ratingOf),
 		byAuthor:  map[ledger.AuthorID]*statements{},
 	}
 	x.scores.Store(&scoreTable{})
@@ -179,7 +181,7 @@ func (rt *Rater) OnEntries(entries []*ledger.Entry) {
 			rt.followed.stale = true
 			signal(rt.events.changed)
 		}
-		if _, ok := rt.followed.dirty[e.Author]; !ok || e.Release != nil || e.Share != nil {
+		if _, ok := rt.followed.dirty[e.Author]; !ok || !mayChangeRatings(e) {
 			continue
 		}
 		rt.followed.dirty[e.Author], rt.followed.stale = true, true

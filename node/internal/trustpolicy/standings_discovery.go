@@ -150,31 +150,24 @@ func (h *watchedAuthors) remoteEntries(author ledger.AuthorID) []*ledger.Entry {
 // announce puts this author's latest opinion of each image, and a provider record for its log, in the DHT. It reports
 // whether all puts succeeded. Package p2p republishes them from then on.
 func (rt *Rater) announce(ctx context.Context) bool {
-	var places []store.EntryAt
-	if err := rt.deps.Store.EachAbout(store.Judged, rt.deps.Me.ID, func(at store.EntryAt) bool {
-		places = append(places, at)
-		return true
-	}); err != nil || len(places) == 0 {
+	ratings, err := rt.ratingsBy(rt.deps.Me.ID)
+	if err != nil || len(ratings) == 0 {
 		return err == nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
 	defer cancel()
 	all := rt.announceOnce(string(rt.deps.Me.ID), func() error { return rt.deps.Net.Provide(ctx, peers.LogKey(rt.deps.Me.ID)) })
 	seen := map[string]bool{}
-	for _, at := range slices.Backward(places) {
-		e, why, err := rt.deps.Catalog.EntryAt(at)
-		if err != nil || why != "" {
-			continue
-		}
-		for _, key := range rt.opinionKeys(e) {
+	for _, r := range slices.Backward(ratings) {
+		for _, key := range rt.opinionKeys(r) {
 			if seen[key] {
 				continue
 			}
 			if seen[key] = true; len(seen) > maxAnnounced {
 				return all
 			}
-			all = rt.announceOnce(fmt.Sprint(key, at.Index), func() error {
-				p, err := rt.deps.Ledger.Prove(ctx, at.Author, at.Index)
+			all = rt.announceOnce(fmt.Sprint(key, r.index), func() error {
+				p, err := rt.deps.Ledger.Prove(ctx, rt.deps.Me.ID, r.index)
 				if err != nil {
 					return err
 				}
@@ -197,14 +190,12 @@ func (rt *Rater) announceOnce(what string, f func() error) bool {
 	return rt.announced[what]
 }
 
-// opinionKeys returns the DHT keys for this author's entry e, one per torrent of the rated image. It returns none
-// unless e rates a released or shared image.
-func (rt *Rater) opinionKeys(e *ledger.Entry) (keys []string) {
+// opinionKeys returns the DHT keys for this author's rating r, one per torrent of the rated image. It returns none
+// unless r rates a released or shared image.
+func (rt *Rater) opinionKeys(r *rating) (keys []string) {
 	var repo index.Repo
 	var image digest.Digest
-	s := &statements{}
-	s.add(e.Statement)
-	switch {
+	switch s := r.decoded; {
 	case len(s.ran) > 0:
 		repo, image = index.Repo{Author: s.ran[0].Author, Name: s.ran[0].Repo}, s.ran[0].Digest
 	case len(s.endorsed) > 0:

@@ -14,7 +14,6 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -64,23 +63,13 @@ func (rt *Rater) isLatestJudgement(st *ledger.Attest) (entry uint64, is bool, er
 // eachOwnStatement calls f for this author's valid attestations that rate images or people, newest first, until f
 // returns false.
 func (rt *Rater) eachOwnStatement(f func(at uint64, a *ledger.Attest) bool) error {
-	var places []store.EntryAt
-	if err := rt.deps.Store.EachAbout(store.Judged, rt.deps.Me.ID, func(at store.EntryAt) bool {
-		places = append(places, at)
-		return true
-	}); err != nil {
-		return err
-	}
-	for _, at := range slices.Backward(places) {
-		e, why, err := rt.deps.Catalog.EntryAt(at)
-		if err != nil {
-			return err
-		}
-		if a, ok := e.Statement.(*ledger.Attest); ok && why == "" && !f(at.Index, a) {
-			return nil
+	ratings, err := rt.ratingsBy(rt.deps.Me.ID)
+	for _, r := range slices.Backward(ratings) {
+		if a, ok := r.statement.(*ledger.Attest); ok && !f(r.index, a) {
+			break
 		}
 	}
-	return nil
+	return err
 }
 
 // Standings lists the people whose image ratings count for you. If you asked about an author, or a repository in

@@ -2,7 +2,6 @@ package trustpolicy
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,9 +12,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/openpgp"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/people"
-	"github.com/dockchains/dockchain/node/store"
 )
 
 const (
@@ -57,24 +54,15 @@ func (rt *Rater) statementsOf(author ledger.AuthorID) (*statements, error) {
 		s.keepLatest()
 		return s, nil
 	}
-	var places []store.EntryAt
-	if err := rt.deps.Store.EachAbout(store.Judged, author, func(at store.EntryAt) bool {
-		places = append(places, at)
-		return true
-	}); err != nil {
+	ratings, err := rt.ratingsBy(author)
+	if err != nil {
 		delete(rt.byAuthor, author)
 		return nil, err
 	}
-	for _, at := range places[max(len(places)-maxStatements, 0):] {
-		e, why, err := rt.deps.Catalog.EntryAt(at)
-		if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) || err == nil && why != "" {
-			continue // revoked, or part of an abandoned history
-		}
-		if err != nil {
-			delete(rt.byAuthor, author)
-			return nil, fmt.Errorf("reading entry %d of %s: %w", at.Index, author, err)
-		}
-		s.add(e.Statement)
+	for _, r := range ratings {
+		s.ran = append(s.ran, r.decoded.ran...)
+		s.endorsed = append(s.endorsed, r.decoded.endorsed...)
+		s.vouches = append(s.vouches, r.decoded.vouches...)
 	}
 	s.keepLatest()
 	return s, nil

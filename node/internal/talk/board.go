@@ -35,19 +35,35 @@ const (
 // an action such as closing a thread.
 type message struct {
 	ledger.Talk
-	at   store.EntryAt
-	id   string
-	rank int
+	at  store.EntryAt
+	key string // at, as other entries refer to it
+	id  string
+	// root is the position of the thread's first message. parent is that of the answered message, if there is one.
+	root, parent store.EntryAt
+	rank         int
 	// published is set if the message is visible to everyone.
 	published bool
 	// takenBack lists the texts that this entry retracts. It is set only for the user's own entries.
 	takenBack []digest.Digest
 }
 
+func newMessage(said ledger.Talk, at store.EntryAt) *message {
+	key := ledger.TalkPlace(at.Author, at.Index)
+	x := &message{Talk: said, at: at, key: key, id: idOf(key), root: at}
+	if author, index, ok := ledger.ParseTalkPlace(said.Thread); ok {
+		x.root = store.EntryAt{Author: author, Index: index}
+	}
+	if author, index, ok := ledger.ParseTalkPlace(said.Reply); ok {
+		x.parent = store.EntryAt{Author: author, Index: index}
+	}
+	return x
+}
+
 type thread struct {
-	rootKey        string // entryKey of the first message, which may not be stored
+	rootKey        string // key of the first message, which may not be stored
 	id             string
 	messages       []*message
+	began          time.Time // the time by which threads are sorted
 	closed, hidden bool
 }
 
@@ -55,6 +71,7 @@ type thread struct {
 type board struct {
 	repo     string
 	byAuthor map[ledger.AuthorID][]*message // cached entries of the authors read so far
+	writers  map[ledger.AuthorID]bool       // everyone with an entry about repo; nil until it is needed
 	threads  []*thread                      // the visible discussion threads, newest first
 	off      bool
 	redirect string
@@ -66,8 +83,6 @@ func idOf(place string) string {
 	sum := sha256.Sum256([]byte(place))
 	return strings.ToLower(base32.StdEncoding.EncodeToString(sum[:10]))
 }
-
-func (x *message) entryKey() string { return ledger.TalkPlace(x.at.Author, x.at.Index) }
 
 // applyEvents marks a repository's cached discussion threads as stale if new log entries, or a change in whom the user
 // trusts, affect them. The caller holds mu.
@@ -81,13 +96,14 @@ func (t *Talk) applyEvents() {
 		t.invalidateBoards()
 	}
 	for _, h := range events {
-		if h.repo != "" && !t.flags.has(aboutKey+h.repo) && (h.author == t.deps.Me.ID || t.isMine(h.repo)) {
+		if h.repo != "" && !t.flags.has(aboutKey+h.repo) && (h.at.Author == t.deps.Me.ID || t.isMine(h.repo)) {
 			t.track(h.repo)
 		}
 		for _, b := range t.boards.matching(h.repo) {
 			owner, _ := ownerOf(b.repo)
-			_, wasRead := b.byAuthor[h.author]
-			if delete(b.byAuthor, h.author); wasRead || h.repo != "" && owner == t.deps.Me.ID {
+			_, wasRead := b.byAuthor[h.at.Author]
+			t.updateMessages(b, h)
+			if wasRead || h.repo != "" && owner == t.deps.Me.ID {
 				b.isStale, t.inbox = true, nil
 			}
 		}
@@ -129,36 +145,6 @@ func (t *Talk) board(repo string) (*board, error) {
 	return b, nil
 }
 
-// messagesBy returns an author's valid entries about a repository, in log order.
-func (t *Talk) messagesBy(b *board, author ledger.AuthorID) ([]*message, error) {
-	if all, ok := b.byAuthor[author]; ok {
-		return all, nil
-	}
-	var places []store.EntryAt
-	err := t.deps.Entries.EachAbout(string(ledger.TalkSubject(b.repo)), author, func(at store.EntryAt) bool {
-		places = append(places[max(len(places)+1-maxEntriesPerAuthor, 0):], at)
-		return true
-	})
-	var all []*message
-	for _, at := range places {
-		e, why, err := t.deps.Catalog.EntryAt(at)
-		if err != nil {
-			continue // the log was evicted or replaced
-		}
-		if a, ok := e.Statement.(*ledger.Attest); ok {
-			if said, ok := ledger.TalkIn(a); ok && said.Repo == b.repo && (why == "" || said.Act == ledger.TalkTakeBack) {
-				x := &message{Talk: said, at: at, id: idOf(ledger.TalkPlace(author, at.Index))}
-				x.takenBack = t.ownTextsTakenBack(x)
-				all = append(all, x)
-			}
-		}
-	}
-	if err == nil {
-		b.byAuthor[author] = all
-	}
-	return all, err
-}
-
 // activeMessages returns one author's text messages, without those that are retracted or exceed the daily limit.
 func activeMessages(all []*message, isOwner bool) (texts []*message) {
 	gone, ofDay := map[uint64]bool{}, map[int64]int{}
@@ -194,7 +180,7 @@ func (b *board) applyModeration(said []*message) map[string]*moderation {
 	}
 	b.off, b.redirect = false, ""
 	for _, x := range said {
-		place := cmp.Or(x.Thread, x.entryKey())
+		place := cmp.Or(x.Thread, x.key)
 		if all[place] == nil {
 			all[place] = &moderation{answered: map[ledger.AuthorID]uint64{}}
 		}
@@ -207,9 +193,9 @@ func (b *board) applyModeration(said []*message) map[string]*moderation {
 			b.off, b.redirect = x.Act == ledger.TalkOff, map[bool]string{true: x.URL}[x.Act == ledger.TalkElsewhere]
 		case stands[x]:
 			d.closed, d.hidden = false, false
-			for _, answered := range []string{x.Thread, x.Reply} {
-				if author, index, ok := ledger.ParseTalkPlace(answered); ok {
-					d.answered[author] = max(d.answered[author], index)
+			for _, at := range []store.EntryAt{x.root, x.parent} {
+				if at.Author != "" && at != x.at {
+					d.answered[at.Author] = max(d.answered[at.Author], at.Index)
 				}
 			}
 		}
@@ -234,10 +220,8 @@ func (t *Talk) participants(b *board, decided map[string]*moderation) (map[ledge
 	if !t.isMine(b.repo) {
 		return all, nil
 	}
-	err := t.deps.Entries.EachAbout(string(ledger.TalkSubject(b.repo)), "", func(at store.EntryAt) bool {
-		all[at.Author] = true
-		return true
-	})
+	writers, err := t.writersOf(b)
+	maps.Copy(all, writers)
 	return all, err
 }
 
@@ -262,32 +246,33 @@ func (t *Talk) readBoard(b *board) error {
 			continue
 		}
 		for _, x := range activeMessages(said, author == owner) {
-			place := cmp.Or(x.Thread, x.entryKey())
+			place := cmp.Or(x.Thread, x.key)
 			d := cmp.Or(decided[place], &moderation{})
-			if !t.rank(b, x, place, d) {
+			if !t.rank(b, x, d) {
 				continue
 			}
 			if threads[place] == nil {
-				threads[place] = &thread{rootKey: place, id: idOf(b.repo + " " + place), closed: d.closed, hidden: d.hidden}
+				threads[place] = &thread{rootKey: place, closed: d.closed, hidden: d.hidden}
 			}
 			threads[place].messages = append(threads[place].messages, x)
 		}
 	}
-	for place, th := range threads { // a reply to another repository's message must not take over its id
-		author, _, _ := ledger.ParseTalkPlace(place)
-		if id := idOf(place); slices.ContainsFunc(b.byAuthor[author], func(x *message) bool { return x.id == id && x.Thread+x.Act == "" }) {
-			th.id = id
+	for place, th := range threads {
+		if first := b.cachedMessage(th.messages[0].root); first != nil && first.Thread+first.Act == "" {
+			th.id = first.id
+		} else { // a reply to another repository's message must not take over its id
+			th.id = idOf(b.repo + " " + place)
 		}
 	}
 	b.threads = sortMessages(slices.Collect(maps.Values(threads)), t.deps.Clock.Now())
 	return nil
 }
 
-// rank reports whether message x is visible on this node, given the owner's moderation d of the thread with key place.
+// rank reports whether message x is visible on this node, given the owner's moderation d of its thread.
 // It sets x.rank to the reason why x is visible, and x.published to whether everyone can see it.
-func (t *Talk) rank(b *board, x *message, place string, d *moderation) bool {
+func (t *Talk) rank(b *board, x *message, d *moderation) bool {
 	owner, _ := ownerOf(b.repo)
-	asker, _, _ := ledger.ParseTalkPlace(place)
+	asker := x.root.Author
 	_, isFriend := slices.BinarySearch(t.circle, x.at.Author)
 	isAnswered := x.at.Author == owner || x.at.Index <= d.answered[x.at.Author]
 	switch x.published = isAnswered && !d.hidden; {
@@ -308,19 +293,18 @@ func (t *Talk) rank(b *board, x *message, place string, d *moderation) bool {
 // sortMessages sorts threads newest first, and their messages by claimed time. A reply always follows its parent,
 // regardless of clocks. Replies with a missing parent or in a cycle are placed by time.
 func sortMessages(threads []*thread, now time.Time) []*thread {
-	began := map[*thread]time.Time{}
 	for _, th := range threads {
 		slices.SortFunc(th.messages, func(a, b *message) int {
 			return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.at.Author, b.at.Author), cmp.Compare(a.at.Index, b.at.Index))
 		})
 		byPlace, sorted := map[string]*message{}, make([]*message, 0, len(th.messages))
 		for _, x := range th.messages {
-			byPlace[x.entryKey()] = x
+			byPlace[x.key] = x
 		}
 		add := func(x *message) {
 			var chain []*message
-			for ; x != nil && byPlace[x.entryKey()] != nil; x = byPlace[x.Reply] {
-				delete(byPlace, x.entryKey())
+			for ; x != nil && byPlace[x.key] != nil; x = byPlace[x.Reply] {
+				delete(byPlace, x.key)
 				chain = append(chain, x)
 			}
 			slices.Reverse(chain)
@@ -330,10 +314,10 @@ func sortMessages(threads []*thread, now time.Time) []*thread {
 		for _, x := range th.messages {
 			add(x)
 		}
-		if th.messages, began[th] = sorted, sorted[0].At; began[th].After(now.Add(24 * time.Hour)) {
-			began[th] = time.Time{} // a future date must not pin a thread to the top
+		if th.messages, th.began = sorted, sorted[0].At; th.began.After(now.Add(24 * time.Hour)) {
+			th.began = time.Time{} // a future date must not pin a thread to the top
 		}
 	}
-	slices.SortFunc(threads, func(a, b *thread) int { return cmp.Or(began[b].Compare(began[a]), cmp.Compare(b.rootKey, a.rootKey)) })
+	slices.SortFunc(threads, func(a, b *thread) int { return cmp.Or(b.began.Compare(a.began), cmp.Compare(b.rootKey, a.rootKey)) })
 	return threads
 }

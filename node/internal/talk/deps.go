@@ -56,7 +56,7 @@ type signer interface {
 	AppendStatement(
 		ctx context.Context, st ledger.Statement, opts authorlog.SignOptions, exists func() (uint64, bool, error),
 	) (authorlog.Appended, error)
-	Author(ctx context.Context, name string) (authorlog.AuthorStatus, error)
+	IsRetired(ledger.AuthorID) (bool, error)
 }
 
 // A catalog reads the stored logs and names their authors. [authorlog.Catalog] implements it.

@@ -116,9 +116,7 @@ func (n *testNode) AppendStatement(
 	return authorlog.Appended{Entry: entry, Existed: existed}, err
 }
 
-func (*testNode) Author(context.Context, string) (authorlog.AuthorStatus, error) {
-	return authorlog.AuthorStatus{}, nil
-}
+func (*testNode) IsRetired(ledger.AuthorID) (bool, error) { return false, nil }
 
 func (n *testNode) trust(name string) { n.trusted = []ledger.AuthorID{n.world.Named(name).ID} }
 

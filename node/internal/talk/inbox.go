@@ -150,6 +150,7 @@ func (t *Talk) viewOf(repo string) (boardView, error) {
 			return boardView{}, err
 		}
 	}
+	out.threads = make([]threadView, 0, len(b.threads))
 	out.overflow = in.overflow[repo]
 	for _, th := range b.threads {
 		one, isMine := threadView{rootKey: th.rootKey, id: th.id, closed: th.closed, hidden: th.hidden}, false
@@ -157,9 +158,8 @@ func (t *Talk) viewOf(repo string) (boardView, error) {
 			if h, isRead := t.headers[x.Text]; (x.rank != rankUntrusted || in.admitted[x]) && (!isRead || h.matches(x)) {
 				one.messages, isMine = append(one.messages, *x), isMine || x.rank != rankPublic
 			}
-			if author, index, ok := ledger.ParseTalkPlace(x.Reply); ok && x.published &&
-				!slices.ContainsFunc(b.byAuthor[author], func(x *message) bool { return x.at.Index == index }) {
-				out.missingLogs = append(out.missingLogs, author)
+			if x.published && x.parent.Author != "" && b.cachedMessage(x.parent) == nil {
+				out.missingLogs = append(out.missingLogs, x.parent.Author)
 			}
 		}
 		if n := len(one.messages); n > maxTexts {

@@ -59,7 +59,7 @@ func (n *testNode) threadIDs() (ids []string) {
 }
 
 // post appends count texts to the node's log, a second apart, and returns their IDs. They form one thread, or each
-// starts its own. Unlike say, post does not reread the log for every text.
+// starts its own.
 func (n *testNode) post(count int, oneThread bool) (ids []string) {
 	doc := ledger.TalkText{By: n.me.ID, Repo: string(n.me.ID) + "/app", Text: "text"}
 	b := doc.Encode()

@@ -25,6 +25,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/attachments"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 const (
@@ -118,21 +119,22 @@ func (t *Talk) isMine(repo string) bool {
 
 // A logEvent records a new entry about a repository or, if repo is "", about the author's keys.
 type logEvent struct {
-	author ledger.AuthorID
-	repo   string
+	at   store.EntryAt
+	repo string
 }
 
 // onEntries queues events for applyEvents. It does no more, because it is called while a log is locked.
 func (t *Talk) onEntries(entries []*ledger.Entry) {
 	var all []logEvent
 	for _, e := range entries {
+		at := store.EntryAt{Author: e.Author, Index: e.Index}
 		switch s := e.Statement.(type) {
 		case *ledger.Attest:
 			if said, ok := ledger.TalkIn(s); ok {
-				all = append(all, logEvent{e.Author, said.Repo})
+				all = append(all, logEvent{at, said.Repo})
 			}
 		case *ledger.Revoke, *ledger.Recover:
-			all = append(all, logEvent{author: e.Author})
+			all = append(all, logEvent{at: at})
 		}
 	}
 	if all != nil {

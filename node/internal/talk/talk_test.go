@@ -18,7 +18,8 @@ func TestOrder(t *testing.T) {
 	texts := func(replies ...uint64) *thread {
 		th := &thread{rootKey: ledger.TalkPlace(someone, 0)}
 		for i, to := range replies { // each claims to be older than the one before
-			th.messages = append(th.messages, &message{Talk: ledger.Talk{At: now.Add(-time.Duration(i)), Reply: ledger.TalkPlace(someone, to)}, at: store.EntryAt{Author: someone, Index: uint64(i)}})
+			said := ledger.Talk{At: now.Add(-time.Duration(i)), Reply: ledger.TalkPlace(someone, to)}
+			th.messages = append(th.messages, newMessage(said, store.EntryAt{Author: someone, Index: uint64(i)}))
 		}
 		return th
 	}

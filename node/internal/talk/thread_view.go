@@ -78,14 +78,14 @@ func (t *Talk) awaitedAuthor(repo string) string {
 	who := t.deps.Catalog.NameOf(owner)
 	keys, _ := t.deps.Ledger.Keys(owner)
 	o, _ := t.deps.Ledger.Ownership(owner, name)
-	status, _ := t.deps.Signer.Author(context.Background(), string(owner))
+	isRetired, _ := t.deps.Signer.IsRetired(owner)
 	switch {
 	case o.Transferred != "":
 		return fmt.Sprintf("%s, who gave the repository away: ask about %s/%s",
 			who, t.deps.Catalog.NameOf(o.Transferred), name)
-	case status.Retired:
+	case isRetired:
 		return who + ", who has retired and cannot answer"
-	case status.Frozen != "":
+	case t.deps.IsFrozen(owner):
 		return who + ", whose log is frozen"
 	case keys.Threshold > 1:
 		return fmt.Sprintf("%s, for whom %d of %d people must sign", who, keys.Threshold, len(keys.Keys))

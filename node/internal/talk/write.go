@@ -122,16 +122,6 @@ func (t *Talk) startThread(ctx context.Context, repo, version string, req SayReq
 	if req.Private {
 		return t.queuePrivate(ctx, doc)
 	}
-	all, err := t.viewsOf(repo)
-	if err != nil {
-		return Done{}, err
-	}
-	if s := all[0]; !t.isMine(repo) && s.off {
-		return Done{}, fmt.Errorf("%w: %s takes no questions", errdefs.ErrNoQuestions, t.subjectName(repo, ""))
-	} else if !t.isMine(repo) && s.redirect != "" {
-		return Done{}, fmt.Errorf("%w: %s takes them at %s",
-			errdefs.ErrNoQuestions, t.subjectName(repo, ""), s.redirect)
-	}
 	return t.write(ctx, doc, ledger.Talk{}, req.Way)
 }
 
@@ -155,6 +145,9 @@ func (t *Talk) write(ctx context.Context, doc ledger.TalkText, said ledger.Talk,
 	if err != nil && signed.Entry == 0 {
 		return Done{}, errors.Join(err, t.forget(t.public.Remove, said.Text))
 	}
+	t.mu.Lock()
+	t.track(doc.Repo) // without a running node, nothing else handles the new entry
+	t.mu.Unlock()
 	done := Done{Thread: idOf(ledger.TalkPlace(t.deps.Me.ID, signed.Entry)), Signed: &signed, Says: "everybody can read it"}
 	if !t.isMine(doc.Repo) {
 		done.Says = "it waits for " + t.awaitedAuthor(doc.Repo) + "; until the answer, only people who trust you see it too"
@@ -170,8 +163,12 @@ func (t *Talk) sign(ctx context.Context, said ledger.Talk, way authorlog.Way) (a
 	return t.deps.Signer.AppendStatement(ctx, said.Attest(), way, func() (uint64, bool, error) { return 0, false, nil })
 }
 
-// checkWrite rejects a message that exceeds the daily limit, since no node would show it.
+// checkWrite rejects a message that no node would show: a question about a repository that takes none, or a text
+// beyond the daily limit. Neither applies to the repository's owner.
 func (t *Talk) checkWrite(said ledger.Talk) error {
+	if t.isMine(said.Repo) {
+		return nil
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.applyEvents()
@@ -179,10 +176,16 @@ func (t *Talk) checkWrite(said ledger.Talk) error {
 	if err != nil {
 		return err
 	}
+	switch startsThread := said.Thread == ""; {
+	case startsThread && b.off:
+		return fmt.Errorf("%w: %s takes no questions", errdefs.ErrNoQuestions, t.subjectName(said.Repo, ""))
+	case startsThread && b.redirect != "":
+		return fmt.Errorf("%w: %s takes them at %s", errdefs.ErrNoQuestions, t.subjectName(said.Repo, ""), b.redirect)
+	}
 	today := slices.DeleteFunc(slices.Clone(b.byAuthor[t.deps.Me.ID]), func(x *message) bool {
 		return x.Act != "" || x.At.Unix()/86400 != said.At.Unix()/86400
 	})
-	if len(today) >= maxPerDay && !t.isMine(said.Repo) {
+	if len(today) >= maxPerDay {
 		return fmt.Errorf("%w: you can write %d texts a day (UTC) about one repository",
 			errdefs.ErrNoQuestions, maxPerDay)
 	}
@@ -256,7 +259,7 @@ func (t *Talk) reply(ctx context.Context, f threadMatch, req ReplyRequest) (_ Do
 	}
 	doc := ledger.TalkText{By: t.deps.Me.ID, Repo: f.repo, Reply: f.thread.rootKey}
 	if to != nil {
-		doc.Reply = to.entryKey()
+		doc.Reply = to.key
 	}
 	if doc.Text, err = NormalizeText(req.Text); err != nil {
 		return Done{}, err
@@ -307,7 +310,7 @@ func (t *Talk) TakeBack(ctx context.Context, id string, way authorlog.Way) (Done
 	t.mu.Lock()
 	if b, err := t.board(f.repo); err == nil {
 		for _, x := range activeMessages(b.byAuthor[t.deps.Me.ID], true) {
-			if (x.Thread == f.thread.rootKey || x.entryKey() == f.thread.rootKey) && len(texts) < ledger.MaxTakenBack {
+			if (x.Thread == f.thread.rootKey || x.key == f.thread.rootKey) && len(texts) < ledger.MaxTakenBack {
 				said.Entries, texts = append(said.Entries, x.at.Index), append(texts, x.Text)
 			}
 		}

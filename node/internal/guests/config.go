@@ -42,15 +42,15 @@ type Config struct {
 	Traffic int64
 	// Pulls is the number of pulls allowed per address and hour. Default 100; negative: no limit.
 	Pulls int
-	// Patience is how long a request may wait for a free slot. The write timeout for each chunk of a response is three
-	// times as long. Default 20 s.
+	// Patience is how long an address may wait for its first slot. The write timeout for each chunk of a response is
+	// three times as long. Default 20 s.
 	Patience time.Duration
 }
 
 const (
 	defaultTraffic = 10e9
 	defaultPulls   = 100
-	// maxRequestsPerAddress and maxRequests limit concurrent requests. Further requests wait for a free slot.
+	// maxRequestsPerAddress and maxRequests limit concurrent requests. Further requests are slowed; see Server.admit.
 	maxRequestsPerAddress, maxRequests = 8, 256
 )
 

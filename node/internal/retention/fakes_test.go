@@ -272,6 +272,8 @@ func (m fakeMirror) IsShared(infohash string) bool { return m.n.find(infohash).s
 
 func (fakeMirror) Cached(upstream.Ref) (mirror.TagRecord, bool) { return mirror.TagRecord{}, false }
 
+func (m fakeMirror) CachedTag(ref upstream.Ref) (mirror.TagRecord, bool) { return m.Cached(ref) }
+
 func (m fakeMirror) Recent(_ context.Context, ref upstream.Ref, _ time.Duration) (mirror.TagRecord, error) {
 	m.n.tagChecks.Add(1)
 	return mirror.TagRecord{Root: m.n.find(ref.String()).root(), Checked: time.Now()}, m.n.registryErr

@@ -149,8 +149,13 @@ func savedID(ctx context.Context, e Saver, ref string) (string, error) {
 	return e.ID(ctx, ref)
 }
 
-// writeAtomic creates or replaces path atomically. Special files such as pipes are written directly.
+// writeAtomic creates or replaces path atomically. Special files such as pipes are written directly. The content is
+// compressed as the extension of path says.
 func writeAtomic(path string, write func(io.Writer) error) error {
+	write, err := transport.CompressFor(path, write)
+	if err != nil {
+		return err
+	}
 	if st, err := os.Stat(path); err == nil && !st.Mode().IsRegular() {
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)
 		if err != nil {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 
 	"github.com/dockchains/dockchain/internal/dirtree"
 )
@@ -44,10 +45,10 @@ func walkTrusted(dir string, fn func(path string, e fs.DirEntry) error) error {
 }
 
 // checkLinkOwner returns an error if path is a link that another user made to something that is not theirs. With such
-// a link, the user of a service could have root delete or give away any folder.
+// a link, the user of a service could have root delete or give away any folder. Each link of a chain is checked.
 func checkLinkOwner(path string) error {
 	link, err := os.Lstat(path)
-	if err != nil {
+	if err != nil || link.Mode().Type() != fs.ModeSymlink {
 		return err
 	}
 	target, err := os.Stat(path)
@@ -58,5 +59,12 @@ func checkLinkOwner(path string) error {
 	if owner, _ := ownerOf(target); maker != 0 && maker != os.Geteuid() && maker != owner {
 		return fmt.Errorf("the link %s and its target have different owners: %w", path, fs.ErrPermission)
 	}
-	return nil
+	next, err := os.Readlink(path)
+	if err != nil {
+		return err
+	}
+	if dir, _ := filepath.Split(path); !filepath.IsAbs(next) {
+		next = dir + next // filepath.Join would resolve ".." wrongly behind a link
+	}
+	return checkLinkOwner(next)
 }

@@ -33,8 +33,7 @@ const (
 
 // ReadOnlyFix is the suggested fix for a data directory on a read-only file system.
 const ReadOnlyFix = "check with sudo dmesg whether the disk has errors: if so, save its data first; " +
-	"if not, use sudo mount -o remount,rw. In a container, put the data on a volume. " +
-	"For the system service, list folders on other disks in ReadWritePaths="
+	"if not, use sudo mount -o remount,rw. In a container, put the data on a volume"
 
 // checkData checks that the data directory exists and is writable.
 func checkData(_ context.Context, p *Patient) []Line {

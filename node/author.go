@@ -9,7 +9,7 @@ import (
 )
 
 var (
-	// ErrProposed means that the author's first entry still needs the signatures of other key holders.
+	// ErrProposed means that the first log entry of a multisig author still needs the signatures of other key holders.
 	ErrProposed = authorkeys.ErrProposed
 	// ErrBadKey means that a file holds no key, or the wrong kind of key.
 	ErrBadKey = ledger.ErrBadKey
@@ -25,7 +25,8 @@ type (
 // HasAuthor reports whether the data directory has an author. Opening the directory creates one.
 func (c Config) HasAuthor() bool { return c.authorDir().HasAuthor() }
 
-// IsProposed reports whether the author's first entry is waiting for signatures.
+// IsProposed reports whether the data directory has a new multisig author whose first log entry still needs the
+// signatures of other key holders.
 func (c Config) IsProposed() bool { return c.authorDir().IsProposed() }
 
 // ProposeAuthor starts creating an author whose log entries need threshold signatures from several key holders. It
@@ -41,22 +42,24 @@ func (c Config) ProposeAuthor(ctx context.Context, threshold int, lines []string
 	})
 }
 
-// BeginAuthor saves a first entry that enough key holders have signed. The log starts when the data directory is
-// next opened.
+// BeginAuthor finishes creating a multisig author. proposal is the first log entry, from [Config.ProposeAuthor],
+// signed by enough key holders. The log starts when the data directory is next opened.
 func (c Config) BeginAuthor(proposal string) (ledger.AuthorID, error) {
 	return c.authorDir().Begin(proposal)
 }
 
-// LoadProposal reads the proposal in the named file, and returns its canonical encoding.
+// LoadProposal reads a draft log entry, which several key holders must sign, from the named file. It returns the
+// draft's canonical encoding.
 func LoadProposal(name string) (string, error) { return authorkeys.LoadProposal(name) }
 
-// SignProposal signs the proposal in the named file with the keys in keyFiles, and writes it back. Without keys, it
-// only describes the proposal.
+// SignProposal signs the draft log entry in the named file with the keys in keyFiles, and writes it back. Without
+// keys, it only describes the draft.
 func SignProposal(name string, keyFiles []string) (SignedProposal, error) {
 	return authorkeys.SignProposal(name, keyFiles)
 }
 
-// LoadHolder reads and validates a NAME.pub file.
+// LoadHolder reads and validates the public keys of one signer of a multisig author, from a NAME.pub file that
+// [MakeHolder] wrote.
 func LoadHolder(name string) (string, error) { return authorkeys.LoadHolder(name) }
 
 // MakeHolder creates the key files for one of several people who sign for an author together. NAME.key is the signing

@@ -61,8 +61,8 @@ func (b backend) RecoverKeys(ctx context.Context, req authorlog.RecoverRequest) 
 	return got, b.resetPeerID()
 }
 
-// RotateKeys replaces the author's keys. If a copy of this node is running, it also gives the node a new peer ID at
-// the next start.
+// RotateKeys replaces the author's keys. If another node is running from a copy of this data directory, and so has the
+// same peer ID, this node also gets a new peer ID at the next start.
 func (b backend) RotateKeys(ctx context.Context) (authorlog.AuthorStatus, error) {
 	copied := b.node.host != nil && len(b.node.host.Copies()) > 0
 	got, err := b.node.services.Signer.RotateKeys(ctx)

@@ -95,7 +95,8 @@ type Config struct {
 	// 0.0.0.0:4748.
 	BitTorrent string
 
-	// Door holds the resource limits for registry clients. Only its limit fields are used; see them for defaults.
+	// Door limits the requests, uploads and memory of the local registry's clients. Only the limits in registry.Config
+	// are used; see them for defaults.
 	Door registry.Config
 	// Pull configures pulls through the registry. See its fields for defaults.
 	Pull transfers.PullConfig
@@ -201,8 +202,8 @@ type Config struct {
 	// JournalCopy lists the nodes that this machine's journal is replicated to, each as a peer ID or a multiaddr that
 	// ends in /p2p/ID. Default none.
 	JournalCopy []string
-	// JournalTrustees, if set, are the authors (by name or ID) for whom the journal's replicas are encrypted.
-	// JournalNeed trustees together can disclose chosen days of the journal; the default is a majority.
+	// JournalTrustees, if set, encrypts the replicas of this machine's journal, and lists the authors (by name or ID)
+	// who share the key. JournalNeed is how many of them must cooperate to decrypt a day; the default is a majority.
 	JournalTrustees []string
 	JournalNeed     int
 	// JournalCopiesOf lists authors, by name or ID, who may replicate their journals to this node. Trusted authors and

@@ -34,7 +34,7 @@ func (c Config) validateServed() error {
 // remoteListener is a registry or mirror listener that is shared with other machines.
 type remoteListener struct {
 	mux  *listeners.Mux
-	host string // the registry that it mirrors, if any
+	host string // the upstream registry that this listener mirrors, or ""
 }
 
 // listenShared binds the registry or mirror address, and shares it with other machines if Config.Serve is set. host is

@@ -35,7 +35,8 @@ func (n *Node) asNetwork() multinet.Network {
 	}
 }
 
-// networks returns all networks, primary first. open is f.node, or f.nodeLocked if the caller holds changeMu.
+// networks returns all networks that the node has joined, primary first. It calls open to get the Node of each
+// secondary network. Pass f.node, or f.nodeLocked while holding changeMu.
 func (f *secondaries) networks(open func(name string) (*Node, error)) ([]multinet.Network, error) {
 	all := []multinet.Network{f.primary.asNetwork()}
 	names, err := secondaryNames(f.primary.cfg.Home)

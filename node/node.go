@@ -97,7 +97,7 @@ type Node struct {
 
 	private     *privateState // nil unless the network is private
 	members     *members.List // nil unless the network is private
-	primary     *Node         // set in a secondary network: the node whose listeners it uses
+	primary     *Node         // the primary network's Node, whose listeners this one shares; nil in that Node itself
 	secondaries *secondaries
 
 	token            string

@@ -87,9 +87,9 @@ func (a neighbourAdapter) OpenStream(ctx context.Context, p peer.ID) (net.Conn, 
 	return a.n.swarm.OpenBeside(ctx, p.String())
 }
 
-// routeSideStream reads the first byte of a non-BitTorrent stream from the peer with ID from. It hands the stream to
-// the lazy-pull service if the byte is lazypull.StreamMagic, and otherwise to the Site service. On error it closes the
-// stream.
+// routeSideStream dispatches a non-BitTorrent stream from the peer with ID from by its first byte.
+// lazypull.StreamMagic selects the lazy-pull service; anything else selects the service that shares cached blobs
+// between nodes. On error it closes the stream.
 func (n *Node) routeSideStream(from string, c net.Conn) {
 	p, err := peer.Decode(from)
 	first := make([]byte, 1)

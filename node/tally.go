@@ -31,7 +31,8 @@ func (n *Node) openTally() {
 	n.tally = tally.OpenKnown(n.journal, file, n.loadedManifest, n.safeNow, n.log.With("component", "journal"))
 }
 
-// loadedManifest returns the digest of the image that any network loaded into Docker with this name and config, or "".
+// loadedManifest returns the manifest digest of the image that this node loaded into Docker with the given name and
+// config digest, or "". It searches all open networks.
 func (n *Node) loadedManifest(name, config string) string {
 	networks := []*Node{n}
 	if n.secondaries != nil { // the statistics are opened before the secondary networks

@@ -160,8 +160,8 @@ type (
 		Version string `json:"version"`
 	}
 	aliasRequest struct {
-		// Author is an author's id, or a name that the author claims. It may be empty if the alias itself is a claimed
-		// domain.
+		// Author is the author that the alias points to: an author ID, or a domain or account that the author has
+		// claimed. It may be empty if the alias itself is such a domain.
 		Author string `json:"author"`
 		// Force sets the alias even if its name is already in use, by repositories pushed to this node or by a
 		// registry.

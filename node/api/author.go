@@ -50,7 +50,7 @@ func (c *Client) Author(ctx context.Context, name string) (AuthorStatus, error) 
 	return res, err
 }
 
-// RotateKeys replaces the signing key of the node's author with the next key.
+// RotateKeys replaces the signing key of the node's author with the successor key that was prepared in advance.
 func (c *Client) RotateKeys(ctx context.Context) (AuthorStatus, error) {
 	var res AuthorStatus
 	err := c.call(ctx, http.MethodPost, "author/rotate", emptyRequest{}, &res)

@@ -16,7 +16,8 @@ var (
 	ErrNotFound = errdefs.ErrNotFound
 	ErrTimeout  = errdefs.ErrTimeout
 	ErrNotYours = errdefs.ErrNotYours
-	// ErrSiteSecret means that a site lacks a usable secret for its members to authenticate each other.
+	// ErrSiteSecret means that the nodes of a site, which share cached images, lack a usable secret for authenticating
+	// each other.
 	ErrSiteSecret = errdefs.ErrSiteSecret
 	// ErrNeedsOthers means that a log entry cannot be appended until other holders of the author's keys have signed it
 	// too.
@@ -51,7 +52,8 @@ var (
 	ErrReplaced  = errdefs.ErrReplaced
 	ErrRestored  = errdefs.ErrRestored
 	ErrOwnFrozen = errdefs.ErrOwnFrozen
-	// ErrUnwitnessed means that no witness has reported how long the author's log already is.
+	// ErrUnwitnessed means that the node refuses to sign a log entry, because none of the required witnesses has
+	// confirmed that the local copy of the author's log is up to date.
 	ErrUnwitnessed = errdefs.ErrUnwitnessed
 	ErrOverQuota   = errdefs.ErrOverQuota
 	ErrNoPolicy    = errdefs.ErrNoPolicy

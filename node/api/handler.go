@@ -28,9 +28,9 @@ type Options struct {
 	Metrics http.Handler // serves /metrics; if nil, that route returns 404
 	Checks  []Check      // readiness checks that the /readyz route runs
 	Logs    tiles.Source // the logs served below /ledger/; if nil, those routes return 404
-	Witness http.Handler // serves add-checkpoint; nil: /witness/ is not found
+	Witness http.Handler // cosigns logs at /witness/add-checkpoint; if nil, that route returns 404
 	WebSeed WebSeed      // serves /webseed/; if nil, those routes return 404
-	Turn    Turn         // rate-limits the web seed; nil: no limits
+	Turn    Turn         // limits the upload rate of /webseed/; if nil, there is no limit
 	Shelf   Shelf        // serves /api/v1/repositories; if nil, that route returns 404
 	// IsRegistry reports whether a host:port is the local registry's address, which is then stripped from repository
 	// names. It may be nil.
@@ -39,7 +39,7 @@ type Options struct {
 	Log        *slog.Logger // receives the handler's log messages; nil discards them
 
 	Networks Networks // serves /api/v1/networks; if nil, that route returns 404
-	Locator  Locator  // finds an image's or author's network, to route signing requests; may be nil
+	Locator  Locator  // finds which network an image or author belongs to; may be nil
 	// MemberImages lists the images that could be lost if a member leaves a private network. If it is nil, its route
 	// returns 404.
 	MemberImages MemberImages
@@ -60,7 +60,7 @@ type Options struct {
 	Restored   Restored     // serves /api/v1/author/restored; if nil, that route returns 404
 	Statistics Statistics   // serves /api/v1/stats/; if nil, those routes return 404
 	Savings    Savings      // serves /api/v1/stats/registries; if nil, that route returns 404
-	Site       SiteView     // serves requests with site=true; if nil, they fail
+	Site       SiteView     // queries the nodes that share a cache, for ?site=true; if nil, such requests fail
 	Stock      Stock        // lists local images for /api/v1/images; if nil, that route returns 404
 	Remover    Remover      // serves DELETE /api/v1/images; if nil, that route is not served
 	FullNames  FullNames    // serves /api/v1/names; if nil, that route returns 404

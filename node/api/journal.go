@@ -57,7 +57,7 @@ type JournalRequest struct {
 	Limit     int           // maximum number of entries to return; default 100, at most 1,000
 	Before    uint64        // only entries before this index; 0: no limit
 	From      *uint64       // index of the first entry; nil: the latest entries
-	Wait      time.Duration // with From or Ends, how long to wait for a new entry; at most a minute
+	Wait      time.Duration // how long to wait if no entry follows From or Ends yet; at most a minute
 
 	// Ends resumes reading the journals of several machines where an earlier AllJournals call stopped. Set it to the
 	// Next field of that call's response. If it is nil, the latest entries are returned.

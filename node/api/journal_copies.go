@@ -20,8 +20,8 @@ type (
 
 // AllJournals reads the node's journal together with its copies of other machines' journals. [Client] implements it.
 type AllJournals interface {
-	// AllJournals returns the latest entries of all journals in time order, or the entries after the request's Ends.
-	// From and Before are ignored.
+	// AllJournals returns the latest entries of this node's event journal and its replicas of other machines'
+	// journals, in time order. If the request has a cursor in Ends, it resumes there. It ignores From and Before.
 	AllJournals(context.Context, JournalRequest) (HostEntries, error)
 }
 
@@ -51,8 +51,8 @@ func (s *server) allJournalsRoutes(mux *router) {
 	})
 }
 
-// AllJournals returns the latest entries of the node's journal and its copies of other journals, or the entries after
-// req.Ends.
+// AllJournals returns the latest entries of the node's event journal and its replicas of other machines' journals. If
+// req.Ends holds the cursor from an earlier call, it returns the entries added since.
 func (c *Client) AllJournals(ctx context.Context, req JournalRequest) (HostEntries, error) {
 	q := req.query()
 	if req.Ends != nil {

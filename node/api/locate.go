@@ -18,7 +18,7 @@ type (
 	Purpose       = multinet.Purpose
 )
 
-// The purposes of a [LocateRequest].
+// Values of LocateRequest.Purpose, which says what the caller will do with the image or ID that it looks up.
 const (
 	ToRead   = multinet.ToRead
 	ToSign   = multinet.ToSign
@@ -114,7 +114,7 @@ func statementBody(path string) (body any, subject *string, _ Purpose) {
 	return nil, nil, ""
 }
 
-// Locate finds the network that a digest or an id belongs to.
+// Locate finds which of the networks that the node has joined contains req.Target, an image digest or an ID.
 func (c *Client) Locate(ctx context.Context, req LocateRequest) (Location, error) {
 	q := url.Values{"target": {req.Target}, "purpose": {string(req.Purpose)}, "default": {req.Default}}
 	var res Location

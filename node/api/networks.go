@@ -50,7 +50,7 @@ func NetworkOfLink(link string) string {
 type NetworkRequest struct {
 	Name       string `json:"name,omitempty"`       // the network's name on this machine; default: the name in the invitation
 	Invitation string `json:"invitation,omitempty"` // any text that contains the invitation line
-	Member     string `json:"member,omitempty"`     // the founder's own name; default: "founder"
+	Member     string `json:"member,omitempty"`     // your member name in a network that you create; default: "founder"
 }
 
 // Joined is the result of creating or joining a private network.

@@ -24,7 +24,7 @@ const (
 
 type pullsResponse struct {
 	Pulls  []PullRecord `json:"pulls"`
-	Silent []SiteMember `json:"silent,omitempty"` // members of the site that did not answer within two seconds
+	Silent []SiteMember `json:"silent,omitempty"` // nodes sharing this cache that did not answer within two seconds
 }
 
 func (s *server) pulls(w http.ResponseWriter, r *http.Request) {

@@ -24,7 +24,8 @@ type Savings interface {
 
 type savingsResponse struct {
 	Registries []RegistryFigures `json:"registries"`
-	Silent     []SiteMember      `json:"silent,omitempty"` // members of the site that did not answer within two seconds
+	// Silent lists the nodes sharing this cache that did not answer within two seconds.
+	Silent []SiteMember `json:"silent,omitempty"`
 }
 
 func (s *server) savingsRoutes(mux *router) {

@@ -53,8 +53,8 @@ func (c *Client) SitePulls(ctx context.Context, req PullsRequest) ([]PullRecord,
 	return res.Pulls, res.Silent, err
 }
 
-// SiteFigures returns pull statistics by upstream registry, summed over the site, and the members that did not
-// respond.
+// SiteFigures returns pull statistics by upstream registry, summed over all nodes of the site (the group of nodes that
+// share cached images). It also returns the nodes that did not respond.
 func (c *Client) SiteFigures(ctx context.Context, req FiguresRequest) ([]RegistryFigures, []SiteMember, error) {
 	q := savingsQuery(req)
 	q.Set("site", "true")

@@ -48,7 +48,7 @@ func (c *Client) AcceptRepository(ctx context.Context, req AcceptRequest) (Said,
 	return c.postStatement(ctx, "accept", req)
 }
 
-// ProposeKeys proposes a change of the keys of the node's author.
+// ProposeKeys drafts a log entry that changes the keys of the node's author, for the key holders to sign.
 func (c *Client) ProposeKeys(ctx context.Context, req KeyChange) (Said, error) {
 	return c.postStatement(ctx, "author/propose", req)
 }

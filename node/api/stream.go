@@ -38,14 +38,14 @@ func stream[Req, Res any](s *server, w http.ResponseWriter, r *http.Request,
 type progressWriter struct {
 	w     http.ResponseWriter
 	rc    *http.ResponseController
-	begun bool // a line was written; used only by the writing goroutine
+	begun bool // whether the HTTP response has started; used only by the writing goroutine
 
 	mu        sync.Mutex
 	queued    []Progress          // progress updates not yet written to the client; guarded by mu
 	positions map[progressKey]int // index in queued of the update for each step and item; guarded by mu
 
-	active  map[progressKey]bool // items that have reported nonzero progress; guarded by mu
-	started chan struct{}        // signals an item's first nonzero progress
+	active  map[progressKey]bool // progress bars that have moved past zero; guarded by mu
+	started chan struct{}        // requests a flush when a progress bar first moves past zero
 }
 
 type progressKey struct{ step, item string }

@@ -87,7 +87,7 @@ func (s *server) threads(ctx context.Context, q url.Values) (out threadsResponse
 
 var _ Talk = (*Client)(nil)
 
-// Threads returns a repository's threads, a single thread, or the inbox.
+// Threads returns discussion threads: those about req.Repo, the one named req.Thread, or else the user's inbox.
 func (c *Client) Threads(ctx context.Context, req TalkRequest) (res Threads, err error) {
 	q := url.Values{"repo": {req.Repo}, "thread": {req.Thread}, "after": {strconv.FormatUint(req.After, 10)}, "wait": {req.Wait.String()}}
 	err = c.call(ctx, http.MethodGet, "talk?"+q.Encode(), nil, &res)

@@ -44,14 +44,15 @@ func (s *server) explainPolicy(w http.ResponseWriter, r *http.Request) {
 	handleJSON(w, r, s.backend.ExplainPolicy)
 }
 
-// Possible responses of a witness in a PolicyStatus.
+// Outcomes of asking a witness to cosign the author's log, as reported in a PolicyStatus.
 const (
 	AnswerCosigned = authorlog.AnswerCosigned
 	AnswerRefused  = authorlog.AnswerRefused
 	AnswerNone     = authorlog.AnswerNone
 )
 
-// Sighting returns the witnesses' observations of a release or of an author's log.
+// Sighting reports what the witnesses have cosigned of an author's log. target names the author or one of the author's
+// releases.
 func (c *Client) Sighting(ctx context.Context, target string) (Sighted, error) {
 	var res Sighted
 	err := c.call(ctx, http.MethodGet, "witness/sighting?"+url.Values{"target": {target}}.Encode(), nil, &res)

@@ -21,7 +21,7 @@ var (
 	ErrNoSignature = openpgp.ErrNoSignature
 	// ErrTooFew means that too few trusted people signed the archive.
 	ErrTooFew = errors.New("too few signatures")
-	// ErrNotOne means that a bundle contains several archives, or only signatures.
+	// ErrNotOne means that a tar that should hold one image archive and its signatures has several archives, or none.
 	ErrNotOne = errors.New("it does not contain exactly one archive")
 	// ErrNotCounted means that a newly made signature would fail verification.
 	ErrNotCounted = errors.New("the signature would not count")

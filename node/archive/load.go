@@ -16,7 +16,7 @@ import (
 // Loading specifies an archive to load and the signatures that it needs.
 type Loading struct {
 	File       string    // docker save output, optionally compressed or bundled in a tar with its signatures
-	Stream     io.Reader // read instead of File; no signature files are searched for then
+	Stream     io.Reader // if set, the archive is read from it, and File and its adjacent signatures are ignored
 	Signatures []string  // signature files, in addition to those next to File
 
 	Trust   *people.Trust

@@ -114,11 +114,11 @@ func (s *signatures) addNamed(files []string) error {
 	return nil
 }
 
-// imageMarkers matches file names that occur in an image archive but not in a bundle. Layers are named layer.tar or by
-// digest.
+// imageMarkers matches the file names that identify a tar as an image archive, rather than a wrapper around an archive
+// and its signatures. Layers are named layer.tar or by digest.
 var imageMarkers = lazyregexp.New(`^(manifest\.json|index\.json|oci-layout|repositories|VERSION|json|layer\.tar|(sha256:)?[0-9a-f]{64}(\.json|\.tar(\.gz)?)?)$`)
 
-// maxProbedFiles limits the tar entries that isBundle inspects.
+// maxProbedFiles is how many entries of a tar are read to decide whether it is an image archive or wraps one.
 const maxProbedFiles = 1000
 
 // isBundle reports whether a tar wraps an archive and its signatures, rather than being an image archive itself.

@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// maxFile is the maximum size of a plain file in a backup. It does not apply to blobs.
+// maxFile is the maximum size in bytes of a key, configuration or document file in a backup. Blobs may be larger.
 const maxFile = 64 << 20
 
 // Pass copies a backup archive from r to w, and returns its summary. It fails if the archive is incomplete.

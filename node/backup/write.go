@@ -74,8 +74,8 @@ func (a *archiveWriter) write() error {
 // errKeysChanged means that the author's key files changed while the database snapshot was taken.
 var errKeysChanged = errors.New("the keys of the author are changing; try again")
 
-// writeRecords writes the plain files and then a database snapshot that is consistent with them. It retries if the
-// files change, because a key rotation writes the key file before the log entry.
+// writeRecords backs up the key, configuration and document files, and then a database snapshot that is consistent
+// with them. It retries if the files change, because a key rotation writes the key file before the log entry.
 func (a *archiveWriter) writeRecords() error {
 	for range 10 {
 		files, err := a.files()
@@ -108,8 +108,8 @@ func (a *archiveWriter) writeRecords() error {
 	return errKeysChanged
 }
 
-// files returns the contents of the plain files to back up, by archive name. The peer and witness keys are excluded,
-// because two nodes must never share them.
+// files returns the contents of the key, configuration and document files to back up, by their names in the archive.
+// The peer and witness keys are excluded, because two nodes must never share them.
 func (a *archiveWriter) files() (map[string][]byte, error) {
 	from := map[string]string{configName: a.Config}
 	for _, name := range plainFiles {
@@ -149,10 +149,11 @@ func isRegular(path string) bool {
 // plainFiles are the top-level files of the data directory that are backed up verbatim.
 var plainFiles = []string{"network", "trust.toml", "api.token", "invitation", "invitation.staged", "called", "left"}
 
-// attachmentDirs hold small documents, named by their hex SHA-256 digests.
+// attachmentDirs are the subdirectories of the data directory that hold encrypted documents and discussion messages.
+// Each file is named by its hex SHA-256 digest.
 var attachmentDirs = []string{"sealed/", "talk/", "talk-private/"}
 
-// restoredFile is a marker that each restore creates. It is not backed up.
+// restoredFile names the file that marks the author's keys as restored from a backup. It is not backed up itself.
 const restoredFile = "restored"
 
 // isFile reports whether name is a file that backups store verbatim.

@@ -227,7 +227,7 @@ type Status struct {
 	Paused       bool      `json:"paused"`
 	PausedBy     string    `json:"paused_by,omitempty"` // what paused the traffic: "command" (the user) or "schedule"
 	PausedUntil  time.Time `json:"paused_until,omitzero"`
-	Changed      bool      `json:"changed,omitempty"` // some of the rates differ from the configuration
+	Changed      bool      `json:"changed,omitempty"` // whether the user has overridden any configured rate limit
 	Window       string    `json:"window,omitempty"`  // the time window of the bandwidth schedule that applies now
 	Next         time.Time `json:"next,omitzero"`     // when the bandwidth schedule next switches to another time window
 

@@ -18,7 +18,8 @@ const (
 	// verifiedTTL is how long [Store.CheckCached] trusts an earlier check of a blob's digest, instead of hashing the
 	// blob again.
 	verifiedTTL = time.Hour
-	// minCachedSize is the size below which hashing is too cheap to cache its result.
+	// minCachedSize is the size in bytes of the smallest blob whose digest check is cached. Smaller blobs are cheap to
+	// hash again.
 	minCachedSize = 1 << 20
 	maxVerified   = 4096
 )
@@ -168,7 +169,7 @@ func (s *Store) cacheVerified(d digest.Digest, size int64, ctime time.Time) {
 	}
 }
 
-// cacheStored records that a blob was hashed on its way into the store.
+// cacheStored marks the newly stored blob d as verified, so that [Store.CheckCached] need not hash it again.
 func (s *Store) cacheStored(d digest.Digest) {
 	size, _ := sizeOf(s.Path(d))
 	ctime, _ := changeTime(s.Path(d))

@@ -12,7 +12,8 @@ import (
 	"github.com/dockchains/dockchain/internal/dirtree"
 )
 
-// innerStaging is the name of a staging directory below blobs/.
+// innerStaging names the directory for unfinished downloads and uploads if it must be inside blobs/, to be on the same
+// disk as the blobs.
 const innerStaging = ".staging"
 
 // StagingDir returns the directory of unfinished downloads and uploads. It is on the same disk as the blobs.
@@ -85,7 +86,8 @@ func sameFile(a, b string) bool {
 	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
 
-// copyDir returns the directory in which copyIn writes blobs of an algorithm. Open empties it.
+// copyDir returns the temporary directory for blobs with the digest algorithm alg that are being copied from another
+// disk. Open empties it.
 func (s *Store) copyDir(alg digest.Algorithm) string {
 	return filepath.Join(s.blobDir(alg), ".copying")
 }

@@ -25,7 +25,7 @@ type Store struct {
 	verified *cache.LRU[digest.Digest, verification]
 
 	dir     string
-	staging string // see StagingDir
+	staging string // directory of unfinished downloads and uploads
 	files   fileSystem
 	hashes  Hashes
 	usage

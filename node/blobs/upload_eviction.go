@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// maxTail is how many bytes of an upload are buffered in memory to find out whether the rest fits. Only one upload
-	// buffers at a time.
+	// maxTail is how many bytes of an upload are read into memory when the store is full, to learn how much space must
+	// be freed. Only one upload buffers at a time.
 	maxTail = 64 << 20
 	// minUploadIdle is how long a non-empty upload must be idle before it can be evicted.
 	minUploadIdle = time.Second

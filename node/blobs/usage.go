@@ -101,8 +101,8 @@ func (s *Store) touch(d digest.Digest) {
 	s.lastUsed[d] = time.Now()
 }
 
-// IsIdle reports whether a blob has been unused since the given time and since the oldest lease began. A missing blob
-// is idle.
+// IsIdle reports whether blob d was last used before the given time, and before every active [Store.Lease] began. A
+// missing blob is idle.
 func (s *Store) IsIdle(d digest.Digest, since time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -104,5 +104,5 @@ func chunkEnd(b []byte, border int64) int {
 	return len(b)
 }
 
-// noBoundary means that no file boundary lies within the next chunk.
+// noBoundary is the distance returned when no large file in the layer's tar starts or ends within the next chunk.
 const noBoundary = math.MaxInt64

@@ -47,7 +47,7 @@ type Copy struct {
 type Wanted struct {
 	list   List
 	starts []int64
-	order  []int32 // indexes into list, sorted by hash and length
+	order  []int32 // indexes of the layer's chunks, sorted by hash and length for binary search
 	found  []bool
 	left   int64
 }
@@ -87,7 +87,8 @@ func (w *Wanted) Find(old List) (all []Copy) {
 	return all
 }
 
-// Keep marks a missing chunk as found if isHere reports that it is already in place at its offset.
+// Keep marks as found each missing chunk that the partial download already contains. isHere reports whether chunk c is
+// at the byte offset at in that download.
 func (w *Wanted) Keep(isHere func(at int64, c Chunk) bool) {
 	for i, c := range w.list {
 		if !w.found[i] && isHere(w.starts[i], c) {
@@ -97,7 +98,7 @@ func (w *Wanted) Keep(isHere func(at int64, c Chunk) bool) {
 	}
 }
 
-// Lacks marks a chunk as missing again after its copy failed.
+// Lacks marks the chunk c as still to be downloaded, after copying it from a local layer failed.
 func (w *Wanted) Lacks(c Copy) {
 	if w.found[c.index] {
 		w.found[c.index] = false

@@ -24,11 +24,12 @@ const (
 	dockerManifestFile = "manifest.json"
 	// nameAnnotation holds an image's full name in index.json.
 	nameAnnotation = "io.containerd.image.name"
-	// sourceAnnotation, followed by a host without its port, lists the repositories there that have an image.
+	// sourceAnnotation is the prefix of the annotation in which containerd records where an image came from. The key
+	// ends in a registry's host, without the port. The value lists repositories on that host.
 	sourceAnnotation = "containerd.io/distribution.source."
 
 	maxArchiveFiles     = 100_000
-	maxArchiveDocuments = 64 << 20 // bytes of JSON that a completer keeps in memory
+	maxArchiveDocuments = 64 << 20 // maximum bytes of an archive's JSON files to keep in memory
 )
 
 // A dockerManifest is one image in an archive's manifest.json.
@@ -47,9 +48,9 @@ type completer struct {
 	img      Image
 	fallback transport.Fallback
 
-	written   map[string]bool   // by path
-	documents map[string][]byte // the JSON files among them
-	kept      int               // bytes in documents
+	written   map[string]bool   // paths of the files written to the archive so far
+	documents map[string][]byte // contents of the archive's small JSON files, by path
+	kept      int               // total size of the JSON files held in memory, in bytes
 }
 
 func newCompleter(w io.Writer, img Image, fallback transport.Fallback) *completer {
@@ -96,7 +97,8 @@ func (c *completer) complete(ctx context.Context, r io.Reader) error {
 	return c.tar.Close()
 }
 
-// assemble writes an archive of one platform without any file from the Engine. tag may be empty.
+// assemble writes an archive of the image with the given manifest, taking every blob from c.fallback instead of from
+// Docker. tag is the image's name in the archive, and may be empty.
 func (c *completer) assemble(ctx context.Context, manifest image.Descriptor, tag string) error {
 	finder := c.fallback.Finder(c.img.Origins)
 	defer finder.Close()
@@ -126,7 +128,7 @@ func (c *completer) assemble(ctx context.Context, manifest image.Descriptor, tag
 	return c.tar.Close()
 }
 
-// copyFiles copies all entries of r, and keeps the small JSON files.
+// copyFiles copies all entries of r to the output archive, and keeps the small JSON files in c.documents.
 func (c *completer) copyFiles(r *tar.Reader) error {
 	buffer := make([]byte, 256<<10)
 	for len(c.written) < maxArchiveFiles {
@@ -160,8 +162,8 @@ func (c *completer) copyFiles(r *tar.Reader) error {
 	return fmt.Errorf("too many files: %w", image.ErrTooLarge)
 }
 
-// requiredManifests returns the archive's manifests that manifest.json lists, or whose platform the Engine has. An
-// archive may also contain the manifests of platforms that were never pulled.
+// requiredManifests returns the manifests whose blobs the archive must contain: those that its manifest.json lists,
+// and those of platforms that Docker has. An archive may also contain manifests of platforms that were never pulled.
 func (c *completer) requiredManifests(listed []dockerManifest) (required []*image.Document) {
 	for name, content := range c.documents {
 		doc, err := image.Parse("", content)
@@ -179,8 +181,9 @@ func (c *completer) requiredManifests(listed []dockerManifest) (required []*imag
 	return required
 }
 
-// knownOrigins returns the image's origins that the archive's index.json confirms. The containerd image store reports
-// an origin for every name, and the name of a local build must not be disclosed to Docker Hub.
+// knownOrigins returns the image's registry references (REPO@DIGEST) that the archive's index.json also records as its
+// source. The containerd image store reports such a reference even for a local build, whose name must not be disclosed
+// to Docker Hub.
 func (c *completer) knownOrigins() []string {
 	index, err := image.Parse(ocispec.MediaTypeImageIndex, c.documents[ocispec.ImageIndexFile])
 	if err != nil {

@@ -19,14 +19,14 @@ import (
 // image. It shares e's connections.
 func (e *Engine) WithFallback(f transport.Fallback) *Engine { return &Engine{api: e.api, fallback: &f} }
 
-// An export selects the content of an archive.
+// An export specifies which image and platforms to save from Docker as an archive.
 type export struct {
 	img  Image
 	tag  string   // the image's name in the archive; may be empty
 	only *variant // the only platform to export; nil for all that the Engine has
 }
 
-// newExport returns the export of the image with the name or ID ref.
+// newExport looks up the image with the name or ID ref, and returns an export that saves all its local platforms.
 func (e *Engine) newExport(ctx context.Context, ref string) (export, error) {
 	img, err := e.inspect(ctx, ref)
 	if err != nil {
@@ -56,7 +56,7 @@ func (x export) isComplete() bool {
 	return x.img.classic || len(x.img.variants) > 0 && !x.img.lacksBlobs()
 }
 
-// dockerSave returns the archive as the Engine sends it.
+// dockerSave requests the image in x as docker save does, and returns the unmodified tar, which may lack blobs.
 func (e *Engine) dockerSave(ctx context.Context, x export) (io.ReadCloser, error) {
 	name := x.tag
 	if name == "" {
@@ -73,7 +73,8 @@ func (e *Engine) dockerSave(ctx context.Context, x export) (io.ReadCloser, error
 	return tar, imageError(err)
 }
 
-// isRemoved reports whether the Engine no longer lists an image. Its "not found" alone may mean a missing blob.
+// isRemoved reports whether image id is missing from the Engine's image list. A "not found" error from docker save
+// does not prove that, because it may refer to a blob.
 func (e *Engine) isRemoved(ctx context.Context, id digest.Digest) bool {
 	all, err := e.IDs(ctx)
 	return err == nil && !slices.Contains(all, id)

@@ -50,8 +50,8 @@ type hashing struct {
 	found    func(Image, transport.Passed, error)
 }
 
-// batch hashes images in one export, and bisects those that fail. An image is reported as bad only if it fails alone,
-// because the Engine's errors do not name the image.
+// batch verifies the digests of images with one docker save, and retries the failed images in two halves. An image is
+// reported as bad only if it fails alone, because the Engine's errors do not name the image.
 func (h hashing) batch(ctx context.Context, images []Image) error {
 	switch len(images) {
 	case 0:
@@ -85,7 +85,8 @@ func (h hashing) checkRunning(ctx context.Context) error {
 	return nil
 }
 
-// together exports images as one archive, reports those that pass, and returns the others.
+// together saves images from Docker as one archive and verifies their digests. It passes the intact images to h.found,
+// and returns the others.
 func (h hashing) together(ctx context.Context, images []Image) (failed []Image) {
 	ids := make([]string, len(images))
 	for i, img := range images {

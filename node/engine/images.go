@@ -28,12 +28,13 @@ type Image struct {
 	layers []digest.Digest // digests of the uncompressed layers (diff IDs), base layer first
 	sizes  []int64         // sizes of the non-empty layers, base layer first
 
-	classic bool // whether the Engine stores it without blobs, and creates them for each export
+	classic bool // whether it is in Docker's classic image store, which recreates blobs for each docker save
 
-	// Only the containerd image store reports platforms, from Docker 28 on.
-	manifests []image.Descriptor // all platforms, local or not
-	variants  []variant          // the local platforms
-	sparse    bool               // whether the Engine has only a part of the image's index
+	// manifests lists the manifests of all the image's platforms, pulled or not. Only the containerd image store
+	// reports platforms, from Docker 28 on.
+	manifests []image.Descriptor
+	variants  []variant // the image's platforms that Docker has locally
+	sparse    bool      // whether Docker lacks some of the content that the image's index lists
 }
 
 // maxConcurrentRequests limits parallel requests to the Engine.

@@ -31,11 +31,11 @@ type loadSelection struct {
 	src      transport.Source
 	root     image.Descriptor
 	platform ocispec.Platform
-	manifest image.Descriptor // the manifest for platform; root itself or one below it
+	manifest image.Descriptor // the manifest of the platform to load; equals root unless root is an index
 }
 
 // blobsToLoad lists the blobs that docker pull would store, so that a loaded image gets the same ID as a pulled one.
-// parent is [Loading.Index].
+// parent is the multi-platform index that lists the image, or nil.
 func (e *Engine) blobsToLoad(ctx context.Context, s loadSelection, parent *image.Descriptor) (*image.Image, error) {
 	img, err := image.Walk(ctx, s.manifest, transport.Documents(s.src))
 	switch {
@@ -51,7 +51,8 @@ func (e *Engine) blobsToLoad(ctx context.Context, s loadSelection, parent *image
 	return img, nil
 }
 
-// isChosenBy reports whether index is stored, has no nested index, and leads Docker to the selected manifest.
+// isChosenBy reports whether Docker would pick s.manifest from index for s.platform. It returns false if index is not
+// stored locally or has a nested index.
 func (s loadSelection) isChosenBy(ctx context.Context, index image.Descriptor) bool {
 	children, err := s.children(ctx, index)
 	if err != nil || slices.ContainsFunc(children, func(d image.Descriptor) bool { return image.IsIndex(d.MediaType) }) {

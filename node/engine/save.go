@@ -22,7 +22,7 @@ func (e *Engine) SaveArchive(ctx context.Context, ref string, w io.Writer) error
 }
 
 // SavedID is like [Engine.ID], but returns the ID that the image has in the output of [Engine.SaveArchive]. The two
-// differ for an image of another platform, which is saved without its index.
+// differ if the image was not pulled for the Engine's own platform, because it is then saved without its index.
 func (e *Engine) SavedID(ctx context.Context, ref string) (string, error) {
 	x, err := e.savedExport(ctx, ref)
 	if errors.Is(err, ErrNoSuchImage) {

@@ -47,7 +47,8 @@ func (x *Exchange) AcceptRepository(ctx context.Context, req AcceptRequest) (Sai
 	return x.services().Signer.AcceptRepository(ctx, req)
 }
 
-// AppendProposal adds this node's signature to a proposal that enough others have signed, and appends it to the log.
+// AppendProposal signs a draft log entry that enough of the author's other key holders have signed, and appends it to
+// the author's log.
 func (x *Exchange) AppendProposal(ctx context.Context, proposal string) (Said, error) {
 	return x.services().AppendProposal(ctx, proposal)
 }
@@ -62,7 +63,8 @@ func (x *Exchange) Author(ctx context.Context, name string) (AuthorStatus, error
 	return x.services().Signer.Author(ctx, name)
 }
 
-// Voice returns the identity that this node signs as. No copy of its data directory may use it at the same time.
+// Voice returns the author identity with which this node signs. A node running from a copy of the data directory must
+// not use that identity at the same time.
 func (x *Exchange) Voice() Voice { return x.services().Signer.Identity() }
 
 // Endorse signs an endorsement of an image.

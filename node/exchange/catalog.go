@@ -25,7 +25,7 @@ type (
 	Voucher         = authorlog.Voucher
 )
 
-// Kinds of Owner, and the name of this node's author.
+// The Owner constants say whom an image name belongs to. SelfAuthor stands for this node's author in image names.
 const (
 	OwnerAuthor = authorlog.OwnerAuthor
 	OwnerMe     = authorlog.OwnerMe

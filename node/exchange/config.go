@@ -84,7 +84,7 @@ type Outside struct {
 	Net     Network // the connection to the peer network; nil if the node is offline
 	Swarm   Swarm
 	Witness *witness.Witness
-	Copies  Copies // detects nodes with the same keys; may be nil
+	Copies  Copies // detects nodes running from a copy of this data directory; may be nil
 	Around  Around // reaches the nodes that share cached images with this one; may be nil
 	Paused  func() bool
 }

@@ -41,8 +41,8 @@ type (
 	UpstreamStats    = mirror.UpstreamStats
 )
 
-// OpenContent opens a blob of an image that was pulled by name, such as "alice/app", or of an accepted local image.
-// Reads fail once ctx is done.
+// OpenContent opens blob d. The blob must belong to an image pulled from the repository name, such as "alice/app", or
+// to a local image with a valid release. Reads fail once ctx is done.
 func (x *Exchange) OpenContent(ctx context.Context, name string, d digest.Digest) (transfers.Content, error) {
 	return x.services().Pulls.Open(ctx, pull.Blob{Name: name, Digest: d}, pull.Options{})
 }

@@ -30,7 +30,7 @@ const (
 // Parameters of log replication.
 const (
 	ManyParts = authorlog.MultiPartSize
-	// KeepEvery is the interval at which frequently changing state is flushed to the store.
+	// KeepEvery is how often the reputation data of peers is saved to the database.
 	KeepEvery = peers.FlushInterval
 )
 

@@ -25,7 +25,8 @@ type (
 	Addresses          = views.Addresses
 )
 
-// Event lists, event actions and sort orders.
+// Kinds of stored registry notifications, the actions that notifications report, and sort orders for repository
+// statistics.
 const (
 	OddEvents    = views.OddEvents
 	DeadEvents   = views.DeadEvents

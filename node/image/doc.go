@@ -79,7 +79,7 @@ var (
 
 // Limits on untrusted input.
 const (
-	MaxManifest  = 4 << 20  // maximum bytes in one index, manifest, config or torrent map
+	MaxManifest  = 4 << 20  // maximum bytes in one index, manifest, config or encoded [TorrentMap]
 	MaxChildren  = 10_000   // maximum number of descriptors in one image index
 	MaxLayers    = 20_000   // maximum number of layers in one manifest, counting repeats
 	MaxDepth     = 8        // maximum nesting depth of an image's indexes and manifests

@@ -18,7 +18,7 @@ type File struct {
 	Digest digest.Digest // digest of the blob that holds the file's content; empty for inline data
 }
 
-// LayoutFiles lists the files of the image torrent, in its order.
+// LayoutFiles lists the files of img's OCI layout, in the order that they have in the image's torrent.
 func LayoutFiles(img *Image) []File {
 	index := IndexJSON(img.Root, nil)
 	files := make([]File, 0, len(img.Blobs)+2)
@@ -39,7 +39,7 @@ func layoutSize(root Descriptor, blobs int64) int64 {
 	return int64(len(LayoutJSON)) + int64(len(IndexJSON(root, nil))) + blobs
 }
 
-// LayoutName returns the name of the image torrent: <alg>-<hex> of the root.
+// LayoutName returns the name of an image's torrent: the digest of its top-level manifest or index, as <alg>-<hex>.
 func LayoutName(root digest.Digest) string {
 	return root.Algorithm().String() + "-" + root.Encoded()
 }

@@ -62,7 +62,7 @@ func (j *Journal) dequeue(b *batch) bool {
 	return true
 }
 
-// writeQueue writes all queued batches. The caller holds j.writer.
+// writeQueue writes the entries of all waiting Append calls to disk. The caller holds the write lock, j.writer.
 func (j *Journal) writeQueue() {
 	j.queueMu.Lock()
 	queue := j.queue

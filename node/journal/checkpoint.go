@@ -38,7 +38,7 @@ type Cosigned struct {
 	Key  string    `json:"key"`  // the witness's C2SP verifier key
 	Size uint64    `json:"size"` // number of cosigned entries
 	Time time.Time `json:"time"`
-	Note string    `json:"note"` // the signed checkpoint, with this cosignature and maybe others
+	Note string    `json:"note"` // the checkpoint as a signed note, cosigned by this witness and maybe others
 }
 
 // cosignState holds the witnesses' latest cosignatures, which are saved periodically, and caches the latest signed

@@ -27,8 +27,8 @@ type Part struct {
 	Gone []tlog.Hash
 	// Entries holds the raw Merkle leaves, each including its salt.
 	Entries [][]byte
-	// Sealed is set if the entries are encrypted, and identifies their day's key. Each entry is then its hash followed
-	// by the ciphertext.
+	// Sealed is nil unless Entries are encrypted. Each day has its own key, and Sealed identifies the one used. An
+	// encrypted entry consists of its hash followed by the ciphertext.
 	Sealed *LockedDay
 }
 

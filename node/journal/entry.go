@@ -22,7 +22,8 @@ const (
 	batchBegins = 1 << 31
 )
 
-// encodeRecords converts events to salted, hashed records. It leaves startsBatch unset.
+// encodeRecords converts events to salted, hashed records. The caller must set startsBatch on the first record of each
+// disk write.
 func encodeRecords(events []runs.Event) ([]record, error) {
 	salts := make([]byte, saltSize*len(events))
 	_, _ = rand.Read(salts) // it never fails
@@ -76,9 +77,9 @@ func DecodeEntry(leaf []byte) (runs.Event, error) {
 type record struct {
 	leaf        []byte
 	hash        tlog.Hash
-	at          int64 // event time in Unix milliseconds; not set by nextRecord
-	startsBatch bool  // first record of a synced write
-	gap         bool  // the entry says that container events were missed; not set by nextRecord
+	at          int64 // event time in Unix milliseconds; unset when the record is parsed from disk
+	startsBatch bool  // whether this is the first of the records that were written and synced together
+	gap         bool  // whether the entry reports missed container events; unset when parsed from disk
 }
 
 func (r record) size() int { return headSize + len(r.leaf) + tlog.HashSize }

@@ -44,7 +44,8 @@ type matcher struct {
 	needles [][]byte
 }
 
-// maxNeedles is the number of prefilter substrings above which decoding every entry is cheaper.
+// maxNeedles limits the substrings that a query searches raw entries for, to avoid decoding those that cannot match.
+// With more substrings, decoding every entry is cheaper.
 const maxNeedles = 16
 
 // compile returns a matcher for f that also follows the container renames recorded in j.

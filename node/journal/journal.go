@@ -78,15 +78,17 @@ type Journal struct {
 	queue   []*batch
 
 	mu           sync.RWMutex
-	number       uint64 // 0 until the journal is created
+	number       uint64 // the journal's random ID; 0 until the journal is created
 	segments     []segment
 	removed      removal
 	prunedHashes map[treePos]tlog.Hash
 	grown        chan struct{}
-	ciphers      ciphers        // in a replica: the cipher of each day whose key is known
-	locks        map[Day][]byte // in a replica: each day's encrypted key; changes need writer
-	gaps         int64          // gap events appended since Open
-	closed       bool           // Close was called; guarded by writer
+	// ciphers decrypts the entries of an encrypted replica, which has a separate key for each day.
+	ciphers ciphers
+	// locks holds an encrypted replica's daily keys, themselves encrypted. Changing it requires the write lock.
+	locks  map[Day][]byte
+	gaps   int64 // number of entries appended since Open that report missed events
+	closed bool  // Close was called; guarded by writer
 
 	subtrees     *subtreeCache
 	names        renameIndex
@@ -260,8 +262,8 @@ func (j *Journal) Size() uint64 {
 	return j.size()
 }
 
-// Number returns the random number that identifies the journal and ends its origin, or 0 if it has no entries yet. A
-// restored node starts a new journal, whose entries are numbered from 0 again.
+// Number returns the journal's random ID, which is the last part of its name in checkpoints, or 0 if it has no entries
+// yet. A restored node starts a new journal, whose entries are numbered from 0 again.
 func (j *Journal) Number() uint64 {
 	j.mu.RLock()
 	defer j.mu.RUnlock()

@@ -22,7 +22,7 @@ type LostJournal struct {
 	Journal  uint64    `json:"journal,string"`   // random ID of the missing journal
 	Cosigned uint64    `json:"cosigned"`         // number of entries that witnesses had cosigned
 	Last     time.Time `json:"last"`             // time of the last cosignature
-	Noticed  time.Time `json:"noticed,omitzero"` // when this journal recorded the loss; absent: not yet
+	Noticed  time.Time `json:"noticed,omitzero"` // when the node recorded the loss; omitted if it has not yet
 }
 
 // maxFormer is the maximum number of earlier journals that are remembered.
@@ -103,7 +103,8 @@ func (j *Journal) addFormer(p Predecessor) bool {
 
 func lastFormer(all []Predecessor) []Predecessor { return all[max(0, len(all)-maxFormer):] }
 
-// removeFormer undoes addFormer for the journals in events, after appending them failed.
+// removeFormer removes the journals that events report as lost from the list of this node's earlier journals. It is
+// called if the events could not be appended.
 func (j *Journal) removeFormer(events []runs.Event) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -19,7 +19,7 @@ const markerKey = "journal"
 // marker is the database record that identifies the node's current journal.
 type marker struct {
 	Number   uint64 `json:"number"`
-	Cosigned uint64 `json:"cosigned"` // largest cosigned size at the last save
+	Cosigned uint64 `json:"cosigned"` // number of entries that a witness had cosigned when this was saved
 	// Restored is when the data directory was restored from a backup, as known when the journal was created
 	// (Config.Restored).
 	Restored time.Time `json:"restored,omitzero"`

@@ -56,7 +56,7 @@ func (j *Journal) Predecessor() *Predecessor {
 	return &p
 }
 
-// setPredecessor records the journal named in m, if any, as the predecessor.
+// setPredecessor records that j replaces the journal that the database record m identifies, if any.
 func (j *Journal) setPredecessor(m marker) {
 	if m.Number != 0 {
 		j.predecessors.Predecessor = Predecessor{Journal: m.Number, Cosigned: m.Cosigned, Restored: !j.cfg.Restored.IsZero(), Time: j.cfg.Now().UTC()}

@@ -30,7 +30,8 @@ type rangeProof struct {
 	Author     []byte   `json:"author"` // encoded ledger.Proved that establishes the author's keys
 	Witnesses  []string `json:"witnesses,omitempty"`
 	First      uint64   `json:"first"`
-	// Others holds the hashes of the maximal subtrees before the range, followed by those after it.
+	// Others holds the Merkle hashes needed to compute the root: those of the largest subtrees before the proved
+	// entries, followed by those after them.
 	Others []tlog.Hash `json:"others,omitempty"`
 	Days   []LockedDay `json:"days,omitempty"`
 	// Entries holds each entry after a type byte: 'e' for plain text, 's' for a hash and an encrypted entry, or 'h'

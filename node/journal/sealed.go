@@ -30,7 +30,8 @@ const (
 	sealedHead = saltSize + 1
 	dayLength  = 24 * time.Hour
 	lockFile   = "lock-%d-%d"
-	// maxLock is the maximum size of a wrapped day key in bytes, and maxLocks the maximum number of them per copy.
+	// maxLock is the maximum size in bytes of the encrypted key for one day's entries. maxLocks is how many such keys
+	// a journal replica may store.
 	maxLock, maxLocks = 2 << 10, 10_000
 )
 

@@ -23,7 +23,7 @@ const (
 	blockBits = 8
 	blockSize = 1 << blockBits // entries per block, as in a full C2SP tile
 
-	// maxBlock bounds the bytes of a block.
+	// maxBlock is the maximum size on disk, in bytes, of a block of 256 journal entries.
 	maxBlock = blockSize * (headSize + maxEntry + tlog.HashSize)
 
 	entriesExt = ".entries"
@@ -165,7 +165,8 @@ func scan(first uint64, b []byte, sure uint64) *segment {
 	}
 }
 
-// markUnreadable marks the time range of the last entry's block as unknown.
+// markUnreadable records that the time of the last entry in s cannot be parsed, so that queries by time never skip its
+// block of entries.
 func (s *segment) markUnreadable() {
 	if len(s.tail) == 0 {
 		s.blocks[len(s.blocks)-1].unreadable = true

@@ -19,8 +19,8 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// timestampsFile holds one timestamp per line, in the format of dated.Proof. Certificates that an earlier line has are
-// omitted.
+// timestampsFile names the file of the journal's third-party timestamps, one dated.Proof per line. Each certificate is
+// stored only in the first line that needs it.
 const timestampsFile = "dated"
 
 // Unsigned returns the unsigned checkpoint over the first size entries, which is what timestamps cover.

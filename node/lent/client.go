@@ -22,13 +22,14 @@ var errGone = errors.New("the command that has the files has ended")
 // Disk is a transport.Disk through which the node accesses a user's files. The user's CLI command opens each file and
 // passes the descriptor over a unix socket. Each call uses a new connection.
 type Disk struct {
-	// Dial connects to the command. It must return a *net.UnixConn.
+	// Dial connects to the CLI process that opens the user's files. It must return a *net.UnixConn.
 	Dial func(context.Context) (net.Conn, error)
 }
 
 var _ transport.Disk = Disk{}
 
-// clientConn is the node's connection to the command. It carries one request at a time.
+// clientConn is the node's connection to the CLI process that opens the user's files. It carries one request at a
+// time.
 type clientConn struct {
 	mu    sync.Mutex
 	conn  *net.UnixConn
@@ -111,7 +112,7 @@ func (a *clientConn) read(name string) (line []byte, f *os.File, err error) {
 	return line, f, nil
 }
 
-// file is roundTrip for a request that must return a file.
+// file sends q to the CLI process, and returns the open file passed with the response. It fails if there is none.
 func (a *clientConn) file(q request) (*os.File, error) {
 	_, f, err := a.roundTrip(q)
 	if err == nil && f == nil {
@@ -206,7 +207,8 @@ func (d dir) Names() ([]string, error) {
 	return got.Names, err
 }
 
-// Lock locks the directory. The wait is limited by the context passed to OpenDir, not by this one.
+// Lock waits for an exclusive lock on the directory. It ignores its argument: the context passed to OpenDir limits the
+// wait.
 func (d dir) Lock(context.Context) error {
 	_, _, err := d.roundTrip(request{Do: "lock"})
 	return err

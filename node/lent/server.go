@@ -23,7 +23,7 @@ type Place struct {
 	Write bool   // the node may write to Path
 }
 
-// Conn is the command's end of a connection to the node, backed by a *net.UnixConn.
+// Conn is the unix socket connection over which a CLI process passes open files to the node.
 type Conn interface {
 	io.ReadWriteCloser
 	WriteMsgUnix(b, beside []byte, to *net.UnixAddr) (n, m int, err error)
@@ -143,7 +143,8 @@ func (s *serverConn) handle(ctx context.Context, q request) error {
 	return errors.New("unknown request")
 }
 
-// split splits "PATH[:NAME]", reusing the Place's own path and name if they match.
+// split splits text, of the form "PATH[:NAME]", into a file path and an image name. Both may contain colons, so it
+// prefers s.Path and s.Name if they match text.
 func (s *serverConn) split(text string) (path, name string) {
 	if rest, ok := strings.CutPrefix(text, s.Path); ok && strings.TrimPrefix(rest, ":") == s.Name {
 		return s.Path, s.Name

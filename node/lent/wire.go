@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// request is a message from the node to the command.
+// request is a file operation that the node asks the user's CLI process to perform.
 type request struct {
 	Do     string `json:"do"`
 	Path   string `json:"path,omitempty"`
@@ -16,7 +16,7 @@ type request struct {
 	Failed bool   `json:"failed,omitempty"` // in an "end" request: writing failed, so discard the file
 }
 
-// response is the command's reply to a request.
+// response is the result of a file operation that the user's CLI process performed for the node.
 type response struct {
 	Path  string      `json:"path,omitempty"`
 	Name  string      `json:"name,omitempty"`

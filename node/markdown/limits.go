@@ -18,7 +18,7 @@ import (
 const (
 	maxBlocks = 10 // nesting depth of quotes and lists
 	maxCells  = MaxNodes / 2
-	maxMarks  = 6000 // inline delimiters per document
+	maxMarks  = 6000 // maximum number of inline delimiters, such as * and [, parsed per document
 	// maxScanned limits the total bytes that inline parsers may scan for closing delimiters and URLs.
 	maxScanned = 64 << 20
 )
@@ -93,7 +93,7 @@ func (t tableTransformer) Transform(p *ast.Paragraph, r text.Reader, pc parser.C
 	}
 }
 
-const linkifyPriority = 999 // identifies the parser for bare URLs, which runs after every space
+const linkifyPriority = 999 // goldmark priority that identifies the bare-URL parser, which runs after every space
 
 func inlineParsers() []util.PrioritizedValue {
 	all := append(parser.DefaultInlineParsers(), util.Prioritized(extension.NewLinkifyParser(), linkifyPriority))

@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// count adds an event to its repository's statistics. key is the event's idKey.
+// count adds an event to its repository's statistics. key is the hash by which the event is deduplicated.
 func (b *batch) count(it item, key string) error {
 	e := it.event
 	r, err := b.repository(e.Target.Repository)

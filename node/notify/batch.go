@@ -30,22 +30,24 @@ type item struct {
 	own      bool // from the local registry, so also sent to the endpoints
 	received time.Time
 
-	number uint64 // sequence number of a local pull; 0 means deduplicate by ID
+	number uint64 // sequence number that deduplicates a local pull event; if 0, the event's ID is used
 	tried  bool   // an earlier write failed but may have been applied
 }
 
 // batch is one database transaction. It atomically marks events as seen, updates the statistics, and queues the events
 // for delivery.
 type batch struct {
-	s        *Service
-	tx       kv.Txn
-	meta     meta
-	repos    changedRecords[repoRecord]
-	days     changedRecords[dayRecord]
-	tags     changedRecords[tagRecord]
-	actors   changedRecords[actorRecord]
-	windows  changedRecords[pullWindow]
-	queued   map[string]time.Time // each updated client's timestamp in the eviction queue; zero if not queued
+	s       *Service
+	tx      kv.Txn
+	meta    meta
+	repos   changedRecords[repoRecord]
+	days    changedRecords[dayRecord]
+	tags    changedRecords[tagRecord]
+	actors  changedRecords[actorRecord]
+	windows changedRecords[pullWindow]
+	// queued holds, for each client with new requests, its timestamp in the queue that evicts the least recently seen
+	// clients. It is zero for a client that is not in the queue.
+	queued   map[string]time.Time
 	outboxes changedRecords[outbox]
 	full     map[string]bool // repositories that may have too many per-day, per-tag or per-user records
 	size     int             // approximate bytes written

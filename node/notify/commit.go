@@ -12,10 +12,11 @@ type job struct {
 	items []item
 	odds  []Odd
 	err   error
-	wake  chan bool // true when the job is finished; false to make its caller write the next group
+	wake  chan bool // receives true once the write is done, or false if the waiter must write the queued jobs
 }
 
-// maxGroup bounds the jobs that are written together.
+// maxGroup is the maximum number of concurrent commit calls whose registry events are written to the database
+// together.
 const maxGroup = 1024
 
 // commit writes j and returns once it is durable. Because syncs are slow, it uses group commit: the first caller
@@ -61,8 +62,8 @@ func (s *Service) lead(j *job) {
 	s.busy = false
 }
 
-// write stores pulls and then group, and sets each job's err. Events written before a failure remain, and are
-// deduplicated on retry.
+// write saves the buffered pull events in pulls to the database, followed by the events of each job in group. It sets
+// each job's err. Events written before a failure remain, and are deduplicated on retry.
 func (s *Service) write(group []*job, pulls []item) {
 	early := &job{items: pulls}
 	queue := append([]*job{early}, group...)
@@ -86,11 +87,11 @@ func (s *Service) write(group []*job, pulls []item) {
 	}
 }
 
-// writer stores a list of jobs, using as many transactions as needed.
+// writer saves the registry events of several commit calls to the database, using as many transactions as needed.
 type writer struct {
 	s         *Service
 	jobs      []*job
-	job, item int // indexes of the next job, and of the next event within that job
+	job, item int // position of the next event to write: an index into jobs, and an index within that job
 }
 
 func (w *writer) done() bool {

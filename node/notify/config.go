@@ -66,11 +66,12 @@ type Endpoint struct {
 	MaxAge   time.Duration
 	// Events that match IgnoredMediaTypes or IgnoredActions are not sent.
 	IgnoredMediaTypes, IgnoredActions []string
-	// References includes a pushed manifest's descriptors in the event, if it then has at most 32 KiB.
+	// References adds the descriptors that a pushed manifest lists to its event, unless the event would exceed 32 KiB.
 	References bool
 }
 
-// maxNamed limits the days, tags and actors of a repository, because one transaction may change all of them.
+// maxNamed is the highest allowed value of Config.Days, Config.Tags and Config.Actors, which limit a repository's
+// statistics records. One transaction may have to change all of those records.
 const maxNamed = 1500
 
 func setDefault[T comparable](v *T, byDefault T) {

@@ -44,8 +44,8 @@ func DecodeEnvelope(body []byte) ([]Event, []Odd) {
 type payload struct {
 	events []Event
 	odds   []Odd
-	// single is set if the body is not a Distribution envelope. refused then explains why it yielded no events, or is
-	// nil.
+	// single is set if the request body is not in the envelope format of CNCF Distribution, as with other vendors'
+	// webhooks. If such a body yields no events, refused may hold the reason.
 	single  bool
 	refused error
 }

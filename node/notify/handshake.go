@@ -13,7 +13,8 @@ import (
 
 const validationType = "Microsoft.EventGrid.SubscriptionValidationEvent"
 
-// maxCode is the maximum size in bytes of a value that a handshake echoes.
+// maxCode is the maximum size in bytes of the validation code or origin that the node echoes when a sender validates
+// its webhook subscription.
 const maxCode = 512
 
 // validationCode returns the code in an Event Grid subscription validation event, or "" if body is not one.

@@ -15,13 +15,14 @@ import (
 // outbox holds the counters of one endpoint's delivery queue.
 type outbox struct {
 	Pending int64  `json:"pending"`
-	Low     uint64 `json:"low"` // lower bound on the queued sequence numbers
+	Low     uint64 `json:"low"` // no queued event has a lower sequence number; scans start here
 	Dropped int64  `json:"dropped"`
 	Dead    int64  `json:"dead"` // total number of dead letters
 	Kept    int64  `json:"kept"` // dead letters still stored
 }
 
-// maxSent is the event size in bytes above which references are omitted. An event without them is always smaller.
+// maxSent is the maximum size in bytes of an event sent to a webhook. A larger event is sent without the manifest's
+// list of descriptors, and then always fits.
 const maxSent = 32 << 10
 
 // addToOutboxes queues a local registry event for each enabled endpoint that does not ignore it.

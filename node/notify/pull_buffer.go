@@ -14,7 +14,8 @@ import (
 // buffer.
 
 const (
-	// flushDelay is how long pulls are buffered. notifyDelay applies instead if an endpoint receives pull events.
+	// flushDelay is how long pull events stay in memory before they are written to the database. The shorter
+	// notifyDelay applies if a webhook subscribes to them.
 	flushDelay  = time.Minute
 	notifyDelay = time.Second
 	// flushThreshold is the number of buffered pulls that triggers an immediate write.
@@ -29,7 +30,7 @@ type pullBuffer struct {
 	threshold int
 	nonEmpty  chan struct{} // signalled when an event is added
 	flushNow  chan struct{} // signalled to request an immediate write
-	noRefs    bool          // no endpoint wants manifest references
+	noRefs    bool          // true if no webhook wants a manifest's list of descriptors in its events
 }
 
 func newPullBuffer(cfg Config) pullBuffer {

@@ -17,7 +17,8 @@ const (
 	// samePullWindow is the longest gap between requests of one pull: from an index to its manifests, or from a HEAD
 	// to the GET of that digest.
 	samePullWindow = 60 * time.Second
-	// maxWindow is the maximum number of requests in a pullWindow.
+	// maxWindow is how many recent manifest requests are remembered per client and repository, to group them into
+	// pulls.
 	maxWindow = 64
 	// maxChildren is the maximum number of child manifests remembered for an index.
 	maxChildren = 32
@@ -39,15 +40,19 @@ type manifestRequest struct {
 	Kids   []string  `json:"kids,omitempty"` // short hashes of an index's manifests, if the event lists them
 	Actor  string    `json:"a,omitempty"`
 
-	Counted bool   `json:"c,omitempty"` // counted as a pull
+	Counted bool   `json:"c,omitempty"` // whether the statistics count this request as an image pull
 	As      string `json:"as,omitempty"`
-	Fixed   bool   `json:"f,omitempty"` // Counted is final, because related requests may be evicted
+	// Fixed means that it is final whether this request counts as a pull, because the earlier requests that decided it
+	// may have been forgotten.
+	Fixed bool `json:"f,omitempty"`
 }
 
 // pullWindow holds one client's recent manifest requests in a repository, sorted by time.
 type pullWindow struct {
-	Asks   []manifestRequest `json:"asks"`
-	Queued time.Time         `json:"q,omitzero"` // client's time in the eviction queue; zero: its newest request's
+	Asks []manifestRequest `json:"asks"`
+	// Queued is the client's timestamp in the queue that evicts the least recently seen clients. If it is zero, the
+	// time of the client's newest request is used.
+	Queued time.Time `json:"q,omitzero"`
 }
 
 // queueTime returns the timestamp under which w is listed in the queue that evicts the least recently seen clients, or

@@ -30,9 +30,9 @@ const (
 	deadPrefix       = "dead/"
 )
 
-// meta holds the global counters of the bucket.
+// meta is the database record with the sequence numbers and record counts that all repositories share.
 type meta struct {
-	Seq     uint64 `json:"seq"`     // last sequence number used for an ID, or a quarantined or queued event
+	Seq     uint64 `json:"seq"`     // last sequence number given to a seen, quarantined or outgoing event
 	IDs     int    `json:"ids"`     // number of remembered event IDs
 	IDLow   uint64 `json:"id_low"`  // lower bound on the remembered IDs' sequence numbers
 	Repos   int    `json:"repos"`   // number of repositories

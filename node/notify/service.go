@@ -24,7 +24,7 @@ type Service struct {
 	bodies    *semaphore.Weighted
 
 	mu      sync.Mutex
-	waiting []*job // jobs for the next group commit
+	waiting []*job // commit calls whose events are not yet being written to the database
 	busy    bool   // a group commit is in progress
 	pulls   pullBuffer
 

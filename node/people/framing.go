@@ -10,8 +10,8 @@ const (
 	headerComment = `# Whom this node trusts, and whose signatures images need: dockchain trust --help`
 )
 
-// isTruncated reports whether text has firstLine but no lastLine, or ends within firstLine. Content after lastLine is
-// allowed.
+// isTruncated reports whether the trust file text is cut short: it has the opening marker line but not the closing
+// one, or ends inside the opening one. Content after the closing line is allowed.
 func isTruncated(text string) bool {
 	begins, ends := false, false
 	for line := range strings.Lines(text) {
@@ -22,7 +22,8 @@ func isTruncated(text string) bool {
 	return begins && !ends || len(text) < len(firstLine) && strings.HasPrefix(firstLine, text)
 }
 
-// addFrame surrounds text with the header lines and lastLine, removing any existing ones.
+// addFrame adds the header comment and the closing line that let a reader detect a truncated trust file. It replaces
+// any that text already has.
 func addFrame(text string) string {
 	whole := firstLine + "\n" + headerComment + "\n\n" + strings.Trim(stripFrame(text), "\n")
 	return strings.TrimRight(whole, "\n") + "\n\n" + lastLine + "\n"

@@ -156,7 +156,7 @@ func Covers(images string) string {
 	return "all tags of " + images
 }
 
-// pattern parses the output of normalizePattern. "*" matches all images.
+// pattern parses a rule's normalized image pattern: a repository name, PREFIX/*, or "*" for all images.
 func (n Names) pattern(text string) (pattern, error) {
 	base, below := strings.CutSuffix(text, "/*")
 	switch {

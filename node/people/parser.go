@@ -53,7 +53,7 @@ func read(text []byte) (*Trust, error) {
 type parser struct {
 	Trust
 	lines tomlfile.Lines
-	at    map[string]string // maps validate's locations to TOML key paths
+	at    map[string]string // TOML key path of each person and rule, by its label in validation errors
 }
 
 // errorAt prefixes err with the line number of the TOML key path.

@@ -24,7 +24,7 @@ type Rule struct {
 	Images     string   // a repository name, or a prefix followed by /*
 	Signatures int      // 0 exempts the images from broader rules
 	Of         []string // allowed signers; empty: anyone in the file
-	As         string   // required role of the signatures; "": any or none
+	As         string   // role that a signer must state in the signature; if empty, roles are ignored
 
 	pattern pattern
 }

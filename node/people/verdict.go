@@ -36,7 +36,7 @@ type Answer struct {
 	Need    int    // required number of signatures
 	As      string // required role
 	Got     int
-	Signers []Signer // the rule's people, valid signers first
+	Signers []Signer // status of each person who may sign under the rule, valid signers first
 	Unsure  string   // why some signatures may not have been found, as a sentence fragment
 }
 

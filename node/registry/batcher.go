@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// maxBatch bounds the changes that share a transaction.
+// maxBatch is the maximum number of concurrent repository updates that are committed in one database transaction.
 const maxBatch = 64
 
 // batcher implements group commit: concurrent changes share one transaction, because the sync dominates the cost. It
@@ -26,7 +26,7 @@ type change struct {
 	do    func(kv.Txn) error
 	frees bool // frees space, so it must work on a full disk
 	err   error
-	wake  chan bool // true: finished, see err; false: the receiver must write the next batch
+	wake  chan bool // receives true once the write is done, or false if the waiter must write the queued changes
 }
 
 // update runs do in a shared transaction, and returns once the result is durable. do may be called twice. If it

@@ -46,7 +46,7 @@ type coding struct {
 	name        string
 	compressor  *press.Press
 	maxLinkRate float64 // bytes per second above which not to compress; 0: the compressor decides
-	head        []byte  // the stream's header
+	head        []byte  // bytes that start the encoded response body, such as the gzip header
 	// plain appends block to b, framed but uncompressed.
 	plain func(b, block []byte) []byte
 	// tail appends the stream's trailer, given the content's CRC-32 and length.
@@ -292,7 +292,7 @@ type encodedResponse struct {
 	isPlain bool // send uncompressed, because no compression buffer was available
 }
 
-// step returns the size of the next block.
+// step returns how many bytes of the blob to read and encode next.
 func (a *encodedResponse) step() int64 {
 	if a.link.Quick || a.isPlain {
 		return plainBlock

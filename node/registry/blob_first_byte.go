@@ -78,7 +78,7 @@ func rangeStart(header string, size int64) int64 {
 // later range was aborted first (core/remotes/docker/fetcher.go, httpreadseeker.go).
 type rangeReaders struct {
 	mu      sync.Mutex
-	last    *cache.LRU[readerKey, time.Time] // start of the last successful response, unless one was aborted since
+	last    *cache.LRU[readerKey, time.Time] // when a client last began to receive a blob; cleared if that is aborted
 	aborted *cache.LRU[readerKey, time.Time] // when a response was last aborted
 	waiting map[readerKey][]int64            // start offsets of the ranges that wait for data
 }
@@ -150,7 +150,8 @@ func (p *rangeReaders) recordStart(who readerKey, now time.Time) {
 	p.last.Set(who, now)
 }
 
-// abortSpacing is the delay between aborting consecutive ranges of a blob.
+// abortSpacing is the delay between aborting a client's concurrent range requests for a blob whose download failed.
+// containerd can resume only if they are aborted in order of offset.
 const abortSpacing = 200 * time.Millisecond
 
 // wait records that a client's range request, starting at offset from, is waiting for data. When the wait ends, call

@@ -14,8 +14,8 @@ import (
 
 var _ blockChecker = (*pull.Service)(nil)
 
-// A blockChecker looks up images on the user's blocklist. A puller or an Exchange may implement it. Those already
-// check the images that they pull, so the registry uses it only for pushed images.
+// A blockChecker looks up images on the user's blocklist. Config.Pulls or Config.Exchange may implement it. The
+// registry uses it only for pushed images, because other images are already checked when they are pulled.
 type blockChecker interface {
 	// BlockOf returns the blocklist entry that covers the named repository of an author or the image d, or nil.
 	BlockOf(name string, d digest.Digest) *authorlog.Block

@@ -189,7 +189,8 @@ func encodeLink(size int64, at time.Time) []byte {
 	return strconv.AppendInt(append(strconv.AppendInt(nil, size, 10), ' '), at.Unix(), 10)
 }
 
-// parseLink decodes a value from encodeLink. The time is zero for links that older versions wrote.
+// parseLink decodes the database value that records a blob as part of a repository: the blob's size, and when it was
+// added. The time is zero in values that older versions wrote.
 func parseLink(b []byte) (size int64, at time.Time, err error) {
 	first, second, dated := strings.Cut(string(b), " ")
 	if size, err = strconv.ParseInt(first, 10, 64); err != nil || !dated {

@@ -19,8 +19,8 @@ type push struct {
 	size     int64
 	document *image.Document
 	tags     []string
-	// adopted has the sizes of referenced blobs that come from this node's releases. Clients find them under the
-	// repository's name, and so do not push them.
+	// adopted holds the sizes of the manifest's blobs that the client did not upload, because the repository already
+	// serves them as part of an image that this node published.
 	adopted map[digest.Digest]int64
 }
 

@@ -61,8 +61,8 @@ var errBroken = newError(http.StatusBadGateway, "UNKNOWN", "the registry broke o
 // slowHosts tracks registries that timed out recently.
 type slowHosts struct {
 	mu           sync.Mutex
-	stalledSince *cache.LRU[string, time.Time] // time of the last timeout
-	lastByte     *cache.LRU[string, time.Time] // time of the last byte received
+	stalledSince *cache.LRU[string, time.Time] // when a request last timed out, by registry host
+	lastByte     *cache.LRU[string, time.Time] // when data last arrived, by registry host
 }
 
 func newSlowHosts() *slowHosts {
@@ -112,7 +112,7 @@ type idleTimer struct {
 
 	mu       sync.Mutex
 	content  unverifiedBlob // the blob being sent; nil if it does not report unverified data
-	received int64          // bytes of unverified data that had arrived at the last check
+	received int64          // bytes downloaded but held back for verification, as of the last check
 }
 
 // unverifiedBlob is a downloading blob that may hold data back from clients until it is verified.

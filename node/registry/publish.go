@@ -117,7 +117,7 @@ func clip(s string) string {
 type pendingPublish struct {
 	pendingRecord
 	key string
-	ref string // name:tag, or name:@digest of a subject
+	ref string // what to publish: NAME:TAG for an image, or NAME:@DIGEST for that manifest's referrers
 }
 
 // pending returns the publish queue of the named repository, or of all repositories if name is "".

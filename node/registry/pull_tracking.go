@@ -24,7 +24,7 @@ func (x *requestState) trackRead(size int64) {
 	}
 }
 
-// finishRead tells pull tracking whether the client received all requested bytes of a blob.
+// finishRead records in the node's pull history whether the client received all requested bytes of a blob.
 func (x *requestState) finishRead(err error) {
 	whole := err == nil
 	if x.w.status == http.StatusOK || x.w.status == http.StatusPartialContent {

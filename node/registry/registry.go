@@ -33,8 +33,9 @@ type Exchange interface {
 	OpenContent(ctx context.Context, name string, d digest.Digest) (transfers.Content, error)
 }
 
-// Counter is an optional interface of Exchange that counts the bytes served of released and upstream images. Gives
-// returns the counting function for one response. here means that the content was already cached.
+// Counter is an optional interface of Exchange that counts the bytes served from published and upstream images. Its
+// method Gives returns a function to call with the bytes sent in one response for the repository name. The argument
+// here says whether the content was already cached.
 type Counter interface {
 	Gives(name string, here bool) (count func(n int64))
 }

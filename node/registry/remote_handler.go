@@ -23,7 +23,7 @@ type remoteHandler struct {
 	*Registry
 	host     string // the mirrored registry, or ""
 	guests   Guests
-	requests chan struct{} // a separate limit, so that local clients are never starved
+	requests chan struct{} // semaphore for other machines' requests, so that they cannot starve local clients
 }
 
 // Served returns a read-only /v2/ handler for unauthenticated clients on other machines. They can pull published

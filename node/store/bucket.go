@@ -93,7 +93,7 @@ type bucketTxn struct {
 	prefix string
 	err    error
 
-	records, values int64 // approximate bytes for the write-ahead log and the value log
+	records, values int64 // approximate bytes written so far to Badger's write-ahead log and value log, respectively
 }
 
 func (t *bucketTxn) Get(key string) ([]byte, error) {

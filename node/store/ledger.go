@@ -16,13 +16,13 @@ import (
 // tlog.StoredHashCount(size). Writing the head is the commit point. The next commit overwrites anything that a crash
 // left beyond the head.
 const (
-	headPrefix = "ledger/head/" // + author -> size (8 bytes, big-endian), root (32 bytes), checkpoint
+	headPrefix = "ledger/head/" // + author -> entry count (8 bytes, big-endian), Merkle root (32 bytes), checkpoint
 	leafPrefix = "ledger/leaf/" // + author + "/" + index (8 bytes, big-endian) -> the leaf, raw
 	hashPrefix = "ledger/hash/" // + author + "/" + number (8 bytes, big-endian) -> 32 bytes
 
-	// An author's state is updated in the same transaction as the head. Changes that do not fit are first written
-	// under redoPrefix. They take effect when the applyPrefix marker is written with the head, and are later moved to
-	// itemPrefix.
+	// itemPrefix holds the key-value state derived from an author's log. It is updated in the transaction that commits
+	// the log's head. Changes that do not fit are first written under redoPrefix. They take effect when the
+	// applyPrefix marker is written with the head, and are later moved to itemPrefix.
 	itemPrefix  = "ledger/item/"  // + author + "/" + key of the state -> value
 	redoPrefix  = "ledger/redo/"  // + author + "/" + key of the state -> 1 and the value, or 0 for a deletion
 	applyPrefix = "ledger/apply/" // + author -> empty
@@ -37,7 +37,7 @@ const (
 
 	// stagePrefix records how far the staged (uncommitted) leaves and hashes extend beyond the head.
 	stagePrefix  = "ledger/stage/"  // + author -> size, bytes (8 bytes each, big-endian)
-	targetPrefix = "ledger/target/" // + author -> the proved entry that staged entries were verified against
+	targetPrefix = "ledger/target/" // + author -> ledger.Proved whose checkpoint covers the uncommitted entries
 )
 
 // Ledgers is the ledger.Store of a Store.
@@ -98,7 +98,8 @@ func (l Ledgers) Leaves(author ledger.AuthorID, from, to uint64) ([][]byte, erro
 	return l.leaves(author, from, to, size)
 }
 
-// extent returns a log's length, either without staged entries (size) or with them (stagedSize).
+// extent is a function that returns the number of entries in an author's log. The function size counts only committed
+// entries; stagedSize counts uncommitted ones too.
 type extent func(*badger.Txn, ledger.AuthorID) (uint64, error)
 
 func (l Ledgers) leaves(author ledger.AuthorID, from, to uint64, extent extent) ([][]byte, error) {

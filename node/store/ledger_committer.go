@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// maxGroup bounds the commits that share a transaction.
+// maxGroup is the maximum number of concurrent [Ledgers.Commit] calls that are written to the database together.
 const maxGroup = 512
 
 // committer batches concurrent ledger commits into one transaction, to amortize the fsync.
@@ -146,9 +146,9 @@ func (c *committer) write(group []*commit) {
 type groupWrite struct {
 	db           *badger.DB
 	txn          *badger.Txn
-	used         int // approximate bytes in txn; count is its number of records
+	used         int // approximate bytes written in the current database transaction
 	count        int
-	heads        map[ledger.AuthorID]ledger.Head // new heads
+	heads        map[ledger.AuthorID]ledger.Head // each log's size, root and checkpoint after this write
 	changes      map[ledger.AuthorID]map[string][]byte
 	adoptsStaged map[ledger.AuthorID]bool // logs whose stored but uncommitted entries are now committed
 	spilled      map[ledger.AuthorID]bool // logs whose large state changes went to temporary keys
@@ -278,8 +278,9 @@ func (g *groupWrite) recordsUnder(r *commit, leaves, hashes string) error {
 	return nil
 }
 
-// A transaction above these limits is flushed before a head and its state changes are added. Those need up to
-// maxDirectBytes plus keys, and Badger allows 2.5 MB (15% of a memtable) and 25,000 records per transaction.
+// Limits above which a database transaction is committed, so that the next one has room for a log's head record and
+// derived state. These need up to maxDirectBytes plus keys, and Badger allows 2.5 MB (15% of a memtable) and 25,000
+// records per transaction.
 const (
 	txnFlushBytes   = 5 << 18
 	txnFlushRecords = 8192

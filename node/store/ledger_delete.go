@@ -13,7 +13,8 @@ import (
 // marker exists.
 const forgetPrefix = "ledger/forget/"
 
-// logPrefixes returns the key prefixes of a log's records that remain after forgetHead.
+// logPrefixes returns the database key prefixes of the entries, Merkle hashes, derived state and temporary records of
+// author's log.
 func logPrefixes(author ledger.AuthorID) []string {
 	var out []string
 	for _, p := range []string{leafPrefix, hashPrefix, itemPrefix, redoPrefix, swapPrefix} {

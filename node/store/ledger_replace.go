@@ -103,8 +103,8 @@ func (g *groupWrite) swap(r *commit, changed map[string][]byte) error {
 	return g.finishSwap(r.author)
 }
 
-// finishSwap moves the records under swapPrefix into the log, and installs the new head. It is safe to repeat after a
-// crash.
+// finishSwap completes replacing the last entries of author's log. It moves the new entries from their temporary keys
+// into the log, and writes the log's new head record. It is safe to repeat after a crash.
 func (g *groupWrite) finishSwap(author ledger.AuthorID) error {
 	beside := swapPrefix + string(author) + "/"
 	for from, to := range map[string]string{beside + "leaf/": leafPrefix + string(author) + "/", beside + "hash/": hashPrefix + string(author) + "/"} {
@@ -145,8 +145,8 @@ func (g *groupWrite) finishSwap(author ledger.AuthorID) error {
 	return g.flush()
 }
 
-// resumeSwap finishes a replacement that was interrupted by a full disk, and returns the log's new size. It returns 0
-// if none is pending.
+// resumeSwap finishes replacing the last entries of author's log, if a full disk interrupted that. It returns the
+// log's new size, or 0 if no replacement is pending.
 func (g *groupWrite) resumeSwap(author ledger.AuthorID) (uint64, error) {
 	if there, err := exists(g.txn, swappingPrefix+string(author)); err != nil || !there {
 		return 0, err

@@ -84,8 +84,8 @@ func (l Ledgers) States(author ledger.AuthorID) ([]ledger.Item, error) {
 	return out, nil
 }
 
-// StatesAfter reads up to limit items whose keys begin with prefix, from the first that
-// is greater than prefix+after. Their keys lack the prefix.
+// StatesAfter returns up to limit items of the key-value state that is derived from author's log. It selects the keys
+// that begin with prefix and sort after prefix+after, and returns them without the prefix.
 func (l Ledgers) StatesAfter(author ledger.AuthorID, prefix, after string, limit int) ([]ledger.Item, error) {
 	var out []ledger.Item
 	pending := false
@@ -126,7 +126,8 @@ func encodeChange(value []byte) []byte {
 	return append([]byte{1}, value...)
 }
 
-// decodeChange returns the value in a redo record, or nil for a deletion.
+// decodeChange decodes a pending change to an author's key-value state. It returns the new value, or nil for a
+// deletion.
 func decodeChange(b []byte) ([]byte, error) {
 	switch {
 	case len(b) == 1 && b[0] == 0:
@@ -168,7 +169,8 @@ func (g *groupWrite) spill(author ledger.AuthorID, changes map[string][]byte) er
 	return nil
 }
 
-// redo moves an author's pending state changes from redoPrefix to itemPrefix. It is safe to repeat after a crash.
+// redo applies the changes to author's key-value state that were committed under temporary keys, because they did not
+// fit into one transaction. It is safe to repeat after a crash.
 func (g *groupWrite) redo(author ledger.AuthorID) error {
 	pending, err := exists(g.txn, applyPrefix+string(author))
 	if err != nil || !pending {

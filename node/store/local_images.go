@@ -16,7 +16,7 @@ const localImagePrefix = "held/" // + infohash -> Held
 type Held struct {
 	Infohash string             `json:"infohash"` // BitTorrent infohash of the image's torrent
 	Root     ocispec.Descriptor `json:"root"`     // top-level index or manifest
-	Map      digest.Digest      `json:"map"`      // digest of the torrent map
+	Map      digest.Digest      `json:"map"`      // digest of the blob that lists the image's torrents
 	Size     int64              `json:"size"`     // size of the image's OCI layout in bytes
 	Added    time.Time          `json:"added"`
 }

@@ -17,7 +17,7 @@ import (
 // schema describes the data format that a program writes, and the migrations from older formats.
 type schema struct {
 	format     int
-	compatible int         // another format that opens without migration
+	compatible int         // an additional format version that the program opens without migrating it
 	migrations []migration // oldest first
 }
 

@@ -22,9 +22,9 @@ import (
 // allocated before Badger writes.
 type diskReserve struct {
 	dir   string
-	split bool       // the records are on another disk than dir
+	split bool       // whether Badger's files are on a different disk from dir
 	tight bool       // space was low when the database was opened
-	mu    sync.Mutex // held while a write uses the reserve
+	mu    sync.Mutex // held while a database write uses the reserved disk space
 }
 
 const (
@@ -39,7 +39,7 @@ const (
 	slackBytes = 64 << 10
 )
 
-// spaceDir returns an existing directory on the disk that holds the records.
+// spaceDir returns an existing directory on the same disk as Badger's files, for measuring free space.
 func (d *diskReserve) spaceDir() string {
 	if d.split {
 		return d.records()
@@ -75,7 +75,7 @@ func (d *diskReserve) checkSpaceFor(size int64) error {
 	return nil
 }
 
-// size is the size of the reserve now, in bytes.
+// size returns how many bytes of disk space are currently reserved.
 func (d *diskReserve) size() int64 {
 	info, err := os.Lstat(d.path())
 	if err != nil {

@@ -11,9 +11,10 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// sharePrefix begins the keys of the share index: prefix + subject + "/" + author + "/" + (MaxUint64 - index) in 16
-// hex digits, so that the newest sorts first. There is no value. A share's subjects are its name HOST/REPO:TAG, its
-// infohash, the image's digest, and the digest of the index that the tag pointed to.
+// sharePrefix begins the keys that index the log entries which share an image from another registry: prefix + subject
+// + "/" + author + "/" + (MaxUint64 - log index) in 16 hex digits, so that the newest sorts first. There is no value.
+// Each entry is indexed under these subjects: the image's name HOST/REPO:TAG, its infohash, its digest, and the digest
+// of the OCI index that the tag pointed to.
 const sharePrefix = "share-of/"
 
 // maxSharers limits the number of authors that Shares returns.

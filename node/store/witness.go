@@ -104,7 +104,7 @@ func (w Witness) Records(ctx context.Context, after string, limit int) ([]witnes
 	return all, err
 }
 
-// maxSwapped limits the bytes that writeSwaps puts in one transaction, well below Badger's limit.
+// maxSwapped limits the bytes of cosigned checkpoints that one transaction writes. It is well below Badger's limit.
 const maxSwapped = 1 << 20
 
 // writeSwaps applies a group of witness record updates and sets the err of each. It is the only writer of these keys.

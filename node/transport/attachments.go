@@ -18,8 +18,8 @@ import (
 
 // Attached lists the artifacts attached to a manifest: signatures, SBOMs and attestations.
 type Attached struct {
-	Referrers []image.Descriptor          // as listed in a referrers index
-	Tagged    map[string]image.Descriptor // keyed by cosign tag
+	Referrers []image.Descriptor          // artifacts that name the manifest as their OCI subject
+	Tagged    map[string]image.Descriptor // cosign's artifacts, keyed by a tag such as sha256-<hex>.sig
 }
 
 func (b Attached) all() []image.Descriptor {

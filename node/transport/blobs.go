@@ -24,9 +24,10 @@ var (
 	ErrSeveral = errors.New("source contains several images")
 	// ErrIncomplete means that a source lacks some of the image's files.
 	ErrIncomplete = errors.New("image is incomplete")
-	// ErrMissingBlobs is the ErrIncomplete of an image that Docker has only unpacked, if no [Fallback] has its blobs.
+	// ErrMissingBlobs means that Docker has an image's layers only in unpacked form, and that no [Fallback] has the
+	// original blobs. It wraps ErrIncomplete.
 	ErrMissingBlobs = fmt.Errorf("%w: Docker does not have its original layers", ErrIncomplete)
-	// ErrSomePlatforms is the ErrIncomplete of an image that Docker has for several of its platforms, but not for all.
+	// ErrSomePlatforms means that Docker has several of an image's platforms, but not all. It wraps ErrIncomplete.
 	ErrSomePlatforms = fmt.Errorf("%w: Docker has only some of its platforms", ErrIncomplete)
 	// ErrCorrupt means that content does not match its digest.
 	ErrCorrupt = errors.New("content does not match its digest")

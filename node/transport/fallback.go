@@ -25,11 +25,11 @@ type Fallback struct {
 type BlobFinder struct {
 	from    Fallback
 	origins []string
-	repo    *remoteRepo // the first origin that has the image; nil until a download is needed
+	repo    *remoteRepo // the registry repository to download blobs from; nil until a download is needed
 }
 
-// Finder returns a BlobFinder for the image that registries have as origins, each a REPO@DIGEST. The caller must close
-// it.
+// Finder returns a BlobFinder for one image. origins lists the registry references (REPO@DIGEST) from which the image
+// can be downloaded. The caller must close the BlobFinder.
 func (f Fallback) Finder(origins []string) *BlobFinder { return &BlobFinder{from: f, origins: origins} }
 
 // Copy writes the blob d to w. If it finds no intact copy, it returns ErrMissingBlobs, and w has received fewer than
@@ -48,7 +48,8 @@ func (f *BlobFinder) Copy(ctx context.Context, w io.Writer, d image.Descriptor) 
 	return err
 }
 
-// missingBlob does not wrap cause: a registry's "not found" or damaged blob says nothing about the source's image.
+// missingBlob returns ErrMissingBlobs for blob d. It quotes cause without wrapping it, so that a fallback registry's
+// "not found" or damaged blob is not mistaken for a fault in the image being read.
 func missingBlob(ctx context.Context, d image.Descriptor, cause error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -85,8 +86,8 @@ func (f *BlobFinder) hasLocal(d image.Descriptor) bool {
 	return err == nil
 }
 
-// connect sets f.repo, unless it is set. It asks for the manifest, because a mirror may serve only the blobs of images
-// that it has approved.
+// connect sets f.repo, if it is nil, to the first repository in f.origins that has the image. It requests the
+// manifest, because a mirror may serve only the blobs of images that it has approved.
 func (f *BlobFinder) connect(ctx context.Context) error {
 	if f.repo != nil {
 		return nil

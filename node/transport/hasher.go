@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// maxStored limits the total bytes that a Hasher stores.
+// maxStored limits the bytes that a Hasher keeps in its temporary directory, mostly manifests and configs.
 const maxStored = 256 << 20
 
 // Hasher implements Blobs for verifying an image without storing it. It hashes every blob, and also the decompressed
@@ -63,7 +63,8 @@ func (h *Hasher) Stat(d digest.Digest) (int64, error) {
 	return b.size, nil
 }
 
-// Open returns a JSON document in full, or enough of a layer to detect its compression.
+// Open opens the part of blob d that was kept after hashing: all of a manifest or config, but only enough of a layer
+// to detect its compression.
 func (h *Hasher) Open(d digest.Digest) (*os.File, error) {
 	if _, err := h.Stat(d); err != nil {
 		return nil, err

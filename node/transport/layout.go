@@ -27,8 +27,8 @@ func readLayoutTree(ctx context.Context, t tree, refName string, dst Blobs, m *m
 	return img.Root, copyImage(ctx, img, t, dst, m)
 }
 
-// readHybrid is readLayoutTree for an archive that also has a manifest.json. docker load uses manifest.json, so both
-// must describe the same image.
+// readHybrid copies one image to dst from an archive that has both an OCI layout and Docker's manifest.json, whose
+// entries are items. docker load uses manifest.json, so both must describe the same image.
 func readHybrid(ctx context.Context, t tree, items []archiveItem, refName string, dst Blobs, m *meter) (image.Descriptor, error) {
 	it, err := selectItem(items, refName)
 	switch {

@@ -8,7 +8,7 @@ import (
 
 const (
 	copyBuffer   = 256 << 10
-	progressStep = 1 << 20 // bytes between two reports on one item
+	progressStep = 1 << 20 // bytes of a blob or file that are read between two progress updates
 )
 
 // Progress receives progress updates, in bytes. item is a blob's digest or, if that is not yet known, a path inside

@@ -140,11 +140,11 @@ func parseDockerRef(s string) (upstream.Ref, error) {
 type remoteRepo struct {
 	c     *upstream.Client
 	ref   upstream.Ref
-	close func() error // closes c if only this repository uses it
+	close func() error // closes the registry client, unless it is shared
 
 	mu sync.Mutex
-	// documents caches manifests and configs: both the walk and the copy read them, and some registries count
-	// requests. The walk limits it to image.MaxDocuments bytes.
+	// documents caches manifests and configs, because they are read both to list an image's blobs and to copy them,
+	// and some registries count requests. [image.Walk] limits them to image.MaxDocuments bytes.
 	documents map[digest.Digest][]byte
 }
 

@@ -51,9 +51,9 @@ func isPosition(ref string) bool { return strings.HasPrefix(ref, "@") }
 
 // entry is a selectable image in a source.
 type entry struct {
-	position int      // index in the source, counting skipped entries too
+	position int      // the image's index in the list in index.json or manifest.json
 	id       string   // identifies the image; entries of the same image have the same id
-	names    []string // the image's names; errors show the first, or else the position
+	names    []string // the names by which a user can select the image; error messages show names[0]
 }
 
 // choose returns the index of the only image that matches ref: a name, a position, or "" for any. If that image has

@@ -93,7 +93,8 @@ func writeArchive(
 	return writeFiles(ctx, w, img, n, docker, src, m)
 }
 
-// writeFiles writes a tar with img's blobs and the files that describe them. docker may be nil.
+// writeFiles writes img to w as a tar of an OCI layout, under the name n. Unless docker is nil, it adds a
+// manifest.json with that entry, for docker load.
 func writeFiles(
 	ctx context.Context, w io.Writer, img *image.Image, n imageName, docker *dockerEntry, src Source, m *meter,
 ) error {

@@ -22,21 +22,22 @@ func IsAccessDenied(err error) bool {
 // An addressGuard decides which addresses the requests to one registry may connect to. It prevents server-side request
 // forgery through redirects, token servers and DNS rebinding. It is safe for concurrent use.
 type addressGuard struct {
-	registry string // host[:port]
-	verified bool   // the registry must present a valid certificate
+	registry string // the registry's host[:port]
+	verified bool   // whether connections to the registry verify its TLS certificate
 	allowed  privateHosts
 	distance func(netip.AddrPort) reach.Distance
-	first    reach.Origin // the scope of an unverified registry's first address
+	first    reach.Origin // how public the registry's first IP address was; used only without TLS verification
 
 	mu sync.Mutex
-	// widest is the most public scope in which the registry was reached, or reach.Link if it never was. It only grows,
-	// so a public registry gains nothing by adding a private address to its DNS records.
+	// widest is the most public kind of IP address (loopback, private or public) at which the registry was reached, or
+	// reach.Link if it never was. Redirects must not lead to a more local address. It only grows, so a public registry
+	// gains nothing by adding a private address to its DNS records.
 	widest reach.Distance
 }
 
-// checkRegistry returns an error unless the registry itself may be dialled at addr. A verified registry may move, as
-// when the machine joins a VPN: no request reaches a server without its certificate. An unverified one may not become
-// more local than it was at first.
+// checkRegistry returns an error unless the registry itself may be dialled at addr. If its TLS certificate is
+// verified, its address may change, as when the machine joins a VPN, because no other server can receive the request.
+// Otherwise addr must not be more local than the registry's first address.
 func (g *addressGuard) checkRegistry(host string, addr netip.AddrPort) error {
 	return g.check(host, addr, func(d reach.Distance) bool { return g.verified || g.first.Found(d) })
 }
@@ -51,8 +52,9 @@ func (g *addressGuard) checkTarget(host string, addr netip.AddrPort) error {
 	})
 }
 
-// check accepts addr if inScope does, or if the user allowed it. It always rejects link-local addresses, where clouds
-// have their metadata services.
+// check returns an error unless inScope accepts addr's kind of address (loopback, private or public), or
+// Config.PrivateHosts allows host or addr. It always rejects link-local addresses, where clouds have their metadata
+// services.
 func (g *addressGuard) check(host string, addr netip.AddrPort, inScope func(reach.Distance) bool) error {
 	switch d := g.distance(addr); {
 	case d == reach.Link:
@@ -63,7 +65,7 @@ func (g *addressGuard) check(host string, addr netip.AddrPort, inScope func(reac
 	return &privateAddressError{registry: g.registry, host: host}
 }
 
-// reached records that the registry has an address of scope d.
+// reached records that the node connected to the registry at an address of kind d: loopback, private or public.
 func (g *addressGuard) reached(d reach.Distance) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

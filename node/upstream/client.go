@@ -125,7 +125,7 @@ type sharedState struct {
 	private    sync.Map // set of the repository prefixes that belong to private networks; see privateKey
 
 	privateAddrs *cache.LRU[string, privateAddrResult] // whether each registry host has a non-public address
-	rechecked    *cache.LRU[string, time.Time]         // when hasMovedInside last resolved each host
+	rechecked    *cache.LRU[string, time.Time]         // when each public host was last checked for a private address
 
 	requests, transfers, bytes, rateLimited atomic.Uint64
 }

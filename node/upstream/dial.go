@@ -11,7 +11,8 @@ import (
 
 type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
-// dialRegistry connects to the registry, or to the proxy for it, and records the scope of the registry's address.
+// dialRegistry connects to the registry, or to the proxy for it, and records whether the registry's address is
+// loopback, private or public.
 func (s *hostClient) dialRegistry(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := dialChecked(ctx, network, address, s.guard.checkRegistry)
 	if err != nil {

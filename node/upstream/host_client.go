@@ -18,8 +18,8 @@ type hostClient struct {
 	c      *Client
 	scheme string // fixed scheme, or "" to detect it
 	host   string // host[:port] of the API
-	// direct connects to the registry, redirected to its redirect targets, and insecure to the targets that may have
-	// any certificate.
+	// direct is the transport for the registry itself. redirected is for the hosts that it redirects to, and insecure
+	// for those of them whose TLS certificates need not be verified.
 	direct, redirected, insecure *http.Transport
 	certErr                      error // error from loading the certificate files
 	transfers                    chan struct{}

@@ -14,10 +14,10 @@ import (
 const (
 	// resolveTimeout limits the DNS lookup of a registry.
 	resolveTimeout = 3 * time.Second
-	// privateAddrTTL is how long IsInner caches its result for a host.
+	// privateAddrTTL is how long the client caches whether a registry's host has a non-public address.
 	privateAddrTTL = 10 * time.Minute
-	// recheckInterval and recheckTimeout limit how often and how long IsFor resolves a host that was public. Pulls
-	// wait for that, also while DNS is down.
+	// recheckInterval is the minimum time between DNS lookups that check whether a public registry now has a private
+	// address. recheckTimeout limits each lookup, because pulls wait for it even while DNS is down.
 	recheckInterval = 2 * time.Second
 	recheckTimeout  = 250 * time.Millisecond
 )
@@ -44,7 +44,7 @@ func (c *Client) IsInner(ctx context.Context, ref Ref) bool {
 	return a.private
 }
 
-// markInner records that host was just seen at a private address, whatever IsInner found earlier.
+// markInner caches that host has a private address, replacing any earlier result of [Client.IsInner].
 func (c *Client) markInner(host string) {
 	c.privateAddrs.Set(host, privateAddrResult{true, c.cfg.Now().Add(privateAddrTTL)})
 }

@@ -12,12 +12,12 @@ import (
 
 // privateHosts are the entries of Config.PrivateHosts for one registry.
 type privateHosts struct {
-	names    []string // in lower case, without a final dot
+	names    []string // allowed host names, in lower case and without a final dot
 	networks []netip.Prefix
 }
 
-// parsePrivateHosts parses Config.PrivateHosts. It returns the valid entries by the host of the registry's API, and an
-// error for all others.
+// parsePrivateHosts parses Config.PrivateHosts. It returns the private hosts that each registry may redirect to, keyed
+// by the registry's API host. Invalid entries are skipped and reported in the error.
 func parsePrivateHosts(setting map[string][]string) (map[string]privateHosts, error) {
 	byRegistry := map[string]privateHosts{}
 	var errs []error

@@ -11,8 +11,9 @@ import (
 
 // These timeouts apply if Config.Stall is not set.
 const (
-	// defaultFirstByteTimeout is long because some registries scan a blob for viruses, or fill their own cache, before
-	// they send it. Callers that have another source stop waiting sooner.
+	// defaultFirstByteTimeout is how long to wait for a registry to start responding. It is long because some
+	// registries first scan a blob for viruses, or fill their own cache. Callers that have another source stop waiting
+	// sooner.
 	defaultFirstByteTimeout = 5 * time.Minute
 	defaultIdleTimeout      = 30 * time.Second
 )
@@ -23,8 +24,8 @@ const pingInterval = 15 * time.Second
 
 // timeouts limit how long a registry may send nothing.
 type timeouts struct {
-	firstByte time.Duration // for the header, and again for the first byte of a successful response's body
-	idle      time.Duration // for each other read
+	firstByte time.Duration // longest wait for the response header, and again for the first body byte on success
+	idle      time.Duration // longest wait for more data while reading a response body
 }
 
 func (c Config) timeouts() timeouts {
@@ -57,8 +58,8 @@ type timedBody struct {
 	io.ReadCloser
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
-	timeout time.Duration // for the next read
-	idle    time.Duration // for reads after the first byte
+	timeout time.Duration // how long the next Read may block
+	idle    time.Duration // how long each Read may block once the first byte has arrived
 }
 
 func (b *timedBody) Read(p []byte) (int, error) {

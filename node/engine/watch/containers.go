@@ -21,11 +21,13 @@ type container struct {
 	// healthAt is the time of the last health event. Older events, replayed after a reconnect, are ignored.
 	healthAt int64
 
-	killed, signalled, oom bool // whether each has happened since the container last started
+	// killed, signalled and oom record whether, since it last started, the container was told to stop, got another
+	// signal, or ran out of memory.
+	killed, signalled, oom bool
 	starting               bool // the container has joined a network, so it is about to start
 
 	failedAt      int64  // time of the last failed start; 0 if the container has started since
-	failedNetwork string // the network whose event revealed that failure
+	failedNetwork string // the network whose disconnect event revealed the last failed start
 
 	// Docker mixes a container's labels into its events, so a label such as "exitCode" overwrites the real attribute.
 	// labels is the set of attributes that are overwritten for this container. knownLabels is the set for which that

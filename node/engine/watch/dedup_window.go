@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	minSeen = 1 << 10 // fewest events remembered; more than Docker's event history holds
+	minSeen = 1 << 10 // minimum number of events kept to detect duplicates; more than Docker can replay
 	maxSeen = 64 << 10
 	seenTTL = 2*overlap + int64(time.Minute)
 )

@@ -12,15 +12,15 @@ import (
 )
 
 const (
-	// overlap is how far before the last event a reconnect resumes. The Engine may reorder events where its history
-	// meets the live stream.
+	// overlap is how far back from the last received event, in nanoseconds, the watcher resumes after a reconnect.
+	// Docker may reorder events when it switches from replayed to live ones.
 	overlap = int64(3 * time.Second)
 	// reorderTolerance is how far out of order events may arrive.
 	reorderTolerance = int64(100 * time.Millisecond)
 	// initialLookback is how much event history the first connection requests.
 	initialLookback = int64(time.Hour)
-	// clockSlack is how far the Engine's clock, which is read in whole seconds, may lag the last event before it
-	// counts as set back.
+	// clockSlack is how far, in nanoseconds, Docker's clock may be behind its last event before the watcher assumes
+	// that the clock was set back. The clock is read only in whole seconds.
 	clockSlack = int64(2 * time.Second)
 )
 

@@ -11,7 +11,7 @@ type item struct {
 	event  *engineEvent
 	gap    *gap
 	client *engineClient // client for a new connection to the Engine
-	listed *listing      // container list, queued behind earlier events
+	listed *listing      // snapshot of Docker's containers, to compare with the journal
 }
 
 // gap is a period during which the watcher may have missed Docker events.

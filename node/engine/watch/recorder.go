@@ -35,14 +35,17 @@ type recorder struct {
 	imageInfos *cache.LRU[string, *imageInfo]
 	execs      *cache.LRU[uint64, string] // program names of running execs, by hash of the exec ID
 	seen       dedupWindow
-	stored     storedImages // podman's images
+	stored     storedImages // the images that podman has, to tell real pulls from no-op ones
 
-	lastRead, lastRecorded, gapAt int64 // Engine times: last event read, last recorded, end of the last gap
-	// resumedAt is the time of the last event before this connection. Events up to it arrive for the second time.
+	// lastRead is the time of the last event read from Docker, and lastRecorded that of the last one put in the
+	// journal. gapAt is when the last period of lost events ended. All are Unix nanoseconds by Docker's clock.
+	lastRead, lastRecorded, gapAt int64
+	// resumedAt is the time of the last event read before the latest reconnect to Docker, in Unix nanoseconds. Events
+	// up to that time arrive for the second time.
 	resumedAt int64
 
 	inspections map[string]*inspection // container details fetched for the current batch of events, by ID
-	slow        bool                   // an image inspection failed; skip the rest in this batch
+	slow        bool                   // an image inspection failed; inspect no more images for this batch of events
 	out         []runs.Event           // journal events of the current batch, not yet written
 	warned      bool
 }
@@ -58,8 +61,8 @@ func newRecorder(w *Watcher) *recorder {
 	}
 }
 
-// replay rebuilds the recorder's state from the journal, and returns the time of the last resume point, or 0. ok is
-// false if ctx is done.
+// replay rebuilds the recorder's state from the journal. last is the time from which to resume Docker's event stream,
+// in Unix nanoseconds, or 0 if unknown. ok is false if ctx is done.
 func (k *recorder) replay(ctx context.Context) (last int64, ok bool) {
 	backoff := retry.Backoff{Min: k.cfg.Pause, Max: maxBackoff}
 	for pause := backoff.Min; ; pause = backoff.Next(pause) {

@@ -13,8 +13,10 @@ const maxList = 1 << 30 // maximum bytes read of Docker's container list; labels
 type listing struct {
 	containers []listedContainer
 	at         time.Time
-	count      int64 // cache lookup counter at request time; containers seen later may be stale
-	late       bool  // was requeued once, to let the Engine finish replaying events
+	// count is the container cache's logical time when the list was requested. The list may be outdated for containers
+	// that were seen after that.
+	count int64
+	late  bool // whether the list was already postponed once, so that Docker could finish replaying events
 }
 
 // listLater lists the containers now, and queues the result for reconcile after listDelay, so that earlier events are

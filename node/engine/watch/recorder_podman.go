@@ -59,7 +59,8 @@ func (k *recorder) podmanPull(ctx context.Context, s *engineEvent, e runs.Event)
 	k.stored.add(e.Name, id) // e may lack the ID
 }
 
-// isLocalName reports whether name cannot be pulled: it is that of a local build, or the start of the image's ID.
+// isLocalName reports whether name, which refers to the image id, is not a registry reference: it starts with
+// localhost/, as podman's local builds do, or is a prefix of id.
 func isLocalName(name, id string) bool {
 	return strings.HasPrefix(name, "localhost/") || strings.HasPrefix(id, "sha256:"+strings.TrimPrefix(name, "sha256:"))
 }

@@ -13,17 +13,17 @@ const maxStoredNames = 16 << 10
 
 // storedImages tracks which images an Engine had at the time of the event that is being recorded.
 type storedImages struct {
-	ids *cache.LRU[string, string] // by name; "" if the ID is unknown
+	ids *cache.LRU[string, string] // image IDs by image name; "" if the ID is unknown
 
-	listed   []*imageInfo // a listing that takes effect when the events reach listedAt
-	listedAt int64        // 0 if no listing is pending
+	listed   []*imageInfo // the Engine's image list, held back until the events before it are processed
+	listedAt int64        // when the held-back image list was fetched, in Unix nanoseconds; 0 if there is none
 }
 
 func newStoredImages() storedImages {
 	return storedImages{ids: cache.New[string, string](maxStoredNames)}
 }
 
-// advance replaces all names with those of the pending listing, if that was made before the given time.
+// advance replaces the tracked images with the image list in si.listed, if that was fetched before the event time at.
 func (si *storedImages) advance(at int64) {
 	if si.listedAt == 0 || at <= si.listedAt {
 		return
@@ -43,7 +43,7 @@ func (si *storedImages) addImage(p *imageInfo) {
 	}
 }
 
-// apply updates the names from a journal event.
+// apply updates the tracked image names if e is a pull, tag, untag or delete of an image.
 func (si *storedImages) apply(e *runs.Event) {
 	if e.Kind != runs.Image {
 		return
@@ -63,7 +63,8 @@ func (si *storedImages) apply(e *runs.Event) {
 	}
 }
 
-// has reports whether the name that a user typed meant the image id already. An empty id matches any image.
+// has reports whether the Engine has the image id under the name typed, which may omit the registry or namespace. An
+// empty id matches any image.
 func (si *storedImages) has(typed, id string) bool {
 	byDigest := id != "" && strings.Contains(typed, "@")
 	typed = canonicalName(typed)
@@ -75,7 +76,8 @@ func (si *storedImages) has(typed, id string) bool {
 	return false
 }
 
-// fullName returns the one of an image's names that typed stands for, or typed if there is none.
+// fullName expands typed, a possibly abbreviated image name, to the first match in names. It returns typed if none
+// matches.
 func fullName(typed string, names []string) string {
 	for _, name := range names {
 		if abbreviates(canonicalName(typed), canonicalName(name)) {

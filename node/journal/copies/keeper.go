@@ -29,7 +29,7 @@ import (
 // Config sets the location and retention of journal copies.
 type Config struct {
 	Dir string
-	// Limits apply to all of one author's copies together.
+	// Limits bounds the age and the combined size of the journal replicas from each source machine.
 	journal.Limits
 	// Silent is how long a machine may go without contact before it is reported as silent. Default five minutes;
 	// machines send a heartbeat every minute.
@@ -70,7 +70,7 @@ type Keeper struct {
 // author holds one machine's journal copies. mu serializes their updates.
 type author struct {
 	mu     sync.Mutex
-	copies []*storedCopy // least recently updated first
+	copies []*storedCopy // replicas of this author's journals, least recently updated first
 
 	status Status // replication status of the machine's journal; guarded by Keeper.mu
 }
@@ -79,7 +79,7 @@ type author struct {
 type storedCopy struct {
 	*journal.Copy
 	first   uint64
-	signed  []byte    // the newest checkpoint
+	signed  []byte    // the latest signed checkpoint received from the source machine
 	savedAt time.Time // when the checkpoint was last saved
 }
 
@@ -159,7 +159,7 @@ func (k *Keeper) openCopy(id ledger.AuthorID, first, number uint64) (*storedCopy
 
 func (a *author) last() *storedCopy { return a.copies[len(a.copies)-1] }
 
-// find returns the most recent copy of the journal with the given number, or nil.
+// find returns the most recently updated replica of a's journal whose ID is number, or nil.
 func (a *author) find(number uint64) *storedCopy {
 	for _, p := range slices.Backward(a.copies) {
 		if p.Number() == number {

@@ -13,13 +13,13 @@ import (
 // Status is the replication status of one machine's journal.
 type Status struct {
 	Author  ledger.AuthorID
-	Journal uint64 // number of the newest journal; 0 if nothing was received yet
-	Entries uint64 // size of the copy, including pruned entries
+	Journal uint64 // ID of the machine's newest journal; 0 if nothing was received yet
+	Entries uint64 // number of entries in the local replica, including pruned ones
 	// Heard is the time of the last contact with the machine.
 	Heard  time.Time
 	Silent bool
-	// Wrong is Changed or Shorter if the journal conflicts with the copy, and Since is when that was detected. It is
-	// cleared on restart, or when the journal matches again.
+	// Wrong is [Changed] or [Shorter] if the source machine's journal conflicts with the local replica, and Since is
+	// when that was detected. Wrong is cleared on restart, or when the two match again.
 	Wrong string
 	Since time.Time
 	// Missed is the number of entries that the machine pruned before they were copied.

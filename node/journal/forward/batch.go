@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Limits on a batch. The entry that reaches maxBytes is still included.
+// Limits on the journal entries sent in one HTTP request. The entry that reaches maxBytes is still included.
 const (
 	maxEntries = 256
 	maxBytes   = 256 << 10
@@ -19,7 +19,7 @@ const (
 // batch holds the encoded entries of one request.
 type batch struct {
 	entries []json.RawMessage
-	count   int64 // number of journal entries, excluding gap notices
+	count   int64 // number of journal entries in the batch, not counting notices about missing entries
 	after   cursor
 }
 

@@ -18,7 +18,7 @@ type format interface {
 	batchLimit(n int) int
 }
 
-// typePrefix precedes KIND.ACTION in a CloudEvents type.
+// typePrefix starts the type of every CloudEvent sent, as in com.github.dockchains.container.die.
 const typePrefix = "com.github.dockchains."
 
 // cloudEvent is a CloudEvent that carries a journal entry.

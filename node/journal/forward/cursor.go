@@ -13,12 +13,13 @@ const cursorPrefix = "journal-endpoint/"
 
 // cursor is an endpoint's delivery position in the journal.
 type cursor struct {
-	Journal uint64 `json:"journal"` // journal number; 0 if no journal existed yet
+	Journal uint64 `json:"journal"` // ID of the journal being forwarded; 0 if none existed yet
 	Next    uint64 `json:"next"`    // first entry that was not sent
 	// Lost counts entries that were already sent, but were missing from the end of the journal at startup. It is reset
 	// once the endpoint has been notified of the loss.
 	Lost uint64 `json:"lost,omitempty"`
-	// Cuts counts the truncations that removed sent entries, after which entry numbers were reused.
+	// Cuts counts how often the journal lost entries from its end that were already sent. Their numbers get reused, so
+	// event IDs include Cuts to stay unique.
 	Cuts int `json:"cuts,omitempty"`
 }
 

@@ -17,7 +17,7 @@ type endpoint struct {
 	Endpoint
 	client *webhook.Client
 
-	// Only the goroutine that sends to the endpoint uses these fields.
+	// format encodes the requests. Only the goroutine that sends to the endpoint uses format, batchSize and warned.
 	format    format
 	batchSize int  // entries in the next batch
 	warned    bool // whether a refused entry has been logged

@@ -17,7 +17,7 @@ func dayOf(t time.Time) day { return day(t.Unix() / (24 * 60 * 60)) }
 
 func (d day) start() time.Time { return time.Unix(int64(d)*24*60*60, 0).UTC() }
 
-// windowDays is the number of days tracked. It equals the journal's default retention.
+// windowDays is how many days of history are kept for each image. It equals the journal's default retention.
 const windowDays = 400
 
 // daySet is a circular bit set over the last windowDays days.
@@ -61,7 +61,7 @@ func (s daySet) count() (n int) {
 
 // image holds the run statistics of one image on this machine.
 type image struct {
-	id       string // map key: the first non-empty of config, digest and name
+	id       string // key in Tally.images: the config digest if known, else the manifest digest, else the name
 	config   string // digest of its configuration
 	digest   string // manifest or index digest, if Docker knows it
 	name     string // reference that the latest container was created from

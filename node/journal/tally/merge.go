@@ -41,8 +41,8 @@ func (t *Tally) rename(i *image, key string) {
 	t.images[key] = i
 }
 
-// mergeDuplicates merges name-only records, which older releases kept separately, into the full record with the same
-// name. The caller holds t.mu or has exclusive access.
+// mergeDuplicates merges the statistics of each image that is known only by name into those of the image with that
+// name and a digest. Older versions counted them separately. The caller holds t.mu or has exclusive access.
 func (t *Tally) mergeDuplicates() {
 	for _, i := range t.list {
 		last, _ := t.byName.Peek(i.name)

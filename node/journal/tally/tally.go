@@ -252,7 +252,7 @@ func (t *Tally) countRunningDays(r *running, today day) {
 	r.seen = max(r.seen, today)
 }
 
-// advance moves the current day forward to today, and forgets the days that leave the window.
+// advance moves the current day forward to today, and drops each image's history beyond the last windowDays days.
 func (t *Tally) advance(today day) {
 	if today <= t.today {
 		return

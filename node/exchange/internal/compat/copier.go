@@ -24,7 +24,7 @@ type Copier struct {
 
 type copier = journalcopies.Copier
 
-// NewCopier returns the Copier of s.
+// NewCopier wraps the journal replication service of s in a Copier.
 func NewCopier(s *services.Services) *Copier { return &Copier{newDomains(s.Deps), s.Copier} }
 
 // Domains are the stores, the network and the clock of a node.

@@ -22,7 +22,7 @@ code on your machine.
 
 The source is the first that exists of: BuildKit's provenance in the image, GitHub's attestation
 beside it, an attestation in a log, and the labels org.opencontainers.image.source and .revision.
---source and --revision take their place.
+--source and --revision take their place. Warnings name whatever the script cannot reproduce.
 
 If the images are the same, tell others with dockchain endorse IMAGE --rebuilt YOURS.`,
 		Example: `  dockchain rebuild alice/app:1.1
@@ -55,6 +55,11 @@ func runRebuild(ctx context.Context, g *global, req api.RebuildRequest) error {
 		})
 		if err != nil {
 			return fmt.Errorf("finding the source of %s: %w", shorten(req.Target, 200), err)
+		}
+		if g.ui.isTable() && !g.ui.isTTY() { // on a terminal, the script's comments show them
+			for warning := range strings.Lines(r.Warnings) {
+				g.ui.printMarked("dockchain: warning:", toneWarn, " "+strings.TrimSpace(warning))
+			}
 		}
 		return g.ui.print(view{value: r, names: []string{r.Source}, text: r.Script})
 	})

@@ -2,8 +2,8 @@
 // never runs a builder itself, because a killed builder leaves processes and mounts behind.
 //
 // comparer.go locates an image and reads only the blobs that are needed. diff.go compares two images, using package
-// fsdiff and config_diff.go. provenance_lookup.go and provenance.go determine what an image was built from, and
-// script.go generates the commands.
+// fsdiff and config_diff.go. provenance_lookup.go finds the provenance of an image, the other provenance files turn it
+// into a recipe, and script.go generates the commands.
 //
 // Provenance is treated as an unverified claim. Its signatures are not checked: the rebuild is the check.
 package imagediff

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -44,22 +45,33 @@ func (c *Comparer) recipeOf(ctx context.Context, img openImage, p platform, m ma
 		if r.url == "" {
 			continue
 		}
-		if r.claimedBy = says; len(r.args)+len(r.bases) == 0 {
-			inside.url, inside.revision, inside.dir, inside.claimedBy = r.url, r.revision, r.dir, says
-			inside.dockerfile, inside.isHint = cmp.Or(r.dockerfile, inside.dockerfile), r.isHint
-			return inside
-		}
-		return r
+		r.claimedBy = says
+		return combine(r, inside)
 	}
+	return inside
+}
+
+// combine returns the recipe r, which names a source, with the details from the image's embedded provenance.
+func combine(r, inside recipe) recipe {
+	if inside.url != "" || !inside.hasAllBases && len(inside.args) == 0 || r.hasAllArgs && r.hasAllBases {
+		return r // inside is r itself, or adds nothing
+	}
+	inside.gitSource, inside.claimedBy = r.gitSource, r.claimedBy
+	inside.isDirKnown, inside.isHint = r.isDirKnown, r.isHint
+	inside.dockerfile, inside.target = cmp.Or(r.dockerfile, inside.dockerfile), cmp.Or(r.target, inside.target)
+	inside.warnings = append(inside.warnings, r.warnings...)
+	maps.Copy(inside.args, r.args)
+	maps.Copy(inside.bases, r.bases)
 	return inside
 }
 
 var noRelease index.Record
 
-func recipeFromLabels(places ...map[string]string) (r recipe) {
+func recipeFromLabels(places ...map[string]string) recipe {
+	r := newRecipe()
 	for _, labels := range places {
 		if source := labels["org.opencontainers.image.source"]; source != "" {
-			r.setSource(source, labels["org.opencontainers.image.revision"])
+			r.setSource(parseGitSource(source, labels["org.opencontainers.image.revision"]))
 			break
 		}
 	}
@@ -84,13 +96,13 @@ func (img openImage) provenanceIn(ctx context.Context, manifests []image.Descrip
 			}
 		}
 	}
-	return recipe{}
+	return newRecipe()
 }
 
 // provenanceInReferrers reads the Sigstore bundles that refer to the image.
 func (c *Comparer) provenanceInReferrers(ctx context.Context, img openImage, useNetwork bool) recipe {
 	if img.name == "" {
-		return recipe{}
+		return newRecipe()
 	}
 	list, err := []image.Descriptor(nil), errdefs.ErrNotFound
 	if useNetwork {

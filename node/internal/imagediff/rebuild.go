@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"runtime"
 	"slices"
 	"strconv"
@@ -32,6 +33,8 @@ type Rebuild struct {
 	Revision string `json:"revision"` // the git commit, branch or tag to build
 	Says     string `json:"says"`     // where the source and revision were found
 	Script   string `json:"script"`   // POSIX shell script that rebuilds and compares the image
+	// Warnings names the parts of the build that the script cannot reproduce, one on each line.
+	Warnings string `json:"warnings,omitempty"`
 }
 
 // Rebuild generates a script that rebuilds an image from source. It does not run the script.
@@ -58,8 +61,14 @@ func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(
 		return Rebuild{}, err
 	}
 	b.recipe = c.recipeOf(ctx, img, p, m, true)
+	b.addImageHints(m, len(all) == 1)
+	for _, other := range all {
+		if other.name != p.name && b.builder != "docker" {
+			b.addBases(img.provenanceIn(ctx, other.attestations).bases)
+		}
+	}
 	if source := typed.Word(req.Source); source != "" {
-		b.setSource(source, "")
+		b.setSource(parseGitSource(source, ""))
 		b.claimedBy, b.isHint = "--source", false
 	}
 	if revision := typed.Word(req.Revision); revision != "" && b.url != "" {
@@ -86,7 +95,32 @@ func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(
 	if err != nil {
 		return Rebuild{}, fmt.Errorf("%w: by %s, %w", errdefs.ErrBadRequest, b.claimedBy, err)
 	}
-	return Rebuild{b.url, b.revision, b.claimedBy, script}, nil
+	return Rebuild{b.url, b.revision, b.claimedBy, script, strings.Join(b.warnings, "\n")}, nil
+}
+
+// addImageHints fills gaps in the provenance from the image itself. The base image in a manifest's annotations is
+// that of one platform, so it is used only if isOnlyPlatform is set.
+func (r *recipe) addImageHints(m manifest, isOnlyPlatform bool) {
+	var history []string
+	for _, step := range m.config.History {
+		history = append(history, step.CreatedBy)
+	}
+	r.addHistoryArgs(history)
+
+	name, d := m.Annotations[ocispec.AnnotationBaseImageName], m.Annotations[ocispec.AnnotationBaseImageDigest]
+	isInRegistry := baseRegexp().MatchString(name+"@"+d) && !strings.HasPrefix(name, "localhost/")
+	if !r.hasAllBases && isOnlyPlatform && isInRegistry {
+		r.bases[familiarName(name)] = d
+	}
+}
+
+// addBases adds the base images of another platform. A script can pin a name to only one digest.
+func (r *recipe) addBases(bases map[string]string) {
+	for _, name := range slices.Sorted(maps.Keys(bases)) {
+		if r.bases[name] = cmp.Or(r.bases[name], bases[name]); r.bases[name] != bases[name] {
+			r.warn("the platforms used different versions of %.200q; rebuild each with --platform", name)
+		}
+	}
 }
 
 const hostPlatform = "linux/" + runtime.GOARCH

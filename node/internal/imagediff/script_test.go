@@ -43,11 +43,14 @@ func TestScripts(t *testing.T) {
 	)
 	for _, predicate := range []string{slsaOld, slsaNew} {
 		for with, want := range map[string]string{
-			"docker": first + "# Docker's old builder cannot pin the base image " + pinned + "; --with buildx or --with buildah can\n" +
-				"docker build --no-cache " + options + " -t app:rebuilt" + context + "dockchain diff alice/app:1.1 docker-daemon:app:rebuilt\n",
+			"docker": first + "docker build --no-cache " + options +
+				" $(docker build --help | grep -q -e --build-context && echo --build-context debian:12=docker-image://" +
+				pinned + " || echo 'warning: this docker build cannot pin base images' >&2) -t app:rebuilt" + context +
+				"dockchain diff alice/app:1.1 docker-daemon:app:rebuilt\n",
 			"buildx": first + "docker buildx build --no-cache " + options + " --build-context debian:12=docker-image://" + pinned + " --load -t app:rebuilt" + context +
 				"dockchain diff alice/app:1.1 docker-daemon:app:rebuilt\n",
 			"buildah": first + "buildah build --no-cache --http-proxy=false --identity-label=false " + options + " --build-context debian:12=container-image://" + pinned +
+				" --build-context docker.io/library/debian:12=container-image://" + pinned +
 				" -t app:rebuilt $(buildah build --help | grep -om1 -e --rewrite-timestamp || echo --timestamp 5)" +
 				context + "buildah push app:rebuilt oci-archive:app-rebuilt.tar &&\ndockchain diff alice/app:1.1 oci-archive:app-rebuilt.tar\n",
 		} {
@@ -59,7 +62,7 @@ func TestScripts(t *testing.T) {
 	bundle := `{"dsseEnvelope":{"payload":"` + base64.StdEncoding.EncodeToString([]byte(`{"predicateType":"https://slsa.dev/provenance/v1","predicate":`+ofGitHub+`}`)) + `"}}`
 	for b, words := range map[*build][]string{
 		buildOf(string(parseStatement([]byte(bundle))), "docker"): {"SOURCE_DATE_EPOCH=1700000000 -t app:rebuilt 'https://github.com/alice/app.git#" + commit + "' &&"},
-		buildOf(ofDirectory, "docker"):                            {"only a hint: it was built from a local directory\nsource=", `-f "$source"/server/build/Dockerfile "$source"/server &&`},
+		buildOf(ofDirectory, "docker"):                            {"only a hint: it was built from a local directory\n", `-f "$source"/server/build/Dockerfile "$source"/server &&`},
 		buildOf(ofGitHub, "docker", "linux/s390x"):                {"alone; --with buildx"},
 		buildOf(ofGitHub, "buildx", "linux/s390x"):                {",linux/s390x", "--output type=oci,dest=app-rebuilt.tar"},
 		buildOf(`{"buildDefinition":{"externalParameters":{"source":"https://example.org/a","revision":"v1"}}}`, "docker"): {"# v1 is not a whole commit id"},
@@ -71,7 +74,8 @@ func TestScripts(t *testing.T) {
 	}
 }
 
-// Each untrusted field is either rejected or reaches its program as a single argument, as checked with a real shell.
+// Each untrusted field is rejected, left out with a warning, or reaches its program as a single argument. A real shell
+// checks that.
 func TestScriptQuotesUntrustedInput(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -87,10 +91,15 @@ func TestScriptQuotesUntrustedInput(t *testing.T) {
 		"target": func(b *build, s string) { b.target = s }, "argument": func(b *build, s string) { b.args[s] = "1" }, "value": func(b *build, s string) { b.args["V"] = s },
 		"epoch": func(b *build, s string) { b.args["SOURCE_DATE_EPOCH"] = s }, "label": func(b *build, s string) { b.labels[s] = s },
 		"base": func(b *build, s string) { b.bases[s] = "sha256:" + base }, "digest": func(b *build, s string) { b.bases["a"] = s },
-		"platform": func(b *build, s string) { b.platforms = []string{s} }, "image": func(b *build, s string) { b.image, b.name = s, s },
+		"context name":      func(b *build, s string) { b.contexts[s] = "https://example.org/a" },
+		"context URL":       func(b *build, s string) { b.contexts["a"] = "https://example.org/a#" + s },
+		"context image":     func(b *build, s string) { b.contexts["a"] = dockerImageScheme + s },
+		"context directory": func(b *build, s string) { b.contextDirs["a"] = s },
+		"platform":          func(b *build, s string) { b.platforms = []string{s} }, "image": func(b *build, s string) { b.image, b.name = s, s },
 	}
 	for field, set := range fields {
-		for _, text := range []string{"'; rm -rf x", "';evil;'", "$(evil)", "`evil`", "a\nevil", "-evil", "a\x1b[2J"} {
+		for _, text := range []string{"'; rm -rf x", "';evil;'", "$(evil)", "`evil`", "a\nevil", "-evil", "a\x1b[2J",
+			"\U0001f9d1\u200d\U0001f4bb\u00a0%s\\n')$(evil)\"1", "a\n", "a\x00b"} {
 			for _, with := range []string{"docker", "buildah"} {
 				b := buildOf(slsaNew, with)
 				set(b, text)
@@ -101,15 +110,17 @@ func TestScriptQuotesUntrustedInput(t *testing.T) {
 				sh := exec.CommandContext(t.Context(), "sh", "-c", script)
 				sh.Dir, sh.Env = dir, []string{"PATH=" + dir + ":" + os.Getenv("PATH"), "TMPDIR=" + dir, "HOME=" + dir}
 				out, err := sh.CombinedOutput()
-				if got := string(out); err != nil || !strings.Contains(got, text) || strings.Contains(got, "ran evil") || strings.Contains(got, "ran rm") ||
-					strings.Contains(got, "\n-evil") || strings.ContainsAny(text, "\n\x1b") {
+				got := string(out)
+				if err != nil || !strings.Contains(got, text) && len(b.warnings) == 0 ||
+					strings.Contains(got, "ran evil") || strings.Contains(got, "ran rm") ||
+					strings.Contains(got, "\n-evil") || !isPrintable(strings.ReplaceAll(script, "\n", "")) {
 					t.Errorf("%s %q: %v\n%s\n%s", field, text, err, script, out)
 				}
 			}
 		}
 	}
 	for _, url := range []string{"http://example.org/a", "file:///etc", "/etc", "ext::sh", "ssh://-oProxyCommand=x/a", "https://user:secret@example.org/a", "a@b:-x"} {
-		if err := (recipe{url: url}).validate(); err == nil {
+		if err := (recipe{gitSource: gitSource{url: url}}).validate(); err == nil {
 			t.Errorf("%s is taken", url)
 		}
 	}
@@ -117,7 +128,7 @@ func TestScriptQuotesUntrustedInput(t *testing.T) {
 
 // No provenance can inject lines into the rebuild script.
 func FuzzProvenance(f *testing.F) {
-	for _, predicate := range []string{slsaOld, slsaNew, ofGitHub, ofDirectory} {
+	for _, predicate := range []string{slsaOld, slsaNew, ofGitHub, ofDirectory, tektonOld, tektonNew} {
 		f.Add(`{"predicateType":"https://slsa.dev/provenance/v0.2","predicate":` + predicate + `}`)
 	}
 	f.Fuzz(func(t *testing.T, statement string) {

@@ -57,6 +57,8 @@ func TestProvenanceInScript(t *testing.T) {
 		{"other option", withOption(`"add-hosts":"a=b"`), `leaves out the build option "add-hosts=a=b"`},
 		{"secret", strings.Replace(slsaNew, `"args"`, `"secrets":[{"id":"npm"}],"args"`, 1), `the secret "npm"`},
 		{"line break", withOption(`"label:c":"1\n2"`), `--label "$(printf 'c=1\0122')"`},
+		{"final line break", withOption(`"build-arg:c":"1\n"`), `leaves out --build-arg "c"`},
+		{"NUL", withOption(`"label:c":"1\u00002"`), `leaves out --label "c"`},
 		{"long label", withOption(`"label:c":"` + strings.Repeat("x", maxWord) + `"`), `leaves out --label "c"`},
 	} {
 		got, err := buildOf(tt.predicate, "buildx").script()

@@ -99,7 +99,7 @@ func TestScriptQuotesUntrustedInput(t *testing.T) {
 	}
 	for field, set := range fields {
 		for _, text := range []string{"'; rm -rf x", "';evil;'", "$(evil)", "`evil`", "a\nevil", "-evil", "a\x1b[2J",
-			"\U0001f9d1\u200d\U0001f4bb\u00a0%s\\n')$(evil)\"1", "a\n", "a\x00b"} {
+			"\U0001f9d1\u200d\U0001f4bb\u00a0%s\\n')$(evil)\"1"} {
 			for _, with := range []string{"docker", "buildah"} {
 				b := buildOf(slsaNew, with)
 				set(b, text)

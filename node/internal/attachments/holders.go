@@ -36,7 +36,7 @@ type Holders struct {
 	found      []peer.ID
 
 	mu   sync.Mutex
-	last peer.ID // sender of the previous attachment
+	last peer.ID // the peer that sent the last fetched attachment; it is asked first
 }
 
 // Holders returns a fetcher that downloads attachments from connected peers and from the peers that announce key in
@@ -105,7 +105,8 @@ func (h *Holders) Fetch(ctx context.Context, d digest.Digest) ([]byte, error) {
 	return nil, ErrNoHolder
 }
 
-// request asks the candidates in turn and remembers the sender. It returns nil if none sends the attachment.
+// request asks the candidates in turn for the attachment that q names, and remembers which one sent it. It returns nil
+// if none does.
 func (h *Holders) request(ctx context.Context, candidates []peer.ID, q request) []byte {
 	doc, err := docfetch.New(h.store.deps.Net, h.store.deps.Peers).Hedged(ctx, candidates, docfetch.Request{
 		Op:      h.store.cfg.Kind,

@@ -102,5 +102,5 @@ func (d Dir) MarkShared() error {
 	return durable.Write(d.path(sharedFile), nil, 0o600)
 }
 
-// ReaderKeyFile returns the path of the key that decrypts sealed entries.
+// ReaderKeyFile returns the path of the private key that decrypts documents encrypted for this author.
 func (d Dir) ReaderKeyFile() string { return d.path(readerKeyFile) }

@@ -19,8 +19,9 @@ type MadeHolder struct {
 	Public string `json:"public"` // path of the public key file, NAME.pub, to give to the other signers
 }
 
-// MakeHolder creates a key in NAME.key, its successor in NAME.next.key, and NAME.pub for the other holders. If after
-// is not empty, the key is copied from AFTER.next.key.
+// MakeHolder creates the key files of one signer of a multisig author: the signing key NAME.key, its successor
+// NAME.next.key, and NAME.pub for the other signers. For a key rotation, after names the signer's previous files; the
+// signing key is then copied from AFTER.next.key.
 func MakeHolder(name, after string) (MadeHolder, error) {
 	for _, ending := range []string{".key", ".next.key", ".pub"} {
 		if _, err := os.Stat(name + ending); !errors.Is(err, fs.ErrNotExist) {

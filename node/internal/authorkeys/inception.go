@@ -50,7 +50,8 @@ func (d Dir) initialKeys() (next, signing ledger.Key, err error) {
 	return next, signing, err
 }
 
-// reinitLog restarts the log of a known author if it was lost. This needs the author's first keys.
+// reinitLog recreates the first entry of author id's log if l has lost the log. It needs the keys with which the
+// author was created.
 func (d Dir) reinitLog(ctx context.Context, id ledger.AuthorID, network string, l *ledger.Ledger) error {
 	if _, err := l.Head(id); !errors.Is(err, ledger.ErrUnknownAuthor) {
 		return err
@@ -85,7 +86,7 @@ func (d Dir) reinitLog(ctx context.Context, id ledger.AuthorID, network string, 
 	return err
 }
 
-// inception returns the first entry of an author with one key.
+// inception returns the first log entry of an author who signs with key alone, and declares next as its successor.
 func inception(network string, next, key ledger.Key) ledger.Inception {
 	return ledger.Inception{
 		Network:       network,

@@ -18,7 +18,7 @@ type SignedProposal struct {
 	Keys      []string `json:"keys"`      // keys that may sign
 	Must      int      `json:"must"`      // number of signatures that the entry needs
 	Signed    []string `json:"signed"`    // keys that signed the entry
-	Confirmed []string `json:"confirmed"` // keys that signed the checkpoint
+	Confirmed []string `json:"confirmed"` // keys that signed the log checkpoint that includes the entry
 	Complete  bool     `json:"complete"`
 	Changed   bool     `json:"changed"` // whether this call added a signature
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 )
 
-// restoredFile marks keys that come from a backup. They sign nothing until the current size of the log is known.
+// restoredFile names the file that marks the author's keys as restored from a backup. Such keys sign nothing until the
+// current size of the author's log is known.
 const restoredFile = "restored"
 
 // MarkRestored records that the keys come from a backup. Call it before moving them into place, so that a crash

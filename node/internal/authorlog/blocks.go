@@ -53,7 +53,8 @@ func (b Block) Refusal(ref string) error {
 // BlockRecord is the stored form of a Block, with the other ids and the blobs that it covers.
 type BlockRecord struct {
 	Block
-	// Also lists more blocked ids: the repository's names under its other owners, or the image's infohashes.
+	// Also lists further ids to block. For a repository that was transferred between authors, these are its earlier
+	// names, as AUTHOR-ID/REPO. For an image, they are the infohashes of its torrents.
 	Also []string `json:"also,omitempty"`
 	// Parts are the known blobs of the blocked image or upstream repository.
 	Parts []digest.Digest `json:"parts,omitempty"`

@@ -17,7 +17,7 @@ type Lag struct {
 	Total uint64 `json:"total"`
 }
 
-// unindexedRange is a log of which the index lacks the entries [from, to).
+// unindexedRange names the entries [from, to) of an author's log that the search index lacks.
 type unindexedRange struct {
 	author   ledger.AuthorID
 	from, to uint64
@@ -142,7 +142,7 @@ type indexBatch struct {
 	read    int
 }
 
-// maxIndexBatch bounds the entries that are applied at once.
+// maxIndexBatch is how many log entries are collected before they are written to the search index together.
 const maxIndexBatch = 1000
 
 func (g *indexBatch) add(ctx context.Context, b unindexedRange) error {

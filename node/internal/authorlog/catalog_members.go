@@ -19,7 +19,7 @@ type MemberList interface {
 	Names() map[ledger.AuthorID]string
 	// IsMember reports whether an author belongs to a member who was not removed.
 	IsMember(ledger.AuthorID) bool
-	// Prefix returns the network's local name, an optional prefix of image names.
+	// Prefix returns this node's name for the private network. Image names may start with it: NETWORK/AUTHOR/REPO.
 	Prefix() string
 	// OnEntries is called with newly indexed entries.
 	OnEntries([]*ledger.Entry)
@@ -67,10 +67,11 @@ func (syncer *Syncer) OnMembersChanged() {
 // rest.
 const memberResyncPeers = 3
 
-// joiningKey is a context key that is set while the membership entry is being signed, to prevent recursion.
+// joiningKey is a context key that is set while this node signs the log entry that declares its membership in a
+// private network. It keeps that append from triggering another such entry.
 type joiningKey struct{}
 
-// signMembership appends a membership entry to this node's log if one is needed.
+// signMembership appends the entry that declares membership in a private network to this node's log, if it is needed.
 func (signer *Signer) signMembership(ctx context.Context) error {
 	if signer.deps.Membership == nil || ctx.Value(joiningKey{}) != nil {
 		return nil

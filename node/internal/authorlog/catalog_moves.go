@@ -24,7 +24,7 @@ type Move struct {
 	Accept uint64 `json:"accept,omitempty"`
 }
 
-// MaxMoves is the maximum number of transfers that are followed to resolve a name.
+// MaxMoves limits how many changes of a repository's owner are followed to resolve an image name.
 const MaxMoves = 16
 
 // ParseRepo parses AUTHOR/REPO.

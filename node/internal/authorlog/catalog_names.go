@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// namedAuthors holds the authors that the user has aliases for, and the authors of trusted people.
+// namedAuthors holds the author ids that the user has given an alias, and those that belong to people the user trusts.
 type namedAuthors struct {
 	mu           sync.Mutex
 	authors      map[ledger.AuthorID]bool
@@ -150,7 +150,7 @@ func (c *Catalog) IsReleased(ctx context.Context, ref string) (bool, error) {
 // SelfAuthor is the name by which this node's user calls its own author.
 const SelfAuthor = "me"
 
-// FirstNonEmpty is the first value that is not empty.
+// FirstNonEmpty returns the first value that is not empty.
 func FirstNonEmpty(values ...string) string {
 	for _, v := range values {
 		if v != "" {

@@ -45,8 +45,8 @@ type Endorsement struct {
 	Comment string `json:"comment,omitempty"`
 	// Person is the person you trust who signs with that author or key, as listed by dockchain trust.
 	Person string `json:"person,omitempty"`
-	// Key is the key of a person who signed with OpenPGP. Author is then the owner of the log that has
-	// the signature.
+	// Key identifies the signer's OpenPGP key, if one was used. Author is then only the author whose log records the
+	// signature.
 	Key string `json:"key,omitempty"`
 }
 
@@ -193,7 +193,7 @@ func TrueFirst(a, b bool) int {
 type statementAuthor struct {
 	name   string // display name
 	named  bool   // whether name is the user's alias for the author or a network member's name
-	person string // the trusted person who owns the author, or ""
+	person string // name of the trusted person who signs as this author, or ""
 }
 
 // eachStatementAbout calls f for the valid entries about subject, in log order for each author. Entries of aliased and

@@ -35,8 +35,8 @@ type Disclosure struct {
 	At store.EntryAt
 }
 
-// maxDisclosers limits the authors whose disclosures are read for one sealed document. maxAttests limits the entries
-// read per author and subject.
+// maxDisclosers limits how many authors' logs are searched for the key of one encrypted document. maxAttests limits
+// how many of one author's attestations about one digest are read.
 const maxDisclosers, maxAttests = 128, 1024
 
 // EachAttest calls f for the recent attestations that the given author made about subject, newest first, until f

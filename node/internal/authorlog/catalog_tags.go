@@ -62,8 +62,8 @@ func (c *Catalog) tagsOf(t Target, after string, limit int) ([]string, error) {
 	return tags[:min(len(tags), limit)], nil
 }
 
-// tagsAfter returns one page of tags, merged across the repository's owners; the latest owner wins. upTo is the cursor
-// for the next page, or "" at the end.
+// tagsAfter returns one page of the tags of t's repository. It includes tags published by the repository's previous
+// owners, unless a later owner published the same tag. upTo is the cursor for the next page, or "" at the end.
 func (c *Catalog) tagsAfter(t Target, after string, limit int) (all []ledger.Tag, upTo string, err error) {
 	for _, owner := range t.owners {
 		tags, err := c.deps.Ledger.Tags(owner, t.Ref.Repo, after, limit)

@@ -88,7 +88,8 @@ func (c *Catalog) isVisibleTo(p peer.ID, head ledger.Head) bool {
 	return c.audience.peers[p]
 }
 
-// advertiseHead adds h to the heads that peers sync against, unless the log is withheld.
+// advertiseHead adds h to the log heads that peers sync against. It skips this node's own log while that is still
+// empty and hidden from peers.
 func (c *Catalog) advertiseHead(h ledger.Head) error {
 	if c.isWithheld(h) {
 		return nil

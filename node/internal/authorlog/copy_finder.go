@@ -51,7 +51,8 @@ type CopyFinder struct {
 	seen map[peer.ID]identity.Copy // other nodes found to hold this node's signing key, by their peer ID
 }
 
-// copyCredential holds the secret, derived from the signing key, with which copies of a node recognize each other.
+// copyCredential holds a secret derived from the signing key. Nodes use it to prove to each other that they have the
+// same key.
 type copyCredential struct {
 	secret [sha256.Size]byte
 	signs  bool

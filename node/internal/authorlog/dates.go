@@ -24,7 +24,7 @@ import (
 const (
 	// maxDatedLogs bounds the number of logs whose timestamps are cached.
 	maxDatedLogs = 1000
-	// Limits on how many of the timestamps that cover an entry are verified.
+	// To date a log entry, at most maxStampsPerAuthority timestamps from each of maxAuthorities issuers are verified.
 	maxStampsPerAuthority, maxAuthorities = 2, 8
 	// stampRecheckInterval is the minimum time before a failed timestamp is verified again. The Bitcoin header file
 	// may have grown by then.
@@ -265,8 +265,8 @@ func (d *Dates) earliest(author ledger.AuthorID, index uint64, now witnessedReco
 	return first
 }
 
-// describe fills in the dates of entries of author's log. For timestamp entries it appends the verification result to
-// About.
+// describe sets the earliest verified timestamp of each of entries, which are from author's log. If an entry is itself
+// a timestamp, the result of verifying it is appended to its About field.
 func (d *Dates) describe(author ledger.AuthorID, entries []LogEntry) {
 	if d == nil {
 		return

@@ -13,9 +13,9 @@ import (
 // maxCachedLogs limits the logs whose entries one [EntryCache] holds.
 const maxCachedLogs = 10_000
 
-// An EntryCache caches a value for each log entry that its user asks for, so that a new entry does not cause the
-// earlier ones to be read again. It drops the values of a log when its entries may have become valid or invalid. It
-// is safe for concurrent use.
+// An EntryCache caches a value computed from each requested log entry, so that a log need not be read again when it
+// grows. It drops a log's values when a revocation or similar event may have changed which entries are valid. It is
+// safe for concurrent use.
 type EntryCache[T any] struct {
 	ledger  *ledger.Ledger
 	valueOf func(e *ledger.Entry, isValid bool) T
@@ -24,7 +24,7 @@ type EntryCache[T any] struct {
 	logs *cache.LRU[ledger.AuthorID, cachedLog[T]]
 }
 
-// A cachedLog holds values by entry index. They are correct for the log that ends at head.
+// A cachedLog holds the values that an [EntryCache] computed from one log's entries, and the log's head at that time.
 type cachedLog[T any] struct {
 	head   ledger.Head
 	values map[uint64]T
@@ -71,8 +71,8 @@ func (c *EntryCache[T]) Values(author ledger.AuthorID, indexes []uint64) ([]T, e
 	return all, nil
 }
 
-// isCurrent reports whether the values in old are still correct for the log that ends at head. It also returns false
-// if the check would read more entries than old holds.
+// isCurrent reports whether the cached values in old are still correct now that their log ends at head. It also
+// returns false if the log has more new entries than old has values, because recomputing them is then cheaper.
 func (c *EntryCache[T]) isCurrent(old cachedLog[T], head ledger.Head) bool {
 	if _, err := c.ledger.Fault(head.Author); !errors.Is(err, ledger.ErrNotFound) {
 		return false // a log can be frozen without a change of its head

@@ -55,7 +55,7 @@ const (
 )
 
 const (
-	// maxFrozenPages limits the pages of frozen authors that one SyncEvidence call requests.
+	// maxFrozenPages limits how many pages SyncEvidence requests of a peer's list of authors with proven misbehavior.
 	maxFrozenPages = 64
 )
 
@@ -108,8 +108,8 @@ func (forks *Forks) PublishEvidence(ctx context.Context, data []byte) {
 	}
 }
 
-// errReplaced means that the author has already resolved a fork with the pre-committed next keys, so the log is not
-// frozen.
+// errReplaced means that evidence of a forked log is obsolete: the author has already chosen one history by rotating
+// to the successor keys declared in advance.
 var errReplaced = errors.New("the author has resolved this fork with a key change")
 
 // errDuplicateEvidence means that evidence of a fork adds nothing to the stored evidence.
@@ -199,7 +199,7 @@ func (forks *Forks) verifyEvidence(ctx context.Context, from peer.ID, data []byt
 	return Accept, false
 }
 
-// hasEvidence reports whether this evidence is kept already.
+// hasEvidence reports whether data equals the stored proof of author's misbehavior.
 func (forks *Forks) hasEvidence(author ledger.AuthorID, data []byte) bool {
 	f, err := forks.deps.Ledger.Fault(author)
 	return err == nil && bytes.Equal(f.Evidence, data)
@@ -252,7 +252,7 @@ func (forks *Forks) HandleEvidence(_ context.Context, _ peer.ID, req []byte) ([]
 	return f.Evidence, err
 }
 
-// HandleFrozen lists the authors whose logs are frozen here.
+// HandleFrozen answers a peer's request for the authors whose logs this node has frozen for proven misbehavior.
 func (forks *Forks) HandleFrozen(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.FrozenRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {

@@ -14,7 +14,8 @@ import (
 // DHT records are validated while a lookup waits. Records that conflict with the local log or with each other are
 // therefore examined, and the evidence gossiped, in the background.
 
-// maxSuspects limits the queue of conflicting DHT records. A dropped record turns up again in the next lookup.
+// maxSuspects limits the DHT records that wait to be checked for a fork in their author's log. A dropped record turns
+// up again in the next lookup.
 const maxSuspects = 64
 
 // suspect is a DHT record that may conflict with the local log or with another record.

@@ -22,7 +22,7 @@ import (
 // disconnect, after a restart or from another peer.
 
 const (
-	// catchUpTimeout bounds one catch-up of one log with one peer.
+	// catchUpTimeout limits the download of one log's missing entries from one peer.
 	catchUpTimeout = 10 * time.Minute
 	// FirstPartSize is the number of bytes in the first request for a log of unknown length. If the log is longer,
 	// further requests start at firstBatchSize bytes and grow to 1/batchDivisor of the bytes received so far. A
@@ -307,7 +307,8 @@ func (p *LogFetch) catchUpLong(ctx context.Context, part *reconcile.Part) error 
 	return p.fetchParts(ctx, a, target, part)
 }
 
-// fetchParts fetches and stages parts until the log reaches target. part is an already received first part, or nil.
+// fetchParts downloads batches of log entries until it reaches target's checkpoint, and stores them uncommitted in the
+// meantime. part is an already received first batch, or nil.
 func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *ledger.Proved, part *reconcile.Part) error {
 	size := a.Goal().Size
 	for {
@@ -357,7 +358,7 @@ func (p *LogFetch) blamePeer(size uint64) error {
 	return fmt.Errorf("%w: the peer advertised %d entries but did not send them", errdefs.ErrMalformed, size)
 }
 
-// batchSize returns the maximum size in bytes of the next part.
+// batchSize returns how many bytes of log entries to request next. The amount grows with the bytes received so far.
 func (p *LogFetch) batchSize() int {
 	return min(max(firstBatchSize, p.received/batchDivisor), reconcile.MaxPull)
 }

@@ -55,8 +55,8 @@ func (p *LogFetch) diagnoseConflict(ctx context.Context, target *ledger.Proved) 
 	return ledger.ErrFork
 }
 
-// discardStaged drops the staged entries because they conflict with the peer's log. If the peer's log is the longer
-// one, it also proves the fork.
+// discardStaged drops the uncommitted entries of an unfinished log download, because they conflict with the peer's
+// log, whose newest entry is theirs. If the peer's log is longer, it also proves that the author forked the log.
 func (p *LogFetch) discardStaged(ctx context.Context, theirs *ledger.Proved) error {
 	x := p.Syncer
 	st, err := x.deps.Ledger.Staged(p.Author)

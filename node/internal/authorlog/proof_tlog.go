@@ -69,7 +69,7 @@ func isLatest(proof []byte) bool { return bytes.HasPrefix(proof, []byte(`{"last"
 
 const tlogHeader = "c2sp.org/tlog-proof@"
 
-// decodeTlog reads a tlog-proof that In wrote.
+// decodeTlog parses a C2SP tlog-proof as written by [LedgerProof.In].
 func decodeTlog(b []byte) (*ledger.Proved, error) {
 	t, err := tiles.ParseProof(b)
 	if err != nil {

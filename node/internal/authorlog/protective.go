@@ -56,8 +56,9 @@ func isProtective(e *ledger.Entry, granted map[grant]time.Time) bool {
 	return false
 }
 
-// protectivePart returns the statement of e without anything that it grants. A member's removal also lists the logs
-// that stay valid. These are dropped unless the member's key is in invited, because a thief may have invited it.
+// protectivePart returns the statement to sign again after a key recovery has invalidated e. That is e's own, with one
+// exception. The removal of a network member lists the member's logs that stay valid, and a key thief may have invited
+// that member. So the list is dropped unless invited, the member keys from before the theft, has the member's key.
 func protectivePart(e *ledger.Entry, invited map[string]bool) (ledger.Statement, error) {
 	m, ok := ledger.MemberIn(e)
 	if !ok || invited[string(m.Key)] {

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 )
 
-// warnRatio is the fraction of the quota at which an author is warned.
+// warnRatio is how much of its quota on other nodes this node's log may use before the user is warned.
 const warnRatio = 0.8
 
 // ownUsage caches the size of this node's own log. It is tracked apart from other authors' logs, because those may be

@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	// maxCachedRefusals bounds the number of cached refusals. After a miss, the quota is checked again.
+	// maxCachedRefusals limits how many authors' logs are remembered as over quota. A forgotten one is checked again.
 	maxCachedRefusals = 16_384
-	// refusalTTL is how long a refused log is not requested again, if the exceeded limit has no retry time.
+	// refusalTTL is how long to wait before requesting a log that exceeded a quota, if the quota gives no retry time.
 	refusalTTL = 10 * time.Minute
 )
 

@@ -42,7 +42,7 @@ func (q *Quotas) measure(ctx context.Context, author ledger.AuthorID, size uint6
 	return l, nil
 }
 
-// countEntries adds to l the entries of author's log that it lacks, up to size.
+// countEntries advances the entry and byte counts in l until they cover the first size entries of author's log.
 func (q *Quotas) countEntries(ctx context.Context, author ledger.AuthorID, l *quota.Log, size uint64) error {
 	for l.Entries < int64(size) {
 		leaves, err := q.deps.Ledger.Range(ctx, author, uint64(l.Entries), size, 1<<20)
@@ -62,7 +62,7 @@ func (q *Quotas) countEntries(ctx context.Context, author ledger.AuthorID, l *qu
 	return nil
 }
 
-// SizeOf counts the bytes of entries.
+// SizeOf returns the total size of the encoded log entries, in bytes.
 func SizeOf(leaves [][]byte) (n int) {
 	for _, leaf := range leaves {
 		n += len(leaf)

@@ -118,7 +118,7 @@ func (r *Reader) HandleLog(ctx context.Context, from peer.ID, req []byte) ([]byt
 	return reconcile.EncodeParts(parts)
 }
 
-// maxEntriesPerPart limits the number of entries in one part of a response, since entries can be very small.
+// maxEntriesPerPart limits how many entries of one log a peer gets per response, since entries can be very small.
 const maxEntriesPerPart = 8192
 
 func (r *Reader) partOf(ctx context.Context, by peer.ID, w reconcile.Want, maxBytes int) (reconcile.Part, error) {

@@ -42,8 +42,8 @@ func openRejectedHeads(bucket kv.Bucket, l *ledger.Ledger) (*rejectedHeads, erro
 	return r, nil
 }
 
-// gapTo verifies head, and returns how far the stored log is behind it. It returns nil if head is invalid or brings
-// nothing new, or if the log is not stored at all.
+// gapTo verifies the log entry head, and returns how far the local copy of its log is behind it. It returns nil if
+// head is invalid or not ahead, or if there is no local copy.
 func (r *rejectedHeads) gapTo(head *ledger.Proved) *ledger.Behind {
 	var gap *ledger.Behind
 	if _, err := r.ledger.Check(head); errors.As(err, &gap) && gap.Have > 0 {

@@ -21,7 +21,8 @@ import (
 const (
 	// maxUntrustedSharers limits how many untrusted authors are listed as sharing one image.
 	maxUntrustedSharers = 100
-	// maxShareLookback is how many of an author's shares of an image are searched for one that is not revoked.
+	// maxShareLookback limits how many of an author's log entries that share one upstream image are searched for one
+	// that is not revoked.
 	maxShareLookback = 4
 )
 

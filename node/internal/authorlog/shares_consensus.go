@@ -50,7 +50,7 @@ func (shares Shares) Consensus(tag upstream.Ref) (agreed *TagConsensus, said str
 	return &a, Choices(tag, all, more), nil
 }
 
-// maxChoices limits the digests that Choices lists, and the sharers that it names for each.
+// maxChoices limits the digests that [Choices] lists for an upstream tag, and the authors that it names for each.
 const maxChoices = 5
 
 // Choices describes for the user which digests sharers report for tag, and since when. It names the trusted sharers

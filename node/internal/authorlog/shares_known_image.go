@@ -117,7 +117,8 @@ func (c authorNamer) describe(k *index.Known) *KnownImage {
 	return out
 }
 
-// popularityFactor is how many times more sharers a similar name needs to count as the better-known one.
+// popularityFactor is how many times more people must share a repository for a similarly named one to be flagged as
+// its lookalike.
 const popularityFactor = 5
 
 // lookalike returns the best-known repository whose name could be confused with repo, or nil if none is better known

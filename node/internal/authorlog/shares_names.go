@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// maxSharesPerAuthor limits how many of an author's shares of one image Names reads.
+// maxSharesPerAuthor limits how many log entries about one upstream image [Shares.Names] reads per author.
 const maxSharesPerAuthor = 16
 
 // Names returns up to limit log entries that share image: first each author's latest, as from [Shares.Of], then those

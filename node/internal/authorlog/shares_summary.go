@@ -15,7 +15,7 @@ type Shared struct {
 	// Since is the day on which someone you trust first reported the tag's top-ranked digest. If nobody you trust
 	// shares the tag, it is the day of anyone's first report.
 	Since    time.Time `json:"since,omitzero"`
-	Disputed bool      `json:"disputed,omitempty"` // trusted sharers (without any, all sharers) disagree
+	Disputed bool      `json:"disputed,omitempty"` // sharers disagree on the digest; only trusted ones count, if any
 	// Digests are the digests reported for the tag, best first: by trusted sharers, then number of sharers, then age.
 	// There are at most 8; More counts the others.
 	Digests   []SaidDigest `json:"digests"`

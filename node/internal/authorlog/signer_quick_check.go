@@ -19,7 +19,8 @@ const (
 	// quickCheckTTL is how long the signer reuses peers' answers on whether they have newer entries of this node's
 	// log. One append asks several times.
 	quickCheckTTL = 500 * time.Millisecond
-	// quickCheck waits for quickCheckResponses responses, but no longer than quickCheckTimeout.
+	// Before an append, peers are asked for newer entries of this node's log. The wait ends after quickCheckTimeout,
+	// or once quickCheckResponses peers have responded.
 	quickCheckTimeout   = 500 * time.Millisecond
 	quickCheckResponses = 3
 	// slowPeerCooldown is how long a peer that answered late or falsely is no longer asked, before an append, for
@@ -31,7 +32,7 @@ const (
 // time.
 type quickChecks struct {
 	mu   sync.Mutex
-	at   time.Time             // time of the last check
+	at   time.Time             // when peers were last asked for newer entries of this node's log
 	slow map[peer.ID]time.Time // when each peer was marked slow
 }
 

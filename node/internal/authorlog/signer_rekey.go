@@ -11,14 +11,15 @@ import (
 	"github.com/dockchains/dockchain/node/internal/identity"
 )
 
-// maxAtomicEntries limits the entries in one commit, so that it fits a database transaction.
+// maxAtomicEntries limits how many log entries a key change appends at once, so that they fit a database transaction.
 const maxAtomicEntries = 1000
 
-// A FounderKey is the member key with which the founder of a private network connects.
+// A FounderKey replaces the key with which the founder of a private network authenticates to the other members.
 type FounderKey interface {
-	// StageFounderKey saves a new key, and returns the statements that list it and remove the earlier ones.
+	// StageFounderKey saves a new membership key for the network's founder. It returns the log statements that add
+	// this key to the member list and remove the founder's earlier keys.
 	StageFounderKey() ([]ledger.Statement, error)
-	// RemovesFounderKey reports whether e removes an earlier member key of the founder.
+	// RemovesFounderKey reports whether e removes one of the founder's earlier keys from the network's member list.
 	RemovesFounderKey(e *ledger.Entry) bool
 }
 
@@ -28,7 +29,8 @@ type rekeyPlan struct {
 	signAgain []ledger.Statement
 }
 
-// RotateKeys replaces the author's keys, and a founder's member key, with keys that no copy of the data directory has.
+// RotateKeys replaces the author's keys with new ones that no backup or clone of the data directory has. If the author
+// founded this private network, it also replaces their membership key.
 func (signer *Signer) RotateKeys(ctx context.Context) (AuthorStatus, error) {
 	signer.deps.CopyFinder.SeekCopies(ctx) // a copy may have changed the keys already
 	return signer.rekey(ctx, func() (rekeyPlan, error) { return rekeyPlan{}, nil })

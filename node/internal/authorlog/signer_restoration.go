@@ -30,8 +30,8 @@ import (
 
 const (
 	minHolders = 3
-	// A restored node retries its queries with exponential backoff from restoreMinBackoff to restoreMaxBackoff. A
-	// change in the connected peers resets the backoff.
+	// After a restore from backup, the node asks how long its own log is until enough others have answered. The pause
+	// grows from restoreMinBackoff to restoreMaxBackoff, and is reset when the connected peers change.
 	restoreMinBackoff   = 500 * time.Millisecond
 	restoreMaxBackoff   = 30 * time.Second
 	restorePollInterval = 50 * time.Millisecond
@@ -42,7 +42,8 @@ type Restoration struct {
 	signer *Signer
 	copies *CopyFinder
 
-	// holders and witnesses have reported the log's size since the node started. Witnesses.Own.Mu guards both.
+	// holders are the peers that have reported the size of this node's log since the node started. Witnesses.Own.Mu
+	// guards this map and the next.
 	holders   map[peer.ID]bool
 	witnesses map[string]bool // names of the witnesses that have reported the log's size
 }
@@ -66,7 +67,7 @@ func (r *Restoration) Run(ctx context.Context) {
 	}
 }
 
-// awaitPeers waits up to pause, and reports whether the number of connected peers changed from met.
+// awaitPeers waits up to pause for the number of connected peers to differ from met, and reports whether it does.
 func (r *Restoration) awaitPeers(ctx context.Context, met int, pause time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, pause)
 	defer cancel()
@@ -155,8 +156,7 @@ func (r *Restoration) trustUser() error {
 	return r.done()
 }
 
-// queryHolders asks peers how long the log is, which they prove with the author's
-// signatures, and fetches what is missing.
+// queryHolders asks peers for signed proof of how long this node's own log is, and fetches the missing entries.
 func (r *Restoration) queryHolders(ctx context.Context) error {
 	x := r.signer
 	head, err := x.deps.Ledger.Head(x.deps.Me.ID)
@@ -245,8 +245,8 @@ func (r *Restoration) Replaced() bool {
 	return !speaks && rerr == nil && !retired
 }
 
-// orReplaced returns ErrReplaced if this node's keys are obsolete and err is nil or ErrRestored, since waiting for
-// peers cannot help then. Otherwise it returns err.
+// orReplaced returns ErrReplaced if another node has rotated the author's keys and err is nil or ErrRestored: waiting
+// for peers to confirm the restored log cannot help then. Otherwise it returns err.
 func (r *Restoration) orReplaced(err error) error {
 	if err != nil && !errors.Is(err, errdefs.ErrRestored) || r.signer.deps.Validator.IsFrozen(r.signer.deps.Me.ID) || !r.Replaced() {
 		return err

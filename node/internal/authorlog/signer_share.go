@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// maxPriorShares limits how many of this author's earlier shares of a tag are checked for a duplicate.
+// maxPriorShares limits how many of this node's earlier log entries about an upstream tag are checked for a duplicate.
 const maxPriorShares = 64
 
 // Share appends a share entry, which states the digest of an upstream tag on a given day, and returns its proof. With
@@ -41,7 +41,8 @@ func Share(ctx context.Context, x *Signer, s *ledger.Share, opts SignOptions) (A
 	return out, p, nil
 }
 
-// shareOfTag returns the index of an entry in this author's log that makes s redundant.
+// shareOfTag looks in this node's log for an entry that already shares the upstream image as s does, and returns its
+// index. st is s in the form of an attestation.
 func shareOfTag(x *Signer, s *ledger.Share, st *ledger.Attest) (entry uint64, is bool, err error) {
 	places, err := x.deps.Store.Shares(s.Name(), x.deps.Me.ID, maxPriorShares)
 	if err != nil {

@@ -18,10 +18,10 @@ import (
 
 const (
 	// catchUpWorkers is the number of concurrent log fetches, at most half of them from one peer. compareWorkers is
-	// the number of concurrent reconciliations, which take much longer.
+	// the number of peers with which all logs are compared at the same time, which takes much longer.
 	catchUpWorkers = 4
 	compareWorkers = 2
-	// Queue limits: waiting jobs per peer, and peers with waiting jobs.
+	// Limits of the log sync queues: waiting jobs per peer, and peers with waiting jobs.
 	catchUpsPerPeer = 256
 	comparesPerPeer = 2
 	maxQueuedPeers  = 256
@@ -29,8 +29,8 @@ const (
 	maxCatchUpTries = 8
 	// compareInterval is how often all logs are reconciled with a random peer, to make up for lost gossip.
 	compareInterval = time.Minute
-	// recompareDelay is the delay before a second reconciliation with a new peer. By then gossip with that peer has
-	// started.
+	// recompareDelay is how long after a peer connects all logs are compared with it a second time. That finds entries
+	// published before gossip with the peer started.
 	recompareDelay = 3 * time.Second
 )
 
@@ -42,7 +42,7 @@ type syncJob struct {
 	author ledger.AuthorID
 	from   peer.ID
 	size   uint64 // entries that the log is known to have
-	signed []byte // a checkpoint with cosignatures to keep, if it becomes the newest
+	signed []byte // a checkpoint whose witness cosignatures are stored if it matches the fetched log
 	tries  int    // attempts so far
 	keys   int    // key changes the log is known to have, if the local copy has fewer
 }
@@ -110,7 +110,8 @@ func (syncer *Syncer) process(ctx context.Context, c syncJob) {
 	}
 }
 
-// localSize returns the number of local entries of author's log, including staged ones, or 0 on error.
+// localSize returns how many entries of author's log are stored, including those of an unfinished download. It returns
+// 0 on error.
 func (syncer *Syncer) localSize(ctx context.Context, author ledger.AuthorID) uint64 {
 	size, _, err := syncer.deps.Ledger.Reached(ctx, author)
 	if err != nil {
@@ -128,8 +129,8 @@ func (syncer *Syncer) resumeLater(author ledger.AuthorID, from peer.ID) bool {
 	return err == nil
 }
 
-// pickPeer returns the peer for c's next attempt. Attempts alternate between the announcing peer and the connected
-// peers, in order of reputation.
+// pickPeer returns the peer from which job c next tries to fetch its log. Attempts alternate between c.from and the
+// connected peers, in order of reputation.
 func (syncer *Syncer) pickPeer(c syncJob) peer.ID {
 	if c.tries%2 == 0 {
 		return c.from

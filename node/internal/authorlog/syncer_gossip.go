@@ -97,7 +97,7 @@ func (syncer *Syncer) Receive(ctx context.Context, from peer.ID, data []byte) {
 	syncer.enqueue(c)
 }
 
-// isLatest reports whether no later entry of its author is known here.
+// isLatest reports whether e is the newest entry of its author's log that this node knows.
 func (syncer *Syncer) isLatest(e *ledger.Entry) bool {
 	head, err := syncer.deps.Ledger.Head(e.Author)
 	return err == nil && e.Index+1 == head.Size

@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// compareTimeout limits one reconciliation with a peer, including the log fetches.
+	// compareTimeout limits comparing all logs with one peer and fetching the entries that this node lacks.
 	compareTimeout = 10 * time.Minute
-	// maxFailures is the number of consecutive failed log fetches that ends a reconciliation.
+	// maxFailures is how many log fetches from a peer may fail in a row before the sync with that peer is abandoned.
 	maxFailures = 8
 	// MultiPartSize is the byte limit of a request for entries of several logs.
 	MultiPartSize = 256 << 10

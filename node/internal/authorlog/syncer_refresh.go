@@ -25,10 +25,11 @@ import (
 const (
 	// refreshTTL is how long the node waits before it asks peers again for the newest entries of the same log.
 	refreshTTL = 500 * time.Millisecond
-	// refreshTimeout limits a refresh with a DHT lookup, and connectedPeerTimeout a refresh from known peers only.
+	// refreshTimeout limits the search for a log's newest entries if it includes a DHT lookup. connectedPeerTimeout
+	// applies if only known peers are asked.
 	refreshTimeout       = 3 * time.Second
 	connectedPeerTimeout = time.Second
-	// unreachableTTL is how long the DHT lookup is skipped after none of an author's nodes answered.
+	// unreachableTTL is how long an author's nodes are not looked up in the DHT again after none of them answered.
 	unreachableTTL = 30 * time.Second
 	// maxRefreshStates limits for how many logs the node remembers its last request for new entries. Forgetting one
 	// costs an extra request.
@@ -37,7 +38,7 @@ const (
 
 // refreshState records the last attempt to get a log from its author's nodes.
 type refreshState struct {
-	at            time.Time // start of the last refresh
+	at            time.Time // when peers were last asked for the log's newest entries
 	authorNodes   []peer.ID // the author's nodes that answered
 	unreachableAt time.Time // when none of the author's nodes answered
 }
@@ -103,8 +104,8 @@ type refresh struct {
 	newest      uint64    // index of the newest entry that a peer has, if it is not here
 }
 
-// run queries the author's nodes that answered last time. If none answers, it falls back to DHT providers and
-// connected peers.
+// run fetches a log's newest entries from the author's nodes that answered last time, as recorded in was. If none
+// answers, it falls back to DHT providers and connected peers. It returns the state for the next call.
 func (r *refresh) run(ctx context.Context, was refreshState) refreshState {
 	if len(was.authorNodes) > 0 {
 		r.queryPeers(ctx, connectedPeerTimeout, staticPeers(was.authorNodes), nil)

@@ -21,10 +21,10 @@ type Target struct {
 	Magnet *metainfo.Magnet // the parsed magnet link; nil if the user gave a name
 	Ref    image.Ref        // the image's parsed name; zero for a plain magnet link
 	Author ledger.AuthorID  // the image's author; empty for a magnet link that names none
-	// Shared is the upstream name that was resolved to Magnet, if any. Only shares in that repository match then, and
-	// Ref.Digest is the digest of the tag.
+	// Shared is set if the user named an image of another registry, and that name was resolved to Magnet. Only log
+	// entries that share an image of this repository match then, and Ref.Digest is the digest of the tag.
 	Shared upstream.Ref
-	// SharedAt lists the share entries for Shared, those of trusted authors first.
+	// SharedAt locates the log entries that share the upstream image named by Shared, those of trusted authors first.
 	SharedAt []store.EntryAt
 	// SkipAuthors lists authors whose releases of the magnet link are to be ignored.
 	SkipAuthors []ledger.AuthorID

@@ -19,7 +19,7 @@ func (signer *Signer) Unreleased(ctx context.Context, name string, pushed LocalR
 	return img.digest, nil
 }
 
-// noRegistries are Registries without any image.
+// noRegistries is a stub of [Registries] that finds no image.
 type noRegistries struct{}
 
 func (noRegistries) DigestOf(context.Context, upstream.Ref) (digest.Digest, error) {

@@ -12,9 +12,11 @@ import (
 
 // Withdrawals tracks the releases of former members that the founder of a private network revoked.
 type Withdrawals interface {
-	// MayWithdraw reports whether this node's author is the founder, and author can no longer publish.
+	// MayWithdraw reports whether this node may revoke author's releases. It may if its own author founded the private
+	// network, and author can no longer publish there.
 	MayWithdraw(author ledger.AuthorID) bool
-	// FindWithdrawal returns the founder's entry that equals w, apart from its reason.
+	// FindWithdrawal returns the index of a revocation in the network founder's log that equals w, ignoring the
+	// reason.
 	FindWithdrawal(w ledger.Withdrawal) (entry uint64, ok bool)
 	// AffectedAuthors returns the authors whose releases may be withdrawn or reinstated by entries. The result never
 	// includes the founder.

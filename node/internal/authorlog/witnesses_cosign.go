@@ -61,8 +61,8 @@ func (witnesses *Witnesses) cosignLoop(ctx context.Context) {
 	}
 }
 
-// cosignBackoff returns the delay after the given number of failed rounds. It has jitter, because many nodes wait for
-// a witness that was unreachable.
+// cosignBackoff returns the delay after the given number of failed attempts to get a log cosigned. It has jitter,
+// because many nodes may be waiting for the same unreachable witness.
 func cosignBackoff(tries int) time.Duration {
 	return retry.Jitter(retry.Backoff{Min: cosignMinBackoff, Max: cosignMaxBackoff}.Delay(tries), 7.0/8, 9.0/8)
 }
@@ -96,8 +96,8 @@ type cosignRound struct {
 	note    note.Note // the checkpoint with this round's cosignatures
 }
 
-// currentRound returns the round for head. It starts a new one if the log has grown or the current round is older than
-// cosignRefreshInterval.
+// currentRound returns the collection of witness cosignatures in progress for head. It starts an empty one if the log
+// has grown or the current one is older than cosignRefreshInterval.
 func (m *WitnessSet) currentRound(head ledger.Head, now time.Time) (*cosignRound, error) {
 	n, err := note.Parse(head.Checkpoint)
 	if err != nil {

@@ -24,12 +24,13 @@ type Journal interface {
 	// Note stores a witness's cosignature on a checkpoint.
 	Note(key note.Key, checkpoint []byte, sig note.Sig) error
 
-	// Before returns the number of the previous, lost journal and how many of its entries are known to be cosigned.
-	// number is 0 if there is none, or if this witness has already been asked about it.
+	// Before describes the audit journal that this node lost before it started the current one: its sequence number,
+	// and how many of its entries are known to be cosigned. number is 0 if none was lost, or if the witness with the
+	// given key has already been asked about it.
 	Before(key note.Key) (number, cosigned uint64)
 	// Question returns a checkpoint for asking a witness how many entries of the given journal it has cosigned.
 	Question(number uint64) ([]byte, error)
-	// NoteBefore records how many entries of the previous journal a witness has cosigned.
+	// NoteBefore records how many entries a witness has cosigned of the audit journal that this node lost.
 	NoteBefore(ctx context.Context, key note.Key, cosigned uint64) error
 
 	JournalQuerySigner

@@ -7,7 +7,7 @@ import (
 // OwnLog records whether this node is known to have all entries of its own log.
 type OwnLog struct {
 	Mu       sync.Mutex
-	Complete bool // peers and witnesses were asked, and no entries are missing here
+	Complete bool // peers and witnesses were asked, and the local copy of this node's log lacks no entries
 }
 
 // Wake makes the background loop ask the witnesses to cosign this node's log now.

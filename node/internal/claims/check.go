@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// siteCooldown is how long a base domain is not queried after a failed check. So bogus claims under one domain put
-	// little load on its host and do not delay other names.
+	// siteCooldown is how long ownership checks skip a domain and its subdomains after one has failed. So bogus claims
+	// under one domain put little load on its host and do not delay other names.
 	siteCooldown = time.Minute
 	// resultTTL is how long the result of checking who owns a name is reused, so that concurrent lookups share one
 	// request.
@@ -49,7 +49,8 @@ func (r *Resolver) Run(ctx context.Context) {
 	}
 }
 
-// updateNextDue moves the next scan forward if name is due before it. The caller must hold mu.
+// updateNextDue makes sure that the background checker looks for work no later than when name's ownership check is
+// due. The caller must hold mu.
 func (r *Resolver) updateNextDue(name *nameState) {
 	if name.due.Before(r.next) {
 		r.next = name.due
@@ -95,7 +96,7 @@ func (r *Resolver) nextDue() string {
 	return first.text
 }
 
-// baseDomain is the last two labels of a name's host.
+// baseDomain returns the last two labels of the host in a claimed name, such as example.com for a.b.example.com.
 func baseDomain(name string) string {
 	host := name[:strings.IndexAny(name+"/", ":/")]
 	return host[strings.LastIndexByte(host[:max(0, strings.LastIndexByte(host, '.'))], '.')+1:]

@@ -27,7 +27,7 @@ var errPrivateAddress = errors.New("it is on this machine or in a private networ
 // checkResult is the outcome of fetching a name's proof from its host.
 type checkResult struct {
 	author      ledger.AuthorID
-	digest      digest.Digest // digest of the proof image, for a registry namespace
+	digest      digest.Digest // digest of the image that proves ownership of a registry namespace
 	registry    bool          // the domain runs a registry
 	unreachable bool          // the check was inconclusive
 	problem     string        // for the user: the URL, what failed and how to fix it
@@ -104,8 +104,8 @@ func (h *hostClient) query(ctx context.Context, name string) checkResult {
 	return h.queryRegistry(ctx, name)
 }
 
-// queryRegistry fetches the digest of a namespace's proof image. It uses HEAD, which registries do not count as a
-// pull, and falls back to GET if the response has no digest.
+// queryRegistry fetches the digest of the image that proves who owns the registry namespace name. It uses HEAD, which
+// registries do not count as a pull, and falls back to GET if the response has no digest.
 func (h *hostClient) queryRegistry(ctx context.Context, name string) checkResult {
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), requestTimeout)
 	defer cancel()

@@ -76,8 +76,9 @@ func (h *hostClient) queryFile(ctx context.Context, address string, missing func
 	return a, true
 }
 
-// queryGitHub reads the proof in both repositories of an account, and accepts neither if they differ. GitHub keeps
-// serving a moved repository at its old address, so one of them may belong to a former holder of the name.
+// queryGitHub reads the ownership proof of a GitHub account from the two repositories in which it may be published,
+// and accepts neither if they differ. GitHub keeps serving a moved repository at its old address, so one of them may
+// belong to a former holder of the account name.
 func (h *hostClient) queryGitHub(ctx context.Context, name string) checkResult {
 	hint := func(webResponse) string {
 		return "commit the line to " + nameproof.Location(name) + ", and wait five minutes"

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// logSyncTimeout limits fetching the log of the author that a proof names.
+	// logSyncTimeout limits fetching the log of the author listed in a name's ownership proof.
 	logSyncTimeout = 5 * time.Second
-	// negativeTTL is the minimum time between pull-triggered lookups of a host. registryTTL applies instead if the
-	// host runs a registry.
+	// negativeTTL is how long image pulls do not check again which author owns a domain. registryTTL applies instead
+	// if the domain runs a registry.
 	negativeTTL, registryTTL = 5 * time.Second, day
 	maxNegativeEntries       = 1000
 )

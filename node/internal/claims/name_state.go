@@ -17,11 +17,12 @@ import (
 type record struct {
 	// Owner is the author that the name is pinned to: the first who proved it. Only the user can change it.
 	Owner ledger.AuthorID `json:"means,omitempty"`
-	// HostAuthor is the author named in the host's last response. Digest is that of a registry's proof image.
+	// HostAuthor is the author listed in the name's last fetched ownership proof. For a registry namespace the proof
+	// is an image, and Digest is its digest.
 	HostAuthor ledger.AuthorID `json:"says,omitempty"`
 	Digest     digest.Digest   `json:"digest,omitempty"`
 	Registry   bool            `json:"registry,omitempty"` // the domain runs a registry
-	Since      time.Time       `json:"since,omitzero"`     // when the host first named HostAuthor
+	Since      time.Time       `json:"since,omitzero"`     // when the ownership proof first listed HostAuthor
 	Answered   time.Time       `json:"answered,omitzero"`
 	Checked    time.Time       `json:"asked,omitzero"`
 	Problem    string          `json:"problem,omitempty"`  // why the last check found no author

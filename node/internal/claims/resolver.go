@@ -21,7 +21,7 @@ const (
 	day = 24 * time.Hour
 	// A new claim is checked within firstCheckWindow, and a confirmed claim every recheckInterval.
 	firstCheckWindow, recheckInterval = time.Hour, 7 * day
-	// confirmationTTL is how long a name stays valid after its host last confirmed it.
+	// confirmationTTL is how long a claimed name, such as a domain, stays valid after its ownership was last verified.
 	confirmationTTL = 30 * day
 )
 
@@ -66,14 +66,14 @@ type Resolver struct {
 	log        *slog.Logger
 	hosts      *hostClient
 
-	readMu     sync.Mutex           // serializes reloads, so that the newest wins
-	saveMu     sync.Mutex           // serializes saves, so that the newest wins
+	readMu     sync.Mutex           // serializes reading claims from logs, so that the newest read wins
+	saveMu     sync.Mutex           // serializes database writes, so that the newest state wins
 	checkLocks transfers.KeyedMutex // one check of a name at a time
 
 	mu           sync.Mutex
 	claims       map[ledger.AuthorID][]claim // the names that each author claims, oldest first
 	names        map[string]*nameState
-	dirty        map[string]bool // keys of unsaved records
+	dirty        map[string]bool // database keys of the records with unsaved changes
 	knownCache   *knownNames     // authors and names that the user knows; nil if out of date
 	trustVersion int             // incremented whenever the user changes whom they trust
 	next         time.Time       // earliest time at which a check is due

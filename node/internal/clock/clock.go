@@ -73,7 +73,7 @@ func (d skew) isAccepted() bool {
 // record is the state of a Clock as stored in the database.
 type record struct {
 	Believed time.Time     `json:"believed"`
-	Ahead    time.Duration `json:"ahead,omitempty"` // wall time minus Believed when the record was saved
+	Ahead    time.Duration `json:"ahead,omitempty"` // how far the wall clock was ahead of the trusted time
 	Proof    time.Duration `json:"proof,omitempty"`
 }
 

@@ -18,7 +18,8 @@ var (
 		"talk-private",
 	}
 	cacheFolders = []string{"chunks", "index"} // the node can rebuild these
-	// contentFolders hold nothing but the node's files, even if their parent is a link to the top of a shared disk.
+	// contentFolders are the subfolders of a data directory that are safe to delete with it. They hold only the node's
+	// files, even if their parent is a symlink to a disk that has other data too.
 	contentFolders = []string{
 		"blobs/sha256", "blobs/sha512", "blobs/.staging", "db/records", "index/store", "staging/fetch", "staging/put",
 		"staging/upload",
@@ -29,8 +30,8 @@ func isFolder(name string) bool {
 	return slices.Contains(dataFolders, name) || slices.Contains(cacheFolders, name)
 }
 
-// CheckLinks returns an error if a folder of home is a link to nothing. The node would otherwise take the data on a
-// disk that is not mounted for deleted.
+// CheckLinks returns an error if a folder of the data directory home is a dangling symlink. The node would otherwise
+// treat the data on an unmounted disk as deleted.
 func CheckLinks(home string) error {
 	for _, name := range dataFolders {
 		path := filepath.Join(home, name)

@@ -44,8 +44,8 @@ func walkTrusted(dir string, fn func(path string, e fs.DirEntry) error) error {
 	})
 }
 
-// checkLinkOwner returns an error if path is a link that another user made to something that is not theirs. With such
-// a link, the user of a service could have root delete or give away any folder. Each link of a chain is checked.
+// checkLinkOwner returns an error if path is another user's symlink whose target has a different owner. With such a
+// link, a service account could trick root into deleting or chowning any folder. Each link of a chain is checked.
 func checkLinkOwner(path string) error {
 	link, err := os.Lstat(path)
 	if err != nil || link.Mode().Type() != fs.ModeSymlink {

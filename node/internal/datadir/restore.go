@@ -124,7 +124,8 @@ func Create(dir string) error {
 	return chownLike(filepath.Dir(dir), dir)
 }
 
-// beginRestore creates RestoringDir, with a link to each folder that home already has.
+// beginRestore creates the directory in home into which a backup is unpacked. It adds a symlink to each existing
+// folder of home, so that files for a folder on another disk are written straight to that disk.
 func beginRestore(home string) error {
 	folders, err := dirtree.List(home)
 	if err != nil {

@@ -27,8 +27,8 @@ func secretFiles(home string) (paths []string) {
 	return paths
 }
 
-// ProtectSecrets closes the keys, tokens and invitations in home to other users. Kubernetes opens them to a pod's
-// fsGroup whenever it mounts the volume. ProtectSecrets returns the paths of the files that it could close.
+// ProtectSecrets removes other users' permissions from the keys, tokens and invitations in home, and returns the paths
+// that it changed. Kubernetes grants a pod's fsGroup access to them whenever it mounts the volume.
 func ProtectSecrets(home string) (closed []string) {
 	for _, path := range ExposedSecrets(home) {
 		if os.Chmod(path, 0o600) == nil && isPrivate(path) {

@@ -95,7 +95,7 @@ func touchedByOne(a, b [][]*entry) map[string]bool {
 	return alone
 }
 
-// linksToLowerLayers reports whether a hard link may lead into lower layers.
+// linksToLowerLayers reports whether layers contain a hard link whose target may be in a layer below all of them.
 func linksToLowerLayers(layers [][]*entry) bool {
 	has := map[string]bool{}
 	for _, e := range slices.Concat(layers...) {

@@ -42,8 +42,8 @@ type Config struct {
 	Traffic int64
 	// Pulls is the number of pulls allowed per address and hour. Default 100; negative: no limit.
 	Pulls int
-	// Patience is how long an address may wait for its first slot. The write timeout for each chunk of a response is
-	// three times as long. Default 20 s.
+	// Patience is how long a client with no running request may wait for a busy server before it is refused. The write
+	// timeout for each chunk of a response is three times as long. Default 20 s.
 	Patience time.Duration
 }
 

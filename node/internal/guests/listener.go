@@ -22,7 +22,7 @@ const (
 	// maxConns and maxConnsPerAddress limit open connections, in total and per client address. They exceed the request
 	// limits because most connections are idle or queued.
 	maxConns, maxConnsPerAddress = 4 * maxRequests, 16 * maxRequestsPerAddress
-	// maintenanceInterval is how often the daily usage is saved, and a failed listen is retried.
+	// maintenanceInterval is how often the day's traffic counters are saved, and a failed listen is retried.
 	maintenanceInterval = 5 * time.Second
 )
 

@@ -12,7 +12,8 @@ import (
 const (
 	// chunkSize is the maximum size of one write. A guest must read it within three times Config.Patience.
 	chunkSize = 512 << 10
-	// trickleSize is what a download gets between two waits for a slot, so that clients and proxies do not time out.
+	// trickleSize is how many bytes at a time are sent to a download that is queued behind the concurrency limits, so
+	// that clients and proxies do not time out.
 	trickleSize = 1 << 10
 	// headerBytes is the estimated size of a response header, charged to the daily traffic limit.
 	headerBytes = 512

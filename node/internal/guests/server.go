@@ -84,7 +84,7 @@ type route struct {
 	// In pattern, NAME matches a repository name, which may contain slashes, and * matches the last path segment.
 	pattern string
 	handler func(*Server, *request) error
-	cost    int  // tokens charged to the address's request rate limit
+	cost    int  // tokens that a request takes from its client's rate limiter
 	noAuth  bool // no password is required
 }
 

@@ -5,9 +5,10 @@ import (
 	"time"
 )
 
-// admit waits until q may be answered. Clients request all layers at once, and abort the pull if one request fails
-// or gets no header for 30 seconds (containerd 2.3). So while another request of the address is running, q goes on
-// without a slot, and its download trickles until it gets one. Stalled downloads end by their write deadline.
+// admit waits until the limits on concurrent requests allow q, and returns an error on timeout. Clients request all
+// layers at once, and abort the pull if one request fails or gets no header for 30 seconds (containerd 2.3). So if the
+// same IP address has another request running, q proceeds anyway, but is served very slowly until the limits allow it.
+// Stalled downloads end by their write deadline.
 func (d *Server) admit(q *request) error {
 	for range 2 {
 		if q.w.slot.await(q.Context()) || q.Context().Err() == nil && q.from.running.Load() > 0 {
@@ -18,17 +19,18 @@ func (d *Server) admit(q *request) error {
 		maxRequests, d.alternativeHintFor(q))
 }
 
-// A slot is a request's claim to be served at full speed. It counts against the limit of the guest's address and
-// against that of the server. Only the request's goroutine uses it.
+// A slot is one request's permit to be served at full speed. It counts against two limits on concurrent requests: that
+// of the client's IP address and that of the server. Only the request's goroutine uses it.
 type slot struct {
 	server *Server
 	from   *visitor
 
 	hasAddressSlot bool
-	markIdle       func() // set once both limits have admitted the request
+	markIdle       func() // marks the connection as idle again; nil until the slot is acquired
 }
 
-// await waits for the slot for up to half of Config.Patience, and reports whether the request has it.
+// await waits up to half of Config.Patience for the concurrency limits to admit the request, and reports whether they
+// have.
 func (s *slot) await(ctx context.Context) bool {
 	if s.isHeld() {
 		return true
@@ -49,8 +51,8 @@ func (s *slot) await(ctx context.Context) bool {
 
 func (s *slot) isHeld() bool { return s.markIdle != nil }
 
-// nextChunk returns the maximum size of the next write. The downloads of an address share its line, so they also
-// share the chunkSize that it must read before the write deadline.
+// nextChunk returns the maximum size of the response's next write. Downloads to one IP address share its bandwidth, so
+// chunkSize is divided among them to let each meet its write deadline.
 func (s *slot) nextChunk() int64 {
 	if !s.isHeld() {
 		return trickleSize

@@ -16,7 +16,7 @@ import (
 const (
 	// visitorTTL is how long a client's IP address and rate limits stay in memory after its last request.
 	visitorTTL = time.Hour
-	// maxVisitors limits the tracked addresses. All further addresses share a single set of limits.
+	// maxVisitors limits the client IP addresses that get their own rate limits. All further ones share a single set.
 	maxVisitors = 65_536
 
 	// requestBurst and requestsPerSecond configure each address's token bucket. Pages and wrong passwords cost several
@@ -47,7 +47,7 @@ func newVisitors(pulls int) *visitors {
 type visitor struct {
 	alias    string        // random id that replaces the IP address in statistics
 	slots    chan struct{} // semaphore that limits this address's concurrent requests
-	running  atomic.Int64  // requests that also have one of the server's slots
+	running  atomic.Int64  // number of this address's requests that are being served at full speed
 	limiter  *rate.Limiter
 	limit    int
 	lastSeen time.Time // time of the last request; guarded by the mutex of visitors

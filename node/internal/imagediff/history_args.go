@@ -14,13 +14,13 @@ var (
 	runRegexp = lazyregexp.New(`(?s)^(?:RUN )?\|(\d+) (.*?) /(?:usr/)?bin/`)
 	// assignmentRegexp matches NAME= at the start of a word.
 	assignmentRegexp = lazyregexp.New(`(?:^| )([A-Za-z_]\w*)=`)
-	// automaticArgRegexp matches the arguments that depend on the platform or on the building machine.
+	// automaticArgRegexp matches the names of Dockerfile build arguments that depend on the platform or build machine.
 	automaticArgRegexp = lazyregexp.New(
 		`^((BUILD|TARGET)(PLATFORM|OS|OSVERSION|ARCH|VARIANT|STAGE)|(?i:(https?|ftp|no|all)_proxy))$`)
 )
 
-// addHistoryArgs adds the build arguments that an image's history shows, if r may lack some. That is a guess: the
-// history omits other stages, and does not quote values.
+// addHistoryArgs adds the build arguments found in an image config's history to r, unless r is known to have them all.
+// The result is a guess: the history omits earlier Dockerfile stages, and does not quote values.
 func (r *recipe) addHistoryArgs(history []string) {
 	if r.hasAllArgs {
 		return

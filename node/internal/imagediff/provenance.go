@@ -54,7 +54,8 @@ func (p predicate) dependencies() []resource {
 	return slices.Concat(p.BuildDefinition.ResolvedDependencies, p.Materials)
 }
 
-// source returns the repository with the definition of the build, or else the first that p names.
+// source returns the git repository that holds the build definition, such as a Dockerfile. If the provenance names
+// none, it falls back to the first git dependency, and then to the build's parameters.
 func (p predicate) source() gitSource {
 	if config := p.configSource(); config.URI != "" {
 		return config.gitSource()

@@ -56,7 +56,8 @@ type buildGraph struct {
 	}
 }
 
-// addTo adds the options of the build to r, which has the source and the base images from p.
+// addTo adds BuildKit's build options to r. p holds the same provenance's standard fields, from which r's git source
+// and base images must already be set.
 func (k buildKitPredicate) addTo(r *recipe, p predicate) {
 	request := cmp.Or(k.BuildDefinition.ExternalParameters.Request, k.Invocation.Parameters, &buildKitRequest{})
 	metadata := cmp.Or(k.RunDetails.Metadata.BuildKit, k.Metadata.BuildKit, &buildKitMetadata{})
@@ -105,8 +106,8 @@ func (r *recipe) setCheckout(vcs map[string]string) {
 	}
 }
 
-// findDir sets the directory from the first step that fetched r's repository. BuildKit omits the directory from the
-// source's URL.
+// findDir sets r's build context directory from the first build step that fetched r's git repository. BuildKit's
+// provenance omits that directory from the source URL.
 func (r *recipe) findDir(graphs []buildGraph) {
 	for _, graph := range graphs {
 		for _, step := range graph.LLBDefinition {

@@ -51,7 +51,8 @@ func (c *Comparer) recipeOf(ctx context.Context, img openImage, p platform, m ma
 	return inside
 }
 
-// combine returns the recipe r, which names a source, with the details from the image's embedded provenance.
+// combine merges two descriptions of one build: r, which names the git source, and inside, the provenance embedded in
+// the image, which supplies further details.
 func combine(r, inside recipe) recipe {
 	if inside.url != "" || !inside.hasAllBases && len(inside.args) == 0 || r.hasAllArgs && r.hasAllBases {
 		return r // inside is r itself, or adds nothing

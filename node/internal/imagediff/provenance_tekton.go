@@ -35,7 +35,7 @@ type tektonValue struct {
 	Value any
 }
 
-// tektonParams holds the parameters and results of a run. Names are in lower case, with - for _.
+// tektonParams holds the parameters and results of a Tekton run by name. Names are lower-cased, and "_" becomes "-".
 type tektonParams map[string][]string
 
 // add records a string or a list of strings, unless name has a value already.
@@ -82,8 +82,8 @@ func (k tektonPredicate) params() tektonParams {
 	return all
 }
 
-// addTo adds the source and the options of the build to r. Pipelines name their parameters freely, so it knows only
-// the names in Tekton's catalog and in Konflux.
+// addTo adds the git source and build options of a Tekton run to r. Pipelines name their parameters freely, so it
+// recognizes only the names that Tekton's catalog and Konflux use.
 func (k tektonPredicate) addTo(r *recipe, p predicate) {
 	params := k.params()
 	r.setSource(k.source(p, params))

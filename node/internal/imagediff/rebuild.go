@@ -20,7 +20,7 @@ import (
 // RebuildRequest asks for a script that rebuilds an image from source.
 type RebuildRequest struct {
 	Target   string `json:"target"`             // the image: a release, a name in another registry, or a source to publish
-	Platform string `json:"platform,omitempty"` // the platform to rebuild; "" means all that the builder can in one run
+	Platform string `json:"platform,omitempty"` // the platform to rebuild; "" means all, if the builder supports that
 	Insecure bool   `json:"insecure,omitempty"` // allows plain HTTP and unverified TLS for registries
 	With     string `json:"with,omitempty"`     // the builder: docker (default), buildx or buildah
 	Source   string `json:"source,omitempty"`   // URL of a git repository; overrides the image's provenance
@@ -114,7 +114,8 @@ func (r *recipe) addImageHints(m manifest, isOnlyPlatform bool) {
 	}
 }
 
-// addBases adds the base images of another platform. A script can pin a name to only one digest.
+// addBases merges into r the base image digests, by name, that another platform of the image was built on. A rebuild
+// script can pin each name to only one digest.
 func (r *recipe) addBases(bases map[string]string) {
 	for _, name := range slices.Sorted(maps.Keys(bases)) {
 		if r.bases[name] = cmp.Or(r.bases[name], bases[name]); r.bases[name] != bases[name] {

@@ -24,7 +24,7 @@ var (
 	epochRegexp    = lazyregexp.New(`^[0-9]{1,12}$`)
 )
 
-// maxWarnings limits the warnings about one recipe.
+// maxWarnings limits the warnings about parts of an image's build that a rebuild script cannot reproduce.
 const maxWarnings = 100
 
 // A gitSource is a directory in one revision of a git repository.
@@ -50,7 +50,7 @@ func parseGitSource(uri, commit string) gitSource {
 	}
 }
 
-// repository returns s.url in a form that can be compared.
+// repository returns s.url without a trailing "/" or ".git", for comparing git URLs.
 func (s gitSource) repository() string {
 	return strings.TrimSuffix(strings.TrimSuffix(s.url, "/"), ".git")
 }
@@ -67,7 +67,7 @@ func (s gitSource) contextURL() string {
 // recipe describes how an image was built. Its fields are untrusted input.
 type recipe struct {
 	gitSource
-	dockerfile   string // relative to dir; it begins with ../ if the file is elsewhere in the repository
+	dockerfile   string // path from the build context; it begins with ../ if the file is elsewhere in the repository
 	target       string
 	args, labels map[string]string
 	bases        map[string]string // digests of base images, keyed by the name in FROM
@@ -75,9 +75,9 @@ type recipe struct {
 	contextDirs  map[string]string // named build contexts that are directories of the repository
 	isOffline    bool              // RUN steps had no network
 
-	hasAllArgs, hasAllBases bool // args and bases are known to be complete
-	isDirKnown              bool // an empty dir means the top of the repository, not a gap in the record
-	isHint                  bool // built from a local directory, which may have differed from revision
+	hasAllArgs, hasAllBases bool // whether all build arguments, and all base images, are known
+	isDirKnown              bool // the build context directory is known, so "" means the repository's root
+	isHint                  bool // the image was built from a local checkout, which may have differed from the commit
 
 	claimedBy string   // where this information comes from
 	warnings  []string // the parts of the build that a script cannot reproduce; one line each
@@ -100,7 +100,7 @@ func (r *recipe) warn(format string, args ...any) {
 	}
 }
 
-// setSource replaces the repository and the revision. It keeps the directory unless s names one.
+// setSource replaces r's git repository and revision. It keeps the build context directory unless s names one.
 func (r *recipe) setSource(s gitSource) {
 	r.url, r.revision = s.url, s.revision
 	if s.dir != "" {

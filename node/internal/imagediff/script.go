@@ -18,7 +18,7 @@ type build struct {
 	recipe
 	builder         string
 	image           string // the image to rebuild, as the user named it
-	name            string // repository name, or the same as image
+	name            string // the image's repository name or, if it has none, the name that the user gave
 	platforms       []string
 	defaultPlatform string // used if the builder supports only one platform at a time
 	created         string // creation time in Unix seconds; "" if unknown
@@ -76,7 +76,7 @@ func (b *build) script() (string, error) {
 	return "# " + strings.Join(b.notes, "\n# ") + "\n" + strings.Join(b.commands, " &&\n") + "\n", nil
 }
 
-// warnOfGaps warns of the inputs that the recipe does not know.
+// warnOfGaps adds warnings if the original build's context directory or some of its base images are unknown.
 func (b *build) warnOfGaps() {
 	if !b.isDirKnown {
 		b.warn("no provenance names the build's directory; if it was not the top of the repository, " +

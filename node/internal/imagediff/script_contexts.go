@@ -43,8 +43,8 @@ func (b *build) needsClone() bool {
 // inClone returns the shell expression for a path in the cloned repository.
 func inClone(p string) string { return `"$source"` + shellQuote(path.Join("/", p)) }
 
-// dropUnusableContexts removes the named contexts that only the publisher has, with a warning. That includes all that
-// a builder could take for a path on this machine.
+// dropUnusableContexts removes, with a warning, each named build context that is not an image, a URL or a directory in
+// the git repository. Only the publisher has those, and a builder could mistake them for paths on this machine.
 func (b *build) dropUnusableContexts() {
 	keep := func(contexts map[string]string, isUsable func(string) bool) {
 		for _, name := range slices.Sorted(maps.Keys(contexts)) {
@@ -66,7 +66,7 @@ func (b *build) dropUnusableContexts() {
 
 const dockerImageScheme = "docker-image://"
 
-// imageContext returns the shell-quoted option that makes name stand for image.
+// imageContext returns the shell-quoted builder option that makes name, as used in a Dockerfile, resolve to image.
 func (b *build) imageContext(name, image string) string {
 	scheme := dockerImageScheme
 	if b.builder == "buildah" {

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// checkpointFile records the size of an exported log.
+// checkpointFile names the file in an exported log's directory that holds the signed checkpoint, with the log's size.
 const checkpointFile = "checkpoint"
 
 // ExportLog writes the named log to dir, through the API client if it provides file access. Files of an earlier export

@@ -31,7 +31,7 @@ type documentGetter struct {
 	ih       metainfo.Infohash
 	budget   int64 // bytes that may still be fetched
 	fetched  image.Documents
-	lastPeer peer.ID // sender of the previous document
+	lastPeer peer.ID // the peer that sent the last manifest or config; it is asked first
 }
 
 // get is an [image.Getter] that returns only verified documents.

@@ -45,7 +45,7 @@ type delivery struct {
 type deliveryClients struct {
 	mu         sync.Mutex
 	byteCounts func() (fromPeers, fromDisk int64) // running totals; nil before the download starts
-	pulls      []*transfers.TrackedPull           // pulls to update when the delivery ends
+	pulls      []*transfers.TrackedPull           // statistics of the pulls, updated when the download ends
 	stopTimer  func()                             // stops timing the first pull's download phase
 	finished   bool
 }
@@ -91,7 +91,7 @@ func (d *delivery) isStale(s *preview) bool {
 	return d.finished && d.requestsAtStart < s.requestCount()
 }
 
-// addPull attaches a tracked pull to d. The pull counts as active until d ends.
+// addPull registers a registry client's pull as waiting for the download d. The pull counts as active until d ends.
 func (d *delivery) addPull(o *transfers.TrackedPull) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

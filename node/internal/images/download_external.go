@@ -54,7 +54,8 @@ func (o *externalSource) trackProgress(report func(transfers.Progress)) func(tra
 	}
 }
 
-// cancelOnDone returns a copy of ctx that is canceled when the fallback download has completed the image.
+// cancelOnDone returns a copy of ctx that is canceled once the whole image has arrived from ordinary BitTorrent
+// clients or web seeds.
 func (o *externalSource) cancelOnDone(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
@@ -323,8 +324,8 @@ func (d *download) deriveMap(ctx context.Context, c *Candidate, info []byte) err
 	return err
 }
 
-// loadStoredInfo passes the image torrent's stored info dictionary, if any, to the hasher, which can then skip
-// hashing.
+// loadStoredInfo reuses the image torrent's info dictionary if the database has it, so that the download need not
+// compute the torrent's piece hashes.
 func (d *download) loadStoredInfo() {
 	if t, err := d.fetcher.deps.Store.Torrent(d.ih.String()); err == nil {
 		if err := d.hashing.Torrent.Believe(t.Info); err != nil {

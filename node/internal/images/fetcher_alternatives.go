@@ -18,10 +18,11 @@ import (
 // the downloaded content matches one.
 
 const (
-	// alternativeTimeout limits the search for another release of a magnet link after one release has failed.
+	// alternativeTimeout limits the search for another author's release of a magnet link's image, after fetching one
+	// author's release has failed.
 	alternativeTimeout = 5 * time.Second
-	// alternativeIdleTimeout is how long a download may be idle before the fetch tries another release of the same
-	// magnet link, if one exists.
+	// alternativeIdleTimeout is how long a download by magnet link may be idle before the fetch tries another author's
+	// release of the same image, if one exists.
 	alternativeIdleTimeout = 10 * time.Second
 )
 

@@ -26,7 +26,7 @@ type Candidate struct {
 	proved  *ledger.Proved
 	size    uint64 // log entries that must be synced before the content is accepted
 	trusted []ledger.Reason
-	refused bool      // the trust rules reject this shared image, whoever shares it
+	refused bool      // the user's trust rules reject this upstream image, whichever author shares it
 	holders []peer.ID // peers found to have the image while its manifests were fetched
 }
 

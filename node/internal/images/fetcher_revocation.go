@@ -21,8 +21,9 @@ func (f *Fetcher) isFinal(t authorlog.Target, refused *errdefs.RejectedError) bo
 	return refused != nil && f.deps.Validator.IsFinal(t.Author, refused.Verdict)
 }
 
-// completeLog fetches the rest of an author's log if it has a release of t and a quota has kept out its newer entries.
-// It first marks the author as in use, which raises the quota. It reports whether it found such a log.
+// completeLog fetches the missing entries of a log that has a release of t but was cut short by its author's quota. It
+// first records that this node uses the author's images, which raises that quota. It reports whether it found such a
+// log.
 func (f *Fetcher) completeLog(ctx context.Context, t authorlog.Target) bool {
 	releases, _ := f.localReleases(ctx, t) // findLocal reports errors
 	for _, p := range releases {

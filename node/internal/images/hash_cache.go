@@ -9,7 +9,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// maxHashCacheBytes limits the memory for cached hash states. It is enough for 64 GiB of blobs.
+// maxHashCacheBytes limits the memory for the intermediate SHA-256 states from which blobs' torrents are built. It is
+// enough for 64 GiB of blobs.
 const maxHashCacheBytes = 8 << 20
 
 // hashCache implements blobs.Hashes. It keeps the intermediate hash states of recently stored blobs, so that building
@@ -42,7 +43,7 @@ func (h *hashCache) Stored(d digest.Digest, by hash.Hash) {
 	}
 }
 
-// get returns the hash states of blob d, or nil if they are not cached.
+// get returns the intermediate SHA-256 states recorded while blob d was stored, or nil if they are not cached.
 func (h *hashCache) get(d digest.Digest) *metainfo.States {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -63,7 +63,7 @@ type Inventory struct {
 	// lost marks images that were complete but now lack a file. Fetching any platform of such an image repairs all
 	// platforms, because the user wanted the whole image.
 	lost          map[metainfo.Infohash]bool
-	parentIndexes map[metainfo.Infohash][]digest.Digest // upstream indexes served along with a shared platform
+	parentIndexes map[metainfo.Infohash][]digest.Digest // upstream multi-platform indexes that list each image
 	Used          lastUseTimes
 }
 

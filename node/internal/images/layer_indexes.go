@@ -94,8 +94,8 @@ func (s *Seeder) indexLayer(ctx context.Context, layer digest.Digest) (index []b
 	return t.Index, SignedTar{t.Digest, t.Size, metainfo.InfohashOf(t.Info).String()}, nil
 }
 
-// startIndexing builds an image's [Indexes] document in the background. The returned function waits for the encoded
-// document, which is nil if the image gets no indexes.
+// startIndexing builds, in the background, the [Indexes] document that lets img's layers be mounted before they are
+// downloaded. The returned function waits for the encoded document, which is nil if the image gets none.
 func (p *Publisher) startIndexing(
 	ctx context.Context, img *image.Image,
 ) (document func(report func(transfers.Progress)) []byte) {

@@ -48,7 +48,8 @@ func (s *Seeder) checkLocal(ctx context.Context, all []image.TorrentBlob, report
 	return damaged.Load()
 }
 
-// checkProgressStep is the number of bytes between two progress reports, which also keep a fetch from timing out.
+// checkProgressStep is how many bytes of stored blobs are verified between two progress reports. The reports also keep
+// a fetch from timing out.
 const checkProgressStep = 64 << 20
 
 func checkProgress(b image.TorrentBlob, report func(transfers.Progress)) func(n int) {
@@ -61,7 +62,7 @@ func checkProgress(b image.TorrentBlob, report func(transfers.Progress)) func(n 
 	}
 }
 
-// OnTorrentRequested schedules a check of the blobs that a peer is about to download.
+// OnTorrentRequested schedules a check for disk corruption in the blobs of torrent ih, which a peer has requested.
 func (s *Seeder) OnTorrentRequested(ih metainfo.Infohash) {
 	if d, ok := s.Inventory.LayerBlob(ih); ok {
 		s.deps.Blobs.CheckLater(d)

@@ -43,7 +43,8 @@ func (s *Seeder) CheckIndexContains(index, d digest.Digest) error {
 	return err
 }
 
-// loadParentIndexes loads the parent index records into the inventory, and deletes the records of removed images.
+// loadParentIndexes reads from the database which upstream multi-platform indexes list each local image. It deletes
+// the records of removed images.
 func loadParentIndexes(x *Seeder) error {
 	var stale []string
 	err := x.deps.Store.Storage().View(func(tx kv.Txn) error {

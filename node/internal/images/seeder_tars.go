@@ -46,7 +46,7 @@ type tarCache struct {
 	locks transfers.KeyedMutex
 }
 
-// TarFile returns the path of the file that caches a layer's [Tar].
+// TarFile returns the path of the cache file that describes a gzip layer's uncompressed content; see [Tar].
 func (s *Seeder) TarFile(layer digest.Digest) string {
 	return filepath.Join(s.tars.dir, layer.Encoded())
 }

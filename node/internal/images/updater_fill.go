@@ -104,7 +104,7 @@ func (u *Updater) orderBases(old []digest.Digest, wanted chunks.Sketch) []digest
 // A layerFiller copies chunks from local layers into the partial file of a new layer.
 type layerFiller struct {
 	updater *Updater
-	stop    context.CancelCauseFunc // cancels the speculative chunking that Fill started
+	stop    context.CancelCauseFunc // stops splitting local layers into chunks in the background
 	path    string
 	size    int64
 	wanted  *chunks.Wanted

@@ -64,7 +64,8 @@ func (u *Updater) releasedIn(ctx context.Context, author ledger.AuthorID, repo s
 	return found
 }
 
-// updateNames applies the new entries of author's log to u.names. The caller holds u.names.mu.
+// updateNames brings the cache of local images' repositories and tags up to date with author's log. The caller holds
+// u.names.mu.
 func (u *Updater) updateNames(ctx context.Context, author ledger.AuthorID) error {
 	k := &u.names
 	head, err := u.deps.Ledger.Head(author)

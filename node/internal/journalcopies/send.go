@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// maxBatchBytes limits the entry bytes in one request, so that the encoded request fits in 64 KiB.
+	// maxBatchBytes limits the bytes of journal entries sent to a peer at once, so that the request fits in 64 KiB.
 	maxBatchBytes = 40 << 10
 	// heartbeatInterval is how often an empty request is sent to each replica while the journal is idle.
 	heartbeatInterval = time.Minute
@@ -26,7 +26,7 @@ const (
 	batchDelay = 200 * time.Millisecond
 	// Bounds of the exponential backoff after a failed request.
 	minBackoff, maxBackoff = 250 * time.Millisecond, heartbeatInterval
-	// warnAfterFailures is the number of consecutive transient failures after which a warning is logged.
+	// warnAfterFailures is how many transient failures in a row to send the journal to a peer cause a warning.
 	warnAfterFailures = 5
 )
 

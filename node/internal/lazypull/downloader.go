@@ -20,7 +20,7 @@ const (
 	requestWindow = 2 << 20
 	// hedgeDelay is how long a container waits for a piece before it is also requested from a second peer.
 	hedgeDelay = time.Second
-	// streamIdleTimeout is how long a stream stays open without requests.
+	// streamIdleTimeout is how long a stream for downloading layer pieces from a peer stays open without requests.
 	streamIdleTimeout = 10 * time.Second
 	// A peer is avoided for stalledCooldown after it fails to respond, and for corruptCooldown after a corrupt piece.
 	stalledCooldown, corruptCooldown = 2 * time.Second, time.Hour

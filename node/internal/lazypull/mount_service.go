@@ -17,14 +17,14 @@ import (
 
 // States of a mount.
 const (
-	Early    = "early"    // still downloading; reads may wait for pieces
-	Whole    = "whole"    // complete; reads go directly to the blob file
-	Failed   = "failed"   // mounting failed, or the layer was withdrawn
-	Released = "released" // podman no longer uses it
+	Early    = "early"    // the layer is still downloading; reads may wait for pieces
+	Whole    = "whole"    // the layer is complete; reads go directly to the blob file
+	Failed   = "failed"   // mounting failed, or the layer may no longer be read
+	Released = "released" // podman no longer uses the layer
 )
 
 const (
-	// syncTimeout is how long SyncMounts waits for a new mount plan before it returns the current one.
+	// syncTimeout is how long SyncMounts waits for the list of layers to mount to change before it returns it anyway.
 	syncTimeout = 20 * time.Second
 	// serviceTTL is how long after its last request the mount service counts as running.
 	serviceTTL = 3 * time.Second

@@ -32,11 +32,11 @@ type pendingLayer struct {
 	Mount            // the layer's entry in the mount plan when the fetch began
 	digest, manifest digest.Digest
 	infohash, image  string
-	signedInfohash   string           // identifies the piece hashes in layout
+	signedInfohash   string           // infohash of the layer's torrent, which covers its piece hashes
 	layout           *metainfo.Layout // the layer's piece sizes and hashes; nil if they were lost
 	end              func()           // tells the download scheduler that the layer is no longer mounted
 
-	received atomic.Int64 // bytes received as single pieces, outside the swarm
+	received atomic.Int64 // bytes of pieces requested directly from peers, not by the BitTorrent client
 
 	mu              sync.Mutex
 	holders         []peer.ID

@@ -22,7 +22,8 @@ import (
 const (
 	// serveIdleTimeout is how long a peer may go without sending a request or reading a response.
 	serveIdleTimeout = time.Minute
-	// maxServedStreams limits the concurrent incoming streams. Each buffers two copies of a piece.
+	// maxServedStreams limits the open streams on which peers request layer pieces. Each buffers two copies of a
+	// piece.
 	maxServedStreams = 64
 )
 

@@ -18,12 +18,13 @@ const (
 	// referralTTL is how long after serving a piece to a peer this node redirects requests for it to that peer.
 	referralTTL = 10 * time.Second
 	fanOut      = 8
-	// busyHolderDelay is how long bulk downloads pause after a redirect, to free the holder for other nodes' starting
-	// containers.
+	// busyHolderDelay is how long background downloads pause after a peer has redirected a piece request. That leaves
+	// the peer's bandwidth to containers that are starting on other nodes.
 	busyHolderDelay = 3 * time.Second
 	// slowPeerCooldown is how long redirects to a peer are ignored after it was too slow to deliver a piece.
 	slowPeerCooldown = time.Minute
-	// maxServedPieces limits the served pieces that are remembered for redirects.
+	// maxServedPieces limits for how many layer pieces this node remembers the recipient, in order to redirect later
+	// requests to that peer.
 	maxServedPieces = 4096
 )
 

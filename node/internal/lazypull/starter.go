@@ -30,7 +30,7 @@ type Starter struct {
 	stop         context.CancelFunc
 	wg           sync.WaitGroup
 	prepareLocks transfers.KeyedMutex // one lock per image being mounted and per layer being unpacked
-	writeMu      sync.RWMutex         // read-locked by piece writes, so that none follows a layer's final hash
+	writeMu      sync.RWMutex         // piece writes hold it shared; a layer's final digest check waits for them
 	downloader   *downloader
 	server       *pieceServer
 
@@ -40,7 +40,7 @@ type Starter struct {
 	active  map[digest.Digest]*lazyFetch    // images that are still being fetched, by manifest
 	history []Fetch                         // recent lazy pulls that finished or were declined
 	version uint64                          // version of the list of layers to mount
-	changed chan struct{}                   // closed when the plan or the service's report changes
+	changed chan struct{}                   // closed when the layers to mount or their states change
 	service mountService
 }
 

@@ -40,7 +40,7 @@ type Network struct {
 type Checker struct {
 	// Dir contains the layer lists of all private networks, also of those that the node has left.
 	Dir string
-	// Target is the network that would get the image, and Others are the rest.
+	// Target is the network in which the image would be published. Others are the node's remaining networks.
 	Target     Network
 	Others     []Network
 	Registries Registries
@@ -54,7 +54,7 @@ type leak struct {
 }
 
 // Check returns [errdefs.ErrFromPrivate] if the image has layers known only from other private networks. The error
-// names each one. allowed lists the layers that may leave, separated by commas.
+// names each one. allowed is a comma-separated list of the layer digests that may be published anyway.
 func (c Checker) Check(ctx context.Context, root digest.Digest, allowed string) error {
 	leaks, err := c.privateLayers(root)
 	if err != nil {
@@ -74,7 +74,7 @@ func (c Checker) Check(ctx context.Context, root digest.Digest, allowed string) 
 	return c.refusal(ctx, leaks)
 }
 
-// privateLayers returns the layers of an image that other private networks have listed.
+// privateLayers returns the layers of the image root that are recorded for a private network other than c.Target.
 func (c Checker) privateLayers(root digest.Digest) (leaks []leak, _ error) {
 	entries, err := os.ReadDir(c.Dir)
 	if errors.Is(err, fs.ErrNotExist) {

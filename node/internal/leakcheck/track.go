@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/members"
 )
 
-// layersSuffix is appended to a network's name to form the file name of its members.LayerFile.
+// layersSuffix is appended to a private network's name to name the file that lists its layers (members.LayerFile).
 const layersSuffix = ".layers"
 
 // Track records the layers in a private network's blob store in a file in dir, and keeps adding new ones. Other

@@ -29,8 +29,9 @@ type subListener struct {
 	once   sync.Once
 }
 
-// NewMux returns a Mux for l. Its local listener reports the configured address. If keeps is set,
-// connections to that address count as local.
+// NewMux returns a Mux that splits l's connections into local and remote ones. configured is the registry's configured
+// host:port, whose host the local listener's Addr reports. If keeps is set, all connections to that host count as
+// local.
 func NewMux(l net.Listener, configured string, keeps bool) *Mux {
 	m := &Mux{Listener: l}
 	addr := l.Addr()

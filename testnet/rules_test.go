@@ -134,6 +134,7 @@ var groups = []struct {
 			p2p/reach ~authorlog ~mirror`},
 		{"internal/nameproof", 0, "the names that authors can claim, and the files and images that prove them", `
 			ledger typed`},
+		{"internal/intoto", 0, "finds in-toto statements in DSSE envelopes and Sigstore bundles", ""},
 		{"node/internal/timestamps", 3, "gets this node's log and journal timestamped by authorities and Bitcoin", base + `
 			node/journal ~authorlog ~views`},
 		{"node/internal/talk", 3, "questions and answers about repositories: who sees which, and private texts", base + `

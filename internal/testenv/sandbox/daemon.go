@@ -70,7 +70,9 @@ func StartDocker(t testing.TB) {
 	if _, err := os.Stat("/run/docker.sock"); err == nil {
 		return
 	}
-	StartDaemon(t, exec.Command("dockerd", Current().DockerFlags()...), func(ctx context.Context) error {
+	dockerd := exec.Command("dockerd", Current().DockerFlags()...)
+	dockerd.Dir = "/" // BuildKit runs git, which fails in a worktree whose repository is outside the sandbox
+	StartDaemon(t, dockerd, func(ctx context.Context) error {
 		if out, err := exec.CommandContext(ctx, "docker", "version").CombinedOutput(); err != nil {
 			return fmt.Errorf("%w: %s", err, out)
 		}

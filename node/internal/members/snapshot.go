@@ -42,7 +42,7 @@ type snapshot struct {
 }
 
 // readSnapshot builds a snapshot from all stored entries about members.
-func readSnapshot(index subjectIndex, cached *entryCache, l *ledger.Ledger, founder ledger.AuthorID) (*snapshot, error) {
+func readSnapshot(index subjectIndex, c *entryCache, l *ledger.Ledger, founder ledger.AuthorID) (*snapshot, error) {
 	out := &snapshot{
 		byKey:       map[keyID]*member{},
 		keysOf:      map[ledger.AuthorID][]keyID{},
@@ -51,7 +51,7 @@ func readSnapshot(index subjectIndex, cached *entryCache, l *ledger.Ledger, foun
 	if head, err := l.Head(founder); err == nil {
 		out.size = head.Size
 	}
-	entries, err := listEntries(index, cached)
+	entries, err := listEntries(index, c)
 	if err != nil {
 		return nil, err
 	}

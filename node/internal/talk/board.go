@@ -318,6 +318,8 @@ func sortMessages(threads []*thread, now time.Time) []*thread {
 			th.began = time.Time{} // a future date must not pin a thread to the top
 		}
 	}
-	slices.SortFunc(threads, func(a, b *thread) int { return cmp.Or(b.began.Compare(a.began), cmp.Compare(b.rootKey, a.rootKey)) })
+	slices.SortFunc(threads, func(a, b *thread) int {
+		return cmp.Or(b.began.Compare(a.began), cmp.Compare(b.rootKey, a.rootKey))
+	})
 	return threads
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/netns"
@@ -83,6 +84,10 @@ func (l *companyLab) serveProxy(p *netns.Place) string {
 
 // A registry may move to a private address. Redirects to one need a setting, but cached images do not.
 func TestVPN(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
 	l, private := newCompanyLab(t), netip.MustParseAddr("10.1.0.7")
 	if out, err := l.servers.Command("ip", "addr", "add", private.String(), "dev", "lo").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -104,11 +109,15 @@ func TestVPN(t *testing.T) {
 	u.types("dockchain publish --yes --as me/app:3 docker://"+companyRegistry+"/org/app:3", 1, setting, "if you trust")
 
 	l.write("config.toml", "[upstream]\n"+setting)
-	l.pull(l.userAt(l.servers, "--config", l.dir+"/config.toml"), "3", 0)
+	l.pull(l.userAt(l.servers, "--config", l.dir+"/config.toml", "--peer", "127.0.0.1:0"), "3", 0)
 }
 
 // Only the proxy can reach the registry, whose name is not in the DNS.
 func TestProxy(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
 	l := newCompanyLab(t)
 	proxy := l.serveProxy(l.place())
 	says := func(u hostUser, line string, words ...string) {
@@ -132,5 +141,5 @@ func TestProxy(t *testing.T) {
 	says(u, "status -o json", proxy)
 
 	says(l.user("--proxy", "me:hunter3@"+proxy), "fetch "+image, "proxy http://"+proxy, "Authentication Required")
-	l.pull(l.user("--config", l.dir+"/config.toml", "--no-proxy", "example.org"), "1", 1, "no such host")
+	says(l.user("--config", l.dir+"/config.toml", "--no-proxy", "example.org"), "fetch "+image, "no such host")
 }

@@ -224,8 +224,8 @@ func testLoadPicksThePlatform(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c := configOf(t, other, m.s); id != c.String() && id != other.Digest.String() {
-		t.Errorf("id %s is neither config %s nor manifest", id, c)
+	if c := configOf(t, other, m.s); id != c.String() && id != root.Digest.String() {
+		t.Errorf("id %s is neither config %s nor index", id, c)
 	}
 	_, err = e.Load(t.Context(), root, "", m.s, &ocispec.Platform{OS: "linux", Architecture: "mips"}, nil)
 	if !errors.Is(err, image.ErrNoPlatform) {

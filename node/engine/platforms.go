@@ -29,8 +29,10 @@ func (img *Image) setPlatforms(manifests []imagetypes.ManifestSummary) {
 		if m.ImageData != nil && image.CheckDescriptor(m.Descriptor) == nil {
 			m.Descriptor.Platform = &m.ImageData.Platform
 			img.manifests = append(img.manifests, m.Descriptor)
-			if local = local || m.ImageData.Size.Unpacked > 0; local {
+			// Docker 28 reports no unpacked size if a blob is missing. Content beyond the manifest shows a pull.
+			if local = local || m.Size.Content > m.Descriptor.Size; local {
 				img.variants = append(img.variants, variant{manifest: m.Descriptor, complete: m.Available})
+				img.Size = max(img.Size, m.Size.Content) // Docker counts only its own platform
 			}
 		}
 		lacksSome = lacksSome || !local

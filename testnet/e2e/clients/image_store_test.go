@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,6 +16,8 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
+	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/transport"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -99,10 +102,7 @@ func (l storeLab) wantUsable(name, platform string) {
 	l.t.Helper()
 	file := filepath.Join(l.t.TempDir(), "app.tar")
 	l.dockchain.Must("save", name, file)
-	if err := os.WriteFile(file+".sig", nil, 0o600); err != nil {
-		l.t.Fatal(err)
-	}
-	fixture.WantWords(l.t, "save", l.dockchain.Must("save", name, file), "already has")
+	l.wantRecognized(name, file)
 	fixture.WantWords(l.t, "verify --all", l.dockchain.Must("verify", "--all"), name)
 	l.dockchain.Must("publish", name, "--as", "me/app:1", "--platform", platform, "--yes")
 	l.dockchain.Must("verify", "docker-daemon:"+name)
@@ -110,6 +110,28 @@ func (l storeLab) wantUsable(name, platform string) {
 	l.docker.Must("rmi", name)
 	fixture.WantWords(l.t, "docker load", l.docker.Must("load", "-i", file), name)
 	l.docker.Must("create", "--pull=never", "--platform", platform, name, "/file")
+}
+
+// wantRecognized checks that a second signer's save would find the image in file, and so keep the file.
+func (l storeLab) wantRecognized(name, file string) {
+	l.t.Helper()
+	e, err := engine.Open(l.t.Context())
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	defer e.Close()
+	id, err := e.SavedID(l.t.Context(), name)
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	f, err := os.Open(file)
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	defer f.Close()
+	if ids, err := transport.ImageIDs(l.t.Context(), f); !slices.Contains(ids, id) {
+		l.t.Errorf("the archive has the IDs %v, %v, want %s", ids, err, id)
+	}
 }
 
 // Images are usable if Docker lacks their blobs, or has only another platform than its own.
@@ -128,6 +150,11 @@ func TestStoreExports(t *testing.T) {
 			l.docker.Must("pull", "--platform", platform, name)
 		}
 		l.wantUsable(name, foreignPlatform)
+	}
+	if sandbox.Current() == sandbox.Sid { // a complete platform must not hide one without blobs
+		name := l.pullWithoutBlobs(nativePlatform)
+		l.docker.Must("pull", "--platform", foreignPlatform, name)
+		l.wantUsable(name, nativePlatform)
 	}
 }
 

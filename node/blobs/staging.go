@@ -43,7 +43,7 @@ func (s *Store) openStaging() error {
 	}
 	for _, s.staging = range places {
 		dirs := stagingTree(s.staging)
-		if !exists(s.staging) {
+		if _, err := os.Stat(s.staging); err != nil {
 			dirs = []string{filepath.Dir(s.staging)}
 		}
 		if !slices.ContainsFunc(dirs, func(dir string) bool { return dirtree.OnDifferentMounts(dir, target) }) {

@@ -48,10 +48,11 @@ func skipVerify(signed []byte) (ledger.Checkpoint, error) {
 	return ledger.ParseCheckpointText(n.Text)
 }
 
-// maxKeyEvents limits the key events collected from an unverified log. Valid logs have fewer.
+// maxKeyEvents limits how many changes of the author's signing keys are read from a log before its signature is
+// verified. Valid logs have fewer.
 const maxKeyEvents = 1024
 
-// keyEvents reads the log for entries that change its keys.
+// keyEvents returns the log entries that change the author's signing keys.
 func (r *Reader) keyEvents(ctx context.Context, author ledger.AuthorID) ([]ledger.KeyEvent, error) {
 	var out []ledger.KeyEvent
 	err := r.Entries(ctx, 1, r.checkpoint.Size, func(index uint64, leaf []byte) error {

@@ -14,7 +14,7 @@
 // fewer than 256 hashes or entries has its width in its name: of a log of 70,000
 // entries the last ones are tile/0/273.p/112, tile/1/001.p/17 and tile/2/000.p/1.
 //
-// Tiles change only when an author's key event replaces a forked history. Partial tiles of every
+// Tiles change only when an author recovers from key theft and replaces a forked history. Partial tiles of every
 // width stay available after the log has outgrown them.
 //
 // # Proof of an entry

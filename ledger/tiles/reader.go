@@ -23,7 +23,7 @@ type Reader struct {
 	tiles *cache.LRU[tlog.Tile, []byte] // cache of the Merkle tree tiles that have already been verified
 }
 
-// maxTiles bounds the tiles that a reader keeps, 8 KiB each.
+// maxTiles limits the Merkle tree tiles that a Reader caches, 8 KiB each.
 const maxTiles = 256
 
 // Open fetches and verifies a log's latest checkpoint, and returns a Reader for it.

@@ -15,7 +15,7 @@ func TestServicesGetAllDependencies(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer n.Close()
-	privateOnly := map[string]bool{"Members": true, "Membership": true, "FounderKey": true}
+	privateOnly := map[string]bool{"Members": true, "Membership": true, "FounderKey": true, "RegistryPrefix": true}
 	checked := 0
 	for service, v := range reflect.ValueOf(n.services).Elem().Fields() {
 		if v = reflect.Indirect(v); v.Kind() != reflect.Struct || !v.FieldByName("deps").IsValid() {

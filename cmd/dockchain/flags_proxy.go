@@ -25,7 +25,7 @@ func (o *proxyOptions) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&o.url, "proxy", "",
 		"`URL`: proxy for the node's HTTP and HTTPS requests (default: $HTTPS_PROXY and $HTTP_PROXY)")
 	f.StringArrayVar(&o.direct, "no-proxy", nil,
-		"`host`: host, domain or range to reach without the proxy; repeatable (default: $NO_PROXY)")
+		"`host`: host, domain or range to reach without the proxy, in place of $NO_PROXY; repeatable")
 }
 
 // export passes the settings to setenv as the standard proxy variables. Only that way do they also reach libraries and

@@ -19,7 +19,7 @@ type logCursor struct {
 	Top  uint64 `json:"top"`
 }
 
-// maxBatch bounds the entries that go into one batch of Bleve.
+// maxBatch limits the log entries indexed in one Bleve batch, and the documents read from Bleve in one request.
 const maxBatch = 1000
 
 // Apply indexes verified entries. It is idempotent and accepts any order. l must contain the entries, and decides

@@ -22,7 +22,7 @@ type topCollector struct {
 	snapshot *scorch.IndexSnapshot
 	err      error
 
-	segmentRange // the segment of the current match
+	segmentRange // the Bleve index segment that holds the search hit being processed
 	top          []candidate
 }
 

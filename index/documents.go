@@ -65,14 +65,14 @@ func RecordOf(e *ledger.Entry) Record {
 	}
 }
 
-// The fields of documents.
+// Field names of the documents in the Bleve search index, followed by the values of fieldKind.
 const (
 	fieldKind     = "kind"
 	fieldRec      = "rec"
 	fieldAuthor   = "author"
 	fieldRepo     = "repo"
 	fieldTag      = "tag"
-	fieldWords    = "words"    // whole-phrase terms for the repository name and its last component
+	fieldWords    = "words"    // the repository name and its last path element, each as a single search term
 	fieldOrder    = "order"    // sort key and name length; see sortKey.put
 	fieldDigest   = "digest"   // digest of the root manifest or index
 	fieldInfohash = "infohash" // infohash of the image's torrent
@@ -82,7 +82,7 @@ const (
 	fieldName     = "name"     // words of the repository
 	fieldTitle    = "title"    // words of the title
 	fieldText     = "text"     // words of the description
-	fieldExtra    = "more"     // words of tag, labels and platforms
+	fieldExtra    = "more"     // searchable words from the image's tag, labels and platforms
 
 	kindRelease = "release"
 	kindRevoked = "revoked"

@@ -6,7 +6,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Forget removes an author's releases, shares and log cursor from the index.
+// Forget removes from the index an author's releases, the records of the external images that the author shares, and
+// the record of how much of the author's log is indexed.
 func (index *Index) Forget(author ledger.AuthorID) error {
 	index.applyMu.Lock()
 	defer index.applyMu.Unlock()

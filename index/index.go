@@ -104,9 +104,8 @@ func Open(dir string, log *slog.Logger) (*Index, error) {
 	return x, nil
 }
 
-// Create makes an empty index in dir in place of whatever is there; "" makes
-// one in memory. A crash on the way leaves an index that Open refuses with
-// ErrRebuild.
+// Create creates an empty index in dir, replacing any existing one. If dir is "", the index is in memory. If the
+// process crashes during Create, the next Open returns ErrRebuild.
 func Create(dir string, log *slog.Logger) (*Index, error) {
 	x := newIndex(dir, log)
 	if err := x.create(); err != nil {
@@ -130,8 +129,8 @@ func bleveConfig() map[string]any {
 	return map[string]any{"bolt_timeout": "1s", "unsafe_batch": true}
 }
 
-// removeIndex deletes the index in dir. If dir is a link or a mount point, it stays, and so do other people's files
-// in it.
+// removeIndex deletes the index directory dir. If dir is a symbolic link or a mount point, it deletes only the index's
+// own files inside.
 func removeIndex(dir string) error {
 	info, err := os.Stat(dir)
 	if err != nil || !info.IsDir() || !dirtree.IsLink(dir) && !dirtree.OnDifferentMounts(filepath.Dir(dir), dir) {

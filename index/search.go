@@ -143,7 +143,8 @@ func (s *search) tier(ctx context.Context, t tier) error {
 	return nil
 }
 
-// relativeScore combines a result's sort key and match score into its position within the tier, from 0 to 1.
+// relativeScore rates a search result from 0 to 1 among the results of the ranking level t. It combines the trust and
+// reputation in p with match, the score of the text match.
 func (t tier) relativeScore(p sortKey, match float64) float64 {
 	if t.sortMask&byStanding != 0 {
 		match = (float64(p.standing) + match) / (maxStanding + 1)

@@ -28,10 +28,10 @@ type Known struct {
 // Said groups the authors who report the same digest for a tag in another registry. They may offer different torrents
 // of that image. Claim then holds the torrent of an author whom the user trusts, or else the most common one.
 type Said struct {
-	Claim               // Since is the day of the earliest claim
-	Last      time.Time // day of the latest claim
+	Claim               // the reported digest; its Since is the earliest day among the authors' reports
+	Last      time.Time // latest day on which an author reported this digest for the tag
 	People    int
-	Preferred int // how many of these authors the user trusts
+	Preferred int // number of authors who report this digest and whom the user trusts
 }
 
 // Known returns, for each image name (HOST/REPO:TAG), who shares it and which digests they report. The most argument
@@ -64,11 +64,11 @@ type shareCounts struct {
 
 // digestGroup counts the authors who report the same digest for one image name from another registry.
 type digestGroup struct {
-	digest             string // shortHash of the digest
+	digest             string // the reported image digest, abbreviated with shortHash
 	authors, preferred int
-	first, last        string         // earliest and latest claim, as YYYY-MM-DD
-	claimCounts        map[string]int // number of authors per Claim.term
-	claim              *Claim         // a representative claim
+	first, last        string         // days of the earliest and latest report of the digest, as YYYY-MM-DD
+	claimCounts        map[string]int // number of authors per reported torrent and day, keyed by Claim.term
+	claim              *Claim         // the report of the digest and its torrent that is shown for the group
 }
 
 func (index *Index) countShares(ctx context.Context, names []string) (map[string]*shareCounts, error) {
@@ -171,7 +171,8 @@ func (index *Index) loadSampleClaims(ctx context.Context, all map[string]*shareC
 	return nil
 }
 
-// mostCommon returns the group's most frequent claim term, breaking ties alphabetically.
+// mostCommon returns the report (digest, torrent and day, encoded by Claim.term) that the largest number of the
+// group's authors made. It breaks ties alphabetically.
 func (g *digestGroup) mostCommon() string {
 	return slices.MinFunc(slices.Collect(maps.Keys(g.claimCounts)), func(a, b string) int {
 		return cmp.Or(g.claimCounts[b]-g.claimCounts[a], strings.Compare(a, b))

@@ -24,7 +24,7 @@ type Claim struct {
 	Infohash  string        `json:"infohash"`
 	Size      int64         `json:"size"`
 	Platforms []string      `json:"platforms,omitempty"`
-	Since     time.Time     `json:"since"` // the day of the claim
+	Since     time.Time     `json:"since"` // the day on which the author saw the tag point to Digest
 }
 
 func claimOf(s *ledger.Share) *Claim {
@@ -37,8 +37,9 @@ func shortHash(text string) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:9])
 }
 
-// term encodes a claim as one index term, so that equal claims can be counted. Its parts are the name, a hash of the
-// digest, a hash of the torrent's details, and the day.
+// term encodes c, an author's report of the digest that the image called name has, as one search term, so that equal
+// reports can be counted. The term consists of name, a hash of the digest, a hash of the torrent's details, and the
+// day.
 func (c *Claim) term(name string) string {
 	given := shortHash(fmt.Sprint(c.Infohash, " ", c.Size, " ", c.Platforms))
 	return strings.Join([]string{name, shortHash(string(c.Digest)), given[:6], c.Since.Format(time.DateOnly)}, " ")
@@ -52,7 +53,7 @@ type Word struct {
 	// Said holds the log indexes of the author's latest share entries for the name, newest first. If one is revoked,
 	// the previous one applies again.
 	Said  []uint64 `json:"said"`
-	Entry uint64   `json:"entry,omitempty"` // log index of the entry in effect
+	Entry uint64   `json:"entry,omitempty"` // log index of the author's newest unrevoked entry that shares Name
 	*Claim
 	Title       string `json:"title,omitempty"`
 	Description string `json:"description,omitempty"`
@@ -64,10 +65,11 @@ const maxShareHistory = 4
 
 func shareID(author ledger.AuthorID, name string) string { return "w/" + string(author) + "/" + name }
 
-// Additional fields of share (Word) and sharedName documents. Revoked shares have only fieldSharer.
+// Bleve field names for the documents about images shared from other registries (types Word and sharedName). Once an
+// author revokes the sharing of an image, the Word document has only fieldSharer among these.
 const (
 	fieldSharer      = "sharer" // the author who shares an external image
-	fieldShareKeys   = "of"     // a share's name, lookalikeTerm, and hashed digest and infohash
+	fieldShareKeys   = "of"     // a shared image's lookup keys: name, lookalikeTerm, digest and infohash hashes
 	fieldShareRepo   = "from"   // the shared image's repository, as HOST/REPO
 	fieldClaim       = "said"   // the digest and torrent that the author reports; see Claim.term
 	fieldPreferredBy = "by"     // the authors who share an image name and whom the user trusts

@@ -17,15 +17,15 @@ type sortKey struct {
 	standing  int // the repository's reputation score, 0 to 100
 }
 
-// put stores p and the length of the name in the document's fieldOrder.
+// put stores the ranking key p, and the length of the image's name, in the field fieldOrder of the Bleve document doc.
 func (p sortKey) put(doc map[string]any, length int) {
 	doc[fieldOrder] = p.term() + string([]byte{byte(min(length, maxOrder))})
 }
 
 const (
 	maxStanding   = 100
-	firstSortByte = 16  // encoding of the best sort key
-	maxOrder      = 250 // cap on the name length; Bleve separates terms with byte 255
+	firstSortByte = 16  // byte that encodes the highest search rank; lower ranks get larger bytes
+	maxOrder      = 250 // cap on the image name length in a sort key; Bleve separates terms with byte 255
 )
 
 // term encodes p as one byte. Lower values rank higher.
@@ -37,8 +37,8 @@ func (p sortKey) term() string {
 	return string([]byte{byte(b)})
 }
 
-// Masks of the parts of sortBits, where higher values rank first. The length is inverted, because a shorter name is
-// closer to the query.
+// Bit masks for the three parts of a search result's 16-bit ranking key: trusted author, reputation score and name
+// length. Higher keys rank first. The length is stored inverted, because a shorter name is closer to the query.
 const (
 	byPreferred uint16 = 0x8000
 	byStanding  uint16 = 0x7f00

@@ -27,12 +27,13 @@ type tiebreaker struct {
 	mac    [aes.BlockSize]byte
 	in     [aes.BlockSize]byte
 
-	owner string // the previous document's owner, whose hash is cached in value
+	owner string // the author or external repository hashed last; the value field caches its hash
 	value uint64
 }
 
-// key returns a document's tie-break key; lower sorts first. The high half is the owner's hash. The low half is the
-// next four bytes of the ID, which avoids most ID reads when one owner has many documents.
+// key returns the number that orders the document id among equally ranked search results, lowest first. The high 32
+// bits are a hash of the author or external repository in id. The low 32 bits are the next four bytes of id, so that
+// sorting one author's documents rarely needs to read their full IDs.
 func (s *tiebreaker) key(id []byte) uint64 {
 	owner, rest := ownerOf(id)
 	if string(owner) != s.owner {

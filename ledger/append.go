@@ -10,7 +10,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/statemap"
 )
 
-// maxBatch bounds the entries that share one checkpoint and one commit.
+// maxBatch is the maximum number of queued Append calls whose log entries are stored in one commit, under one signed
+// checkpoint.
 const maxBatch = 1024
 
 // Incept durably creates a new author's log in the ledger's network and returns the author's ID. It is idempotent.
@@ -90,8 +91,9 @@ func (l *Ledger) Retire(ctx context.Context, author AuthorID, keys []Key) (*Prov
 // durable. Concurrent calls for one author share a checkpoint and a commit. If ctx ends after the write has begun,
 // Append still returns the outcome of the write.
 //
-// Append refuses statements that the author may not make (ErrRetired, ErrTransferred, ErrRevoked), anything but a key
-// event in a frozen log (ErrFrozen), and appends that the [Ledger.Guard] check rejects.
+// Append refuses statements that the author may not make (ErrRetired, ErrTransferred, ErrRevoked), and appends that
+// the [Ledger.Guard] check rejects. If the log is frozen, for example after a fork, it refuses anything but a change
+// of the author's keys (ErrFrozen).
 func (l *Ledger) Append(ctx context.Context, author AuthorID, keys []Key, st Statement) (*Proved, error) {
 	if err := st.Check(); err != nil {
 		return nil, fmt.Errorf("appending %s: %w", st.Type(), err)
@@ -143,7 +145,8 @@ func (s *logState) enqueue(j *appendJob) {
 	s.queue = append(s.queue, j)
 }
 
-// cancel removes j from the queue and reports whether it was still queued.
+// cancel removes j from the queue of Append calls that wait to write to this log, and reports whether it was still
+// queued.
 func (s *logState) cancel(j *appendJob) bool {
 	s.queueMu.Lock()
 	defer s.queueMu.Unlock()
@@ -177,8 +180,8 @@ func (l *Ledger) appendQueue(ctx context.Context, s *logState) {
 	}
 }
 
-// appendJobs writes jobs as one batch and sets either err or proved on each. If it returns an error, no job was
-// written.
+// appendJobs writes the entries of the queued Append calls in jobs to the log s, in one commit. It stores each call's
+// result in the job's err or proved field. If it returns an error, nothing was written.
 func (l *Ledger) appendJobs(ctx context.Context, s *logState, jobs []*appendJob) error {
 	if err := l.load(s); err != nil {
 		return err
@@ -223,7 +226,8 @@ func (l *Ledger) appendFrozen(ctx context.Context, s *logState, jobs []*appendJo
 	return l.rewrite(ctx, s, s.head.Size, b, signed)
 }
 
-// sign adds the valid jobs to b, sets their proofs, and returns the new signed checkpoint, or nil if no job is valid.
+// sign signs a log entry for each Append call in jobs and adds it to b. It gives each job its inclusion proof, or an
+// error if its statement is refused. It returns the log's new signed checkpoint, or nil if all were refused.
 func (l *Ledger) sign(s *logState, b *batch, jobs []*appendJob) ([]byte, error) {
 	past := b.history(l, s)
 	var keys []Key
@@ -270,7 +274,7 @@ type batch struct {
 	authorState *authorState
 	jobs        []*appendJob
 	roots       []statemap.Hash // Merkle root of the author's key-value state after each new entry
-	leaves      [][]byte        // encoded entries of the jobs signed so far
+	leaves      [][]byte        // the batch's log entries that are already signed and encoded
 	events      []KeyEvent
 	hashes      []tlog.Hash
 	broken      error // the error that made the batch unusable, or nil
@@ -319,7 +323,7 @@ func (b *batch) add(author AuthorID, j *appendJob, past entryIterator) error {
 	return nil
 }
 
-// sign signs the batch's unsigned jobs in parallel and adds them to the Merkle tree.
+// sign signs the batch's still unsigned log entries in parallel, and adds them to the log's Merkle tree.
 func (b *batch) sign(author AuthorID) error {
 	from := len(b.leaves)
 	b.leaves = append(b.leaves, make([][]byte, len(b.jobs)-from)...)

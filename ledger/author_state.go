@@ -19,12 +19,12 @@ type Item struct {
 // authorState is the key-value state that results from applying a log's entries in order.
 type authorState struct {
 	keys    keyLog
-	items   map[string][]byte // committed items; shared by all branches, which only read them
+	items   map[string][]byte // committed key-value pairs; copies made by the branch method share it read-only
 	changed map[string][]byte // uncommitted changes; nil marks a deletion
-	tree    statemap.Map      // Merkle map of items with the changes applied
+	tree    statemap.Map      // Merkle tree over all key-value pairs, including uncommitted changes
 }
 
-// entryIterator calls fn with the entries 0 to to-1 of the log.
+// An entryIterator calls fn with each entry of an author's log in the index range [0, to).
 type entryIterator func(to uint64, fn func(*Entry) error) error
 
 func newAuthorState() *authorState {

@@ -128,8 +128,8 @@ func (e *Entry) readPredicate(r *jsonReader, head statementHead) error {
 	return checkField(bytes.Equal(head.subject, e.Statement.subject(e.Author)), "the subject is not what the %s is about", e.Type)
 }
 
-// VerifySignatures checks that enough distinct keys of the author, and no others, signed e. keys is the author's key
-// state before e or, for an inception, the one that e declares.
+// VerifySignatures checks that enough distinct keys of the author, and no others, signed e. keys holds the author's
+// keys just before e. For the log's first entry, it holds the keys that the entry itself declares.
 func (e *Entry) VerifySignatures(keys KeyState) error {
 	return e.verifySignatures(keys, PublicKey.verify)
 }

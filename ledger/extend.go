@@ -157,8 +157,9 @@ func (l *Ledger) grow(s *logState, first uint64, leaves [][]byte, n note, c Chec
 	return b, nil
 }
 
-// verify decodes and verifies the entries in b and the checkpoint n, and fills in b's state and key events. An
-// otherwise valid entry with a wrong state root freezes the log.
+// verify decodes and verifies the received log entries in b and their checkpoint n. It records in b the author's
+// resulting key-value state and any changes of signing keys. If an otherwise valid entry gives the wrong Merkle root
+// for that state, verify freezes the log.
 func (l *Ledger) verify(ctx context.Context, s *logState, b *batch, n note) ([]*Entry, error) {
 	entries, err := decodeEntries(ctx, s.author, s.head.Size, b.leaves)
 	if err != nil {

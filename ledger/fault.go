@@ -17,7 +17,8 @@ import (
 // Final reports whether the fault freezes the log permanently.
 func (f Fault) Final() bool { return f.Kind == FaultKeys }
 
-// Worse reports whether f takes precedence over g: a final fault wins, then the one that leaves fewer valid entries.
+// Worse reports whether f is a more serious violation of a log's rules than g. A fault that freezes the log
+// permanently is worse than one that does not. Otherwise the fault that leaves fewer entries valid is worse.
 func (f Fault) Worse(g Fault) bool {
 	if f.Final() != g.Final() {
 		return f.Final()
@@ -113,7 +114,7 @@ func (l *Ledger) authorStateAt(author AuthorID, size uint64) (*authorState, erro
 	return f, nil
 }
 
-// diff returns the changes that turn f's committed items into g.
+// diff returns the key-value updates and deletions that turn the state f into g. It ignores f's uncommitted changes.
 func (f *authorState) diff(g *authorState) []Item {
 	d := &authorState{changed: map[string][]byte{}}
 	want := g.all()
@@ -142,9 +143,10 @@ func (l *Ledger) moreKeyEvents(events []KeyEvent, author AuthorID, from, to uint
 	return events, err
 }
 
-// Freeze records a fault against the author and reports whether it is new, that is, worse than any recorded fault.
-// Afterwards only the first f.Common entries are valid, and only a key event can be appended. Freeze returns
-// ErrSuperseded if a key event has already resolved the fault. The caller must have verified the evidence.
+// Freeze records that the author broke the log's rules, for example by forking it, and reports whether f is worse than
+// any fault already recorded. Afterwards only the first f.Common entries are valid, and only a change of the author's
+// keys can be appended. Freeze returns ErrSuperseded if such a change has already resolved the fault. The caller must
+// have verified the evidence.
 func (l *Ledger) Freeze(ctx context.Context, author AuthorID, f Fault) (fresh bool, err error) {
 	err = l.withLock(ctx, author, func(s *logState) error {
 		old, err := l.store.Fault(author)

@@ -16,14 +16,14 @@ type Inception struct {
 	Network       string      // network name: up to 63 lower-case letters, digits and ". _ -"
 	Keys          []PublicKey // the author's initial signing keys: 1 to MaxKeys, all distinct
 	Threshold     int         // how many of Keys must sign
-	Next          []string    // fingerprints of the next keys; if empty, Keys can never change
-	NextThreshold int         // how many of the next keys must sign; 0 without Next
+	Next          []string    // fingerprints of the keys that may replace Keys; if empty, Keys can never change
+	NextThreshold int         // how many keys in Next must sign the next key change; 0 if Next is empty
 	Work          Work        // optional proof of work, which earns the author storage quota
 }
 
-// Work is a proof of work: SHA-256(challenge || Nonce in 8 bytes, big-endian)
-// begins with Bits zero bits, where challenge is the SHA-256 of the inception's
-// predicate without work and state. The zero Work claims nothing.
+// Work is the proof of work in the first entry of an author's log. SHA-256(challenge || Nonce) must begin with Bits
+// zero bits, with Nonce encoded as 8 big-endian bytes. challenge is the SHA-256 of that entry's JSON predicate without
+// the members "work" and "state". The zero value means no proof of work.
 type Work struct {
 	Bits  int
 	Nonce uint64
@@ -63,8 +63,8 @@ func (in *Inception) check() error {
 		"proof of work is not worth the %d bits that it claims", w.Bits)
 }
 
-// Mine finds a Work of this many bits for the inception, which takes about
-// 2^bits hashes.
+// Mine computes a proof of work with the given number of leading zero bits for this first entry of a log. That takes
+// about 2^bits hashes.
 func (in *Inception) Mine(ctx context.Context, bits int) (Work, error) {
 	if bits < 1 || bits > maxWork {
 		return Work{}, fmt.Errorf("proof of work: %w: %d bits, 1 to %d are allowed", ErrBadEntry, bits, maxWork)

@@ -25,8 +25,8 @@ type PublicKey [ed25519.PublicKeySize]byte
 // encoded returns the key prefixed with its algorithm byte.
 func (k PublicKey) encoded() []byte { return append([]byte{algEd25519}, k[:]...) }
 
-// Fingerprint is hex(sha256(0x01 || key)): the keyid in envelopes and the
-// commitment to a next key in an inception.
+// Fingerprint returns hex(sha256(0x01 || key)). Log entries use it as the keyid of their DSSE signatures, and to
+// announce an author's future keys without revealing them.
 func (k PublicKey) Fingerprint() string {
 	sum := sha256.Sum256(append([]byte{algEd25519}, k[:]...)) // k.encoded(), without a heap allocation
 	return hex.EncodeToString(sum[:])

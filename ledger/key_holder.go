@@ -13,10 +13,11 @@ type Holder struct {
 	Next string // fingerprint of the holder's next key
 }
 
-// holderPrefix begins an encoded holder.
+// holderPrefix starts the line of text that carries the public key of one signer of a multi-signature author.
 const holderPrefix = "dockchain-holder"
 
-// MaxHolder bounds an encoded holder in bytes.
+// MaxHolder is the maximum size in bytes of an encoded [Holder], which describes one signer of a multi-signature
+// author.
 const MaxHolder = 160
 
 // Encode returns one line:

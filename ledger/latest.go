@@ -89,9 +89,9 @@ func (l *Ledger) proveLatest(s *logState, repo, tag string) (*Latest, error) {
 	return p, nil
 }
 
-// Verify checks everything without any store, and returns the release and the
-// checkpoint as of which it is the latest. Whether a newer checkpoint exists is
-// for the caller to find out.
+// Verify checks all signatures and Merkle proofs in p, without access to the log. It returns the release, and the
+// checkpoint at which that release is the latest of its tag. The caller must find out whether a newer checkpoint
+// exists.
 func (p *Latest) Verify() (*Entry, Checkpoint, error) {
 	if p.Last == nil {
 		return nil, Checkpoint{}, fmt.Errorf("%w: no entry", ErrBadProof)

@@ -24,7 +24,7 @@ type Ledger struct {
 
 	mu             sync.Mutex
 	states         map[AuthorID]*logState // cache of active and recently used logs
-	items          int                    // key-value pairs cached for logs not in use
+	items          int                    // number of key-value pairs cached for idle logs, to limit memory use
 	sweepScheduled bool                   // a call of evictIdle is pending
 
 	guard     atomic.Pointer[signGuard]
@@ -65,7 +65,7 @@ func (l *Ledger) Network() string { return l.network }
 type logState struct {
 	author   AuthorID
 	refs     int       // number of callers using this state; guarded by Ledger.mu
-	items    int       // size of authorState at last use; guarded by Ledger.mu
+	items    int       // number of key-value pairs cached for this log at its last use; guarded by Ledger.mu
 	lastUsed time.Time // when the log was last used, for cache eviction; guarded by Ledger.mu
 
 	lock        chan struct{}
@@ -73,10 +73,10 @@ type logState struct {
 	inception   []byte       // the log's encoded first entry; nil if the author is unknown
 	events      []KeyEvent   // the entries after the first that change the author's keys
 	authorState *authorState // key-value state built from the entries; nil for an unknown author
-	frozen      bool         // only the first validSize entries are valid
-	validSize   uint64       // entries applied to authorState; head.Size unless frozen
+	frozen      bool         // the author broke the log's rules, so only the first validSize entries count
+	validSize   uint64       // number of leading log entries that are valid; all of them unless frozen
 	common      uint64       // entries still valid after the fault that froze the log
-	final       bool         // frozen permanently
+	final       bool         // the log is frozen permanently; no change of keys can unfreeze it
 	head        Head         // the log's size and latest checkpoint; Size is 0 for an unknown author
 	frontier    frontier
 	staged      *logState // state including downloaded but uncommitted entries; nil if not loaded

@@ -11,7 +11,7 @@ import (
 	c2sp "github.com/dockchains/dockchain/ledger/note"
 )
 
-// ErrUnsigned says that not enough of an author's keys have signed a proposal.
+// ErrUnsigned means that a proposed log entry, or its checkpoint, still needs signatures by more of the author's keys.
 var ErrUnsigned = errors.New("not enough of the author's keys have signed")
 
 // Proposal is a pending entry that several key holders sign in turn. They first sign the entry, until it has enough

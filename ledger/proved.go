@@ -138,10 +138,11 @@ func (r *jsonReader) hash() tlog.Hash {
 // Author returns the author ID derived from p.Inception.
 func (p *Proved) Author() AuthorID { return AuthorIDOf(p.Inception) }
 
-// Verify checks p without access to the log. Each key event must be signed by pre-committed keys, the entry and the
-// checkpoint must be signed by the author's keys at their position, and all inclusion proofs must hold.
+// Verify checks p without access to the log. Each change of the author's keys must be signed by the successor keys
+// that the log announced in advance. The entry and the checkpoint must be signed by the author's keys at their
+// position in the log, and all inclusion proofs must hold.
 //
-// Verify cannot detect that a key event was omitted from p. [Ledger.Check] does, if the ledger has that event.
+// Verify cannot detect that p omits a change of keys. [Ledger.Check] does, if the local log contains that change.
 func (p *Proved) Verify() (*Entry, Checkpoint, error) {
 	v, err := p.verifySigned()
 	if err != nil {
@@ -154,8 +155,9 @@ func (p *Proved) Verify() (*Entry, Checkpoint, error) {
 	return v.entry, c, nil
 }
 
-// FollowKeys verifies an inception and the unbroken sequence of key events after it. It returns the decoded inception
-// and the resulting keys. It does not check inclusion proofs; use CheckInclusion for that.
+// FollowKeys verifies inception, the first entry of a log, and events, the later entries that change the author's
+// keys, in order and without gaps. It returns the decoded first entry and the resulting keys. It does not check
+// inclusion proofs; use CheckInclusion for that.
 func FollowKeys(inception []byte, events []KeyEvent) (*Entry, KeyState, error) {
 	p := &Proved{Inception: inception, Entry: inception, KeyEvents: events}
 	v, err := p.verifySigned()
@@ -169,8 +171,8 @@ func FollowKeys(inception []byte, events []KeyEvent) (*Entry, KeyState, error) {
 type verifiedProof struct {
 	inception, entry *Entry
 	keys             KeyState   // the author's keys before the entry
-	log              keyLog     // key history up to the last key event
-	keyStates        []KeyState // the author's keys after each key event
+	log              keyLog     // the author's newest keys in the proof, and the changes that led to them
+	keyStates        []KeyState // the author's initial keys, followed by the keys after each change
 	retired          uint64     // index of the Retire entry, or 0
 }
 
@@ -297,7 +299,8 @@ func withoutEvent(events []KeyEvent, index uint64) []KeyEvent {
 	return slices.DeleteFunc(slices.Clone(events), func(e KeyEvent) bool { return e.Index == index })
 }
 
-// proveKeyEvents returns the events below size, each with its inclusion proof in the tree of that size.
+// proveKeyEvents takes events, the log entries that change an author's keys, and returns those among the log's first
+// size entries. Each gets its inclusion proof in the Merkle tree of that size.
 func (l *Ledger) proveKeyEvents(events []KeyEvent, size uint64, r tlog.HashReader) ([]KeyEvent, error) {
 	var out []KeyEvent
 	for _, e := range events {

@@ -6,12 +6,13 @@ import (
 	"strconv"
 )
 
-// KeySet is the content of a key event: the author's new signing keys, and a commitment to their successors.
+// KeySet is the content of a log entry that sets an author's keys: the new signing keys, and the fingerprints of the
+// keys that may later replace them.
 type KeySet struct {
 	Keys          []PublicKey // the author's new signing keys; 1 to MaxKeys, without duplicates
 	Threshold     int         // how many of Keys must sign
-	Next          []string    // fingerprints of the next keys; if empty, Keys can never change
-	NextThreshold int         // how many of the next keys must sign; 0 without Next
+	Next          []string    // fingerprints of the keys that may replace Keys; if empty, Keys can never change
+	NextThreshold int         // how many keys in Next must sign the next key change; 0 if Next is empty
 }
 
 // State converts k to a KeyState.
@@ -19,18 +20,20 @@ func (k *KeySet) State() KeyState {
 	return KeyState{Keys: k.Keys, Threshold: k.Threshold, Next: k.Next, NextThreshold: k.NextThreshold}
 }
 
-// Rotate replaces an author's keys. It must be signed by enough of the next keys that the previous key event committed
-// to, so a thief of the current keys cannot rotate.
+// Rotate is a log statement that replaces an author's keys. It must be signed by enough of the successor keys, whose
+// fingerprints the log announced in advance. A thief of the current keys therefore cannot rotate them.
 type Rotate struct{ KeySet }
 
 // Recover is a Rotate that also voids the entries from VoidFrom up to the Recover itself.
 type Recover struct {
 	KeySet
-	VoidFrom uint64 // index of the first voided entry, after the last key change; own index: none
+	// VoidFrom is the index of the first log entry to invalidate, which must come after the previous change of keys.
+	// If it is the index of the Recover entry itself, nothing is invalidated.
+	VoidFrom uint64
 }
 
-// Retire ends a log permanently. It is signed like a Rotate, and its keys also sign the final checkpoint. It commits
-// to no next keys.
+// Retire is a log statement that ends a log permanently. Like a Rotate, it is signed by the successor keys that the
+// log announced in advance. They also sign the final checkpoint. A Retire announces no further keys.
 type Retire struct{ KeySet }
 
 // keyEvent is a statement that changes the keys.

@@ -27,7 +27,7 @@ type Signed struct {
 // SignedLog proves one author's signatures of an image.
 type SignedLog struct {
 	Last    *Proved    // the log's last entry; state proofs are verified against its state root
-	Keys    StateProof // the author's keys and voided entries
+	Keys    StateProof // proves the author's keys, and which log entries a key recovery invalidated
 	Digest  StateProof // revocation status of the image digest
 	Entries []SignedEntry
 }

@@ -22,7 +22,7 @@ func (p *Signed) Encode() []byte {
 	return append(b, '}')
 }
 
-// Size is how many bytes the log takes in an encoded proof.
+// Size returns the number of bytes that l, the proof of one author's signatures, adds to an encoded [Signed].
 func (l *SignedLog) Size() int { return len(l.append(nil)) + 1 }
 
 func (l *SignedLog) append(b []byte) []byte {

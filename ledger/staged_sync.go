@@ -18,7 +18,7 @@ import (
 type Approach struct {
 	ledger *Ledger
 	author AuthorID
-	target []byte // encoded Proved that carries the target checkpoint
+	target []byte // an encoded entry proof (type Proved) whose checkpoint the sync is to reach
 	goal   Checkpoint
 	note   note
 }

@@ -30,10 +30,12 @@ const maxRecovers = 16
 // The proof of an entry (a Proved) carries these key changes, and must fit into MaxProved bytes.
 const maxKeyLog = 960 << 10
 
-// cost returns an upper bound on the bytes that a key event and its proof take in a Proved.
+// cost returns an upper bound on the bytes that changing an author's keys to k adds to every entry proof (type
+// Proved). Such proofs carry each change of keys with its inclusion proof.
 func (k *KeySet) cost() int { return 3000 + 420*len(k.Keys) + 100*len(k.Next) }
 
-// keyLog is the value of the state item "keys": the author's current keys and the history of key events.
+// keyLog holds an author's current signing keys and the history of their changes. It is stored under "keys" in the
+// author's key-value state.
 type keyLog struct {
 	KeyState
 	events []uint64   // log indexes of the entries that set the keys, from the log's first entry on
@@ -44,7 +46,8 @@ type keyLog struct {
 // interval is the range of entry indexes [from, to).
 type interval struct{ from, to uint64 }
 
-// after returns k updated with the key event s at index, or an error if the event is not allowed there.
+// after returns the key history k extended by s, the change of the author's keys at the given log index. It returns an
+// error if that change is not allowed there.
 func (k keyLog) after(index uint64, s keyEvent) (keyLog, error) {
 	next := keyLog{
 		KeyState: s.keySet().State(),

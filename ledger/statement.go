@@ -140,8 +140,8 @@ type statementHead struct {
 	predicateType string
 }
 
-// statement returns the entry's type, and an empty statement to read it into if
-// this version knows it.
+// statement returns the log entry's type, and an empty Statement to decode the entry into. The Statement is nil if the
+// type is unknown.
 func (h statementHead) statement() (string, Statement) {
 	if kind, ok := strings.CutPrefix(h.predicateType, typePrefix); ok {
 		if kind, ok = strings.CutSuffix(kind, typeSuffix); ok {

@@ -31,7 +31,7 @@ type Endorse struct {
 	Author  AuthorID
 	Repo    string
 	Digest  digest.Digest
-	Role    string // optional signer role; a repository-style word of at most MaxRole bytes
+	Role    string // the signer's optional role; lower-case words joined by . _ or -, at most MaxRole bytes
 	Comment string // the signer's optional remark; one line of at most MaxReason bytes
 }
 
@@ -41,7 +41,7 @@ type Attest struct {
 	Subject       digest.Digest // digest of the attested content
 	PredicateType string        // URI that identifies the format and meaning of the predicate
 	Predicate     []byte        // compact JSON object, at most MaxPredicate bytes when quoted
-	Content       *Descriptor   // refers to the predicate if Predicate is empty
+	Content       *Descriptor   // digest of a predicate stored outside the log; set only if Predicate is empty
 }
 
 // Transfer hands a repository over to another author, who must Accept it. The old owner can no longer release into it,

@@ -94,7 +94,7 @@ type Store interface {
 type Stage struct {
 	Size   uint64 // log size including the staged entries
 	Bytes  int64  // total size of the staged entries
-	Target []byte // encoded Proved that carries the target checkpoint
+	Target []byte // an encoded entry proof (type Proved) whose checkpoint the unfinished sync is to reach
 }
 
 // Stager stores entries beyond a log's head. They are invisible to the other Store methods until they are committed.

@@ -38,7 +38,8 @@ const (
 	maxTalkURL   = 300
 )
 
-// Values of Talk.Act. All but TalkTakeBack take effect only in the log of the repository's author.
+// Actions in a repository's discussion threads, as values of Talk.Act. All but TalkTakeBack take effect only if the
+// repository's author logs them.
 const (
 	TalkTakeBack  = "take-back" // retracts the signer's own comments
 	TalkClose     = "close"     // closes a thread

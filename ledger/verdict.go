@@ -8,7 +8,8 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Names of the rules of a verdict, in the order in which they are reported.
+// Names of the checks by which [Ledger.Verdict] decides whether to accept an image, in the order in which they are
+// reported.
 const (
 	RuleSigned    = "signed"    // the author's keys signed the release
 	RuleLogged    = "logged"    // the release is in the log that the author signed
@@ -39,7 +40,8 @@ type Content struct {
 	Err      error         // error found while verifying the data, if any
 }
 
-// Claim is the input to [Ledger.Verdict]: a requested image and the release or share that is supposed to authorize it.
+// Claim is the input to [Ledger.Verdict]: a requested image, and the log entry in which an author supposedly published
+// or shared it.
 type Claim struct {
 	Proved   *Proved       // the release's log entry with its proof; nil if no release is known
 	Infohash string        // requested infohash, or ""

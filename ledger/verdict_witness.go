@@ -16,7 +16,8 @@ type WitnessRule interface {
 	IsRequired() bool
 }
 
-// Require sets the witness rule for all verdicts. Call it before the first Verdict.
+// Require sets the rule that decides whether enough witnesses have cosigned an author's log for its images to be
+// accepted. Call it before the first [Ledger.Verdict].
 func (l *Ledger) Require(rule WitnessRule) { l.witnesses = rule }
 
 func (t *evaluation) checkWitnessed() (bool, string) {

@@ -23,8 +23,8 @@ type Withdrawal struct {
 	Digest    digest.Digest `json:"digest,omitempty"`
 	Repo      string        `json:"repo,omitempty"`
 	Tag       string        `json:"tag,omitempty"`
-	LastValid uint64        `json:"last_valid,omitempty"` // releases up to this entry stay valid
-	Through   uint64        `json:"through"`              // releases of a tag after this entry are valid again
+	LastValid uint64        `json:"last_valid,omitempty"` // releases up to this index in Author's log stay valid
+	Through   uint64        `json:"through"`              // releases of Tag after this log index stay valid
 	Reason    string        `json:"reason,omitempty"`
 }
 

@@ -45,11 +45,11 @@ type decayingSum struct {
 
 // history holds the observed events and response times of one peer or author.
 type history struct {
-	at        int64 // the time the weights are decayed to, unix seconds
+	at        int64 // Unix time in seconds up to which exponential decay has been applied to the sums
 	sums      [numEvents]decayingSum
 	delays    decayingSum  // sum of response times in seconds
-	responses decayingSum  // number of responses in delays
-	hours     []hourBucket // hourly event counts of the last day, oldest first; explain the score
+	responses decayingSum  // number of timed responses; delays divided by this is the average latency
+	hours     []hourBucket // hourly event counts of the last day, oldest first; used to explain the score
 }
 
 // hourBucket counts the events in one hour, numbered from the Unix epoch.

@@ -39,7 +39,7 @@ import (
 // Kind distinguishes the two things that have a reputation: peers and authors.
 type Kind string
 
-// The kinds of subjects.
+// The two things that can have a reputation score.
 const (
 	Peer   Kind = "peer"
 	Author Kind = "author"
@@ -69,7 +69,7 @@ type Book struct {
 	mu       sync.Mutex
 	byKind   map[Kind]map[string]*history // histories by kind and ID; at most cfg.MaxSubjects per kind
 	dirty    map[Subject]struct{}         // peers and authors whose records must be saved or deleted
-	lastTime int64                        // latest clock reading in Unix seconds; keeps now monotonic
+	lastTime int64                        // latest clock reading in Unix seconds, used if the clock is set back
 }
 
 // New returns an empty table of reputation scores.
@@ -224,7 +224,8 @@ func (b *Book) getOrCreate(s Subject, now int64) *history {
 	return h
 }
 
-// touch marks s as changed and evicts subjects if its kind exceeds MaxSubjects.
+// touch marks the record of the peer or author s as needing to be saved. If the Book then tracks more than MaxSubjects
+// of that kind, it evicts some.
 func (b *Book) touch(s Subject) {
 	b.dirty[s] = struct{}{}
 	if len(b.byKind[s.Kind]) > b.cfg.MaxSubjects {

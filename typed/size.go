@@ -148,8 +148,8 @@ var (
 	maybeBitsRegexp = lazyregexp.New(`^([^A-Za-z]*?) ?(?:([MGT])b|([kKmMgGtT])bps)$`)
 )
 
-// Rate parses a [Limit] with an optional "/s", and returns bytes per second. Bits must be spelled out, as in
-// "100Mbit".
+// Rate parses a bandwidth such as "5 MB/s", and returns bytes per second. The size is read as by [Limit], and "/s" is
+// optional. Bits must be spelled out, as in "100Mbit".
 func Rate(s string) (int64, error) {
 	word := Word(s)
 	bare := perSecondRegexp().ReplaceAllString(word, "")

@@ -14,7 +14,7 @@ import (
 
 // idArgs are the arguments of a command that may be digests or ids.
 type idArgs struct {
-	values  []string // part of the command's arguments, so that a lookup can replace them
+	values  []string // the digests or ids; may alias the command's args, so that a lookup can replace them
 	purpose api.Purpose
 	// areImages is true if the arguments are images. An image given by name, rather than by digest or id, is taken to
 	// be in the default network.

@@ -17,7 +17,8 @@ const (
 	// maxPredicateFile limits the size, in bytes, of a file whose predicate goes into a log entry. It allows for white
 	// space and envelopes, which are stripped. The ledger enforces the exact limit.
 	maxPredicateFile = 256 << 10
-	// maxCheckedFile is the size, in bytes, up to which a file that is attested by digest is searched for statements.
+	// maxCheckedFile is how many bytes of a file "dockchain attest" searches for in-toto statements, if it logs only
+	// the file's digest.
 	maxCheckedFile = 128 << 20
 )
 

@@ -118,7 +118,8 @@ func (g *global) shouldAsk(a audience, way api.Way) bool {
 	return isTerminal(os.Stdout) && (readsStdin || isTerminal(os.Stdin))
 }
 
-// ask puts a question on the terminal. Unless the answer is yes, its error wraps declined.
+// ask asks a yes/no question on the terminal, and returns nil for yes. Otherwise it returns an error that wraps the
+// declined argument.
 func (a audience) ask(question string, declined error) error {
 	tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
 	if err != nil {

@@ -32,7 +32,8 @@ func askSignAgain(ctx context.Context, c *api.Client, req api.RecoverRequest) (*
 	return &chosen, err
 }
 
-// promptSignAgain asks about each entry, and returns the indexes of those to sign again.
+// promptSignAgain asks the user, for each log entry that a key recovery is about to invalidate, whether to sign it
+// again with the new keys. It returns the log indexes of the chosen entries.
 func promptSignAgain(in io.Reader, out io.Writer, entries []api.LogEntry) ([]uint64, error) {
 	fmt.Fprintln(out, "These protective entries become void. Sign yours again, but not a thief's.")
 	for _, e := range entries {
@@ -82,10 +83,10 @@ func (g *global) keyChangeAdvice(ctx context.Context, c *api.Client) []string {
 	return append(lines, backupReminder)
 }
 
-// noteProposalLimits prints warnings for a key change made with --propose, which is a single log entry with no
-// follow-up steps. Old copies of the data directory hold the new key, and the private-network member key is not
-// replaced. If voidFrom is not 0, it also lists entries such as revocations that become invalid and must be proposed
-// again.
+// noteProposalLimits warns that changing the author's keys with --propose appends only one log entry. Old copies of
+// the data directory therefore contain the new signing key, and the key that admits this node to a private network is
+// not replaced. If voidFrom is not 0, the change invalidates the log entries from that index on. The warning then
+// lists those that must be proposed again, such as revocations.
 func (g *global) noteProposalLimits(ctx context.Context, c *api.Client, voidFrom uint64) error {
 	g.ui.note("Earlier copies of this data directory have the key that takes over. " +
 		"If one is lost, rotate once more. A proposal does not replace a member key.")

@@ -23,8 +23,8 @@ var errNotCounted = errors.New("this signature would not count")
 // maxSignatureFile bounds a file of OpenPGP signatures in bytes.
 const maxSignatureFile = 1 << 20
 
-// runEndorseOpenPGP endorses an image with an OpenPGP signature. It gets the text to sign from the node, and releases
-// the node while gpg signs, because the user may take a while to find a smartcard.
+// runEndorseOpenPGP endorses an image with an OpenPGP signature. It gets the text to sign from the node. It does not
+// keep the data directory locked while gpg signs, because the user may take a while to find a smartcard.
 func runEndorseOpenPGP(cmd *cobra.Command, g *global, o endorseOptions) error {
 	ctx := cmd.Context()
 	var asked api.Said
@@ -82,8 +82,8 @@ func (o endorseOptions) signatures(ctx context.Context, stdin io.Reader, g *glob
 	return []*gpg.Signed{s}, err
 }
 
-// writeText writes the --openpgp-text file for signing on another machine. It adds no newline, which would invalidate
-// the signature.
+// writeText saves the text of an image endorsement to the --openpgp-text file, so that the user can sign it with gpg
+// on another machine. It adds no newline, because that would invalidate the signature.
 func (g *global) writeText(o endorseOptions, asked api.Said) error {
 	f, err := os.OpenFile(o.text, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err == nil {

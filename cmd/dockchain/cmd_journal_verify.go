@@ -80,8 +80,9 @@ func missingJournal(number, cosigned uint64) string {
 	return fmt.Sprintf("journal %d, of which witnesses had cosigned %s, is missing here", number, formatEntryCount(cosigned))
 }
 
-// recentlyLost reports whether a journal disappeared within lostJournalTTL. It also considers when witnesses last saw
-// the journal, because local records could be forged.
+// recentlyLost reports whether the loss of a journal (a signed log of container events) was noticed less than
+// lostJournalTTL ago. That local time could be forged, so it also returns true if a witness saw the journal that
+// recently.
 func recentlyLost(l api.JournalLost, now time.Time) bool {
 	return l.Noticed.IsZero() || now.Sub(l.Noticed) < lostJournalTTL || now.Sub(l.Last) < lostJournalTTL
 }

@@ -167,7 +167,7 @@ func loadFile(stdin io.Reader, name string, max int64) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(in, max+1))
 }
 
-// openFile opens a file, or standard input where it is named -.
+// openFile opens the named file for reading, or returns stdin if name is "-".
 func openFile(stdin io.Reader, name string) (io.ReadCloser, error) {
 	if name == "-" {
 		return io.NopCloser(stdin), nil

@@ -19,7 +19,7 @@ const memberFetchTimeout = 15 * time.Second
 type networkRemoveOptions struct {
 	name  string
 	fetch bool
-	ask   bool // prompt whether to fetch the member's images
+	ask   bool // prompt whether to first download the images of the network member being removed
 	proposeFlag
 }
 
@@ -107,7 +107,8 @@ func askFetchFirst() bool {
 	return promptYesNo(tty, "Fetch and pin them before the removal?")
 }
 
-// pinMemberImages pins as many images as it can, and returns an error unless that is all of them.
+// pinMemberImages downloads and pins the images of a member who is about to be removed from a private network. It
+// tries every image, and returns an error if any of them fails.
 func pinMemberImages(ctx context.Context, u *ui, c *api.Client, images []api.MissingImage) error {
 	var failed error
 	for _, img := range images {

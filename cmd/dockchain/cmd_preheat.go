@@ -61,7 +61,8 @@ func runPreheat(ctx context.Context, g *global, req api.PreheatRequest) error {
 	})
 }
 
-// preheatError returns an error if any member failed to fetch an image. It wraps errPartial if only some failed.
+// preheatError returns an error if any node failed to download an image that "dockchain preheat" asked it for. The
+// error wraps errPartial if only some downloads failed.
 func preheatError(all []api.Preheated) error {
 	failed := 0
 	for _, p := range all {

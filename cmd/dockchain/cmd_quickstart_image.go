@@ -21,8 +21,7 @@ import (
 
 const quickstartTag = "quickstart"
 
-// libraryDir is where the image keeps shared libraries, if the program needs
-// any.
+// libraryDir is the directory in the quickstart demo image that holds the dockchain binary's shared libraries, if any.
 const libraryDir = "/lib/dockchain"
 
 // buildLayout writes an OCI layout with one FROM scratch image that has program at /dockchain, and returns a

@@ -22,8 +22,8 @@ type global struct {
 	yes     bool   // --yes was given
 	homeErr error  // set if the data directory cannot be determined
 	homeSet bool   // true if the user chose the data directory explicitly
-	// service is the system service installed by the OS package. If useService is set, commands talk to the service,
-	// home is the service's data directory, and own holds the user's.
+	// service is the systemd service that the OS package installs. If useService is true, commands use that service's
+	// node. The home field then names the service's data directory, and own.home names the user's.
 	service    systemService
 	useService bool
 	own        struct {

@@ -297,8 +297,8 @@ func (o *runOptions) configure(g *global) error {
 	return o.proxy.export(os.Setenv)
 }
 
-// serveAndNotify runs n. Once the API responds, it reports readiness through readyFile, the ready pipe, systemd and
-// stdout.
+// serveAndNotify runs the node n. Once its API responds, serveAndNotify announces that in readyFile, to systemd and on
+// stdout. With --detach it also notifies the parent process, through the pipe passed as ready.
 func serveAndNotify(parent context.Context, g *global, n *node.Node, readyFile string, ready *os.File) error {
 	running, ended := context.WithCancel(parent)
 	tasks, ctx := errgroup.WithContext(running)

@@ -22,8 +22,8 @@ import (
 // process, which logs to node.log in the data directory and writes its addresses to a pipe when it is ready. If the
 // child exits first, the parent reads EOF.
 
-// readyPipeEnv is the environment variable that marks the detached child. readyFD is the child's descriptor for the
-// ready pipe, the first after stderr.
+// readyPipeEnv is the environment variable that marks the background process of "dockchain run --detach". readyFD is
+// the file descriptor, the first after stderr, on which that process tells its parent that the node has started.
 const (
 	readyPipeEnv = "DOCKCHAIN_READY_PIPE"
 	readyFD      = 3
@@ -116,8 +116,9 @@ func startDetached(ctx context.Context, g *global) (a api.Addresses, err error) 
 	return a, why
 }
 
-// startProcess re-executes the current command line without --detach. The child inherits only the log and the ready
-// pipe, so that it does not hold the caller's pipes or locks open.
+// startProcess runs the current command line again in a background process, without --detach. It returns a pipe on
+// which the child reports that the node has started. The child inherits only that pipe and log, so that it does not
+// hold the caller's pipes or locks open.
 func (g *global) startProcess(log *os.File) (ready *os.File, child *exec.Cmd, err error) {
 	program, err := os.Executable()
 	if err != nil {

@@ -196,7 +196,7 @@ func planSetup(s setup.Surroundings, client string, o *setupOptions) (p setup.Pl
 }
 
 // setupEnvironment collects the user id, directories and Docker endpoint that determine which configuration files a
-// client reads.
+// container runtime reads.
 func (g *global) setupEnvironment() setup.Surroundings {
 	get := func(name string) string {
 		value, _ := g.env(name)

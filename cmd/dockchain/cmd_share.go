@@ -145,8 +145,8 @@ func runShare(ctx context.Context, g *global, o shareOptions, names []string) er
 	})
 }
 
-// confirm explains what sharing makes public and asks the user to agree. It does so before the first share, and for
-// every image from an internal registry.
+// confirm explains what "dockchain share" makes public, and asks the user to agree. It explains this the first time
+// that the user shares an image, and whenever an image comes from an internal registry.
 func (o *shareOptions) confirm(ctx context.Context, g *global, c *api.Client, names []string) error {
 	a, err := g.announceAudience(ctx, c)
 	if err != nil || o.yes {

@@ -23,7 +23,7 @@ type configDecoder struct {
 	lines tomlfile.Lines
 	root  map[string]any // the parsed TOML file, with normalized keys and values
 	errs  []error
-	notes []string // messages about converted values
+	notes []string // notices for the user about values that were converted to another type
 }
 
 // decodeConfig parses the text of a configuration file. It reports all invalid keys and values together.
@@ -143,7 +143,8 @@ func flagLocation(name string) (table, key string, ok bool) {
 	return "", name, topLevelFlags()[name] || name == "default_network"
 }
 
-// The sets of keys that have a flag. They are cached because startup consults them for every flag.
+// The configuration file keys that also have a command-line flag, at the top level and in [storage]. They are cached
+// because startup consults them for every flag.
 var (
 	topLevelFlags = sync.OnceValue(func() map[string]bool { return settingKeys(fileConfig{}.settings()) })
 	storageFlags  = sync.OnceValue(func() map[string]bool { return settingKeys(storageConfig{}.settings()) })

@@ -52,8 +52,8 @@ func isOpenLink(arg string) bool {
 	return strings.HasPrefix(strings.ToLower(arg), "magnet:") && api.NetworkOfLink(arg) == ""
 }
 
-// noteDefaultNetwork warns, after a network is added, that commands and publish-on-push repositories still use another
-// network.
+// noteDefaultNetwork warns that the network that the user has just created or joined is not the default for commands.
+// It also lists the repositories for which docker push still publishes to the node's first network.
 func (g *global) noteDefaultNetwork(ctx context.Context, added api.Joined) {
 	first, err := newAudience(g.networks(ctx), "")
 	if err != nil || added.First || added.Existed {

@@ -7,8 +7,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// offlineTags is the value of --offline-tags. If true, tags of an unreachable registry may be resolved from statements
-// by trusted people.
+// offlineTags is the value of --offline-tags. If it is true and a registry is unreachable, the node may resolve a tag
+// to the digest that people whom the user trusts have reported for it.
 type offlineTags bool
 
 func (v *offlineTags) Type() string { return "string" }

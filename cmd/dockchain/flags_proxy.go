@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// errBadProxy does not quote the value, which may contain a password.
+// errBadProxy means that the --proxy URL is invalid. Its message omits the URL, which may contain a password.
 var errBadProxy = errors.New("--proxy: use http://[USER:PASSWORD@]HOST:PORT, or the same with https or socks5; " +
 	"percent-encode special characters in the password, such as %23 for #")
 

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// addRateFlags adds the flags of run that limit the traffic with peers.
+// addRateFlags registers the flags of "dockchain run" that limit the bandwidth used for peers.
 func addRateFlags(cmd *cobra.Command, c *node.Config) {
 	f, l := cmd.Flags(), &c.Bandwidth.Limits
 	f.Var(&byteRate{&l.Upload}, "upload-limit", "`rate`: maximum bytes per second sent to peers, such as 5MB (default no limit)")
@@ -74,7 +74,7 @@ func classNames() []string { return append(node.ClassNames(), node.GuestClass) }
 // classRates is a repeatable CLASS=UP[:DOWN] flag that sets the bandwidth limits of peer classes.
 type classRates struct {
 	limits    *node.Limits          // where "dockchain run" stores the parsed rates
-	guests    *int64                // where "dockchain run" stores the guest class's rate
+	guests    *int64                // receives the upload limit for guests, who pull without running a node
 	overrides map[string]node.Rates // receives the parsed rates if limits is nil
 }
 
@@ -101,7 +101,8 @@ func (v *classRates) Set(s string) error {
 	return nil
 }
 
-// Replace calls Set for each element. It is used for the environment and the configuration file.
+// Replace parses and stores each CLASS=UP[:DOWN] bandwidth limit in list. It is called with values from the
+// environment or the configuration file.
 func (v *classRates) Replace(list []string) error {
 	for _, s := range list {
 		if err := v.Set(strings.TrimSpace(s)); err != nil {

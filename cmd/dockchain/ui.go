@@ -37,7 +37,7 @@ type ui struct {
 	colour   string // value of --color
 	terminal bool   // true if stderr is a terminal
 	layers   bool   // --layers: show one progress bar per layer
-	forceTTY bool   // treat out as a terminal
+	forceTTY bool   // format the output for a terminal even if stdout is not one
 	now      func() time.Time
 
 	progressDelay time.Duration // delay before progress bars appear

@@ -15,7 +15,7 @@ const (
 	toneOK
 	toneWarn // needs the user's attention
 	toneError
-	toneBold // for names
+	toneBold // bold text, used to highlight names
 )
 
 // Values of --color.

@@ -132,8 +132,8 @@ func (b *progressBars) add(p api.Progress) *progressBar {
 	return it
 }
 
-// finished reports whether the item is complete. It avoids querying the mpb.Bar, which would race with the bar's last
-// render.
+// finished reports whether the transfer that this bar shows is complete. It avoids querying the mpb.Bar, which would
+// race with the bar's last render.
 func (it *progressBar) finished() bool {
 	it.mu.Lock()
 	defer it.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// The user's relationship to the author of a release. Upstream images have no author, and so no kind.
+// The user's relationship to an image's author. None applies to images from upstream registries, which have no author.
 const (
 	signerMe      = "me"
 	signerTrusted = "trusted"

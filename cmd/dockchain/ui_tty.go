@@ -118,7 +118,7 @@ func (u *ui) writeKeyValues(v view, width int) (lines []string) {
 // columnsRegexp matches a line's indentation and up to three leading columns, each followed by two or more spaces.
 var columnsRegexp = regexp.MustCompile(`^ *(?:\S+ {2,}){0,3}`)
 
-// fitLine breaks a long line, and indents the rest to its last column.
+// fitLine wraps line to width. If line consists of aligned columns, the continuation lines start below the last one.
 func fitLine(line string, width int) []string {
 	if displayWidth(line) <= width {
 		return []string{line}

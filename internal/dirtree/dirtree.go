@@ -20,7 +20,7 @@ func Walk(root string, fn fs.WalkDirFunc) error { return (&walker{fn: fn}).walk(
 
 type walker struct {
 	fn      fs.WalkDirFunc
-	visited []fs.FileInfo // directories, to which links may lead again
+	visited []fs.FileInfo // directories already walked, which are skipped if a symbolic link leads to them again
 }
 
 func (w *walker) walk(path string) error {

@@ -21,8 +21,8 @@ func TrySet(f interface{ Chmod(fs.FileMode) error }, mode fs.FileMode) error {
 	return err
 }
 
-// CanMakePrivate reports whether this process could close the file at path to other users. It cannot if the file
-// belongs to another user, or if the file system is read-only or has no modes.
+// CanMakePrivate reports whether this process could use chmod to deny other users access to the file at path. It
+// cannot if the file belongs to another user, or if the file system is read-only or stores no permissions.
 func CanMakePrivate(path string) bool {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {

@@ -118,7 +118,8 @@ func unwrap(value []byte, depth int) (*Statement, error) {
 	return nil, errors.New("the envelope or bundle holds no in-toto statement")
 }
 
-// decodeBase64 decodes either alphabet, as DSSE requires. It returns nil for invalid input.
+// decodeBase64 decodes standard or URL-safe base64, because DSSE envelopes may use either. It returns nil for invalid
+// input.
 func decodeBase64(text string) []byte {
 	for _, encoding := range []*base64.Encoding{base64.RawStdEncoding, base64.RawURLEncoding} {
 		if b, err := encoding.DecodeString(strings.TrimRight(text, "=\r\n")); err == nil {

@@ -34,7 +34,7 @@ type Tree struct {
 	root *file
 	size int64 // size of the layer's tar archive in bytes
 
-	files, paths, xattrs, xattrBytes int // running totals, for the limits
+	files, paths, xattrs, xattrBytes int // totals of files, path bytes, xattrs and xattr bytes, to enforce limits
 }
 
 type file struct {

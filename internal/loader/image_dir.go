@@ -24,11 +24,11 @@ const (
 	maxConfigFiles = 64
 )
 
-// imageDir returns the directory in which an Engine's images take up space. host is the root file system.
+// imageDir returns the directory in which a Docker Engine's images take up space. host is the root file system.
 //
 // Docker does not report containerd's directory, and only root may ask containerd. So imageDir reads the flags and
-// configuration of the containerd that has Docker's socket. If there is none, it returns Docker's data directory, which
-// is also what a containerd that Docker has started uses.
+// configuration of the containerd whose socket Docker connects to. If it finds none, it returns Docker's data
+// directory. A containerd that Docker itself has started stores its images there too.
 func imageDir(host fs.FS, m engine.Machine) string {
 	if m.Containerd == "" {
 		return m.Root

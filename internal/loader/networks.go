@@ -12,12 +12,14 @@ import (
 )
 
 const (
-	// listInterval is how often the node is asked for its networks. It is shorter than the time for which a new pin
-	// waits for a loader.
+	// listInterval is how often the loader asks the node which networks it has joined. It is shorter than the time
+	// that "dockchain pin --load" waits for a loader to connect.
 	listInterval = time.Second
-	// brokenListInterval applies while a network cannot be opened, because each request makes the node try again.
+	// brokenListInterval is how often the loader lists the node's networks while the node cannot open one of them. It
+	// is long because each request makes the node try to open that network again.
 	brokenListInterval = time.Minute
-	// maxNetworks limits the goroutines that an untrusted node can cause. A real node has fewer networks.
+	// maxNetworks limits how many of a node's additional networks the loader serves. Each takes a goroutine, and a
+	// compromised node could list any number. A real node has fewer.
 	maxNetworks = 64
 )
 
@@ -31,8 +33,9 @@ func RunAll(ctx context.Context, node *api.Client, cfg Config, log *slog.Logger)
 	})
 }
 
-// eachSecondary calls run in a goroutine for each secondary network, and cancels it when list no longer has that
-// network. It returns when ctx is done and all calls have ended.
+// eachSecondary polls list for the networks that the node has joined, and calls run in a goroutine for each except the
+// node's first. It cancels a call when its network is no longer listed. It returns when ctx is done and all calls have
+// ended.
 func eachSecondary(
 	ctx context.Context, list func(context.Context) ([]api.Network, error), run func(context.Context, string),
 ) {

@@ -21,7 +21,8 @@ import (
 const (
 	// maxCacheBytes limits the in-memory cache of verified pieces. The kernel reads each piece in many small requests.
 	maxCacheBytes = 48 << 20
-	// shortReadTimeout replaces the read timeout after a read has timed out, until the node responds again.
+	// shortReadTimeout is how long a read of a mounted layer waits for the node once an earlier read has timed out.
+	// The normal timeout applies again when the node responds.
 	shortReadTimeout = 2 * time.Second
 	// maxFirstReads limits the queue that records the first read of each torrent piece. The queue is emptied with each
 	// report to the node.

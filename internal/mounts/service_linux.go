@@ -28,7 +28,7 @@ type service struct {
 	log            *slog.Logger
 	reads          *readState
 	layers         map[string]*layer // layers that are mounted or about to be, by layer ID
-	released       map[string]uint64 // Mount.Offered by ID, for removed layers that the node still lists
+	released       map[string]uint64 // removed layers by ID; each stays unmounted until its Mount.Offered changes
 	version        uint64            // version of the last api.MountsPlan applied
 	lastUsageCheck time.Time         // when prune last checked which layers podman uses
 }
@@ -76,8 +76,8 @@ func lock(dir string) (unlock func() error, err error) {
 	return f.Close, nil
 }
 
-// sync reports the state of the mounts to the node and long-polls for a new plan. It returns false if the request
-// fails, or as soon as there is something new to report.
+// sync reports the state of the mounts to the node, and waits for the node's next list of layers to mount. It returns
+// false if the request fails, or as soon as there is something new to report.
 func (s *service) sync(ctx context.Context) (plan api.MountsPlan, ok bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

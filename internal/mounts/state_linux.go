@@ -22,7 +22,7 @@ type layer struct {
 	api.Mount
 	File    string    `json:"file"`
 	Partial string    `json:"partial"`
-	Owner   uint32    `json:"owner"`          // uid that must own File and Partial
+	Owner   uint32    `json:"owner"`          // uid of the node's user, who must own the layer's data files
 	Loop    int       `json:"loop,omitempty"` // number of the tar's loop device, while mounted
 	Boot    string    `json:"boot,omitempty"` // boot ID for which Loop is valid
 	Plain   bool      `json:"plain"`          // the loop device reads File directly, not through FUSE

@@ -9,7 +9,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// MaxFileSize is the maximum size of a proof file, in bytes.
+// MaxFileSize is the maximum size in bytes of the file by which an author proves ownership of a domain or GitHub
+// account.
 const MaxFileSize = 16 << 10
 
 // ErrWebPage means that the server returned HTML instead of the proof file, as servers with a catch-all page do.

@@ -23,7 +23,7 @@ import (
 // ErrBadName means that a name is not of a form that can be claimed.
 var ErrBadName = errors.New("not a name that can be claimed")
 
-// Kinds of names.
+// Kinds of names that an author can prove ownership of: a DNS domain, a GitHub account or a registry namespace.
 const (
 	Domain    = "domain"
 	GitHub    = "github"

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 )
 
-// ModulePath returns the absolute path of a file in the repository, given its path from the top. It panics if the
-// working directory is outside the repository.
+// ModulePath returns the absolute path of a file, given its path relative to the root of this Go module. It panics if
+// the working directory is outside the module.
 func ModulePath(elem ...string) string {
 	dir, err := os.Getwd()
 	if err != nil {

@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// HeaderSize is the size of a Bitcoin block header in bytes. Blocks is the number of headers in a stamp.
+	// HeaderSize is the size of a Bitcoin block header in bytes. Blocks is the number of consecutive block headers
+	// that a Bitcoin timestamp must contain.
 	HeaderSize, Blocks = 80, 6
 	// MinDifficulty is the default minimum proof-of-work difficulty of a Bitcoin block header in a timestamp.
 	// Bitcoin's real difficulty has exceeded 1.2e14 since 2025, and this is a quarter of that. A timestamp needs six

@@ -179,7 +179,7 @@ func proveOther(ours *ledger.Proved, author ledger.AuthorID, first uint64, leave
 type splicedHashes struct {
 	log    Log
 	author ledger.AuthorID
-	first  int64 // storage index of hashes[0]
+	first  int64 // position of hashes[0] among the log's Merkle hashes, as tlog.StoredHashIndex numbers them
 	hashes []tlog.Hash
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Common proves the length of two histories' common prefix: both have Root at Size entries, and the next entry
-// differs. In each pair, [0] is for Proof.Proved and [1] for the other history.
+// Common proves where two conflicting versions of a log diverge: their first Size entries have the Merkle root Root,
+// and the next entry differs. In each array, [0] is for the version in Proof.Proved and [1] for the other.
 type Common struct {
 	Size   uint64
 	Root   tlog.Hash

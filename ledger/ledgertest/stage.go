@@ -28,7 +28,8 @@ func (h *history) mustStage(t *testing.T, s ledger.Store, from, to int, target s
 	}
 }
 
-// assertStaged checks that exactly size entries are staged for target, and that they are readable.
+// assertStaged checks that s holds exactly the first size entries of h, counting those that an unfinished sync has
+// stored but not committed. It also checks that the recorded Stage.Target equals target.
 func (h *history) assertStaged(t *testing.T, s ledger.Store, size int, target string) {
 	t.Helper()
 	st, err := s.Staged(h.author)

@@ -25,10 +25,10 @@ var _ ledger.WitnessRule = Rule{}
 // Sighting is the result of evaluating a checkpoint's witness cosignatures against a Rule.
 type Sighting struct {
 	Checkpoint ledger.Checkpoint
-	Signed     []byte     // the checkpoint with its merged signatures
+	Signed     []byte     // the encoded checkpoint, with the signatures from all copies of it that were given
 	Seen       []Cosigned // witnesses in the policy that cosigned
 	Of         int        // number of witnesses that count toward the quorum
-	Asked      int        // number of quorum witnesses that cosigned
+	Asked      int        // number of witnesses that cosigned and count toward the quorum
 	Unknown    int        // number of cosignatures by unknown keys
 	Quorum     bool       // whether the quorum is met
 	Time       time.Time  // median cosignature time (see Result.Time), or zero

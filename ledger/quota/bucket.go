@@ -45,7 +45,7 @@ const (
 type subject struct {
 	id        string
 	full      [numBuckets]int64 // time at which each bucket is full again
-	heapIndex int               // position in bucketTable.fullest
+	heapIndex int               // position in the eviction heap, bucketTable.fullest
 }
 
 // fullAt returns the time at which all of s's buckets are full.

@@ -51,7 +51,8 @@ type Config struct {
 	WorkBits int
 	// Base is the storage quota of an author with exactly the minimum proof of work. Default 2,000 entries, 4 MiB.
 	Base Room
-	// PerVouch is the extra storage quota that each vouch by a trusted author grants. Default 20,000 entries, 32 MiB.
+	// PerVouch is the extra log storage that an author gets for each trusted author who vouches for them. Default
+	// 20,000 entries, 32 MiB.
 	PerVouch Room
 	// MaxVouches is the maximum number of vouches that add to an author's quota. Default 16.
 	MaxVouches int

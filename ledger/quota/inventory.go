@@ -21,7 +21,7 @@ type Log struct {
 // Regard holds the local information about an author that affects whether the author's log is evicted.
 type Regard struct {
 	Kept    bool // never evict, because the user named the author
-	Asked   bool // a local request is waiting for the log
+	Asked   bool // a request by this node's own user is waiting for the author's log
 	Vouches int  // number of trusted authors who vouch for this author
 }
 

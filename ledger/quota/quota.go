@@ -16,10 +16,10 @@ type Cost struct {
 type Author struct {
 	ID       string
 	WorkBits int  // bits of verified proof of work in the author's first log entry
-	Vouches  int  // number of trusted authors with an active vouch
+	Vouches  int  // number of trusted authors who currently vouch for this author
 	Held     Room // current storage use; zero for a new log
 	Exempt   bool // no limits apply: this node's own author, or a followed one
-	InUse    bool // its images are in use; gets [Config.Max] so that its revocations still fit
+	InUse    bool // the author's images are in use here; grants the quota [Config.Max], so revocations still fit
 }
 
 // Rule names the limit that caused a refusal. Its values are usable as metric labels.

@@ -8,9 +8,9 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Index is an in-memory index of a node's log heads, used by both sides of a reconciliation. It yields the count and
-// hash sum of any range at the cost of one lookup. It is safe for concurrent use. A node fills it from its store at
-// startup.
+// Index holds in memory the head (size and Merkle root) of each author log that a node stores, for comparison with a
+// peer's. One lookup yields the count and hash sum of the heads in any range of author IDs. It is safe for concurrent
+// use. A node fills it from its store at startup.
 type Index struct {
 	mu   sync.RWMutex
 	root node

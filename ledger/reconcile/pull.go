@@ -102,8 +102,8 @@ func DecodePull(b []byte) (Pull, error) {
 	return p, nil
 }
 
-// EncodeParts encodes the response to a Pull, as described in the package comment. There must be no more parts than
-// wants.
+// EncodeParts encodes the response to a [Pull], a request for log entries, as described in the package comment. parts
+// must have at most one element per requested log.
 func EncodeParts(parts []Part) ([]byte, error) {
 	if len(parts) == 0 || len(parts) > MaxWants {
 		return nil, fmt.Errorf("%w: %d parts", ErrBadParts, len(parts))

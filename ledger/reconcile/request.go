@@ -26,7 +26,7 @@ const (
 	tagList
 )
 
-// width returns log2 of the number of fingerprints in a group of kind k.
+// width returns log2 of the number of subranges (1, 4 or 16) into which k divides a range of author IDs.
 func (k kind) width() uint8 { return 2 * uint8(k) }
 
 // group is one element of a reconciliation request: a range of author IDs, and hashes of the sender's log heads in
@@ -56,7 +56,7 @@ func (r *request) encode() []byte {
 	return e.frame
 }
 
-// encoder writes a request, group by group in ascending order.
+// encoder builds a reconciliation request, one range of author IDs at a time. Ranges must be added in ascending order.
 type encoder struct {
 	frame []byte
 	depth uint8 // prefix length in bits of the last ID range written; initially 0

@@ -22,7 +22,7 @@ type result struct {
 	outcome outcome
 	mask    uint16 // bit i is set if the two nodes' hashes of subrange i differ
 	heads   []item // log heads sent to the peer; set only if the outcome is "listed"
-	count   uint64 // for tooMany: number of items in the range, at least 1
+	count   uint64 // if outcome is tooMany, the number of log heads in the author ID range; at least 1
 }
 
 const (

@@ -24,7 +24,8 @@ const (
 	// maxTags is the number of per-head hashes (tags) that fit into one reconciliation request, along with the header
 	// of their ID range.
 	maxTags = 13_000
-	// maxPendingRanges limits a session's unresolved ranges, which take 16 bytes each.
+	// maxPendingRanges limits the author ID ranges that a session still has to compare with the peer. Each takes 16
+	// bytes.
 	maxPendingRanges = 1 << 18
 )
 
@@ -40,7 +41,7 @@ type Session struct {
 	index     *Index
 	salt      salt
 	rounds    int
-	sparse    bool // over half of the last round's ranges matched, so split in 4, not 16
+	sparse    bool // most ID ranges matched the peer's last round, so split ranges into 4 parts instead of 16
 	pending   []pendingRange
 	requested []group // what the last request sent; requested[i] summarizes pending[i]
 	err       error
@@ -184,7 +185,8 @@ func (s *Session) applyResponse(answer []byte) ([]Head, error) {
 	return theirs, nil
 }
 
-// fits reports whether r is a valid mismatch mask for the fingerprints in g.
+// fits reports whether the peer's reply r is a bit mask of the right size for g: one bit for each hash of an author ID
+// subrange that g sent.
 func (r *result) fits(g *group) bool {
 	switch g.kind {
 	case oneFingerprint, fourFingerprints:

@@ -17,13 +17,14 @@ import (
 
 const journalPart = "/journal/"
 
-// JournalOrigin returns the checkpoint origin of the journal with the given number. log is the origin of its author's
-// log.
+// JournalOrigin returns the name (checkpoint origin) of one of an author's numbered journals, which are additional,
+// private logs. log is the origin of the author's main log.
 func JournalOrigin(log string, number uint64) string {
 	return log + journalPart + strconv.FormatUint(number, 10)
 }
 
-// ParseJournal extracts the author and number from a journal's origin. ok is false for any other origin.
+// ParseJournal extracts the author and the journal number from the checkpoint origin of a journal, an author's
+// additional, private log. ok is false for any other origin.
 func ParseJournal(origin string) (author ledger.AuthorID, number uint64, ok bool) {
 	_, rest, _ := strings.Cut(origin, "/l/")
 	name, digits, _ := strings.Cut(rest, journalPart)
@@ -38,7 +39,8 @@ func ParseJournal(origin string) (author ledger.AuthorID, number uint64, ok bool
 	return author, number, true
 }
 
-// VerifyJournal parses a journal's checkpoint and verifies it with the author's newest keys, as proven by known.
+// VerifyJournal parses and verifies the signed checkpoint of a journal, an author's additional, private log. It uses
+// the newest keys in known, a proof from the author's main log.
 func VerifyJournal(known *ledger.Proved, signed []byte) (ledger.Checkpoint, error) {
 	log, keys, err := newestKeys(known)
 	if err != nil {

@@ -37,7 +37,7 @@ const (
 	maxClockSkew = time.Hour
 )
 
-// KnownJournal describes a journal that a witness has cosigned.
+// KnownJournal describes a journal (an author's additional, private log) that a witness has cosigned.
 type KnownJournal struct {
 	Number uint64
 	Size   uint64    // number of cosigned entries

@@ -87,8 +87,8 @@ func (w *Witness) AddCheckpoint(ctx context.Context, r Request) (note.Sig, error
 	return note.Sig{}, errTooManyRaces
 }
 
-// record makes the checkpoint the latest one of its log, durably, and returns
-// the time to sign with.
+// record checks that c is consistent with the checkpoint last cosigned for its log, and durably stores it in that
+// one's place. It returns the Unix time to put into the cosignature.
 func (w *Witness) record(ctx context.Context, r Request, c ledger.Checkpoint) (int64, error) {
 	old, err := w.cfg.Store.Record(ctx, c.Origin)
 	if err != nil {

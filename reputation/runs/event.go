@@ -33,11 +33,11 @@ const MaxText = 512
 // Kind is the type of object that an event concerns.
 type Kind string
 
-// The kinds of events that are kept.
+// Values of Kind, which say what a recorded Docker event is about.
 const (
 	Container Kind = "container"
 	Image     Kind = "image"
-	Watch     Kind = "watch" // events of the watcher itself, such as gaps
+	Watch     Kind = "watch" // about the recording of Docker events itself, such as a period that was missed
 )
 
 // Values of Event.Action.
@@ -94,7 +94,7 @@ const (
 	Failed      Class = "failed"
 	Crash       Class = "crash"
 	OutOfMemory Class = "out of memory"
-	Abnormal    Class = "abnormal" // killed by the host or by itself, which look the same
+	Abnormal    Class = "abnormal" // the host killed the container, or it killed itself; the two look the same
 	NotStarted  Class = "start failure"
 	Unknown     Class = "unknown" // the exit status is not known
 )

@@ -70,7 +70,8 @@ type weightedVoter[P any] struct {
 	weight float64
 }
 
-// vouchedFor splits one voucher's weight among the distinct people in vouched who are not already trusted.
+// vouchedFor returns the voting weight that one trusted person passes on to each of the people they recommend, listed
+// in vouched. The weight is split equally, up to a cap. Duplicates and people in trusted are skipped.
 func vouchedFor[P cmp.Ordered](vouched, trusted []P) []weightedVoter[P] {
 	vouched = slices.Compact(slices.Sorted(slices.Values(vouched)))
 	vouched = slices.DeleteFunc(vouched, func(p P) bool { return slices.Contains(trusted, p) })

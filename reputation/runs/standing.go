@@ -2,7 +2,7 @@ package runs
 
 import "fmt"
 
-// Standing is the reputation of an image or author among the people you trust, directly or through a vouch.
+// Standing is the reputation of an image or author among the people you trust and the people they vouch for.
 type Standing struct {
 	Score  int `json:"score"`  // reputation score, from 0 (worst) to 100 (best)
 	People int `json:"people"` // number of people behind the score

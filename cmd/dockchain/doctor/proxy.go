@@ -19,7 +19,8 @@ func ProxyFix(proxy string) string {
 	return fmt.Sprintf("add proxy = %q to the node's config.toml, with USER:PASSWORD@ if needed, and restart it", proxy)
 }
 
-// checkProxy reports whether the running node's proxy accepts connections, and warns if only the shell has a proxy.
+// checkProxy checks that the running node's HTTP proxy accepts connections. It warns if the user's shell sets
+// HTTPS_PROXY but the node uses no proxy.
 func checkProxy(ctx context.Context, p *Patient) []Line {
 	if !p.Running {
 		return nil

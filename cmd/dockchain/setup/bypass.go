@@ -17,7 +17,7 @@ type Bypass struct {
 	Broken bool
 }
 
-// clientPrograms are the programs that read each client's configuration.
+// clientPrograms maps each container runtime to the executables that read its configuration.
 var clientPrograms = map[string][]string{
 	"docker":     {"docker", "dockerd"},
 	"containerd": {"containerd", "nerdctl", "k3s", "rke2", "k0s", "microk8s"},

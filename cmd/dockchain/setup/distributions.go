@@ -11,7 +11,8 @@ type distribution struct {
 	name string
 	// markerDirs detect the distribution: it is installed if any of them exists.
 	markerDirs []string
-	// Either file, the path of registries.yaml, or certs, the hosts.toml directory, is set.
+	// file is the path of the distribution's registries.yaml, and certs is its directory of hosts.toml files. At most
+	// one of the two is set.
 	file, certs string
 	// findCertsDir, if set, locates a hosts.toml directory that varies between installations.
 	findCertsDir func(p *Plan, o Options, old record) (string, error)

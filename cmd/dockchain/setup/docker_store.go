@@ -70,8 +70,8 @@ func versionAtLeast(version string, major, minor int) bool {
 	return a > major || a == major && b >= minor
 }
 
-// graphDrivers are the storage drivers of Docker's classic image store. Existing images keep Docker on that store,
-// except with vfs.
+// graphDrivers are the storage drivers of Docker's classic image store. If Docker has images stored with any of them
+// except vfs, it does not switch to the containerd image store.
 var graphDrivers = []string{"overlay2", "fuse-overlayfs", "btrfs", "zfs", "overlay", "aufs", "devicemapper", "vfs"}
 
 // willReadHosts predicts whether a stopped Docker will start with the containerd image store, and so read hosts.toml.

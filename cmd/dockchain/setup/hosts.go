@@ -20,7 +20,7 @@ const hostsTOML = "hosts.toml"
 // HOST or _default subdirectory that it finds, so a new hosts.toml must repeat the settings that it shadows.
 type hostDirs struct {
 	read  []string // directories that containerd searches, in order
-	extra []string // directories that other clients search too, as nerdctl does Docker's
+	extra []string // further directories that other tools search; nerdctl, for example, also searches Docker's
 	// skipDefault disables the fallback to the _default directory. It is set when configuring the node's own registry
 	// address, because the mirrors listed in _default do not have the node's images.
 	skipDefault bool

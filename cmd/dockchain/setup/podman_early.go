@@ -12,7 +12,8 @@ import (
 	"strings"
 )
 
-// The lazy-pull setup for podman has its own undo record, so that it is independent of the mirror setup.
+// Names and paths for setting up podman's lazy pulls, which start containers before the download ends. That setup has
+// its own undo record, so that it can be reverted independently of the registry mirror setup.
 const (
 	// EarlyClient is the client name to pass to Undo to revert the lazy-pull setup.
 	EarlyClient = "podman-early"

@@ -83,8 +83,8 @@ func decodeRecord(b []byte, root string) (record, error) {
 	return r, nil
 }
 
-// absolutePath makes a path from an undo record absolute, or returns "". Earlier releases stored relative paths if
-// --root was relative; all of those are below the root's etc.
+// absolutePath makes a path from an undo record absolute, or returns "" if it cannot. Earlier dockchain versions
+// recorded relative paths if --root was relative. All such paths lead into the etc directory under root.
 func absolutePath(path, root string) string {
 	if filepath.IsAbs(path) {
 		return filepath.Clean(path)
@@ -135,8 +135,8 @@ func (r record) original(path string) ([]byte, error) {
 	return text, nil
 }
 
-// reverted returns current without the recorded changes. If the file is unmodified since the setup, that is the backup
-// copy.
+// reverted takes current, the content of the file at path, and returns it without the changes that setup made. If
+// nobody has edited the file since, it returns the backup that setup saved.
 func (r record) reverted(path string, current []byte) ([]byte, error) {
 	w, ok := r.find(path)
 	if !ok || current == nil {

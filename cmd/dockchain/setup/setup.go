@@ -95,7 +95,7 @@ type Plan struct {
 	Notes    []string `json:"notes,omitempty"` // caveats and manual steps
 	Next     string   `json:"next"`            // how to make the client reload its configuration
 	dir      string   // directory of the undo record
-	old      record   // record of the previous setup
+	old      record   // data for undoing the previous run of "dockchain setup"
 	lookPath func(string) (string, error)
 }
 

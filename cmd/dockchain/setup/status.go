@@ -10,9 +10,9 @@ import (
 // Standing describes how a container runtime is currently configured to pull through a node.
 type Standing struct {
 	Client string
-	Node   string // host:port that the client asks first
+	Node   string // host:port of the node that the container runtime tries first
 	Plain  bool   // the node is remote but uses plain HTTP
-	User   bool   // per-user rather than system-wide
+	User   bool   // true if the runtime is configured for one user, not system-wide
 	Strict bool   // the node is the client's only source
 	// Leak explains how a --strict setup can be bypassed. If it is set, Strict is false.
 	Leak string

@@ -18,7 +18,7 @@ type tomlOutline struct {
 // tomlEntry is a heading, or a key with its value.
 type tomlEntry struct {
 	path []string // components of the full key, from the root of the document
-	keys []span   // positions of the last len(keys) elements of path
+	keys []span   // byte range of each part of the key as written; these parts are the end of path
 	tomlValue
 }
 

@@ -17,13 +17,13 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// watchState indicates whether a Watcher is making the plan, and if so whether the node is up.
+// watchState says whether "dockchain setup --watch" is monitoring the node, and if so whether the node responds.
 type watchState int
 
 const (
 	notWatched watchState = iota
 	nodeUp
-	nodeDown // hosts.toml entries are removed; settings that need a restart stay
+	nodeDown // the node does not respond, so it is removed from hosts.toml; settings that need a restart stay
 )
 
 // Watcher keeps the node configured as containerd's mirror only while the node responds. containerd skips a mirror
@@ -40,7 +40,7 @@ type Watcher struct {
 	// while the node is down.
 	Patience, Prompt time.Duration
 
-	reported map[string]bool // plan notes that were already logged
+	reported map[string]bool // messages from Plan.Notes that were already logged, to log each only once
 }
 
 // resyncInterval is how often a Watcher reapplies its changes, in case they were overwritten, as by k3s on startup.

@@ -95,7 +95,8 @@ func testFlags(t *testing.T, test string) []string {
 	return flags
 }
 
-// testEnviron returns the environment in which the go command uses the same build cache as outside.
+// testEnviron returns the environment variables for a test inside a sandbox. env holds the host's Go settings, so that
+// the go command in the sandbox uses the host's build cache.
 func testEnviron(env map[string]string) []string {
 	environ := []string{
 		"PATH=" + systemPath + ":" + filepath.Join(env["GOROOT"], "bin"),

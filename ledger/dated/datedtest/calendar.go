@@ -25,10 +25,10 @@ const Difficulty = 1e-7
 // prefixes.
 type Calendar struct {
 	mu      sync.Mutex
-	waiting [][]byte          // commitments not yet mined
-	dated   map[string][]byte // timestamps of mined commitments
+	waiting [][]byte          // hashes that wait to be included in the next block
+	dated   map[string][]byte // OpenTimestamps proof of each hash that is in a block
 	blocks  [][]byte          // block headers
-	in      [][][]byte        // commitments in each block
+	in      [][][]byte        // the hashes included in each block, by block height
 }
 
 func operation(op byte, value []byte) []byte {

@@ -58,7 +58,7 @@ func (h *Host) bootstrap(ctx context.Context) error {
 	}
 }
 
-// permitBootstrap lets the configured bootstrap peers pass the dial gate.
+// permitBootstrap exempts the configured bootstrap peers from the restrictions on dialling private addresses.
 func (h *Host) permitBootstrap() {
 	for _, s := range h.cfg.Bootstrap {
 		if info, err := ParseAddr(s); err == nil {

@@ -187,8 +187,8 @@ func (h *Host) runCopyQuery(ctx context.Context, q *copyQuery) {
 	}
 }
 
-// reconnect redials a peer that was also connected to a copy of this node. The peer accepts gossip from only one
-// connection per peer ID, which may have been the copy's.
+// reconnect redials a peer that was also connected to another node running with this node's key. The peer accepts
+// gossip from only one connection per peer ID, which may have been that other node's.
 func (h *Host) reconnect(ctx context.Context, id peer.ID) {
 	conns := h.base.Network().ConnsToPeer(id)
 	if !slices.ContainsFunc(conns, func(c network.Conn) bool { return c.Stat().Direction == network.DirOutbound }) {

@@ -21,7 +21,8 @@ const (
 	challengeSize  = 32
 	// maxSignature is the maximum signature size in bytes for any key type.
 	maxSignature = 512
-	// instanceDomain is the domain separation prefix of instance signatures.
+	// instanceDomain is the domain separation prefix of the signatures and HMACs by which nodes that run with the same
+	// key detect each other.
 	instanceDomain = "dockchain-instance:"
 )
 

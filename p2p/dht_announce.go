@@ -223,7 +223,8 @@ func (h *Host) announceOnce(ctx context.Context, a *announcement) error {
 	return h.recordAnnounce(a, h.put(ctx, a), table)
 }
 
-// recordAnnounce records the result of an announcement and returns the error for the caller.
+// recordAnnounce records err as the result of publishing a in the DHT, and schedules the next attempt. table is the
+// size of the routing table. It returns err with context, converted to ErrStale or ErrNoPeers where they apply.
 func (h *Host) recordAnnounce(a *announcement, err error, table int) error {
 	switch {
 	case err != nil && err.Error() == staleValue:

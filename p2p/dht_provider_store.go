@@ -28,7 +28,7 @@ type providerStore struct {
 
 	mu      sync.Mutex
 	records []providerRecord   // index 0 is unused and means "no record"
-	free    int32              // head of the free list, linked by next
+	free    int32              // index of the first unused record, which links to the next
 	count   int                // records in use
 	first   map[[32]byte]int32 // index of each key's first record
 	byPeer  map[string]*provider

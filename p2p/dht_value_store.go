@@ -27,7 +27,7 @@ type boundedStore struct {
 
 	mu      sync.Mutex
 	bytes   int
-	depth   int                                 // depth of the deepest parent key so far
+	depth   int                                 // most path elements in the parent of any key stored so far
 	dirs    map[string]map[string]*list.Element // the stored records, by parent key and then by last key element
 	byAge   *list.List                          // *storedRecord elements, oldest first
 	byOwner map[string]*list.List               // each owner's *storedRecord elements, oldest first

@@ -50,7 +50,8 @@ func newDialGate(net topology) *dialGate {
 	return &dialGate{net: net, permits: cache.New[permit, time.Time](maxPermits)}
 }
 
-// permit allows dials to the addresses of info for at least d, wherever they lead.
+// permit allows dials to the addresses of info for at least d, even if they seem to be in someone else's private
+// network.
 func (g *dialGate) permit(info peer.AddrInfo, d time.Duration) {
 	until := time.Now().Add(d)
 	for _, a := range info.Addrs {

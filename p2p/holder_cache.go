@@ -11,7 +11,7 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// Limits of holderCache.
+// Limits of the cache of providers that DHT lookups found.
 const (
 	maxHolderKeys    = 4096
 	maxHoldersPerKey = 8

@@ -33,7 +33,7 @@ type joinState struct {
 	addrs []ma.Multiaddr
 
 	mu    sync.Mutex
-	named map[peer.ID]bool // bootstrap peers, configured by ID or found at addrs
+	named map[peer.ID]bool // bootstrap peers, configured by ID or found at a bootstrap address
 }
 
 // newJoinState returns the joinState for the given bootstrap multiaddrs, which must already be validated.

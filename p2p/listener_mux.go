@@ -18,10 +18,10 @@ const (
 // with the length of "/multistream/1.0.0\n".
 type listenerMux struct {
 	net.Listener
-	onPlain func(net.Conn) // receives plainTransport connections, with a deadline set
+	onPlain func(net.Conn) // receives unencrypted data connections, with a deadline set
 
 	accepted chan acceptResult
-	slots    chan struct{} // semaphore for connections being sniffed
+	slots    chan struct{} // semaphore for connections whose protocol is not yet identified
 	once     sync.Once
 	closed   chan struct{}
 }

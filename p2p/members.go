@@ -48,7 +48,8 @@ type memberProof struct {
 	at          time.Time
 }
 
-// newAuthenticator returns nil if the network is not private.
+// newAuthenticator returns an authenticator that checks peers' membership against m. It returns nil if m is nil, which
+// means that the network is not private.
 func newAuthenticator(m Members) *authenticator {
 	if m == nil {
 		return nil

@@ -43,7 +43,7 @@ var errNoProof = errors.New("the peer sent no valid proof of membership")
 
 // A handshakeParty is one end of a connection.
 type handshakeParty struct {
-	signed []byte // the message that this party signs
+	signed []byte // the message that this end signs to prove that it holds a member key
 	aead   cipher.AEAD
 }
 

@@ -125,7 +125,8 @@ func (o *addrObserver) await() ma.Multiaddr {
 	return o.addr
 }
 
-// addrObservers returns up to maxObservers connected relays that have public QUIC addresses.
+// addrObservers returns the peers to ask at which public address they see this node: up to maxObservers connected
+// relays that have public QUIC addresses.
 func (h *Host) addrObservers() []peer.AddrInfo {
 	var out []peer.AddrInfo
 	for _, info := range h.relayCandidates() {

@@ -104,7 +104,8 @@ func (l *cooldownSet) add(id peer.ID) {
 	l.until[id] = now.Add(plainCooldown)
 }
 
-// isEligible reports whether plain streams are enabled and c is a direct TCP connection on loopback or the LAN.
+// isEligible reports whether streams on c may switch to unencrypted TCP. That must be enabled, and c must be a direct
+// TCP connection on loopback or the LAN.
 func (p *plainTransport) isEligible(c network.Conn) bool {
 	if p.off || c == nil || c.Stat().Limited || transportOf(c.RemoteMultiaddr()) != RoadTCP {
 		return false
@@ -149,7 +150,8 @@ func (h *Host) dialPlain(to network.Conn, o plainOffer) (net.Conn, error) {
 	return c, nil
 }
 
-// plainHandshake sends the offer's dial token and checks the reply token.
+// plainHandshake authenticates the unencrypted connection c with the two secrets in o. It sends the dialler's secret
+// and checks that the peer replies with the listener's.
 func plainHandshake(c net.Conn, o plainOffer) error {
 	if err := c.SetDeadline(time.Now().Add(plainDialTimeout)); err != nil {
 		return err
@@ -228,8 +230,8 @@ func (p *plainTransport) withdraw(o plainOffer, called <-chan net.Conn) {
 	}
 }
 
-// handleConn reads the dial token of an inbound plain connection and passes c to the matching offer. The caller has
-// set a deadline on c.
+// handleConn reads the single-use secret that starts an inbound unencrypted connection. It passes c to the stream that
+// awaits this secret, or closes c if none does. The caller has set a deadline on c.
 func (p *plainTransport) handleConn(c net.Conn) {
 	var b [plainHelloSize]byte
 	_, err := io.ReadFull(c, b[:])

@@ -24,7 +24,7 @@ const (
 	maxPublicIPs = 8 // a large NAT has several
 	ipSize       = 16
 
-	publicIPsInterval = 10 * time.Second // minimum time between two requests to a peer
+	publicIPsInterval = 10 * time.Second // minimum time between requests for one peer's public IPs
 	maxAskedPeers     = 2048
 )
 
@@ -32,8 +32,8 @@ const (
 type publicIPs struct {
 	seen atomic.Bool // whether any peer has ever seen this node at a public IP
 
-	mu       sync.Mutex             // guards observed, and makes changes of asked atomic
-	observed map[peer.ID]netip.Addr // where each connected peer sees this node
+	mu       sync.Mutex             // guards observed, and the check and update of request times
+	observed map[peer.ID]netip.Addr // this node's public IP, as seen by each connected peer
 	asked    *cache.LRU[peer.ID, time.Time]
 	answers  *cache.LRU[peer.ID, []netip.Addr]
 }
@@ -58,7 +58,7 @@ func (p *publicIPs) observe(by peer.ID, a ma.Multiaddr) {
 	p.observed[by] = ip
 }
 
-// forget drops the observation of a disconnected peer.
+// forget drops the public IP at which a now disconnected peer saw this node.
 func (p *publicIPs) forget(by peer.ID) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -77,13 +77,14 @@ func (p *publicIPs) own() []netip.Addr {
 	return ips[:min(len(ips), maxPublicIPs)]
 }
 
-// of returns the IPs in a peer's last response.
+// of returns the public IPs that peer id last reported as its own.
 func (p *publicIPs) of(id peer.ID) []netip.Addr {
 	ips, _ := p.answers.Get(id)
 	return slices.Clone(ips)
 }
 
-// allowRequest reports whether the rate limit allows another request to a peer, and counts it.
+// allowRequest reports whether enough time has passed to ask peer id for its public IPs again. If so, it records the
+// time of the new request.
 func (p *publicIPs) allowRequest(id peer.ID) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -94,7 +95,7 @@ func (p *publicIPs) allowRequest(id peer.ID) bool {
 	return true
 }
 
-// handle answers an opPublicIPs request.
+// handle answers a peer's request for this node's public IPs, with 16 bytes for each IP.
 func (p *publicIPs) handle(context.Context, network.Conn, []byte) (res []byte, _ error) {
 	for _, ip := range p.own() {
 		b := ip.As16()
@@ -114,7 +115,8 @@ func parsePublicIPs(res []byte) (ips []netip.Addr) {
 	return ips
 }
 
-// dialIfSameNAT asks a relayed peer for its public IPs, and dials its private addresses if this node has one of them.
+// dialIfSameNAT asks a relayed peer for its public IPs. If this node shares one, the two are behind the same NAT, so
+// it dials the peer's private addresses.
 func (h *Host) dialIfSameNAT(id peer.ID) {
 	isRefused := func(a ma.Multiaddr) bool { return !h.bans.InterceptAddrDial(id, a) }
 	if !slices.ContainsFunc(h.base.Peerstore().Addrs(id), isRefused) || !h.publicIPs.allowRequest(id) {

@@ -49,7 +49,7 @@ type relayManager struct {
 	ports    *portMapper
 
 	mu            sync.Mutex
-	connects      map[peer.ID]int // circuits opened by each peer since windowStart
+	connects      map[peer.ID]int // relayed connections that each peer opened in this rate limit period
 	totalConnects int
 	windowStart   time.Time
 	punched       map[peer.ID]bool // peers connected by hole punching

@@ -18,8 +18,8 @@ import (
 // Limits of the search for this network's nodes in the BitTorrent DHT. Addresses found there are untrusted and may
 // point to uninvolved machines.
 const (
-	discoveryDelay        = 5 * time.Second // head start for known peers and mDNS
-	discoveryDelayNoPeers = time.Second     // head start for mDNS if no peer is known
+	discoveryDelay        = 5 * time.Second // delays the BitTorrent DHT search, to try known peers and mDNS first
+	discoveryDelayNoPeers = time.Second     // delays the BitTorrent DHT search for mDNS, if no peer is known
 	maxFound              = 32              // most addresses dialled after one BitTorrent DHT lookup
 	maxConcurrentProbes   = 8
 	probeTimeout          = 5 * time.Second
@@ -32,8 +32,9 @@ const (
 	maxLookupInterval     = time.Hour
 	backoffResetInterval  = 10 * time.Minute // minimum time between backoff resets
 
-	// An address that one DHT node names is dialled only within the first maxUnconfirmedProbes dials of a
-	// probeWindow. Each further node that names it adds probesPerVote.
+	// The dial rate limit reserves some dials for addresses that several BitTorrent DHT nodes returned. An address
+	// from a single DHT node is dialled only if fewer than maxUnconfirmedProbes dials were made in the last
+	// probeWindow. Each further DHT node that returned it raises this threshold by probesPerVote.
 	maxUnconfirmedProbes = 48
 	probesPerVote        = 4
 
@@ -143,7 +144,7 @@ func (s *memberFinder) run(ctx context.Context) error {
 	}
 }
 
-// initialDelay returns how long to wait for other discovery methods before the first lookup.
+// initialDelay returns how long known peers and mDNS get to find this network before the BitTorrent DHT is searched.
 func (s *memberFinder) initialDelay() time.Duration {
 	if s.knowsPeers() {
 		return discoveryDelay
@@ -199,7 +200,8 @@ func (s *memberFinder) probe(ctx context.Context, at netip.AddrPort) {
 	s.failed[at] = time.Now()
 }
 
-// shouldDial reports whether an address is safe to dial, not connected and not in cooldown.
+// shouldDial reports whether to dial an address from the BitTorrent DHT. It must be safe to dial, must not belong to
+// this node or a connected peer, and must not have failed recently.
 func (s *memberFinder) shouldDial(at netip.AddrPort) bool {
 	if !isSafeToDial(at) || s.isSelfOrConnected(at) {
 		return false
@@ -210,8 +212,9 @@ func (s *memberFinder) shouldDial(at netip.AddrPort) bool {
 	return !failed || time.Since(when) >= probeCooldown
 }
 
-// allowProbe reports whether the rate limit allows dialling an address that votes DHT nodes named, and counts the
-// dial. It also expires old failures.
+// allowProbe reports whether the rate limit allows dialling one more address from the BitTorrent DHT, and if so counts
+// the dial. votes is the number of DHT nodes that returned the address; more votes raise the limit. It also expires
+// old dial failures.
 func (s *memberFinder) allowProbe(votes int) bool {
 	now := time.Now()
 	s.mu.Lock()

@@ -12,23 +12,23 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// maxLookupAddrs limits the addresses that one lookup collects.
+// maxLookupAddrs limits the addresses collected in one search for this network's nodes in the BitTorrent DHT.
 const maxLookupAddrs = 1 << 14
 
-// lookupResults ranks the addresses of a running lookup by their votes: the number of DHT nodes that named them. A real
-// node announces itself to eight, while a bogus address usually comes from one. Addresses with equal votes are handed
-// out in random order, which an attacker cannot influence.
+// lookupResults chooses which addresses from a running BitTorrent DHT lookup to dial. It ranks them by votes: the
+// number of DHT nodes that returned them. A real node announces itself to eight DHT nodes, while a bogus address
+// usually comes from one. Ties are broken at random, which an attacker cannot influence.
 //
-// Bogus answers often arrive first. So until the lookup ends, an address is handed out only within the first
-// probesPerVote dials for each of its votes.
+// Bogus answers often arrive first. So until the lookup ends, an address with n votes is chosen only if fewer than
+// n*probesPerVote addresses were chosen before it.
 type lookupResults struct {
 	allow func(netip.AddrPort) bool
-	spend func(votes int) bool // takes one dial from the budget, if there is one for an address with so many votes
+	spend func(votes int) bool // asks the rate limiter for a dial; votes is how many DHT nodes returned the address
 
 	mu    sync.Mutex
 	votes map[netip.AddrPort]int
-	sites map[netip.Prefix]netip.AddrPort // the address of each subnet that was handed out last
-	queue []netip.AddrPort                // addresses that were found but not yet handed out, in random order
+	sites map[netip.Prefix]netip.AddrPort // the address last chosen for dialling in each subnet
+	queue []netip.AddrPort                // addresses not yet chosen for dialling, in random order
 	taken int
 	done  bool
 	more  *signal
@@ -44,7 +44,7 @@ func newLookupResults(allow func(netip.AddrPort) bool, spend func(votes int) boo
 	}
 }
 
-// add counts one vote for an address.
+// add records that one more DHT node returned the address, and queues it for dialling if it is new and allowed.
 func (f *lookupResults) add(at netip.AddrPort) {
 	at = netip.AddrPortFrom(at.Addr().Unmap(), at.Port())
 	allowed := f.allow(at)
@@ -63,11 +63,13 @@ func (f *lookupResults) add(at netip.AddrPort) {
 	}
 }
 
-// isDue reports whether an address with so many votes need not wait for better ones. The caller holds mu.
+// isDue reports whether an address may be dialled now, without waiting for the lookup to find better-confirmed ones.
+// votes is the number of DHT nodes that returned the address. The caller holds mu.
 func (f *lookupResults) isDue(votes int) bool { return f.done || f.taken < votes*probesPerVote }
 
-// best returns the position and the votes of the best address in the queue; votes is 0 if there is none. A subnet gets
-// another turn only for an address with more votes than its last. The caller holds mu.
+// best returns the queue index of the address that the most DHT nodes returned, and their number (votes). It skips an
+// address unless it has more votes than the one last dialled in its subnet. votes is 0 if no address qualifies. The
+// caller holds mu.
 func (f *lookupResults) best() (index, votes int) {
 	for i, at := range f.queue {
 		if n := f.votes[at]; n > votes && n > f.votes[f.sites[siteOfAddr(at.Addr())]] {
@@ -85,7 +87,8 @@ func (f *lookupResults) end() {
 	f.more.broadcast()
 }
 
-// next waits for an address. It returns false if the results are exhausted, maxFound is reached or ctx is done.
+// next waits for the next address to dial. It returns false if the lookup has ended and no more may be dialled, if it
+// has already returned maxFound addresses, or if ctx is done.
 func (f *lookupResults) next(ctx context.Context) (netip.AddrPort, bool) {
 	for {
 		at, more, ok := f.tryNext()

@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	routeTTL        = 5 * time.Second // short, because laptops join and leave VPNs
+	routeTTL        = 5 * time.Second // how long a route lookup is cached; short, as laptops join and leave VPNs
 	maxCachedRoutes = 4096
 )
 
-// A routeCache caches the results of hasLocalRoute.
+// A routeCache remembers, for each IP, whether this machine has a route to it other than the route to the internet.
 type routeCache struct {
 	results *cache.LRU[netip.Addr, cachedRoute]
 }

@@ -32,7 +32,8 @@ const (
 	triesPerNode = 4
 )
 
-// siteLimits returns the options that limit the number and rate of connections per site.
+// siteLimits returns the options that limit the number and rate of connections from one public IPv4 address or IPv6
+// subnet. conns is the node's total connection limit.
 func siteLimits(conns int) []rcmgr.Option {
 	site := siteShare(conns)
 	var own4, own6 []rcmgr.NetworkPrefixLimit

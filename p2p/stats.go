@@ -16,7 +16,7 @@ type Stats struct {
 
 	GossipPublished, GossipAccepted, GossipIgnored, GossipRejected uint64
 
-	// Message counts of the evidence topic.
+	// Counts of gossip messages that carry proof of an author's misbehaviour.
 	EvidencePublished, EvidenceAccepted, EvidenceIgnored, EvidenceRejected uint64
 
 	RequestsServed  uint64 // requests answered with a result or an application error

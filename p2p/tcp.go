@@ -34,7 +34,7 @@ type tcpTransport struct {
 	*tcp.TcpTransport
 	upgrader  transport.Upgrader
 	behindNAT func() bool    // true while no public address is known
-	onPlain   func(net.Conn) // receives plain stream connections; see listenerMux
+	onPlain   func(net.Conn) // receives inbound unencrypted data connections, which share the port
 
 	mu    sync.Mutex
 	ports map[bool]int // listening ports; the key is true for IPv6
@@ -151,7 +151,7 @@ func (t *tcpTransport) recordPort(l net.Listener) {
 	t.ports[at.IP.To4() == nil] = at.Port
 }
 
-// A tuningListener applies tune to every accepted connection.
+// A tuningListener sets this package's TCP socket options on every accepted connection.
 type tuningListener struct{ net.Listener }
 
 func (l tuningListener) Accept() (net.Conn, error) {

@@ -31,7 +31,7 @@ func main() {
 	os.Exit(start(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// start runs the playground until ctx is done, and returns the exit code.
+// start parses the flags in args, runs the throwaway network until ctx is done, and returns the exit code.
 func start(ctx context.Context, args []string, out, errOut io.Writer) int {
 	flags := flag.NewFlagSet("testnet", flag.ContinueOnError)
 	flags.SetOutput(errOut)

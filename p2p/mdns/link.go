@@ -49,7 +49,7 @@ func (l *link) addrs() (out []netip.Addr) {
 
 func jitter() time.Duration { return minDelay + rand.N(maxDelay-minDelay) }
 
-// restart schedules the initial announcements and query.
+// restart schedules the initial mDNS announcements of services, and the first query, on this interface.
 func (l *link) restart(services []Service, now time.Time) {
 	l.wanted = map[string]bool{}
 	l.want(services)

@@ -242,7 +242,7 @@ func (s *responder) sendDue(now time.Time) time.Duration {
 	return wait
 }
 
-// announce sends the records of the services in l.wanted, in one packet if they fit.
+// announce sends the DNS records of the services that are due on interface l, in one packet if they fit.
 func (s *responder) announce(l *link) error {
 	var services []Service
 	for _, service := range s.services {

@@ -27,7 +27,7 @@ type Link struct {
 	fast          bool      // use the fast compression level
 	since         time.Time // start of the current sample
 	blocks        int       // blocks in the current sample
-	sent          int64     // bytes on the wire
+	sent          int64     // bytes sent during the current speed measurement, after compression
 	compressTime  time.Duration
 	compressedRun int // blocks to compress before the link's speed is measured again
 }

@@ -14,15 +14,16 @@ import (
 
 // Limits on how long a piece waits for a hash batch to fill.
 const (
-	// minBatchWait is the lower bound of the batch timeout.
+	// minBatchWait is the shortest timeout for collecting downloaded pieces to hash together.
 	minBatchWait = 2 * time.Millisecond
-	// batchWaitFraction sets the batch timeout as a fraction of the transfer's duration so far.
+	// batchWaitFraction sets the timeout for collecting downloaded pieces to hash together, as a fraction of the
+	// transfer's duration so far.
 	batchWaitFraction = 1. / 50
-	// maxBatchWait is the upper bound of the batch timeout.
+	// maxBatchWait is the longest timeout for collecting downloaded pieces to hash together.
 	maxBatchWait = 50 * time.Millisecond
-	// quickGap is the longest average gap between pieces at which batching pays.
+	// quickGap is the longest average time between arriving pieces at which it pays to hash several together.
 	quickGap = 8 * time.Millisecond
-	// idleGap is the gap between pieces after which a transfer counts as new.
+	// idleGap is the time without arriving pieces after which the hasher restarts its timing, as for a new transfer.
 	idleGap = time.Second
 )
 

@@ -82,8 +82,8 @@ func (b *blame) isComplete(piece int) bool {
 	return n <= 0
 }
 
-// count calls onPending with the size of each contribution to a piece, multiplied by times (1 or -1). The caller holds
-// mu.
+// count adds the bytes that each peer sent for a piece to that peer's unverified total if times is 1, and subtracts
+// them if it is -1. The caller holds mu.
 func (b *blame) count(piece int, times int64) {
 	for _, s := range b.contributions[piece] {
 		b.onPending(s.peer, times*s.n)
@@ -252,7 +252,7 @@ func (b *blame) ban(peer string) {
 	}
 }
 
-// banQuietly bans a peer without calling onGuilty.
+// banQuietly bans a peer from this torrent without reporting it as a sender of corrupt data.
 func (b *blame) banQuietly(peer string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -99,7 +99,7 @@ func (in *clientConn) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-// resume sends the held-back requests that are now allowed.
+// resume sends the block requests that were delayed by the peer's limit of unverified data and now fit within it.
 func (in *clientConn) resume() {
 	if _, err := in.Write(nil); err != nil {
 		_ = in.Close()

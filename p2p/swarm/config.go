@@ -171,7 +171,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// requestMemoryPerConn is a connection's part of RequestMemory.
+// requestMemoryPerConn returns how many bytes of blocks one connection may hold in memory for upload.
 func (c Config) requestMemoryPerConn() int {
 	return int(min(c.RequestMemory/int64(c.Conns), maxRequestMemory))
 }

@@ -104,7 +104,7 @@ func peekCompressed(b []byte) (length uint64, whole, compressed bool) {
 	return length, true, b[4] == frameExtended && b[5] == extCompressedID
 }
 
-// ensureBuffer backs u.raw with a pooled buffer if it has none.
+// ensureBuffer takes a buffer for unprocessed input from the pool, unless u already has one.
 func (u *decompressor) ensureBuffer() {
 	if u.buf == nil {
 		u.buf = blockBuffers.Get().(*[]byte)
@@ -112,7 +112,7 @@ func (u *decompressor) ensureBuffer() {
 	}
 }
 
-// drop discards the first n bytes of u.raw.
+// drop discards the first n bytes of unprocessed input, and releases the buffer if it is then empty.
 func (u *decompressor) drop(n int) {
 	if u.raw = u.raw[n:]; len(u.raw) == 0 {
 		u.raw = nil
@@ -120,7 +120,7 @@ func (u *decompressor) drop(n int) {
 	}
 }
 
-// fill reads until u.raw holds at least n bytes.
+// fill reads from the peer until at least n bytes of unprocessed input are buffered.
 func (u *decompressor) fill(n int) error {
 	u.ensureBuffer()
 	if cap(u.raw) < n {
@@ -139,7 +139,7 @@ func (u *decompressor) fill(n int) error {
 	return nil
 }
 
-// next parses the message header at the start of u.raw, or decompresses the pending frame.
+// next parses the next message header in the buffered input, or decompresses the block whose header it last parsed.
 func (u *decompressor) next() error {
 	if u.frame > 0 {
 		return u.decompress()
@@ -171,7 +171,8 @@ func (u *decompressor) next() error {
 	return nil
 }
 
-// decompress reads the pending zstd frame and decodes it into u.out.
+// decompress reads the zstd frame of the current block and decodes it for Read to return. It discards the frame if the
+// block is not wanted.
 func (u *decompressor) decompress() error {
 	if err := u.fill(u.frame); err != nil {
 		return err

@@ -19,12 +19,12 @@ type deltaReader struct {
 	active atomic.Bool
 	mu     sync.Mutex
 	blocks []*deltaBlock
-	open   int // pending range requests
+	open   int // number of unanswered requests for parts of blocks
 
 	// The fields below are used only by Read.
 	skip         int64  // remaining handshake or message bytes to pass through
 	head         []byte // partial header of the next message
-	passed       int    // bytes of head already returned by Read
+	passed       int    // bytes of the next message's header that Read has already returned
 	part         *deltaBlock
 	fill         []byte // destination for the rest of the incoming range
 	out          []byte // output not yet read
@@ -124,7 +124,8 @@ func encodeRequest(kind byte, a blockRequest) []byte {
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, a.begin), a.n)
 }
 
-// expectedLen returns the length of the pending range request at r, or 0.
+// expectedLen returns the length of the pending request for part of a block at r's piece and offset, or 0 if there is
+// none.
 func (m *deltaReader) expectedLen(r requestKey) int64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -244,7 +245,8 @@ func (m *deltaReader) begin() {
 	m.head, m.passed = m.head[:0], 0
 }
 
-// matchResponse marks a range as answered and returns its block, or nil if the range was not requested.
+// matchResponse marks the request for part of a block as answered. It returns the block being assembled, or nil if
+// that part was not requested.
 func (m *deltaReader) matchResponse(part blockRequest) *deltaBlock {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -288,7 +290,8 @@ func (m *deltaReader) notifyActive() {
 	}
 }
 
-// finishBlock emits the current block, or a reject message for it, once all its ranges are answered.
+// finishBlock queues the block being assembled for Read to return, once the peer has answered the requests for all its
+// parts. It queues a reject message instead if a part was rejected or the block cannot be assembled.
 func (m *deltaReader) finishBlock() {
 	o := m.part
 	m.part = nil

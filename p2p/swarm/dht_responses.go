@@ -7,7 +7,8 @@ import (
 	"github.com/anacrolix/dht/v2/krpc"
 )
 
-// maxMentions limits the memory of one lookup. An honest lookup has a few thousand at most.
+// maxMentions limits the pairs of responding machine and returned address that one DHT lookup remembers. Honest
+// responses add up to a few thousand at most.
 const maxMentions = 1 << 14
 
 // mentions records which machine named which address during one DHT lookup, so that repeating an address, in one
@@ -15,12 +16,12 @@ const maxMentions = 1 << 14
 type mentions map[mention]bool
 
 type mention struct {
-	by netip.Addr // for IPv6 only the /64, all of which one machine can use
+	by netip.Addr // IP of the responding DHT node; for IPv6 its /64, all of which one machine can use
 	of netip.AddrPort
 }
 
-// add records a response, and returns the valid addresses that its sender has not named before. It uses a random
-// sample of an oversized response.
+// add records the peer addresses in a DHT node's response, and returns the valid ones that the responding machine has
+// not returned before. It uses a random sample of an oversized response.
 func (m mentions) add(from krpc.NodeAddr, peers []krpc.NodeAddr) (fresh []netip.AddrPort) {
 	by, _ := netip.AddrFromSlice(from.IP)
 	if by = by.Unmap(); by.Is6() {

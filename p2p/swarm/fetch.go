@@ -35,7 +35,7 @@ type fetch struct {
 	began         time.Time
 
 	activeWebSeeds atomic.Int32 // web seeds still in use
-	fromWeb        atomic.Int64 // web seed bytes since the watchdog's last tick
+	fromWeb        atomic.Int64 // bytes from web seeds that are not yet counted as progress
 	saved          atomic.Int64 // bytes saved by compression
 	refused        atomic.Bool  // a rejected request may need reassigning
 	failed         chan error   // receives the first fatal error

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
 
-// wakeWatchdog makes the watchdog run now.
+// wakeWatchdog makes the fetch's periodic loop, which dials peers and checks for stalls, run now.
 func (f *fetch) wakeWatchdog() {
 	select {
 	case f.wake <- struct{}{}:

@@ -45,7 +45,7 @@ type flow struct {
 	pieces      map[uint32]*pieceProgress // pieces in progress on this connection
 	closed      bool
 	outstanding int64     // bytes requested whose responses have not started
-	throttled   int64     // bytes of requests held back by requestThrottle
+	throttled   int64     // bytes whose requests are delayed by the peer's limit of unverified data
 	peak        int64     // most bytes requested or held back since the request window was last refilled
 	lastActive  time.Time // last data received, or first request after idling
 	failed      bool      // a request was rejected or had to be reassigned
@@ -114,7 +114,7 @@ func (f *flow) expectedLen(r requestKey) int64 {
 	return f.pending[r].n
 }
 
-// setThrottled records the total size of the requests that are being held back.
+// setThrottled records that requests for n bytes are delayed because the peer is at its limit of unverified data.
 func (f *flow) setThrottled(n int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -339,8 +339,9 @@ func (f *flow) adjust(waited time.Duration, n int64, now time.Time) {
 	}
 }
 
-// windowFloor returns the lower bound of the window: slightly more than arrives in 2*minDelay+shortQueue. Packet loss
-// on a long link also delays responses, and a smaller window would leave that link idle.
+// windowFloor returns the lower bound on the bytes requested from the peer at once: slightly more than arrives in
+// twice the minimum latency plus shortQueue. Packet loss on a long link also delays responses, and requesting less
+// would leave that link idle.
 func (f *flow) windowFloor() int64 {
 	return min(int64(f.meter.rate*(2*f.minDelay+shortQueue).Seconds()*5/4), maxWindow)
 }

@@ -166,8 +166,8 @@ func (l *lsd) joined() []lan.Interface {
 	return l.ifaces
 }
 
-// current returns up to n torrents to announce on a new interface: running fetches or, if there are none, seeded
-// torrents (whole is true).
+// current returns up to n torrents to announce on a new interface. These are the running fetches or, if there are
+// none, seeded torrents. whole reports whether they are seeded.
 func (l *lsd) current(n int) (hashes []Infohash, whole bool) {
 	l.mu.Lock()
 	for ih, one := range l.searches {
@@ -183,8 +183,8 @@ func (l *lsd) current(n int) (hashes []Infohash, whole bool) {
 	return all[:min(len(all), n)], true
 }
 
-// due returns up to n torrents for the next packet: due fetches or, if there are none, due seeded torrents (whole is
-// true).
+// due returns up to n torrents that are due for announcement on the LAN. These are running fetches or, if none is due,
+// seeded torrents. whole reports whether they are seeded.
 func (l *lsd) due(now time.Time, n int) (hashes []Infohash, whole bool) {
 	if hashes = l.dueSearches(now, n); len(hashes) > 0 {
 		return hashes, false

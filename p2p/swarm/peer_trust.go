@@ -30,7 +30,7 @@ type requester interface {
 	pieceLength() int64
 	// isClosed reports whether the connection is closed, so that removeConn has been or will be called.
 	isClosed() bool
-	// resume retries the held-back requests.
+	// resume retries the block requests that were delayed by the peer's limit of unverified data.
 	resume()
 	// isStalled reports whether the connection has been idle since the given time while the piece depends on other
 	// peers.
@@ -132,7 +132,8 @@ func (t *probation) restart() {
 	t.resume()
 }
 
-// resume wakes the connections with held-back requests.
+// resume makes the connections to a new peer retry the requests that were delayed while its first piece was
+// unverified.
 func (t *probation) resume() {
 	for _, a := range t.waiting {
 		go a.resume()

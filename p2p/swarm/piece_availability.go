@@ -21,7 +21,8 @@ type availability struct {
 	begun bool   // the download has started, so pieces can be requested
 }
 
-// add marks a piece as available and reports whether the caller should now mark it as wanted.
+// add records that a peer has the piece. It reports whether to start requesting the piece, which is the case if the
+// download has begun and no peer had it before.
 func (w *availability) add(piece int) bool {
 	if piece < 0 || piece >= maxPieces {
 		return false
@@ -38,7 +39,8 @@ func (w *availability) add(piece int) bool {
 	return w.begun
 }
 
-// addAll marks all pieces as available and reports whether the caller should now mark them as wanted.
+// addAll marks all pieces as available from peers. It reports whether to start requesting them, which is the case on
+// the first call if the download has begun.
 func (w *availability) addAll() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

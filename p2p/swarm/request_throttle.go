@@ -43,7 +43,7 @@ func (r *requestThrottle) filter(b []byte) []byte {
 	return append(now, b[from:]...)
 }
 
-// bytes returns the total size of the held-back requests.
+// bytes returns the total size of the blocks whose requests are being delayed.
 func (r *requestThrottle) bytes() (n int64) {
 	for m := range slices.Chunk(r.requests, 5+12) {
 		if m[4] == frameRequest {
@@ -53,7 +53,8 @@ func (r *requestThrottle) bytes() (n int64) {
 	return n
 }
 
-// shouldHold reports whether to hold a message back. *passed sums the sizes of the requests let through in this write.
+// shouldHold reports whether to delay an outgoing message: a request that exceeds the peer's limit of unverified data,
+// or the cancellation of a delayed request. *passed sums the sizes of the requests let through in this write.
 func (r *requestThrottle) shouldHold(kind byte, body []byte, passed *int64) bool {
 	switch kind {
 	case frameRequest:

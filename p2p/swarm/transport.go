@@ -18,7 +18,7 @@ import (
 const (
 	preambleMagic   = "dcbt"
 	preambleVersion = 1
-	preambleReader  = 2 // replaces version byte 1 if the dialler reads the content in order
+	preambleReader  = 2 // version byte of a stream's preamble if the dialler reads the content in order
 	preambleSize    = len(preambleMagic) + 1 + len(Infohash{})
 
 	// handshakeTimeout bounds the preamble and the handshake, both ways.

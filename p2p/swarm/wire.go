@@ -41,7 +41,7 @@ type wireConn struct {
 	// choked is true while the peer is choking this node, as it is initially.
 	choked atomic.Bool
 
-	sentReadPos atomic.Int64 // last read position sent to the peer, plus 1
+	sentReadPos atomic.Int64 // 1 + the piece that the peer was last told the local reader needs; 0 if none
 	// inject and pieces are used only by the reading goroutine.
 	inject []byte // message to inject at the next message boundary
 	pieces bool   // the last message was a piece
@@ -199,7 +199,8 @@ func (w *wireConn) withVisitor(f func(v *superseed.Visitor)) {
 	f(v)
 }
 
-// onWriteType spots an initial "have all", so that send can rewrite it.
+// onWriteType inspects at[0], the type byte of an outgoing message. It remembers where an initial "have all" is, so
+// that it can be changed to "have none" for super-seeding.
 func (w *wireConn) onWriteType(at []byte) {
 	if !w.decided && (at[0] == frameHaveAll || at[0] == frameHaveNone || at[0] == frameBitfield) {
 		w.decided = true

@@ -23,7 +23,8 @@ import (
 const (
 	// siteNodes is the number of peers that connect to a node at once from one IP address.
 	siteNodes = 100
-	// siteStays is how long each peer waits before checking that it is still connected.
+	// siteStays is how long each peer in the connection capacity benchmark waits before checking that it is still
+	// connected.
 	siteStays = 5 * time.Second
 	// ownedImages is the number of images that one node announces in the DHT. Each has keysOfImage keys: one for the
 	// image and one for each large layer.

@@ -63,7 +63,7 @@ func earlyRows() []plannedRow {
 type lazyPullLab struct {
 	r      *rig
 	lab    *netns.Lab
-	place  *netns.Place // network namespace of source
+	place  *netns.Place // network namespace of the seeding node
 	source *nodeProcess
 	author string
 	size   int64 // size of the image

@@ -12,7 +12,7 @@ import (
 
 const (
 	forkNodes  = 20
-	forkKnown  = 19 // nodes that must detect the fork
+	forkKnown  = 19 // number of nodes that must detect an author's forked log before the timer stops
 	forkRounds = 3
 	// forkPoll is how often to check whether the nodes have detected the fork.
 	forkPoll = 5 * time.Millisecond

@@ -18,7 +18,7 @@ const (
 	manyImages   = 200
 	manyLayers   = 100
 	manyTorrents = manyImages * manyLayers
-	// manyLayer is the size of each layer, in bytes.
+	// manyLayer is the size in bytes of each layer in the benchmark of a node with many torrents.
 	manyLayer = 4 << 10
 	// activeLayers is the number of torrents that a peer fetches just before the measurement.
 	activeLayers    = 20

@@ -25,7 +25,7 @@ import (
 
 const (
 	namedAuthors = 10_000
-	// namePairs is how many pairs of samples timeAlternately takes.
+	// namePairs is how many times each operation in the domain name benchmarks, and its baseline, is timed.
 	namePairs = 301
 )
 

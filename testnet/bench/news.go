@@ -24,7 +24,7 @@ import (
 const (
 	// newsImages sets the share of releases that are pinned: one in every newsImages.
 	newsImages = 10
-	// statuses is the number of status requests for each sample.
+	// statuses is how many requests for the node's status are timed for one sample. The fastest counts.
 	statuses = 50
 )
 

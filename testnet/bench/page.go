@@ -90,8 +90,8 @@ func (r *rig) page(ctx context.Context, s series) (err error) {
 	return nil
 }
 
-// idleCPUPercent waits until the node's background indexing has calmed down, and returns its median idle CPU usage in percent
-// of a core.
+// idleCPUPercent waits until the node's background indexing has calmed down, and returns its median idle CPU usage in
+// percent of a core.
 func (n *nodeProcess) idleCPUPercent(ctx context.Context) (float64, error) {
 	for calm := 0; calm < 3; calm++ {
 		took, err := n.cpuPercent(ctx, 2*time.Second)

@@ -109,7 +109,7 @@ func (o *siteLab) directPulls(ctx context.Context, s series) error {
 	return nil
 }
 
-// singlePull times a single client's pull through its node and directly from the registry, alternating the order by round.
+// singlePull times one client's pull through its node and directly from the registry, alternating the order by round.
 func (o *siteLab) singlePull(ctx context.Context, s series, round int) error {
 	img, err := o.newSample(ctx, officeLayers, o.r.scaled(loneImage))
 	if err != nil {

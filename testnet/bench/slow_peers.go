@@ -19,14 +19,14 @@ import (
 const (
 	slowPeersImage  = 60 * oneMB
 	slowPeersLayers = 3
-	slowPeersRate   = 10 * oneMB // of the registry, in bytes per second
+	slowPeersRate   = 10 * oneMB // upload rate of the registry, in bytes per second
 )
 
 // A peerMix is a set of peers that have a registry's image, and of nodes that pull it.
 type peerMix struct {
 	name, what string
 	strangers  []int64 // upload rates of the peers that released the image, in bytes per second
-	neighbours []int64 // upload rates of the neighbours that cached it
+	neighbours []int64 // upload rates of the LAN nodes that cached the image, in bytes per second
 	pullers    int
 }
 
@@ -69,7 +69,7 @@ type slowPeersLab struct {
 	r     *rig
 	img   imageDir
 	gate  *testnet.Gate
-	host  string // of the gate
+	host  string // host:port of the rate-limiting proxy in front of the registry
 	nodes []*nodeProcess
 }
 
@@ -147,7 +147,8 @@ func (l *slowPeersLab) measure(ctx context.Context, m peerMix, s series) error {
 	return nil
 }
 
-// startHolders starts the neighbours and strangers of m, gives them the image, and limits their uploads.
+// startHolders starts the peers that m describes and limits their uploads. The LAN cache nodes pull the test image
+// from the registry, and the others publish it themselves.
 func (l *slowPeersLab) startHolders(ctx context.Context, m peerMix) error {
 	for range m.neighbours {
 		n, err := l.startNode(ctx)
@@ -189,7 +190,7 @@ func (l *slowPeersLab) startNode(ctx context.Context, args ...string) (*nodeProc
 	return n, l.r.awaitPeers(ctx, n, len(l.nodes)-1)
 }
 
-// repoAt returns the URL of the registry's repository on node n.
+// repoAt returns the URL at which node n serves the test repository as a pull-through cache.
 func (l *slowPeersLab) repoAt(n *nodeProcess) string {
 	return "http://" + n.addresses.Registry + "/v2/" + l.host + "/me/app"
 }

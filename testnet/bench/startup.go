@@ -72,8 +72,8 @@ func (r *rig) prefillReleases(ctx context.Context, home string) error {
 	return r.prefill(ctx, home, "releases")
 }
 
-// prefill creates a node's data directory below home, prefilled with -entries log entries of the kind what: "releases" or
-// "shares".
+// prefill creates a node's data directory below home, with as many log entries as the -entries flag sets. The argument
+// what selects their kind: "releases" or "shares".
 func (r *rig) prefill(ctx context.Context, home, what string) error {
 	data := filepath.Join(home, "data")
 	if err := os.MkdirAll(data, 0o700); err != nil {

@@ -182,8 +182,8 @@ func (r *rig) swarm(ctx context.Context, h swarmScenario, plan []plannedRow, s s
 	return nil
 }
 
-// registrySizeDivisor divides the image size for the registry baseline, which is slow because it sends a full copy to each node.
-// Its ratio to the ideal time does not depend on the size.
+// registrySizeDivisor divides the image size for the registry baseline, which is slow because it sends a full copy to
+// each node. Its ratio to the ideal time does not depend on the size.
 const registrySizeDivisor = 8
 
 func (r *rig) logSwarm(h swarmScenario, who string, p swarmResult) {

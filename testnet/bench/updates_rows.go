@@ -11,7 +11,7 @@ const (
 	plain = "plain"
 	// skopeo names the baseline that downloads whole gzip layers from docker-registry, as docker pull does.
 	skopeo = "skopeo"
-	// updating is how many nodes update at once.
+	// updating is how many nodes fetch a new version of an image at once in the update benchmark.
 	updating = 6
 )
 

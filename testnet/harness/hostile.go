@@ -160,7 +160,8 @@ func (h *Hostile) Asked(op string) int {
 	return h.requests[op]
 }
 
-// Mimic forwards all operations to the honest node n. Later calls to Answer override single operations.
+// Mimic makes the peer answer every request as the honest node n does. Later calls to Answer override this for single
+// kinds of request.
 func (h *Hostile) Mimic(n *Node) *Hostile {
 	for _, op := range n.Exchange().Operations() {
 		h.Answer(op.Name, func(req []byte) ([]byte, error) {

@@ -175,7 +175,8 @@ func (w *simulation) cancel(i int32, r request) {
 	w.settle(d, r.piece)
 }
 
-// nudge refills the links of node i if it has received nothing for nudgeInterval, and reschedules itself.
+// nudge makes node i send new requests and reassign stalled ones if it has received nothing for nudgeInterval. It
+// reschedules itself while the node is downloading.
 func (w *simulation) nudge(i int32) {
 	d := &w.nodes[i]
 	if d.done > 0 || d.frozen || d.liar {

@@ -37,7 +37,7 @@ type Lab struct {
 	done chan struct{}
 	wg   sync.WaitGroup
 
-	stray atomic.Int64 // see StrayPackets
+	stray atomic.Int64 // number of packets for private addresses that reached the simulated internet
 
 	mu         sync.RWMutex
 	byAddr     map[netip.Addr]*Place
@@ -157,7 +157,7 @@ func (l *Lab) Home(nat NAT, link Link) (*Place, error) {
 	return p, nil
 }
 
-// newLAN allocates the addresses of a LAN.
+// newLAN returns a LAN with an unused /24 subnet. bridge names the router's interface to it.
 func (l *Lab) newLAN(bridge string) *lan {
 	l.mu.Lock()
 	defer l.mu.Unlock()

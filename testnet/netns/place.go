@@ -228,7 +228,7 @@ func (p *Place) write(packet []byte) {
 	}
 }
 
-// longPacket is the size from which read passes its pooled buffer on instead of copying the packet.
+// longPacket is the size in bytes from which a packet is forwarded in its pooled read buffer instead of being copied.
 const longPacket = 4 << 10
 
 // packetPool recycles the buffers of large packets after delivery.

@@ -50,7 +50,8 @@ func BuildImage(ctx context.Context, name string, files []Source, progress func(
 	return h.Finish(ctx, progress)
 }
 
-// finishInfo joins head and hashes into an info dict and returns it with its infohash.
+// finishInfo completes a bencoded info dict and returns it with its infohash. head is the encoded dict up to the piece
+// hashes, and hashes is the rest without the closing "e".
 func finishInfo(head, hashes []byte) ([]byte, Infohash, error) {
 	info := append(append(head, hashes...), 'e')
 	if len(info) > MaxInfo {

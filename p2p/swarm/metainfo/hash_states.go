@@ -42,7 +42,7 @@ func (s *States) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-// Kept returns the size of the recorded states in bytes.
+// Kept returns the total size in bytes of the intermediate hash states recorded so far.
 func (s *States) Kept() int { return len(s.states) }
 
 // Reset implements hash.Hash and discards the recorded states.

@@ -132,7 +132,7 @@ func statesHead(name string, size int64) (head []byte, length int64) {
 	return append(strconv.AppendInt(appendString(nil, "states"), length, 10), ':'), length
 }
 
-// LayerInfoSize returns the exact size of a layer's info dict, which a peer's claim must match.
+// LayerInfoSize returns the exact size of a layer's info dict, for checking the size that a peer advertises for it.
 func LayerInfoSize(name string, size int64) int64 {
 	head, states := statesHead(name, size)
 	return int64(len(layerHead(name, size))) + numPieces(size)*sha1.Size + int64(len(head)) + states + 1

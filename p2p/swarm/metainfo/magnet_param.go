@@ -53,7 +53,8 @@ var valueValidators = map[string]func(string) bool{
 	"x.author": func(s string) bool { return len(s) == authorLength },
 }
 
-// maxValue exceeds the length of any value that valueValidators accepts, even if escaped and wrapped.
+// maxValue limits the bytes searched for the end of a magnet link's last parameter, which other text may follow. It
+// exceeds the length of any value that valueValidators accepts, even if escaped and wrapped.
 const maxValue = 1000
 
 // authorLength is the length of an author ID, a base32 CID.

@@ -220,7 +220,8 @@ func (s *Share) Reads(from int, waits []int, now time.Time) {
 	s.grant(now)
 }
 
-// grant requests the pieces that the reader waits for once their delay has passed.
+// grant requests from the seeders the pieces that the local reader waits for. Each request is delayed until other
+// downloaders have had their turn to fetch the piece and pass it on.
 func (s *Share) grant(now time.Time) {
 	for p, since := range s.wanted {
 		turn := s.rankDelay(now)

@@ -18,7 +18,7 @@ type Visitor struct {
 
 	progress        time.Time     // when the downloader last got data or announced a piece
 	roundTrip       time.Duration // minimum time from revealing a piece to its request
-	stalled         bool          // ignored its revealed pieces for stallTimeout
+	stalled         bool          // the downloader ignored the pieces offered to it for stallTimeout
 	readPos         int           // the piece that the remote reader waits for, or -1
 	waitingSince    time.Time     // when the downloader began to wait for its next piece
 	revealedAll     bool          // all pieces were offered, as the downloader was receiving nothing
@@ -172,7 +172,8 @@ func (v *Visitor) unshared() int {
 	return v.exclusive - v.exclusiveAtJoin
 }
 
-// isActive reports whether the downloader is incomplete, not stalled and still being super-seeded.
+// isActive reports whether the downloader should be offered more pieces. It must still lack some, must not be ignoring
+// its offers, and must not have been offered all pieces already.
 func (v *Visitor) isActive() bool { return !v.stalled && !v.revealedAll && !v.isComplete() }
 
 func (v *Visitor) tick(now time.Time) {

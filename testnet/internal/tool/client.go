@@ -27,7 +27,7 @@ func New(t *testing.T, name string, args ...string) Client {
 	return Client{T: t, Path: testenv.Program(t, name), Args: args}
 }
 
-// Build builds a program of the module testnet/clients.
+// Build compiles pkg, a tool dependency of the module testnet/clients, and returns a Client that runs it.
 func Build(t *testing.T, name, pkg string) Client {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", "tool", "-n", pkg) // prints the binary's path in the build cache

@@ -12,7 +12,7 @@ import (
 // A listEntry is a decoded log entry about the members of a private network. At most one of its pointers is set.
 type listEntry struct {
 	store.EntryAt
-	isValid bool // the entry was neither revoked nor voided
+	isValid bool // the log entry was not revoked or otherwise invalidated
 
 	member     *ledger.Member
 	withdrawal *ledger.Withdrawal

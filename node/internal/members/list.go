@@ -65,7 +65,7 @@ type List struct {
 	mu          sync.Mutex
 	changed     chan struct{}                        // closed and replaced when snapshot or refusal changes
 	refusal     string                               // why the last member to answer refused this node, or ""
-	offered     *cache.LRU[ledger.AuthorID, []keyID] // memberships in logs that are still being downloaded
+	offered     *cache.LRU[ledger.AuthorID, []keyID] // member keys found in each partly downloaded log
 	subscribers []func()
 }
 
@@ -128,7 +128,7 @@ func (l *List) Leave() {
 	l.publish()
 }
 
-// reload reads the list from the logs again, and reports whether it changed.
+// reload rebuilds the member list from the stored author logs, and reports whether it changed.
 func (l *List) reload() (changed bool, err error) {
 	l.reloadMu.Lock()
 	defer l.reloadMu.Unlock()
@@ -156,7 +156,7 @@ func (l *List) reload() (changed bool, err error) {
 	return before == nil || !before.equal(now), nil
 }
 
-// notify wakes the goroutines that wait on changed. The caller holds mu.
+// notify wakes the goroutines that wait for a change in the member list or this node's admission. The caller holds mu.
 func (l *List) notify() {
 	close(l.changed)
 	l.changed = make(chan struct{})

@@ -62,8 +62,9 @@ func (l *List) recordOffered(author ledger.AuthorID, from uint64, leaves [][]byt
 	return keys
 }
 
-// Membership returns the statement that this node's author must sign before any other, or nil if none is needed. It
-// returns an error if other members would reject the author's log. The host is nil offline.
+// Membership returns the proof of membership in the private network that this node's author must add to their log
+// before any other entry, or nil if none is needed. It returns an error if other members would reject that log. host
+// is nil if the node is offline.
 func (l *List) Membership(ctx context.Context, host Host) (ledger.Statement, error) {
 	i, me := l.Invitation(), l.cfg.Me
 	if me == i.Founder && !l.left.Load() {

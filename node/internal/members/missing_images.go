@@ -14,8 +14,8 @@ type MissingImage struct {
 	Size   int64  `json:"size"`
 }
 
-// MissingImages returns the images that may be lost when the named member is removed, each author's newest first.
-// Only the founder can ask.
+// MissingImages returns the named member's published images that this node lacks, each author's newest first. They may
+// be lost when the member is removed. It works only on the node of the network's founder.
 func (s *Service) MissingImages(ctx context.Context, name string) ([]MissingImage, error) {
 	if err := s.checkMayEdit(); err != nil {
 		return nil, err

@@ -20,7 +20,8 @@ func (s *snapshot) keeperOf(name string) ledger.AuthorID {
 	return ""
 }
 
-// checkKeepsNames returns an error if the invited member could take over the names of existing images.
+// checkKeepsNames returns an error if a former member may have published images under the invited member's name. The
+// newcomer could otherwise change what NAME/REPO:TAG refers to.
 func (l *List) checkKeepsNames(invited ledger.Member) error {
 	snap, name := l.snapshot.Load(), invited.Name
 	if invited.ReadOnly || snap.keeperOf(name) != "" {

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	pollInterval = 5 * time.Second // how often connected nodes are noted; shorter visits may be missed
+	pollInterval = 5 * time.Second // how often connected members are recorded; shorter connections may be missed
 	saveInterval = 5 * time.Minute // how often last-seen times are saved; a crash loses newer ones
 )
 

@@ -31,11 +31,11 @@ type author struct {
 type snapshot struct {
 	members []*member // everyone invited to the network, in the order of their invitations
 	byKey   map[keyID]*member
-	keysOf  map[ledger.AuthorID][]keyID // each author's member keys, including unlisted ones
+	keysOf  map[ledger.AuthorID][]keyID // member keys in each author's log, even if the founder has not listed them
 	names   map[ledger.AuthorID]string
 	authors map[string]ledger.AuthorID
 	size    uint64 // number of entries in the network founder's log
-	synced  bool   // the founder's stored log has an invitation or removal, valid or not
+	synced  bool   // this node has received at least one invitation or removal entry, valid or not
 	// withdrawals holds the founder's valid revocations of former members' releases, by author. If all revocations for
 	// an author were invalidated, the author maps to an empty slice.
 	withdrawals map[ledger.AuthorID][]withdrawal

@@ -24,7 +24,8 @@ func (s *snapshot) addWithdrawal(e listEntry, isFrozen bool) {
 	s.withdrawals[w.Author] = valid
 }
 
-// WithdrawnReason returns why the founder withdrew a release, as the end of a sentence, or "".
+// WithdrawnReason returns why the private network's founder revoked a former member's release, as the end of a
+// sentence. It returns "" if the founder has not revoked it.
 func (l *List) WithdrawnReason(release *ledger.Entry) string {
 	for _, w := range l.snapshot.Load().withdrawals[release.Author] {
 		if !w.Covers(release) {

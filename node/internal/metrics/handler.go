@@ -73,7 +73,7 @@ type Sources struct {
 	JournalCopies func() JournalCopies
 	RefusedConns  func() uint64 // connections that private networks refused
 	RegistrySaved func() int64  // bytes saved by compressing blobs for clients
-	ReusedBytes   func() int64  // bytes of fetched layers that were copied from local ones
+	ReusedBytes   func() int64  // layer bytes copied from stored layers instead of being downloaded
 }
 
 // NewHandler returns a handler that serves the metrics of src, the Go runtime and the process.

@@ -13,7 +13,7 @@ import (
 // JournalStats describes this machine's journal.
 type JournalStats struct {
 	Size     uint64 // entries ever written
-	Cosigned uint64 // entries that a witness has cosigned; may exceed Size if it was read later
+	Cosigned uint64 // journal entries that a witness has cosigned; may exceed Size, which is sampled separately
 	Gaps     int64  // times that events were missed since the node started
 }
 

@@ -103,7 +103,8 @@ func (g *Grants) forName(name string) map[digest.Digest]grant {
 	return m
 }
 
-// walk adds d to m. If d is a stored manifest or index, walk also adds its children, recursively.
+// walk adds blob d to m, the blobs that clients may read. If d is a stored manifest or index, walk also adds the blobs
+// that it lists, recursively.
 func (g *Grants) walk(m map[digest.Digest]grant, d image.Descriptor, depth int) error {
 	if _, known := m[d.Digest]; !known {
 		g.size++

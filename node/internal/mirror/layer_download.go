@@ -57,7 +57,7 @@ type layerDownload struct {
 	background atomic.Bool
 
 	swarmBytes     atomic.Int64 // verified bytes of the running swarm download
-	winner         *raceWinner  // the stream that beat the swarm, until the download continues on it
+	winner         *raceWinner  // an open stream that proved faster than BitTorrent; nil once in use
 	registryFailed bool         // the registry failed or was silent, so slow sources are acceptable
 
 	lan         neighbourState
@@ -71,7 +71,7 @@ type neighbourState struct {
 	want       *Want
 	sources    []peer.ID        // neighbours that sent part of the layer
 	unverified bool             // the partial file has unverified bytes from neighbours
-	latest     *NeighbourReader // the stream from a neighbour that was opened last
+	latest     *NeighbourReader // the most recently opened download from a nearby node
 }
 
 // sourceReason collects the user-facing explanation of why a download used the sources it did.

@@ -92,8 +92,8 @@ func (o *sequentialWriter) compare() error {
 	return nil
 }
 
-// fillAll downloads the missing ranges into f. During a sequential download, it releases verified prefixes to waiting
-// clients.
+// fillAll downloads the layer's missing ranges into f. If tee is not nil, the download is sequential, and waiting
+// clients receive the layer's first bytes as they are verified.
 func (l *layerDownload) fillAll(ctx context.Context, f *os.File, missing []swarm.Extent, tee *sequentialWriter, stall *transfers.Stall) (err error) {
 	if tee != nil {
 		var end func() error
@@ -261,7 +261,7 @@ func (l *layerDownload) yieldToClients() {
 // rangeCopy holds the parameters for copying a response body into the partial file.
 type rangeCopy struct {
 	gap        swarm.Extent
-	from       int64 // blob offset of the body; bytes before gap are not written
+	from       int64 // offset in the blob at which the response starts; bytes before gap are not written
 	tee        *sequentialWriter
 	neighbour  peer.ID // the sender; "" for the registry
 	onProgress func()  // called whenever data arrives

@@ -11,14 +11,15 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// A slowLimit says when a neighbour is slow.
+// A slowLimit holds the thresholds for switching a layer download from a slow nearby node to the registry.
 type slowLimit struct {
 	rate   float64 // bytes per second below which the neighbour is compared with the registry
 	margin float64 // how many times faster the registry must be to replace the neighbour
 }
 
-// slowLimit returns the limit for p. It is lenient for a neighbour that is still downloading the layer. That node
-// usually passes on all that the site's line can carry, and more requests to the registry would only slow it down.
+// slowLimit returns the speed thresholds for abandoning the sending node in favour of the registry. They are lenient
+// if that node is still downloading the layer. It then usually saturates the shared internet connection, and more
+// requests to the registry would only slow it down.
 func (p *NeighbourReader) slowLimit() slowLimit {
 	if p.isComplete {
 		return slowLimit{rate: 4 << 20, margin: 1.15}
@@ -29,7 +30,7 @@ func (p *NeighbourReader) slowLimit() slowLimit {
 const (
 	// minRaceSize is the least number of bytes requested to measure the registry's speed.
 	minRaceSize = 256 << 10
-	// raceTTL is how long the result of a comparison with the registry is reused.
+	// raceTTL is how long the node remembers whether peers or the upstream registry delivered layers faster.
 	raceTTL = time.Minute
 	// maxRegistryRates limits the registries whose speed is remembered.
 	maxRegistryRates = 256
@@ -44,8 +45,8 @@ type rateSample struct {
 // errNeighbourSlow means that a neighbour is so slow that the registry may be faster.
 var errNeighbourSlow = errors.New("a neighbour is slow")
 
-// minRate returns the rate, in bytes per second, below which the registry may be a better source than p. It is 0 if
-// the two should not be compared.
+// minRate returns the rate, in bytes per second, below which the registry may be a better source than the nearby node
+// that p reads from. It is 0, meaning no minimum, for background downloads and after the registry has failed.
 func (l *layerDownload) minRate(p *NeighbourReader) float64 {
 	if l.background.Load() || l.registryFailed {
 		return 0

@@ -48,8 +48,9 @@ func (l *layerDownload) fromFastest(
 	return have, l.fromRegistry(ctx, have, stall)
 }
 
-// isWorthKeeping reports whether filling the gaps in have saves much over downloading the blob from its start. Only a
-// download from the start is passed on to clients and neighbours while it runs.
+// isWorthKeeping reports whether keeping have, the byte ranges already received from peers, saves enough over
+// downloading the blob from its start. Only a download from the start can be streamed to clients and nearby nodes
+// while it runs.
 func (l *layerDownload) isWorthKeeping(have []swarm.Extent) bool {
 	saved := l.desc.Size - bytesOf(transfers.Gaps(have, l.desc.Size))
 	if w := l.winner; w != nil {
@@ -61,7 +62,8 @@ func (l *layerDownload) isWorthKeeping(have []swarm.Extent) bool {
 	return saved > l.desc.Size/8
 }
 
-// raceWinner is a stream that proved faster than the swarm.
+// raceWinner is an open layer download, from the registry or a nearby node, that replaces a slower BitTorrent
+// download.
 type raceWinner struct {
 	*blobStream
 	cancel context.CancelFunc // interrupts reads
@@ -126,7 +128,7 @@ func (b timedBody) Close() error {
 	return b.ReadCloser.Close()
 }
 
-// dropWinner closes the stream that beat the swarm, if the download has not used it.
+// dropWinner closes the stream that was opened to replace a slow BitTorrent download, if it was never used.
 func (l *layerDownload) dropWinner() {
 	if w := l.winner; w != nil {
 		l.winner = nil
@@ -137,8 +139,8 @@ func (l *layerDownload) dropWinner() {
 	}
 }
 
-// open requests gap from a neighbour or, failing that, from the registry. The stream may start before the gap, for
-// example to verify a short range that neighbours sent. If whole is set, it starts at 0.
+// open requests gap, a missing byte range of the layer, from a nearby node or, failing that, from the registry. The
+// stream may start before gap, for example to verify bytes that nearby nodes sent. If whole is set, it starts at 0.
 func (l *layerDownload) open(ctx context.Context, gap swarm.Extent, inOrder, whole bool) (*blobStream, error) {
 	if w := l.winner; w != nil {
 		l.winner = nil
@@ -202,9 +204,9 @@ func (l *layerDownload) openRegistry(ctx context.Context, from, to int64) (*blob
 	return &blobStream{ReadCloser: body, from: from}, nil
 }
 
-// withoutRegistry tries the sources that were passed over, after the registry failed with err: neighbours that were
-// slow or unresponsive, and a longer search for peers. have, and the result, list the ranges of the partial file that
-// came from the swarm.
+// withoutRegistry continues a layer download after the registry failed with err. It tries nearby nodes that were
+// skipped as slow or unresponsive, and a longer search for peers. have and the result list the byte ranges received
+// over BitTorrent, before and after the call.
 func (l *layerDownload) withoutRegistry(
 	ctx context.Context, stall *transfers.Stall, have []swarm.Extent, err error,
 ) ([]swarm.Extent, error) {

@@ -48,9 +48,9 @@ type Puller struct {
 	tags             *Tags
 	log              *slog.Logger
 	layers           *transfers.Tasks[*layerDownload]
-	registryRates    *cache.LRU[string, rateSample] // of registries that were no faster than a slow neighbour
+	registryRates    *cache.LRU[string, rateSample] // speed of each registry that did not outpace a slow nearby node
 	slowSwarms       transfers.Cooldown             // repositories whose peers were slower than the registry
-	stalledHosts     transfers.Cooldown             // registries that failed to respond before peers did
+	stalledHosts     transfers.Cooldown             // registries that stayed silent while peers served a manifest
 	available        availabilityCache
 	heads            headCache
 	probes           visibilityProbes

@@ -58,8 +58,8 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 	return err
 }
 
-// checkBlobs checks that the blobs of the image at root are available. If unreachable is set, they must be here or on
-// other nodes.
+// checkBlobs checks that the blobs of the image at root can be obtained. unreachable means that the registry is down,
+// so this node or its peers must have them.
 func (p *Puller) checkBlobs(ctx context.Context, ref upstream.Ref, root image.Descriptor, unreachable bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -157,8 +157,8 @@ func (p *Puller) mayAskNeighbours(ctx context.Context, ref upstream.Ref, d image
 	return p.checkVisibility(ref).mayQueryBlob(ctx, blobAccess{blob: d, isDocument: isDocument, scope: in})
 }
 
-// probeLayer checks that a layer is available. It queries neighbours, then requests one byte from the registry, and
-// finally asks the neighbours that it passed over and the swarm.
+// probeLayer checks that a layer can be obtained. It asks responsive nearby nodes, then requests one byte from the
+// registry, and finally asks slow nearby nodes and BitTorrent peers.
 func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor, unreachable bool) error {
 	ref, err := upstream.ParseRef(name + "@" + l.Digest.String())
 	if err != nil {

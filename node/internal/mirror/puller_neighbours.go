@@ -76,8 +76,8 @@ func (p *Puller) downloadDocument(ctx context.Context, ref upstream.Ref) (image.
 	return d, p.storeDocument(ctx, d, b)
 }
 
-// downloadByDigest downloads and stores the manifest or index ref.Digest. If the registry fails or stays silent, it asks
-// the neighbours again, including those that it passed over.
+// downloadByDigest downloads and stores the manifest or index ref.Digest, trying nearby nodes before the registry. If
+// the registry fails or stays silent, it asks nearby nodes again, including slow and unresponsive ones.
 func (p *Puller) downloadByDigest(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -46,8 +46,9 @@ type SharedName struct {
 	more    int // number of sharers omitted from the list
 }
 
-// Lookup reports whether target names an image of another registry, and finds who shares it. A name without a host
-// counts only if somebody shares it, because it may belong to an unknown author. Offline, no name counts.
+// Lookup reports whether target names an image of another registry, and finds the authors who share it with peers. For
+// a name without a host, ok is true only if somebody shares it, because the name may belong to an unknown author. ok
+// is always false if the node is offline.
 func (s *Sharer) Lookup(target string) (name SharedName, ok bool, err error) {
 	ref, ok, err := s.deps.Catalog.Shares.ParseUpstreamRef(target)
 	if err != nil || !ok || s.deps.Net == nil {

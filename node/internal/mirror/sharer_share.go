@@ -51,7 +51,7 @@ type Came struct {
 	Existed bool `json:"existed,omitempty"` // the log already had this entry
 	// Foreign is the number of non-distributable layers that were left out.
 	Foreign  int    `json:"foreign,omitempty"`
-	Proposal string `json:"proposal,omitempty"` // the proposal created for co-signers instead of an entry
+	Proposal string `json:"proposal,omitempty"` // the proposed log entry, if others must sign it first
 }
 
 // State is the current status of a shared image.

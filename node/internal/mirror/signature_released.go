@@ -116,7 +116,7 @@ func (s *ReleasedSignatures) download(
 // A signatureWalk collects the signatures in manifests. One unreadable blob does not hide the others.
 type signatureWalk struct {
 	get    func(d digest.Digest, limit int64) ([]byte, error)
-	budget int // bytes left to read
+	budget int // how many more bytes of manifests and signatures may be read
 	found  []cosign.Signature
 	err    error // the most recent error
 }

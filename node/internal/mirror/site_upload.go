@@ -182,7 +182,7 @@ type uploadSource struct {
 	digest     digest.Digest
 	size       int64
 	want       *Want // the blob's running download; nil if the blob is complete
-	generation int   // the partial blob's generation when f was opened
+	generation int   // the download attempt that wrote f; each restart uses a new file
 	f          *os.File
 	lastSend   time.Time // when data was last sent
 }

@@ -12,15 +12,17 @@ import (
 )
 
 const (
-	// A trial ends when the registry has sent maxTrialSize bytes, or maxTrialTime after its first byte. That time is
-	// well below minIdleTimeout, because neighbours that wait for this node get no data during a trial.
+	// A speed test of the registry against BitTorrent ends after maxTrialSize bytes, or maxTrialTime after the first
+	// byte. That time is well below minIdleTimeout, because nearby nodes waiting for the layer get no data meanwhile.
 	maxTrialSize = 4 << 20
 	maxTrialTime = 1500 * time.Millisecond
-	// minTrialTime lets the registry's connection speed up. After it, a swarm that is twice as fast wins at once.
+	// minTrialTime is how long a registry connection may ramp up in a speed test against BitTorrent. After that, the
+	// test ends as soon as BitTorrent is twice as fast.
 	minTrialTime = 500 * time.Millisecond
-	// firstTrialPause is the time between the first two trials. It then doubles.
+	// firstTrialPause is the initial pause between speed tests of the registry against BitTorrent. It then doubles.
 	firstTrialPause = 4 * time.Second
-	// maxSwarmLag is how far a swarm that won a trial may fall behind the rate that the registry had in it.
+	// maxSwarmLag is how far a BitTorrent download may lag behind the registry's last measured speed before it is
+	// abandoned.
 	maxSwarmLag = 500 * time.Millisecond
 )
 
@@ -32,7 +34,7 @@ type blobStream struct {
 	buffered  int64   // leading bytes that have arrived already
 }
 
-// readCloser reads from a wrapper of a stream, and closes the stream.
+// readCloser combines a Reader with the Closer of its underlying stream.
 type readCloser struct {
 	io.Reader
 	io.Closer
@@ -44,15 +46,17 @@ type readCloser struct {
 type swarmRace struct {
 	// swarmBytes returns how much of the layer the swarm has delivered.
 	swarmBytes func() int64
-	// open requests the whole layer and waits for its first byte. Among neighbours, only one node asks the registry.
-	// The others get that node's stream once the registry has won there.
+	// open requests the whole layer and waits for its first byte. If several nearby nodes want the layer, only one
+	// asks the registry. It relays the data to the others once it finds the registry faster than BitTorrent.
 	open func(context.Context) (*blobStream, error)
-	// onLost is called after each trial that the registry lost or failed, with the number of bytes that it sent.
+	// onLost is called after each speed test in which the registry failed or was slower than BitTorrent. wasted is the
+	// number of bytes that the registry sent.
 	onLost func(wasted int64)
 }
 
-// run reports whether the swarm proved slower before ctx ended. winner, if not nil, is the stream that beat it, which
-// can be read until ctx ends.
+// run waits for headStart, and then repeatedly compares a layer's BitTorrent download with the registry. beaten
+// reports whether BitTorrent proved slower before ctx ended. winner, if not nil, is the faster stream, which can be
+// read until ctx ends.
 func (r swarmRace) run(ctx context.Context, headStart time.Duration) (winner *blobStream, beaten bool) {
 	retry.Sleep(ctx, headStart)
 	for pause := firstTrialPause; ctx.Err() == nil; pause *= 2 {
@@ -64,8 +68,8 @@ func (r swarmRace) run(ctx context.Context, headStart time.Duration) (winner *bl
 	return nil, false
 }
 
-// trial returns a stream that is preferable to the swarm. If there is none, it returns the registry's rate in bytes per
-// second, which is 0 if the registry failed.
+// trial runs one speed test, and returns an open stream of the layer that should replace the BitTorrent download. If
+// there is none, it returns the registry's rate in bytes per second, which is 0 if the registry failed.
 func (r swarmRace) trial(ctx context.Context) (winner *blobStream, rate float64) {
 	s, err := r.open(ctx)
 	if err != nil {
@@ -86,7 +90,8 @@ func (r swarmRace) trial(ctx context.Context) (winner *blobStream, rate float64)
 	return s, 0
 }
 
-// compare reads from the registry for the length of a trial, and reports whether it kept up with the swarm.
+// compare reads the start of a layer from the registry, and reports whether it arrived at least as fast as the
+// concurrent BitTorrent download. rate is the registry's speed in bytes per second.
 func (r swarmRace) compare(registry io.Reader) (won bool, rate float64) {
 	began, before := time.Now(), r.swarmBytes()
 	buf := make([]byte, 64<<10)

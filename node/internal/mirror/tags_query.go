@@ -24,13 +24,13 @@ type tagQuery struct {
 	sent chan struct{}
 	// These fields may be read after sent is closed:
 	at      time.Time  // when the query was sent
-	byTag   *queryTask // the query, this or an earlier one, that uses GET by tag instead of HEAD
+	byTag   *queryTask // this or an earlier query that downloads the manifest without a HEAD first; may be nil
 	last    TagRecord
-	hasLast bool // last is valid and its manifest is stored
+	hasLast bool // the tag has a cached result, in last, and its manifest is stored
 
-	failFast   bool          // do not retry, because a stale result may be available
-	busy       chan struct{} // closed when the query switches to waiting and retrying
-	noFallback atomic.Bool   // the tag was not cached at send time, so a record found later is fresh
+	failFast   bool          // skip registry retries, because the tag's last known digest may be available
+	busy       chan struct{} // closed when the registry is queried with retries instead of failing fast
+	noFallback atomic.Bool   // no earlier digest of the tag was available when the query was sent
 	root       image.Descriptor
 }
 
@@ -47,7 +47,7 @@ type queryQueue struct {
 }
 
 type querySlot struct {
-	key            string // key in Tags.queries
+	key            string // identifies this tag lookup among the background tasks in Tags.queries
 	task           *queryTask
 	next           *querySlot
 	sent, answered bool

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// recentTimeout is how long a registry may take to answer for a followed tag.
+	// recentTimeout limits the registry request that polls a tag for a new digest.
 	recentTimeout = 20 * time.Second
 	// maxRetryAfter caps the wait that this node accepts when a peer reports that a registry is rate limiting.
 	maxRetryAfter = 24 * time.Hour

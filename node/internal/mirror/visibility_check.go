@@ -32,7 +32,7 @@ const (
 	// visibilityCheckInterval is the pause between background checks of whether an image needs a login. It avoids
 	// bursts of registry requests.
 	visibilityCheckInterval = time.Second
-	// renewAfter is the age at which an image's record is refreshed when neighbours download the image.
+	// renewAfter is the minimum time between updates of a cached image's last-use time when nearby nodes download it.
 	renewAfter = time.Hour
 )
 
@@ -260,8 +260,9 @@ func (pl pulledStore) blobsOf(root image.Descriptor) []digest.Digest {
 	return all
 }
 
-// Run periodically saves the list of shared blobs, prunes permits, and checks images of unknown visibility, until ctx
-// ends. Such images were pulled by earlier versions or during a registry outage.
+// Run does periodic upkeep until ctx ends. It saves which blobs nearby nodes may download, and deletes expired records
+// of registry access. It also checks whether cached images need a login, where that is unknown because they were
+// pulled by an earlier version or during a registry outage.
 func (p *Puller) Run(ctx context.Context) {
 	for retry.Sleep(ctx, visibilityScanInterval) {
 		p.deps.Site.SaveShared()

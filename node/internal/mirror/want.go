@@ -23,12 +23,12 @@ type Want struct {
 	visibility *Visibility            // decides to whom the blob may be served
 	partial    *transfers.PartialBlob // the data so far; nil for manifests, which are buffered in memory
 
-	failures     int                      // peers that stalled in a row; only the downloader uses these fields
+	failures     int                      // consecutive stalled peers; this group is for the download goroutine only
 	slowHolders  int                      // neighbours with the whole blob that were slower than the registry
 	scope        neighbourScope           // which neighbours to ask
 	upstreamDown bool                     // the registry is unreachable
 	corruptPeers []peer.ID                // peers that definitely sent corrupt data
-	misled       []peer.ID                // peers that redirected to one of corruptPeers
+	misled       []peer.ID                // peers that redirected this node to a sender of corrupt data
 	sources      map[peer.ID]contribution // senders since the download started or restarted
 
 	mu sync.Mutex
@@ -154,8 +154,8 @@ func (w *Want) claimDownload() (first peer.ID) {
 	return first
 }
 
-// Withdraw undoes [Want.OpenFromNeighbour] if nothing from the chosen source was used. Neighbours are no longer told
-// that this node downloads the blob, and those that sent nothing are asked again.
+// Withdraw undoes [Want.OpenFromNeighbour] when the caller has used none of the downloaded data. This node stops
+// telling nearby nodes that it is downloading the blob, and forgets which of them failed to send it.
 func (w *Want) Withdraw() {
 	w.failures = 0
 	w.resetSources()

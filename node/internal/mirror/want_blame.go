@@ -10,7 +10,7 @@ import (
 // contribution describes how a neighbour sent part of a blob, for assigning blame if the blob is corrupt.
 type contribution struct {
 	origin peer.ID  // the peer whose data the sender relays; "" if it vouches for the data
-	conn   net.Conn // the most recent connection
+	conn   net.Conn // the latest connection over which the peer sent the blob
 }
 
 // plaintextConn is a connection that can switch to unencrypted transfer. See "Plain streams" in package p2p.
@@ -40,7 +40,7 @@ func (w *Want) relayOrigin() peer.ID {
 	return w.origin
 }
 
-// OnReceived resets the failure count after a neighbour has sent data.
+// OnReceived resets the count of consecutive stalled peers. Call it when a nearby node sends part of the blob.
 func (w *Want) OnReceived() { w.failures = 0 }
 
 // OnVerified records that the data from neighbours proved valid, and marks its senders as verified.
@@ -84,7 +84,8 @@ func (w *Want) resetSources() {
 // SkipNeighbours makes the rest of the download bypass neighbours.
 func (w *Want) SkipNeighbours() { w.failures = maxNeighbourFailures }
 
-// AskAll gives slow and unresponsive neighbours one more chance. Call it when the registry cannot deliver.
+// AskAll makes later requests for the blob include nearby nodes that were slow or unresponsive. Call it when the
+// registry cannot deliver the blob.
 func (w *Want) AskAll() {
 	w.scope, w.failures, w.slowHolders = allNeighbours, 0, 0
 	w.update(func() { w.failedPeers = nil })

@@ -45,7 +45,7 @@ type NeighbourReader struct {
 	isComplete bool    // Peer has the whole blob
 	minRate    float64 // bytes per second; Read returns errNeighbourSlow if Peer lags behind it; 0 for no limit
 
-	origin    peer.ID // Peer's claimed source; "" if Peer vouches for the data
+	origin    peer.ID // the node whose unverified data Peer says it is relaying; "" if Peer vouches for the data
 	want      *Want
 	conn      net.Conn
 	r         *bufio.Reader

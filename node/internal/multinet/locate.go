@@ -169,7 +169,7 @@ func (l locator) locateID(id string, has func(Index) (bool, error)) (Location, e
 	return Location{}, ambiguous(id, names)
 }
 
-// best returns the names of the networks with the highest rank.
+// best returns the names of the networks that best match the image or ID being looked up, as scored by rankOf.
 func (l locator) best(rankOf func(Network) (rank, error)) (names []string, _ error) {
 	var top rank
 	var unopened error

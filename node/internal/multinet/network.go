@@ -9,7 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// A Network is one of a node's networks. Lists start with the primary network.
+// A Network is one of the peer-to-peer networks that a node has joined. In a []Network, the node's default network
+// comes first.
 type Network struct {
 	Name    string
 	Private bool

@@ -52,7 +52,7 @@ func (n *News) list(req Request) List {
 	return l
 }
 
-// items returns a copy of the last scan's items.
+// items returns a copy of the notifications from the last scan of the local images.
 func (n *News) items() []Item {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -129,7 +129,7 @@ func (n *News) MuteNews(ctx context.Context, name string, on bool) error {
 	return err
 }
 
-// invalidate makes the next scan run even if the last result is still fresh.
+// invalidate marks the cached notifications as stale, so that the next scan of the local images recomputes them.
 func (n *News) invalidate() {
 	n.scanMu.Lock()
 	defer n.scanMu.Unlock()

@@ -136,9 +136,10 @@ func (n *News) containers() []tally.Container {
 func (n *News) isOff() bool { return n.cfg.From == FromNone }
 
 const (
-	// scanInterval is the period of unprompted scans, which pick up new pins and fetches.
+	// scanInterval is how often local images are checked for news even if no change was signalled. This picks up newly
+	// pinned and fetched images.
 	scanInterval = time.Minute
-	// scanDebounce is how long a scan waits for further changes.
+	// scanDebounce delays checking local images for news, so that a burst of changes causes only one check.
 	scanDebounce = 200 * time.Millisecond
 	// cacheTTLFactor is how long a scan's result is reused, as a multiple of the scan's duration. With 19 parts of
 	// rest to 1 of work, scans use at most 5% of a core even if containers change constantly.
@@ -179,14 +180,14 @@ func (n *News) Run(ctx context.Context) {
 	}
 }
 
-// remainingTTL returns how much longer the last scan's result is reused.
+// remainingTTL returns how much longer the cached notifications are reused before local images may be checked again.
 func (n *News) remainingTTL() time.Duration {
 	n.scanMu.Lock()
 	defer n.scanMu.Unlock()
 	return time.Until(n.expires)
 }
 
-// scan recomputes the current items, unless the last result is still fresh.
+// scan recomputes the notifications about local images, unless the cached ones are still fresh.
 func (n *News) scan(ctx context.Context) error {
 	n.scanMu.Lock()
 	defer n.scanMu.Unlock()

@@ -82,8 +82,8 @@ func (k *stateStore) load() error {
 	})
 }
 
-// report records the items that are new, fills in every item's id, time and read state, and reports whether any was
-// new.
+// report saves the notifications in items that are new, and reports whether there were any. It fills in every
+// notification's id, time and read state.
 func (k *stateStore) report(items []Item, now time.Time) (some bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -169,7 +169,7 @@ func (k *stateStore) put(changes map[string]*record) {
 	}
 }
 
-// markRead marks the item about subject as read.
+// markRead marks the notification about subject, a repository or author, as read.
 func (k *stateStore) markRead(subject string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

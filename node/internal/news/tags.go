@@ -79,7 +79,7 @@ func (n *News) spendBudget(host string) bool {
 	return true
 }
 
-// saveBudget saves the time of the next poll and today's request counts.
+// saveBudget saves when registries are next polled for moved tags, and how many requests each has received today.
 func (n *News) saveBudget(next time.Time) {
 	n.tags.mu.Lock()
 	n.tags.budget.Next = next.UTC()

@@ -11,7 +11,7 @@ import (
 // A watchList records which repositories with local images have new entries in their authors' logs. An entry about any
 // other repository costs only a map lookup.
 type watchList struct {
-	changed chan struct{} // signalled when a repository becomes stale
+	changed chan struct{} // signalled when a new log entry affects a watched repository
 
 	mu       sync.Mutex
 	byAuthor map[ledger.AuthorID]map[string]bool // names of repositories by author
@@ -77,7 +77,7 @@ func (w *watchList) drainStale() map[images.Repo]bool {
 	return stale
 }
 
-// markStale marks repositories for the next scan.
+// markStale marks repositories so that the next scan of local images recomputes their notifications.
 func (w *watchList) markStale(stale map[images.Repo]bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -54,7 +54,8 @@ func (h *Holders) Subscribe() (grown <-chan struct{}, cancel func()) {
 	}
 }
 
-// Feed returns a channel that yields the ID of each current and future holder once, and a function that stops it.
+// Feed returns a channel that yields the ID of each peer in the set once, including peers added later, and a function
+// that stops it.
 func (h *Holders) Feed(ctx context.Context) (<-chan string, func()) {
 	ctx, stop := context.WithCancel(ctx)
 	grown, unfollow := h.Subscribe()

@@ -20,8 +20,8 @@ const (
 	MaxConnectedQueries = 16
 	// QueryTimeout is the timeout of one request to a peer.
 	QueryTimeout = 10 * time.Second
-	// LookupInterval is the pause between two look-ups of providers while nobody has
-	// answered, or more are wanted.
+	// LookupInterval is the pause between repeated DHT searches for peers that have some content, while too few have
+	// been found.
 	LookupInterval = 500 * time.Millisecond
 	// MaxProviders limits the peers taken from one DHT lookup of who has some content.
 	MaxProviders = 32

@@ -223,8 +223,8 @@ func DecodeFrozen(b []byte, after string) ([]ledger.AuthorID, error) {
 // InfohashKey returns the DHT key under which the nodes that have image ih announce themselves.
 func InfohashKey(ih metainfo.Infohash) []byte { return []byte("/image/" + ih.String()) }
 
-// FetchersKey returns the DHT key under which nodes that download an image torrent from ordinary clients find each
-// other, to exchange pieces.
+// FetchersKey returns the DHT key under which nodes that are downloading image ih from plain BitTorrent clients find
+// each other, to exchange pieces.
 func FetchersKey(ih metainfo.Infohash) []byte { return []byte("/fetchers/" + ih.String()) }
 
 // BlobKey returns the DHT key under which the nodes that have blob d announce themselves.

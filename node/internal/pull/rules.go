@@ -16,7 +16,8 @@ const (
 	// StoreOnly skips the trust rules for images that are only stored and seeded: pinned or followed images, and
 	// replicas kept for peers. The rules still apply when a client pulls the image or the node loads it into Docker.
 	StoreOnly Exemption = iota + 1
-	// InspectOnly is for verify and diff. Users run them to decide whether to trust an image.
+	// InspectOnly skips the trust rules for the verify and diff commands, which users run to decide whether to trust
+	// an image.
 	InspectOnly
 	// AlreadyApproved skips the trust rules when downloading the remaining layers of a lazily pulled image. The rules
 	// have accepted its manifest, and a running container may be waiting for the layers.

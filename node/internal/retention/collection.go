@@ -201,7 +201,7 @@ func (c *collection) uploadCutoff(before time.Time) time.Time {
 	return before.Add(-c.gc.deps.PinState.Cfg.Settle)
 }
 
-// target returns the disk usage to reach, and whether that is below the current usage.
+// target returns the disk usage that garbage collection should reach, and whether that is below the current usage.
 func (c *collection) target() (bytes int64, overLimit bool) {
 	u := c.gc.deps.Blobs.Usage()
 	used := u.Used()

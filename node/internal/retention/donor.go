@@ -34,7 +34,8 @@ type DonorDeps struct {
 	Pulls     pullService
 }
 
-// A sharedImageLister lists the images that anyone shares, each with up to maxAuthors of its sharers.
+// A sharedImageLister lists the images of other registries that authors share with peers, each with up to maxAuthors
+// of those authors.
 type sharedImageLister interface {
 	SharedImages(maxAuthors int, visit func(infohash string, by []ledger.AuthorID)) error
 }

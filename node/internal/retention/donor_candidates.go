@@ -15,7 +15,7 @@ import (
 // gives an image no priority. An image that no trusted author shares must be shared by two authors and seeded from two
 // subnets. Its size counts against a quota for each of those authors and subnets.
 const (
-	// enoughHolders is the number of holders at which an image needs no further copy.
+	// enoughHolders is how many nodes must have an image for it to need no further copy in donated disk space.
 	enoughHolders = 8
 	// One trusted author's images may use 1/trustedQuotaDivisor of the donated disk space. Those of any other author,
 	// or of one subnet, may use 1/untrustedQuotaDivisor.

@@ -88,7 +88,7 @@ func (d *Donor) isAllowed(ctx context.Context, ih metainfo.Infohash) bool {
 	return err == nil || ctx.Err() != nil
 }
 
-// fill fetches up to fetchesPerRound rare images.
+// fill downloads up to fetchesPerRound images that few nodes have into the disk space that the user donates.
 func (d *Donor) fill(ctx context.Context) {
 	held, wanted := d.all(), d.candidates(ctx)
 	chosen, as := chooseCandidates(wanted, slices.Collect(maps.Values(held)), d.capacity())
@@ -219,7 +219,7 @@ func (d *Donor) fits(size int64) bool {
 	return (u.Quota == 0 || free(u.Quota, u.Used())) && (u.Free == 0 || u.Free-u.KeepFree-u.KeepFree/headroom >= size)
 }
 
-// errBusy cancels a donation's fetch when another transfer starts.
+// errBusy cancels a download into donated disk space when another transfer starts.
 var errBusy = errors.New("another transfer has priority")
 
 // fetchWhileIdle downloads image c into donated disk space. It stops if another transfer starts, and a later pass

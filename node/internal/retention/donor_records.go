@@ -18,8 +18,8 @@ const donationKey = "spare/"
 type donation struct {
 	Size     int64             `json:"size"`
 	At       time.Time         `json:"at"`
-	Sponsors []ledger.AuthorID `json:"by"`             // the sharers whose quotas are charged
-	Subnets  []string          `json:"from,omitempty"` // the holders' subnets that are charged; empty if a sharer is trusted
+	Sponsors []ledger.AuthorID `json:"by"`             // authors whose quota of donated disk space the image uses
+	Subnets  []string          `json:"from,omitempty"` // seeders' subnets whose quota it uses; none for trusted authors
 }
 
 func decodeDonation(b []byte) (r donation, err error) {

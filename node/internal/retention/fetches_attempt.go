@@ -72,7 +72,7 @@ func (e *fetchEntry) priority() int {
 	return 1
 }
 
-// start begins an attempt. The caller holds mu.
+// start launches a goroutine that makes one attempt to download the queued image e. The caller holds mu.
 func (f *Fetches) start(e *fetchEntry, now time.Time) {
 	ctx, stop := context.WithCancel(f.runCtx)
 	e.stop, e.lastProgress, e.sum = stop, now, transfers.ProgressSum{}
@@ -130,7 +130,8 @@ func (f *Fetches) progress(e *fetchEntry, p transfers.Progress) {
 	}
 }
 
-// finishAttempt records the result of an attempt. The caller holds mu.
+// finishAttempt records the result of trying to download the queued image e, and schedules a retry after a transient
+// error. The caller holds mu.
 func (f *Fetches) finishAttempt(e *fetchEntry, got images.Fetched, err error, stopped bool) {
 	e.stop, e.Rate, e.Peers = nil, 0, 0
 	e.lastAttempt = time.Now()

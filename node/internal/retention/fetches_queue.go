@@ -18,7 +18,7 @@ const (
 	// maxEnded and endedTTL bound how many finished fetches stay listed, and for how long.
 	maxEnded = 100
 	endedTTL = 24 * time.Hour
-	// maxTarget bounds the length of a target, in bytes. Magnet links can contain many addresses.
+	// maxTarget limits the bytes in a requested image name or magnet link. Magnet links can contain many addresses.
 	maxTarget    = 16 << 10
 	maxErrorText = 1000
 )
@@ -81,7 +81,7 @@ type fetchEntry struct {
 
 func (e *fetchEntry) ended() bool { return e.State == Done || e.State == Failed }
 
-// isWaiting reports whether e waits for an attempt.
+// isWaiting reports whether the background fetch e is unfinished and not running now.
 func (e *fetchEntry) isWaiting() bool { return !e.ended() && e.stop == nil }
 
 // AskFetch queues an image, and returns once that is saved. If an unfinished fetch has the same target, AskFetch
@@ -138,7 +138,7 @@ func (f *Fetches) AskFetch(_ context.Context, req Request) (Record, error) {
 	return f.recordOf(e), nil
 }
 
-// keyOf returns the canonical form of target.
+// keyOf returns the canonical form of target, an image name or magnet link, for detecting duplicate fetches.
 func (f *Fetches) keyOf(target string) (string, error) {
 	t, err := f.deps.Catalog.ParseTarget(target)
 	switch {
@@ -238,7 +238,7 @@ func (f *Fetches) drop(e *fetchEntry) {
 	f.list = slices.DeleteFunc(f.list, func(other *fetchEntry) bool { return other == e })
 }
 
-// hasPending reports whether an unfinished fetch has this key.
+// hasPending reports whether the queue has an unfinished fetch of the image whose canonical name is key.
 func (f *Fetches) hasPending(key string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

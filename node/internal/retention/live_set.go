@@ -40,7 +40,7 @@ type storedImage struct {
 	files    []digest.Digest
 	reason   string
 	lastUsed time.Time
-	refused  bool                   // none of its releases is accepted any more
+	refused  bool                   // no signed release of the image passes validation any more
 	part     *images.PlatformSubset // the platforms stored on this node; nil if all are
 	holderInfo
 }
@@ -59,11 +59,11 @@ func (u *storedImage) isProtected() bool {
 // liveSet is the result of the mark phase: the files in use, grouped by what uses them.
 type liveSet struct {
 	registry map[digest.Digest]bool // files that the local registry uses
-	loose    map[digest.Digest]bool // files kept by pins, proposals or mounts, apart from images
+	loose    map[digest.Digest]bool // files needed by pins, releases awaiting signatures, or podman's mounts
 	mounted  []digest.Digest        // the files in loose that podman has mounted
 	images   []*storedImage
 	stale    []store.Held // records of incomplete images
-	brief    bool         // skip looking up names and validating releases
+	brief    bool         // build the set without looking up image names or validating releases
 }
 
 func newLiveSet() *liveSet {

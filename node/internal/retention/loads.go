@@ -26,7 +26,7 @@ const loadKey = "load/"
 const (
 	// minLoadInterval is the least time between two loads of one image, unless the loaded release was revoked.
 	minLoadInterval = 15 * time.Minute
-	// A load that failed starts again after minLoadBackoff, and then after twice as long each time.
+	// minLoadBackoff and maxLoadBackoff bound the doubling delay between attempts to load an image into Docker.
 	minLoadBackoff, maxLoadBackoff = time.Minute, time.Hour
 	// maxReplaced limits the superseded images per name that await removal from Docker because containers still use
 	// them.
@@ -75,7 +75,7 @@ type loadRecord struct {
 	Loaded   Loaded        `json:"loaded,omitzero"`
 	Digest   digest.Digest `json:"digest,omitempty"`
 	At       time.Time     `json:"at,omitzero"`
-	Ours     bool          `json:"ours,omitempty"`     // the loader added the image, and so may remove it
+	Ours     bool          `json:"ours,omitempty"`     // dockchain added the image to Docker, and so may remove it
 	Replaced []Loaded      `json:"replaced,omitempty"` // older images that the loader added and has yet to remove
 	Forced   bool          `json:"again,omitempty"`    // requested by the user, so minLoadInterval does not apply
 	Failure  loadFailure   `json:"setback,omitzero"`
@@ -142,7 +142,7 @@ type LoadsDeps struct {
 type Loads struct {
 	deps       LoadsDeps
 	log        *slog.Logger
-	dispatchMu sync.Mutex // serializes nextJob
+	dispatchMu sync.Mutex // held while choosing the next image to load into Docker
 
 	mu             sync.Mutex
 	records        map[string]loadRecord // Docker load state of each followed repository or tag
@@ -151,7 +151,7 @@ type Loads struct {
 	waitingLoaders int                   // loaders that wait for a job
 	loaderSeen     time.Time             // time of the last contact with a loader
 	probeWanted    bool                  // a check of Docker's availability was requested
-	lastProbe      time.Time             // start time of the last finished job
+	lastProbe      time.Time             // when Docker's availability was last tested
 	problem        *LoadProblem          // why nothing can be loaded into Docker; nil if Docker responded
 }
 
@@ -192,7 +192,7 @@ func (l *Loads) enable(key string) error {
 	return l.put(key, rec)
 }
 
-// put saves a record. The caller holds mu.
+// put saves rec, the Docker load state of the followed repository or tag key. The caller holds mu.
 func (l *Loads) put(key string, rec loadRecord) error {
 	err := l.deps.Records.Update(func(tx kv.Txn) error { return tx.Set(loadKey+key, peers.Encode(rec)) })
 	if err != nil {
@@ -215,7 +215,7 @@ func (l *Loads) forget(key string) {
 	l.notifyLocked()
 }
 
-// notify wakes everyone who waits for the queue to change.
+// notify wakes the goroutines that wait for a change in the queue of images to load into Docker.
 func (l *Loads) notify() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

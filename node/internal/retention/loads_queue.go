@@ -130,8 +130,8 @@ func (l *Loads) addWaiter() (done func()) {
 	}
 }
 
-// nextJob starts the next job, or returns an empty job. waits reports whether a job may become due later without a
-// notification.
+// nextJob starts and returns the next job for the program that loads images into Docker, or returns an empty job.
+// waits reports whether the caller must poll, because a job may become due just by time passing.
 func (l *Loads) nextJob(ctx context.Context, by Loader) (job LoadJob, waits bool) {
 	l.dispatchMu.Lock()
 	defer l.dispatchMu.Unlock()
@@ -242,7 +242,8 @@ func (l *Loads) startJob(key string, job LoadJob) LoadJob {
 	return job
 }
 
-// abandonJob ends a job whose loader has gone. The caller holds mu.
+// abandonJob fails the running load into Docker and schedules a retry, if the loading program has stopped sending
+// heartbeats. The caller holds mu.
 func (l *Loads) abandonJob() {
 	if job := l.job; job != nil && time.Since(job.lastReport) > loaderHeartbeatTimeout {
 		l.job = nil

@@ -219,7 +219,7 @@ func (pn *Pinner) updateFollow(key string, change func(*followRecord)) error {
 	return pn.putFollow(key, f)
 }
 
-// putFollow saves a record. The caller holds the lock of the pins.
+// putFollow saves f, the state of the followed repository or tag key. The caller holds the pinList's mutex.
 func (pn *Pinner) putFollow(key string, f followRecord) error {
 	err := pn.deps.Records.Update(func(tx kv.Txn) error {
 		return errors.Join(tx.Set(followStoreKey(key), peers.Encode(f)), f.platforms.write(tx, followStoreKey(key)))

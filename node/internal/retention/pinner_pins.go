@@ -401,7 +401,7 @@ func (pn *Pinner) describePin(rec pinRecord) Pin {
 	return p
 }
 
-// PinStats counts pins, and those with too few holders.
+// PinStats returns the number of pinned images, and how many of them are stored on too few nodes.
 func (pn *Pinner) PinStats() (pinned, scarce int) {
 	for _, rec := range pn.deps.PinState.Pins.List() {
 		pinned++

@@ -34,7 +34,7 @@ const (
 type holderCount struct {
 	others int
 	At     time.Time
-	rank   int // this node's position among the holders, by holderOrderKey
+	rank   int // this node's place in the order in which nodes with the image ask peers to replicate it
 	Peers  []peer.ID
 }
 

@@ -58,7 +58,7 @@ func (p pinRecord) target() string {
 
 // pinList is the in-memory copy of the saved pins and follows.
 type pinList struct {
-	fetchLocks transfers.KeyedMutex // by follow key; held while the newest release is fetched
+	fetchLocks transfers.KeyedMutex // one per followed repository or tag; held while fetching its newest release
 
 	mu      sync.Mutex
 	byRoot  map[digest.Digest]pinRecord
@@ -87,7 +87,7 @@ func (p *pinList) followed(key string) (followRecord, bool) {
 	return f, ok
 }
 
-// allFollowed returns a copy of the follows, by key.
+// allFollowed returns a copy of the records of all followed repositories and tags, by canonical name.
 func (p *pinList) allFollowed() map[string]followRecord {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -101,7 +101,8 @@ func (p *pinList) wake() {
 	}
 }
 
-// PinState is the state that the services share: the configuration, the pins and the holder counts.
+// PinState holds what this package's services share: the storage settings, the pinned images, and how many nodes have
+// each image.
 type PinState struct {
 	Cfg    StorageConfig
 	Pins   pinList

@@ -22,7 +22,7 @@ const (
 	// together.
 	maxParallelPreheats = 3
 	maxPreheats         = 256
-	// preheatIdleTimeout is how long a fetch continues after its requester stops polling.
+	// preheatIdleTimeout is how long an image prefetch continues after the requesting node stops polling its progress.
 	preheatIdleTimeout = time.Minute
 )
 
@@ -109,7 +109,8 @@ func (h *Preheater) HandlePreheat(_ context.Context, from peer.ID, req []byte) (
 	return peers.Encode(h.startOrPoll(from.String(), q)), nil
 }
 
-// startOrPoll returns the progress of the fetch for q. The first call starts it.
+// startOrPoll returns the progress of the image prefetch that q requests, and starts it on the first call. by
+// identifies the requesting node.
 func (h *Preheater) startOrPoll(by string, q preheatQuery) preheatResponse {
 	what := q.Image + " " + q.Platform
 	if q.Load {
@@ -146,7 +147,7 @@ func (h *Preheater) startOrPoll(by string, q preheatQuery) preheatResponse {
 	return a.task.Value.response(a.task)
 }
 
-// removeWaiter detaches a waiter from its task. The caller holds mu.
+// removeWaiter records that request a no longer waits for its image prefetch. The caller holds mu.
 func (h *Preheater) removeWaiter(key string, a *preheatWaiter) {
 	if h.waiters[key] == a {
 		a.idle.Stop()

@@ -27,7 +27,7 @@ type preheatQuery struct {
 	Image    string `json:"image"` // the image to fetch, as a reference or magnet link
 	Platform string `json:"platform,omitempty"`
 	Load     bool   `json:"load,omitempty"`
-	Stop     bool   `json:"stop,omitempty"` // the command was stopped
+	Stop     bool   `json:"stop,omitempty"` // cancels the prefetch request with this ID
 }
 
 type preheatResponse struct {

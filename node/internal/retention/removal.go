@@ -156,8 +156,8 @@ func (r *removal) stopSeeding(ctx context.Context) error {
 	return r.gc.deps.Seeder.RemoveNames(r.seederNames...)
 }
 
-// untag deletes the selected tags of other registries, so that the next pull resolves them again. It also deletes the
-// records of images that have no other tag.
+// untag deletes the cached upstream tags that are being removed, so that the next pull resolves them again. It also
+// deletes the records of images that have no other tag.
 func (r *removal) untag(context.Context) error {
 	if len(r.pulled) == 0 {
 		return nil

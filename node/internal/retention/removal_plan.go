@@ -18,7 +18,7 @@ type removal struct {
 	gc *Collector
 	selection
 	digest      digest.Digest
-	removed     []store.Held  // selected images that have no other name
+	removed     []store.Held  // images to delete, because they will have no name left
 	children    []pulledImage // platform manifests of the removed indexes
 	names       []string      // the names to remove
 	seederNames []string      // the names to remove, as images.Seeder stores them

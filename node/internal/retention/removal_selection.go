@@ -48,7 +48,7 @@ type pulledImage struct {
 	name      string // the image's repository, as HOST/REPO
 	root      digest.Digest
 	tags      []string // the image's selected tags, as HOST/REPO:TAG
-	otherTags []string // the image's unselected tags
+	otherTags []string // the image's tags that are not being removed
 }
 
 // names returns the selected tags, or NAME@DIGEST if the image has no tags.
@@ -59,7 +59,7 @@ func (p pulledImage) names() []string {
 	return p.tags
 }
 
-// withAllTags returns a copy of p with all its tags selected.
+// withAllTags returns a copy of p with all its tags selected for removal.
 func (p pulledImage) withAllTags() pulledImage {
 	p.tags, p.otherTags = slices.Concat(p.tags, p.otherTags), nil
 	return p

@@ -60,9 +60,9 @@ type diskState struct {
 
 	mu              sync.Mutex
 	lastRun         time.Time // when the last collection ended
-	reclaimFailedAt time.Time // when reclaim last freed too little
+	reclaimFailedAt time.Time // when an attempt to free disk space for a write last failed
 
-	reclaimFailedBytes int64 // bytes that the failed reclaim needed
+	reclaimFailedBytes int64 // bytes requested in the last failed attempt to free disk space
 	listed             inventoryCache
 
 	revoked revokedCache

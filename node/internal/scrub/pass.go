@@ -28,7 +28,7 @@ const (
 
 // progress is the saved position of the periodic integrity check of all blobs.
 type progress struct {
-	Finished time.Time     `json:"finished,omitzero"` // the end of the last pass, unless one is under way
+	Finished time.Time     `json:"finished,omitzero"` // when the last check of all blobs ended; zero during one
 	After    digest.Digest `json:"after,omitempty"`   // the last blob that the current pass has checked
 }
 

@@ -26,7 +26,8 @@ type backoff struct {
 	doublings int
 }
 
-// newQueue returns a queue whose blobs wait for at least delay.
+// newQueue returns a queue in which blobs wait at least delay for their integrity check. maxDoublings limits how often
+// a blob's backoff doubles.
 func newQueue(delay time.Duration, maxDoublings int) *queue {
 	return &queue{
 		delay:        delay,

@@ -26,7 +26,8 @@ type OpenedDay struct {
 	Why string `json:"why,omitempty"`
 }
 
-// trusteeCheckInterval is how often the node checks whether a trustee's key has changed.
+// trusteeCheckInterval is how often the node checks for new public keys of the people who hold shares of the journal's
+// encryption key.
 const trusteeCheckInterval = time.Minute
 
 // ownJournal caches the master secret that encrypts copies of this node's journal, and the log entry that lists who

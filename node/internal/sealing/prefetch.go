@@ -23,10 +23,11 @@ import (
 
 const (
 	wantedKey = "sealed-wanted/"
-	// Documents of trusted authors are prefetched while all documents take less than maxPrefetchBytes, and those of
-	// other authors while they take less than maxUntrustedBytes. Documents are never evicted.
+	// Encrypted documents of trusted authors are prefetched while the stored documents total less than
+	// maxPrefetchBytes. For other authors the limit is maxUntrustedBytes. Documents are never evicted.
 	maxPrefetchBytes, maxUntrustedBytes = 256 << 20, 16 << 20
-	// maxUntrustedPerRound limits the documents of untrusted authors that one round requests.
+	// maxUntrustedPerRound limits the encrypted documents of untrusted authors that are requested in one pass over the
+	// download queue.
 	maxUntrustedPerRound = 32
 )
 
@@ -66,7 +67,8 @@ func (s *Sealer) notify() {
 	}
 }
 
-// Run downloads queued documents and announces stored ones, until ctx ends.
+// Run downloads the encrypted documents meant for this node's author, and announces the stored ones in the DHT, until
+// ctx ends.
 func (s *Sealer) Run(ctx context.Context) {
 	announced := map[digest.Digest]bool{}
 	backoff := retry.Backoff{Min: time.Second, Max: 10 * time.Minute}

@@ -29,8 +29,8 @@ import (
 // Config holds the settings of a [Sealer].
 type Config struct {
 	Home    string   // the data directory
-	KeyFile string   // the path of the reader's key
-	Journal Trustees // without trustees, copies of the journal are not encrypted
+	KeyFile string   // path of the private key with which this node's author decrypts documents
+	Journal Trustees // who holds shares of the key to the journal's copies; if nobody, they are not encrypted
 }
 
 // A Sealer encrypts and decrypts documents and journal copies, and reveals their keys to other people, on behalf of

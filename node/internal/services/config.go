@@ -64,7 +64,7 @@ type Deps struct {
 	Witness    *witness.Witness
 	Runs       trustpolicy.Journal
 
-	// These are nil offline.
+	// Net and the other fields in this group are nil if the node is offline.
 	Net         peers.Network
 	Swarm       images.Swarm
 	SiteNetwork mirror.SiteNetwork
@@ -72,7 +72,7 @@ type Deps struct {
 	Upstream    mirror.Upstream
 	Pause       peers.Pause
 
-	// These are nil in an open network.
+	// Members, MemberHost and InviteAddresses are nil unless the network is private.
 	Members         *members.List
 	MemberHost      members.Host
 	InviteAddresses func() []string

@@ -9,8 +9,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// maxIndexedAtStart is the number of unindexed entries that a start waits for. If there are more, after an upgrade or
-// damage, they are indexed in the background.
+// maxIndexedAtStart is the largest backlog of log entries that an online node indexes before startup completes. A
+// larger one, after an upgrade or damage, is indexed in the background.
 const maxIndexedAtStart = 1000
 
 // subscribe registers the services to receive newly indexed log entries. They are notified in the order of
@@ -61,7 +61,7 @@ func (s *Services) Restore(ctx context.Context) error {
 	return nil
 }
 
-// catchUpIndex indexes the entries that Restore left for later.
+// catchUpIndex adds the log entries that were too many to index during startup to the search index.
 func (s *Services) catchUpIndex(ctx context.Context) {
 	lag := s.Catalog.Lag()
 	if lag.Total == 0 {

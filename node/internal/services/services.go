@@ -90,7 +90,7 @@ type Services struct {
 	Prover       *views.Prover
 	Copier       *journalcopies.Copier
 
-	// The rest is nil without Config.Features.
+	// Stamper and the services below it are optional. They are nil if Config.Features is nil.
 	Stamper  *timestamps.Stamper
 	Sealer   *sealing.Sealer
 	Talk     *talk.Talk

@@ -36,14 +36,15 @@ const (
 type message struct {
 	ledger.Talk
 	at  store.EntryAt
-	key string // at, as other entries refer to it
+	key string // the message's log position, in the string form by which replies refer to it
 	id  string
 	// root is the position of the thread's first message. parent is that of the answered message, if there is one.
 	root, parent store.EntryAt
 	rank         int
 	// published is set if the message is visible to everyone.
 	published bool
-	// takenBack lists the texts that this entry retracts. It is set only for the user's own entries.
+	// takenBack holds the digests of the message bodies that this log entry retracts. It is set only for the user's
+	// own entries.
 	takenBack []digest.Digest
 }
 
@@ -71,14 +72,15 @@ type thread struct {
 type board struct {
 	repo     string
 	byAuthor map[ledger.AuthorID][]*message // cached entries of the authors read so far
-	writers  map[ledger.AuthorID]bool       // everyone with an entry about repo; nil until it is needed
+	writers  map[ledger.AuthorID]bool       // everyone who has posted about the repository; nil until needed
 	threads  []*thread                      // the visible discussion threads, newest first
 	off      bool
 	redirect string
 	isStale  bool
 }
 
-// idOf derives the user-visible id of a message, and of the thread that it starts, from its entry key.
+// idOf derives the user-visible id of a message, and of the thread that it starts, from place, the message's position
+// in its author's log.
 func idOf(place string) string {
 	sum := sha256.Sum256([]byte(place))
 	return strings.ToLower(base32.StdEncoding.EncodeToString(sum[:10]))
@@ -168,7 +170,7 @@ func activeMessages(all []*message, isOwner bool) (texts []*message) {
 // moderation holds the repository owner's decisions about one thread.
 type moderation struct {
 	closed, hidden bool
-	answered       map[ledger.AuthorID]uint64 // per participant, the last entry that the owner answered
+	answered       map[ledger.AuthorID]uint64 // log index of each writer's last message answered by the repo's owner
 }
 
 // applyModeration applies the repository owner's entries to b, and returns the moderation state by thread. A new

@@ -19,7 +19,7 @@ type question struct {
 	repo          string
 	messages      []*message
 	vouches, work int
-	nth           int // ordinal among this author's questions, so nobody crowds out others
+	nth           int // position among this author's questions; a sort key, so that one author cannot fill the inbox
 	isLocal       bool
 }
 
@@ -96,7 +96,7 @@ type boardView struct {
 	off         bool
 	redirect    string
 	overflow    int
-	missingLogs []ledger.AuthorID // authors of answered messages that are not stored yet
+	missingLogs []ledger.AuthorID // authors whose logs must be fetched, because replies refer to missing messages
 }
 
 type threadView struct {

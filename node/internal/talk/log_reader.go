@@ -32,8 +32,8 @@ func (t *Talk) messagesBy(b *board, author ledger.AuthorID) ([]*message, error) 
 	return all, nil
 }
 
-// updateMessages applies a log event to the entries that b has cached. A new message is appended. Any other event may
-// change earlier entries, so it drops those of its author.
+// updateMessages updates b, a repository's cached discussion, for a new log entry. A new message is appended. Any
+// other entry may invalidate earlier messages, so its author's messages are dropped from the cache.
 func (t *Talk) updateMessages(b *board, event logEvent) {
 	author := event.at.Author
 	if event.repo != "" && b.writers != nil {

@@ -17,15 +17,16 @@ import (
 )
 
 const (
-	// syncDebounce is how long new entries are collected into one sync.
+	// syncDebounce delays updating the discussion threads, so that a burst of log entries causes only one update.
 	syncDebounce = 200 * time.Millisecond
 	// trustPollInterval is how often the node checks whether the set of people whom the user trusts has changed.
 	trustPollInterval = 5 * time.Second
-	// minRetryDelay and maxRetryDelay bound the backoff for downloading or delivering a text.
+	// minRetryDelay and maxRetryDelay bound the backoff for downloading a message body or delivering a private
+	// message.
 	minRetryDelay, maxRetryDelay = time.Second, 5 * time.Minute
 	// roundTimeout limits one batch of message downloads, so that unavailable messages do not delay the others.
 	roundTimeout = 20 * time.Second
-	// maxLogRequests bounds the logs that are asked for at once.
+	// maxLogRequests limits how many discussion participants' logs are requested from peers at once.
 	maxLogRequests = 8
 )
 
@@ -41,7 +42,8 @@ func (h header) matches(x *message) bool { return h == header{x.at.Author, x.Rep
 
 func keyOf(repo string) []byte { return []byte("/talk/" + repo) }
 
-// check decodes the document b, caches its header, and reports whether it matches the entry x.
+// check decodes the message body b, and reports whether its author, repository and size match log entry x. It caches
+// those three values.
 func (t *Talk) check(x *message, b []byte) (ledger.TalkText, bool) {
 	doc, err := ledger.DecodeTalkText(b)
 	h := header{doc.By, doc.Repo, int64(len(b))}
@@ -162,7 +164,8 @@ func (t *Talk) fetch(ctx context.Context, missing []*message) {
 	}
 }
 
-// requestLogs asks for the logs of people whom a repository's author has answered.
+// requestLogs downloads or updates the logs of up to maxLogRequests of authors, people whose messages a repository's
+// owner has answered.
 func (t *Talk) requestLogs(ctx context.Context, authors []ledger.AuthorID) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -214,8 +217,8 @@ func (t *Talk) Run(ctx context.Context) {
 	}
 }
 
-// A fetchAttempt is the last attempt to download a text. Each text has its own backoff, so that unavailable texts
-// cause little traffic.
+// A fetchAttempt is the last attempt to download a message body. Each body has its own backoff, so that unavailable
+// ones cause little traffic.
 type fetchAttempt struct {
 	at    time.Time
 	delay time.Duration

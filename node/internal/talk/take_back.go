@@ -29,8 +29,8 @@ func (t *Talk) ownTextsTakenBack(x *message) (texts []digest.Digest) {
 	return texts
 }
 
-// deleteTakenBack deletes the user's texts that the log retracts. They can remain after a crash during TakeBack, or
-// after restoring an older backup.
+// deleteTakenBack deletes the stored bodies of messages that the user has retracted. They can remain after a crash
+// during TakeBack, or after restoring an older backup.
 func (t *Talk) deleteTakenBack() (err error) {
 	var texts []digest.Digest
 	t.mu.Lock()

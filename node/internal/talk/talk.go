@@ -48,9 +48,9 @@ type Talk struct {
 	deps                   Deps
 	log                    *slog.Logger
 	public, private        *attachments.Store
-	wakeSync, wakeDelivery chan struct{} // wake Run and deliver
+	wakeSync, wakeDelivery chan struct{} // trigger a thread update and a delivery of private messages
 	flags                  flagStore
-	writeMu                sync.Mutex // held from checking a text's limits until it is in the log
+	writeMu                sync.Mutex // makes checking the posting limits and appending a message atomic
 
 	eventsMu sync.Mutex
 	events   []logEvent // log changes not yet applied to the cached threads
@@ -62,7 +62,7 @@ type Talk struct {
 	circle   []ledger.AuthorID
 	inbox    *inbox                   // cached questions from untrusted authors; nil if stale
 	headers  map[digest.Digest]header // cached headers of the message bodies decoded so far
-	workBits map[ledger.AuthorID]int  // cached proof-of-work bits
+	workBits map[ledger.AuthorID]int  // cached proof-of-work difficulty of each author's first log entry
 }
 
 // New returns a Talk with the texts stored in cfg.Home, and subscribes it to new log entries.
@@ -117,13 +117,15 @@ func (t *Talk) isMine(repo string) bool {
 	return o.Owned || o.Transferred != ""
 }
 
-// A logEvent records a new entry about a repository or, if repo is "", about the author's keys.
+// A logEvent locates a new log entry that affects discussions: a message about repo or, if repo is "", a revocation or
+// key recovery.
 type logEvent struct {
 	at   store.EntryAt
 	repo string
 }
 
-// onEntries queues events for applyEvents. It does no more, because it is called while a log is locked.
+// onEntries queues the new log entries that affect discussion threads. It leaves their processing to applyEvents,
+// because it is called while a log is locked.
 func (t *Talk) onEntries(entries []*ledger.Entry) {
 	var all []logEvent
 	for _, e := range entries {
@@ -152,7 +154,7 @@ func signal(c chan struct{}) {
 	}
 }
 
-// notify wakes the requests that wait for a change.
+// notify wakes the API requests that wait for a change in the discussion threads.
 func (t *Talk) notify() {
 	t.eventsMu.Lock()
 	defer t.eventsMu.Unlock()

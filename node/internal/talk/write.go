@@ -192,7 +192,8 @@ func (t *Talk) checkWrite(said ledger.Talk) error {
 	return nil
 }
 
-// signAction appends a moderation action or a retraction to the log, and deletes the texts that are no longer visible.
+// signAction appends said, a moderation action or a retraction, to this node's log. It then deletes the message bodies
+// that are no longer visible. says is the outcome to show to the user.
 func (t *Talk) signAction(ctx context.Context, said ledger.Talk, way authorlog.Way, says string) (Done, error) {
 	if said.Act != ledger.TalkTakeBack && !t.isMine(said.Repo) {
 		return Done{}, fmt.Errorf("%w: only the author of %s decides that",

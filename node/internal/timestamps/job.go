@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	authorityInterval, calendarInterval = time.Hour, 24 * time.Hour // minimum time between requests
+	authorityInterval, calendarInterval = time.Hour, 24 * time.Hour // least time between timestamp requests
 	// retryInterval is the delay after a failed request, and between two polls of pending timestamps.
 	retryInterval = 20 * time.Minute
 	// pendingTTL is how long an OpenTimestamps calendar is polled for a timestamp that awaits Bitcoin confirmation.
@@ -45,7 +45,7 @@ type pendingStamp struct {
 	Promises map[string][]byte `json:"promises,omitempty"` // incomplete timestamps, by calendar URL
 }
 
-// job timestamps one log with one service. Except for snapshot, only its own goroutine uses it.
+// A job obtains timestamps for one log from one timestamp service. Other goroutines may read only its snapshot field.
 type job struct {
 	*Stamper
 	target  stampable

@@ -25,7 +25,7 @@ type PartialBlob struct {
 	attempts
 	changed chan struct{} // closed and replaced when any field above changes
 
-	readers map[*partialReader]int64 // the offset of each prioritized reader
+	readers map[*partialReader]int64 // offsets at which readers want data to be downloaded first
 	last    Progress                 // the download's latest progress
 }
 
@@ -33,7 +33,7 @@ type PartialBlob struct {
 type attempts struct {
 	attempt     int // the current attempt, counted from 0
 	lastRestart int // the last attempt that started from byte 0
-	full        int // 1 + the last failed attempt that wrote every byte; 0 if none
+	full        int // 1 + the number of the last download attempt that was complete but corrupt; 0 if none
 }
 
 // PartialBlobs is the reference-counted set of blobs that are being downloaded or awaited.

@@ -65,10 +65,10 @@ type TrackedPull struct {
 	last   time.Time
 	Failed bool
 
-	countedDay      string // the day that Savings counted the pull for; "" if not counted yet
+	countedDay      string // the date under which the daily statistics count this pull; "" if not counted yet
 	upstreamCounted bool   // Savings has counted that the pull used the upstream registry
 
-	outcomeCounted bool         // included in PullOutcomes
+	outcomeCounted bool         // the pull's result has been added to the PullOutcomes metrics
 	restored       bool         // loaded from the database after a restart
 	machine        string       // the client's IP address
 	remoteAddr     string       // host:port of the connection that started the pull

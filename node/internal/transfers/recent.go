@@ -16,7 +16,7 @@ import (
 const (
 	// RecentTTL is how long the node remembers that an image was pulled or fetched.
 	RecentTTL = 30 * 24 * time.Hour
-	// maxRecent bounds the remembered names. Beyond it, the oldest tenth is dropped.
+	// maxRecent limits the records of recently pulled or fetched images. Beyond it, the oldest tenth is dropped.
 	maxRecent = 100_000
 	// recentKey is the key prefix of RecentImage records in store.Upstream. "pull/NAME" or "fetch/NAME" follows it.
 	recentKey = "recent/"

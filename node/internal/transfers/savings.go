@@ -56,7 +56,7 @@ type Savings struct {
 	safeNow func() time.Time // the clock for expiring old days
 	log     *slog.Logger
 
-	flushMu sync.Mutex // held while statistics move from pending to the bucket
+	flushMu sync.Mutex // held while unsaved statistics are written to the database
 
 	mu      sync.Mutex
 	totals  map[string]*registryAccount // each registry's pull statistics since the node started

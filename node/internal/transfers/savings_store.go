@@ -19,7 +19,7 @@ const (
 	dayKey = "day/"
 	// maxRegistries limits the registries that get their own statistics record per day.
 	maxRegistries = 1000
-	// retentionDays is how many days are kept.
+	// retentionDays is how many days of pull statistics are kept.
 	retentionDays = 366
 	// maxPruneBatch limits the expired records deleted per transaction.
 	maxPruneBatch = 1000
@@ -82,7 +82,7 @@ func (b *Savings) Flush() error {
 // statsWriter adds pull statistics to the stored daily records within one transaction.
 type statsWriter struct {
 	tx         kv.Txn
-	registries map[string]int // registries per day, counted when a day gets a new record
+	registries map[string]int // cached number of registries that have a statistics record, by day
 	added      bool           // a new record was created
 }
 

@@ -30,7 +30,7 @@ type Task[T any] struct {
 	Done  chan struct{}
 	Err   error // the task's error; set before Done is closed
 
-	abandoned bool        // guarded by group.mu; canceled for lack of waiters
+	abandoned bool        // the task was canceled because nobody waits for it; guarded by group.mu
 	waiters   int         // number of callers waiting for the task; guarded by group.mu
 	timer     *time.Timer // cancels the task; runs while waiters is 0; guarded by group.mu
 }

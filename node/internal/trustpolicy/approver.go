@@ -80,9 +80,11 @@ type Approver struct {
 	// approved caches the configs and layers of images that passed the rules, because clients request them next. An
 	// entry is valid only while its policyState equals the current one.
 	approved *cache.LRU[repoBlob, policyState]
-	// subjects maps attachments to their subjects. Some name it only in their tag, and clients go on by digest.
+	// subjects maps artifacts, such as signatures and SBOMs, to the images that they are attached to. Some artifacts
+	// name that image only in their tag, which a client's later requests by digest do not include.
 	subjects *cache.LRU[repoBlob, digest.Digest]
-	// runnable caches whether the blobs of attachments could run.
+	// runnable caches whether a container runtime could run or unpack a blob that claims to be part of a signature,
+	// SBOM or similar artifact.
 	runnable *cache.LRU[digest.Digest, bool]
 }
 

@@ -17,12 +17,14 @@ import (
 const (
 	// maxAttachmentDepth limits chains of attachments, such as the list of signatures of an image's SBOM.
 	maxAttachmentDepth = 4
-	// maxAttachments bounds the caches of attachments and their blobs.
+	// maxAttachments limits the entries in each cache about artifacts attached to images, such as signatures and
+	// SBOMs.
 	maxAttachments = 10_000
 )
 
-// checkAttachment reports whether root is an attachment of an image that the rules allow. tag is the tag by which the
-// client requested root, or "". The error explains why something that looks like an attachment is not allowed.
+// checkAttachment reports whether root is a non-runnable artifact, such as a signature or SBOM, attached to an image
+// that the user's rules allow. tag is the tag by which the client requested root, or "". The error explains why
+// something that looks like such an artifact is refused.
 func (ap *Approver) checkAttachment(ctx context.Context, u Use, root image.Descriptor, tag string) (bool, error) {
 	doc, subject, ok := ap.attachment(u, root, tag)
 	if !ok {
@@ -40,7 +42,8 @@ func (ap *Approver) checkAttachment(ctx context.Context, u Use, root image.Descr
 	return true, nil
 }
 
-// attachment returns the stored document root and its subject, if it has the form of an attachment.
+// attachment returns the stored manifest or index root, and the digest of the image that it is attached to. ok is
+// false unless root looks like an attached artifact, such as a signature or SBOM.
 func (ap *Approver) attachment(
 	u Use, root image.Descriptor, tag string,
 ) (doc *image.Document, subject digest.Digest, ok bool) {
@@ -59,8 +62,8 @@ func (ap *Approver) attachment(
 	return doc, subject, ok
 }
 
-// checkSubject returns an error unless the rules allow image d, or d is attached to an image that they allow, through
-// at most depth attachments.
+// checkSubject returns an error unless d is an image that the user's rules allow, or an artifact attached to one.
+// Artifacts may form a chain, such as the signature of an SBOM; depth limits its length.
 func (ap *Approver) checkSubject(ctx context.Context, u Use, d digest.Digest, depth int) error {
 	_, next, ok := ap.attachment(u, image.Descriptor{Digest: d}, "")
 	if ok && depth > 0 && ap.checkSubject(ctx, u, next, depth-1) == nil {

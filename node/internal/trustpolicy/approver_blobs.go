@@ -74,8 +74,9 @@ func (ap *Approver) checkBlob(ctx context.Context, name string, u Use, d digest.
 	return refused
 }
 
-// checkBlobIn returns an error unless the rules allow blob d as a part of image root. An index that is merely attached
-// to an allowed image does not vouch for its manifests, so the one that contains d must pass by itself.
+// checkBlobIn returns an error unless the user's rules allow blob d as a part of image root. If root is an index
+// without the required signatures, such as a list of referrers, the manifest that contains d must pass the rules by
+// itself.
 func (ap *Approver) checkBlobIn(ctx context.Context, name string, u Use, root image.Descriptor, d digest.Digest) error {
 	target := name + "@" + root.Digest.String()
 	if !image.IsIndex(root.MediaType) {

@@ -16,7 +16,7 @@ const (
 	approvalTTL = time.Minute
 	// refusalTTL is how long a refusal is cached, unless a new log entry invalidates it.
 	refusalTTL = 2 * time.Second
-	// maxDecisions bounds the cache of decisions.
+	// maxDecisions limits the cached results of checking an image against a signature rule.
 	maxDecisions = 10_000
 )
 

@@ -16,8 +16,8 @@ import (
 
 // Use describes an image to check against the rules.
 type Use struct {
-	// Repositories are the canonical names of the image's repository, under its current and previous owner. A rule for
-	// any of them applies.
+	// Repositories holds the canonical name of the image's repository. If the requested repository was transferred to
+	// another author, it holds the new name and then the old one. A signature rule for either applies.
 	Repositories []string
 	Digest       digest.Digest
 	Inside       []digest.Digest // indexes that contain the image; their signatures count too

@@ -21,7 +21,7 @@ const (
 
 // logSyncs deduplicates fetches of signers' logs: one runs per author, and all callers share it.
 type logSyncs struct {
-	ctx  context.Context // parent of all fetches
+	ctx  context.Context // parent context of all background downloads of signers' logs
 	stop context.CancelFunc
 	wg   sync.WaitGroup
 

@@ -120,7 +120,7 @@ func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image
 // comparison is the result of comparing an upstream image with a release.
 type comparison struct {
 	root    digest.Digest
-	configs []digest.Digest // the readable config digests of root
+	configs []digest.Digest // config digests of the registry's image, as far as its manifests could be read
 	release index.Record
 	reason  ledger.Reason
 }

@@ -15,7 +15,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// maxAttachmentBytes limits how much the node downloads to find out whether an attachment could run.
+// maxAttachmentBytes limits how much the node downloads to check that an artifact, such as a signature or SBOM, is not
+// a runnable image in disguise.
 const maxAttachmentBytes = 256 << 20
 
 // hasAttachmentForm reports whether doc describes an artifact or a list of referrers, rather than an image.
@@ -40,8 +41,9 @@ func hasAttachmentForm(doc *image.Document) bool {
 	return len(doc.Layers) > 0 || config == ocispec.MediaTypeEmptyJSON
 }
 
-// inspectBlob reads blob from r, and reports whether it could run. It verifies the whole blob, because a registry
-// could send a harmless beginning to the node and the real one to the client.
+// inspectBlob reads blob from r, and reports whether it may hold a file system or a WebAssembly module. It verifies
+// the whole blob's digest, because a registry could send harmless first bytes to the node and the real ones to the
+// client.
 func inspectBlob(r io.Reader, blob image.Descriptor) (runnable bool, err error) {
 	verifier := blob.Digest.Verifier()
 	r = io.TeeReader(io.LimitReader(r, blob.Size), verifier)
@@ -58,7 +60,7 @@ func inspectBlob(r io.Reader, blob image.Descriptor) (runnable bool, err error) 
 const (
 	gzipMagic    = "\x1f\x8b"
 	tarBlockSize = 512
-	sniffSize    = 2048 // covers all of runnableFormats
+	sniffSize    = 2048 // bytes read to detect a blob's format; covers every magic number in runnableFormats
 )
 
 // runnableFormats identifies the formats besides tar that runtimes accept, and compression that could hide them.

@@ -59,7 +59,7 @@ type Rater struct {
 	deps      RaterDeps
 	log       *slog.Logger
 	events    standingEvents
-	announced map[string]bool // records put in the DHT; used only by runDiscovery
+	announced map[string]bool // which DHT records for the user's ratings are published; used only by runDiscovery
 	followed  watchedAuthors
 	ratings   *authorlog.EntryCache[*rating]
 	reportMu  sync.Mutex // serializes publishReports
@@ -70,7 +70,7 @@ type Rater struct {
 
 // standingEvents are the channels that wake the Rater's goroutines.
 type standingEvents struct {
-	changed      chan struct{} // a watched author has a new entry
+	changed      chan struct{} // signalled when a new log entry may change image scores
 	ownStatement chan struct{} // this node's log has a new entry
 	newAuthor    chan struct{} // the trust circle gained an author whose log is missing
 	requested    chan metainfo.Infohash
@@ -218,7 +218,8 @@ func (h *watchedAuthors) watch(author ledger.AuthorID) {
 	}
 }
 
-// isFresh reports whether no relevant entry has arrived since the last rescoring.
+// isFresh reports whether no log entry that affects the images' reputation scores has arrived since they were
+// computed.
 func (h *watchedAuthors) isFresh() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

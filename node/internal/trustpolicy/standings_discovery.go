@@ -33,7 +33,7 @@ const (
 	// The newest are chosen.
 	maxAnnounced       = 200
 	maxParallelQueries = 8
-	// maxRecentQueries bounds the images whose last query time is cached.
+	// maxRecentQueries limits the images for which the node remembers when it last looked up their ratings in the DHT.
 	maxRecentQueries = 1000
 )
 

@@ -92,7 +92,7 @@ type scoring struct {
 // ownership says whether an author currently owns a repository, and since which log entry.
 type ownership struct {
 	valid bool
-	since uint64 // entry that accepted a transfer; earlier releases do not count
+	since uint64 // log index at which the author took over the repository; earlier releases do not count
 }
 
 func (w *scoring) ownershipOf(repo index.Repo) (ownership, error) {
@@ -297,7 +297,7 @@ func ignore(err, known error) error {
 	return err
 }
 
-// table aggregates the collected ratings into standings per repository and per author.
+// table aggregates the collected image ratings into reputation scores per repository and per author.
 func (w *scoring) table() *scoreTable {
 	t := &scoreTable{repos: map[index.Repo]*runs.Standing{}, authors: map[ledger.AuthorID]*runs.Standing{}}
 	whole := map[ledger.AuthorID]map[string]*runs.Voice{}

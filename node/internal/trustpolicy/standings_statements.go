@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// maxStatements limits the statements that are read per author. The newest are used.
+	// maxStatements limits the ratings of images and people that are read from each author's log. The newest are used.
 	maxStatements = 4096
 	// maxVouched limits how many people's ratings can count because one author vouches for them. The author's newest
 	// vouches are used.
@@ -37,7 +37,7 @@ type endorsement struct {
 	by    string // the OpenPGP key that signed, if one did: "openpgp:" and its fingerprint
 }
 
-// statementsOf returns author's statements, from the cache if they have not changed.
+// statementsOf returns author's ratings of images and people, from the cache if they have not changed.
 func (rt *Rater) statementsOf(author ledger.AuthorID) (*statements, error) {
 	if stale := rt.followed.begin(author); !stale && rt.byAuthor[author] != nil {
 		return rt.byAuthor[author], nil
@@ -68,7 +68,7 @@ func (rt *Rater) statementsOf(author ledger.AuthorID) (*statements, error) {
 	return s, nil
 }
 
-// add records st if it affects standings. Call it in log order.
+// add records the log statement st if it affects images' reputation scores. Call it in log order.
 func (s *statements) add(st ledger.Statement) {
 	switch st := st.(type) {
 	case *ledger.Endorse:
@@ -101,7 +101,8 @@ func (s *statements) addSignature(signed ledger.ImageSignature) {
 	s.endorsed = append(s.endorsed, e)
 }
 
-// keepLatest drops the reports and judgements that later ones supersede.
+// keepLatest keeps only the newest run report for each image and period, and the newest statement of trust in each
+// person.
 func (s *statements) keepLatest() {
 	s.ran = lastByKey(s.ran, func(r *ledger.Report) string {
 		return fmt.Sprint(r.Repository(), "@", r.Digest, " ", r.From.Unix())

@@ -21,7 +21,7 @@ type StatsRequest struct {
 	Limit  int    // repositories per page; default 100, at most 1000
 	Last   string // the name after which the page begins
 	Query  string // a substring that names must contain
-	Actors bool   // fill in ActorNames
+	Actors bool   // also list the names of the users who pushed or pulled
 }
 
 // StatsPage is a page of repositories with their statistics.

@@ -96,12 +96,12 @@ type Status struct {
 // Addresses holds the addresses that a node listens on. dockchain run --ready-file writes them as JSON.
 type Addresses struct {
 	Registry    string   `json:"registry,omitempty"`     // host:port of the node's image registry
-	Mirror      string   `json:"mirror,omitempty"`       // host:port
-	Events      string   `json:"events,omitempty"`       // host:port
+	Mirror      string   `json:"mirror,omitempty"`       // host:port of the node's docker.io mirror
+	Events      string   `json:"events,omitempty"`       // host:port that receives registries' notifications
 	API         string   `json:"api"`                    // host:port of the node's HTTP API
 	Metrics     string   `json:"metrics,omitempty"`      // host:port of the metrics-only listener
 	Socket      string   `json:"socket"`                 // unix socket path
-	GroupSocket string   `json:"group_socket,omitempty"` // path of the additional unix socket for a group
+	GroupSocket string   `json:"group_socket,omitempty"` // path of a second API socket, open to a Unix group
 	Peer        []string `json:"peer"`                   // libp2p multiaddrs with /p2p/
 	BitTorrent  string   `json:"bittorrent,omitempty"`   // host:port for BitTorrent connections
 }

@@ -17,8 +17,8 @@ import (
 
 // A variant is one platform of an image in the containerd image store.
 type variant struct {
-	manifest image.Descriptor // its Platform is set
-	complete bool             // whether the Engine has all its blobs
+	manifest image.Descriptor // the platform's manifest; its Platform field is never nil
+	complete bool             // whether Docker has all blobs of this platform, not just unpacked layers
 }
 
 // setPlatforms records which platforms of the image the Engine has, as blobs or unpacked.
@@ -45,7 +45,7 @@ func (img Image) lacksBlobs() bool {
 	return slices.ContainsFunc(img.variants, func(v variant) bool { return !v.complete })
 }
 
-// variantFor returns the local variant that suits p best, or [image.ErrNoPlatform].
+// variantFor returns the best match for p among the platforms of img that Docker has, or [image.ErrNoPlatform].
 func (img Image) variantFor(ctx context.Context, p ocispec.Platform) (*variant, error) {
 	var local []image.Descriptor
 	for _, v := range img.variants {
@@ -59,7 +59,7 @@ func (img Image) variantFor(ctx context.Context, p ocispec.Platform) (*variant, 
 	return best, nil
 }
 
-// variantOf returns the local variant with the given manifest, or nil.
+// variantOf returns the platform of img with the given manifest digest, or nil if Docker does not have it.
 func (img Image) variantOf(manifest digest.Digest) *variant {
 	for _, v := range img.variants {
 		if v.manifest.Digest == manifest {
@@ -82,7 +82,8 @@ func bestManifest(ctx context.Context, manifests []image.Descriptor, p ocispec.P
 	return best.Digest
 }
 
-// onlyVariant returns the only local platform of a sparse image, or [transport.ErrSomePlatforms].
+// onlyVariant returns the one platform of img that Docker has. Unless there is exactly one, it returns
+// [transport.ErrSomePlatforms].
 func (img Image) onlyVariant() (*variant, error) {
 	if len(img.variants) != 1 {
 		return nil, fmt.Errorf("%w: %q", transport.ErrSomePlatforms, img.platformNames())
@@ -97,8 +98,8 @@ func (img Image) platformNames() (names []string) {
 	return names
 }
 
-// isForeign reports whether a sparse image lacks the Engine's own platform. Docker then exports only one platform at a
-// time, and answers "not found" for the whole image.
+// isForeign reports whether the multi-platform image img was pulled only for platforms other than the Engine's own.
+// Docker then exports only one platform at a time, and answers "not found" for the whole image.
 func (e *Engine) isForeign(ctx context.Context, img Image) bool {
 	if !img.sparse {
 		return false

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"time"
 )
 
@@ -98,5 +99,6 @@ func (e stallError) Error() string {
 	return fmt.Sprintf("it sent nothing for %s (to wait longer, raise stall in [upstream])", time.Duration(e))
 }
 
+func (stallError) Unwrap() error   { return os.ErrDeadlineExceeded }
 func (stallError) Timeout() bool   { return true }
 func (stallError) Temporary() bool { return true }

@@ -33,7 +33,9 @@ func (h *Hasher) Check(ctx context.Context, root image.Descriptor) (Passed, erro
 }
 
 func (h *Hasher) check(ctx context.Context, d image.Descriptor, p *Passed, depth int) error {
-	if depth > image.MaxDepth || isAttestation(d) || !image.IsIndex(d.MediaType) && !image.IsManifest(d.MediaType) {
+	// Clients choose by platform, so an annotation cannot exempt a manifest that has a real one.
+	cannotRun := isAttestation(d) && d.Platform != nil && d.Platform.OS == "unknown"
+	if depth > image.MaxDepth || cannotRun || !image.IsIndex(d.MediaType) && !image.IsManifest(d.MediaType) {
 		return nil
 	}
 	b, err := Documents(h)(ctx, d)

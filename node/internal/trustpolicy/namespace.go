@@ -111,7 +111,7 @@ func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image
 	case err == nil:
 		v.add(c.reason)
 		return v, nil
-	case img != nil && c.reason.OK && !intersects(img.Configs, c.configs):
+	case img != nil && c.reason.OK && !covers(c.configs, img.Configs):
 		return v, fmt.Errorf("%w. %s The image here is another one", err, c.reason.Text)
 	}
 	return vf.namespaceVerdict(ctx, ref, c, img != nil)
@@ -147,7 +147,7 @@ func (vf *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger
 	}
 	released, err := vf.releaseConfigs(ctx, c.release)
 	switch {
-	case len(c.configs) > 0 && !slices.ContainsFunc(c.configs, func(d digest.Digest) bool { return !slices.Contains(released, d) }):
+	case covers(released, c.configs):
 		c.reason.Text = fmt.Sprintf("The registry %s has the image that was released as %s, packed in another way: "+
 			"as %s, which the release does not sign.", ref.Host, name, c.root)
 	case err != nil:

@@ -18,8 +18,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// equivalentDigests returns img's digest and those of the known manifests and indexes with the same config. A
-// signature on any of them covers the config, and so img.
+// equivalentDigests returns img's digest and those of the known manifests and indexes that have all its configs. A
+// signature on any of them covers the configs, and so img.
 func (vf *Verifier) equivalentDigests(ctx context.Context, img Image) []digest.Digest {
 	all := []digest.Digest{img.Root}
 	add := func(d digest.Digest) {
@@ -30,7 +30,7 @@ func (vf *Verifier) equivalentDigests(ctx context.Context, img Image) []digest.D
 	for _, origin := range img.Origins {
 		_, d, _ := strings.Cut(origin, "@")
 		// Docker verified this digest during the pull. Accept it unless the local manifest contradicts it.
-		if configs, err := vf.configs(ctx, digest.Digest(d), vf.localDocument); err != nil || intersects(configs, img.Configs) {
+		if configs, err := vf.configs(ctx, digest.Digest(d), vf.localDocument); err != nil || covers(configs, img.Configs) {
 			add(digest.Digest(d))
 		}
 	}
@@ -41,7 +41,7 @@ func (vf *Verifier) equivalentDigests(ctx context.Context, img Image) []digest.D
 				continue
 			}
 			root := hold.Map.Image.Digest
-			if configs, err := vf.configs(ctx, root, vf.localDocument); err == nil && slices.Contains(configs, config) {
+			if configs, err := vf.configs(ctx, root, vf.localDocument); err == nil && covers(configs, img.Configs) {
 				add(root)
 			}
 		}
@@ -49,8 +49,10 @@ func (vf *Verifier) equivalentDigests(ctx context.Context, img Image) []digest.D
 	return all
 }
 
-func intersects(a, b []digest.Digest) bool {
-	return slices.ContainsFunc(a, func(d digest.Digest) bool { return slices.Contains(b, d) })
+// covers reports whether an image with the config digests signed includes every platform of an image with the config
+// digests local. One common platform is not enough, because anyone can put it into an index beside others.
+func covers(signed, local []digest.Digest) bool {
+	return len(local) > 0 && !slices.ContainsFunc(local, func(d digest.Digest) bool { return !slices.Contains(signed, d) })
 }
 
 // maxManifests limits the manifests and indexes that are read to find an image's configs.

@@ -177,7 +177,7 @@ func (vf *Verifier) checkAuthorName(ctx context.Context, img Image, name string,
 	case err != nil:
 		unknown.reason = fmt.Sprintf("it could not be compared with %s: %v", vf.deps.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag), err)
 		return unknown, nil
-	case intersects(configs, img.Configs):
+	case covers(configs, img.Configs):
 		return vf.checkRelease(ctx, now[0], append(same, now[0].Digest))
 	case p.isOrigin:
 		unknown.reason = fmt.Sprintf("it came from %s, but it is no longer known which release it was", vf.deps.Catalog.RefOf(p.author, p.repo, p.tag))

@@ -1,0 +1,60 @@
+package main_test
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/image"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+)
+
+// A release vouches for a local image only if it has every platform of that image.
+func TestVerifyNeedsEveryPlatform(t *testing.T) {
+	t.Parallel()
+	n := testnet.New(t, 1).Start().Node(0)
+	lay := func(platforms ...string) *testnet.Layout {
+		return testnet.Image{Seed: 1, Layers: []int64{100}, Platforms: platforms}.Lay(t)
+	}
+	n.PublishLayout("app:1", lay("linux/amd64", "linux/arm64"))
+	for name, tt := range map[string]struct {
+		local *testnet.Layout
+		want  error
+	}{
+		"fewer platforms":      {lay("linux/amd64"), nil},
+		"an unsigned platform": {lay("linux/amd64", "linux/s390x"), api.ErrNotFound},
+		"a disguised platform": {markLastAsAttestation(t, lay("linux/amd64", "linux/s390x")), api.ErrNotFound},
+	} {
+		v, err := n.Exchange().VerifyImage(t.Context(), api.VerifyRequest{Target: "oci:" + tt.local.Dir}, nil)
+		if !errors.Is(err, tt.want) || v.Verdict.Accepted != (tt.want == nil) {
+			t.Errorf("%s: accepted = %t, error = %v; want error %v", name, v.Verdict.Accepted, err, tt.want)
+		}
+	}
+}
+
+// markLastAsAttestation gives the last platform of l the annotation of a BuildKit attestation.
+func markLastAsAttestation(t *testing.T, l *testnet.Layout) *testnet.Layout {
+	t.Helper()
+	var index ocispec.Index
+	b, err := os.ReadFile(l.Path(l.Root.Digest))
+	if err := errors.Join(err, json.Unmarshal(b, &index)); err != nil {
+		t.Fatal(err)
+	}
+	last := &index.Manifests[len(index.Manifests)-1]
+	last.Annotations = map[string]string{"vnd.docker.reference.type": "attestation-manifest"}
+	b, err = json.Marshal(index)
+	l.Root.Digest, l.Root.Size = digest.FromBytes(b), int64(len(b))
+	if err := errors.Join(err,
+		os.WriteFile(l.Path(l.Root.Digest), b, 0o600),
+		os.WriteFile(filepath.Join(l.Dir, ocispec.ImageIndexFile), image.IndexJSON(l.Root, nil), 0o600),
+	); err != nil {
+		t.Fatal(err)
+	}
+	return l
+}

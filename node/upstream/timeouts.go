@@ -37,7 +37,9 @@ func (c Config) timeouts() timeouts {
 }
 
 // roundTrip sends req with send, and cancels it if the header or a read of the body takes too long.
-func (t timeouts) roundTrip(req *http.Request, send func(*http.Request) (*http.Response, error)) (*http.Response, error) {
+func (t timeouts) roundTrip(
+	req *http.Request, send func(*http.Request) (*http.Response, error),
+) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(req.Context())
 	timer := cancelAfter(t.firstByte, cancel)
 	res, err := send(req.WithContext(ctx))

@@ -34,7 +34,7 @@ func peerMixes() []peerMix {
 	return []peerMix{
 		{"stranger", "a stranger with 0.2 MB/s has it", []int64{200e3}, nil, 1},
 		{"strangers", "strangers with 0.05, 1 and 5 MB/s have it", []int64{50e3, 1e6, 5e6}, nil, 1},
-		{"mixed", "a stranger with 0.2 and neighbours with 0.2 and 2 MB/s have it", []int64{200e3}, []int64{200e3, 2e6}, 1},
+		{"mixed", "a stranger and two neighbours with 0.2 to 2 MB/s have it", []int64{200e3}, []int64{200e3, 2e6}, 1},
 		{"site", "six neighbours pull; a stranger with 1 MB/s has it", []int64{1e6}, nil, 6},
 	}
 }

@@ -37,7 +37,8 @@ func (l *layerDownload) retrySwarm(ctx context.Context, stall *transfers.Stall) 
 	for tries := 0; ; tries++ {
 		have, err := l.fromSwarm(ctx, stall, true, l.fetchTorrent)
 		n := bytesOf(have)
-		if err == nil || ctx.Err() != nil || tries >= maxCorruptAttempts || n <= had && !errors.Is(err, swarm.ErrWrongContent) {
+		if err == nil || ctx.Err() != nil || tries >= maxCorruptAttempts ||
+			n <= had && !errors.Is(err, swarm.ErrWrongContent) {
 			return err
 		}
 		if n > had {
@@ -103,7 +104,11 @@ func (l *layerDownload) fromSwarm(
 		x.deps.Swarm.Unseed(found.Infohash)
 	}
 	return nil, x.deps.Store.PutTorrent(store.Torrent{
-		Infohash: found.Infohash.String(), Kind: store.LayerTorrent, Digest: l.desc.Digest, Size: l.desc.Size, Info: res.Info,
+		Infohash: found.Infohash.String(),
+		Kind:     store.LayerTorrent,
+		Digest:   l.desc.Digest,
+		Size:     l.desc.Size,
+		Info:     res.Info,
 	})
 }
 

@@ -73,7 +73,8 @@ func (g *Grants) Invalidate() {
 	g.names, g.size = nil, 0
 }
 
-// add records that an image was pulled under name, and grants access to the blobs that its stored manifests list.
+// add records that image root was pulled from repository name, and lets clients read the blobs that its stored
+// manifests list.
 func (g *Grants) add(name string, root image.Descriptor) error {
 	g.deps.Seeder.Touch(root.Digest)
 	if err := g.recordImage(name, root); err != nil {
@@ -104,7 +105,7 @@ func (g *Grants) forName(name string) map[digest.Digest]grant {
 }
 
 // walk adds blob d to m, the blobs that clients may read. If d is a stored manifest or index, walk also adds the blobs
-// that it lists, recursively.
+// that it lists, recursively. depth is the nesting level of d, 0 for the pulled image itself.
 func (g *Grants) walk(m map[digest.Digest]grant, d image.Descriptor, depth int) error {
 	if _, known := m[d.Digest]; !known {
 		g.size++

@@ -16,8 +16,8 @@ import (
 // Blocks are normally enforced when a release is verified. Upstream images have no release, so this file enforces
 // blocks for them.
 
-// BlockOf returns the block that forbids serving blob d as name (HOST/REPO), or nil. A blob of a blocked image is
-// still served if another image of that name contains it.
+// BlockOf returns the blocklist entry that forbids serving blob d as name (HOST/REPO), or nil. A blob of a blocked
+// image is still served if another image of that name contains it.
 func (g *Grants) BlockOf(name string, d digest.Digest) *authorlog.Block {
 	blocks := g.deps.Blocks
 	if b := cmp.Or(blocks.OfUpstream(name), blocks.Of(d.String())); b != nil {
@@ -29,7 +29,8 @@ func (g *Grants) BlockOf(name string, d digest.Digest) *authorlog.Block {
 	return nil
 }
 
-// isInUnblockedImage reports whether an unblocked image that was pulled as name contains d.
+// isInUnblockedImage reports whether blob d belongs to an image that was pulled from repository name and is not on the
+// blocklist. depth is the recursion level, initially 0.
 func (g *Grants) isInUnblockedImage(name string, d digest.Digest, depth int) bool {
 	parents := g.IndexesWith(name, d)
 	for _, m := range g.ManifestsWith(name, d) {

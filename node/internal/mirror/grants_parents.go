@@ -29,7 +29,7 @@ func containsDigest(all []image.Descriptor, d digest.Digest) bool {
 	return slices.ContainsFunc(all, func(one image.Descriptor) bool { return one.Digest == d })
 }
 
-// pulledWith returns the images that were pulled as name and whose root document satisfies holds.
+// pulledWith returns the images pulled from repository name for whose top manifest or index holds returns true.
 func (g *Grants) pulledWith(name string, holds func(*image.Document) bool) (all []image.Descriptor) {
 	for _, root := range g.imagesOf(name) {
 		if doc, ok := g.storedDocument(root); ok && holds(doc) {

@@ -48,7 +48,8 @@ func (h *HolderFinder) Images(roots ...digest.Digest) (images []metainfo.Infohas
 	return images
 }
 
-// Blob fetches the small blob d from any holder of the images that contain it. The only error is [ErrNoHolders].
+// Blob fetches the small blob d from any peer that seeds one of images, the torrents of the images that contain d. The
+// only error is [ErrNoHolders].
 func (h *HolderFinder) Blob(ctx context.Context, d digest.Digest, images []metainfo.Infohash) ([]byte, error) {
 	if h.deps.Net == nil || h.deps.Pause.Active() {
 		return nil, ErrNoHolders

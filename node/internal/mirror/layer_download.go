@@ -35,7 +35,7 @@ type upstreamStats struct{ bytes, stale atomic.Int64 }
 // UpstreamStats counts the use of upstream registries since the node started.
 type UpstreamStats struct {
 	Bytes int64 // manifest and blob bytes downloaded
-	Stale int64 // stale tags served because the registry was unavailable
+	Stale int64 // tags answered from a cache because the registry was unavailable
 }
 
 // UpstreamStats returns the upstream traffic counters, for metrics.
@@ -144,7 +144,8 @@ func (l *sourceReason) setReason(why string) {
 	l.why = why
 }
 
-// download fetches the blob from the swarm, neighbours or the registry, and stores it.
+// download fetches the blob over BitTorrent, from nearby nodes or from the registry, and stores it. stall is the
+// download's idle timeout.
 func (l *layerDownload) download(ctx context.Context, stall *transfers.Stall) error {
 	if l.desc.Size == 0 {
 		return l.puller.deps.Blobs.Put(ctx, l.desc.Digest, 0, bytes.NewReader(nil))

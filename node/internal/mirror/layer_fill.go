@@ -25,8 +25,8 @@ import (
 // end, even after a crash. A partial file written by the swarm has the blob's full size, and only the swarm can
 // determine which pieces are valid.
 
-// fromRegistry downloads the ranges that are not in have from neighbours or the registry, and stores the blob. An
-// interrupted request resumes at the next missing byte.
+// fromRegistry completes the blob and stores it. Despite its name, it may use nearby nodes as well as the registry.
+// have lists the byte ranges already downloaded. An interrupted request resumes at the next missing byte.
 func (l *layerDownload) fromRegistry(ctx context.Context, have []swarm.Extent, stall *transfers.Stall) error {
 	f, err := os.OpenFile(l.puller.deps.Blobs.Partial(l.desc.Digest), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -108,8 +108,8 @@ func (l *layerDownload) fillAll(ctx context.Context, f *os.File, missing []swarm
 	return err
 }
 
-// resume hashes the data that an interrupted sequential download left in f, and returns its length. It discards data
-// left by a swarm download.
+// resume feeds tee with the bytes that an interrupted download left at the start of f, so that they are hashed, and
+// returns their number. It discards data left by a BitTorrent download.
 func (l *layerDownload) resume(ctx context.Context, f *os.File, tee *sequentialWriter, stall *transfers.Stall) (int64, error) {
 	info, err := f.Stat()
 	if err != nil {
@@ -151,8 +151,8 @@ func (l *layerDownload) resume(ctx context.Context, f *os.File, tee *sequentialW
 	}
 }
 
-// fill downloads one range into f, resuming after interruptions. If range requests keep failing, it requests the whole
-// blob.
+// fill downloads gap, a missing byte range of the blob, into f, resuming after interruptions. If range requests keep
+// failing, it requests the whole blob. tee, if not nil, hashes the bytes as they arrive.
 func (l *layerDownload) fill(ctx context.Context, f *os.File, gap swarm.Extent, tee *sequentialWriter, stall *transfers.Stall) error {
 	whole := false
 	for tries := 0; ; {
@@ -210,7 +210,8 @@ var errRegistryStalled = fmt.Errorf("%w: it stopped answering", upstream.ErrUnre
 // errNeighbour marks a read error that came from a neighbour rather than from the registry.
 var errNeighbour = errors.New("the download from a neighbour failed")
 
-// fillOnce downloads as much of gap as a single source delivers, and returns the number of bytes written.
+// fillOnce downloads into f as much of the missing byte range gap as a single source delivers, and returns the number
+// of bytes written. If whole is set, it requests the blob from byte 0, for registries whose range requests fail.
 func (l *layerDownload) fillOnce(
 	ctx context.Context, f *os.File, gap swarm.Extent, tee *sequentialWriter, stall *transfers.Stall, whole bool,
 ) (done int64, err error) {
@@ -261,13 +262,13 @@ func (l *layerDownload) yieldToClients() {
 // rangeCopy holds the parameters for copying a response body into the partial file.
 type rangeCopy struct {
 	gap        swarm.Extent
-	from       int64 // offset in the blob at which the response starts; bytes before gap are not written
+	from       int64 // offset in the blob at which the response starts; may precede the missing range
 	tee        *sequentialWriter
 	neighbour  peer.ID // the sender; "" for the registry
 	onProgress func()  // called whenever data arrives
 }
 
-// copyRange writes body to f, and returns how many bytes of p.gap it filled.
+// copyRange writes body to f, and returns how many bytes of the missing range p.gap it filled.
 func (l *layerDownload) copyRange(f *os.File, body io.Reader, p rangeCopy) (done int64, err error) {
 	buf := make([]byte, 64<<10)
 	for at := p.from; at < p.gap.To; {
@@ -308,7 +309,8 @@ func (l *layerDownload) copyRange(f *os.File, body io.Reader, p rangeCopy) (done
 	return done, nil
 }
 
-// recordReceived counts n received bytes and records their source; "" means the registry. Call it before writing them.
+// recordReceived counts n bytes received from the peer neighbour, or from the registry if neighbour is "". Call it
+// before writing the bytes.
 func (l *layerDownload) recordReceived(n int, neighbour peer.ID) error {
 	if neighbour == "" {
 		l.countUpstream(int64(n))

@@ -37,14 +37,15 @@ var errPrefixMismatch = fmt.Errorf("%w: a neighbour's data differs from the regi
 type prefixVerifier struct {
 	l        *layerDownload
 	f        *os.File
-	verified int64 // the file matches the registry up to this offset
+	verified int64 // the downloaded bytes before this offset match the registry's
 
-	visible int64     // bytes visible to clients at the last poll
-	since   time.Time // when visible last changed
+	visible int64     // bytes of the layer that clients could read at the last check
+	since   time.Time // when the number of bytes that clients can read last changed
 }
 
-// startPrefixVerifier runs a prefixVerifier until end is called. If a neighbour's data differs from the registry's,
-// the returned context is cancelled and end returns errPrefixMismatch.
+// startPrefixVerifier keeps waiting clients from timing out, until end is called. In the background, it checks small
+// parts of the data that nearby nodes sent to f against the registry, and releases them to clients. On a mismatch, the
+// returned context is cancelled and end returns errPrefixMismatch.
 func (l *layerDownload) startPrefixVerifier(ctx context.Context, f *os.File) (_ context.Context, end func() error) {
 	ctx, cancel := context.WithCancel(ctx)
 	ended := make(chan error, 1)
@@ -59,7 +60,8 @@ func (l *layerDownload) startPrefixVerifier(ctx context.Context, f *os.File) (_ 
 	}
 }
 
-// run polls every second until ctx ends. It returns errPrefixMismatch if a neighbour sent corrupt data.
+// run checks every second whether clients have waited too long for layer data, and if so releases a few bytes that it
+// has compared with the registry's. It runs until ctx ends, or returns errPrefixMismatch if the bytes differ.
 func (p *prefixVerifier) run(ctx context.Context) error {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
@@ -131,8 +133,8 @@ func (p *prefixVerifier) verifyRange(ctx context.Context, from, to int64) error 
 	return nil
 }
 
-// compare checks bytes from the registry (theirs) against the bytes that neighbours wrote to f at the given offset.
-// Once the whole overlap matches, it marks the neighbours' data as verified.
+// compare checks theirs, the registry's bytes at offset at, against the bytes that nearby nodes sent to f. Once all
+// bytes before the missing range p.gap match, it marks those nodes' data as verified.
 func (l *layerDownload) compare(f *os.File, theirs []byte, at int64, p rangeCopy) error {
 	if !l.lan.unverified || p.neighbour != "" || p.tee == nil || p.from >= p.gap.From {
 		return nil

@@ -65,9 +65,9 @@ func (l *layerDownload) isSlowRelay(body io.Reader, missing int64) bool {
 	return ok && !p.isComplete && p.Rate() > 0 && missing >= transfers.SmallGap && float64(p.Rate()) < l.minRate(p)
 }
 
-// race measures whether the registry is faster than the slow neighbour that was sending the layer, and if so avoids
-// that neighbour. It downloads from the registry what the neighbour sends in a second, and returns how many bytes of
-// gap that filled.
+// race measures whether the registry is faster than the slow nearby node that was sending the layer, and if so avoids
+// that node. It downloads from the registry as many bytes as the node sends in a second. n is how many bytes of the
+// missing range gap it wrote to f.
 func (l *layerDownload) race(
 	ctx context.Context, f *os.File, gap swarm.Extent, tee *sequentialWriter, stall *transfers.Stall,
 ) (n int64) {

@@ -18,6 +18,7 @@ var errSwarmSlow = errors.New("peers were too slow")
 
 // fromFastest downloads the blob from the swarm as long as that keeps up with the registry, and the rest from
 // neighbours or the registry. If it fails, have lists the ranges of the partial file that came from the swarm.
+// registryDown means that the registry is known to be unreachable.
 func (l *layerDownload) fromFastest(
 	ctx context.Context, stall *transfers.Stall, registryDown bool,
 ) (have []swarm.Extent, err error) {
@@ -105,7 +106,8 @@ func (l *layerDownload) fetchRacing(ctx context.Context, job swarm.Job, headStar
 	return res, err
 }
 
-// openTrial requests the whole blob from a neighbour or the registry, for a comparison with the swarm.
+// openTrial requests the whole blob from a neighbour or the registry, to compare that source's speed with the running
+// BitTorrent download.
 func (l *layerDownload) openTrial(ctx context.Context) (*blobStream, error) {
 	if s := l.openNeighbour(ctx, 0); s != nil {
 		return s, nil
@@ -117,7 +119,8 @@ func (l *layerDownload) openTrial(ctx context.Context) (*blobStream, error) {
 	return &blobStream{ReadCloser: timedBody{body, l.transfer.StartPhase(transfers.PhaseRegistry)}}, nil
 }
 
-// timedBody is a response body that ends a phase of the pull when it is closed.
+// timedBody is a response body that, when closed, stops the timer that measures the download for the pull's
+// statistics.
 type timedBody struct {
 	io.ReadCloser
 	endPhase func()
@@ -140,7 +143,9 @@ func (l *layerDownload) dropWinner() {
 }
 
 // open requests gap, a missing byte range of the layer, from a nearby node or, failing that, from the registry. The
-// stream may start before gap, for example to verify bytes that nearby nodes sent. If whole is set, it starts at 0.
+// stream may start before gap, for example to verify bytes that nearby nodes sent. Nearby nodes are asked only if
+// inOrder is set, meaning that the layer is downloaded sequentially. If whole is set, the registry is asked, from byte
+// 0.
 func (l *layerDownload) open(ctx context.Context, gap swarm.Extent, inOrder, whole bool) (*blobStream, error) {
 	if w := l.winner; w != nil {
 		l.winner = nil
@@ -178,8 +183,8 @@ func (l *layerDownload) openNeighbour(ctx context.Context, at int64) *blobStream
 	return &blobStream{ReadCloser: p, neighbour: p.Peer, from: at}
 }
 
-// openRegistry requests the range [from, to) from the registry, and waits for the first byte. Until the registry has
-// failed once, the wait ends with errRegistrySilent if it is long and another node has the blob.
+// openRegistry requests the byte range [from, to) from the registry, and waits for the first byte. If that takes long
+// and another node has the blob, it returns errRegistrySilent, unless the registry already failed in this download.
 func (l *layerDownload) openRegistry(ctx context.Context, from, to int64) (*blobStream, error) {
 	if !l.registryFailed {
 		var stop func()

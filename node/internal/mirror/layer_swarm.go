@@ -30,8 +30,8 @@ func (p *Puller) searchBudget(registryDown bool) time.Duration {
 	return p.deps.Transfers.PullConfig.SwarmBudget
 }
 
-// retrySwarm repeats the swarm download as long as it makes progress. After corrupt content, it retries up to
-// maxCorruptAttempts times.
+// retrySwarm tries to download the layer over BitTorrent, and retries as long as the attempts make progress. After
+// corrupt content, it retries up to maxCorruptAttempts times.
 func (l *layerDownload) retrySwarm(ctx context.Context, stall *transfers.Stall) error {
 	had := int64(-1)
 	for tries := 0; ; tries++ {

@@ -43,7 +43,8 @@ type peerBackoff struct {
 	until    time.Time
 }
 
-// next returns the backoff after another failed handshake.
+// next returns the backoff after another handshake failed with err. wasMember means that the peer passed the handshake
+// in the past, which lowers the maximum delay.
 func (v peerBackoff) next(err error, wasMember bool) peerBackoff {
 	pause := retry.Backoff{Min: minPeerBackoff, Max: maxPeerBackoff}.Delay(v.attempts)
 	switch {

@@ -27,7 +27,7 @@ type memberSet struct {
 	// known holds the peers that have proved, since this node started, that they know the site's shared secret. They
 	// are redialled while disconnected, and must prove it again when they reconnect.
 	known *cache.LRU[peer.ID, memberHistory]
-	// mismatched holds connected peers that use the same site name with a different secret.
+	// mismatched holds connected peers that are configured with this node's site (group) name but a different secret.
 	mismatched map[peer.ID]bool
 	names      *cache.LRU[peer.ID, string] // the peers' host names
 }
@@ -43,7 +43,8 @@ type memberHistory struct {
 // secret.
 const maxKnownPeers = 4096
 
-// newMemberSet returns an empty set with the key derived from the site's secret.
+// newMemberSet returns an empty set of authenticated peers. It derives the key that authenticates them from the shared
+// secret in cfg and the name of the peer-to-peer network.
 func newMemberSet(cfg Config, network string) (_ *memberSet, err error) {
 	m := &memberSet{
 		site:       cfg.Name,

@@ -48,8 +48,8 @@ func (k *fallbackReader) Unseen() int64 {
 	return 0
 }
 
-// Skip advances past the available data and returns the number of bytes skipped. In pass-through mode, it reads and
-// discards the rest of the blob.
+// Skip advances past the available data and returns the number of bytes skipped. If the blob is being streamed from
+// the registry without being stored, it reads and discards the rest of the blob.
 func (k *fallbackReader) Skip() (int64, error) {
 	if c, ok := k.Content.(interface{ Skip() (int64, error) }); ok {
 		return c.Skip()

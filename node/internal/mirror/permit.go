@@ -51,7 +51,7 @@ type permit struct {
 
 // loginVisibility returns the Visibility that decides whether nearby nodes may be asked for blobs of ref, a repository
 // for which this node has a login. Unless the image turns out to be public, the node first confirms its access with
-// the registry. It reports that to the other nodes of its site, a group with a shared secret.
+// the registry. It then announces that access to the other nodes of its site, a group with a shared secret.
 func (p *Puller) loginVisibility(ref upstream.Ref) *Visibility {
 	o := NewVisibility()
 	o.host = hostOf(ref)
@@ -191,8 +191,8 @@ func (p *Puller) checkDocumentAccess(ctx context.Context, ref upstream.Ref) erro
 	return err
 }
 
-// checkLayerAccess requests one byte to check that the registry serves the layer blob to this node. A success is
-// cached for a, the record of access to the layer's manifest.
+// checkLayerAccess requests one byte to check that the registry serves the layer blob to this node. a records when the
+// registry granted access to the layer's manifest; a success is reused for calls with the same record.
 func (p *Puller) checkLayerAccess(ctx context.Context, ref upstream.Ref, blob image.Descriptor, a permit) error {
 	key := ref.Name() + "@" + a.root.String() + " " + blob.Digest.String() + " " + a.at.String()
 	if _, known := p.probedLayers.Get(key); known && !p.isWithdrawn(ref, blob.Digest) || blob.Size == 0 {

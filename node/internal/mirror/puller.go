@@ -48,7 +48,7 @@ type Puller struct {
 	tags             *Tags
 	log              *slog.Logger
 	layers           *transfers.Tasks[*layerDownload]
-	registryRates    *cache.LRU[string, rateSample] // speed of each registry that did not outpace a slow nearby node
+	registryRates    *cache.LRU[string, rateSample] // measured speed by registry, if it did not beat a nearby node
 	slowSwarms       transfers.Cooldown             // repositories whose peers were slower than the registry
 	stalledHosts     transfers.Cooldown             // registries that stayed silent while peers served a manifest
 	available        availabilityCache
@@ -88,7 +88,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 // Tags returns the Puller's tag resolver.
 func (p *Puller) Tags() *Tags { return p.tags }
 
-// Stop cancels all downloads and visibility checks.
+// Stop cancels all downloads, and all background checks of whether an image is public.
 func (p *Puller) Stop() {
 	p.visibilityChecks.StopAll()
 	p.layers.StopAll()

@@ -141,7 +141,8 @@ func (p *Puller) readUpstream(ctx context.Context, name string, d image.Descript
 	return io.ReadAll(c)
 }
 
-// neighboursHave reports whether a neighbour in scope has blob d of image ref, or is downloading it.
+// neighboursHave reports whether a nearby node has blob d of image ref, or is downloading it. scope says whether slow
+// and unresponsive nodes are asked too.
 func (p *Puller) neighboursHave(ctx context.Context, ref upstream.Ref, d image.Descriptor, scope neighbourScope) bool {
 	return p.mayAskNeighbours(ctx, ref, d, scope) &&
 		p.deps.Site.anyInState(ctx, d.Digest, scope, blobComplete, blobDownloading)
@@ -158,7 +159,8 @@ func (p *Puller) mayAskNeighbours(ctx context.Context, ref upstream.Ref, d image
 }
 
 // probeLayer checks that a layer can be obtained. It asks responsive nearby nodes, then requests one byte from the
-// registry, and finally asks slow nearby nodes and BitTorrent peers.
+// registry, and finally asks slow nearby nodes and BitTorrent peers. unreachable means that the registry is known to
+// be down, so it is skipped.
 func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor, unreachable bool) error {
 	ref, err := upstream.ParseRef(name + "@" + l.Digest.String())
 	if err != nil {
@@ -182,7 +184,8 @@ func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor
 	return fmt.Errorf("%s: %w", l.Digest, errdefs.UpstreamError(err))
 }
 
-// probeRegistry requests one byte of layer l. It returns errRegistrySilent if another node offers l during a long wait.
+// probeRegistry checks that ref's registry serves layer l, by requesting one byte. It returns errRegistrySilent if the
+// registry takes long to respond and another node has l.
 func (p *Puller) probeRegistry(ctx context.Context, ref upstream.Ref, l image.Descriptor) error {
 	ctx, stop := p.untilOtherSource(ctx, ref, l)
 	defer stop()

@@ -86,7 +86,8 @@ func (p *Puller) isKnownPublic(name string, d digest.Digest) bool {
 type publicOnlyKey struct{}
 
 // withPublicOnly returns a context that restricts a pull to images known to be public. Without it, a registry that
-// recovers during a guest's pull could return a private image to the node owner's login.
+// recovers during the pull could accept this node's login and return a private image, which the client is not allowed
+// to see.
 func withPublicOnly(ctx context.Context) context.Context {
 	return context.WithValue(ctx, publicOnlyKey{}, true)
 }

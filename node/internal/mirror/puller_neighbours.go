@@ -108,7 +108,8 @@ func (p *Puller) downloadByDigest(ctx context.Context, ref upstream.Ref) (image.
 	return image.Descriptor{}, err
 }
 
-// tryNeighbourDocument downloads a manifest or index from neighbours and stores it. ok is false if none delivers it.
+// tryNeighbourDocument downloads the manifest or index ref from nearby nodes and stores it. want tracks the download
+// and selects the nodes. ok is false if none delivers it.
 func (p *Puller) tryNeighbourDocument(ctx context.Context, ref upstream.Ref, want *Want) (d image.Descriptor, ok bool, err error) {
 	b := documentFromNeighbours(ctx, want, ref.Digest)
 	if b == nil {

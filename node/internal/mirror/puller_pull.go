@@ -33,8 +33,8 @@ func (p *Puller) PullUpstream(ctx context.Context, req transfers.PullRequest) (t
 }
 
 // checkResolved returns an error if a pull must be refused now that ref has resolved to the image in got. It checks
-// that guests get only public images, and applies the blocklist and the trust rules. If req asks for it, it also
-// checks that the blobs are available.
+// that clients who may not use this node's registry logins get only public images, and applies the blocklist and the
+// trust rules. If req asks for it, it also checks that the blobs are available.
 func (p *Puller) checkResolved(
 	ctx context.Context, req transfers.PullRequest, ref upstream.Ref, got transfers.Pulled,
 ) error {

@@ -48,7 +48,8 @@ func (p *Puller) Referrers(ctx context.Context, req ReferrersRequest) ([]image.D
 	}
 }
 
-// releasedReferrers returns the referrers in the author's current referrers index for req.Subject.
+// releasedReferrers returns the OCI referrers of req.Subject, such as signatures, from the list that the image's
+// author has published.
 func (p *Puller) releasedReferrers(ctx context.Context, req ReferrersRequest) ([]image.Descriptor, error) {
 	target := req.Name + ":" + image.ReferrersTag(req.Subject)
 	t, err := p.deps.Catalog.ParseTarget(target)
@@ -87,7 +88,8 @@ func (p *Puller) isKnownMissing(ctx context.Context, t authorlog.Target) (bool, 
 	return !released, err
 }
 
-// readIndex reads the manifests that an index of a release lists.
+// readIndex returns the manifests listed in root, an index that an author published in repository name. peek means
+// that the client is not pulling those manifests yet.
 func (p *Puller) readIndex(ctx context.Context, name string, root image.Descriptor, peek bool) ([]image.Descriptor, error) {
 	c, err := p.deps.Fetcher.OpenReleased(ctx, name, root.Digest, peek)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Refetch downloads a missing blob again, if it belongs to a cached image.
+// Refetch downloads blob d if it belongs to a cached image but has gone missing from the store.
 func (p *Puller) Refetch(ctx context.Context, d digest.Digest) error {
 	names, err := p.deps.Grants.namesWith(d)
 	for _, name := range names {

@@ -43,7 +43,7 @@ const (
 type SharedName struct {
 	ref     upstream.Ref
 	sharers []authorlog.Sharer
-	more    int // number of sharers omitted from the list
+	more    int // number of further authors who share the image but are not listed
 }
 
 // Lookup reports whether target names an image of another registry, and finds the authors who share it with peers. For
@@ -89,7 +89,8 @@ func (s *Sharer) FetchShared(
 }
 
 // resolve returns the digest for ref. It uses the registry's result or, if the registry is unavailable, the digest on
-// which all trusted sharers agree. The boolean result reports whether the registry is available.
+// which all trusted authors in sharers agree. more counts the sharing authors left out of that list, for error
+// messages. registryUp reports whether the registry is available.
 func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []authorlog.Sharer, more int) (root digest.Digest, registryUp bool, err error) {
 	if ref.Digest != "" {
 		return ref.Digest, s.deps.Upstream != nil, nil
@@ -131,7 +132,7 @@ func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []author
 
 // fromSharers fetches an image from the peers that share it. The image may be shared in several variants, such as one
 // platform or all. It tries the next variant after a timeout, because the peers that seed the smallest may be offline.
-// The boolean argument says whether the caller can fall back to the registry.
+// registryUp says whether the caller can fall back to the registry.
 func (s *Sharer) fromSharers(
 	ctx context.Context, shared []authorlog.Target, registryUp bool, req images.FetchRequest,
 	approve images.Approve, report func(transfers.Progress),
@@ -154,7 +155,8 @@ func (s *Sharer) fromSharers(
 	return s.deps.Fetcher.FetchTarget(ctx, shared[0], req, approve, report)
 }
 
-// findShared returns the shared variants of image root that include platform, smallest first.
+// findShared returns the variants (one platform or all) in which authors share image root, smallest first. It omits
+// those that lack platform.
 func (s *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform string) (t []authorlog.Target, err error) {
 	want := "linux/" + runtime.GOARCH
 	if platform != "" {

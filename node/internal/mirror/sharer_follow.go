@@ -11,11 +11,13 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// scansPerInterval is how often per polling interval Run looks for followed tags that are due.
+// scansPerInterval is how often per polling interval Run looks for shared tags that are due to be checked for a new
+// image.
 const scansPerInterval = 12
 
-// Run polls followed tags, shares their new images, and stops seeding expired ones, until ctx ends. The first scan
-// runs soon after startup. Scans are jittered so that nodes do not poll at once.
+// Run keeps shared tags up to date until ctx ends. It polls the registries for the tags that the user chose to follow,
+// shares their new images, and stops seeding expired ones. The first scan runs soon after startup. Scans are jittered
+// so that nodes do not poll at once.
 func (s *Sharer) Run(ctx context.Context) {
 	every := s.deps.Transfers.PullConfig.Follow
 	for retry.Sleep(ctx, every/scansPerInterval/2+rand.N(every/scansPerInterval+1)) {
@@ -34,7 +36,8 @@ func (s *Sharer) Run(ctx context.Context) {
 	}
 }
 
-// poll checks a followed tag with a HEAD request, shares its image if it has changed, and saves the outcome.
+// poll asks the registry, with a HEAD request, whether shared tag e points to a new image, and if so shares that
+// image. It saves the outcome in the tag's record.
 func (s *Sharer) poll(ctx context.Context, e shareEntry) {
 	unlock, err := s.nameLocks.Lock(ctx, e.name)
 	if err != nil {

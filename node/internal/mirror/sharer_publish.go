@@ -119,7 +119,7 @@ func (s *Sharer) OnSigned(ctx context.Context, index uint64) error {
 }
 
 // statement builds the unsigned log entry which states that the author shares img as ref. root is the manifest or
-// index that the tag points to.
+// index that the tag points to. d holds img's torrents, and mapDigest is the digest of the blob that lists them.
 func (s *Sharer) statement(ref upstream.Ref, root image.Descriptor, img *image.Image, d *images.DerivedTorrents, mapDigest digest.Digest) *ledger.Share {
 	label := func(key string) string { return authorlog.FirstNonEmpty(img.Annotations[key], img.Labels[key]) }
 	r := ledger.Release{

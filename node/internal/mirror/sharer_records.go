@@ -161,8 +161,8 @@ func (s *Sharer) stopSeeding(ctx context.Context, list []seededImage) error {
 	return nil
 }
 
-// HoldShared resumes seeding shared images that are stored but not registered with the Seeder, as after a crash. It
-// skips shares that were never signed.
+// HoldShared resumes seeding shared images that are stored but not being seeded, as after a crash. It skips images for
+// which this node's author log has no signed entry.
 func (s *Sharer) HoldShared(ctx context.Context) error {
 	all, err := s.records("")
 	if err != nil {

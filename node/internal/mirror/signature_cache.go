@@ -27,7 +27,7 @@ const (
 	signatureKey = "signed/"
 	// maxSignatureRecords bounds the images whose signatures are remembered.
 	maxSignatureRecords    = 2000
-	maxSignatureRecordSize = 1 << 20 // bytes of cached signatures per image; two fit in a transaction
+	maxSignatureRecordSize = 1 << 20 // bytes of cached signatures per image; two such records fit in a transaction
 )
 
 // signatureRecord holds an image's signatures, keyed by the manifest that contains them.
@@ -100,7 +100,8 @@ func decodeSignatureRecord(b []byte) (signatureRecord, error) {
 	return a, nil
 }
 
-// mergeRecord saves the search result a. An incomplete result is first merged with last, the previous record.
+// mergeRecord caches a, the signatures that a search found for image ref. If the search was incomplete, it also keeps
+// last, the signatures cached before.
 func (s *SignatureFinder) mergeRecord(ref upstream.Ref, last, a signatureRecord) {
 	if a.Checked.IsZero() {
 		a = signatureRecord{Checked: last.Checked, ByManifest: maps.Clone(a.ByManifest), Public: last.Public}

@@ -71,7 +71,8 @@ func (s *SignatureFinder) CachedSignatures(
 }
 
 // searchSignatures queries the registry for signatures. Concurrent callers share one search. If the registry stalls,
-// it returns the signatures found so far, with an error.
+// it returns the signatures found so far, with an error. last holds the cached signatures, which need not be
+// downloaded again.
 func (s *SignatureFinder) searchSignatures(ctx context.Context, ref upstream.Ref, last signatureRecord) (signatureRecord, error) {
 	registry := s.deps.Registry
 	if registry == nil {

@@ -48,8 +48,9 @@ func isPublic(ctx context.Context, r Registry, ref upstream.Ref) bool {
 	return open && err == nil
 }
 
-// queryNeighbours adds the signatures that neighbours have to found, as a fallback for an unreachable registry.
-// Neighbours need not be trusted, because signatures are verified later. An empty response proves nothing.
+// queryNeighbours adds the signatures that nearby nodes have for ref to found, as a fallback for an unreachable
+// registry. It caches them along with last, the signatures cached before. The nodes need not be trusted, because
+// signatures are verified later. An empty response proves nothing.
 func (s *SignatureFinder) queryNeighbours(ctx context.Context, ref upstream.Ref, last, found signatureRecord) {
 	if s.deps.Site == nil {
 		return

@@ -94,7 +94,8 @@ func (s *ReleasedSignatures) find(
 	return w.found, w.err
 }
 
-// download returns the content of one blob of the published image whose manifest or index is root.
+// download returns the content of one blob of the published image whose manifest or index is root. limit is the blob's
+// maximum size in bytes.
 func (s *ReleasedSignatures) download(
 	ctx context.Context, repository string, root, blob digest.Digest, limit int64,
 ) ([]byte, error) {
@@ -137,7 +138,7 @@ func (w *signatureWalk) visit(mediaType string, d digest.Digest) []image.Descrip
 	return doc.Manifests
 }
 
-// blob returns the content of d, or nil.
+// blob returns the content of blob d, which may have at most limit bytes. On failure, it sets w.err and returns nil.
 func (w *signatureWalk) blob(d digest.Digest, limit int64) []byte {
 	if w.budget <= 0 {
 		w.err = errSignaturesTooLarge

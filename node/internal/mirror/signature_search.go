@@ -271,8 +271,8 @@ func (s *signatureSearch) readPayloads(ctx context.Context, layers []image.Descr
 	return of, g.Wait()
 }
 
-// documentLimit returns the maximum size of a signature layer, or -1 if l is neither a bundle nor a key-based
-// signature.
+// documentLimit returns the maximum allowed size of signature layer l, in bytes. It returns -1 if l is neither a
+// Sigstore bundle nor a key-based cosign signature.
 func documentLimit(l image.Descriptor) int64 {
 	switch {
 	case cosign.IsBundle(l.MediaType):

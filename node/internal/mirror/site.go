@@ -90,14 +90,15 @@ func (s *Site) isEnabled() bool {
 	return !s.cfg.Off && s.deps.SiteNetwork != nil && s.deps.Net != nil && !s.deps.Pause.Active()
 }
 
-// IsNeighbour reports whether connected peer p is on the local network or a site member. It is false while the
-// exchange with neighbours is disabled.
+// IsNeighbour reports whether connected peer p is on the local network or shares this node's site secret. It is false
+// while the exchange with neighbours is disabled.
 func (s *Site) IsNeighbour(p peer.ID) bool {
 	return s.isEnabled() && (s.deps.SiteNetwork.IsNear(p) || s.IsMember(p))
 }
 
 // isOnIntranet reports whether p is assumed to have access to the same intranet registries as this node. That holds
-// for site members and peers on this machine. Other peers on the local network may be visitors.
+// for peers that share this node's site secret, and for peers on this machine. Other peers on the local network may be
+// visitors.
 func (s *Site) isOnIntranet(p peer.ID) bool {
 	local, ok := s.deps.SiteNetwork.(sameHostChecker)
 	return s.IsMember(p) || ok && local.IsHere(p)
@@ -108,10 +109,11 @@ type neighbourScope int
 
 const (
 	healthyNeighbours neighbourScope = iota
-	allNeighbours                    // also slow and unresponsive ones, for when the registry cannot deliver
+	allNeighbours                    // includes slow and unresponsive nodes, for when the registry cannot deliver
 )
 
-// neighbours returns the connected peers in scope that are on the local network or in the site.
+// neighbours returns the connected peers that are on the local network or share this node's site secret. scope says
+// whether slow and unresponsive peers are included.
 func (s *Site) neighbours(scope neighbourScope) (out []peer.ID) {
 	if !s.isEnabled() {
 		return nil

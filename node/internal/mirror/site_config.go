@@ -30,7 +30,8 @@ type Config struct {
 	// share a secret. Default: this node's peer ID.
 	Machine string
 	// AnswerWithin is the timeout for neighbours' responses. A stalled download times out after three times as long,
-	// and at least 3 s. Default 1 s: with less, busy machines would each go to the registry.
+	// and at least 3 s. Default 1 s: with less, busy machines would miss each other's responses and all download from
+	// the registry.
 	AnswerWithin time.Duration
 	// LoginValid applies to images that require a login, while their registry is unreachable. Site members keep
 	// exchanging such an image for this long after the registry last granted access. Default 24 h, at most a year. A
@@ -43,7 +44,8 @@ type Config struct {
 
 const (
 	defaultLoginValid = 24 * time.Hour
-	// MaxLoginValid is the maximum of Config.LoginValid.
+	// MaxLoginValid is the maximum of Config.LoginValid, the time for which nodes keep exchanging a private image
+	// after its unreachable registry last granted access.
 	MaxLoginValid = 366 * 24 * time.Hour
 )
 

@@ -28,10 +28,10 @@ const (
 
 // peerHealth tracks how neighbours have behaved recently.
 type peerHealth struct {
-	mu           sync.Mutex // makes changes to several states atomic
+	mu           sync.Mutex // makes updates that span several of the peer tables atomic
 	unresponsive *expiries
 	corrupt      *expiries
-	suspect      *expiries // peers that will be blamed if they send corrupt data again
+	suspect      *expiries // peers that passed on corrupt data once, perhaps unknowingly
 	verified     *expiries // peers that sent valid data and may use plaintext streams
 }
 

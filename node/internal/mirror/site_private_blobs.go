@@ -24,7 +24,7 @@ const loginKey = "login/"
 type privateBlobs struct {
 	mu          sync.Mutex
 	hosts       map[digest.Digest][]string // the registries that served each blob
-	dirty       map[privateBlob]bool       // unsaved changes: true if added, false if removed
+	dirty       map[privateBlob]bool       // unsaved changes to the blob list: true if added, false if removed
 	peerPermits map[peer.ID][]peerPermit
 	sentPermits map[peer.ID]map[string]time.Time // when each claim of registry access was last sent to each peer
 }
@@ -90,7 +90,7 @@ func (s *Site) prunePrivate() {
 	}
 }
 
-// loadPrivate loads the list of private blobs from the store.
+// loadPrivate reads from the database which blobs were downloaded with a registry login.
 func (s *Site) loadPrivate() error {
 	b := &s.private
 	b.mu.Lock()
@@ -108,7 +108,8 @@ func (s *Site) loadPrivate() error {
 	return err
 }
 
-// savePrivate saves changes to the list of private blobs. Entries lost in a crash are restored by the next pull.
+// savePrivate saves changes to the list of blobs that were downloaded with a registry login. Entries lost in a crash
+// are restored by the next pull.
 func (s *Site) savePrivate() {
 	s.private.mu.Lock()
 	news := s.private.dirty

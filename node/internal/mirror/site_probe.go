@@ -18,7 +18,8 @@ func (s *Site) NeighbourHas(ctx context.Context, d digest.Digest) bool {
 	return s.anyInState(ctx, d, allNeighbours, blobComplete)
 }
 
-// anyInState reports whether a neighbour in scope has blob d in one of the given states, such as blobComplete.
+// anyInState reports whether a nearby node has blob d in one of the given states, such as blobComplete. scope says
+// whether slow and unresponsive nodes are asked too.
 func (s *Site) anyInState(ctx context.Context, d digest.Digest, scope neighbourScope, states ...string) bool {
 	neighbours := s.neighbours(scope)
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)

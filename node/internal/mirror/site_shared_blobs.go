@@ -28,7 +28,7 @@ const maxShared = 200_000
 type sharedBlobs struct {
 	mu     sync.Mutex
 	all    map[digest.Digest]Audience // who may download each blob: AudiencePublic or AudienceIntranet
-	dirty  map[digest.Digest]Audience // unsaved changes; AudienceUnknown means removed
+	dirty  map[digest.Digest]Audience // unsaved changes to who may download a blob; AudienceUnknown: removed
 	served map[digest.Digest]struct{} // blobs served to neighbours since the last DrainServed
 }
 
@@ -92,7 +92,7 @@ func (s *Site) pruneShared() {
 	}
 }
 
-// LoadShared loads the lists of shared and private blobs from the store.
+// LoadShared reads from the database which blobs nearby nodes may download, and which need a registry login.
 func (s *Site) LoadShared() error {
 	sh := &s.shared
 	sh.lock()
@@ -110,8 +110,8 @@ func (s *Site) LoadShared() error {
 	return errors.Join(err, s.loadPrivate())
 }
 
-// SaveShared saves changes to the lists of shared and private blobs. Entries lost in a crash are restored by the next
-// pull.
+// SaveShared saves which blobs nearby nodes may download, and which need a registry login. Entries lost in a crash are
+// restored by the next pull.
 func (s *Site) SaveShared() {
 	s.savePrivate()
 	s.shared.lock()

@@ -59,7 +59,8 @@ const (
 	roleNeighbour = "neighbour"
 )
 
-// AnnotatePeers sets the Site field of the peers in list that are neighbours or site members.
+// AnnotatePeers sets the Site field of each peer in list that is on the local network or shares this node's site
+// secret.
 func (s *Site) AnnotatePeers(list []peers.PeerStatus) {
 	if s.cfg.Off || s.deps.SiteNetwork == nil {
 		return

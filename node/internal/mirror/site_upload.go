@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// headerTimeout limits the wait for a stream's request line.
+	// headerTimeout limits the wait for a peer's blob request after the peer has opened a stream.
 	headerTimeout = 10 * time.Second
 	// uploadIdleTimeout is how long a downloader may stop reading before the upload is aborted.
 	uploadIdleTimeout = 30 * time.Second
-	// sendChunkSize is the maximum number of bytes per write.
+	// sendChunkSize is the maximum number of bytes per write when a blob is uploaded to a nearby node.
 	sendChunkSize = 1 << 20
 	// minSendSize is how many bytes of a running download are batched before they are relayed. Smaller amounts wait
 	// until flushDelay after the previous send, because small packets would constantly wake every node in the relay
@@ -111,8 +111,8 @@ func writeDownloadResponse(c net.Conn, a downloadResponse) error {
 	return err
 }
 
-// acquireUploadSlot reserves one of the maxDownloaders slots for blob d, and returns a function that releases it. If
-// all slots are in use, it returns their holders instead.
+// acquireUploadSlot reserves one of the maxDownloaders slots for uploading blob d to peer p; leave releases it. If all
+// slots are in use, leave is nil and others lists the peers that occupy them.
 func (s *Site) acquireUploadSlot(d digest.Digest, p peer.ID) (leave func(), others []peer.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -182,7 +182,7 @@ type uploadSource struct {
 	digest     digest.Digest
 	size       int64
 	want       *Want // the blob's running download; nil if the blob is complete
-	generation int   // the download attempt that wrote f; each restart uses a new file
+	generation int   // number of the download attempt whose file is being sent; each has its own file
 	f          *os.File
 	lastSend   time.Time // when data was last sent
 }

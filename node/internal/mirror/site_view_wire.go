@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// Values of viewRequest.Kind.
+// Values of viewRequest.Kind, which selects the report that a peer is asked for.
 const (
 	viewPulls  = "pulls"
 	viewStats  = "registries"

@@ -81,7 +81,8 @@ type downloadHeader struct {
 	redirects []peer.ID
 }
 
-// MaxSiteResponse is the maximum size of a neighbour's response to a direct request, in bytes.
+// MaxSiteResponse is the maximum size, in bytes, of a nearby node's response to a query. Blobs travel on separate
+// streams and are exempt.
 const MaxSiteResponse = 64 << 10
 
 const (

@@ -108,7 +108,7 @@ func (r swarmRace) compare(registry io.Reader) (won bool, rate float64) {
 	}
 }
 
-// fallsBehind watches the swarm for d, and reports whether it lags behind a source with the given rate.
+// fallsBehind watches the BitTorrent download for d, and reports whether it lags behind rate, in bytes per second.
 func (r swarmRace) fallsBehind(ctx context.Context, rate float64, d time.Duration) bool {
 	began, before := time.Now(), r.swarmBytes()
 	for time.Since(began) < d && retry.Sleep(ctx, maxSwarmLag/5) {

@@ -69,7 +69,7 @@ type Tags struct {
 	log         *slog.Logger
 	queries     *transfers.Tasks[*tagQuery]
 	queue       queryQueue
-	recent      transfers.KeyedMutex // serializes the polling of each followed tag
+	recent      transfers.KeyedMutex // serializes calls that refresh the same tag's cached digest
 	refusals    refusals
 	unreachable unreachableHosts
 }
@@ -92,13 +92,13 @@ func newTags(deps TagsDeps, log *slog.Logger) *Tags {
 	return x
 }
 
-// Stop cancels all queries and probes.
+// Stop cancels all running tag lookups, and the background retries of unreachable registries.
 func (ts *Tags) Stop() {
 	ts.unreachable.stopAll()
 	ts.queries.StopAll()
 }
 
-// refusals caches when a registry last refused each tag.
+// refusals caches when a registry last answered each tag with "access denied" or "not found".
 type refusals struct {
 	at *cache.LRU[string, time.Time]
 }

@@ -18,7 +18,7 @@ import (
 //	tag/quay.io/org/app:1.0  -> {"root":DESCRIPTOR,"checked":TIME}: the last successful resolution
 const TagKey = "tag/"
 
-// maxCachedTags bounds the tags remembered.
+// maxCachedTags limits the upstream tags whose last known digest is stored.
 const maxCachedTags = 10_000
 
 // TagRecord is the result of resolving a tag: the manifest or index, and when it was confirmed.
@@ -80,8 +80,9 @@ func (ts *Tags) save(ref upstream.Ref, a TagRecord) error {
 	return nil
 }
 
-// recordRefusal records that the registry denied access to tag ref. If isGone is set, the tag no longer exists: it
-// then deletes the cached digest and the record of this node's access instead.
+// recordRefusal records that the registry denied access to tag ref. If isGone is set, the registry reported that the
+// tag does not exist. It then instead deletes the tag's cached digest, and the record that this node may read that
+// image.
 func (ts *Tags) recordRefusal(ref upstream.Ref, isGone bool) error {
 	last, known := ts.Cached(ref)
 	return ts.deps.Records.Update(func(tx kv.Txn) error {
@@ -97,7 +98,8 @@ func (ts *Tags) recordRefusal(ref upstream.Ref, isGone bool) error {
 	})
 }
 
-// needsLogin reports whether this node has a login for a registry.
+// needsLogin reports whether ref must be assumed to need a login, which is so whenever this node has credentials for
+// its registry.
 func (ts *Tags) needsLogin(ref upstream.Ref) bool {
 	r, ok := ts.deps.Registries.(visibilityRegistry)
 	return ok && r.HasLogin(ref)

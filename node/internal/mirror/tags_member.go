@@ -146,7 +146,7 @@ func (ts *Tags) shouldProbe(ctx context.Context, a *outage) bool {
 	return true
 }
 
-// isSinceOutage reports whether checked is after the start of the outage.
+// isSinceOutage reports whether checked, the time at which a registry confirmed a tag, is after outage a began.
 func (ts *Tags) isSinceOutage(checked time.Time, a *outage) bool {
 	return ts.deps.Clock.Now().Sub(checked) < time.Since(a.since)
 }

@@ -20,9 +20,9 @@ import (
 // need a new query, because the tag may have moved meanwhile.
 type tagQuery struct {
 	ref  upstream.Ref
-	prev *queryTask // the preceding query, if it was still running
+	prev *queryTask // the preceding query for the same tag, if it was still running
 	sent chan struct{}
-	// These fields may be read after sent is closed:
+	// The fields from here to the blank line may be read only after the channel sent is closed.
 	at      time.Time  // when the query was sent
 	byTag   *queryTask // this or an earlier query that downloads the manifest without a HEAD first; may be nil
 	last    TagRecord
@@ -91,7 +91,8 @@ func (s *queryQueue) add(name string, t *querySlot) {
 	s.byTag[name] = t
 }
 
-// markSent marks a query as sent, so that no more callers join it.
+// markSent records that tag query t was sent to the registry, so that later callers start a new query instead of
+// sharing its result.
 func (s *queryQueue) markSent(t *querySlot) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -148,8 +149,8 @@ func (ts *Tags) runQuery(ctx context.Context, t *querySlot, q *tagQuery) (err er
 	return ts.recordResult(ctx, t, q, err)
 }
 
-// coalesce delays q so that more callers can join it. It waits until the preceding query finishes or coalesceWindow
-// has passed.
+// coalesce delays sending q so that more lookups of the same tag can share it. It waits until the tag's preceding
+// query finishes or coalesceWindow has passed.
 func (ts *Tags) coalesce(ctx context.Context, q *tagQuery) {
 	if q.prev == nil {
 		return

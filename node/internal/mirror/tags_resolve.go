@@ -87,14 +87,14 @@ func (ts *Tags) awaitResponse(ctx context.Context, q *queryTask, timeout time.Du
 	return isDefinitive(q)
 }
 
-// isDefinitive reports whether q finished with a result that rules out a stale fallback: success, not found, access
-// denied, or a full local disk.
+// isDefinitive reports whether tag query q finished with a result that rules out using the tag's last known digest:
+// success, not found, access denied, or a full local disk.
 func isDefinitive(q *queryTask) bool {
 	return q.IsDone() && (q.Err == nil || isTagRefusal(q.Err) || errors.Is(q.Err, errdefs.ErrNoSpace))
 }
 
-// isTagRefusal reports whether the registry itself refused a tag. A private address that this node may not connect to
-// counts as an outage instead, so that cached tags keep working.
+// isTagRefusal reports whether err means that the registry itself refused a tag. If this node declined to connect
+// because the registry has a private IP address, that counts as an outage instead, so that cached tags keep working.
 func isTagRefusal(err error) bool {
 	return errors.Is(err, upstream.ErrNotFound) || upstream.IsAccessDenied(err)
 }
@@ -153,8 +153,8 @@ func (ts *Tags) resolveStale(ctx context.Context, ref upstream.Ref) (transfers.P
 	return transfers.Pulled{}, false
 }
 
-// neighbourDocumentTimeout limits the download of a stale tag's manifest from neighbours. sharedDocumentTimeout
-// applies if it comes from sharers anywhere in the network.
+// These timeouts limit the download of a tag's last known manifest while its registry is unavailable.
+// neighbourDocumentTimeout applies to nearby nodes, and sharedDocumentTimeout to seeders anywhere in the network.
 const (
 	neighbourDocumentTimeout = 3 * time.Second
 	sharedDocumentTimeout    = 10 * time.Second

@@ -48,7 +48,7 @@ type outage struct {
 	ref         upstream.Ref // the tag requested to test whether the registry is back
 	since       time.Time
 	err         error     // the last error; nil if the registry has only been slow
-	lastFailure time.Time // when err occurred
+	lastFailure time.Time // when a request to the registry last failed
 	lastWanted  time.Time // when a client last needed the registry
 	staleServed int       // pulls answered with a tag's last known digest during the outage
 	stop        context.CancelFunc
@@ -91,7 +91,7 @@ func (ts *Tags) Unreachable() (all []UnreachableRegistry) {
 	return all
 }
 
-// countStale records that a stale tag was served for ref's registry.
+// countStale counts a pull that got a tag's last known digest because ref's registry was unavailable.
 func (s *unreachableHosts) countStale(ref upstream.Ref) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -108,7 +108,8 @@ func (ts *Tags) IsUnreachable(ref upstream.Ref) bool {
 	return is
 }
 
-// mayBeSlow reports whether ref's registry is marked as unreachable although no request to it has failed yet.
+// mayBeSlow reports whether ref's registry may be slow rather than down: it is marked as unreachable for not
+// responding in time, but no request to it has failed yet.
 func (ts *Tags) mayBeSlow(ref upstream.Ref) bool {
 	a, is := ts.unreachable.touch(ref)
 	return is && a.err == nil

@@ -19,8 +19,8 @@ const (
 	AudienceAuthenticated // a login is required
 )
 
-// Visibility is the eventual result of checking a repository's Audience. The check runs in the background, so that
-// pulls do not wait for it.
+// Visibility is the eventual result of checking who can download a repository, such as everyone or only users with a
+// login. The check runs in the background, so that pulls do not wait for it.
 type Visibility struct {
 	resolved chan struct{}
 
@@ -80,8 +80,9 @@ func (o *Visibility) current() Audience {
 	return o.unlessPrivate(o.audience)
 }
 
-// unlessPrivate returns g, or AudienceUnknown if the registry belongs to a private network, whose content must not be
-// shared. The registry reveals that in its response headers, possibly after Resolve.
+// unlessPrivate returns g, who can download the repository, or AudienceUnknown if the registry belongs to a private
+// network, whose content must not be shared. The registry reveals that in its response headers, possibly after
+// Resolve.
 func (o *Visibility) unlessPrivate(g Audience) Audience {
 	if o.isPrivateNetwork() {
 		return AudienceUnknown
@@ -118,8 +119,8 @@ func (o *Visibility) wait(ctx context.Context, timeout time.Duration) Audience {
 	return o.current()
 }
 
-// allows reports whether the content may be served to a neighbour. inside says whether the neighbour is on the
-// registry's intranet. It waits a limited time for Resolve.
+// allows reports whether the repository's blobs may be served to a nearby node. inside says whether that node is on
+// the registry's intranet. It waits up to timeout for the check of whether the repository is public.
 func (o *Visibility) allows(ctx context.Context, timeout time.Duration, inside bool) bool {
 	given := o.wait(ctx, timeout)
 	return given == AudiencePublic || given == AudienceIntranet && inside

@@ -43,7 +43,7 @@ type visibilityUpstream interface {
 	IsInner(ctx context.Context, ref upstream.Ref) bool
 }
 
-// anonymousAudience returns the audience of an image that needs no login: intranet or public, depending on the
+// anonymousAudience returns who can download an image that needs no login: intranet or public, depending on the
 // registry's address.
 func anonymousAudience(ctx context.Context, u visibilityUpstream, ref upstream.Ref) Audience {
 	if u.IsInner(ctx, ref) {
@@ -192,9 +192,9 @@ func setImages(tx kv.Txn, images map[string]pulledImage) error {
 	return nil
 }
 
-// reshare shares or unshares the blobs of images whose audience has changed. It does not share a blob that a private
-// image also contains, because it may have come from that image. It does not unshare a blob that a public image still
-// contains.
+// reshare grants or withdraws nearby nodes' access to the blobs of images. to says who can now download the images
+// from their registry. It grants no access to a blob that a private image also contains, because the blob may have
+// come from that image. It keeps access to a blob that a public image still contains.
 func (pl pulledStore) reshare(images map[string]pulledImage, to Audience) {
 	open := to != AudienceAuthenticated
 	except := map[digest.Digest]bool{}
@@ -294,8 +294,8 @@ func (pl pulledStore) checkUnknown(ctx context.Context, u visibilityUpstream) {
 	}
 }
 
-// TouchServed marks images as used if neighbours downloaded any of their blobs. Otherwise a site's last copy could be
-// evicted while only neighbours use it.
+// TouchServed marks images as used if nearby nodes downloaded any of their blobs. Otherwise this node could evict an
+// image that it does not use itself, although those nodes have no other nearby source.
 func (p *Puller) TouchServed() {
 	given := p.deps.Site.DrainServed()
 	if len(given) == 0 {

@@ -21,19 +21,19 @@ type Want struct {
 	site       *Site
 	blob       image.Descriptor       // the blob to download; its Size is 0 if unknown
 	visibility *Visibility            // decides to whom the blob may be served
-	partial    *transfers.PartialBlob // the data so far; nil for manifests, which are buffered in memory
+	partial    *transfers.PartialBlob // the bytes downloaded so far; nil for manifests, which are kept in memory
 
-	failures     int                      // consecutive stalled peers; this group is for the download goroutine only
+	failures     int                      // peers in a row that stalled; only the download goroutine uses these fields
 	slowHolders  int                      // neighbours with the whole blob that were slower than the registry
-	scope        neighbourScope           // which neighbours to ask
+	scope        neighbourScope           // whether slow and unresponsive nodes are asked for the blob too
 	upstreamDown bool                     // the registry is unreachable
 	corruptPeers []peer.ID                // peers that definitely sent corrupt data
 	misled       []peer.ID                // peers that redirected this node to a sender of corrupt data
-	sources      map[peer.ID]contribution // senders since the download started or restarted
+	sources      map[peer.ID]contribution // peers that sent parts of the blob since the download (re)started
 
 	mu sync.Mutex
 	wantStatus
-	origin      peer.ID          // the claimed source of the unverified data
+	origin      peer.ID          // the peer that a relaying node named as the source of its unverified bytes
 	failedPeers map[peer.ID]bool // neighbours that offered the blob but did not deliver
 	changed     chan struct{}    // closed and replaced on each status change
 }
@@ -43,14 +43,14 @@ type wantStatus struct {
 	state        string  // blobSeeking, blobDownloading, or blobAbsent while a neighbour sends it
 	from         peer.ID // the neighbour that is sending the blob
 	ended        bool
-	failed       bool    // the download failed, so any stored copy is not from this registry
+	failed       bool    // the download failed, so if the blob is stored, it came from somewhere else
 	offset       int64   // bytes already downloaded when this node began asking neighbours
 	leader       peer.ID // a peer that also wants the blob and should fetch it from the registry
 	leaderOffset int64
 }
 
 // Want registers that this node is downloading blob, until [Want.End] is called. open decides which neighbours may
-// receive the blob. part, which may be nil, is relayed to them during the download.
+// receive the blob. part, if not nil, tracks the bytes downloaded so far, which are relayed to those nodes.
 func (s *Site) Want(blob image.Descriptor, open *Visibility, part *transfers.PartialBlob) *Want {
 	w := &Want{site: s, blob: blob, visibility: open, partial: part, wantStatus: wantStatus{state: blobAbsent}, changed: make(chan struct{})}
 	s.mu.Lock()
@@ -107,8 +107,8 @@ func (w *Want) mayServe(ctx context.Context, p peer.ID) bool {
 	return w.site.hasPermit(p, w.blob.Digest, w.visibility.host) || w.visibility.allows(ctx, w.site.cfg.AnswerWithin/2, w.site.isOnIntranet(p))
 }
 
-// isServable reports whether the download has succeeded. If so, it records which peers may download the blob from this
-// node.
+// isServable reports whether the blob can be served from the store because its download has succeeded. If so, it
+// records which peers may download the blob from this node.
 func (w *Want) isServable() bool {
 	if !w.succeeded() {
 		return false
@@ -178,8 +178,8 @@ func (w *Want) onPeerSeek(p peer.ID, at int64) seekResponse {
 	return seekResponse{State: w.state, Offset: w.offset}
 }
 
-// hasPriority reports whether p, rather than other, should download the blob from the registry. The peer with more
-// bytes wins, and a hash breaks ties.
+// hasPriority reports whether p, rather than other, should download the blob from the registry. at and otherAt are how
+// many bytes of it each already has. The peer with more bytes wins, and a hash breaks ties.
 func (w *Want) hasPriority(p peer.ID, at int64, other peer.ID, otherAt int64) bool {
 	if at != otherAt {
 		return at > otherAt

@@ -9,7 +9,7 @@ import (
 
 // contribution describes how a neighbour sent part of a blob, for assigning blame if the blob is corrupt.
 type contribution struct {
-	origin peer.ID  // the peer whose data the sender relays; "" if it vouches for the data
+	origin peer.ID  // the peer whose unverified data the sender relays; "" if the sender names none
 	conn   net.Conn // the latest connection over which the peer sent the blob
 }
 

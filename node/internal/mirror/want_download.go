@@ -59,10 +59,10 @@ type rateMeter struct {
 	received int64         // total bytes received from the peer
 	blocked  time.Duration // total time spent waiting for the peer
 	waited   time.Duration // time spent waiting for the next minProgressBytes
-	due      int64         // value of received at which waited is reset
+	due      int64         // total bytes that the peer must reach to restart the stall timeout
 
 	sampleTime  time.Time // when rate was last computed
-	sampleBytes int64     // value of received at sampleTime
+	sampleBytes int64     // total bytes received when the rate was last computed
 	rate        int64     // bytes per second in the last interval; 0 if unknown
 }
 
@@ -118,8 +118,8 @@ func (w *Want) openFirst(ctx context.Context, from []peer.ID, at int64) *Neighbo
 	return nil
 }
 
-// mayQuery reports whether a redirect to p should be followed. The redirecting neighbour cannot know which peers have
-// stalled or sent corrupt data to this node.
+// mayQuery reports whether this node may ask peer p for the blob after another node redirected it to p. That node
+// cannot know which peers have stalled or sent corrupt data to this one.
 func (w *Want) mayQuery(p peer.ID) bool {
 	return p != w.site.deps.Net.ID() && w.site.IsNeighbour(p) && !w.site.health.isUnresponsive(p, time.Now()) && !slices.Contains(w.corruptPeers, p)
 }
@@ -139,8 +139,8 @@ func (w *Want) markStalled(p peer.ID) {
 	}
 }
 
-// openFrom requests the blob from p, starting at offset at. It returns a reader or redirect targets. p responds only
-// once it has data to send.
+// openFrom requests the blob from p, starting at offset at. sent means that another peer redirected this node to p. It
+// returns a reader, or the peers that p suggests instead. p responds only once it has data to send.
 func (w *Want) openFrom(ctx context.Context, p peer.ID, at int64, sent bool) (part *NeighbourReader, redirects []peer.ID, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, w.site.idleTimeout(), errNeighbourStalled)
 	defer cancel()

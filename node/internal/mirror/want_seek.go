@@ -13,9 +13,10 @@ import (
 const (
 	// maxNeighbourFailures is how many neighbours in a row may stall before the download falls back to the registry.
 	maxNeighbourFailures = 2
-	// maxSlowHolders is how many neighbours with the whole blob may prove slow before the others are ignored.
+	// maxSlowHolders is how many nearby nodes with the whole blob may prove slower than the registry before a download
+	// stops trying such nodes.
 	maxSlowHolders = 2
-	// maxRounds limits how often OpenFromNeighbour queries all neighbours.
+	// maxRounds limits how many times one call of OpenFromNeighbour asks all nearby nodes for a blob.
 	maxRounds = 8
 )
 
@@ -52,8 +53,8 @@ type seekResult struct {
 	seekResponse
 }
 
-// seek queries the given neighbours concurrently. It returns the first that has the complete blob, or else all that
-// are downloading it, in random order.
+// seek asks the given nearby nodes concurrently for the blob, of which this node already has at bytes. It returns the
+// first node that has the whole blob, with isComplete set, or else all that are downloading it, in random order.
 func (w *Want) seek(ctx context.Context, neighbours []peer.ID, at int64) (from []peer.ID, isComplete bool) {
 	ctx, cancel := context.WithTimeout(ctx, w.site.cfg.AnswerWithin)
 	defer cancel()

@@ -15,7 +15,7 @@ type Client struct {
 	Reads bool
 
 	id       clientID
-	onFinish func(whole bool, err error) // nil unless the request reads a blob of a tracked pull
+	onFinish func(whole bool, err error) // reports the request's outcome to its pull; nil if it reads no pull's blob
 }
 
 // clientID identifies a registry client across connections, by user agent and IP address.
@@ -113,7 +113,7 @@ func (o *TrackedPull) belongsTo(who clientID) bool {
 
 // clientProgress tracks the blob reads of a pull's client.
 type clientProgress struct {
-	tracked    bool                        // the registry reports whether each read completed
+	tracked    bool                        // this node's registry server reports whether each blob read completed
 	requests   int                         // reads in progress
 	incomplete map[digest.Digest]bool      // blobs that the client received only in part
 	readEnds   map[digest.Digest]time.Time // when each blob's last read ended; zero during a read

@@ -31,7 +31,8 @@ type PullConfig struct {
 	// Linger is how long a download continues after its last client leaves, because clients reconnect, or request
 	// layers after the manifest. Downloaded bytes are kept, and a later request resumes from them. Default 2 min.
 	Linger time.Duration
-	// Follow is the polling interval for upstream tags that this node shares and follows. Default 6 h.
+	// Follow is how often the upstream tags that this node shares and keeps up to date are checked for a new image.
+	// Default 6 h.
 	Follow time.Duration
 	// TrustPeople resolves the tags of an unreachable registry to the digests that trusted people signed when they
 	// shared those tags. By default, only digests cached by this node or its site are used.

@@ -72,7 +72,7 @@ type readState struct {
 	f       *os.File // the blob's open file; nil until the first bytes arrive
 	attempt int      // the download attempt that f belongs to
 	off     int64
-	read    bool // something was read from f
+	read    bool // the reader has returned bytes of the blob
 }
 
 // OpenPartial returns a reader for blob d while another goroutine downloads it. done closes when that download ends,
@@ -98,7 +98,7 @@ func (c *partialReader) DisablePriority() {
 // OnFirstRead registers begin, which starts the download, to be called when a read first waits for data.
 func (c *partialReader) OnFirstRead(begin func()) { c.onFirstRead = sync.OnceFunc(begin) }
 
-// Rests reports whether the blob is downloaded on demand, that is, only once a read needs its data.
+// Rests reports whether the blob's download is lazy: it stays idle until a read needs its data.
 func (c *partialReader) Rests() bool { return c.onFirstRead != nil }
 
 func (c *partialReader) Size() int64 { return c.blob.size }
@@ -128,8 +128,8 @@ func (c *partialReader) Seek(offset int64, whence int) (int64, error) {
 	return offset, nil
 }
 
-// Unseen returns the number of bytes downloaded if some are not readable yet, and 0 otherwise. A growing value shows
-// that the download is progressing although reads block.
+// Unseen returns the total bytes downloaded so far if some of them are still hidden from readers, pending
+// verification. Otherwise it returns 0. A growing value shows that the download is progressing although reads block.
 func (c *partialReader) Unseen() int64 {
 	readable, _, _ := c.blob.State()
 	if written, _, _ := c.blob.Written(); written > readable {
@@ -186,7 +186,8 @@ func (c *partialReader) Skip() (int64, error) {
 	return n, nil
 }
 
-// await waits for the next byte, and opens the file that has it.
+// await waits until the blob's next byte is readable, and opens the file that has it. It returns the offset up to
+// which the blob is readable.
 func (c *partialReader) await(ctx context.Context) (int64, error) {
 	if c.onFirstRead != nil {
 		c.onFirstRead()

@@ -23,7 +23,7 @@ type PartialBlob struct {
 	written  int64 // bytes from the start that are in the file, verified or not
 	complete bool  // the blob is in the store
 	attempts
-	changed chan struct{} // closed and replaced when any field above changes
+	changed chan struct{} // closed and replaced when the download advances, restarts or completes
 
 	readers map[*partialReader]int64 // offsets at which readers want data to be downloaded first
 	last    Progress                 // the download's latest progress
@@ -114,7 +114,7 @@ func (b *PartialBlob) removeReader(c *partialReader) {
 	delete(b.readers, c)
 }
 
-// IsAwaited reports whether any reader's offset is in [from, from+n).
+// IsAwaited reports whether the next byte that any reader needs is in the range [from, from+n).
 func (b *PartialBlob) IsAwaited(from, n int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// maxYieldTime is the longest time that log syncing yields to foreground work.
+// maxYieldTime is the longest time that the syncing of author logs is delayed in favour of a user's request.
 const maxYieldTime = 500 * time.Millisecond
 
 // A Priority briefly delays background work when a user's request starts. Without it, a new node that fetches a magnet
@@ -17,7 +17,7 @@ type Priority struct {
 	free          chan struct{} // closed when background work may resume; nil if it is not delayed
 	started       time.Time
 	timer         *time.Timer
-	cooldownUntil time.Time // after a delay, background work runs for at least as long
+	cooldownUntil time.Time // background work is not delayed before this time, so it runs as long as it waited
 }
 
 // Foreground marks the start of work that a user is waiting for. Call done when it ends.

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// MaxPulls bounds the list of pulls.
+	// MaxPulls is the maximum number of image pulls kept in the node's pull history.
 	MaxPulls = 1000
 	// samePullWindow is the longest gap between two requests of one pull. A client requests the tag, manifests and
 	// layers in sequence.
@@ -66,14 +66,14 @@ type TrackedPull struct {
 	Failed bool
 
 	countedDay      string // the date under which the daily statistics count this pull; "" if not counted yet
-	upstreamCounted bool   // Savings has counted that the pull used the upstream registry
+	upstreamCounted bool   // the daily statistics already count this pull as using the upstream registry
 
 	outcomeCounted bool         // the pull's result has been added to the PullOutcomes metrics
 	restored       bool         // loaded from the database after a restart
 	machine        string       // the client's IP address
 	remoteAddr     string       // host:port of the connection that started the pull
 	wantsContent   bool         // the client requested blobs, not only manifests
-	hasError       bool         // Why contains an error message
+	hasError       bool         // the pull's explanation (PullRecord.Why) contains an error message
 	successor      *TrackedPull // the pull that took over the downloads after the client left
 	progress       clientProgress
 	phases         [numPhases]phaseTimer
@@ -138,8 +138,8 @@ func (p *PullList) Begin(req PullRequest, repo string) *TrackedPull {
 	return all[0]
 }
 
-// RestartIfChanged returns a new pull if the requested tag now resolves to a different image than it did for o.
-// Otherwise it returns o.
+// RestartIfChanged starts and returns a new pull if got, the image that the requested tag resolves to now, differs
+// from the image of pull o. Otherwise it returns o.
 func (p *PullList) RestartIfChanged(o *TrackedPull, req PullRequest, repo string, got Pulled) *TrackedPull {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -16,7 +16,7 @@ func PullDurationBuckets() []float64 {
 type PullOutcomes struct {
 	ByState map[string]uint64  // number of ended pulls in each state, PullDone or PullFailed
 	Seconds float64            // total duration of the successful pulls
-	Buckets map[float64]uint64 // cumulative histogram of their durations, by upper bound in seconds
+	Buckets map[float64]uint64 // cumulative histogram of successful pulls' durations, by upper bound in seconds
 }
 
 func newPullOutcomes() PullOutcomes {
@@ -41,7 +41,7 @@ func (e *PullOutcomes) add(r PullRecord) {
 	}
 }
 
-// countEnded counts pulls that are over by now. The caller holds mu.
+// countEnded adds the pulls that have ended by now to the PullOutcomes metrics, each once. The caller holds mu.
 func (p *PullList) countEnded(now time.Time) {
 	for _, o := range p.list {
 		if o.outcomeCounted || o.restored || o.Client == SelfClient || o.State == PullRunning || o.isOpen(now) {
@@ -60,7 +60,7 @@ func (p *PullList) Outcomes() PullOutcomes {
 	return PullOutcomes{maps.Clone(p.outcomes.ByState), p.outcomes.Seconds, maps.Clone(p.outcomes.Buckets)}
 }
 
-// trim drops the oldest pulls beyond MaxPulls, and remembers their images as recent. The caller holds mu.
+// trim drops the oldest pulls beyond MaxPulls, but keeps their images for [PullList.Recent]. The caller holds mu.
 func (p *PullList) trim(now time.Time) {
 	if len(p.list) <= MaxPulls {
 		return

@@ -24,7 +24,7 @@ func (p *PullList) AddBytes(o *TrackedPull, s Sources) {
 // A PullTransfer attributes one download to the pull that started it, even if other pulls join later.
 type PullTransfer struct {
 	list     *PullList
-	registry string       // the registry's label in Savings
+	registry string       // the registry name under which statistics count the download
 	pull     *TrackedPull // nil if the download belongs to no pull
 }
 
@@ -75,7 +75,7 @@ func (p *PullList) JoinTransfer(o, began *TrackedPull) {
 	})
 }
 
-// successorOf returns the pull that has taken over o's downloads, or o itself.
+// successorOf returns the pull that took over o's downloads after o's client left, or o itself if none did.
 func (p *PullList) successorOf(o *TrackedPull) *TrackedPull {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -85,9 +85,9 @@ func (p *PullList) successorOf(o *TrackedPull) *TrackedPull {
 	return o
 }
 
-// End records that the download has ended with err. If the registry reports whether the client's reads completed,
-// those reports decide whether the pull failed, because the client may have left or resumed. Otherwise a non-nil err
-// marks the pull as failed.
+// End records that the download has ended with err, and adds why to the explanation shown for its pull. A non-nil err
+// marks the pull as failed, unless the client's blob reads are tracked. Their outcome then decides, because the client
+// may have left or resumed.
 func (l *PullTransfer) End(why string, err error) {
 	l.list.Update(l.pull, func(o *TrackedPull) {
 		o.Active = max(o.Active-1, 0)

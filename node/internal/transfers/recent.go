@@ -38,7 +38,8 @@ func (img RecentImage) key() string {
 	return "pull/" + img.Name
 }
 
-// recentImages remembers fetches, and pulls that no longer fit into the list of pulls.
+// recentImages remembers the images that were fetched recently, and those whose pulls were dropped from the
+// size-limited pull history.
 type recentImages struct {
 	mu    sync.Mutex
 	byKey map[string]RecentImage

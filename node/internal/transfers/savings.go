@@ -53,7 +53,7 @@ type Sources struct {
 type Savings struct {
 	bucket  kv.Bucket
 	now     func() time.Time
-	safeNow func() time.Time // the clock for expiring old days
+	safeNow func() time.Time // the current time minus possible clock skew, for expiring old statistics
 	log     *slog.Logger
 
 	flushMu sync.Mutex // held while unsaved statistics are written to the database

@@ -117,7 +117,8 @@ func (w *statsWriter) hasCapacity(day string) bool {
 	return w.registries[day] < maxRegistries
 }
 
-// prune deletes records older than retentionDays. It does so only if new records were added.
+// prune deletes daily statistics older than retentionDays. It does nothing unless added is set, meaning that tx has
+// created a statistics record.
 func (b *Savings) prune(tx kv.Txn, added bool) error {
 	if !added {
 		return tx.Err()

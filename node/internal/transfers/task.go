@@ -72,7 +72,8 @@ func (ts *Tasks[T]) Join(
 	return t, ts.addWaiter(t), nil
 }
 
-// start creates a task, which runs once the previous task for key has ended. The caller holds mu.
+// start creates a task whose Value is of. The task calls run once the previous task for key has ended. The caller
+// holds mu.
 func (ts *Tasks[T]) start(key string, of T, run func(context.Context, *Task[T]) error) *Task[T] {
 	ctx, stop := context.WithCancelCause(context.Background())
 	t := &Task[T]{Value: of, group: ts, key: key, stop: stop, Done: make(chan struct{})}

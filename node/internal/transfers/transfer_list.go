@@ -43,7 +43,7 @@ func (s *ProgressSum) Add(p Progress) {
 	}
 }
 
-// Begin puts a fetch on the list.
+// Begin adds a running fetch of the image named target to the list. total is its size in bytes.
 func (t *TransferList) Begin(target string, total int64) *transferEntry {
 	e := &transferEntry{list: t, state: Transfer{Target: target, Total: total, Started: time.Now()}}
 	t.mu.Lock()

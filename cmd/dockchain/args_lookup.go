@@ -48,7 +48,8 @@ func idArgsOf(cmd *cobra.Command, args []string) idArgs {
 	return idArgs{}
 }
 
-// lookUpNetwork chooses the network that a command's digests and ids belong to, unless the user has named one.
+// lookUpNetwork sets g.network to the peer-to-peer network, among those that the node has joined, that the digests and
+// ids in args belong to. It does nothing if the user has named a network.
 func (g *global) lookUpNetwork(cmd *cobra.Command, args []string) error {
 	ctx, ids := cmd.Context(), idArgsOf(cmd, args)
 	if g.network != "" || cmp.Or(ids.values...) == "" {

@@ -18,8 +18,8 @@ const (
 	stdoutPath = "/dev/stdout"
 )
 
-// splitPath splits a source such as "oci:DIR[:REF]", or a bare path, into transport, path and reference. ok is false
-// if source does not name a file or directory.
+// splitPath splits an image source such as "oci:DIR[:REF]", or a bare path. kind is the transport, such as "oci", and
+// ref selects an image at path. ok is false if source does not name a file or directory.
 func splitPath(source string) (kind, path, ref string, ok bool) {
 	source = strings.TrimSpace(source)
 	if source == "-" {
@@ -42,7 +42,8 @@ func splitPath(source string) (kind, path, ref string, ok bool) {
 }
 
 // detectBarePath recognizes an OCI layout or an archive given without a transport prefix. A source that could also be
-// a Docker image name counts only if it has an archive extension or is a layout on disk.
+// a Docker image name counts only if it has an archive extension or is a layout on disk. kind is "oci" or
+// "docker-archive", and ref selects an image at path.
 func detectBarePath(source string) (kind, path, ref string, ok bool) {
 	if strings.HasPrefix(source, "me/") {
 		return "", "", "", false

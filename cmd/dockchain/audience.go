@@ -88,7 +88,8 @@ func (u *ui) noteAudience(a audience) {
 }
 
 // confirmAudience prints who will be able to read what the command publishes. If anyone can, and the node also belongs
-// to a private network, it asks a user at a terminal to confirm. It returns an error if the user declines.
+// to a private network, it asks a user at a terminal to confirm. It returns an error if the user declines. If
+// way.Propose is set, nothing is published yet, so it does not ask.
 func (g *global) confirmAudience(ctx context.Context, c *api.Client, way api.Way) error {
 	a, err := g.announceAudience(ctx, c)
 	if err != nil {
@@ -98,7 +99,8 @@ func (g *global) confirmAudience(ctx context.Context, c *api.Client, way api.Way
 }
 
 // askAudience asks the user to confirm publishing to the readers that a describes, and returns an error if the user
-// declines. It does nothing if shouldAsk reports false.
+// declines. It asks only on a terminal, and only if a private network could be used instead. --yes and way.Propose
+// skip the question.
 func (g *global) askAudience(a audience, way api.Way) error {
 	if !g.shouldAsk(a, way) {
 		return nil

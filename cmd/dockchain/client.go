@@ -154,8 +154,9 @@ func (g *global) offline(network string, work int, do func(*api.Client) error) e
 	return g.offlineWith(slog.New(slog.DiscardHandler), "", network, work, do)
 }
 
-// offlineWith opens the data directory without networking and calls do with an in-process client. A non-empty policy
-// overrides the configured witness policy.
+// offlineWith opens the data directory without networking and calls do with an in-process client. policy, if not
+// empty, is the witness policy file to use instead of the configured one. If the directory is not initialized yet,
+// network names its network and work sets the new author's proof-of-work bits.
 func (g *global) offlineWith(log *slog.Logger, policy, network string, work int, do func(*api.Client) error) (err error) {
 	if os.Geteuid() == 0 && belongsToAnother(g.home) {
 		return fmt.Errorf("opening %s: %w", g.home, errForeignDataDir) // the owner could not read root's files

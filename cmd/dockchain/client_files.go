@@ -7,8 +7,9 @@ import (
 	"github.com/dockchains/dockchain/node/lent"
 )
 
-// withFiles calls do with a client that gives the node access to the file or directory in named, if any. The node may
-// be unable to open the path itself, because it runs as another user or in a container.
+// withFiles calls do with a client that lets the node read a local file or directory, or write it if write is true.
+// The named argument gives the location, such as "oci:DIR"; if it has no path, do gets c itself. The node may be
+// unable to open the path on its own, because it runs as another user or in a container.
 func withFiles(ctx context.Context, c *api.Client, named string, write bool, do func(*api.Client) error) error {
 	_, path, name, ok := splitPath(named)
 	if !ok {

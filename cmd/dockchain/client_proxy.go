@@ -21,7 +21,8 @@ func (e *missingProxyError) hint() string {
 	return "this shell sets HTTPS_PROXY, but the node uses no proxy: " + doctor.ProxyFix(e.proxy)
 }
 
-// withProxyHint wraps err in a missingProxyError if that applies to the node behind c.
+// withProxyHint adds advice on configuring a proxy to err if err is a failed registry request, and the user's shell
+// has an HTTP proxy but the node behind c has none.
 func withProxyHint(ctx context.Context, c *api.Client, err error) error {
 	if !errors.Is(err, api.ErrUpstream) || upstream.Proxy() == "" {
 		return err

@@ -13,7 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// claimPollInterval is how often "author claim" rechecks the proof of a name while waiting for it.
+// claimPollInterval is how often "author claim" checks whether the user has published the proof of owning a domain or
+// account.
 const claimPollInterval = 3 * time.Second
 
 type claimOptions struct {
@@ -178,8 +179,8 @@ func runClaims(ctx context.Context, g *global) error {
 	})
 }
 
-// nameLines returns one output line per verified name of an author. The wording is neutral, because owning a name does
-// not make an author trustworthy.
+// nameLines returns one output line for each domain or account that an author has proved to own. The wording is
+// neutral, because owning a name does not make an author trustworthy.
 func nameLines(names []api.Name) (lines []string) {
 	for _, n := range names {
 		line := fmt.Sprintf("%s names this author (checked %s)", n.Name, n.Checked.UTC().Format(time.DateOnly))

@@ -17,8 +17,9 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// proveNamespace pushes the proof image, which contains the user's author id, to a registry namespace, or writes it to
-// stdout with --print. The CLI pushes, not the node, because the registry login is the user's.
+// proveNamespace proves that the user owns a registry namespace, by pushing an image there that contains the user's
+// author id. With --print it writes the image to stdout instead. The CLI pushes, not the node, because the registry
+// login is the user's.
 func proveNamespace(ctx context.Context, g *global, o claimOptions, namespace string) error {
 	var img nameproof.Image
 	if err := g.withData(ctx, func(c *api.Client) error {

@@ -34,7 +34,8 @@ func (o *workOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.quota, "quota", "", "`bytes`: log size that other nodes should accept, such as 64MB; more takes more work")
 }
 
-// errQuotaUnreachable means that --quota exceeds what any proof of work can earn.
+// errQuotaUnreachable means that --quota asks for more log storage on other nodes than they grant for any proof of
+// work.
 var errQuotaUnreachable = errors.New("no proof of work earns a quota that large")
 
 // workBits returns the proof-of-work bits requested with --work or --quota, or 0 for the default.

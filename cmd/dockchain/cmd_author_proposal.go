@@ -142,7 +142,8 @@ func signedView(s node.SignedProposal) view {
 	return v
 }
 
-// nextSignature returns a message describing the next step for a proposal, such as the missing signatures.
+// nextSignature returns a message that tells the user what to do next with s, a log entry that several people must
+// sign: collect more signatures, or append it.
 func nextSignature(s node.SignedProposal) string {
 	lacks := s.Must - len(s.Confirmed)
 	switch {

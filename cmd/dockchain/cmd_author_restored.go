@@ -11,8 +11,8 @@ import (
 // backupReminder is printed after a key change.
 const backupReminder = "make a new backup: older ones can no longer change the keys, or sign"
 
-// runNobodyElse lets a node restored from a backup sign again, without waiting for peers to confirm that its log is up
-// to date.
+// runNobodyElse tells a node restored from a backup that nobody else has a newer copy of its author's log. The node
+// then resumes signing, without waiting for peers to confirm that.
 func runNobodyElse(ctx context.Context, g *global) error {
 	return runAuthorAs(ctx, g, "continuing without other copies of your log", func(a api.AuthorStatus) view {
 		v := authorView(a)

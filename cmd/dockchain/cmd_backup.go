@@ -113,8 +113,8 @@ func (g *global) warnSecondaryNetworks(ctx context.Context, c *api.Client) {
 // scryptWorkFactor is the scrypt cost for backup passphrases. Only tests lower it.
 var scryptWorkFactor = backup.Work
 
-// encryptBackup streams the node's backup archive to w, encrypted with passphrase. size is the number of bytes
-// written.
+// encryptBackup streams the node's backup archive to w, encrypted with passphrase. The archive includes the image
+// files if images is true. size is the number of bytes written.
 func encryptBackup(ctx context.Context, c *api.Client, w io.Writer, passphrase string, images bool) (s backup.Summary, size int64, err error) {
 	archive, err := c.Backup(ctx, images)
 	if err != nil {
@@ -161,7 +161,8 @@ func checkWritable(file string, force bool) error {
 	return nil
 }
 
-// writeAtomic creates file with mode 0600 by writing and syncing a temporary file and renaming it.
+// writeAtomic creates file with mode 0600 by writing and syncing a temporary file and renaming it. The write callback
+// supplies the content. An existing file is an error unless force is true.
 func writeAtomic(file string, force bool, write func(io.Writer) error) error {
 	f, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+"-*") // mode 0600
 	if err != nil {

@@ -136,7 +136,8 @@ func peerPort(listen []string) string {
 }
 
 // withDoctorNode calls examine with a client of the running node. If no node runs, the client reads the data directory
-// offline. If that directory cannot be opened either, the client is nil.
+// offline. If that directory cannot be opened either, the client is nil. It records in p whether the node runs, and
+// any warnings or error from opening the directory.
 func withDoctorNode(ctx context.Context, g *global, p *doctor.Patient, examine func(*api.Client) error) error {
 	err := g.withNode(ctx, func(c *api.Client) error {
 		p.Running = true

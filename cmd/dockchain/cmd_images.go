@@ -52,7 +52,7 @@ only, a column names these.`,
 	return cmd
 }
 
-// allImages returns all local images of a kind, following pagination.
+// allImages returns all local images of the given kind, such as "published" or "pinned", following pagination.
 func allImages(ctx context.Context, c *api.Client, kind string) (api.ImagesHere, error) {
 	const page = 1000
 	all, err := c.Images(ctx, api.ImagesRequest{Kind: kind, Limit: page})

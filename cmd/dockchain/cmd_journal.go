@@ -98,8 +98,8 @@ func runJournal(ctx context.Context, g *global, o journalOptions) error {
 	})
 }
 
-// tailJournal returns the last number entries that match req, paging backwards. next is the entry number from which to
-// continue following.
+// tailJournal returns the latest entries of the journal (the node's log of container events) that match req. number is
+// how many to return. next is the entry index from which to poll for newer ones.
 func tailJournal(ctx context.Context, c *api.Client, req api.JournalRequest, number int) (list []api.JournalEntry, next uint64, err error) {
 	for first := true; len(list) < number; first = false {
 		req.Limit = min(number-len(list), 1000)
@@ -122,7 +122,7 @@ func tailJournal(ctx context.Context, c *api.Client, req api.JournalRequest, num
 	return list, next, nil
 }
 
-// longPollTimeout is how long one long-poll request waits for new entries.
+// longPollTimeout is how long one long-poll request to the node waits for something new, such as a journal entry.
 const longPollTimeout = 20 * time.Second
 
 // printMore prints one batch of a streamed list. Only the first batch has a header.
@@ -168,7 +168,7 @@ func journalView(u *ui, list []api.JournalEntry) view {
 	return v
 }
 
-// entryDetails returns the MORE cell of a journal entry: exit code, health and other details.
+// entryDetails formats a container event's exit code, health and other details, for the table column titled MORE.
 func entryDetails(e api.JournalEntry) string {
 	var more []string
 	add := func(text string, there bool) {

@@ -11,7 +11,8 @@ import (
 // maxAllJournals is the maximum number of entries that "journal --all" requests, across all hosts.
 const maxAllJournals = 1000
 
-// runAllJournals prints the latest entries of this host's journal and of the journals replicated to this node.
+// runAllJournals prints the latest container events from this host's journal, and from other hosts' journals that are
+// replicated to this node.
 func runAllJournals(ctx context.Context, g *global, o journalOptions, req api.JournalRequest) error {
 	if o.number > maxAllJournals {
 		return &usageError{err: fmt.Errorf("--all shows at most %d entries", maxAllJournals), command: "dockchain journal"}

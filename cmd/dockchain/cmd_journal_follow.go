@@ -10,7 +10,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// followJournal prints the last number entries, and then new entries until ctx ends. It survives node restarts.
+// followJournal prints the latest container events that match req, and then new ones until ctx ends. number is how
+// many past events to print. It survives node restarts.
 func followJournal(ctx context.Context, g *global, c *api.Client, req api.JournalRequest, number int) error {
 	list, next, err := tailJournal(ctx, c, req, number)
 	if err != nil {

@@ -88,7 +88,8 @@ func confirmReports(ctx context.Context, g *global, c *api.Client, r api.Reports
 	return confirmShare("Publish this?", "dockchain journal share")
 }
 
-// printReportsNotice warns the user what "journal share" will publish, and to whom.
+// printReportsNotice warns the user that "journal share" will publish reports on the images that ran here. The who
+// argument describes the people who can read them.
 func printReportsNotice(u *ui, r api.Reports, who string) {
 	if len(r.Reports) == 0 {
 		u.note("Every four weeks, %s will see which images you ran. You cannot undo this.", strings.ToLower(who))

@@ -122,7 +122,8 @@ func journalCheckError(c api.JournalCheck, now time.Time) error {
 	return nil
 }
 
-// witnessStateText describes how a witness's view compares with the local journal. here is the local entry count.
+// witnessStateText describes whether the journal entries that the witness w cosigned match this node's journal. The
+// here argument is the number of entries in that journal.
 func witnessStateText(w api.JournalSeen, here uint64) string {
 	switch w.State {
 	case api.JournalSame:

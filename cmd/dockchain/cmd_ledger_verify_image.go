@@ -51,8 +51,8 @@ func sameImage(ctx context.Context, scratch *transport.Scratch, path, ref, want 
 	return fmt.Errorf("%w: the image is %s, but the proof is about %s", errImageMismatch, named, want)
 }
 
-// verifyAttached verifies the proofs attached to an image in a layout or archive, and prints the first one that
-// satisfies the user's trust rules.
+// verifyAttached verifies the release proofs stored with the image in source, an OCI layout or archive. It prints the
+// first proof that satisfies the user's trust rules, which the by argument holds.
 func verifyAttached(ctx context.Context, g *global, by api.Checking, source string) error {
 	scratch, err := transport.NewScratch()
 	if err != nil {

@@ -181,7 +181,8 @@ func limitsView(u *ui, s api.LimitsStatus) view {
 	return v
 }
 
-// stateLines describes any active pause, schedule and manual override of the limits.
+// stateLines returns output lines for any pause, schedule or manual override that currently affects the bandwidth
+// limits.
 func stateLines(u *ui, s api.LimitsStatus) (out []string) {
 	if s.Paused {
 		line := "paused by " + map[string]string{"schedule": "the schedule", "command": "dockchain limits --pause"}[s.PausedBy]

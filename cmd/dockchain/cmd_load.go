@@ -20,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Causes of a failed load, each with its own hint.
+// Errors of "dockchain load". Each selects a different hint for the user.
 var (
 	errUnsigned         = errors.New("it has no signature")
 	errUntrustedSigners = errors.New("nobody you trust has signed it")

@@ -34,7 +34,8 @@ include them.`,
 	}
 }
 
-// writeManual writes a page for c and for each command and topic below it.
+// writeManual writes a man page under dir for c and for each command and help topic below it. n is the number of
+// pages.
 func writeManual(c *cobra.Command, dir string) (n int, err error) {
 	section := manSection(c)
 	folder := filepath.Join(dir, "man"+section)

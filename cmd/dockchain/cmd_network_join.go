@@ -59,7 +59,8 @@ additional network, with its own author and peer port.`,
 	return cmd
 }
 
-// loginName derives a member name from the user's login name. It returns "" if the login name is unsuitable.
+// loginName derives the user's default member name in a private network from the OS login name. It returns "" if that
+// name is root, equals the network's name, or is invalid.
 func loginName(network string) string {
 	u, err := user.Current()
 	if err != nil {

@@ -31,7 +31,7 @@ func isFirstPublicRelease(ctx context.Context, c *api.Client, a audience) (bool,
 
 // confirmPublish prints who will be able to download the image about to be published. On a terminal, it asks for
 // confirmation before the user's first public release. If the node also has a private network, it asks before every
-// public release.
+// public release. name is the name to publish under, and source is where the image is read from.
 func (o *publishOptions) confirmPublish(ctx context.Context, g *global, c *api.Client, name, source string) error {
 	a, err := g.announceAudience(ctx, c)
 	if err != nil {

@@ -80,7 +80,7 @@ func runSitePulls(ctx context.Context, g *global, c *api.Client, number int) err
 	return nil
 }
 
-// pullsPollInterval is how often a node is asked for pulls that ended.
+// pullsPollInterval is how often the pulls command, when following, asks the node for newly finished image pulls.
 const pullsPollInterval = 500 * time.Millisecond
 
 // followPulls prints each pull that has ended since the command began.

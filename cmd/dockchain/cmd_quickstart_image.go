@@ -62,7 +62,8 @@ type layoutBuilder struct {
 	history []ocispec.History
 }
 
-// addLayer adds a gzip-compressed layer. files maps paths in the image to paths on the host.
+// addLayer adds a gzip-compressed layer. files maps paths in the image to paths on the host. comment goes into the
+// image's history.
 func (b *layoutBuilder) addLayer(ctx context.Context, files map[string]string, comment string) (err error) {
 	f, err := os.CreateTemp(b.dir, "layer-*")
 	if err != nil {
@@ -126,7 +127,8 @@ func addFile(t *tar.Writer, name, path string) error {
 	return err
 }
 
-// finish writes the image config, the manifest, index.json and the oci-layout file.
+// finish writes the image config, the manifest, index.json and the oci-layout file. env holds the image's environment
+// variables, and version is its version label.
 func (b *layoutBuilder) finish(env []string, version string) error {
 	config, err := b.addJSON(ocispec.MediaTypeImageConfig, ocispec.Image{
 		Platform: ocispec.Platform{Architecture: runtime.GOARCH, OS: runtime.GOOS},

@@ -29,8 +29,8 @@ type localNode struct {
 	ended     chan error
 }
 
-// start starts another node with the given bootstrap addresses, and waits until its API responds. The node outlives
-// ctx and runs until stop is called.
+// start adds a node to l, with a data directory under base, and waits until its API responds. The node joins network
+// through the bootstrap addresses. It outlives ctx and runs until l.stop is called.
 func (l *localNodes) start(ctx context.Context, base, network string, bootstrap ...string) (*localNode, error) {
 	home := filepath.Join(base, fmt.Sprintf("node%d", len(*l)+1))
 	logFile, err := os.Create(home + ".log")

@@ -68,8 +68,9 @@ func runRebuild(ctx context.Context, g *global, req api.RebuildRequest) error {
 // rebuiltRole is the endorsement role of someone who reproduced an image from source.
 const rebuiltRole = "rebuilt"
 
-// compareRebuilt diffs the image to be endorsed against the user's rebuild. If all platforms match, it sets the role,
-// digest and comment of req. Otherwise it returns an error.
+// compareRebuilt compares req.Target, the image to be endorsed, with the image named rebuilt, which the user built
+// from source. If all platforms match, it fills in req to state that the image was reproduced. Otherwise it returns an
+// error.
 func (g *global) compareRebuilt(ctx context.Context, req *api.EndorseRequest, rebuilt string) error {
 	if req.Role != "" && req.Role != rebuiltRole {
 		return &usageError{err: errors.New("--rebuilt signs with the role rebuilt; leave out --as"), command: "dockchain endorse"}

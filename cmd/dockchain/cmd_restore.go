@@ -164,7 +164,7 @@ func (g *global) installConfig() (string, error) {
 type restoreResult struct {
 	Home     string `json:"home"`
 	Settings string `json:"settings,omitempty"` // path of the configuration file
-	Asks     bool   `json:"asks"`               // the node checks its log with peers before signing
+	Asks     bool   `json:"asks"`               // the node asks peers for newer entries of its log before signing
 	backup.Summary
 }
 

@@ -96,8 +96,8 @@ func explainNotRemoved(ctx context.Context, c *api.Client, target string, err er
 
 var errRemoveDeclined = errors.New("it was not removed")
 
-// confirmRemove prompts before removing a published, shared or pinned image. asks is the node's api.ErrKept error,
-// which is returned if there is no terminal.
+// confirmRemove asks the user before removing target, a published, shared or pinned image, and returns nil for yes.
+// The asks argument is the error with which the node demanded confirmation. It is returned if there is no terminal.
 func (g *global) confirmRemove(target string, asks error) error {
 	if !isTerminal(os.Stdin) || !isTerminal(os.Stdout) {
 		return asks
@@ -134,7 +134,7 @@ func removedView(all []api.RemovedImage) view {
 // completionTimeout limits how long shell completion waits for the node.
 const completionTimeout = time.Second
 
-// completeImages completes the names of local images for the shell. It needs a running node.
+// completeImages returns shell completions for begun, a partly typed name of a local image. It needs a running node.
 func (g *global) completeImages(cmd *cobra.Command, args []string, begun string) (names []string, _ cobra.ShellCompDirective) {
 	ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
 	defer cancel()

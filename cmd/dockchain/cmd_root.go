@@ -18,7 +18,7 @@ type global struct {
 	env     func(string) (string, bool)
 	home    string
 	config  string
-	network string // network to act on; "" means the node's first
+	network string // network to act on; "" means the first of the node's networks
 	yes     bool   // --yes was given
 	homeErr error  // set if the data directory cannot be determined
 	homeSet bool   // true if the user chose the data directory explicitly
@@ -38,7 +38,7 @@ type global struct {
 	// configSet is true if --config was given.
 	configSet bool
 	file      fileConfig // the parsed configuration file, for settings without a flag
-	started   bool       // parsing succeeded; later errors are not usage errors
+	started   bool       // the command line was parsed, so later errors are not usage errors
 }
 
 func newRootCommand(g *global) *cobra.Command {

@@ -211,8 +211,9 @@ func (v checkNamesValue) Set(s string) (err error) {
 func (v checkNamesValue) String() string { return "false" }
 func (v checkNamesValue) Type() string   { return "bool" }
 
-// addWitnessFlags registers the witness, news and name-check flags. Offline commands also read these settings, from
-// the environment and the configuration file.
+// addWitnessFlags registers the flags for log witnesses, for news, and for verifying the domains and accounts that
+// authors claim. Commands that open the data directory without a running node also read these settings, from the
+// environment and the configuration file.
 func (o *runOptions) addWitnessFlags(cmd *cobra.Command) {
 	f, c := cmd.Flags(), &o.node
 	f.StringVar(&c.News.From, "news", c.News.From, "`all|local|off`: sources of news about your images; local does not contact other registries")

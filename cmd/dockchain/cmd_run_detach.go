@@ -60,7 +60,8 @@ func runDetached(ctx context.Context, g *global, o *runOptions) error {
 	return g.printWebHint()
 }
 
-// runningAddresses returns the addresses of the node that runs with this data directory.
+// runningAddresses returns the addresses of the node that runs with this data directory. runs is false if no node
+// responds.
 func (g *global) runningAddresses(ctx context.Context) (a api.Addresses, runs bool) {
 	err := g.withNode(ctx, func(c *api.Client) error {
 		s, err := c.Status(ctx)
@@ -152,8 +153,9 @@ type nodeExitError struct {
 
 func (e *nodeExitError) Error() string { return e.message }
 
-// exitErrorFromLog builds a nodeExitError from the message and hint that the failed child wrote to log after offset
-// from.
+// exitErrorFromLog explains why the background node failed to start, using the message and hint that it wrote to log.
+// The from argument is the byte offset where its output begins. cause, the error from waiting for the process,
+// supplies the exit code.
 func exitErrorFromLog(log *os.File, from int64, cause error) error {
 	e := &nodeExitError{message: "the node did not start: " + fmt.Sprint(cause), hint: "see its log: " + log.Name(), code: 1}
 	var exit *exec.ExitError
@@ -197,7 +199,8 @@ func (g *global) initDetached() (*os.File, error) {
 	return os.NewFile(readyFD, "ready pipe"), nil
 }
 
-// notifyReady sends the addresses to the parent process and closes pipe. It does nothing if pipe is nil.
+// notifyReady tells the parent process of "run --detach" that the node has started, by writing the node's addresses to
+// pipe and closing it. It does nothing if pipe is nil.
 func notifyReady(pipe *os.File, a api.Addresses) error {
 	if pipe == nil {
 		return nil

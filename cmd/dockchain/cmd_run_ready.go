@@ -20,7 +20,8 @@ func (g *global) readyView(ctx context.Context, a api.Addresses) view {
 	return v
 }
 
-// readyTTYLines returns the "ready" line and suggested next commands. It leaves most addresses to "status --all".
+// readyTTYLines returns what a terminal shows once the node has started: a "ready" line and suggested next commands.
+// It omits most listen addresses, which "status --all" shows.
 func (g *global) readyTTYLines(ctx context.Context, a api.Addresses) []ttyLine {
 	text := " · " + peersAtStart(ctx, a.Socket)
 	if a.Registry != "" {

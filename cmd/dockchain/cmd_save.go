@@ -78,8 +78,8 @@ func runSaveStream(cmd *cobra.Command, g *global, name string) error {
 	return nil
 }
 
-// openEngineForSave connects to Docker. Blobs that Docker lacks come from the data directory, if the user can read it,
-// or from the image's registry. The node need not run.
+// openEngineForSave connects to Docker to export an image for "dockchain save". Blobs that Docker lacks come from the
+// data directory, if the user can read it, or from the image's registry. The node need not run. Call done to clean up.
 func (g *global) openEngineForSave(ctx context.Context) (_ *engine.Engine, done func() error, _ error) {
 	e, err := engine.Open(ctx)
 	if err != nil {

@@ -199,7 +199,8 @@ func recipientsText(names []string) string {
 }
 
 // sealedLines formats the public metadata of an encrypted attestation: who wrote it, who can read it, who can jointly
-// disclose it, and to whom it was disclosed.
+// disclose it, and to whom it was disclosed. The by argument names the writer, and entry is the attestation's index in
+// the writer's log.
 func sealedLines(by string, entry uint64, s *api.Sealed) []string {
 	line := fmt.Sprintf("  a sealed document  by %s, entry %d, since %s", by, entry, s.Since.UTC().Format("2006-01-02"))
 	if len(s.For) > 0 {

@@ -78,7 +78,7 @@ func runSearch(ctx context.Context, g *global, o searchOptions, words []string) 
 }
 
 // noResultsHint explains an empty search result. It prints the number of known images, similar names, and how to find
-// more peers.
+// more peers. total is the number of matches before --offset was applied.
 func noResultsHint(ctx context.Context, g *global, c *api.Client, req api.SearchRequest, total int) error {
 	if total > 0 {
 		g.ui.note("%s found, but --offset %d skips all of them", countPhrase(total, "image"), req.Offset)
@@ -122,7 +122,8 @@ func wordPrefixes(query string) []string {
 	return out
 }
 
-// countPhrase returns a count with its noun and verb, such as "1 image is" or "2 images are".
+// countPhrase returns a count with its noun and verb, such as "1 image is" or "2 images are". The one argument is the
+// singular noun.
 func countPhrase(n int, one string) string {
 	if n == 1 {
 		return plural(n, one) + " is"

@@ -18,8 +18,9 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// setupEarly enables lazy pulls for podman: it adds the node's layer store to podman's configuration and installs the
-// mount service. It also configures the node as podman's mirror if that is not done yet.
+// setupEarly lets podman start containers before the download ends (lazy pulls). It adds the node's layer store to
+// podman's configuration and installs the mount service. It also configures the node as podman's mirror if that is not
+// done yet. notes are warnings to print with the result.
 func setupEarly(ctx context.Context, g *global, o *setupOptions, notes []string) error {
 	e, err := detectEarlySupport(ctx, g, o)
 	if err != nil {

@@ -176,13 +176,15 @@ func (o *shareOptions) confirm(ctx context.Context, g *global, c *api.Client, na
 	return confirmShare("Share it?", "dockchain share")
 }
 
-// confirmShare prompts on the terminal, and returns a "nothing was shared" error unless the user agrees.
+// confirmShare prompts on the terminal, and returns a "nothing was shared" error unless the user agrees. command is
+// the command's name, for the usage hint if there is no terminal.
 func confirmShare(question, command string) error {
 	return confirm(question, "nothing was shared", command)
 }
 
 // confirm asks a yes/no question on the terminal and returns nil for yes. Otherwise it returns an error with the text
-// of the parameter called nothing, such as "nothing was shared". Without a terminal, the error suggests --yes.
+// of the parameter called nothing, such as "nothing was shared". Without a terminal, it returns a usage error for the
+// named command that suggests --yes.
 func confirm(question, nothing, command string) error {
 	tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
 	if err != nil {

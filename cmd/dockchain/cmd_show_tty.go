@@ -8,7 +8,9 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// withTTYSummary adds a terminal header with the image's signers and verdict, and a footer with the pull command.
+// withTTYSummary adds to v a terminal header that says who signed the image s and whether the trust rules accept it.
+// An accepted image also gets a footer with the pull command. The rows that list files are dropped unless files is
+// true.
 func (v view) withTTYSummary(ctx context.Context, g *global, c *api.Client, s api.Shown, files bool) view {
 	by, t := signedOrSharedBy(s.Found)
 	v.ttyHeader = []ttyLine{{toneBold, shortIDs(s.Ref), ""}}

@@ -97,7 +97,8 @@ func weightText(w float64) string {
 	return fmt.Sprintf("%.0f%%", 100*w)
 }
 
-// standingLines formats an image's standing (reputation score) and each person's contribution to it.
+// standingLines formats s, an image's reputation score, and each person's contribution to it. author, which may be
+// nil, is the score of all images by the same author. It is shown if it differs.
 func standingLines(u *ui, s, author *api.Standing) []string {
 	if s == nil {
 		return nil

@@ -87,7 +87,7 @@ func nextSteps(u *ui, s api.Status) []string {
 	return out
 }
 
-// indexProgress formats the indexing progress as a percentage.
+// indexProgress formats what percentage of the stored author logs has been added to the search index.
 func indexProgress(s api.Status) string {
 	return fmt.Sprintf("%d %% of the ledger read", 100*s.Indexing.Done/s.Indexing.Total)
 }

@@ -107,8 +107,8 @@ func (s *screen) show(v view) error {
 	return nil
 }
 
-// redrawFrame returns terminal output that overwrites the previous frame, which was before lines high, with text
-// cropped to the terminal size. It also returns the new frame's height. text must be free of control bytes.
+// redrawFrame returns terminal output that overwrites the previous frame with text, cropped to width and height. The
+// before argument is the previous frame's height, and lines is the new frame's. text must be free of control bytes.
 func redrawFrame(text string, width, height, before int) (frame string, lines int) {
 	all := strings.Split(strings.TrimRight(text, "\n"), "\n")
 	all = all[:min(len(all), max(height-1, 1))]

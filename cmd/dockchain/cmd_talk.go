@@ -132,7 +132,7 @@ func readTextArg(cmd *cobra.Command, arg string) (string, error) {
 }
 
 // confirm prints who will be able to read the message that "dockchain talk" is about to send, and asks for
-// confirmation if needed.
+// confirmation if needed. name is the repository or thread that the message goes to.
 func (o talkOptions) confirm(ctx context.Context, g *global, c *api.Client, name, text string) error {
 	if o.say.Mute+o.say.Unmute != "" {
 		return nil // muting is local

@@ -215,7 +215,8 @@ func newTrustUnrequireCommand(g *global) *cobra.Command {
 	return cmd
 }
 
-// runTrust calls do, which reads or changes the trust settings, and prints the resulting people and rules.
+// runTrust calls do, which reads or changes the trust settings, and prints the resulting trusted people and rules. The
+// doing argument names the action and prefixes errors.
 func runTrust(ctx context.Context, g *global, doing string, do func(*api.Client, context.Context) (api.TrustStatus, error)) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		s, err := do(c, ctx)

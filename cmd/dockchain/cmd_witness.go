@@ -56,7 +56,8 @@ func addCosignedFlags(cmd *cobra.Command, req *api.CosignedRequest) {
 	cmd.Flags().IntVar(&req.Limit, "limit", 100, "`logs`: maximum logs to list, up to 1000")
 }
 
-// withWitness gets the node's witness status and passes it to show.
+// withWitness gets the node's status as a witness, including the logs that it has cosigned, and passes it to show.
+// command is the command's name, for usage errors.
 func withWitness(ctx context.Context, g *global, command string, req api.CosignedRequest, show func(api.WitnessStatus) error) error {
 	if req.Limit < 1 {
 		return &usageError{err: fmt.Errorf("--limit %d: must be 1 or more", req.Limit), command: command}

@@ -253,8 +253,9 @@ func (g *global) resolveSettings(cmd *cobra.Command) error {
 	return fileErr
 }
 
-// readConfig reads the configuration file. The default file may be missing. If it cannot be read,
-// for example because HOME belongs to another user, readConfig warns once and ignores it.
+// readConfig reads the configuration file. The default file may be missing. If it cannot be read, for example because
+// HOME belongs to another user, readConfig warns once and ignores it. named is true if the user chose the file with
+// --config.
 func (g *global) readConfig(named bool) (fileConfig, error) {
 	var c fileConfig
 	path := g.config

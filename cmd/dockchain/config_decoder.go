@@ -132,7 +132,7 @@ func normalizeKey(key string) string {
 }
 
 // flagLocation returns the table and key under which the configuration file stores a flag's setting. name is the flag
-// name with underscores.
+// name with underscores. ok is false if the file has no such setting.
 func flagLocation(name string) (table, key string, ok bool) {
 	if storageFlags()[name] {
 		return "storage", storageKey(name), true
@@ -287,8 +287,8 @@ func coerceInt(v any) (any, error) {
 	return n, nil
 }
 
-// nearestKey suggests the valid key most similar to an unknown one, among the table's fields and the keys that have
-// flags.
+// nearestKey returns the valid configuration key most similar to the unknown key. The candidates are fields, which
+// holds the keys of the TOML table named path, and all keys that also have a command-line flag.
 func nearestKey(key, path string, fields map[string]reflect.Type) string {
 	known := slices.Sorted(maps.Keys(fields))
 	best, least := "", 1<<30

@@ -126,7 +126,8 @@ func singleValue(read func(string) (string, error)) normalizer {
 	}
 }
 
-// commaSeparated returns a normalizer that splits a list such as "A,B" and applies read to each element.
+// commaSeparated returns a normalizer for a list flag. It calls split to divide input such as "A,B" into elements, and
+// read to normalize each.
 func commaSeparated(split func(string) []string, read normalizer) normalizer {
 	return func(s string) (all []string, err error) {
 		for _, s := range split(s) {

@@ -18,7 +18,7 @@ var errBadProxy = errors.New("--proxy: use http://[USER:PASSWORD@]HOST:PORT, or 
 // proxyOptions are the settings for the node's outgoing HTTP requests.
 type proxyOptions struct {
 	url    string   // may contain a password, so it is never printed
-	direct []string // entries of NO_PROXY
+	direct []string // hosts to reach without the proxy, in NO_PROXY syntax
 }
 
 func (o *proxyOptions) addFlags(f *pflag.FlagSet) {

@@ -71,11 +71,12 @@ func parseClassRate(s string) (class string, r node.Rates, err error) {
 
 func classNames() []string { return append(node.ClassNames(), node.GuestClass) }
 
-// classRates is a repeatable CLASS=UP[:DOWN] flag that sets the bandwidth limits of peer classes.
+// classRates is a repeatable CLASS=UP[:DOWN] flag. It sets the upload and download limits for one class of peers, such
+// as those on the LAN.
 type classRates struct {
-	limits    *node.Limits          // where "dockchain run" stores the parsed rates
-	guests    *int64                // receives the upload limit for guests, who pull without running a node
-	overrides map[string]node.Rates // receives the parsed rates if limits is nil
+	limits    *node.Limits          // receives the bandwidth limits parsed from --class-limit; may be nil
+	guests    *int64                // receives the limit, in bytes/s, on uploads to people who run no node
+	overrides map[string]node.Rates // if limits is nil, receives the bandwidth limits by peer class, such as "lan"
 }
 
 func (v *classRates) Type() string   { return "class" }
@@ -165,7 +166,8 @@ func (c windowConfig) window() (node.BandwidthWindow, error) {
 	return w, err
 }
 
-// parseRateChange parses rates into a LimitsChange. An empty string leaves that limit unchanged.
+// parseRateChange parses bandwidth limits such as "5MB" (per second). An empty upload or download leaves that limit
+// unchanged. Each of classes limits one kind of peer, as in "lan=1MB:2MB".
 func parseRateChange(upload, download string, classes []string) (c api.LimitsChange, err error) {
 	for _, given := range []struct {
 		text string

@@ -130,7 +130,8 @@ func (v *spaceLimit) Set(s string) error {
 	return err
 }
 
-// keepFree is the value of --keep-free. It stores 0 as -1 (no reserve), because 0 in node.Storage selects the default.
+// keepFree is the value of --keep-free: the bytes of disk space that the node leaves unused. It stores 0 as -1,
+// because 0 in node.Storage selects the default.
 type keepFree int64
 
 func (v *keepFree) Type() string { return "size" }

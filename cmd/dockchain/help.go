@@ -204,7 +204,8 @@ func topicSection(c *cobra.Command) helpSection {
 	return l
 }
 
-// groupRows sorts rows into one section per heading. Remaining rows go into a final section titled rest.
+// groupRows arranges the commands or flags in names into one help section per heading. rows holds the help row of each
+// name. Names under no heading go into a final section, whose title is the rest argument.
 func groupRows(headings []heading, rest string, names []string, rows map[string]helpRow) (out []helpSection) {
 	for _, h := range headings {
 		l := helpSection{title: h.title}

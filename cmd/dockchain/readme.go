@@ -20,8 +20,8 @@ var (
 	errReadmeEmpty    = &usageError{err: errors.New("the README is empty"), command: "dockchain publish"}
 )
 
-// readReadme reads the --readme file and converts it to UTF-8. It keeps trailing spaces, which are significant in
-// Markdown.
+// readReadme reads the --readme file called name, or stdin for "-", and converts it to UTF-8. It keeps trailing
+// spaces, which are significant in Markdown. source is where the image is read from; it is an error if both use stdin.
 func readReadme(stdin io.Reader, name, source string) (string, error) {
 	if name == "" {
 		return "", nil

@@ -60,7 +60,7 @@ type view struct {
 	list      []any    // the items that -o jsonl prints, one per line
 	names     []string // the names that -o name prints, one per line
 	header    []string // column titles of the table
-	noHeader  bool     // the header was printed with earlier rows
+	noHeader  bool     // omit the column titles, because an earlier batch of rows printed them
 	rows      [][]string
 	lines     []string  // free-form lines printed after the table rows, unaligned
 	text      string    // a document printed instead of a table, keeping newlines and tabs
@@ -68,7 +68,7 @@ type view struct {
 	tty       []ttyLine // lines that replace the table on a terminal
 	ttyHeader []ttyLine // summary printed first on a terminal
 	ttyFooter []ttyLine // next step printed last on a terminal
-	shortIDs  bool      // abbreviate ids on a terminal even without a header
+	shortIDs  bool      // abbreviate author and peer ids on a terminal, even without column titles
 	noWrap    bool      // do not wrap lines, because users copy them
 }
 

@@ -49,7 +49,7 @@ type progressBars struct {
 	image     imageBar
 
 	mu      sync.Mutex
-	bars    map[string]*progressBar // the progress bar of each item; guarded by mu
+	bars    map[string]*progressBar // the progress bar of each layer or other transferred item; guarded by mu
 	waitBar *mpb.Bar                // guarded by mu; spinner for a step of unknown size, or nil
 }
 
@@ -153,8 +153,8 @@ func (b *progressBars) stop() {
 	b.container.Wait()
 }
 
-// plainProgress prints progress for non-terminals: a line when a step starts, and then one every 10% or 5 s. A step's
-// total grows as items appear.
+// plainProgress prints transfer progress when the output is not a terminal. It prints a line when a step, such as
+// downloading, starts, and then one every 10% or 5 s. A step's total size grows as more layers are reported.
 type plainProgress struct {
 	w   io.Writer
 	now func() time.Time
@@ -197,7 +197,7 @@ func (s *stepTotal) add(next api.Progress) {
 	s.total += next.Total - before.Total
 }
 
-// sum returns the combined progress of all items of the step.
+// sum returns the combined progress of all items, such as layers, in one step of a transfer. step is that step's name.
 func (s *stepTotal) sum(step string) api.Progress {
 	sum := api.Progress{Step: step, Done: s.done, Total: s.total}
 	for _, it := range s.items {

@@ -56,7 +56,8 @@ func (b *progressBars) showImage(p api.Progress) {
 	}
 }
 
-// hideIfDone removes the bar if the step is complete or always is true. It reports whether the bar is now hidden.
+// hideIfDone removes the progress bar if the transfer step that it shows is complete, or unconditionally if always is
+// true. It reports whether the bar is now hidden.
 func (i *imageBar) hideIfDone(always bool) bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -86,8 +87,9 @@ const (
 	minBarWidth = 6
 )
 
-// progressLine formats step, bar, bytes, rate, time left and peers. To fit width, it drops the step first, and then
-// fields from the right.
+// progressLine formats a transfer's step name, bar, bytes, rate, time left and peers. pace is the speed, in bytes per
+// second, for estimating the time left. To fit width columns, it drops the step name first, and then fields from the
+// right.
 func progressLine(p api.Progress, pace float64, width int) string {
 	label := p.Step + " "
 	parts := []string{fmt.Sprintf("%13s", formatDoneOfTotal(p))}

@@ -8,7 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// The user's relationship to an image's author. None applies to images from upstream registries, which have no author.
+// The possible relationships of the user to an image's author: the user themselves, trusted, known by an alias, or
+// unknown. Images from upstream registries have no author, and use "".
 const (
 	signerMe      = "me"
 	signerTrusted = "trusted"
@@ -16,7 +17,9 @@ const (
 	signerUnknown = "stranger"
 )
 
-// signerKind classifies a release's author by the first component of ref, which is "me", an alias, or the author id.
+// signerKind returns the user's relationship to the author of the image named ref. It is signerMe if ref starts with
+// "me", signerUnknown if it starts with the id in author, and signerNamed if it starts with an alias. It is "" if
+// author is empty.
 func signerKind(ref, author string) string {
 	switch name := signerName(ref); {
 	case author == "":
@@ -34,7 +37,8 @@ func signerName(ref string) string {
 	return name
 }
 
-// signedBy returns the "signed by …" text and its colour for a signer kind. name is the user's name for the signer.
+// signedBy returns an image's "signed by …" label and its colour. The signer argument says how the user knows the
+// image's author: signerMe, signerTrusted, signerNamed or signerUnknown. name is that author's display name.
 func signedBy(signer, name string) (string, tone) {
 	switch signer {
 	case signerMe:
@@ -49,9 +53,11 @@ func signedBy(signer, name string) (string, tone) {
 	return "signed by nobody", toneWarn
 }
 
-// signersText returns the "signed by …" text for an image, and its colour. trusted lists the signers whom the user
-// trusts. publisher is the user's relationship to the image's author, such as signerUnknown, and name is the user's
-// name for that author. An author outside trusted is added as "published by …".
+// signersText returns an image's label and its colour, as in "signed by ann, whom you trust, published by bob".
+//
+// trusted names the trusted people who signed the image (ann). name is the person who published it (bob), and is shown
+// as the signer if trusted is empty. The publisher argument is a constant that says how the user knows that person:
+// signerMe, signerTrusted, signerNamed (by an alias) or signerUnknown.
 func signersText(publisher, name string, trusted []string) (string, tone) {
 	if len(trusted) == 0 {
 		return signedBy(publisher, name)

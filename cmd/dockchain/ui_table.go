@@ -42,7 +42,7 @@ type table struct {
 	titles     []string
 	rows       [][]string
 	noHeader   bool // true to omit the row of column titles
-	name       int  // index of the name column, or -1
+	name       int  // index of the column that identifies each row, or -1
 	widths     []int
 	alignRight []bool // per column, true if it is numeric and so aligned right
 }
@@ -161,7 +161,8 @@ func (t *table) render(painted bool) string {
 	return b.String()
 }
 
-// line writes one row. If a cell overflows its column, the row continues on the next line.
+// line writes one row. If a cell overflows its column, the row continues on the next line. toneOf returns a cell's
+// colour, given its column index and text.
 func (t *table) line(b *strings.Builder, cells []string, toneOf func(int, string) tone) {
 	at, start := 0, 0
 	for i, cell := range cells {

@@ -112,7 +112,8 @@ func Fill(dir string, format int, log *slog.Logger, next func() (key string, val
 	return nil
 }
 
-// fillBatch checks the free space, then writes a few MiB of records.
+// fillBatch restores a few MiB of backup records, whose keys and values it gets from next, after checking the free
+// disk space. more is false once next returns io.EOF.
 func (s *Store) fillBatch(next func() (string, []byte, error)) (more bool, err error) {
 	const some = 4 << 20
 	if err := s.disk.checkSpaceFor(some); err != nil {

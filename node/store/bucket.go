@@ -140,7 +140,8 @@ func (t *bucketTxn) Each(prefix, from string) iter.Seq2[string, []byte] {
 	}
 }
 
-// Keys is Each without values.
+// Keys iterates in order over the keys under prefix, starting at prefix+from. It yields them without the prefix, and
+// reads no values.
 func (t *bucketTxn) Keys(prefix, from string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for key := range each(t.txn, t.prefix+prefix, from, false) {

@@ -52,7 +52,8 @@ func (e *VersionError) Error() string {
 // Is makes errors.Is(err, ErrVersion) true.
 func (e *VersionError) Is(target error) bool { return target == ErrVersion }
 
-// newerFormatError returns a VersionError that names the newest usable pre-upgrade copy, if any.
+// newerFormatError returns a VersionError for the database in dir. found is its format version, and known is the
+// newest version that this program supports. The error names the newest usable pre-upgrade copy, if any.
 func newerFormatError(dir string, found, known int) error {
 	e := &VersionError{Dir: dir, Found: found, Known: known}
 	for format := known; format > 0 && e.Copy == ""; format-- {
@@ -63,8 +64,8 @@ func newerFormatError(dir string, found, known int) error {
 	return e
 }
 
-// checkFiles returns ErrVersion if the format file or Badger's manifest is too new. It needs no lock, because both
-// files are replaced atomically.
+// checkFiles returns ErrVersion if the file "format" in dir has a version above known, the newest that this program
+// supports, or if Badger's manifest is too new. It needs no lock, because both files are replaced atomically.
 func checkFiles(dir string, known int) error {
 	b, err := os.ReadFile(filepath.Join(dir, formatFile))
 	switch {
@@ -90,8 +91,8 @@ func checkFiles(dir string, known int) error {
 	return nil
 }
 
-// versionOfRecords returns the version in Badger's manifest, or 0 if there is none. The manifest begins with "Bdgr",
-// two application-defined bytes and two version bytes.
+// versionOfRecords returns the file format version of the Badger directory at the path records, or 0 if it has no
+// manifest. The manifest begins with "Bdgr", two application-defined bytes and two version bytes.
 func versionOfRecords(records string) (int, error) {
 	f, err := os.Open(filepath.Join(records, badger.ManifestFilename))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -108,8 +109,8 @@ func versionOfRecords(records string) (int, error) {
 	return int(binary.BigEndian.Uint16(head[6:])), nil
 }
 
-// checkRecords opens the database read-only, and fails if its format is newer than known. After a crash, a read-only
-// open is impossible, and the check is left to migrate.
+// checkRecords opens the database read-only, and fails if its format version is above known, the newest that this
+// program supports. After a crash, a read-only open is impossible, and the check is left to Store.migrate.
 func checkRecords(dir string, known int) error {
 	o := badgerOptions(filepath.Join(dir, "records"), slog.New(slog.DiscardHandler)).
 		WithReadOnly(true).WithBlockCacheSize(1 << 20).WithIndexCacheSize(0)

@@ -13,14 +13,14 @@ type groupCommitter[T any] struct {
 	mu      sync.Mutex
 	idle    sync.Cond // on mu; signalled when busy becomes false
 	waiting []*call[T]
-	busy    bool // a group is being written
+	busy    bool // a caller is currently writing a batch to the database
 	closed  bool
 }
 
 // call is a pending call of groupCommitter.do.
 type call[T any] struct {
 	value *T
-	wake  chan bool // true: written; false: this caller must write the next group
+	wake  chan bool // receives true once this call is written, or false if its caller must write the next batch
 }
 
 func newGroupCommitter[T any](write func(group []*T)) *groupCommitter[T] {

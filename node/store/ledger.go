@@ -18,24 +18,32 @@ import (
 const (
 	headPrefix = "ledger/head/" // + author -> entry count (8 bytes, big-endian), Merkle root (32 bytes), checkpoint
 	leafPrefix = "ledger/leaf/" // + author + "/" + index (8 bytes, big-endian) -> the leaf, raw
-	hashPrefix = "ledger/hash/" // + author + "/" + number (8 bytes, big-endian) -> 32 bytes
+	hashPrefix = "ledger/hash/" // + author + "/" + tlog storage index (8 bytes, big-endian) -> Merkle hash
 
-	// itemPrefix holds the key-value state derived from an author's log. It is updated in the transaction that commits
-	// the log's head. Changes that do not fit are first written under redoPrefix. They take effect when the
-	// applyPrefix marker is written with the head, and are later moved to itemPrefix.
-	itemPrefix  = "ledger/item/"  // + author + "/" + key of the state -> value
-	redoPrefix  = "ledger/redo/"  // + author + "/" + key of the state -> 1 and the value, or 0 for a deletion
+	// itemPrefix begins the keys of the key-value state that is derived from an author's log. The state is updated in
+	// the transaction that commits the log's head.
+	itemPrefix = "ledger/item/" // + author + "/" + key of the state -> value
+	// redoPrefix begins the keys of changes to an author's key-value state that are too large for one transaction.
+	// They wait here until the log's new head is committed, and are later moved to itemPrefix.
+	redoPrefix = "ledger/redo/" // + author + "/" + key of the state -> 1 and the value, or 0 for a deletion
+	// applyPrefix marks a log whose state changes under redoPrefix are committed, but not yet moved to itemPrefix. The
+	// mark is written together with the log's head.
 	applyPrefix = "ledger/apply/" // + author -> empty
+	// faultPrefix begins the keys that hold evidence that an author's log is invalid beyond some entry.
 	faultPrefix = "ledger/fault/" // + author -> kind, newline, number of valid entries, newline, evidence
 
-	// replacedPrefix permanently marks a log whose tail was replaced, so that derived data can be rebuilt. A
-	// replacement too large for one transaction is first written under swapPrefix. While it is moved into place, the
-	// log has no head, and the new head waits under swappingPrefix.
+	// replacedPrefix permanently marks a log whose last entries were replaced with different ones. The node indexes
+	// marked logs from scratch at startup, in case it stopped before updating the search index.
 	replacedPrefix = "ledger/replaced/" // + author -> empty
-	swapPrefix     = "ledger/swap/"     // + author + "/leaf/" or "/hash/" + number -> leaf or hash
+	// swapPrefix begins the temporary keys for entries and Merkle hashes that are about to replace the end of a log.
+	// They are used if the replacement is too large for one transaction.
+	swapPrefix = "ledger/swap/" // + author + "/leaf/" or "/hash/" + number -> leaf or hash
+	// swappingPrefix begins the key that holds a log's new head while replacement entries are moved into the log.
+	// Until they are all in place, the log has no record under headPrefix.
 	swappingPrefix = "ledger/swapping/" // + author -> new head, encoded as under headPrefix
 
-	// stagePrefix records how far the staged (uncommitted) leaves and hashes extend beyond the head.
+	// stagePrefix begins the keys that describe a log's stored but uncommitted entries. The value is the log's entry
+	// count including those entries, followed by their total size in bytes.
 	stagePrefix  = "ledger/stage/"  // + author -> size, bytes (8 bytes each, big-endian)
 	targetPrefix = "ledger/target/" // + author -> ledger.Proved whose checkpoint covers the uncommitted entries
 )
@@ -191,7 +199,9 @@ func (l Ledgers) Heads(after ledger.AuthorID, limit int) ([]ledger.Head, error) 
 	return heads, err
 }
 
-// Commit atomically and durably appends entries to an author's log. Concurrent calls share a write; see [committer].
+// Commit atomically and durably appends the encoded entries in leaves to author's log, starting at index first. It
+// also stores their Merkle hashes, the changes to the log's key-value state, and the new head. Concurrent calls share
+// a write; see [committer].
 func (l Ledgers) Commit(
 	ctx context.Context, author ledger.AuthorID, first uint64, leaves [][]byte, hashes []tlog.Hash,
 	changes []ledger.Item, head ledger.Head,

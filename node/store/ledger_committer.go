@@ -22,12 +22,12 @@ const maxGroup = 512
 // them writes.
 type committer struct {
 	store *Store
-	sizes sizeCache // log sizes after recent commits
+	sizes sizeCache // cached entry counts of recently written logs
 
 	mu      sync.Mutex
 	idle    sync.Cond // on mu; signalled when busy becomes false
 	waiting []*commit
-	busy    bool // a group is being written
+	busy    bool // a caller is currently writing a batch of commits to the database
 	closed  bool
 }
 
@@ -43,7 +43,7 @@ type commit struct {
 	head    ledger.Head
 
 	err  error
-	wake chan bool // true: finished, see err; false: this caller must write the next group
+	wake chan bool // receives true once err holds the result, or false if this caller must write the next batch
 }
 
 func newCommitter(s *Store) *committer {
@@ -52,8 +52,8 @@ func newCommitter(s *Store) *committer {
 	return c
 }
 
-// commit returns when r is durable. Once r's group is being written, it ignores the cancellation of ctx, so that the
-// result is accurate.
+// commit queues the log append r for a batched write, and returns when it is durable. Once that write has begun, it
+// ignores the cancellation of ctx, so that the result is accurate.
 func (c *committer) commit(ctx context.Context, r *commit) error {
 	r.ctx, r.wake = ctx, make(chan bool, 1)
 	c.mu.Lock()
@@ -295,7 +295,8 @@ func (g *groupWrite) finish() error {
 	return g.txn.Commit()
 }
 
-// finishAuthor writes an author's head and state changes in one transaction.
+// finishAuthor writes the new head (size, Merkle root and checkpoint) of author's log, and the changes to its
+// key-value state. Both take effect in the same transaction.
 func (g *groupWrite) finishAuthor(author ledger.AuthorID) error {
 	changes := g.changes[author]
 	spill := len(changes) > maxDirect || changesSize(changes) > maxDirectBytes

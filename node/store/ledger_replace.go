@@ -11,12 +11,13 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Replace overwrites the last entries of an author's log with different ones. A small replacement is a single
-// transaction.
+// Replace overwrites author's log from index first on with the entries in leaves. It also stores their Merkle hashes,
+// the changes to the log's key-value state, and the new head. It returns ledger.ErrConflict unless the was argument is
+// the current head.
 //
-// A large one is first written to temporary keys under swapPrefix. The log's head record is then removed while the
-// entries move into place, so readers never see a mix of two logs. A crash before that removal leaves the old log.
-// After it, the next Open finishes the replacement.
+// A small replacement is a single transaction. A large one is first written to temporary keys under swapPrefix. The
+// log's head record is then removed while the entries move into place, so readers never see a mix of two logs. A crash
+// before that removal leaves the old log. After it, the next Open finishes the replacement.
 func (l Ledgers) Replace(
 	ctx context.Context, author ledger.AuthorID, was ledger.Head, first uint64, leaves [][]byte,
 	hashes []tlog.Hash, changes []ledger.Item, head ledger.Head,
@@ -80,7 +81,8 @@ func (g *groupWrite) isLarge(r *commit, changed map[string][]byte) bool {
 }
 
 // swap replaces the last entries of a log with those in r, when they are too large for one transaction. It writes them
-// to temporary keys first, and then moves them into place.
+// to temporary keys first, and then moves them into place. changed holds the accompanying changes to the log's
+// key-value state.
 func (g *groupWrite) swap(r *commit, changed map[string][]byte) error {
 	if err := g.clear(swapPrefix + string(r.author) + "/"); err != nil { // leftovers of a crash
 		return err
@@ -157,7 +159,7 @@ func (g *groupWrite) resumeSwap(author ledger.AuthorID) (uint64, error) {
 	return size(g.txn, author)
 }
 
-// finishSwaps completes all log replacements that a crash interrupted, and deletes orphaned swap records.
+// finishSwaps completes every [Ledgers.Replace] that a crash interrupted, and deletes leftover temporary records.
 func (s *Store) finishSwaps() error {
 	g := newGroupWrite(s.db)
 	defer func() { g.txn.Discard() }()
@@ -176,8 +178,8 @@ func (s *Store) finishSwaps() error {
 	return g.flush()
 }
 
-// Refolded lists the authors whose logs were partly replaced or have a fault, so that data derived from them must be
-// rebuilt.
+// Refolded lists the authors whose logs were partly replaced or proved invalid beyond some entry. Data derived from
+// these logs, such as the search index, must be rebuilt.
 func (s *Store) Refolded() ([]ledger.AuthorID, error) {
 	seen := map[ledger.AuthorID]bool{}
 	var out []ledger.AuthorID

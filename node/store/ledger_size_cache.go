@@ -26,8 +26,8 @@ func (s *sizeCache) set(author ledger.AuthorID, size uint64) {
 	s.sizes.Set(author, size)
 }
 
-// invalidate removes the cached size of author's log. Call it before any write to that log that bypasses the
-// committer.
+// invalidate removes the cached entry count of author's log. Call it before any write to that log other than
+// [Ledgers.Commit].
 func (s *sizeCache) invalidate(author ledger.AuthorID) {
 	s.sizes.Delete(author)
 }

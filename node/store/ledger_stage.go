@@ -33,7 +33,7 @@ func readStage(txn *badger.Txn, author ledger.AuthorID) (ledger.Stage, error) {
 	return ledger.Stage{Size: binary.BigEndian.Uint64(b), Bytes: int64(binary.BigEndian.Uint64(b[8:]))}, nil
 }
 
-// stagedSize returns a log's size including staged entries.
+// stagedSize returns the number of entries in author's log, including those that are stored but not yet committed.
 func stagedSize(txn *badger.Txn, author ledger.AuthorID) (uint64, error) {
 	st, err := readStage(txn, author)
 	if errors.Is(err, ErrNotFound) {
@@ -42,8 +42,8 @@ func stagedSize(txn *badger.Txn, author ledger.AuthorID) (uint64, error) {
 	return st.Size, err
 }
 
-// beginExclusive starts a write to an author's log that bypasses the committer. The caller must be the log's only
-// writer, and must call end.
+// beginExclusive starts a database write to author's log that is not batched with other commits. The caller must be
+// the log's only writer. It writes through g, and must call end afterwards.
 func (l Ledgers) beginExclusive(ctx context.Context, author ledger.AuthorID) (g *groupWrite, end func(), err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
@@ -62,7 +62,8 @@ func (l Ledgers) beginExclusive(ctx context.Context, author ledger.AuthorID) (g 
 }
 
 // Stage stores entries of author's log, starting at index first, and their Merkle hashes, without committing them. A
-// crash during the call leaves the entries of earlier calls intact.
+// crash during the call leaves the entries of earlier calls intact. st describes all of the log's uncommitted entries,
+// including these.
 func (l Ledgers) Stage(ctx context.Context, author ledger.AuthorID, first uint64, leaves [][]byte, hashes []tlog.Hash, st ledger.Stage) error {
 	g, end, err := l.beginExclusive(ctx, author)
 	if err != nil {

@@ -84,7 +84,8 @@ func (s *Store) migrate(l schema) error {
 	return nil
 }
 
-// applyMigration records m's target format, runs m, and clears migratingKey.
+// applyMigration records m's target format version, runs m, and deletes the record that marks the migration as
+// unfinished.
 func (s *Store) applyMigration(m migration) error {
 	if err := writeFormat(s.disk.dir, m.to); err != nil {
 		return err
@@ -110,8 +111,8 @@ func backupPath(dir string, format int) string {
 // back to that copy.
 const rollbackMarkerFile = "put-back"
 
-// backupDB closes the database, copies it to backupPath and reopens it. Hard links would not work, because Badger
-// truncates a table before deleting it.
+// backupDB closes the database, copies it to a sibling directory named after format, its current version, and reopens
+// it. Hard links would not work, because Badger truncates a table before deleting it.
 func (s *Store) backupDB(format int) error {
 	size, err := dirUsage(s.disk.records())
 	if err != nil {
@@ -182,8 +183,8 @@ func copyFile(from, to string) error {
 	return errors.Join(err, out.Sync(), out.Close())
 }
 
-// PutBack calls heard if the user has rolled the database back to a pre-upgrade copy. Once heard succeeds, later calls
-// do nothing.
+// PutBack detects whether the user has put a pre-upgrade copy of the database back in place, and if so calls the heard
+// callback. Once the callback succeeds, later calls do nothing.
 func (s *Store) PutBack(heard func() error) error {
 	file := filepath.Join(s.disk.dir, rollbackMarkerFile)
 	if _, err := os.Lstat(file); errors.Is(err, fs.ErrNotExist) {

@@ -65,7 +65,8 @@ func (s *Store) SavePeers(peers ...Peer) error {
 	})
 }
 
-// writePeers writes those of the first maxPeers peers that are marked in fresh, and deletes all peers beyond maxPeers.
+// writePeers updates the stored peers from peers, which lists the most recently seen first. Of the first maxPeers, it
+// writes those whose IDs are in fresh, the set of new or changed peers. It deletes all peers beyond maxPeers.
 func writePeers(txn *badger.Txn, peers []Peer, fresh map[string]bool) error {
 	var errs []error
 	for i, p := range peers {

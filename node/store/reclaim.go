@@ -31,7 +31,7 @@ const (
 	idleWaitTimeout = 10 * time.Second
 )
 
-// Run periodically compacts the database and refills the disk reserve, until ctx is done.
+// Run periodically compacts the database and regrows the file that reserves disk space, until ctx is done.
 func (s *Store) Run(ctx context.Context) error {
 	next := time.NewTimer(time.Minute) // compact soon after start: another version may have left garbage
 	defer next.Stop()
@@ -64,10 +64,12 @@ func (s *Store) refillReserve() {
 	}
 }
 
-// Reclaim compacts the database if it has grown enough. Run does this every ten minutes.
+// Reclaim compacts the database if it has grown substantially since the last compaction. Run does this every ten
+// minutes.
 func (s *Store) Reclaim(ctx context.Context) error { return s.reclaim(ctx) }
 
-// reclaim compacts the database if it has grown enough.
+// reclaim compacts the database if, since the last compaction, it has grown by both compactMinGrowth bytes and
+// 1/compactGrowthDivisor of its size.
 func (s *Store) reclaim(ctx context.Context) error {
 	if s.db.IsClosed() { // the previous reopen failed
 		if err := s.reopen(ctx); err != nil {

@@ -23,19 +23,20 @@ import (
 type diskReserve struct {
 	dir   string
 	split bool       // whether Badger's files are on a different disk from dir
-	tight bool       // space was low when the database was opened
+	tight bool       // free disk space was too low for a compaction when the database was opened
 	mu    sync.Mutex // held while a database write uses the reserved disk space
 }
 
 const (
 	maxReserve = 32 << 20
-	// minFreeBytes is the free space required for an ordinary write, which may not use the reserve.
+	// minFreeBytes is the free disk space required for an ordinary write. Such a write may not use the space that is
+	// set aside for deleting data on a full disk.
 	minFreeBytes = 4 << 20
-	// ampleFreeBytes is the free space above which the detailed space checks are skipped.
+	// ampleFreeBytes is the free disk space above which database writes need no precautions against a full disk.
 	ampleFreeBytes = 2*memTableSize + maxReserve
 	// openBytes is the space needed to start a node, in addition to Badger's unflushed data.
 	openBytes = 512 << 10
-	// slackBytes is a margin for concurrent writes that are already in flight.
+	// slackBytes is added to the disk space that a database write needs, to allow for other writes in progress.
 	slackBytes = 64 << 10
 )
 
@@ -59,7 +60,7 @@ func (d *diskReserve) freeBytes() (free int64, known bool) {
 // checkSpace returns ENOSPC if the disk is too full for an ordinary write.
 func (d *diskReserve) checkSpace() error { return d.checkSpaceFor(0) }
 
-// checkSpaceFor is like checkSpace, for a write of size bytes.
+// checkSpaceFor returns ENOSPC if the disk is too full for a database write of size bytes.
 func (d *diskReserve) checkSpaceFor(size int64) error {
 	free, known := d.freeBytes()
 	if !known || free >= ampleFreeBytes+size {
@@ -128,7 +129,7 @@ func (d *diskReserve) release(need int64) error {
 	return nil
 }
 
-// releaseForOpen frees enough of the reserve to open the database.
+// releaseForOpen shrinks the file that reserves disk space until enough is free to open the database.
 func (d *diskReserve) releaseForOpen() error {
 	if d.tight = d.isTight(); !d.tight {
 		return nil
@@ -144,8 +145,8 @@ func (d *diskReserve) isTight() bool {
 	return known && free < minFreeBytes+2*unflushed+d.tableBytes()
 }
 
-// releaseForClose frees enough of the reserve to close the database, which flushes the write-ahead logs and compacts
-// tables.
+// releaseForClose shrinks the file that reserves disk space until enough is free to close the database. Closing
+// flushes the write-ahead logs and compacts tables.
 func (d *diskReserve) releaseForClose() error {
 	free, known := d.freeBytes()
 	if !known || free >= ampleFreeBytes {
@@ -208,8 +209,9 @@ func (d *diskReserve) grow() error {
 	return nil
 }
 
-// ensureSpace secures space for records bytes in the write-ahead log and values bytes in the value log, shrinking the
-// reserve if necessary. No other write can use the reserve until end is called.
+// ensureSpace secures disk space for one write, shrinking the file that reserves space if necessary. records and
+// values are the numbers of bytes needed in Badger's write-ahead log and value log. No other write can use the
+// reserved space until end is called.
 func (d *diskReserve) ensureSpace(records, values int64) (end func(), err error) {
 	free, known := d.freeBytes()
 	if !known || free >= ampleFreeBytes {
@@ -232,7 +234,8 @@ func (d *diskReserve) ensureSpace(records, values int64) (end func(), err error)
 	return end, nil
 }
 
-// preallocLog preallocates the next n bytes of the newest log file that matches the glob kind.
+// preallocLog preallocates the next n bytes of one of Badger's log files. kind is a glob: "*.mem" selects the newest
+// write-ahead log, and "*.vlog" the newest value log.
 func (d *diskReserve) preallocLog(kind string, n int64) error {
 	files, _ := filepath.Glob(filepath.Join(d.records(), kind))
 	if n == 0 || len(files) == 0 {

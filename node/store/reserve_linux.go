@@ -52,7 +52,7 @@ func extend(f *os.File, n int64) error {
 // keepSize is FALLOC_FL_KEEP_SIZE; see fallocate(2).
 const keepSize = 1
 
-// allocatePastEnd preallocates n bytes past the end of f, without changing its size.
+// allocatePastEnd preallocates n bytes past the end of f, without changing its length. size is that length in bytes.
 func allocatePastEnd(f *os.File, size, n int64) error {
 	return syscall.Fallocate(int(f.Fd()), keepSize, size, n)
 }

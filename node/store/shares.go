@@ -37,9 +37,9 @@ func shareKeys(e *ledger.Entry) (keys [][]byte) {
 	return keys
 }
 
-// Shares returns the log entries, if any, that share an image from another registry. of is the image's name
-// HOST/REPO:TAG, infohash or digest, or the digest of its index. It returns at most ofEach entries per author, newest
-// first. If by is "", it covers up to 1,000 authors in sorted order.
+// Shares returns the log entries, if any, that share an image from another registry. The of argument is the image's
+// name HOST/REPO:TAG, infohash or digest, or the digest of its index. The by argument selects one author; "" selects
+// up to 1,000, in sorted order. It returns at most ofEach entries per author, newest first.
 func (s *Store) Shares(of string, by ledger.AuthorID, ofEach int) ([]EntryAt, error) {
 	prefix, from := sharePrefix+of+"/", ""
 	if by != "" {

@@ -13,7 +13,8 @@ import (
 const (
 	// diskCheckInterval is how often closeDB checks that the disk is writable.
 	diskCheckInterval = 500 * time.Millisecond
-	// maxFailedDiskChecks is the number of failed checks after which closeDB stops waiting.
+	// maxFailedDiskChecks is how many test writes to the disk must fail before closeDB stops waiting for Badger to
+	// close.
 	maxFailedDiskChecks = 4
 )
 
@@ -42,7 +43,7 @@ func (s *Store) closeDB() error {
 	}
 }
 
-// checkWritable returns an error if a file cannot be created and written in the directory.
+// checkWritable returns an error if a file cannot be created and written on the database's disk.
 func (d *diskReserve) checkWritable() error {
 	f, err := os.CreateTemp(d.spaceDir(), ".room-*")
 	if err != nil {

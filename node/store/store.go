@@ -71,10 +71,10 @@ type Store struct {
 	disk diskReserve
 	log  *slog.Logger
 	lock *dirLock
-	db   *badger.DB // replaced by reopen, under useMu
+	db   *badger.DB // the open database; replaced under useMu when it is reopened for compaction
 
 	commits   *committer            // batches ledger commits
-	witnessed *groupCommitter[swap] // batches updates of witness state
+	witnessed *groupCommitter[swap] // batches writes of the checkpoints that this node cosigns
 
 	useMu   sync.RWMutex // read-locked by acquire, so that db is not closed while in use
 	closed  bool         // the store is closed; guarded by useMu
@@ -168,8 +168,8 @@ func (s *Store) acquire() (release func()) {
 
 const (
 	memTableSize   = 16 << 20
-	valueThreshold = 1 << 10  // values of at least this size go to the value log
-	valueLogSize   = 64 << 20 // approximate size of a value log file
+	valueThreshold = 1 << 10  // values of at least this many bytes go to Badger's value log
+	valueLogSize   = 64 << 20 // approximate size of a Badger value log file, in bytes
 )
 
 // badgerOptions keep an idle node small: Badger's own defaults reserve 64 MiB

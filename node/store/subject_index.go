@@ -155,7 +155,8 @@ func (s *Store) About(subject string, by ledger.AuthorID) ([]EntryAt, error) {
 	return all, err
 }
 
-// EachAbout is like About without the limits. It calls yield for each entry until yield returns false.
+// EachAbout calls yield for each log entry about subject, such as an image digest or an author ID, until yield returns
+// false. If by is not "", it covers only that author's entries. Unlike [Store.About], it has no limit.
 func (s *Store) EachAbout(subject string, by ledger.AuthorID, yield func(EntryAt) bool) error {
 	prefix, from := subjectPrefix+subject+"/", ""
 	if by != "" {

@@ -10,7 +10,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// usagePrefix + author -> Usage. Records lost in a crash are recomputed.
+// usagePrefix, followed by an author ID, is the key of the [Usage] record of that author's log. Records lost in a
+// crash are recomputed.
 const usagePrefix = "usage/"
 
 // Usage records the measured size of an author's log, and when the log was last used.
@@ -19,7 +20,7 @@ type Usage struct {
 	Bytes    int64     `json:"bytes"`   // total size of the measured entries
 	WorkBits int       `json:"work_bits"`
 	Since    time.Time `json:"since"` // when the log was first stored
-	Used     time.Time `json:"used"`  // last local use; zero: never
+	Used     time.Time `json:"used"`  // when this node last used the log; zero if never
 	Fetched  bool      `json:"fetched,omitempty"`
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	witnessPrefix = "witness/" // + origin -> witness.Record, as it encodes itself
+	witnessPrefix = "witness/" // + log name (origin) -> binary-encoded witness.Record
 
 	maxOrigin = 1024 // maximum length of a log's name, in bytes
 )
@@ -107,7 +107,8 @@ func (w Witness) Records(ctx context.Context, after string, limit int) ([]witnes
 // maxSwapped limits the bytes of cosigned checkpoints that one transaction writes. It is well below Badger's limit.
 const maxSwapped = 1 << 20
 
-// writeSwaps applies a group of witness record updates and sets the err of each. It is the only writer of these keys.
+// writeSwaps applies a group of [Witness.Swap] calls and sets the err of each. The update callback runs one database
+// transaction. Nothing else writes witness records.
 func writeSwaps(update func(func(*badger.Txn) error) error, group []*swap) {
 	for len(group) > 0 {
 		n := 0

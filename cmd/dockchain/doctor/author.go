@@ -29,7 +29,8 @@ const (
 	BackupFix = "if it should replace this node, stop this one; if not, run dockchain author rotate here, and it can never sign"
 )
 
-// ReplacedFix is the suggested fix for a node whose keys were rotated by a clone on another machine.
+// ReplacedFix is the suggested fix for a node that can no longer sign, because another machine with a copy of its data
+// directory rotated the author's keys.
 const ReplacedFix = "publish there; if this machine should replace it, stop both nodes and copy the author/ directory from there"
 
 // KeysReplaced is the problem text for a node whose keys were rotated on another machine.

@@ -23,8 +23,9 @@ func restrictsRegistry(r api.TrustRule, matches func(host string) bool) bool {
 
 func isRegistry(host string) bool { return strings.ContainsAny(host, ".:") || host == "localhost" }
 
-// bypassLines warns about ineffective --strict setups and, if there are trust rules, about every client that can
-// bypass them.
+// bypassLines warns about container runtimes that can pull images without going through the node. It includes those
+// set up with --strict, which should prevent that. It includes the others only if hasRules says that the user has
+// trust rules to enforce.
 func bypassLines(bypasses []setup.Bypass, hasRules bool) []Line {
 	var lines []Line
 	for _, b := range bypasses {

@@ -111,7 +111,7 @@ func checkDisk(_ context.Context, p *Patient) []Line {
 	return lines
 }
 
-// checkSpace checks the free space on the disk of dir. If there is enough, the line ends in suffix.
+// checkSpace checks the free space on the disk of dir. If there is enough, suffix is appended to the result's text.
 func checkSpace(p *Patient, dir, suffix string) []Line {
 	bytes, files, err := p.Room(dir)
 	switch {
@@ -312,7 +312,8 @@ func checkWitnesses(ctx context.Context, p *Patient) []Line {
 	return ok("witnesses", fmt.Sprintf("%d in the policy", len(s.Witnesses)))
 }
 
-// Clock skew above which checkClock warns, and above which it fails because other nodes do not tolerate it.
+// Limits on the error of the system clock. Above clockSkewWarn the doctor warns. Above clockSkewFail it reports a
+// failure, because other nodes do not tolerate that much.
 const (
 	clockSkewWarn = 30 * time.Second
 	clockSkewFail = 10 * time.Minute

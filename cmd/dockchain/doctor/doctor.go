@@ -20,6 +20,7 @@ const (
 
 // Line is one result of a check.
 type Line struct {
+	// the checked item works, but needs attention
 	Check string `json:"check"`
 	State string `json:"state"`
 	Text  string `json:"text"`
@@ -48,7 +49,7 @@ type Engine interface {
 type Client struct {
 	Name string
 	Node string // host:port of the node that the runtime pulls from
-	Undo string // command that reverts the setup
+	Undo string // command line that stops the runtime from using the node
 	// Only is the command line that configures this runtime to pull from the node alone. It is empty if the runtime is
 	// already configured that way, or is already reported in Patient.Bypasses.
 	Only string

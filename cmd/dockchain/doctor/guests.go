@@ -13,7 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// renewBefore is how long before the guest registry's TLS certificate expires the doctor starts to warn.
+// renewBefore is how long before a TLS certificate expires the doctor starts to warn. It applies to the public
+// registry that the node serves to people without a node (--guests).
 const renewBefore = 7 * 24 * time.Hour
 
 // checkGuests checks the listener, DNS name and certificate of the public guest registry (--guests).
@@ -40,7 +41,8 @@ func checkGuests(ctx context.Context, p *Patient) (lines []Line) {
 	}
 }
 
-// checkGuestName checks that the guest registry's host name resolves to one of the node's public addresses.
+// checkGuestName checks that the host name of the node's public registry (--guests) resolves to one of the node's
+// public addresses.
 func checkGuestName(ctx context.Context, p *Patient, s api.Status) []Line {
 	host, _, _ := strings.Cut(s.Guests.Name, ":")
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
@@ -73,7 +75,8 @@ func checkGuestName(ctx context.Context, p *Patient, s api.Status) []Line {
 	return warn("guests", host+" does not lead to this node", leads+", but others see this node at "+strings.Join(own, ", "), "correct its DNS record")
 }
 
-// GuestsToday summarizes today's pulls and traffic on the guest registry.
+// GuestsToday summarizes today's pulls and traffic by guests: people who use the node's public registry without
+// running a node.
 func GuestsToday(g *api.GuestsStatus) string {
 	pulls, had := "pulls", units.Bytes(g.Bytes)
 	if g.Pulls == 1 {

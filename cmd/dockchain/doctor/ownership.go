@@ -43,7 +43,8 @@ func NotYours(home string) (path string) {
 	return path
 }
 
-// ownershipLine reports that path belongs to another user, which usually results from "sudo dockchain run".
+// ownershipLine returns a failed result for the named check, saying that path belongs to another user. That usually
+// results from "sudo dockchain run".
 func ownershipLine(check, path string) []Line {
 	return fail(check, "you cannot read some of the data", path+" belongs to another user, for example after sudo dockchain run",
 		"if it was yours: sudo chown -R $(id -u) "+path+", and do not use sudo from then on")

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// checkDates checks the services that timestamp the log and the journal.
+// checkDates checks the third-party services that timestamp the author's log and the journal of container events.
 func checkDates(ctx context.Context, p *Patient) (lines []Line) {
 	if p.Node == nil {
 		return nil

@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 )
 
-// Apply writes all of the plan's files or none. It first validates them with the client's own program, if installed,
-// and rolls back after a write error.
+// Apply writes all of the plan's files or none. It first validates them with dockerd or containerd, if installed, and
+// rolls back after a write error.
 func (p Plan) Apply() error {
 	if err := p.apply(); err != nil {
 		return fmt.Errorf("changing the configuration of %s: %w", p.Client, wrapPermission(err))
@@ -64,7 +64,8 @@ func (p Plan) record() record {
 	return r
 }
 
-// rollback restores the files already written, and the previous undo record, after a failed apply.
+// rollback reverts a failed Apply. It restores files, which were already written. It also replaces r, the undo record
+// of the failed setup, with old, that of the previous one.
 func (p Plan) rollback(files []File, r, old record) error {
 	for _, f := range slices.Backward(files) {
 		f.Action, f.after = Change, f.current

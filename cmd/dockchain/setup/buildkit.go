@@ -25,7 +25,8 @@ func buildkitPath(o Options) string {
 	return filepath.Join(o.Root, "etc", "buildkit", buildkitFile)
 }
 
-// planBuildkit adds the node as a mirror in buildkitd.toml. BuildKit ignores daemon.json and hosts.toml.
+// planBuildkit adds to p a change that makes the node a mirror in buildkitd.toml. BuildKit ignores daemon.json and
+// hosts.toml. old is the undo record of the previous setup.
 func planBuildkit(p *Plan, o Options, old record) error {
 	if o.Strict {
 		return ErrBuildersAskOthers

@@ -6,7 +6,7 @@ import (
 )
 
 // planContainerd plans a hosts.toml for each registry. containerd then tries the node first, naming the upstream
-// registry in the ?ns= parameter.
+// registry in the ?ns= parameter. old is the undo record of the previous setup.
 func planContainerd(p *Plan, o Options, old record) error {
 	if o.User != nil {
 		p.Next = "nothing: nerdctl reads hosts.toml at each pull"

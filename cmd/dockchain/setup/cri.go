@@ -49,7 +49,8 @@ func (f criFile) registry(path ...string) any {
 	return lookup(f.doc, append(f.table(), path...)...)
 }
 
-// openCRI loads the config.toml at main and its transitive imports. The result is empty if main does not exist.
+// openCRI loads containerd's config.toml at the path main, and its transitive imports from the file system at root. It
+// ignores the previous setup's edits, which old records. The result is empty if main does not exist.
 func openCRI(main, root string, old record) (criConfig, error) {
 	var c criConfig
 	for pending := []string{main}; len(pending) > 0; pending = pending[1:] {
@@ -150,8 +151,8 @@ func (c criConfig) conflictingSetting() (path, setting string) {
 	return "", ""
 }
 
-// filesMissingPath returns the files to which config_path must be added. Imports without a CRI section inherit it from
-// the main file.
+// filesMissingPath returns the containerd configuration files that need a config_path setting, which locates the
+// hosts.toml files. Imported files without a CRI section inherit it from the main file.
 func (c criConfig) filesMissingPath() []criFile {
 	if c.merges && c.configPath() != "" {
 		return nil
@@ -169,7 +170,8 @@ func (c criConfig) filesMissingPath() []criFile {
 // those searched after the setup. The before field holds those that were searched previously but no longer will be.
 type criCerts struct{ read, before []string }
 
-// planCRI makes the CRI plugin, which Kubernetes pulls with, read hosts.toml files. It returns their directories.
+// planCRI makes the CRI plugin, which Kubernetes pulls with, read hosts.toml files. It returns their directories. old
+// is the undo record of the previous setup.
 func planCRI(p *Plan, o Options, old record) (criCerts, error) {
 	main := filepath.Join(o.Root, "etc", "containerd", "config.toml")
 	flags, err := started.Containerd(o.Root, readConfig)

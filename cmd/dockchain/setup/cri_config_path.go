@@ -141,8 +141,8 @@ func withoutVersion(text string, before []byte) []byte {
 	return []byte(strings.Replace(text, configHeader, "", 1))
 }
 
-// removeUnmarked reverts config_path in a file that lost its marker comments because a tool such as nvidia-ctk rewrote
-// it.
+// removeUnmarked returns text, a containerd config.toml, with config_path reset to its value in before, the original
+// content. It is for files that lost setup's marker comments because a tool such as nvidia-ctk rewrote them.
 func (c configPathEditor) removeUnmarked(text, before []byte) []byte {
 	o, err := parseOutline(text)
 	if err != nil {

@@ -33,6 +33,7 @@ var distributions = []distribution{
 }
 
 // planDistributions plans the changes for all installed Kubernetes distributions, and reports whether it found any.
+// old is the undo record of the previous setup.
 func planDistributions(p *Plan, o Options, old record) (bool, error) {
 	var then []string
 	found := false
@@ -79,7 +80,7 @@ func planDistributions(p *Plan, o Options, old record) (bool, error) {
 }
 
 // hostsDir returns the hosts.toml directory to edit, or "". k3s and rke2 regenerate theirs from registries.yaml on
-// every start, so it is edited only with --watch.
+// every start, so it is edited only with --watch. old is the undo record of the previous setup.
 func (d distribution) hostsDir(p *Plan, o Options, old record) (string, error) {
 	if d.findCertsDir != nil {
 		return d.findCertsDir(p, o, old)

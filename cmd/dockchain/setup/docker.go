@@ -14,7 +14,7 @@ import (
 )
 
 // planDocker makes Docker pull through the node. With the containerd image store this works for all registries. The
-// classic store supports only a docker.io mirror, set in daemon.json.
+// classic store supports only a docker.io mirror, set in daemon.json. old is the undo record of the previous setup.
 func planDocker(p *Plan, o Options, old record) error {
 	all, err := findDockerds(o)
 	if err != nil {
@@ -58,7 +58,7 @@ func planDocker(p *Plan, o Options, old record) error {
 }
 
 // planMirror adds the node's docker.io mirror to daemon.json. A mirror on localhost needs no insecure-registries
-// entry.
+// entry. old is the undo record of the previous setup.
 func (d dockerd) planMirror(p *Plan, o Options, old record) error {
 	if o.Strict {
 		return ErrNotHeld
@@ -79,7 +79,8 @@ func hasDocker(root string) bool {
 	return anyExists(root, "etc/docker/daemon.json", "usr/bin/dockerd", "usr/sbin/dockerd")
 }
 
-// editDaemon plans a change of daemon.json. It fails if the result would conflict with dockerd's flags.
+// editDaemon adds to p the change that m makes to the daemon.json at path. It fails if the result would conflict with
+// dockerd's command-line flags, given in all. old is the undo record of the previous setup.
 func (p *Plan) editDaemon(path string, m mirrorsEditor, all started.Flags, old record) error {
 	for _, f := range all {
 		if f.Sets(mirrorsKey) && strings.TrimSuffix(f.Value, "/") == m.urls[0] {
@@ -93,8 +94,8 @@ func (p *Plan) editDaemon(path string, m mirrorsEditor, all started.Flags, old r
 	return checkFlags(all, path, p.Files[len(p.Files)-1].after, m.urls[0])
 }
 
-// checkFlags returns an error if daemon.json sets an option that dockerd also gets as a flag, which prevents it from
-// starting.
+// checkFlags returns an error if text, the new content of the daemon.json at path, sets an option that is also among
+// dockerd's flags in all. dockerd would then not start. url is the node's mirror URL, for the error message.
 func checkFlags(all started.Flags, path string, text []byte, url string) error {
 	settings := map[string]json.RawMessage{}
 	if err := json.Unmarshal(bytes.TrimPrefix(text, byteOrderMark), &settings); err != nil {

@@ -35,8 +35,8 @@ type dockerSettings struct {
 	Remap    string          `json:"userns-remap"`
 }
 
-// readSettings fills d.settings from daemon.json and the flags, ignoring changes by an earlier setup. Invalid JSON
-// counts as empty here; editing the file reports the error.
+// readSettings fills d.settings from daemon.json and dockerd's flags. It ignores the previous setup's edits, which old
+// records. Invalid JSON counts as empty here; editing the file reports the error.
 func (d *dockerd) readSettings(old record) error {
 	text, err := old.original(d.daemon)
 	if err != nil {

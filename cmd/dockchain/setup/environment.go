@@ -22,7 +22,8 @@ type User struct {
 	Config string // $XDG_CONFIG_HOME, or ~/.config
 }
 
-// Surroundings is the environment that determines whether a client reads system-wide or per-user configuration.
+// Surroundings is the environment that determines whether a container runtime reads system-wide or per-user
+// configuration.
 type Surroundings struct {
 	User
 	UID int
@@ -33,7 +34,8 @@ type Surroundings struct {
 	Docker, DockerSays string
 }
 
-// Choose returns o with User set if the client runs rootless.
+// Choose returns o with User set if client, a container runtime such as docker, runs rootless and so reads per-user
+// configuration.
 func (s Surroundings) Choose(client string, o Options) (Options, error) {
 	own, err := s.runsAsUser(client, o.Root)
 	if err != nil {
@@ -48,7 +50,8 @@ func (s Surroundings) Choose(client string, o Options) (Options, error) {
 	return o, nil
 }
 
-// Both returns per-user and system-wide variants of o, for finding an earlier setup. The current user's comes first.
+// Both returns two variants of o, for finding an earlier setup: the per-user one and then the system-wide one. For
+// root, the order is reversed.
 func (s Surroundings) Both(o Options) []Options {
 	all := []Options{o, o}
 	all[0].User = s.underRoot(o.Root)
@@ -58,7 +61,7 @@ func (s Surroundings) Both(o Options) []Options {
 	return all
 }
 
-// underRoot returns the user with both directories placed under root.
+// underRoot returns the user's home and configuration directories, with the path root prepended to each.
 func (s Surroundings) underRoot(root string) *User {
 	u := s.User
 	for _, dir := range []*string{&u.Home, &u.Config} {
@@ -85,7 +88,8 @@ func exists(path ...string) bool {
 }
 
 // rootless reports whether the Engine at host is this user's rootless Docker. It returns ErrElsewhere for an Engine
-// that is remote, in a VM, or another user's.
+// that is remote, in a VM, or another user's. The from argument says where host was configured, such as "DOCKER_HOST",
+// and root is the file system root.
 func (s Surroundings) rootless(host, from, root string) (bool, error) {
 	u, err := url.Parse(host)
 	if host == "" || err != nil || from == "" && root != "/" {

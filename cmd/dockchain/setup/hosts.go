@@ -73,7 +73,8 @@ func (d hostDirs) edit(p *Plan, host, url string, old record) error {
 	return p.edit(path, hostsFile(url, above, below), old)
 }
 
-// editAll plans a hosts.toml for the node's own address and for each registry in o.Hosts.
+// editAll plans a hosts.toml for the node's own address and for each registry in o.Hosts. old is the undo record of
+// the previous setup.
 func (d hostDirs) editAll(p *Plan, o Options, old record) error {
 	switch {
 	case o.watch == nodeDown:
@@ -97,7 +98,8 @@ func (d hostDirs) editAll(p *Plan, o Options, old record) error {
 // defaultHostDir is containerd's fallback directory for registries without their own.
 const defaultHostDir = "_default"
 
-// find returns the directory that containerd would use for host without dockchain's setup, or "".
+// find returns the directory from which containerd would read the settings of the registry host, or "". It ignores the
+// files that the previous setup created, which old records.
 func (d hostDirs) find(host string, old record) (string, error) {
 	var names []string
 	if i := strings.LastIndex(host, ":"); i > 0 {
@@ -161,8 +163,9 @@ func (d hostDirs) configIn(from, dir, host string, said map[string]any, old reco
 	return above, below, nil
 }
 
-// loadHostsConfig reads the registry settings in dir. If file is true, it uses hosts.toml without dockchain's lines.
-// If that yields nothing, it uses the certificate files.
+// loadHostsConfig reads one registry's containerd settings from dir. If file is true, it reads hosts.toml without the
+// previous setup's edits, which old records. If file is false, or hosts.toml is missing or empty, it derives the
+// settings from the certificate files in dir.
 func loadHostsConfig(dir string, file bool, old record) (hostsConfig, error) {
 	if dir == "" {
 		return hostsConfig{topLevel: map[string]any{}}, nil
@@ -211,7 +214,7 @@ func hostsInOrder(o tomlOutline, hosts map[string]any) []string {
 }
 
 // migrate copies registry settings from the directories in before, which containerd will no longer read, to the first
-// directory in d.read.
+// directory in d.read. It adds the changes to p. old is the undo record of the previous setup.
 func (d hostDirs) migrate(p *Plan, before []string, old record) error {
 	for _, root := range before {
 		entries, err := os.ReadDir(root)

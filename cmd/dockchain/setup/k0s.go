@@ -47,7 +47,8 @@ func k0sCertsDir(p *Plan, o Options, old record) (string, error) {
 	return k0sCerts, p.edit(ours, tomlBlock{lines: lines}, old)
 }
 
-// k0sConfiguredDir returns the config_path set by a k0s drop-in other than ours, or "".
+// k0sConfiguredDir returns the hosts.toml directory (config_path) that k0s's containerd drop-in files set, or "". It
+// skips the path ours, which is dockchain's own drop-in. old is the undo record of the previous setup.
 func k0sConfiguredDir(ours string, o Options, old record) (string, error) {
 	files, err := filepath.Glob(filepath.Join(o.Root, k0sFolder, "*.toml"))
 	if err != nil {

@@ -24,7 +24,8 @@ func systemDirs(o Options) []string {
 	return []string{filepath.Join(o.Root, "etc", "containers"), filepath.Join(o.Root, "usr", "share", "containers")}
 }
 
-// planPodman plans a registries.conf.d drop-in that makes the node a mirror for podman, skopeo and buildah.
+// planPodman plans a registries.conf.d drop-in that makes the node a mirror for podman, skopeo and buildah. old is the
+// undo record of the previous setup.
 func planPodman(p *Plan, o Options, old record) error {
 	p.Next = nextSteps["podman"]
 	taken := map[string]registryEntry{}
@@ -80,7 +81,8 @@ type registryEntry struct {
 	blocked, insecure bool
 }
 
-// findRegistryEntry returns the entry that matches host, exactly or as *.DOMAIN.
+// findRegistryEntry looks up host, exactly or as *.DOMAIN, in taken, which holds podman's existing settings by
+// registry. It reports whether there is a match.
 func findRegistryEntry(taken map[string]registryEntry, host string) (registryEntry, bool) {
 	for name, domain := host, host; ; name = "*." + domain {
 		if by, ok := taken[name]; ok {

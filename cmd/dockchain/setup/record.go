@@ -122,7 +122,7 @@ func (r record) find(path string) (recordedFile, bool) {
 
 func (r record) has(path string) bool { _, ok := r.find(path); return ok }
 
-// original returns the current content of path with the recorded changes reverted.
+// original returns the current content of the file at path, without the edits that "dockchain setup" recorded in r.
 func (r record) original(path string) ([]byte, error) {
 	current, err := readConfig(path)
 	if err != nil {
@@ -173,8 +173,8 @@ func hash(b []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// addOriginal adds f to the record. The backup copy's name includes a content hash, so that it never overwrites a
-// different copy from an older record.
+// addOriginal records in r how to undo the change to f, including the name for a backup of its original content. That
+// name includes a content hash, so that it never overwrites a different backup from an earlier setup.
 func (r *record) addOriginal(f File) {
 	w := recordedFile{Path: f.Path, After: hash(f.after)}
 	if f.before != nil {
@@ -187,8 +187,8 @@ func (r *record) addOriginal(f File) {
 	r.addMissingDirs(filepath.Dir(f.Path))
 }
 
-// save writes the backup copies and then record.json. Each copy gets the original's mode and owner, because it may
-// contain passwords.
+// save writes a backup of the original content of each of files, and then r itself as record.json. Each backup gets
+// the original's mode and owner, because it may contain passwords.
 func (r record) save(files []File) error {
 	if err := os.MkdirAll(r.dir, 0o755); err != nil {
 		return err

@@ -5,8 +5,9 @@ import (
 	"path/filepath"
 )
 
-// recoverRecord reconstructs a lost undo record by searching the client's files for dockchain's marker comments, and
-// daemon.json for the mirror URL.
+// recoverRecord reconstructs the lost data for undoing the setup of client, a container runtime. It searches the
+// runtime's files for dockchain's marker comments, and daemon.json for the mirror URL. dir is the directory where the
+// record belongs.
 func recoverRecord(client, dir string, o Options) (record, error) {
 	r := record{dir: dir}
 	for _, name := range candidateGlobs(client, o) {

@@ -43,10 +43,11 @@ var (
 	// ErrUnreadable means that an existing file does not parse, or has settings that conflict with the change. Nothing
 	// was changed.
 	ErrUnreadable = errors.New("the file was not changed")
-	// ErrWouldFail means that the client would fail to restart, because of the change or of its current configuration.
-	// Nothing was changed.
+	// ErrWouldFail means that the container runtime would fail to restart, because of the planned edits or of its
+	// current configuration. Nothing was changed.
 	ErrWouldFail = errors.New("nothing was changed, because the client would not start again")
-	// ErrNotAllowed means that the user may not access the client's files, usually because root owns them.
+	// ErrNotAllowed means that the user may not access the container runtime's configuration files, usually because
+	// root owns them.
 	ErrNotAllowed = errors.New("no permission to change the client's configuration")
 	// ErrNothing means that Undo found no setup to revert.
 	ErrNothing = errors.New("nothing was set up here")
@@ -57,9 +58,9 @@ var (
 // maxFileSize bounds a configuration file, in bytes.
 const maxFileSize = 1 << 20
 
-// Options configure the setup of a client.
+// Options say how to configure a container runtime to pull through a node.
 type Options struct {
-	// Root is the root of the client's file system. The default is "/".
+	// Root is the root of the file system that holds the container runtime's configuration. The default is "/".
 	Root string
 	// Registry and Mirror are the host:port addresses of the node's registry and of its docker.io mirror.
 	Registry, Mirror string
@@ -88,13 +89,13 @@ func DefaultHosts() []string {
 // Clients returns the names of the container runtimes that [For] can configure.
 func Clients() []string { return []string{"docker", "containerd", "podman", "buildkit"} }
 
-// Plan lists the file changes that set up one client, or undo its setup.
+// Plan lists the file changes that make one container runtime pull through a node, or that undo such a setup.
 type Plan struct {
 	Client   string   `json:"client"`
 	Files    []File   `json:"files"`
 	Notes    []string `json:"notes,omitempty"` // caveats and manual steps
 	Next     string   `json:"next"`            // how to make the client reload its configuration
-	dir      string   // directory of the undo record
+	dir      string   // directory that holds the data for undoing this plan
 	old      record   // data for undoing the previous run of "dockchain setup"
 	lookPath func(string) (string, error)
 }
@@ -103,11 +104,11 @@ type Plan struct {
 const (
 	Create = "create"
 	Change = "change"
-	Keep   = "keep" // already up to date
+	Keep   = "keep" // the file already has the planned content
 	Remove = "remove"
 )
 
-// File is one file of a plan.
+// File is a configuration file and the change that a [Plan] makes to it.
 type File struct {
 	Path    string `json:"path"`
 	Action  string `json:"action"`
@@ -171,8 +172,8 @@ func For(client string, o Options) (Plan, error) {
 	return p, nil
 }
 
-// newPlan returns an empty plan and the undo record of the previous setup. The error is fs.ErrNotExist if there is no
-// record.
+// newPlan returns an empty plan for client, a container runtime, and the undo record of its previous setup. The error
+// is fs.ErrNotExist if there is no record. It also makes o.Root absolute.
 func newPlan(client string, o *Options) (Plan, record, error) {
 	if o.Root == "" {
 		o.Root = "/"
@@ -231,7 +232,8 @@ func (p *Plan) add(f File) {
 	p.Files = append(p.Files, f)
 }
 
-// revertStale plans to revert the files that an earlier setup changed and this plan does not touch.
+// revertStale adds changes to p that revert the files which the previous setup edited, according to old, and which p
+// does not touch.
 func (p *Plan) revertStale(old record) error {
 	for _, w := range old.Files {
 		if slices.ContainsFunc(p.Files, func(f File) bool { return f.Path == w.Path }) {
@@ -279,7 +281,7 @@ func UndoAt(client string, o Options) (Plan, error) {
 	return p, nil
 }
 
-// nextSteps holds, for each client, the instructions for reloading its configuration.
+// nextSteps holds, for each container runtime, the instructions for reloading its configuration.
 var nextSteps = map[string]string{
 	"docker":     "systemctl reload docker (or send SIGHUP to dockerd)",
 	"containerd": "hosts.toml is read at each pull; where config.toml changed: systemctl restart containerd",

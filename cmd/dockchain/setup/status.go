@@ -13,7 +13,7 @@ type Standing struct {
 	Node   string // host:port of the node that the container runtime tries first
 	Plain  bool   // the node is remote but uses plain HTTP
 	User   bool   // true if the runtime is configured for one user, not system-wide
-	Strict bool   // the node is the client's only source
+	Strict bool   // the container runtime pulls images only from the node
 	// Leak explains how a --strict setup can be bypassed. If it is set, Strict is false.
 	Leak string
 	// Hosts are the registries pulled through the node. It is set only for podman, and for Docker with the containerd
@@ -88,8 +88,8 @@ func mirroredRegistries(text []byte) (hosts []string) {
 	return hosts
 }
 
-// refusesOthers reports whether the recorded policy.json still rejects registries by default. It is true if the setup
-// wrote no policy.json.
+// refusesOthers reports whether the podman policy.json that setup edited still rejects the registries that are not
+// pulled through the node. It is true if setup edited no policy.json.
 func (r record) refusesOthers() bool {
 	for _, w := range r.Files {
 		if filepath.Base(w.Path) != policyFile {

@@ -61,7 +61,8 @@ func validateTOML(text []byte) error {
 
 func validateYAML(text []byte) error { return decodeYAML(text, &map[string]any{}) }
 
-// override plans to replace all settings in path with lines, commenting out the existing content.
+// override adds to p a change that replaces all settings in the file at path with lines, commenting out the existing
+// content. The sound callback checks the file's syntax. old is the undo record of the previous setup.
 func (p *Plan) override(path, lines string, sound func([]byte) error, old record) error {
 	if err := p.edit(path, overrideEditor{lines, sound}, old); err != nil {
 		return err
@@ -106,7 +107,9 @@ const strictHeader = "dockchain-only"
 var hostPortDirRegexp = lazyregexp.New(`^(.+)_([0-9]+)_$`)
 
 // strictHostsFile returns a hosts.toml with the node as the only source. The node is both server and host, because
-// containerd 1.6 ignores a file without hosts and goes upstream.
+// containerd 1.6 ignores a file without hosts and goes upstream. name is the registry's directory name, and dir is the
+// path of that directory, whose TLS and push settings are kept. Warnings go to p. old is the undo record of the
+// previous setup.
 func (d hostDirs) strictHostsFile(p *Plan, dir, name string, o Options, old record) (string, error) {
 	config := hostsConfig{topLevel: map[string]any{}}
 	if exists(dir) {
@@ -146,7 +149,7 @@ func (d hostDirs) strictHostsFile(p *Plan, dir, name string, o Options, old reco
 }
 
 // planStrict makes the node the only source for k3s or rke2, and disables their default fallback to the upstream
-// registry.
+// registry. old is the undo record of the previous setup.
 func (d distribution) planStrict(p *Plan, o Options, old record) error {
 	lines := fmt.Sprintf("mirrors:\n  \"*\":\n    endpoint:\n      - %q\n", o.url(o.Registry))
 	if err := p.override(filepath.Join(o.Root, d.file), lines, validateYAML, old); err != nil {

@@ -16,7 +16,7 @@ import (
 // validateTimeout limits each run of dockerd or containerd to validate a file.
 const validateTimeout = 20 * time.Second
 
-// validator is a client command that checks a configuration file without applying it.
+// validator is a dockerd or containerd command that checks a configuration file without applying it.
 type validator struct {
 	program      string
 	args         []string // command-line arguments that precede the path of the file to check
@@ -36,8 +36,8 @@ func validatorFor(f File) (validator, bool) {
 	return validator{}, false
 }
 
-// validate checks the new content of f with the client's own program. A rejection is ignored if the program also
-// rejects the current content, since it is then not the binary that uses the file.
+// validate checks the new content of f by running dockerd or containerd on it. A rejection is ignored if the program
+// also rejects the current content, since it is then not the binary that uses the file.
 func (p Plan) validate(f File) error {
 	c, ok := validatorFor(f)
 	if !ok || p.lookPath == nil || f.Action != Create && f.Action != Change {
@@ -57,8 +57,8 @@ func (p Plan) validate(f File) error {
 	return fmt.Errorf("%s: %w: %w", f.Path, ErrWouldFail, no)
 }
 
-// validate runs program on a temporary copy of text, and returns its complaint. The copy is placed next to path, so
-// that relative imports resolve.
+// validate runs program on a temporary file containing text, the new content for path. It returns an error if program
+// rejects it. The temporary file is placed next to path, so that relative imports resolve.
 func (c validator) validate(program, path string, text []byte) (err error) {
 	dir := filepath.Dir(path)
 	if _, err := os.Stat(dir); err != nil {

@@ -85,7 +85,8 @@ func (w *Watcher) Run(ctx context.Context) error {
 	return w.reconcile(nodeDown)
 }
 
-// probe sends GET /v2/ to the node, and returns an error unless it responds properly in time.
+// probe sends GET /v2/ to the node, and returns an error unless it responds properly in time. The last argument, the
+// node's last known state, selects the timeout.
 func (w *Watcher) probe(ctx context.Context, is watchState) error {
 	patience := w.Patience
 	if is == nodeDown {
@@ -140,8 +141,9 @@ func (w *Watcher) reconcile(is watchState) error {
 	return p.Apply()
 }
 
-// withLeftovers returns r plus any unrecorded hosts.toml files with dockchain's markers. These are left by a Watcher
-// that was killed or kept its record elsewhere.
+// withLeftovers returns the undo record r plus any unrecorded hosts.toml files of the container runtime client that
+// have dockchain's marker comments. These are left by a Watcher that was killed or kept its record elsewhere. dir is
+// the directory where the returned record belongs.
 func (r record) withLeftovers(client, dir string, o Options) (record, error) {
 	all, err := recoverRecord(client, dir, o)
 	if err != nil {

@@ -50,7 +50,8 @@ func (all Flags) Find(name string) (Flag, bool) {
 	return Flag{}, false
 }
 
-// parseFlags extracts the flags and their values from a command line, skipping other words.
+// parseFlags extracts the flags and their values from a command line, skipping other words. The from argument names
+// the file or process that words came from. sure is false if that is a file which the daemon may not use.
 func parseFlags(words []string, from string, sure bool) Flags {
 	var all Flags
 	for i, w := range words {

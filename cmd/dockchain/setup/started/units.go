@@ -13,7 +13,8 @@ var unitDirs = []string{"etc/systemd/system", "run/systemd/system", "usr/local/l
 
 const dockerUnit = "docker.service"
 
-// unitFiles are a unit and its drop-ins, in the order in which systemd reads them.
+// unitFiles returns the paths of the named systemd unit's file and its drop-ins, in the order in which systemd reads
+// them. It searches dirs, which are relative to root.
 func unitFiles(root, name string, dirs ...string) []string {
 	var files []string
 	dropIns := map[string]string{}

@@ -93,7 +93,7 @@ func newBlockSet(records map[string]BlockRecord) *blockSet {
 }
 
 // openBlocks loads the blocklist. An unreadable record is an error, because skipping it would let the node serve
-// blocked content.
+// blocked content. changed is called after each change to the blocklist.
 func openBlocks(bucket kv.Bucket, changed func()) (*Blocks, error) {
 	records := map[string]BlockRecord{}
 	err := bucket.View(func(tx kv.Txn) error {

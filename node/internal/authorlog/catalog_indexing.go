@@ -25,7 +25,7 @@ func (c *Catalog) IndexLog(ctx context.Context, author ledger.AuthorID, from, to
 	return n, nil
 }
 
-// readPage reads some of the entries [from, to) of a log, at least one.
+// readPage returns the first of the entries [from, to) of author's log: up to about 1 MiB of them, and at least one.
 func (c *Catalog) readPage(ctx context.Context, author ledger.AuthorID, from, to uint64) ([]*ledger.Entry, error) {
 	leaves, err := c.deps.Ledger.Range(ctx, author, from, to, 1<<20)
 	if err != nil {

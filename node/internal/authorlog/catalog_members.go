@@ -48,8 +48,8 @@ func (openMembership) AffectedAuthors([]*ledger.Entry) []ledger.AuthorID   { ret
 func (openMembership) Prefix() string                                      { return "" }
 func (openMembership) OnEntries([]*ledger.Entry)                           {}
 
-// OnMembersChanged updates the search ranking, which prefers members, and syncs with a few peers to fetch logs that
-// were refused before.
+// OnMembersChanged handles a change to a private network's member list. It updates the search ranking, which prefers
+// members, and syncs with a few peers to fetch logs that were refused because their authors were not members.
 func (syncer *Syncer) OnMembersChanged() {
 	if err := syncer.deps.Catalog.updateRanking(); err != nil {
 		syncer.log.Warn("search results still follow the earlier list of members", "err", err)

@@ -134,7 +134,8 @@ func (c *Catalog) memberName(author ledger.AuthorID) string {
 	return name
 }
 
-// IsReleased reports whether the local ledger has a release of ref, valid or not. It does not use the network.
+// IsReleased reports whether a local log has a release of the image name ref, even a revoked or otherwise invalid one.
+// It does not use the network.
 func (c *Catalog) IsReleased(ctx context.Context, ref string) (bool, error) {
 	t, err := c.ParseTarget(ref)
 	if err == nil {

@@ -78,7 +78,8 @@ func (c *Catalog) EntryAt(at store.EntryAt) (e *ledger.Entry, why string, err er
 	return ReadEntry(c.deps.Ledger, at)
 }
 
-// ReadEntry returns the entry at a position in l. If the entry is void, why is the reason.
+// ReadEntry returns the log entry at the given position in l. If the entry is no longer valid, for example because it
+// was revoked, why gives the reason.
 func ReadEntry(l *ledger.Ledger, at store.EntryAt) (e *ledger.Entry, why string, err error) {
 	leaves, err := l.Leaves(at.Author, at.Index, at.Index+1)
 	if err != nil {
@@ -155,7 +156,7 @@ func RepoOf(rec index.Record) string {
 }
 
 // signedBy fills in said with the role, comment and signer of image signature s. It returns false if s has an OpenPGP
-// signature that is malformed or not valid.
+// signature that is malformed or not valid. at is the log entry that holds s.
 func (c *Catalog) signedBy(s ledger.ImageSignature, at store.EntryAt, trusted *people.Trust, said *Endorsement) (ok bool) {
 	said.Role, said.Comment = s.Role, s.Comment
 	if len(s.OpenPGP) == 0 {
@@ -196,8 +197,8 @@ type statementAuthor struct {
 	person string // name of the trusted person who signs as this author, or ""
 }
 
-// eachStatementAbout calls f for the valid entries about subject, in log order for each author. Entries of aliased and
-// trusted authors are always included, however many other authors have written.
+// eachStatementAbout calls f for the valid log entries about subject, such as an image digest, in log order for each
+// author. Entries of aliased and trusted authors are always included, however many other authors have written.
 func (c *Catalog) eachStatementAbout(subject string, trusted *people.Trust, f func(e *ledger.Entry, by statementAuthor)) error {
 	names, err := c.NamedAuthors()
 	if err != nil {
@@ -285,7 +286,8 @@ func (c *Catalog) NamedAuthors() (map[ledger.AuthorID]string, error) {
 	return names, nil
 }
 
-// NameIn returns author's name in names and true, or else author's domain or id and false.
+// NameIn returns author's display name from names. If names has none, it returns the author's domain or id, and
+// trusted is false.
 func (c *Catalog) NameIn(names map[ledger.AuthorID]string, author ledger.AuthorID) (name string, trusted bool) {
 	if name, trusted = names[author]; !trusted {
 		name = FirstNonEmpty(c.Claims().DomainOf(author), string(author))
@@ -293,7 +295,8 @@ func (c *Catalog) NameIn(names map[ledger.AuthorID]string, author ledger.AuthorI
 	return name, trusted
 }
 
-// VouchersFor returns the unexpired vouches for author, those of aliased authors first.
+// VouchersFor returns the unexpired vouches for author: other authors' statements that can raise this author's log
+// quota. Those by authors with an alias come first.
 func (c *Catalog) VouchersFor(author ledger.AuthorID) ([]Voucher, error) {
 	latest := map[ledger.AuthorID]Voucher{}
 	err := c.eachStatementAbout(string(author), &people.Trust{}, func(e *ledger.Entry, by statementAuthor) {

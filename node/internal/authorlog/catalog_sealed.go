@@ -99,7 +99,8 @@ func (c *Catalog) NamesOf(authors []ledger.AuthorID) (names []string) {
 	return names
 }
 
-// describeSealed returns the public metadata of the sealed document in a, or nil if a has none.
+// describeSealed returns the public metadata of the encrypted document in attestation a, or nil if a has none. at is
+// the log entry that holds a.
 func (c *Catalog) describeSealed(a *ledger.Attest, at store.EntryAt) *Sealed {
 	s, ok := sealed.ParseSeal(a)
 	if !ok {

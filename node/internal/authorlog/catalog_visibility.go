@@ -68,7 +68,8 @@ func (signer *Signer) ExposeLog(ctx context.Context) error {
 	return nil
 }
 
-// isWithheld reports whether head is that of this node's log, and the log is still empty and hidden from peers.
+// isWithheld reports whether head belongs to this node's log, and that log is hidden from peers because it has only
+// its initial entry.
 func (c *Catalog) isWithheld(head ledger.Head) bool {
 	if head.Author != c.deps.Me.ID || head.Size > 1 {
 		return false
@@ -97,7 +98,8 @@ func (c *Catalog) advertiseHead(h ledger.Head) error {
 	return c.Heads.Set(reconcile.Head{Author: h.Author, Size: h.Size, Root: h.Root})
 }
 
-// headOf returns the head of a local log, even if the log is withheld from peers.
+// headOf returns the head of author's log, and whether this node has that log. Unlike the heads advertised to peers,
+// it includes this node's own log while that is still empty.
 func (c *Catalog) headOf(author ledger.AuthorID) (reconcile.Head, bool) {
 	if h, ok := c.Heads.Get(author); ok || author != c.deps.Me.ID {
 		return h, ok

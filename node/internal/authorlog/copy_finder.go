@@ -159,7 +159,8 @@ func (s *copyCredential) proof(from, to peer.ID) string {
 	return base64.RawURLEncoding.EncodeToString(m.Sum(nil))
 }
 
-// verifyPeer reports whether a peer proved that it has this node's key.
+// verifyPeer reports whether the proof theirs shows that the peer from holds this node's signing key. It adds the peer
+// to the known holders of the key, or removes it, accordingly.
 func (f *CopyFinder) verifyPeer(mine *copyCredential, from peer.ID, theirs peers.SameKeyProof) bool {
 	if !hmac.Equal([]byte(theirs.Proof), []byte(mine.proof(from, f.deps.Net.ID()))) {
 		f.forget(from)

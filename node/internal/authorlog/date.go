@@ -54,8 +54,8 @@ func DateOf(kind dated.Kind, before time.Time, by string) Date {
 	return Date{before, ByAuthority, by}
 }
 
-// witnessedDate returns the median cosigning time of a witness quorum, which a single witness cannot shift. It returns
-// nil without a quorum.
+// witnessedDate turns the witness cosignatures in s into a timestamp. It uses their median time, which a single
+// witness cannot shift. It returns nil if too few witnesses cosigned to form a quorum.
 func witnessedDate(s policy.Sighting) *Date {
 	if !s.Quorum || s.Asked == 0 || s.Time.IsZero() {
 		return nil

@@ -104,7 +104,8 @@ func (d *Dates) onEntries(entries []*ledger.Entry) {
 	}
 }
 
-// withStamps brings the timestamps of an author's log up to date, and calls do with them locked.
+// withStamps adds any new timestamp entries of author's log to the cache, and calls do with that log's cached
+// timestamps while holding their lock.
 func (d *Dates) withStamps(author ledger.AuthorID, do func(*logStamps)) {
 	head, err := d.deps.Ledger.Head(author)
 	if err != nil {
@@ -342,8 +343,8 @@ func (d *Dates) witnessed(author ledger.AuthorID, index uint64, now witnessedRec
 	return nil
 }
 
-// firstWitnessed returns the oldest stored record that covers at least size entries of author's log, or the zero
-// value.
+// firstWitnessed returns the oldest stored record that witnesses cosigned at least size entries of author's log, or
+// the zero value if there is none.
 func (d *Dates) firstWitnessed(author ledger.AuthorID, size uint64) (first witnessedRecord) {
 	if d.deps.Validator.Rule.Policy == nil {
 		return first

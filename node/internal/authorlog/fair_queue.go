@@ -19,7 +19,7 @@ type fairQueue struct {
 	waiting map[peer.ID][]syncJob // each peer's queued jobs; peers without any have no entry
 	order   []peer.ID             // peers with queued jobs, in round-robin order
 	busy    map[peer.ID]int
-	changed chan struct{} // closed and replaced when there may be something to do
+	changed chan struct{} // closed and replaced to wake workers that wait for a job
 }
 
 func newFairQueue(perPeer, atOnce, peers int) *fairQueue {

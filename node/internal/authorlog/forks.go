@@ -59,7 +59,8 @@ const (
 	maxFrozenPages = 64
 )
 
-// Check calls Ledger.Check. If p reveals a fork, it also freezes the log and gossips the evidence.
+// Check verifies the log entry p against the local copy of its log, and returns it decoded. If p shows that the author
+// signed two histories, Check also stops accepting entries for that log and gossips the evidence.
 func (forks *Forks) Check(ctx context.Context, p *ledger.Proved) (*ledger.Entry, error) {
 	entry, err := forks.deps.Ledger.Check(p)
 	if errors.Is(err, ledger.ErrFork) {
@@ -115,7 +116,8 @@ var errReplaced = errors.New("the author has resolved this fork with a key chang
 // errDuplicateEvidence means that evidence of a fork adds nothing to the stored evidence.
 var errDuplicateEvidence = errors.New("equivalent evidence is already stored")
 
-// freeze stores verified evidence of a fork, freezes the author's local log and reindexes it.
+// freeze stops accepting entries for the log of an author who signed two histories, and reindexes the log. fork is the
+// verified evidence, and data its encoded form, which is stored.
 func (forks *Forks) freeze(ctx context.Context, fork *evidence.Fork, data []byte) error {
 	f := ledger.Fault{Kind: ledger.FaultFork, Common: fork.Stand(), Evidence: data}
 	if fork.Final {

@@ -152,7 +152,8 @@ func (i imageFinder) findOwn(ctx context.Context, shelf, name string) (signTarge
 	return signTarget{root: string(i.deps.Me.ID), name: ref.Repo, digest: there}, nil
 }
 
-// pushedDigest resolves ref among the images pushed to s. It returns "" if there is no match.
+// pushedDigest returns the digest of the image pushed to s that has ref's tag or digest, or "". name is the name of
+// ref's repository in s.
 func pushedDigest(s LocalRegistry, name string, ref image.Ref) (digest.Digest, error) {
 	if s == nil {
 		return "", nil

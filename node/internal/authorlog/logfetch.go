@@ -40,7 +40,7 @@ type LogFetch struct {
 	Syncer   *Syncer
 	Author   ledger.AuthorID
 	From     peer.ID
-	Head     ledger.Head // local head at the start; Size is 0 for a new author
+	Head     ledger.Head // local head before the download; Size is 0 for a new author
 	received int         // bytes received so far
 }
 
@@ -93,8 +93,9 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 	return nil
 }
 
-// indexChanged updates the index after a fetch; was is the previous head. It reindexes the whole log if the log was
-// replaced or frozen, and otherwise only indexes the new entries.
+// indexChanged updates the search index after a download of author's log. was and wasFrozen are the log's state before
+// the download. If the log's history was replaced, or it is or was frozen for misbehavior, the whole log is reindexed;
+// otherwise only the new entries are.
 func (syncer *Syncer) indexChanged(ctx context.Context, author ledger.AuthorID, was ledger.Head, wasFrozen bool) error {
 	head, err := syncer.deps.Ledger.Head(author)
 	if was.Size == 0 && !syncer.deps.Validator.IsFrozen(author) || errdefs.IsNotFound(err) || err == nil && head.Root == was.Root && head.Size == was.Size {
@@ -154,8 +155,8 @@ func (p *LogFetch) run(ctx context.Context, first *prefetchedPart) error {
 	return p.catchUpLong(ctx, part)
 }
 
-// RequestPart requests up to maxBytes of entries, starting at index from, of the log at the given size (0 for the
-// newest).
+// RequestPart asks the peer for up to maxBytes of log entries, starting at index from. size selects a version of the
+// log by its number of entries; 0 means the peer's newest.
 func (p *LogFetch) RequestPart(ctx context.Context, from, size uint64, maxBytes int) (*reconcile.Part, error) {
 	parts, err := p.Syncer.RequestParts(ctx, p.From, reconcile.Pull{MaxBytes: maxBytes, Wants: []reconcile.Want{{Author: p.Author, From: from, Size: size}}})
 	if err != nil {
@@ -227,7 +228,8 @@ func (p *LogFetch) assignBlame(ctx context.Context, err error) {
 	}
 }
 
-// inception returns entry 0 of the log, from the ledger or, for a new log, from leaves.
+// inception returns the first entry of the log being downloaded. It comes from the local copy or, if there is none,
+// from leaves, the downloaded entries.
 func (p *LogFetch) inception(leaves [][]byte) ([]byte, error) {
 	if p.Head.Size == 0 {
 		if len(leaves) == 0 {
@@ -307,8 +309,8 @@ func (p *LogFetch) catchUpLong(ctx context.Context, part *reconcile.Part) error 
 	return p.fetchParts(ctx, a, target, part)
 }
 
-// fetchParts downloads batches of log entries until it reaches target's checkpoint, and stores them uncommitted in the
-// meantime. part is an already received first batch, or nil.
+// fetchParts downloads batches of log entries until it reaches target's checkpoint. It passes each batch to a, which
+// verifies it and stores it uncommitted. part is an already received first batch, or nil.
 func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *ledger.Proved, part *reconcile.Part) error {
 	size := a.Goal().Size
 	for {
@@ -352,7 +354,8 @@ func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *l
 	}
 }
 
-// blamePeer penalizes the peer for not serving a log that it advertised, and returns the error to report.
+// blamePeer penalizes the peer for advertising a log of size entries but not serving it. It returns the error to
+// report.
 func (p *LogFetch) blamePeer(size uint64) error {
 	p.Syncer.deps.Peers.Penalize(p.From, reputation.BrokenPromise)
 	return fmt.Errorf("%w: the peer advertised %d entries but did not send them", errdefs.ErrMalformed, size)

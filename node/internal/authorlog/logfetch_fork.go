@@ -25,8 +25,9 @@ func needsFullCompare(err error, entries int) bool {
 		entries == 0 && errors.Is(err, ledger.ErrBadSignature)
 }
 
-// compareFork downloads the peer's conflicting log and lets the ledger decide which history is valid. If neither wins,
-// it proves the fork, including the common prefix. If the log is too large, it calls fallback.
+// compareFork downloads the peer's conflicting version of a log and lets the ledger decide which history is valid. If
+// neither wins, it publishes evidence of the fork and of where the histories diverge. If the log is too large, it
+// calls fallback and joins the result with why, the error that revealed the conflict.
 func (p *LogFetch) compareFork(ctx context.Context, why error, fallback func() error) error {
 	leaves, checkpoint, err := p.readAll(ctx)
 	if errors.Is(err, errForkTooLarge) {

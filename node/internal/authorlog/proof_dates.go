@@ -54,8 +54,8 @@ func parseProofDates(proof []byte) (all []dated.Proof, broken int) {
 	return dated.ParseProofs(text[strings.LastIndexByte(text, '}')+1:])
 }
 
-// datesOf verifies the proof's timestamps that cover entry index. It returns the valid dates and the errors of the
-// invalid ones.
+// datesOf verifies the proof file's timestamps for the log entry at index, against that log's checkpoint c. all has
+// the earliest valid date from each issuer, and wrong the reasons why timestamps were rejected.
 func (by Checking) datesOf(index uint64, c ledger.Checkpoint) (all []Date, wrong []string) {
 	if by.dates.broken > 0 {
 		wrong = append(wrong, dated.ErrNotDated.Error()+": a line that begins with dated: is damaged")

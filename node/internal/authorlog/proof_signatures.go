@@ -228,7 +228,8 @@ func (by Checking) identifyKey(one *CheckedSignature) {
 }
 
 // checkOpenPGP verifies an OpenPGP signature against the keys in the trust file, and stores the result in one.
-// Signatures by other keys get the state unknown.
+// Signatures by other keys get the state unknown. made is a time by which the signature provably existed; it matters
+// if the key has expired since.
 func (by Checking) checkOpenPGP(one *CheckedSignature, signed ledger.ImageSignature, made time.Time) {
 	found, err := openpgp.ReadSignatures(signed.OpenPGP)
 	if err != nil || len(found) != 1 {

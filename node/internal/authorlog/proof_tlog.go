@@ -148,7 +148,7 @@ func isCompleteProof(text []byte) bool {
 	return (isLatest(text) || bytes.HasPrefix(text, []byte(`{"inception":`))) && json.Valid(text)
 }
 
-// verifier is a proof of any kind.
+// verifier is a decoded proof about a log entry, of any kind, that can verify itself.
 type verifier interface {
 	Verify() (*ledger.Entry, ledger.Checkpoint, error)
 }

@@ -123,7 +123,8 @@ func (q *Quotas) OnStored(entries []*ledger.Entry) error {
 	return nil
 }
 
-// Touch records a local use of author's log. fetched is true if one of the author's images was fetched.
+// Touch records that this node used author's log, for deciding which logs to evict. fetched is true if one of the
+// author's images was downloaded, which also raises the log's quota.
 func (q *Quotas) Touch(author ledger.AuthorID, fetched bool) {
 	wasInUse := q.isInUse(author)
 	q.State.inventory.Use(string(author), fetched)

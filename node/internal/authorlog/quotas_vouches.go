@@ -10,7 +10,8 @@ import (
 // Only vouches by this node's author and by trusted authors count. Creating an author costs only proof of work, so a
 // thousand unknown authors that vouch for each other prove nothing.
 
-// VouchesFor returns the number of unexpired vouches for author by trusted authors.
+// VouchesFor returns how many trusted authors currently vouch for author. Each such statement can raise the storage
+// quota of author's log.
 func (q *Quotas) VouchesFor(author ledger.AuthorID) (n int, err error) {
 	q.State.mu.Lock()
 	vouches := maps.Clone(q.State.vouches[author])
@@ -27,7 +28,7 @@ func (q *Quotas) VouchesFor(author ledger.AuthorID) (n int, err error) {
 	return n, nil
 }
 
-// RecordVouch records that author by vouches for v.For.
+// RecordVouch records v, a statement by the author by that supports a higher log quota for the author v.For.
 func (l *QuotaState) RecordVouch(by ledger.AuthorID, v *ledger.Vouch) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

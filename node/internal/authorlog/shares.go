@@ -101,7 +101,7 @@ func (shares Shares) trusted() map[ledger.AuthorID]bool {
 }
 
 // sharers reads the log entries at places, and returns each author's first valid entry that shares image, for up to
-// maxUntrustedSharers authors. more is the number of remaining authors.
+// maxUntrustedSharers authors. more is the number of remaining authors. names maps authors to display names.
 func (shares Shares) sharers(places []store.EntryAt, image string, names map[ledger.AuthorID]string) (all []Sharer, more int) {
 	var heard ledger.AuthorID
 	for _, at := range places {
@@ -152,8 +152,8 @@ func (shares Shares) Torrents(repo string, image digest.Digest, limit int) (all 
 	return all, nil
 }
 
-// At returns the share entry at the given position. It returns ErrNotFound if the entry is revoked or does not share
-// image, which may have any form that Of accepts.
+// At returns the log entry at the given position, in which an author announces seeding an upstream image. It returns
+// ErrNotFound if the entry is revoked or does not share image, which may have any form that Of accepts.
 func (shares Shares) At(at store.EntryAt, image string) (*ledger.Entry, error) {
 	e, _, err := shares.EntryAt(at)
 	if err != nil {
@@ -206,7 +206,8 @@ func (shares Shares) ParseUpstreamRef(text string) (ref upstream.Ref, ok bool, e
 	return ref, true, nil
 }
 
-// MatchShare reports whether the share s by the given author matches t. It returns a copy of s with the requested tag.
+// MatchShare reports whether s, the given author's announcement of seeding an upstream image, matches the image
+// reference t. If so, it returns a copy of s with the tag that t requests.
 func (t Target) MatchShare(s ledger.Share, by ledger.AuthorID) (*ledger.Share, bool) {
 	if t.Magnet == nil || !t.AcceptsAuthor(by) || t.Shared.Host != "" && t.Shared.Name() != s.Registry+"/"+s.Repo {
 		return nil, false

@@ -12,10 +12,11 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// TagConsensus is the image that trusted sharers agree an upstream tag pointed to.
+// TagConsensus is the image that a tag in an upstream registry pointed to, according to all the trusted people who
+// seed that tag.
 type TagConsensus struct {
 	Root  ledger.Descriptor
-	Since time.Time // date of the most recent share
+	Since time.Time // date of the latest report that the tag points to this image
 	Who   []string  // display names of the sharers
 }
 
@@ -53,8 +54,9 @@ func (shares Shares) Consensus(tag upstream.Ref) (agreed *TagConsensus, said str
 // maxChoices limits the digests that [Choices] lists for an upstream tag, and the authors that it names for each.
 const maxChoices = 5
 
-// Choices describes for the user which digests sharers report for tag, and since when. It names the trusted sharers
-// and counts the others.
+// Choices returns text for the user that lists the digests reported for an upstream tag, and since when. sharers are
+// the authors who seed the tag; trusted ones are named, and the others counted. more is the number of further authors
+// not in sharers.
 func Choices(tag upstream.Ref, sharers []Sharer, more int) string {
 	type choice struct {
 		root   digest.Digest

@@ -21,7 +21,7 @@ import (
 // KnownImage is what the search index knows about a shared upstream image.
 type KnownImage struct {
 	Shared                    // who shares the image, and its digests; magnet links are left empty
-	Said        []index.Claim // the seeded image for each of Shared.Digests
+	Said        []index.Claim // for each of Shared.Digests, the image that authors seed for it
 	Title       string        // Title and Description come only from trusted sharers
 	Description string
 }
@@ -182,7 +182,8 @@ func (shares Shares) Lookup(ctx context.Context, trust *people.Trust, text strin
 // Linker builds the magnet link for an image.
 type Linker func(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
 
-// View returns the API form of k, with a magnet link for each digest.
+// View returns the API form of k, with a magnet link for each digest. name is the image's HOST/REPO:TAG, for use in
+// the links.
 func (k *KnownImage) View(name string, link Linker) *Shared {
 	s := k.Shared
 	s.Digests = slices.Clone(s.Digests)

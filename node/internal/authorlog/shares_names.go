@@ -42,8 +42,8 @@ func shareKey(s *ledger.Share) string {
 	return s.Name() + " " + s.Infohash + " " + string(s.Root().Digest)
 }
 
-// SortByLinkName moves to the front the shares whose name equals that in t's magnet link. The same image may be shared
-// under several names.
+// SortByLinkName reorders all, log entries that announce seeding an upstream image, so that those with the image name
+// in t's magnet link come first. The same image may be seeded under several names.
 func (t Target) SortByLinkName(all []*ledger.Proved) []*ledger.Proved {
 	if t.Magnet == nil || t.Magnet.Name == "" || len(all) < 2 {
 		return all

@@ -26,7 +26,7 @@ type Shared struct {
 // MaxSharedDigests limits the digests that are listed for one shared tag.
 const MaxSharedDigests = 8
 
-// SaidDigest is a digest that sharers report for a tag.
+// SaidDigest is a digest that a tag in another registry pointed to, according to people who share that image.
 type SaidDigest struct {
 	Digest  string    `json:"digest"`
 	People  int       `json:"people"`            // number of sharers who report this digest

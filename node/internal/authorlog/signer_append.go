@@ -13,7 +13,7 @@ type Appended struct {
 	What     string `json:"what"` // one-line summary
 	Author   string `json:"author"`
 	Entry    uint64 `json:"entry"`
-	Existed  bool   `json:"existed,omitempty"`  // the log already had an equivalent entry
+	Existed  bool   `json:"existed,omitempty"`  // nothing was added, because the log already had an equivalent entry
 	Proposal string `json:"proposal,omitempty"` // the proposed entry for other key holders to sign, if none was added
 	Image    string `json:"image,omitempty"`    // the endorsed image, as REPOSITORY@DIGEST
 	Text     string `json:"text,omitempty"`     // the text to sign with an OpenPGP key, if requested

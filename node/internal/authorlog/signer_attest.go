@@ -27,7 +27,8 @@ type AttestRequest struct {
 	Way
 }
 
-// BuildAttest builds the unsigned attestation for req.
+// BuildAttest builds the unsigned attestation for req. If the image has no release, it is looked up in the registries
+// given by in.
 func (signer *Signer) BuildAttest(ctx context.Context, req AttestRequest, in Sources) (*ledger.Attest, error) {
 	st := &ledger.Attest{PredicateType: typed.Word(req.PredicateType)}
 	if rec, err := signer.knownImage(ctx, req.Target); err == nil {

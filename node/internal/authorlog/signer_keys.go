@@ -25,7 +25,7 @@ type AuthorStatus struct {
 	Next          []string `json:"next"` // fingerprints of the next keys; none: the keys can never change
 	NextThreshold int      `json:"next_threshold"`
 	Size          uint64   `json:"size"`    // number of entries in the log
-	Work          int      `json:"work"`    // proof-of-work bits in the log's first entry
+	Work          int      `json:"work"`    // difficulty of the log's proof of work, in bits
 	Vouches       int      `json:"vouches"` // number of trusted authors who vouch for it
 	Room          int64    `json:"room"`    // the log's quota on this node in bytes; 0 if unlimited
 	Used          int64    `json:"used"`    // size of the log on this node in bytes
@@ -134,8 +134,8 @@ func (signer *Signer) IndexOwn(ctx context.Context, p *ledger.Proved) error {
 	return err
 }
 
-// Gossip announces a new entry other than a release. It is best effort: peers that miss the entry get it through log
-// reconciliation.
+// Gossip announces p, a new entry of this node's log other than a release, to peers. It is best effort: peers that
+// miss the entry get it through log reconciliation.
 func (signer *Signer) Gossip(ctx context.Context, p *ledger.Proved) {
 	if signer.deps.Net == nil {
 		return

@@ -23,8 +23,8 @@ const (
 	// or once quickCheckResponses peers have responded.
 	quickCheckTimeout   = 500 * time.Millisecond
 	quickCheckResponses = 3
-	// slowPeerCooldown is how long a peer that answered late or falsely is no longer asked, before an append, for
-	// newer entries of this node's log.
+	// slowPeerCooldown is how long a peer is skipped when the node, before an append, asks for newer entries of its
+	// own log. It applies to peers that exceeded quickCheckTimeout or gave a false answer.
 	slowPeerCooldown = 10 * time.Minute
 )
 
@@ -33,7 +33,7 @@ const (
 type quickChecks struct {
 	mu   sync.Mutex
 	at   time.Time             // when peers were last asked for newer entries of this node's log
-	slow map[peer.ID]time.Time // when each peer was marked slow
+	slow map[peer.ID]time.Time // when each peer last answered too slowly or falsely
 }
 
 // begin reports whether it is time to ask peers again for newer entries of this node's log. If so, it records the
@@ -65,14 +65,16 @@ func (g *quickChecks) isResponsive(p peer.ID) bool {
 	return !slow
 }
 
-// quickResponse says whether a peer has this node's log, and whether its copy differs.
+// quickResponse says whether a peer has this node's log, and whether the peer's copy is ahead of the local one or
+// conflicts with it.
 type quickResponse struct {
 	peer            peer.ID
 	differs, hasLog bool
 }
 
-// quickCheck briefly asks peers for newer entries of this node's log and fetches them. A late response that reports a
-// difference forces a full check before the next append.
+// quickCheck asks peers whether they have entries of this node's log that the local copy lacks, and fetches those
+// entries. It waits at most quickCheckTimeout for answers. If a peer reports such entries after that, the next append
+// first waits for a full check with peers and witnesses.
 func (signer *Signer) quickCheck(ctx context.Context) error {
 	if signer.deps.Net == nil || !signer.quickChecks.begin() {
 		return nil

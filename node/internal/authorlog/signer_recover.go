@@ -81,7 +81,8 @@ func (signer *Signer) previewRecovery(ctx context.Context, req RecoverRequest) (
 	return out, err
 }
 
-// planRecovery finds the entries that req voids, and the statements to sign again.
+// planRecovery prepares a key recovery without changing the log. It returns the report for the user, and a plan that
+// says which log entries to invalidate and which of them, such as revocations, to sign again with the new key.
 func (signer *Signer) planRecovery(ctx context.Context, req RecoverRequest) (Recovered, rekeyPlan, error) {
 	from, err := signer.voidFrom(req)
 	if err != nil {

@@ -48,8 +48,8 @@ type Restoration struct {
 	witnesses map[string]bool // names of the witnesses that have reported the log's size
 }
 
-// Run confirms the log's size in the background, so that the next append need not wait. It returns on success or when
-// ctx is done.
+// Run asks peers and witnesses how long this node's log is after a restore from backup, so that the next append need
+// not wait for their answers. It returns once enough have answered, or when ctx is done.
 func (r *Restoration) Run(ctx context.Context) {
 	x := r.signer
 	backoff := retry.Backoff{Min: restoreMinBackoff, Max: restoreMaxBackoff}
@@ -136,8 +136,8 @@ func (r *Restoration) done() error {
 	return nil
 }
 
-// NobodyElse lets a restored node sign, on the user's assurance that no other node has newer entries. Signing is still
-// refused if a peer proves otherwise.
+// NobodyElse lets a node that was restored from backup append to its log without confirmation from peers, on the
+// user's assurance that no other node has newer entries. Signing is still refused if a peer proves otherwise.
 func (r *Restoration) NobodyElse(ctx context.Context) (AuthorStatus, error) {
 	x := r.signer
 	x.AppendMu.Lock()

@@ -164,7 +164,8 @@ func (signer *Signer) checkKeyRevocable(fingerprint string) error {
 	return nil
 }
 
-// lastReleased returns the index of the last entry in this author's log that st applies to.
+// lastReleased returns the index of this author's last log entry that releases, signs or shares the tag or digest that
+// st revokes, or ErrNotFound. If st revokes a key, it returns the log's size.
 func (signer *Signer) lastReleased(ctx context.Context, st *ledger.Revoke) (uint64, error) {
 	never := fmt.Errorf("%w: you have not released %s", errdefs.ErrNotFound, st)
 	if st.Key != "" {

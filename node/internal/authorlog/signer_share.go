@@ -12,9 +12,9 @@ import (
 // maxPriorShares limits how many of this node's earlier log entries about an upstream tag are checked for a duplicate.
 const maxPriorShares = 64
 
-// Share appends a share entry, which states the digest of an upstream tag on a given day, and returns its proof. With
-// opts.Propose there is no proof. An equal earlier entry is reused (Existed) if the tag has not changed since, or if
-// it has the same date.
+// Share appends s to this node's log, and returns the entry with its inclusion proof. s states which digest an
+// upstream tag had on a given day. With opts.Propose, nothing is appended and the proof is nil. An equal earlier entry
+// is reused (Appended.Existed) if the tag has not changed since, or if it has the same date.
 func Share(ctx context.Context, x *Signer, s *ledger.Share, opts SignOptions) (Appended, *ledger.Proved, error) {
 	st, err := s.Attest()
 	if err != nil {

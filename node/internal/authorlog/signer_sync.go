@@ -214,8 +214,8 @@ func (signer *Signer) fetchOwnLog(ctx context.Context, from []peer.ID) error {
 	return fmt.Errorf("%w: %d entries, and this node has %d", errdefs.ErrBehind, known, head.Size)
 }
 
-// peerHeadDiffers reports whether p claims a copy of this node's log that is ahead of head or conflicts with it, and
-// whether p has the log at all.
+// peerHeadDiffers asks p about its copy of this node's log. other reports whether that copy is ahead of the local head
+// or conflicts with it, and any whether p has the log at all.
 func (signer *Signer) peerHeadDiffers(ctx context.Context, p peer.ID, head ledger.Head) (other, any bool) {
 	parts, err := signer.deps.Syncer.RequestParts(ctx, p, reconcile.Pull{MaxBytes: 1, Wants: []reconcile.Want{{Author: signer.deps.Me.ID, From: head.Size}}})
 	if err != nil {
@@ -248,8 +248,8 @@ func (signer *Signer) reconcileKeys() error {
 	return err
 }
 
-// checkWitnessedSize asks all witnesses of the policy for the size of this
-// author's log that they have seen, by having the newest checkpoint cosigned.
+// checkWitnessedSize asks the policy's witnesses to cosign this node's newest checkpoint. It returns an error if one
+// has seen a longer or different log, or if cosignatures are required and no witness answers.
 func (signer *Signer) checkWitnessedSize(ctx context.Context) error {
 	if len(signer.deps.Witnesses.Set.Clients) == 0 {
 		if signer.requiresQuorum() {

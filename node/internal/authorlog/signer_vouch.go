@@ -12,14 +12,15 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// VouchRequest asks to vouch for another author.
+// VouchRequest asks to vouch for another author, which raises that author's log quota on nodes that trust you.
 type VouchRequest struct {
 	Author string    `json:"author"` // alias or id of the author to vouch for
 	Until  time.Time `json:"until"`  // when the vouch expires; a time in the past ends an earlier vouch
 	Way
 }
 
-// Vouch vouches for another author until req.Until. It replaces any earlier vouch for that author.
+// Vouch vouches for another author until req.Until, which raises that author's log quota on nodes that trust this one.
+// It replaces any earlier vouch for that author.
 func (signer *Signer) Vouch(ctx context.Context, req VouchRequest) (Appended, error) {
 	author, err := signer.deps.Catalog.ResolveAuthor(req.Author)
 	if err != nil {

@@ -82,8 +82,8 @@ func (syncer *Syncer) RecordVouches(entries []*ledger.Entry) error {
 	return nil
 }
 
-// LoadVouches loads the vouches made by the author only or, if only is "", by this node's author and all aliased
-// authors.
+// LoadVouches reads vouches, statements that raise another author's log quota, from the stored logs. The argument only
+// names the one log to read; if it is "", this node's log and those of all aliased authors are read.
 func (syncer *Syncer) LoadVouches(ctx context.Context, only ledger.AuthorID) error {
 	authors := []ledger.AuthorID{only}
 	if only == "" {

@@ -41,10 +41,10 @@ var catchUpBackoff = retry.Backoff{Min: 50 * time.Millisecond, Max: 5 * time.Sec
 type syncJob struct {
 	author ledger.AuthorID
 	from   peer.ID
-	size   uint64 // entries that the log is known to have
+	size   uint64 // number of entries that the log is known to have on other nodes
 	signed []byte // a checkpoint whose witness cosignatures are stored if it matches the fetched log
 	tries  int    // attempts so far
-	keys   int    // key changes the log is known to have, if the local copy has fewer
+	keys   int    // how often the author is known to have changed keys, if the local log shows fewer changes
 }
 
 // OnConnect schedules two log reconciliations with a new peer. The second finds entries that were published after the

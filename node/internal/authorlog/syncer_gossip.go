@@ -54,7 +54,7 @@ func (syncer *Syncer) ValidateGossip(ctx context.Context, from peer.ID, data []b
 
 // onOverQuota handles a valid gossiped entry p that exceeds its author's quota. Since p may be a revocation, it marks
 // the author's stored log as incomplete. If only a rate limit was hit and this node uses the log, it schedules a fetch
-// instead.
+// instead. behind says how far the stored log lags p, and err is the quota error.
 func (syncer *Syncer) onOverQuota(from peer.ID, p *ledger.Proved, behind *ledger.Behind, err error) {
 	var over *OverQuotaError
 	if behind.Have == 0 || !errors.As(err, &over) {

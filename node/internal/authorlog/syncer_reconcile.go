@@ -57,8 +57,8 @@ func (syncer *Syncer) HandleReconcile(_ context.Context, from peer.ID, req []byt
 	return b, nil
 }
 
-// compare fetches the logs that are longer or different at a peer, and then the evidence for logs that the peer has
-// frozen.
+// compare syncs with one peer. It fetches the logs of which the peer has a longer or different version than this node,
+// and then the peer's evidence of misbehaving authors.
 func (syncer *Syncer) compare(ctx context.Context, from peer.ID) error {
 	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
 	defer cancel()
@@ -101,7 +101,8 @@ type prefetchedPart struct {
 	part reconcile.Part
 }
 
-// syncHeads fetches the logs for which a peer has newer or different heads, many logs per request.
+// syncHeads fetches the logs for which a peer has newer or different heads, many logs per request. *failures counts
+// consecutive failed fetches across calls; syncHeads gives up when it reaches maxFailures.
 func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, heads []reconcile.Head, failures *int) error {
 	heads = slices.DeleteFunc(slices.Clone(heads), func(h reconcile.Head) bool { return !syncer.needsSync(h) })
 	// Partly fetched logs resume in their own jobs.
@@ -146,7 +147,8 @@ func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, heads []recon
 	return nil
 }
 
-// admitLog applies the quota for new logs, unless the log is already stored.
+// admitLog returns an error if the quota for new logs forbids downloading the log with head h from the given peer. A
+// log that is already stored always passes.
 func (syncer *Syncer) admitLog(h reconcile.Head, from peer.ID) error {
 	if _, known := syncer.deps.Catalog.headOf(h.Author); known {
 		return nil

@@ -97,11 +97,11 @@ func (syncer *Syncer) ProvenSize(ctx context.Context, author ledger.AuthorID, fr
 type refresh struct {
 	syncer *Syncer
 	author ledger.AuthorID
-	size   uint64 // size of the local log at the start
+	size   uint64 // number of entries in the local log before newer ones were requested
 
 	mu          sync.Mutex
 	authorNodes []peer.ID // the author's nodes that answered
-	newest      uint64    // index of the newest entry that a peer has, if it is not here
+	newest      uint64    // highest entry index that a peer proved but this node failed to fetch; 0 if none
 }
 
 // run fetches a log's newest entries from the author's nodes that answered last time, as recorded in was. If none
@@ -146,8 +146,8 @@ func (r *refresh) providers(ctx context.Context) iter.Seq[peer.ID] {
 	}
 }
 
-// queryPeers fetches newer entries from the author's nodes and from other peers. It stops querying once one of
-// the author's nodes has answered.
+// queryPeers fetches newer entries of an author's log from that author's nodes and from the peers whose IDs are in
+// others. It stops querying once one of the author's nodes has answered.
 func (r *refresh) queryPeers(ctx context.Context, timeout time.Duration, authorNodes peerSource, others []string) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -175,7 +175,8 @@ func (r *refresh) queryPeers(ctx context.Context, timeout time.Duration, authorN
 	}
 }
 
-// queryPeer fetches newer entries from p, and reports whether the local log has now caught up with p's.
+// queryPeer fetches newer log entries from p, and reports whether the local log has now caught up with p's. Cancelling
+// asking aborts only the initial request for p's newest entry; ctx governs the download.
 func (r *refresh) queryPeer(ctx, asking context.Context, p peer.ID) bool {
 	pull := LogFetch{Syncer: r.syncer, Author: r.author, From: p}
 	newest, err := pull.requestHead(asking)

@@ -125,7 +125,8 @@ func (j *Validator) SaveCosignedHead(author ledger.AuthorID) {
 	}
 }
 
-// Observation evaluates the witness cosignatures on the checkpoints that cover at least size entries of author's log.
+// Observation returns which witnesses have cosigned at least the first size entries of author's log, and whether they
+// satisfy the witness policy. It uses only stored cosignatures.
 func (j *Validator) Observation(author ledger.AuthorID, size uint64) (policy.Sighting, error) {
 	head, err := j.deps.Ledger.Head(author)
 	if err != nil {

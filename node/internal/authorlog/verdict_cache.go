@@ -28,7 +28,7 @@ const verdictTTL = time.Second
 
 // VerdictCache caches whether images may be served, until an event invalidates the results.
 type VerdictCache struct {
-	Changed chan struct{} // signalled on invalidation: recheck the local images
+	Changed chan struct{} // signalled when cached results are dropped, so that local images are rechecked
 
 	mu    sync.RWMutex
 	known map[metainfo.Infohash]cachedVerdict
@@ -91,7 +91,8 @@ func (v *VerdictCache) notify() {
 	}
 }
 
-// MayServe reports whether a local image has at least one accepted release or share.
+// MayServe reports whether the local image ih may be served to others. It may if at least one log entry that releases
+// or shares it passes validation.
 func (j *Validator) MayServe(ctx context.Context, ih metainfo.Infohash) bool {
 	old, known, epoch := j.Verdicts.get(ih)
 	if known && (j.Rule.MaxAge == 0 || j.deps.Clock.Now().Sub(old.at).Abs() < verdictTTL) {

@@ -163,8 +163,8 @@ func (witnesses *Witnesses) HandleCosign(ctx context.Context, from peer.ID, req 
 	return a.Encode(), nil
 }
 
-// OnContradiction freezes a log after this node, as a witness, received a checkpoint that conflicts with one it has
-// cosigned.
+// OnContradiction handles theirs, a checkpoint that conflicts with one that this node cosigned as a witness. It stops
+// accepting entries for the log named origin, and gossips the evidence of the fork.
 func (witnesses *Witnesses) OnContradiction(ctx context.Context, origin string, theirs []byte) {
 	_, name, _ := strings.Cut(origin, "/l/")
 	author, err := ledger.ParseAuthorID(name)

@@ -28,14 +28,15 @@ type Journal interface {
 	// and how many of its entries are known to be cosigned. number is 0 if none was lost, or if the witness with the
 	// given key has already been asked about it.
 	Before(key note.Key) (number, cosigned uint64)
-	// Question returns a checkpoint for asking a witness how many entries of the given journal it has cosigned.
+	// Question returns a checkpoint to send to a witness, whose response reveals how many entries it has cosigned of
+	// an audit journal. number is that journal's sequence number among this node's journals.
 	Question(number uint64) ([]byte, error)
 	// NoteBefore records how many entries a witness has cosigned of the audit journal that this node lost.
 	NoteBefore(ctx context.Context, key note.Key, cosigned uint64) error
 
 	JournalQuerySigner
-	// NoteKnown records which of the journals known to a witness are missing locally, and returns how many were not
-	// recorded before.
+	// NoteKnown takes the list of this node's audit journals that a witness has cosigned, and records those that are
+	// missing locally. It returns how many of them are newly recorded.
 	NoteKnown(ctx context.Context, known []witness.KnownJournal) (int, error)
 }
 
@@ -66,7 +67,7 @@ func (witnesses *Witnesses) RunJournalCosigning(ctx context.Context, j Journal) 
 	wg.Wait()
 }
 
-// journalWitness keeps the journal cosigned by one witness.
+// journalWitness keeps this node's audit journal cosigned by one witness.
 type journalWitness struct {
 	witnesses *Witnesses
 	journal   Journal
@@ -129,7 +130,7 @@ func (w *connectedWitnesses) wake() {
 	}
 }
 
-// wait blocks until d has passed, before is ready or ctx is done.
+// wait sleeps for d. It returns early if it receives from the channel before, or if ctx is done.
 func (w *journalWitness) wait(ctx context.Context, before <-chan struct{}, d time.Duration) {
 	select {
 	case <-ctx.Done():
@@ -183,7 +184,8 @@ func (w *journalWitness) queryKnown(ctx context.Context) error {
 
 var errRestoreUnconfirmed = errors.New("it is not known yet whether the keys of this author are the newest")
 
-// queryLostJournal asks the witness how many entries of the previous, lost journal it has cosigned.
+// queryLostJournal applies if this node lost its audit journal and started a new one. It asks the witness how many
+// entries of the lost journal it has cosigned.
 func (w *journalWitness) queryLostJournal(ctx context.Context) error {
 	number, _ := w.journal.Before(w.client.Key())
 	if number == 0 {

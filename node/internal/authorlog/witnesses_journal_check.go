@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/witness"
 )
 
-// JournalSeen is the result of comparing the journal with what one witness has cosigned.
+// JournalSeen is the result of comparing this node's audit journal with what one witness has cosigned.
 type JournalSeen struct {
 	Witness string `json:"witness"` // the witness's name in the policy
 	// State is "same", "ahead" (it cosigned more entries than there are here), "different", "unseen"
@@ -22,9 +22,9 @@ type JournalSeen struct {
 
 // Values of JournalSeen.State.
 const (
-	JournalSame      = "same"      // the cosigned entries match the local ones
-	JournalAhead     = "ahead"     // cosigned entries are missing locally
-	JournalDifferent = "different" // the cosigned entries differ from the local ones
+	JournalSame      = "same"      // the audit journal entries that the witness cosigned match the local ones
+	JournalAhead     = "ahead"     // the witness cosigned audit journal entries that this node lacks
+	JournalDifferent = "different" // the witness cosigned other audit journal entries than the local ones
 	JournalUnseen    = "unseen"    // the witness does not know the journal
 	JournalNoAnswer  = "no answer"
 )
@@ -94,8 +94,8 @@ func compareJournal(ctx context.Context, j SignedJournal, c *witness.Client) Jou
 	return JournalSeen{State: JournalNoAnswer, Size: size, Why: "it grows too fast to be compared"}
 }
 
-// CosignedBy returns the largest journal size that two witnesses confirm (or one, if only one agrees with the
-// journal), and the number of witnesses that confirm it.
+// CosignedBy returns how many entries of the audit journal at least two witnesses have cosigned, and how many
+// witnesses did. If only one witness in seen agrees with the local journal, its size is used.
 func CosignedBy(seen []JournalSeen) (size uint64, by int) {
 	var sizes []uint64
 	for _, s := range seen {

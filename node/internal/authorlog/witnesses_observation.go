@@ -89,7 +89,9 @@ func (witnesses *Witnesses) resolveSubject(ctx context.Context, text string) (le
 	return records[0].Author, &records[0].Index, nil
 }
 
-// refreshObservation requests cosignatures on author's log and then evaluates them again.
+// refreshObservation asks witnesses and peers for cosignatures on author's log, whose newest entry has the index last.
+// It returns which witnesses have now cosigned the log, and whether they satisfy the witness policy. need is the
+// minimum number of entries that a cosignature must cover.
 func (witnesses *Witnesses) refreshObservation(ctx context.Context, author ledger.AuthorID, need, last uint64) (policy.Sighting, error) {
 	unlock, err := witnesses.recentSearches.Lock(ctx, string(author))
 	if err != nil {

@@ -112,7 +112,8 @@ func (ap *Approver) PolicyError() error {
 	return err
 }
 
-// OnEntries invalidates the cached decisions if the new log entries could add or revoke signatures.
+// OnEntries invalidates the cached results of signature rule checks if the new log entries could add or revoke
+// signatures.
 func (ap *Approver) OnEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
 		switch e.Statement.(type) {

@@ -41,7 +41,8 @@ func (ap *Approver) recordApproved(u Use, root image.Descriptor, state policySta
 }
 
 // checkBlob returns an error unless the rules allow an image that contains the config or layer d. Checking manifests
-// is not enough: Docker caches them, and then requests only the blobs.
+// is not enough: Docker caches them, and then requests only the blobs. name is the repository as the client requested
+// it, and u holds its canonical names.
 func (ap *Approver) checkBlob(ctx context.Context, name string, u Use, d digest.Digest) error {
 	if state, ok := ap.approved.Get(repoBlob{u.Repositories[0], d}); ok && state == ap.state() {
 		return nil

@@ -16,7 +16,8 @@ import (
 // Signatures.CachedSignatures does not.
 type signatureLookup func(Signatures, context.Context, string, digest.Digest) ([]cosign.Signature, error)
 
-// cosignSignatures returns the cosign signatures of signers on an image. An error means that there may be more.
+// cosignSignatures returns the cosign signatures by signers on the image u. If a lookup fails, it returns the error
+// together with the signatures that it did find.
 func (ap *Approver) cosignSignatures(
 	ctx context.Context, signers []people.Person, u Use, lookup signatureLookup,
 ) (all []people.Said, err error) {

@@ -12,15 +12,17 @@ import (
 )
 
 const (
-	// approvalTTL is how long an approval is cached. It is limited because keys expire.
+	// approvalTTL is how long the node caches that an image meets a signature rule. It is limited because keys expire.
 	approvalTTL = time.Minute
-	// refusalTTL is how long a refusal is cached, unless a new log entry invalidates it.
+	// refusalTTL is how long the node caches that an image fails a signature rule, unless a new log entry clears the
+	// cache.
 	refusalTTL = 2 * time.Second
 	// maxDecisions limits the cached results of checking an image against a signature rule.
 	maxDecisions = 10_000
 )
 
-// A decisionCache holds the rules' decisions until a log entry arrives that may change them.
+// A decisionCache caches whether images meet the user's signature rules, until a log entry arrives that may change the
+// results.
 type decisionCache struct {
 	mu         sync.Mutex
 	entries    *cache.LRU[string, cachedDecision]
@@ -60,7 +62,8 @@ func (a *decisionCache) set(key string, is people.Answer, now time.Time, generat
 }
 
 // evaluateRule checks an image's signatures against r. It tries local signatures first. If they are not enough, it
-// fetches cosign signatures from the registry and the signers' logs from peers.
+// fetches cosign signatures from the registry and the signers' logs from peers. changes is the policy's version
+// number, which is part of the key under which the result is cached.
 func (ap *Approver) evaluateRule(ctx context.Context, trust *people.Trust, changes int, r people.Rule, u Use) people.Answer {
 	key := fmt.Sprint(changes, r.Images, " ", r.As, " ", u.Publisher, u.Outside, strings.Join(u.Repositories, ","), u.digests())
 	a, known, generation := ap.decisions.get(key, ap.deps.Clock.Now())
@@ -77,7 +80,8 @@ func (ap *Approver) evaluateRule(ctx context.Context, trust *people.Trust, chang
 	return a
 }
 
-// fetchSignatures fetches missing signatures from the registry and from peers, and evaluates r again.
+// fetchSignatures fetches signatures on image u from its registry and from peers. It returns whether they, together
+// with those already stored, satisfy the rule r.
 func (ap *Approver) fetchSignatures(ctx context.Context, trust *people.Trust, r people.Rule, u Use) people.Answer {
 	var wg sync.WaitGroup
 	var fromRegistry []people.Said

@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Use describes an image to check against the rules.
+// Use describes an image to check against the user's signature rules.
 type Use struct {
 	// Repositories holds the canonical name of the image's repository. If the requested repository was transferred to
 	// another author, it holds the new name and then the old one. A signature rule for either applies.
@@ -27,7 +27,7 @@ type Use struct {
 	// such names.
 	Domains []string
 
-	role string // the role required by the rule being evaluated
+	role string // the signer role, such as "qa", required by the rule being evaluated
 }
 
 // repositories returns a Use with the canonical repository names of target. own is true for the user's own images, to

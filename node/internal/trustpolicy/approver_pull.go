@@ -27,7 +27,7 @@ func (ap *Approver) CheckPull(target string) (check transfers.Approver, ok bool)
 	return &pullApprover{ap, target, u}, true
 }
 
-// A pullApprover applies the rules to one pull.
+// A pullApprover applies the user's signature rules to one image pull.
 type pullApprover struct {
 	approver *Approver
 	target   string
@@ -45,7 +45,8 @@ func (ap *Approver) hasRuleFor(u Use) bool {
 	return trust == nil || len(matchingRules(trust, u)) > 0
 }
 
-// checkPull returns an error if the rules refuse root, which is an image or is attached to one.
+// checkPull returns an error if the user's signature rules refuse root, an image or an artifact attached to one.
+// target is the reference that the client requested, and u describes its repository.
 func (ap *Approver) checkPull(ctx context.Context, target string, u Use, root image.Descriptor) error {
 	state, children := ap.state(), ap.childrenOf(root)
 	_, tag, _ := strings.Cut(target[strings.LastIndexByte(target, '/')+1:], ":")
@@ -67,7 +68,8 @@ func (ap *Approver) checkPull(ctx context.Context, target string, u Use, root im
 	return nil
 }
 
-// checkSigned returns an error unless image d, or an index that lists it, has the signatures that the rules require.
+// checkSigned returns an error unless image d, or an index that lists it, has the signatures that the rules require. u
+// describes d's repository, and target names the image in the error.
 func (ap *Approver) checkSigned(ctx context.Context, target string, u Use, d digest.Digest) error {
 	u.Digest, u.Inside = d, ap.indexesWith(u, d)
 	if err := ap.resolvePublisher(ctx, &u); err != nil {
@@ -83,8 +85,8 @@ func (ap *Approver) checkSigned(ctx context.Context, target string, u Use, d dig
 	return nil
 }
 
-// CheckOpen returns an error if the rules refuse blob d. A manifest is checked as an image, because some clients
-// request manifests as blobs.
+// CheckOpen returns an error if the user's signature rules forbid serving blob d from the repository name. A manifest
+// is checked as an image, because some clients request manifests as blobs.
 func (ap *Approver) CheckOpen(ctx context.Context, name string, d digest.Digest) error {
 	u, own, err := ap.repositories(name + "@" + d.String())
 	if err != nil || own || !ap.hasRuleFor(u) {

@@ -62,8 +62,8 @@ func (ap *Approver) signaturesBy(p people.Person, k people.Key, u Use) (all []pe
 	return all
 }
 
-// signaturesInLog returns k's signatures on subject, up to the first valid one. It searches one log, or all logs if
-// log is "".
+// signaturesInLog returns the signatures on image u by p's key k, up to the first valid one. subject is the store key
+// under which they are indexed. It searches the given author's log, or all logs if log is "".
 func (ap *Approver) signaturesInLog(log ledger.AuthorID, subject string, p people.Person, k people.Key, u Use) (all []people.Said) {
 	err := ap.deps.Store.EachAbout(subject, log, func(at store.EntryAt) bool {
 		s, ok := ap.signature(k, at, u)
@@ -125,8 +125,8 @@ func (ap *Approver) signature(k people.Key, at store.EntryAt, u Use) (s people.S
 	return s, ok && (u.role == "" || s.Role == u.role)
 }
 
-// hasRevoked returns a fault if p's own log revokes the image. It is for OpenPGP signatures by p that are stored in
-// someone else's log.
+// hasRevoked returns the reason if p has revoked image u in p's own log, or nil. at is the log entry that holds p's
+// OpenPGP signature on the image; the check applies only if that entry is in someone else's log.
 func (ap *Approver) hasRevoked(p people.Person, at store.EntryAt, u Use) *people.Fault {
 	own := p.Authors()
 	if slices.Contains(own, at.Author) {
@@ -149,6 +149,7 @@ func (ap *Approver) hasRevoked(p people.Person, at store.EntryAt, u Use) *people
 
 // verifyOpenPGP verifies an image's OpenPGP signature with key k, and returns the reason if it is invalid. at is the
 // log entry that holds the signature. It is used only to establish the signature's date, so it may be in anyone's log.
+// outlived is true if k has expired, but the signature is still valid because it predates the expiry.
 func (ap *Approver) verifyOpenPGP(k people.Key, signed ledger.ImageSignature, at store.EntryAt) (_ *people.Fault, outlived bool) {
 	found, err := openpgp.ReadSignatures(signed.OpenPGP)
 	if err != nil || len(found) != 1 {

@@ -180,7 +180,7 @@ func (vf *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, auth
 
 // namespaceVerdict builds the verification result for ref, an image in a registry namespace that an author owns. It
 // combines three checks: whether that author's release is valid, whether the registry's image matches it (c), and the
-// user's rules for ref.
+// user's rules for ref. local says whether a local copy of the image was hashed.
 func (vf *Verifier) namespaceVerdict(ctx context.Context, ref upstream.Ref, c comparison, local bool) (Verified, error) {
 	t, err := vf.deps.Catalog.MovedTarget(c.release.Ref())
 	if err != nil {

@@ -62,8 +62,8 @@ type fileStamp struct {
 	modTime time.Time
 }
 
-// read returns the last valid policy and its version number. err says why the current file is invalid. A missing file
-// is an empty policy.
+// read returns the last valid policy and, as changes, a version number that grows when the policy changes. err says
+// why the current file is invalid. A missing file is an empty policy.
 func (f *PolicyFile) read() (t *people.Trust, changes int, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

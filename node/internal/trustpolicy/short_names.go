@@ -80,7 +80,8 @@ func (rt *Rater) fullName(author ledger.AuthorID, name string) (FullName, error)
 	return FullName{Name: name, Author: string(author), Known: known}, err
 }
 
-// releasedAs returns the releases of name, REPO[:TAG], by any author.
+// releasedAs returns the full names of all authors' releases of name, REPO[:TAG]. It returns none if someone shares a
+// Docker Hub image of that name. If checkHub is set and Docker Hub has the name too, that image replaces the matches.
 func (rt *Rater) releasedAs(ctx context.Context, name string, checkHub bool) ([]FullName, error) {
 	ref, err := image.ParseRef(authorlog.SelfAuthor + "/" + name)
 	if _, is := image.BareDigest(name); is || err != nil {

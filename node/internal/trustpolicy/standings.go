@@ -71,8 +71,8 @@ type Rater struct {
 // standingEvents are the channels that wake the Rater's goroutines.
 type standingEvents struct {
 	changed      chan struct{} // signalled when a new log entry may change image scores
-	ownStatement chan struct{} // this node's log has a new entry
-	newAuthor    chan struct{} // the trust circle gained an author whose log is missing
+	ownStatement chan struct{} // signalled when this node's log has a new entry
+	newAuthor    chan struct{} // signalled when an author's ratings start to count but their log is missing
 	requested    chan metainfo.Infohash
 }
 
@@ -120,7 +120,8 @@ const (
 	// rescoreInterval is how often all image scores are recomputed even without new log entries, because the
 	// statements on which they are based expire.
 	rescoreInterval = time.Hour
-	// rescoreDebounce delays rescoring, so that a burst of entries causes only one run.
+	// rescoreDebounce is the delay before image scores are recomputed, so that a burst of log entries causes only one
+	// run.
 	rescoreDebounce = 200 * time.Millisecond
 )
 
@@ -163,7 +164,7 @@ func (rt *Rater) Run(ctx context.Context) {
 // watchedAuthors tracks the authors whose new log entries can change an image's reputation score.
 type watchedAuthors struct {
 	mu    sync.Mutex
-	dirty map[ledger.AuthorID]bool // true if the author's statements must be reloaded
+	dirty map[ledger.AuthorID]bool // by author: whether their ratings must be reloaded from their log
 	stale bool                     // the scores must be recomputed
 	// remote holds entries from the DHT, for authors whose logs are not stored.
 	remote map[ledger.AuthorID][]*ledger.Entry
@@ -209,7 +210,7 @@ func (h *watchedAuthors) begin(author ledger.AuthorID) bool {
 	return stale || !known
 }
 
-// watch makes future entries by author trigger rescoring.
+// watch makes future log entries by author trigger a recomputation of the images' reputation scores.
 func (h *watchedAuthors) watch(author ledger.AuthorID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -239,7 +240,8 @@ func (rt *Rater) Of(author ledger.AuthorID, repo string) (image, all *runs.Stand
 	return t.repos[index.Repo{Author: author, Name: repo}], t.authors[author]
 }
 
-// RescoreIfStale calls Rescore if relevant entries have arrived or the trusted people have changed.
+// RescoreIfStale recomputes the images' reputation scores if log entries that affect them have arrived, or the trusted
+// people have changed, since the last computation.
 func (rt *Rater) RescoreIfStale() error {
 	if rt.followed.isFresh() && rt.scores.Load().matches(rt.deps.People()) {
 		return nil

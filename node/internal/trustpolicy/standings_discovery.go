@@ -147,7 +147,7 @@ func (h *watchedAuthors) remoteEntries(author ledger.AuthorID) []*ledger.Entry {
 	return slices.Clone(h.remote[author])
 }
 
-// announce puts this author's latest opinion of each image, and a provider record for its log, in the DHT. It reports
+// announce puts this author's latest rating of each image, and a provider record for its log, in the DHT. It reports
 // whether all puts succeeded. Package p2p republishes them from then on.
 func (rt *Rater) announce(ctx context.Context) bool {
 	ratings, err := rt.ratingsBy(rt.deps.Me.ID)

@@ -76,13 +76,13 @@ func (rt *Rater) eachOwnStatement(f func(at uint64, a *ledger.Attest) bool) erro
 // another registry, it also has their reputation scores.
 type Standings struct {
 	People []Counted      `json:"people"`           // the people whose image ratings count, highest weight first
-	Author *runs.Standing `json:"author,omitempty"` // standing of everything by the requested author
+	Author *runs.Standing `json:"author,omitempty"` // reputation score of all the requested author's images
 	// Repositories are the author's repositories, best first, or the requested one in another
 	// registry.
 	Repositories []RepositoryStanding `json:"repositories,omitempty"`
 }
 
-// Counted is a person whose reports and endorsements contribute to your standings.
+// Counted is a person whose reports and endorsements contribute to the image reputation scores that you see.
 type Counted struct {
 	Who       string   `json:"who"`    // your name for them
 	Weight    float64  `json:"weight"` // how much the person's ratings count, from 0 to 1
@@ -91,7 +91,7 @@ type Counted struct {
 	Unread    bool     `json:"unread,omitempty"` // none of the person's logs is on this node yet
 }
 
-// RepositoryStanding is the standing of a repository: an author's, or HOST/REPO.
+// RepositoryStanding is the reputation score of an author's repository, or of a repository in another registry.
 type RepositoryStanding struct {
 	Ref string `json:"ref"` // the repository's name, without a tag
 	runs.Standing

@@ -9,7 +9,7 @@ import (
 type rating struct {
 	index     uint64
 	statement ledger.Statement
-	decoded   statements // holds at most one report, endorsement or judgement
+	decoded   statements // the entry's content: at most one run report, endorsement or statement of trust
 }
 
 func ratingOf(e *ledger.Entry, isValid bool) *rating {

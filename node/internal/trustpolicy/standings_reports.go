@@ -41,7 +41,7 @@ type RanReport struct {
 // Reports are the statements that this author publishes about the images that ran here.
 type Reports struct {
 	On      bool        `json:"on"`      // new reports are published every four weeks
-	Next    time.Time   `json:"next"`    // end of the current four weeks
+	Next    time.Time   `json:"next"`    // end of the current four-week reporting period
 	Reports []RanReport `json:"reports"` // reports for the last completed period
 }
 
@@ -94,7 +94,8 @@ func toRanReport(r *ledger.Report) RanReport {
 	return RanReport{Author: string(r.Author), Repo: r.Repo, Release: r.Release, Digest: r.Digest.String(), From: r.From, Days: r.Days, Bad: r.Bad}
 }
 
-// ShareReports turns run reports on or off. Turning them on publishes the reports for the last completed period.
+// ShareReports turns the publishing of run reports on or off. A run report is a signed statement of how many days an
+// image ran and failed. Turning it on publishes the reports for the last completed four-week period.
 func (rt *Rater) ShareReports(ctx context.Context, req ReportsRequest) (Reports, error) {
 	if !req.On {
 		if err := rt.saveReportState(reportState{}); err != nil {
@@ -120,7 +121,8 @@ func (rt *Rater) ShareReports(ctx context.Context, req ReportsRequest) (Reports,
 	return r, err
 }
 
-// publishReports signs the reports for the last completed period, if reporting is on and they are not signed yet.
+// publishReports appends to this node's log the reports of how images ran here in the last completed four-week period.
+// It does so only if reporting is on and they are not published yet.
 func (rt *Rater) publishReports(ctx context.Context) ([]RanReport, error) {
 	rt.reportMu.Lock()
 	defer rt.reportMu.Unlock()
@@ -150,7 +152,7 @@ func (rt *Rater) publishReports(ctx context.Context) ([]RanReport, error) {
 	return signed, rt.saveReportState(reportState{On: true, LastPeriod: last})
 }
 
-// runReports publishes run reports every four weeks until ctx is done.
+// runReports publishes signed reports of how images ran here, every four weeks, until ctx is done.
 func (rt *Rater) runReports(ctx context.Context) {
 	for ctx.Err() == nil {
 		if signed, err := rt.publishReports(ctx); err != nil && ctx.Err() == nil {
@@ -181,8 +183,8 @@ func lastPeriodStart(now time.Time) time.Time {
 	return ledger.ReportFrom(now).AddDate(0, 0, -ledger.ReportDays)
 }
 
-// reports builds the run reports for the last completed period. They cover only public images: those that others have
-// released or that someone shares.
+// reports builds the reports of how many days each image ran and failed here in the last completed four-week period.
+// They cover only public images: those that others have released or that someone shares.
 func (rt *Rater) reports() (all []*ledger.Report, err error) {
 	if rt.deps.Journal == nil {
 		return nil, nil

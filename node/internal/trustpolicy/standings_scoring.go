@@ -37,7 +37,7 @@ type scoreTable struct {
 	authors     map[ledger.AuthorID]*runs.Standing
 }
 
-// matches reports whether t was computed for the same trusted people.
+// matches reports whether the scores in t were computed for exactly the people in trusted.
 func (t *scoreTable) matches(trusted *people.Trust) bool {
 	return t.fingerprint == trustFingerprint(trusted)
 }
@@ -80,7 +80,7 @@ func (rt *Rater) Rescore() (err error) {
 	return rt.deps.Index.Stand(ranks)
 }
 
-// scoring holds the working state of one Rescore.
+// scoring holds the working state of one recomputation of all images' reputation scores.
 type scoring struct {
 	standings  *Rater
 	circle     *trustCircle
@@ -140,8 +140,8 @@ func (w *scoring) readAll() error {
 	return w.readJournal()
 }
 
-// read adds the reports and endorsements in s, made by the person who, to the scoring. People cannot rate their own
-// images.
+// read adds the run reports and endorsements in s to the inputs for image scores. They come from the log of author,
+// who belongs to the person named who. Ratings of that person's own images are skipped.
 func (w *scoring) read(who string, author ledger.AuthorID, s *statements) error {
 	oldest, now := ledger.ReportFrom(w.standings.deps.Clock.Now().Add(-reportTTL)), w.standings.deps.Clock.Now()
 	for _, r := range s.ran {
@@ -201,7 +201,8 @@ func (w *scoring) releasedSince(repo index.Repo, image digest.Digest, since uint
 	return slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == repo.Author && at.Index > since }), err
 }
 
-// readJournal adds the runs on the user's machines to the scoring, including runs of the user's own images.
+// readJournal adds the history of container runs on the user's machines to the inputs for image scores. Runs of the
+// user's own images count too.
 func (w *scoring) readJournal() error {
 	if w.standings.deps.Journal == nil {
 		return nil
@@ -274,7 +275,8 @@ func (rt *Rater) ranAs(image digest.Digest) (repo index.Repo, release uint64, er
 	return repo, all[repo], nil
 }
 
-// loadAttribution returns the saved repository that an image's runs are credited to, or kv.ErrNotFound.
+// loadAttribution returns the saved name of the repository whose score gets the credit for local runs of an image, or
+// kv.ErrNotFound. key is "ran/" or "named/" followed by the image's digest.
 func (rt *Rater) loadAttribution(key string) (value string, err error) {
 	err = rt.deps.Store.Standing().View(func(txn kv.Txn) error {
 		b, err := txn.Get(key)

@@ -123,7 +123,7 @@ func lastByKey[T any](all []T, key func(T) string) []T {
 	return out // the newest first
 }
 
-// vouched returns the authors whose judgement this author currently trusts.
+// vouched returns the authors whose image ratings the author of s has declared to trust, as of now.
 func (s *statements) vouched(now time.Time) (all []ledger.AuthorID) {
 	for _, j := range s.vouches {
 		if j.Until.After(now) && len(all) < maxVouched {

@@ -31,7 +31,8 @@ type Image struct {
 
 // Reader hashes images in place, without importing them.
 type Reader interface {
-	// Read hashes one image; source is as for publish.
+	// Read hashes the image at source, such as docker-daemon:NAME or oci:DIR, and passes progress to report. insecure
+	// allows plain HTTP and unverified TLS for a registry.
 	Read(ctx context.Context, source string, insecure bool, report func(item string, done, total int64)) (Image, error)
 	// ReadEngine hashes all images in the Docker Engine, and calls found once for each as soon as it is done. Calls of
 	// found do not overlap.

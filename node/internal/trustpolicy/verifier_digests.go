@@ -128,14 +128,15 @@ type imageLocation struct {
 	tag            string
 	full           string // HOST/REPO:TAG in another registry
 	viaOwnRegistry bool   // the name starts with this node's registry, so it is unambiguous
-	isOrigin       bool   // dockchain loaded this exact image from the repository
+	isOrigin       bool   // dockchain loaded this exact image into Docker from this repository
 }
 
 // target returns AUTHOR-ID/REPO.
 func (p imageLocation) target() string { return string(p.author) + "/" + p.repo }
 
-// parseLocation resolves a name as shown by docker images. ok is false for an image that was pushed to this node
-// without an author prefix.
+// parseLocation resolves a name, as shown by docker images, to a repository and tag. It first tries loaded, which
+// looks up the names under which dockchain loaded images into Docker. ok is false for an image that was pushed to this
+// node without an author prefix.
 func (vf *Verifier) parseLocation(name string, loaded func(string) (imageLocation, bool)) (p imageLocation, ok bool) {
 	if p, ok := loaded(name); ok {
 		return p, true

@@ -123,7 +123,7 @@ func (vf *Verifier) checkName(ctx context.Context, img Image, name string, same 
 }
 
 // checkRegistryName applies the user's signature rules for full, a HOST/REPO:TAG in another registry, to img. same
-// lists the digests that identify img.
+// lists the digests that identify img. name is full as Docker displays it.
 func (vf *Verifier) checkRegistryName(ctx context.Context, img Image, name, full string, same []digest.Digest) (finding, error) {
 	f := finding{state: Unknown, reason: reasonUnknown}
 	why, ok, err := vf.deps.Approver.CheckLocal(ctx, full, same)
@@ -142,7 +142,8 @@ func (vf *Verifier) checkRegistryName(ctx context.Context, img Image, name, full
 	return f, err
 }
 
-// checkAuthorName compares an image with what an author released under its name.
+// checkAuthorName compares img with the release that its Docker name refers to. p is the author, repository and tag
+// parsed from name, and same lists the digests that identify img.
 func (vf *Verifier) checkAuthorName(ctx context.Context, img Image, name string, p imageLocation, same []digest.Digest) (finding, error) {
 	unknown := finding{state: Unknown, reason: fmt.Sprintf("%s is not known to have released it", vf.deps.Catalog.NameOf(p.author))}
 	rec, found, err := vf.releaseOf(ctx, p, same)
@@ -217,7 +218,8 @@ func (vf *Verifier) releaseOf(ctx context.Context, p imageLocation, same []diges
 	return rec, found, nil
 }
 
-// checkRelease returns the finding for an image that matches the release rec.
+// checkRelease returns the verification result for a local image that matches the release rec. same lists the digests
+// that identify the image; a signature on any of them counts.
 func (vf *Verifier) checkRelease(ctx context.Context, rec index.Record, same []digest.Digest) (finding, error) {
 	f := finding{}
 	t, err := vf.deps.Catalog.MovedTarget(rec.Ref())
@@ -264,8 +266,9 @@ func failedReasons(v ledger.Verdict) string {
 	return strings.Join(all, " ")
 }
 
-// findTrustedRelease looks for a release of the image, under any name, by the user or a trusted person. An untrusted
-// author's release does not make the image trusted, nor does that author's revocation make it refused.
+// findTrustedRelease looks for a release with one of the digests in same, under any name, by the user or a trusted
+// person. An untrusted author's release does not make the image trusted, nor does that author's revocation make it
+// refused.
 func (vf *Verifier) findTrustedRelease(ctx context.Context, same []digest.Digest) (finding, error) {
 	out := finding{state: Unknown, reason: reasonUnknown}
 	var stranger *store.ReleaseAt

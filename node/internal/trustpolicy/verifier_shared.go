@@ -14,7 +14,8 @@ import (
 )
 
 // withSharers adds the authors who share target, an image of another registry, to the verification result (v, err).
-// Sharing an image does not count as signing or releasing it, so it never makes an unknown image pass.
+// Sharing an image does not count as signing or releasing it, so it never makes an unknown image pass. same lists the
+// digests that identify the copy being verified.
 func (vf *Verifier) withSharers(ctx context.Context, target string, same []digest.Digest, v Verified, err error) (Verified, error) {
 	if err != nil && !errdefs.IsNoRelease(err) {
 		return v, err
@@ -33,8 +34,9 @@ func (vf *Verifier) withSharers(ctx context.Context, target string, same []diges
 	return Verified{}, fmt.Errorf("%w: %s; %s, which says only what the tag was", errdefs.ErrNotFound, reasonUnknown, countSharers(v.Shared, same))
 }
 
-// checkSignatures applies the user's rules to a shared image, which need not be stored locally. ok is false if no rule
-// matches and no trusted person signed it.
+// checkSignatures applies the user's signature rules to the top-ranked digest that k lists for name, an image of
+// another registry. The image need not be stored locally. ok is false if no rule matches and no trusted person signed
+// it.
 func (vf *Verifier) checkSignatures(ctx context.Context, name string, k *authorlog.KnownImage) (v Verified, ok bool) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil || len(k.Said) == 0 {

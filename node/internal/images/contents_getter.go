@@ -34,7 +34,8 @@ type documentGetter struct {
 	lastPeer peer.ID // the peer that sent the last manifest or config; it is asked first
 }
 
-// get is an [image.Getter] that returns only verified documents.
+// get returns the manifest or config want, verified against its digest, from memory, disk or peers. It is an
+// [image.Getter].
 func (d *documentGetter) get(ctx context.Context, want image.Descriptor) ([]byte, error) {
 	if b, err := d.fetched.Get(ctx, want); err == nil {
 		return b, nil

@@ -25,7 +25,7 @@ const (
 	// MaxContentsBytes limits the bytes fetched to describe an image. It allows one manifest and one config of the
 	// maximum size.
 	MaxContentsBytes = 2 * image.MaxManifest
-	// discoverTimeout is how long Discover searches for an unknown image.
+	// discoverTimeout is how long ContentsReader.Discover asks peers about an image that no local log mentions.
 	discoverTimeout = 10 * time.Second
 )
 
@@ -52,8 +52,8 @@ func NewContentsReader(deps ContentsReaderDeps, log *slog.Logger) *ContentsReade
 	return &ContentsReader{deps, log}
 }
 
-// ContentsRequest selects an image and one of its platforms. An empty Platform means this machine's platform, or else
-// the first one.
+// ContentsRequest selects the image and platform to describe. An empty Platform means this machine's platform, or the
+// image's first platform if it lacks this machine's.
 type ContentsRequest struct {
 	Target   string
 	Platform string
@@ -106,7 +106,8 @@ func (r *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Content
 	return out, r.describe(ctx, &out, m, docs)
 }
 
-// choosePlatform returns the manifest for platform. An empty platform means this machine's, or else the first one.
+// choosePlatform returns the manifest of image root for platform. An empty platform means this machine's platform, or
+// the image's first platform if it lacks this machine's.
 func choosePlatform(
 	ctx context.Context, root image.Descriptor, platform string, get image.Getter,
 ) (image.Descriptor, error) {

@@ -178,7 +178,7 @@ func (d *delivery) run(ctx context.Context) (err error) {
 type downloadHooks struct {
 	// onDocuments is called once the manifests and configs are stored. m lists the blobs that the download covers.
 	onDocuments func(dl *download, m image.TorrentMap)
-	// wants receives the blobs that a reader is waiting for, which are downloaded first.
+	// wants carries the digests of the blobs that a reader is waiting for. Those blobs are downloaded first.
 	wants <-chan digest.Digest
 }
 
@@ -205,8 +205,8 @@ func (d *delivery) prioritize(of digest.Digest) {
 	}
 }
 
-// fetchDocuments downloads all manifests and configs of an image, and checks that the torrent map m lists exactly the
-// image's blobs.
+// fetchDocuments downloads all manifests and configs of release c, and checks that they reference exactly the blobs in
+// m, the release's signed blob list.
 func (d *download) fetchDocuments(ctx context.Context, c *Candidate, m image.TorrentMap) error {
 	listed := make(map[digest.Digest]image.TorrentBlob, len(m.Blobs))
 	for _, b := range m.Blobs {

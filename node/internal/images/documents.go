@@ -17,7 +17,7 @@ const (
 	documentFetchTimeout = 5 * time.Second
 	// readmeGracePeriod is how long a finished image download waits for an attached document, such as the README.
 	readmeGracePeriod = time.Second
-	// maxDocumentFetches limits the concurrent downloads of attached documents.
+	// maxDocumentFetches limits the concurrent downloads of documents that are attached to images, such as READMEs.
 	maxDocumentFetches = 64
 )
 

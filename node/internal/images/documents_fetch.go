@@ -101,7 +101,8 @@ type documentResult struct{ document []byte }
 
 type documentTask = transfers.Task[*documentResult]
 
-// startFetch fetches a document in the background, or joins the fetch that is already running.
+// startFetch downloads the document s, such as a README, in the background from peers that have the image with the
+// given infohash, or joins a running download of s. The caller must call leave when it stops waiting for t.
 func (r *Documents) startFetch(s SignedDocument, infohash string) (t *documentTask, leave func(), err error) {
 	if r.deps.Net == nil {
 		return nil, nil, errdefs.ErrOffline
@@ -121,7 +122,8 @@ func (r *Documents) startFetch(s SignedDocument, infohash string) (t *documentTa
 	})
 }
 
-// fetch requests a document from the holders of the image ih and saves it. A failure to save is only logged.
+// fetch downloads the document s, such as a README, from peers that have image ih, and saves it. A failure to save is
+// only logged.
 func (r *Documents) fetch(ctx context.Context, s SignedDocument, ih metainfo.Infohash) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, documentFetchTimeout)
 	defer cancel()

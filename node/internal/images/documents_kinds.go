@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// DocumentKind is a kind of document that authors sign about their images.
+// DocumentKind is a kind of document, such as a README, that authors sign and attach to their images.
 type DocumentKind struct {
 	name      string // prefix of the database keys
 	predicate string
@@ -23,7 +23,8 @@ const MaxDocument = 1 << 20
 // The kinds of documents that authors can attach to an image.
 var (
 	ReadmeKind = &DocumentKind{"readme", ledger.ReadmePredicate, "text/markdown", ledger.MaxReadme, peers.OpReadme}
-	// IndexesKind is the kind of an [Indexes] document, which enables lazy pulls of an image's layers.
+	// IndexesKind is the kind of an [Indexes] document, which lets a node mount an image's layers before it has
+	// downloaded them.
 	IndexesKind = &DocumentKind{"indexes", authorlog.IndexesPredicate,
 		"application/vnd.dockchain.layer-indexes.v1+json", MaxDocument, peers.OpDocument}
 
@@ -38,7 +39,7 @@ func (k *DocumentKind) statement(image digest.Digest, name string, document []by
 	}
 }
 
-// signedDocumentOf returns the attached document that log entry e attests, or nil.
+// signedDocumentOf returns the document, such as a README, that log entry e attaches to an image, or nil.
 func signedDocumentOf(e *ledger.Entry) *SignedDocument {
 	a, ok := e.Statement.(*ledger.Attest)
 	if !ok || a.Content == nil {

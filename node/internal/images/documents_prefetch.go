@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Prefetch starts downloading an image's attached documents in the background. Call wait once the image is complete,
-// to give them a short grace period. Errors are ignored.
+// Prefetch starts downloading an image's attached documents, such as its README, in the background. Call wait once the
+// image is downloaded: it blocks briefly so that the documents can finish too. Errors are ignored.
 func (r *Documents) Prefetch(author ledger.AuthorID, image digest.Digest, infohash string) (wait func()) {
 	var waits []func()
 	for _, kind := range documentKinds {

@@ -23,7 +23,8 @@ type SignedDocument struct {
 	Document ledger.Descriptor
 }
 
-// maxStatementLookback bounds how many of an author's latest log entries about an image are searched for a document.
+// maxStatementLookback bounds how many of an author's latest log entries about an image are searched for an attached
+// document, such as a README.
 const maxStatementLookback = 256
 
 // Of returns the latest unrevoked document of the given kind that author attached to image, or nil.

@@ -43,8 +43,8 @@ func (r *Documents) save(ctx context.Context, s SignedDocument, document []byte)
 	}))
 }
 
-// restore recreates the blob of one of this author's documents from its backup in the database. It returns the
-// content, or nil if there is no backup.
+// restore recreates the blob of a document, such as a README, that this node's author attached to image. It uses the
+// backup in the database, and returns the content, or nil if there is no backup.
 func (r *Documents) restore(
 	kind *DocumentKind, author ledger.AuthorID, image, document digest.Digest,
 ) (text []byte, err error) {
@@ -67,7 +67,8 @@ func (r *Documents) restore(
 	return text, nil
 }
 
-// backUpOwn copies this author's documents into the database if they have no backup yet. Older versions made none.
+// backUpOwn copies the documents that this node's author attached to images into the database, if they have no backup
+// there yet. Older versions of dockchain made none. The keys of needs are the digests of the images to check.
 func (r *Documents) backUpOwn(kind *DocumentKind, needs map[digest.Digest][]digest.Digest) error {
 	missing := map[string][]byte{}
 	err := r.deps.Store.Storage().View(func(tx kv.Txn) error {

@@ -313,7 +313,7 @@ func (d *download) fetchDirectFrom(ctx context.Context, p peer.ID, want digest.D
 }
 
 // rankedPeers returns the peers known to have the image, then the other connected peers, each group best reputation
-// first. It omits the peers in failed.
+// first. It omits peers whose count of failures in failed is above zero.
 func (d *download) rankedPeers(connected []peer.ID, failed map[peer.ID]int) []peer.ID {
 	var out []peer.ID
 	seen := map[peer.ID]bool{d.fetcher.deps.Net.ID(): true}
@@ -334,8 +334,8 @@ func isStalled(err error) bool {
 	return errors.Is(err, swarm.ErrNoPeers) || errors.Is(err, swarm.ErrStalled)
 }
 
-// fetchTorrent downloads a blob through its layer torrent. The swarm hashes the bytes as they arrive, and the blob
-// enters the store only if its digest matches.
+// fetchTorrent downloads blob b through its own torrent. Clients read the arriving bytes through partial. The
+// BitTorrent client hashes the bytes as they arrive, and the blob enters the store only if its digest matches.
 func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partial *transfers.PartialBlob) error {
 	ih, err := metainfo.ParseInfohash(b.Infohash)
 	if err != nil {

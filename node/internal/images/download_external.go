@@ -39,7 +39,7 @@ const maxFetcherLookupInterval = 15 * time.Second
 // externalSource holds the state of the fallback download from ordinary BitTorrent clients and web seeds.
 type externalSource struct {
 	link metainfo.Magnet // names peers, trackers and web seeds; zero without a magnet link
-	done chan struct{}   // closed when all blobs and the torrent map are in the store
+	done chan struct{}   // closed when the image's blobs and their list are stored
 
 	idle transfers.IdleTimer // time since a dockchain node last sent data
 }
@@ -77,8 +77,9 @@ func (d *download) flatKey() digest.Digest {
 // partialPath returns the path of the file into which the torrent of the whole image is downloaded.
 func (d *download) partialPath() string { return d.fetcher.deps.Blobs.Partial(d.flatKey()) }
 
-// fetchExternal waits until dockchain nodes stop sending, then downloads the image torrent from ordinary clients. It
-// calls refuse if the content does not match the release or storage is full, and retries after other errors.
+// fetchExternal waits until dockchain nodes stop sending, then downloads release c from ordinary BitTorrent clients
+// and web seeds. It calls refuse with the error if the content does not match the release or storage is full, and
+// retries after other errors.
 func (d *download) fetchExternal(
 	ctx context.Context, c *Candidate, report func(transfers.Progress), refuse func(error),
 ) {
@@ -199,8 +200,8 @@ func (d *download) fetchImageTorrent(
 	return res, err
 }
 
-// prefill checks that the torrent is an OCI image layout, and copies the blobs that are already local into its partial
-// file.
+// prefill checks that the torrent info dictionary info describes an OCI image layout. It then copies the blobs that
+// are already stored into the file to which that torrent is downloaded.
 func (d *download) prefill(ctx context.Context, info []byte) error {
 	files, err := layoutFiles(info)
 	if err != nil {
@@ -264,8 +265,8 @@ func layoutFiles(info []byte) ([]layoutFile, error) {
 	return out, nil
 }
 
-// unpack copies the blobs of a downloaded image torrent into the store, and derives the torrent map. It fails if they
-// do not match the release.
+// unpack copies the blobs of the downloaded image torrent res into the store, and computes the list of those blobs and
+// their torrents. It fails if the content does not match release c.
 func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, report func(transfers.Progress)) error {
 	files, err := layoutFiles(res.Info)
 	if err != nil {
@@ -297,7 +298,8 @@ func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, r
 	return nil
 }
 
-// deriveMap computes the torrent map from the image's local blobs, checks it against the release, and stores it.
+// deriveMap computes the list of the image's blobs and their torrents from the stored blobs, checks it against release
+// c, and stores it. info is the info dictionary of the whole image's torrent.
 func (d *download) deriveMap(ctx context.Context, c *Candidate, info []byte) error {
 	img, err := image.Walk(ctx, c.root(), d.fetcher.deps.Seeder.ReadDocument)
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// lockBlob locks b for downloading. While another download holds the lock, lockBlob reports that download's progress.
+// lockBlob locks b for downloading. While another download holds the lock, lockBlob reports that download's progress,
+// which it reads from partial.
 func (d *download) lockBlob(
 	ctx context.Context, b image.TorrentBlob, partial *transfers.PartialBlob,
 ) (unlock func(), err error) {
@@ -28,8 +29,9 @@ func (d *download) lockBlob(
 	}
 }
 
-// fetchPreemptible downloads a blob, pausing whenever a lazily started container is waiting for other data. It calls
-// content for a new writer at the start and after each pause.
+// fetchPreemptible downloads blob b. It pauses whenever a container that was started before its image finished
+// downloading is waiting for other data. At the start and after each pause, it calls content for a new writer to
+// receive b's bytes.
 func (d *download) fetchPreemptible(
 	ctx context.Context, b image.TorrentBlob, job swarm.Job, content func() io.Writer,
 ) (swarm.Result, error) {

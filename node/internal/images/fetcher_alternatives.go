@@ -30,7 +30,7 @@ const (
 var errContentUnavailable = errors.New("no node has the content of this release")
 
 // findAndObtain finds a release of t and downloads its content. For a magnet link without an author, it tries other
-// releases if the content is unavailable or wrong.
+// releases if the content is unavailable or wrong. stall is the fetch's idle timer, which progress resets.
 func (f *Fetcher) findAndObtain(
 	ctx context.Context, t authorlog.Target, req approvalRequest, stall *transfers.Stall,
 	report func(transfers.Progress),
@@ -78,8 +78,8 @@ func (f *Fetcher) findAndObtain(
 	}
 }
 
-// findAlternative returns a valid release of t. If an earlier release of t has been skipped, it searches for at most
-// alternativeTimeout.
+// findAlternative returns a valid release of t. If t.SkipAuthors lists authors whose releases were already tried, it
+// searches for at most alternativeTimeout.
 func (f *Fetcher) findAlternative(ctx context.Context, t authorlog.Target) (*Candidate, error) {
 	if len(t.SkipAuthors) > 0 {
 		var cancel context.CancelFunc
@@ -96,7 +96,7 @@ func (f *Fetcher) hasAlternative(ctx context.Context, t authorlog.Target) bool {
 }
 
 // tryCandidate checks the trust rules for c and downloads its content. It abandons an idle download early if an author
-// outside t.SkipAuthors has another release of t.
+// outside t.SkipAuthors has another release of t. overall is the idle timer of the whole fetch, which progress resets.
 func (f *Fetcher) tryCandidate(
 	ctx context.Context, t authorlog.Target, c *Candidate, req approvalRequest, overall *transfers.Stall,
 	report func(transfers.Progress),

@@ -19,7 +19,8 @@ import (
 )
 
 const (
-	// maxParentReleases bounds the releases of a repository that are searched for a manifest, the newest first.
+	// maxParentReleases bounds how many of a repository's newest multi-platform releases are searched for a platform
+	// manifest that was requested by digest.
 	maxParentReleases = 256
 	// torrentMapTimeout limits the download of the document that lists a release's blobs and their torrents.
 	torrentMapTimeout = 5 * time.Second
@@ -65,7 +66,7 @@ func mayBeChildManifest(t authorlog.Target, cause error) bool {
 }
 
 // pullChildManifest pulls a platform manifest by digest, through the released index that contains it. If there is no
-// such index, it returns cause, the error of the failed release lookup.
+// such index, it returns cause, the error of the failed release lookup. o collects the pull's statistics.
 func (f *Fetcher) pullChildManifest(
 	ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull, cause error,
 ) (image.Descriptor, error) {
@@ -94,7 +95,8 @@ func (f *Fetcher) pullChildManifest(
 	return d, nil
 }
 
-// releaseWithBlob finds a release in t's repository whose image contains the blob t.Ref.Digest.
+// releaseWithBlob finds a multi-platform release in t's repository whose image contains the blob t.Ref.Digest. It
+// returns a target that names that image by digest, and the release.
 func (f *Fetcher) releaseWithBlob(ctx context.Context, t authorlog.Target) (authorlog.Target, *Candidate, error) {
 	moved, err := f.deps.Catalog.FollowMoves(t)
 	if err != nil {

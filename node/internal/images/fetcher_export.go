@@ -71,7 +71,7 @@ func (f *Fetcher) deliver(
 	return out, nil
 }
 
-// ExportLocal loads or exports a local image that has no release, as req specifies.
+// ExportLocal loads a stored image that has no signed release into Docker, or exports it to a file, as req specifies.
 func ExportLocal(
 	ctx context.Context, x *Fetcher, req FetchRequest, c NamedImage, root image.Descriptor,
 	report func(transfers.Progress),

@@ -126,8 +126,8 @@ type fetchResult struct {
 	export    *StreamingExport // nil unless the image is exported while it downloads
 }
 
-// ensureContent downloads the missing content of a release, verifies it, and adds the image to the inventory. The
-// hooks s, which may be nil, let others read the image during the download.
+// ensureContent downloads the missing content of release c for the platform that pick selects, verifies it, and
+// records the image as stored. The hooks s, which may be nil, let callers read the image during the download.
 func (f *Fetcher) ensureContent(
 	ctx context.Context, t authorlog.Target, c *Candidate, pick picker, s *downloadHooks,
 	report func(transfers.Progress),
@@ -269,9 +269,9 @@ func (f *Fetcher) downloadContent(
 	}, nil
 }
 
-// verifyContent derives the blob list and the torrents from the local bytes, and registers the image if they match the
-// release. It does not reread blobs that were hashed during the download, nor any blob if the image torrent's info
-// dictionary is known.
+// verifyContent recomputes the blob list and torrents of release c from the stored bytes. If they match m, the signed
+// blob list whose digest is mapDigest, it records the image as stored. To avoid rereading blobs, it uses the piece
+// hashes in hashed, which were computed during the download or taken from the torrent's info dictionary.
 func (f *Fetcher) verifyContent(
 	ctx context.Context, c *Candidate, m image.TorrentMap, hashed *ImageHashing, mapDigest digest.Digest,
 	report func(transfers.Progress),

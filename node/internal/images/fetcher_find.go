@@ -24,7 +24,7 @@ import (
 type Candidate struct {
 	NamedImage
 	proved  *ledger.Proved
-	size    uint64 // log entries that must be synced before the content is accepted
+	size    uint64 // number of the author's log entries to sync before accepting the content
 	trusted []ledger.Reason
 	refused bool      // the user's trust rules reject this upstream image, whichever author shares it
 	holders []peer.ID // peers found to have the image while its manifests were fetched
@@ -36,8 +36,9 @@ func (c *Candidate) root() image.Descriptor {
 	return image.Descriptor{MediaType: r.MediaType, Digest: r.Digest, Size: r.Size}
 }
 
-// requiredLogSize returns how many log entries must be synced to accept release e. Normally the log is needed up to e.
-// If witnesses are required, it is needed up to checkpoint c, so that later entries such as revocations are seen.
+// requiredLogSize returns how many entries of the author's log must be synced to accept release e. Normally the log is
+// needed up to e. If other nodes (witnesses) must cosign the log, it is needed up to checkpoint c, so that later
+// entries such as revocations are seen.
 func (f *Fetcher) requiredLogSize(e *ledger.Entry, c ledger.Checkpoint) uint64 {
 	if f.deps.Validator.Rule.Required {
 		return c.Size
@@ -97,7 +98,8 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 	return f.findAmongPeers(ctx, t, refused)
 }
 
-// findLocal returns a valid release of t from the local logs. If there are only invalid ones, it returns a rejection.
+// findLocal returns a valid release of t from the local logs. If all releases of t are invalid, refused says why. If
+// there are none, all results are nil.
 func (f *Fetcher) findLocal(
 	ctx context.Context, t authorlog.Target,
 ) (c *Candidate, refused *errdefs.RejectedError, err error) {
@@ -121,7 +123,8 @@ func (f *Fetcher) findLocal(
 	return nil, refused, nil
 }
 
-// localReleases returns proofs of the entries in the local ledger that release or share t.
+// localReleases returns the locally stored log entries, with their inclusion proofs, that release t or share it from
+// another registry.
 func (f *Fetcher) localReleases(ctx context.Context, t authorlog.Target) ([]*ledger.Proved, error) {
 	places, err := f.localShares(t)
 	if err != nil {
@@ -188,7 +191,8 @@ func (f *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *ledger.Pr
 	return c, nil
 }
 
-// findAmongPeers asks peers until one answers with an acceptable release.
+// findAmongPeers asks peers for t until one answers with a valid release. refused is why a locally known release of t
+// was rejected, or nil. If only invalid releases turn up, the latest rejection is returned as the error.
 func (f *Fetcher) findAmongPeers(
 	ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError,
 ) (*Candidate, error) {

@@ -34,8 +34,9 @@ func (f *Fetcher) followRemoteMoves(ctx context.Context, t authorlog.Target) (au
 // errMoved ends a search that has discovered that the repository was transferred to another author.
 var errMoved = errors.New("the repository was transferred to another author")
 
-// orMoved handles err from a failed release query. If the author's log is not local, it syncs the log from the peer,
-// and adds errMoved to err if the repository was transferred.
+// orMoved returns err, the error from asking the peer from for a release of t. If the author's log is not stored
+// locally, it first syncs the log from that peer, and adds errMoved to err if the log transfers t's repository to
+// another author.
 func (f *Fetcher) orMoved(ctx context.Context, t authorlog.Target, from peer.ID, err error) error {
 	if t.Magnet != nil || len(t.Moved) > 0 {
 		return err
@@ -50,8 +51,8 @@ func (f *Fetcher) orMoved(ctx context.Context, t authorlog.Target, from peer.ID,
 	return err
 }
 
-// followNewMoves follows repository transfers that came to light in a search that returned err. It returns the updated
-// target, and whether to search again.
+// followNewMoves checks whether a search for t, which returned err, revealed that t's repository was transferred to
+// another author. It returns t under the new owner, and whether the caller should repeat the search with it.
 func (f *Fetcher) followNewMoves(
 	ctx context.Context, t authorlog.Target, err error,
 ) (next authorlog.Target, again bool) {

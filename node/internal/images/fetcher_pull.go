@@ -57,7 +57,7 @@ func (f *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest) (
 }
 
 // pullLatest resolves an image name to its current release and fetches the manifests. It retries if a newer release
-// replaces the one being pulled.
+// replaces the one being pulled. o collects the pull's statistics.
 func (f *Fetcher) pullLatest(
 	ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull,
 ) (image.Descriptor, error) {
@@ -70,7 +70,7 @@ func (f *Fetcher) pullLatest(
 }
 
 // pullCurrent resolves a name to its current release and fetches the manifests. Layers are downloaded only when the
-// client requests them.
+// client requests them. o collects the pull's statistics.
 func (f *Fetcher) pullCurrent(
 	ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull,
 ) (image.Descriptor, error) {
@@ -115,7 +115,8 @@ func (f *Fetcher) pullCurrent(
 	return c.root(), nil
 }
 
-// findToPull returns a valid release of t, and t after following repository transfers.
+// findToPull returns a valid release of t. It also returns t, updated if its repository was transferred to another
+// author.
 func (f *Fetcher) findToPull(ctx context.Context, t authorlog.Target) (*Candidate, authorlog.Target, error) {
 	stall, ctx := transfers.NewStall(ctx, f.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
@@ -203,8 +204,9 @@ func (f *Fetcher) recordPullSource(o *transfers.TrackedPull, name string, d dige
 	}
 }
 
-// OpenReleased opens a local blob that may be served, or a blob of an image that a client requested as name. The first
-// read of a missing blob starts its download, unless peek is set.
+// OpenReleased opens blob d for a registry client. d must belong to a valid stored image, or to an image whose
+// manifest a client requested from the repository name. The first read of a missing blob starts its download, unless
+// peek is set, which means that the client only inspects the blob.
 func (f *Fetcher) OpenReleased(
 	ctx context.Context, name string, d digest.Digest, peek bool,
 ) (transfers.Content, error) {

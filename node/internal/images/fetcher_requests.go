@@ -31,9 +31,9 @@ type FetchRequest struct {
 	Behind bool `json:"-"`
 }
 
-// Approve returns an error if the user's trust rules forbid an image. Otherwise it may return a reason to add to the
-// verdict. For an upstream image, author is "", repo starts with the registry host, and inside lists the indexes that
-// contain the image.
+// Approve returns an error if the user's trust rules forbid an image. Otherwise it may return a reason for accepting
+// the image, to add to the verification result. For an image from another registry, author is "", repo starts with the
+// registry host, and inside lists the multi-platform indexes that contain the image.
 type Approve func(
 	ctx context.Context, author ledger.AuthorID, repo string, image digest.Digest, inside ...digest.Digest,
 ) (*ledger.Reason, error)

@@ -21,9 +21,9 @@ func (f *Fetcher) isFinal(t authorlog.Target, refused *errdefs.RejectedError) bo
 	return refused != nil && f.deps.Validator.IsFinal(t.Author, refused.Verdict)
 }
 
-// completeLog fetches the missing entries of a log that has a release of t but was cut short by its author's quota. It
-// first records that this node uses the author's images, which raises that quota. It reports whether it found such a
-// log.
+// completeLog fetches the missing entries of a log that has a release of t, if syncing had stopped at this node's
+// quota for that author's log. It first records that this node uses the author's images, which raises that quota. It
+// reports whether it found such a log.
 func (f *Fetcher) completeLog(ctx context.Context, t authorlog.Target) bool {
 	releases, _ := f.localReleases(ctx, t) // findLocal reports errors
 	for _, p := range releases {
@@ -38,7 +38,8 @@ func (f *Fetcher) completeLog(ctx context.Context, t authorlog.Target) bool {
 	return false
 }
 
-// findRenewed looks for a newer release of t that replaces a revoked one. If there is none, it returns the rejection.
+// findRenewed looks for a newer release of t that replaces a revoked one. If there is none, it returns refused, the
+// error with which the revoked release was rejected.
 func (f *Fetcher) findRenewed(
 	ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError,
 ) (*Candidate, error) {

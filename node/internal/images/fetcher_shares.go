@@ -15,8 +15,9 @@ import (
 // maxSharers limits how many log entries that share an image from another registry are considered for one magnet link.
 const maxSharers = 16
 
-// localShares returns the positions of the local log entries that share t, trusted authors first. A shared image is
-// downloaded like a release, but keeps its upstream name and has no author.
+// localShares returns the positions of the stored log entries in which authors share t, an image from another
+// registry, trusted authors first. Such an image is downloaded like a release, but keeps its upstream name and has no
+// author.
 func (f *Fetcher) localShares(t authorlog.Target) (places []store.EntryAt, err error) {
 	if t.Magnet == nil || t.Shared.Host != "" {
 		return t.SharedAt[:min(len(t.SharedAt), maxSharers)], nil

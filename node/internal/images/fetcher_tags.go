@@ -2,8 +2,8 @@ package images
 
 import "context"
 
-// Tags lists the tags of an author's repository like [authorlog.Catalog.Tags], after syncing the author's log from
-// peers.
+// Tags returns up to limit tags of the repository name, starting after the tag after. For the first page, where after
+// is empty, it first syncs the author's log from peers. See [authorlog.Catalog.Tags].
 func (f *Fetcher) Tags(ctx context.Context, name, after string, limit int) ([]string, error) {
 	author, _, err := f.deps.Catalog.ParseRepo(name)
 	if err != nil {

@@ -25,7 +25,7 @@ func (s *Seeder) UseLocal(ih metainfo.Infohash) (*LocalImage, bool) {
 	return held, ok
 }
 
-// SameBlobs reports whether an image has the blobs that a torrent map lists.
+// SameBlobs reports whether img consists of exactly the blobs that m lists.
 func SameBlobs(img *image.Image, m image.TorrentMap) bool {
 	if len(img.Blobs) != len(m.Blobs) {
 		return false
@@ -294,8 +294,8 @@ func (h *Inventory) Partial() []*LocalImage {
 	return slices.Collect(maps.Values(h.partial))
 }
 
-// loadInventory fills the inventory from the database at startup. It skips, with a warning, images whose torrent map
-// or blobs are missing. They can be fetched again.
+// loadInventory fills the in-memory index of stored images from the database at startup. It skips, with a warning,
+// images whose blob list or blobs are missing. They can be fetched again.
 func (s *Seeder) loadInventory() error {
 	records, err := s.deps.Store.AllHeld()
 	if err != nil {
@@ -366,7 +366,8 @@ func (s *Seeder) Unregister(ctx context.Context, ih metainfo.Infohash) error {
 	return nil
 }
 
-// ReadLocalImage loads the torrent map of the image in rec, and returns an error if any of its blobs is missing.
+// ReadLocalImage returns the stored image that the database record rec describes, and its infohash. It fails if the
+// image's blob list or any of its blobs is missing.
 func (s *Seeder) ReadLocalImage(rec store.Held) (*LocalImage, metainfo.Infohash, error) {
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil {

@@ -25,8 +25,9 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// MinIndexedSize is the minimum size, in bytes, of an image that gets layer indexes for lazy pulls. A smaller image
-// downloads as quickly as it could be mounted, and is not worth a log entry.
+// MinIndexedSize is the minimum size, in bytes, of an image that is published with file indexes, which let containers
+// start during the download. A smaller image downloads as quickly as it could be mounted, and is not worth a log
+// entry.
 const MinIndexedSize = 32 << 20
 
 // Indexes is the signed document that lets nodes mount an image's layers before downloading them:

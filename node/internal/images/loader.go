@@ -91,8 +91,9 @@ type Loader struct {
 	Log  *slog.Logger
 }
 
-// Load loads an image into the Docker Engine, and returns its name there, or its ID if it is untagged. Unless the user
-// has chosen the name, the name must be unused or belong to another release of repo.
+// Load loads an image into the Docker Engine, and returns its name there, or its ID if it is untagged. chosen is true
+// if the user picked loading.Name explicitly. Otherwise that name must be unused in Docker, or belong to another
+// release of repo.
 func (l *Loader) Load(
 	ctx context.Context, repo Repo, chosen bool, root image.Descriptor, src Source, loading Loading,
 ) (string, error) {
@@ -128,7 +129,8 @@ func (l *Loader) recordLoaded(repo Repo, name, id string, root digest.Digest) er
 	})
 }
 
-// isRelease reports whether any of digests (of an index, manifest or config) belongs to a release of repo.
+// isRelease reports whether the Docker image that is now tagged name comes from repo. digests identify that image by
+// its index, manifest or config.
 func (l *Loader) isRelease(ctx context.Context, repo Repo, name string, digests []digest.Digest) bool {
 	var record string
 	err := l.deps.Store.Storage().View(func(tx kv.Txn) error {

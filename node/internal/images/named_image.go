@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// NamedImage is a released image or a shared upstream image. A shared image keeps its upstream name and has no
-// publisher.
+// NamedImage is an image with the name that a log entry gives it. The entry either releases an author's own image, or
+// shares one from another registry. A shared image keeps its upstream name and has no publisher.
 type NamedImage struct {
 	Author  ledger.AuthorID // signer of the release or share
 	Release *ledger.Release

@@ -32,7 +32,7 @@ type platformSplitter struct {
 	get       image.Getter
 	all       []platformManifest
 	documents map[digest.Digest]bool          // manifests, indexes and configs
-	subjects  map[digest.Digest]digest.Digest // which manifest an attestation is about
+	subjects  map[digest.Digest]digest.Digest // maps each attestation manifest to the manifest it describes
 }
 
 func (s *platformSplitter) read(ctx context.Context, d image.Descriptor, attests bool) error {
@@ -143,7 +143,8 @@ func platformName(p ocispec.Platform) string {
 }
 
 // filterBlobs returns the blobs of m that the given manifests need: their layers, and layers that belong to no
-// platform. It includes all manifests and configs, so that clients can see every platform.
+// platform. all describes every platform of the image. The result includes every manifest and config, so that clients
+// can see every platform.
 func filterBlobs(m image.TorrentMap, all []platformManifest, manifests []digest.Digest) (out []image.TorrentBlob) {
 	needed, others := map[digest.Digest]bool{}, map[digest.Digest]bool{}
 	for _, b := range all {

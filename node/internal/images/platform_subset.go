@@ -52,8 +52,8 @@ func decodeSubset(b []byte) (rec subsetRecord, err error) {
 	return rec, err
 }
 
-// subsetOf returns a LocalImage with only the blobs that the given platform manifests need. The result is marked as
-// partial even if manifests includes every platform.
+// subsetOf returns the image rec with only those blobs of m that the given platform manifests need. all describes
+// every platform of the image. The result is marked as partial even if manifests includes every platform.
 func subsetOf(rec store.Held, m image.TorrentMap, all []platformManifest, manifests []digest.Digest) *LocalImage {
 	p := &PlatformSubset{FullMap: m, platformManifests: all, manifests: manifests}
 	hold := &LocalImage{Record: rec, Map: m, Subset: p}
@@ -120,8 +120,9 @@ func (s *Seeder) IsSubsetIntact(ctx context.Context, ih metainfo.Infohash) bool 
 	return s.checkBlobsExist(hold.Map.Blobs) == nil
 }
 
-// registerPlatform adds one platform of a verified image to the inventory and the database. The caller must have
-// stored its blobs and torrents, and must hold a lease on them.
+// registerPlatform records, in memory and in the database, that the platform with the given manifest is stored. m is
+// the verified image's blob list, and the slice all describes every platform. The caller must have stored the
+// platform's blobs and torrents, and must hold a lease that protects them from garbage collection.
 func (s *Seeder) registerPlatform(
 	m image.TorrentMap, mapDigest digest.Digest, all []platformManifest, manifest digest.Digest,
 ) (*LocalImage, error) {

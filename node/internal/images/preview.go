@@ -46,7 +46,7 @@ type pendingPull struct {
 	at   time.Time
 }
 
-// release returns the target and the release to use for downloading the image.
+// release returns the reference by which the image was requested, and the signed release from which to download it.
 func (s *preview) release() (authorlog.Target, *Candidate) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -141,7 +141,8 @@ type previews struct {
 	byKey *cache.LRU[string, *preview]
 }
 
-// add caches s and returns it. If the image is cached already, add updates and returns the existing preview.
+// add caches s, the description of an image's manifests and configs, and returns it. If the image is cached already,
+// add updates and returns the existing entry.
 func (ps *previews) add(s *preview) *preview {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()

@@ -46,8 +46,9 @@ func NewPublisher(deps PublisherDeps, log *slog.Logger) *Publisher {
 	return &Publisher{deps: deps, log: log}
 }
 
-// Import copies an image into the blob store. source has the syntax of PublishRequest.Source. The caller must hold a
-// lease to protect the blobs from garbage collection.
+// Import copies an image into the blob store. source has the syntax of PublishRequest.Source. insecure allows plain
+// HTTP and unverified TLS for a registry source. The caller must hold a lease to protect the blobs from garbage
+// collection.
 func (p *Publisher) Import(
 	ctx context.Context, source string, insecure bool, report func(transfers.Progress),
 ) (image.Descriptor, error) {

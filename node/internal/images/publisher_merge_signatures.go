@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// mergeTags adds the tagged manifests in more to have. If both have a tag, it merges the layers of the two manifests,
-// because cosign stores an image's signatures as the layers of a single manifest.
+// mergeTags returns the union of two lists of tagged manifests. If a tag is in both lists, it merges the layers of the
+// two manifests, because cosign stores an image's signatures as the layers of a single manifest.
 func (p *Publisher) mergeTags(ctx context.Context, have, more []Tagged) ([]Tagged, error) {
 	for _, t := range more {
 		i := slices.IndexFunc(have, func(h Tagged) bool { return h.Tag == t.Tag })

@@ -14,7 +14,7 @@ import (
 // proposedKey is the database key prefix of ProposedRelease records.
 const proposedKey = "proposed/"
 
-// ProposedRelease identifies the content of a release that other key holders have yet to sign.
+// ProposedRelease identifies the content of a release that still needs signatures from more of its author's keys.
 type ProposedRelease struct {
 	Root digest.Digest `json:"root"`
 	Map  digest.Digest `json:"map"`
@@ -33,8 +33,8 @@ func DecodeProposed(b []byte) (p ProposedRelease, err error) {
 	return p, errors.Join(image.CheckDigest(p.Root), image.CheckDigest(p.Map))
 }
 
-// RetainProposed protects the content of a proposed release or share from garbage collection while it awaits
-// signatures.
+// RetainProposed protects the image root from garbage collection while the log entry that publishes it awaits
+// signatures from more of the author's keys. torrents is the digest of the image's blob list.
 func (p *Publisher) RetainProposed(root, torrents digest.Digest) error {
 	return p.deps.Store.Storage().Update(func(tx kv.Txn) error {
 		return tx.Set(proposedKey+root.String(), peers.Encode(ProposedRelease{
@@ -45,7 +45,8 @@ func (p *Publisher) RetainProposed(root, torrents digest.Digest) error {
 	})
 }
 
-// Proposed returns the releases that await signatures. It deletes records older than proposalTTL.
+// Proposed returns the releases that still need signatures from more of the author's keys. It deletes records older
+// than proposalTTL.
 func (p *Publisher) Proposed() (all []ProposedRelease, err error) {
 	var old []string
 	err = p.deps.Store.Storage().View(func(tx kv.Txn) error {

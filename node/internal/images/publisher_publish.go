@@ -108,9 +108,9 @@ func (p *Publisher) checkCanSign(ctx context.Context) error {
 	return p.deps.Signer.EnsureReady(ctx)
 }
 
-// startCostEstimate estimates in the background how many bytes an update to img downloads. The first returned function
-// waits for the result, for at most a quarter of the time elapsed so far or one second, whichever is longer. stop
-// cancels the estimate.
+// startCostEstimate estimates in the background how many bytes a user of ref's previous release must download to get
+// img. wait returns the estimate. It blocks for at most a quarter of the time since the estimate began, or one second
+// if that is longer. stop cancels the estimate.
 func (p *Publisher) startCostEstimate(
 	ctx context.Context, ref image.Ref, img *image.Image,
 ) (wait func() int64, stop func()) {
@@ -133,7 +133,8 @@ func (p *Publisher) startCostEstimate(
 	}, stop
 }
 
-// deriveTorrents computes and stores the torrents of an image. It also returns the digest of the torrent map.
+// deriveTorrents computes and stores the torrents of an image. It also returns the digest of the document that lists
+// the image's blobs and their torrents.
 func (p *Publisher) deriveTorrents(
 	ctx context.Context, img *image.Image, report func(transfers.Progress),
 ) (*DerivedTorrents, digest.Digest, error) {
@@ -150,7 +151,7 @@ func (p *Publisher) deriveTorrents(
 	return d, mapDigest, errdefs.SpaceError(p.deps.Seeder.RecordTorrent(d))
 }
 
-// signResult describes the log entries that Publisher.sign appended or found.
+// signResult describes what the author's log holds for a just-published image: its release, README and referrers.
 type signResult struct {
 	proved    *ledger.Proved
 	existed   bool
@@ -158,7 +159,9 @@ type signResult struct {
 	readme    *authorlog.AttestedContent
 }
 
-// sign appends log entries for an image's referrers, README and release, in that order, and then registers the image.
+// sign appends log entries for img's referrers (such as signatures), README and release, in that order, and then
+// records the image as stored. mapDigest is the digest of the blob list in d. The caller must wait on announcing for
+// the referrers to be announced in the background.
 func (p *Publisher) sign(
 	ctx context.Context, req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents,
 	mapDigest digest.Digest, imported *importedReferrers, announcing *sync.WaitGroup,
@@ -336,8 +339,8 @@ func sameRelease(a, b ledger.Release) bool {
 		a.Torrents.Digest == b.Torrents.Digest // releases by older versions may name torrents that no node seeds
 }
 
-// proposeRelease returns a proposal of r for the other key holders to sign. The image is not seeded or announced until
-// they have.
+// proposeRelease handles an author whose log entries need several keys' signatures. It returns r as a proposal for the
+// holders of the other keys to sign. The image is not seeded or announced until they have.
 func (p *Publisher) proposeRelease(ctx context.Context, ref image.Ref, r ledger.Release) (Published, error) {
 	p.deps.Signer.AppendMu.Lock()
 	defer p.deps.Signer.AppendMu.Unlock()

@@ -31,7 +31,7 @@ import (
 const (
 	maxReferrers     = 1000
 	maxReferrerBytes = image.MaxManifest - 64<<10 // total size of listed manifests, whose annotations are copied
-	referrerBytes    = 512                        // maximum size of an index entry without annotations
+	referrerBytes    = 512                        // maximum bytes of an OCI index entry without annotations
 )
 
 // Pushed finds an image's referrers in the local registry.
@@ -137,7 +137,8 @@ func (p *Publisher) releaseAttached(
 	return n, nil
 }
 
-// releaseOne releases and registers img as ref, and announces it in the background.
+// releaseOne signs a release of img as ref, records the image as stored, and announces it in a goroutine that
+// announcing tracks.
 func (p *Publisher) releaseOne(ctx context.Context, ref image.Ref, img *image.Image, announcing *sync.WaitGroup) error {
 	d, mapDigest, err := p.deriveTorrents(ctx, img, transfers.Reporter(nil))
 	if err != nil {
@@ -152,7 +153,8 @@ func (p *Publisher) releaseOne(ctx context.Context, ref image.Ref, img *image.Im
 	return nil
 }
 
-// attachedTo returns the cosign tags and the referrers index to release for subject.
+// attachedTo returns the cosign tags and the OCI referrers index to release with the manifest subject. It collects
+// them from ref's repository and from the sources in others.
 func (p *Publisher) attachedTo(
 	ctx context.Context, ref image.Ref, others referrerSources, subject digest.Digest,
 ) ([]attachment, error) {

@@ -26,7 +26,8 @@ func WithLocalCheck(ctx context.Context) context.Context {
 // WantsLocalCheck reports whether ctx comes from [WithLocalCheck].
 func WantsLocalCheck(ctx context.Context) bool { return ctx.Value(localCheckKey{}) != nil }
 
-// checkLocal verifies the stored blobs in all, quarantines damaged ones, and reports whether there were any.
+// checkLocal verifies the digests of the stored blobs in all, and quarantines damaged ones. It reports whether any was
+// damaged.
 func (s *Seeder) checkLocal(ctx context.Context, all []image.TorrentBlob, report func(transfers.Progress)) bool {
 	var damaged atomic.Bool
 	var g errgroup.Group

@@ -38,7 +38,8 @@ type SeederDeps struct {
 	Pause     peers.Pause
 	Validator *authorlog.Validator
 	Catalog   *authorlog.Catalog
-	// LeakCheck refuses an image with a layer from a private network. It may be nil.
+	// LeakCheck returns an error if publishing image root would expose a layer from a private network. allowed lists
+	// the digests of exempt layers, separated by commas. LeakCheck may be nil.
 	LeakCheck func(ctx context.Context, root digest.Digest, allowed string) error
 }
 

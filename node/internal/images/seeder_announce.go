@@ -20,8 +20,9 @@ const (
 	announceParallel = 8
 )
 
-// Announce announces a local image by gossip, for nodes that are online, and in the DHT, for later lookups. Failures
-// are only logged: package p2p renews provider records, and Run announces again at the next start.
+// Announce announces the stored image ih and its large blobs in the DHT, for later lookups. It also gossips p, the
+// image's log entry, to the nodes that are online, unless p is nil. Failures are only logged: package p2p renews
+// provider records, and Run announces again at the next start.
 func (s *Seeder) Announce(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap, p *ledger.Proved) {
 	if s.deps.Net == nil {
 		return

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// ErrMapMismatch means that the blobs listed in a release's torrent map differ from those in the image.
+// ErrMapMismatch means that a release's signed blob list differs from the blobs that the image's manifests reference.
 var ErrMapMismatch = errors.New("its torrent map lists other blobs than the image has")
 
 // Swarm is the part of the BitTorrent client that seeding and fetching use.

@@ -55,7 +55,8 @@ func (h *Inventory) HasComplete(infohash string) bool {
 	return held
 }
 
-// minReviewInterval is the shortest interval between checks of local images for expired witness cosignatures.
+// minReviewInterval is the shortest interval between periodic revalidations of the stored images. An image can become
+// invalid when other nodes' cosignatures on its author's log expire.
 const minReviewInterval = time.Minute
 
 // reviewLoop stops seeding and announcing images that become invalid, and resumes if they become valid again.

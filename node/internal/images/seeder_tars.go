@@ -110,9 +110,10 @@ func readTar(path string) (*Tar, error) {
 	return t, json.NewDecoder(io.NewSectionReader(f, begin, end-begin)).Decode(t)
 }
 
-// scanTar decompresses a gzip layer and computes its Tar. To hash torrent pieces in the same pass, it takes the tar's
-// size from the gzip trailer. That size is modulo 4 GiB, so larger tars need a second pass. name is a placeholder for
-// the tar's digest in the info dictionary.
+// scanTar decompresses the gzip layer f, of size bytes, and describes the tar inside. It writes the deflate windows
+// needed for seeking to windows. To hash torrent pieces in the same pass, it takes the tar's size from the gzip
+// trailer. That size is modulo 4 GiB, so larger tars need a second pass. name stands in for the tar's digest in the
+// torrent's info dictionary until the digest is known.
 func scanTar(ctx context.Context, f io.ReaderAt, size int64, name string, windows io.Writer) (*Tar, error) {
 	var trailer [4]byte
 	if _, err := f.ReadAt(trailer[:], size-4); err != nil {

@@ -42,7 +42,7 @@ func (s *Seeder) ReadDocument(_ context.Context, d image.Descriptor) ([]byte, er
 	return s.ReadBlob(d.Digest, image.MaxManifest)
 }
 
-// blobSource returns a torrent file at path that reads from blob d.
+// blobSource describes blob d as a file inside a torrent, at the given path.
 func (s *Seeder) blobSource(path []string, d digest.Digest, size int64) metainfo.Source {
 	return metainfo.Source{Path: path, Size: size, Open: func() (io.ReaderAt, io.Closer, error) {
 		f, err := s.deps.Blobs.Open(d)
@@ -185,9 +185,9 @@ func (s *Seeder) RecordTorrent(d *DerivedTorrents) error {
 	return nil
 }
 
-// Register adds a verified image to the inventory and the database, and seeds it. Its blobs and torrents must be
-// stored. If the database write fails, Register returns both the image and an error, and the image stays registered
-// until the next start.
+// Register records a verified image as stored, in memory and in the database, and seeds it. m lists its blobs and
+// torrents, which must be stored, and mapDigest is m's digest. If the database write fails, Register returns both the
+// image and an error, and the image stays registered until the node restarts.
 func (s *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest) (*LocalImage, error) {
 	hold := &LocalImage{Map: m, Record: store.Held{
 		Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: s.deps.Clock.Now().UTC(),

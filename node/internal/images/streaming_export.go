@@ -108,7 +108,8 @@ func (h *StreamingExport) Abort(cause error) {
 	h.stop(nil)
 }
 
-// Commit accepts the image and waits for the export to finish. ok is false if the export never started.
+// Commit tells the export that the image has passed verification, and waits for the export to finish. ok is false if
+// the export never started.
 func (h *StreamingExport) Commit() (out ExportResult, ok bool, err error) {
 	if h == nil || !h.started {
 		return ExportResult{}, false, nil

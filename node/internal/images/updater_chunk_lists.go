@@ -17,7 +17,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/press"
 )
 
-// minChunkedLayerSize is the smallest layer, in bytes, for which a delta update is worthwhile.
+// minChunkedLayerSize is the smallest layer, in bytes, for which it pays to download only the chunks that no local
+// layer has.
 const minChunkedLayerSize = 1 << 20
 
 // errCompressed means that a layer has no chunk list, because it is compressed or too small.
@@ -90,7 +91,7 @@ func (u *Updater) requeueIfCanceled(ctx context.Context, d digest.Digest) {
 	}
 }
 
-// cachedList returns the chunk list of layer d from the disk cache.
+// cachedList returns the chunk list of layer d, which has size bytes, and whether the disk cache has a valid one.
 func (u *Updater) cachedList(d digest.Digest, size int64) (chunks.List, bool) {
 	b := u.lists.get(d)
 	if b == nil {

@@ -23,7 +23,8 @@ import (
 // them.
 const fillTimeout = 45 * time.Second
 
-// errNoCommonChunks cancels the chunking of a local layer that shares nothing with the wanted layer.
+// errNoCommonChunks stops splitting a local layer into chunks when it has none in common with the layer being
+// downloaded.
 var errNoCommonChunks = errors.New("the old layer is unlike the new one")
 
 // A WantedLayer is a layer that is about to be downloaded.
@@ -130,8 +131,8 @@ func (f *layerFiller) copyFromLayers(ctx context.Context, layers []digest.Digest
 	return nil
 }
 
-// chunkList returns the chunk list of the local layer d, or nil if it has none or is too different to be worth
-// chunking.
+// chunkList returns the chunk list of the local layer d. It returns nil if d cannot be split into chunks, or differs
+// too much from the layer being downloaded to be worth splitting.
 func (f *layerFiller) chunkList(ctx context.Context, d digest.Digest) chunks.List {
 	size, err := f.updater.deps.Blobs.Stat(d)
 	if err != nil {
@@ -156,8 +157,8 @@ func (f *layerFiller) chunkList(ctx context.Context, d digest.Digest) chunks.Lis
 	return l
 }
 
-// copyChunks copies the given chunks from layer d. If a chunk's hash does not match, it skips the chunk, drops d's
-// cached list and marks d as suspect.
+// copyChunks copies the given chunks from the local layer d into the layer being downloaded. If a chunk's hash does
+// not match, it skips the chunk, drops d's cached chunk list and marks d as possibly damaged.
 func (f *layerFiller) copyChunks(ctx context.Context, d digest.Digest, all []chunks.Copy) error {
 	if len(all) == 0 {
 		return nil
@@ -209,7 +210,8 @@ func contiguousChunks(all []chunks.Copy) int {
 	return n
 }
 
-// copyRun copies adjacent chunks, and returns how many it skipped because their hash did not match.
+// copyRun copies the adjacent chunks in run from the local layer old into the layer being downloaded. It returns how
+// many it skipped because their hash did not match.
 func (f *layerFiller) copyRun(old *os.File, run []chunks.Copy) (wrong int, err error) {
 	last := run[len(run)-1]
 	b := f.buf[:last.From+int64(last.Len)-run[0].From]

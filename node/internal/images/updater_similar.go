@@ -14,9 +14,9 @@ import (
 const (
 	// maxBaseImages is how many of a repository's newest images are searched for reusable chunks.
 	maxBaseImages = 4
-	// maxBaseLayers limits the local layers that one delta update copies from. A layer from another repository
-	// qualifies only if its similarity sketch, a sample of 64 hashes, shares at least minSimilarity with the new
-	// layer's.
+	// maxBaseLayers limits the local layers from which chunks are copied into one layer being downloaded. A layer from
+	// another repository qualifies only if the two layers' samples of 64 chunk hashes have at least minSimilarity
+	// hashes in common.
 	maxBaseLayers = 16
 	minSimilarity = 4
 )

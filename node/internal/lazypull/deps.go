@@ -83,7 +83,8 @@ type indexer interface {
 	PruneTars()
 }
 
-// A documentGetter finds and downloads the documents that authors sign for their images.
+// A documentGetter finds and downloads the documents that authors attach to their images, such as the signed digests
+// of the layers' file indexes.
 type documentGetter interface {
 	Of(kind *images.DocumentKind, author ledger.AuthorID, image digest.Digest) (*images.SignedDocument, error)
 	Get(ctx context.Context, doc images.SignedDocument, infohash string) ([]byte, error)

@@ -47,7 +47,8 @@ func (w *wantedPiece) clearRequest(p peer.ID) {
 	w.requestedFrom = slices.DeleteFunc(w.requestedFrom, func(of peer.ID) bool { return of == p })
 }
 
-// opFor returns the operation with which to request w from p now, or 0 if p should not be asked.
+// opFor returns the request kind with which to ask p for piece w now: opPiece, which p may redirect to another peer,
+// or opPieceDirect, which it may not. It returns 0 if p should not be asked.
 func (w *wantedPiece) opFor(p peer.ID) (kind byte) {
 	isLate := w.readers > 0 && time.Since(w.requestedAt) > hedgeDelay
 	switch {
@@ -254,8 +255,9 @@ func (d *downloader) downloadFrom(p peer.ID) error {
 	return nil
 }
 
-// next chooses further pieces to request from p, keeping the outstanding bytes within requestWindow. Pieces that a
-// container is waiting for may exceed that limit.
+// next chooses more queued pieces to request from p, and returns them with their requests. asked holds the pieces that
+// p has yet to send. The outstanding bytes stay within requestWindow, except for pieces that a container is waiting
+// for. changed is closed when the queue next changes.
 func (d *downloader) next(
 	p peer.ID, asked []*wantedPiece,
 ) (more []*wantedPiece, requests []request, changed <-chan struct{}) {

@@ -70,8 +70,9 @@ func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*lay
 	return st, nil
 }
 
-// findHolders probes peers until it has found enough that have all the layers, or has asked them all. It also returns
-// the first prefetch hint that a peer sends: the pieces that a container of this image read at startup.
+// findHolders returns peers that have all the given layers of an image. It stops once their number reaches enough, or
+// it has asked all peers. order is the encoded list of pieces that a container of this image read at startup, from the
+// first peer that sends one.
 func (s *Starter) findHolders(
 	ctx context.Context, infohash string, manifest digest.Digest, layers []digest.Digest, enough int,
 ) (holders []peer.ID, order []byte) {

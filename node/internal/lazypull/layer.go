@@ -146,7 +146,8 @@ func (s *Starter) drop(l *layer) {
 	s.replan()
 }
 
-// finishLayer marks the pending layer d as complete or, if broken gives a reason, as permanently failed.
+// finishLayer records that the download of the mounted layer d has ended. broken is why the layer failed permanently,
+// or "" if it is complete.
 func (s *Starter) finishLayer(d digest.Digest, broken string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/internal/layerindex"
 )
 
-// layerMetadata is the cached result of indexing a local layer.
+// layerMetadata caches the index of the files in a stored layer, which peers need in order to mount the layer.
 type layerMetadata struct {
 	layer digest.Digest
 	index []byte

@@ -144,7 +144,8 @@ func (s *Starter) resume() {
 	}
 }
 
-// fetchRest fetches the whole image, and retries until it succeeds or fails permanently.
+// fetchRest downloads all of image st while containers may already be reading it. It retries until it succeeds or
+// fails permanently.
 func (s *Starter) fetchRest(ctx context.Context, st *lazyFetch) {
 	defer s.finish(st)
 	var watching sync.WaitGroup

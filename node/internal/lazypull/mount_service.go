@@ -26,7 +26,7 @@ const (
 const (
 	// syncTimeout is how long SyncMounts waits for the list of layers to mount to change before it returns it anyway.
 	syncTimeout = 20 * time.Second
-	// serviceTTL is how long after its last request the mount service counts as running.
+	// serviceTTL is how long the process that mounts layers for podman counts as running after its last request.
 	serviceTTL = 3 * time.Second
 )
 
@@ -60,7 +60,7 @@ type MountSource struct {
 	Partial string `json:"partial"`        // path of the layer while it is downloading
 }
 
-// mountService is the node's view of the mount service, from its last report.
+// mountService holds the last reported state of the privileged process that mounts layers for podman.
 type mountService struct {
 	dir      string
 	mounts   map[string]MountState
@@ -70,8 +70,8 @@ type mountService struct {
 
 func (m *mountService) isRunning() bool { return m.waiting > 0 || time.Since(m.lastSeen) < serviceTTL }
 
-// SyncMounts is the mount service's long poll. It applies the report r, and returns the mount plan as soon as its
-// version differs from r.Version, or after syncTimeout.
+// SyncMounts answers the long poll of the process that mounts layers for podman. It records that process's report r,
+// and returns the list of layers to mount as soon as the list's version differs from r.Version, or after syncTimeout.
 func (s *Starter) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, error) {
 	defer s.applyReport(r)()
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)

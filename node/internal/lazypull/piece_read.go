@@ -29,7 +29,7 @@ const (
 
 // pendingLayer is a layer that containers read while it is fetched.
 type pendingLayer struct {
-	Mount            // the layer's entry in the mount plan when the fetch began
+	Mount            // how the layer was to be mounted when its download began
 	digest, manifest digest.Digest
 	infohash, image  string
 	signedInfohash   string           // infohash of the layer's torrent, which covers its piece hashes
@@ -96,8 +96,8 @@ func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	return err
 }
 
-// recordRead updates the read-ahead state for a read of piece. It returns the number of pieces to prefetch, and the
-// read's idle timeout.
+// recordRead updates the read-ahead state for a read of piece. It returns how many following pieces to prefetch, and
+// how long the read may wait without data: timeout, capped at shortReadTimeout if an earlier read failed.
 func (c *pendingLayer) recordRead(piece int, timeout time.Duration) (ahead int, _ time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -112,8 +112,8 @@ func (c *pendingLayer) recordRead(piece int, timeout time.Duration) (ahead int, 
 	return c.sequentialReads / 2 * 2, timeout // no read-ahead after just two sequential reads
 }
 
-// awaitPiece waits for w to be downloaded. It keeps streams to the layer's holders open, and searches for more if none
-// is sending.
+// awaitPiece waits for w to be downloaded, and fails if no piece of its layer arrives for timeout. It keeps streams
+// open to the peers that have the layer, and searches for more peers if none is sending.
 func (s *Starter) awaitPiece(ctx context.Context, w *wantedPiece, timeout time.Duration) error {
 	began := time.Now()
 	for {

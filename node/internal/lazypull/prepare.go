@@ -139,8 +139,8 @@ func (s *Starter) mount(ctx context.Context, p *mountPlan) (int, error) {
 	return len(all), nil
 }
 
-// applySignedIndex fills in l's index digest, infohash and tar from the author's signed data. It reports whether l can
-// be mounted.
+// applySignedIndex copies into l what the author signed about it: the digest of its file index, its torrent's infohash
+// and, for a gzip layer, the digest and size of the uncompressed tar. It reports whether l can be mounted.
 func (l *layer) applySignedIndex(indexes images.Indexes, torrents []image.TorrentBlob) bool {
 	index, ok := indexes.Layers[l.digest()]
 	i := slices.IndexFunc(torrents, func(b image.TorrentBlob) bool { return b.Digest == l.digest() && b.Size == l.Size })
@@ -199,7 +199,8 @@ func (s *Starter) checkAuthorSuffices(p *mountPlan) error {
 	return nil
 }
 
-// addMounts adds layers to the mount service's plan. It starts st, which fetches the missing ones, unless st is nil.
+// addMounts adds all to the layers to mount for podman. Unless st is nil, it also starts st, the download of the
+// layers that are not stored yet.
 func (s *Starter) addMounts(all []*layer, st *lazyFetch) (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -88,8 +88,8 @@ func (d *downloader) await(ctx context.Context, c *pendingLayer, piece int) {
 	}
 }
 
-// followReferral redirects the request for piece w to the peer to, as the peer holder suggested. It returns false if
-// the request was redirected before.
+// followReferral handles the peer holder's response that piece w should be requested from another peer, to. It returns
+// false if the request for w was redirected before.
 func (d *downloader) followReferral(holder peer.ID, w *wantedPiece, to peer.ID) bool {
 	d.mu.Lock()
 	if w.via != "" {

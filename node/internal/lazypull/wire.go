@@ -33,15 +33,16 @@ import (
 // signs the file index and the info dictionary that verifies pieces. The read order is only a hint.
 const StreamMagic = 'e'
 
-// Kinds of requests. An unknown kind gets formNone in response.
+// Kinds of requests that a node sends to a peer during a lazy pull. An unknown kind is answered with formNone (not
+// available).
 const (
-	opHas   = 'h' // whether the peer serves a layer; the response is empty
-	opInfo  = 'i' // the layer's info dict
-	opIndex = 'x' // the layer's file index
+	opHas   = 'h' // asks whether the peer serves a layer; an empty payload means yes
+	opInfo  = 'i' // requests the info dictionary of a layer's torrent
+	opIndex = 'x' // requests the index of the files in a layer
 	opPiece = 'p'
 	// opPieceDirect requests a piece of a layer, and forbids a redirect to another peer.
 	opPieceDirect = 'P'
-	opOrder       = 'o' // the order in which a manifest's container read pieces at startup
+	opOrder       = 'o' // requests the list of pieces that an image's container read at startup
 )
 
 const (

@@ -191,9 +191,9 @@ func (c *collection) cutoff(d time.Duration) time.Time {
 	return c.began.Add(-d)
 }
 
-// uploadCutoff returns the time since which an unfinished upload must have been idle to be deleted. before is that
-// time for unused files. Unless the request sets a grace period, uploads get StorageConfig.Settle in addition, because
-// an active upload is idle between chunks.
+// uploadCutoff returns the time since which an unfinished upload must have been idle to be deleted. before is the
+// corresponding cutoff for unused files. Unless the request sets a grace period, the result is earlier than that by
+// StorageConfig.Settle, because an active upload is idle between chunks.
 func (c *collection) uploadCutoff(before time.Time) time.Time {
 	if c.req.Grace != nil {
 		return before
@@ -240,7 +240,8 @@ func (c *collection) dropStale(s *liveSet) {
 	}
 }
 
-// pruneTorrents deletes the torrents of layers and images that are gone, and stops seeding and announcing them.
+// pruneTorrents deletes the torrents of layers and images that are no longer stored, and stops seeding and announcing
+// them. It keeps a torrent whose blob is in needed or was used after idleSince.
 func (gc *Collector) pruneTorrents(needed map[digest.Digest]bool, idleSince time.Time) error {
 	all, err := gc.deps.Store.AllTorrents()
 	if err != nil {

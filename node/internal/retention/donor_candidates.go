@@ -25,7 +25,8 @@ const (
 	minSponsors = 2
 )
 
-// candidate is a shared image that could be stored in donated space.
+// candidate is an image from another registry that authors share with peers, and that could be stored in the disk
+// space that the user donates.
 type candidate struct {
 	infohash  metainfo.Infohash
 	size      int64
@@ -33,7 +34,7 @@ type candidate struct {
 	untrusted []ledger.AuthorID
 	holders   int
 	subnets   []string // the subnets of the nodes that have the image
-	orderKey  []byte   // tie-breaker that differs between nodes
+	orderKey  []byte   // sort key among equally ranked images; differs between nodes
 }
 
 // chooseCandidates selects images from all to store in donated disk space of capacity bytes, which already contains

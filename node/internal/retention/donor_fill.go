@@ -23,7 +23,8 @@ const (
 	// recountsPerRound applies when the donated disk space is full. It limits the stored images for which one pass
 	// recounts the copies on other nodes.
 	recountsPerRound = 8
-	// busyPollInterval is how often the Donor checks for other transfers.
+	// busyPollInterval is how often the Donor checks whether the node has other transfers, which take priority over
+	// downloads into donated disk space.
 	busyPollInterval = time.Second
 	// donorIdleTimeout is how long a download into donated disk space may stall before it is abandoned.
 	donorIdleTimeout = time.Minute
@@ -133,8 +134,8 @@ func (d *Donor) evictReplicated(ctx context.Context, held map[metainfo.Infohash]
 	}
 }
 
-// candidates returns up to countsPerRound shared images that the node lacks. It prefers those of trusted authors, and
-// otherwise uses an order that differs between nodes.
+// candidates returns up to countsPerRound images that the node lacks and could store in donated disk space. It prefers
+// those that trusted authors share, and otherwise uses an order that differs between nodes.
 func (d *Donor) candidates(ctx context.Context) []candidate {
 	var all []candidate
 	err := d.deps.Store.SharedImages(enoughHolders, func(infohash string, by []ledger.AuthorID) {

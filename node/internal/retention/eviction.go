@@ -27,8 +27,9 @@ const (
 	reclaimCooldown = 10 * time.Second
 )
 
-// evictTo evicts images until at most target bytes are used. It evicts nothing if a writer waits for more space than
-// eviction can free.
+// evictTo evicts images in s until at most target bytes are used. Unreferenced files that have been idle since the
+// time before count as already deleted. It evicts nothing if overLimit is false, or if a blocked write needs more
+// space than eviction can free.
 func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, target int64, overLimit bool) error {
 	if !overLimit {
 		return nil
@@ -84,8 +85,8 @@ type evictionPlan struct {
 	frees    map[*storedImage]int64
 }
 
-// newPlan returns an eviction plan with no images chosen yet. Its initial disk usage excludes the unused files that
-// the collection deletes anyway.
+// newPlan returns an eviction plan with no images chosen yet. Its initial disk usage excludes the files that garbage
+// collection deletes anyway: those that are not in s and have been idle since the time before.
 func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error) {
 	p := &evictionPlan{
 		sizes:    map[digest.Digest]int64{},
@@ -121,7 +122,7 @@ func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error
 
 // choose returns the images among units to evict so that disk usage falls to target bytes, least valuable first (by
 // evictionClass, then evictionScore). It skips images that are exempt from eviction, or were used after the time
-// settled.
+// settled. keep is the desired number of copies on other nodes; images with fewer go last.
 func (p *evictionPlan) choose(units []*storedImage, keep int, now, settled time.Time, target int64) []*storedImage {
 	var may []*storedImage
 	for _, u := range units {
@@ -222,7 +223,8 @@ func (gc *Collector) evictLocal(ctx context.Context, u *storedImage, settled tim
 	return nil
 }
 
-// evictUpstream deletes the records of an image of another registry and of its tags.
+// evictUpstream deletes the database records of u, an image pulled from another registry, and of its tags. It returns
+// errInUse if u has been used since the time settled.
 func (gc *Collector) evictUpstream(u *storedImage, settled time.Time) error {
 	if !gc.deps.Seeder.LastAccess(u.root, time.Time{}).Before(settled) {
 		return errInUse

@@ -105,7 +105,8 @@ func (f *Fetches) setRelease(e *fetchEntry, found *transfers.Found) {
 	}
 }
 
-// progress records the progress of a fetch. It never decreases, because downloaded bytes are kept.
+// progress records p as the progress of the background fetch e. The byte count never decreases on a retry, because
+// downloaded bytes are kept.
 func (f *Fetches) progress(e *fetchEntry, p transfers.Progress) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -131,7 +132,7 @@ func (f *Fetches) progress(e *fetchEntry, p transfers.Progress) {
 }
 
 // finishAttempt records the result of trying to download the queued image e, and schedules a retry after a transient
-// error. The caller holds mu.
+// error. stopped is true if the attempt was canceled, as at shutdown. The caller holds mu.
 func (f *Fetches) finishAttempt(e *fetchEntry, got images.Fetched, err error, stopped bool) {
 	e.stop, e.Rate, e.Peers = nil, 0, 0
 	e.lastAttempt = time.Now()

@@ -69,7 +69,7 @@ type Request struct {
 type fetchEntry struct {
 	Record
 	order uint64
-	key   string // canonical form of the target
+	key   string // canonical image name or link, for detecting duplicates
 
 	stop         context.CancelFunc    // cancels the running attempt; nil if there is none
 	due          time.Time             // time of the next attempt
@@ -209,7 +209,8 @@ func (f *Fetches) StopFetch(_ context.Context, which string) error {
 	return nil
 }
 
-// prune drops expired and excess finished fetches, so that more entries fit. The caller holds mu.
+// prune drops expired and excess finished fetches from the queue. more is the number of new entries to make room for;
+// prune fails if unfinished fetches leave too little room. The caller holds mu.
 func (f *Fetches) prune(more int) error {
 	ended := 0
 	for _, e := range slices.Backward(slices.Clone(f.list)) {

@@ -24,12 +24,12 @@ const (
 	KindPinned     = "pinned"     // pinned; takes precedence over other kinds
 	KindFetched    = "fetched"    // fetched by the user
 	KindLent       = "lent"       // replicas stored for peers
-	KindSpare      = "spare"      // shared images in donated space
+	KindSpare      = "spare"      // others' images, in disk space that the user donates
 	KindRegistry   = "registry"   // pulled from another registry
 	KindPushed     = "pushed"     // only pushed to the local registry
 	KindUnfinished = "unfinished" // still being transferred
 	KindUnneeded   = "unneeded"   // unused, and due for garbage collection
-	KindDatabase   = "database"   // records, logs and the index
+	KindDatabase   = "database"   // the database, authors' logs and the search index
 )
 
 // imageKinds returns the disk usage categories of images, in order of precedence. A file used by images of several
@@ -40,7 +40,8 @@ func imageKinds() []string {
 
 const (
 	defaultPageSize, maxPageSize = 100, 1000
-	// cacheTTLFactor is how long a list is cached, as a multiple of the time that it took to build.
+	// cacheTTLFactor is how long a listing of stored or revoked images is cached, as a multiple of the time that it
+	// took to build.
 	cacheTTLFactor = 4
 )
 
@@ -133,7 +134,7 @@ func (gc *Collector) inventory(ctx context.Context) (*inventory, error) {
 	return inv, nil
 }
 
-// newInventory lists the images without marking any as used.
+// newInventory lists the stored images and sums their disk usage by category, without updating their last-use times.
 func (gc *Collector) newInventory(ctx context.Context) (*inventory, error) {
 	s := newLiveSet()
 	s.brief = true
@@ -259,7 +260,8 @@ func (gc *Collector) Images(ctx context.Context, req ImagesRequest) (ImagesHere,
 	return out, ctx.Err()
 }
 
-// describeImage looks up an image's details. It is called only for the requested page.
+// describeImage returns the entry for u in the listing of stored images. It is called only for the images on the
+// requested page.
 func (gc *Collector) describeImage(ctx context.Context, u *storedImage) ImageHere {
 	i := ImageHere{
 		Digest: u.root.String(),

@@ -97,7 +97,8 @@ func (s *liveSet) protected() func(root digest.Digest) bool {
 }
 
 // buildLiveSet is the mark phase of garbage collection: it returns the files that are in use. The blob store itself
-// keeps files added during the scan from being deleted.
+// keeps files added during the scan from being deleted. sweep holds the options for cleaning up the local registry,
+// and gone is called for each item removed from it.
 func (gc *Collector) buildLiveSet(ctx context.Context, sweep Sweep, gone func(CollectedItem)) (*liveSet, error) {
 	gc.deps.Puller.TouchServed()
 	s := newLiveSet()
@@ -233,8 +234,8 @@ func (gc *Collector) retentionReason(ih metainfo.Infohash, root digest.Digest) (
 	return fetchedImage, nil
 }
 
-// isRevoked reports whether the newest release of an image was revoked. Other rejections, such as missing witnesses,
-// do not count, because they may be temporary.
+// isRevoked reports whether the newest release of an image was revoked. Other validation failures, such as missing
+// cosignatures on the author's log, do not count, because they may be temporary.
 func (gc *Collector) isRevoked(ctx context.Context, ih metainfo.Infohash) bool {
 	var e *errdefs.RejectedError
 	return errors.As(gc.deps.Validator.Rejection(ctx, ih), &e) &&

@@ -24,7 +24,8 @@ import (
 const loadKey = "load/"
 
 const (
-	// minLoadInterval is the least time between two loads of one image, unless the loaded release was revoked.
+	// minLoadInterval is the least time between loading two releases of one followed repository or tag into Docker. It
+	// does not apply if the loaded release was revoked.
 	minLoadInterval = 15 * time.Minute
 	// minLoadBackoff and maxLoadBackoff bound the doubling delay between attempts to load an image into Docker.
 	minLoadBackoff, maxLoadBackoff = time.Minute, time.Hour
@@ -70,7 +71,7 @@ type Loaded struct {
 	ID   string `json:"id"`   // Docker's image ID
 }
 
-// loadRecord is the saved state of loading a followed name into Docker.
+// loadRecord is the saved state of loading the releases of a followed repository or tag into Docker.
 type loadRecord struct {
 	Loaded   Loaded        `json:"loaded,omitzero"`
 	Digest   digest.Digest `json:"digest,omitempty"`
@@ -81,10 +82,10 @@ type loadRecord struct {
 	Failure  loadFailure   `json:"setback,omitzero"`
 
 	removed bool // the loader last reported the image missing from Docker
-	revoked bool // the loaded release is revoked; set by markRevoked
+	revoked bool // the release now in Docker was revoked; set by markRevoked
 }
 
-// loadFailure is why a release was not loaded.
+// loadFailure records why a release was not loaded into Docker.
 type loadFailure struct {
 	Digest  digest.Digest `json:"digest"`
 	State   string        `json:"state"`
@@ -101,12 +102,13 @@ func decodeLoad(b []byte) (r loadRecord, err error) {
 	return r, err
 }
 
-// needsLoad reports whether the newest release has yet to be loaded.
+// needsLoad reports whether newest, the latest image of a followed repository or tag, has yet to be loaded into
+// Docker.
 func (r loadRecord) needsLoad(newest digest.Digest) bool {
 	return newest != "" && (r.Forced || newest != r.Digest)
 }
 
-// nextAttempt returns when the newest release may be loaded, or zero if it may be now.
+// nextAttempt returns when the image newest may be loaded into Docker, or the zero time if it may be loaded now.
 func (r loadRecord) nextAttempt(newest digest.Digest, now time.Time) time.Time {
 	began, pause := r.At, minLoadInterval
 	if r.Failure.Digest == newest {
@@ -133,7 +135,8 @@ type LoadsDeps struct {
 	PinState *PinState
 	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
 	IsRegistry func(host string) bool
-	// RegistryPrefix is the path below which the registry serves this network. It is "" for the primary network.
+	// RegistryPrefix is the path below which the node's registry serves this peer-to-peer network's images. A node can
+	// join several networks, and the prefix of its primary one is "".
 	RegistryPrefix string
 }
 
@@ -147,9 +150,9 @@ type Loads struct {
 	mu             sync.Mutex
 	records        map[string]loadRecord // Docker load state of each followed repository or tag
 	changed        chan struct{}         // closed and replaced when the state changes
-	job            *runningJob           // nil if no job is running
-	waitingLoaders int                   // loaders that wait for a job
-	loaderSeen     time.Time             // time of the last contact with a loader
+	job            *runningJob           // the running Docker load or check; nil if there is none
+	waitingLoaders int                   // number of NextLoad calls that are waiting for a job
+	loaderSeen     time.Time             // last contact with the program that loads images into Docker
 	probeWanted    bool                  // a check of Docker's availability was requested
 	lastProbe      time.Time             // when Docker's availability was last tested
 	problem        *LoadProblem          // why nothing can be loaded into Docker; nil if Docker responded
@@ -256,11 +259,11 @@ func (l *Loads) describe(key string, newest digest.Digest) *InDocker {
 	return d
 }
 
-// engineProbeTimeout is how long a loader may take to say whether Docker answers.
+// engineProbeTimeout is how long the program that loads images into Docker may take to report whether Docker responds.
 const engineProbeTimeout = 8 * time.Second
 
-// probeEngine asks the loader whether Docker answers, and which images it still has. It returns nil if Docker answers
-// or nothing is to be loaded.
+// probeEngine asks the program that loads images into Docker whether Docker responds, and which loaded images Docker
+// still has. It returns nil if Docker responds or nothing is to be loaded.
 func (l *Loads) probeEngine(ctx context.Context) *LoadProblem {
 	asked := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, engineProbeTimeout)

@@ -21,14 +21,16 @@ import (
 )
 
 const (
-	// LoadReportInterval is how often a loader sends a heartbeat while Docker unpacks an image.
+	// LoadReportInterval is how often the program that loads images into Docker sends the node a heartbeat while
+	// Docker unpacks an image.
 	LoadReportInterval = 2 * time.Second
-	// loaderHeartbeatTimeout is how long a loader may go without reporting before its job counts as failed.
+	// loaderHeartbeatTimeout is how long the program that loads an image into Docker may go without reporting before
+	// the load counts as failed.
 	loaderHeartbeatTimeout = 30 * time.Second
 	// loaderReconnectTimeout is how long to wait for the program that loads images into Docker to ask for a job. If it
 	// is running, it asks within this time, even after a node restart.
 	loaderReconnectTimeout = 2 * time.Second
-	// jobPollTimeout is how long a loader waits for a job before it asks again.
+	// jobPollTimeout limits a long poll for the next image to load into Docker.
 	jobPollTimeout = 25 * time.Second
 	// engineRetryInterval is the delay between attempts to reach an unresponsive Docker daemon while a load is
 	// pending.
@@ -41,7 +43,8 @@ type Loader struct {
 	Registry string `json:"registry"`
 }
 
-// LoadJob is a task for a loader. A job without a name only checks whether Docker responds.
+// LoadJob tells a loader program which image to load into Docker. A job without a name only checks whether Docker
+// responds.
 type LoadJob struct {
 	ID       string      `json:"id"`                 // empty if there is no job yet; poll again
 	Name     string      `json:"name,omitempty"`     // the image to pull: localhost:5000/alice/app:1.0
@@ -52,7 +55,7 @@ type LoadJob struct {
 	Check    []Loaded    `json:"check,omitempty"`    // images that Docker should still have
 }
 
-// LoadReport is a loader's report of a job's progress or result.
+// LoadReport is a loader program's report of the progress or result of loading an image into Docker.
 type LoadReport struct {
 	ID      string   `json:"id"`                // the job's ID
 	State   string   `json:"state"`             // unpacking; or, at the end, loaded, no room, failed or no engine
@@ -72,7 +75,8 @@ type runningJob struct {
 	began                bool // Docker has started the pull
 }
 
-// NextLoad waits for the loader's next job. It returns an empty job after jobPollTimeout.
+// NextLoad waits for the next job for by, a program that loads images into Docker. It returns an empty job after
+// jobPollTimeout.
 func (l *Loads) NextLoad(ctx context.Context, by Loader) (LoadJob, error) {
 	if l.deps.IsRegistry == nil || !l.deps.IsRegistry(by.Registry) {
 		return LoadJob{}, l.checkRegistry(by)
@@ -118,7 +122,7 @@ func (l *Loads) checkRegistry(by Loader) error {
 	return fmt.Errorf("%w: %s", errdefs.ErrBadRequest, p.Why)
 }
 
-// addWaiter counts a loader as waiting for a job until done is called.
+// addWaiter counts one more program as waiting for an image to load into Docker, until done is called.
 func (l *Loads) addWaiter() (done func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -207,7 +211,8 @@ func (l *Loads) prepare(ctx context.Context, by Loader, key string) (job LoadJob
 	return job, nil
 }
 
-// refuse records that the user's rules reject a release. It is retried later, because signatures may still arrive.
+// refuse records that the user's trust rules forbid loading image d, of the followed repository or tag key, into
+// Docker. The load is retried later, because missing signatures may still arrive.
 func (l *Loads) refuse(key string, d digest.Digest, why error) {
 	s := loadFailure{Digest: d, State: LoadRefused, Backoff: minLoadBackoff}
 	s.Reason, _ = explain(why)
@@ -219,8 +224,9 @@ func (l *Loads) refuse(key string, d digest.Digest, why error) {
 	l.recordFailure(key, s)
 }
 
-// startJob makes job the running job and returns it, or returns an empty job if it cannot start. An empty key starts a
-// check of Docker, if one was requested.
+// startJob marks job, a load into Docker for the followed repository or tag key, as running and returns it. It returns
+// an empty job if another is running or loading is off for key. With an empty key, the job only checks that Docker
+// responds, and starts only if such a check was requested.
 func (l *Loads) startJob(key string, job LoadJob) LoadJob {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -251,7 +257,8 @@ func (l *Loads) abandonJob() {
 	}
 }
 
-// ReportLoad records the progress or result of a job. It returns ErrNotFound if the job was canceled.
+// ReportLoad records the progress or result of loading an image into Docker. It returns ErrNotFound if the job was
+// canceled.
 func (l *Loads) ReportLoad(_ context.Context, r LoadReport) error {
 	if !slices.Contains([]string{LoadUnpacking, LoadDone, LoadNoRoom, LoadFailed, LoadNoEngine}, r.State) {
 		return fmt.Errorf("%w: a load has no state %.40q", errdefs.ErrBadRequest, r.State)
@@ -290,7 +297,8 @@ func (l *Loads) ReportLoad(_ context.Context, r LoadReport) error {
 	return nil
 }
 
-// scheduleRetry records a failed load and doubles its backoff. The caller holds mu.
+// scheduleRetry records why job failed to load an image into Docker, and doubles the delay before the next attempt.
+// The caller holds mu.
 func (l *Loads) scheduleRetry(job *runningJob, why string) {
 	s := loadFailure{Digest: digest.Digest(job.Digest), State: LoadFailed, Reason: why, Backoff: minLoadBackoff}
 	if last := l.records[job.key].Failure; last.Digest == s.Digest && last.State == LoadFailed {
@@ -299,7 +307,8 @@ func (l *Loads) scheduleRetry(job *runningJob, why string) {
 	l.recordFailure(job.key, s)
 }
 
-// recordFailure notes why a release was not loaded. The caller holds mu.
+// recordFailure records why a release of the followed repository or tag key was not loaded into Docker. The caller
+// holds mu.
 func (l *Loads) recordFailure(key string, s loadFailure) {
 	rec, ok := l.records[key]
 	if !ok {
@@ -316,7 +325,7 @@ func (l *Loads) recordFailure(key string, s loadFailure) {
 	}
 }
 
-// recordLoaded saves the result of a successful job. The caller holds mu.
+// recordLoaded saves that job has loaded its image into Docker, as reported in r. The caller holds mu.
 func (l *Loads) recordLoaded(job *runningJob, r LoadReport) error {
 	for key, rec := range l.records {
 		if slices.Contains(job.Check, rec.Loaded) {

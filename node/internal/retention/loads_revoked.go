@@ -25,7 +25,8 @@ func (l *Loads) markRevoked(ctx context.Context) {
 	}
 }
 
-// isRevoked reports whether the author revoked the loaded image under the tag that it has in Docker.
+// isRevoked reports whether the author revoked the image that rec records as loaded into Docker, under the tag that it
+// has there. key is the followed repository or tag.
 func (l *Loads) isRevoked(ctx context.Context, key string, rec loadRecord) bool {
 	author, name, _ := strings.Cut(key, "/")
 	repo, _, _ := strings.Cut(name, ":")

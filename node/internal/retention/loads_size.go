@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// LoadLayer is a layer of an image that is to be loaded.
+// LoadLayer is a layer of an image that is to be loaded into Docker.
 type LoadLayer struct {
 	DiffID   string `json:"diff_id"`
 	Size     int64  `json:"size"`     // bytes of the file that Docker pulls
@@ -24,7 +24,7 @@ type LoadLayer struct {
 // defaultUnpackRatio is about how much larger a layer becomes when it is unpacked.
 const defaultUnpackRatio = 3
 
-// layersOf lists the layers of an image for this machine.
+// layersOf lists the layers of image root for this machine's platform.
 func (l *Loads) layersOf(ctx context.Context, root digest.Digest) ([]LoadLayer, error) {
 	manifest, err := manifestFor(ctx, l.deps.Seeder, root, "linux/"+runtime.GOARCH)
 	if err != nil {

@@ -44,7 +44,8 @@ func decodeFollow(b []byte) (f followRecord, err error) {
 	return f, err
 }
 
-// parseFollow parses AUTHOR/REPO[:TAG] or HOST/REPO[:TAG].
+// parseFollow returns the canonical form of a repository or tag to follow, given as AUTHOR/REPO[:TAG] or
+// HOST/REPO[:TAG].
 func (pn *Pinner) parseFollow(name string) (key string, err error) {
 	if name = pn.normalizeName(name); pn.deps.Puller.IsThirdParty(name) {
 		return parseFollowedTag(name)
@@ -76,7 +77,8 @@ func followName(catalog releaseCatalog, key string) string {
 	return catalog.NameOf(ledger.AuthorID(author)) + "/" + rest
 }
 
-// isFollowed reports whether a name is followed.
+// isFollowed reports whether the node keeps the newest image of the repository or tag name pinned. key is the
+// canonical form of name.
 func (pn *Pinner) isFollowed(name string) (key string, ok bool) {
 	key, err := pn.parseFollow(name)
 	if err != nil {
@@ -119,7 +121,8 @@ func (pn *Pinner) pinFollowed(ctx context.Context, req PinRequest, report func(t
 	return p, nil
 }
 
-// pinFollowedRepo follows an author's repository. It returns a zero record if there is no release to pin.
+// pinFollowedRepo starts keeping the newest release of key, an author's repository or tag, pinned. It returns the pin,
+// or a zero record if there is no release to pin.
 func (pn *Pinner) pinFollowedRepo(
 	ctx context.Context, key string, req PinRequest, report func(transfers.Progress),
 ) (pinRecord, error) {
@@ -264,8 +267,8 @@ func newestRelease(ctx context.Context, catalog releaseCatalog, key string) (ind
 	return r, err
 }
 
-// pinNewest moves the pin of a followed name to its newest release. A release that the user removed is fetched again
-// only if asked is true.
+// pinNewest moves the pin of the followed repository or tag key to its newest release. asked is true for an explicit
+// request by the user. Only then is a release that the user removed downloaded again.
 func (pn *Pinner) pinNewest(
 	ctx context.Context, key string, req PinRequest, asked bool, report func(transfers.Progress),
 ) (rec pinRecord, err error) {
@@ -309,7 +312,7 @@ func (pn *Pinner) pinNewest(
 	return pn.movePin(key, rec)
 }
 
-// movePin pins rec for a followed name, and then unpins the previous image.
+// movePin saves rec as the pin of the followed repository or tag key, and then unpins key's previous image.
 func (pn *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
 	rec.Follows = key
 	rec, err := pn.putPin(rec)
@@ -357,7 +360,7 @@ func (pn *Pinner) dropFollowPins(key string, except digest.Digest) error {
 	return nil
 }
 
-// OnEntries schedules a sync if entries include a release of a followed name.
+// OnEntries schedules an update of the pins if the new log entries include a release of a followed repository or tag.
 func (pn *Pinner) OnEntries(entries []*ledger.Entry) {
 	p := &pn.deps.PinState.Pins
 	p.mu.Lock()

@@ -24,7 +24,8 @@ import (
 // because earlier releases reject unknown fields in those records.
 const followTagKey = "followtag/"
 
-// isThirdPartyKey reports whether a follow key names a tag in an upstream registry (HOST/REPO:TAG).
+// isThirdPartyKey reports whether key, the canonical name of a followed repository or tag, is a tag in another
+// registry (HOST/REPO:TAG).
 func isThirdPartyKey(key string) bool {
 	host, _, _ := strings.Cut(key, "/")
 	return upstream.IsHost(host)
@@ -50,7 +51,8 @@ func parseFollowedTag(name string) (key string, err error) {
 	return ref.Repository() + ":" + cmp.Or(ref.Tag, image.DefaultTag), nil
 }
 
-// pinFollowedTag follows a tag and pins its current image. It fails if the tag has never been resolved.
+// pinFollowedTag starts tracking key, a tag in another registry, and pins the image to which it points now. It fails
+// if the tag has never been resolved to an image.
 func (pn *Pinner) pinFollowedTag(
 	ctx context.Context, key string, req PinRequest, report func(transfers.Progress),
 ) (pinRecord, error) {
@@ -93,8 +95,9 @@ func (pn *Pinner) pinFollowedTag(
 	return rec, pn.recordCheck(key, now.Checked, nil)
 }
 
-// fetchTag downloads the wanted platforms of image root, to which a followed tag points. It tries nearby nodes before
-// the registry.
+// fetchTag downloads the wanted platforms of image root, to which the followed tag ref points, and returns an unsaved
+// pin for it. It tries nearby nodes before the registry. If noFetch is set, it only checks that the platforms are
+// stored.
 func (pn *Pinner) fetchTag(
 	ctx context.Context, ref upstream.Ref, root image.Descriptor, wanted platforms, noFetch bool,
 	report func(transfers.Progress),
@@ -164,7 +167,8 @@ func manifestFor(ctx context.Context, seeder blobReader, root digest.Digest, pla
 	return m.Digest, err
 }
 
-// pollTags checks followed tags as they become due, until ctx is done.
+// pollTags periodically asks other registries for the current image of each followed tag and pins it, until ctx is
+// done.
 func (pn *Pinner) pollTags(ctx context.Context) {
 	every := pn.deps.PinState.Cfg.FollowEvery
 	for retry.Sleep(ctx, min(every/4, time.Second)) {
@@ -186,7 +190,7 @@ func (pn *Pinner) pollTags(ctx context.Context) {
 	}
 }
 
-// tagsDue returns the followed tags that are due for a check.
+// tagsDue returns the followed tags of other registries that are due to be polled. every is the polling interval.
 func (p *pinList) tagsDue(now time.Time, every time.Duration) (keys []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -204,7 +208,8 @@ func hasElapsed(began time.Time, pause time.Duration, now time.Time) bool {
 	return since >= pause || since < -time.Minute
 }
 
-// checkTag pins the current image of a tag, and returns the time of the registry's answer.
+// checkTag pins the image to which key, a followed tag in another registry, points now. checked is the time at which
+// the registry resolved the tag.
 func (pn *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, err error) {
 	ref, err := upstream.ParseRef(key)
 	if err != nil {
@@ -232,8 +237,9 @@ func (pn *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, 
 	return now.Checked, err
 }
 
-// recordCheck saves the result of polling a tag. The next interval starts when the registry responded, even if it
-// responded to another site member. So all members poll at the same time, and one registry request serves them.
+// recordCheck saves the result of polling the followed tag key: checked is when its registry responded, and failed is
+// the error, if any. After a success, the next interval starts at checked, even if another node of the same site (a
+// group of cooperating nodes) made the request. All of them thus poll together, and one registry request serves them.
 func (pn *Pinner) recordCheck(key string, checked time.Time, failed error) error {
 	return pn.updateFollow(key, func(f *followRecord) {
 		f.Asked, f.RetryAfter, f.Failed = checked, 0, ""

@@ -271,7 +271,7 @@ func (pn *Pinner) isUpstreamRoot(d digest.Digest) bool {
 	return found && err == nil
 }
 
-// Unpin removes a pin or a follow. The image stays until it is evicted.
+// Unpin unpins the image target, or stops following the repository or tag target. The image stays until it is evicted.
 func (pn *Pinner) Unpin(_ context.Context, target string) error {
 	match, err := pn.pinMatcher(target)
 	if err != nil {

@@ -23,12 +23,12 @@ import (
 // like other fetched images. The space is fixed and one replica downloads at a time, which bounds abuse.
 
 const (
-	// replicaRequestInterval is how soon the same peer may ask for another image.
+	// replicaRequestInterval is the least time between one peer's requests that this node store a copy of an image.
 	replicaRequestInterval = 5 * time.Second
 	// replicaIdleTimeout is how long the download of an image that a peer asked this node to store may stall before it
 	// is abandoned.
 	replicaIdleTimeout = time.Minute
-	// maxReplicaRequesters bounds the number of peers whose last request time is remembered.
+	// maxReplicaRequesters bounds the peers for which this node remembers when they last asked it to store an image.
 	maxReplicaRequesters = 1024
 )
 
@@ -41,7 +41,7 @@ type replicaState struct {
 	ctx         context.Context // the context of Run; nil if it is not running
 }
 
-// loadReplicas reads the saved replicas.
+// loadReplicas reads from the database which images this node stores at the request of peers.
 func (pn *Pinner) loadReplicas() error {
 	l := &pn.replicas
 	l.sizes, l.lastRequest = map[metainfo.Infohash]int64{}, cache.New[peer.ID, time.Time](maxReplicaRequesters)
@@ -66,7 +66,7 @@ func (pn *Pinner) IsReplica(ih metainfo.Infohash) bool {
 	return ok
 }
 
-// ReplicaBytes returns the total size of the replicas.
+// ReplicaBytes returns the total size of the images that this node stores at the request of peers.
 func (pn *Pinner) ReplicaBytes() (n int64) {
 	l := &pn.replicas
 	l.mu.Lock()
@@ -80,7 +80,7 @@ func (pn *Pinner) ReplicaBytes() (n int64) {
 	return n
 }
 
-// ForgetReplica forgets that an image was kept for others.
+// ForgetReplica deletes the record that image ih is stored at the request of a peer.
 func (pn *Pinner) ForgetReplica(ih metainfo.Infohash) {
 	if !pn.IsReplica(ih) {
 		return
@@ -194,7 +194,8 @@ func (pn *Pinner) fetchReplica(ctx context.Context, ih metainfo.Infohash, t auth
 	return err
 }
 
-// acceptReplicas allows replica requests until ctx is done, and then waits for the running download.
+// acceptReplicas lets peers ask this node to store copies of images until ctx is done. It then waits for any such
+// download to end.
 func (pn *Pinner) acceptReplicas(ctx context.Context) {
 	l := &pn.replicas
 	l.mu.Lock()

@@ -24,9 +24,10 @@ import (
 const (
 	// maxCounted limits the connected peers, and the DHT providers, that are queried to count an image's holders.
 	maxCounted = 32
-	// countTimeout limits the time spent counting one image's holders.
+	// countTimeout limits the time spent counting the nodes that have one image.
 	countTimeout = 15 * time.Second
-	// scarceSpeedup is how many times more often under-replicated images are checked.
+	// scarceSpeedup is how many times more often than usual the copies of a pinned image are counted while too few
+	// nodes have it.
 	scarceSpeedup = 5
 )
 
@@ -38,7 +39,7 @@ type holderCount struct {
 	Peers  []peer.ID
 }
 
-// maxCounts bounds the number of cached holder counts.
+// maxCounts bounds the images for which the number of copies on other nodes is cached.
 const maxCounts = 100_000
 
 // otherHolders returns how many other nodes had an image at the last count, and whether there was a count.
@@ -110,12 +111,15 @@ func (pn *Pinner) CountHolders(ctx context.Context, ih metainfo.Infohash, root d
 	return n
 }
 
-// holderOrderKey orders the holders of an image. All holders compute the same order, which differs between images.
+// holderOrderKey returns p's sort key among the nodes that have image ih, which take turns asking peers to replicate
+// it. All nodes compute the same order, which differs between images.
 func holderOrderKey(ih metainfo.Infohash, p peer.ID) [sha256.Size]byte {
 	return sha256.Sum256([]byte(ih.String() + "/" + string(p)))
 }
 
-// MaintainPin repairs and replicates a pinned image, and reports whether it needs another check soon.
+// MaintainPin downloads the missing files of a pinned image, and asks peers to store copies if too few nodes have it.
+// It reports whether the image needs another check soon. It updates tries, which counts each image's consecutive
+// checks that found too few copies.
 func (pn *Pinner) MaintainPin(ctx context.Context, rec pinRecord, tries map[metainfo.Infohash]int) (soon bool) {
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil || !pn.deps.PinState.IsPinned(rec.Digest) {
@@ -167,7 +171,8 @@ func (pn *Pinner) fetchMissing(ctx context.Context, ih metainfo.Infohash, rec pi
 	return nil
 }
 
-// requestReplicas asks connected peers, best reputation first, to keep an image until need of them agree.
+// requestReplicas asks connected peers, best reputation first, to store a copy of image ih. need is the number of
+// additional copies wanted; it stops once that many peers agree.
 func (pn *Pinner) requestReplicas(ctx context.Context, ih metainfo.Infohash, rec pinRecord, need int) {
 	req := peers.Encode(keepRequest{Infohash: ih.String(), Author: string(rec.Author)})
 	for _, s := range pn.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(pn.deps.Net.Connected())) {

@@ -27,7 +27,8 @@ func (pn *Pinner) normalizeName(target string) string {
 	return name
 }
 
-// sharedAs parses name as an image of another registry and returns its sharers, if any. ref is zero for other names.
+// sharedAs parses name as an image of another registry, and returns the authors who share that image with peers. ref
+// is zero if name does not refer to another registry.
 func (pn *Pinner) sharedAs(name string) (ref upstream.Ref, sharers []authorlog.Sharer) {
 	ref, ok, err := pn.deps.Shares.ParseUpstreamRef(name)
 	if err != nil || !ok {
@@ -62,7 +63,9 @@ func (pn *Pinner) pinThirdParty(
 	return got, err
 }
 
-// pinShared pins the shared copy of an image of another registry, and fetches it unless req.NoFetch is set.
+// pinShared fills in rec for the copy of another registry's image that authors share with peers. It downloads that
+// copy unless req.NoFetch is set. ok is false if nobody shares the image, or if it is not stored and may not be
+// downloaded.
 func (pn *Pinner) pinShared(
 	ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress),
 ) (_ pinRecord, ok bool, err error) {

@@ -56,14 +56,14 @@ func (p pinRecord) target() string {
 	return m.String()
 }
 
-// pinList is the in-memory copy of the saved pins and follows.
+// pinList is the in-memory copy of the saved pins, and of the repositories and tags whose newest image is kept pinned.
 type pinList struct {
 	fetchLocks transfers.KeyedMutex // one per followed repository or tag; held while fetching its newest release
 
 	mu      sync.Mutex
 	byRoot  map[digest.Digest]pinRecord
 	follows map[string]followRecord // followed names, keyed by AUTHOR-ID/REPO[:TAG] or HOST/REPO:TAG
-	Changed chan struct{}           // wakes the replication loop
+	Changed chan struct{}           // wakes the loop that downloads and replicates pinned images
 }
 
 // List returns all pins, oldest first.

@@ -68,8 +68,8 @@ func (p platforms) write(tx kv.Txn, of string) error {
 	return tx.Set(platformsKey+of, []byte(p.String()))
 }
 
-// readPlatforms returns the platforms saved for a pin or follow. A missing or invalid record returns nil, which means
-// all platforms.
+// readPlatforms returns the platforms saved for a pinned image or followed repository, whose database key is of. If
+// the record is missing or invalid, it returns nil, which means all platforms.
 func readPlatforms(tx kv.Txn, of string) (all platforms) {
 	b, err := tx.Get(platformsKey + of)
 	if err != nil {

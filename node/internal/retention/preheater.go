@@ -162,7 +162,8 @@ func failedPreheat(err error) preheatResponse {
 	return a
 }
 
-// fetch waits for a free slot and fetches the image, subject to the user's rules and the quota.
+// fetch downloads the image that q requests, once fewer than maxParallelPreheats other prefetches are running. It
+// records the progress in pt. The user's trust rules and the disk quota apply.
 func (h *Preheater) fetch(ctx context.Context, q preheatQuery, pt *preheatTask) error {
 	select {
 	case h.slots <- struct{}{}:

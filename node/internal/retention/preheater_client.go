@@ -28,7 +28,7 @@ const (
 	// memberIdleTimeout is how long a node that was asked to prefetch an image may fail to respond before its prefetch
 	// counts as failed.
 	memberIdleTimeout = 15 * time.Second
-	// maxPreheated bounds the images of one request.
+	// maxPreheated limits how many images one PreheatRequest may ask nodes to prefetch.
 	maxPreheated = 100
 )
 
@@ -137,7 +137,8 @@ func chooseMembers(all []mirror.MemberStatus, names []string) (chosen []mirror.M
 	return chosen, nil
 }
 
-// preheatMember asks the node in p to prefetch the image in q, and polls until the fetch ends.
+// preheatMember asks the node p.Peer to prefetch the image in q, polls until the fetch ends, and stores the outcome in
+// p.
 func (h *Preheater) preheatMember(ctx context.Context, p *Preheated, q preheatQuery, report func(preheatResponse)) {
 	heard := time.Now()
 	for {

@@ -182,7 +182,8 @@ func (r *removal) untag(context.Context) error {
 }
 
 // free deletes the files that were in use before the removal (had) but no longer are (has). Files accessed after the
-// time before are left for a later garbage collection.
+// time before are left for a later garbage collection. freed is the number of bytes deleted, and later the number of
+// bytes left for that collection.
 func (r *removal) free(before time.Time, had, has map[digest.Digest]bool) (freed, later int64, err error) {
 	err = r.gc.deps.Blobs.Collect(before, false, func(d digest.Digest) bool {
 		if !had[d] || has[d] {

@@ -79,9 +79,10 @@ func (r *removal) inspect(ctx context.Context, rec store.Held) error {
 	return nil
 }
 
-// dropName plans to remove the requested name from an image that stays under the names in others. noted holds the
-// locally recorded forms of the requested name, and shared the names under which the user shares the image. It returns
-// ErrNotFound if the name was neither recorded nor pulled here, and only appears in an author's log.
+// dropName plans to remove only the requested name, from an image that keeps the names in others. noted holds the
+// database's forms of the requested name. shared holds the upstream names under which the user shares the image with
+// peers. dropName returns ErrNotFound if the name was neither recorded nor pulled here, and only appears in an
+// author's log.
 func (r *removal) dropName(noted, others, shared []string) error {
 	for _, name := range others {
 		r.otherNames = append(r.otherNames, r.gc.displayName(name))

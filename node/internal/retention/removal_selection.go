@@ -47,11 +47,11 @@ func (c selection) root() digest.Digest {
 type pulledImage struct {
 	name      string // the image's repository, as HOST/REPO
 	root      digest.Digest
-	tags      []string // the image's selected tags, as HOST/REPO:TAG
+	tags      []string // the image's tags that are being removed, as HOST/REPO:TAG
 	otherTags []string // the image's tags that are not being removed
 }
 
-// names returns the selected tags, or NAME@DIGEST if the image has no tags.
+// names returns the image's tags that are selected for removal, or NAME@DIGEST if the image has no tags.
 func (p pulledImage) names() []string {
 	if len(p.tags)+len(p.otherTags) == 0 {
 		return []string{p.name + "@" + p.root.String()}
@@ -301,7 +301,7 @@ func newest(all []store.Held) []store.Held {
 	return []store.Held{slices.MaxFunc(all, func(a, b store.Held) int { return a.Added.Compare(b.Added) })}
 }
 
-// releasesOf returns the readable releases of an image.
+// releasesOf returns the signed releases of an image. It skips those whose log entries cannot be read.
 func (gc *Collector) releasesOf(ctx context.Context, infohash string) (all []index.Record) {
 	places, err := gc.deps.Store.ReleasesOf(infohash)
 	if err != nil {

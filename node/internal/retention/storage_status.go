@@ -54,7 +54,7 @@ type SpareRoom struct {
 
 // diskState holds the Collector's lock, counters and caches.
 type diskState struct {
-	collecting chan struct{} // holds a token while something is collected or removed
+	collecting chan struct{} // semaphore: one garbage collection or image removal runs at a time
 
 	runs, collected, evicted, refused atomic.Int64
 

@@ -61,7 +61,11 @@ func TestIsAway(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := newClient(t, Config{Stall: 50 * time.Millisecond})
+			var cfg Config
+			if tt.away { // a registry that answers must not race with the timeout
+				cfg.Stall = 50 * time.Millisecond
+			}
+			c := newClient(t, cfg)
 			_, _, err := c.Manifest(t.Context(), Ref{Host: tt.host, Repo: "org/app", Tag: "1.0"})
 			if err == nil || IsAway(err) != tt.away {
 				t.Errorf("%v", err)

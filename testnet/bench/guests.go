@@ -32,7 +32,7 @@ func guestRows() []plannedRow {
 		}
 	}
 	return []plannedRow{
-		row("time", "1 GiB to a guest", seconds, 2, debianRegistry, 1.1),
+		row("time", "1 GiB to a guest", seconds, 2, debianRegistry, 1),
 		row("cpu", "the same, CPU of the server", seconds, 2, debianRegistry, 1.1),
 		row("owner", "the owner's pull of 1 GiB, while 250 guests pull", seconds, 2, "without guests", 1.2),
 		row("page", "the first page of 10,000 images", elapsed, 2, "of 10", 2),

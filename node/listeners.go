@@ -179,8 +179,9 @@ func (n *Node) pageURL() string {
 // container, and the host connects through a gateway.
 func InContainer() bool { return len(p2p.HostOfContainer()) > 0 }
 
-// forContainer widens a loopback address to all interfaces, so that a container's published ports work.
-// listeners.IsThisMachine keeps other clients out.
+// forContainer widens a loopback address to all interfaces if the node runs in a container and c.OnlyThisMachine is
+// set, so that the container's published ports work. listeners.IsThisMachine then keeps other machines out. Otherwise
+// it returns addr unchanged.
 func (c Config) forContainer(addr string) string {
 	if !c.OnlyThisMachine || !listeners.IsLoopback(addr) || !InContainer() {
 		return addr

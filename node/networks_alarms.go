@@ -8,8 +8,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/news"
 )
 
-// newsCounts counts this network's update and revocation alerts. The primary network also includes the revoked images
-// of secondary networks that are still running, because doctor and Prometheus query only the primary.
+// newsCounts counts this network's alerts about updated and revoked images. On the primary network's node, it adds the
+// revoked images from secondary networks that running containers still use, because dockchain doctor and Prometheus
+// query only the primary.
 func (n *Node) newsCounts(ctx context.Context) (*news.Counts, error) {
 	counts, err := n.services.News.Counts(ctx)
 	if err != nil {

@@ -31,7 +31,8 @@ func (n *Node) trackLayers() error {
 }
 
 // checkPrivateLayers checks that an image about to be published in this network leaks no layers of another private
-// network.
+// network. root is the image's digest. allowed is a comma-separated list of layer digests that may be published
+// anyway.
 func (n *Node) checkPrivateLayers(ctx context.Context, root digest.Digest, allowed string) error {
 	dir, _ := n.layerList()
 	c := leakcheck.Checker{Dir: dir, Target: n.leakcheckNetwork(), Registries: n.upstream}

@@ -223,7 +223,8 @@ func (n *Node) peerRecord(id string) []byte {
 	return n.host.Card(p)
 }
 
-// addPeerRecord stores the addresses of a peer that another peer introduced.
+// addPeerRecord stores the addresses of the peer with the given ID. card is that peer's encoded address record, which
+// another peer passed on.
 func (n *Node) addPeerRecord(id string, card []byte) error {
 	p, err := peer.Decode(id)
 	if err != nil {

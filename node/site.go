@@ -18,7 +18,8 @@ func (n *Node) siteConfig() mirror.Config {
 	return c
 }
 
-// memberStatus describes this node to the other members of its site.
+// memberStatus returns this node's version and statistics for the other members of its site, a group of nodes that
+// share cached images.
 func (n *Node) memberStatus(ctx context.Context) mirror.MemberStatus {
 	m := mirror.MemberStatus{Version: n.cfg.Version, RateLimits: n.rateLimits()}
 	s, err := n.services.StatusReader.Status(ctx)

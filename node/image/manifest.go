@@ -98,7 +98,8 @@ func Parse(mediaType string, b []byte) (*Document, error) {
 	return doc, err
 }
 
-// identify determines a document's kind and media type from the declared type and its members.
+// identify returns a Document with only the kind and media type of the JSON object o. declared is the media type from
+// a Content-Type header or descriptor, or "". It fails if o contradicts declared.
 func identify(o object, declared string) (*Document, error) {
 	var version int
 	var body string

@@ -17,7 +17,7 @@ const (
 	MediaTypeDockerLayer    = "application/vnd.docker.image.rootfs.diff.tar.gzip"
 )
 
-// maxMediaType bounds a media type with its parameters.
+// maxMediaType is the maximum length in bytes of a media type, including its parameters.
 const maxMediaType = 512
 
 // mediaTypeRegexp matches a media type. As in RFC 6838, section 4.2, that is type "/" subtype, of at most 127

@@ -102,8 +102,8 @@ func BareDigest(s string) (begins string, ok bool) {
 	return cmp.Or(m[1], "sha256") + ":" + m[2], true
 }
 
-// ShortDigest splits an abbreviated digest off a reference, as in "app@sha256:9a6baf4a709f". The caller must resolve
-// the prefix. ok is false if s has no abbreviated digest.
+// ShortDigest splits a reference with an abbreviated digest, such as "app@sha256:9a6baf4a709f", at the "@". begins is
+// the digest prefix, which the caller must resolve. ok is false if s has no abbreviated digest.
 func ShortDigest(s string) (name, begins string, ok bool) {
 	name, dig, pinned := strings.Cut(s, "@")
 	m := digestHexRegexp().FindStringSubmatch(strings.ToLower(dig))

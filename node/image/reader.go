@@ -24,8 +24,8 @@ func (m Documents) Get(_ context.Context, d Descriptor) ([]byte, error) {
 	return b, nil
 }
 
-// reader reads documents through a Getter and verifies them; together they
-// may not exceed [MaxDocuments].
+// reader reads an image's indexes, manifests and configs through a Getter, and verifies them. Their total size may not
+// exceed [MaxDocuments] bytes.
 type reader struct {
 	get  Getter
 	read int64

@@ -29,7 +29,7 @@ type TorrentImage struct {
 	Size      int64         `json:"size"`
 }
 
-// TorrentBlob is one blob and its layer torrent.
+// TorrentBlob identifies one blob of an image, and the torrent that contains only that blob.
 type TorrentBlob struct {
 	Digest   digest.Digest `json:"digest"`
 	Size     int64         `json:"size"`

@@ -39,7 +39,7 @@ type Image struct {
 	Foreign     []Descriptor       // distinct layers that are not in Blobs, since they may not be distributed
 }
 
-// Size returns the bytes of all distinct blobs.
+// Size returns the total size of the image's distinct blobs, in bytes.
 func (img *Image) Size() int64 {
 	var n int64
 	for _, b := range img.Blobs {
@@ -95,7 +95,8 @@ type walker struct {
 	described bool
 }
 
-// walk adds the document d and its descendants. Attestations contribute blobs, but no platforms or labels.
+// walk adds the manifest or index d and its descendants to the resulting Image. depth is 1 for the root. If
+// attestation is true, d describes a build (provenance or SBOM), and contributes blobs but no platforms or labels.
 func (w *walker) walk(ctx context.Context, d Descriptor, depth int, attestation bool) error {
 	v := visit{d.Digest, d.MediaType}
 	if w.done[v] {

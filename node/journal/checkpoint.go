@@ -123,8 +123,8 @@ func (j *Journal) sign(origin string, size uint64, root tlog.Hash) ([]byte, erro
 	return ledger.SignCheckpoint(ledger.Checkpoint{Origin: origin, Size: size, Root: root}, key)
 }
 
-// Question returns a request that asks a witness how many entries it has cosigned of this author's journal with the
-// given number. The request is a signed checkpoint of size 0.
+// Question returns a request that asks a witness how many entries of a journal it has cosigned. number is the ID of
+// that journal, which is one of this author's. The request is a signed checkpoint of size 0.
 func (j *Journal) Question(number uint64) ([]byte, error) {
 	empty, err := tlog.TreeHash(0, nil)
 	if err != nil {

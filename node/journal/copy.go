@@ -32,8 +32,9 @@ type Part struct {
 	Sealed *LockedDay
 }
 
-// Part returns raw entries starting at number from, up to the given total bytes but at least one. It starts later if
-// from was pruned, and is empty at the end of the journal.
+// Part returns raw entries for a replica, starting at entry number from, or at the oldest stored entry if that one was
+// pruned. bytes limits their total size, but the first entry is always included. The result is empty at the end of the
+// journal.
 func (j *Journal) Part(ctx context.Context, from uint64, bytes int) (Part, error) {
 	v := j.view()
 	p := Part{First: max(from, v.removed)}

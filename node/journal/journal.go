@@ -297,7 +297,9 @@ func (j *Journal) Close() error {
 	return err
 }
 
-// selfEvent returns an event about the journal itself, such as a pruning.
+// selfEvent returns an event about the journal itself, such as a pruning. id is the number of the first remaining
+// entry for a pruning, and otherwise the ID of the earlier journal that the event concerns. why is an explanation for
+// users.
 func (j *Journal) selfEvent(action string, id uint64, why string) runs.Event {
 	return runs.Event{At: j.cfg.Now().UTC(), Kind: runs.Watch, Action: action, ID: strconv.FormatUint(id, 10), Why: why}
 }

@@ -63,9 +63,9 @@ func (j *Journal) setPredecessor(m marker) {
 	}
 }
 
-// findPredecessor finds out which journal this one replaced, by reading the entries with the action "follows" among
-// the first 256. It misses later such entries, so the size that a witness reports for the old journal may be recorded
-// a second time.
+// findPredecessor loads the ID and cosigned size of the journal that this one replaced, from the entries with the
+// action "follows". It reads only the first 256 entries. If a later entry raised that size, the node may therefore
+// append a duplicate of it when a witness next reports the size.
 func (j *Journal) findPredecessor() error {
 	v := j.view()
 	if v.removed > 0 || len(v.segments) == 0 || v.segments[0].count() == 0 {
@@ -105,8 +105,8 @@ func (j *Journal) Before(key note.Key) (number, cosigned uint64) {
 	return j.predecessors.Journal, j.predecessors.Cosigned
 }
 
-// NoteBefore records how many entries of the previous journal the witness key has cosigned. It appends an entry if
-// that is more than was known.
+// NoteBefore records an answer from the witness identified by key. cosigned is how many entries it has cosigned of the
+// journal that this one replaced. If that count is the highest so far, NoteBefore appends an entry that states it.
 func (j *Journal) NoteBefore(ctx context.Context, key note.Key, cosigned uint64) error {
 	j.mu.Lock()
 	more := cosigned > j.predecessors.Cosigned

@@ -99,7 +99,8 @@ func (v *view) rangeProofOf(ctx context.Context, f Filter, size uint64) (s range
 
 func (s *rangeProof) end() uint64 { return s.First + uint64(len(s.Entries)) }
 
-// finish adds the checkpoint and the surrounding hashes to s, verifies it, and returns it as a JSON line.
+// finish completes the proof s, verifies it, and returns it as a JSON line. It adds the checkpoint signed, which
+// covers the first size entries of v, and the Merkle hashes for the entries outside s. author proves the signing keys.
 func (s *rangeProof) finish(v *view, size uint64, signed []byte, author *ledger.Proved) ([]byte, error) {
 	s.Version, s.Checkpoint, s.Author = 1, string(signed), author.Encode()
 	for _, at := range append(coveringSubtrees(0, s.First), coveringSubtrees(s.end(), size)...) {

@@ -73,7 +73,8 @@ func dayOfEntry(leaf []byte) uint32 {
 	return DayOf(e.At)
 }
 
-// Seal returns the leading entries of p that share one day, encrypted with the key that keyOf returns for that day.
+// Seal encrypts and returns the leading entries of p that are from the same UTC day. keyOf takes that day, counted
+// from 1970, and returns the data needed to recover the day's AES key, and the key itself.
 func (p Part) Seal(keyOf func(day uint32) (LockedDay, []byte, error)) (Part, error) {
 	if len(p.Entries) == 0 {
 		return p, nil

@@ -136,8 +136,8 @@ func (j *Journal) Dates(ctx context.Context, c dated.Checker, now time.Time) (d 
 	return d, err
 }
 
-// firstDates splits the entries starting at from into consecutive ranges, each with the earliest timestamp that covers
-// it.
+// firstDates splits the journal's entries, starting at number from, into consecutive ranges, each with the earliest
+// timestamp that covers it. all holds one element per timestamp, and is sorted in place.
 func firstDates(all []Dated, from uint64) (first []Dated) {
 	slices.SortFunc(all, func(a, b Dated) int { return cmp.Or(a.Before.Compare(b.Before), cmp.Compare(b.To, a.To)) })
 	for _, one := range all {

@@ -41,8 +41,8 @@ type verifier struct {
 	removed uint64 // entries below this number were pruned, according to the journal's own "removed" events
 }
 
-// Verify compares all entries with the stored Merkle tree, and returns the changed and missing ranges. It cannot
-// detect a consistently rewritten tree; only witnesses can.
+// Verify compares all entries with the stored Merkle tree. It returns the number of entries, including pruned ones,
+// and the changed and missing ranges. It cannot detect a consistently rewritten tree; only witnesses can.
 func (j *Journal) Verify(ctx context.Context) (size uint64, faults []Fault, err error) {
 	c := &verifier{v: j.view()}
 	next := c.v.removed

@@ -20,7 +20,8 @@ func rightsTo(f *os.File) (b []byte, err error) {
 	return b, err
 }
 
-// received returns the first file in the SCM_RIGHTS messages in b, or nil. It closes any others.
+// received returns the first file in the SCM_RIGHTS messages in b, or nil. It closes any others. name becomes the
+// file's Name.
 func received(b []byte, name string) *os.File {
 	all, err := syscall.ParseSocketControlMessage(b)
 	if err != nil {
@@ -43,7 +44,7 @@ func received(b []byte, name string) *os.File {
 	return f
 }
 
-// inherited returns a duplicate of fd, a descriptor inherited from the parent process.
+// inherited returns a duplicate of fd, a descriptor inherited from the parent process. name labels the file in errors.
 func inherited(fd int, name string) (*os.File, error) {
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()

@@ -47,7 +47,9 @@ func readable(fd int, name string) (*os.File, error) {
 	return r, nil
 }
 
-// writable is like readable, for a descriptor that the node writes to. ended waits until all output has been copied.
+// writable returns a file through which the node can write to the inherited descriptor fd. name labels fd in errors.
+// Unless fd is a regular file, the output is copied through a new pipe. After closing the file, call ended to wait
+// until all output has been copied.
 func writable(fd int, name string) (_ *os.File, ended func() error, err error) {
 	f, err := inherited(fd, name)
 	if err != nil || isRegular(f) {

@@ -64,7 +64,8 @@ func (b *batch) tag(r *repoRecord, name string) (*tagRecord, error) {
 	return t, err
 }
 
-// actor adds pushes and pulls to the named user's statistics. It does nothing for an empty name.
+// actor adds pushes and pulls, made at time t, to the named user's statistics in the repository r. It does nothing for
+// an empty name.
 func (b *batch) actor(r *repoRecord, name string, t time.Time, pushes, pulls int64) error {
 	if name == "" {
 		return nil

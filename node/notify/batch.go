@@ -99,7 +99,8 @@ func (b *batch) add(it item) error {
 	return nil
 }
 
-// isDuplicate reports whether the event was already counted, and otherwise marks it as seen.
+// isDuplicate reports whether the event was already counted, and otherwise marks it as seen. key is the event's
+// deduplication hash, which is ignored if the event has a sequence number.
 func (b *batch) isDuplicate(it item, key string) (bool, error) {
 	if it.number > 0 {
 		if b.meta.Instance == b.s.instance && it.number <= b.meta.Pulls {
@@ -236,7 +237,7 @@ func (b *batch) finish() error {
 	return errors.Join(b.repos.flush(b.tx), save(b.tx, metaKey, b.meta), b.tx.Err())
 }
 
-// needsTrim reports whether n exceeds limit by enough to be worth an eviction pass.
+// needsTrim reports whether a count of n statistics records exceeds limit by enough to be worth an eviction pass.
 func needsTrim(n, limit int) bool { return n > limit+min(max(limit/10, 8), 100) }
 
 // prune deletes a repository's oldest day, tag and actor records beyond their limits.
@@ -263,7 +264,7 @@ func (b *batch) prune(name string) error {
 }
 
 // trim deletes the oldest records under prefix if their count, have, is well above limit. It returns the remaining
-// count.
+// count. The function when returns the time by which a record is sorted.
 func trim[T any](b *batch, prefix string, have, limit int, when func(T) time.Time) (int, error) {
 	if !needsTrim(have, limit) {
 		return have, nil

@@ -77,13 +77,14 @@ func (s *Service) deliver(ctx context.Context, ep *endpoint) {
 	}
 }
 
-// A failureStreak counts consecutive failures.
+// A failureStreak counts the consecutive failed attempts to deliver events to one webhook endpoint.
 type failureStreak struct {
 	all     int
 	refused int // rejections of the current event
 }
 
-// send posts the events in list up to the first failure, and returns how long to wait before the next attempt.
+// send posts the events in list up to the first failure, and returns how long to wait before the next attempt. It
+// updates fails, which counts ep's consecutive failures across calls.
 func (s *Service) send(ctx context.Context, ep *endpoint, list []pendingEvent, fails *failureStreak) time.Duration {
 	var delivered []string
 	var dead []pendingEvent

@@ -15,9 +15,9 @@ const (
 )
 
 const (
-	// MaxBody bounds an envelope, in bytes.
+	// MaxBody is the maximum size in bytes of a notification's request body.
 	MaxBody = 8 << 20
-	// maxEvents bounds the events of one envelope.
+	// maxEvents is the maximum number of registry events in one notification request.
 	maxEvents = 50_000
 	// maxRaw is the maximum number of bytes stored of a quarantined event.
 	maxRaw = 16 << 10

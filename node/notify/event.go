@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// Event is one element of an envelope, with the fields that distribution v2 and
+// Event is one push, pull, mount or delete in a registry's notification, with the fields that CNCF Distribution v2 and
 // v3 send.
 type Event struct {
 	ID        string    `json:"id,omitempty"`

@@ -173,7 +173,8 @@ func (s *Service) ack(name string, delivered []string, dead []pendingEvent, why 
 	return nil
 }
 
-// addDeadLetter moves w from the outbox to the dead letters, and evicts the oldest beyond limit.
+// addDeadLetter removes the undeliverable event w from the named endpoint's queue, and stores l as the record of its
+// failure. It evicts the oldest such records if there are more than limit.
 func (o *outbox) addDeadLetter(tx kv.Txn, name string, w pendingEvent, l deadLetter, limit int) error {
 	if !json.Valid(l.Event) {
 		l.Event, _ = json.Marshal(string(l.Event))

@@ -92,7 +92,8 @@ func (w *pullWindow) add(a manifestRequest) []pullDelta {
 	return changes
 }
 
-// evictOldest drops the oldest uncounted manifest GET, which no other request depends on, or else the oldest request.
+// evictOldest drops one of the client's recent requests. It prefers the oldest manifest GET that did not count as a
+// pull, because that cannot affect how other requests are counted. If there is none, it drops the oldest request.
 func (w *pullWindow) evictOldest() {
 	i := slices.IndexFunc(w.Asks, func(a manifestRequest) bool { return !a.Head && a.Kind == kindManifest && !a.Counted })
 	if i < 0 {
@@ -170,8 +171,9 @@ func (w *pullWindow) classify() []pullDelta {
 	return changes
 }
 
-// isPull reports whether the GET a starts a new pull, and for which tag. head and index are the preceding HEAD of its
-// digest and the preceding index request, or nil.
+// isPull reports whether a, a GET request for a manifest, starts a new image pull, and returns the pulled tag if it is
+// known. head is the client's preceding HEAD request for the same digest, and index is its preceding request for an
+// image index. Either may be nil.
 func (w *pullWindow) isPull(a, head, index *manifestRequest) (bool, string) {
 	switch {
 	case a.Tag != "":

@@ -92,7 +92,8 @@ func (s *Service) Receive(body []byte) error {
 	return err
 }
 
-// ingest is like Receive, but also returns why a body that is not an envelope yielded no events.
+// ingest durably records the events in a notification body. err is a storage error. refused says why a body that is
+// not in CNCF Distribution's envelope format, such as another vendor's webhook, yielded no events.
 func (s *Service) ingest(body []byte) (refused, err error) {
 	p := parsePayload(body)
 	j := &job{odds: p.odds}

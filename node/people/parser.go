@@ -153,7 +153,8 @@ func (r *parser) rule(path string, table map[string]any) error {
 
 var errUnknownKey = errors.New("not known")
 
-// table calls one for each key of a TOML table, in lower case. known lists the valid keys for error messages.
+// table calls the function one with each lower-cased key of a TOML table, and its value. Error messages use path, the
+// table's key path in the file, and known, a list of the valid keys.
 func (r *parser) table(path string, table map[string]any, one func(key string, v any) error, known string) error {
 	for _, key := range slices.Sorted(maps.Keys(table)) {
 		at := tomlfile.JoinKey(path, key)

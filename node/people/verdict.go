@@ -87,7 +87,7 @@ func (t *Trust) Answer(r Rule, said []Said, now time.Time) Answer {
 	return a
 }
 
-// maxNamesShown bounds the people that are named in a sentence.
+// maxNamesShown is the maximum number of people listed by name in a message about an image's signatures.
 const maxNamesShown = 8
 
 // Text describes the result for users.

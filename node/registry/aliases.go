@@ -36,7 +36,7 @@ func (r *Registry) MayName(_ context.Context, a authorlog.Alias) error {
 	return fmt.Errorf("%w: you pushed %s%s here, which could no longer be pulled", errdefs.ErrAliasTaken, strings.Join(pushed, ", "), more)
 }
 
-// maxNamesShown is how many repositories a message names.
+// maxNamesShown is the maximum number of repositories listed in the error about an alias that would shadow them.
 const maxNamesShown = 3
 
 // describeAlias returns a phrase for error messages that says which author the alias name refers to.

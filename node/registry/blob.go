@@ -72,7 +72,8 @@ func isSizeProbe(req *http.Request, c io.ReadSeeker) bool {
 	return ok && rests.Rests() && req.Method == http.MethodHead
 }
 
-// sendBlob writes the requested range of c to the client, compressed if that helps. It returns only read errors.
+// sendBlob writes the requested range of the blob c to the client, compressed if that helps. size is the blob's full
+// length in bytes. p times out stalled reads, unless c is a file. Only read errors are returned.
 func (r *Registry) sendBlob(x *requestState, c io.ReadSeeker, size int64, p *idleTimer) error {
 	f, ok := c.(*os.File)
 	if ok {

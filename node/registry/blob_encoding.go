@@ -29,8 +29,8 @@ import (
 const (
 	// minEncodedSize is the size of the smallest blob that is worth compressing.
 	minEncodedSize = 64 << 10
-	// encodedBlock is the block size for compression. plainBlock is the size of uncompressed blocks, small enough that
-	// a few writes reveal the link's speed.
+	// encodedBlock is how many bytes of a blob are compressed at a time. plainBlock is how many are sent at a time
+	// without compression, few enough that a few writes reveal the connection's speed.
 	encodedBlock = 256 << 10
 	plainBlock   = 64 << 10
 	// maxConcurrentEncodes limits the responses that hold compression buffers. All compression shares one core, so
@@ -114,7 +114,8 @@ func appendStored(b, block []byte) []byte {
 	return b
 }
 
-// endGzip appends an empty final deflate block and the gzip trailer (RFC 1952).
+// endGzip appends an empty final deflate block and the gzip trailer (RFC 1952) to b. sum and n are the CRC-32 and the
+// length in bytes of the uncompressed content.
 func endGzip(b []byte, sum uint32, n int64) []byte {
 	b = binary.LittleEndian.AppendUint32(append(b, 1, 0, 0, 0xff, 0xff), sum)
 	return binary.LittleEndian.AppendUint32(b, uint32(n))

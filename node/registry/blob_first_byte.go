@@ -52,7 +52,7 @@ func isArrivingUnverified(ctx context.Context, c io.ReadSeeker) bool {
 }
 
 // rangeStart returns the first offset in a Range header, or 0 if it is malformed. http.ServeContent does the
-// validation.
+// validation. size is the blob's length in bytes, which a suffix range such as "-500" counts back from.
 func rangeStart(header string, size int64) int64 {
 	first, _, _ := strings.Cut(strings.TrimPrefix(header, "bytes="), ",")
 	from, to, _ := strings.Cut(strings.TrimSpace(first), "-")
@@ -121,7 +121,8 @@ func (p *rangeReaders) isReading(who readerKey, now time.Time) bool {
 
 // begin waits until the byte of c at offset from is available for a range request. If that fails while the same client
 // is downloading other ranges of the blob, begin still returns nil, so that the response is started and then aborted.
-// containerd resumes after an aborted response, whereas an error status fails its pull.
+// containerd resumes after an aborted response, whereas an error status fails its pull. idle is nil unless the client
+// uses this node as a mirror. Such a client gets errBroken at once if its download was recently aborted.
 func (p *rangeReaders) begin(ctx context.Context, who readerKey, c io.ReadSeeker, from int64, now time.Time, idle *idleTimer) error {
 	if idle != nil && p.wasAborted(who, now) {
 		return errBroken // or docker would retry forever, and fail at the same offset

@@ -44,7 +44,7 @@ func (r *Registry) refuseBlocked(repo repository, d digest.Digest) error {
 }
 
 // inUnblockedImage reports whether blob d is part of an image that was pushed to the named repository and is not on
-// the user's blocklist.
+// the user's blocklist. depth counts recursive calls; pass 0.
 func (r *Registry) inUnblockedImage(blocks blockChecker, name string, d digest.Digest, depth int) bool {
 	var all []digest.Digest
 	err := r.Bucket.View(func(tx kv.Txn) error {

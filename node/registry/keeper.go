@@ -119,8 +119,8 @@ func (k *Keeper) needsOf(name string, s retention.Sweep, need func(digest.Digest
 	return nil
 }
 
-// unlink removes the blobs ds from the named repository during garbage collection. It keeps those that clients have
-// used or pushed again in the meantime.
+// unlink removes the blobs ds from the named repository during garbage collection, except those that clients have used
+// or pushed since s.Before. It calls gone for each removed blob, and need for the others. A dry run only calls gone.
 func (k *Keeper) unlink(name string, ds []digest.Digest, s retention.Sweep, need func(digest.Digest), gone func(retention.CollectedItem)) error {
 	going := ds
 	if !s.DryRun {

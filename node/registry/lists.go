@@ -235,7 +235,8 @@ func union(after string, limit int, pushed, released, gone sortedLister) ([]stri
 	return out[:min(len(out), limit)], nil
 }
 
-// link sets the Link header for the next page, if there is one (RFC 8288).
+// link sets the Link header (RFC 8288) to the URL of the next page, if more is true. list holds the current page's
+// entries.
 func link(x *requestState, p page, list []string, more bool) {
 	if !more || len(list) == 0 {
 		return

@@ -110,7 +110,8 @@ func (r *Registry) unknownManifest(repo repository, ref reference) error {
 	return noManifest(ref.String())
 }
 
-// pull resolves a reference that was not pushed here.
+// pull returns the digest, media type and size of a manifest that was not pushed to this registry. It resolves ref
+// among published images or at an upstream registry.
 func (r *Registry) pull(x *requestState, ref reference) (manifestInfo, error) {
 	target := x.repo.name + ":" + ref.tag
 	if ref.tag == "" {
@@ -146,8 +147,9 @@ func (r *Registry) pull(x *requestState, ref reference) (manifestInfo, error) {
 	return manifestInfo{manifestRecord{MediaType: got.Root.MediaType, Size: got.Root.Size}, got.Root.Digest}, nil
 }
 
-// releasedLocally reports whether the local ledger has a release for target. Peers need not be queried about this
-// node's own releases.
+// releasedLocally reports whether the locally stored author logs list target (NAME:TAG or NAME@DIGEST) as published.
+// ref is target's tag or digest; a digest may also name a part of a published image. It is meant for this node's own
+// images, about which peers need not be queried.
 func (r *Registry) releasedLocally(x *requestState, target string, ref reference) (bool, error) {
 	here, err := r.Exchange.Released(x.req.Context(), target)
 	if here || err != nil || ref.tag != "" {

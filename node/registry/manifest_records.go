@@ -147,8 +147,9 @@ func (s *repoStore) untag(name, tag string, tombstone bool) (ok bool, err error)
 // maxUntag is how many tags are deleted in one transaction.
 const maxUntag = 500
 
-// remove deletes a manifest and the tags that point to it. If the tags need several transactions, the last one deletes
-// the manifest.
+// remove deletes manifest d and its tags from the named repository, and reports whether d existed. If tombstone is
+// set, it leaves deletion markers, so that the registry does not serve a published image instead. If the tags need
+// several transactions, the last one deletes the manifest.
 func (s *repoStore) remove(name string, d digest.Digest, tombstone bool) (ok bool, err error) {
 	for more := true; more; {
 		err = s.writes.free(func(tx kv.Txn) error {

@@ -86,7 +86,8 @@ func (s *slowHosts) isSlow(host string, now time.Time) bool {
 	return ok && now.Sub(at) < slowHostTTL
 }
 
-// recordTimeout marks host as slow, unless other requests received data from it during the wait.
+// recordTimeout marks the registry host as slow after a request to it timed out. waited is how long that request
+// waited. It does nothing if other requests received data from host during that time.
 func (s *slowHosts) recordTimeout(host string, now time.Time, waited time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -76,7 +76,8 @@ func (r *Registry) listReferrers(x *requestState) error {
 	return writeJSON(x, ocispec.MediaTypeImageIndex, referrersIndex{SchemaVersion: 2, MediaType: ocispec.MediaTypeImageIndex, Manifests: list})
 }
 
-// pushedReferrers returns a page of subject's pushed referrers, sorted by digest, and reports whether more follow.
+// pushedReferrers returns a page of subject's pushed referrers, sorted by digest, and reports whether more follow. A
+// non-empty filter selects one artifact type.
 func (r *Registry) pushedReferrers(x *requestState, subject digest.Digest, p page, filter string) ([]image.Descriptor, bool, error) {
 	all, more, err := r.repositories.referrers(x.repo.name, subject, p.last, p.n, filter)
 	if err != nil {
@@ -89,7 +90,8 @@ func (r *Registry) pushedReferrers(x *requestState, subject digest.Digest, p pag
 	return list, more, err
 }
 
-// otherReferrers returns subject's released or upstream referrers, without those that were deleted from this registry.
+// otherReferrers returns the referrers of subject that an author has published or an upstream registry lists, without
+// those that were deleted from this registry. A non-empty filter is the artifact type to ask for.
 func (r *Registry) otherReferrers(x *requestState, subject digest.Digest, filter string) ([]image.Descriptor, error) {
 	mine := x.repo.owner == ownMine
 	if r.Referrers == nil {
@@ -113,8 +115,9 @@ func (r *Registry) otherReferrers(x *requestState, subject digest.Digest, filter
 	return list, nil
 }
 
-// mergePage merges others into a page of pushed referrers, and reports whether more pages follow. Paged results are
-// sorted by digest. A list that fits on one page keeps its order.
+// mergePage returns page p of an image's referrers, and reports whether more pages follow. pushed is that page of the
+// referrers pushed to this registry, and more says whether further pushed ones exist. others holds all published or
+// upstream referrers. The result is sorted by digest, unless the whole list fits on one page.
 func mergePage(p page, pushed []image.Descriptor, more bool, others []image.Descriptor) ([]image.Descriptor, bool) {
 	known := map[digest.Digest]bool{}
 	for _, d := range pushed {

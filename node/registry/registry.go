@@ -34,8 +34,8 @@ type Exchange interface {
 }
 
 // Counter is an optional interface of Exchange that counts the bytes served from published and upstream images. Its
-// method Gives returns a function to call with the bytes sent in one response for the repository name. The argument
-// here says whether the content was already cached.
+// method Gives returns a function to call with the bytes sent in one response for the named repository. The boolean
+// parameter says whether the content was already cached.
 type Counter interface {
 	Gives(name string, here bool) (count func(n int64))
 }

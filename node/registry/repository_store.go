@@ -98,7 +98,8 @@ type manifestInfo struct {
 	digest digest.Digest
 }
 
-// manifest looks up ref in a repository. gone reports whether a tombstone marks it as deleted.
+// manifest looks up the tag or digest ref in the named repository. ok reports whether it was found. If not, gone
+// reports whether a marker records that a client deleted it.
 func (s *repoStore) manifest(name string, ref reference) (m manifestInfo, ok, gone bool, err error) {
 	err = s.bucket.View(func(tx kv.Txn) error {
 		m.digest = ref.digest
@@ -175,8 +176,8 @@ func (s *repoStore) ensureRepo(tx kv.Txn, name string, known bool) error {
 	return save(tx, repoKey(name), repoRecord{Created: s.now().UTC()})
 }
 
-// mount links blob d from the repository from, or from any repository if from is empty. It returns the source
-// repository, or "" if none has the blob.
+// mount adds blob d to the repository name without an upload, provided that the repository from has it. An empty from
+// means any repository. It returns the source repository, or "" if none has the blob, and the blob's size in bytes.
 func (s *repoStore) mount(name, from string, d digest.Digest) (source string, size int64, err error) {
 	err = s.writes.update(func(tx kv.Txn) error {
 		source, size = "", 0
@@ -195,7 +196,8 @@ func (s *repoStore) mount(name, from string, d digest.Digest) (source string, si
 	return source, size, err
 }
 
-// mountSources returns the repositories from which blob d may be mounted.
+// mountSources returns at most one repository to try as the source of a cross-repository mount of blob d. That is from
+// or, if from is empty, the first repository that has d.
 func (s *repoStore) mountSources(tx kv.Txn, from string, d digest.Digest) []string {
 	if from != "" {
 		return []string{from}
@@ -207,7 +209,8 @@ func (s *repoStore) mountSources(tx kv.Txn, from string, d digest.Digest) []stri
 }
 
 // unlink removes blob d from the named repository. If tombstone is set, it leaves a deletion marker, so that the
-// registry does not serve the same blob from the repository's published images instead.
+// registry does not serve the same blob from the repository's published images instead. ok reports whether the
+// repository had d.
 func (s *repoStore) unlink(name string, d digest.Digest, tombstone bool) (ok bool, err error) {
 	err = s.writes.free(func(tx kv.Txn) error {
 		if ok, err = has(tx, linkKey(name, d)); err != nil || !ok && !tombstone {

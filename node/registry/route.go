@@ -157,7 +157,7 @@ func (r *Registry) route(x *requestState) (err error) {
 }
 
 // admit returns an error if a client that may not use this node's registry credentials requests non-public content
-// from an upstream registry. All other requests pass.
+// from an upstream registry. All other requests pass. verb is the endpoint in the URL path, such as "manifests".
 func (r *Registry) admit(x *requestState, verb string) error {
 	if x.repo.owner != ownUpstream || r.Guests == nil || !r.Guests.IsGuest(x.req) {
 		return nil
@@ -219,7 +219,7 @@ func isSameListener(a, b string) bool {
 }
 
 // repositoryOf resolves a request's repository name, taking into account ?ns= and the registry that the listener
-// mirrors.
+// mirrors. verb is the endpoint in the URL path, such as "manifests".
 func (r *Registry) repositoryOf(x *requestState, verb, name string) (repository, error) {
 	host := x.host
 	if ns := x.ns; ns != "" && slices.Contains(readEndpoints, verb) {

@@ -62,7 +62,7 @@ func newStallWriter(w http.ResponseWriter, stall time.Duration) *stallWriter {
 	return &stallWriter{ResponseWriter: w, rc: http.NewResponseController(w), stall: stall}
 }
 
-// Unwrap is for http.ResponseController.
+// Unwrap returns the underlying ResponseWriter, for http.ResponseController.
 func (w *stallWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 func (w *stallWriter) WriteHeader(status int) {
@@ -79,7 +79,8 @@ func (w *stallWriter) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// send writes the encoded bytes b, and counts them as n bytes of content.
+// send writes b, a possibly compressed part of a blob, to the client. It adds n, the part's uncompressed length, to
+// the count of bytes sent.
 func (w *stallWriter) send(b []byte, n int64) error {
 	w.extend()
 	_, err := w.ResponseWriter.Write(b)

@@ -45,7 +45,9 @@ func (r *Registry) beginUpload(x *requestState) error {
 	return nil
 }
 
-// mount tries to link a blob from another local repository. It reports whether it succeeded and sent the response.
+// mount tries to add a stored blob to the request's repository without an upload. text is the blob's unparsed digest,
+// and from is the local repository to take it from, or "" for any. It reports whether it succeeded and sent the
+// response.
 func (r *Registry) mount(x *requestState, text, from string) (bool, error) {
 	d, err := parseDigest(text)
 	if err != nil {
@@ -80,7 +82,7 @@ func (r *Registry) mount(x *requestState, text, from string) (bool, error) {
 	return true, nil
 }
 
-// monolithicUpload receives a whole blob in a single POST request.
+// monolithicUpload receives a whole blob in a single POST request. text is the blob's unparsed digest.
 func (r *Registry) monolithicUpload(x *requestState, text string) error {
 	d, err := parseDigest(text)
 	if err != nil {
@@ -171,8 +173,8 @@ func (r *Registry) finishUpload(x *requestState, id string, from int64, d digest
 	return nil
 }
 
-// append writes the request body to an upload, and returns the upload's size. After an interruption, the client can
-// resume at that offset.
+// append writes the request body to the upload id at byte offset from, or at its end if from is -1. It returns the
+// upload's size in bytes, which is where the client can resume after an interruption.
 func (r *Registry) append(x *requestState, id string, from int64) (int64, error) {
 	if n := x.req.ContentLength; n > 0 { // clients that send Expect: 100-continue are refused early
 		if err := r.Blobs.Fits(x.req.Context(), n); err != nil {

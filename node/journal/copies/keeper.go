@@ -178,9 +178,9 @@ type Signed struct {
 	Checkpoint []byte
 }
 
-// Add durably stores the entries in more, which must end at the checkpoint s, and returns the copy's size. A call
-// without entries is a heartbeat. If the journal conflicts with the copy, wrong is Changed or Shorter and nothing is
-// stored.
+// Add durably appends the entries in more to the local replica of another machine's journal. They must end at the
+// checkpoint s. A call without entries is a heartbeat. have is the replica's resulting number of entries. If the
+// journal conflicts with the replica, wrong is Changed or Shorter and nothing is stored.
 func (k *Keeper) Add(s Signed, more journal.Part) (have uint64, wrong string, err error) {
 	a, err := k.author(s.Author)
 	if err != nil {

@@ -96,7 +96,8 @@ func (p cursor) gapID(from, to uint64) string {
 	return fmt.Sprintf("%d/%d-%d%s", p.Journal, from, to-1, p.cutSuffix())
 }
 
-// cutSuffix returns a suffix that keeps event IDs unique when entry numbers are reused after a truncation.
+// cutSuffix returns a suffix for event IDs, such as "/2", if the journal has ever lost already sent entries from its
+// end, and otherwise "". New entries reuse the lost entries' numbers, so the suffix keeps their IDs unique.
 func (p cursor) cutSuffix() string {
 	if p.Cuts == 0 {
 		return ""

@@ -28,9 +28,10 @@ func isRefused(status int) bool {
 	return status >= http.StatusBadRequest
 }
 
-// bisectRejected handles a rejected batch by halving the batch size until one entry remains, and then skipping that
-// entry. Otherwise an entry that is, say, too old for Loki would block delivery forever. If the endpoint also rejects
-// the newest entry, it is assumed to be broken and nothing is skipped.
+// bisectRejected handles the batch b, which ep rejected with the error refusal. Each call halves the batch size. Once
+// a single entry is rejected, it is skipped, so that an entry that is, say, too old for Loki cannot block delivery
+// forever. If ep also rejects the journal's newest entry, ep is assumed to be broken and nothing is skipped. goOn
+// reports whether the caller can send the next batch without waiting.
 func (s *Service) bisectRejected(ctx context.Context, ep *endpoint, b batch, refusal error) (goOn bool, err error) {
 	if errors.Is(refusal, errNoBatches) && ep.disableBatching() {
 		return true, nil

@@ -18,6 +18,7 @@ const signatureLabel = "dockchain"
 type component struct{ name, value string }
 
 // signatureBase returns the string to sign (RFC 9421, section 2.5) and the parameters for the Signature-Input header.
+// more is appended to those parameters verbatim, and must be empty or start with ";".
 func signatureBase(parts []component, created time.Time, keyID, more string) (base, params string) {
 	var b strings.Builder
 	names := make([]string, len(parts))

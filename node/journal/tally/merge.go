@@ -29,7 +29,7 @@ func (t *Tally) find(e runs.Event) *image {
 
 func (i *image) hasOnlyName() bool { return i.config == "" && i.digest == "" }
 
-// rename moves i, and the running containers that refer to it, to a new map key.
+// rename changes i's key in t.images, and updates the running containers that refer to the old key.
 func (t *Tally) rename(i *image, key string) {
 	for _, r := range t.running {
 		if r.imageKey == i.id {

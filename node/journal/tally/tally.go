@@ -214,7 +214,8 @@ func (t *Tally) dayOf(at time.Time) day {
 	return t.last
 }
 
-// onFound records the state of a container that was discovered without its start or exit being observed.
+// onFound handles an event about a container that was discovered without its start or exit being observed. It tracks
+// the container if it is running, paused or restarting, and otherwise stops tracking it.
 func (t *Tally) onFound(e runs.Event, today day) {
 	switch e.Why {
 	case "running", "paused", "restarting": // Docker's state names

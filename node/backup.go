@@ -12,7 +12,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/datadir"
 )
 
-// Backup writes a backup to w, in the format of package backup. The node may be running.
+// Backup writes a backup to w, in the format of package backup. It includes the image blobs if images is true. The
+// node may be running.
 func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 	if err := n.shareLog(ctx); err != nil {
 		return fmt.Errorf("sharing the author's log with peers: %w", err)

@@ -85,7 +85,8 @@ const (
 	minPeers = 12
 )
 
-// lowWater returns how many peer connections remain after trimming an excess. Zero selects the default.
+// lowWater returns the number of peer connections to keep when the node closes some because it exceeds b.Peers. A
+// result of 0 selects the default.
 func lowWater(b Budget) int { return b.Peers / 3 }
 
 // openBandwidth creates the bandwidth governor, which applies the current rate limits.
@@ -105,7 +106,7 @@ func (n *Node) openBandwidth() (err error) {
 	return err
 }
 
-// classOf returns the traffic class of a connected peer.
+// classOf returns the class of a connected peer, such as LAN or relayed, which selects the rate limits for that peer.
 func (n *Node) classOf(id peer.ID) swarm.Class { return n.swarm.ClassOf(n.host.Via(id)) }
 
 // awaitUpload blocks until the upload rate limit allows sending a response of the given size to a peer.
@@ -124,7 +125,8 @@ func (n *Node) awaitWebSeed(ctx context.Context, to netip.Addr, bytes int) error
 	return n.swarm.AwaitTurn(ctx, n.swarm.ClientAt(to), bytes)
 }
 
-// checkNotPaused rejects peer requests for image content while transfers are paused. Log replication continues.
+// checkNotPaused returns p2p.ErrBusy if transfers are paused and op, the name of a peer's request, asks for image
+// content. Log replication continues during a pause.
 func (n *Node) checkNotPaused(op string) error {
 	switch op {
 	case peers.OpBlob, peers.OpInfo, peers.OpLayer, peers.OpChunks, peers.OpSeek:

@@ -20,19 +20,20 @@ func (c Config) announcesToMainline() bool {
 		c.BitTorrent != "" && !listeners.IsLoopback(c.BitTorrent)
 }
 
-// diskFault returns why no file can be created on one of the node's disks, or "".
+// diskFault returns the reason if one of the node's disks does not allow creating files, and "" otherwise.
 func (n *Node) diskFault() string {
 	return n.disk.Fault(n.cfg.Home, n.cfg.dbDir(), n.blobs.StagingDir())
 }
 
-// protectSecrets closes the node's keys to other users, where it can.
+// protectSecrets sets the mode of key files that other users can access to 0600, where possible, and logs the change.
 func (n *Node) protectSecrets() {
 	if closed := datadir.ProtectSecrets(n.cfg.Home); len(closed) > 0 {
 		n.log.Info("other users had access to keys; their mode is now 0600", "files", closed)
 	}
 }
 
-// warnOfExposedSecrets logs the keys that are open to other users. Offline commands do not repeat the warning.
+// warnOfExposedSecrets logs a warning about key files that other users can access. Commands that open the data
+// directory offline skip the warning.
 func (n *Node) warnOfExposedSecrets() {
 	if exposed := datadir.ExposedSecrets(n.cfg.Home); len(exposed) > 0 && n.online {
 		n.log.Warn("other users can read keys, and the node cannot change their mode; see dockchain doctor",

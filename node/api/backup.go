@@ -86,8 +86,8 @@ func authorizeKeyAccess(ctx context.Context) error {
 	return ErrKeysAsked
 }
 
-// Backup streams a backup of the node, optionally with its images. The caller must close the stream. The end of the
-// archive shows whether the backup is complete.
+// Backup streams a backup of the node, which includes the image blobs if images is true. The caller must close the
+// stream. A complete archive ends with the file end.json.
 func (c *Client) Backup(ctx context.Context, images bool) (io.ReadCloser, error) {
 	res, err := c.do(ctx, http.MethodGet, "backup?images="+strconv.FormatBool(images), nil)
 	if errors.Is(err, ErrBadRequest) {

@@ -58,7 +58,7 @@ func (c *Client) Block(ctx context.Context, req BlockRequest) (Block, error) {
 	return res, err
 }
 
-// Unblock removes target from the blocklist.
+// Unblock removes target, an image, repository or author, from the blocklist.
 func (c *Client) Unblock(ctx context.Context, target string) (Block, error) {
 	var res Block
 	err := c.call(ctx, http.MethodDelete, "blocks?"+url.Values{"target": {target}}.Encode(), nil, &res)

@@ -27,7 +27,7 @@ type Certificate struct {
 	failure  string       // why the last reload failed; each reason is logged once
 }
 
-// LoadCertificate is [NewCertificate] without a log.
+// LoadCertificate loads a certificate chain and its key from PEM files. Unlike [NewCertificate], it logs nothing.
 func LoadCertificate(certFile, keyFile string) (*Certificate, error) {
 	return NewCertificate(certFile, keyFile, slog.New(slog.DiscardHandler))
 }
@@ -57,7 +57,7 @@ func (c *Certificate) Current() (*tls.Certificate, error) {
 	return c.cert, nil
 }
 
-// reload loads the files if they changed. The caller holds mu.
+// reload loads the certificate and key files if they changed since they were last loaded. The caller holds mu.
 func (c *Certificate) reload() error {
 	changed, err := modTimes(c.certFile, c.keyFile)
 	if err != nil || c.cert != nil && changed == c.modTimes {

@@ -48,21 +48,22 @@ func (s *server) claimsRoutes(mux *router) {
 
 var _ Claims = (*Client)(nil)
 
-// Claims lists the names that the node's author claims.
+// Claims lists the domains and accounts that the node's author claims to own.
 func (c *Client) Claims(ctx context.Context) ([]OwnClaim, error) {
 	var res claimsResponse
 	err := c.call(ctx, http.MethodGet, "author/claims", nil, &res)
 	return res.Claims, err
 }
 
-// Claim records a name claim in the author's log, unless it is already there, and checks the proof at the name's host.
+// Claim records in the author's log that the author owns a domain or account, unless the log already says so. It then
+// checks the proof of ownership that the domain or account publishes.
 func (c *Client) Claim(ctx context.Context, req ClaimRequest) (Claimed, error) {
 	var res Claimed
 	err := c.call(ctx, http.MethodPost, "author/claims", req, &res)
 	return res, err
 }
 
-// EndClaim withdraws the author's claim to a name.
+// EndClaim withdraws the author's claim to own a domain or account.
 func (c *Client) EndClaim(ctx context.Context, req ClaimRequest) (Said, error) {
 	var res Said
 	path, err := namePath(req.Name)

@@ -179,7 +179,8 @@ func (c *Client) Version(ctx context.Context) (string, error) {
 	return res.Version, err
 }
 
-// do sends a request and returns the response. A status of 300 or above becomes an error.
+// do sends a request to /api/v1/ followed by path, with body as JSON unless it is nil. A response status of 300 or
+// above becomes an error.
 func (c *Client) do(ctx context.Context, method, path string, body any) (*http.Response, error) {
 	var reader io.Reader
 	if body != nil {

@@ -131,8 +131,8 @@ func (s *server) handleConnOffer(w http.ResponseWriter, r *http.Request) {
 
 type engineKey struct{}
 
-// withClientResources attaches the client's Engine and files, as named in r's headers, to r's context. Call done to
-// release them.
+// withClientResources returns a copy of r whose context gives access to the API client's Docker Engine and files, if
+// r's headers offer them. Call done after handling the request.
 func (s *server) withClientResources(r *http.Request) (_ *http.Request, done func()) {
 	ctx, done := r.Context(), func() {}
 	for header, key := range map[string]any{engineHeader: engineKey{}, filesHeader: filesKey{}} {

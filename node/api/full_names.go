@@ -41,8 +41,8 @@ func (s *server) fullNamesRoutes(mux *router) {
 
 var _ FullNames = (*Client)(nil)
 
-// FullImages returns the images that match a name with no author or an abbreviated author id. It returns none if name
-// is already complete. If look is set, it also queries Docker Hub and lists that image first.
+// FullImages returns the images that match name, which lacks an author or has an abbreviated author id. It returns
+// none if name is already complete. If look is true, it also looks for name on Docker Hub and lists a match first.
 func (c *Client) FullImages(ctx context.Context, name string, look bool) ([]FullName, error) {
 	return c.queryFullNames(ctx, url.Values{"ref": {name}, "look": {strconv.FormatBool(look)}})
 }

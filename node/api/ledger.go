@@ -30,10 +30,11 @@ const (
 // MaxProof is the maximum size in bytes of an encoded proof that a release is in its author's log.
 const MaxProof = ledger.MaxLatest
 
-// MaxProofFile is the maximum size of a proof file in bytes, allowing for UTF-16.
+// MaxProofFile is the maximum size in bytes of a file that holds a proof of a log entry. It leaves room for a file
+// that was saved as UTF-16.
 const MaxProofFile = authorlog.MaxProofFile
 
-// ErrNoProof means that a file is not a proof, or is truncated.
+// ErrNoProof means that a file does not hold a proof of a log entry, or is truncated.
 var ErrNoProof = authorlog.ErrNoProof
 
 // CheckProof verifies a ledger proof offline, and returns the proven statement.

@@ -57,7 +57,8 @@ func (s *server) loadsRoutes(mux *router) {
 	})
 }
 
-// NextLoad waits for the next image to load into Docker. It returns an empty job if the long poll times out.
+// NextLoad waits for the next image that the caller should load into Docker. by holds the address at which that Docker
+// reaches the node's registry. NextLoad returns an empty job if the long poll times out.
 func (c *Client) NextLoad(ctx context.Context, by Loader) (LoadJob, error) {
 	var job LoadJob
 	err := c.call(ctx, http.MethodPost, "loads/next", by, &job)

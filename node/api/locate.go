@@ -43,8 +43,8 @@ func (s *server) locateRoutes(mux *router) {
 	})
 }
 
-// routeStatements routes a request to sign a statement (endorse, revoke and so on) to the network that has the
-// statement's subject, unless the request names a network.
+// routeStatements wraps next for requests that sign a log entry about an image or author, such as endorse and revoke.
+// If such a request names no network, it is directed to the network that has that image or author.
 func (s *server) routeStatements(next http.Handler) http.Handler {
 	if s.Locator == nil {
 		return next

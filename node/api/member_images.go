@@ -7,7 +7,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/members"
 )
 
-// MissingImage is a member's valid release that is not completely on this node.
+// MissingImage is an image that a member of a private network has validly released, but that this node has not fully
+// downloaded.
 type MissingImage = members.MissingImage
 
 // MemberImages finds the images that could be lost if a member leaves a private network. [Client] implements it.

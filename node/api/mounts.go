@@ -69,7 +69,8 @@ func (c *Client) Mounts(ctx context.Context) (MountsStatus, error) {
 	return res, err
 }
 
-// SyncMounts reports the state of the mounts, and waits for a new list of layers to mount.
+// SyncMounts sends the node r, the state of the layers that the caller has mounted for podman. It then waits for the
+// node's next list of layers to mount.
 func (c *Client) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, error) {
 	var res MountsPlan
 	err := c.call(ctx, http.MethodPost, "mounts/sync", r, &res)

@@ -35,7 +35,7 @@ type News interface {
 	News(context.Context, NewsRequest) (NewsList, error)
 	// ReadNews marks an item as read.
 	ReadNews(ctx context.Context, id string) error
-	// MuteNews mutes or unmutes news about a repository.
+	// MuteNews mutes news about the repository name if on is true, and unmutes it otherwise.
 	MuteNews(ctx context.Context, name string, on bool) error
 }
 
@@ -112,7 +112,7 @@ func (c *Client) ReadNews(ctx context.Context, id string) error {
 	return c.call(ctx, http.MethodDelete, "news/"+url.PathEscape(id), nil, nil)
 }
 
-// MuteNews mutes or unmutes news about a repository.
+// MuteNews mutes news about the repository name if on is true, and unmutes it otherwise.
 func (c *Client) MuteNews(ctx context.Context, name string, on bool) error {
 	path, err := namePath(name)
 	if err != nil {

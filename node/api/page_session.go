@@ -93,7 +93,8 @@ type pageCodeState struct {
 	used  chan struct{}
 }
 
-// add returns a new code and its expiry. Beyond maxCodes, the oldest code stops working.
+// add creates a one-time login code for the web page, and returns it with its expiry. If there are more than maxCodes
+// codes, the oldest stops working.
 func (c *pageCodes) add(now time.Time) (string, time.Time) {
 	code, until := rand.Text(), now.Add(codeTTL)
 	c.byCode.Set(code, &pageCodeState{until, make(chan struct{})})
@@ -160,8 +161,8 @@ func isPageFile(path string) bool {
 	return false
 }
 
-// requireSocket returns an error unless the request came over the unix socket or in process. One token must not be
-// enough to obtain further tokens.
+// requireSocket returns an error unless the request came over the unix socket or in process. It guards the creation of
+// web login links, so that a TCP client cannot use its token to obtain further tokens.
 func requireSocket(ctx context.Context) error {
 	switch ctx.Value(connKey{}).(type) {
 	case *net.UnixConn:
@@ -210,7 +211,7 @@ func (s *server) pageSession(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// sessionToken returns a web session token that expires at until.
+// sessionToken returns a web session token that expires at until. The token is signed with apiToken as the HMAC key.
 func sessionToken(apiToken string, until time.Time) string {
 	date := strconv.FormatInt(until.Unix(), 10)
 	m := hmac.New(sha256.New, []byte(apiToken))

@@ -33,7 +33,8 @@ var (
 	ErrNoReaderKey = errdefs.ErrNoReaderKey
 )
 
-// MaxStretch is the maximum size of a journal range proof, in bytes.
+// MaxStretch is the maximum size in bytes of a proof of a stretch: a range of consecutive entries in a node's event
+// journal.
 const MaxStretch = journal.MaxStretch
 
 // IsStretch reports whether b is a proof of a range of journal entries, rather than of one entry.

@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// Limits of a server. A request's header and body must come within readTimeout;
-// a stream's handler lifts the deadline once it has the body.
+// Timeouts and size limits of the HTTP server. A request's header and body must arrive within readTimeout. That
+// deadline is cleared once the body has been read, so that a streaming response can take longer.
 const (
 	headerTimeout = 10 * time.Second
 	readTimeout   = 30 * time.Second

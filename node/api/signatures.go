@@ -28,8 +28,8 @@ type (
 	CheckedWitness    = authorlog.CheckedWitness
 )
 
-// CheckSignatures verifies a signature proof offline. It returns the image's signers and whether they satisfy the
-// user's trust rules.
+// CheckSignatures verifies, offline, a proof of who signed an image. It returns the signers and whether they satisfy
+// the trust rules in the parameter by.
 func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 	return authorlog.CheckSignatures(proof, by)
 }

@@ -33,7 +33,8 @@ func (c *Client) Attest(ctx context.Context, req AttestRequest) (Said, error) {
 	return c.postStatement(ctx, "attest", req)
 }
 
-// Vouch signs a log entry that raises another author's log quota on the nodes that trust this node's author.
+// Vouch signs a log entry in favor of another author. Nodes that trust this node's author then accept more of that
+// other author's log.
 func (c *Client) Vouch(ctx context.Context, req VouchRequest) (Said, error) {
 	return c.postStatement(ctx, "vouch", req)
 }

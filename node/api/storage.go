@@ -49,7 +49,7 @@ func (c *Client) Pin(ctx context.Context, req PinRequest, progress func(Progress
 	return res, err
 }
 
-// Unpin removes a pin, or stops following a repository.
+// Unpin removes the pin that protects target from garbage collection, or stops fetching a repository's new images.
 func (c *Client) Unpin(ctx context.Context, target string) error {
 	if target == "" {
 		return fmt.Errorf("%w: the name is empty", ErrBadRequest)

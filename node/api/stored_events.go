@@ -23,7 +23,8 @@ const (
 	DeadEvents = views.DeadEvents
 )
 
-// storedEvents answers GET /api/v1/events/{odd|dead}?after=ID&n=LIMIT.
+// storedEvents answers GET /api/v1/events/{odd|dead}?after=ID&n=LIMIT. It lists the registry notifications that were
+// not recognized (odd) or could not be delivered (dead).
 func (s *server) storedEvents(w http.ResponseWriter, r *http.Request) {
 	respond(w, r, func(ctx context.Context) (page KeptEventsPage, err error) {
 		q := r.URL.Query()

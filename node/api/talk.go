@@ -107,7 +107,8 @@ func (c *Client) Reply(ctx context.Context, thread string, req ReplyRequest) (re
 	return res, err
 }
 
-// TakeBack retracts the user's messages in a thread. Nodes delete them when they receive the retraction.
+// TakeBack retracts the user's messages in a thread. Nodes delete the messages when they receive the retraction. If
+// way.Propose is set, the retraction is only drafted, for the author's other key holders to sign.
 func (c *Client) TakeBack(ctx context.Context, thread string, way Way) (res TalkDone, err error) {
 	err = c.call(ctx, http.MethodDelete, "talk/"+url.PathEscape(thread)+"?propose="+strconv.FormatBool(way.Propose), nil, &res)
 	return res, err

@@ -25,9 +25,9 @@ import (
 // that peers could also download is served. The .torrent file lists this web seed under the address that the client
 // used, so the client needs nothing else.
 type WebSeed interface {
-	// OpenLayout opens a file of an image's layout.
+	// OpenLayout opens the file at path in an image's OCI layout. name is the image's digest, written as <alg>-<hex>.
 	OpenLayout(ctx context.Context, name, path string) (images.LayoutFile, error)
-	// TorrentFile returns the .torrent file of an image.
+	// TorrentFile returns the .torrent file of an image. name is the image's digest, written as <alg>-<hex>.
 	TorrentFile(ctx context.Context, name string) ([]byte, error)
 }
 
@@ -39,7 +39,7 @@ const (
 	// maxWebSeedTransfers is the maximum number of files that the node sends at once as an HTTP web seed for
 	// BitTorrent clients.
 	maxWebSeedTransfers = 64
-	// webSeedStallTimeout is how long a client may take for the next piece of a file.
+	// webSeedStallTimeout is how long one write to a client that downloads an image file over HTTP may block.
 	webSeedStallTimeout = 30 * time.Second
 )
 

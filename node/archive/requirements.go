@@ -161,7 +161,8 @@ func isLoopback(host string) bool {
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// checkRoles returns an error if a matching rule requires a signer role, which archive signatures cannot carry.
+// checkRoles returns an error if a trust rule for one of the image names requires signatures made in a specific role.
+// An archive's signatures cannot state a role.
 func (l *Loading) checkRoles(names []string) error {
 	for _, r := range l.rules(names) {
 		if r.As != "" && r.Signatures > 0 {

@@ -29,8 +29,8 @@ type verification struct {
 	noValidKey  []string // people who have no valid signing key left
 }
 
-// verifySignatures checks the signatures against data: the hashes of the file and, if it is compressed, of its
-// decompressed content.
+// verifySignatures checks the signatures in found against the keys of the signers in by. file is the archive's name.
+// data holds the hashes of the archive and, if it is compressed, of its decompressed content.
 func verifySignatures(found signatures, by []trustedSigner, file string, now time.Time, data ...*openpgp.Data) verification {
 	l := verification{good: map[string]bool{}, fault: map[string]openpgp.Fault{}, trusted: by}
 	for _, s := range found.all {
@@ -109,8 +109,8 @@ func (l verification) evaluate(needs []requirement) (required, provided int, mis
 	return required, provided, missing
 }
 
-// signers returns the list to display: valid signers, invalid signatures, missing signers, then a few untrusted keys
-// and unreadable files.
+// signers returns the list to display, in this order: valid signers, invalid signatures, the people in missing (who
+// did not sign), a few untrusted keys, and a few of the unreadable signature files in unread.
 func (l verification) signers(missing, unread []string) []people.Signer {
 	all := []people.Signer{}
 	for _, b := range l.trusted {

@@ -201,7 +201,7 @@ func (a *archiveWriter) writeHeader(name string, size int64) error {
 	return a.tar.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: size, ModTime: a.About.Made})
 }
 
-// addBlob adds a file of an image, unless it was collected meanwhile or is damaged.
+// addBlob adds the blob d to the backup, unless the blob is damaged or has been garbage-collected since it was listed.
 func (a *archiveWriter) addBlob(d digest.Digest, size int64) error {
 	if err := a.ctx.Err(); err != nil {
 		return err

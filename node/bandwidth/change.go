@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// ErrBadLimit means that a limit is invalid or names an unknown class.
+// ErrBadLimit means that a bandwidth limit is invalid, or names an unknown class of peers.
 var ErrBadLimit = errors.New("bad limit")
 
 // Change is a partial update of the limits; unset fields stay unchanged. Rates are bytes per second, 0 for no limit.
@@ -26,7 +26,8 @@ func (c Change) isEmpty() bool {
 	return c.Upload == nil && c.Download == nil && len(c.Classes) == 0 && c.LimitLAN == nil
 }
 
-// apply applies c to l, ignoring classes that the swarm does not know.
+// apply overwrites the limits in l with those that c sets. It ignores classes of peers that package swarm does not
+// know.
 func (c Change) apply(l *swarm.Limits) {
 	if c.Upload != nil {
 		l.Upload = *c.Upload

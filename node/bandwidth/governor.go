@@ -198,7 +198,8 @@ func (g *Governor) measure() {
 	}
 }
 
-// add updates the rates from the cumulative byte counts, elapsed seconds after the previous call.
+// add updates the average rates. up and down are the total bytes sent and received so far, and elapsed is the number
+// of seconds since the previous call.
 func (m *meter) add(up, down int64, elapsed float64) {
 	follow := min(1, elapsed/2) // averaged over two seconds
 	m.up += (float64(up-m.sumUp)/elapsed - m.up) * follow
@@ -206,7 +207,7 @@ func (m *meter) add(up, down int64, elapsed float64) {
 	m.sumUp, m.sumDown = up, down
 }
 
-// Class is a class of peers, with its limits and traffic.
+// Class holds the rate limits and traffic of one kind of peer, such as those on the LAN or behind a relay.
 type Class struct {
 	Name string `json:"class"`
 	swarm.Rates

@@ -117,8 +117,9 @@ func verifyContent(ctx context.Context, d digest.Digest, r io.ReaderAt) (int64, 
 	}
 }
 
-// setAside turns the damaged file of d into a partial download, unless it was replaced or removed meanwhile. Nothing
-// is synced: after a power cut the damage is found again.
+// setAside turns the damaged file of blob d into a partial download, or deletes it if it cannot become one. moved is
+// false if the file was replaced or removed since it was opened. Nothing is synced: if a power cut undoes the move, a
+// later check finds the damage.
 func (s *Store) setAside(d digest.Digest, damaged *os.File) (moved bool, err error) {
 	info, err := damaged.Stat()
 	if err != nil {
@@ -160,7 +161,7 @@ func (s *Store) hasIntact(ctx context.Context, d digest.Digest, size int64) bool
 	return err == nil && (size < 0 || size == have)
 }
 
-// A verification records that a file matched its digest.
+// A verification records when a blob's file was found to match its digest (at), and the file's ctime at that moment.
 type verification struct{ at, ctime time.Time }
 
 func (s *Store) cacheVerified(d digest.Digest, size int64, ctime time.Time) {

@@ -95,7 +95,7 @@ func (osFileSystem) Rename(from, to string) error { return os.Rename(from, to) }
 func (osFileSystem) Remove(path string) error     { return os.Remove(path) }
 func (osFileSystem) SyncDir(dir string) error     { return durable.SyncDir(dir) }
 
-// makeDir makes a directory that survives a loss of power.
+// makeDir creates the directory dir and syncs its parent directory, so that dir survives a power failure.
 func makeDir(fsys fileSystem, parent, dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("making %s: %w", dir, err)

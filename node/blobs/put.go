@@ -69,8 +69,8 @@ func (s *Store) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) (
 	return d, n, nil
 }
 
-// stage hashes r into a staging file, and commits the file if check accepts it. The file is removed on error, or by
-// Open after a crash.
+// stage copies r to a temporary file, and stores that file as a blob if check accepts its digest and size. It returns
+// both. The temporary file is removed on error, or by Open after a crash.
 func (s *Store) stage(ctx context.Context, alg digest.Algorithm, r io.Reader, check func(digest.Digest, int64) error) (digest.Digest, int64, error) {
 	f, err := s.files.Create(s.putDir())
 	if err != nil {

@@ -118,8 +118,8 @@ func (u *Uploads) newUpload(name string) *upload {
 	return up
 }
 
-// Begin creates an empty upload and returns its id, a random UUID. alg is the expected digest algorithm; committing
-// with another one rereads the file.
+// Begin creates an empty upload and returns its id, a random UUID. scope is a namespace of the caller's choice, which
+// later calls must repeat. alg is the expected digest algorithm; committing with another one rereads the file.
 func (u *Uploads) Begin(scope string, alg digest.Algorithm) (id string, err error) {
 	if err := checkAlgorithm(alg); err != nil {
 		return "", err
@@ -138,7 +138,7 @@ func (u *Uploads) Begin(scope string, alg digest.Algorithm) (id string, err erro
 	return id, nil
 }
 
-// admit adds up to the open uploads under the file name name. If too many uploads are open, it first evicts idle ones.
+// admit registers the upload up under its file name, name. If too many uploads are open, it first evicts idle ones.
 func (u *Uploads) admit(name string, up *upload) error {
 	full := func() bool {
 		u.mu.Lock()
@@ -245,8 +245,8 @@ func (u *Uploads) Expire() (n int, err error) {
 	return n, err
 }
 
-// collect removes unlocked uploads that have been idle since before, and calls gone for each. If dry is set, it only
-// calls gone.
+// collect removes the uploads that are not in use and have received no data since the time before. It calls gone for
+// each. If dry is true, it only calls gone.
 func (u *Uploads) collect(before time.Time, dry bool, gone func(id string, size int64)) error {
 	var old []*upload
 	u.mu.Lock()

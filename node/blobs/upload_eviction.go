@@ -18,8 +18,8 @@ const (
 
 // appendWhenFull continues an upload after its next chunk, piece, did not fit into the store. The upload's length may
 // be unknown, and evicting images for an upload that then fails would be wasteful. So it first reads up to maxTail
-// bytes from r into memory. If r ends there, it frees space for just those bytes. Otherwise it also requires space for
-// as many bytes again as the upload already has. It then writes the buffered bytes to f.
+// bytes from r into memory. If r ends there, it frees space for just those bytes. Otherwise it also requires enough
+// space for the upload to double in size. It then writes the buffered bytes to f.
 //
 // rerr is the error from the caller's last read of r. The result read is the error from the latest read of r, such as
 // io.EOF.

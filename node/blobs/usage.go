@@ -159,7 +159,7 @@ func (s *Store) withAccounting(d digest.Digest, change func() error) error {
 // The callback must not call any Store method but Path.
 func (s *Store) OnAdded(added func(d digest.Digest, size int64)) { s.onAdded = added }
 
-// sizeOf is the size of a file, in bytes.
+// sizeOf returns the size of a file in bytes. It returns false if it finds no regular file at path.
 func sizeOf(path string) (int64, bool) {
 	info, err := os.Lstat(path)
 	if err != nil || !info.Mode().IsRegular() {
@@ -222,7 +222,8 @@ func (s *Store) Collect(before time.Time, dry bool, needed func(digest.Digest) b
 	return errors.Join(errs...)
 }
 
-// collect removes one blob unless it is in use, and reports whether it did.
+// collect removes the blob d, unless it was used since the time before or since an active [Store.Lease] began. It
+// reports whether it removed the blob or, if dry is true, whether it would have.
 func (s *Store) collect(d digest.Digest, before time.Time, dry bool) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -243,7 +244,8 @@ func (s *Store) collect(d digest.Digest, before time.Time, dry bool) (bool, erro
 // lastUsedTTL is the minimum time for which a blob's last use is remembered.
 const lastUsedTTL = 7 * 24 * time.Hour
 
-// pruneLastUsed deletes expired entries from the in-memory table of when each blob was last used.
+// pruneLastUsed forgets the last-use times of blobs that are more than lastUsedTTL older than [Store.Cutoff] of
+// before.
 func (s *Store) pruneLastUsed(before time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// minChunk is the shortest chunk that the rolling hash produces. File boundaries can produce shorter chunks.
+	// minChunk is the length in bytes of the shortest chunk that the rolling hash produces. The start or end of a file
+	// in the layer's tar can produce a shorter one.
 	minChunk = 4 << 10
 	// mask selects the rolling hash bits that must be 0 at a chunk boundary, which happens once in 32 KiB on average.
 	// It uses the top bits, which depend on the last 64 bytes.
@@ -83,7 +84,8 @@ func cut(r io.Reader, buf []byte, each func([]byte) error) error {
 	}
 }
 
-// chunkEnd returns the length of the first chunk of b. border is the distance to the next file boundary.
+// chunkEnd returns the length of the first chunk of b, a part of a layer. border is the offset in b at which the next
+// large file of the layer's tar starts or ends; the chunk never extends past it.
 func chunkEnd(b []byte, border int64) int {
 	if border < int64(len(b)) {
 		b = b[:border]

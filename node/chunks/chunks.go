@@ -26,7 +26,7 @@ import (
 const (
 	// MaxList is the maximum size in bytes of a layer's encoded list of chunks. It is enough for most layers of 4 GB.
 	MaxList = 4 << 20
-	// MaxChunk is the length of the longest chunk.
+	// MaxChunk is the maximum length of a chunk, in bytes.
 	MaxChunk = 128 << 10
 
 	format   = 2

@@ -11,7 +11,8 @@ const (
 	// whether it shares data with the layer being downloaded.
 	sampleCount = 32
 	sampleSize  = 256 << 10
-	// minSampledSize is the layer size from which sampling is much faster than chunking the whole layer.
+	// minSampledSize is the size in bytes of the smallest local layer that is sampled to guess whether it has reusable
+	// chunks. For smaller layers, sampling is not much faster than reading them whole.
 	minSampledSize = 4 * sampleCount * sampleSize
 )
 

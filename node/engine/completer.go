@@ -214,7 +214,8 @@ func (c *completer) addBlobs(ctx context.Context, from *transport.BlobFinder, do
 	return nil
 }
 
-// addMetadata appends the files that describe an archive with one manifest, whose content is doc.
+// addMetadata appends index.json, manifest.json and oci-layout to an archive of one manifest. doc is the parsed
+// manifest, and tag is the image's name, which may be empty.
 func (c *completer) addMetadata(manifest image.Descriptor, doc *image.Document, tag string) error {
 	item := dockerManifest{Config: blobPath(*doc.Config), Layers: layerPaths(doc)}
 	annotations := map[string]string{}

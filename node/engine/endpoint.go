@@ -162,7 +162,8 @@ func At(host string) (Place, error) {
 	return p, nil
 }
 
-// completeHost adds docker's default scheme (tcp://) and port to host if they are missing.
+// completeHost adds docker's default scheme (tcp://) and port to host if they are missing. The port is 2376 (TLS) if
+// secure is true, and 2375 otherwise.
 func completeHost(host string, secure bool) string {
 	if !strings.Contains(host, "://") {
 		host = "tcp://" + host

@@ -116,7 +116,7 @@ func (h hashing) together(ctx context.Context, images []Image) (failed []Image) 
 	return failed
 }
 
-// alone hashes all local platforms of one image.
+// alone exports img from Docker without other images, and verifies the digests of all its local platforms.
 func (h hashing) alone(ctx context.Context, img Image) (transport.Passed, error) {
 	if !h.engine.needsPlatform(ctx, img) {
 		return h.export(ctx, export{img: img})

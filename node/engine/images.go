@@ -157,14 +157,15 @@ func (img Image) sharedBytes(other Image) (n int64) {
 	return n
 }
 
-// maxBatchBytes limits the size of one export. Before version 25, the Engine writes the whole export to disk before
-// sending it.
+// maxBatchBytes limits the total size of the images requested in one archive (docker save). Before version 25, Docker
+// writes the whole archive to disk before sending it.
 const maxBatchBytes = 4 << 30
 
 // maxBatchImages is the maximum number of images requested from the Docker Engine in one archive (docker save).
 const maxBatchImages = 200
 
-// batches groups images with shared layers into exports, so that the Engine sends those layers once.
+// batches splits the images into groups, each for one docker save. It keeps images with shared layers together, so
+// that Docker sends those layers once.
 func batches(all []Image) (out [][]Image) {
 	all = slices.Clone(all)
 	slices.SortStableFunc(all, func(a, b Image) int { return slices.Compare(a.layers, b.layers) })
@@ -183,7 +184,8 @@ func batches(all []Image) (out [][]Image) {
 	return out
 }
 
-// SizeOf estimates the bytes needed to export the images, counting shared layers once per batch.
+// SizeOf estimates how many bytes Docker sends when the images are exported. A layer shared by images in the same
+// docker save archive counts once.
 func SizeOf(all []Image) (n int64) {
 	for _, batch := range batches(all) {
 		for i, img := range batch {

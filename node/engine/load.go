@@ -144,7 +144,8 @@ func (e *Engine) checkUnpacked(ctx context.Context, id, manifest digest.Digest) 
 	return nil
 }
 
-// selectManifest finds the manifest to load, and its config.
+// selectManifest finds the manifest and config for platform in the image root. A nil platform means the Docker
+// Engine's own.
 func (e *Engine) selectManifest(
 	ctx context.Context, root image.Descriptor, platform *ocispec.Platform, src transport.Source,
 ) (s loadSelection, config image.Descriptor, err error) {

@@ -62,7 +62,8 @@ func (s loadSelection) isChosenBy(ctx context.Context, index image.Descriptor) b
 	return err == nil && d.Digest == s.manifest.Digest
 }
 
-// addIndex adds index, the indexes below it, and the attestations of the selected manifest to img.
+// addIndex appends index, the indexes nested in it, and the attestations of s.manifest to img.Blobs. depth is the
+// nesting level of index, which may not exceed image.MaxDepth.
 func (s loadSelection) addIndex(ctx context.Context, img *image.Image, index image.Descriptor, depth int) error {
 	if depth > image.MaxDepth {
 		return fmt.Errorf("%w: indexes nested deeper than %d", image.ErrTooLarge, image.MaxDepth)
@@ -86,7 +87,8 @@ func (s loadSelection) addIndex(ctx context.Context, img *image.Image, index ima
 	return nil
 }
 
-// isAttestedBy reports whether d is an attestation of the selected manifest, with a platform that Docker never runs.
+// isAttestedBy reports whether d is an attestation of s.manifest. d must have the platform unknown/unknown, which
+// Docker never runs.
 func (s loadSelection) isAttestedBy(d image.Descriptor) bool {
 	return d.Annotations[attestedAnnotation] == s.manifest.Digest.String() &&
 		d.Platform != nil && d.Platform.OS == "unknown" && d.Platform.Architecture == "unknown"

@@ -152,8 +152,9 @@ func (e *Engine) podmanPull(ctx context.Context, name, auth string) (io.ReadClos
 	return res.Body, nil
 }
 
-// pullResult reads a pull's progress stream and returns its outcome. A dying Engine may just close the connection, so
-// success requires the final message: {"status":"Status: …"} from Docker, or one with "images" from podman.
+// pullResult reads a pull's progress stream, calls progressed after each message, and returns the pull's error. A
+// dying Engine may just close the connection, so success requires the final message: {"status":"Status: …"} from
+// Docker, or one with "images" from podman.
 func pullResult(r io.Reader, progressed func()) error {
 	complete := false
 	for dec := json.NewDecoder(r); ; progressed() {

@@ -100,7 +100,7 @@ func (e *Engine) removeContainer(ctx context.Context, id string) error {
 
 var errFull = errors.New("output is full")
 
-// cappedBuffer keeps the first bytes written to it.
+// cappedBuffer is a buffer with a size limit. A write beyond the limit is truncated and returns errFull.
 type cappedBuffer struct {
 	bytes.Buffer
 	left int

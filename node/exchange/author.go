@@ -112,8 +112,8 @@ func (x *Exchange) Transfer(ctx context.Context, req TransferRequest) (Said, err
 	return x.services().Signer.Transfer(ctx, req)
 }
 
-// Vouch raises another author's log quota, until a given time, on the nodes that trust this node's author. It replaces
-// any earlier vouch for that author.
+// Vouch makes the nodes that trust this node's author accept more of another author's log, until a given time. It
+// replaces any earlier vouch for that author.
 func (x *Exchange) Vouch(ctx context.Context, req VouchRequest) (Said, error) {
 	return x.services().Signer.Vouch(ctx, req)
 }

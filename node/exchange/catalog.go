@@ -38,12 +38,13 @@ func (x *Exchange) Aliases(ctx context.Context) ([]Alias, error) {
 	return x.services().Catalog.Aliases(ctx)
 }
 
-// OwnerOf returns the owner of the image names that start with the given component.
+// OwnerOf reports whether first, the first path component of an image name, refers to this node's author, to another
+// author, or to no author.
 func (x *Exchange) OwnerOf(first string) (Owner, error) {
 	return x.services().Catalog.OwnerOf(first)
 }
 
-// RebuildIndex drops the search index and rebuilds it from the ledger.
+// RebuildIndex drops the search index and rebuilds it from the ledger. It returns the number of log entries read.
 func (x *Exchange) RebuildIndex(ctx context.Context, report func(Progress)) (int, error) {
 	return x.services().Catalog.RebuildIndex(ctx, report)
 }

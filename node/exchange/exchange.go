@@ -24,7 +24,8 @@ type Exchange struct {
 	runs    trustpolicy.Journal // journal of container runs, used to score images; set by CountRuns
 }
 
-// New opens the services without a node. It loads the list of local images, and updates the index from the ledger.
+// New returns an Exchange for use without package node. It loads the list of local images, and updates the search
+// index from the ledger.
 func New(ctx context.Context, cfg Config, log *slog.Logger) (*Exchange, error) {
 	x := &Exchange{Config: cfg}
 	if err := x.build(Outside{}, log); err != nil {

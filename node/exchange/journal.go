@@ -28,12 +28,14 @@ func (x *Exchange) KeepJournal(ctx context.Context, j Journal) {
 	x.services().Witnesses.RunJournalCosigning(ctx, j)
 }
 
-// CheckJournal asks this author's witnesses what they have seen of j.
+// CheckJournal compares the event journal j with the checkpoint of it that each of this author's witnesses last
+// cosigned.
 func (x *Exchange) CheckJournal(ctx context.Context, j SignedJournal) []JournalSeen {
 	return x.services().Witnesses.CheckJournal(ctx, j)
 }
 
-// KnownJournals asks this author's witnesses which of its journals they have cosigned.
+// KnownJournals asks this author's witnesses which of the author's event journals they have cosigned. j signs the
+// query.
 func (x *Exchange) KnownJournals(ctx context.Context, j authorlog.JournalQuerySigner) []witness.KnownJournal {
 	return x.services().Witnesses.KnownJournals(ctx, j)
 }

@@ -37,8 +37,9 @@ type (
 	HostEntries = journalcopies.HostEntries
 )
 
-// AllJournals returns the latest entries of this node's journal and of its copies of other nodes' journals, ordered by
-// time. If from holds the cursor of an earlier call, it returns the entries added since, waiting for one if necessary.
+// AllJournals returns the latest entries that match f, up to limit and ordered by time. It reads this node's journal,
+// own, and its copies of other nodes' journals. If from holds the cursor of an earlier call, it returns the entries
+// added since, and blocks for at most wait if there are none yet.
 func (x *Exchange) AllJournals(
 	ctx context.Context, own *journal.Journal, f journal.Filter, from copies.Ends, limit int, wait time.Duration,
 ) (HostEntries, error) {

@@ -37,8 +37,8 @@ func CheckProof(proof []byte) (CheckedProof, error) { return authorlog.CheckProo
 // About describes e in one line.
 func About(e *ledger.Entry) string { return authorlog.DescribeEntry(e) }
 
-// ExportLog writes a log as C2SP tiles into a directory of this machine, or
-// brings one up to date.
+// ExportLog writes the log of the author name to the local directory dir as C2SP tiles, or updates an earlier export
+// in dir.
 func (x *Exchange) ExportLog(ctx context.Context, name, dir string) (ExportedLog, error) {
 	return x.services().Reader.ExportLog(ctx, name, dir)
 }

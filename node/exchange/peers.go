@@ -81,7 +81,8 @@ func (x *Exchange) Connected(p peer.ID) {
 // Disconnected is called when the last connection to a peer is closed.
 func (x *Exchange) Disconnected(p peer.ID) { x.services().Site.Disconnected(p) }
 
-// ObserveSwarm records a swarm event of a peer, named by peer ID or by the host:port of a BitTorrent client.
+// ObserveSwarm records e, a peer's good or bad behavior in a BitTorrent transfer. from is the peer's ID, or the
+// host:port of an ordinary BitTorrent client.
 func (x *Exchange) ObserveSwarm(from string, e swarm.Event) {
 	x.services().Peers.ObserveSwarm(from, e)
 }

@@ -44,7 +44,7 @@ func (x *Exchange) CheckRecord(p *ledger.Proved) (*ledger.Entry, error) {
 	return x.services().Forks.CheckRecord(p)
 }
 
-// CompareRecords checks whether two DHT records of one author prove a fork of the author's log.
+// CompareRecords queues a background check of whether two DHT records of one author prove a fork of the author's log.
 func (x *Exchange) CompareRecords(a, b *ledger.Proved) {
 	x.services().Forks.CompareRecords(a, b)
 }
@@ -60,7 +60,7 @@ func (x *Exchange) JudgeEvidence(ctx context.Context, from peer.ID, data []byte)
 	return x.services().Forks.ValidateEvidence(ctx, from, data)
 }
 
-// Limits returns the quotas and their current usage.
+// Limits returns the quotas on data accepted from peers and other authors, and their current usage.
 func (x *Exchange) Limits() LimitStatus {
 	return x.services().Quotas.Limits()
 }

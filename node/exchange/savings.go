@@ -18,13 +18,13 @@ func (x *Exchange) Savings(ctx context.Context, req FiguresRequest) ([]RegistryF
 	return x.services().Transfers.Savings.Savings(ctx, req)
 }
 
-// SavingsSince returns the pull statistics of each registry since the start, for metrics.
+// SavingsSince returns the pull statistics of each registry since the node started, for metrics.
 func (x *Exchange) SavingsSince() map[string]PullFigures {
 	return x.services().Transfers.Savings.Totals()
 }
 
-// Gives returns a callback that adds n bytes, served to a registry client, to the pull statistics for the image name.
-// Set here if the content was already on this node, so that the client did not wait for a download.
+// Gives returns a function that counts n bytes of the repository name as served to a registry client, for the pull
+// statistics. If the parameter here is true, they count as served from disk, without waiting for a download.
 func (x *Exchange) Gives(name string, here bool) (count func(n int64)) {
 	return x.services().Puller.ServedCounter(name, here)
 }

@@ -6,12 +6,13 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// Search searches the local catalog. It never waits for the network.
+// Search returns a page of matching images from the local index, and the total number of matches. It never waits for
+// the network.
 func (x *Exchange) Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
 	return x.services().Images.Search(ctx, req)
 }
 
-// Show returns the details of one image, using only local data.
+// Show returns the details of the image that text names, using only local data.
 func (x *Exchange) Show(ctx context.Context, text string) (authorlog.Shown, error) {
 	return x.services().Images.Show(ctx, text)
 }

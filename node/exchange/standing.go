@@ -30,7 +30,8 @@ func (x *Exchange) Reports(ctx context.Context) (Reports, error) {
 	return x.services().Rater.Reports(ctx)
 }
 
-// ShareReports turns on or off the publishing of run reports every four weeks.
+// ShareReports enables or disables publishing reports on how images ran on this machine. They are published every four
+// weeks.
 func (x *Exchange) ShareReports(ctx context.Context, req ReportsRequest) (Reports, error) {
 	return x.services().Rater.ShareReports(ctx, req)
 }
@@ -40,8 +41,8 @@ func (x *Exchange) TrustJudgement(ctx context.Context, req JudgementRequest) (Sa
 	return x.services().Rater.TrustJudgement(ctx, req)
 }
 
-// Standings lists the authors whose run reports count on this node. If author is set, it also returns the reliability
-// scores of that author's images.
+// Standings lists the authors whose reports on how images ran are used in this node's reliability scores. If author is
+// set, it also returns the scores of that author's images.
 func (x *Exchange) Standings(ctx context.Context, author string) (Standings, error) {
 	return x.services().Rater.Standings(ctx, author)
 }
@@ -52,7 +53,8 @@ func (x *Exchange) CountRuns(j trustpolicy.Journal) {
 	x.services().Rater.SetJournal(j)
 }
 
-// LoadedAs returns the manifest digest of an image that this node loaded into Docker, or "" if it is not known.
+// LoadedAs returns the manifest digest of an image that this node loaded into Docker, or "" if it is not known. name
+// is the image's name in Docker, and config is the digest of its config.
 func (x *Exchange) LoadedAs(name, config string) string {
 	return images.LoadedManifest(x.Store.Storage(), x.Index, name, config)
 }

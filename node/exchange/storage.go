@@ -61,7 +61,7 @@ func (x *Exchange) StorageFigures() StorageFigures {
 	return x.services().Collector.StorageStats()
 }
 
-// Unpin removes the pin on target, or stops following its updates.
+// Unpin removes the pin that protects target from garbage collection, or stops fetching a repository's new images.
 func (x *Exchange) Unpin(ctx context.Context, target string) error {
 	return x.services().Pinner.Unpin(ctx, target)
 }

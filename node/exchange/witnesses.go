@@ -27,8 +27,8 @@ const (
 	PeerScheme     = authorlog.PeerScheme
 )
 
-// Contradicted handles a checkpoint that conflicts with one that this node cosigned as a witness. It freezes the
-// author's log as forked.
+// Contradicted handles theirs, a signed checkpoint of the log named origin that conflicts with one that this node
+// cosigned as a witness. It freezes the author's log as forked.
 func (x *Exchange) Contradicted(ctx context.Context, origin string, theirs []byte) {
 	x.services().Witnesses.OnContradiction(ctx, origin, theirs)
 }

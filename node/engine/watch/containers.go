@@ -18,7 +18,8 @@ type container struct {
 	imageName string // image that the container was created from
 	status    string
 	health    string
-	// healthAt is the time of the last health event. Older events, replayed after a reconnect, are ignored.
+	// healthAt is the time of the container's last health status event, in Unix nanoseconds. Older health events,
+	// which Docker replays after a reconnect, are ignored.
 	healthAt int64
 
 	// killed, signalled and oom record whether, since it last started, the container was told to stop, got another
@@ -26,7 +27,7 @@ type container struct {
 	killed, signalled, oom bool
 	starting               bool // the container has joined a network, so it is about to start
 
-	failedAt      int64  // time of the last failed start; 0 if the container has started since
+	failedAt      int64  // when the container last failed to start, in Unix nanoseconds; 0 once it has started
 	failedNetwork string // the network whose disconnect event revealed the last failed start
 
 	// Docker mixes a container's labels into its events, so a label such as "exitCode" overwrites the real attribute.
@@ -131,7 +132,8 @@ const (
 	gone    = "gone"
 )
 
-// statusOf maps the other Docker and podman statuses to created, running or exited.
+// statusOf maps Docker's and podman's less common container statuses, such as "restarting" or "dead", to created,
+// running or exited. It returns any other text unchanged.
 func statusOf(text string) string {
 	switch text {
 	case "restarting", "stopping":

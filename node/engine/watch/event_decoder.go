@@ -210,7 +210,8 @@ func (h *eventDecoder) attribute(s *engineEvent, key string) (err error) {
 	return err
 }
 
-// exitCode parses the exitCode attribute, which a label may have overridden.
+// exitCode parses the event's exitCode attribute, and reports whether it is a valid number. A container label with the
+// same name may have overwritten the attribute.
 func (c untrustedAttrs) exitCode() (int, bool) {
 	n, err := strconv.ParseUint(c.exit, 10, 32)
 	return int(n), err == nil

@@ -15,9 +15,10 @@ const (
 	// overlap is how far back from the last received event, in nanoseconds, the watcher resumes after a reconnect.
 	// Docker may reorder events when it switches from replayed to live ones.
 	overlap = int64(3 * time.Second)
-	// reorderTolerance is how far out of order events may arrive.
+	// reorderTolerance is how far out of time order, in nanoseconds, Docker's events may arrive after a reconnect
+	// before the watcher assumes that events were lost.
 	reorderTolerance = int64(100 * time.Millisecond)
-	// initialLookback is how much event history the first connection requests.
+	// initialLookback is how far into the past, in nanoseconds, the first connection to Docker requests events.
 	initialLookback = int64(time.Hour)
 	// clockSlack is how far, in nanoseconds, Docker's clock may be behind its last event before the watcher assumes
 	// that the clock was set back. The clock is read only in whole seconds.
@@ -27,7 +28,7 @@ const (
 // eventStream reads an Engine's events across reconnects.
 type eventStream struct {
 	*Watcher
-	last int64 // time of the last event that was read; 0: none yet
+	last int64 // time of the last event read from Docker, in Unix nanoseconds; 0 if none yet
 }
 
 // run streams events until ctx is done, and reconnects with backoff.
@@ -100,8 +101,8 @@ func (r *eventStream) clock(ctx context.Context, a *engineClient) (int64, error)
 	return t.UnixNano(), err
 }
 
-// listen decodes, filters and queues events. It must do nothing slow, because a stalled reader slows the Engine for
-// all its clients. Events before past are marked as replayed.
+// listen decodes, filters and queues Docker's events. It must do nothing slow, because a stalled reader slows Docker
+// for all its clients. Events older than past, a time in Unix nanoseconds, are marked as replayed from history.
 func (r *eventStream) listen(h *eventDecoder, past int64) error {
 	for {
 		s, err := h.decode()

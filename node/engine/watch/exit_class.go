@@ -10,14 +10,16 @@ import (
 // exitInfo describes how a container exited.
 type exitInfo struct {
 	exit *int // exit code; nil if unknown
-	// stopped means that a stop signal preceded the exit. unclear means that this is unknown.
+	// stopped is true if the container got a stop signal before it exited. unclear is true if the watcher cannot tell
+	// whether it got one.
 	stopped, unclear bool
 	oom              bool // the kernel killed a process of the container for lack of memory
 	signalled        bool // Docker sent the container a signal other than a stop signal
 	interactive      bool // the container had a TTY and an open stdin
 }
 
-// class classifies the exit. A deliberate stop is neither success nor failure, whatever the exit code.
+// class returns the kind of a container's exit, such as clean, crashed or out of memory. A deliberate stop is neither
+// success nor failure, whatever the exit code.
 func (e exitInfo) class() runs.Class {
 	switch {
 	case e.stopped:

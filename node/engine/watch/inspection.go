@@ -162,7 +162,8 @@ func readStrings(s *scanner, limit int) (texts []string, err error) {
 	return texts, err
 }
 
-// probeSum returns the hash of the exec_start action that a health check produces, or 0 if there is no health check.
+// probeSum returns the hash of the "exec_start: COMMAND" action that Docker reports for a container's health check, or
+// 0 if there is no check. test is the check's configured command, and shell is the shell for its CMD-SHELL form.
 func probeSum(test, shell []string, seed maphash.Seed) uint64 {
 	if len(test) < 2 {
 		return 0
@@ -226,7 +227,8 @@ func (p *imageInfo) configDigest() string {
 	return digestOf(p.id)
 }
 
-// manifestDigest returns the digest of the image's manifest or index, preferring the repository in name.
+// manifestDigest returns the digest of the image's manifest or index, or "" if it is unknown. If the image has digests
+// from several repositories, it prefers the repository of the image reference name.
 func (p *imageInfo) manifestDigest(name string) string {
 	if p.inContainerd {
 		return digestOf(p.id)

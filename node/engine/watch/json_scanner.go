@@ -103,8 +103,8 @@ func (s *scanner) expect(want byte) error {
 	return err
 }
 
-// members iterates over an object or array, treating null as empty. each must consume the value. Its key is nil for
-// arrays, and valid only until the value is read.
+// members calls each for every member of the JSON object or array whose brackets are open and end. It treats null as
+// empty. each must consume the member's value. key is nil for arrays, and valid only until the value is read.
 func (s *scanner) members(open, end byte, each func(key []byte) error) error {
 	c, err := s.next()
 	if err != nil {
@@ -179,7 +179,7 @@ func (s *scanner) skipValue() error {
 	return err
 }
 
-// literal reads a number, true, false or null.
+// literal reads a JSON number, true, false or null, and returns dst with its text appended.
 func (s *scanner) literal(dst []byte) ([]byte, error) {
 	if _, err := s.next(); err != nil {
 		return nil, err

@@ -20,7 +20,8 @@ const (
 	// markInterval is how long, in nanoseconds, the Engine may send only events that are not worth recording before
 	// the watcher saves its position in the event stream to the journal. A restart resumes from that position.
 	markInterval = int64(10 * time.Minute)
-	// listDelay is how long a container listing is held back, so that earlier events can arrive first.
+	// listDelay is how long the watcher waits before it compares Docker's container list with the journal, so that
+	// events from before the list can arrive first.
 	listDelay = time.Second
 	// gapGrace is a duration in nanoseconds. If a container exits within this time after a period of lost events, it
 	// may have been stopped on purpose: the kill event could be among those lost.
@@ -89,8 +90,8 @@ func (k *recorder) replay(ctx context.Context) (last int64, ok bool) {
 	}
 }
 
-// isResumePoint reports whether the event stream can resume at e: an event from the Engine, or a mark of the read
-// position.
+// isResumePoint reports whether Docker's event stream can be resumed from the time of the journal event e. It can if e
+// came from Docker, or records how far the stream had been read.
 func isResumePoint(e *runs.Event) bool { return e.Kind != runs.Watch || e.Action == runs.Seen }
 
 // warnOnce logs only the first of consecutive failures.

@@ -19,8 +19,8 @@ type listing struct {
 	late  bool // whether the list was already postponed once, so that Docker could finish replaying events
 }
 
-// listLater lists the containers now, and queues the result for reconcile after listDelay, so that earlier events are
-// processed first.
+// listLater fetches Docker's container list now, and queues it after listDelay to be compared with the journal. The
+// delay lets events from before the list be processed first.
 func (k *recorder) listLater(ctx context.Context) {
 	if k.engine == nil {
 		return
@@ -89,7 +89,8 @@ func (k *recorder) reconcile(ctx context.Context, l *listing) {
 	}
 }
 
-// recordFound inspects the listed containers, and emits a Found event for each.
+// recordFound adds a runs.Found journal event for each container in part, to record a status that was learned from
+// Docker's container list rather than from an event. at is the time of that list.
 func (k *recorder) recordFound(ctx context.Context, part []listedContainer, at time.Time) {
 	var ids []string
 	for _, c := range part {

@@ -85,7 +85,7 @@ type Watcher struct {
 	seed      maphash.Seed // seed for hashing command lines and exec IDs, whose text is not stored
 	queue     *queue
 	listening atomic.Bool
-	expected  atomic.Int64 // time of the event that Docker should resend after a reconnect; 0 if none
+	expected  atomic.Int64 // time (Unix ns) of the event that Docker should resend after a reconnect; 0 if none
 	stats     struct{ kept, passed, broken, gaps atomic.Int64 }
 }
 

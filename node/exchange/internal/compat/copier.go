@@ -65,7 +65,7 @@ func (d *Domains) source() clock.Source { return clock.Source{Time: d.Clock, Tra
 // Now returns the current time.
 func (d *Domains) Now() time.Time { return d.source().Now() }
 
-// Certain returns the time minus possible clock skew.
+// Certain returns a time that has certainly passed: the current time minus possible clock skew.
 func (d *Domains) Certain() time.Time { return d.source().SafeNow() }
 
 // Doubt returns how far the clock may be ahead.

@@ -27,7 +27,7 @@ type Checkpoint struct {
 	In     int64 `json:"in"`  // offset in the gzip file
 	Bit    uint8 `json:"bit"` // bit offset within the byte at In
 	Window int64 `json:"window"`
-	Length int   `json:"length"` // size of the deflate window, which is at offset Window in Reader.Windows
+	Length int   `json:"length"` // bytes of preceding data needed to resume; at offset Window in Reader.Windows
 }
 
 // IsGzip reports whether f starts with the gzip magic number.

@@ -30,8 +30,8 @@ type docker struct {
 	log      *slog.Logger
 }
 
-// runJob has Docker pull the job's image, if any, and checks which previously loaded images Docker still has. It
-// invokes the begins callback just before the pull, and returns the report to send to the node.
+// runJob has Docker pull the job's image, if any, and checks which previously loaded images Docker still has. It calls
+// begins() just before the pull, and returns the report to send to the node.
 func runJob(ctx context.Context, cfg Config, job api.LoadJob, begins func(), log *slog.Logger) api.LoadReport {
 	if job.Name != "" && !inRegistry(cfg.Registry, job.Name) {
 		log.Warn("the node asks for an image that is not in its registry", "name", job.Name)
@@ -130,8 +130,9 @@ func (d *docker) load(ctx context.Context, job api.LoadJob) (api.LoadReport, err
 	return report, nil
 }
 
-// spaceShortfall returns how many more bytes of free disk space Docker needs for the layers that it does not have yet.
-// Each layer counts with its compressed plus its extracted size, because Docker keeps the download until it is
+// spaceShortfall returns how many more bytes of free disk space Docker needs to pull layers. The result is not
+// positive if the space suffices or is unknown. Base layers shared with one of images, which Docker already has, cost
+// nothing. The others count with their compressed plus extracted size, because Docker keeps a download until it is
 // extracted.
 func (d *docker) spaceShortfall(ctx context.Context, layers []api.LoadLayer, images []digest.Digest) int64 {
 	if !d.machine.Here {

@@ -33,9 +33,9 @@ func RunAll(ctx context.Context, node *api.Client, cfg Config, log *slog.Logger)
 	})
 }
 
-// eachSecondary polls list for the networks that the node has joined, and calls run in a goroutine for each except the
-// node's first. It cancels a call when its network is no longer listed. It returns when ctx is done and all calls have
-// ended.
+// eachSecondary polls list for the networks that the node has joined. For each except the primary network, it calls
+// run in a goroutine, with the network's name. It cancels a call when its network is no longer listed. It returns when
+// ctx is done and all calls have ended.
 func eachSecondary(
 	ctx context.Context, list func(context.Context) ([]api.Network, error), run func(context.Context, string),
 ) {

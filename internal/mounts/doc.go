@@ -35,7 +35,7 @@ var ErrInUse = errors.New("podman still uses layers that the node mounted")
 // Config configures the mount service.
 type Config struct {
 	Dir    string // the service's state directory
-	Podman string // podman's graphroot
+	Podman string // podman's storage directory (graphroot)
 	// Socket is the path of the node's API socket. Only files that belong to the socket's owner are mounted, so the
 	// node cannot use this root service to read other users' files.
 	Socket string

@@ -41,8 +41,8 @@ func (f *tarFile) Read(_ context.Context, _ fs.FileHandle, into []byte, off int6
 	return fuse.ReadResultData(into[:n]), 0
 }
 
-// withFUSE calls use with the descriptor of a FUSE file that reads from p. The mount is detached at once, and is
-// served for as long as a loop device holds the file open.
+// withFUSE mounts a FUSE file that reads from p below dir, and passes its descriptor to use. The mount is detached at
+// once, and is served for as long as a loop device holds the file open.
 func withFUSE(dir string, p *pieceReader, use func(file int) error) error {
 	at := filepath.Join(dir, "fuse")
 	_ = unix.Unmount(at, unix.MNT_DETACH) // left over if the service was killed in this function

@@ -24,7 +24,8 @@ const (
 func loopPath(n int) string { return "/dev/loop" + strconv.Itoa(n) }
 
 // newLoop attaches file to a free read-only loop device, and returns the device and its number. The kernel detaches
-// the device once it is neither open nor mounted.
+// the device once it is neither open nor mounted. If direct is true, the device uses direct I/O, so that data is not
+// cached twice.
 func newLoop(file int, direct bool) (device *os.File, n int, err error) {
 	control, err := os.OpenFile("/dev/loop-control", os.O_RDWR, 0)
 	if err != nil {
@@ -70,8 +71,9 @@ func changeLoop(n, file int) error {
 	return nil
 }
 
-// mountEROFS mounts an EROFS image whose file data is in tar, and returns the number of the tar's loop device. The
-// nodev and nosuid flags do not affect containers, which see the flags of their overlayfs mount.
+// mountEROFS mounts the EROFS file image on the directory at. tar is the descriptor of the archive that holds the
+// files' content, and the result is the number of its loop device. The mount is nodev and nosuid. That does not affect
+// containers, which see the flags of their overlayfs mount.
 func mountEROFS(image string, tar int, at string) (loop int, err error) {
 	f, err := os.Open(image)
 	if err != nil {

@@ -28,7 +28,7 @@ type service struct {
 	log            *slog.Logger
 	reads          *readState
 	layers         map[string]*layer // layers that are mounted or about to be, by layer ID
-	released       map[string]uint64 // removed layers by ID; each stays unmounted until its Mount.Offered changes
+	released       map[string]uint64 // Mount.Offered of removed layers, by ID; only a new pull remounts them
 	version        uint64            // version of the last api.MountsPlan applied
 	lastUsageCheck time.Time         // when prune last checked which layers podman uses
 }
@@ -239,7 +239,8 @@ func (s *service) prune() (removed bool) {
 	return removed
 }
 
-// CheckUnused returns [ErrInUse] if podman images or containers need layers that are mounted in dir.
+// CheckUnused returns [ErrInUse] if podman images or containers need layers that are mounted in dir. The argument
+// podman is podman's storage directory (graphroot).
 func CheckUnused(dir, podman string) error {
 	layers, err := loadState(dir)
 	if err != nil {

@@ -17,8 +17,9 @@ import (
 // MaxReason is the number of bytes after which a reason is cut.
 const MaxReason = 1000
 
-// Send responds to the HEAD request req with the status, the reason and w's headers, and closes the connection.
-// It reports false and sends nothing for other methods, and where no status line can be written, as in HTTP/2.
+// Send responds to the HEAD request req with the status, the reason and w's headers, and closes the connection. It
+// reports false and sends nothing for other methods, and where no status line can be written, as in HTTP/2. timeout
+// limits the time spent writing the response.
 func Send(w http.ResponseWriter, req *http.Request, status int, reason string, timeout time.Duration) bool {
 	if req.Method != http.MethodHead || req.ProtoMajor != 1 {
 		return false

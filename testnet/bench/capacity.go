@@ -33,8 +33,8 @@ const (
 	imagesAtOnce = 16
 )
 
-// sizeRows returns the benchmark rows for how many peers and DHT announcements a node can handle. The first row needs
-// root.
+// sizeRows returns the benchmark rows for how many peers and DHT announcements a node can handle. Measuring the number
+// of peers needs root.
 func sizeRows() []plannedRow {
 	return []plannedRow{
 		{
@@ -100,8 +100,8 @@ func (r *rig) siteTaken(ctx context.Context) (_ int64, err error) {
 	return r.countedBy(ctx, endpoint{exec: office.Within()}, "site", hub)
 }
 
-// countedBy runs a child process with the given role against the node to, and returns the count that the child
-// reports.
+// countedBy runs a helper process at the given endpoint against a node, and returns the helper's count. For the role
+// "site" that is the peers that stayed connected, and for "images" the images found in the DHT.
 func (r *rig) countedBy(ctx context.Context, at endpoint, role string, to *nodeProcess) (int64, error) {
 	dir, err := os.MkdirTemp(r.dir, role+"-")
 	if err != nil {

@@ -110,6 +110,7 @@ func serve(addrFile, dir, ip string) error {
 }
 
 // writeVerified copies r to the file at path, and checks that the hex SHA-256 of the content equals the file's name.
+// If sync is true, it also flushes the file to disk.
 func writeVerified(path string, r io.Reader, sync bool) (err error) {
 	f, err := os.Create(path)
 	if err != nil {

@@ -130,11 +130,13 @@ func (p *process) written() (int64, error) {
 	return 0, errors.New("/proc/PID/io has no write_bytes")
 }
 
-// Parameters of the simulated month, in which quietPeers peers stay connected and occasionally serve pieces.
+// Parameters of the benchmark that simulates a month of database growth. During it, quietPeers peers stay connected
+// and occasionally serve torrent pieces.
 const (
 	quietDays  = 30
 	quietPeers = 20
-	// monthImages is the number of images on the simulated node. Of these, monthUsed are pulled in each save interval.
+	// monthImages is the number of images on the node whose database growth is simulated. Of these, monthUsed are
+	// pulled between two periodic database saves.
 	monthImages = 10_000
 	monthUsed   = 500
 )
@@ -222,7 +224,8 @@ func holdImages(ctx context.Context, st *store.Store, n int) error {
 	return g.Wait()
 }
 
-// simulateInterval performs one periodic save of peer addresses, reputation and log usage.
+// simulateInterval writes to st what a node saves periodically: peer addresses, peer reputation, and the storage used
+// by each author's log. The values are made up.
 func simulateInterval(st *store.Store, book *reputation.Book, now time.Time) error {
 	usage := map[ledger.AuthorID]store.Usage{}
 	var seen []store.Peer

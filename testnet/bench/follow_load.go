@@ -187,8 +187,8 @@ func machineCPU() (seconds float64, err error) {
 	return seconds, nil
 }
 
-// makeReleases writes two OCI layouts of three gzip layers each. Only the last layer, a quarter of the size, differs
-// between them.
+// makeReleases writes two versions of an image as OCI layouts below the directory in, and returns their paths. Each
+// has about size uncompressed bytes in three gzip layers. Only the last layer, a quarter of the size, differs.
 func makeReleases(in string, size int64) (dirs [2]string, err error) {
 	for release := range dirs {
 		d := imageDir{path: filepath.Join(in, fmt.Sprint("release-", release))}

@@ -130,7 +130,7 @@ func timeServer(ctx context.Context, s series, of string, server *process, c *ne
 	return err
 }
 
-// amongGuests calls do while busyGuests clients download url as fast as they can.
+// amongGuests calls do while node n is under load: busyGuests HTTP clients download url from it as fast as they can.
 func amongGuests(ctx context.Context, n *nodeProcess, url string, do func() error) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()

@@ -18,7 +18,7 @@ const (
 	idleNodes = 3
 	// firstPieceRuns is the number of fetches for each time-to-first-piece row.
 	firstPieceRuns = 9
-	// smallImage is the size in bytes of the image in the time-to-first-piece rows.
+	// smallImage is the size in bytes of the image that is fetched to measure the time until the first torrent piece.
 	smallImage = 1 << 20
 )
 
@@ -96,7 +96,8 @@ func (r *rig) publishSmall(ctx context.Context, n *nodeProcess, i int) (string, 
 	return p.Magnet, nil
 }
 
-// firstPieceByLink measures the time to the first piece on a new node that has no peers.
+// firstPieceByLink fetches magnet on a new node that has no peers. It adds to s the times until the first torrent
+// piece and until completion. i makes the node's name unique.
 func (r *rig) firstPieceByLink(ctx context.Context, magnet string, i int, s series) error {
 	n, err := r.startNode(ctx, fmt.Sprintf("fetcher%d", i))
 	if err != nil {

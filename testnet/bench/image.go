@@ -16,7 +16,7 @@ import (
 type imageDir struct {
 	path   string
 	layers []string // hex names of files in blobs/sha256
-	size   int64    // total size of the layers
+	size   int64    // total size of the layers in bytes
 }
 
 func (d imageDir) blobs() string { return filepath.Join(d.path, "blobs", "sha256") }

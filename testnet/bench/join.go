@@ -127,8 +127,8 @@ func (h *joinLab) enter(ctx context.Context, args ...string) (*nodeProcess, *net
 	return n, place, err
 }
 
-// newcomer measures how fast a new node finds peers, and how fast another gets its first piece from only a magnet
-// link.
+// newcomer measures how fast a new node finds peers, and how fast a second new node, without peer discovery, gets the
+// first piece of a magnet link. i is the round number, and the samples go to s.
 func (h *joinLab) newcomer(ctx context.Context, i int, s series) error {
 	began := time.Now()
 	n, _, err := h.enter(ctx)

@@ -82,7 +82,7 @@ func (h *joinLab) kubo(ctx context.Context, s series) error {
 }
 
 // kuboLink measures how long a new IPFS daemon takes to connect to an existing one (from) and read the first byte of a
-// file.
+// file. start launches the new daemon, and the sample goes to s.
 func (h *joinLab) kuboLink(ctx context.Context, from *kuboNode, start func(routing, join string) (*kuboNode, error), s series) error {
 	img, err := makeImage(filepath.Join(h.r.dir, "kubo-small"), oneLayer, smallImage)
 	if err != nil {

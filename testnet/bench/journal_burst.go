@@ -24,7 +24,8 @@ import (
 // burstEvents is the number of events that the fake Docker Engine sends at once.
 const burstEvents = 20_000
 
-// burst sends a flood of events from a fake Docker Engine to a watcher, and counts the resulting gaps in the journal.
+// burst floods the node's container event watcher from a fake Docker Engine. It adds to s the number of gaps, where
+// events are missing from the watcher's journal.
 func burst(ctx context.Context, dir string, s series) (err error) {
 	j, err := openBenchJournal(dir)
 	if err != nil {

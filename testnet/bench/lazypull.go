@@ -66,7 +66,7 @@ type lazyPullLab struct {
 	place  *netns.Place // network namespace of the seeding node
 	source *nodeProcess
 	author string
-	size   int64 // size of the image
+	size   int64 // size of the test image in bytes
 	count  int   // number of hosts started
 }
 
@@ -171,7 +171,8 @@ func (l *lazyPullLab) measure(ctx context.Context, name string, s series) error 
 	return err
 }
 
-// hosts starts the new podman hosts for the named measurement.
+// hosts starts the podman hosts for the named measurement: earlyNodes for "eight", otherwise one. For "near" the host
+// shares the seeder's network namespace, and for "ordinary" it does not pull lazily.
 func (l *lazyPullLab) hosts(ctx context.Context, name string) (all []*podmanHost, err error) {
 	for len(all) == 0 || name == "eight" && len(all) < earlyNodes {
 		place := l.place

@@ -101,7 +101,8 @@ func (r *rig) workload(ctx context.Context, name string, s series) error {
 	return nil
 }
 
-// runLoad runs the named ledger workload in this child process, and writes the samples as JSON to the file out.
+// runLoad runs the named ledger workload in this child process, and writes the samples as JSON to the file out. The
+// workload keeps its data in dir. entries is its number of log entries, in decimal.
 func runLoad(name, out, dir, entries string) error {
 	n, err := strconv.Atoi(entries)
 	if err != nil {

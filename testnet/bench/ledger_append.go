@@ -77,8 +77,8 @@ func incept(ctx context.Context, l *ledger.Ledger, n int) ([]signer, error) {
 	return authors, g.Wait()
 }
 
-// throughput calls do in a loop from writers goroutines, and returns the calls per second after the warm-up. Each call
-// gets a distinct n.
+// throughput calls do in a loop from writers goroutines. It lets them warm up for the duration warm, and returns the
+// calls per second during the following duration, measured. Each call gets a distinct n.
 func throughput(ctx context.Context, writers int, warm, measured time.Duration, do func(ctx context.Context, n int64) error) (float64, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -19,7 +19,7 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// missingShare sets how far the node lags: it lacks one in every missingShare entries.
+// missingShare sets how far behind the node in the log sync benchmark is: it lacks one in every missingShare entries.
 const missingShare = 100
 
 // catchUp measures the traffic with which a node that lacks 1 % of all entries syncs and verifies them, relative to
@@ -53,10 +53,10 @@ func catchUp(ctx context.Context, dir string, entries int) (series, error) {
 
 // A laggingNode simulates both a node that lacks entries of some logs and the up-to-date peer that it syncs from.
 type laggingNode struct {
-	ledger       *ledger.Ledger // holds only the incomplete logs
+	ledger       *ledger.Ledger // the lagging node's ledger; holds only the logs that lack entries
 	mine, theirs *reconcile.Index
 	chains       map[ledger.AuthorID]chain
-	missing      int // total size of the missing entries
+	missing      int // total bytes of the log entries that the node lacks
 	lacking      int // number of incomplete logs
 }
 

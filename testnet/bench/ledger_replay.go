@@ -18,7 +18,7 @@ import (
 const (
 	// perAuthor is the number of entries in each log, modelled on a million entries by 100,000 authors.
 	perAuthor = 10
-	// replayRounds is how many times the same logs are replayed.
+	// replayRounds is how many times the benchmark imports and verifies the same author logs.
 	replayRounds = 3
 )
 

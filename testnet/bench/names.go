@@ -53,7 +53,8 @@ type namedNode struct {
 }
 
 // startNamed starts an in-process node that has the logs of the given number of authors. Each has released one image
-// and, if domain is not nil, claims the name that domain returns.
+// and, if domain is not nil, claims the name that domain returns. The node checks those claims against the fake server
+// web. Its data directory is called name.
 func (r *rig) startNamed(ctx context.Context, name string, web *netns.Web, authors int, domain func(k int, id ledger.AuthorID) string) (*namedNode, error) {
 	cfg, n := node.Loopback(filepath.Join(r.dir, name)), &namedNode{}
 	if err := os.Mkdir(cfg.Home, 0o700); err != nil {
@@ -108,7 +109,8 @@ func until(ctx context.Context, cond func() bool) error {
 	return nil
 }
 
-// timeAlternately repeatedly times the function ours and its baseline, alternating which of them runs first.
+// timeAlternately repeatedly times the function ours and its baseline, alternating which of them runs first. It adds
+// the milliseconds to s, under name+"/ours" and name+"/beside".
 func timeAlternately(s series, name string, ours, baseline func() error) error {
 	for i := range 2 * namePairs {
 		of, do := "/ours", ours

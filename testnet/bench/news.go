@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// newsImages sets the share of releases that are pinned: one in every newsImages.
+	// newsImages sets how many releases the notification benchmark pins: one in every newsImages.
 	newsImages = 10
 	// statuses is how many requests for the node's status are timed for one sample. The fastest counts.
 	statuses = 50

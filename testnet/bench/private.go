@@ -114,8 +114,8 @@ func (r *rig) private(ctx context.Context, s series) error {
 	return acme.removals(ctx, s)
 }
 
-// newcomer starts a new node, and measures its time to pull the small image and the CPU cost of fetching the large
-// one.
+// newcomer starts a new node, and adds two samples to s: the time from its start until it has pulled small, and the
+// CPU seconds that it and the publisher spend transferring the image large:1.
 func (c *networkLab) newcomer(ctx context.Context, small imageDir, s series) error {
 	author, err := c.first.Status(ctx)
 	if err != nil {

@@ -220,8 +220,8 @@ func awaitLogSynced(ctx context.Context, n *nodeProcess, author string) error {
 	})
 }
 
-// pullFresh removes the image from Docker, pulls it as name, and returns the rate in MB/s. It then restores the tag
-// local.
+// pullFresh times a docker pull of name, and returns the rate in MB/s. local is another tag of the same image. Both
+// tags are removed first, to force a download, and only local exists afterwards.
 func (r *rig) pullFresh(ctx context.Context, name, local string) (float64, error) {
 	dockerRemove(name, local)
 	rate, err := r.timedDocker(ctx, "pull", "-q", name)

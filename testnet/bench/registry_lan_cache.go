@@ -143,7 +143,8 @@ func (c *cacheLab) close() {
 	}
 }
 
-// pulls starts an empty cache and measures all machines pulling img through it at once.
+// pulls starts an empty cache and measures all machines pulling img through it at once. who selects the cache program:
+// dockchain or docker-registry. The samples go to s.
 func (c *cacheLab) pulls(ctx context.Context, who string, img imageDir, s series) error {
 	d, base, err := c.start(ctx, who)
 	if err != nil {
@@ -205,7 +206,8 @@ func (c *cacheLab) rush(ctx context.Context, d *registryServer, base string, img
 	c.r.logf("served, %d pulls at once: %.1f s, %d failed", servedPulls, time.Since(began).Seconds(), failed.Load())
 }
 
-// start starts an empty cache, and returns it with the API URL of the test repository.
+// start starts an empty pull-through cache, and returns it with the API URL of the test repository. who selects the
+// program: dockchain or docker-registry.
 func (c *cacheLab) start(ctx context.Context, who string) (*registryServer, string, error) {
 	at := endpoint{exec: c.at.Within(), ip: c.at.Inside.String()}
 	if who == debianRegistry {

@@ -32,10 +32,10 @@ const (
 	elapsed = "ms"
 )
 
-// An aim is a target for a row's value, or for its ratio to the baseline.
+// An aim is a target for a benchmark result, or for the ratio of that result to its baseline.
 type aim struct {
 	ratio bool
-	least bool // bound is a minimum rather than an exclusive maximum
+	least bool // if true, the field bound is a minimum; otherwise it is an exclusive maximum
 	bound float64
 }
 
@@ -60,8 +60,8 @@ func (a *aim) holds(v float64) bool {
 	return v < a.bound
 }
 
-// A plannedRow defines a row before it is measured. The fields ours and peer name the sample series of dockchain and
-// of the baseline.
+// A plannedRow defines a line of the results table before it is measured. The fields ours and peer name the sample
+// series of dockchain and of the baseline.
 type plannedRow struct {
 	name, what, unit string
 	ours             string

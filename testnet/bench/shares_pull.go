@@ -105,8 +105,8 @@ func (r *rig) shared(ctx context.Context, s series) (err error) {
 	return nil
 }
 
-// shareAmong pushes a new image to the registry, shares it from nodes[0] and fetches it on the other nodes. It then
-// limits each node's upload to sharedRate.
+// shareAmong pushes a new image to the registry at the address store. nodes[0] shares it by its full reference, name,
+// and the other nodes fetch it. shareAmong then limits each node's upload to sharedRate bytes per second.
 func (r *rig) shareAmong(ctx context.Context, nodes []*nodeProcess, store, name string) (magnet string, err error) {
 	img, err := makeImage(filepath.Join(r.dir, "shared"), tenLayers, sharedImage)
 	if err != nil {

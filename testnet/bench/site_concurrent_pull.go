@@ -95,7 +95,7 @@ func (o *siteLab) rush(ctx context.Context, s sample, upset func(*siteHost)) (re
 }
 
 // awaitFetcher waits until the registry has served the given number of bytes, and returns the host that downloaded the
-// most.
+// most. It returns nil if stop is closed or ctx is done first.
 func (o *siteLab) awaitFetcher(ctx context.Context, stop <-chan struct{}, bytes int64) *siteHost {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()

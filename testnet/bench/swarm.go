@@ -20,7 +20,7 @@ type swarmScenario struct {
 	nodes   int
 	size    int64   // size of the image in bytes
 	source  int64   // the seeder's upload limit in bytes per second; 0 is unlimited
-	uplinks []int64 // the nodes' upload limits, assigned round-robin; empty is unlimited
+	uplinks []int64 // the nodes' upload limits in bytes per second, assigned round-robin; empty is unlimited
 	// roundTrip is the network round-trip time between any two processes.
 	roundTrip time.Duration
 	// churn kills and replaces some nodes during the transfer, and suspends one more.

@@ -93,7 +93,8 @@ func stockConfig(dir, ip string, limit int64) *torrent.ClientConfig {
 	return cfg
 }
 
-// stockDownload waits for the peer list file, downloads t from those peers, and reports the completion time.
+// stockDownload waits for the file state+".peers", downloads t from the peers listed there, and writes the completion
+// time to the file state+".done".
 func stockDownload(ctx context.Context, t *torrent.Torrent, state string) error {
 	var peers []string
 	tick := time.NewTicker(time.Millisecond)
@@ -280,7 +281,8 @@ func (r *rig) startStock(ctx context.Context, at endpoint, dir, meta string, lim
 	return r.startSeeder(ctx, at, dir, meta, limit)
 }
 
-// startSeeder starts an anacrolix/torrent client that seeds whatever data is already in dir.
+// startSeeder starts an anacrolix/torrent client that seeds whatever data is already in dir. meta is the path of the
+// .torrent file, and limit the upload limit in bytes per second.
 func (r *rig) startSeeder(ctx context.Context, at endpoint, dir, meta string, limit int64) (_ *stockClient, err error) {
 	c := &stockClient{state: dir + ".state"}
 	c.process, err = startProcessAt(ctx, at, dir+".log", os.Environ(), r.self, childRole, stock, dir, meta, at.ip, strconv.FormatInt(limit, 10), c.state)

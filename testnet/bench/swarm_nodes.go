@@ -135,7 +135,8 @@ func (r *rig) ourSwarm(ctx context.Context, f *topology, s series) error {
 	return nil
 }
 
-// pass publishes a new image on the seeder and measures all nodes fetching it at once, with count lying peers.
+// pass publishes a new image, tagged with round, on the seeder, and measures all nodes fetching it at once. count is
+// the number of extra peers that falsely claim to have the image.
 func (p *nodeGroup) pass(ctx context.Context, round, count int) (res swarmResult, err error) {
 	img, err := makeImage(filepath.Join(p.r.dir, "herd-ours"), oneLayer, p.f.size)
 	if err != nil {

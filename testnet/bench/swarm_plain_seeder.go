@@ -56,7 +56,8 @@ func (p *nodeGroup) plain(ctx context.Context, img imageDir, name string) (_ *st
 	return client, bare + "&x.pe=" + client.addr, nil
 }
 
-// layOut downloads an image's .torrent file to meta and its files to dir, arranged as a BitTorrent client expects.
+// layOut downloads the image with the given digest from the URL prefix base. It writes the .torrent file to the path
+// meta, and the content to dir, arranged as a BitTorrent client expects.
 func layOut(ctx context.Context, base, digest, meta, dir string) error {
 	name := strings.Replace(digest, ":", "-", 1)
 	b, err := bodyOf(ctx, base+name+".torrent")

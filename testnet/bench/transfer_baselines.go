@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// http downloads the layers from a file server in another process.
+// http measures downloading the layers of img from a file server in another process. If sync is true, that includes
+// flushing them to disk. publish is always nil.
 func (r *rig) http(ctx context.Context, img imageDir, sync bool) (fetch result, publish *result, err error) {
 	dir := filepath.Join(r.dir, "http")
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -43,7 +44,7 @@ func (r *rig) http(ctx context.Context, img imageDir, sync bool) (fetch result, 
 	return fetch, nil, err
 }
 
-// copy measures the baseline for publishing: reading, hashing, writing and syncing the layers.
+// copy measures the baseline for publishing: reading, hashing, writing and syncing the layers. fetch is always zero.
 func (r *rig) copy(ctx context.Context, img imageDir) (fetch result, publish *result, err error) {
 	dir := filepath.Join(r.dir, "copy")
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -67,6 +68,7 @@ func (r *rig) copy(ctx context.Context, img imageDir) (fetch result, publish *re
 }
 
 // aria measures a transfer of the layers between two aria2c processes, from the downloader's start to its exit.
+// publish is always nil.
 func (r *rig) aria(ctx context.Context, img imageDir) (fetch result, publish *result, err error) {
 	dir := filepath.Join(r.dir, "aria2c")
 	seed, leech := filepath.Join(dir, "seed"), filepath.Join(dir, "leech")

@@ -103,7 +103,7 @@ func (r *rig) stream(ctx context.Context, transport, file string, size int64) (s
 type streamTransport struct {
 	dial   func(ctx context.Context, to string) (net.Conn, error)
 	listen func(accept func(from string, c net.Conn)) (addr string, err error)
-	meet   func(ctx context.Context, addr string) (name string, err error) // connects; call before dial
+	meet   func(ctx context.Context, addr string) (name string, err error) // connects; returns the peer name for dial
 	close  func() error
 }
 

@@ -278,7 +278,8 @@ func (r *rig) fetchedPlain(ctx context.Context, img imageDir, s series) error {
 	return nil
 }
 
-// fetchedNear times a full download of img between two nodes over loopback.
+// fetchedNear times a full download of img between two nodes over loopback. It adds the seconds to s, labelled with
+// who, the name of the dockchain build under test.
 func (r *rig) fetchedNear(ctx context.Context, img imageDir, who string, s series) (err error) {
 	l := &updateLab{r: r}
 	if l.lab, err = netns.New(); err != nil {

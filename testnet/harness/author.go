@@ -223,7 +223,8 @@ func EncodeLog(size uint64, leaves [][]byte, checkpoint []byte) []byte {
 	return b
 }
 
-// EncodeReleases encodes a response to a "releases" or "release" request.
+// EncodeReleases encodes a response to a peer's "releases" or "release" request. Each argument is the JSON of a log
+// entry with its inclusion proof.
 func EncodeReleases(proved ...[]byte) []byte {
 	raw := make([]json.RawMessage, len(proved))
 	for i, p := range proved {

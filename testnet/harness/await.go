@@ -22,7 +22,7 @@ func Deadline(t testing.TB) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(t.Context(), 4*Patience)
 }
 
-// Await polls until cond holds, or fails the test.
+// Await polls until cond returns true, and fails the test after [Patience]. what names the condition in the failure.
 func Await(t testing.TB, what string, cond func() bool) {
 	t.Helper()
 	AwaitNil(t, what, func() error {

@@ -9,7 +9,7 @@ import (
 
 // Dial calls connect until it succeeds, retrying timeouts and failing the test on any other error. libp2p allows a
 // local handshake five seconds, which nodes on a busy CPU can exceed. Real nodes retry their bootstrap peers in the
-// same way.
+// same way. who names the connecting peer in failure messages.
 func Dial(t testing.TB, who string, connect func(context.Context) error) {
 	t.Helper()
 	ctx, cancel := Deadline(t)

@@ -24,7 +24,7 @@ type Hostile struct {
 	Host  *p2p.Host
 	t     testing.TB
 	log   *slog.Logger
-	stats func() swarm.Stats // a *Swarm field would make every importer recompile the torrent library
+	stats func() swarm.Stats // transfer counters; a *Swarm field would make importers recompile the torrent library
 
 	mu       sync.Mutex
 	torrents map[swarm.Infohash]Torrent

@@ -108,7 +108,7 @@ func (w *layoutWriter) layers(i Image) (layers []ocispec.Descriptor, diffs []dig
 	return layers, diffs, nil
 }
 
-// random writes a layer of random bytes, the same for the same seed.
+// random writes a layer of size pseudo-random bytes, which are determined by seed and the layer number n.
 func (w *layoutWriter) random(seed, n uint64, size int64) (ocispec.Descriptor, error) {
 	key := sha256.Sum256(fmt.Appendf(nil, "dockchain testnet %d %d", seed, n))
 	return w.put(ocispec.MediaTypeImageLayer, io.LimitReader(rand.NewChaCha8(key), size))

@@ -32,7 +32,8 @@ func MakeUp(ctx context.Context, x *exchange.Exchange) (m MadeUp, err error) {
 	return m, err
 }
 
-// Talks appends a discussion entry that refers to document by digest, without validating the document.
+// Talks appends the discussion entry said to the fake author's log. The entry gets the current time, and the digest
+// and size of document, the post's text. The document itself is neither validated nor stored.
 func (m MadeUp) Talks(ctx context.Context, said ledger.Talk, document []byte) error {
 	said.At, said.Text, said.Size = time.Now().UTC().Truncate(time.Second), digest.FromBytes(document), int64(len(document))
 	p, err := m.x.Ledger.Append(ctx, m.ID, []ledger.Key{m.key}, said.Attest())

@@ -232,8 +232,8 @@ func (w *simulation) announce(i, piece int32) {
 	}
 }
 
-// announceToSource notifies the seeder that u has a piece. Once u has all pieces, it gives up its connection to a
-// waiting node.
+// announceToSource notifies the seeder that u has a piece. Once u has all pieces, its link l from the seeder is
+// closed, so that a waiting node can connect.
 func (w *simulation) announceToSource(l *link, u *node, piece int32) {
 	if l.visitor != nil {
 		l.visitor.Has(int(piece), w.clock())

@@ -24,7 +24,7 @@ func (w *simulation) view(l *link) []uint64 {
 
 // refill sends requests on link i until its pipeline is full, in the order that anacrolix/torrent uses. It shortlists
 // a few pieces (partial ones first, then the rarest, then by index), and sorts them by rarity and then by the node's
-// own random order.
+// own random order. If steal is true and the link is still idle, it takes over a stalled request from another link.
 func (w *simulation) refill(i int32, steal bool) {
 	l := &w.links[i]
 	d := &w.nodes[l.down]

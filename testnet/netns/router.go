@@ -42,8 +42,8 @@ func (p *Place) ForwardPorts() error {
 	return nil
 }
 
-// handleNATPMP executes a NAT-PMP request and returns the response, or nil if the request is invalid. Mappings never
-// expire.
+// handleNATPMP executes the NAT-PMP request ask, sent by the host at from. It returns the response, or nil if the
+// request is invalid. forwarded records the nftables rules added so far, to avoid duplicates. Mappings never expire.
 func (p *Place) handleNATPMP(ask []byte, from net.IP, forwarded map[string]bool) []byte {
 	const address, udp, tcp, refused = 0, 1, 2, 2
 	if len(ask) < 2 || ask[0] != 0 || ask[1] > tcp {

@@ -40,7 +40,8 @@ func (r Release) packages() []string {
 	return append(packages, "aria2", "qbittorrent-nox", "transmission-cli", "transmission-daemon")
 }
 
-// Tree returns the release's root file system, and builds it if the cache does not have it. Callers must not change it.
+// Tree returns the path of the Debian release's root file system, which it builds on first use and caches. Callers
+// must not change the files.
 func (r Release) Tree(ctx context.Context) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {

@@ -27,7 +27,8 @@ func New(t *testing.T, name string, args ...string) Client {
 	return Client{T: t, Path: testenv.Program(t, name), Args: args}
 }
 
-// Build compiles pkg, a tool dependency of the module testnet/clients, and returns a Client that runs it.
+// Build compiles pkg, a tool dependency of the module testnet/clients, and returns a Client that runs it. name
+// identifies the tool if the build fails.
 func Build(t *testing.T, name, pkg string) Client {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", "tool", "-n", pkg) // prints the binary's path in the build cache
@@ -41,7 +42,7 @@ func Build(t *testing.T, name, pkg string) Client {
 	return Client{T: t, Path: strings.TrimSpace(string(path))}
 }
 
-// Try runs the client and returns its stdout and stderr.
+// Try runs the program with args and returns its combined stdout and stderr. An error does not fail the test.
 func (c Client) Try(args ...string) (string, error) {
 	ctx, cancel := testnet.Deadline(c.T)
 	defer cancel()

@@ -21,8 +21,9 @@ func Docker(t *testing.T) Client {
 	return New(t, "docker")
 }
 
-// StartEngine starts a separate Docker Engine with the given daemon.json, and returns its client. The command prefix
-// within must enter a network namespace that has no other Engine. The bridge is "none", or exists in that namespace.
+// StartEngine starts a separate Docker Engine with settings as its daemon.json, and returns its client. The command
+// prefix within must enter a network namespace that has no other Engine. bridge names a network bridge in that
+// namespace, or is "none".
 func StartEngine(t *testing.T, within []string, bridge, settings string) Client {
 	t.Helper()
 	// Without a containerd of its own, the Engine would share the images of another.

@@ -12,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// logCursor records how much of an author's log is indexed: all entries below Next and none from Top on. There may be
-// gaps in between, because entries can arrive out of order.
+// logCursor records how much of an author's log is indexed. Every entry with an index below Next is indexed, and no
+// entry at or above Top. Between the two there may be gaps, because entries can arrive out of order.
 type logCursor struct {
 	Next uint64 `json:"next"`
 	Top  uint64 `json:"top"`

@@ -41,7 +41,8 @@ type candidate struct {
 	id       []byte // document ID, loaded lazily from a mapped file; valid during the search
 }
 
-// topResults returns a query's top results in order, and the highest score of all matches.
+// topResults returns the best matches of q, best first, and the highest text match score of all matches. b sets how
+// many results to keep and how to sort them.
 func (index *Index) topResults(ctx context.Context, q query, b topCollector) ([]searchResult, float64, error) {
 	req := bleve.NewSearchRequestOptions(q, 0, 0, false)
 	if !b.scored {

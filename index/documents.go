@@ -104,8 +104,8 @@ func kinds(kind string) string {
 	return kind
 }
 
-// joinTerms joins terms without spaces into one field value. Bleve would index a list as separate fields, which is
-// slower.
+// joinTerms joins terms, which must not contain spaces, into one space-separated field value. Bleve would index a list
+// as separate fields, which is slower.
 func joinTerms(terms ...string) string { return strings.Join(terms, " ") }
 
 // referrersTag matches the referrers fallback tag of the OCI distribution specification.
@@ -217,7 +217,7 @@ const (
 	maxPrefix = 24
 )
 
-// Markers that distinguish prefixes of the whole name from prefixes of a single word.
+// Markers for indexed prefixes. They distinguish a prefix of a whole repository name from a prefix of one word in it.
 const (
 	namePrefixMark = "^"
 	wordPrefixMark = "~"

@@ -97,7 +97,7 @@ func (index *Index) sharedAs(ctx context.Context, q Query) ([]string, error) {
 	return nameIDs(names), err
 }
 
-// NamesOf returns the names (HOST/REPO:TAG) under which any of the given images is shared.
+// NamesOf returns the names in other registries (HOST/REPO:TAG) under which authors share any of the given torrents.
 func (index *Index) NamesOf(ctx context.Context, infohashes []string) ([]string, error) {
 	terms := make([]string, len(infohashes))
 	for i, ih := range infohashes {
@@ -110,7 +110,8 @@ func (index *Index) NamesOf(ctx context.Context, infohashes []string) ([]string,
 	return names, nil
 }
 
-// namesIn returns the distinct image names of the share documents that match q.
+// namesIn searches the records of who shares which image from another registry, and returns the distinct image names
+// (HOST/REPO:TAG) in those that match q.
 func (index *Index) namesIn(ctx context.Context, q query) (names []string, err error) {
 	said, err := index.count(ctx, fieldClaim, q)
 	for term := range said {

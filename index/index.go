@@ -60,8 +60,8 @@ var (
 )
 
 // version is the index format version. Increase it when documents or their analysis change, or when other data derived
-// from entries must be rebuilt. 3 added OpenPGP signature keys, 4 shared images, 5 a document per shared name, 6
-// repository standing and run reports, and 7 several terms per field.
+// from log entries must be rebuilt. Version 3 added OpenPGP signature keys; 4, images shared from other registries; 5,
+// one document per name of such an image; 6, reputation scores and run reports; and 7, several terms per field.
 const version = "7"
 
 var (
@@ -244,7 +244,7 @@ func (index *Index) Close() error {
 // flushTimeout limits how long Close waits for pending writes.
 const flushTimeout = 10 * time.Second
 
-// flush waits until everything applied is on disk.
+// flush waits until all earlier updates of the index are on disk.
 func (index *Index) flush() error {
 	if index.dir == "" {
 		return nil
@@ -287,7 +287,7 @@ func (index *Index) run(ctx context.Context, req *bleve.SearchRequest) (res *ble
 	return res, err
 }
 
-// decodeRecord reads the stored record of a document.
+// decodeRecord decodes into v the JSON record that is stored among the fields of a Bleve search hit.
 func decodeRecord(fields map[string]any, v any) error {
 	s, ok := fields[fieldRec].(string)
 	if !ok {

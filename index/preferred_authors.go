@@ -13,8 +13,8 @@ import (
 // documents' stored sort keys reflect that set.
 var preferredKey = []byte("dockchain/preferred")
 
-// Prefer sets the authors that the user trusts. Their releases and shares rank first within each tier of search
-// results. The set is persisted, and only affected documents are rewritten.
+// Prefer sets the authors that the user trusts. Images that they publish or share rank first among search results that
+// match equally well. The set is persisted, and only affected documents are rewritten.
 func (index *Index) Prefer(authors []ledger.AuthorID) error {
 	index.applyMu.Lock()
 	defer index.applyMu.Unlock()

@@ -83,7 +83,8 @@ func Parse(text string) (Query, error) {
 // tagRegexp matches a tag as defined by the OCI distribution specification.
 var tagRegexp = lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,127}$`)
 
-// parseWord applies any filter in w to q and returns the remaining search term.
+// parseWord parses w, one word of a search string. It stores any filter in w, such as tag:1.0, in q. rest is the part
+// of w that remains to be searched for as text.
 func (q *Query) parseWord(w string) (rest string, err error) {
 	if ih, ok := infohash(w); ok {
 		return "", setOnce(&q.Infohash, "infohash", ih)
@@ -139,7 +140,8 @@ func (q *Query) label(s string) error {
 	return nil
 }
 
-// setOnce sets a filter. It fails if value is empty or conflicts with an earlier value.
+// setOnce stores value in *field, the search filter called name. It fails if value is empty or conflicts with an
+// earlier value.
 func setOnce(field *string, name, value string) error {
 	switch {
 	case value == "":

@@ -92,7 +92,8 @@ type tier struct {
 	lo, hi   float64 // range of Hit.Score in this tier
 }
 
-// tiers returns a query's ranking tiers, best first. Without words there is one tier that matches everything.
+// tiers returns the queries that make up a search, from the closest kind of match to the loosest. ws holds the words
+// of the search text. If there are none, a single tier matches everything.
 func tiers(text string, ws []string) []tier {
 	if len(ws) == 0 {
 		return []tier{{sortMask: byPreferred | byStanding}}
@@ -155,7 +156,7 @@ func (t tier) relativeScore(p sortKey, match float64) float64 {
 	return match / 2
 }
 
-// total counts the matches of all tiers.
+// total counts the documents that pass the search's filters and match the search words ws, however loosely.
 func (s *search) total(ctx context.Context, ws []string) (int, error) {
 	clauses := slices.Clone(s.filters)
 	if len(ws) > 0 {
@@ -227,8 +228,9 @@ func (u unscored) Searcher(
 	return u.query.Searcher(ctx, in, m, o)
 }
 
-// simplifyClauses returns the only clause of qs, or all if there are several. For unscored searches Bleve combines
-// term queries as bitmaps, but iterates over a term nested in a compound query.
+// simplifyClauses returns qs[0] if it is the only clause. Otherwise it returns the argument all, the compound query
+// built from qs. Unwrapping is faster: in unscored searches Bleve combines bare term queries as bitmaps, but iterates
+// over a term that is nested in a compound query.
 func simplifyClauses(qs []query, all query) query {
 	if len(qs) == 1 {
 		return qs[0]
@@ -278,7 +280,8 @@ func fuzzyIn(fields []textField) func(w string) query {
 	}
 }
 
-// fuzzyName matches repositories whose name or last path element starts with typed or is one typo away from it.
+// fuzzyName matches repositories whose name or last path element starts with the user's search text, typed, or is one
+// typo away from it.
 func fuzzyName(typed string) query {
 	begins := exact(fieldPrefixes, namePrefixMark+typed)
 	if utf8.RuneCountInString(typed) < minFuzzyLen {

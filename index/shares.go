@@ -77,7 +77,7 @@ const (
 	kindShared = "shared"
 )
 
-// lookalikeTerm returns the fieldShareKeys term that visually similar repository names have in common.
+// lookalikeTerm returns a search term that is the same for repo and for all repository names that look like it.
 func lookalikeTerm(repo string) string { return "~" + typed.Shape(repo) }
 
 func (w *Word) document(*Index) (map[string]any, error) {

@@ -45,7 +45,8 @@ const (
 	byLength    uint16 = 0x00ff
 )
 
-// parseSortBits converts a term written by sortKey.put to sortBits. It returns 0 for an invalid term.
+// parseSortBits decodes a document's stored sort key, as written by sortKey.put, into a number by which search results
+// are ranked, highest first. It returns 0 for an invalid term.
 func parseSortBits(term string) (bits uint16) {
 	if len(term) != 2 {
 		return 0

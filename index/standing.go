@@ -15,8 +15,8 @@ type Ledger interface {
 	Leaves(author ledger.AuthorID, from, to uint64) ([][]byte, error)
 }
 
-// applyRelease stores in newest the ledger's latest release of e's tag. If the ledger does not know the log or the
-// tag, the highest entry index wins.
+// applyRelease looks up in l the latest release of the tag that e publishes, and stores its Record in newest, by
+// document ID. If l does not know the log or the tag, the release with the highest log index counts as the latest.
 func (index *Index) applyRelease(newest map[string]Record, l Ledger, e *ledger.Entry) error {
 	s, err := standing(l, e)
 	if err != nil {
@@ -70,7 +70,8 @@ func releaseAt(l Ledger, author ledger.AuthorID, index uint64) (*ledger.Entry, e
 	return e, err
 }
 
-// entryScope is the set of an author's releases that an entry may revoke or restore.
+// entryScope selects the releases of an author that must be rechecked, because a new log entry may have revoked or
+// restored them.
 type entryScope struct {
 	ref    string        // if set, selects the releases of this tag
 	digest digest.Digest // if set, selects the releases of the image with this digest

@@ -33,8 +33,8 @@ var weights = [numEvents]float64{BadPiece: 1, BadSignature: 2, BrokenPromise: 0.
 // halfGood is the number of verified bytes that yields a score of 0.5 without penalties.
 const halfGood = 64 << 20
 
-// maxSum keeps tallies in a range where float64 arithmetic stays exact for
-// whole numbers and nothing overflows.
+// maxSum caps the event and byte counts behind a score, so that float64 arithmetic stays exact for whole numbers and
+// nothing overflows.
 const maxSum = 1 << 52
 
 // decayingSum is an event counter with exponential decay.

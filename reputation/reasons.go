@@ -54,7 +54,8 @@ const minReasonWeight = 0.01
 var reasonOrder = [...]Event{BadSignature, BadPiece, BrokenPromise, Timeout, Verified}
 
 // reasons describes the events behind the score: counts for the last day, and the age of older events that still
-// matter. h must be decayed to now.
+// matter. k selects the wording for a peer or an author. now is in Unix seconds, and the caller must first call
+// h.decay with it.
 func (h *history) reasons(k Kind, now int64) []string {
 	out := []string{}
 	for _, e := range reasonOrder {

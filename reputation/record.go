@@ -23,8 +23,8 @@ type Change struct {
 	Record  []byte
 }
 
-// Changed returns the changes since the last call, sorted by subject, for the caller to persist. A crash loses only
-// later observations.
+// Changed returns the reputation records that have changed since the last call, sorted by peer or author, for the
+// caller to persist. A crash then loses only the events recorded afterwards.
 func (b *Book) Changed() []Change {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -168,7 +168,7 @@ func (h *history) decodeHours(hours []wireHour) error {
 	return nil
 }
 
-// clampTo shifts the timestamps of a history dated in the future back to now.
+// clampTo shifts h's timestamps back to now, in Unix seconds, if h is dated in the future.
 func (h *history) clampTo(now int64) {
 	if h.at <= now {
 		return

@@ -53,8 +53,7 @@ type Subject struct {
 
 // Config sets up a [Book]. The zero value is usable.
 type Config struct {
-	// HalfLife is the time in which an observation loses half of its weight.
-	// Default 24 hours.
+	// HalfLife is the time in which a recorded event loses half of its weight in a score. Default 24 hours.
 	HalfLife time.Duration
 	// MaxSubjects limits how many peers have a stored score, and separately how many authors. Default 4096.
 	MaxSubjects int
@@ -90,8 +89,8 @@ func New(cfg Config) *Book {
 	}
 }
 
-// Observe notes that the subject did e, n times; for Verified, n is bytes.
-// Unknown kinds and events, empty or overlong ids and n < 1 are ignored.
+// Observe records n occurrences of event e for the peer or author s. For Verified, n is a number of bytes. It does
+// nothing if s.Kind or e is unknown, s.ID is empty or too long, or n < 1.
 func (b *Book) Observe(s Subject, e Event, n int64) {
 	if !s.valid() || e < 0 || e >= numEvents || n < 1 {
 		return
@@ -213,7 +212,8 @@ func (b *Book) now() int64 {
 	return b.lastTime
 }
 
-// getOrCreate returns the history of s, decayed to now, making one where there is none.
+// getOrCreate returns the event history of the peer or author s, and creates it if needed. It applies exponential
+// decay up to now, in Unix seconds.
 func (b *Book) getOrCreate(s Subject, now int64) *history {
 	h := b.byKind[s.Kind][s.ID]
 	if h == nil {

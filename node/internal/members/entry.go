@@ -35,7 +35,8 @@ func listEntryOf(e *ledger.Entry, isValid bool) listEntry {
 	return out
 }
 
-// listEntries returns all stored entries about members, by author and in log order.
+// listEntries returns all stored log entries about the members of the private network, sorted by author and then by
+// position in the log.
 func listEntries(index subjectIndex, cached *entryCache) (all []listEntry, err error) {
 	indexes := map[ledger.AuthorID][]uint64{}
 	err = index.EachAbout(string(ledger.MembersSubject), "", func(at store.EntryAt) bool {

@@ -66,7 +66,8 @@ func NewNetwork(network, member string) (Invitation, error) {
 	return i.withNewKey(member, time.Time{})
 }
 
-// withNewKey returns an invitation to the same network for member, with a new key.
+// withNewKey returns an invitation to the same network for the named member, with a newly generated key. The
+// membership expires at until, or never if that is zero.
 func (i Invitation) withNewKey(member string, until time.Time) (_ Invitation, err error) {
 	if ledger.CheckMemberName(member) != nil {
 		return Invitation{}, fmt.Errorf("%w: a member's name is at most %d letters and digits, with - or _ between them, and not me or localhost",

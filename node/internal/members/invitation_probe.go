@@ -61,7 +61,7 @@ func ProbeInvitation(ctx context.Context, i Invitation, more []string, now time.
 	return t.connected, err
 }
 
-// invitationProbe is the minimal p2p.Members of a node that has only an invitation.
+// invitationProbe is a minimal p2p.Members for testing an invitation before joining, when there is no member list yet.
 type invitationProbe struct {
 	Invitation
 	answered func()

@@ -117,7 +117,8 @@ func (l *LayerFile) Has(layer Layer) bool {
 	return l.known[layer.Digest] || l.known[layer.DiffID]
 }
 
-// Record adds the layers that the manifest or config at path refers to. Other files are ignored.
+// Record adds to l the layers that the manifest or config at path refers to. size is that file's length in bytes.
+// Files of other kinds, and those larger than maxDocument, are ignored.
 func (l *LayerFile) Record(path string, size int64) error {
 	if size > maxDocument {
 		return nil

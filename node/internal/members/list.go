@@ -69,7 +69,8 @@ type List struct {
 	subscribers []func()
 }
 
-// OpenList reads the list from the stored logs, so that peers can be checked from the first connection on.
+// OpenList builds a private network's member list from the stored author logs, so that peers can be checked from the
+// first connection on.
 func OpenList(cfg ListConfig, deps ListDeps, log *slog.Logger) (*List, error) {
 	seen, err := loadPresence(deps.Store)
 	if err != nil {
@@ -122,7 +123,8 @@ func (l *List) Renew(i Invitation) error {
 	return err
 }
 
-// Leave makes the list refuse all peers, and notifies the subscribers so that open connections end.
+// Leave takes this node out of the private network. The list then refuses all peers, and notifies its subscribers so
+// that open connections end.
 func (l *List) Leave() {
 	l.left.Store(true)
 	l.publish()
@@ -190,8 +192,9 @@ func (l *List) OnEntries(entries []*ledger.Entry) {
 // to arrive from peers.
 const namesTimeout = 15 * time.Second
 
-// AuthorOf returns the author with the given name, or "". A CI runner pulls as soon as its node starts, so until
-// namesTimeout has passed, AuthorOf waits for the list and then for the named member's log.
+// AuthorOf returns the author ID for a member's name, or "" if it is unknown. During the first namesTimeout after
+// startup, it waits for the member list and that member's log to arrive from peers, because a CI runner pulls as soon
+// as its node starts.
 func (l *List) AuthorOf(name string) ledger.AuthorID {
 	for {
 		l.mu.Lock()
@@ -209,10 +212,10 @@ func (l *List) AuthorOf(name string) ledger.AuthorID {
 	}
 }
 
-// Names returns the names of all members' authors. The caller must not modify the map.
+// Names maps each author ID under which a member publishes to its display name. The caller must not modify the map.
 func (l *List) Names() map[ledger.AuthorID]string { return l.snapshot.Load().names }
 
-// Prefix returns the network's name on this machine.
+// Prefix returns the private network's name on this machine, which is the NETWORK in names such as NETWORK/MEMBER.
 func (l *List) Prefix() string { return l.cfg.LocalName }
 
 // IsMember reports whether author belongs to a member who may publish and has not been removed.

@@ -13,9 +13,9 @@ import (
 // network.
 const maxOffered = 4096
 
-// CheckAppend returns an error unless the member list allows appending leaves to author's log at index from. An
-// expired member's log is still accepted: new members need to download it, and its author can no longer connect to add
-// entries.
+// CheckAppend returns an error unless the member list allows storing leaves, the encoded entries of author's log that
+// start at index from. An expired member's log is still accepted: new members need to download it, and its author can
+// no longer connect to add entries.
 func (l *List) CheckAppend(author ledger.AuthorID, from uint64, leaves [][]byte) error {
 	i, snap := l.Invitation(), l.snapshot.Load()
 	if author == l.cfg.Me || l.IsMember(author) {
@@ -36,8 +36,9 @@ func (l *List) CheckAppend(author ledger.AuthorID, from uint64, leaves [][]byte)
 	return fmt.Errorf("%w: the log of %s is rejected: %s", errdefs.ErrNotMember, author, why)
 }
 
-// recordOffered caches the membership statements in leaves, a batch of author's log that is being downloaded. It
-// returns the member keys found in that log so far. These statements can be verified without the rest of the log.
+// recordOffered caches the member keys that author proves to hold in leaves, the encoded log entries that start at
+// index from. It returns all such keys found so far while downloading that log. The proofs can be verified without the
+// rest of the log.
 func (l *List) recordOffered(author ledger.AuthorID, from uint64, leaves [][]byte) []keyID {
 	var found []keyID
 	for n, leaf := range leaves {

@@ -9,7 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// keeperOf returns the author that name resolves to, if that author's invitation has not been removed, or "".
+// keeperOf returns the author who holds a member name, and who keeps it if the same name is invited again. It returns
+// "" if the name has no author, or that member was removed.
 func (s *snapshot) keeperOf(name string) ledger.AuthorID {
 	id := s.authors[name]
 	for _, key := range s.keysOf[id] {
@@ -41,7 +42,8 @@ func (l *List) checkKeepsNames(invited ledger.Member) error {
 	return nil
 }
 
-// mayHaveReleased reports whether author has a repository, or this node lacks some of the log's first size entries.
+// mayHaveReleased reports whether author may have published an image. That is so if the author's log has a repository,
+// or if this node cannot tell because it has fewer than size entries of that log.
 func (l *List) mayHaveReleased(author ledger.AuthorID, size uint64) bool {
 	if head, err := l.deps.Ledger.Head(author); err != nil || head.Size < size {
 		return true
@@ -50,7 +52,8 @@ func (l *List) mayHaveReleased(author ledger.AuthorID, size uint64) bool {
 	return err != nil || len(repos) > 0
 }
 
-// InvitedNames returns the sorted names, except the founder's, that have a valid invitation in the stored logs.
+// InvitedNames returns the sorted names of a private network's members whose invitations are valid at now, according
+// to the stored logs. It omits the network's founder.
 func InvitedNames(index subjectIndex, l *ledger.Ledger, founder ledger.AuthorID, now time.Time) ([]string, error) {
 	snap, err := readSnapshot(index, newEntryCache(l), l, founder)
 	if err != nil {

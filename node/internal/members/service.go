@@ -122,7 +122,7 @@ func (s *Service) Run(ctx context.Context) {
 	}
 }
 
-// pollConnected records the connected nodes, and returns their number for each member.
+// pollConnected records which members' nodes are connected now, and returns the number of those nodes by member key.
 func (s *Service) pollConnected() map[keyID]int {
 	if s.deps.Host == nil {
 		return nil

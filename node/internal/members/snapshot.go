@@ -41,7 +41,7 @@ type snapshot struct {
 	withdrawals map[ledger.AuthorID][]withdrawal
 }
 
-// readSnapshot builds a snapshot from all stored entries about members.
+// readSnapshot builds the member list of founder's private network from the stored log entries.
 func readSnapshot(index subjectIndex, c *entryCache, l *ledger.Ledger, founder ledger.AuthorID) (*snapshot, error) {
 	out := &snapshot{
 		byKey:       map[keyID]*member{},

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/journal/forward"
 )
 
-// JournalStats describes this machine's journal.
+// JournalStats describes this machine's journal, its audit log of container and image events.
 type JournalStats struct {
 	Size     uint64 // entries ever written
 	Cosigned uint64 // journal entries that a witness has cosigned; may exceed Size, which is sampled separately

@@ -11,10 +11,11 @@ import (
 )
 
 // A BlockList keeps the user's blocklist identical in all networks. Each network stores its own copy of an entry, so
-// the entry is in every backup and outlives the network where it was made. Copies carry only the ID: the name may be
-// private, and refused clients would see it.
+// the entry is in every backup and outlives the network where it was made. A copy identifies the blocked author,
+// repository or image only by ID. Its readable name may be private, and would appear in the error that a client of
+// another network gets for a blocked pull.
 //
-// The caller serializes all calls, also with [SyncBlocks].
+// Its methods must not run concurrently with each other or with [SyncBlocks].
 type BlockList struct {
 	Networks []Network
 	// Current is the network in which names are resolved.
@@ -43,7 +44,8 @@ func (l BlockList) Blocks() (all []authorlog.Block) {
 	return all
 }
 
-// Block blocks a target in all networks. If that fails in some, it holds in the others, and the error names them.
+// Block adds req.Target to the blocklist of every network. If some networks fail, the error names those networks, and
+// the block stays in effect in the rest.
 func (l BlockList) Block(ctx context.Context, req retention.BlockRequest) (authorlog.Block, error) {
 	loc, err := Locate(ctx, l.Networks, LocateRequest{Target: req.Target, Default: l.Current.Name})
 	if err != nil {
@@ -100,8 +102,9 @@ func (l BlockList) inOthers(origin Network, change func(BlockStore) error) error
 	return errors.Join(errs...)
 }
 
-// SyncBlocks copies blocklist entries until every store has all of them. Call it before a network starts to serve: it
-// may be new or restored, or a crash may have interrupted a change. An interrupted Unblock is undone.
+// SyncBlocks copies blocklist entries until every store has all of them. Call it before a network starts to serve: the
+// network may be new or restored, or a crash may have interrupted a change. If an interrupted Unblock left an entry in
+// any store, its target is blocked everywhere again.
 func SyncBlocks(ctx context.Context, stores []BlockStore) error {
 	union := map[string]authorlog.BlockRecord{}
 	for _, s := range stores {

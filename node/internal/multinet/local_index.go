@@ -19,8 +19,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// LocalIndex is the [Index] of a network's services. It never asks peers for an id that it does not know, because
-// that would disclose the ids of one network to another.
+// LocalIndex implements [Index] with the data that this node stores for one network. It never asks peers about an
+// unknown image, author or thread ID, because that would disclose the IDs of one network to another.
 type LocalIndex struct {
 	Me        ledger.AuthorID
 	Store     *store.Store

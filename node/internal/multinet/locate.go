@@ -26,7 +26,7 @@ const (
 	ToTalk   Purpose = "talk" // to discuss the target, which may also be a discussion thread's ID
 )
 
-// LocateRequest asks to which network a digest or an id belongs.
+// LocateRequest asks which of the node's networks an image, author or discussion thread belongs to.
 type LocateRequest struct {
 	Target  string
 	Purpose Purpose // what the caller will do with the target; "" means ToRead
@@ -34,7 +34,7 @@ type LocateRequest struct {
 	Default string
 }
 
-// Location is the network that a digest or an id belongs to.
+// Location is the network that an image, author or discussion thread belongs to.
 type Location struct {
 	Network string   `json:"network,omitempty"` // the network's name; "" if the target is a name or no network knows it
 	Target  string   `json:"target"`            // what to call the target in that network

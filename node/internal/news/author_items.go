@@ -145,7 +145,8 @@ func (n *News) tagsOf(ctx context.Context, repo images.Repo) (all []string, err 
 	return all, ctx.Err()
 }
 
-// revokedItem returns the item for revoked images. It recommends the tag newer, unless that is empty.
+// revokedItem returns one notification for all revoked local images of repo; there must be at least one. newer is the
+// tag to recommend instead, or "".
 func (n *News) revokedItem(repo images.Repo, revoked []imageStatus, newer string) *Item {
 	first := revoked[0]
 	i := &Item{Kind: Revoked, Ref: n.refOf(repo, first.image.tag), Digest: first.image.digest(), subject: repo.String()}
@@ -218,8 +219,8 @@ func (n *News) newerItem(ctx context.Context, repo images.Repo, list []*localIma
 	return nil, nil
 }
 
-// isFirstOfKind reports whether h's tag is a version number, and no image in before has a version of the same variant.
-// For example, 1.2-alpine and 1.2 are different variants.
+// isFirstOfKind reports whether h's tag is a version number of a variant that none of the images in the slice before
+// has. For example, 1.2-alpine and 1.2 are different variants.
 func isFirstOfKind(before []*localImage, h *localImage) bool {
 	v, ok := parseVersion(h.tag)
 	return ok && !slices.ContainsFunc(before, func(b *localImage) bool {

@@ -36,7 +36,7 @@ type Deps struct {
 	Shares    shareFinder
 	Inventory imageFinder
 
-	// Tags returns a page of a repository's tags.
+	// Tags returns up to limit tags of a repository. after is the last tag of the previous page, or "".
 	Tags func(author ledger.AuthorID, repo, after string, limit int) ([]ledger.Tag, error)
 	// FrozenReason returns why an author's log is frozen, or "" if it is not.
 	FrozenReason func(ledger.AuthorID) (string, error)

@@ -29,7 +29,7 @@ type dockerCache struct {
 
 	mu      sync.Mutex
 	last    []DockerImage
-	expires time.Time // when last must be refreshed
+	expires time.Time // when the cached image list must be refreshed
 }
 
 // images returns Docker's images. If Docker does not respond, it returns the last known list.

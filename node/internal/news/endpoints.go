@@ -104,7 +104,7 @@ func (i Item) Line() string {
 	return i.Kind + ": " + ref + ": " + i.Text + " (" + i.Command + ")"
 }
 
-// cursor returns the number of the next item to send to an endpoint, or 0 for a new endpoint.
+// cursor returns the sequence number of the next notification to send to the named webhook, or 0 for a new webhook.
 func (k *stateStore) cursor(name string) (next uint64, err error) {
 	err = k.bucket.View(func(tx kv.Txn) error {
 		b, err := tx.Get(cursorKey + name)
@@ -123,7 +123,7 @@ func (k *stateStore) setCursor(name string, next uint64) error {
 	return k.bucket.Update(func(tx kv.Txn) error { return tx.Set(cursorKey+name, strconv.AppendUint(nil, next, 10)) })
 }
 
-// pruneCursors deletes the saved delivery position of every webhook whose name is not in but.
+// pruneCursors deletes the saved delivery positions of webhooks. The argument holds the names of those to keep.
 func (k *stateStore) pruneCursors(but map[string]bool) error {
 	var gone []string
 	err := k.bucket.View(func(tx kv.Txn) error {

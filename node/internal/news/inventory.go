@@ -44,7 +44,7 @@ func (s inventory) add(repo images.Repo, h localImage) {
 	k.containers = append(k.containers, h.containers...)
 }
 
-// An inventoryBuilder collects the inventory for one scan.
+// An inventoryBuilder collects the images on this machine that are to be checked for revocations and updates.
 type inventoryBuilder struct {
 	deps      *Deps
 	log       *slog.Logger
@@ -105,8 +105,8 @@ func (b *inventoryBuilder) addFetched() {
 	}
 }
 
-// rootsOf returns the digests by which a registry may know an image. For a shared image, they include the index that
-// contains it.
+// rootsOf returns the digests that a tag may point to for the image whose top-level digest is root. These are root
+// itself and, for an image that peers share from another registry, the multi-platform indexes that contain it.
 func (b *inventoryBuilder) rootsOf(repo images.Repo, infohash string, root digest.Digest) []digest.Digest {
 	roots := []digest.Digest{root}
 	if !upstream.IsHost(string(repo.Author)) || infohash == "" {
@@ -182,9 +182,10 @@ func (b *inventoryBuilder) addDocker(ctx context.Context, list []DockerImage) {
 	}
 }
 
-// addImage adds a local image to the inventory. It identifies the image by its digests, or by its name if no author
-// published those digests. It adds an image of another registry only if the image is known to come from there, because
-// polling for updates discloses the name to that registry.
+// addImage adds a local image to the inventory. runs names the containers that run it, and isUpstream says that it is
+// known to come from another registry. It identifies the image by its digests, or by its name if no author published
+// those digests. It adds an image of another registry only if the image is known to come from there, because polling
+// for updates discloses the name to that registry.
 func (b *inventoryBuilder) addImage(
 	ctx context.Context, name string, runs []string, isUpstream bool, digests ...digest.Digest,
 ) {

@@ -12,8 +12,9 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// findRelease returns the release that a local image most likely came from. It prefers a matching name, then a
-// trusted author. It ignores strangers' releases of images from other registries, since anyone can release those.
+// findRelease returns the repository, tag and digest of the release that a local image most likely came from, and
+// whether there is one. It prefers a matching name, then a trusted author. isUpstream says that the image came from
+// another registry. Releases by unknown authors are then ignored, since anyone can republish such an image.
 func (b *inventoryBuilder) findRelease(
 	ctx context.Context, name string, isUpstream bool, digests []digest.Digest,
 ) (images.Repo, localImage, bool) {
@@ -42,7 +43,7 @@ func (b *inventoryBuilder) findRelease(
 }
 
 // rank scores how likely it is that a local image named t came from release rec. Higher is more likely, and zero rules
-// rec out.
+// rec out. isUpstream says that the image is known to come from another registry.
 func (b *inventoryBuilder) rank(rec index.Record, t authorlog.Target, isUpstream bool) int {
 	name, ref := t.Text, rec.Repo+":"+rec.Tag
 	sameRepo := t.Author == rec.Author && t.Ref.Repo == rec.Repo
@@ -80,8 +81,8 @@ func (b *inventoryBuilder) hasAlias(author ledger.AuthorID) bool {
 	return err == nil && len(names) > 0
 }
 
-// releasesOf returns the releases of the image whose index, manifest or blob has digest d. If author released it, it
-// returns only those releases, so that strangers cannot crowd them out.
+// releasesOf returns the releases of the image whose index, manifest or blob has digest d. If author published that
+// image, it returns only that author's releases, so that other people's cannot push them past the result limit.
 func (b *inventoryBuilder) releasesOf(d digest.Digest, author ledger.AuthorID) []store.ReleaseAt {
 	if author != "" {
 		if places, err := b.deps.Releases.ReleasesOfDigestBy(d, author); err == nil && len(places) > 0 {
@@ -101,5 +102,6 @@ func (b *inventoryBuilder) releasesOf(d digest.Digest, author ledger.AuthorID) [
 	return places[:min(len(places), maxReleases)]
 }
 
-// maxReleases limits the releases of one image that are examined, since anyone can release it again.
+// maxReleases limits how many releases of one image are examined, since any number of authors can publish the same
+// image.
 const maxReleases = 100

@@ -43,7 +43,7 @@ type Request struct {
 	Since time.Time // only items noticed at or after this time
 	// From is the Next of an earlier List. Only newer items are returned.
 	From uint64
-	// Wait is how long to block if no item matches.
+	// Wait is how long to wait for a matching notification if there is none yet.
 	Wait time.Duration
 }
 

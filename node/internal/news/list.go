@@ -109,7 +109,7 @@ func (n *News) ReadNews(_ context.Context, id string) error {
 	return fmt.Errorf("%w: there is no news with the id %.100q", errdefs.ErrNotFound, id)
 }
 
-// MuteNews mutes or unmutes the news about a repository.
+// MuteNews mutes the notifications about the named repository if on is true, and unmutes them otherwise.
 func (n *News) MuteNews(ctx context.Context, name string, on bool) error {
 	repo, err := n.parseRepo(name)
 	if err != nil {

@@ -46,11 +46,12 @@ func (c Config) Validate() error {
 	return errors.Join(append(errs, forward.ValidateSenders(c.Endpoints))...)
 }
 
-// Sources connect [News] to the container engine, the journal and endpoints.
+// Sources connect [News] to the container engine, this machine's log of container events (the journal), and webhooks.
 type Sources struct {
 	// Containers lists the running containers. It is nil if they are not watched.
 	Containers func() []tally.Container
-	// Grown returns a channel that is closed when the journal next grows. It is nil if there is no journal.
+	// Grown returns a channel that is closed when the next container or image event is recorded in this machine's
+	// journal. It is nil if there is no journal.
 	Grown func() <-chan struct{}
 	// Docker lists the images in the local Docker. It is nil if there is no Docker.
 	Docker func(context.Context) ([]DockerImage, error)
@@ -62,8 +63,8 @@ type Sources struct {
 	Sending forward.Config
 }
 
-// News compares local images with their authors' logs and their registries, and reports the differences to clients
-// and endpoints. It is safe for concurrent use.
+// News notifies API clients and webhooks when a local image is revoked or has an update. It finds that out from
+// authors' logs and from other registries. It is safe for concurrent use.
 type News struct {
 	deps    Deps
 	cfg     Config
@@ -79,11 +80,11 @@ type News struct {
 
 	scanMu  sync.Mutex // serializes scans and guards the fields below
 	found   map[images.Repo]finding
-	expires time.Time // the last scan's result is reused until then
+	expires time.Time // when the cached notifications may be recomputed
 	scanned bool
 
 	mu      sync.Mutex
-	current []Item        // the result of the last scan; nil before the first
+	current []Item        // the latest notifications; nil until they are first computed
 	changed chan struct{} // closed and replaced when a new item is reported
 }
 
@@ -141,8 +142,8 @@ const (
 	scanInterval = time.Minute
 	// scanDebounce delays checking local images for news, so that a burst of changes causes only one check.
 	scanDebounce = 200 * time.Millisecond
-	// cacheTTLFactor is how long a scan's result is reused, as a multiple of the scan's duration. With 19 parts of
-	// rest to 1 of work, scans use at most 5% of a core even if containers change constantly.
+	// cacheTTLFactor is how long notifications are cached, as a multiple of the time that it took to compute them. At
+	// 19, computing them uses at most 5% of a core even if containers change constantly.
 	cacheTTLFactor = 19
 )
 

@@ -17,7 +17,8 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Keys in the bucket store.Storage, which earlier releases of this program ignore.
+// Database keys and key prefixes for the state of notifications. They are in the bucket store.Storage, and older
+// versions of this program ignore them.
 const (
 	itemKey   = "news/item/"
 	mutedKey  = "news/muted/"
@@ -61,7 +62,7 @@ type stateStore struct {
 	mu      sync.Mutex
 	records map[string]record // the last notification about each repository or author
 	muted   map[string]bool
-	last    uint64 // highest record number
+	last    uint64 // sequence number of the newest notification
 }
 
 func (k *stateStore) load() error {
@@ -129,7 +130,8 @@ func formatDay(at, now time.Time) string {
 	return at.Weekday().String()
 }
 
-// prune deletes the older half of the records, except those of current items. The caller must hold mu.
+// prune forgets the older half of the past notifications, except those about the same repository or author as one of
+// items. It notes each deletion as a nil value in changes, for the caller to save. The caller must hold mu.
 func (k *stateStore) prune(items []Item, changes map[string]*record) {
 	open := map[string]bool{}
 	for _, i := range items {
@@ -186,7 +188,7 @@ func (k *stateStore) isMuted(repo images.Repo) bool {
 	return k.muted[repo.String()]
 }
 
-// mute mutes or unmutes repo.
+// mute mutes the notifications about repo if on is true, and unmutes them otherwise.
 func (k *stateStore) mute(repo images.Repo, on bool) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -211,7 +213,7 @@ func (k *stateStore) allMuted() []string {
 	return slices.Sorted(maps.Keys(k.muted))
 }
 
-// lastReported returns the DedupKey of the last item reported for repo, or "".
+// lastReported returns the deduplication key of the last notification about repo, or "" if there was none.
 func (k *stateStore) lastReported(repo images.Repo) string {
 	k.mu.Lock()
 	defer k.mu.Unlock()

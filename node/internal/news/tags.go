@@ -41,8 +41,8 @@ type tagResult struct {
 	at     time.Time
 }
 
-// queryBudget holds the polling schedule and the day's request counts. It is saved so that a restart does not reset
-// them.
+// queryBudget holds when other registries are next polled for moved tags, and how many requests each has received
+// today. It is saved so that a restart resets neither.
 type queryBudget struct {
 	Next time.Time      `json:"next"` // time of the next poll
 	Day  string         `json:"day"`
@@ -98,7 +98,7 @@ func (n *News) cachedTag(name string) (a tagResult, ok bool) {
 	return n.tags.results.Get(name)
 }
 
-// recordTag caches the result of a tag lookup. If d is "", the previous digest is kept.
+// recordTag caches d as the digest of the tag name (HOST/REPO:TAG). If d is "", the previous digest is kept.
 func (n *News) recordTag(name string, d digest.Digest) {
 	n.tags.mu.Lock()
 	defer n.tags.mu.Unlock()
@@ -109,7 +109,8 @@ func (n *News) recordTag(name string, d digest.Digest) {
 	n.tags.results.Set(name, tagResult{d, n.deps.Clock.Now()})
 }
 
-// movedItem returns an item if the upstream tag of a local image now points to another digest, or nil.
+// movedItem returns a notification if the tag of an image in list now points to another digest in its registry, and
+// nil otherwise. list holds the local images of repo.
 func (n *News) movedItem(repo images.Repo, list []*localImage) *Item {
 	for _, h := range list {
 		now := n.currentDigest(repo, h.tag)

@@ -16,13 +16,13 @@ type version struct {
 	numbers      []uint64
 	stage        int      // prerelease rank from stages, or finalStage
 	stageNumbers []uint64 // the numbers after the prerelease label, such as the 1 in rc1
-	revisions    []uint64 // image revisions and distribution versions
+	revisions    []uint64 // numbers in the tag's suffix, such as 3 and 19 in -alpine3.19
 }
 
 // finalStage is the stage of a version that is not a prerelease. It sorts after all others.
 const finalStage = 9
 
-// stages ranks the prerelease labels. Rank 0 is for rolling builds.
+// stages gives the sort order of prerelease labels in version tags, earliest first. Rank 0 is for rolling builds.
 var stages = map[string]int{
 	"dev": 0, "snapshot": 0, "nightly": 0, "canary": 0, "edge": 0, "next": 0, "unstable": 0, "test": 0, "testing": 0,
 	"a": 1, "alpha": 1, "b": 2, "beta": 2, "m": 2, "milestone": 2, "pre": 3, "preview": 3, "ea": 3, "c": 4, "cr": 4, "rc": 4,
@@ -67,7 +67,9 @@ func parseVersion(tag string) (v version, ok bool) {
 	return v, len(v.numbers)+len(v.stageNumbers)+len(v.revisions) <= maxNumbers
 }
 
-// parseNumbers parses the leading numbers of a tag into v. class is "date", "build", or "" for an ordinary version.
+// parseNumbers parses the leading numbers of the tag text into v, and returns the remainder as rest. class is "date",
+// "build" for a single number of 1000 or more, or "" for an ordinary version. ok is false if text does not start with
+// valid numbers.
 func (v *version) parseNumbers(text string) (class, rest string, ok bool) {
 	if m := dateRegexp().FindStringSubmatch(text); m != nil && m[2] == m[4] {
 		for _, n := range []string{m[1], m[3], m[5], m[6], m[7], m[8]} {
@@ -138,7 +140,8 @@ func appendNumbers(to *[]uint64, numbers string) bool {
 	return true
 }
 
-// compare orders versions of one kind.
+// compare returns -1, 0 or 1 as v is older than, equal to or newer than w. Both must be of the same variant, such as
+// -alpine.
 func (v version) compare(w version) int {
 	return cmp.Or(compareNumbers(v.numbers, w.numbers), cmp.Compare(v.stage, w.stage),
 		compareNumbers(v.stageNumbers, w.stageNumbers), compareNumbers(v.revisions, w.revisions))
@@ -160,8 +163,8 @@ func compareNumbers(a, b []uint64) int {
 	return 0
 }
 
-// isUpgradeOf reports whether v is a later version of the same kind as w. A prerelease is only an upgrade of another
-// prerelease.
+// isUpgradeOf reports whether v is later than w and of the same variant, such as -alpine. If v is a prerelease, w must
+// be one too.
 func (v version) isUpgradeOf(w version) bool {
 	return v.kind == w.kind && (v.stage == finalStage || w.stage != finalStage) && v.compare(w) > 0
 }

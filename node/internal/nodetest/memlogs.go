@@ -94,7 +94,7 @@ func (l *MemLogs) EachAbout(subject string, by ledger.AuthorID, yield func(store
 	return nil
 }
 
-// EntryAt returns an entry and, if it is void, the reason.
+// EntryAt returns the log entry at the given position. why is the reason that it is no longer valid, or "".
 func (l *MemLogs) EntryAt(at store.EntryAt) (e *ledger.Entry, why string, err error) {
 	leaves, err := l.Ledger.Leaves(at.Author, at.Index, at.Index+1)
 	if err != nil {

@@ -17,7 +17,7 @@ type Deps struct {
 	Net        Network // the peer-to-peer network; nil if the node is offline
 }
 
-// Peers sends requests to other nodes, and records their behaviour in the reputation book.
+// Peers sends requests to other nodes, and updates their reputation scores according to how they respond.
 type Peers struct {
 	deps     Deps
 	log      *slog.Logger

@@ -39,9 +39,9 @@ func GroupByPeer(addrs []string) map[peer.ID][]string {
 	return out
 }
 
-// EachPeer calls f concurrently for each peer that may know a DHT key: first connected peers, then the providers from
-// repeated lookups. It stops when ctx ends, or when enough, which may be nil, returns true after a lookup. It waits
-// for all calls of f.
+// EachPeer calls f concurrently for peers that may have the content with the given DHT key. It works in rounds: first
+// connected peers, then those that a DHT lookup finds. f may get the same peer again after QueryTimeout. EachPeer
+// stops when ctx ends, or when the optional callback enough returns true after a round. It waits for all calls of f.
 func (ps *Peers) EachPeer(ctx context.Context, key []byte, f func(peer.ID), enough func() bool) {
 	var wg sync.WaitGroup
 	defer wg.Wait()

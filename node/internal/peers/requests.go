@@ -24,12 +24,13 @@ const (
 // reconciliation, by asking peers for their frozen authors.
 
 const (
-	// MaxFrozen limits the authors in one OpFrozen response.
+	// MaxFrozen limits the authors in one response to OpFrozen, which lists those whose logs are frozen for
+	// misbehaviour.
 	MaxFrozen = 1024
 )
 
-// FlushInterval is how often the constantly changing reputation data is saved. It is also saved at shutdown, and a
-// crash loses only recent observations.
+// FlushInterval is how often the constantly changing reputation scores are saved. They are also saved at shutdown, and
+// a crash loses only the changes since the last save.
 const FlushInterval = 15 * time.Minute
 
 // PeerSubject returns the key of a peer in package reputation.

@@ -69,11 +69,11 @@ const (
 	OpRecent    = "recent"  // gets the recent digest of a tag that a site member follows
 	OpView      = "view"    // gets a site member's activity
 	OpSeek      = "seek"    // looks for a blob within the site
-	OpSite      = "site"    // proves that both nodes know the site's secret
+	OpSite      = "site"    // proves that sender and receiver know the same site secret
 	OpPermit    = "permit"  // states that a registry lets a site member pull a manifest
 	OpPreheat   = "preheat" // asks a site member to prefetch an image
 	OpSigned    = "signed"
-	OpCopy      = "copy" // checks whether both nodes have the same author key
+	OpCopy      = "copy" // checks whether sender and receiver have the same author key
 	OpReadme    = "readme"
 	OpDocument  = "document"
 	OpChunks    = "chunks"
@@ -98,7 +98,7 @@ type ReleasesRequest struct {
 	Infohash string `json:"infohash"`
 }
 
-// InfoRequest asks for the info dictionary of a held image's torrent.
+// InfoRequest asks a peer for the BitTorrent info dictionary of an image that it stores.
 type InfoRequest struct {
 	Infohash string `json:"infohash"`
 }
@@ -135,14 +135,16 @@ type HeadRequest struct {
 	Author string `json:"author"`
 }
 
-// GrowthRequest asks for proof that a log grew from one size to another.
+// GrowthRequest asks for proof that an author's log at one size is an append-only extension of that log at a smaller
+// size.
 type GrowthRequest struct {
 	Author string `json:"author"`
 	From   uint64 `json:"from"`
 	To     uint64 `json:"to"`
 }
 
-// SameKeyProof proves to a peer that the sender has the same author key. Package authorlog defines the proof.
+// SameKeyProof proves that the sending node has the same author key as the receiving node. Package authorlog defines
+// the proof.
 type SameKeyProof struct {
 	Proof string `json:"proof"`
 	Signs bool   `json:"signs"` // the sender actively signs with the key
@@ -233,12 +235,14 @@ func BlobKey(d digest.Digest) []byte { return []byte("/blob/" + d.String()) }
 // LogKey returns the DHT key of the nodes that store an author's log.
 func LogKey(a ledger.AuthorID) []byte { return []byte("/log/" + string(a)) }
 
-// OpinionKey returns the DHT key of author a's endorsement or run report for an image. Only a can write that record.
+// OpinionKey returns the DHT key of an author's endorsement or run report for image ih. Only that author can write the
+// record.
 func OpinionKey(ih metainfo.Infohash, a ledger.AuthorID) string {
 	return "/opinion/" + ih.String() + "/" + string(a)
 }
 
-// RecordKey returns the DHT key of author a's release record for an image. The DHT validator lets only a write it.
+// RecordKey returns the DHT key of an author's release record for image ih. The DHT validator lets only that author
+// write the record.
 func RecordKey(ih metainfo.Infohash, a ledger.AuthorID) string {
 	return "/release/" + ih.String() + "/" + string(a)
 }

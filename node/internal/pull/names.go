@@ -8,9 +8,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// resolve calls try, which performs a pull or fetch, and returns its result. An image name may begin with a domain
-// that belongs to a dockchain author and hosts no registry. For interactive requests, resolve looks up that author.
-// Often only a failure of try reveals that there is no registry, so try may run a second time, with all its checks.
+// resolve calls try, which pulls or fetches the image named target, and returns its result. target may begin with a
+// domain that belongs to a dockchain author and hosts no registry. If opts.Interactive is set, resolve looks up that
+// author. Often only a failure of try reveals that there is no registry, so try may run a second time, with all its
+// checks.
 func resolve[T any](
 	ctx context.Context, domains Domains, target string, opts Options, try func() (T, error),
 ) (got T, err error) {
@@ -24,7 +25,7 @@ func resolve[T any](
 	return got, err
 }
 
-// repository returns the AUTHOR-ID/REPO of a released blob.
+// repository resolves blob.Name, an author's repository such as alice/app, to AUTHOR-ID/REPO.
 func (s *Service) repository(blob Blob) (string, error) {
 	if blob.Resolved {
 		return blob.Name, nil

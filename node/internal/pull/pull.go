@@ -111,8 +111,8 @@ func (s *Service) fetch(ctx context.Context, req images.FetchRequest, opts Optio
 	return s.deps.Releases.FetchReleased(ctx, req, check, opts.Progress)
 }
 
-// Download caches one platform of image d of another registry, as a client's pull would: from neighbours first.
-// The caller has resolved ref to d. An empty platform means that of this machine.
+// Download caches one platform of an image from another registry. Like a client's pull, it tries nearby nodes first. d
+// is the digest to which the caller has resolved ref. An empty platform means that of this machine.
 func (s *Service) Download(
 	ctx context.Context, ref upstream.Ref, d digest.Digest, platform string, opts Options,
 ) error {

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// An Exemption is a reason to skip the user's rules.
+// An Exemption is a reason for a pull or fetch to skip the user's trust policy.
 type Exemption int
 
 const (
@@ -24,7 +24,7 @@ const (
 	AlreadyApproved
 )
 
-// rules returns the rules that apply to a request.
+// rules returns the user's trust policy or, if opts.SkipRules is set, a policy that accepts every image.
 func (s *Service) rules(opts Options) Rules {
 	if opts.SkipRules != 0 {
 		return noRules{}

@@ -32,7 +32,7 @@ type Deps struct {
 	Shares   Shares
 }
 
-// A Catalog resolves the names that the node already knows. See [authorlog.Catalog].
+// A Catalog resolves author and image names from the data that the node already has. See [authorlog.Catalog].
 type Catalog interface {
 	ParseTarget(target string) (authorlog.Target, error)
 	ResolveAuthor(name string) (ledger.AuthorID, error)
@@ -69,7 +69,7 @@ type Releases interface {
 		check images.Approve, report func(transfers.Progress)) (images.Fetched, error)
 }
 
-// A Mirror is the source for pulls of other registries' images. See [mirror.Puller].
+// A Mirror serves the manifests and blobs of other registries' images as a client requests them. See [mirror.Puller].
 type Mirror interface {
 	IsThirdParty(name string) bool
 	PullUpstream(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error)
@@ -77,7 +77,7 @@ type Mirror interface {
 	OpenUpstream(ctx context.Context, name string, d digest.Digest) (transfers.Content, error)
 }
 
-// Shares is the source for fetches of other registries' images. See [mirror.Sharer].
+// Shares downloads whole images that come from other registries. See [mirror.Sharer].
 type Shares interface {
 	Lookup(target string) (name mirror.SharedName, ok bool, err error)
 	FetchShared(ctx context.Context, name mirror.SharedName, req images.FetchRequest,

@@ -42,7 +42,7 @@ const (
 	maxDoublings = 10
 )
 
-// A Repair downloads a blob again.
+// A Repair downloads a good copy of a blob that was damaged on disk.
 type Repair func(context.Context) error
 
 // Deps are the dependencies of [Scrubber].
@@ -102,7 +102,8 @@ func (s *Scrubber) Run(ctx context.Context) {
 	wg.Wait()
 }
 
-// Sending schedules a check of a blob that a client receives, and slows all checks until done is called.
+// Sending is called when blob d starts to be sent to client, and schedules an integrity check of d. The check is
+// urgent if that client has requested d before. All checks are throttled until the caller ends the transfer with done.
 func (s *Scrubber) Sending(d digest.Digest, client string) (done func()) {
 	done = s.clients.begin()
 	if _, ok := s.firstSent.Get(d); !ok {
@@ -118,7 +119,7 @@ func (s *Scrubber) Sending(d digest.Digest, client string) (done func()) {
 	return done
 }
 
-// CheckLater schedules a slow check of a blob.
+// CheckLater schedules a rate-limited background check that blob d still matches its digest.
 func (s *Scrubber) CheckLater(d digest.Digest) { s.served.add(d) }
 
 // Damaged is called when blob d has been quarantined as corrupt. It stops offering the blob, and schedules a new

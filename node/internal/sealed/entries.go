@@ -21,9 +21,9 @@ const (
 )
 
 const (
-	// MaxReaders limits the recipients of a document or a disclosure.
+	// MaxReaders limits the people to whom one document is encrypted, or to whom one log entry reveals a key.
 	MaxReaders = 32
-	// MaxDays limits the journal days in one disclosure.
+	// MaxDays limits how many daily keys of an encrypted journal one log entry can reveal.
 	MaxDays = 366
 )
 
@@ -53,7 +53,8 @@ type announcement struct {
 	Recipient string `json:"recipient"`
 }
 
-// KeyAnnouncement returns the attestation that announces author's public reader key.
+// KeyAnnouncement returns the attestation that publishes recipient ("age1…") as the public key with which others
+// encrypt documents for author.
 func KeyAnnouncement(author ledger.AuthorID, recipient string) *ledger.Attest {
 	return attest("reader key", KeySubject(author), KeyPredicate, announcement{recipient})
 }
@@ -104,7 +105,7 @@ func (s Seal) TrusteeIndex(author ledger.AuthorID) int {
 	return slices.IndexFunc(s.Trustees, func(t Trustee) bool { return t.Author == author })
 }
 
-// Attest encodes s as an attestation about subject.
+// Attest encodes s as an attestation. name and subject are the name and digest of what it is about.
 func (s Seal) Attest(name string, subject digest.Digest) *ledger.Attest {
 	if s.IsJournal() {
 		return attest(name, subject, JournalPredicate, s)
@@ -142,11 +143,11 @@ func validAuthors(all []ledger.AuthorID) bool {
 // Disclosure is a log entry that reveals the key to an encrypted document or journal, or one trustee's share of that
 // key.
 type Disclosure struct {
-	Author ledger.AuthorID   `json:"author"` // Author and Entry locate the seal
+	Author ledger.AuthorID   `json:"author"` // Author and Entry locate the Seal whose key is revealed
 	Entry  uint64            `json:"entry"`
 	To     []ledger.AuthorID `json:"to,omitempty"` // the authors who receive the key; empty if it is revealed to everyone
 	IsPart bool              `json:"part,omitempty"`
-	// Day is the first disclosed journal day, counted from 1970, and Days the number of days.
+	// Day is the first day of a journal whose key is revealed, in days since 1970. Days is the number of such days.
 	Day  uint32 `json:"day,omitempty"`
 	Days uint32 `json:"days,omitempty"`
 	// Secret is the 16-byte key or key share, one per day for a journal. Unless To is empty, it is encrypted with age.

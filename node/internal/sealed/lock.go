@@ -37,7 +37,7 @@ func Derive(secret []byte, purpose ...any) []byte {
 	return h.Sum(nil)[:KeySize]
 }
 
-// groups returns all subsets of n trustees that have need members, as bit masks.
+// groups returns every way to choose need out of n holders of key shares. Each is a bit mask with one bit per holder.
 func groups(n, need int) (all []uint) {
 	for g := range uint(1) << n {
 		if bits.OnesCount(g) == need {
@@ -85,13 +85,14 @@ func nth(b []byte, i int) []byte {
 	return b[i*KeySize : (i+1)*KeySize]
 }
 
-// VerifyPart reports whether part is the key share of the trustee with the given index.
+// VerifyPart reports whether part is the key share that was passed to [NewLock] at index trustee. context must be the
+// same as in that call.
 func (l Lock) VerifyPart(trustee int, part []byte, context string) bool {
 	return len(part) == KeySize && hmac.Equal(nth(l.Hashes, trustee), Derive(part, "hash", context))
 }
 
-// Open recovers the key, or returns nil if there are fewer than need shares. parts has one element per trustee: a
-// verified share, or nil.
+// Open recovers the key from its shares, or returns nil if there are too few. need is the quorum size that was passed
+// to [NewLock]. parts has one element per holder of a share: the verified share, or nil if it is missing.
 func (l Lock) Open(parts [][]byte, need int) []byte {
 	for i, g := range groups(min(len(parts), MaxTrustees), need) {
 		if key := masked(nth(l.Masks, i), parts, g); len(key) == KeySize {

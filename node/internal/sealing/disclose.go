@@ -38,7 +38,8 @@ type Disclosed struct {
 	Entries []authorlog.Appended `json:"entries,omitempty"`
 }
 
-// Disclose gives others the key to a sealed document or to journal days. A trustee discloses only its key share.
+// Disclose gives others the key to an encrypted document, or to days of an encrypted journal. If this node's author
+// holds only a share of the key, it reveals that share.
 func (s *Sealer) Disclose(ctx context.Context, req DiscloseRequest) (out Disclosed, err error) {
 	author, err := s.deps.Catalog.ResolveAuthor(req.Author)
 	if err != nil {

@@ -38,7 +38,8 @@ type subject struct {
 	Digest map[string]string `json:"digest"`
 }
 
-// Seal encrypts a document for its readers and trustees, and records it in this node's log.
+// Seal encrypts a document about an image for the readers in req, and records it in this node's log. Any trustees in
+// req each get a share of the key.
 func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none authorlog.Appended, err error) {
 	readers, err := s.resolveAuthors(req.For)
 	if err != nil {
@@ -191,7 +192,7 @@ func (s *Sealer) documentAt(ctx context.Context, at store.EntryAt) (seal, error)
 	return of, err
 }
 
-// unseal returns the key of a document and its decrypted statement.
+// unseal decrypts the document that the given log entry refers to, and returns its symmetric key and its content.
 func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement, err error) {
 	have, err := s.secretsOf(ctx, of, false)
 	if err != nil {

@@ -39,8 +39,8 @@ type ownJournal struct {
 	secret  []byte
 }
 
-// seedOf derives a trustee's seed from the journal's master secret. partOf derives the trustee's key share for a day
-// from that seed, and dayKey the day's key from the master secret.
+// seedOf derives, from the journal's master secret, the seed for the holder of key shares with the index trustee. The
+// holder derives their share of each day's encryption key from that seed.
 func seedOf(secret []byte, trustee int) []byte { return sealed.Derive(secret, "seed", trustee) }
 func partOf(seed []byte, day uint32) []byte    { return sealed.Derive(seed, "part", day) }
 func dayKey(secret []byte, day uint32) []byte  { return sealed.Derive(secret, "day", day) }
@@ -55,7 +55,7 @@ type dayLock struct {
 }
 
 // SealDay returns the key that encrypts copies of one day of this node's journal, and the LockedDay with which the
-// journal's trustees can recover that key.
+// holders of key shares can recover that key. day counts UTC days since 1970.
 func (s *Sealer) SealDay(ctx context.Context, day uint32) (LockedDay, []byte, error) {
 	own := &s.journal
 	own.mu.Lock()

@@ -49,7 +49,8 @@ func (s *Sealer) announcedKey(author ledger.AuthorID) (recipient string, entry u
 	return recipient, entry, err
 }
 
-// checkOwnKey returns an error if this node's log announces a reader key that the key file does not hold.
+// checkOwnKey returns an error if this node's log announces a public encryption key whose private key is not in the
+// key file.
 func (s *Sealer) checkOwnKey() error {
 	recipient, _, err := s.announcedKey(s.deps.Me.ID)
 	if recipient == "" || err != nil {
@@ -62,7 +63,8 @@ func (s *Sealer) checkOwnKey() error {
 		errdefs.ErrNoReaderKey, s.cfg.KeyFile)
 }
 
-// ReaderKey creates this author's reader key if needed, and announces the public key in the log.
+// ReaderKey creates, if needed, the key with which this node's author decrypts documents. It announces the public key
+// in the author's log.
 func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (authorlog.Appended, error) {
 	s.keyMu.Lock()
 	defer s.keyMu.Unlock()
@@ -85,7 +87,8 @@ func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (authorlog
 	})
 }
 
-// ensureOwnKey returns this author's private reader key. It creates and announces the key on first use.
+// ensureOwnKey returns the private key with which this node's author decrypts documents. On first use it creates the
+// key and announces the public key.
 func (s *Sealer) ensureOwnKey(ctx context.Context) (*age.X25519Identity, error) {
 	if _, err := s.ReaderKey(ctx, ReaderKeyRequest{}); err != nil {
 		return nil, fmt.Errorf("announcing your reader's key (dockchain author reader-key): %w", err)
@@ -93,7 +96,7 @@ func (s *Sealer) ensureOwnKey(ctx context.Context) (*age.X25519Identity, error) 
 	return s.identity()
 }
 
-// recipients returns the public reader key of each author. It fails if any has announced none.
+// recipients returns each author's public encryption key. It fails if an author's log announces none.
 func (s *Sealer) recipients(authors []ledger.AuthorID) (all []string, err error) {
 	var without []ledger.AuthorID
 	for _, a := range authors {

@@ -47,8 +47,8 @@ type candidateKey struct {
 	from ledger.AuthorID
 }
 
-// secretIn returns d's secret for a journal day, or for a document if day is nil. covers is false if d does not
-// include that day.
+// secretIn returns the key or key share that d reveals for a day of a journal (in days since 1970), or for a document
+// if day is nil. covers is false if d does not include that day.
 func secretIn(d authorlog.Disclosure, day *uint32) (secret []byte, covers bool) {
 	if day == nil {
 		return d.Secret, true
@@ -63,8 +63,8 @@ func secretIn(d authorlog.Disclosure, day *uint32) (secret []byte, covers bool) 
 }
 
 // candidateKeys returns the decryption keys to try: first the one recovered from lock with the trustees' key shares,
-// then any keys that were revealed directly. If there are too few shares, why says which are missing. day selects a
-// journal day, and is nil for a document.
+// then any keys that were revealed directly. If there are too few shares, why says which are missing. context is the
+// string that lock was created with. day selects a journal day, and is nil for a document.
 func (sc secrets) candidateKeys(lock sealed.Lock, context string, day *uint32) (keys []candidateKey, why error) {
 	of, me := sc.seal, sc.sealer.deps.Me.ID
 	parts := make([][]byte, len(of.Trustees))
@@ -95,7 +95,8 @@ func (sc secrets) candidateKeys(lock sealed.Lock, context string, day *uint32) (
 }
 
 // describeMissing returns an error for data that this author cannot decrypt. The error names the people who could
-// reveal the key or the missing key shares.
+// reveal the key or the missing key shares. parts has each holder's share, or nil if it is missing. wrong marks the
+// holders who revealed an invalid share.
 func (sc secrets) describeMissing(parts [][]byte, wrong map[ledger.AuthorID]bool) error {
 	s, of := sc.sealer, sc.seal
 	var says []string

@@ -9,7 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/news"
 )
 
-// buildImageFeatures builds lazy pulls, image comparison, news and the server for guests.
+// buildImageFeatures builds the services for lazy pulls, image comparison and notifications about local images, and
+// the server for users who run no node.
 func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) (err error) {
 	s.Starter, err = lazypull.New(f.LazyPull, lazypull.Deps{
 		Store:        deps.Store.Storage(),

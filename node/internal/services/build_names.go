@@ -16,7 +16,8 @@ func (s *Services) buildPolicyFile(cfg Config, deps Deps) error {
 	return nil
 }
 
-// buildNameResolver builds the resolver of claimed names. It is an optional feature, but the catalog depends on it.
+// buildNameResolver builds the service that resolves names that authors claim, such as domains. It is an optional
+// feature, but must be built before the catalog, which uses it.
 func (s *Services) buildNameResolver(f *Features, deps Deps, log *slog.Logger) (err error) {
 	if f == nil {
 		return nil
@@ -31,7 +32,8 @@ func (s *Services) buildNameResolver(f *Features, deps Deps, log *slog.Logger) (
 	return err
 }
 
-// buildClaims builds the service that claims and looks up names. It is an optional feature, but pulls depend on it.
+// buildClaims builds the service with which authors claim and look up names such as domains. It is an optional
+// feature, but must be built before the pull service, which uses it.
 func (s *Services) buildClaims(f *Features, deps Deps, log *slog.Logger) error {
 	if f == nil {
 		return nil

@@ -52,7 +52,7 @@ type Config struct {
 	Features *Features
 }
 
-// Deps are the stores, networks and adapters that the services use. Fields after Reputation may be zero.
+// Deps are the stores, networks and adapters that the services use. The fields declared below Reputation are optional.
 type Deps struct {
 	Me         *identity.Author
 	Store      *store.Store
@@ -88,7 +88,8 @@ type Deps struct {
 	IsRegistry func(host string) bool
 	// RegistryPrefix is the path below which the registry serves this network. It is "" for the primary network.
 	RegistryPrefix string
-	// LeakCheck refuses to publish an image with a layer from a private network.
+	// LeakCheck returns an error if publishing the image root would expose a layer from a private network. allowed
+	// lists the digests of exempt layers, separated by commas.
 	LeakCheck func(ctx context.Context, root digest.Digest, allowed string) error
 	// EngineNames returns the id and all names of an image in the Docker Engine.
 	EngineNames func(ctx context.Context, ref string) (id string, names []string, err error)

@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// maxEntriesPerAuthor limits the entries that are read per author and repository. The newest are used.
+	// maxEntriesPerAuthor limits how many of an author's discussion log entries are read per repository. The newest
+	// are used.
 	maxEntriesPerAuthor = 5000
 	// maxThreads limits the public threads shown per repository, and maxTexts the messages shown per thread. The
 	// newest are kept.
@@ -61,10 +62,10 @@ func newMessage(said ledger.Talk, at store.EntryAt) *message {
 }
 
 type thread struct {
-	rootKey        string // key of the first message, which may not be stored
+	rootKey        string // log position of the thread's first message, which this node may lack
 	id             string
 	messages       []*message
-	began          time.Time // the time by which threads are sorted
+	began          time.Time // time of the first message, for sorting; zero if over a day in the future
 	closed, hidden bool
 }
 
@@ -147,7 +148,8 @@ func (t *Talk) board(repo string) (*board, error) {
 	return b, nil
 }
 
-// activeMessages returns one author's text messages, without those that are retracted or exceed the daily limit.
+// activeMessages returns the text messages among all, one author's discussion entries about a repository. It omits
+// retracted messages. Unless the author owns the repository (isOwner), it also omits those beyond maxPerDay a day.
 func activeMessages(all []*message, isOwner bool) (texts []*message) {
 	gone, ofDay := map[uint64]bool{}, map[int64]int{}
 	for _, x := range all {
@@ -173,7 +175,8 @@ type moderation struct {
 	answered       map[ledger.AuthorID]uint64 // log index of each writer's last message answered by the repo's owner
 }
 
-// applyModeration applies the repository owner's entries to b, and returns the moderation state by thread. A new
+// applyModeration replays said, the repository owner's discussion entries, and records in b whether the repository
+// accepts questions. It returns each thread's moderation state, keyed by the log position of its first message. A new
 // message by the owner reopens a closed or hidden thread.
 func (b *board) applyModeration(said []*message) map[string]*moderation {
 	all, stands := map[string]*moderation{}, map[*message]bool{}
@@ -207,7 +210,7 @@ func (b *board) applyModeration(said []*message) map[string]*moderation {
 
 // participants returns the authors whose logs are searched for messages about b's repository: its owner, the user,
 // trusted people, and anyone whom the owner has answered. If the user owns the repository, it includes everyone who
-// has written about it.
+// has written about it. decided holds each thread's moderation state, which records the owner's answers.
 func (t *Talk) participants(b *board, decided map[string]*moderation) (map[ledger.AuthorID]bool, error) {
 	owner, _ := ownerOf(b.repo)
 	all := map[ledger.AuthorID]bool{owner: true, t.deps.Me.ID: true}

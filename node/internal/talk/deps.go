@@ -31,7 +31,7 @@ type Deps struct {
 
 	// IsFrozen reports whether an author's log is frozen.
 	IsFrozen func(ledger.AuthorID) bool
-	// VouchesFor returns the number of vouches for an author.
+	// VouchesFor returns how many of the people whom the user trusts currently vouch for an author.
 	VouchesFor func(ledger.AuthorID) (int, error)
 	// Circle returns the authors whom the user trusts, directly or by recommendation, sorted by ID.
 	Circle func() []ledger.AuthorID

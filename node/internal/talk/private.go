@@ -24,7 +24,7 @@ func (t *Talk) privateTexts() map[digest.Digest]ledger.TalkText {
 	return all
 }
 
-// privateThreads returns one thread for each private text about repo, or about any repository if repo is "".
+// privateThreads returns one thread for each private message about repo, or about any repository if repo is "".
 func (t *Talk) privateThreads(repo string) (all []Thread) {
 	circle := t.deps.Circle()
 	for d, doc := range t.privateTexts() {
@@ -45,7 +45,8 @@ func (t *Talk) privateThreads(repo string) (all []Thread) {
 	return all
 }
 
-// queuePrivate stores a private text for delivery, and makes the first attempt.
+// queuePrivate queues the private message doc for the owner of its repository, and tries once to deliver it right
+// away.
 func (t *Talk) queuePrivate(ctx context.Context, doc ledger.TalkText) (Done, error) {
 	if t.isMine(doc.Repo) {
 		return Done{}, fmt.Errorf("%w: the repository is yours", errdefs.ErrBadRequest)

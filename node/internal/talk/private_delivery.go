@@ -88,7 +88,8 @@ func (t *Talk) deliver(ctx context.Context) {
 	}
 }
 
-// send delivers a private text to a node of the repository's author, and reports whether it arrived.
+// send delivers the private message doc, whose digest is d, to a node of the repository's owner. It reports whether
+// the message arrived.
 func (t *Talk) send(ctx context.Context, d digest.Digest, doc ledger.TalkText) bool {
 	if t.deps.Net == nil {
 		return false

@@ -142,7 +142,7 @@ func (t *Talk) Unread() (*Counts, error) {
 	return &c, err
 }
 
-// Threads returns the requested threads. It waits up to fetchTimeout for missing texts to download.
+// Threads returns the requested threads. It waits up to fetchTimeout for missing message bodies to download.
 func (t *Talk) Threads(ctx context.Context, req Request) (out Threads, err error) {
 	t.eventsMu.Lock()
 	changed, version := t.changed, t.version
@@ -234,7 +234,8 @@ type threadMatch struct {
 	private digest.Digest // a private message; the other fields are then unset
 }
 
-// find resolves an id prefix among the threads of tracked repositories and the private messages.
+// find returns the thread or message whose ID starts with id, and fails unless there is exactly one. It searches the
+// private messages, and the repositories whose threads this node keeps up to date.
 func (t *Talk) find(id string) (f threadMatch, err error) {
 	if id = strings.ToLower(typed.Word(id)); len(id) < 4 {
 		return f, fmt.Errorf("%w: %q is neither a thread nor AUTHOR/REPO", errdefs.ErrBadRequest, id)

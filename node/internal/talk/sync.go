@@ -164,8 +164,8 @@ func (t *Talk) fetch(ctx context.Context, missing []*message) {
 	}
 }
 
-// requestLogs downloads or updates the logs of up to maxLogRequests of authors, people whose messages a repository's
-// owner has answered.
+// requestLogs downloads or updates the logs of the given authors, at most maxLogRequests of them. They are people
+// whose messages a repository's owner has answered.
 func (t *Talk) requestLogs(ctx context.Context, authors []ledger.AuthorID) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -262,7 +262,8 @@ func (t *Talk) runFetch(ctx context.Context, work chan []boardView) {
 	}
 }
 
-// findOwn starts tracking the user's repositories that received questions while an older dockchain version ran.
+// findOwn finds the user's repositories that have discussion messages, and keeps their threads up to date from now on.
+// This picks up questions that arrived while an older dockchain version ran.
 func (t *Talk) findOwn() {
 	const page = 1000
 	for after := ""; ; {

@@ -43,7 +43,7 @@ type Config struct {
 	Home string // the data directory
 }
 
-// A Talk reads, writes and moderates the threads about repositories, and exchanges their texts with peers.
+// A Talk reads, writes and moderates discussion threads about repositories, and exchanges their messages with peers.
 type Talk struct {
 	deps                   Deps
 	log                    *slog.Logger
@@ -65,7 +65,7 @@ type Talk struct {
 	workBits map[ledger.AuthorID]int  // cached proof-of-work difficulty of each author's first log entry
 }
 
-// New returns a Talk with the texts stored in cfg.Home, and subscribes it to new log entries.
+// New returns a Talk with the messages stored in cfg.Home, and subscribes it to new log entries.
 func New(cfg Config, deps Deps, log *slog.Logger) (t *Talk, err error) {
 	t = &Talk{
 		deps:         deps,
@@ -94,7 +94,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (t *Talk, err error) {
 	return t, nil
 }
 
-// Operations returns the peer requests that t serves. None of them returns a private text.
+// Operations returns the handlers for the peer requests that t serves. None of them returns a private message.
 func (t *Talk) Operations() []peers.Operation {
 	return []peers.Operation{
 		t.public.Operation(),

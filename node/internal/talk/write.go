@@ -125,7 +125,8 @@ func (t *Talk) startThread(ctx context.Context, repo, version string, req SayReq
 	return t.write(ctx, doc, ledger.Talk{}, req.Way)
 }
 
-// write stores the message body doc, and appends said, the entry that refers to it, to this node's log.
+// write posts a public message. It stores the body doc, and appends said, the entry that refers to it, to this node's
+// log. way holds the signing options.
 func (t *Talk) write(ctx context.Context, doc ledger.TalkText, said ledger.Talk, way authorlog.Way) (Done, error) {
 	t.writeMu.Lock()
 	defer t.writeMu.Unlock()
@@ -163,8 +164,8 @@ func (t *Talk) sign(ctx context.Context, said ledger.Talk, way authorlog.Way) (a
 	return t.deps.Signer.AppendStatement(ctx, said.Attest(), way, func() (uint64, bool, error) { return 0, false, nil })
 }
 
-// checkWrite rejects a message that no node would show: a question about a repository that takes none, or a text
-// beyond the daily limit. Neither applies to the repository's owner.
+// checkWrite rejects a message that no node would show: a question about a repository whose owner has turned questions
+// off, or a message beyond the writer's daily limit. Neither applies to the repository's owner.
 func (t *Talk) checkWrite(said ledger.Talk) error {
 	if t.isMine(said.Repo) {
 		return nil

@@ -68,8 +68,8 @@ func (j *job) requestFromAuthority(ctx context.Context, text string) ([]byte, er
 
 func joinURL(server, path string) string { return strings.TrimSuffix(server, "/") + path }
 
-// submit sends the hash of text to all OpenTimestamps calendars concurrently. At least two must accept it, since a
-// calendar may shut down.
+// submit sends the hash of text to all OpenTimestamps calendar servers concurrently, and returns their incomplete
+// timestamps by URL. At least two must accept it, unless only one is configured, since a calendar may shut down.
 func (d *Stamper) submit(ctx context.Context, text string) (map[string][]byte, error) {
 	sum, all := sha256.Sum256([]byte(text)), d.cfg.calendars()
 	promises := map[string][]byte{}
@@ -97,8 +97,8 @@ func (d *Stamper) submit(ctx context.Context, text string) (map[string][]byte, e
 	return promises, nil
 }
 
-// firstPath returns the path in an OpenTimestamps proof that ends in a pending attestation or, if isPending is false,
-// in the earliest Bitcoin block.
+// firstPath parses timestamp, an OpenTimestamps proof for message. It returns the chain of hash operations that ends
+// in a pending attestation or, if isPending is false, in the earliest Bitcoin block.
 func firstPath(timestamp, message []byte, isPending bool) (dated.Path, error) {
 	paths, err := dated.ParsePaths(timestamp, message)
 	if paths = slices.DeleteFunc(paths, func(p dated.Path) bool { return p.IsPending != isPending }); len(paths) == 0 {
@@ -155,8 +155,8 @@ func (d *Stamper) upgradeAt(ctx context.Context, calendar string, promise []byte
 	return s, err
 }
 
-// fetchHeaders fetches dated.Blocks block headers, starting at height, from an Esplora server. It requests the last
-// one first, since that block may not exist yet.
+// fetchHeaders returns consecutive Bitcoin block headers from an Esplora server, concatenated. They start at height,
+// and their number is dated.Blocks. It requests the last one first, since that block may not exist yet.
 func (d *Stamper) fetchHeaders(ctx context.Context, server string, height uint64) (all []byte, err error) {
 	get := func(path string, size int) ([]byte, error) {
 		b, err := d.doRequest(ctx, joinURL(server, path), "", nil)

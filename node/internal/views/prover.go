@@ -31,8 +31,8 @@ type Prover struct {
 // NewProver returns a Prover.
 func NewProver(deps ProverDeps) *Prover { return &Prover{deps} }
 
-// ProveSignatures returns a proof of an image's release, if it has one, and of all its known signatures. An image of
-// another registry must be named by digest, or by a tag that was pulled through this node.
+// ProveSignatures returns a proof of all known signatures of the image that text names, and of its release if it has
+// one. An image of another registry must be named by digest, or by a tag that was pulled through this node.
 func (p *Prover) ProveSignatures(ctx context.Context, text string) (authorlog.LedgerProof, error) {
 	if p.deps.Puller.IsThirdParty(text) {
 		return p.proveThirdParty(ctx, text)

@@ -113,7 +113,8 @@ func normalizePlatform(s string) string {
 	return image.FormatPlatform(p)
 }
 
-// parseQuery reads a query, which may be a magnet link as it was pasted.
+// parseQuery parses the user's search text. It also accepts a pasted magnet link, which becomes a search for its
+// infohash.
 func parseQuery(text string) (index.Query, error) {
 	q, err := index.Parse(text)
 	if err == nil && q.Infohash != "" || !metainfo.IsMagnet(text) {

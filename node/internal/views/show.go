@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// maxShown limits the number of holders, and of tags, that Show lists for an image.
+// maxShown limits two lists in an image's details: the peers that have the image, and the tags of its repository.
 const maxShown = 100
 
 // siblingTags returns all tags of the repository that release rec belongs to. If the repository was transferred, it
@@ -28,7 +28,8 @@ func (x Images) siblingTags(rec index.Record) ([]string, error) {
 	return tags, err
 }
 
-// Show returns the details of a released or shared image in the local catalog.
+// Show returns the details of the image that text names, from the local catalog. The image is an author's release, or
+// one that someone shares from another registry.
 func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) {
 	rec, moved, err := x.Release(ctx, text)
 	if errdefs.IsNoRelease(err) {
@@ -150,7 +151,8 @@ func (x Images) showShared(ctx context.Context, name string, k *authorlog.KnownI
 	return s, x.showStanding(&s, rec)
 }
 
-// standingOf returns an image's reliability score without the individual reports, or nil if it has none.
+// standingOf returns the score of r's repository, which rates how reliably its images ran for people, or nil if it has
+// none. It omits the individual reports.
 func (x Images) standingOf(r index.Record) *runs.Standing {
 	s, _ := x.deps.Rater.Of(r.Author, r.Repo)
 	if s == nil {

@@ -27,7 +27,8 @@ const (
 // ErrNoHolder means that no peer sent the attachment.
 var ErrNoHolder = docfetch.ErrNoHolder
 
-// Holders fetches attachments from the peers that may have them. It queries the DHT at most once.
+// Holders fetches attachments from the peers that may have them. Each Holders looks up such peers in the DHT at most
+// once.
 type Holders struct {
 	store *Store
 	key   []byte

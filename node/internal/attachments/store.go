@@ -163,7 +163,7 @@ type request struct {
 	Insist bool          `json:"insist,omitempty"`
 }
 
-// Operation returns the wire operation that serves the attachments.
+// Operation returns the peer request, with its handler, through which other nodes download the stored attachments.
 func (s *Store) Operation() peers.Operation {
 	return peers.Operation{Name: s.cfg.Kind, MaxAnswer: s.cfg.Max, Answer: s.handle}
 }

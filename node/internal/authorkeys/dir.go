@@ -31,7 +31,7 @@ const (
 // A Dir is the directory that holds an author's keys. It implements [identity.AuthorFiles] and [identity.KeyStager].
 type Dir struct{ dir string }
 
-// In returns the Dir of the data directory home. It need not exist yet.
+// In returns the directory for the author's keys inside the data directory home. It need not exist yet.
 func In(home string) Dir { return Dir{filepath.Join(home, "author")} }
 
 func (d Dir) path(name string) string { return filepath.Join(d.dir, name) }
@@ -94,7 +94,7 @@ func (d Dir) HasAuthor() bool {
 	return err == nil
 }
 
-// MarkShared records that others may have the author's log.
+// MarkShared records on disk that other nodes may have a copy of the author's log.
 func (d Dir) MarkShared() error {
 	if _, err := os.Stat(d.path(sharedFile)); err == nil {
 		return nil

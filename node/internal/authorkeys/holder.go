@@ -46,7 +46,7 @@ func MakeHolder(name, after string) (MadeHolder, error) {
 	return MadeHolder{h.Key.Fingerprint(), h.Next, name + ".pub"}, durable.Write(name+".pub", h.Encode(), 0o644)
 }
 
-// LoadHolder reads and validates a NAME.pub file.
+// LoadHolder reads and validates a NAME.pub file, which holds the public keys of one signer of a multisig author.
 func LoadHolder(name string) (string, error) {
 	b, err := typed.ReadFile(name, maxKeyFile)
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// initLog creates any missing keys and starts their author's log.
+// initLog creates any missing keys and starts their author's log. bits is the difficulty of the first entry's proof of
+// work; 0 means none.
 func (d Dir) initLog(ctx context.Context, network string, bits int, l *ledger.Ledger) (ledger.AuthorID, error) {
 	if _, err := os.Stat(d.path(proposedFile)); err == nil {
 		return "", ErrProposed
@@ -121,7 +122,7 @@ func (d Dir) withWork(
 	return in, durable.Write(d.path(workFile), fmt.Appendf(nil, "%d %d\n", in.Work.Bits, in.Work.Nonce), 0o600)
 }
 
-// readWork returns the saved proof of work, if there is one.
+// readWork returns the saved proof of work for the first entry of the author's log, if there is one.
 func (d Dir) readWork() (w ledger.Work, found bool, err error) {
 	b, err := os.ReadFile(d.path(workFile))
 	if errors.Is(err, fs.ErrNotExist) {

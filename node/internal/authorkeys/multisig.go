@@ -74,7 +74,8 @@ func (d Dir) Propose(ctx context.Context, m Multisig) (string, error) {
 	return string(p.Encode()), durable.Write(d.path(proposedFile), p.Encode(), 0o600)
 }
 
-// Begin saves a first entry that enough key holders have signed. The next Open starts the log with it.
+// Begin adds this machine's signature to proposal, the encoded first log entry of a multisig author, and saves it. It
+// fails unless enough key holders have signed. The next [Dir.Open] starts the log with that entry.
 func (d Dir) Begin(proposal string) (ledger.AuthorID, error) {
 	p, err := ledger.DecodeProposal([]byte(proposal))
 	if err != nil {
@@ -117,7 +118,8 @@ func (d Dir) IsProposed() bool {
 	return err == nil && !d.HasAuthor()
 }
 
-// initMultisigLog starts the log with the entry that Begin saved, and reports whether there was one.
+// initMultisigLog starts a multisig author's log with the signed first entry that [Dir.Begin] saved on disk, and
+// reports whether there was one.
 func (d Dir) initMultisigLog(ctx context.Context, l *ledger.Ledger) (bool, error) {
 	b, err := os.ReadFile(d.path(inceptionFile))
 	if errors.Is(err, fs.ErrNotExist) {

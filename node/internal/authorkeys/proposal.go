@@ -23,7 +23,7 @@ type SignedProposal struct {
 	Changed   bool     `json:"changed"` // whether this call added a signature
 }
 
-// LoadProposal reads the proposal in the named file, and returns its canonical encoding.
+// LoadProposal reads a log entry that awaits signatures from the named file, and returns its canonical encoding.
 func LoadProposal(name string) (string, error) {
 	p, err := readProposalFile(name)
 	if err != nil {
@@ -40,8 +40,8 @@ func readProposalFile(name string) (*ledger.Proposal, error) {
 	return readProposal(text)
 }
 
-// readProposal decodes a proposal that an editor may have reformatted. That is safe: signatures cover only the
-// contents of its strings, and are verified later.
+// readProposal decodes a proposed log entry that a text editor may have reformatted. That is safe: signatures cover
+// only the contents of its strings, and are verified later.
 func readProposal(text []byte) (*ledger.Proposal, error) {
 	b, err := typed.JSON(text)
 	if err != nil {

@@ -26,7 +26,7 @@ func (d Dir) MarkRestored() error {
 	return nil
 }
 
-// IsRestored reports whether the keys are marked as restored.
+// IsRestored reports whether the keys are marked as restored from a backup.
 func (d Dir) IsRestored() (bool, error) {
 	_, err := os.Stat(d.path(restoredFile))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// siteCooldown is how long ownership checks skip a domain and its subdomains after one has failed. So bogus claims
-	// under one domain put little load on its host and do not delay other names.
+	// siteCooldown is how long ownership checks skip a domain and its subdomains after a check under that domain has
+	// failed. Bogus claims under one domain thus put little load on its host and do not delay other names.
 	siteCooldown = time.Minute
 	// resultTTL is how long the result of checking who owns a name is reused, so that concurrent lookups share one
 	// request.
@@ -26,8 +26,8 @@ const (
 	resultUnreachable = "away"
 )
 
-// Results counts the checks since the start by outcome: "named" (a claim was confirmed), "changed" (the proof names a
-// different author than before), "nobody" and "away" (host unreachable).
+// Results counts the name ownership checks since startup by outcome: "named" (a claim was confirmed), "changed" (the
+// proof names a different author than before), "nobody" (no claim was confirmed) and "away" (host unreachable).
 func (r *Resolver) Results() map[string]uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -57,8 +57,8 @@ func (r *Resolver) updateNextDue(name *nameState) {
 	}
 }
 
-// nextDue returns the name to check now, or "". Names that the user uses or that known authors claim come first, then
-// the most overdue.
+// nextDue returns a claimed name whose ownership check is due, or "". Names that the user uses or that authors known
+// to the user claim come first, then the most overdue.
 func (r *Resolver) nextDue() string {
 	if !r.cfg.Check {
 		return ""
@@ -102,7 +102,8 @@ func baseDomain(name string) string {
 	return host[strings.LastIndexByte(host[:max(0, strings.LastIndexByte(host, '.'))], '.')+1:]
 }
 
-// check fetches the proof for a name from its host and records the result, unless a check has just finished.
+// check fetches the ownership proof of the claimed name text, such as a domain, and records the result. It does
+// nothing if a check of that name has just finished.
 func (r *Resolver) check(ctx context.Context, text string) {
 	unlock, err := r.checkLocks.Lock(ctx, text)
 	if err != nil {

@@ -24,7 +24,7 @@ const requestTimeout = 5 * time.Second
 
 var errPrivateAddress = errors.New("it is on this machine or in a private network, where nodes ask only with --local-links")
 
-// checkResult is the outcome of fetching a name's proof from its host.
+// checkResult is the outcome of fetching the ownership proof of a claimed name, such as a domain.
 type checkResult struct {
 	author      ledger.AuthorID
 	digest      digest.Digest // digest of the image that proves ownership of a registry namespace
@@ -33,8 +33,8 @@ type checkResult struct {
 	problem     string        // for the user: the URL, what failed and how to fix it
 }
 
-// hostClient fetches name proofs anonymously. Untrusted authors choose the names, so by default it connects only to
-// public addresses.
+// hostClient anonymously fetches the ownership proofs of claimed names, such as domains. Untrusted authors choose the
+// names, so by default it connects only to public addresses.
 type hostClient struct {
 	Environment
 	direct, proxied *http.Transport

@@ -123,7 +123,8 @@ func (h *hostClient) queryDomain(ctx context.Context, domain string) checkResult
 }
 
 // hasRegistry probes /v2/ to find out whether domain runs a registry. The status alone is not enough, since many web
-// servers serve their home page at every path. author is the domain's owner, or "" if not known yet.
+// servers serve their home page at every path. author is the domain's owner, or "" if not known yet. The owner's own
+// dockchain node does not count as a registry.
 func (h *hostClient) hasRegistry(ctx context.Context, domain string, author ledger.AuthorID) (bool, error) {
 	p, err := h.get(ctx, "https://"+domain+"/v2/")
 	if err != nil {

@@ -15,14 +15,15 @@ import (
 // read.
 const maxRead = 256
 
-// claim is an active name claim in an author's log.
+// claim is an author's statement, in their log and not withdrawn, that they own a name such as a domain.
 type claim struct {
 	Name  string `json:"name"`
 	Entry uint64 `json:"entry"`
 }
 
-// OnEntries reloads the name claims of each author whose claims the new log entries may change. This includes a log
-// that was frozen or recovered, because all its entries are then passed in again. It implements [authorlog.Claims].
+// OnEntries reloads the name claims of each author whose claims the new log entries may change. That also covers a log
+// that is frozen after a fork, or recovered from one: the caller then passes all of that log's entries. It implements
+// [authorlog.Claims].
 func (r *Resolver) OnEntries(entries []*ledger.Entry) {
 	changed := map[ledger.AuthorID]bool{}
 	for _, e := range entries {
@@ -43,7 +44,8 @@ func (r *Resolver) OnEntries(entries []*ledger.Entry) {
 	}
 }
 
-// isRecovery reports whether s can void earlier entries, and so restore a claim that was ended.
+// isRecovery reports whether s can void earlier log entries. Voiding the withdrawal of a name claim restores the
+// claim.
 func isRecovery(s ledger.Statement) bool {
 	switch s.(type) {
 	case *ledger.Recover, *ledger.Revoke:
@@ -146,8 +148,8 @@ func (r *Resolver) getOrAdd(text string) *nameState {
 	return r.names[text]
 }
 
-// reloadAll reloads the claims from all logs. The cache may lack claims that arrived just before a crash or under an
-// older release.
+// reloadAll reloads the name claims from all authors' logs. The claims cached in the database may lack those that
+// arrived just before a crash, or while an older version of this program ran.
 func (r *Resolver) reloadAll(ctx context.Context) error {
 	unseen := map[ledger.AuthorID]bool{}
 	r.mu.Lock()

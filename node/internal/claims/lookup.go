@@ -17,16 +17,16 @@ import (
 const (
 	// logSyncTimeout limits fetching the log of the author listed in a name's ownership proof.
 	logSyncTimeout = 5 * time.Second
-	// negativeTTL is how long image pulls do not check again which author owns a domain. registryTTL applies instead
-	// if the domain runs a registry.
+	// negativeTTL is the minimum time between two lookups of a domain's owner that image pulls trigger. registryTTL
+	// applies instead if the domain runs a registry.
 	negativeTTL, registryTTL = 5 * time.Second, day
 	maxNegativeEntries       = 1000
 )
 
 var errDisabled = fmt.Errorf("%w: this node does not check names; start it with --check-names", errdefs.ErrUnproven)
 
-// Lookup checks a name with its host now, and returns the author whose claim is confirmed. If the owner has changed,
-// it returns the new owner together with ErrChangedHands.
+// Lookup fetches the ownership proof of the name text, such as a domain, and returns the author whose claim it
+// confirms. If the owner has changed, it returns the new owner together with ErrChangedHands.
 func (n *Names) Lookup(ctx context.Context, text string) (ledger.AuthorID, error) {
 	r := n.deps.Resolver
 	text, err := nameproof.Parse(text)
@@ -117,7 +117,8 @@ func isNoRegistry(err error) bool {
 	return errors.Is(err, errdefs.ErrNotFound) || errors.Is(err, errdefs.ErrUpstream) || errors.Is(err, errdefs.ErrOtherRegistry)
 }
 
-// lookupUnlessRegistry calls Lookup for domain unless the domain runs a registry. Concurrent pulls share one lookup.
+// lookupUnlessRegistry verifies which author owns domain, unless the domain runs a registry. Concurrent pulls share
+// one lookup. asked reports whether this call or a very recent one made the lookup; if so, the error is its outcome.
 func (n *Names) lookupUnlessRegistry(ctx context.Context, domain string) (asked bool, _ error) {
 	r := n.deps.Resolver
 	if _, err := n.deps.Store.Alias(domain); err == nil || !nameproof.IsCanonical(domain) || r.isKnownRegistry(domain) {
@@ -159,8 +160,8 @@ func (r *Resolver) isKnownRegistry(domain string) (is bool) {
 	return is
 }
 
-// allowLookup reports whether a pull may trigger a lookup of a name now, and if so suppresses further ones for
-// negativeTTL.
+// allowLookup reports whether an image pull may look up the owner of the domain text now. If so, it suppresses further
+// lookups of that domain for negativeTTL.
 func (r *Resolver) allowLookup(text string) bool {
 	until, _ := r.negative.Get(text)
 	if wait := until.Sub(r.deps.Clock.Now()); wait > 0 && wait <= registryTTL {

@@ -71,7 +71,7 @@ func (n *nameState) addClaimant(author ledger.AuthorID, now time.Time) {
 	}
 }
 
-// assignOwner gives the name to the first author who proves it.
+// assignOwner gives a name that has no owner yet to the author in its ownership proof, if that author claims it.
 func (n *nameState) assignOwner() {
 	if n.Owner == "" && n.isConfirmed() {
 		n.Owner = n.HostAuthor
@@ -111,8 +111,9 @@ func (n *nameState) claimantByDigest(d digest.Digest) ledger.AuthorID {
 	return ""
 }
 
-// schedule sets the time of the next check. A failed check is retried after an hour (a minute for the user's own
-// claim) and then with backoff, because authors claim a name before they publish its proof.
+// schedule sets the time of the name's next ownership check. A failed check is retried after an hour and then with
+// backoff, because authors claim a name before they publish its proof. If isOwn is set, this node's author claims the
+// name, and retries start after a minute.
 func (n *nameState) schedule(now time.Time, isOwn bool) {
 	pause, spread := recheckInterval-firstCheckWindow, firstCheckWindow
 	if n.Failures > 0 {

@@ -68,7 +68,8 @@ func (r *Resolver) ownClaims() []OwnClaim {
 	return all
 }
 
-// Claim signs a claim to a name, unless the log already has it, and checks the proof on its host.
+// Claim appends a claim to req.Name, such as a domain, to this author's log, unless the log already has it. It then
+// checks the ownership proof that the name's host serves.
 func (n *Names) Claim(ctx context.Context, req ClaimRequest) (Claimed, error) {
 	text, said, err := n.sign(ctx, req, false)
 	out := Claimed{Appended: said, Unchecked: !n.deps.Resolver.cfg.Check}

@@ -27,8 +27,9 @@ type ChangedName struct {
 	Kept bool `json:"kept,omitempty"`
 }
 
-// Changed lists the names whose owner has changed, starting with those that the user uses or whose previous owner the
-// user knows. Others expire from the list, because anyone can stage such a change.
+// Changed lists the claimed names whose owner has changed, starting with those that the user uses or whose previous
+// owner the user knows. The remaining names are listed only for ownerChangeTTL, because anyone can cause such a change
+// with a domain of their own.
 func (r *Resolver) Changed() (all []ChangedName) {
 	known := r.known()
 	r.mu.Lock()
@@ -51,8 +52,8 @@ func (r *Resolver) Changed() (all []ChangedName) {
 	return all[:min(len(all), maxChanged)]
 }
 
-// HasNoRegistry reports whether domain is known to run no registry, so that an alias of that name would shadow
-// nothing.
+// HasNoRegistry reports whether domain is known to run no registry. The user can then use domain as an alias for an
+// author without hiding a registry's images.
 func (r *Resolver) HasNoRegistry(domain string) bool {
 	name := r.snapshot(domain)
 	return name.namesImages()

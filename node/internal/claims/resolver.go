@@ -29,13 +29,15 @@ const (
 type Config struct {
 	// Check enables fetching proofs from the hosts of claimed names. Default false.
 	Check bool
-	// CheckIfPublic implies Check in the public network. DefaultConfig sets it.
+	// CheckIfPublic enables ownership checks, as Check does, but only if the node is in the public peer-to-peer
+	// network. DefaultConfig sets it.
 	CheckIfPublic bool
 	// Pause is the minimum time between two background checks. Default 5 s.
 	Pause time.Duration
 	// Roots are the trusted TLS root certificates. Default: the system's.
 	Roots *x509.CertPool
-	// Dial connects to hosts. Default: to public addresses, and with LocalLinks to private ones.
+	// Dial connects to the hosts that serve ownership proofs. The default allows only public IP addresses, and also
+	// private ones if [Environment.LocalLinks] is set.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 

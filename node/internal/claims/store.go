@@ -21,7 +21,8 @@ const (
 	saveBatchSize = 500
 )
 
-// load reads the saved records. It skips corrupt ones, which are rebuilt from the logs and hosts.
+// load reads the saved claims and name owners from the database. It skips corrupt records, which are later rebuilt
+// from the authors' logs and the ownership proofs.
 func (r *Resolver) load() error {
 	now := r.deps.Clock.Now()
 	err := r.deps.Store.Storage().View(func(tx kv.Txn) error {
@@ -86,7 +87,8 @@ func (r *Resolver) save() {
 	}
 }
 
-// valueOf returns the encoded record for key, or nil if it is to be deleted. The caller must hold mu.
+// valueOf returns the encoded value to save under a database key: an author's claims, or the state of one claimed
+// name. It returns nil if the key is to be deleted. The caller must hold mu.
 func (r *Resolver) valueOf(key string) []byte {
 	if author, ok := strings.CutPrefix(key, claimsKey); ok {
 		if all := r.claims[ledger.AuthorID(author)]; all != nil {

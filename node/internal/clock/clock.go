@@ -140,8 +140,8 @@ func (c *Clock) IsOff() bool {
 
 var earliestPlausible = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// check updates the skew and returns how far the wall clock is ahead of the expected time, or a negative duration if
-// it is behind. The caller must hold c.mu.
+// check compares the wall clock with monotonic time, and records any jump in c.skew. It returns how far the wall clock
+// is ahead of the expected time, or a negative duration if it is behind. The caller must hold c.mu.
 func (c *Clock) check() time.Duration {
 	now, steady := c.wall(), c.monotonic()
 	elapsed := steady - c.trustedAt

@@ -178,7 +178,8 @@ func removeFile(path string, e fs.DirEntry) error {
 	return os.Remove(path)
 }
 
-// moveUp moves the contents of from, except links, into to, and then removes from. The removal commits the restore.
+// moveUp moves an unpacked backup, except its top-level symlinks, from the directory from into the data directory to.
+// It then removes from, which marks the restore as complete.
 func moveUp(from, to string) error {
 	entries, err := os.ReadDir(from)
 	if err != nil {

@@ -56,8 +56,8 @@ func lacksSockets(err error) bool {
 	return errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.EIO) || errors.Is(err, errors.ErrUnsupported)
 }
 
-// outsideSocket returns the socket path for a home that cannot hold one. It ignores $TMPDIR, which may differ between
-// the node and its clients.
+// outsideSocket returns the path of the API socket for a data directory, home, whose file system does not support
+// sockets. It ignores $TMPDIR, which may differ between the node and its clients.
 func outsideSocket(home string) (string, error) {
 	home, err := filepath.Abs(home)
 	if err != nil {

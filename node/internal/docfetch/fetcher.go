@@ -20,7 +20,7 @@ import (
 // ErrNoHolder means that no peer sent the document.
 var ErrNoHolder = fmt.Errorf("%w: no node that can be reached has it now", errdefs.ErrNotFound)
 
-// Network sends direct requests. It limits the size of each operation's response.
+// Network sends a request to one peer and returns the response, whose size it limits by the type of request.
 type Network interface {
 	Request(ctx context.Context, to peer.ID, op string, body []byte) ([]byte, error)
 }

@@ -14,9 +14,9 @@ type SearchMode int
 const (
 	// Once asks each peer at most once, and gives up even if it found no peer to ask.
 	Once SearchMode = iota
-	// UntilAsked repeats the lookup until at least one peer has been asked.
+	// UntilAsked keeps looking for peers until at least one has been asked for the document.
 	UntilAsked
-	// UntilFound repeats the lookup and the requests until a peer sends the document.
+	// UntilFound keeps looking for peers and asking them until one sends the document.
 	UntilFound
 )
 

@@ -47,7 +47,8 @@ var (
 	ErrNotOpen = errors.New("the image is not public in its registry")
 	// ErrUndecided means that the authors who share an upstream tag disagree about its digest.
 	ErrUndecided = errors.New("cannot tell which image this name means")
-	// ErrNotGiven means that the repository to accept was not transferred to this author.
+	// ErrNotGiven means that the user tried to accept the transfer of a repository that its owner has not offered
+	// them.
 	ErrNotGiven = errors.New("its author has not transferred this repository to you")
 	// ErrBadRequest means that a request is malformed or invalid.
 	ErrBadRequest = errors.New("bad request")
@@ -93,7 +94,8 @@ var (
 	ErrNotLoaded = errors.New("the Docker Engine did not load the image")
 	// ErrElsewhere means that an image needs non-distributable layers, which only its vendor serves.
 	ErrElsewhere = errors.New("the image has layers that only its vendor distributes")
-	// ErrSiteSecret means that a site lacks the shared secret that authenticates members outside the LAN.
+	// ErrSiteSecret means that a site, a group of nodes that share a cache, lacks the secret that authenticates its
+	// members outside the LAN.
 	ErrSiteSecret = errors.New("the site needs a secret")
 	// ErrOffline means that an operation needs the network, but the data directory was opened without a running node.
 	ErrOffline = errors.New("the node is not running")
@@ -111,7 +113,8 @@ var (
 	ErrReplaced = errors.New("another node changed the keys of your author: it runs with a copy of this data directory")
 	// ErrOwnFrozen means that this author's log is frozen because it forked. Changing the keys unfreezes it.
 	ErrOwnFrozen = fmt.Errorf("your keys signed two histories of your log: %w", ledger.ErrFrozen)
-	// ErrNoPolicy means that the request needs a witness policy and none is configured.
+	// ErrNoPolicy means that the request needs a witness policy, which lists the servers that must cosign author logs,
+	// and none is configured.
 	ErrNoPolicy = errors.New("this node has no witness policy")
 	// ErrUnwitnessed means that the policy requires a quorum of witnesses, but none responds.
 	ErrUnwitnessed = errors.New("no witness in your policy confirms how long your log is")
@@ -195,8 +198,8 @@ func IsNotFound(err error) bool {
 		errors.Is(err, index.ErrNotFound)
 }
 
-// IsNoRelease reports whether err means that a name does not resolve to a release. It may still name another kind of
-// image.
+// IsNoRelease reports whether err means that an image name matches no release in an author's log. The name may still
+// refer to an image in Docker or in an upstream registry.
 func IsNoRelease(err error) bool {
 	return IsNotFound(err) || errors.Is(err, ErrNoAlias) || errors.Is(err, ErrBadRequest)
 }

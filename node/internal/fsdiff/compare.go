@@ -95,7 +95,8 @@ func touchedByOne(a, b [][]*entry) map[string]bool {
 	return alone
 }
 
-// linksToLowerLayers reports whether layers contain a hard link whose target may be in a layer below all of them.
+// linksToLowerLayers reports whether layers contain a hard link to a file that they have not created themselves. Its
+// target may then be in a base layer.
 func linksToLowerLayers(layers [][]*entry) bool {
 	has := map[string]bool{}
 	for _, e := range slices.Concat(layers...) {

@@ -50,7 +50,7 @@ type entry struct {
 	uid, gid int
 	mode     uint16
 	kind     byte
-	isHashed bool // false for a regular file whose sum was not computed
+	isHashed bool // whether sum is valid; false for a regular file whose content was skipped
 }
 
 // reader reads the layers of one image and enforces the size limits on their total.

@@ -13,7 +13,7 @@ import (
 type node struct {
 	file     *file
 	children map[string]*node
-	layer    int // last layer that touched this node or a descendant
+	layer    int // number of the last layer that touched this node or a descendant
 }
 
 // file is the equivalent of an inode: hard links make several nodes share one file.

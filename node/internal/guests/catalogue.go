@@ -21,8 +21,8 @@ import (
 // does not decide whether a release may be served.
 type catalogue struct {
 	mu    sync.RWMutex
-	head  ledger.Head // the log head at the last update
-	last  []byte      // the log's last entry at that update
+	head  ledger.Head // head of the author's log when the catalogue was last updated
+	last  []byte      // the log's last entry when the catalogue was last updated
 	repos map[string]*repoReleases
 	names []string // the keys of repos, sorted
 }
@@ -45,7 +45,7 @@ type release struct {
 	created    time.Time
 
 	mu       sync.Mutex
-	verdicts map[bool]cachedVerdict // cached validity: key true for pulls by tag, false by digest
+	verdicts map[bool]cachedVerdict // whether the release may be pulled by tag (key true) and by digest (false)
 }
 
 // catalogueOf returns the index of author's releases by repository, updated with any new log entries.

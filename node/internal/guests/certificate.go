@@ -72,7 +72,7 @@ type acmeCerts struct {
 
 	mu                    sync.Mutex
 	lastErr               error  // why there is no certificate; nil if there is one
-	orderURL, finalizeURL string // the URLs of the last order
+	orderURL, finalizeURL string // URLs of the last ACME certificate order
 }
 
 func (a *acmeCerts) run(ctx context.Context) {

@@ -6,8 +6,9 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// watchCertificate logs once when the certificate in use has expired or is for another name. Each check also reloads
-// changed certificate files, so a failed renewal is logged even if no guest connects.
+// watchCertificate periodically checks the TLS certificate, and logs once if it has expired or does not match the
+// server's host name. Each check also reloads changed certificate files, so a failed renewal is logged even if no
+// guest connects.
 func (d *Server) watchCertificate(ctx context.Context) {
 	var logged string
 	for retry.Sleep(ctx, maintenanceInterval) {

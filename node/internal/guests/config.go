@@ -50,7 +50,8 @@ type Config struct {
 const (
 	defaultTraffic = 10e9
 	defaultPulls   = 100
-	// maxRequestsPerAddress and maxRequests limit concurrent requests. Further requests are slowed; see Server.admit.
+	// maxRequestsPerAddress and maxRequests limit concurrent requests, per client IP address and in total. Further
+	// requests wait or are served slowly; see Server.admit.
 	maxRequestsPerAddress, maxRequests = 8, 256
 )
 
@@ -169,7 +170,7 @@ func parseContact(text string) (string, error) {
 
 // pattern is a parsed entry of Config.Show. It matches one repository or, if isPrefix is set, all with that prefix.
 type pattern struct {
-	first, rest string // an author or a registry, and what follows the slash
+	first, rest string // the pattern, split at its first slash: an author or registry, and a repository
 	isPrefix    bool
 }
 

@@ -167,7 +167,8 @@ func (d *Server) handleStyle(q *request) error {
 	return q.send(http.StatusOK, "text/css; charset=utf-8", b)
 }
 
-// oneLine truncates untrusted text to one line, and removes control and bidirectional formatting characters.
+// oneLine turns untrusted text into one line, cut off after limit runes. It removes control and bidirectional
+// formatting characters.
 func oneLine(text string, limit int) string {
 	line := []rune(strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " "))
 	if len(line) > limit {

@@ -9,7 +9,8 @@ import (
 )
 
 // toHTML renders a parsed README. The result is safe: it generates all markup itself, escapes text and links, and
-// package markdown allows only harmless URL schemes.
+// package markdown allows only harmless URL schemes. Links are marked nofollow unless isOwn says that the image is by
+// this node's author.
 func toHTML(nodes []markdown.Node, isOwn bool) template.HTML {
 	w := readmeWriter{rel: "nofollow ugc noopener"}
 	if isOwn {

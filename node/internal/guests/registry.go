@@ -73,8 +73,9 @@ func (d *Server) handleManifest(q *request) error {
 	return q.send(http.StatusOK, doc.MediaType, b)
 }
 
-// countPull counts a manifest request against the guest's pull limit. The requests for a tag, its index and a
-// platform's manifest count as one pull.
+// countPull counts q, a request for the manifest with the digest file, against the guest's hourly pull limit. It
+// returns an error if the limit is reached. The requests for a tag, its index and a platform's manifest count as one
+// pull.
 func (d *Server) countPull(q *request, img Image, file digest.Digest) error {
 	tag := q.lastSegment
 	if file.String() == tag {

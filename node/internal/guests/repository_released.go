@@ -39,8 +39,9 @@ func (s *VisibleImages) releasedRepository(ctx context.Context, author ledger.Au
 	return &releasedRepo{s, c, c.repos[repo], author, repo, name}, nil
 }
 
-// listReleased returns the newest image of each of one author's repositories, for the public registry's list. Visitors
-// see the repository names with prefix prepended.
+// listReleased returns the newest image of each of up to n of author's repositories that match p and all search words.
+// Guests see the repository names with prefix prepended. The list is sorted by those names, and starts after the name
+// after.
 func (s *VisibleImages) listReleased(
 	ctx context.Context, author ledger.AuthorID, prefix string, p pattern, words []string, after string, n int,
 ) (found []Image, err error) {
@@ -182,7 +183,8 @@ func (r *releasedRepo) Newest(ctx context.Context, n int) (found []Image, why er
 	return nil, why
 }
 
-// visibleImage returns the Image for a release, if it is stored, accepted and not blocked.
+// visibleImage returns the Image for the release one, if it is stored, passes verification and is not blocked. byTag
+// says whether to verify it for a pull by tag or by digest.
 func (r *releasedRepo) visibleImage(ctx context.Context, one *release, byTag bool) (Image, error) {
 	if b := r.deps.Blocks.Of(one.root.Digest.String(), one.infohash.String(), string(r.author)+"/"+r.repo, string(r.author)); b != nil {
 		return Image{}, &blockedError{b.Reason}

@@ -49,8 +49,8 @@ func newMeteredWriter(ctx context.Context, w http.ResponseWriter, d *Server, fro
 	}
 }
 
-// WriteHeader sends the header. If mayStart rejects the response, it sends nothing, so that an error can be sent
-// instead.
+// WriteHeader sends the header, unless the callback w.mayStart rejects a successful response's Content-Length. It then
+// sends nothing, so that the handler can still send an error.
 func (w *meteredWriter) WriteHeader(status int) {
 	size, _ := strconv.ParseInt(w.Header().Get("Content-Length"), 10, 64)
 	if status < http.StatusMultipleChoices && w.mayStart != nil && !w.mayStart(size) {

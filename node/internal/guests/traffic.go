@@ -134,8 +134,9 @@ func (t *trafficLimiter) save() {
 	}
 }
 
-// await waits for the rate limiter and returns how many of the wanted bytes may be sent. At low rates it grants fewer,
-// so that guests share the bandwidth fairly.
+// await waits for the rate limiter and returns how many of the wanted bytes may be sent. perSecond is the limit for
+// all guests together, in bytes; 0 means none. At low rates it grants fewer bytes than wanted, so that guests share
+// the bandwidth fairly.
 func (t *trafficLimiter) await(ctx context.Context, perSecond, wanted int64) (int64, error) {
 	if t.ownerRequests.Load() > 0 || time.Now().Before(*t.ownerUntil.Load()) {
 		if perSecond == 0 || perSecond > ownerBusyRate {
@@ -150,8 +151,8 @@ func (t *trafficLimiter) await(ctx context.Context, perSecond, wanted int64) (in
 	return wanted, t.limiter.WaitN(ctx, int(wanted))
 }
 
-// PrioritizeOwner wraps the node's own registry so that guests are throttled while it handles requests. A nil Server
-// returns registry unchanged.
+// PrioritizeOwner wraps registry, the handler from which the node's owner pulls, so that guests' downloads are
+// throttled while it handles requests. A nil Server returns registry unchanged.
 func (d *Server) PrioritizeOwner(registry http.Handler) http.Handler {
 	if d == nil {
 		return registry

@@ -19,8 +19,8 @@ const (
 	// maxVisitors limits the client IP addresses that get their own rate limits. All further ones share a single set.
 	maxVisitors = 65_536
 
-	// requestBurst and requestsPerSecond configure each address's token bucket. Pages and wrong passwords cost several
-	// tokens.
+	// requestBurst and requestsPerSecond are the size and refill rate of each client IP address's token bucket. A
+	// request for a web page, or with a wrong password, costs several tokens.
 	requestBurst, requestsPerSecond = 2000, 20
 	pageCost, passwordCost          = 10, 100
 
@@ -28,8 +28,8 @@ const (
 	pullWindow = time.Minute
 )
 
-// visitors tracks the limits of the addresses seen in the last hour. It uses monotonic time, so clock jumps have no
-// effect.
+// visitors holds the rate limits of the client IP addresses seen in the last hour. It uses monotonic time, so clock
+// jumps have no effect.
 type visitors struct {
 	pulls int // pulls allowed per hour; negative for no limit
 
@@ -123,7 +123,9 @@ func (v *visitor) allowRequest(cost int) (wait time.Duration) {
 
 // allowPull counts a manifest request against the visitor's hourly pull limit. begins is true if the request starts a
 // new pull, and tag is then the tag being pulled. If the limit is reached, wait is the time until the next pull is
-// allowed. A HEAD request is not counted, but its tag is remembered for the GET by digest that follows.
+// allowed. A HEAD request is not counted, but its tag is remembered for the GET by digest that follows. isRoot marks a
+// request for the image's top-level manifest or index; requests for its other manifests are free once the pull has
+// been counted.
 func (v *visitor) allowPull(p pullKey, isRoot, isHead bool) (begins bool, tag string, wait time.Duration) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -8,7 +8,8 @@ type Author struct {
 	ID    ledger.AuthorID
 	Key   ledger.Key // the current signing key; guarded by authorlog.Signer.AppendMu
 	Files AuthorFiles
-	// Again is set if the local log was lost and recreated from the first keys. Later entries must come from peers.
+	// Again is set if this node lost the author's log and recreated its first entry from the author's original keys.
+	// The remaining entries must come from peers.
 	Again bool
 	// Given is set if peers may already have a copy of this author's log, even if it has only its first entry, because
 	// the data directory was backed up.

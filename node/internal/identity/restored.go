@@ -20,7 +20,7 @@ func NewRestored(settle func() error) *Restored {
 	return r
 }
 
-// Unsure reports whether signing is still blocked.
+// Unsure reports whether the length of the author's log is still unknown after a restore, which blocks signing.
 func (r *Restored) Unsure() bool { return r != nil && r.lacks.Load() != nil }
 
 // Lacks returns the reason why signing is blocked, or "" if it is allowed.

@@ -63,8 +63,9 @@ type openImage struct {
 	release *index.Record // nil if the image is not a release in a local log
 }
 
-// open opens target as a release if one is known, and otherwise as any source that publish accepts. It skips the trust
-// policy, because users compare an image before they decide to sign it.
+// open opens the image target: a release in an author's log if one is known, and otherwise an image in a file, a
+// registry or Docker. It skips the trust policy, because users compare an image before they decide to sign it.
+// insecure allows plain HTTP and unverified TLS for registries.
 func (c *Comparer) open(ctx context.Context, target string, insecure bool, report func(transfers.Progress)) (img openImage, err error) {
 	name, inRegistry := strings.CutPrefix(target, "docker://")
 	isThirdParty := c.deps.Puller.IsThirdParty(name) && c.deps.Net != nil && !insecure
@@ -94,7 +95,8 @@ func (c *Comparer) open(ctx context.Context, target string, insecure bool, repor
 	return img, err
 }
 
-// openSide opens one of the two images of req. If Docker has only some of its platforms, it opens req.Platform alone.
+// openSide opens target, one of the two images that req compares. If the image is in Docker and some of its platforms
+// are missing there, it opens only req.Platform.
 func (c *Comparer) openSide(
 	ctx context.Context, target string, req DiffRequest, report func(transfers.Progress),
 ) (openImage, error) {
@@ -162,7 +164,8 @@ func (c *Comparer) openBlob(ctx context.Context, name string, d digest.Digest) (
 	return c.deps.Pulls.Open(ctx, blob, pull.Options{SkipRules: pull.InspectOnly})
 }
 
-// findLocal looks up a release in the local logs. The result's root is set only if the complete image is on disk.
+// findLocal looks up the release t in the author logs on this node, and reports whether it exists. The result's root
+// descriptor is set only if the complete image is on disk.
 func (c *Comparer) findLocal(ctx context.Context, t authorlog.Target) (openImage, bool) {
 	records, err := c.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil || len(records) == 0 {

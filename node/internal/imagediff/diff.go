@@ -158,7 +158,8 @@ func (c *Comparer) diffPlatform(
 	return out, nil
 }
 
-// setFiles copies the file differences from r, truncated to limit if the images differ, and sets the verdict p.Answer.
+// setFiles copies the file differences from r to p, and sets the verdict p.Answer. If that is Different and limit is
+// positive, it keeps at most limit files.
 func (p *PlatformDiff) setFiles(r fsdiff.Result, limit int) {
 	p.Compared, p.UnreadLayers, p.Differing = r.Files, r.Unread, len(r.Differences)
 	var logs []FileDiff

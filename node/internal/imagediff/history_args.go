@@ -10,7 +10,8 @@ import (
 )
 
 var (
-	// runRegexp matches the start of "RUN |2 A=1 B=2 /bin/sh -c make". Older builders omit RUN.
+	// runRegexp captures the number of build arguments, and their assignments, from a step in an image's history such
+	// as "RUN |2 A=1 B=2 /bin/sh -c make". Older builders omit RUN.
 	runRegexp = lazyregexp.New(`(?s)^(?:RUN )?\|(\d+) (.*?) /(?:usr/)?bin/`)
 	// assignmentRegexp matches NAME= at the start of a word.
 	assignmentRegexp = lazyregexp.New(`(?:^| )([A-Za-z_]\w*)=`)

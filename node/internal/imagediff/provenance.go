@@ -75,7 +75,8 @@ func lenient[T any](b []byte) (v T) {
 	return v
 }
 
-// parseProvenance parses an SLSA predicate. The recipe's url is empty if the predicate names no source.
+// parseProvenance converts an SLSA provenance predicate into a build recipe. The recipe's url is empty if the
+// predicate names no source repository.
 func parseProvenance(b []byte) recipe {
 	p, r := lenient[predicate](b), newRecipe()
 	for _, d := range p.dependencies() {

@@ -30,7 +30,8 @@ type buildKitPredicate struct {
 	}
 }
 
-// A buildKitRequest holds the options of a build. Provenance with mode=min lacks build arguments, labels and secrets.
+// A buildKitRequest holds a build's options, as decoded from BuildKit's provenance. Build arguments, labels and
+// secrets are missing from it if the provenance was recorded with mode=min.
 type buildKitRequest struct {
 	Frontend     string
 	Args         map[string]string
@@ -42,7 +43,7 @@ type buildKitMetadata struct {
 	Source struct{ Infos []buildGraph } // the steps that fetched the Dockerfile
 }
 
-// A buildGraph lists the steps of a build. Only provenance with mode=max has one.
+// A buildGraph lists a build's steps, as decoded from BuildKit's provenance. BuildKit records them only with mode=max.
 type buildGraph struct {
 	LLBDefinition []struct {
 		Op struct {
@@ -89,7 +90,8 @@ func (k buildKitPredicate) addTo(r *recipe, p predicate) {
 
 const foreignDockerfile = "the Dockerfile came from outside the repository; the script uses %.100q from inside it"
 
-// setCheckout sets the source from buildx's description of a local git checkout.
+// setCheckout sets r's git repository, revision and build paths from vcs, buildx's description of the local git
+// checkout in which the image was built.
 func (r *recipe) setCheckout(vcs map[string]string) {
 	revision, isDirty := strings.CutSuffix(vcs["revision"], "-dirty")
 	if isDirty {
@@ -120,7 +122,8 @@ func (r *recipe) findDir(graphs []buildGraph) {
 	}
 }
 
-// addOption records one option of BuildKit's Dockerfile frontend, or warns that a script cannot repeat it.
+// addOption records in r one option of BuildKit's Dockerfile frontend, or warns that a rebuild script cannot reproduce
+// it. vcs is buildx's description of the git checkout in which the image was built.
 func (r *recipe) addOption(key, value string, vcs map[string]string) {
 	switch kind, name, _ := strings.Cut(key, ":"); kind {
 	case "build-arg":
@@ -156,8 +159,8 @@ func (r *recipe) addOption(key, value string, vcs map[string]string) {
 	}
 }
 
-// pinDownloads replaces the branches and tags in git contexts with the commits that the build used. It warns of other
-// downloads, which a script cannot pin.
+// pinDownloads replaces the branches and tags in r's git build contexts with the commits listed in dependencies, the
+// original build's inputs. It warns of other downloads, which a rebuild script cannot pin.
 func (r *recipe) pinDownloads(dependencies []resource) {
 	commits, isPinned := map[gitSource]string{}, map[string]bool{r.revision: r.revision != ""}
 	for _, d := range dependencies {

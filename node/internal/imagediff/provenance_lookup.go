@@ -100,7 +100,8 @@ func (img openImage) provenanceIn(ctx context.Context, manifests []image.Descrip
 	return newRecipe()
 }
 
-// provenanceInReferrers reads the Sigstore bundles that refer to the image.
+// provenanceInReferrers returns the first build provenance in the Sigstore bundles among img's OCI referrers. Unless
+// useNetwork is set, it reads only local data.
 func (c *Comparer) provenanceInReferrers(ctx context.Context, img openImage, useNetwork bool) recipe {
 	if img.name == "" {
 		return newRecipe()

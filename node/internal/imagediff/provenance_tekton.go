@@ -64,7 +64,8 @@ func (p tektonParams) first(names ...string) string {
 	return ""
 }
 
-// params returns the parameters of the run, and then the results and parameters of its tasks.
+// params returns the parameters of the Tekton run, merged with the results and parameters of its tasks. If a name
+// occurs in both, the run's value wins.
 func (k tektonPredicate) params() tektonParams {
 	all := tektonParams{}
 	add := func(list []tektonValue, byName map[string]any) {
@@ -107,8 +108,8 @@ func (k tektonPredicate) addTo(r *recipe, p predicate) {
 	r.warn("a Tekton pipeline built the image; the script repeats only the build of the Dockerfile")
 }
 
-// source returns the repository that the run built. The dependencies in p also include the repositories that define
-// the pipeline and its tasks.
+// source returns the git repository and revision that the Tekton run built, from params or from p's dependencies. It
+// skips the dependencies that only define the pipeline and its tasks.
 func (k tektonPredicate) source(p predicate, params tektonParams) gitSource {
 	if url, commit := params.first("chains-git-url"), params.first("chains-git-commit"); url != "" && commit != "" {
 		return parseGitSource(url, commit)

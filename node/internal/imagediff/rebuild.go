@@ -98,8 +98,8 @@ func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(
 	return Rebuild{b.url, b.revision, b.claimedBy, script, strings.Join(b.warnings, "\n")}, nil
 }
 
-// addImageHints fills gaps in the provenance from the image itself. The base image in a manifest's annotations is
-// that of one platform, so it is used only if isOnlyPlatform is set.
+// addImageHints adds build arguments and the base image that r lacks, from m's history and annotations. The annotated
+// base image applies to m's platform alone, so it is used only if isOnlyPlatform says that no other is being rebuilt.
 func (r *recipe) addImageHints(m manifest, isOnlyPlatform bool) {
 	var history []string
 	for _, step := range m.config.History {

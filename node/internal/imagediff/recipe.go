@@ -133,8 +133,8 @@ func isInside(p string) bool {
 	return !strings.HasPrefix(p, "/") && !strings.Contains(p, "://") && !strings.Contains("/"+p+"/", "/../")
 }
 
-// validate returns an error if the source, the target or a base image is unsafe to put in a shell script or to
-// display. The other fields are checked where they are used, because a script can leave them out.
+// validate returns an error if r's git source, Dockerfile path, target stage or base images are unsafe to put in a
+// shell script or to display. The other fields are checked where they are used, because a script can leave them out.
 func (r recipe) validate() error {
 	for _, text := range []string{r.url, r.revision, r.dir, r.dockerfile, r.target} {
 		if !isOperand(text) {

@@ -10,8 +10,9 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// isSameStored reports whether the second image of the pair is just the first under another name, rather than a
-// rebuild. A reproducible build has equal digests too, so the result depends on where the second image comes from.
+// isSameStored reports whether the image sides[1] is just sides[0] under another name, rather than a rebuild. pair
+// holds the platform to compare from each. A reproducible build has equal digests too, so an equal image counts as a
+// rebuild if it comes from a file, or is in Docker with no sign of having been pulled or loaded there.
 func (c *Comparer) isSameStored(ctx context.Context, sides [2]openImage, pair [2]platform) (bool, error) {
 	if same, err := haveSameID(ctx, sides, pair); !same {
 		return false, err
@@ -39,8 +40,8 @@ func (c *Comparer) isSameStored(ctx context.Context, sides [2]openImage, pair [2
 	return images.WasLoaded(c.deps.Storage, id)
 }
 
-// haveSameID reports whether two platform manifests have the same config digest, which survives when Docker
-// recompresses the layers.
+// haveSameID reports whether the manifests in pair, one from each image in sides, have the same image ID (config
+// digest). That ID stays the same when Docker recompresses the layers.
 func haveSameID(ctx context.Context, sides [2]openImage, pair [2]platform) (bool, error) {
 	if pair[0].manifest.Digest == pair[1].manifest.Digest {
 		return true, nil

@@ -87,7 +87,8 @@ func (b *build) warnOfGaps() {
 	}
 }
 
-// build appends the command that runs builder. The options and the build context must already be shell-quoted.
+// build appends to the rebuild script the command that runs builder. The options and the build context must already be
+// shell-quoted.
 func (b *build) build(builder string, options []string, context string) {
 	command := builder + " " + strings.Join(options, " ")
 	if epoch := b.buildArgs()["SOURCE_DATE_EPOCH"]; b.builder == "buildah" && epochRegexp().MatchString(epoch) {
@@ -141,7 +142,8 @@ func (b *build) options() []string {
 	return slices.Concat(all, b.namedContexts(), b.pins())
 }
 
-// assignments returns the shell-quoted option "flag NAME=VALUE" for each value. It warns of those that it leaves out.
+// assignments returns the shell-quoted option "flag NAME=VALUE" for each entry of values. It skips, with a warning,
+// entries that are too long or cannot be quoted safely.
 func (b *build) assignments(flag string, values map[string]string) (all []string) {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if pair := name + "=" + values[name]; name != "" && isOperand(name) && canQuote(pair) {

@@ -10,8 +10,8 @@ import (
 	"github.com/distribution/reference"
 )
 
-// context returns the shell-quoted Dockerfile option and build context. It appends commands to clone the source if
-// needed.
+// context returns the shell-quoted builder arguments that name the build context: a git URL, or the Dockerfile and
+// directory in a local clone. In the second case it also adds the commands that make the clone to the script.
 func (b *build) context() string {
 	if !b.needsClone() {
 		return shellQuote(b.contextURL())
@@ -116,8 +116,9 @@ func (b *build) pins() (all []string) {
 		strings.Join(all, " "), shellQuote("warning: this docker build cannot pin base images"))}
 }
 
-// spellings returns the context names that the builder needs to recognize an image in FROM. BuildKit normalizes the
-// names in a Dockerfile, while buildah compares them literally.
+// spellings returns each NAME for which the script must pass --build-context NAME=… to override the base image name.
+// BuildKit normalizes the names in FROM, so name alone is enough. Buildah compares them literally, so it also gets the
+// forms with the default registry and tag spelled out.
 func (b *build) spellings(name string) []string {
 	named, err := reference.ParseNormalizedNamed(name)
 	if err != nil || b.builder != "buildah" {

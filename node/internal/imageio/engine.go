@@ -18,7 +18,7 @@ import (
 // while the node runs.
 type Engine struct{}
 
-// Load loads an image under the given name.
+// Load loads the image root into Docker under name, reading its blobs from src. report receives the progress.
 func (d Engine) Load(
 	ctx context.Context,
 	root image.Descriptor,

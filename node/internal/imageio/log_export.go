@@ -38,7 +38,8 @@ func ExportLog(ctx context.Context, logs *authorlog.Reader, name, dir string) (r
 	return res, copyLog(ctx, added, dir)
 }
 
-// copyCheckpoint copies the checkpoint of an earlier export, if there is one.
+// copyCheckpoint copies the checkpoint file of an exported author log from the directory from to the directory to. A
+// missing file is not an error.
 func copyCheckpoint(ctx context.Context, from, to string) error {
 	d, err := transport.DiskOf(ctx).OpenDir(ctx, from, false)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -29,7 +29,8 @@ func NewReader(store *blobs.Store, registries *upstream.Client) Reader {
 	return Reader{store, registries}
 }
 
-// Read hashes the image at source, which may be anything that publish accepts.
+// Read computes the digests of the image at source: in a registry, an OCI layout, an archive, the blob store or
+// Docker. insecure allows plain HTTP and unverified TLS for a registry.
 func (r Reader) Read(
 	ctx context.Context, source string, insecure bool, report progressFunc,
 ) (trustpolicy.Image, error) {

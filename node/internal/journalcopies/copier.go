@@ -88,7 +88,7 @@ type Config struct {
 	Of []string
 	// To lists the peers that receive a copy of this node's journal, as peer ids or multiaddrs.
 	To []string
-	// IsOld reports whether an error means that the peer does not support the operation.
+	// IsOld reports whether an error means that the peer runs a version too old to support the request.
 	IsOld func(error) bool
 	// Sealer returns the service that holds the keys of sealed (encrypted) copies. If Seals is set, this node's
 	// journal is replicated only in sealed form.
@@ -96,7 +96,8 @@ type Config struct {
 	Seals  bool
 }
 
-// New returns a Copier, and lets the nodes in cfg.To read this node's log.
+// New returns a Copier. It lets the peers in cfg.To read this node's author log, which has the key that they need to
+// verify the journal.
 func New(cfg Config, deps Deps, log *slog.Logger) *Copier {
 	for _, text := range cfg.To {
 		if t, err := parseTarget(text); err == nil { // Bring reports invalid targets
@@ -143,8 +144,8 @@ func (copier *Copier) receive(ctx context.Context, from peer.ID, r request, chec
 	return peers.Encode(a), nil
 }
 
-// refusalReason checks the author and signature of s. It returns the reason for rejecting the entries, or "" to accept
-// them.
+// refusalReason checks the author and signature of s, the checkpoint that a peer sent with journal entries. It returns
+// the reason for rejecting those entries, or "" to accept them.
 func (copier *Copier) refusalReason(ctx context.Context, s copies.Signed) (string, error) {
 	if wanted, err := copier.acceptsAuthor(s.Author); err != nil || !wanted {
 		return reasonUntrusted, err
@@ -177,7 +178,8 @@ func (copier *Copier) acceptsAuthor(author ledger.AuthorID) (bool, error) {
 	}), nil
 }
 
-// decodeRequest parses an [Op] request. It rejects sealed entries.
+// decodeRequest parses a peer's request to store journal entries ([Op]). It rejects encrypted entries, which must use
+// [OpSealed].
 func decodeRequest(b []byte) (r request, err error) {
 	if err = peers.DecodeStrict(b, &r); err == nil && r.Sealed != nil {
 		err = fmt.Errorf("%w: sealed entries need their own signature", errdefs.ErrMalformed)

@@ -60,7 +60,8 @@ func encodeSealed(j *journal.Journal, r request) ([]byte, error) {
 	return append(appendField(nil, signed), body...), err
 }
 
-// decodeSealed parses an [OpSealed] request and returns it with its outer checkpoint. It does not verify signatures.
+// decodeSealed parses a peer's request to store encrypted journal entries ([OpSealed]). signed is its first field, a
+// signed checkpoint that covers the rest of the request. It does not verify signatures.
 func decodeSealed(b []byte) (r request, signed []byte, err error) {
 	signed, body, ok := cutField(b)
 	head, rest, hasHead := cutField(body)
@@ -114,8 +115,9 @@ type SealedEntries struct {
 	Why     string    `json:"why"`   // why the last day cannot be decrypted
 }
 
-// unlock supplies the journal copy h with the daily keys that this node's author has. For each day that stays
-// encrypted, it returns the reason.
+// unlock gives h, an encrypted copy of another node's journal, the daily decryption keys available to this node's
+// author. If a key is missing and fresh is set, it asks peers for new log entries that reveal it. For each day that
+// stays encrypted, it returns the reason.
 func (copier *Copier) unlock(ctx context.Context, h copies.Held, fresh bool) map[journal.Day]string {
 	days := h.Locked()
 	if len(days) == 0 {
@@ -133,8 +135,8 @@ func (copier *Copier) unlock(ctx context.Context, h copies.Held, fresh bool) map
 	return shut
 }
 
-// unlockAll supplies all journal copies with the available keys. If count is set, it returns a summary of the entries
-// that match f and stay encrypted.
+// unlockAll gives the stored copies of other nodes' journals the decryption keys available to this node. If count is
+// set, it returns a summary of the entries that match f and stay encrypted.
 func (copier *Copier) unlockAll(ctx context.Context, f journal.Filter, count bool) (all []SealedEntries, err error) {
 	for _, h := range copier.cfg.Keeper.Held("") {
 		why := copier.unlock(ctx, h, false)

@@ -142,7 +142,7 @@ func (copier *Copier) sendLoop(ctx context.Context, j *journal.Journal, t *targe
 	}
 }
 
-// sendMissing sends t a heartbeat, followed by all journal entries that t lacks.
+// sendMissing sends t an empty batch to learn how many entries of j it has, and then sends those that it lacks.
 func (copier *Copier) sendMissing(ctx context.Context, j *journal.Journal, t *target) error {
 	number := j.Number()
 	if number == 0 {

@@ -126,7 +126,7 @@ func (c Checker) availableLayers(ctx context.Context) (map[digest.Digest]bool, e
 	return available, nil
 }
 
-// isPublicImage reports whether anyone on the internet can pull the image.
+// isPublicImage reports whether anyone on the internet can pull the image with the digest root from ref's repository.
 func (c Checker) isPublicImage(ctx context.Context, ref upstream.Ref, root string) bool {
 	if c.Registries.IsInner(ctx, ref) {
 		return false

@@ -59,8 +59,8 @@ func KeepSaved(ctx context.Context, path string, current func() Hints, log *slog
 	}
 }
 
-// BitTorrent returns the addresses at which BitTorrent clients reach the listener. For a wildcard address, it
-// takes the IP addresses from the libp2p multiaddrs.
+// BitTorrent returns the host:port addresses at which clients reach this node's BitTorrent listener, which is bound to
+// listen. If that is a wildcard address, it takes the IP addresses from libp2p, the node's multiaddrs.
 func BitTorrent(listen string, libp2p []string) []string {
 	on, err := netip.ParseAddrPort(listen)
 	if err != nil {

@@ -9,9 +9,10 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// ServedAddr returns the address to listen on so that other machines can reach the registry configured at addr. It
-// returns "" if the port cannot be shared with them. If keeps is true, addr itself continues to require TLS and a
-// login, and anonymous clients must use the machine's other addresses.
+// ServedAddr returns where to listen so that other machines can pull in plain HTTP from the registry configured at
+// addr. hasTLS says whether that registry uses TLS. where is "" if TLS may occupy the port on all addresses. If keeps
+// is true, addr itself continues to require TLS and a login, and anonymous clients must use the machine's other
+// addresses.
 func ServedAddr(addr string, hasTLS bool) (where string, keeps bool) {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {

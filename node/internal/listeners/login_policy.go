@@ -17,8 +17,8 @@ type LoginPolicy struct {
 	allowed []string // users who may use this node's logins to other registries
 }
 
-// ParseLoginPolicy parses the value of --logins-for. It returns nil if every client may use the logins. hasUsers is
-// whether clients log in to this node.
+// ParseLoginPolicy parses --logins-for, which says which clients may use this node's credentials for upstream
+// registries. It returns nil if every client may. hasUsers is whether clients log in to this node.
 func ParseLoginPolicy(loginsFor string, hasUsers bool) (*LoginPolicy, error) {
 	switch text := strings.TrimSpace(loginsFor); {
 	case strings.EqualFold(text, "all"), text == "" && !hasUsers:
@@ -42,7 +42,8 @@ func (p *LoginPolicy) IsGuest(req *http.Request) bool {
 	return !api.IsLoader(req.Context()) && (p.denyAll || !slices.Contains(p.allowed, api.UserOf(req.Context())))
 }
 
-// An AdmitFunc checks that an image needs no login, and returns the context in which a guest pulls it.
+// An AdmitFunc checks that an upstream image needs no login. It returns the context for a pull by a client that may
+// not use this node's registry credentials.
 type AdmitFunc func(ctx context.Context, name, reference string) (context.Context, error)
 
 // Guests restricts the registry clients that may not use this node's logins to images that need no login. It

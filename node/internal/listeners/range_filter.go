@@ -25,7 +25,7 @@ type RangeFilter struct {
 	refused map[netip.Addr]bool
 }
 
-// NewRangeFilter returns a RangeFilter that serves ranges.
+// NewRangeFilter returns a RangeFilter that admits clients whose IP address is in ranges.
 func NewRangeFilter(ranges Ranges, log *slog.Logger) *RangeFilter {
 	return &RangeFilter{ranges: ranges, containers: containerNetworks, log: log}
 }

@@ -24,7 +24,8 @@ const (
 	maxPortAttempts = 128
 )
 
-// SecondaryPort returns the peer port saved in the data directory of a secondary network.
+// SecondaryPort returns the port on which the node listens for peers of an additional network that it has joined. home
+// is that network's data directory, where the port is saved.
 func SecondaryPort(home string) (int, error) {
 	b, err := os.ReadFile(filepath.Join(home, portFile))
 	if err != nil {
@@ -37,9 +38,9 @@ func SecondaryPort(home string) (int, error) {
 	return int(port), nil
 }
 
-// SecondaryAddrs returns the listen addresses for the additional network whose data directory is home. They are the
-// main network's multiaddrs, first, with a different port. The initial call picks a free port that is not in taken,
-// and saves it because invitations contain it.
+// SecondaryAddrs returns the listen addresses for the additional network whose data directory is home. The parameter
+// first holds the main network's multiaddrs; the result differs only in the port. The initial call picks a free port
+// that is not in taken, and saves it because invitations contain it.
 func SecondaryAddrs(home string, first []string, taken []int) ([]string, error) {
 	port, err := SecondaryPort(home)
 	if errors.Is(err, fs.ErrNotExist) {

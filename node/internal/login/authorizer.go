@@ -180,7 +180,8 @@ func (k *Authorizer) Do(req *http.Request, scope string, send Send) (*http.Respo
 }
 
 // shouldTryNextLogin reports whether other credentials might change a response with the given status code. Registries
-// hide private images behind 401, 403 or 404, and rate-limit anonymous clients.
+// hide private images behind 401, 403 or 404, and rate-limit anonymous clients. sent is the token that the request
+// carried, and logins are the credentials available now.
 func shouldTryNextLogin(code int, sent token, logins []Secret) bool {
 	switch code {
 	case http.StatusUnauthorized:
@@ -193,7 +194,8 @@ func shouldTryNextLogin(code int, sent token, logins []Secret) bool {
 	return false
 }
 
-// logIn retries req with each login, and finally anonymously, until the registry accepts it. If all attempts fail, it
+// logIn retries req, which carried the token sent and was refused with res. It answers the offered challenges with
+// each of logins, and finally anonymously, and caches the first accepted token under u. If all attempts fail, it
 // returns the first rejection.
 func (k *Authorizer) logIn(
 	req *http.Request, u tokenKey, sent token, offered []challenge, logins []Secret, res *http.Response, send Send,

@@ -21,7 +21,7 @@ const (
 )
 
 // fetchToken exchanges secret for a token at the token server named in the challenge parameters. It follows no
-// redirects to other origins.
+// redirects to other origins. asked is the registry request that was challenged, and u has its origin and scope.
 func (k *Authorizer) fetchToken(asked *http.Request, u tokenKey, params map[string]string, secret Secret, send Send) (token, error) {
 	realm, err := url.Parse(params["realm"])
 	if err != nil || realm.Hostname() == "" {
@@ -142,7 +142,8 @@ func (k *Authorizer) checkCleartext(realm, by origin, secret Secret) error {
 
 func nameOf(p origin) string { return (&url.URL{Host: p.host}).Hostname() }
 
-// tokenRequest builds a request to a token server: a POST if secret has an identity token, otherwise a GET.
+// tokenRequest builds a request to a token server: a POST if secret has an identity token, otherwise a GET. q holds
+// its parameters, and asked is the registry request that needs the token.
 func tokenRequest(asked *http.Request, realm *url.URL, q url.Values, secret Secret) (*http.Request, error) {
 	method, to, body := http.MethodGet, *realm, ""
 	if secret.Identity == "" {

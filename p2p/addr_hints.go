@@ -34,8 +34,9 @@ func (h *Host) isUnreachable(a ma.Multiaddr) bool {
 	return slices.ContainsFunc(unreachable, a.Equal)
 }
 
-// mostReachable returns the addresses of the best non-empty class, in this order: public, on the outbound interface
-// (IP out), on other networks, on local bridges, loopback. Addresses with the IP out come first.
+// mostReachable returns only the most widely reachable kind of address in addrs. From best to worst, the kinds are:
+// public, on the outbound interface, on other networks, on local bridges, loopback. out is the IP of the outbound
+// interface, and addresses with that IP come first.
 func mostReachable(addrs []ma.Multiaddr, out net.IP, bridges []net.IP) []ma.Multiaddr {
 	has := func(a ma.Multiaddr, ips ...net.IP) bool {
 		of, err := manet.ToIP(a)

@@ -16,7 +16,7 @@ import (
 const (
 	minMembers    = 4 // with fewer peers of its own network connected, the node looks for more
 	maxCandidates = 64
-	maxDials      = 8 // concurrent dials
+	maxDials      = 8 // most concurrent dials to bootstrap and remembered peers
 	minBackoff    = time.Second
 	maxBackoff    = 5 * time.Minute
 	dialTimeout   = 20 * time.Second
@@ -77,7 +77,8 @@ func (h *Host) memberCount() int {
 	return n
 }
 
-// dialCandidates dials the candidates whose backoff has expired and returns the time until the next retry.
+// dialCandidates dials the bootstrap and remembered peers whose backoff in history has expired. It updates history and
+// returns the time until the next retry.
 func (h *Host) dialCandidates(ctx context.Context, history map[peer.ID]*backoff) time.Duration {
 	candidates := h.candidates()
 	for id := range history {

@@ -107,14 +107,14 @@ type Config struct {
 	NoRelaying bool
 	// PortMapping asks the router (UPnP, NAT-PMP) to forward the listening ports.
 	PortMapping bool
-	// RelayBytes limits the bytes per hour that raw streams send and receive through relays. Default 64 MiB; a
-	// negative value allows none.
+	// RelayBytes limits the bytes per hour that raw (BitTorrent) streams send and receive through relays. Default 64
+	// MiB; a negative value allows none.
 	RelayBytes int64
 	// EncryptLAN encrypts data streams (see DialStream) to peers on the local network, which may otherwise be
 	// unencrypted.
 	EncryptLAN bool
-	// DirectPatience is how long a new raw stream waits for a direct connection before it uses an existing relayed
-	// connection. Default 4 s.
+	// DirectPatience is how long a new raw (BitTorrent) stream waits for a direct connection before it uses an
+	// existing relayed connection. Default 4 s.
 	DirectPatience time.Duration
 
 	headStart time.Duration // delay of QUIC dials after TCP dials; see rankDials

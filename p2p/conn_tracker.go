@@ -182,8 +182,8 @@ func pingConn(ctx context.Context, c network.Conn) error {
 	return nil
 }
 
-// onConn handles a new connection. A direct connection replaces relayed connections to the peer. A relayed connection
-// refreshes this node's observed address for hole punching.
+// onConn handles a new connection. If it is direct, it replaces the relayed connections to the same peer. If it is
+// relayed, the node looks up its own public address, which it needs for NAT hole punching.
 func (h *Host) onConn(_ network.Network, c network.Conn) {
 	if c.Stat().Limited {
 		h.refreshObservedAddr()

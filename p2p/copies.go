@@ -60,7 +60,7 @@ type copyTracker struct {
 	toQuery  chan peer.ID // peers to ask whether another node runs with this node's key
 
 	mu      sync.Mutex
-	pending map[challenge]*copyQuery // queries in flight
+	pending map[challenge]*copyQuery // pending requests that ask peers for other nodes with this node's key
 	seen    map[instanceID]Copy
 	lan     map[peer.ID]peer.AddrInfo // LAN nodes that run with this node's key, by per-process ID
 }
@@ -217,8 +217,8 @@ func (h *Host) queryCopies(ctx context.Context, q *copyQuery) {
 }
 
 // verifyCopies records the other nodes that have proved that they hold this node's key. observations are their
-// responses, each of which must have a valid signature over the nonce said. The parameter as is the template for the
-// new records, and says who reported them.
+// responses, each of which must have a valid signature over the nonce in the parameter said. Each new record starts as
+// a copy of the parameter as, which names the reporting peer.
 func (h *Host) verifyCopies(as Copy, said challenge, observations []observation) {
 	mine, rank, err := h.claim()
 	if err != nil {
@@ -314,8 +314,8 @@ func (h *Host) handleCopies(ctx context.Context, from network.Conn, req []byte) 
 	return encodeObservations(all), nil
 }
 
-// queryInstance asks the node at the other end of c for its random per-process ID, signed together with the nonce
-// said. It returns nil if there is no valid response.
+// queryInstance asks the node at the other end of c for its random per-process ID, signed together with a nonce (the
+// parameter said). It returns the response and the node's address, or nil if there is no valid response.
 func (h *Host) queryInstance(ctx context.Context, c network.Conn, said []byte) *observation {
 	b, err := h.requestOnConn(ctx, c, opInstance, said)
 	if err != nil {

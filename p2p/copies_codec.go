@@ -28,7 +28,8 @@ const (
 
 type (
 	instanceID [instanceIDSize]byte
-	// A challenge is a nonce chosen by the requester to prevent replayed responses.
+	// A challenge is a nonce that a node signs to prove that it holds a key. The requester chooses it, to prevent
+	// replayed responses.
 	challenge [challengeSize]byte
 	// A claim is the HMAC of the identity that a node signs as (Claim.Who). Only nodes with the same key can compare
 	// it.
@@ -48,8 +49,9 @@ func newChallenge() (c challenge) {
 	return c
 }
 
-// instanceResponse is a node's response to a challenge. The encoding is: instance ID (16 bytes), claim (16 bytes),
-// rank (4 bytes, big endian), signature.
+// instanceResponse identifies a node process, so that nodes that run with the same key can detect each other. The
+// encoding is: random per-process ID (16 bytes), HMAC of the identity that the node signs as (16 bytes), signing
+// priority (4 bytes, big endian), signature.
 type instanceResponse struct {
 	instance  instanceID
 	claim     claim
@@ -112,7 +114,8 @@ const (
 	maxObservationSize = maxObservations * (maxObservationAddr + instanceResponseSize + maxSignature + 8)
 )
 
-// encodeObservations encodes each observation as two frames: address and response.
+// encodeObservations encodes the signed responses with which node processes identified themselves. Each becomes two
+// length-prefixed frames: the node's address and its response.
 func encodeObservations(all []observation) []byte {
 	var b []byte
 	for _, s := range all {

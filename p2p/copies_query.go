@@ -53,7 +53,8 @@ func (c *copyTracker) end(q *copyQuery) {
 }
 
 // reverseQuery asks peer id whether another node runs with this node's key, or waits for such a request in flight. It
-// is called when that peer has forwarded the challenge heard, which suggests that such a node exists.
+// is called when that peer forwards a nonce (the parameter heard) for this node to sign, which suggests that such a
+// node is running the same check.
 func (h *Host) reverseQuery(ctx context.Context, id peer.ID, heard challenge) {
 	ctx, cancel := context.WithTimeout(ctx, reverseQueryTimeout)
 	defer cancel()

@@ -15,9 +15,9 @@ import (
 
 const (
 	maxAnnouncements = 1 << 20
-	maxAnnouncing    = 4 // concurrent value announcements
+	maxAnnouncing    = 4 // most DHT value records that are republished at once
 	announceTimeout  = time.Minute
-	announceInterval = 5 * time.Second // how often to scan for due records
+	announceInterval = 5 * time.Second // how often to look for DHT records that need republishing
 	minAnnounceRetry = 5 * time.Second
 	maxAnnounceRetry = 10 * time.Minute
 )

@@ -21,7 +21,7 @@ import (
 // Provider records are announced in batches: one lookup finds the peers for all keys in a region of the keyspace, and
 // each peer receives the records on one stream. 10,000 images then take minutes instead of days.
 const (
-	provideBatchSize = 4096 // records per batch
+	provideBatchSize = 4096 // most DHT provider records that are announced in one batch
 	// provideChunkSize is the number of records sent before waiting for a reply. It keeps them within the stream's
 	// flow-control window.
 	provideChunkSize = 512

@@ -58,8 +58,8 @@ func newProviderStore(maxRecords int) *providerStore {
 	return &providerStore{maxRecords: maxRecords, records: make([]providerRecord, 1), first: map[[32]byte]int32{}, byPeer: map[string]*provider{}}
 }
 
-// parseProviderKey splits a datastore key into hash and peer ID. It accepts only SHA-256, the only hash that this
-// network looks up.
+// parseProviderKey splits the datastore key of a DHT provider record. The result of is the hash of the provided key,
+// and by is the provider's peer ID in base32. It accepts only SHA-256, the only hash that this network looks up.
 func parseProviderKey(key string) (of [32]byte, by string, ok bool) {
 	rest, ok := strings.CutPrefix(key, providersPrefix)
 	if !ok {

@@ -16,11 +16,12 @@ import (
 const (
 	maxValueEntries   = 20_000
 	maxValueBytes     = 24 << 20
-	ownerShareDivisor = 8 // one owner's records may use at most 1/8 of the store
+	ownerShareDivisor = 8 // DHT records whose keys end in the same path element may fill 1/8 of the store's slots
 )
 
-// boundedStore is an in-memory datastore limited in entries and bytes, which evicts the oldest entry first. Anyone can
-// write to the DHT, so an owner that exceeds its share evicts its own entries.
+// boundedStore is an in-memory datastore for DHT records, limited in entries and bytes, which evicts the oldest entry
+// first. Anyone can write to the DHT, so each entry counts against an owner, which is derived from its key. An owner
+// that exceeds its quota evicts only its own entries.
 type boundedStore struct {
 	maxEntries, maxBytes int
 	owner                func(key string) string

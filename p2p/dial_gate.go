@@ -14,7 +14,8 @@ import (
 
 const (
 	maxPermits = 4096
-	// bootstrapPermit is how long a bootstrap address may be dialled. In effect, it never expires.
+	// bootstrapPermit is how long a bootstrap address is exempt from the restrictions on dialling private addresses.
+	// In effect, the exemption never expires.
 	bootstrapPermit = 10 * 365 * 24 * time.Hour
 )
 
@@ -33,14 +34,15 @@ type topology interface {
 }
 
 // A dialGate decides which private addresses of peers the node dials. Packets for other people's private networks
-// follow the default route to the provider, who takes them for a port scan. But the default route also leads to the
-// other subnets of a company or a cluster, so the gate looks for evidence that an address is on this side of the NAT.
+// follow the default route to the internet provider, who takes them for a port scan. But the default route also leads
+// to the other subnets of a company or a cluster, so the gate looks for evidence that an address is on this side of
+// the NAT.
 type dialGate struct {
 	net     topology
-	permits *cache.LRU[permit, time.Time] // when each expires
+	permits *cache.LRU[permit, time.Time] // expiry time of each permission to dial private addresses
 }
 
-// A permit allows dials to one IP, or to all addresses of one peer.
+// A permit exempts one IP, or all addresses of one peer, from the restrictions on dialling private addresses.
 type permit struct {
 	ip netip.Addr
 	id peer.ID

@@ -48,11 +48,11 @@ func isLANAddr(a ma.Multiaddr) bool {
 const (
 	// tcpHeadStart is how long QUIC dials are delayed after TCP dials.
 	tcpHeadStart = 300 * time.Millisecond
-	// lanHeadStart is how long public addresses are dialled after LAN addresses.
+	// lanHeadStart is the delay between dialling a peer's LAN addresses and dialling its public addresses.
 	lanHeadStart = 50 * time.Millisecond
 	// directHeadStart is how long relay dials are delayed after direct dials.
 	directHeadStart = 1500 * time.Millisecond
-	// addressDelay staggers dials to addresses of the same kind.
+	// addressDelay is the delay between dials to a peer's equally preferred addresses, such as two for TCP on the LAN.
 	addressDelay = 100 * time.Millisecond
 	// dialAddrTimeout limits the dial of one address, including handshakes. For LAN addresses libp2p allows five
 	// seconds.
@@ -61,7 +61,8 @@ const (
 
 // rankDials staggers the dials to a peer: LAN TCP first, then other TCP, QUIC and relays. No dial waits for the
 // previous one to fail, so a dead address costs a fraction of a second. A TCP handshake in progress holds back later
-// dials, so costlier transports are used only if cheaper ones fail.
+// dials, so costlier transports are used only if cheaper ones fail. headStart is the delay between the TCP and the
+// QUIC dials.
 func rankDials(headStart time.Duration) network.DialRanker {
 	return func(addrs []ma.Multiaddr) []network.AddrDelay {
 		var kinds [5][]ma.Multiaddr // LAN TCP, TCP, LAN QUIC, QUIC, relay

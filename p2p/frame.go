@@ -46,8 +46,9 @@ func unexpectedEOF(err error) error {
 	return normalizeTimeout(err)
 }
 
-// readMessage reads a request or response: a token frame, a payload frame, then EOF. limit returns the maximum payload
-// size for the token.
+// readMessage reads a request or response: two length-prefixed frames, then EOF. The first frame, word, is the
+// operation name or response code, and the second is the payload. limit returns the maximum payload size for word, in
+// bytes.
 func readMessage(r io.Reader, limit func(word string) (int, error)) (word string, payload []byte, err error) {
 	buf := bufio.NewReader(r)
 	first, err := readFrame(buf, maxToken)

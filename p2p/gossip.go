@@ -31,8 +31,8 @@ type gossipHandlers struct {
 	receive  func(ctx context.Context, from peer.ID, data []byte)
 }
 
-// gossip holds the network's two pubsub topics: ledger entries, and evidence against authors. Evidence has its own
-// topic so that a flood of entries cannot delay it.
+// gossip holds the network's two pubsub topics: one for entries of author logs, and one for proofs of an author's
+// misbehaviour. Proofs have their own topic so that a flood of entries cannot delay them.
 type gossip struct {
 	gossipTopic // the topic of ledger entries
 	evidence    gossipTopic
@@ -67,13 +67,13 @@ type gossipTopic struct {
 
 const (
 	gossipQueue          = 1024 // queue length in messages; the default of 32 drops some under load
-	maxGossipValidations = 256  // validations at once
+	maxGossipValidations = 256  // most gossip messages that are validated at once
 	validateTimeout      = 10 * time.Second
-	rpcOverhead          = 64 << 10 // topic names and control messages beside the data
+	rpcOverhead          = 64 << 10 // extra bytes allowed in a pubsub RPC for topic names and control messages
 )
 
-// newGossip joins the topics under prefix. site is the number of peers that may share an IP address without a score
-// penalty.
+// newGossip starts gossipsub on h and joins the network's topics, whose names start with prefix. site is the number of
+// peers that may share an IP address without a score penalty.
 func newGossip(h host.Host, prefix string, site int) (_ *gossip, err error) {
 	entries, evidence := prefix+"/ledger/1", prefix+"/evidence/1"
 	ctx, stop := context.WithCancel(context.Background())

@@ -30,7 +30,8 @@ func scoreThresholds() *pubsub.PeerScoreThresholds {
 	}
 }
 
-// scoreParams returns the gossipsub score parameters. Up to site peers may share an IP address without penalty.
+// scoreParams returns the gossipsub score parameters. app returns the application's own score for a peer. site is the
+// number of peers that may share an IP address without penalty.
 func scoreParams(app func(peer.ID) float64, site int, topics ...string) *pubsub.PeerScoreParams {
 	const decayInterval = time.Second
 	const decayToZero = 0.01

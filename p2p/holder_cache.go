@@ -81,8 +81,9 @@ func (h *Host) Holders(key []byte, max int) []string {
 	return near[:min(len(near), max)]
 }
 
-// bestAddr returns a peer's most widely reachable address: a public address, else the address in use (via), else a
-// relay address, else nil.
+// bestAddr returns the most widely reachable of a peer's addrs: a public address, else one with the IP via, else a
+// relay address, else nil. via is the remote IP of the current connection to the peer. relayed means that this
+// connection uses a relay, in which case via is ignored.
 func bestAddr(addrs []ma.Multiaddr, via netip.Addr, relayed bool) ma.Multiaddr {
 	slices.SortStableFunc(addrs, func(a, b ma.Multiaddr) int { return transportRank(a) - transportRank(b) })
 	connected := func(a ma.Multiaddr) bool {

@@ -34,7 +34,7 @@ type Host struct {
 	gossip         *gossip
 	server         *requestServer
 	announcements  *announcements
-	provideLimiter *rate.Limiter // rate limit of batch announcements
+	provideLimiter *rate.Limiter // limits the bytes per second of batched DHT provider announcements
 	presence       *presence
 	streams        streamHandler
 	conns          *connTracker
@@ -219,8 +219,8 @@ func (h *Host) Peers() []PeerInfo {
 	return out
 }
 
-// isPunched reports whether the peer is connected by NAT hole punching. LAN peers never count, even if a relay
-// introduced them.
+// isPunched reports whether the peer is connected by NAT hole punching. best is the remote address of its preferred
+// connection. LAN peers never count, even if a relay introduced them.
 func (h *Host) isPunched(id peer.ID, best ma.Multiaddr) bool {
 	return transportOf(best) != RoadRelay && !isLANAddr(best) && h.relays.isPunched(id)
 }

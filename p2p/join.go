@@ -21,7 +21,7 @@ import (
 const (
 	maxJoinDials = 32 // most bootstrap addresses dialled in one attempt to join the network
 	maxNamed     = 1024
-	maxDNSDepth  = 4 // levels of nested DNS names
+	maxDNSDepth  = 4 // most levels of nested DNS names that are resolved in a bootstrap address
 )
 
 // errWrongNetwork means that the dialled peer is not a member of this network.

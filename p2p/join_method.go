@@ -22,10 +22,10 @@ const (
 	ByCall       Way = "called"        // the peer dialled this node
 )
 
-// maxExpected limits the pending dials that a joinTracker remembers.
+// maxExpected limits the pending dials for which the node remembers how it discovered the peer.
 const maxExpected = 1024
 
-// joinTracker records how the node joined the network.
+// joinTracker records how the node found its first peer, such as by mDNS or a bootstrap address.
 type joinTracker struct {
 	mu       sync.Mutex
 	expected map[peer.ID]Way // discovery method of each peer being dialled

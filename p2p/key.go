@@ -101,8 +101,8 @@ func createKey(path string) (err error) {
 	return durable.SyncDir(filepath.Dir(path))
 }
 
-// linkOrRename gives the file from the name to, or returns fs.ErrExist if that name is taken. It is atomic only on
-// file systems that have hard links.
+// linkOrRename hard-links or renames a file to a new path, and returns fs.ErrExist if that path is taken. It is atomic
+// only on file systems that have hard links.
 func linkOrRename(from, to string) error {
 	if err := os.Link(from, to); err == nil {
 		return nil

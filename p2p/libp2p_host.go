@@ -18,7 +18,8 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// newLibp2p makes a host that does not listen yet.
+// newLibp2p returns a libp2p host that does not listen yet. raw lists the protocols of BitTorrent streams, which get
+// their own resource limits.
 func newLibp2p(cfg Config, policy *addrPolicy, bans *banList, r *relayManager, plain *plainTransport, raw ...protocol.ID) (_ host.Host, err error) {
 	limits, err := newLimits(cfg, raw)
 	if err != nil {
@@ -51,7 +52,7 @@ func newLibp2p(cfg Config, policy *addrPolicy, bans *banList, r *relayManager, p
 }
 
 // newLimits returns a resource manager with libp2p's limits scaled to the machine, but no lower than cfg needs. It
-// also limits raw streams, in total and per peer.
+// also limits the streams of the protocols in raw, which carry BitTorrent, in total and per peer.
 func newLimits(cfg Config, raw []protocol.ID) (network.ResourceManager, error) {
 	return rcmgr.NewResourceManager(rcmgr.NewFixedLimiter(limitsOf(cfg, raw).AutoScale()), siteLimits(connLimit(cfg))...)
 }

@@ -8,14 +8,14 @@ import (
 )
 
 const (
-	// sniffTimeout limits the wait for a new connection's first bytes.
+	// sniffTimeout limits the wait for the first bytes of an inbound TCP connection, which identify its protocol.
 	sniffTimeout = 10 * time.Second
 	// maxSniffing limits the connections whose protocol is not yet identified.
 	maxSniffing = 256
 )
 
-// A listenerMux shares a TCP port between plainTransport and libp2p. It routes by first byte: libp2p connections start
-// with the length of "/multistream/1.0.0\n".
+// A listenerMux shares a TCP port between libp2p and unencrypted data connections from LAN peers. It routes by first
+// byte: libp2p connections start with the length of "/multistream/1.0.0\n".
 type listenerMux struct {
 	net.Listener
 	onPlain func(net.Conn) // receives unencrypted data connections, with a deadline set

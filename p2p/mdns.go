@@ -29,12 +29,12 @@ const (
 	// tieBreakDelay is how long the LAN peer with the greater ID waits before dialling, since two peers discover each
 	// other at the same time.
 	tieBreakDelay = 500 * time.Millisecond
-	// livenessTimeout limits the ping that checks an existing connection.
+	// livenessTimeout limits the pings that check existing connections to a peer that mDNS found at another address.
 	livenessTimeout = 2 * time.Second
 )
 
-// discover finds LAN peers and copies of this node by mDNS. If multicast is unavailable, it logs a warning and retries
-// later.
+// discover uses mDNS to find LAN peers, and other nodes that run with this node's key. If multicast is unavailable, it
+// logs a warning and retries later.
 func (h *Host) discover(ctx context.Context) error {
 	n := &neighbours{host: h, ctx: ctx, slots: make(chan struct{}, maxNeighbourDials)}
 	for {
@@ -55,8 +55,8 @@ func mdnsName(network string) string {
 	return fmt.Sprintf("_dc-%s._udp", hex.EncodeToString(sum[:5]))
 }
 
-// mdnsInstance returns a peer's DNS-SD instance name. It is derived from the ID, so that any node can list the peer as
-// a known answer.
+// mdnsInstance returns a peer's DNS-SD instance name. It is derived from the ID, so that any node can name the peer in
+// an mDNS query as already known, which suppresses the peer's response.
 func mdnsInstance(id peer.ID) string {
 	sum := sha256.Sum256([]byte(id))
 	return hex.EncodeToString(sum[:16])
@@ -133,7 +133,7 @@ func (n *neighbours) service() mdns.Service {
 	}
 }
 
-// known returns the instance names of connected LAN peers, which need not answer queries.
+// known returns the DNS-SD instance names of connected LAN peers, which need not answer this node's mDNS queries.
 func (n *neighbours) known() (out []string) {
 	for _, id := range n.host.base.Network().Peers() {
 		if slices.ContainsFunc(n.host.base.Network().ConnsToPeer(id), func(c network.Conn) bool { return isLANAddr(c.RemoteMultiaddr()) }) {

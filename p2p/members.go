@@ -18,8 +18,8 @@ type Members interface {
 	// Credentials returns this node's member key and the proof of membership for peers that do not know the key yet.
 	// With a nil key, the node refuses all connections.
 	Credentials() (key ed25519.PrivateKey, shown []byte)
-	// Admit returns nil if key belongs to a member. The error text is sent to the peer, which has proved that it knows
-	// the secret.
+	// Admit returns nil if key belongs to a member. shown is the proof of membership that the peer sent. The error
+	// text is sent to the peer, which has proved that it knows the network's secret.
 	Admit(key ed25519.PublicKey, shown []byte) error
 	// Heard is called when another member has accepted or rejected this node's proof of membership. own is the key
 	// that this node used. refusal is the reason for the rejection, or "" if the proof was accepted.

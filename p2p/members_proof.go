@@ -33,7 +33,8 @@ const (
 	msgRefusal    = 1
 	// proofTimeout limits the membership handshake. It allows for high latency and packet loss.
 	proofTimeout = 5 * time.Second
-	// maxCredentials limits the size of the credentials in a proof. Larger credentials are omitted.
+	// maxCredentials is the maximum size in bytes of the credentials that a node sends to prove its membership of a
+	// private network. Larger credentials are omitted.
 	maxCredentials = 60 << 10
 	// maxRefusal limits the length of the message that tells a peer why its proof of membership was rejected.
 	maxRefusal = 200
@@ -41,7 +42,8 @@ const (
 
 var errNoProof = errors.New("the peer sent no valid proof of membership")
 
-// A handshakeParty is one end of a connection.
+// A handshakeParty is the client or the server in the exchange of membership proofs that starts each connection in a
+// private network.
 type handshakeParty struct {
 	signed []byte // the message that this end signs to prove that it holds a member key
 	aead   cipher.AEAD
@@ -79,7 +81,8 @@ type refusedError string
 func (e refusedError) Error() string { return ErrNotMember.Error() + ": " + string(e) }
 func (e refusedError) Unwrap() error { return ErrNotMember }
 
-// receive reads and verifies the proof sent by party s, and returns its member key and credentials.
+// receive reads and verifies the proof of network membership that s sent. It returns the sender's member key, and in
+// shown the credentials for that key.
 func (s handshakeParty) receive(r io.Reader) (key ed25519.PublicKey, shown []byte, err error) {
 	var size [2]byte
 	if _, err := io.ReadFull(r, size[:]); err != nil {
@@ -110,7 +113,8 @@ type handshakeConn struct {
 	isClient      bool
 }
 
-// handshake exchanges membership proofs. The boolean reports whether a refusal was sent to the peer.
+// handshake proves to the peer on m that this node belongs to the private network, and verifies the peer's proof.
+// sentRefusal reports whether this node rejected the peer and sent it the reason.
 func (d *authenticator) handshake(m handshakeConn) (sentRefusal bool, err error) {
 	key, shown := d.Credentials()
 	if key == nil {

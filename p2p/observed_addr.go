@@ -30,13 +30,14 @@ import (
 // (github.com/libp2p/specs, identify). It uses a temporary key, because the member would otherwise treat the
 // connection as another route to this node.
 const (
-	// observedRefreshInterval is the minimum time between queries, and observedAddrTTL is how long a result is used.
-	// NATs should keep an idle UDP mapping for two minutes (RFC 4787, section 4.3), but many keep it for 30 seconds.
+	// observedRefreshInterval is the minimum time between asking peers for this node's public QUIC address, and
+	// observedAddrTTL is how long their answer is used. NATs should keep an idle UDP mapping for two minutes (RFC
+	// 4787, section 4.3), but many keep it for 30 seconds.
 	observedRefreshInterval = 10 * time.Second
 	observedAddrTTL         = 30 * time.Second
-	// observeTimeout limits one query for the observed address, including the handshake.
+	// observeTimeout limits the time to connect to a peer and ask at which public address it sees this node.
 	observeTimeout = 3 * time.Second
-	// observeWaitTimeout is how long hole punching waits for a pending address query.
+	// observeWaitTimeout is how long NAT hole punching waits for a pending lookup of this node's public address.
 	observeWaitTimeout = time.Second
 	// maxObservers is how many peers are asked, one after another, at which public address they see this node.
 	maxObservers = 2
@@ -163,7 +164,7 @@ func (o *addrObserver) query(ctx context.Context, witnesses []peer.AddrInfo) (ma
 	return nil, errors.Join(errs...)
 }
 
-// observed dials peer w over t and returns the source address that w reports.
+// observed dials peer w over t and returns the address at which w sees this node.
 func (o *addrObserver) observed(ctx context.Context, t transport.Transport, w peer.AddrInfo) (ma.Multiaddr, error) {
 	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 	defer cancel()
@@ -193,7 +194,7 @@ func (o *addrObserver) observed(ctx context.Context, t transport.Transport, w pe
 	return parseObservedAddr(told.GetObservedAddr())
 }
 
-// parseObservedAddr parses an observed address, which must be a public QUIC address.
+// parseObservedAddr parses the address at which a peer sees this node. It must be a public QUIC address.
 func parseObservedAddr(b []byte) (ma.Multiaddr, error) {
 	a, err := ma.NewMultiaddrBytes(b)
 	if err != nil {

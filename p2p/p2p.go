@@ -109,7 +109,7 @@ const (
 	MaxAnswer   = 8 << 20    // the payload of a response, for any operation
 )
 
-// Sentinel errors. Those with a code cross the direct request protocol: if a handler returns one, wrapped or not, the
+// Sentinel errors. Those with a code can be sent to peers: if a request handler returns one, wrapped or not, the
 // requester gets a [*RemoteError] that matches it with errors.Is.
 var (
 	ErrNotFound    = errors.New("not found")               // no such item or DHT record; code "not-found"
@@ -119,11 +119,11 @@ var (
 	ErrDenied      = errors.New("denied")                  // the peer refuses the request; code "denied"
 	ErrUnknownOp   = errors.New("unknown operation")       // the peer has no handler for the request; code "unknown-op"
 	ErrInternal    = errors.New("internal error")          // the peer's handler failed; code "internal"
-	ErrBadFrame    = errors.New("malformed frame")         // the peer does not speak the direct protocol
+	ErrBadFrame    = errors.New("malformed frame")         // a peer's request or response cannot be parsed
 	ErrNoPeers     = errors.New("no peers to ask")         // the routing table is empty
 	ErrBlocked     = errors.New("peer is blocked")         // the peer was banned with Host.Block
 	ErrBadAddress  = errors.New("bad peer address")        // not a multiaddr that ends in /p2p/ID
-	ErrAddrInUse   = fmt.Errorf("%w", syscall.EADDRINUSE)  // another program listens there
+	ErrAddrInUse   = fmt.Errorf("%w", syscall.EADDRINUSE)  // another program uses the listen address
 	ErrBadRecord   = errors.New("bad record")              // key or value of a DHT record out of bounds
 	ErrStale       = errors.New("a newer record is known") // PutValue was given an outdated DHT record
 	ErrRelayBudget = errors.New("the peer is reachable only through a relay, whose limit is used up for now")

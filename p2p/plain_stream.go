@@ -20,7 +20,7 @@ const (
 	msgSwitched = 4
 
 	dataHeaderSize = 1 + 4
-	// maxDataSize limits the payload of one data message.
+	// maxDataSize is the maximum payload of one data message on the encrypted stream, in bytes.
 	maxDataSize = 1 << 20
 	// maxCoalescedData is the largest payload that is copied so that it shares one write with its header.
 	maxCoalescedData = 16 << 10
@@ -39,7 +39,7 @@ type switchingStream struct {
 	// onOffer is called in a new goroutine when the peer offers an unencrypted TCP connection. It is nil on the side
 	// that makes the offer.
 	onOffer func(plainOffer)
-	// onBroken is called if the encrypted stream ends after reads have switched to the plain connection.
+	// onBroken is called if the encrypted stream ends after reads have switched to the unencrypted TCP connection.
 	onBroken func()
 
 	writeMu sync.Mutex // serializes writes
@@ -58,7 +58,7 @@ func newSwitchingStream(s network.Stream) *switchingStream {
 	return &switchingStream{stream: s, in: bufio.NewReader(s)}
 }
 
-// attach gives the stream c, the unencrypted TCP connection that it can switch to.
+// attach stores c as the unencrypted TCP connection that the stream can switch to.
 func (m *switchingStream) attach(c net.Conn) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -70,7 +70,7 @@ func (m *switchingStream) attach(c net.Conn) {
 	m.requestSwitch()
 }
 
-// trust asks the peer to send unencrypted as soon as a plain connection exists.
+// trust asks the peer to stop encrypting its data as soon as the separate, unencrypted TCP connection exists.
 func (m *switchingStream) trust() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

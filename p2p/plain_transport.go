@@ -27,13 +27,13 @@ import (
 const (
 	plainMagic     = "dcpl"
 	plainHelloSize = len(plainMagic) + len(plainToken{})
-	// offerSize is the encoded size of a plainOffer: a port and two tokens.
+	// offerSize is the size in bytes of an invitation to connect over unencrypted TCP: a port and two secrets.
 	offerSize = 2 + 2*len(plainToken{})
 
 	// plainDialTimeout limits the dial and the handshake of an unencrypted TCP connection to a LAN peer.
 	plainDialTimeout = 3 * time.Second
-	// plainCooldown is how long streams with a peer stay encrypted after a plain dial failed, as behind a firewall, or
-	// after corrupt unencrypted data.
+	// plainCooldown is how long streams with a peer stay encrypted after an unencrypted TCP dial failed, as behind a
+	// firewall, or after corrupt unencrypted data arrived.
 	plainCooldown = 10 * time.Minute
 )
 
@@ -59,7 +59,7 @@ func (o plainOffer) encode() []byte {
 	return append(b, o.replyToken[:]...)
 }
 
-// parseOffer decodes an offer from b, which must have offerSize bytes.
+// parseOffer decodes a peer's invitation to connect over unencrypted TCP. b must have offerSize bytes.
 func parseOffer(b []byte) plainOffer {
 	return plainOffer{binary.BigEndian.Uint16(b), plainToken(b[2:]), plainToken(b[2+len(plainToken{}):])}
 }
@@ -125,7 +125,8 @@ func (h *Host) acceptOffer(o plainOffer, m *switchingStream) {
 	m.attach(c)
 }
 
-// dialPlain opens an unencrypted TCP connection to the remote peer of a libp2p connection.
+// dialPlain opens an unencrypted TCP connection to the remote peer of a libp2p connection. o is that peer's
+// invitation, with the secrets that authenticate both ends.
 func (h *Host) dialPlain(to network.Conn, o plainOffer) (net.Conn, error) {
 	at, err := manet.ToNetAddr(to.RemoteMultiaddr())
 	if err != nil {
@@ -192,8 +193,9 @@ func (h *Host) acceptSwitching(s network.Stream) {
 	h.dispatchStream(s, m)
 }
 
-// await waits for the peer to open the unencrypted TCP connection offered in o. It then sends the secret that
-// identifies this node, and attaches the connection to stream m.
+// await waits for the channel called to deliver the unencrypted TCP connection that this node offered to a peer in o.
+// It then sends the secret that identifies this node, and attaches the connection to stream m. On timeout it withdraws
+// the offer.
 func (p *plainTransport) await(o plainOffer, called <-chan net.Conn, m *switchingStream) {
 	late := time.NewTimer(2 * plainDialTimeout)
 	defer late.Stop()

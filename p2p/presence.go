@@ -24,7 +24,7 @@ type presence struct {
 	onDisconnect []func(peer.ID)
 	wake         chan struct{}
 	joined       *signal // signalled when a peer of this network connects
-	lost         *signal // a peer disconnected
+	lost         *signal // signalled when a peer disconnects
 }
 
 // A role is a peer's connection and membership state. A peer that just started may list its protocols only in a second
@@ -178,7 +178,8 @@ func (h *Host) dispatchPresence(ctx context.Context) error {
 	}
 }
 
-// onPeerJoined wakes the loops that wait for members and passes a new member's addresses to Config.Seen.
+// onPeerJoined handles a newly connected peer, if it belongs to this network. It wakes the goroutines that wait for
+// peers. It passes the peer's addresses to Config.Seen if this node dialled the peer or knows few others.
 func (h *Host) onPeerJoined(id peer.ID) {
 	h.log.Debug("peer connected", "peer", id)
 	if h.isMember(id) {

@@ -21,7 +21,7 @@ import (
 // The request is empty. The response has 16 bytes for each IP, with IPv4 addresses mapped to IPv6 (RFC 4291).
 const (
 	opPublicIPs  = "public-ips"
-	maxPublicIPs = 8 // a large NAT has several
+	maxPublicIPs = 8 // most public IPs that one node reports as its own; a large NAT has several
 	ipSize       = 16
 
 	publicIPsInterval = 10 * time.Second // minimum time between requests for one peer's public IPs

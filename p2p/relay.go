@@ -25,8 +25,8 @@ const (
 	circuitTime     = 10 * time.Minute
 	circuitsPerPeer = 64  // most relayed connections per peer at once; a whole office may pull the same image
 	maxReservations = 128 // most peers that may hold a slot at this relay
-	// reservationTTL exceeds typical clock skew, because a peer whose clock is ahead would consider its reservation
-	// expired. A slot is freed as soon as the peer disconnects.
+	// reservationTTL is how long a peer's slot at this relay is valid. It exceeds typical clock skew, because a peer
+	// whose clock is ahead would consider its reservation expired. A slot is freed as soon as the peer disconnects.
 	reservationTTL     = 3 * time.Hour
 	maxConnectsPerPeer = 32 // relayed connections that a peer may open per connectWindow
 	maxConnects        = 1024
@@ -199,7 +199,8 @@ func (h *Host) requestRelays() error {
 	return errors.Join(e.Emit(event.EvtLocalReachabilityChanged{Reachability: network.ReachabilityUnknown}), e.Close())
 }
 
-// allowRelay returns a context that allows dials and streams over relayed connections.
+// allowRelay returns a context that allows dials and streams over relayed connections. why is a free-form reason that
+// is passed to libp2p.
 func allowRelay(ctx context.Context, why string) context.Context {
 	return network.WithAllowLimitedConn(ctx, why)
 }

@@ -19,18 +19,18 @@ import (
 // point to uninvolved machines.
 const (
 	discoveryDelay        = 5 * time.Second // delays the BitTorrent DHT search, to try known peers and mDNS first
-	discoveryDelayNoPeers = time.Second     // delays the BitTorrent DHT search for mDNS, if no peer is known
+	discoveryDelayNoPeers = time.Second     // head start of mDNS over the BitTorrent DHT if no peer is known
 	maxFound              = 32              // most addresses dialled after one BitTorrent DHT lookup
 	maxConcurrentProbes   = 8
 	probeTimeout          = 5 * time.Second
 	maxProbes             = 64 // most dials per probeWindow to addresses from the BitTorrent DHT
 	probeWindow           = time.Hour
 	probeCooldown         = 24 * time.Hour // wait before redialling an address where no node was found
-	maxMisses             = 4              // failed dials of an identified peer before probeCooldown applies
+	maxMisses             = 4              // failed dials of a node before it is skipped for probeCooldown
 	lookupTimeout         = 90 * time.Second
 	minLookupInterval     = time.Second // first pause between BitTorrent DHT lookups; it doubles each time
 	maxLookupInterval     = time.Hour
-	backoffResetInterval  = 10 * time.Minute // minimum time between backoff resets
+	backoffResetInterval  = 10 * time.Minute // minimum time between resets of the BitTorrent DHT lookup backoff
 
 	// The dial rate limit reserves some dials for addresses that several BitTorrent DHT nodes returned. An address
 	// from a single DHT node is dialled only if fewer than maxUnconfirmedProbes dials were made in the last
@@ -38,14 +38,14 @@ const (
 	maxUnconfirmedProbes = 48
 	probesPerVote        = 4
 
-	rendezvousInterval   = 15 * time.Minute // time between announcements; the DHT drops them after 30 minutes
+	rendezvousInterval   = 15 * time.Minute // how often to announce this node in the BitTorrent DHT (TTL 30 min)
 	rendezvousLeadTime   = 6 * time.Hour
 	rendezvousRetryDelay = time.Minute
 )
 
-// A FindFunc looks up a rendezvous key. From one goroutine, it calls heard with each address found, once for each DHT
-// node that names it. If port is not 0, it also announces this node under the key, with that port and the node's
-// external IP.
+// A FindFunc looks up the nodes that have announced themselves in the BitTorrent DHT under the key at. From one
+// goroutine, it calls heard with each address found, once for each DHT node that names it. If port is not 0, it also
+// announces this node under the key, with that port and the node's external IP.
 type FindFunc func(ctx context.Context, at Rendezvous, port uint16, heard func(netip.AddrPort)) error
 
 // A memberFinder finds other nodes of this network in the BitTorrent DHT while few are connected, and announces this
@@ -234,8 +234,8 @@ func (s *memberFinder) allowProbe(votes int) bool {
 	return true
 }
 
-// announce periodically announces this node while it is reachable, under today's rendezvous key and, near midnight,
-// also under tomorrow's.
+// announce periodically publishes this node's address in the BitTorrent DHT while the node is reachable. The network's
+// DHT key changes daily, so in the hours before midnight UTC it uses tomorrow's key as well as today's.
 func (s *memberFinder) announce(ctx context.Context) error {
 	for {
 		wait := rendezvousRetryDelay

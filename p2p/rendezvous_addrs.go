@@ -22,7 +22,7 @@ import (
 // day.
 type Rendezvous [sha1.Size]byte
 
-// RendezvousOf returns a network's rendezvous key for the given time.
+// RendezvousOf returns the BitTorrent DHT key under which a network's nodes announce themselves at the given time.
 func RendezvousOf(network string, at time.Time) Rendezvous {
 	return sha1.Sum(fmt.Appendf(nil, "dockchain rendezvous 1\n%s\n%s\n", network, at.UTC().Format(time.DateOnly)))
 }

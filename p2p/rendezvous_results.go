@@ -103,8 +103,8 @@ func (f *lookupResults) next(ctx context.Context) (netip.AddrPort, bool) {
 	}
 }
 
-// tryNext takes one address from the lookup's results without blocking. If more is not nil, no address is ready yet:
-// wait on that channel and call again.
+// tryNext takes the next address to dial from the lookup's results without blocking, and reports in ok whether it got
+// one. If not, wait on the channel more and call again. If more is nil too, no further address will follow.
 func (f *lookupResults) tryNext() (at netip.AddrPort, more <-chan struct{}, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -56,9 +56,9 @@ func (h *Host) request(ctx context.Context, to peer.ID, op string, req []byte) (
 	return res, nil
 }
 
-// roundTrip writes the request and reads the answer. A peer that refuses before
-// it has read everything may stop reading, so a failed write is reported only if
-// there is no answer either.
+// roundTrip sends the request req for the operation op, and returns the response's code and payload. max limits a
+// successful response's payload, in bytes. A peer that refuses a request may stop reading it, so a failed write is
+// reported only if there is no response either.
 func roundTrip(stream network.Stream, op string, req []byte, max int) (string, []byte, error) {
 	msg := appendFrame(make([]byte, 0, len(op)+len(req)+8), []byte(op))
 	msg = appendFrame(msg, req)

@@ -15,10 +15,10 @@ import (
 // In privateNetworks only the global limits apply, because each node there has its own address and was admitted by the
 // operator.
 
-// minSiteConns is the lower bound of the connection limit per public address.
+// minSiteConns is the lower bound of the limit on connections from one public IP address.
 const minSiteConns = 16
 
-// siteShare returns the connection limit per public address, given the total limit.
+// siteShare returns how many connections may come from one public IP address. conns is the node's total limit.
 func siteShare(conns int) int { return max(conns/2, minSiteConns) }
 
 // Prefix lengths by which IP addresses are grouped for connection limits. One IPv6 site, such as an office, usually
@@ -26,8 +26,8 @@ func siteShare(conns int) int { return max(conns/2, minSiteConns) }
 const (
 	sitePrefixIP4, sitePrefixIP6, wideSitePrefixIP6 = 32, 56, 48
 
-	// siteConnRate is the sustained rate of new connections per second from one site. The burst allows triesPerNode
-	// attempts per connection, because a node dials several addresses.
+	// siteConnRate is the allowed rate of new connections per second from one public IPv4 address or IPv6 subnet. The
+	// burst is triesPerNode times that source's connection limit, because a node dials several addresses.
 	siteConnRate = 10
 	triesPerNode = 4
 )

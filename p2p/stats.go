@@ -44,7 +44,7 @@ type RoadStats struct {
 	In, Out uint64 // bytes received and sent on raw (BitTorrent) streams
 }
 
-// transportCounters count the bytes of raw streams.
+// transportCounters count the bytes that raw (BitTorrent) streams received and sent over one transport.
 type transportCounters struct{ in, out atomic.Uint64 }
 
 type gossipCounters struct{ published, accepted, ignored, rejected atomic.Uint64 }

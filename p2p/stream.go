@@ -17,14 +17,14 @@ import (
 	"github.com/libp2p/go-libp2p/core/protocol"
 )
 
-// streamHandler holds the function that takes incoming raw streams.
+// streamHandler holds the function that handles incoming raw (BitTorrent) streams.
 type streamHandler struct {
 	f      atomic.Pointer[func(from peer.ID, c net.Conn)]
 	serial atomic.Uint64
 }
 
-// HandleStream sets the function that takes incoming raw streams, one goroutine
-// each. The function owns the connection. Without one streams are refused.
+// HandleStream sets f as the handler of the streams that peers open with [Host.DialStream]. Each call runs in its own
+// goroutine, and f must close c. Until a handler is set, such streams are refused.
 func (h *Host) HandleStream(f func(from peer.ID, c net.Conn)) { h.streams.f.Store(&f) }
 
 func (h *Host) acceptStream(s network.Stream) {
@@ -95,7 +95,7 @@ func (h *Host) openDirect(ctx context.Context, to peer.ID, wait time.Duration) (
 	return h.routed.NewStream(ctx, to, h.rawProtocols(to)...)
 }
 
-// rawProtocols returns the protocol IDs to offer for a raw stream, in order of preference.
+// rawProtocols returns the protocol IDs to offer for a raw (BitTorrent) stream, in order of preference.
 func (h *Host) rawProtocols(to peer.ID) []protocol.ID {
 	if h.allowsPlain(to) {
 		return []protocol.ID{h.plainProto, h.btProto}
@@ -129,7 +129,8 @@ func (h *Host) onlyRelayed(to peer.ID) bool {
 	return h.base.Network().Connectedness(to) == network.Limited
 }
 
-// A byteStream carries the bytes of a raw stream.
+// A byteStream carries the data of a BitTorrent stream. It is a libp2p stream, or a wrapper that can switch to
+// unencrypted TCP.
 type byteStream interface {
 	io.ReadWriter
 	SetDeadline(time.Time) error

@@ -42,7 +42,8 @@ type tcpTransport struct {
 
 var _ transport.DialUpdater = (*tcpTransport)(nil)
 
-// newTCPTransport returns a constructor for libp2p.Transport.
+// newTCPTransport returns a constructor for libp2p.Transport. behindNAT reports whether the node has no known public
+// address. onPlain receives the inbound unencrypted data connections, which share libp2p's port.
 func newTCPTransport(behindNAT func() bool, onPlain func(net.Conn)) func(transport.Upgrader, network.ResourceManager) (*tcpTransport, error) {
 	return func(u transport.Upgrader, limits network.ResourceManager) (_ *tcpTransport, err error) {
 		t := &tcpTransport{upgrader: u, behindNAT: behindNAT, onPlain: onPlain, ports: map[bool]int{}}
@@ -99,9 +100,9 @@ func (t *tcpTransport) dialled(ctx context.Context, c net.Conn, err error) (net.
 	return c, nil
 }
 
-// sourcePort returns the local port for a dial, or 0 for any. Port reuse is limited to NAT traversal, because two such
-// dials can merge into one connection (RFC 9293, section 3.5), and only hole punching agrees on which end is the
-// client.
+// sourcePort returns the local port for a dial: the listening port for NAT traversal, and otherwise 0, which means
+// any. If two nodes dial each other from their listening ports, the dials can merge into one connection (RFC 9293,
+// section 3.5). Only during hole punching do the nodes agree on which end is then the client.
 func (t *tcpTransport) sourcePort(ctx context.Context, address string) int {
 	to, err := netip.ParseAddrPort(address)
 	if err != nil || !to.Addr().IsGlobalUnicast() || to.Addr().IsPrivate() {

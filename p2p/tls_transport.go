@@ -44,8 +44,8 @@ func certTemplate() (libp2ptls.IdentityOption, error) {
 	}), nil
 }
 
-// A tlsTransport is libp2p's TLS transport with a certificate from certTemplate, which libp2p's constructor cannot
-// accept.
+// A tlsTransport is like libp2p's TLS transport, but its certificate is valid at any date, to tolerate wrong clocks.
+// libp2p's own constructor has no option for that.
 type tlsTransport struct {
 	id       protocol.ID
 	self     peer.ID

@@ -107,11 +107,11 @@ type muxedStream struct {
 	network.MuxedStream
 	conn   *muxedConn
 	window *uint32 // points to yamux's recvWindow, in bytes
-	read   uint32  // bytes read since the last growth check
+	read   uint32  // bytes read since the last decision on whether to grow the receive window
 	since  time.Time
 
 	mu    sync.Mutex
-	span  network.ResourceScopeSpan // memory reserved for growth; nil until needed
+	span  network.ResourceScopeSpan // memory reserved for growing the receive window; nil until needed
 	ended bool
 }
 
@@ -132,7 +132,7 @@ func (c *muxedConn) roundTrip() time.Duration {
 	return min(max(minRoundTrip, lossyRoundTrips*c.session.RTT()), maxRoundTrip)
 }
 
-// reserve reserves n bytes in the peer's resource scope and reports success.
+// reserve charges n more bytes of receive window to the peer's memory limit, and reports whether that succeeded.
 func (s *muxedStream) reserve(n uint32) bool {
 	if s.conn.scope == nil {
 		return true

@@ -99,7 +99,8 @@ func splitHostPort(s string) (host, port, why string) {
 	return host, port, ""
 }
 
-// bareIPv6 splits an IPv6 address without brackets. Its last group may be a port, as in the output of netstat and ss.
+// bareIPv6 splits an IPv6 address without brackets into host and port. Its last group may be a port, as in the output
+// of netstat and ss. For invalid or ambiguous input, why is a hint for the user.
 func bareIPv6(s string) (host, port, why string) {
 	at := strings.LastIndexByte(s, ':')
 	head, tail := s[:at], s[at+1:]

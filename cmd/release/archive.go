@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// writeArchive writes a .tar.gz with one top-level directory, named after file. It contains the binary, man pages and
-// completions, and the LICENSE and README.md from root.
+// writeArchive writes a .tar.gz with one top-level directory, named after file. It contains the binary at the path
+// program, docs, and the LICENSE and README.md from the directory root. Every entry has the modification time at.
 func writeArchive(file, root, program string, docs []docFile, at time.Time) error {
 	folder := strings.TrimSuffix(filepath.Base(file), ".tar.gz") + "/"
 	return create(file, func(w io.Writer) error {

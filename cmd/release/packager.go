@@ -28,7 +28,8 @@ func buildPackager(ctx context.Context, root string) (string, error) {
 	return strings.TrimSpace(file), err
 }
 
-// completionDirs maps each package format's completion scripts to their paths below /usr/share.
+// completionDirs holds the install paths of shell completion scripts below /usr/share, by package format and then by
+// the script's path in the release archive.
 var completionDirs = map[string]map[string]string{
 	"deb": {
 		"completions/dockchain.bash": "bash-completion/completions/dockchain",
@@ -49,7 +50,8 @@ type packager struct {
 	release
 }
 
-// pack builds a .deb or .rpm package, depending on the extension of file.
+// pack builds a .deb or .rpm package, depending on the extension of file. The package contains docs and the binary at
+// the path program, which was built for p.
 func (k packager) pack(ctx context.Context, file, program string, docs []docFile, p platform) error {
 	kind := strings.TrimPrefix(filepath.Ext(file), ".")
 	share, err := os.MkdirTemp("", "dockchain-share-")
@@ -79,8 +81,9 @@ func (k packager) pack(ctx context.Context, file, program string, docs []docFile
 	return err
 }
 
-// stageDocFiles lays out completions and gzipped man pages in share as they will be installed below /usr/share. It
-// uses fixed modes and times for reproducibility.
+// stageDocFiles lays out completions and gzipped man pages in the directory share, as they will be installed below
+// /usr/share. homes maps each completion script's name to its path there. For reproducibility, all files get fixed
+// modes and the modification time at.
 func stageDocFiles(share string, docs []docFile, homes map[string]string, at time.Time) error {
 	for _, p := range docs {
 		name, content := homes[p.name], p.content

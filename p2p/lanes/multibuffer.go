@@ -28,7 +28,8 @@ type Lane struct {
 	Data  []byte // blocks of 64 bytes
 }
 
-// cpuFeatures lists the multi-buffer implementations that a CPU supports.
+// cpuFeatures says whether a CPU can hash two messages at once (pairs, with the SHA extensions) or sixteen (with
+// AVX-512).
 type cpuFeatures struct{ pairs, sixteen bool }
 
 // SHA256 hashes each lane's Data into its SHA-256 State. It is fastest when the lanes have equal length.
@@ -72,7 +73,7 @@ func (w cpuFeatures) sha1(lanes []Lane) {
 }
 
 // hashSixteen hashes up to sixteen lanes in parallel up to the length of the shortest, and the remainders serially.
-// words is the state size in 32-bit words.
+// words is the state size in 32-bit words, and selects the hash: 5 for SHA-1, 8 for SHA-256.
 func hashSixteen(lanes []Lane, words int) {
 	common := shortest(lanes)
 	var states [8][Width]uint32

@@ -12,7 +12,8 @@ import (
 const (
 	// minDelay and maxDelay bound the random delay before sending, which keeps nodes from all sending at once.
 	minDelay, maxDelay = 20 * time.Millisecond, 120 * time.Millisecond
-	// responseInterval is the minimum time between responses on a link, and the delay before the first query.
+	// responseInterval is the minimum time between responses on a network interface, and the delay before the first
+	// query.
 	responseInterval = time.Second
 	// announceCount is the number of unsolicited announcements on a new link. Up to maxAnnounceAttempts are tried,
 	// because new IPv6 addresses are not usable immediately.
@@ -24,13 +25,13 @@ const (
 	maxAddrs = 8
 )
 
-// A link is a joined interface with its schedule of announcements and queries.
+// A link is a network interface on which mDNS runs, with its schedule of announcements and queries.
 type link struct {
 	iface   lan.Interface
 	sockets []*lan.Group
 
 	wanted        map[string]bool // names of the services to announce next
-	nextAnnounce  time.Time       // zero if nothing is scheduled
+	nextAnnounce  time.Time       // when to send the next announcement or response; zero if none is scheduled
 	replyTo       *lan.Group      // socket for the next response; nil means all
 	announcesLeft int             // unsolicited announcements still to send
 	tried         int
@@ -63,8 +64,8 @@ func (l *link) want(services []Service) {
 	}
 }
 
-// onQuery schedules a response for a service on the IP version of the query. Queries over both versions get one
-// response.
+// onQuery schedules the response to a query for service. v6 says whether the query came over IPv6, and the response
+// uses the same IP version. Queries over both versions share one response.
 func (l *link) onQuery(service string, v6 bool, now time.Time) {
 	if l.announcesLeft > 0 {
 		return // an announcement is already scheduled
@@ -83,7 +84,8 @@ func (l *link) onQuery(service string, v6 bool, now time.Time) {
 	}
 }
 
-// recordAnnounce records the result of an announcement and schedules the next, if any remain.
+// recordAnnounce records err as the result of sending this node's mDNS records. If the interface's initial
+// announcements are not finished, it schedules the next one for services.
 func (l *link) recordAnnounce(services []Service, err error, now time.Time) {
 	l.lastAnnounce, l.nextAnnounce, l.replyTo = now, time.Time{}, nil
 	clear(l.wanted)

@@ -157,7 +157,8 @@ func (s *responder) handlePacket(h receivedPacket, now time.Time) {
 	}
 }
 
-// syncInterfaces leaves the multicast groups on removed interfaces and joins them on new or changed ones.
+// syncInterfaces leaves the multicast groups on removed interfaces and joins them on new or changed ones. now lists
+// the machine's current interfaces, and at is the current time.
 func (s *responder) syncInterfaces(now []lan.Interface, at time.Time) {
 	var links []*link
 	for _, l := range s.links {

@@ -62,7 +62,8 @@ func readPacket(b []byte, services []Service) (p packet) {
 	return p
 }
 
-// records reads one DNS section: the TXT records of a response, or the known answers of a query.
+// records reads one DNS section into p: the TXT records of a response, or the known answers of a query. It keeps only
+// records about services. next and skip are the methods of dns that read a header and skip a record in that section.
 func (p *packet) records(next func() (dnsmessage.ResourceHeader, error), skip func() error, dns *dnsmessage.Parser, isResponse bool, services []Service) {
 	for {
 		h, err := next()

@@ -8,7 +8,7 @@ import (
 const (
 	// maxSkip is the maximum number of blocks sent uncompressed between two compression attempts.
 	maxSkip = 63
-	// maxFailures is the number of consecutive incompressible blocks tolerated before blocks are skipped.
+	// maxFailures is the number of consecutive incompressible blocks tolerated before compression is paused.
 	maxFailures = 3
 )
 
@@ -16,8 +16,8 @@ const (
 type Density struct {
 	mu       sync.Mutex
 	failures int // consecutive blocks that did not shrink
-	skip     int // current backoff, in blocks
-	skipLeft int // blocks still to skip
+	skip     int // length of the current pause in compression, in blocks
+	skipLeft int // blocks to send uncompressed before the next attempt to compress
 }
 
 // MayShrink reports whether to try compressing the next block.

@@ -16,17 +16,18 @@ const (
 	slowRate = 8
 )
 
-// A Link measures a connection's speed to decide whether to compress. It is not safe for concurrent use.
+// A Link decides whether to compress the blocks sent over one connection. It is not safe for concurrent use.
 //
-// Compression pays while the network is the bottleneck. If compression is the bottleneck, the link is either fast or
-// just drained its buffers in the meantime, so Link probes it with uncompressed blocks.
+// Compression pays only if the network is slower than the compressor. Writes that hardly wait do not prove a fast
+// network, because the send buffers drain while the next block is being compressed. So in that case the Link turns
+// compression off for a few blocks, to measure the network's real speed.
 type Link struct {
 	Quick bool // the link is fast, so send uncompressed
 	Known bool // the link's speed was measured, so Quick is not just its initial value
 
 	fast          bool      // use the fast compression level
-	since         time.Time // start of the current sample
-	blocks        int       // blocks in the current sample
+	since         time.Time // start of the current speed measurement
+	blocks        int       // blocks sent during the current speed measurement
 	sent          int64     // bytes sent during the current speed measurement, after compression
 	compressTime  time.Duration
 	compressedRun int // blocks to compress before the link's speed is measured again

@@ -91,7 +91,8 @@ func (o *Origin) Found(d Distance) bool {
 	return o.Allows(d)
 }
 
-// Allows reports whether d is Public or no more restricted than the origin's scope.
+// Allows reports whether a redirect or link may lead to an address of scope d. That scope must be Public, or no more
+// local than that of the first address that the request connected to.
 func (o *Origin) Allows(d Distance) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -6,7 +6,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// Search searches for images, and adds the number of discussion threads to each result.
+// Search returns the images that match req, each with its number of discussion threads, and the total number of
+// matches.
 func (b backend) Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
 	all, total, err := b.node.services.Images.Search(ctx, req)
 	for i := range all {

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/journal/tally"
 )
 
-// topImages adds release names to the run statistics of images.
+// topImages reports statistics on the images that ran, and adds the name under which each image was released.
 type topImages struct {
 	*tally.Tally
 	catalog *authorlog.Catalog
@@ -25,7 +25,7 @@ func (t topImages) Top(_ context.Context, req api.TopRequest) (api.TopImages, er
 	return api.TopImages{Images: images, Total: total}, nil
 }
 
-// openTally opens the per-image statistics of the journal.
+// openTally opens the per-image statistics that are computed from the node's journal of events.
 func (n *Node) openTally() {
 	file := filepath.Join(n.cfg.Home, "tally")
 	n.tally = tally.OpenKnown(n.journal, file, n.loadedManifest, n.safeNow, n.log.With("component", "journal"))

@@ -10,12 +10,13 @@ import (
 // DatesConfig selects the timestamp services to use and to trust.
 type DatesConfig = timestamps.Config
 
-// ProveRelease returns the log proof of a release, with its timestamps.
+// ProveRelease returns a proof that the release named by target is in its author's log, with its timestamps.
 func (b backend) ProveRelease(ctx context.Context, target string) (authorlog.LedgerProof, error) {
 	return b.withDates(ctx, target, b.node.services.Reader.ProveRelease)
 }
 
-// ProveSignatures returns the log proofs of an image's signatures, with the timestamps of all signers.
+// ProveSignatures returns a proof that the signatures of the image target are in their signers' logs, with the
+// timestamps of all signers.
 func (b backend) ProveSignatures(ctx context.Context, target string) (authorlog.LedgerProof, error) {
 	return b.withDates(ctx, target, b.node.services.Prover.ProveSignatures)
 }

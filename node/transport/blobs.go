@@ -86,7 +86,7 @@ func Documents(src Source) image.Getter {
 	}
 }
 
-// readDocument reads size bytes of a small document: no more, no fewer.
+// readDocument reads a small file, such as a manifest, from r. It fails unless r has exactly size bytes.
 func readDocument(r io.Reader, size int64) ([]byte, error) {
 	if size < 0 || size > image.MaxManifest {
 		return nil, fmt.Errorf("document of %d bytes: %w", size, image.ErrTooLarge)
@@ -101,7 +101,7 @@ func readDocument(r io.Reader, size int64) ([]byte, error) {
 	return b, nil
 }
 
-// putDocument stores a document that this package made or has in memory.
+// putDocument stores b, such as a manifest or config, in dst and returns its descriptor.
 func putDocument(ctx context.Context, dst Blobs, mediaType string, b []byte) (image.Descriptor, error) {
 	d := image.Descriptor{MediaType: mediaType, Digest: digest.FromBytes(b), Size: int64(len(b))}
 	if err := dst.Put(ctx, d.Digest, d.Size, bytes.NewReader(b)); err != nil {

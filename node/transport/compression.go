@@ -21,8 +21,8 @@ const (
 	// runs of zeros compress better; users must decompress such archives first.
 	maxExpansion  = 200
 	freeExpansion = 1 << 30
-	// maxWindow bounds the memory of a decoder: what zstd(1) accepts without
-	// being told otherwise, and twice what xz -9 needs.
+	// maxWindow limits a decompressor's window, and so its memory, in bytes. It is the default limit of zstd(1), and
+	// twice what xz -9 needs.
 	maxWindow = 128 << 20
 )
 
@@ -40,7 +40,7 @@ func (c compression) String() string {
 	return [...]string{"none", "gzip", "zstd", "xz", "bzip2"}[c]
 }
 
-// sniffLen is the number of bytes that sniff needs.
+// sniffLen is how many leading bytes are needed to detect a compression format.
 const sniffLen = 10
 
 // sniff detects the compression format from the first bytes.

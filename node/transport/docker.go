@@ -31,8 +31,8 @@ type generatedDescriptor struct {
 	Size      int64         `json:"size"`
 }
 
-// readDockerTree copies one image out of an archive without a layout and
-// makes the manifest that it lacks.
+// readDockerTree copies the image refName to dst from an archive without an OCI layout, and returns the manifest that
+// it generates for the image. items are the entries of the archive's manifest.json.
 func readDockerTree(ctx context.Context, t tree, items []archiveItem, refName string, dst Blobs, m *meter) (image.Descriptor, error) {
 	it, err := selectItem(items, refName)
 	if err != nil {
@@ -67,7 +67,8 @@ func readDockerTree(ctx context.Context, t tree, items []archiveItem, refName st
 	return putDocument(ctx, dst, made.MediaType, b)
 }
 
-// putLayers stores the layers, several at a time, and each of them once.
+// putLayers concurrently copies the named layer files from t to dst, and returns their descriptors. diffIDs are the
+// layers' uncompressed digests. A repeated layer is copied only once.
 func putLayers(ctx context.Context, t tree, names []string, diffIDs []digest.Digest, dst Blobs, m *meter) ([]generatedDescriptor, error) {
 	layers := make([]generatedDescriptor, len(names))
 	first := make(map[digest.Digest]int)

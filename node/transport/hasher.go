@@ -144,8 +144,8 @@ func (h *Hasher) save(d digest.Digest, b hashedBlob, content []byte) error {
 	return nil
 }
 
-// hashBoth copies r to the hash w, while computing the digest of the decompressed content. bad is the decompression
-// error, if any.
+// hashBoth copies r to the hash w. It returns the number of bytes copied and, as plain, the digest of the decompressed
+// content. A decompression error is returned as bad, and a copy error as err.
 func hashBoth(ctx context.Context, w io.Writer, r io.Reader, c compression) (n int64, plain digest.Digest, bad, err error) {
 	pr, pw := io.Pipe()
 	done := make(chan struct{})

@@ -181,7 +181,7 @@ func (h *Hasher) HashStream(ctx context.Context, r io.Reader, p Progress) (*Open
 	return &Opened{tree: t.top(), h: h, m: m, close: func() error { return nil }}, nil
 }
 
-// Image finds the image that refName means, and checks it.
+// Image finds the image refName in the archive or layout, and verifies its content against its digests.
 func (o *Opened) Image(ctx context.Context, refName string) (Passed, error) {
 	root, err := o.root(ctx, refName)
 	if err != nil {

@@ -247,7 +247,7 @@ func checkSpace(ctx context.Context, img *image.Image, dst Blobs) error {
 	return room.Fits(ctx, n)
 }
 
-// putAll stores the blobs of an image, several at a time, and last its root.
+// putAll concurrently copies img's blobs to dst, reading each with open. It stores the top manifest or index last.
 func putAll(ctx context.Context, img *image.Image, m *meter, dst Blobs, open func(context.Context, image.Descriptor) (io.ReadCloser, error)) error {
 	if err := checkSpace(ctx, img, dst); err != nil {
 		return err

@@ -115,8 +115,8 @@ func selectLegacy(t tree, ref string) (string, error) {
 	return entries[i].id, nil
 }
 
-// legacyConfig builds the image config from the top layer's config. It drops layer-specific fields, and adds the diff
-// ids and history.
+// legacyConfig builds an image config from last, the top layer's JSON config. It drops layer-specific fields, and adds
+// the history and the digests of the files named in layers.
 func legacyConfig(ctx context.Context, t tree, last []byte, layers []string, history []ocispec.History) ([]byte, error) {
 	var c map[string]json.RawMessage
 	if err := json.Unmarshal(last, &c); err != nil {

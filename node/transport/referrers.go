@@ -47,7 +47,8 @@ func ReadBeside(ctx context.Context, path, artifactType string, max int64, dst B
 	return s.found, nil
 }
 
-// openTree opens a directory, or an archive.
+// openTree opens the directory or archive at path; done closes it. If the archive can only be read sequentially, its
+// blobs are extracted to dst.
 func openTree(ctx context.Context, path string, dst Blobs) (_ tree, done func(), err error) {
 	disk := DiskOf(ctx)
 	fi, err := disk.Stat(ctx, path)
@@ -135,7 +136,7 @@ func (s *referrerSearch) scan(ctx context.Context, all []image.Descriptor, depth
 	return nil
 }
 
-// blob reads a blob whole, and verifies it.
+// blob reads blob d into memory. It returns ErrCorrupt if the content does not match d or exceeds max bytes.
 func (s *referrerSearch) blob(d image.Descriptor, max int64) ([]byte, error) {
 	f, err := s.open(blobPath(d.Digest))
 	if err != nil {

@@ -242,7 +242,7 @@ type blobReader struct {
 	body   io.ReadCloser // response body, positioned at offset; nil until it is requested
 }
 
-// maxResumeAttempts limits consecutive attempts that return no data.
+// maxResumeAttempts limits the consecutive attempts to resume a blob download that return no data.
 const maxResumeAttempts = 4
 
 func (b *blobReader) Read(p []byte) (int, error) {

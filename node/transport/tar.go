@@ -78,7 +78,7 @@ func (t tarTree) top() tree {
 // tarFileFunc is called for every regular file, with tr positioned at its content.
 type tarFileFunc func(name string, h *tar.Header, tr io.Reader) (tarEntry, error)
 
-// scanTar reads r to its end and lists its files.
+// scanTar reads the tar in r to its end and lists its files. It calls keep to build the entry of each regular file.
 func scanTar(ctx context.Context, r io.Reader, keep tarFileFunc) (tarTree, error) {
 	t := make(tarTree)
 	tr := tar.NewReader(r)
@@ -264,7 +264,7 @@ func indexTar(ctx context.Context, ra io.ReaderAt, size int64) (tarTree, error) 
 // isAppleDouble reports whether name is a macOS "._" metadata file.
 func isAppleDouble(name string) bool { return strings.HasPrefix(path.Base(name), "._") }
 
-// magicLen is the number of bytes that checkKind needs.
+// magicLen is how many leading bytes of a file are needed to recognize that it is not an image archive.
 const magicLen = 64
 
 // otherFileTypes lists file types that users often mistake for an archive, with their first bytes and a hint.

@@ -144,9 +144,9 @@ type dockerEntry struct {
 	foreign    []image.Descriptor
 }
 
-// describeForDocker builds the manifest.json entry for root. An OCI artifact cannot have one, so the result is then
-// nil. If the callback elsewhere is not nil, the archive is meant only for Docker, and an artifact causes ErrArtifact
-// instead.
+// describeForDocker builds the entry for root in Docker's manifest.json. If non-distributable layers are missing, the
+// callback elsewhere builds it, and an OCI artifact causes ErrArtifact. If elsewhere is nil, both of these cases
+// return nil, nil.
 func describeForDocker(
 	ctx context.Context, root image.Descriptor, n imageName, platform *ocispec.Platform, src Source,
 	elsewhere foreignLayersFunc,

@@ -40,7 +40,8 @@ type allowanceKey struct {
 // maxAllowances limits the number of registry pull quotas that are tracked.
 const maxAllowances = 64
 
-// record updates a quota from the response headers. A rate limit error sets the remaining pulls to 0.
+// record updates the registry pull quota stored under the key by from the headers of res. If err is ErrRateLimited, it
+// sets the remaining pulls to 0.
 func (a *allowances) record(by allowanceKey, res *http.Response, err error, now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

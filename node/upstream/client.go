@@ -182,8 +182,8 @@ func (c *Client) withConfig(cfg Config) *Client {
 
 func distanceOf(ap netip.AddrPort) reach.Distance { return reach.Of(ap.Addr()) }
 
-// Insecurely returns a Client that also treats host (host[:port]) as insecure, and optionally sends no logins. It
-// shares c's counters and limits, but must be closed separately.
+// Insecurely returns a Client that allows plain HTTP and unverified TLS for host (host[:port]). If anonymously is
+// true, it sends no logins. It shares c's counters and limits, but must be closed separately.
 func (c *Client) Insecurely(host string, anonymously bool) *Client {
 	cfg := c.cfg
 	if anonymously {

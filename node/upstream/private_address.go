@@ -65,8 +65,9 @@ func (c *Client) hasMovedInside(ctx context.Context, host string) bool {
 	return moved
 }
 
-// IsFor reports whether clients on other machines could presumably reach ref's registry themselves: each of its
-// addresses is public or satisfies near. It is always true for a registry with a configured mirror.
+// IsFor reports whether clients on other machines could presumably reach ref's registry themselves. Each of its
+// addresses must be public, or a private address that near reports as reachable for them. IsFor is always true for a
+// registry with a configured mirror.
 func (c *Client) IsFor(ctx context.Context, ref Ref, near func(netip.Addr) bool) bool {
 	p, mirrored, err := c.endpointOf(ref)
 	if err != nil || mirrored {

@@ -10,8 +10,8 @@ import (
 // private, even if the registry requires no login.
 const PrivateHeader = "Dockchain-Private"
 
-// privateKey returns ref's host and first path component. That identifies a network, because one registry may serve
-// several.
+// privateKey returns ref's host and first path component, the key under which a private dockchain network is
+// remembered. The host alone is not enough, because one registry may serve several networks.
 func privateKey(ref Ref) string {
 	host, path, _ := strings.Cut(ref.Repository(), "/")
 	first, _, _ := strings.Cut(path, "/")

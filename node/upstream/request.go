@@ -37,8 +37,8 @@ type request struct {
 	byDigest bool
 }
 
-// do sends a request to ref's registry or its mirror. If a mirror lacks an official Docker Hub image, it retries
-// without the library/ prefix.
+// do requests /v2/<repo>/<kind>/<what>, such as /v2/app/manifests/1.0, from ref's registry or its mirror. If a mirror
+// lacks an official Docker Hub image, it retries without the library/ prefix.
 func (c *Client) do(ctx context.Context, method string, ref Ref, kind, what string, header http.Header) (*http.Response, error) {
 	if ctx.Value(anonymousKey{}) != nil && !c.anonymous {
 		c = c.anonymousClient()
@@ -60,7 +60,8 @@ func (c *Client) do(ctx context.Context, method string, ref Ref, kind, what stri
 	return c.checkPrivateHeader(ref, res, err)
 }
 
-// doAt sends a request to endpoint p. It authenticates, follows redirects, and converts error statuses to errors.
+// doAt requests /v2/<repo>/<kind>/<what> from endpoint p. It authenticates, follows redirects, and converts error
+// statuses to errors.
 func (c *Client) doAt(ctx context.Context, p endpoint, repo, method, kind, what string, header http.Header) (*http.Response, error) {
 	repo = p.prefix + repo
 	v := &request{

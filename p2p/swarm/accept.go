@@ -106,7 +106,8 @@ func (s *Swarm) Accept(from string, c net.Conn) {
 // maxConnsPerIP is how many connections may come from one IP address.
 func (s *Swarm) maxConnsPerIP() int { return max(s.gate.limit/2, maxPerPeer) }
 
-// admit reserves a slot for an inbound connection, unless the swarm is paused or full.
+// admit reserves a slot for an inbound connection from the peer who. It returns false if the swarm is paused or full,
+// or if that peer already has limit connections.
 func (s *Swarm) admit(who string, limit int) bool {
 	if s.paused.Load() {
 		return false
@@ -120,8 +121,8 @@ func (s *Swarm) admit(who string, limit int) bool {
 
 var errUnknownTorrent = errors.New("unknown torrent")
 
-// handlePreamble reads the rest of a stream's preamble and loads the torrent that it names. magic and err are the
-// result of reading the first bytes.
+// handlePreamble reads the header that names a stream's torrent, loads that torrent, and returns v wrapped for the
+// torrent library. from is the peer's ID. magic and err are the result of reading the header's first bytes.
 func (s *Swarm) handlePreamble(from string, v *inboundConn, magic []byte, err error) (net.Conn, error) {
 	var ih Infohash
 	var reader bool

@@ -88,7 +88,8 @@ func (t *announceQueue) remove(ih Infohash) {
 	t.notify()
 }
 
-// prefer records whether too few nodes have the torrent. Such scarce torrents are announced before well-seeded ones.
+// prefer gives a torrent's announcements priority over those of well-seeded torrents if scarce is true, meaning that
+// too few nodes have it.
 func (t *announceQueue) prefer(ih Infohash, scarce bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -134,8 +135,8 @@ func (e *announceTask) before(o *announceTask) bool {
 // isRare reports whether a torrent with this many other peers would be hard to find without this node.
 func isRare(peers int) bool { return peers < 3 }
 
-// next returns the due torrent with the highest priority and whether it was removed. If none is due, it returns a
-// positive time to wait.
+// next returns the most urgent torrent that is due for announcement. removed is true if it needs a "stopped"
+// announcement. If no torrent is due, wait is positive and says when to call next again.
 func (t *announceQueue) next(now time.Time) (ih Infohash, removed bool, wait time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -166,7 +167,8 @@ type announceResult struct {
 	peers    int           // number of other peers in the swarm
 }
 
-// done records the result of an announcement and reschedules or deletes the task.
+// done records the result of announcing a torrent, and reschedules the torrent or deletes it from the queue. removed
+// is true if the announcement was "stopped".
 func (t *announceQueue) done(ih Infohash, removed bool, a announceResult, err error, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -198,7 +200,8 @@ func (t *announceQueue) done(ih Infohash, removed bool, a announceResult, err er
 	}
 }
 
-// run calls announce for each due torrent, with limited concurrency, until ctx is done.
+// run calls announce for each due torrent, with limited concurrency, until ctx is done. The callback's argument
+// removed is true if it must announce "stopped".
 func (t *announceQueue) run(ctx context.Context, concurrency int, announce func(ctx context.Context, ih Infohash, removed bool) (announceResult, error)) error {
 	slots := make(chan struct{}, concurrency)
 	var wg sync.WaitGroup

@@ -136,8 +136,8 @@ func (b *blame) sendersOf(piece int) []string {
 // readAt fills b from the torrent's concatenated files at offset off.
 type readAt func(off int64, b []byte) error
 
-// piecePassed credits the senders of a verified piece and bans peers whose earlier chunks differ from it. It returns
-// the number of bytes that came from peers.
+// piecePassed credits the senders of a verified piece, and returns the bytes that they sent. If the piece failed
+// verification before, it bans the peers whose chunks then differed from the valid data, which read supplies.
 func (b *blame) piecePassed(piece int, read readAt) (received int64) {
 	b.mu.Lock()
 	shares, evidence, reused := b.contributions[piece], b.evidence[piece], b.reused[piece]

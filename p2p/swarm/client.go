@@ -146,7 +146,8 @@ func (s *Swarm) loadObfuscated(matches func(skey []byte) (more bool)) {
 	}
 }
 
-// extensions returns the BEP 10 extensions to offer to a peer.
+// extensions returns the BEP 10 extensions to offer to a peer. If share is true, they include the one by which
+// concurrent downloaders agree to request different pieces from seeders.
 func (s *Swarm) extensions(pc *torrent.PeerConn, share bool) *torrent.LocalLtepProtocolMap {
 	m := *pc.LocalLtepProtocolMap
 	m.Index = slices.Clone(m.Index)

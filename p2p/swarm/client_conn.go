@@ -37,7 +37,8 @@ type clientConn struct {
 	closed        bool
 }
 
-// newClientConn wraps a connection whose BitTorrent handshake has not been read yet.
+// newClientConn wraps c, a connection to a standard BitTorrent client. r supplies c's input from the start of the
+// handshake. key is the address string under which the swarm indexes the connection.
 func (s *Swarm) newClientConn(c net.Conn, r io.Reader, remote net.Addr, key string) *clientConn {
 	in := &clientConn{conn: conn{Conn: c, r: r, remote: remote}, s: s, key: key, flow: newFlow(s.trusted.account(key))}
 	in.scan.onHandshake = scanPlainHandshake(func(Infohash) {})
@@ -84,7 +85,7 @@ func (in *clientConn) isClosed() bool {
 	return in.closed
 }
 
-// Write sends the library's messages, holding back throttled requests.
+// Write sends the torrent library's messages, holding back throttled requests.
 func (in *clientConn) Write(b []byte) (int, error) {
 	in.wmu.Lock()
 	defer in.wmu.Unlock()
@@ -164,7 +165,8 @@ func (in *clientConn) Read(b []byte) (int, error) {
 	}
 }
 
-// resumeRead reports whether a read timeout was only a wake-up by injectHave, and if so restores the real deadline.
+// resumeRead is called after a read timed out, and reports whether to retry it. If the caller's deadline has not
+// passed, injectHave forced the timeout to wake the reader, and resumeRead restores the deadline.
 func (in *clientConn) resumeRead() bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -189,7 +191,7 @@ func (in *clientConn) SetDeadline(t time.Time) error {
 	return in.SetWriteDeadline(t)
 }
 
-// injectHave queues a "have" message for the library and wakes a blocked Read.
+// injectHave queues a "have" message for the torrent library and wakes a blocked Read.
 func (in *clientConn) injectHave(piece int) {
 	in.mu.Lock()
 	defer in.mu.Unlock()

@@ -7,9 +7,9 @@ import (
 	typedRoaring "github.com/anacrolix/torrent/typed-roaring"
 )
 
-// forgetPieces clears the pieces of a connection that closes before the info dict arrives. The library lists the
-// connection a moment longer. If the dict arrived then, the pieces would stay counted and the library would panic on
-// closing the torrent. The client's lock is held.
+// forgetPieces clears the pieces of a connection that closes before the info dict arrives. The torrent library lists
+// the connection a moment longer. If the dict arrived then, the pieces would stay counted and the library would panic
+// on closing the torrent. The torrent client's lock is held.
 func forgetPieces(p *torrent.Peer) {
 	pc, ok := p.TryAsPeerConn()
 	if !ok || p.Torrent() == nil || p.Torrent().Info() != nil {
@@ -21,8 +21,8 @@ func forgetPieces(p *torrent.Peer) {
 	}
 }
 
-// peerPieceFields returns pointers to the library's unexported record of a peer's pieces, or nil if the fields no
-// longer exist.
+// peerPieceFields returns pointers to the torrent library's unexported record of a peer's pieces, or nil if the fields
+// no longer exist.
 func peerPieceFields(pc *torrent.PeerConn) (all *bool, some *typedRoaring.Bitmap[int]) {
 	field := func(name string) any {
 		f := reflect.ValueOf(pc).Elem().FieldByName(name)

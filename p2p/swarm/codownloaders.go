@@ -44,7 +44,8 @@ func newCoDownloaders() *coDownloaders {
 	return &coDownloaders{others: map[*torrent.PeerConn]*coDownloader{}, byID: map[string]*coDownloader{}, sources: map[*clientConn]hiddenSeed{}}
 }
 
-// begin divides the pieces among the downloaders once the layout is known. The client's lock must not be held.
+// begin starts dividing the pieces in l among the nodes that download the torrent. me is this node's BitTorrent peer
+// ID. The torrent client's lock must not be held.
 func (c *coDownloaders) begin(l *metainfo.Layout, me string) {
 	c.mu.Lock()
 	now := time.Now()

@@ -23,7 +23,8 @@ const (
 	// connection. Peers queue about a thousand.
 	maxRangesPerBlock = 16
 	maxOpenRanges     = 768
-	// minGap is the smallest run of local bytes that is worth splitting a request for.
+	// minGap is the fewest locally available bytes between two missing ranges for which the ranges are requested
+	// separately rather than as one.
 	minGap = 512
 )
 
@@ -161,7 +162,8 @@ func recordVisitorRequest(v *superseed.Visitor, a blockRequest, now time.Time) {
 	}
 }
 
-// credit records the sender of an accepted block and returns how many of its bytes came from that peer.
+// credit records that the peer called name sent the block in m. It returns how many of the block's bytes came from
+// that peer rather than from reused local data.
 func (f *fetch) credit(name string, m *pp.Message) (sent int64) {
 	f.mu.Lock()
 	p := f.partial

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// A deltaReader sits between a wireConn and its stream during a delta download (see gaps). It trims the library's
-// requests to the missing ranges and reassembles whole blocks from the responses. Until the first trimmed request,
-// data passes through unchanged.
+// A deltaReader sits between a wireConn and its stream during a delta download (see gaps). It trims the torrent
+// library's requests to the missing ranges and reassembles whole blocks from the responses. Until the first trimmed
+// request, data passes through unchanged.
 type deltaReader struct {
 	r io.Reader
 	w *wireConn
@@ -88,8 +88,8 @@ func (m *deltaReader) rewriteRequests(b []byte) []byte {
 	return append(out, b[from:]...)
 }
 
-// rewriteRequest returns the per-range messages that replace a request or cancel. If ok is false, the original is
-// sent.
+// rewriteRequest splits a request or cancel message (kind) for block a into one message for each byte range that is
+// missing locally. If ok is false, the caller must send the original message.
 func (m *deltaReader) rewriteRequest(g *gaps, p *partialStorage, kind byte, a blockRequest) (b []byte, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -21,8 +21,8 @@ const (
 	announceInterval = 24 * time.Minute
 	// announceTimeout bounds one announcement, lookup included.
 	announceTimeout = time.Minute
-	// mainlineConcurrency limits concurrent announcements, and mainlinePacketRate the packets per second. They suffice
-	// for 10,000 torrents per announceInterval.
+	// mainlineConcurrency limits concurrent announcements to the mainline DHT, and mainlinePacketRate its packets per
+	// second. They suffice for 10,000 torrents per announceInterval.
 	mainlineConcurrency = 64
 	mainlinePacketRate  = 400
 	// maxResponsePeers limits the addresses used from one DHT response. Honest nodes send no more.
@@ -154,7 +154,7 @@ func (m *mainline) lookup(ctx context.Context, ih Infohash, port int, heard func
 	}
 }
 
-// begin starts a DHT traversal. It returns when ctx is done even if the library is blocked resolving router names.
+// begin starts a DHT traversal. It returns when ctx is done even if the DHT library is blocked resolving router names.
 func (m *mainline) begin(ctx context.Context, ih Infohash, opts []dht.AnnounceOpt) (*dht.Announce, error) {
 	type begun struct {
 		a   *dht.Announce

@@ -10,7 +10,7 @@ import (
 	"github.com/anacrolix/torrent/metainfo"
 )
 
-// A dhtFilterConn drops DHT packets that would crash the library, which dereferences missing query arguments and
+// A dhtFilterConn drops DHT packets that would crash the DHT library, which dereferences missing query arguments and
 // allocates addresses of negative length.
 type dhtFilterConn struct{ net.PacketConn }
 
@@ -23,8 +23,8 @@ func (c dhtFilterConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	}
 }
 
-// isSafeDHTPacket reports whether the library can handle b without a panic. It also rejects BEP 44 puts, because this
-// node stores no items.
+// isSafeDHTPacket reports whether the DHT library can handle b without a panic. It also rejects BEP 44 puts, because
+// this node stores no items.
 func isSafeDHTPacket(b []byte) (ok bool) {
 	defer func() {
 		if recover() != nil {
@@ -53,7 +53,7 @@ const (
 	announcementTTL   = 30 * time.Minute
 )
 
-// A dhtPeerStore stores the announcements that this node receives in the mainline DHT. It replaces the library's
+// A dhtPeerStore stores the announcements that this node receives in the mainline DHT. It replaces the DHT library's
 // store, which is unbounded.
 type dhtPeerStore struct {
 	mu        sync.Mutex

@@ -73,7 +73,7 @@ func parseNodes(b []byte, by string) []netip.AddrPort {
 	return out
 }
 
-// addrs returns the DHT's starting nodes. The library calls it while its routing table is empty.
+// addrs returns the DHT's starting nodes. The DHT library calls it while its routing table is empty.
 func (s *mainlineBootstrap) addrs() ([]dht.Addr, error) {
 	var out []dht.Addr
 	for _, n := range s.nodes {

@@ -116,7 +116,7 @@ func (s *Swarm) beginFetch(job Job) (*fetch, error) {
 	return f, nil
 }
 
-// endFetch unloads the torrent, unless it is a successfully fetched layer that may be seeded.
+// endFetch unloads f's torrent, unless the fetch succeeded (ok) and the torrent is a layer that may be seeded.
 func (s *Swarm) endFetch(f *fetch, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -128,7 +128,8 @@ func (f *fetch) announce(ctx context.Context) {
 	}
 }
 
-// failIfAllBanned fails the fetch if all peers are banned and no more can be discovered.
+// failIfAllBanned fails the fetch with ErrNoPeers if all peers are banned and no more can be discovered. It does
+// nothing unless noMore is true, which means that Job.MorePeers will supply no further peers.
 func (f *fetch) failIfAllBanned(noMore bool) {
 	if noMore && !f.job.Public && len(f.job.Trackers) == 0 && f.activeWebSeeds.Load() == 0 && f.peers.allBanned() {
 		f.fail(ErrNoPeers)
@@ -254,7 +255,7 @@ func (f *fetch) extensionMessage(pc *torrent.PeerConn, id pp.ExtensionNumber, pa
 	}
 }
 
-// badInfo bans a peer that served a wrong info dict. The client's lock is held.
+// badInfo bans a peer that served a wrong info dict. The torrent client's lock is held.
 func (f *fetch) badInfo(peer string) {
 	if sender := f.connOf(peer); sender != nil && sender.Doubt() {
 		return
@@ -265,8 +266,8 @@ func (f *fetch) badInfo(peer string) {
 	f.peers.expel(peer)
 }
 
-// retryInfo disconnects all peers, because the library requests the info dict again only on new connections. If alone
-// is set, peers are then tried one at a time. The caller holds mu.
+// retryInfo disconnects all peers, because the torrent library requests the info dict again only on new connections.
+// If alone is set, peers are then tried one at a time. The caller holds mu.
 func (f *fetch) retryInfo(alone bool) {
 	f.meta.restart(alone, time.Now())
 	f.peers.isolate(alone)

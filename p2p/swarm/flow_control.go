@@ -17,8 +17,8 @@ const (
 	// The multiples allow for a lost packet, which costs about one round trip.
 	shortQueue = 75 * time.Millisecond
 	longQueue  = 150 * time.Millisecond
-	// hashFlushThreshold is the number of outstanding bytes below which queued pieces are hashed immediately if
-	// requests are waiting for the results.
+	// hashFlushThreshold is a number of bytes requested from peers. With no more than this in flight, received pieces
+	// are hashed without waiting for a full batch, if further requests must wait for their verification.
 	hashFlushThreshold = 1 << 20
 	// minDelayTTL is how long the minimum response latency is remembered.
 	minDelayTTL = time.Minute
@@ -66,7 +66,7 @@ type pendingRequest struct {
 	cancelled bool
 }
 
-// A pieceProgress counts a piece's open requests, its received bytes, and the bytes that the library accepted.
+// A pieceProgress counts a piece's open requests, its received bytes, and the bytes that the torrent library accepted.
 type pieceProgress struct {
 	open               int
 	received, accepted int64
@@ -138,8 +138,8 @@ func (f *flow) flushHashes() {
 	}
 }
 
-// onResponseStart records the start of a response. It reports whether to refill the request window, which is due when
-// half is drained; choosing requests is too costly to do for every block.
+// onResponseStart records that the peer began to answer request r. askMore is true when the pending bytes have just
+// fallen to half their peak, which is the time to request more. Choosing requests is too costly to do for every block.
 func (f *flow) onResponseStart(r requestKey, now time.Time) (askMore bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -323,7 +323,8 @@ func (f *flow) idleSince(since time.Time) bool {
 	return len(f.pending) == 0 && f.lastActive.Before(since)
 }
 
-// adjust updates the request window from the latency of an n-byte response.
+// adjust raises or lowers the number of bytes requested from the peer at once. waited is the latency of the latest
+// response, and n is its size in bytes.
 func (f *flow) adjust(waited time.Duration, n int64, now time.Time) {
 	if f.minDelay == 0 || waited < f.minDelay || now.Sub(f.minDelayAt) > minDelayTTL {
 		f.minDelay, f.minDelayAt = waited, now
@@ -346,7 +347,8 @@ func (f *flow) windowFloor() int64 {
 	return min(int64(f.meter.rate*(2*f.minDelay+shortQueue).Seconds()*5/4), maxWindow)
 }
 
-// window returns how many bytes the library may request at once. requestThrottle decides when the requests are sent.
+// window returns how many bytes the torrent library may request at once. requestThrottle decides when the requests are
+// sent.
 func (f *flow) window() int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()

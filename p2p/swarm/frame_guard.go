@@ -31,8 +31,9 @@ var frameLimits = [...]struct {
 	20: {2, 2 + maxExtended}, // extended
 }
 
-// A frameGuard validates a dockchain peer's stream before the library parses it or allocates for it. The handshake
-// must name the preamble's torrent, and each message needs a known type and a valid length. The guard does not buffer.
+// A frameGuard validates a dockchain peer's stream before the torrent library parses it or allocates for it. The
+// handshake must name the preamble's torrent, and each message needs a known type and a valid length. The guard does
+// not buffer.
 type frameGuard struct {
 	frameScanner
 	r          io.Reader

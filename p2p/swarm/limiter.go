@@ -88,7 +88,7 @@ func (w *directionLimiter) set(l Limits, rate func(Rates) int64) {
 	}
 }
 
-// Kinds of traffic.
+// Kinds of traffic that are counted separately: torrent transfers, and direct requests outside BitTorrent.
 const (
 	kindTorrent = iota
 	kindRequest
@@ -176,8 +176,8 @@ func (m *meteredConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Write sends b in chunks as tokens become available. The library puts control messages before blocks, so the first
-// bytes of a write get priority unless they start a block.
+// Write sends b in chunks as tokens become available. The torrent library puts control messages before blocks, so the
+// first bytes of a write get priority unless they start a block.
 func (m *meteredConn) Write(b []byte) (n int, err error) {
 	sent := &m.l.counts[m.class].up[kindTorrent]
 	for first := !beginsWithBlock(b); ; first = false {

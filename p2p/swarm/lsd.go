@@ -24,8 +24,8 @@ const (
 	// lists as many torrents as fit (BEP 14).
 	lsdInterval  = 5 * time.Minute
 	lsdPacketGap = time.Minute
-	// lsdSpare is the burst of extra packets allowed when this node or a neighbour starts a fetch. One is replenished
-	// every lsdInterval.
+	// lsdSpare is how many LAN announcement packets may be sent ahead of schedule when this node or a neighbour starts
+	// a fetch. The allowance regains one packet every lsdInterval.
 	lsdSpare = 4
 	// lsdMaxRate (per second) and lsdBurst limit both the packets handled and the peers dialled.
 	lsdMaxRate, lsdBurst = 20, 100
@@ -218,8 +218,8 @@ func (l *lsd) dueSearches(now time.Time, n int) []Infohash {
 	return hashes
 }
 
-// syncInterfaces leaves the groups on removed interfaces, joins them on new or changed interfaces, and returns the
-// latter.
+// syncInterfaces updates the multicast group memberships to match now, the current network interfaces. It returns the
+// interfaces that are new or changed.
 func (l *lsd) syncInterfaces(now []lan.Interface) (fresh []lan.Interface) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -22,7 +22,8 @@ const (
 	fullCreditDelay = 64 * time.Millisecond
 )
 
-// creditRatio returns the fraction of a peer's verified bytes that may be outstanding, given its latency.
+// creditRatio returns how much unverified data may be requested from a peer, as a fraction of the valid bytes that it
+// has sent. The fraction grows with the peer's latency, delay, up to 1.
 func creditRatio(delay time.Duration) float64 {
 	return min(max(float64(delay)/float64(fullCreditDelay), minCreditRatio), 1)
 }
@@ -65,7 +66,8 @@ func (a *peerAccount) allow(on requester, n, others, piece int64, share float64)
 	return false
 }
 
-// addUnverified adds n to the unverified bytes. A negative n resumes the waiting connections.
+// addUnverified adds n to the bytes that are requested from the peer or await their hash check. If n is negative, the
+// peer's connections retry their delayed requests.
 func (a *peerAccount) addUnverified(n int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -61,7 +61,7 @@ func parsePEX(payload []byte) ([]pexPeer, error) {
 	return m.Peers, nil
 }
 
-// queuePEX schedules the first peer exchange message for a connection. The client's lock is held.
+// queuePEX schedules the first peer exchange message for a connection. The torrent client's lock is held.
 func (s *Swarm) queuePEX(pc *torrent.PeerConn) {
 	select {
 	case s.pexQueue <- pc:

@@ -175,7 +175,8 @@ func (c *peerSet) size() int {
 	return n
 }
 
-// allBanned reports whether peers are known and each is banned or a dead discovered address.
+// allBanned reports whether the set is not empty but has no usable peer. Each is either banned, or an automatically
+// discovered address that has repeatedly failed to connect.
 func (c *peerSet) allBanned() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -299,9 +300,9 @@ func (c *peerSet) expel(name string) {
 	c.f.s.closeConns(conns)
 }
 
-// closeConns closes the underlying connections asynchronously, so it is safe under the client's lock. The client
-// notices on its next read. Closing a PeerConn directly is unsafe: the client counts it a moment longer, and if the
-// info dict arrives then, dropping the torrent panics.
+// closeConns closes the underlying connections asynchronously, so it is safe under the torrent client's lock. The
+// client notices on its next read. Closing a PeerConn directly is unsafe: the client counts it a moment longer, and if
+// the info dict arrives then, dropping the torrent panics.
 func (s *Swarm) closeConns(conns []*torrent.PeerConn) {
 	if len(conns) == 0 {
 		return
@@ -321,7 +322,8 @@ func (s *Swarm) closeConns(conns []*torrent.PeerConn) {
 	}()
 }
 
-// isolate switches between using one peer at a time and all peers, from the next tick on.
+// isolate makes the fetch use one peer at a time if alone is true, and all peers otherwise. The change takes effect on
+// the next call of tick.
 func (c *peerSet) isolate(alone bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

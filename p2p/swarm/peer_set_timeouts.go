@@ -145,7 +145,8 @@ func (c *peerSet) retry(now time.Time) {
 	}
 }
 
-// rotate disconnects the current peer when its time is up, while peers are tried one at a time.
+// rotate disconnects the current peer if it has been silent or connected for too long, so that another gets a turn. It
+// does nothing unless the fetch is using one peer at a time to find a faulty one.
 func (c *peerSet) rotate(now time.Time) {
 	c.mu.Lock()
 	timeout := min(isolationTimeout, c.f.s.cfg.Stall)

@@ -233,10 +233,9 @@ func (s *peerTrust) onReject(a requester, piece uint32) {
 	}
 }
 
-// onSuspect handles a corrupt piece with several senders, if it was the single piece with which the new peer was being
-// tested. Normally a trusted peer resends the piece, which identifies the culprit. If no peer is trusted yet, the test
-// restarts with another piece. Otherwise the download could hang, with all of the torrent library's requests held
-// back.
+// onSuspect handles a corrupt piece that came partly from peer. A new peer is limited to one test piece, and normally
+// waits for a trusted peer to resend it, which identifies the culprit. If this was the test piece and no peer is
+// trusted yet, onSuspect allows another test piece, so that the download does not hang.
 func (s *peerTrust) onSuspect(peer string, piece int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

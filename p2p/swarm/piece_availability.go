@@ -51,7 +51,8 @@ func (w *availability) addAll() bool {
 	return w.begun
 }
 
-// begin marks the download as started and returns the pieces available so far.
+// begin marks the download as started. had[i] is true if some peer has piece i, and all is true if every piece counts
+// as available regardless of had.
 func (w *availability) begin() (had []bool, all bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -74,7 +75,7 @@ func (f *fetch) want() {
 	f.wantOne()
 }
 
-// wantOne marks the first missing piece as wanted, so that the library keeps connecting to peers.
+// wantOne marks the first missing piece as wanted, so that the torrent library keeps connecting to peers.
 func (f *fetch) wantOne() {
 	f.mu.Lock()
 	p := f.partial
@@ -87,7 +88,7 @@ func (f *fetch) wantOne() {
 	}
 }
 
-// onHave records that a dockchain peer has a piece. It runs before the library sees the message.
+// onHave records that a dockchain peer has a piece. It runs before the torrent library sees the message.
 func (f *fetch) onHave(piece int) {
 	if f.available.add(piece) {
 		f.wantPiece(piece)

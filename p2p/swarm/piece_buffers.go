@@ -6,11 +6,11 @@ import (
 	pp "github.com/anacrolix/torrent/peer_protocol"
 )
 
-// pieceBuffers pools buffers for whole pieces, of the same size as the library's read buffers.
+// pieceBuffers pools buffers for whole pieces, of the same size as the torrent library's read buffers.
 var pieceBuffers = sync.Pool{New: func() any { b := make([]byte, nodeChunk); return &b }}
 
-// swapBuffer takes over the buffer of a message that holds a complete piece and gives the library a new buffer, to
-// avoid a copy before hashing.
+// swapBuffer takes over the buffer of a message that holds a complete piece and gives the torrent library a new
+// buffer, to avoid a copy before hashing.
 func (p *partialStorage) swapBuffer(m *pp.Message) {
 	if m.PiecePtr == nil || cap(*m.PiecePtr) != nodeChunk {
 		return

@@ -16,7 +16,8 @@ import (
 // that queue.
 const maxThrottledBytes = 4 << 20
 
-// peakRequests locates the unexported field of that name in torrent.PeerConn.
+// peakRequests locates the unexported field torrent.PeerConn.peakRequests, which the swarm overwrites so that the
+// torrent library sends more requests at once.
 type peakRequests struct {
 	offset uintptr
 	known  bool // this version of the torrent library has the field
@@ -40,13 +41,13 @@ func findPeakRequests() peakRequests {
 	return p
 }
 
-// of returns a pointer to pc's peakRequests field. The client's lock guards it.
+// of returns a pointer to pc's peakRequests field. The torrent client's lock guards it.
 func (p peakRequests) of(pc *torrent.PeerConn) *int {
 	return (*int)(unsafe.Add(unsafe.Pointer(pc), p.offset))
 }
 
 // pace limits the pending requests to a peer, because blocks queued at a slow peer are not requested from others. It
-// runs under the client's lock before each message is handled.
+// runs under the torrent client's lock before each message is handled.
 func (s *Swarm) pace(pc *torrent.PeerConn) {
 	addr, ours := pc.RemoteAddr.(peerAddr)
 	if !ours {
@@ -71,8 +72,8 @@ func (s *Swarm) setMaxRequests(pc *torrent.PeerConn, requests int) {
 	}
 }
 
-// paceClient limits the pending requests to a standard BitTorrent client. A client that has sent little valid data so
-// far gets all its requests at once, so that each piece has a single sender.
+// paceClient sets how many requests may be pending at a standard BitTorrent client. If its limit of unverified data
+// allows fewer than it accepts, they are all sent at once, so that each piece has a single sender.
 func (s *Swarm) paceClient(pc *torrent.PeerConn) {
 	t := pc.Torrent()
 	if t == nil {

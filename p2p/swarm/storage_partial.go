@@ -286,8 +286,8 @@ func (p *partialStorage) forget(a *hashJob) {
 	}
 }
 
-// isUrgent reports whether to hash without waiting for a batch, which holds for the first and the last pieces of a
-// download.
+// isUrgent reports whether to hash a piece without waiting for more to batch with it. That is the case if no piece is
+// verified yet, or if all remaining pieces are already queued for hashing.
 func (p *partialStorage) isUrgent() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

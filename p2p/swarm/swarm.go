@@ -63,13 +63,14 @@ type Swarm struct {
 	ctx  context.Context // cancelled when the swarm is closed
 	stop context.CancelFunc
 
-	// mu guards open, seeds and closed. It is acquired before the client's lock, so client callbacks must not take it.
+	// mu guards open, seeds and closed. It is acquired before the torrent client's lock, so client callbacks must not
+	// take it.
 	mu     sync.Mutex
 	open   map[Infohash]*loadedTorrent
 	seeds  map[Infohash]seed
 	closed bool
 
-	// fetchMu guards fetches. Unlike mu, it may be taken in callbacks that hold the client's lock.
+	// fetchMu guards fetches. Unlike mu, it may be taken in callbacks that hold the torrent client's lock.
 	fetchMu sync.RWMutex
 	fetches map[Infohash]*fetch
 }

@@ -26,7 +26,7 @@ const (
 	// to make up for late timers.
 	burstWindow   = 20 * time.Millisecond
 	catchUpWindow = 100 * time.Millisecond
-	// maxDebt is the longest delay that charge can impose on later traffic.
+	// maxDebt limits how long traffic is delayed to make up for bytes that were transferred beyond the rate limit.
 	maxDebt = 2 * time.Second
 )
 

@@ -35,7 +35,8 @@ func (p *trackerPacer) next(interval time.Duration, err error) time.Duration {
 }
 
 // pollTracker announces the fetch to a tracker and adds the returned peers to the peerSet until ctx is done. The
-// library's own tracker client would dial each peer only once. linked marks an untrusted URL; see announceToTracker.
+// torrent library's own tracker client would dial each peer only once. linked marks an untrusted URL; see
+// announceToTracker.
 func (f *fetch) pollTracker(ctx context.Context, announceURL string, linked bool) {
 	log := f.s.log.With("tracker", trackerHost(announceURL), "infohash", f.job.Infohash)
 	event := tracker.Started

@@ -40,8 +40,9 @@ func (s *Swarm) handleAnnounce(c net.Conn, r io.Reader) {
 	}
 }
 
-// announceResponse reads a tracker request and returns the HTTP response, which lists this node at address at. An IP
-// and port in the Host header take precedence, because the client may have come through NAT.
+// announceResponse reads a tracker request and returns the HTTP response. If the callback has accepts the torrent, the
+// response lists this node's address, at. An IP and port in the Host header replace that address, because the client
+// may have come through NAT.
 func announceResponse(r io.Reader, at netip.AddrPort, has func(Infohash) bool) []byte {
 	req, err := http.ReadRequest(bufio.NewReader(io.LimitReader(r, maxAnnounce)))
 	if err != nil || req.URL.Path != AnnouncePath {

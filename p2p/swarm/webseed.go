@@ -72,7 +72,8 @@ func (f *fetch) webSeeds() []string {
 	return f.job.WebSeeds[:min(len(f.job.WebSeeds), maxWebSeeds)]
 }
 
-// runWebSeeds fetches from the job's web seeds until ctx ends or none is left.
+// runWebSeeds starts one download loop for each of the job's web seeds, using background to run it in a goroutine. The
+// loops write pieces to p, and stop when ctx ends or their server is unusable.
 func (f *fetch) runWebSeeds(ctx context.Context, p *partialStorage, background func(func())) {
 	for _, base := range f.webSeeds() {
 		w := &webSeed{f: f, base: base, name: webSeedName(base), l: p.layout, p: p}
@@ -118,8 +119,8 @@ func (w *webSeed) run(ctx context.Context) error {
 	}
 }
 
-// claim reserves a run of missing pieces, so that they are not requested from peers. It takes partly downloaded pieces
-// only after webStale without progress.
+// claim reserves n consecutive missing pieces, starting at index first, for this web seed, so that they are not
+// requested from peers. It takes partly downloaded pieces only if no piece has been verified for webStale.
 func (w *webSeed) claim() (first, n int) {
 	w.f.mu.Lock()
 	stale := time.Since(w.f.lastVerified) > webStale
@@ -177,8 +178,8 @@ func (w *webSeed) download(ctx context.Context, first, n int) (done int, err err
 	return done, nil
 }
 
-// put writes a verified piece and makes the library rehash and announce it. The rehash also catches corrupt data that
-// a peer wrote in between.
+// put writes the verified piece b at file offset off, and makes the torrent library rehash and announce it. The rehash
+// catches corrupt data that a peer has written over the piece.
 func (w *webSeed) put(ctx context.Context, piece int, off int64, b []byte) error {
 	if w.p.isVerified(piece) {
 		return nil

@@ -70,7 +70,8 @@ type wireConn struct {
 	done chan struct{} // closed by Close
 }
 
-// newWireConn wraps a stream after its preamble.
+// newWireConn wraps a stream to a dockchain peer for the torrent library. The stream's header, which names the
+// torrent, must already have been sent or read.
 func (s *Swarm) newWireConn(c net.Conn, addr peerAddr) *wireConn {
 	w := &wireConn{s: s, addr: addr, flow: newFlow(s.trusted.account(addr.peer)), peerReadPos: -1, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	w.throttle = requestThrottle{trusted: s.trusted, conn: w, flow: w.flow}
@@ -92,15 +93,15 @@ func (s *Swarm) newWireConn(c net.Conn, addr peerAddr) *wireConn {
 	return w
 }
 
-// onReadType rewrites incoming requests to cancels, which the library ignores. The serve goroutine answers the
-// requests instead.
+// onReadType changes at[0], the type byte of an incoming message, from "request" to "cancel", so that the torrent
+// library ignores the request. The serve goroutine answers it instead.
 func (w *wireConn) onReadType(at []byte) {
 	if at[0] == frameRequest {
 		at[0] = frameCancel
 	}
 }
 
-// onMessage handles each incoming message before the library reads it.
+// onMessage handles each incoming message before the torrent library reads it.
 func (w *wireConn) onMessage(kind int, body []byte) {
 	now := time.Now()
 	w.pieces = kind == framePiece
@@ -220,7 +221,7 @@ func (w *wireConn) onSent(kind int, body []byte) {
 	}
 }
 
-// Write sends the library's messages, batching "have" messages and holding back throttled requests.
+// Write sends the torrent library's messages, batching "have" messages and holding back throttled requests.
 func (w *wireConn) Write(b []byte) (int, error) {
 	w.wmu.Lock()
 	defer w.wmu.Unlock()

@@ -83,8 +83,8 @@ func (w *wireConn) compress(from blockSource, a blockRequest, b []byte) (buf *[]
 	return buf, small
 }
 
-// onExtHandshake extracts the peer's message ID for extCompressed. It does not rely on the library, because the first
-// request may be served before the library reads the handshake.
+// onExtHandshake extracts the peer's message ID for extCompressed. It does not rely on the torrent library, because
+// the first request may be served before the library reads the handshake.
 func (w *wireConn) onExtHandshake(body []byte) {
 	if len(body) == 0 || body[0] != 0 {
 		return
@@ -128,7 +128,8 @@ func (w *wireConn) newDecompressor(c net.Conn) *decompressor {
 	}
 }
 
-// compressedHead appends the header of a compressed block. The caller fills in the message length.
+// compressedHead appends to b the message header for the compressed block a. id is the BEP 10 message ID for
+// compressed blocks. The caller fills in the message length.
 func compressedHead(b []byte, id byte, a blockRequest) []byte {
 	b = append(b, 0, 0, 0, 0, frameExtended, id)
 	b = binary.BigEndian.AppendUint32(b, a.piece)

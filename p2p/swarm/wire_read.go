@@ -22,8 +22,8 @@ func (w *wireConn) Read(b []byte) (int, error) {
 	return w.in.Read(b)
 }
 
-// readPiece fills b with block data. It returns early after watchdogInterval, because the library sets a deadline per
-// read.
+// readPiece fills b with block data. It returns early after watchdogInterval, because the torrent library sets a
+// deadline per read.
 func (w *wireConn) readPiece(b []byte) (n int, err error) {
 	for began := time.Now(); n < len(b) && err == nil && (n == 0 || time.Since(began) < watchdogInterval); {
 		var more int

@@ -211,8 +211,9 @@ func pieceHead(a blockRequest) []byte {
 	return binary.BigEndian.AppendUint32(head, a.begin)
 }
 
-// recordSent reports a block to the super-seeder. It is called before the write, because the peer may announce the
-// piece before the write returns, and so that new "have" messages go out with the block.
+// recordSent tells the super-seeding scheduler that block a is being sent to the peer. It is called before the write,
+// because the peer may announce the piece before the write returns. New "have" messages then also go out with the
+// block.
 func (w *wireConn) recordSent(a blockRequest) {
 	w.withVisitor(func(v *superseed.Visitor) { v.Sent(int(a.piece), int64(a.n), time.Now()) })
 }

@@ -60,8 +60,8 @@ func finishInfo(head, hashes []byte) ([]byte, Infohash, error) {
 	return info, InfohashOf(info), nil
 }
 
-// hashLayer reads size bytes and returns the concatenated SHA-1 piece hashes. It also writes the data to unseen, if
-// not nil.
+// hashLayer reads size bytes from r and returns the concatenated SHA-1 piece hashes. If unseen is not nil, the data is
+// also written to it, to record the layer digest's intermediate states in the same pass.
 func hashLayer(ctx context.Context, r io.Reader, size int64, unseen *States) (sums []byte, err error) {
 	if at, ok := r.(fileLike); ok {
 		if from, err := at.Seek(0, io.SeekCurrent); err == nil {

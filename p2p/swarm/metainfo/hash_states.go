@@ -48,7 +48,8 @@ func (s *States) Kept() int { return len(s.states) }
 // Reset implements hash.Hash and discards the recorded states.
 func (s *States) Reset() { *s = *NewStates(s.alg) }
 
-// pieceStates returns the states at the piece boundaries. The whole layer must have been written.
+// pieceStates returns the concatenated intermediate hash states at the torrent's piece boundaries. The whole layer
+// must have been written.
 func (s *States) pieceStates() []byte {
 	pieceLen := PieceLength(s.n)
 	out := make([]byte, 0, (numPieces(s.n)-1)*int64(s.Size()))

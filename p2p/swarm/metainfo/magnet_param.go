@@ -60,7 +60,8 @@ const maxValue = 1000
 // authorLength is the length of an author ID, a base32 CID.
 const authorLength = 59
 
-// value returns the decoded value. If last is set, it cuts off any text that follows the link.
+// value returns the decoded value of a magnet link parameter. last is true for the link's final parameter, from which
+// any text that follows the link is cut off.
 func (p param) value(last bool) string {
 	if p.key == "dn" {
 		return decodeName(p.raw)

@@ -19,7 +19,7 @@ const (
 	manyPieces = 16
 	// minRate is the least upload rate, in bytes per second, assumed for a sole downloader once data has been sent.
 	minRate = 20_000_000
-	// maxCredit limits the revealed but unsent bytes per downloader.
+	// maxCredit limits the bytes of pieces that are offered to one downloader but not yet sent.
 	maxCredit = 32 << 20
 	// maxUnannounced is the base limit on pieces that the seeder has advertised to a downloader and that the
 	// downloader has not yet confirmed with a "have". The limit grows with the bytes that the downloader may have
@@ -31,7 +31,8 @@ const (
 	exclusiveSlack = 2
 	busyShare      = 0.9
 	peakWindow     = 5 * time.Second
-	// readAhead is the number of pieces revealed to a sequential reader that has waited too long.
+	// readAhead is the number of pieces offered at once to a downloader that reads in order and has waited too long
+	// for its next piece.
 	readAhead = 4
 	// minReadWait is the minimum time that peers get to forward a piece that a reader waits for. See the package
 	// comment for stallTimeout and starveTimeout.
@@ -140,9 +141,9 @@ func (s *Seeder) active(now time.Time) int {
 	return max(n, 1)
 }
 
-// maxExclusive returns how many pieces a downloader may hold exclusively: 1.5 times the average plus exclusiveSlack. A
-// downloader above that uploads slowly and would delay any further piece. There is no limit unless the seeder is
-// saturated, because the other downloaders may be the slow ones.
+// maxExclusive returns how many pieces a downloader may have that no other downloader has: 1.5 times the average plus
+// exclusiveSlack. One with more is slow to pass pieces on. The limit applies only while the seeder uploads near its
+// peak rate; otherwise the receiving downloaders may be the slow ones.
 func (s *Seeder) maxExclusive(now time.Time) int {
 	if !s.isBusy(now) {
 		return math.MaxInt
@@ -205,8 +206,8 @@ func (s *Seeder) readWait(now time.Time) time.Duration {
 	return minReadWait + min(time.Duration(2*round*float64(time.Second)), starveTimeout)
 }
 
-// next returns the rarest piece that v lacks and has not been shown. A sequential reader gets the first unassigned
-// piece after its read position.
+// next returns the piece to offer to downloader v: the rarest that v lacks and has not been offered, or false if there
+// is none. If v reads in order, it prefers the first piece from v's read position that nobody has or was offered.
 func (s *Seeder) next(v *Visitor) (int, bool) {
 	inOrder := v.readPos >= 0 || len(s.visitors) == 1 && v.hasOnlyOurs()
 	for p := max(v.readPos, 0); inOrder && p < s.shape.Pieces; p++ {

@@ -77,7 +77,8 @@ func hash(id string) uint64 {
 	return h.Sum64()
 }
 
-// rendezvousScore returns a downloader's rendezvous hash for a range of pieces. The highest score wins.
+// rendezvousScore hashes a downloader's id with stretch, the index of a range of pieces. The downloader with the
+// highest score has first claim to that range.
 func rendezvousScore(id uint64, stretch int) uint64 {
 	x := id ^ (uint64(stretch)+1)*0x9e3779b97f4a7c15 // splitmix64
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
@@ -85,7 +86,8 @@ func rendezvousScore(id uint64, stretch int) uint64 {
 	return x ^ x>>31
 }
 
-// rank estimates how many downloaders take precedence over this node for a piece. It is 0 for the node's own share.
+// rank estimates how many other downloaders should request a piece from a seeder before this node does. It is 0 if the
+// piece is assigned to this node.
 func (s *Share) rank(piece int) int {
 	if s.isMine(piece) {
 		return 0
@@ -99,8 +101,8 @@ func (s *Share) rank(piece int) int {
 	return max(n, 1)
 }
 
-// isMine reports whether a piece belongs to this node's share. Each range goes to the highest-scoring downloader whose
-// equal share is not yet full, so nodes that know the same peers agree.
+// isMine reports whether this node is the downloader assigned to fetch a piece from the seeders. Ranges of pieces are
+// divided evenly by rendezvous hashing, so nodes that know the same peers agree.
 func (s *Share) isMine(piece int) bool {
 	if !s.stale {
 		return s.mine.has(piece)
@@ -130,8 +132,8 @@ func (s *Share) isMine(piece int) bool {
 	return s.mine.has(piece)
 }
 
-// weight returns a piece's request priority, lowest first: this node's share comes first and pieces that peers have
-// come last. No piece is excluded, so misbehaving peers cannot leave a source idle.
+// weight returns a piece's request priority, lowest first. Pieces that fewer downloaders have come first, and ties go
+// to those assigned to this node. No piece is excluded, so misbehaving peers cannot leave a seeder idle.
 func (s *Share) weight(piece int) int32 {
 	w := 2 * s.claims[piece]
 	if !s.isMine(piece) {
@@ -157,8 +159,9 @@ func (s *Share) Next(n int, free func(piece int) bool) (first, count int) {
 	return first, count
 }
 
-// next returns the piece to request and its weight, or -1. It takes this node's share in order, from the read position
-// if there is one. It picks other pieces at random, to avoid colliding with their owner.
+// next returns the piece to request among those that the callback may accepts, or -1, and its priority from s.weight.
+// It takes the pieces assigned to this node in order, from the read position if there is one. It picks others at
+// random, to avoid requesting the same piece as the downloader that they are assigned to.
 func (s *Share) next(may func(piece int) bool) (piece int, weight int32) {
 	from := s.cursor
 	if s.readPos >= 0 {
@@ -206,8 +209,8 @@ func (s *Share) Got(piece int, now time.Time) {
 	}
 }
 
-// Reads sets the local reader's position and adds the pieces that it waits for. Other downloaders usually read the
-// same pieces, so the best-ranked node requests each piece first and the others only after a delay.
+// Reads records that the local reader of the content is at piece index from, and needs the pieces in waits. Other
+// downloaders usually need the same pieces, so one node requests each piece first and the others only after a delay.
 func (s *Share) Reads(from int, waits []int, now time.Time) {
 	if from >= 0 && from < s.shape.Pieces {
 		s.readPos = from
@@ -263,7 +266,7 @@ func (s *Share) Tick(now time.Time) {
 	}
 }
 
-// A Fellow is another downloader that takes part in dividing the pieces.
+// A Fellow is another downloader of the torrent. It and this node request different pieces from the seeders.
 type Fellow struct {
 	s    *Share
 	id   uint64
@@ -271,7 +274,7 @@ type Fellow struct {
 	left bool
 }
 
-// Meet adds another downloader.
+// Meet registers another downloader by its peer ID, so that some of the pieces are assigned to it.
 func (s *Share) Meet(id string) *Fellow {
 	f := &Fellow{s: s, id: hash(id), has: newBitset(s.shape.Pieces)}
 	s.fellows = append(s.fellows, f)
@@ -342,8 +345,8 @@ type inFlightPiece struct {
 	received   int64
 }
 
-// Open adds a source. tell is called for each piece to request, from within Share, Source and Fellow methods, and must
-// not call them.
+// Open adds a connection to a standard BitTorrent seeder. tell is called for each piece to request from it. tell runs
+// inside Share, Source and Fellow methods, and must not call them.
 func (s *Share) Open(now time.Time, tell func(piece int)) *Source {
 	src := &Source{s: s, notify: tell, revealed: newBitset(s.shape.Pieces), pending: map[int]*inFlightPiece{}}
 	s.sources = append(s.sources, src)
@@ -407,9 +410,10 @@ func (src *Source) reveal(piece int, now time.Time) {
 	src.notify(piece)
 }
 
-// credit returns how many bytes of requests to queue at the seeder: own for pieces assigned to this node, and other
-// for the remaining pieces. Above a minimum, the amount is capped at the bytes received so far, because many seeders
-// start with a burst.
+// credit returns two limits on the bytes pending at this seeder. Pieces that are assigned to this node and that no
+// other downloader has are requested up to the limit own, and the rest up to the limit other. Each limit has a minimum
+// and grows with the download rate. It does not grow past the bytes received so far, because many seeders start with a
+// burst that overstates their rate.
 func (src *Source) credit(now time.Time) (own, other int64) {
 	s := src.s
 	rate := src.rate.perSecond(now)

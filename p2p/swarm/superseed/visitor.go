@@ -27,7 +27,7 @@ type Visitor struct {
 	exclusiveAtJoin int // pieces that only this downloader had when the latest downloader joined
 }
 
-// A pendingPiece is a revealed piece that the downloader has not announced yet.
+// A pendingPiece is a piece that was offered to a downloader, which has not yet confirmed it with a "have".
 type pendingPiece struct {
 	sent       int64
 	revealedAt time.Time
@@ -166,7 +166,8 @@ func (v *Visitor) hasOnlyOurs() bool { return v.served == v.has.len() }
 
 func (v *Visitor) isComplete() bool { return v.has.len() == v.s.shape.Pieces }
 
-// unshared returns by how much the number of pieces that only v has grew since the newest downloader joined.
+// unshared counts the pieces that no downloader but v has, minus the number of such pieces that v had when the newest
+// downloader joined. The result is never negative.
 func (v *Visitor) unshared() int {
 	v.exclusiveAtJoin = min(v.exclusiveAtJoin, v.exclusive)
 	return v.exclusive - v.exclusiveAtJoin
@@ -225,8 +226,9 @@ func (v *Visitor) revealAll() {
 	}
 }
 
-// credit returns how many unsent bytes may be revealed to the downloader. It includes one round trip for the request
-// to arrive. A sole downloader gets three, so that packet loss does not leave it idle and the rate can grow.
+// credit returns the limit on the bytes of pieces offered to the downloader but not yet sent. That is its share of
+// what the seeder uploads in queueTime plus one round trip. A sole downloader gets three round trips, so that packet
+// loss does not leave it idle and the rate can grow.
 func (v *Visitor) credit(now time.Time) int64 {
 	far, active := min(v.roundTrip, maxRoundTrip).Seconds(), v.s.active(now)
 	least := 0.0

@@ -67,7 +67,8 @@ func (l *Ledger) AppendRelease(ctx context.Context, author AuthorID, key Key, r 
 	return l.Append(ctx, author, []Key{key}, &r)
 }
 
-// Rotate replaces the author's key set with to. keys must hold enough of the new keys to meet the threshold.
+// Rotate appends an entry that replaces the author's signing keys with the set given as to. keys signs that entry, and
+// must hold enough of the new private keys to meet the new set's threshold.
 func (l *Ledger) Rotate(ctx context.Context, author AuthorID, keys []Key, to KeySet) (*Proved, error) {
 	return l.Append(ctx, author, keys, &Rotate{to})
 }
@@ -226,8 +227,9 @@ func (l *Ledger) appendFrozen(ctx context.Context, s *logState, jobs []*appendJo
 	return l.rewrite(ctx, s, s.head.Size, b, signed)
 }
 
-// sign signs a log entry for each Append call in jobs and adds it to b. It gives each job its inclusion proof, or an
-// error if its statement is refused. It returns the log's new signed checkpoint, or nil if all were refused.
+// sign signs an entry for each Append call in jobs and adds it to b, the uncommitted entries of the log s. It gives
+// each job its inclusion proof, or an error if its statement is refused. It returns the log's new signed checkpoint,
+// or nil if all were refused.
 func (l *Ledger) sign(s *logState, b *batch, jobs []*appendJob) ([]byte, error) {
 	past := b.history(l, s)
 	var keys []Key
@@ -266,8 +268,8 @@ func (l *Ledger) sign(s *logState, b *batch, jobs []*appendJob) ([]byte, error) 
 	return signed, nil
 }
 
-// batch is a run of new, uncommitted entries. It holds all hashes that their proofs need: those of newly completed
-// subtrees, and the tree's frontier before the batch.
+// batch holds consecutive new log entries that are not yet committed. It also holds all Merkle hashes that their
+// proofs need: those of newly completed subtrees, and the right edge of the log's tree before the batch.
 type batch struct {
 	first       frontier
 	frontier    frontier
@@ -280,7 +282,7 @@ type batch struct {
 	broken      error // the error that made the batch unusable, or nil
 }
 
-// history returns an iterator over the stored entries followed by the entries in b.
+// history returns an iterator over the stored entries of the log s, followed by the uncommitted entries in b.
 func (b *batch) history(l *Ledger, s *logState) entryIterator {
 	return func(to uint64, fn func(*Entry) error) error {
 		if err := l.entries(s.author, 0, min(to, b.first.size), fn); err != nil {

@@ -48,8 +48,8 @@ func (l *Ledger) withGuard(ctx context.Context, author AuthorID, fn func(*logSta
 	return l.withLock(ctx, author, fn)
 }
 
-// appendAtomically appends one entry per job to the log s. If any entry is refused, it appends none. The caller holds
-// the log's lock.
+// appendAtomically appends the statements in jobs to the log s, one entry each. If any entry is refused, it appends
+// none. The caller holds the log's lock.
 func (l *Ledger) appendAtomically(ctx context.Context, s *logState, jobs []*appendJob) (err error) {
 	if s.head.Size == 0 {
 		return fmt.Errorf("%w: %s", ErrUnknownAuthor, s.author)

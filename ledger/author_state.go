@@ -10,7 +10,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/statemap"
 )
 
-// Item is a key-value pair in an author's state. The package comment lists the keys.
+// Item is a key-value pair in an author's state: the map of signing keys, tags, repositories and revocations that
+// results from the author's log. The package comment lists the map's keys.
 type Item struct {
 	Key   string
 	Value []byte // the key's value; in a list of changes, nil deletes the key
@@ -31,7 +32,7 @@ func newAuthorState() *authorState {
 	return &authorState{items: map[string][]byte{}, changed: map[string][]byte{}}
 }
 
-// inceptionState returns the state of a log that contains only its first entry, in.
+// inceptionState returns the author's key-value state for a log that contains only the given first entry.
 func inceptionState(in *Inception) *authorState {
 	f := newAuthorState()
 	f.keys = keyLog{KeyState: in.KeyState(), events: []uint64{0}, spent: in.keySet().cost()}
@@ -39,7 +40,7 @@ func inceptionState(in *Inception) *authorState {
 	return f
 }
 
-// loadAuthorState rebuilds a state from its stored items.
+// loadAuthorState rebuilds an author's key-value state from its stored pairs.
 func loadAuthorState(items []Item) (*authorState, error) {
 	f := newAuthorState()
 	for _, it := range items {
@@ -56,7 +57,7 @@ func (f *authorState) branch() *authorState {
 	return &authorState{keys: f.keys, items: f.items, changed: maps.Clone(f.changed), tree: f.tree}
 }
 
-// changes returns the items changed since the last commit, sorted by key.
+// changes returns the key-value pairs changed since the last commit, sorted by key.
 func (f *authorState) changes() []Item {
 	out := make([]Item, 0, len(f.changed))
 	for _, key := range slices.Sorted(maps.Keys(f.changed)) {
@@ -90,7 +91,7 @@ func (f *authorState) set(key string, value []byte) {
 	f.tree.Set([]byte(key), value)
 }
 
-// all returns all items, including uncommitted changes.
+// all returns all key-value pairs of the author's state, including uncommitted changes.
 func (f *authorState) all() map[string][]byte {
 	out := maps.Clone(f.items)
 	for key, value := range f.changed {
@@ -103,8 +104,9 @@ func (f *authorState) all() map[string][]byte {
 	return out
 }
 
-// apply updates the state with s, the statement at index. Statements that the author was not entitled to make have no
-// effect. An error means that the entry is invalid at this position; the state is then unchanged.
+// apply updates the author's key-value state with s, the statement at the given log index. past reads the earlier
+// entries, in case s undoes some of them. Statements that the author was not entitled to make have no effect. An error
+// means that the entry is invalid at this position; the state is then unchanged.
 func (f *authorState) apply(index uint64, s Statement, past entryIterator) error {
 	if f.get(itemRetired) != nil {
 		return fmt.Errorf("%w: entry %d comes after its end", ErrRetired, index)
@@ -251,8 +253,8 @@ func (f *authorState) owns(repo string) bool {
 	return is == isOwned || is == isAccepted
 }
 
-// repo returns the ownership record of a repository. Decoding errors are ignored, because items are either written
-// locally or covered by the signed state root.
+// repo returns the ownership record of a repository. Decoding errors are ignored, because the values in f are either
+// written locally or covered by a Merkle root that the author signed.
 func (f *authorState) repo(name string) ownership {
 	o, _ := decodeOwnership(f.get(itemRepo + name))
 	return o
@@ -269,7 +271,7 @@ func (f *authorState) revocation(key string) (revocation, bool) {
 
 func tagItem(repo, tag string) string { return itemTag + repo + ":" + tag }
 
-// tagValue is the state item that records a tag's current release.
+// tagValue records a tag's current release in an author's key-value state.
 type tagValue struct {
 	digest   digest.Digest
 	infohash string

@@ -197,7 +197,8 @@ func (r *jsonReader) list(limit int, item func(i int)) {
 	r.lit("]")
 }
 
-// dict reads an object of 1 to limit members with ascending keys, calling value to read each member's value.
+// dict reads a JSON object of 1 to limit members, calling value to read each member's value. The keys must be in
+// ascending order and at most maxKey bytes long.
 func (r *jsonReader) dict(limit, maxKey int, value func(key string)) {
 	r.lit("{")
 	last := ""
@@ -219,8 +220,8 @@ func (r *jsonReader) dict(limit, maxKey int, value func(key string)) {
 	r.lit("}")
 }
 
-// any validates and skips one value, because predicates of unknown types must be well-formed too. Object members may
-// come in any order, but not twice.
+// any validates and skips one JSON value of at most depth levels, because log entries of unknown types must be
+// well-formed too. Object members may come in any order, but not twice.
 func (r *jsonReader) any(depth int) {
 	rest := r.rest()
 	if depth == 0 || len(rest) == 0 {
@@ -247,7 +248,8 @@ func (r *jsonReader) any(depth int) {
 	}
 }
 
-// members skips the rest of an object after '{' or ','. It requires at least one member, and rejects keys in seen.
+// members skips the rest of a JSON object after '{' or ','. It requires at least one member, and rejects the keys in
+// seen as duplicates. depth is the number of nesting levels allowed, including this object.
 func (r *jsonReader) members(depth int, seen map[string]bool) {
 	for r.err == nil {
 		key := r.str(MaxLeaf)

@@ -7,9 +7,9 @@ import (
 	c2sp "github.com/dockchains/dockchain/ledger/note"
 )
 
-// Cosigned merges witness cosignatures from signed, an untrusted note, into the log's latest checkpoint. It keeps only
-// valid signatures by keys, and reports whether any were new. It returns ErrConflict if signed is not the latest
-// checkpoint.
+// Cosigned adds witness cosignatures to the latest stored checkpoint of the author's log. It takes them from signed,
+// an untrusted copy of that checkpoint. It keeps only valid signatures by keys, and reports whether any were new. It
+// returns ErrConflict if signed is a different checkpoint.
 func (l *Ledger) Cosigned(ctx context.Context, author AuthorID, signed []byte, keys ...c2sp.Key) (bool, error) {
 	more, err := c2sp.Parse(signed)
 	if err != nil {

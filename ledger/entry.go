@@ -30,7 +30,7 @@ type Entry struct {
 	Index     uint64
 	Leaf      []byte // the exact bytes that are logged
 	Type      string
-	State     statemap.Hash // claimed root of the author's state after this entry
+	State     statemap.Hash // claimed Merkle root of the author's key-value state after this entry
 	Inception *Inception    // the author's network and initial keys; set for entry 0 only
 	Release   *Release      // set if Statement is a release
 	Share     *Share        // set if Statement shares an upstream registry's image

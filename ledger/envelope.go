@@ -43,7 +43,7 @@ func pae(payload []byte) []byte {
 	return append(b, payload...)
 }
 
-// signEnvelope returns the leaf: payload in an envelope signed by every key.
+// signEnvelope returns an encoded log entry: payload in a DSSE envelope, signed by each of keys.
 func signEnvelope(payload []byte, keys ...Key) ([]byte, error) {
 	e := envelope{payload: payload}
 	msg := pae(payload)
@@ -119,7 +119,8 @@ func (r *jsonReader) envelope() envelope {
 	return e
 }
 
-// verify checks that every signature is valid and made by one of keys, and that the threshold is met.
+// verify checks that every signature is valid and made by one of keys, and that there are at least keys.Threshold. The
+// function by verifies a single signature.
 func (e envelope) verify(keys KeyState, by verifier) error {
 	msg := pae(e.payload)
 	for _, s := range e.signatures {

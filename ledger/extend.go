@@ -100,8 +100,9 @@ func (l *Ledger) checkInception(author AuthorID, leaves [][]byte) error {
 	return nil
 }
 
-// compareOlder verifies a checkpoint that is no larger than the local log. It returns a *ForkError if the roots
-// conflict, and ErrShrunk if the checkpoint is consistent but smaller.
+// compareOlder verifies a received checkpoint c that covers no more entries than the local log s. signed is c's
+// encoded note, and n is that note parsed. It returns a *ForkError if the Merkle roots conflict, and ErrShrunk if c is
+// consistent but covers fewer entries.
 func (l *Ledger) compareOlder(s *logState, n note, c Checkpoint, signed []byte) error {
 	keys, err := l.keysAt(s, c.Size)
 	if err != nil {
@@ -123,8 +124,9 @@ func (l *Ledger) compareOlder(s *logState, n note, c Checkpoint, signed []byte) 
 	}
 }
 
-// grow returns a batch that continues the local log at index first with leaves, and checks that the resulting root
-// matches c. It verifies the checkpoint's signatures only before reporting a fork.
+// grow returns an uncommitted batch that continues the log s with leaves, received entries that start at index first.
+// It checks that the resulting Merkle root matches the checkpoint c. signed is c's encoded note, and n is that note
+// parsed. grow verifies n's signatures only before it reports a fork.
 func (l *Ledger) grow(s *logState, first uint64, leaves [][]byte, n note, c Checkpoint, signed []byte) (*batch, error) {
 	start, err := l.frontierAt(s.author, first)
 	if err != nil {
@@ -181,8 +183,8 @@ func (l *Ledger) verify(ctx context.Context, s *logState, b *batch, n note) ([]*
 	return entries, nil
 }
 
-// replay applies entries to b's state. It returns the author's keys before each entry, and the first entry whose state
-// root is wrong, if any.
+// replay applies new entries of the log s to the author's key-value state in b. It returns the author's signing keys
+// before each entry, and the first entry, if any, that gives an incorrect Merkle root for that state.
 func (b *batch) replay(l *Ledger, s *logState, entries []*Entry) (keys []KeyState, wrong *Entry, err error) {
 	past := func(to uint64, fn func(*Entry) error) error {
 		if err := l.entries(s.author, 0, min(to, s.head.Size), fn); err != nil {
@@ -224,8 +226,9 @@ func (b *batch) replay(l *Ledger, s *logState, entries []*Entry) (keys []KeyStat
 	return keys, wrong, nil
 }
 
-// recordStateFault freezes the log with proof that the entry wrong has an incorrect state root, and returns
-// ErrWrongState.
+// recordStateFault handles wrong, an entry in the received batch b that gives an incorrect Merkle root for the
+// author's key-value state. It returns ErrWrongState. Unless the log s is empty, it first freezes s, and stores the
+// entry and the batch's checkpoint n as evidence.
 func (l *Ledger) recordStateFault(ctx context.Context, s *logState, b *batch, wrong *Entry, n note) error {
 	if s.head.Size > 0 {
 		p, err := l.proveIn(s, b, wrong, n.encode())
@@ -239,7 +242,8 @@ func (l *Ledger) recordStateFault(ctx context.Context, s *logState, b *batch, wr
 	return fmt.Errorf("%w: entry %d", ErrWrongState, wrong.Index)
 }
 
-// proveIn returns an inclusion proof for e in the log extended by the uncommitted batch b.
+// proveIn returns an inclusion proof for e in the log s extended by the uncommitted entries in b. signed is the
+// encoded checkpoint of that extended log.
 func (l *Ledger) proveIn(s *logState, b *batch, e *Entry, signed []byte) (*Proved, error) {
 	r := l.batchReader(s, b)
 	events, err := l.proveKeyEvents(append(slices.Clip(s.events), b.events...), b.frontier.size, r)

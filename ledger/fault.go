@@ -14,7 +14,8 @@ import (
 // Among several faults, a Final one takes precedence, then the one with the smallest Common. Nodes that know the same
 // faults therefore freeze the log at the same size.
 
-// Final reports whether the fault freezes the log permanently.
+// Final reports whether the author's rule violation f freezes the log permanently, so that not even a change of keys
+// lets the author append to it.
 func (f Fault) Final() bool { return f.Kind == FaultKeys }
 
 // Worse reports whether f is a more serious violation of a log's rules than g. A fault that freezes the log
@@ -52,8 +53,9 @@ func (l *Ledger) Fault(author AuthorID) (Fault, error) {
 	return f, err
 }
 
-// loadStanding loads the author's state, and records in s whether the log is frozen and how many entries are valid. It
-// completes a freeze that a crash interrupted.
+// loadStanding loads the author's key-value state. It records in s whether the log is frozen for a rule violation, and
+// how many of its head.Size entries are valid. If a crash interrupted the freeze, it rolls the stored state back to
+// the last valid entry.
 func (l *Ledger) loadStanding(s *logState, head Head) (*authorState, error) {
 	f, err := l.loadAuthorState(s.author)
 	if err != nil {
@@ -194,8 +196,9 @@ func (l *Ledger) StandingSize(author AuthorID) (uint64, error) {
 	return min(head.Size, f.Common), nil
 }
 
-// Accuse checks a peer's claim that p, the next entry of a local log, has a wrong state root (FaultState), and freezes
-// the log if so. It returns ErrBadProof if the claim is false, and *Behind if earlier entries are missing locally.
+// Accuse checks a peer's claim that the entry in p gives an incorrect Merkle root for its author's key-value state
+// (FaultState), and freezes the log if so. The entry must directly follow the locally stored ones. Accuse returns
+// ErrBadProof if the claim is false, and *Behind if earlier entries are missing locally.
 func (l *Ledger) Accuse(ctx context.Context, p *Proved) error {
 	e, c, err := p.Verify()
 	if err != nil {

@@ -25,7 +25,8 @@ func (l *Ledger) divergenceIndex(s *logState, first uint64, leaves [][]byte) (ui
 
 // resolveDivergence handles received entries (leaves) that differ from the local log starting at index at, or that
 // extend a frozen log. If they take precedence because they change the author's keys, it stores them and returns them
-// decoded. Otherwise it returns an error such as ErrSuperseded, ErrFrozen or a *ForkError.
+// decoded. Otherwise it returns an error such as ErrSuperseded, ErrFrozen or a *ForkError. c is the checkpoint that
+// covers leaves, signed is its encoded note, and n is that note parsed.
 func (l *Ledger) resolveDivergence(ctx context.Context, s *logState, at uint64, leaves [][]byte, n note, c Checkpoint, signed []byte) ([]*Entry, error) {
 	ours := len(s.events) > 0 && s.events[len(s.events)-1].Index >= at
 	theirs := firstKeyEvent(s.author, at, leaves)
@@ -118,7 +119,8 @@ func (l *Ledger) lowerFault(ctx context.Context, s *logState, index uint64) erro
 	return l.store.SetFault(ctx, s.author, f)
 }
 
-// rewrite replaces the log's entries from index at on with the batch b.
+// rewrite keeps the entries [0, at) of the log s and replaces the rest with those in b. signed is the encoded
+// checkpoint of the resulting log.
 func (l *Ledger) rewrite(ctx context.Context, s *logState, at uint64, b *batch, signed []byte) error {
 	s.loaded = false
 	stored, err := l.loadAuthorState(s.author)

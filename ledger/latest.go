@@ -12,7 +12,7 @@ import (
 )
 
 // Latest is a self-contained proof that a release is the latest of its tag and is not revoked, as of a checkpoint. It
-// relies on the state root in the log's last entry.
+// relies on the log's last entry, which holds a Merkle root over the author's tags and revocations.
 type Latest struct {
 	Last    *Proved  // the log's last entry
 	Release KeyEvent // the release and its inclusion proof; zero if Last is the release
@@ -149,7 +149,8 @@ func (l *Ledger) CheckLatest(p *Latest) (*Entry, error) {
 	return e, nil
 }
 
-// release verifies the release entry and returns it with the author's keys at its index.
+// release verifies p's release entry and returns it with the author's keys at its index. v and c are the verified
+// content and checkpoint of p.Last, the proof of the log's last entry.
 func (p *Latest) release(v *verifiedProof, c Checkpoint) (*Entry, KeyState, error) {
 	if len(p.Release.Entry) == 0 {
 		if v.entry.Release == nil {
@@ -203,8 +204,8 @@ func (p *Proved) keyEventsWithEntry(v *verifiedProof) []KeyEvent {
 	return append(p.KeyEvents[:len(p.KeyEvents):len(p.KeyEvents)], KeyEvent{p.Index, p.Entry, p.Proof})
 }
 
-// verifyState checks that the state with the given root names e as its tag's latest release, and that e is neither
-// revoked nor in a transferred repository.
+// verifyState checks p's proofs that e is its tag's latest release, and is neither revoked nor in a transferred
+// repository. root is the Merkle root of the author's key-value state, and keys holds the author's keys at e's index.
 func (p *Latest) verifyState(root statemap.Hash, e *Entry, keys KeyState) error {
 	r := e.Release
 	tag := tagValue{r.Image.Digest, r.Infohash, e.Index}.encode()
@@ -232,7 +233,8 @@ func (p *Latest) verifyState(root statemap.Hash, e *Entry, keys KeyState) error 
 	return verifySigners(root, e, keys, p.Signers)
 }
 
-// verifySigners checks that enough of the keys that signed e are unrevoked. shown proves each key's revocation status.
+// verifySigners checks that at least keys.Threshold of the keys that signed e are unrevoked. shown proves each
+// signer's revocation status against root, the Merkle root of the author's key-value state.
 func verifySigners(root statemap.Hash, e *Entry, keys KeyState, shown []StateProof) error {
 	signers := e.signers()
 	if len(shown) != len(signers) {
@@ -267,8 +269,9 @@ func (s StateProof) verify(root statemap.Hash, key string) error {
 	return nil
 }
 
-// checkUnrevoked verifies s as the proof for key, and returns ErrRevoked if it shows a revocation that covers the
-// entry at index.
+// checkUnrevoked verifies s as the proof for key in the author's key-value state, whose Merkle root is root. It
+// returns ErrRevoked if s shows a revocation that applies to the log entry at index. isTag says that key is about a
+// tag, whose revocation does not affect later releases.
 func (s StateProof) checkUnrevoked(root statemap.Hash, key string, index uint64, isTag bool) error {
 	if err := s.verify(root, key); err != nil || s.Value == nil {
 		return err

@@ -44,7 +44,8 @@ func (l *Ledger) Guard(author AuthorID, ask func(context.Context) error) {
 	l.guard.Store(&signGuard{author, ask})
 }
 
-// Limits on the in-memory cache of idle logs. A log takes about 4 KB, and each state item about 500 bytes.
+// Limits on the in-memory cache of idle logs. A log takes about 4 KB, plus about 500 bytes for each key-value pair in
+// its author's state.
 const (
 	maxIdleStates = 4096
 	maxIdleItems  = 1 << 17

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// memStage holds the staged entries that follow a memLog's committed ones.
+// memStage holds the entries of an in-memory log that an unfinished sync has stored but not yet committed.
 type memStage struct {
 	Stage
 	leaves [][]byte
@@ -52,7 +52,8 @@ func (m *Mem) Staged(author AuthorID) (Stage, error) {
 	return Stage{}, fmt.Errorf("%w: nothing of %s is staged", ErrNotFound, author)
 }
 
-// withStaged returns the author's committed and staged leaves and hashes. The caller holds m.mu.
+// withStaged returns the entries and Merkle hashes of the author's log, including those that an unfinished sync has
+// stored but not committed. The caller holds m.mu.
 func (m *Mem) withStaged(author AuthorID) (leaves [][]byte, hashes []tlog.Hash) {
 	if log := m.logs[author]; log != nil {
 		leaves, hashes = slices.Clip(log.leaves), slices.Clip(log.hashes)

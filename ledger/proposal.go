@@ -114,8 +114,8 @@ type parsedProposal struct {
 	note     note // parsed Proposal.Checkpoint; unsigned if that is nil
 }
 
-// Verify checks all signatures, and that the entry directly follows p.Last. It cannot check the entry's state root,
-// which needs the full log.
+// Verify checks all signatures, and that the proposed entry directly follows the log's last entry, p.Last. It cannot
+// check the Merkle root that the entry gives for the author's key-value state, because that needs the full log.
 func (p *Proposal) Verify() (Proposed, error) {
 	s, err := p.open()
 	if err != nil {
@@ -161,7 +161,8 @@ func (p *Proposal) open() (*parsedProposal, error) {
 	return s, s.openCheckpoint(p.Checkpoint)
 }
 
-// openLast verifies p.Last and p.Edge, and returns the author's current keys and the log's size.
+// openLast verifies the end of the log that p continues: its last entry, p.Last, and the right edge of its Merkle
+// tree, p.Edge. It sets s.Network, and returns the author's current keys and the log's size.
 func (p *Proposal) openLast(s *parsedProposal) (KeyState, uint64, error) {
 	v, err := p.Last.verifySigned()
 	if err != nil {
@@ -182,7 +183,8 @@ func (p *Proposal) openLast(s *parsedProposal) (KeyState, uint64, error) {
 	return v.log.KeyState, c.Size, nil
 }
 
-// count verifies the entry's signatures and records the signers in s.
+// count verifies the signatures on the proposed log entry and records the signers in s. The before argument holds the
+// author's keys before that entry, to count the signers that were announced as successor keys.
 func (s *parsedProposal) count(before KeyState) error {
 	s.Must = s.keys.Threshold
 	for _, k := range s.keys.Keys {

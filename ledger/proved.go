@@ -176,8 +176,8 @@ type verifiedProof struct {
 	retired          uint64     // index of the Retire entry, or 0
 }
 
-// verifyEarlier decodes another entry of the same log and verifies its signatures. It also returns the author's keys
-// at that entry's index.
+// verifyEarlier decodes at.Entry, an earlier entry of the log that v is about, and verifies its signatures. Despite
+// the argument's type, the entry need not change any keys. It also returns the author's keys at that entry's index.
 func (v *verifiedProof) verifyEarlier(at KeyEvent) (*Entry, KeyState, error) {
 	e, err := DecodeEntry(v.inception.Author, at.Index, at.Entry)
 	if err != nil {
@@ -294,7 +294,7 @@ func (p *Proved) verifyLogged(v *verifiedProof) (Checkpoint, error) {
 	return c, nil
 }
 
-// withoutEvent returns a copy of events without the event at the given log index.
+// withoutEvent returns a copy of events, a list of an author's key changes, without the one at the given log index.
 func withoutEvent(events []KeyEvent, index uint64) []KeyEvent {
 	return slices.DeleteFunc(slices.Clone(events), func(e KeyEvent) bool { return e.Index == index })
 }

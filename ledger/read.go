@@ -37,7 +37,8 @@ func (l *Ledger) Keys(author AuthorID) (KeyState, error) {
 	return keys.KeyState, nil
 }
 
-// States returns all items of the author's state, sorted by key.
+// States returns the author's key-value state, sorted by key: the signing keys, tags, repositories and revocations
+// that result from the author's log.
 func (l *Ledger) States(author AuthorID) ([]Item, error) { return l.store.States(author) }
 
 // Prove returns the entry at index with a self-contained inclusion proof under the latest checkpoint.
@@ -234,7 +235,7 @@ func (l *Ledger) checkNetwork(c Checkpoint, author AuthorID) error {
 }
 
 // checkConsistent checks that the verified proof p does not contradict the local log. It returns *Behind if the local
-// log is too short to tell.
+// log is too short to tell. e and c are p's decoded entry and checkpoint.
 func (l *Ledger) checkConsistent(p *Proved, e *Entry, c Checkpoint) error {
 	head, err := l.store.Head(e.Author)
 	if errors.Is(err, ErrUnknownAuthor) {
@@ -302,7 +303,8 @@ func (l *Ledger) checkKeyEvents(p *Proved, author AuthorID, size uint64) error {
 	return nil
 }
 
-// hasFreshKeys reports whether the proof p contains a change of the author's keys that the local log lacks.
+// hasFreshKeys reports whether the proof p contains a change of the author's keys that the local log lacks. e is p's
+// decoded entry.
 func (l *Ledger) hasFreshKeys(p *Proved, e *Entry) (bool, error) {
 	value, err := l.store.State(e.Author, itemKeys)
 	if err != nil {

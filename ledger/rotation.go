@@ -36,7 +36,7 @@ type Recover struct {
 // log announced in advance. They also sign the final checkpoint. A Retire announces no further keys.
 type Retire struct{ KeySet }
 
-// keyEvent is a statement that changes the keys.
+// keyEvent is a log statement that changes an author's signing keys: a Rotate, Recover or Retire.
 type keyEvent interface {
 	Statement
 	keySet() *KeySet
@@ -157,7 +157,7 @@ func (r *jsonReader) publicKey() PublicKey {
 
 // verifyKeyEvent checks the signatures on e, a log entry that replaces the author's keys with k. The new keys must
 // have signed it. At least before.NextThreshold of the signers must be keys that the author announced in advance, in
-// before.Next.
+// before.Next. The function by verifies a single signature.
 func (e envelope) verifyKeyEvent(before KeyState, k *KeySet, by verifier) error {
 	if err := e.verify(k.State(), by); err != nil {
 		return err

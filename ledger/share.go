@@ -22,7 +22,7 @@ const maxRegistry = 255
 type Share struct {
 	Registry string      // host or host:port; docker.io for Docker Hub
 	Index    *Descriptor // the tag's multi-platform index, if Image is one of its platforms
-	Release              // Repo is the upstream name, and Created the day of observation
+	Release              // the image; Repo is its upstream name, Created the day the tag pointed to it
 }
 
 // Root returns the descriptor that the tag pointed to: Index if it is set, and otherwise Image.

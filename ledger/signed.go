@@ -19,14 +19,14 @@ import (
 //   - an Endorse of that author, repository and digest;
 //   - an Attest that [SignatureIn] accepts.
 type Signed struct {
-	Repository string // same form as in [ImageSignature]
+	Repository string // the signed image's repository, as AUTHOR-ID/REPO or HOST/REPO
 	Digest     digest.Digest
 	Logs       []SignedLog // one per author, sorted by author ID
 }
 
 // SignedLog proves one author's signatures of an image.
 type SignedLog struct {
-	Last    *Proved    // the log's last entry; state proofs are verified against its state root
+	Last    *Proved    // the log's last entry, which holds the Merkle root for verifying each StateProof
 	Keys    StateProof // proves the author's keys, and which log entries a key recovery invalidated
 	Digest  StateProof // revocation status of the image digest
 	Entries []SignedEntry
@@ -148,7 +148,7 @@ func (l *SignedLog) verifyKeys(root statemap.Hash, v *verifiedProof) error {
 }
 
 // entry verifies the signatures and inclusion proof of l.Entries[i], and returns it with the author's keys at its
-// index.
+// index. v and c are the verified content and checkpoint of l.Last, the proof of the log's last entry.
 func (l *SignedLog) entry(i int, v *verifiedProof, c Checkpoint) (*Entry, KeyState, error) {
 	at := l.Entries[i].KeyEvent
 	if len(at.Entry) == 0 {
@@ -164,7 +164,9 @@ func (l *SignedLog) entry(i int, v *verifiedProof, c Checkpoint) (*Entry, KeySta
 	return e, keys, CheckInclusion(at.Proof, c, at.Index, at.Entry)
 }
 
-// verify checks p's state proofs against root, and sets s.Revoked and s.Latest accordingly.
+// verify checks p's proofs against root, the Merkle root of the author's key-value state, and sets s.Revoked and
+// s.Latest accordingly. revoked is the already verified revocation status of the image digest. keys holds the author's
+// keys at the index of s.Entry.
 func (p *SignedEntry) verify(root statemap.Hash, s *Signature, revoked StateProof, keys KeyState) error {
 	revoke := func(err error) error {
 		if !errors.Is(err, ErrRevoked) {

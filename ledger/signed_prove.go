@@ -10,8 +10,9 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// ProveSigned proves the author's entries at indexes, which sign image d, along with their current revocation status.
-// It returns ErrFrozen for a frozen log, whose state cannot be trusted.
+// ProveSigned returns a proof of the author's log entries at indexes, which sign image d, and of their current
+// revocation status. It returns ErrFrozen if the log is frozen for a rule violation, because its state cannot be
+// trusted then.
 func (l *Ledger) ProveSigned(ctx context.Context, author AuthorID, d digest.Digest, indexes ...uint64) (*SignedLog, error) {
 	var p *SignedLog
 	err := l.withLock(ctx, author, func(s *logState) (err error) {

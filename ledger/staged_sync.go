@@ -45,11 +45,12 @@ func (l *Ledger) Approach(ctx context.Context, to *Proved) (*Approach, error) {
 // Goal returns the target checkpoint of the sync.
 func (a *Approach) Goal() Checkpoint { return a.goal }
 
-// Add stages leaves, which must start at the size that [Ledger.Reached] returns. growth is the consistency proof from
-// their end to the target. done reports that the log has reached the target.
+// Add verifies and stores leaves, the next log entries of the sync. They stay uncommitted until the log reaches the
+// target checkpoint, which done reports. leaves must start at the size that [Ledger.Reached] returns. growth is the
+// consistency proof from their end to the target.
 //
 // ErrBadRange means that leaves do not match the target, because of a faulty sender or a fork. If they match but are
-// invalid, the author is at fault and all staged entries are dropped. ErrWrongState also freezes the log.
+// invalid, the author is at fault and all uncommitted entries are dropped. ErrWrongState also freezes the log.
 func (a *Approach) Add(ctx context.Context, leaves [][]byte, growth []tlog.Hash) (done bool, err error) {
 	err = a.ledger.withLock(ctx, a.author, func(s *logState) error {
 		done, err = a.add(ctx, s, leaves, growth)
@@ -96,7 +97,8 @@ func (a *Approach) add(ctx context.Context, s *logState, leaves [][]byte, growth
 	return true, a.commit(ctx, s, v, b)
 }
 
-// covers hashes b's leaves into its tree, and checks that the result is a prefix of the target log.
+// covers returns an error unless the sync's target checkpoint covers the received log entries in b. growth is the
+// consistency proof from their end to that checkpoint. covers also adds the entries' Merkle hashes to b.
 func (a *Approach) covers(b *batch, growth []tlog.Hash) error {
 	if len(b.leaves) == 0 || uint64(len(b.leaves)) > a.goal.Size || b.frontier.size+uint64(len(b.leaves)) > a.goal.Size {
 		return fmt.Errorf("%w: %d entries after %d, the checkpoint is over %d", ErrBadRange, len(b.leaves), b.frontier.size, a.goal.Size)
@@ -163,8 +165,10 @@ func (a *Approach) commit(ctx context.Context, s, v *logState, b *batch) error {
 	return nil
 }
 
-// recordStateFault freezes the log with proof that wrong, an entry in part b, has an incorrect state root. It returns
-// ErrWrongState.
+// recordStateFault handles wrong, an entry in the received batch b that gives an incorrect Merkle root for the
+// author's key-value state. It returns ErrWrongState. Unless the committed log s is empty, it first freezes s, with
+// the entry as evidence. v is s plus the sync's earlier batches, and growth is the consistency proof from the end of b
+// to the sync's target checkpoint.
 func (a *Approach) recordStateFault(ctx context.Context, s, v *logState, b *batch, wrong *Entry, growth []tlog.Hash) error {
 	if s.head.Size == 0 {
 		return fmt.Errorf("%w: entry %d", ErrWrongState, wrong.Index)
@@ -195,8 +199,8 @@ func (a *Approach) recordStateFault(ctx context.Context, s, v *logState, b *batc
 	return fmt.Errorf("%w: entry %d", ErrWrongState, wrong.Index)
 }
 
-// Reached returns the size and root of the author's log including its staged entries. The size is 0 for an unknown
-// author.
+// Reached returns the size and Merkle root of the author's log, including the entries that an unfinished sync has
+// stored but not committed. The size is 0 for an unknown author.
 func (l *Ledger) Reached(ctx context.Context, author AuthorID) (size uint64, root tlog.Hash, err error) {
 	err = l.withLock(ctx, author, func(s *logState) error {
 		v, err := l.stagedState(ctx, s)
@@ -213,7 +217,7 @@ func (l *Ledger) Reached(ctx context.Context, author AuthorID) (size uint64, roo
 // returns ErrNotFound if there are none.
 func (l *Ledger) Staged(author AuthorID) (Stage, error) { return l.store.Staged(author) }
 
-// Unstage discards the author's staged, uncommitted entries.
+// Unstage discards the entries of the author's log that an unfinished sync has stored but not committed.
 func (l *Ledger) Unstage(ctx context.Context, author AuthorID) error {
 	return l.withLock(ctx, author, func(s *logState) error { return l.unstage(ctx, s) })
 }
@@ -223,7 +227,8 @@ func (l *Ledger) unstage(ctx context.Context, s *logState) error {
 	return l.store.Unstage(context.WithoutCancel(ctx), s.author)
 }
 
-// stagingStore is a view of a Store in which Leaves and Hashes include staged entries.
+// stagingStore is a view of a Store in which Leaves and Hashes include the log entries that an unfinished sync has
+// stored but not committed.
 type stagingStore struct{ Store }
 
 func (s stagingStore) Leaves(author AuthorID, from, to uint64) ([][]byte, error) {
@@ -238,8 +243,8 @@ func (s stagingStore) Hashes(author AuthorID, indexes []int64) ([]tlog.Hash, err
 // yet committed.
 func (l *Ledger) staging() *Ledger { return &Ledger{store: stagingStore{l.store}, network: l.network} }
 
-// stagedState returns the state of s with its staged entries applied, rebuilding it from the store if it is not
-// cached. The caller holds s.lock.
+// stagedState returns the state of the log s including the entries that an unfinished sync has stored but not
+// committed. It rebuilds that state from the store if it is not cached. The caller holds s.lock.
 func (l *Ledger) stagedState(ctx context.Context, s *logState) (*logState, error) {
 	if s.staged != nil {
 		return s.staged, nil
@@ -282,8 +287,9 @@ func (l *Ledger) loadStaged(ctx context.Context, v *logState, to uint64) error {
 	return nil
 }
 
-// replayPart applies b's entries to b.authorState and returns the first one with a wrong state root, if any. If signed
-// is set, it also verifies their signatures.
+// replayPart applies the entries in b, which continue the log v, to the author's key-value state in b. It returns the
+// first entry, if any, that gives an incorrect Merkle root for that state. If signed is true, it also verifies the
+// entries' signatures.
 func (l *Ledger) replayPart(ctx context.Context, v *logState, b *batch, signed bool) (wrong *Entry, err error) {
 	entries, err := decodeEntries(ctx, v.author, v.head.Size, b.leaves)
 	if err != nil {

@@ -14,7 +14,7 @@ type Standing struct {
 	Latest  uint64 // index of the tag's latest release, or 0 if there is none
 }
 
-// reasonVoid is the reason reported for an entry that a Recover voided.
+// reasonVoid is the reason reported for a log entry that its author invalidated with a [Recover] after a key theft.
 const reasonVoid = "it was signed with compromised keys"
 
 // Standing looks up e, a verified release or [Share], in the local copy of its author's log. The result says whether e
@@ -74,7 +74,8 @@ func (l *Ledger) faultReason(e *Entry) string {
 	return fmt.Sprintf("its author provably broke the rules (%s), and only the entries before %d are valid", f.Kind, f.Common)
 }
 
-// revokedReason returns why the release e is no longer valid, or "" if it is valid.
+// revokedReason returns why the release e is no longer valid, or "" if it is valid. keys is the history of its
+// author's signing keys.
 func (l *Ledger) revokedReason(e *Entry, keys keyLog) (string, error) {
 	if why := l.faultReason(e); why != "" {
 		return why, nil
@@ -111,8 +112,8 @@ func (l *Ledger) revokedReason(e *Entry, keys keyLog) (string, error) {
 	return l.keysRevoked(e, keys)
 }
 
-// Stands returns why a statement other than a release is no longer valid, as a clause, or "" if it is valid. Authors
-// withdraw endorsements and attestations by revoking the digest.
+// Stands checks whether e, a log entry other than a release, is still valid. It returns "" if so, and otherwise the
+// reason, worded to fit into a message. Authors withdraw endorsements and attestations by revoking the image's digest.
 func (l *Ledger) Stands(e *Entry) (why string, err error) {
 	why, err = l.stands(e)
 	if err != nil {
@@ -201,7 +202,8 @@ func (l *Ledger) keysRevoked(e *Entry, keys keyLog) (string, error) {
 	return fmt.Sprintf("entry %d revokes the key that signed it%s", by.index, l.authorReason(e.Author, by)), nil
 }
 
-// thresholdAt returns the number of signatures that were required at e's index.
+// thresholdAt returns the number of signatures that the log entry e needed, according to keys, the history of its
+// author's signing keys.
 func (l *Ledger) thresholdAt(e *Entry, keys keyLog) (int, error) {
 	at := uint64(0)
 	for _, index := range keys.events {

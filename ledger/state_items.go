@@ -19,7 +19,7 @@ const (
 	itemRevokedTag    = "revoked/tag/"    // key prefix; followed by the revoked repo:tag
 )
 
-// MaxItem is the maximum size in bytes of a state item's key, and of its value.
+// MaxItem is the maximum size in bytes of a key, and of a value, in an author's key-value state.
 const MaxItem = 16 << 10
 
 // maxRecovers is the maximum number of Recover entries that void part of a log. Each forces every node to replay the
@@ -184,7 +184,7 @@ func decodeTagValue(value []byte) (tagValue, error) {
 	return t, checkField(isDigest(t.digest) && isHex(t.infohash, infohashLen), "state of a tag: want a digest and an infohash")
 }
 
-// ownership is the state item that records who owns a repository.
+// ownership records who owns a repository, in an author's key-value state.
 type ownership struct {
 	status   string // whether the author owns, has transferred or has accepted the repository
 	other    AuthorID
@@ -232,13 +232,14 @@ func decodeOwnership(value []byte) (ownership, error) {
 	return o, nil
 }
 
-// revocation is the state item for a revoked digest, key or tag.
+// revocation records a revoked image digest, signing key or tag in an author's key-value state.
 type revocation struct {
 	index     uint64 // index of the Revoke entry
 	lastValid uint64
 }
 
-// covers reports whether v revokes the entry at index. A tag revocation does not affect releases made after it.
+// covers reports whether v revokes the log entry at index. isTag says that v revokes a tag, which does not affect
+// releases made after the revocation.
 func (v revocation) covers(index uint64, isTag bool) bool {
 	return index > v.lastValid && (!isTag || index < v.index)
 }

@@ -67,11 +67,11 @@ func newStatement(kind string) Statement {
 	}
 }
 
-// Place is an entry's position in a log, and the state root after it.
+// Place is an entry's position in an author's log, with the Merkle root of the author's key-value state after it.
 type Place struct {
 	Author AuthorID
 	Index  uint64
-	State  statemap.Hash // root of the author's state after the entry
+	State  statemap.Hash // Merkle root of the author's key-value state after the entry
 }
 
 // Encode returns the log entry for s at the position at, signed by keys. For a release, Created is truncated to

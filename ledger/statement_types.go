@@ -58,7 +58,8 @@ type Accept struct {
 	Transfer uint64 // index of the Transfer in the log of From
 }
 
-// Vouch raises another author's log quota on the nodes that trust the signer, until Expires.
+// Vouch is a log statement that raises the storage quota for another author's log, until Expires. It has effect on the
+// nodes that trust the signer.
 type Vouch struct {
 	For     AuthorID
 	Expires time.Time // when the raised quota ends, in UTC and whole seconds

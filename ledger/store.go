@@ -18,11 +18,11 @@ type Head struct {
 // Fault records an author's proven misbehaviour, which freezes the log. Only the first Common entries stay valid.
 type Fault struct {
 	Kind     string // human-readable type, such as FaultFork; one line of at most 64 bytes
-	Common   uint64 // length of the prefix that all known histories share
+	Common   uint64 // number of leading log entries that stay valid; all known versions share them
 	Evidence []byte // proof in a format given by Kind; at most MaxEvidence bytes
 }
 
-// MaxEvidence bounds the proof of a fault in bytes.
+// MaxEvidence is the maximum size in bytes of the proof that an author broke a log's rules, such as by forking it.
 const MaxEvidence = 2304 << 10
 
 const maxFaultKind = 64
@@ -35,7 +35,8 @@ const (
 	FaultKeys = "two successions of keys"
 )
 
-// FaultState is the Fault kind for an entry with a wrong state root. Its Evidence is that entry as an encoded Proved.
+// FaultState is the Fault kind for a log entry that gives an incorrect Merkle root for its author's key-value state.
+// Its Evidence is that entry as an encoded Proved.
 const FaultState = "wrong state"
 
 // Store persists logs. It relies on its caller, a Ledger, to verify all data. It must be safe for concurrent use. Byte
@@ -49,10 +50,11 @@ type Store interface {
 	// Head returns the log's latest committed head, or ErrUnknownAuthor.
 	Head(author AuthorID) (Head, error)
 
-	// Commit atomically and durably appends leaves at index first, appends their hashes, applies the state changes (at
-	// most one per key), and replaces the head. first must be the log's size (0 for a new author) or its staged size;
-	// otherwise Commit returns ErrConflict and changes nothing. Committing at the staged size also commits the staged
-	// entries. Any other commit with leaves discards them. Commits to different logs may share a transaction.
+	// Commit atomically and durably appends the entries in leaves at index first, appends their hashes, applies
+	// changes (at most one per key) to the author's key-value state, and replaces the head. first must be the log's
+	// size (0 for a new author), with or without the uncommitted entries written by Stage. Otherwise Commit returns
+	// ErrConflict and changes nothing. If first counts those entries, they are committed too. Any other commit with
+	// leaves discards them. Commits to different logs may share a transaction.
 	Commit(ctx context.Context, author AuthorID, first uint64, leaves [][]byte, hashes []tlog.Hash, changes []Item, head Head) error
 
 	// Leaves returns the entries in the index range [from, to), or ErrNotFound if any is missing.
@@ -61,7 +63,7 @@ type Store interface {
 	// Hashes returns the tree hashes at the given storage indexes, or ErrNotFound if any is missing.
 	Hashes(author AuthorID, indexes []int64) ([]tlog.Hash, error)
 
-	// State returns the value of an item of the author's state, or ErrNotFound.
+	// State returns the value of key in the author's key-value state, or ErrNotFound.
 	State(author AuthorID, key string) ([]byte, error)
 
 	// States returns a consistent snapshot of the author's state, sorted by key. It is empty for an unknown author.
@@ -72,10 +74,10 @@ type Store interface {
 	// call may delete the log.
 	Replace(ctx context.Context, author AuthorID, was Head, first uint64, leaves [][]byte, hashes []tlog.Hash, changes []Item, head Head) error
 
-	// SetFault durably records a fault against the author, replacing any earlier one.
+	// SetFault durably records that the author broke the log's rules, replacing any earlier such record.
 	SetFault(ctx context.Context, author AuthorID, f Fault) error
 
-	// Fault returns the fault recorded by SetFault, or ErrNotFound.
+	// Fault returns the author's rule violation as recorded by SetFault, or ErrNotFound.
 	Fault(author AuthorID) (Fault, error)
 
 	Stager
@@ -92,18 +94,19 @@ type Store interface {
 // Stage describes a log's staged entries: they are verified against a later signed checkpoint, but not committed until
 // the rest arrives.
 type Stage struct {
-	Size   uint64 // log size including the staged entries
-	Bytes  int64  // total size of the staged entries
+	Size   uint64 // number of log entries, counting the uncommitted ones of an unfinished sync
+	Bytes  int64  // total bytes of the log entries that are stored but not yet committed
 	Target []byte // an encoded entry proof (type Proved) whose checkpoint the unfinished sync is to reach
 }
 
 // Stager stores entries beyond a log's head. They are invisible to the other Store methods until they are committed.
 type Stager interface {
-	// Stage durably stages leaves and their hashes at index first. first must be the staged size, to continue, or the
-	// committed size, to start over; otherwise Stage returns ErrConflict. A nil st.Target keeps the previous target.
+	// Stage durably stores the log entries in leaves and their hashes at index first, without committing them. st
+	// describes all uncommitted entries after the call; a nil st.Target keeps the previous target. first must be the
+	// previous Stage.Size, to continue, or the committed log size, to start over. Otherwise Stage returns ErrConflict.
 	Stage(ctx context.Context, author AuthorID, first uint64, leaves [][]byte, hashes []tlog.Hash, st Stage) error
 
-	// Staged describes the author's staged entries, or returns ErrNotFound.
+	// Staged describes the author's log entries that are stored but not committed, or returns ErrNotFound.
 	Staged(author AuthorID) (Stage, error)
 
 	// StagedLeaves returns the log entries in the index range [from, to), and StagedHashes returns Merkle tree hashes.
@@ -111,6 +114,6 @@ type Stager interface {
 	StagedLeaves(author AuthorID, from, to uint64) ([][]byte, error)
 	StagedHashes(author AuthorID, indexes []int64) ([]tlog.Hash, error)
 
-	// Unstage discards the author's staged entries.
+	// Unstage discards the author's log entries that are stored but not committed.
 	Unstage(ctx context.Context, author AuthorID) error
 }

@@ -91,7 +91,7 @@ func (l *Ledger) Newest(author AuthorID, repo string, wanted func(tag string) bo
 	return 0, fmt.Errorf("%w: a release of %s/%s", ErrNotFound, author, repo)
 }
 
-// storedTag is a tag's encoded state value and the index of its release.
+// storedTag holds a tag's encoded record from the author's key-value state, and the log index of the tag's release.
 type storedTag struct {
 	index uint64
 	value []byte
@@ -147,8 +147,8 @@ func (l *Ledger) Repos(author AuthorID, after string, limit int) ([]string, erro
 	return repos, nil
 }
 
-// statePager is an optional Store interface for paging through a state. StatesAfter returns up to limit items whose
-// keys start with prefix and sort after prefix+after. The returned keys omit the prefix.
+// statePager is an optional Store interface for paging through an author's key-value state. StatesAfter returns up to
+// limit pairs whose keys start with prefix and sort after prefix+after. The returned keys omit the prefix.
 type statePager interface {
 	StatesAfter(author AuthorID, prefix, after string, limit int) ([]Item, error)
 }

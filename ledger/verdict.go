@@ -14,7 +14,7 @@ const (
 	RuleSigned    = "signed"    // the author's keys signed the release
 	RuleLogged    = "logged"    // the release is in the log that the author signed
 	RuleGrown     = "grown"     // the log is consistent with the local copy
-	RuleWitnessed = "witnessed" // the witness policy is satisfied
+	RuleWitnessed = "witnessed" // enough witnesses have cosigned the author's log
 	RuleUnrevoked = "unrevoked" // no known entry revokes the release
 	RuleLatest    = "latest"    // the tag has no newer release; enforced only for requests by tag
 	RuleContent   = "content"   // the requested and the downloaded content match the release
@@ -48,11 +48,11 @@ type Claim struct {
 	Digest   digest.Digest // requested digest, or ""
 	Tagged   bool          // requested by tag, so only the latest release is acceptable
 	Cosigned [][]byte      // additional checkpoints of the log that may carry cosignatures
-	Content  *Content      // nil before the download
+	Content  *Content      // describes the downloaded image; nil before the download
 }
 
-// Verdict decides whether content may be accepted; all such decisions go through it. It reports every rule, including
-// those that could not be checked.
+// Verdict decides whether this node accepts the image requested in c; all such decisions go through it. The result
+// lists the outcome of every check (the Rule constants), including those that could not be run.
 func (l *Ledger) Verdict(ctx context.Context, c Claim) Verdict {
 	t := &evaluation{ledger: l, claim: c}
 	v := Verdict{Accepted: true}

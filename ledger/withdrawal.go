@@ -44,7 +44,7 @@ func (w Withdrawal) Covers(e *Entry) bool {
 	return r.Image.Digest == w.Digest || r.Repo == w.Repo && r.Tag == w.Tag && e.Index <= w.Through
 }
 
-// Attest returns the statement for the founder's log.
+// Attest encodes w as a statement for the log of founder, the author who created the private network.
 func (w Withdrawal) Attest(founder AuthorID) (*Attest, error) {
 	return membersAttest(founder, WithdrawalPredicate, w, errors.Join(
 		checkAuthor("the founder", founder),

@@ -33,8 +33,8 @@ type Path struct {
 	Height     uint64 // block height according to the calendar; unverified
 }
 
-// Token encodes p as an OpenTimestamps proof that ends in a Bitcoin attestation. before holds the operations that
-// precede p.
+// Token encodes p as an OpenTimestamps proof that ends in a Bitcoin attestation. The before argument holds encoded
+// operations to put in front of p.Operations.
 func (p Path) Token(before []byte) []byte {
 	height := binary.AppendUvarint(nil, p.Height)
 	return slices.Concat(before, p.Operations, []byte{opAttest}, []byte(bitcoinTag), []byte{byte(len(height))}, height)

@@ -17,7 +17,7 @@ func Subject(author ledger.AuthorID) digest.Digest {
 	return digest.FromString(Predicate + "\n" + string(author))
 }
 
-// Entry is the predicate that records a checkpoint's timestamp in the same log.
+// Entry is the JSON predicate of a log entry that records a timestamp for an earlier checkpoint of the same log.
 type Entry struct {
 	Size  uint64 `json:"size"`  // size of the timestamped checkpoint
 	Stamp []byte `json:"stamp"` // output of Stamp.Encode

@@ -19,7 +19,7 @@ import (
 // prefix) and the stamp.
 type Proof struct {
 	Checkpoint ledger.Checkpoint // the timestamped checkpoint
-	Growth     []tlog.Hash       // consistency proof to the later checkpoint
+	Growth     []tlog.Hash       // consistency proof from Checkpoint to the one passed to Check
 	Stamp      Stamp             // the checkpoint's timestamp, including its certificates
 }
 
@@ -73,7 +73,8 @@ func ParseProofs(text string) (all []Proof, broken int) {
 	return all, broken
 }
 
-// Check verifies that later extends p.Checkpoint, then verifies the stamp with c. The caller must have verified later.
+// Check verifies that the checkpoint later extends p.Checkpoint, then verifies p's timestamp with c. It returns a time
+// before which p.Checkpoint existed, and the name of the timestamp's issuer. The caller must have verified later.
 func (p Proof) Check(later ledger.Checkpoint, c Checker) (before time.Time, by string, err error) {
 	if p.Checkpoint.Origin != later.Origin || p.Checkpoint.Size == 0 || ledger.CheckConsistency(p.Growth, p.Checkpoint, later) != nil {
 		return before, "", notDated("the stamp is about another log")

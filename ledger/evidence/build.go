@@ -67,7 +67,8 @@ func complete(l Log, author ledger.AuthorID, p *Proof) (*Proof, error) {
 	}))
 }
 
-// setConsistency computes p.Growth and p.Prefix from the longer log's hashes, then verifies p.
+// setConsistency sets p.Prefix to the Merkle root of a log's first older entries, and p.Growth to the consistency
+// proof from there to its first newer entries. hashes reads that log's tree. It then verifies and returns p.
 func (p *Proof) setConsistency(older, newer uint64, hashes tlog.HashReader) (*Proof, error) {
 	var err error
 	if p.Prefix, err = tlog.TreeHash(int64(older), hashes); err != nil {
@@ -145,7 +146,7 @@ func hasKeyEvent(author ledger.AuthorID, first uint64, leaves [][]byte) bool {
 
 // proveOther builds a proof that the author signed two conflicting versions of a log, for the case that the other
 // version changes the author's keys. ours is an entry of the local version. leaves are the other version's entries
-// from index first, and theirs is its signed checkpoint.
+// from index first, and theirs is its signed checkpoint. other holds that version's size and Merkle hashes.
 func proveOther(ours *ledger.Proved, author ledger.AuthorID, first uint64, leaves [][]byte, theirs []byte, other history) (*Proof, error) {
 	side := &ledger.Proved{Inception: ours.Inception, Entry: ours.Inception, Checkpoint: theirs}
 	var err error

@@ -14,8 +14,8 @@ import (
 type Common struct {
 	Size   uint64
 	Root   tlog.Hash
-	Growth [2][]tlog.Hash // consistency proofs from Root to each history's root
-	Leaves [2]tlog.Hash   // hash of the entry at index Size in each history
+	Growth [2][]tlog.Hash // consistency proofs from Root to the root of each version of the log
+	Leaves [2]tlog.Hash   // hash of the entry at index Size in each version of the log
 	Proofs [2][]tlog.Hash // inclusion proofs of Leaves
 }
 

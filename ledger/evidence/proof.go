@@ -12,27 +12,27 @@ import (
 type Proof struct {
 	Proved     *ledger.Proved
 	Other      *ledger.Proved
-	Checkpoint []byte // the conflicting history's checkpoint, as a signed note
+	Checkpoint []byte // checkpoint of the log version that conflicts with Proved, as a signed note
 
-	// Growth is a consistency proof that the longer log had the root Prefix at the shorter log's size. Both are set
-	// only if they are needed to show the fork.
+	// Growth is a consistency proof that the longer of two conflicting versions of a log had the Merkle root Prefix at
+	// the shorter one's size. Growth and Prefix are set only if they are needed to show the conflict.
 	Growth []tlog.Hash
 	Prefix tlog.Hash
 
-	// Common proves the length of the two histories' common prefix. It is optional.
+	// Common proves how many leading entries the two conflicting versions of the log share. It is optional.
 	Common *Common
 }
 
 // Fork describes the conflict that a verified Proof shows.
 type Fork struct {
 	Author       ledger.AuthorID
-	Older, Newer Side // the shorter and the longer history
+	Older, Newer Side // the shorter and the longer of the two conflicting versions of the log
 
-	// Diverged is a size at which the histories differ: they have fewer than
-	// Diverged entries in common.
+	// Diverged is a log size at which the two conflicting versions of the log differ: they have fewer than Diverged
+	// entries in common.
 	Diverged uint64
 
-	// Common is the number of entries that the histories share, or 0 if it is not proven.
+	// Common is the number of leading entries that both versions of the log share, or 0 if it is not proven.
 	Common uint64
 
 	// Superseded is true if one version of the log has rotated to the successor keys that the author announced in
@@ -55,7 +55,7 @@ func (f *Fork) Stand() uint64 {
 // Side is one of the two conflicting versions of a log in a [Fork]. Both were signed with the author's keys.
 type Side struct {
 	ledger.Checkpoint
-	Keys ledger.KeyState // the checkpoint's signing keys, according to this history
+	Keys ledger.KeyState // the checkpoint's signing keys, according to this version of the log
 }
 
 // Verify checks the self-contained proof and returns the fork that it shows. It returns ErrNoFork if both sides are

@@ -21,10 +21,10 @@ type history struct {
 	author ledger.AuthorID
 	leaves [][]byte
 	hashes []tlog.Hash
-	states []map[string]string // state after each entry
+	states []map[string]string // the author's key-value state after each log entry
 }
 
-// newHistory returns a log of n leaves that are unique to name.
+// newHistory returns a synthetic log of n entries. Its author ID and the entries' contents are derived from name.
 func newHistory(t *testing.T, name string, n int) *history {
 	t.Helper()
 	h := &history{author: ledger.AuthorIDOf([]byte(name))}
@@ -45,7 +45,8 @@ func (h *history) add(t *testing.T, leaf []byte) {
 	h.states = append(h.states, h.nextState())
 }
 
-// nextState returns the previous state with one key added, one changed and one deleted.
+// nextState returns the key-value state for h's next log entry: the latest state with one key added, one changed and
+// one deleted.
 func (h *history) nextState() map[string]string {
 	n := len(h.states)
 	state := map[string]string{}

@@ -33,9 +33,9 @@ type Script struct {
 
 // expectation is the acknowledged data of one log, which must survive a crash.
 type expectation struct {
-	entries   [][]byte            // acknowledged entries, by index
+	entries   [][]byte            // log entries whose write succeeded, by index
 	shown     []ledger.Checkpoint // checkpoints that peers may have seen
-	cosigned  []byte              // a stored cosignature line
+	cosigned  []byte              // a witness's signature line that must survive a crash
 	frozenFor string
 }
 
@@ -123,7 +123,7 @@ func (s *Script) appendStatement(st ledger.Statement) error {
 	return s.acknowledged(p, err)
 }
 
-// rotate rotates to the n-th key, unless an earlier attempt already did.
+// rotate replaces the local author's signing key with its n-th test key, unless an earlier attempt already did.
 func (s *Script) rotate(n int) error {
 	keys, err := s.l.Keys(s.author)
 	if err != nil || keys.Has(s.key(n).Public()) {
@@ -146,7 +146,8 @@ func (s *Script) retire() error {
 	return s.acknowledged(p, err)
 }
 
-// acknowledged checks the result of an append, and records that its entry and checkpoint must survive from now on.
+// acknowledged checks the results p and err of a log append. If the append succeeded, it records that the entry and
+// its checkpoint must survive every later simulated crash.
 func (s *Script) acknowledged(p *ledger.Proved, err error) error {
 	if err != nil {
 		return err
@@ -161,8 +162,8 @@ func (s *Script) acknowledged(p *ledger.Proved, err error) error {
 	})
 }
 
-// recordLog records the author's current log as the data that later checks expect to survive a crash. The callback
-// named also can add to that expectation.
+// recordLog records the author's current log as the data that later checks expect to survive a crash. The callback can
+// add to that expectation.
 func (s *Script) recordLog(author ledger.AuthorID, also func(*expectation)) error {
 	head, err := s.l.Head(author)
 	if err != nil {
@@ -277,7 +278,7 @@ type remoteLog struct {
 	key         ledger.Key
 }
 
-// newRemoteLog returns a signed log with the given number of entries.
+// newRemoteLog returns a log with the given number of entries, signed with the test key Key(key).
 func newRemoteLog(t testing.TB, key uint64, entries int) *remoteLog {
 	t.Helper()
 	l := ledger.New(ledger.NewMem(), scriptNetwork)

@@ -60,7 +60,7 @@ func (h *history) assertNotStaged(t *testing.T, s ledger.Store) {
 	}
 }
 
-// testStage checks that staged entries are invisible to normal reads until they are committed.
+// testStage checks that log entries written with Store.Stage are invisible to normal reads until they are committed.
 func testStage(t *testing.T, s ledger.Store) {
 	h := newHistory(t, "stage", 40)
 	h.assertNotStaged(t, s)

@@ -306,7 +306,7 @@ func testReadsWhileGrowing(t *testing.T, s ledger.Store) {
 	h.assertStored(t, s, 60)
 }
 
-// testLargeState grows and shrinks a state that is far larger than one transaction.
+// testLargeState grows and shrinks an author's key-value state that is far too large for one database transaction.
 func testLargeState(t *testing.T, s ledger.Store) {
 	h, other := newHistory(t, "large state", 5), newHistory(t, "other", 2)
 	h.states[1] = map[string]string{}

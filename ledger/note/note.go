@@ -170,7 +170,8 @@ func (n Note) Adopt(sigs []Sig, keys ...Key) (Note, bool, error) {
 	return out, changed, err
 }
 
-// known returns a copy of n with only the signatures attributed to the log itself or to one of keys.
+// known returns a copy of the checkpoint n with only the signatures attributed to the log that issued it or to one of
+// keys.
 func (n Note) known(keys []Key) Note {
 	origin, _, _ := strings.Cut(n.Text, "\n")
 	out := Note{Text: n.Text}
@@ -182,7 +183,7 @@ func (n Note) known(keys []Key) Note {
 	return out
 }
 
-// isNewer reports whether a cosignature was made after another one.
+// isNewer reports whether the cosignature a has a later timestamp than b.
 func isNewer(a, b Sig) bool {
 	at, timed := Time(a)
 	bt, _ := Time(b)

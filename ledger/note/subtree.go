@@ -47,7 +47,7 @@ func treeOf(text string) (origin string, size uint64, root []byte, ok bool) {
 	return lines[0], size, root, err == nil && len(root) == sha256.Size
 }
 
-// verifySubtree reports whether sig is k's ML-DSA-44 cosignature of the checkpoint text.
+// verifySubtree reports whether sig is k's ML-DSA-44 cosignature of the checkpoint text, made at the given Unix time.
 func (k Key) verifySubtree(text string, at int64, sig []byte) bool {
 	msg, ok := subtreeMessage(k.Name, text, at)
 	if !ok || len(sig) != mldsa.MLDSA44SignatureSize {

@@ -27,7 +27,7 @@ type Sighting struct {
 	Checkpoint ledger.Checkpoint
 	Signed     []byte     // the encoded checkpoint, with the signatures from all copies of it that were given
 	Seen       []Cosigned // witnesses in the policy that cosigned
-	Of         int        // number of witnesses that count toward the quorum
+	Of         int        // number of witnesses in the policy that can contribute to the quorum
 	Asked      int        // number of witnesses that cosigned and count toward the quorum
 	Unknown    int        // number of cosignatures by unknown keys
 	Quorum     bool       // whether the quorum is met

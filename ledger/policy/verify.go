@@ -21,7 +21,7 @@ type Result struct {
 	Witnesses  []Cosigned // witnesses in the policy that cosigned the checkpoint
 	Quorum     bool       // whether the quorum is met
 
-	times []int64 // sorted cosignature times of the witnesses that count toward the quorum
+	times []int64 // sorted Unix times, in seconds, of the cosignatures that count toward the quorum
 }
 
 // Cosigned records that a witness cosigned a checkpoint.

@@ -16,7 +16,7 @@ type limit struct {
 
 func (r Rate) limit() limit { return limit{r.Burst, float64(time.Second) / r.PerSecond} }
 
-// duration returns the time needed to refill n tokens. n must not exceed the burst.
+// duration returns the nanoseconds needed to refill n tokens. n must not exceed the token bucket's burst size.
 func (l limit) duration(n int64) int64 { return int64(l.perToken * float64(n)) }
 
 // take computes the effect of removing n tokens from a token bucket. The full argument is the time at which the bucket
@@ -44,11 +44,11 @@ const (
 // subject holds the token buckets of one peer or author.
 type subject struct {
 	id        string
-	full      [numBuckets]int64 // time at which each bucket is full again
+	full      [numBuckets]int64 // when each token bucket will be full, in nanoseconds since New
 	heapIndex int               // position in the eviction heap, bucketTable.fullest
 }
 
-// fullAt returns the time at which all of s's buckets are full.
+// fullAt returns when all of s's token buckets will be full, in nanoseconds since the Quota was created.
 func (s *subject) fullAt() int64 { return slices.Max(s.full[:]) }
 
 // bucketTable tracks the token buckets of a bounded number of peers or authors.
@@ -103,7 +103,7 @@ func (c *bucketTable) take(id string, now int64, cost [numBuckets]int64) (wait i
 	return 0, 0
 }
 
-// refund puts a token back into a bucket.
+// refund gives one token back to the peer or author id, in the token bucket with the given index.
 func (c *bucketTable) refund(id string, bucket int) {
 	if s := c.byID[id]; s != nil {
 		s.full[bucket] -= c.limits[bucket].duration(1)

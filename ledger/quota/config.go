@@ -54,7 +54,8 @@ type Config struct {
 	// PerVouch is the extra log storage that an author gets for each trusted author who vouches for them. Default
 	// 20,000 entries, 32 MiB.
 	PerVouch Room
-	// MaxVouches is the maximum number of vouches that add to an author's quota. Default 16.
+	// MaxVouches is the maximum number of trusted authors who can each raise an author's storage quota by vouching for
+	// that author. Default 16.
 	MaxVouches int
 	// Max caps the storage quota of any one author. Default 2,000,000 entries, 4 GiB.
 	Max Room

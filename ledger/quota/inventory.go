@@ -98,7 +98,7 @@ func (s *Stock) Remove(author string) {
 type Totals struct {
 	Authors, Entries, Bytes int64
 	Largest                 int64 // bytes of the largest log
-	Frozen                  int64 // number of logs known to be frozen
+	Frozen                  int64 // number of logs known to be frozen for a rule violation, such as a fork
 }
 
 // Totals returns aggregate statistics of the stored logs.
@@ -156,11 +156,14 @@ func (s *Stock) refuse(authors int64) Decision {
 	return Decision{Rule: TotalBytes, Reason: fmt.Sprintf("the logs here use %d of the %d bytes allowed, %s", s.bytes, s.cfg.Total.Bytes, none)}
 }
 
-// evictionDivisor sets the headroom of an eviction, which frees an extra 1/evictionDivisor of the total limit.
+// evictionDivisor makes evictions of author logs less frequent. Each frees what is needed, plus 1/evictionDivisor of
+// the total storage limit.
 const evictionDivisor = 256
 
-// chooseEvictions picks the lowest-ranked logs whose removal frees the given number of authors and bytes, plus
-// headroom so that evictions are batched. It reports whether enough can be freed.
+// chooseEvictions returns the authors of the least valuable logs whose removal frees the given number of logs
+// (authors) and bytes, plus headroom so that evictions are batched. It reports whether enough can be freed. self is
+// the author whose log needs the space, and mine is that log's rank. regard says how much the node values an author,
+// and frozen reports whether an author provably broke the log's rules.
 func (s *Stock) chooseEvictions(
 	self string, mine rank, authors, bytes int64,
 	regard func(string) Regard, frozen func(string) bool, now time.Time,
@@ -198,7 +201,7 @@ func (s *Stock) chooseEvictions(
 
 // candidates returns the authors whose logs may be evicted to make space for the log of author self, least valuable
 // first. mine is the rank of self's log. numFrozen is the number of stored logs known to be frozen for a rule
-// violation.
+// violation. regard says how much the node values an author.
 func (s *Stock) candidates(self string, mine rank, regard func(string) Regard, now time.Time) (order []string, numFrozen int64) {
 	ranks := map[string]rank{}
 	for id, l := range s.logs {
@@ -229,7 +232,7 @@ func (s *Stock) candidates(self string, mine rank, regard func(string) Regard, n
 
 // rank orders logs by how much they are worth keeping.
 type rank struct {
-	requested bool // requested locally, now or recently
+	requested bool // this node's own user requested the log, now or recently
 	vouches   int
 	bits      int
 	last      time.Time // when the log was added or last used

@@ -78,7 +78,7 @@ type Quota struct {
 	peers            *bucketTable
 	authors          *bucketTable
 	newAuthors       limit
-	newAuthorsFullAt int64 // when the token bucket that limits new authors is full again
+	newAuthorsFullAt int64 // when the token bucket for new authors will be full, in nanoseconds since New
 	stats            Stats
 }
 
@@ -246,7 +246,8 @@ func (h rateRule) refuse(wait int64) Decision {
 	return d
 }
 
-// charge takes cost from the buckets of id. rules holds the rule to report for each bucket that may run out.
+// charge takes cost[i] tokens from each bucket i that c holds for the peer or author id. If bucket i has too few, it
+// takes nothing and returns a refusal that names rules[i].
 func (q *Quota) charge(c *bucketTable, id string, cost [numBuckets]int64, rules []rateRule) Decision {
 	if wait, short := c.take(id, q.tick(), cost); wait != 0 {
 		return rules[short].refuse(wait)

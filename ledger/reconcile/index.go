@@ -176,8 +176,8 @@ func (n *node) child(id *[32]byte, depth uint8) *node {
 	return *c
 }
 
-// delete removes and returns the item with the given ID, which must be present. It collapses small subtrees into
-// leaves.
+// delete removes and returns the log head with the given author ID, which must be in the subtree n. n is depth bits
+// below the trie's root. Subtrees that become small collapse into leaves.
 func (n *node) delete(id [32]byte, depth uint8) item {
 	var it item
 	if n.children == nil {

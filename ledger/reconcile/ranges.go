@@ -2,8 +2,8 @@ package reconcile
 
 import "encoding/binary"
 
-// maxDepth is the longest range prefix in bits, so that a child's prefix still fits in 64 bits. In practice no IDs
-// share that many bits.
+// maxDepth is the length in bits of the longest prefix that can define a range of author IDs. It leaves room for a
+// subrange's prefix in 64 bits. In practice no IDs share that many bits.
 const maxDepth = 60
 
 // span is a range of author IDs: all IDs whose first depth bits equal prefix.

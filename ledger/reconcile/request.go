@@ -124,8 +124,8 @@ func decodeRequest(b []byte) (*request, error) {
 	return r, nil
 }
 
-// group reads the next group of a request. depth and last describe the previous group, and are 0 and nil for the
-// first.
+// group reads the next author ID range of a reconciliation request, with its hashes. last is the previous range and
+// depth is its prefix length in bits. They are nil and 0 for the first range.
 func (d *decoder) group(depth uint8, last *span) group {
 	header := d.byte()
 	g := group{kind: kind(header >> 5 & 3), span: span{depth: depth}}

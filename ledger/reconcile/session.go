@@ -41,13 +41,13 @@ type Session struct {
 	index     *Index
 	salt      salt
 	rounds    int
-	sparse    bool // most ID ranges matched the peer's last round, so split ranges into 4 parts instead of 16
+	sparse    bool // in the last round most ID ranges matched the peer's, so split into 4 parts, not 16
 	pending   []pendingRange
 	requested []group // what the last request sent; requested[i] summarizes pending[i]
 	err       error
 }
 
-// pendingRange is an ID range that may still differ between the two nodes.
+// pendingRange is a range of author IDs in which this node's log heads may still differ from the peer's.
 type pendingRange struct {
 	span
 	splits uint8
@@ -88,7 +88,8 @@ func (s *Session) Next(answer []byte) (request []byte, theirs []Head, done bool,
 	return s.buildRequest(), theirs, false, nil
 }
 
-// buildRequest encodes a request for as many pending ranges as fit.
+// buildRequest encodes the next request to the peer. It covers as many of the author ID ranges that remain to be
+// compared as fit.
 func (s *Session) buildRequest() []byte {
 	e := newEncoder(s.salt)
 	s.requested = s.requested[:0]
@@ -138,7 +139,8 @@ func (s *Session) tags(r span) []shortHash {
 	return tags[:min(len(tags), maxTags)]
 }
 
-// applyResponse returns the new heads in a response, drops the resolved ranges, and splits those that still differ.
+// applyResponse processes the peer's response and returns the log heads in it that the local index lacks. It drops the
+// author ID ranges that are fully compared, and splits those whose hashes differ from the peer's.
 func (s *Session) applyResponse(answer []byte) ([]Head, error) {
 	results, err := decodeResponse(answer, len(s.requested))
 	if err != nil {

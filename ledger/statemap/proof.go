@@ -53,7 +53,8 @@ func VerifyAbsent(root Hash, key []byte, p Proof) error {
 	return p.verify(root, &k, hashLeaf(p.other.key, p.other.value))
 }
 
-// verify checks that hashing end with p's siblings along key's path yields root.
+// verify checks that p leads from a subtree up to the given Merkle root. end is that subtree's hash. key is the hash
+// of a map key, and its bits give the path between the two.
 func (p Proof) verify(root Hash, key *Hash, end Hash) error {
 	if len(p.siblings) > maxDepth {
 		return fmt.Errorf("%w: %d hashes, the limit is %d", ErrBadProof, len(p.siblings), maxDepth)

@@ -135,7 +135,8 @@ func (n *node) set(depth int, l *leaf, added *bool) *node {
 	return newNode(half)
 }
 
-// join makes a subtree of two leaves of different keys.
+// join returns a subtree that holds the leaves a and b, whose keys must differ. depth is the subtree's distance from
+// the root, in levels.
 func join(depth int, a, b *node) *node {
 	var half [2]*node
 	at, bt := bit(&a.leaf.key, depth), bit(&b.leaf.key, depth)

@@ -208,7 +208,8 @@ func (r *Reader) tile(ctx context.Context, tile tlog.Tile) ([]byte, error) {
 	return b[:tile.W*tlog.HashSize], nil
 }
 
-// fetch fetches a tile or bundle. If a partial one no longer exists, it falls back to the full one.
+// fetch fetches the tile or entry bundle at p, of at most limit bytes. If p names a partial one that no longer exists,
+// it fetches the complete one, with 256 elements, and returns full as true.
 func (r *Reader) fetch(ctx context.Context, p Path, limit int64) (b []byte, full bool, err error) {
 	b, err = r.fetcher.Fetch(ctx, p.String(), limit)
 	if err == nil || p.Width == fullWidth || !errors.Is(err, fs.ErrNotExist) {

@@ -34,8 +34,9 @@ func ByKeys(keys ...note.Key) Verify {
 	}
 }
 
-// ByAuthor returns a Verify that accepts checkpoints signed by the author's latest keys, as derived from inception and
-// events. Both are verified, so they may come from an untrusted source.
+// ByAuthor returns a Verify that accepts checkpoints signed by the author's latest keys. It derives them from
+// inception, the log's first entry, and events, the entries that change the keys. It verifies those entries, so they
+// may come from an untrusted source.
 func ByAuthor(author ledger.AuthorID, inception []byte, events ...ledger.KeyEvent) (Verify, error) {
 	if ledger.AuthorIDOf(inception) != author {
 		return nil, fmt.Errorf("reading inception: %w", ledger.ErrWrongAuthor)

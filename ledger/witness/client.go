@@ -77,6 +77,7 @@ func (c *Client) Seen(ctx context.Context, checkpoint []byte) (uint64, error) {
 
 // seen returns the log size that the witness last cosigned, without advancing it. It submits checkpoint and claims
 // that the witness is already at that size. The witness either cosigns again, or responds with the size it really has.
+// n and head are the parsed note and content of checkpoint.
 func (c *Client) seen(ctx context.Context, n note.Note, head ledger.Checkpoint, checkpoint []byte) (uint64, error) {
 	a, err := c.transport.AddCheckpoint(ctx, Request{Old: head.Size, Checkpoint: checkpoint}.Encode())
 	if err != nil {
@@ -151,7 +152,7 @@ func (c *Client) cosign(ctx context.Context, n note.Note, head ledger.Checkpoint
 }
 
 // conflict handles a 409 response, by which a witness says that sent is not the log size it last cosigned. It returns
-// the size to send in the retry.
+// the size to send in the retry. head is the checkpoint to be cosigned.
 func (c *Client) conflict(a Answer, sent uint64, head ledger.Checkpoint) (uint64, error) {
 	size, err := a.size()
 	if err != nil {

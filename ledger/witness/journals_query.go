@@ -59,8 +59,8 @@ func isJournalsQuery(origin string) bool {
 	return asks && err == nil
 }
 
-// isCurrentQuery reports whether a journal query's extension lines name this witness and a time within maxClockSkew of
-// now.
+// isCurrentQuery reports whether lines name this witness and a time within maxClockSkew of now. They are the
+// checkpoint extension lines of a query made by [AskJournals].
 func (w *Witness) isCurrentQuery(lines string) bool {
 	line, ok := strings.CutSuffix(lines, "\n")
 	to, at, cut := strings.Cut(strings.TrimPrefix(line, queryPrefix), " ")
@@ -69,7 +69,9 @@ func (w *Witness) isCurrentQuery(lines string) bool {
 		w.cfg.Now().Sub(time.Unix(int64(seconds), 0)).Abs() <= maxClockSkew
 }
 
-// handleJournals verifies that the author signed the query, and returns the list of the author's cosigned journals.
+// handleJournals answers an author's query for the journals (additional, private logs) that this witness has cosigned.
+// The query has the form of a checkpoint, c, and the author must have signed its note, n. The response has one line
+// per journal: its number, its size, and the Unix time of its latest cosignature.
 func (w *Witness) handleJournals(ctx context.Context, c ledger.Checkpoint, n note.Note) ([]byte, error) {
 	if err := w.cfg.Logs.Verify(ctx, c, n); err != nil {
 		return nil, fmt.Errorf("verifying journal query: %w", err)
@@ -91,7 +93,8 @@ func (w *Witness) handleJournals(ctx context.Context, c ledger.Checkpoint, n not
 	return b, nil
 }
 
-// ParseKnownJournals parses the response to a journal query, which lists at most 64 journals.
+// ParseKnownJournals parses a witness's list of the journals (additional, private logs) that it has cosigned for an
+// author. The list has at most 64 of them.
 func ParseKnownJournals(b []byte) ([]KnownJournal, error) {
 	var out []KnownJournal
 	for line := range strings.Lines(string(b)) {
@@ -109,8 +112,9 @@ func ParseKnownJournals(b []byte) ([]KnownJournal, error) {
 	return out, nil
 }
 
-// Journals sends a query made by AskJournals and returns the listed journals. It returns ErrUnknownLog if the witness
-// does not know the author or does not support the query.
+// Journals asks the witness which of an author's journals (additional, private logs) it has cosigned. question must
+// come from AskJournals. It returns ErrUnknownLog if the witness does not know the author or does not support the
+// query.
 func (c *Client) Journals(ctx context.Context, question []byte) ([]KnownJournal, error) {
 	a, err := c.transport.AddCheckpoint(ctx, Request{Checkpoint: question}.Encode())
 	if err == nil && a.Status != http.StatusOK {
@@ -130,7 +134,8 @@ func (c *Client) Journals(ctx context.Context, question []byte) ([]KnownJournal,
 	return out, nil
 }
 
-// verifyJournalsQuery checks that signed is a journal query signed by the author's newest keys, as proven by known.
+// verifyJournalsQuery checks that signed is a query made by [AskJournals] with the author's newest keys. It takes
+// those keys from known, a proof from the author's main log.
 func verifyJournalsQuery(known *ledger.Proved, signed []byte) error {
 	log, keys, err := newestKeys(known)
 	if err != nil {

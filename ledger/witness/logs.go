@@ -75,9 +75,9 @@ type AuthorProver interface {
 	Prove(ctx context.Context, author ledger.AuthorID, index uint64) (*ledger.Proved, error)
 }
 
-// Authors returns a Logs that accepts the authors known to p. A log checkpoint must be signed by the author's keys at
-// its size, as far as p knows them. Journal checkpoints and journal queries must be signed by the author's current
-// keys.
+// Authors returns a Logs that accepts the authors known to p. A checkpoint of an author's main log must be signed by
+// the keys that the author had at that log size, as far as p knows them. Checkpoints of journals (additional, private
+// logs) and queries about journals must be signed by the author's current keys.
 func Authors(p AuthorProver) Logs {
 	return LogsFunc(func(ctx context.Context, c ledger.Checkpoint, n note.Note) error {
 		log, asks := strings.CutSuffix(c.Origin, journalsPart)

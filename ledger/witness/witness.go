@@ -117,7 +117,8 @@ func (w *Witness) record(ctx context.Context, r Request, c ledger.Checkpoint) (i
 	return next.Time, nil
 }
 
-// compare checks that the checkpoint c is consistent with the recorded one, old.
+// compare checks that c, the checkpoint in the request r, is consistent with old, the one that this witness last
+// cosigned for the same log.
 func (w *Witness) compare(old Record, r Request, c ledger.Checkpoint) error {
 	if r.Old != old.Size {
 		return &SizeError{Size: old.Size}
@@ -137,7 +138,8 @@ func (w *Witness) compare(old Record, r Request, c ledger.Checkpoint) error {
 	return nil
 }
 
-// compareSame checks that a checkpoint of the recorded size also has the recorded root.
+// compareSame handles a request r whose checkpoint c has the same size as old, the one last cosigned for the log. It
+// checks that their Merkle roots are equal and that r has no consistency proof.
 func (w *Witness) compareSame(old Record, r Request, c ledger.Checkpoint) error {
 	root := old.Root
 	if old.Size == 0 {

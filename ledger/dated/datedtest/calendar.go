@@ -56,7 +56,7 @@ func (c *Calendar) Waiting() int {
 	return len(c.waiting)
 }
 
-// Mine adds n blocks dated at. The first includes all pending digests.
+// Mine adds n blocks that carry the given time. The first includes all submitted hashes that are not yet in a block.
 func (c *Calendar) Mine(n int, at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -91,8 +91,8 @@ func doubleSHA256(b []byte) []byte {
 	return sum[:]
 }
 
-// Reorganise replaces the last n blocks with empty ones. Their timestamps stay stale until the next Mine includes the
-// dropped commitments again.
+// Reorganise simulates a blockchain reorganization: it replaces the last n blocks with empty ones that carry the given
+// time. The calendar serves outdated proofs for the hashes in the dropped blocks until the next Mine includes them.
 func (c *Calendar) Reorganise(n int, at time.Time) {
 	c.mu.Lock()
 	keep := len(c.blocks) - n
@@ -112,7 +112,8 @@ func (c *Calendar) Headers() []byte {
 	return slices.Concat(c.blocks...)
 }
 
-// Timestamp returns the timestamp of commitment, or nil if it has not been mined.
+// Timestamp returns the OpenTimestamps proof for commitment, the salted hash that Submit derived from a digest. It
+// returns nil if commitment has not been mined into a block.
 func (c *Calendar) Timestamp(commitment []byte) []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -72,7 +72,8 @@ func (g GPG) Run(in []byte, args ...string) []byte {
 	return out.Bytes()
 }
 
-// Key makes a primary key; usage and expiry are as --quick-generate-key takes them.
+// Key generates a primary key. name, algorithm, usage and expires are the arguments of gpg's --quick-generate-key, and
+// more holds additional gpg options.
 func (g GPG) Key(name, algorithm, usage, expires string, more ...string) (fingerprint string) {
 	g.t.Helper()
 	g.Run(nil, append(more, "--quick-generate-key", name, algorithm, usage, expires)...)
@@ -90,7 +91,8 @@ func (g GPG) Fingerprints(name string) (all []string) {
 	return all
 }
 
-// Sign makes a detached signature.
+// Sign returns a detached signature of data. The by argument names the signing key, as for gpg's --local-user, and
+// more holds additional gpg options.
 func (g GPG) Sign(data []byte, by string, more ...string) []byte {
 	g.t.Helper()
 	return g.Run(data, append(append([]string{"--local-user", by}, more...), "--detach-sign")...)

@@ -56,11 +56,11 @@ func TestSlowNeighbourIsTheLastResort(t *testing.T) {
 	for fault, handler := range faults {
 		t.Run(fault, func(t *testing.T) {
 			t.Parallel()
-			const size = 2 << 20
+			const size = 4 << 20
 			o := fixture.NewOrigin(t)
 			l := testnet.Image{Seed: 96, Layers: []int64{size}}.Lay(t)
 			o.Push(l, "1.0")
-			nodes := site(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 400_000 }))
+			nodes := site(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 800_000 }))
 			name, layer := o.Host+"/org/app", o.BlobPath(fixture.LargestBlob(l))
 			holder, p := fixture.NewPuller(t, nodes.Node(0)), fixture.NewPuller(t, nodes.Node(1))
 			holder.Pull(name + ":1.0")

@@ -238,12 +238,23 @@ func (p *NeighbourReader) readTimeout() (time.Duration, error) {
 		idle += relayGrace
 	}
 	if p.minRate > 0 {
-		maxLag := site.cfg.AnswerWithin / 3
-		if left := transferTime(p.received, p.minRate) + maxLag - p.blocked; left < idle {
+		if left := transferTime(p.received, p.minRate) + p.maxLag() - p.blocked; left < idle {
 			return left, errNeighbourSlow
 		}
 	}
 	return idle, errNeighbourStalled
+}
+
+// minRatedSize is the smallest blob, in bytes, whose transfer says much about the speed of its sender.
+const minRatedSize = 4 << 20
+
+// maxLag returns how far the sender may fall behind minRate. Small blobs get more time: one pause of a busy machine
+// would otherwise mark it as slow, and every node of the site would download from the registry.
+func (p *NeighbourReader) maxLag() time.Duration {
+	if p.Size < minRatedSize {
+		return 3 * p.want.site.cfg.AnswerWithin
+	}
+	return p.want.site.cfg.AnswerWithin / 3
 }
 
 // Close closes the stream to the neighbour.

@@ -19,7 +19,7 @@ const (
 	Client
 	// Relay is a dockchain node reached through a relay.
 	Relay
-	// NumClasses is the number of classes.
+	// NumClasses is the number of peer classes, for sizing arrays that a Class indexes.
 	NumClasses
 )
 

@@ -94,7 +94,7 @@ func (w *Want) succeeded() bool {
 	return came && err == nil
 }
 
-// onStored records who may download the newly stored blob from this node. to says who can get it from its registry.
+// onStored offers the newly stored blob to the given audience: those who could also get it from its registry.
 func (w *Want) onStored(to Audience) {
 	w.site.shareAs(to, w.blob.Digest)
 	if to == AudienceAuthenticated {

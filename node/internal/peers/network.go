@@ -47,7 +47,8 @@ type PeerStatus struct {
 	Road    string `json:"road,omitempty"`
 	Near    bool   `json:"near,omitempty"`    // the peer is on this machine or its local network
 	Punched bool   `json:"punched,omitempty"` // the connection was made by NAT hole punching
-	// Site is "neighbour" or "member" if the peer shares cached registry images with this node in that role.
+	// Site is set if the peer shares cached registry images with this node: "member" if it proved that it knows the
+	// site's secret, otherwise "neighbour".
 	Site      string   `json:"site,omitempty"`
 	LatencyMS float64  `json:"latency_ms,omitempty"`
 	BytesFrom int64    `json:"bytes_from,omitempty"` // verified bytes received from the peer in the last day

@@ -97,15 +97,19 @@ func (l storeLab) pullWithoutBlobs(platform string) string {
 	return name
 }
 
-// wantUsable checks that the commands which read an image from Docker work for name.
-func (l storeLab) wantUsable(name, platform string) {
+// wantUsable checks that the commands which read an image from Docker work for name. It publishes only
+// platform, so verify must refuse the image if Docker has others too.
+func (l storeLab) wantUsable(name, platform string, hasOthers bool) {
 	l.t.Helper()
 	file := filepath.Join(l.t.TempDir(), "app.tar")
 	l.dockchain.Must("save", name, file)
 	l.wantRecognized(name, file)
 	fixture.WantWords(l.t, "verify --all", l.dockchain.Must("verify", "--all"), name)
 	l.dockchain.Must("publish", name, "--as", "me/app:1", "--platform", platform, "--yes")
-	l.dockchain.Must("verify", "docker-daemon:"+name)
+	out, err := l.dockchain.Try("verify", "docker-daemon:"+name)
+	if (err != nil) != hasOthers || hasOthers && !strings.Contains(out, "no known author has released") {
+		l.t.Errorf("verify, with unsigned platforms = %t: %v: %s", hasOthers, err, out)
+	}
 	l.dockchain.Must("diff", "me/app:1", "docker-daemon:"+name, "--platform", platform)
 	l.docker.Must("rmi", name)
 	fixture.WantWords(l.t, "docker load", l.docker.Must("load", "-i", file), name)
@@ -142,19 +146,20 @@ func TestStoreExports(t *testing.T) {
 	}
 	l := newStoreLab(t)
 	for _, platform := range []string{nativePlatform, foreignPlatform} {
-		l.wantUsable(l.pullWithoutBlobs(platform), platform)
+		l.wantUsable(l.pullWithoutBlobs(platform), platform, false)
 	}
 	for _, platforms := range [][]string{{foreignPlatform}, {nativePlatform, foreignPlatform}} {
 		name := l.push(fixture.Unique(), true)
 		for _, platform := range platforms {
 			l.docker.Must("pull", "--platform", platform, name)
 		}
-		l.wantUsable(name, foreignPlatform)
+		// The classic store keeps only the platform that was pulled last.
+		l.wantUsable(name, foreignPlatform, len(platforms) > 1 && sandbox.Current() == sandbox.Sid)
 	}
 	if sandbox.Current() == sandbox.Sid { // a complete platform must not hide one without blobs
 		name := l.pullWithoutBlobs(nativePlatform)
 		l.docker.Must("pull", "--platform", foreignPlatform, name)
-		l.wantUsable(name, nativePlatform)
+		l.wantUsable(name, nativePlatform, true)
 	}
 }
 

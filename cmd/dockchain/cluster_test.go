@@ -56,7 +56,7 @@ func cluster(t *testing.T) (containers []container, config string) {
 	}
 }
 
-// The DaemonSet's command lines are valid. testnet/kubernetes checks that Kubernetes accepts the DaemonSet.
+// The DaemonSet's command lines are valid. testnet/e2e/chart checks that Kubernetes accepts the DaemonSet.
 func TestClusterCommands(t *testing.T) {
 	t.Parallel()
 	containers, config := cluster(t)
@@ -64,8 +64,8 @@ func TestClusterCommands(t *testing.T) {
 		t.Errorf("%d containers", len(containers))
 	}
 	for _, c := range containers {
-		if c.Command != nil { // the image has its own
-			t.Errorf("%s starts %q", c.Name, c.Command)
+		if slices.Equal(c.Command, []string{"/dockchain-sidecar"}) {
+			continue
 		}
 		root := newRootCommand(&global{ui: newUI(t.Output(), t.Output()), env: noEnv})
 		cmd, rest, err := root.Find(c.Args)
@@ -99,7 +99,7 @@ func TestClusterRootContainersHaveOwnHome(t *testing.T) {
 	containers, _ := cluster(t)
 	roots := 0
 	for _, c := range containers {
-		if user := c.Security.RunAsUser; user == nil || *user != 0 {
+		if user := c.Security.RunAsUser; user == nil || *user != 0 || c.Command != nil {
 			continue
 		}
 		roots++
@@ -107,7 +107,7 @@ func TestClusterRootContainersHaveOwnHome(t *testing.T) {
 			t.Errorf("container %s runs as root without HOME=/", c.Name)
 		}
 	}
-	if roots != 2 {
-		t.Errorf("%d containers run as root, want 2", roots)
+	if roots != 1 {
+		t.Errorf("%d containers run dockchain as root, want 1", roots)
 	}
 }

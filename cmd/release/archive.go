@@ -15,37 +15,49 @@ import (
 // writeArchive writes a .tar.gz with one top-level directory, named after file. It contains the binary at the path
 // program, docs, and the LICENSE and README.md from the directory root. Every entry has the modification time at.
 func writeArchive(file, root, program string, docs []docFile, at time.Time) error {
-	folder := strings.TrimSuffix(filepath.Base(file), ".tar.gz") + "/"
+	var files []archiveFile
+	for _, f := range []struct {
+		name, from string
+		mode       int64
+	}{
+		{"dockchain", program, 0o755},
+		{"LICENSE", filepath.Join(root, "LICENSE"), 0o644},
+		{"README.md", filepath.Join(root, "README.md"), 0o644},
+	} {
+		content, err := os.ReadFile(f.from)
+		if err != nil {
+			return err
+		}
+		files = append(files, archiveFile{f.name, f.mode, content})
+	}
+	for _, doc := range docs {
+		files = append(files, archiveFile{doc.name, 0o644, doc.content})
+	}
+	return writeTarball(file, strings.TrimSuffix(filepath.Base(file), ".tar.gz"), files, at)
+}
+
+type archiveFile struct {
+	name    string
+	mode    int64
+	content []byte
+}
+
+// writeTarball writes a gzipped tar file that has files in the directory dir, with the modification time at.
+func writeTarball(file, dir string, files []archiveFile, at time.Time) error {
 	return create(file, func(w io.Writer) error {
 		compressed, err := gzip.NewWriterLevel(w, gzip.BestCompression) // no name or time in the header: reproducible
 		if err != nil {
 			return err
 		}
 		archive := tar.NewWriter(compressed)
-		add := func(name string, mode int64, content []byte) error {
-			h := &tar.Header{Name: folder + name, Mode: mode, Size: int64(len(content)), ModTime: at, Format: tar.FormatPAX}
+		for _, f := range files {
+			h := &tar.Header{
+				Name: dir + "/" + f.name, Mode: f.mode, Size: int64(len(f.content)), ModTime: at, Format: tar.FormatPAX,
+			}
 			if err := archive.WriteHeader(h); err != nil {
 				return err
 			}
-			_, err := archive.Write(content)
-			return err
-		}
-		for _, f := range []struct {
-			name, from string
-			mode       int64
-		}{
-			{"dockchain", program, 0o755}, {"LICENSE", filepath.Join(root, "LICENSE"), 0o644}, {"README.md", filepath.Join(root, "README.md"), 0o644},
-		} {
-			content, err := os.ReadFile(f.from)
-			if err != nil {
-				return err
-			}
-			if err := add(f.name, f.mode, content); err != nil {
-				return err
-			}
-		}
-		for _, p := range docs {
-			if err := add(p.name, 0o644, p.content); err != nil {
+			if _, err := archive.Write(f.content); err != nil {
 				return err
 			}
 		}

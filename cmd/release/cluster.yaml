@@ -1,18 +1,52 @@
-# A node of dockchain on each machine of a cluster, and containerd set up to ask it first.
-# docs/clusters.md tells how to use it.
+# Generated from cmd/release/chart: go test -tags e2e ./testnet/e2e/chart -run TestManifest -update
+# docs/clusters.md explains how to use it.
+---
+# Source: dockchain/templates/namespace.yaml
 apiVersion: v1
 kind: Namespace
 metadata:
-  name: dockchain
+  name: "dockchain"
   labels:
-    pod-security.kubernetes.io/enforce: privileged # the host's network and folders
+    pod-security.kubernetes.io/enforce: privileged # the machine's network and folders
+    pod-security.kubernetes.io/warn: privileged
+  annotations:
+    helm.sh/resource-policy: keep # it may contain your own Secrets
 ---
+# Source: dockchain/templates/config.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: config
+  namespace: "dockchain"
+data:
+  config.toml: |
+    api = "127.0.0.1:4780"
+    bittorrent = ""
+    bootstrap = ["peers:4747"]
+    find_peers = false
+    mainline_dht = false
+    mdns = false
+    peer = ["/ip4/0.0.0.0/tcp/4747", "/ip4/0.0.0.0/udp/4747/quic-v1", "/ip6/::/tcp/4747", "/ip6/::/udp/4747/quic-v1"]
+    port_mapping = false
+    registry = "127.0.0.1:5000"
+    registry_ca = "/run/node/ca.crt"
+    site = "cluster"
+    site_secret = "/site/secret"
+  
+    [storage]
+      containerd_content = "/containerd/content"
+      quota = "20GB"
+  
+    [upstream]
+      machine_dir = "/run/machine"
+---
+# Source: dockchain/templates/service.yaml
 # The name by which the nodes find each other.
 apiVersion: v1
 kind: Service
 metadata:
   name: peers
-  namespace: dockchain
+  namespace: "dockchain"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -22,32 +56,12 @@ spec:
     - name: peers
       port: 4747
 ---
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: config
-  namespace: dockchain
-data:
-  config.toml: |
-    site = "cluster"
-    site_secret = "/site/secret"
-    bootstrap = ["peers:4747"]
-
-    # Nothing is looked for or announced outside of the cluster.
-    mdns = false
-    find_peers = false
-    port_mapping = false
-    mainline_dht = false
-    bittorrent = ""
-
-    [storage]
-    quota = "20GB" # of each machine
----
+# Source: dockchain/templates/daemonset.yaml
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
   name: dockchain
-  namespace: dockchain
+  namespace: "dockchain"
 spec:
   selector:
     matchLabels:
@@ -59,21 +73,27 @@ spec:
     metadata:
       labels:
         app: dockchain
+      annotations:
+        kubectl.kubernetes.io/default-container: node
+        # The node reads its settings once, so a change must replace the pods.
+        checksum/settings: "3154d43e"
     spec:
       hostNetwork: true # containerd asks 127.0.0.1
       dnsPolicy: ClusterFirstWithHostNet
+      serviceAccountName: default
       automountServiceAccountToken: false
       enableServiceLinks: false # their variables would begin with DOCKCHAIN_
       terminationGracePeriodSeconds: 30
       nodeSelector:
         kubernetes.io/os: linux
+      priorityClassName: system-node-critical
       tolerations:
-        - operator: Exists # all machines pull images
+        - operator: Exists
       securityContext:
         seccompProfile:
           type: RuntimeDefault
       initContainers:
-        # Folders of the machine are made for root alone.
+        # The kubelet creates the data directory for root. This gives it to the node's user.
         - name: data
           image: localhost/dockchain:latest
           args: [setup, data, /data]
@@ -97,7 +117,11 @@ spec:
           env:
             - name: DOCKCHAIN_CONFIG
               value: /config/config.toml
+            - name: GOMEMLIMIT
+              value: "409MiB"
           resources:
+            limits:
+              memory: 512Mi
             requests:
               cpu: 100m
               memory: 128Mi
@@ -109,16 +133,23 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-          # A start may take long where a crash left much to look through.
+          # After a crash, the node may need minutes to check its files.
           startupProbe:
+            httpGet:
+              host: 127.0.0.1
+              port: 5000
+              path: /v2/
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
+          readinessProbe:
             httpGet:
               host: 127.0.0.1
               port: 5000
               path: /v2/
             periodSeconds: 5
             timeoutSeconds: 5
-            failureThreshold: 120
-          # No pull waits for a node that hangs, so there is time to be sure.
+          # New pulls bypass a node that hangs, so there is time to be sure.
           livenessProbe:
             httpGet:
               host: 127.0.0.1
@@ -138,36 +169,68 @@ spec:
               readOnly: true
             - name: tmp
               mountPath: /tmp
-        # containerd waits for a mirror that hangs. So it is told of the node only while
-        # that answers.
+            - name: content
+              mountPath: /containerd/content
+              readOnly: true
+            - name: node
+              mountPath: /run/node
+            - name: machine
+              mountPath: /run/machine
+              readOnly: true
+        # containerd waits for a mirror that hangs. This sidecar lists the node only while it answers.
         - name: containerd
           image: localhost/dockchain:latest
-          args: [setup, containerd, --watch, --root, /host]
+          command: [/dockchain-sidecar]
+          args:
+            - --root=/host
+            - "--config-dir=/etc/containerd"
+            - "--hosts-dir=/etc/containerd/certs.d"
+            - --registry=127.0.0.1:5000
+            - --ca=/run/node/ca.crt
+            - --export=/run/machine
+          workingDir: /
           env:
-            - name: HOME
-              value: / # the image's HOME is /data, which only the node's user may enter
+            - name: GOMEMLIMIT
+              value: "51MiB"
           resources:
+            limits:
+              memory: 64Mi
             requests:
               cpu: 10m
-              memory: 32Mi
+              memory: 16Mi
           securityContext:
-            runAsUser: 0 # whose the files are
+            runAsUser: 0 # the owner of containerd's files
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
           volumeMounts:
             - name: containerd
-              mountPath: /host/etc/containerd
+              mountPath: "/host/etc/containerd"
               readOnly: true
             - name: certs
-              mountPath: /host/etc/containerd/certs.d
-            - name: record
-              mountPath: /host/etc/dockchain
+              mountPath: "/host/etc/containerd/certs.d"
+            - name: node
+              mountPath: /run/node
+              readOnly: true
+            - name: machine
+              mountPath: /run/machine
       volumes:
+        - name: certs
+          hostPath:
+            path: "/etc/containerd/certs.d"
+            type: DirectoryOrCreate
+        - name: containerd
+          hostPath:
+            path: "/etc/containerd"
+            type: DirectoryOrCreate
+        - name: content
+          hostPath:
+            path: "/var/lib/containerd/io.containerd.content.v1.content"
+            type: DirectoryOrCreate
         - name: data
           hostPath:
-            path: /var/lib/dockchain
+            path: "/var/lib/dockchain"
             type: DirectoryOrCreate
         - name: config
           configMap:
@@ -177,13 +240,7 @@ spec:
             secretName: site
         - name: tmp
           emptyDir: {}
-        - name: containerd
-          hostPath:
-            path: /etc/containerd
-            type: DirectoryOrCreate
-        - name: certs
-          hostPath:
-            path: /etc/containerd/certs.d
-            type: DirectoryOrCreate
-        - name: record
+        - name: node # from the node to the sidecar
+          emptyDir: {}
+        - name: machine # from the sidecar to the node
           emptyDir: {}

@@ -1,5 +1,5 @@
-// Command release builds the release artifacts: an archive for each platform, .deb and .rpm packages, and SHA256SUMS.
-// The output is reproducible for the same sources and Go version.
+// Command release builds the release artifacts: an archive for each platform, .deb and .rpm packages, the Helm chart
+// and SHA256SUMS. The output is reproducible for the same sources and Go version.
 //
 //	go run ./cmd/release                      # everything, into dist/
 //	go run ./cmd/release -only deb -arch arm64 -out /tmp/packages
@@ -30,7 +30,7 @@ func main() {
 // options select the artifacts to build.
 type options struct {
 	out     string   // output directory
-	kinds   []string // package formats to build: tar, deb, rpm
+	kinds   []string // package formats to build: tar, deb, rpm, chart
 	arches  []string // CPU architectures to build for: amd64, arm64, arm
 	program string   // prebuilt binary; "" builds from source
 	release
@@ -40,7 +40,7 @@ func run(ctx context.Context, args []string) error {
 	var o options
 	flags := flag.NewFlagSet("release", flag.ContinueOnError)
 	flags.StringVar(&o.out, "out", "dist", "`folder` for the result")
-	only := flags.String("only", "tar,deb,rpm", "`kinds` to make")
+	only := flags.String("only", "tar,deb,rpm,chart", "`kinds` to make")
 	arch := flags.String("arch", "amd64,arm64,arm", "`architectures` to make them for")
 	flags.StringVar(&o.program, "program", "", "prebuilt `file` to package instead of building; for one Linux architecture")
 	flags.StringVar(&o.version, "version", "", "`version`, as v1.2.3 (default: the tag of this commit, else a pseudo-version)")
@@ -51,7 +51,7 @@ func run(ctx context.Context, args []string) error {
 		return fmt.Errorf("%s: only flags are expected; -h lists them", flags.Arg(0))
 	}
 	var err error
-	if o.kinds, err = parseChoices("-only", *only, "tar", "deb", "rpm"); err != nil {
+	if o.kinds, err = parseChoices("-only", *only, "tar", "deb", "rpm", "chart"); err != nil {
 		return err
 	}
 	if o.arches, err = parseChoices("-arch", *arch, "amd64", "arm64", "arm"); err != nil {
@@ -84,42 +84,61 @@ func parseChoices(flag, list string, all ...string) ([]string, error) {
 
 // make builds the selected artifacts and prints their paths on stdout.
 func (o options) make(ctx context.Context) error {
-	work, err := os.MkdirTemp("", "dockchain-release-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(work)
 	if err := os.MkdirAll(o.out, 0o755); err != nil {
 		return err
-	}
-	own, err := o.hostProgram(ctx, work)
-	if err != nil {
-		return err
-	}
-	docs, err := writeDocFiles(ctx, own, filepath.Join(work, "papers"))
-	if err != nil && o.program == "" {
-		return err
-	} else if err != nil { // an old prebuilt binary may lack these commands
-		fmt.Fprintf(os.Stderr, "release: leaving out manual pages and completion: %v\n", err)
 	}
 	root, err := sourceRoot()
 	if err != nil {
 		return err
 	}
+	var made []string
+	if !slices.Equal(o.kinds, []string{"chart"}) {
+		if made, err = o.makePackages(ctx, root); err != nil {
+			return err
+		}
+	}
+	if slices.Contains(o.kinds, "chart") {
+		name, err := o.writeChart(root, o.out)
+		if err != nil {
+			return fmt.Errorf("packaging the chart: %w", err)
+		}
+		fmt.Println(filepath.Join(o.out, name))
+		made = append(made, name)
+	}
+	return writeSums(o.out, made)
+}
+
+// makePackages builds the artifacts that contain the program from the source tree root, and returns their names.
+func (o options) makePackages(ctx context.Context, root string) ([]string, error) {
+	work, err := os.MkdirTemp("", "dockchain-release-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(work)
+	own, err := o.hostProgram(ctx, work)
+	if err != nil {
+		return nil, err
+	}
+	docs, err := writeDocFiles(ctx, own, filepath.Join(work, "papers"))
+	if err != nil && o.program == "" {
+		return nil, err
+	} else if err != nil { // an old prebuilt binary may lack these commands
+		fmt.Fprintf(os.Stderr, "release: leaving out manual pages and completion: %v\n", err)
+	}
 	k := packager{root: root, release: o.release}
 	if slices.Contains(o.kinds, "deb") || slices.Contains(o.kinds, "rpm") {
 		if k.nfpm, err = buildPackager(ctx, root); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	var made []string
 	for _, p := range o.platforms() {
 		program, err := o.programFor(ctx, p, work)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for _, kind := range o.kinds {
-			if kind != "tar" && p.os != "linux" {
+			if kind == "chart" || kind != "tar" && p.os != "linux" {
 				continue
 			}
 			name := fmt.Sprintf("dockchain_%s_%s_%s.%s", strings.TrimPrefix(o.version, "v"), p.os, p.name(), kind)
@@ -130,13 +149,13 @@ func (o options) make(ctx context.Context) error {
 				err = k.pack(ctx, filepath.Join(o.out, name), program, docs, p)
 			}
 			if err != nil {
-				return fmt.Errorf("making %s: %w", name, err)
+				return nil, fmt.Errorf("making %s: %w", name, err)
 			}
 			fmt.Println(filepath.Join(o.out, name))
 			made = append(made, name)
 		}
 	}
-	return writeSums(o.out, made)
+	return made, nil
 }
 
 // platforms returns the build targets that the options select.

@@ -60,7 +60,7 @@ func TestRelease(t *testing.T) {
 	}
 
 	stem := "dockchain_1.2.3-rc.1_linux_" + runtime.GOARCH
-	for _, name := range []string{"SHA256SUMS", stem + ".tar.gz", stem + ".deb", stem + ".rpm"} {
+	for _, name := range []string{"SHA256SUMS", "dockchain-1.2.3-rc.1.tgz", stem + ".tar.gz", stem + ".deb", stem + ".rpm"} {
 		if len(first[name]) == 0 {
 			t.Errorf("no %s", name)
 		}

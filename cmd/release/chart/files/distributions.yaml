@@ -1,0 +1,25 @@
+# Where each distribution's containerd keeps its files. The keys are those of `paths` in values.yaml.
+containerd:
+  config: /etc/containerd
+  hosts: /etc/containerd/certs.d
+  content: /var/lib/containerd/io.containerd.content.v1.content
+k3s:
+  config: /var/lib/rancher/k3s/agent/etc/containerd
+  hosts: /var/lib/rancher/k3s/agent/etc/containerd/certs.d
+  content: /var/lib/rancher/k3s/agent/containerd/io.containerd.content.v1.content
+rke2:
+  config: /var/lib/rancher/rke2/agent/etc/containerd
+  hosts: /var/lib/rancher/rke2/agent/etc/containerd/certs.d
+  content: /var/lib/rancher/rke2/agent/containerd/io.containerd.content.v1.content
+k0s:
+  config: /etc/k0s
+  hosts: /etc/k0s/containerd.d/certs.d
+  content: /var/lib/k0s/containerd/io.containerd.content.v1.content
+microk8s:
+  config: /var/snap/microk8s/current/args
+  hosts: /var/snap/microk8s/current/args/certs.d
+  content: /var/snap/microk8s/common/var/lib/containerd/io.containerd.content.v1.content
+talos:
+  config: /etc/cri
+  hosts: /etc/cri/conf.d/hosts
+  content: /var/lib/containerd/io.containerd.content.v1.content

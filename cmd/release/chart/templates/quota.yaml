@@ -1,0 +1,16 @@
+{{- if and (contains "-gke" .Capabilities.KubeVersion.Version) (hasPrefix "system-" .Values.priorityClassName) }}
+# Outside of kube-system, GKE admits critical pods only if a quota covers them.
+apiVersion: v1
+kind: ResourceQuota
+metadata:
+  name: dockchain
+  namespace: {{ quote .Release.Namespace }}
+spec:
+  hard:
+    pods: 1M
+  scopeSelector:
+    matchExpressions:
+      - scopeName: PriorityClass
+        operator: In
+        values: [{{ quote .Values.priorityClassName }}]
+{{- end }}

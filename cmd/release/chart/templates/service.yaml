@@ -1,0 +1,14 @@
+# The name by which the nodes find each other.
+apiVersion: v1
+kind: Service
+metadata:
+  name: peers
+  namespace: {{ quote .Release.Namespace }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    app: dockchain
+  ports:
+    - name: peers
+      port: {{ .Values.ports.peers }}

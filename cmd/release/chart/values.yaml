@@ -1,0 +1,84 @@
+# docs/clusters.md explains these values.
+
+# Required: the dockchain image, such as registry.example/dockchain:1.
+image: ""
+# Logins for that image, such as [{name: registry}].
+imagePullSecrets: []
+
+# Disk space for images on each machine.
+quota: 20GB
+
+# Presets `paths`: containerd, k3s, rke2, k0s, microk8s or talos.
+distribution: containerd
+# Folders of the machine. Empty ones come from the distribution.
+paths:
+  data: /var/lib/dockchain
+  config: "" # containerd's configuration
+  hosts: "" # its config_path
+  content: "" # its content store
+
+# Ports of the machine. The first two listen on 127.0.0.1, and the last only with serviceMonitor.
+ports:
+  registry: 5000
+  api: 4780
+  peers: 4747
+  metrics: 4781
+
+# Registries that containerd asks without the node, such as [registry.example:5000].
+except: []
+
+# A Secret with the site's secret under the key "secret". Without one, the chart generates it.
+existingSecret: ""
+# An invitation to a private network, which takes the place of the site's secret.
+invitation: ""
+# Or a Secret with the invitation under the key "secret".
+existingInvitation: ""
+
+# Makes the node containerd's only source, so that the rules below bind it.
+strict: false
+trust:
+  # Public keys or author ids by person, such as {alice: [KEY]}.
+  keys: {}
+  # Required signatures, such as [{images: "quay.io/org/*", signatures: 1, of: [alice]}].
+  rules: []
+
+proxy:
+  url: "" # such as http://proxy.example:3128; it is stored in a Secret
+  noProxy: [] # hosts, domains and ranges
+
+# Other keys of the node's config.toml, such as {log_level: debug, upstream: {per_host: 12}}.
+settings: {}
+
+# Prefers members with the same label topology.kubernetes.io/zone.
+zones: false
+# The key of a taint that the pod removes from its machine once containerd uses the node.
+startupTaint: ""
+
+# GOMEMLIMIT is 80% of each memory limit.
+resources:
+  requests: {cpu: 100m, memory: 128Mi}
+  limits: {memory: 512Mi}
+sidecarResources:
+  requests: {cpu: 10m, memory: 16Mi}
+  limits: {memory: 64Mi}
+
+priorityClassName: system-node-critical
+nodeSelector:
+  kubernetes.io/os: linux
+tolerations:
+  - operator: Exists # all machines pull images
+podSecurityContext:
+  seccompProfile: {type: RuntimeDefault}
+# Labels a new namespace so that Pod Security admits the pods. It needs Helm 4 with server-side apply.
+labelNamespace: true
+
+# The first two need the Prometheus Operator. The labels are those that your Prometheus and Grafana select.
+serviceMonitor:
+  enabled: false
+  labels: {}
+alerts:
+  enabled: false
+  labels: {}
+dashboard:
+  enabled: false
+  labels: {grafana_dashboard: "1"}

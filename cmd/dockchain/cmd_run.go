@@ -92,6 +92,7 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&c.Invitation, "invitation", "", "`file`: invitation to a private network (dockchain network --help)")
 	f.StringVar(&c.Site.Name, "site", "", "`name`: site whose members share images pulled from registries, or off (default: the local network)")
 	f.StringVar(&c.Site.SecretFile, "site-secret", "", "`file`: secret shared by the members of --site")
+	f.StringVar(&c.Site.Zone, "site-zone", "", "`zone` of this member, or the absolute path of a file with it")
 	f.Var((*durationOrNever)(&c.Site.LoginValid), "login-valid",
 		"`time`: how long site members share a private image while its registry is down; 0 for never (default 24h)")
 	f.IntVar(&c.Early.Holders, "early-holders", 2, "`number`: nodes that must have an image before podman starts it early")

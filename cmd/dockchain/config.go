@@ -60,6 +60,7 @@ type fileConfig struct {
 	FindPeers        *bool    `toml:"find_peers"`
 	Site             *string  `toml:"site"`
 	SiteSecret       *string  `toml:"site_secret"`
+	SiteZone         *string  `toml:"site_zone"`
 	LoginValid       *string  `toml:"login_valid"`
 	AcceptPreheat    *bool    `toml:"accept_preheat"`
 	OfflineTags      *string  `toml:"offline_tags"`
@@ -171,6 +172,7 @@ func (c fileConfig) settings() []setting {
 		{"find_peers", truth(c.FindPeers)},
 		{"site", text(c.Site)},
 		{"site_secret", text(c.SiteSecret)},
+		{"site_zone", text(c.SiteZone)},
 		{"login_valid", text(c.LoginValid)},
 		{"accept_preheat", truth(c.AcceptPreheat)},
 		{"offline_tags", text(c.OfflineTags)},

@@ -25,6 +25,7 @@ type registryConfig struct {
 type upstreamConfig struct {
 	Insecure       []string          `toml:"insecure" value:"[]" about:"registries without valid TLS, besides loopback, such as \"hub.example:5000\""`
 	Instead        map[string]string `toml:"instead" value:"{}" about:"mirrors to use instead, such as { \"docker.io\" = \"hub.example/proxy\" }"`
+	MachineDir     string            `toml:"machine_dir" value:"" about:"in a pod: folder with the machine's resolv.conf, ca.crt and certs.d"`
 	Login          *bool             `toml:"login" value:"true" about:"use the credentials of docker login or podman login"`
 	PerHost        int               `toml:"per_host" value:"6" about:"concurrent downloads per registry"`
 	Transfers      int               `toml:"transfers" value:"24" about:"concurrent downloads in total"`
@@ -58,6 +59,7 @@ func (c fileConfig) applyRegistry(n *node.Config) error {
 	n.Pull.Patience, n.Pull.Fresh = d.Patience.Duration, u.Fresh.Duration
 	n.Pull.SwarmBudget, n.Pull.SwarmPatience = u.SwarmBudget.Duration, u.SwarmPatience.Duration
 	n.Upstream.Insecure, n.Upstream.Instead, n.Upstream.PrivateHosts = u.Insecure, u.Instead, u.PrivateHosts
+	n.Upstream.MachineDir = u.MachineDir
 	n.Upstream.PerHost, n.Upstream.InAll = u.PerHost, u.Transfers
 	n.Upstream.BytesPerSecond, n.Upstream.Stall = u.BytesPerSecond, u.Stall.Duration
 	if u.Login != nil {

@@ -75,6 +75,10 @@ type Config struct {
 	// CertDirs are certificate directories with the layout of /etc/docker/certs.d. Default: the directories of docker,
 	// podman and containerd.
 	CertDirs []string
+	// MachineDir is for a node in a container. It is a directory with copies of the machine's resolv.conf, its CAs in
+	// ca.crt, and containerd's certs.d. The client then reaches registries as containerd does. Instead takes precedence
+	// over the mirrors in certs.d. Default: none.
+	MachineDir string
 	// UserAgent is the User-Agent header of requests.
 	UserAgent string
 	// PerHost and InAll limit concurrent blob downloads, per registry and in total. The defaults are 6 and 24.

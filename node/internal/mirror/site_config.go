@@ -29,6 +29,9 @@ type Config struct {
 	// Machine is the name under which the other nodes of the site see this machine. A site is a group of nodes that
 	// share a secret. Default: this node's peer ID.
 	Machine string
+	// Zone is this machine's availability zone, or the absolute path of a file that contains it. The file may appear
+	// late and change. Members of a site prefer their own zone for layers. Default: none.
+	Zone string
 	// AnswerWithin is the timeout for neighbours' responses. A stalled download times out after three times as long,
 	// and at least 3 s. Default 1 s: with less, busy machines would miss each other's responses and all download from
 	// the registry.

@@ -55,6 +55,9 @@ type Config struct {
 	RegistryCert, RegistryKey, RegistryHtpasswd string
 	// RegistryReaders is an htpasswd file of users who may only pull. Default none.
 	RegistryReaders string
+	// RegistryCA is a file to which the node writes a self-signed certificate for loopback. The registry then also
+	// accepts TLS, over which clients can pull private upstream images with their own logins. Default none.
+	RegistryCA string
 	// LoginsFor selects the registry and mirror clients that may pull private upstream images with this node's
 	// credentials: "all", "none", or user names such as "alice,bob". Default: none if the registry requires a login,
 	// otherwise all.

@@ -29,7 +29,7 @@ func (n *Node) openAPI() (err error) {
 	if n.apiTCP, err = n.listen(n.cfg.forContainer(n.cfg.API), n.apiGuard); err != nil {
 		return fmt.Errorf("listening for the API: %w", err)
 	}
-	if n.registryListener, err = n.listenShared(n.cfg.Registry, ""); err != nil {
+	if n.registryListener, err = n.listenRegistry(); err != nil {
 		return fmt.Errorf("listening for registry clients: %w", err)
 	}
 	if n.mirrorListener, err = n.listenShared(n.cfg.Mirror, mirroredRegistry); err != nil {

@@ -75,7 +75,7 @@ func (c Config) validateListeners() (errs []error) {
 				d.name, d.addr, ErrExposed, d.usersOption))
 		}
 	}
-	return errs
+	return append(errs, c.validateRegistryCA())
 }
 
 // isRegistry reports whether host, with or without a port, names this node's registry.

@@ -17,6 +17,7 @@
 //	mainline.nodes    mainline DHT nodes to bootstrap from at the next start
 //	trust.toml        trusted people, and the signatures that images require
 //	guests/           the guest listener's certificate and ACME account, mode 0600
+//	registry.key      the key and certificate for Config.RegistryCA, mode 0600
 //	api.token         the token for TCP clients of the API, mode 0600
 //	api.sock          the API socket that commands connect to
 //	node.log          the log of a background node; node.log.1 is the previous log

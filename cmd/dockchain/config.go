@@ -39,6 +39,7 @@ type fileConfig struct {
 	RegistryKey      *string  `toml:"registry_key"`
 	RegistryHtpasswd *string  `toml:"registry_htpasswd"`
 	RegistryReaders  *string  `toml:"registry_readers"`
+	RegistryCA       *string  `toml:"registry_ca"`
 	LoginsFor        *string  `toml:"logins_for"`
 	RegistryHost     []string `toml:"registry_host"`
 	API              *string  `toml:"api"`
@@ -151,6 +152,7 @@ func (c fileConfig) settings() []setting {
 		{"registry_key", text(c.RegistryKey)},
 		{"registry_htpasswd", text(c.RegistryHtpasswd)},
 		{"registry_readers", text(c.RegistryReaders)},
+		{"registry_ca", text(c.RegistryCA)},
 		{"logins_for", text(c.LoginsFor)},
 		{"registry_host", c.RegistryHost},
 		{"api", text(c.API)},

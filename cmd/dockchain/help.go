@@ -41,7 +41,7 @@ func runHeadings() []heading {
 		newHeading("BitTorrent", "mainline-dht mainline-listen mainline-bootstrap tracker local-discovery web-seed local-links"),
 		newHeading("Registry and API for other machines",
 			"serve serve-public registry-cert registry-key registry-htpasswd registry-readers logins-for "+
-				"registry-host api-cert api-key metrics"),
+				"registry-ca registry-host api-cert api-key metrics"),
 		newHeading("People without a node", "guests guests-show guests-contact guests-htpasswd guests-traffic "+
 			"guests-pulls guests-listen guests-proxy guests-acme guests-cert guests-key"),
 		newHeading("In a container", "only-this-machine"),

@@ -15,7 +15,8 @@ func secretFiles(home string) (paths []string) {
 			paths = append(paths, path)
 		}
 	}
-	for _, name := range []string{"peer.key", "witness.key", "api.token", "invitation", "invitation.staged"} {
+	names := []string{"peer.key", "witness.key", "registry.key", "api.token", "invitation", "invitation.staged"}
+	for _, name := range names {
 		add(filepath.Join(home, name))
 	}
 	for _, dir := range []string{"author", "guests"} {

@@ -22,6 +22,10 @@ const (
 	maxJoinDials = 32 // most bootstrap addresses dialled in one attempt to join the network
 	maxNamed     = 1024
 	maxDNSDepth  = 4 // most levels of nested DNS names that are resolved in a bootstrap address
+
+	// dnsGracePeriod is how long after its start a node retries unresolved bootstrap names every two seconds. A new
+	// machine reaches the DNS of its cluster only once its network plugin runs.
+	dnsGracePeriod = 10 * time.Minute
 )
 
 // errWrongNetwork means that the dialled peer is not a member of this network.
@@ -93,12 +97,14 @@ func (h *Host) joinLoop(ctx context.Context) error {
 		return nil
 	}
 	var b backoff
+	started := time.Now()
 	for {
 		lost := h.presence.lost.wait()
-		if h.memberCount() < minMembers && h.dialJoinAddrs(ctx) > 0 {
-			b = backoff{}
+		var round joinRound
+		if h.memberCount() < minMembers {
+			round = h.dialJoinAddrs(ctx)
 		}
-		b.failed(time.Now())
+		b = round.nextBackoff(b, time.Since(started))
 		timer := time.NewTimer(time.Until(b.next))
 		select {
 		case <-ctx.Done():
@@ -118,9 +124,26 @@ func (h *Host) joinLoop(ctx context.Context) error {
 	}
 }
 
-// dialJoinAddrs resolves the bootstrap addresses that have no peer ID, dials a random subset, and returns how many
-// peers of this network it reached.
-func (h *Host) dialJoinAddrs(ctx context.Context) (met int) {
+// A joinRound is the result of dialling the bootstrap addresses that have no peer ID.
+type joinRound struct {
+	met        int  // peers of this network that were reached
+	unresolved bool // DNS returned no address for any of them
+}
+
+// nextBackoff returns when to start the round after r. b is the backoff before r.
+func (r joinRound) nextBackoff(b backoff, uptime time.Duration) backoff {
+	switch {
+	case r.met > 0:
+		b = backoff{}
+	case r.unresolved && uptime < dnsGracePeriod:
+		b.delay = min(b.delay, minBackoff)
+	}
+	b.failed(time.Now())
+	return b
+}
+
+// dialJoinAddrs resolves the bootstrap addresses that have no peer ID, and dials a random subset.
+func (h *Host) dialJoinAddrs(ctx context.Context) (round joinRound) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	var found []ma.Multiaddr
@@ -137,6 +160,7 @@ func (h *Host) dialJoinAddrs(ctx context.Context) (met int) {
 			}
 		}
 	}
+	round.unresolved = len(found) == 0
 	found = slices.DeleteFunc(ma.Unique(found), h.isKnownJoinAddr)
 	mathrand.Shuffle(len(found), func(i, j int) { found[i], found[j] = found[j], found[i] })
 	var mu sync.Mutex
@@ -160,11 +184,11 @@ func (h *Host) dialJoinAddrs(ctx context.Context) (met int) {
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			met++
+			round.met++
 		})
 	}
 	wg.Wait()
-	return met
+	return round
 }
 
 // resolve recursively resolves the DNS names in a.

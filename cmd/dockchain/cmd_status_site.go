@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -42,6 +43,12 @@ func membersView(u *ui, all []api.MemberStatus) view {
 			orDash(m.Name), "running for " + u.age(m.Started), formatCount(today.Pulls), units.Bytes(today.Saved), units.Bytes(m.Bytes),
 			orDash(strings.Join(left, ", ")), orDash(m.Version), m.Peer,
 		})
+	}
+	if slices.ContainsFunc(all, func(m api.MemberStatus) bool { return m.Zone != "" }) {
+		v.header = slices.Insert(v.header, 1, "ZONE")
+		for i, m := range all {
+			v.rows[i] = slices.Insert(v.rows[i], 1, orDash(m.Zone))
+		}
 	}
 	return v
 }

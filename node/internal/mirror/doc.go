@@ -20,6 +20,10 @@
 // A node serves a blob to at most four downloaders at a time. It redirects others to those four, which relay what they
 // have received so far. A relaying node is contacted only after a redirect, which prevents cycles.
 //
+// Members may have a zone, which they exchange after the handshake and whenever it changes. If a layer is only in other
+// zones, the members that want it elect one importer, as they would for the registry. The importer answers "coming"
+// within its zone, and relays there without a redirect.
+//
 // Every downloader verifies the blob's digest. A node that relays unverified bytes names their source, so that corrupt
 // data is blamed on the source and not on honest relays.
 //

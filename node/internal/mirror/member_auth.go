@@ -43,6 +43,9 @@ func (s *Site) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { s.runDiscovery(ctx) })
+	if s.cfg.Zone != "" {
+		wg.Go(func() { s.runZones(ctx) })
+	}
 	for {
 		select {
 		case p := <-s.members.pending:

@@ -21,6 +21,7 @@ type memberSet struct {
 	pending chan peer.ID // peers yet to be asked to prove that they know the site's secret
 	// emptied is signalled when the last peer that knows the site's shared secret disconnects.
 	emptied chan struct{}
+	zones   *zoneTable
 
 	mu        sync.Mutex
 	connected map[peer.ID]bool // connected peers that proved that they know the site's secret
@@ -51,6 +52,7 @@ func newMemberSet(cfg Config, network string) (_ *memberSet, err error) {
 		since:      time.Now(),
 		pending:    make(chan peer.ID, 1024),
 		emptied:    make(chan struct{}, 1),
+		zones:      newZoneTable(),
 		connected:  map[peer.ID]bool{},
 		known:      cache.New[peer.ID, memberHistory](maxKnownPeers),
 		mismatched: map[peer.ID]bool{},
@@ -75,6 +77,7 @@ func (m *memberSet) add(p peer.ID) {
 	defer m.mu.Unlock()
 	delete(m.mismatched, p)
 	m.connected[p] = true
+	m.zones.add(p)
 	m.known.Set(p, memberHistory{})
 }
 
@@ -87,6 +90,7 @@ func (m *memberSet) remove(p peer.ID, peerRecord func(peer.ID) []byte) {
 		return
 	}
 	delete(m.connected, p)
+	m.zones.remove(p)
 	m.known.Set(p, memberHistory{peerRecord(p), time.Now()})
 	if len(m.connected) == 0 {
 		select {

@@ -193,6 +193,8 @@ func (o one) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]
 	switch op {
 	case peers.OpSite:
 		return s.HandleProof(ctx, o.id, req)
+	case peers.OpZone:
+		return s.HandleZone(ctx, o.id, req)
 	case peers.OpView:
 		return s.HandleView(ctx, o.id, req)
 	}

@@ -3,6 +3,7 @@ package mirror
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"time"
 	"unicode"
@@ -91,6 +92,8 @@ func (c Config) Validate() error {
 		return errors.New("a secret without the name of its site: add --site NAME")
 	case c.LoginValid > MaxLoginValid:
 		return fmt.Errorf("--login-valid is %s: use at most a year", c.LoginValid)
+	case !filepath.IsAbs(c.Zone):
+		return checkZone(c.Zone)
 	}
 	return nil
 }

@@ -121,7 +121,7 @@ func (s *Site) acquireUploadSlot(d digest.Digest, p peer.ID) (leave func(), othe
 		downloaders = map[peer.ID]int{}
 		s.uploads[d] = downloaders
 	}
-	if downloaders[p] == 0 && len(downloaders) >= maxDownloaders {
+	if downloaders[p] == 0 && !s.hasSlotFor(p, downloaders) {
 		for other := range downloaders {
 			others = append(others, other)
 		}
@@ -140,6 +140,19 @@ func (s *Site) acquireUploadSlot(d digest.Digest, p peer.ID) (leave func(), othe
 	}, nil
 }
 
+// hasSlotFor reports whether p may join the downloaders of a blob. Other zones cannot take all slots, so that a member
+// of this zone is either served or redirected within it.
+func (s *Site) hasSlotFor(p peer.ID, downloaders map[peer.ID]int) bool {
+	allRemote := s.members.zones.isRemote(p)
+	for other := range downloaders {
+		allRemote = allRemote && s.members.zones.isRemote(other)
+	}
+	if allRemote {
+		return len(downloaders) < maxDownloaders-1
+	}
+	return len(downloaders) < maxDownloaders
+}
+
 // findSource returns the stored or partly downloaded blob that peer to requests in q. If this node cannot serve it,
 // findSource returns nil, possibly with other peers for the requester to try.
 func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*uploadSource, []peer.ID) {
@@ -155,6 +168,7 @@ func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*
 	for {
 		w.mu.Lock()
 		state, from, ended, changed := w.state, w.from, w.ended, w.changed
+		relays := q.Redirected || w.importing && !w.isRemote(to)
 		w.mu.Unlock()
 		switch {
 		case ended:
@@ -163,7 +177,7 @@ func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*
 				return &uploadSource{s: s, digest: q.Digest, size: size}, nil
 			}
 			return nil, nil
-		case state == blobAbsent && !q.Redirected && from != "":
+		case state == blobAbsent && !relays && from != "":
 			return nil, []peer.ID{from}
 		case state != blobSeeking && w.partial != nil:
 			return &uploadSource{s: s, digest: q.Digest, size: w.blob.Size, want: w}, nil

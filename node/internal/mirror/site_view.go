@@ -39,6 +39,7 @@ type Member struct {
 type MemberStatus struct {
 	Member
 	Silent  bool                   `json:"silent,omitempty"` // the node did not respond within two seconds
+	Zone    string                 `json:"zone,omitempty"`   // the node's availability zone
 	Version string                 `json:"version,omitempty"`
 	Started time.Time              `json:"started,omitzero"`
 	Peers   int                    `json:"peers"`           // number of connected peers
@@ -147,7 +148,7 @@ func (s *Site) myStatus(ctx context.Context) MemberStatus {
 	if s.deps.LocalStatus != nil {
 		m = s.deps.LocalStatus(ctx)
 	}
-	m.Member = s.localMember()
+	m.Member, m.Zone = s.localMember(), s.members.zones.local()
 	return m
 }
 

@@ -40,13 +40,20 @@ type Want struct {
 
 // wantStatus is the state of one blob download, as reported to nearby nodes.
 type wantStatus struct {
-	state        string  // blobSeeking, blobDownloading, or blobAbsent while a neighbour sends it
-	from         peer.ID // the neighbour that is sending the blob
-	ended        bool
-	failed       bool    // the download failed, so if the blob is stored, it came from somewhere else
-	offset       int64   // bytes already downloaded when this node began asking neighbours
-	leader       peer.ID // a peer that also wants the blob and should fetch it from the registry
-	leaderOffset int64
+	state      string  // blobSeeking, blobDownloading, or blobAbsent while a neighbour sends it
+	from       peer.ID // the neighbour that is sending the blob
+	ended      bool
+	failed     bool   // the download failed, so if the blob is stored, it came from somewhere else
+	offset     int64  // bytes already downloaded when this node began asking neighbours
+	leader     seeker // the peer that should download the blob from the registry, if not this node
+	zoneLeader seeker // the same among the members of this node's zone
+	importing  bool   // this node downloads the blob from another zone, and relays it to its own
+}
+
+// A seeker is a node that wants a blob, and already has offset bytes of it.
+type seeker struct {
+	peer   peer.ID
+	offset int64
 }
 
 // Want registers that this node is downloading blob, until [Want.End] is called. open decides which neighbours may
@@ -140,14 +147,15 @@ func (w *Want) beginSeek(at int64) {
 // setSource records that the blob is being downloaded from peer p. If p is forwarding another peer's data, by is the
 // peer that p names as its source; otherwise by is "".
 func (w *Want) setSource(p, by peer.ID) {
-	w.update(func() { w.state, w.from, w.origin = blobAbsent, p, cmp.Or(by, p) })
+	w.update(func() { w.state, w.from, w.origin, w.importing = blobAbsent, p, cmp.Or(by, p), w.isRemote(p) })
 }
 
 // claimDownload decides who downloads the blob from the registry when several nearby nodes want it. It returns the
-// peer that has priority over this node. If there is none, it marks this node as the downloader and returns "".
+// peer that has priority over this node, preferably one in its zone. If there is none, it marks this node as the
+// downloader and returns "".
 func (w *Want) claimDownload() (first peer.ID) {
 	w.update(func() {
-		if first = w.leader; first == "" {
+		if first = cmp.Or(w.zoneLeader.peer, w.leader.peer); first == "" {
 			w.state = blobDownloading
 		}
 	})
@@ -167,24 +175,29 @@ func (w *Want) Withdraw() {
 func (w *Want) onPeerSeek(p peer.ID, at int64) seekResponse {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	other, otherAt := w.site.deps.Net.ID(), w.offset
-	if w.leader != "" {
-		other, otherAt = w.leader, w.leaderOffset
+	self, other := seeker{w.site.deps.Net.ID(), w.offset}, seeker{p, at}
+	if w.importsFor(other) {
+		return seekResponse{State: blobDownloading, Offset: w.offset}
 	}
 	if w.state == blobSeeking && at != probeOffset && !w.failedPeers[p] && (w.blob.Size == 0 || at < w.blob.Size) &&
-		w.hasPriority(p, at, other, otherAt) && !w.site.health.isSkipped(p, time.Now()) {
-		w.leader, w.leaderOffset = p, at
+		!w.site.health.isSkipped(p, time.Now()) {
+		if w.hasPriority(other, cmp.Or(w.leader, self)) {
+			w.leader = other
+		}
+		if !w.isRemote(p) && w.hasPriority(other, cmp.Or(w.zoneLeader, self)) {
+			w.zoneLeader = other
+		}
 	}
 	return seekResponse{State: w.state, Offset: w.offset}
 }
 
-// hasPriority reports whether p, rather than other, should download the blob from the registry. at and otherAt are how
-// many bytes of it each already has. The peer with more bytes wins, and a hash breaks ties.
-func (w *Want) hasPriority(p peer.ID, at int64, other peer.ID, otherAt int64) bool {
-	if at != otherAt {
-		return at > otherAt
+// hasPriority reports whether a, rather than b, should download the blob for both. The one with more bytes wins, and a
+// hash breaks ties.
+func (w *Want) hasPriority(a, b seeker) bool {
+	if a.offset != b.offset {
+		return a.offset > b.offset
 	}
-	return comparePeers(w.blob.Digest, p, other) < 0
+	return comparePeers(w.blob.Digest, a.peer, b.peer) < 0
 }
 
 // comparePeers orders peers by a hash of their ID and blob digest d. The order picks the peer that downloads d from

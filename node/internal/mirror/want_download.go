@@ -58,6 +58,7 @@ type NeighbourReader struct {
 type rateMeter struct {
 	received int64         // total bytes received from the peer
 	blocked  time.Duration // total time spent waiting for the peer
+	paused   time.Duration // the part of blocked that does not count against the peer's rate
 	waited   time.Duration // time spent waiting for the next minProgressBytes
 	due      int64         // total bytes that the peer must reach to restart the stall timeout
 
@@ -113,6 +114,7 @@ func (w *Want) openFirst(ctx context.Context, from []peer.ID, at int64) *Neighbo
 				from = append(from, p)
 			}
 		}
+		w.localFirst(from[max(i+1, sent):])
 	}
 	w.markFailed(failed)
 	return nil
@@ -208,6 +210,9 @@ func (p *NeighbourReader) Read(b []byte) (int, error) {
 	took := time.Since(began)
 	p.waited += took
 	p.blocked += took
+	if took >= minPause {
+		p.paused = min(p.paused+took, maxPauses)
+	}
 	if p.received >= p.due {
 		p.waited, p.due = 0, p.received+minProgressBytes
 	}
@@ -238,12 +243,23 @@ func (p *NeighbourReader) readTimeout() (time.Duration, error) {
 		idle += relayGrace
 	}
 	if p.minRate > 0 {
-		if left := transferTime(p.received, p.minRate) + p.maxLag() - p.blocked; left < idle {
+		left := transferTime(p.received, p.minRate) + p.maxLag() - (p.blocked - p.paused)
+		if left > 0 { // the next read may be a pause
+			left += maxPauses - p.paused
+		}
+		if left < idle {
 			return left, errNeighbourSlow
 		}
 	}
 	return idle, errNeighbourStalled
 }
+
+// A slow link delivers a steady trickle. A busy machine, at either end, delivers nothing for a moment and then
+// continues at full speed. Dropping that neighbour would cost a copy from the registry, so its pauses are excused.
+const (
+	minPause  = 200 * time.Millisecond // the shortest silence that counts as a pause
+	maxPauses = 2 * time.Second        // the most time that is excused in one transfer
+)
 
 // minRatedSize is the smallest blob, in bytes, whose transfer says much about the speed of its sender.
 const minRatedSize = 4 << 20

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
@@ -18,6 +20,8 @@ const (
 	maxSlowHolders = 2
 	// maxRounds limits how many times one call of OpenFromNeighbour asks all nearby nodes for a blob.
 	maxRounds = 8
+	// electionPollDelay is the first pause before asking again whether a node in another zone has begun its download.
+	electionPollDelay = 10 * time.Millisecond
 )
 
 // OpenFromNeighbour returns a reader for the blob from offset at. If it returns nil, the caller must download from the
@@ -29,14 +33,9 @@ func (w *Want) OpenFromNeighbour(ctx context.Context, at int64) *NeighbourReader
 			!w.visibility.mayQueryBlob(ctx, blobAccess{w.blob, w.partial == nil, w.upstreamDown, w.scope}) {
 			break
 		}
-		neighbours := w.candidates()
-		from, isComplete := w.seek(ctx, neighbours, at)
+		from, isComplete := w.chooseSources(ctx, at)
 		if len(from) == 0 {
-			first := w.claimDownload()
-			if first == "" {
-				return nil
-			}
-			from = []peer.ID{first}
+			return nil
 		}
 		if part := w.openFirst(ctx, from, at); part != nil {
 			part.isComplete = isComplete && part.Peer == from[0]
@@ -47,6 +46,32 @@ func (w *Want) OpenFromNeighbour(ctx context.Context, at int64) *NeighbourReader
 	return nil
 }
 
+// chooseSources returns the neighbours to request the blob from, and whether the first has all of it. If there are
+// none, this node has been elected to download it from the registry.
+func (w *Want) chooseSources(ctx context.Context, at int64) (from []peer.ID, isComplete bool) {
+	deadline := time.Now().Add(w.site.cfg.AnswerWithin)
+	for delay := electionPollDelay; ; delay *= 2 {
+		if from, isComplete = w.seek(ctx, w.candidates(), at); len(from) > 0 {
+			break
+		}
+		first := w.claimDownload()
+		if first == "" {
+			return nil, false
+		}
+		// An importer needs a source that has stopped seeking, or two zones could wait for each other. So ask again.
+		if !w.isRemote(first) || time.Until(deadline) < delay || !retry.Sleep(ctx, delay) {
+			return []peer.ID{first}, false
+		}
+		w.beginSeek(at)
+	}
+	if w.isRemote(from[0]) {
+		if first := w.claimImport(); first != "" {
+			return []peer.ID{first}, false
+		}
+	}
+	return from, isComplete
+}
+
 // seekResult is a nearby node's answer to the question whether it has a blob.
 type seekResult struct {
 	peer peer.ID
@@ -54,31 +79,43 @@ type seekResult struct {
 }
 
 // seek asks the given nearby nodes concurrently for the blob, of which this node already has at bytes. It returns the
-// first node that has the whole blob, with isComplete set, or else all that are downloading it, in random order.
+// first node that has the whole blob, with isComplete set, or else all that are downloading it, in random order. It
+// returns nodes of other zones only if this node's zone has neither.
 func (w *Want) seek(ctx context.Context, neighbours []peer.ID, at int64) (from []peer.ID, isComplete bool) {
 	ctx, cancel := context.WithTimeout(ctx, w.site.cfg.AnswerWithin)
 	defer cancel()
 	question := peers.Encode(seekRequest{Digest: w.blob.Digest, Offset: at})
-	answers := make(chan seekResult, len(neighbours))
-	for _, p := range neighbours {
-		go func() { answers <- seekResult{p, w.site.querySeek(ctx, p, question)} }()
+	ask := func(group []peer.ID) <-chan seekResult {
+		answers := make(chan seekResult, len(group))
+		for _, p := range group {
+			go func() { answers <- seekResult{p, w.site.querySeek(ctx, p, question)} }()
+		}
+		return answers
 	}
-	var downloading []peer.ID
-	for range neighbours {
-		a := <-answers
-		switch a.State {
+	local, remote := w.splitByZone(neighbours)
+	localAnswers, remoteAnswers := ask(local), ask(remote)
+	if from, isComplete = w.collect(localAnswers, len(local)); len(from) > 0 {
+		return from, isComplete
+	}
+	return w.collect(remoteAnswers, len(remote))
+}
+
+// collect reads up to n answers, and returns the best sources among them as [Want.seek] describes.
+func (w *Want) collect(answers <-chan seekResult, n int) (from []peer.ID, isComplete bool) {
+	for range n {
+		switch a := <-answers; a.State {
 		case blobComplete:
 			if w.slowHolders < maxSlowHolders {
 				return []peer.ID{a.peer}, true
 			}
 		case blobDownloading:
-			downloading = append(downloading, a.peer)
+			from = append(from, a.peer)
 		case blobSeeking:
 			w.onPeerSeek(a.peer, a.Offset)
 		}
 	}
-	rand.Shuffle(len(downloading), func(i, j int) { downloading[i], downloading[j] = downloading[j], downloading[i] })
-	return downloading, false
+	rand.Shuffle(len(from), func(i, j int) { from[i], from[j] = from[j], from[i] })
+	return from, false
 }
 
 // querySeek asks peer p whether it has a blob; question is the encoded seekRequest. After a timeout or an invalid

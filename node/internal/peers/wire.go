@@ -35,6 +35,7 @@ import (
 //	chunks    {"digest":"sha256:…"}                     → an uncompressed layer's chunk list (package chunks)
 //	keep      {"infohash":"2f72…","author":"bafk…"}     → {"new":true}: the peer stores the image, or will
 //	site      {"proof":"q83v…","site":"office"}         → {"proof":"3q2+…"}: both know the site's secret
+//	zone      {"zone":"eu-west-1a"}                     → {"zone":"eu-west-1b"}: two site members' zones
 //	view      {"of":"pulls","limit":20}                 → {"name":"ci-3","pulls":[…]}: a site member's activity
 //	recent    {"ref":"quay.io/org/app:1","age":810000}  → {"root":DESCRIPTOR,"age":40}: a tag cached within age ms
 //	permit    {"name":"quay.io/org/app","digest":"sha256:…","age":40}
@@ -49,7 +50,7 @@ import (
 //	time      empty                                     → Unix time in milliseconds, in decimal
 //
 // PROVED is a log entry with a self-contained proof, as package ledger specifies. The "site" field may be empty.
-// Fields may be added to view, recent, permit and preheat.
+// Fields may be added to zone, view, recent, permit and preheat.
 const (
 	OpReleases  = "releases"
 	OpRelease   = "release"
@@ -70,6 +71,7 @@ const (
 	OpView      = "view"    // gets a site member's activity
 	OpSeek      = "seek"    // looks for a blob within the site
 	OpSite      = "site"    // proves that sender and receiver know the same site secret
+	OpZone      = "zone"    // exchanges the availability zones of two site members
 	OpPermit    = "permit"  // states that a registry lets a site member pull a manifest
 	OpPreheat   = "preheat" // asks a site member to prefetch an image
 	OpSigned    = "signed"

@@ -35,6 +35,7 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: peers.OpView, MaxAnswer: mirror.MaxViewResponse, Answer: s.Site.HandleView},
 		{Name: peers.OpSeek, MaxAnswer: mirror.MaxSiteResponse, Answer: s.Site.HandleSeek},
 		{Name: peers.OpSite, MaxAnswer: mirror.MaxProofResponse, Answer: s.Site.HandleProof},
+		{Name: peers.OpZone, MaxAnswer: mirror.MaxZoneResponse, Answer: s.Site.HandleZone},
 		{Name: peers.OpSigned, MaxAnswer: mirror.MaxSignaturesResponse, Answer: s.SignatureFinder.HandleSignatures},
 		{Name: peers.OpCopy, MaxAnswer: authorlog.MaxCopyResponse, Answer: s.CopyFinder.HandleCopy},
 		{Name: journalcopies.Op, MaxAnswer: journalcopies.MaxResponse, Answer: s.Copier.Take},

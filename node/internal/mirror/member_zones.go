@@ -122,6 +122,12 @@ func (t *zoneTable) update(p peer.ID, f func(*memberZone)) bool {
 	return ok
 }
 
+// of returns the zone of p, or "".
+func (t *zoneTable) of(p peer.ID) (zone string) {
+	t.update(p, func(m *memberZone) { zone = m.zone })
+	return zone
+}
+
 // local returns this node's zone, or "".
 func (t *zoneTable) local() string {
 	t.mu.Lock()
@@ -144,10 +150,8 @@ func (t *zoneTable) setLocal(zone string, now time.Time) (due []peer.ID) {
 
 // isRemote reports whether this node has a zone, and p is not known to be in it.
 func (t *zoneTable) isRemote(p peer.ID) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	m := t.members[p]
-	return t.own != "" && (m == nil || m.zone != t.own)
+	own := t.local()
+	return own != "" && t.of(p) != own
 }
 
 // runZones keeps this node's zone current and exchanges it with all members, until ctx ends.

@@ -210,6 +210,9 @@ func (s *Site) queryView(ctx context.Context, p peer.ID, q viewRequest) (a viewR
 	}
 	a.Member = Member{p.String(), a.Name}
 	s.members.setName(p, a.Name)
+	if a.Status != nil {
+		a.Status.Zone = s.members.zones.of(p) // the zone that downloads go by
+	}
 	return a, nil
 }
 

@@ -106,7 +106,6 @@ func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
 
 func (m *MemberStatus) check() bool {
 	m.Member, m.Silent, m.Version = Member{}, false, cleanText(m.Version, maxHostname)
-	m.Zone = cleanText(m.Zone, maxZone)
 	for i := range m.RateLimits {
 		l := &m.RateLimits[i]
 		l.Registry = cleanText(l.Registry, maxText)

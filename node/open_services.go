@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/guests"
 	"github.com/dockchains/dockchain/node/internal/imageio"
 	"github.com/dockchains/dockchain/node/internal/linkhints"
+	"github.com/dockchains/dockchain/node/internal/machine"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/news"
 	"github.com/dockchains/dockchain/node/internal/sealing"
@@ -141,6 +142,7 @@ func (n *Node) features() (*services.Features, error) {
 		ClaimsEnv: claims.Environment{
 			LocalLinks: n.cfg.LocalLinks,
 			UserAgent:  "dockchain/" + n.cfg.Version,
+			Machine:    machine.Dir(n.cfg.Upstream.MachineDir),
 			IsRegistry: n.upstream.IsNamed,
 		},
 		LazyPull:    n.cfg.Early,

@@ -42,7 +42,7 @@ var groups = []struct {
 			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/journal
 			node/notify node/registry node/store node/upstream node/web p2p p2p/swarm p2p/swarm/metainfo
 			reputation typed ~authorkeys ~authorlog ~claims ~clock ~datadir ~errdefs ~guests ~identity ~imageio
-			~images ~journalcopies ~lazypull ~leakcheck ~linkhints ~listeners ~members ~metrics ~mirror ~multinet ~news
+			~images ~journalcopies ~lazypull ~leakcheck ~linkhints ~listeners ~machine ~members ~metrics ~mirror ~multinet ~news
 			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
 			node/chunks node/journal ~authorlog ~claims ~guests ~imagediff ~images ~journalcopies ~lazypull
@@ -96,7 +96,8 @@ var groups = []struct {
 		{"node/internal/docfetch", 3, "requests a small document from its holders, and verifies its digest", `
 			reputation ~errdefs`},
 		{"node/upstream", 1, "requests manifests and blobs from other registries, in ranges", `
-			node/image p2p/reach typed ~login`},
+			node/image p2p/reach typed ~login ~machine`},
+		{"node/internal/machine", 0, "a machine's name servers, CAs and containerd mirrors, for a node in a pod", ""},
 		{"node/internal/login", 0, "answers login requests of registries: passwords and tokens by host", `
 			typed`},
 		{"node/chunks", 0, "cuts layers into chunks that survive small changes, and finds them in old layers; pure", ""},
@@ -131,7 +132,7 @@ var groups = []struct {
 		{"node/internal/authorkeys", 4, "the author's key files, also for several key holders", `
 			ledger node/journal typed ~authorlog ~identity`},
 		{"node/internal/claims", 3, "checks the domains and accounts that authors claim, and remembers whom they name", base + `
-			p2p/reach ~authorlog ~mirror`},
+			p2p/reach ~authorlog ~machine ~mirror`},
 		{"internal/nameproof", 0, "the names that authors can claim, and the files and images that prove them", `
 			ledger typed`},
 		{"internal/intoto", 0, "finds in-toto statements in DSSE envelopes and Sigstore bundles", ""},

@@ -25,7 +25,7 @@ type registryConfig struct {
 type upstreamConfig struct {
 	Insecure       []string          `toml:"insecure" value:"[]" about:"registries without valid TLS, besides loopback, such as \"hub.example:5000\""`
 	Instead        map[string]string `toml:"instead" value:"{}" about:"mirrors to use instead, such as { \"docker.io\" = \"hub.example/proxy\" }"`
-	MachineDir     string            `toml:"machine_dir" value:"" about:"in a pod: folder with the machine's resolv.conf, ca.crt and certs.d"`
+	MachineDir     string            `toml:"machine_dir" example:"/run/machine" about:"in a pod: folder with the machine's resolv.conf, ca.crt and certs.d"`
 	Login          *bool             `toml:"login" value:"true" about:"use the credentials of docker login or podman login"`
 	PerHost        int               `toml:"per_host" value:"6" about:"concurrent downloads per registry"`
 	Transfers      int               `toml:"transfers" value:"24" about:"concurrent downloads in total"`

@@ -40,7 +40,7 @@ func TestAddressGuard(t *testing.T) {
 		"another registry":         {allow("other.example", files), []string{public}, files, private, false},
 		"allowed but link-local":   {allow(registry, files), []string{public}, files, linkLocal, false},
 	} {
-		g := newHostClient(newClient(t, tt.cfg), "", registry).guard
+		g := newClient(t, tt.cfg).hostClient(endpoint{host: registry}).guard
 		for _, text := range tt.earlier {
 			addr := netip.MustParseAddrPort(text)
 			if err := g.checkRegistry(registry, addr); err != nil {

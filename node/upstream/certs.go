@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/keypair"
+	"github.com/dockchains/dockchain/node/internal/machine"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -24,8 +25,8 @@ func certDirs() []string {
 
 // tlsConfigs loads a registry's certificates from DIR/HOST[:PORT]. *.crt files are additional CAs, and NAME.cert with
 // NAME.key is a client certificate. own is for the registry. others omits the client certificates, and is for redirect
-// targets and token servers.
-func tlsConfigs(dirs []string, host string) (own, others *tls.Config, err error) {
+// targets and token servers. extra adds the machine's settings.
+func tlsConfigs(dirs []string, host string, extra machine.TLS) (own, others *tls.Config, err error) {
 	own = &tls.Config{}
 	var errs []error
 	for _, dir := range dirs {
@@ -37,31 +38,47 @@ func tlsConfigs(dirs []string, host string) (own, others *tls.Config, err error)
 			}
 		}
 	}
-	return own, &tls.Config{RootCAs: own.RootCAs}, errors.Join(errs...)
+	for _, file := range extra.CAs {
+		errs = append(errs, addCA(own, file))
+	}
+	for _, pair := range extra.Clients {
+		errs = append(errs, addClientCert(own, pair.Cert, pair.Key))
+	}
+	return own, &tls.Config{RootCAs: own.RootCAs, InsecureSkipVerify: extra.SkipVerify}, errors.Join(errs...)
 }
 
 func addCert(c *tls.Config, path string) error {
-	switch base, ext := strings.TrimSuffix(path, filepath.Ext(path)), filepath.Ext(path); ext {
+	switch ext := filepath.Ext(path); ext {
 	case ".crt":
-		pem, err := typed.ReadPEM(path)
-		if err != nil {
-			return err
-		}
-		if c.RootCAs == nil {
-			if c.RootCAs, err = x509.SystemCertPool(); err != nil {
-				c.RootCAs = x509.NewCertPool()
-			}
-		}
-		if !c.RootCAs.AppendCertsFromPEM(pem) {
-			return fmt.Errorf("%s contains no PEM certificate", path)
-		}
+		return addCA(c, path)
 	case ".cert":
-		pair, err := keypair.Load(path, base+".key")
-		if err != nil {
-			return fmt.Errorf("reading %s and its key: %w", path, err)
-		}
-		c.Certificates = append(c.Certificates, pair)
+		return addClientCert(c, path, strings.TrimSuffix(path, ext)+".key")
 	}
+	return nil
+}
+
+func addCA(c *tls.Config, path string) error {
+	pem, err := typed.ReadPEM(path)
+	if err != nil {
+		return err
+	}
+	if c.RootCAs == nil {
+		if c.RootCAs, err = x509.SystemCertPool(); err != nil {
+			c.RootCAs = x509.NewCertPool()
+		}
+	}
+	if !c.RootCAs.AppendCertsFromPEM(pem) {
+		return fmt.Errorf("%s contains no PEM certificate", path)
+	}
+	return nil
+}
+
+func addClientCert(c *tls.Config, certFile, keyFile string) error {
+	pair, err := keypair.Load(certFile, keyFile)
+	if err != nil {
+		return fmt.Errorf("reading %s and its key: %w", certFile, err)
+	}
+	c.Certificates = append(c.Certificates, pair)
 	return nil
 }
 
@@ -70,6 +87,9 @@ func (s *hostClient) withCertHint(err error) error {
 	var ce *tls.CertificateVerificationError
 	var clear tls.RecordHeaderError
 	switch {
+	case errors.As(err, &ce) && s.c.cfg.MachineDir != "":
+		s.c.drop(s)
+		err = fmt.Errorf("%w; add its authority to the machine's CAs, or as ca to containerd's hosts.toml", err)
 	case errors.As(err, &ce):
 		s.c.drop(s) // the next request reloads the certificate directories
 		err = fmt.Errorf("%w; put the certificate of its authority into /etc/docker/certs.d/%s/ca.crt", err, s.host)

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/dockchains/dockchain/node/internal/machine"
 )
 
 // serveTLS is serve with a certificate that nobody vouches for.
@@ -90,7 +92,7 @@ func TestCertificates(t *testing.T) {
 	}
 	get := func(own bool) (int, error) {
 		t.Helper()
-		mine, others, err := tlsConfigs([]string{t.TempDir(), dir}, host)
+		mine, others, err := tlsConfigs([]string{t.TempDir(), dir}, host, machine.TLS{})
 		if err != nil {
 			return 0, err
 		}

@@ -109,7 +109,7 @@ type Client struct {
 	*sharedState
 
 	mu         sync.Mutex
-	hosts      *cache.LRU[endpoint, *hostClient]
+	hosts      *cache.LRU[hostKey, *hostClient]
 	visibility visibilityCache
 	// anonymous is set for the Client that sends no logins or client certificates.
 	anonymous bool
@@ -130,6 +130,8 @@ type sharedState struct {
 
 	privateAddrs *cache.LRU[string, privateAddrResult] // whether each registry host has a non-public address
 	rechecked    *cache.LRU[string, time.Time]         // when each public host was last checked for a private address
+
+	silentMirrors *cache.LRU[string, time.Time] // until when each of the machine's mirrors is asked last
 
 	requests, transfers, bytes, rateLimited atomic.Uint64
 }
@@ -152,10 +154,11 @@ func New(cfg Config) *Client {
 		cfg.CertDirs = certDirs()
 	}
 	c := newSharingClient(cfg, &sharedState{
-		slots:        make(chan struct{}, cfg.InAll),
-		allowances:   allowances{byKey: cache.New[allowanceKey, Allowance](maxAllowances)},
-		privateAddrs: cache.New[string, privateAddrResult](maxHosts),
-		rechecked:    cache.New[string, time.Time](maxHosts),
+		slots:         make(chan struct{}, cfg.InAll),
+		allowances:    allowances{byKey: cache.New[allowanceKey, Allowance](maxAllowances)},
+		privateAddrs:  cache.New[string, privateAddrResult](maxHosts),
+		silentMirrors: cache.New[string, time.Time](maxHosts),
+		rechecked:     cache.New[string, time.Time](maxHosts),
 	})
 	if cfg.BytesPerSecond > 0 {
 		c.limit = rate.NewLimiter(rate.Limit(cfg.BytesPerSecond), int(max(cfg.BytesPerSecond/4, 64<<10)))
@@ -168,10 +171,10 @@ func newSharingClient(cfg Config, shared *sharedState) *Client {
 	return &Client{
 		cfg:         cfg,
 		sharedState: shared,
-		hosts:       cache.New[endpoint, *hostClient](maxHosts),
+		hosts:       cache.New[hostKey, *hostClient](maxHosts),
 		visibility:  visibilityCache{entries: cache.New[string, visibilityEntry](maxVisibilityEntries)},
 		proxy:       http.ProxyFromEnvironment,
-		lookUp:      lookUpHost,
+		lookUp:      cfg.lookUpHost,
 		distance:    distanceOf,
 		pause:       retry.Sleep,
 	}
@@ -215,13 +218,15 @@ func (c *Client) Close() error {
 
 // hostClient returns the client for the registry at p, creating it if needed.
 func (c *Client) hostClient(p endpoint) *hostClient {
-	p.base, p.prefix = "", ""
+	h := p.settings()
+	h.TLS.CAs = slices.Concat(c.cfg.machine().CAs(), h.TLS.CAs)
+	key := hostKey{p.scheme, p.host, h.TLS.Version(), h.TryTLS, h.DialTimeout}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s, ok := c.hosts.Get(p)
+	s, ok := c.hosts.Get(key)
 	if !ok {
-		s = newHostClient(c, p.scheme, p.host)
-		c.hosts.Set(p, s)
+		s = newHostClient(c, p.scheme, p.host, h)
+		c.hosts.Set(key, s)
 	}
 	return s
 }
@@ -323,11 +328,11 @@ func webPage(res *http.Response) error {
 // Blob opens the range [from, to) of a blob. If reading fails, the caller can request the rest. The reader occupies a
 // download slot until it is closed.
 func (c *Client) Blob(ctx context.Context, ref Ref, d digest.Digest, from, to int64) (io.ReadCloser, error) {
-	p, _, err := c.endpointOf(ref)
+	r, err := c.routeOf(ref)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
-	s := c.hostClient(p)
+	s := c.hostClient(r.server)
 	if err := acquireSlot(ctx, s.transfers); err != nil {
 		return nil, err
 	}

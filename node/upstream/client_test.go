@@ -104,7 +104,7 @@ func TestCVE202015157RedirectToLoopback(t *testing.T) {
 // Redirects to private networks and cloud metadata addresses are refused without connecting.
 func TestCVE202015157Distances(t *testing.T) {
 	t.Parallel()
-	g := newHostClient(newClient(t, Config{}), "http", "registry.example").guard
+	g := newClient(t, Config{}).hostClient(endpoint{scheme: "http", host: "registry.example"}).guard
 	if err := g.checkRegistry("registry.example", netip.MustParseAddrPort("93.184.216.34:443")); err != nil {
 		t.Fatal(err)
 	}

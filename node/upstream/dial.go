@@ -14,7 +14,7 @@ type dialFunc func(ctx context.Context, network, address string) (net.Conn, erro
 // dialRegistry connects to the registry, or to the proxy for it, and records whether the registry's address is
 // loopback, private or public.
 func (s *hostClient) dialRegistry(ctx context.Context, network, address string) (net.Conn, error) {
-	conn, err := dialChecked(ctx, network, address, s.guard.checkRegistry)
+	conn, err := s.dialChecked(ctx, network, address, s.guard.checkRegistry)
 	if err != nil {
 		return nil, err
 	}
@@ -33,15 +33,15 @@ func (s *hostClient) dialRegistry(ctx context.Context, network, address string) 
 
 // dialTarget connects to a redirect target or token server, or to the proxy for it.
 func (s *hostClient) dialTarget(ctx context.Context, network, address string) (net.Conn, error) {
-	return dialChecked(ctx, network, address, s.guard.checkTarget)
+	return s.dialChecked(ctx, network, address, s.guard.checkTarget)
 }
 
 // dialChecked connects to address, using only those of its IP addresses that check accepts. A proxy is exempt, because
 // the user chose it.
-func dialChecked(
+func (s *hostClient) dialChecked(
 	ctx context.Context, network, address string, check func(host string, addr netip.AddrPort) error,
 ) (net.Conn, error) {
-	d := net.Dialer{Timeout: dialTimeout}
+	d := net.Dialer{Timeout: s.dialTimeout}
 	if !isProxied(ctx) {
 		d.Control = func(_, resolved string, _ syscall.RawConn) error {
 			addr, err := netip.ParseAddrPort(resolved)
@@ -51,5 +51,5 @@ func dialChecked(
 			return check(bareHost(address), addr)
 		}
 	}
-	return d.DialContext(ctx, network, address)
+	return s.c.cfg.machine().Dial(ctx, d, network, address)
 }

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/internal/machine"
 )
 
 // endpoint is the location of a registry's or mirror's API:
@@ -20,6 +22,34 @@ type endpoint struct {
 	host   string // host[:port]
 	base   string // URL path before /v2/; empty, or with a leading slash
 	prefix string // prepended to repository names; empty, or with a trailing slash
+
+	entry    *machine.Host // the endpoint's settings in the machine's certs.d, or nil
+	ns       string        // the registry that a host in hosts.toml stands in for, sent as ?ns=
+	optional bool          // another endpoint is asked if this one fails
+}
+
+// settings returns p's settings in the machine's certs.d, or the defaults.
+func (p endpoint) settings() machine.Host {
+	if p.entry == nil {
+		return machine.Host{Pull: true, Resolve: true}
+	}
+	return *p.entry
+}
+
+// path returns the URL path and query for /v2/<repo>/<kind>/<what> at p.
+func (p endpoint) path(repo, kind, what string) string {
+	root := p.base + "/v2/" + p.prefix
+	if u := p.settings().URL; u != nil {
+		root = u.Path + "/"
+	}
+	path := root + repo + "/" + kind + "/" + what
+	switch {
+	case p.ns == "":
+		return path
+	case strings.Contains(what, "?"):
+		return path + "&ns=" + url.QueryEscape(p.ns)
+	}
+	return path + "?ns=" + url.QueryEscape(p.ns)
 }
 
 var (
@@ -133,14 +163,11 @@ func (p endpoint) isAt(listener string) bool {
 // parseNet parses a CIDR range such as 10.0.0.0/8, as in Docker's insecure-registries.
 func parseNet(s string) (netip.Prefix, error) { return netip.ParsePrefix(strings.TrimSpace(s)) }
 
-// endpointOf returns the endpoint for ref, and reports whether it is a configured mirror.
+// endpointOf returns the endpoint for ref, and reports whether it is a mirror from Config.Instead. It ignores
+// the machine's hosts.toml; see routeOf.
 func (c *Client) endpointOf(ref Ref) (p endpoint, mirrored bool, err error) {
-	host := ref.Host
-	if ref.isHub() {
-		host = "docker.io"
-	}
 	for name, value := range c.cfg.Instead {
-		if n, err := registryName(name); err == nil && n == host {
+		if n, err := registryName(name); err == nil && n == ref.registry() {
 			p, err = parseEndpoint(value)
 			return p, true, err
 		}
@@ -149,10 +176,10 @@ func (c *Client) endpointOf(ref Ref) (p endpoint, mirrored bool, err error) {
 }
 
 // isInsecure reports whether host may use plain HTTP or an unverified certificate.
-func (c *Client) isInsecure(host string) bool {
-	if isLoopback(host) {
-		return true
-	}
+func (c *Client) isInsecure(host string) bool { return isLoopback(host) || c.isListedInsecure(host) }
+
+// isListedInsecure reports whether Config.Insecure covers host.
+func (c *Client) isListedInsecure(host string) bool {
 	return slices.ContainsFunc(c.cfg.Insecure, func(s string) bool {
 		if in, err := parseNet(s); err == nil {
 			a, err := netip.ParseAddr(bareHost(host))

@@ -1,6 +1,7 @@
 package upstream
 
 import (
+	"cmp"
 	"crypto/tls"
 	"io"
 	"net/http"
@@ -9,15 +10,26 @@ import (
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/internal/machine"
 )
 
 const dialTimeout = 10 * time.Second
 
+// hostKey identifies a hostClient. It includes the machine's settings, so that changes apply to the next request.
+type hostKey struct {
+	scheme, host string
+	tlsVersion   string
+	tryTLS       bool
+	dialTimeout  time.Duration
+}
+
 // hostClient holds the transports, credentials and rate limits for one registry host.
 type hostClient struct {
-	c      *Client
-	scheme string // fixed scheme, or "" to detect it
-	host   string // host[:port] of the API
+	c           *Client
+	scheme      string // fixed scheme, or "" to detect it
+	host        string // host[:port] of the API
+	allowHTTP   bool   // scheme detection may fall back to plain HTTP
+	dialTimeout time.Duration
 	// direct is the transport for the registry itself. redirected is for the hosts that it redirects to, and insecure
 	// for those of them whose TLS certificates need not be verified.
 	direct, redirected, insecure *http.Transport
@@ -31,32 +43,38 @@ type hostClient struct {
 	lastScheme string // the scheme that last worked
 }
 
-func newHostClient(c *Client, scheme, host string) *hostClient {
-	s := &hostClient{
-		c:         c,
-		scheme:    scheme,
-		host:      host,
-		transfers: make(chan struct{}, c.cfg.PerHost),
-		limits:    rateLimits{byKey: cache.New[limitKey, rateLimit](maxLimits)},
+func newHostClient(c *Client, scheme, host string, settings machine.Host) *hostClient {
+	insecure := c.isInsecure(host)
+	if settings.URL != nil { // containerd verifies the hosts in hosts.toml even on loopback
+		insecure = c.isListedInsecure(host)
 	}
-	s.keys = c.credentials(host, scheme == "http")
-	own, others, err := tlsConfigs(c.cfg.CertDirs, host)
+	s := &hostClient{
+		c:           c,
+		scheme:      scheme,
+		host:        host,
+		allowHTTP:   insecure || settings.TryTLS,
+		dialTimeout: cmp.Or(settings.DialTimeout, dialTimeout),
+		transfers:   make(chan struct{}, c.cfg.PerHost),
+		limits:      rateLimits{byKey: cache.New[limitKey, rateLimit](maxLimits)},
+	}
+	s.keys = c.credentials(host, scheme == "http" || settings.TryTLS)
+	own, others, err := tlsConfigs(c.cfg.CertDirs, host, settings.TLS)
 	s.certErr = err
 	if c.anonymous {
 		own = others.Clone()
 	}
-	own.InsecureSkipVerify = c.isInsecure(host)
+	own.InsecureSkipVerify = insecure || settings.TLS.SkipVerify
 	allowed, _ := parsePrivateHosts(c.cfg.PrivateHosts) // Validate reports invalid entries
 	s.guard = &addressGuard{
 		registry: host,
-		verified: scheme != "http" && !own.InsecureSkipVerify,
+		verified: scheme != "http" && !s.allowHTTP && !own.InsecureSkipVerify,
 		allowed:  allowed[host],
 		distance: c.distance,
 	}
 	s.direct = s.transport(s.dialRegistry, own)
 	s.redirected = s.transport(s.dialTarget, others)
 	s.insecure = s.transport(s.dialTarget, &tls.Config{InsecureSkipVerify: true})
-	if c.isInsecure(host) {
+	if s.allowHTTP {
 		s.direct.TLSHandshakeTimeout = 3 * time.Second // a plain HTTP server may never answer the handshake
 	}
 	return s

@@ -2,7 +2,6 @@ package upstream
 
 import (
 	"context"
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
@@ -28,12 +27,13 @@ type privateAddrResult struct {
 }
 
 // IsInner reports whether ref's registry has a non-public address: on this machine, on an intranet, or behind a VPN.
-// Its images are not public, even if they need no login.
+// Its images are not public, even if they need no login. The same holds if any of its mirrors has such an address.
 func (c *Client) IsInner(ctx context.Context, ref Ref) bool {
-	p, _, err := c.endpointOf(ref)
-	if err != nil {
-		return true
-	}
+	r, err := c.routeOf(ref)
+	return err != nil || slices.ContainsFunc(r.reachable(ref), func(p endpoint) bool { return c.isInnerEndpoint(ctx, p) })
+}
+
+func (c *Client) isInnerEndpoint(ctx context.Context, p endpoint) bool {
 	host, now := bareHost(p.host), c.cfg.Now()
 	known, ok := c.privateAddrs.Get(host)
 	if ok && now.Before(known.until) {
@@ -74,7 +74,7 @@ func (c *Client) IsFor(ctx context.Context, ref Ref, near func(netip.Addr) bool)
 		return err == nil
 	}
 	host := bareHost(p.host)
-	if !c.IsInner(ctx, ref) && !c.hasMovedInside(ctx, host) {
+	if !c.isInnerEndpoint(ctx, p) && !c.hasMovedInside(ctx, host) {
 		return true
 	}
 	all, err := c.lookUp(ctx, host)
@@ -107,13 +107,13 @@ func (c *Client) isPrivateHost(ctx context.Context, host string) bool {
 func isPrivateAddr(a netip.Addr) bool { return reach.Of(a) != reach.Public }
 
 // lookUpHost returns the addresses of host, which may itself be an IP address.
-func lookUpHost(ctx context.Context, host string) ([]netip.Addr, error) {
+func (c Config) lookUpHost(ctx context.Context, host string) ([]netip.Addr, error) {
 	if a, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{a}, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
-	return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	return c.machine().Lookup(ctx, host)
 }
 
 // hasPrivateName reports whether host is a special-use name (RFC 6761, RFC 6762, RFC 8375), or has a suffix that is

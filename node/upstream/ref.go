@@ -100,6 +100,14 @@ func (r Ref) reference() string {
 	return r.Tag
 }
 
+// registry returns the name under which r's registry is configured. All of Docker Hub's hosts are docker.io.
+func (r Ref) registry() string {
+	if r.isHub() {
+		return "docker.io"
+	}
+	return r.Host
+}
+
 // apiHost returns the host of the registry's API. For Docker Hub it differs from the host in image names.
 func (r Ref) apiHost() string {
 	if r.isHub() {

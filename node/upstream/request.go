@@ -28,6 +28,7 @@ const (
 type request struct {
 	*hostClient
 	ctx      context.Context
+	to       endpoint
 	method   string
 	path     string // URL path and query
 	header   http.Header
@@ -37,36 +38,22 @@ type request struct {
 	byDigest bool
 }
 
-// do requests /v2/<repo>/<kind>/<what>, such as /v2/app/manifests/1.0, from ref's registry or its mirror. If a mirror
-// lacks an official Docker Hub image, it retries without the library/ prefix.
-func (c *Client) do(ctx context.Context, method string, ref Ref, kind, what string, header http.Header) (*http.Response, error) {
-	if ctx.Value(anonymousKey{}) != nil && !c.anonymous {
-		c = c.anonymousClient()
+// doAt sends call for a repository to endpoint p. It authenticates, follows redirects, and converts error statuses to
+// errors.
+func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall) (*http.Response, error) {
+	if h := p.settings(); !h.Pull || !h.Resolve && !call.byDigest() {
+		return nil, fmt.Errorf("%w: the capabilities of %s in hosts.toml exclude this request", ErrUnreachable, p.host)
 	}
-	p, mirrored, err := c.endpointOf(ref)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
-	}
-	res, err := c.doAt(ctx, p, ref.path(), method, kind, what, header)
-	if !mirrored {
-		registry, _, _ := strings.Cut(ref.Repository(), "/")
-		c.allowances.record(allowanceKey{registry, c.anonymous}, res, err, c.cfg.Now())
-	}
-	if bare, is := strings.CutPrefix(ref.path(), hubLibrary); is && mirrored && ref.isHub() && errors.Is(err, ErrNotFound) {
-		if other, otherErr := c.doAt(ctx, p, bare, method, kind, what, header); otherErr == nil {
-			return c.checkPrivateHeader(ref, other, nil)
-		}
-	}
-	return c.checkPrivateHeader(ref, res, err)
-}
-
-// doAt requests /v2/<repo>/<kind>/<what> from endpoint p. It authenticates, follows redirects, and converts error
-// statuses to errors.
-func (c *Client) doAt(ctx context.Context, p endpoint, repo, method, kind, what string, header http.Header) (*http.Response, error) {
-	repo = p.prefix + repo
 	v := &request{
-		hostClient: c.hostClient(p), ctx: ctx, method: method, path: p.base + "/v2/" + repo + "/" + kind + "/" + what, header: header,
-		scope: "repository:" + repo + ":pull", limitKey: limitKey{method + " " + kind, repo}, byDigest: kind != "referrers" && strings.Contains(what, ":"),
+		hostClient: c.hostClient(p),
+		ctx:        ctx,
+		to:         p,
+		method:     call.method,
+		path:       p.path(repo, call.kind, call.what),
+		header:     call.header,
+		scope:      "repository:" + p.prefix + repo + ":pull",
+		limitKey:   limitKey{call.method + " " + call.kind, p.prefix + repo},
+		byDigest:   call.byDigest(),
 	}
 	res, err := v.doWithRetry()
 	if err == nil {
@@ -159,7 +146,7 @@ func (s *hostClient) schemes() []string {
 	switch {
 	case s.scheme != "":
 		return []string{s.scheme}
-	case !s.c.isInsecure(s.host):
+	case !s.allowHTTP:
 		return []string{"https"}
 	case s.lastScheme == "http":
 		return []string{"http", "https"}
@@ -199,8 +186,9 @@ func (v *request) trySchemes() (*http.Response, error) {
 
 // isWrongScheme reports whether a result suggests that the server expects HTTP instead of HTTPS, or the reverse.
 func (v *request) isWrongScheme(scheme string, res *http.Response, err error) bool {
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	switch {
-	case v.ctx.Err() != nil, errors.Is(err, ErrDenied):
+	case v.ctx.Err() != nil, untrusted, errors.Is(err, ErrDenied):
 		return false
 	case err != nil:
 		var te *login.TokenError
@@ -214,7 +202,7 @@ func (v *request) isWrongScheme(scheme string, res *http.Response, err error) bo
 func (v *request) send(scheme string) (*http.Response, error) {
 	u := v.url(scheme)
 	untimed := func(req *http.Request) (*http.Response, error) { return v.roundTrip(scheme, req) }
-	timed := func(req *http.Request) (*http.Response, error) { return v.c.cfg.timeouts().roundTrip(req, untimed) }
+	timed := func(req *http.Request) (*http.Response, error) { return v.timeouts().roundTrip(req, untimed) }
 	for range maxRedirects {
 		req, err := http.NewRequestWithContext(v.ctx, v.method, u.String(), nil)
 		if err != nil {
@@ -255,7 +243,7 @@ func (v *request) roundTrip(scheme string, req *http.Request) (*http.Response, e
 	case v.c.cfg.Transport != nil:
 		return v.c.cfg.Transport.RoundTrip(req)
 	case login.SameOrigin(u, v.url(scheme)):
-		return sendOver(v.direct, req)
+		return sendOver(v.direct, v.withEndpointHeader(req))
 	case u.User != nil:
 		return nil, fmt.Errorf("%w: it redirects to a URL with credentials", ErrDenied)
 	case u.Scheme != "https" && !clear:
@@ -272,6 +260,32 @@ func (v *request) roundTrip(scheme string, req *http.Request) (*http.Response, e
 		return sendOver(v.insecure, req)
 	}
 	return sendOver(v.redirected, req)
+}
+
+func (v *request) timeouts() timeouts {
+	t := v.c.cfg.timeouts()
+	if v.to.optional {
+		t.firstByte = min(t.firstByte, mirrorTimeout)
+	}
+	return t
+}
+
+// withEndpointHeader adds the headers from hosts.toml that req lacks. They may be credentials, so anonymous requests
+// get none.
+func (v *request) withEndpointHeader(req *http.Request) *http.Request {
+	if v.to.entry == nil {
+		return req
+	}
+	req = req.Clone(req.Context())
+	if v.to.ns != "" {
+		req.Header.Set(forwardedHeader, "1")
+	}
+	for name, values := range v.to.entry.Header {
+		if !v.c.anonymous && req.Header[name] == nil {
+			req.Header[name] = values
+		}
+	}
+	return req
 }
 
 // errorFromResponse converts an error status to one of this package's errors. It returns nil for success.

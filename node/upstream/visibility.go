@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"sync"
 	"time"
 
@@ -73,16 +74,19 @@ func (c *Client) IsOpen(ctx context.Context, ref Ref) (bool, error) {
 	return a.public, a.err
 }
 
-// HasLogin reports whether requests for ref may be authenticated, by a login or a client certificate. If not, anything
-// that the registry serves is available anonymously.
+// HasLogin reports whether requests for ref may be authenticated: by a login, a client certificate or a header from
+// hosts.toml. If not, anything that the registry serves is available anonymously.
 func (c *Client) HasLogin(ref Ref) bool {
-	p, _, err := c.endpointOf(ref)
+	r, err := c.routeOf(ref)
 	if err != nil || c.IsPrivate(ref) {
 		return true
 	}
-	s := c.hostClient(p)
-	logins, err := s.keys.Logins(&url.URL{Scheme: "https", Host: p.host, Path: p.base + "/v2/" + p.prefix + ref.path() + "/manifests/"})
-	return len(logins) > 0 || err != nil || len(s.direct.TLSClientConfig.Certificates) > 0
+	return slices.ContainsFunc(r.reachable(ref), func(p endpoint) bool {
+		s := c.hostClient(p)
+		logins, err := s.keys.Logins(&url.URL{Scheme: "https", Host: p.host, Path: p.path(ref.path(), "manifests", "")})
+		return len(logins) > 0 || err != nil || len(s.direct.TLSClientConfig.Certificates) > 0 ||
+			len(p.settings().Header) > 0
+	})
 }
 
 // canRead checks access to a manifest. It uses HEAD, because Docker Hub counts GETs, and falls back to GET if the

@@ -50,10 +50,17 @@ func newHostClient(cfg Config, s Environment) *hostClient {
 	if h.direct.Proxy, h.direct.DialContext = nil, cfg.Dial; cfg.Dial != nil {
 		h.proxied.Proxy = nil
 	} else {
-		h.direct.DialContext = (&net.Dialer{Control: h.dialControl}).DialContext
+		h.direct.DialContext = h.dialWith(net.Dialer{Control: h.dialControl})
+		h.proxied.DialContext = h.dialWith(net.Dialer{})
 	}
 	h.registries = upstream.New(upstream.Config{Transport: h, CertDirs: []string{}})
 	return h
+}
+
+func (h *hostClient) dialWith(d net.Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		return h.Machine.Dial(ctx, d, network, address)
+	}
 }
 
 // dialControl rejects non-public addresses at dial time, after DNS resolution.
@@ -85,7 +92,7 @@ func (h *hostClient) RoundTrip(req *http.Request) (*http.Response, error) {
 	if via, err := h.proxied.Proxy(req); err == nil && via == nil {
 		return h.direct.RoundTrip(req)
 	}
-	all, _ := net.DefaultResolver.LookupNetIP(req.Context(), "ip", req.URL.Hostname()) // only the proxy may be able to resolve it
+	all, _ := h.Machine.Lookup(req.Context(), req.URL.Hostname()) // only the proxy may be able to resolve it
 	for _, a := range all {
 		if err := h.checkAddr(a); err != nil {
 			return nil, err

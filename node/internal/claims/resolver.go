@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/machine"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/node/store"
@@ -45,6 +46,7 @@ type Config struct {
 type Environment struct {
 	LocalLinks bool
 	UserAgent  string
+	Machine    machine.Dir // resolves names, because a failed pull may wait for a check
 	// IsRegistry reports whether a host is a registry by the node's settings.
 	IsRegistry func(host string) bool
 }

@@ -1,0 +1,158 @@
+package upstream
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/node/internal/machine"
+)
+
+const (
+	// mirrorTimeout is how long one of the machine's mirrors may take to respond. It is containerd's limit.
+	mirrorTimeout = 30 * time.Second
+	// mirrorCooldown is how long a mirror that did not respond is asked last.
+	mirrorCooldown = time.Minute
+)
+
+// A route lists the endpoints that serve a registry's images.
+type route struct {
+	mirrors []endpoint // the [host] tables of the machine's hosts.toml
+	server  endpoint   // the registry, or its replacement from Config.Instead or hosts.toml
+	instead bool       // server comes from Config.Instead
+}
+
+// reachable returns every endpoint that a request for ref may reach.
+func (r route) reachable(ref Ref) []endpoint {
+	all := append(slices.Clip(r.mirrors), r.server)
+	if r.server.ns != "" { // it may be this node; see askServer
+		all = append(all, endpoint{host: ref.apiHost()})
+	}
+	return all
+}
+
+func (c Config) machine() machine.Dir { return machine.Dir(c.MachineDir) }
+
+// routeOf returns the endpoints for ref.
+func (c *Client) routeOf(ref Ref) (route, error) {
+	server, instead, err := c.endpointOf(ref)
+	if err != nil || instead {
+		return route{server: server, instead: instead}, err
+	}
+	hosts, err := c.cfg.machine().Hosts(ref.registry())
+	if err != nil || len(hosts) == 0 {
+		return route{server: server}, err
+	}
+	last := len(hosts) - 1
+	r := route{server: machineEndpoint(ref, hosts[last])}
+	for _, h := range hosts[:last] {
+		mirror := machineEndpoint(ref, h)
+		mirror.optional = true
+		r.mirrors = append(r.mirrors, mirror)
+	}
+	return r, nil
+}
+
+// machineEndpoint returns the endpoint at which h serves ref's registry.
+func machineEndpoint(ref Ref, h machine.Host) endpoint {
+	p := endpoint{host: ref.apiHost(), entry: &h}
+	if h.URL == nil {
+		return p
+	}
+	if p.host = h.URL.Host; p.host != ref.apiHost() {
+		p.ns = ref.registry()
+	}
+	if !h.TryTLS {
+		p.scheme = h.URL.Scheme
+	}
+	_, p.prefix, _ = strings.Cut(h.URL.Path+"/", "/v2/") // token scopes include it
+	return p
+}
+
+// An apiCall describes the request for /v2/<repo>/<kind>/<what>, such as /v2/app/manifests/1.0.
+type apiCall struct {
+	method, kind, what string
+	header             http.Header
+}
+
+// byDigest reports whether the response can be verified regardless of its source.
+func (a apiCall) byDigest() bool { return a.kind != "referrers" && strings.Contains(a.what, ":") }
+
+// do requests /v2/<repo>/<kind>/<what> from ref's registry or its mirrors.
+func (c *Client) do(
+	ctx context.Context, method string, ref Ref, kind, what string, header http.Header,
+) (*http.Response, error) {
+	if ctx.Value(anonymousKey{}) != nil && !c.anonymous {
+		c = c.anonymousClient()
+	}
+	r, err := c.routeOf(ref)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
+	}
+	res, err := c.askRoute(ctx, r, ref, apiCall{method, kind, what, header})
+	return c.checkPrivateHeader(ref, res, err)
+}
+
+// askRoute returns the first successful response of r's endpoints. If all fail, it returns the server's error, because
+// only the server knows whether an image is missing or private.
+func (c *Client) askRoute(ctx context.Context, r route, ref Ref, call apiCall) (*http.Response, error) {
+	var healthy, silent []endpoint
+	for _, p := range r.mirrors {
+		if until, _ := c.silentMirrors.Get(p.host); c.cfg.Now().Before(until) {
+			silent = append(silent, p)
+		} else {
+			healthy = append(healthy, p)
+		}
+	}
+	if res := c.askMirrors(ctx, healthy, ref, call); res != nil {
+		return res, nil
+	}
+	res, err := c.askServer(ctx, r, ref, call)
+	if err != nil {
+		if res := c.askMirrors(ctx, silent, ref, call); res != nil {
+			return res, nil
+		}
+	}
+	return res, err
+}
+
+// askMirrors returns the first successful response of the mirrors, or nil.
+func (c *Client) askMirrors(ctx context.Context, mirrors []endpoint, ref Ref, call apiCall) *http.Response {
+	for _, p := range mirrors {
+		began := c.cfg.Now()
+		res, err := c.doAt(Promptly(ctx), p, ref.path(), call)
+		if err == nil {
+			c.silentMirrors.Delete(p.host)
+			return res
+		}
+		// A caller that gives up early says nothing about the mirror.
+		if now := c.cfg.Now(); ctx.Err() == nil && IsAway(err) || now.Sub(began) >= dialTimeout {
+			c.silentMirrors.Set(p.host, now.Add(mirrorCooldown))
+		}
+	}
+	return nil
+}
+
+// askServer sends call to r's server. If a mirror from Config.Instead lacks an official Docker Hub image, it retries
+// without the library/ prefix.
+func (c *Client) askServer(ctx context.Context, r route, ref Ref, call apiCall) (*http.Response, error) {
+	res, err := c.doAt(ctx, r.server, ref.path(), call)
+	switch bare, official := strings.CutPrefix(ref.path(), hubLibrary); {
+	case r.instead:
+		if official && ref.isHub() && errors.Is(err, ErrNotFound) {
+			if other, otherErr := c.doAt(ctx, r.server, bare, call); otherErr == nil {
+				return other, nil
+			}
+		}
+	case r.server.ns == "": // the registry itself
+		registry, _, _ := strings.Cut(ref.Repository(), "/")
+		c.allowances.record(allowanceKey{registry, c.anonymous}, res, err, c.cfg.Now())
+	case isLoop(err):
+		return c.askServer(ctx, route{server: endpoint{host: ref.apiHost()}}, ref, call)
+	}
+	return res, err
+}

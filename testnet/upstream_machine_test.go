@@ -2,6 +2,7 @@ package main_test
 
 import (
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -27,6 +28,15 @@ func TestMachineMirrors(t *testing.T) {
 	}
 	hosts := fmt.Appendf(nil, "server = %q\n[host.%q]\n", "http://"+o.Host, self)
 	if err := os.WriteFile(filepath.Join(dir, "hosts.toml"), hosts, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	dns, err := net.ListenPacket("udp", "127.0.0.1:0") // never answers: behind a mirror, no name needs to resolve
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer dns.Close()
+	resolvConf := fmt.Appendln(nil, "nameserver", dns.LocalAddr())
+	if err := os.WriteFile(filepath.Join(machine, "resolv.conf"), resolvConf, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for ns, want := range map[string]int{

@@ -42,7 +42,7 @@ func TestMirrorOrder(t *testing.T) {
 		asked    string
 		err      error
 	}{
-		"first success":       {hosts: "[host.'URL/500']\n[host.'URL/401']\n[host.'URL/200']", asked: "500 401 200"},
+		"first success":       {hosts: "[host.'URL/500']\n[host.'URL/403']\n[host.'URL/200']", asked: "500 403 200"},
 		"rate limit":          {hosts: "[host.'URL/429']", asked: "429 v2"},
 		"registry last":       {hosts: "[host.'URL/404']\n[host.'URL/403']", asked: "404 403 v2"},
 		"server's error":      {hosts: "server = 'URL/404'\n[host.'URL/403']", asked: "403 404", err: ErrNotFound},

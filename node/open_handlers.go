@@ -27,6 +27,9 @@ func (n *Node) openRegistry() error {
 		cfg.Starter = n.services.Starter
 		cfg.Further = func(name string) (http.Handler, error) { return n.secondaries.registry(name) }
 	}
+	if n.cfg.RegistryCA != "" && n.services.Access != nil {
+		cfg.Challenger = n.services.Access
+	}
 	if cfg.Uploads.Now == nil {
 		cfg.Uploads.Now = n.safeNow
 	}

@@ -65,6 +65,8 @@ func (n *Node) servicesConfig() (cfg services.Config, err error) {
 		Storage:   n.cfg.Storage,
 		TrustFile: n.cfg.trustFile(),
 		CacheDir:  n.cfg.chunksDir(),
+
+		CheckAccess: n.cfg.RegistryCA != "",
 	}
 	if cfg.WitnessRule, err = n.cfg.witnessRule(); err != nil {
 		return cfg, fmt.Errorf("reading the witness policy: %w", err)

@@ -10,6 +10,7 @@ import (
 func TestServicesGetAllDependencies(t *testing.T) {
 	t.Parallel()
 	cfg := Config{Home: t.TempDir(), Network: "test", Peer: []string{"/ip4/127.0.0.1/tcp/0"}}
+	cfg.RegistryCA = cfg.Home + "/ca.crt"
 	n, err := New(cfg, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)

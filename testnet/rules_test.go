@@ -45,7 +45,7 @@ var groups = []struct {
 			~images ~journalcopies ~lazypull ~leakcheck ~linkhints ~listeners ~machine ~members ~metrics ~mirror ~multinet ~news
 			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
-			node/chunks node/journal ~authorlog ~claims ~guests ~imagediff ~images ~journalcopies ~lazypull
+			node/chunks node/journal ~access ~authorlog ~claims ~guests ~imagediff ~images ~journalcopies ~lazypull
 			~members ~mirror ~news ~pull ~retention ~scrub ~sealing ~talk ~timestamps ~trustpolicy ~views`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
 			node/journal p2p/swarm ~authorlog ~images ~journalcopies ~mirror ~pull ~retention ~services
@@ -59,7 +59,7 @@ var groups = []struct {
 	}},
 	{"Serving clients", []rule{
 		{"node/registry", 4, "OCI `/v2`: pushes, pulls, pushed repositories", `
-			node/blobs node/image node/kv node/upstream p2p/press ~authorlog ~errdefs ~images ~mirror ~pull
+			node/blobs node/image node/kv node/upstream p2p/press ~authorlog ~errdefs ~images ~login ~mirror ~pull
 			~retention ~transfers ~views`},
 		{"node/api", 4, "JSON `/api/v1`: handlers, guards, Go client", `
 			ledger node/bandwidth node/image node/journal node/markdown node/people p2p/swarm/metainfo
@@ -88,7 +88,9 @@ var groups = []struct {
 		{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", base + `
 			node/chunks p2p/press p2p/swarm ~authorlog ~docfetch`},
 		{"node/internal/mirror", 3, "the pull-through cache for other registries: tags, neighbours, sites, signatures, sharing", base + `
-			p2p/swarm ~authorlog ~docfetch ~images`},
+			p2p/swarm ~access ~authorlog ~docfetch ~images ~login`},
+		{"node/internal/access", 2, "lets a registry decide which clients may read its cached private images", `
+			node/kv node/upstream ~login`},
 		{"node/internal/lazypull", 3, "early starts: which layers are mounted, and the pieces that containers wait for", base + `
 			~authorlog ~images ~pull`},
 		{"node/internal/transfers", 3, "downloads that clients share; the lists of fetches and pulls; saved traffic", `

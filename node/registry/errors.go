@@ -125,7 +125,7 @@ func (r *Registry) writeError(x *requestState, err error) {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, blobs.ErrNoSpace) || errors.Is(err, blobs.ErrQuota) {
 		e.Message += "; to make room, run dockchain gc on the node (dockchain gc --dry-run shows what it removes)"
 	}
-	e = x.fallbackError(e)
+	e = r.challengeOrFallback(x, e, err)
 	if e.Status == http.StatusTooManyRequests {
 		x.w.Header().Set("Retry-After", x.retryAfter())
 	}

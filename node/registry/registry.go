@@ -67,6 +67,8 @@ type Config struct {
 	Observer  Observer // may be nil
 	// Guests decides which clients may not use this node's registry logins. If it is nil, all clients may.
 	Guests Guests
+	// Challenger lets clients use their own logins for upstream registries. Other programs leave it nil.
+	Challenger challenger
 	// Starter enables lazy pulls for podman on this machine. It may be nil.
 	Starter Starter
 	// IsOwn reports whether the host in an image name refers to this registry. If it is nil, only the request's own

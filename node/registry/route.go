@@ -153,6 +153,7 @@ func (r *Registry) route(x *requestState) (err error) {
 	if err := r.admit(x, verb); err != nil {
 		return err
 	}
+	r.acceptClientLogin(x)
 	return do(r, x)
 }
 

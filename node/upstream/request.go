@@ -29,6 +29,7 @@ type request struct {
 	*hostClient
 	ctx      context.Context
 	to       endpoint
+	client   *login.Client // whose credentials to send; nil for the node's
 	method   string
 	path     string // URL path and query
 	header   http.Header
@@ -51,7 +52,8 @@ func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall
 		method:     call.method,
 		path:       p.path(repo, call.kind, call.what),
 		header:     call.header,
-		scope:      "repository:" + p.prefix + repo + ":pull",
+		scope:      p.pullScope(repo),
+		client:     call.client,
 		limitKey:   limitKey{call.method + " " + call.kind, p.prefix + repo},
 		byDigest:   call.byDigest(),
 	}
@@ -81,6 +83,9 @@ func unreachable(ctx context.Context, err error) error {
 // doWithRetry sends the request, waiting out short rate limits and retrying transient errors, unless the context comes
 // from Promptly.
 func (v *request) doWithRetry() (*http.Response, error) {
+	if v.client != nil {
+		return v.trySchemes() // a client's login has its own rate limits, and the client retries
+	}
 	deadline := v.c.cfg.Now().Add(maxInlineWait)
 	if isFailFast(v.ctx) {
 		deadline = v.c.cfg.Now()
@@ -212,7 +217,7 @@ func (v *request) send(scheme string) (*http.Response, error) {
 		if v.c.cfg.UserAgent != "" {
 			req.Header.Set("User-Agent", v.c.cfg.UserAgent)
 		}
-		res, err := v.keys.Do(req, v.scope, timed)
+		res, err := v.sendAuthorized(req, timed)
 		if err != nil {
 			return nil, err
 		}

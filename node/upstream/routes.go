@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/machine"
 )
 
@@ -77,6 +78,7 @@ func machineEndpoint(ref Ref, h machine.Host) endpoint {
 type apiCall struct {
 	method, kind, what string
 	header             http.Header
+	client             *login.Client // whose credentials to send; nil for the node's
 }
 
 // byDigest reports whether the response can be verified regardless of its source.
@@ -93,13 +95,16 @@ func (c *Client) do(
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
-	res, err := c.askRoute(ctx, r, ref, apiCall{method, kind, what, header})
+	res, err := c.askRoute(ctx, r, ref, apiCall{method: method, kind: kind, what: what, header: header})
 	return c.checkPrivateHeader(ref, res, err)
 }
 
 // askRoute returns the first successful response of r's endpoints. If all fail, it returns the server's error, because
 // only the server knows whether an image is missing or private.
 func (c *Client) askRoute(ctx context.Context, r route, ref Ref, call apiCall) (*http.Response, error) {
+	if client := login.ClientFrom(ctx); client.IsFor(ref.Repository()) && !c.anonymous {
+		return c.askAs(ctx, client, r, ref, call)
+	}
 	var healthy, silent []endpoint
 	for _, p := range r.mirrors {
 		if until, _ := c.silentMirrors.Get(p.host); c.cfg.Now().Before(until) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/opencontainers/go-digest"
 
@@ -232,6 +233,9 @@ func (f *Fetcher) OpenReleased(
 	if b := release.blockOf(f.deps.Blocks); b != nil { // it may have been blocked since the preview
 		return nil, b.Refusal(t.Text)
 	}
+	if err := f.checkAuthorHas(ctx, s, d); err != nil {
+		return nil, err
+	}
 	if _, ok := s.documents[d]; ok {
 		return f.openDocument(ctx, s, d)
 	}
@@ -248,6 +252,23 @@ func (f *Fetcher) OpenReleased(
 		c.OnFirstRead(func() { e.Value.prioritize(d) })
 	}
 	return c, nil
+}
+
+// checkAuthorHas returns an error if blob d is stored, and the unverified image s does not show that its author has
+// the same bytes. The proof is the blob's infohash, which cannot be computed from its digest.
+func (f *Fetcher) checkAuthorHas(ctx context.Context, s *preview, d digest.Digest) error {
+	if !f.deps.NeedsProof {
+		return nil
+	}
+	size, err := f.deps.Blobs.Stat(d)
+	if err != nil {
+		return nil //nolint:nilerr // peers will have to send the blob
+	}
+	infohash, err := f.deps.Seeder.layerTorrent(ctx, d, size)
+	if err == nil && !slices.Contains(s.torrents.Blobs, image.TorrentBlob{Digest: d, Size: size, Infohash: infohash}) {
+		return fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
+	}
+	return err
 }
 
 // openDocument opens the manifest or config d of image s, if the image's release is still valid. It downloads d again

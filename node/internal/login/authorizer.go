@@ -86,8 +86,9 @@ type Config struct {
 type Authorizer struct {
 	cfg Config
 
-	tokens  *cache.LRU[tokenKey, token]
-	refused *cache.LRU[loginKey, refusal]
+	tokens     *cache.LRU[tokenKey, token]
+	refused    *cache.LRU[loginKey, refusal]
+	challenges *cache.LRU[string, string] // the registry's last challenge, by scope
 }
 
 // loginKey identifies credentials that the token server of an origin has rejected.
@@ -111,9 +112,10 @@ func New(cfg Config) *Authorizer {
 		cfg.Now = time.Now
 	}
 	return &Authorizer{
-		cfg:     cfg,
-		tokens:  cache.New[tokenKey, token](maxTokens),
-		refused: cache.New[loginKey, refusal](maxTokens),
+		cfg:        cfg,
+		tokens:     cache.New[tokenKey, token](maxTokens),
+		refused:    cache.New[loginKey, refusal](maxTokens),
+		challenges: cache.New[string, string](maxTokens),
 	}
 }
 
@@ -171,6 +173,7 @@ func (k *Authorizer) Do(req *http.Request, scope string, send Send) (*http.Respo
 	if len(offered) == 0 {
 		offered = sent.challenges // a registry may reject an expired password without a new challenge
 	}
+	k.recordChallenges(u, offered)
 	res, err = k.logIn(req, u, sent, offered, logins, res, send)
 	if err == nil && res.StatusCode == http.StatusUnauthorized && lookupErr != nil {
 		discard(res)

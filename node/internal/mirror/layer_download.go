@@ -128,6 +128,7 @@ func (l *layerDownload) downloadOnce(ctx context.Context) error {
 		l.lan.want.Fail()
 		return transfers.StallError(ctx, errdefs.SpaceError(err))
 	}
+	x.markProven(l.ref)
 	l.partial.MarkComplete()
 	return nil
 }

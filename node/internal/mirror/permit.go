@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -43,6 +44,9 @@ const (
 	visibilityWait = time.Second
 )
 
+// LoginValid returns cfg.LoginValid, or its default.
+func LoginValid(cfg Config) time.Duration { return cmp.Or(cfg.LoginValid, defaultLoginValid) }
+
 // A permit records when a registry served a manifest or index to this node's login.
 type permit struct {
 	root digest.Digest
@@ -74,10 +78,10 @@ func (p *Puller) loginVisibility(ref upstream.Ref) *Visibility {
 
 // needsLogin reports whether this node must confirm its registry access before it requests ref's blobs from other
 // nodes of its site, a group with a shared secret. That is so if it has both a login for the registry and a site
-// secret.
+// secret. Restricted repositories have their own checks.
 func (p *Puller) needsLogin(ref upstream.Ref) bool {
 	u, ok := p.deps.Upstream.(visibilityUpstream)
-	return ok && p.deps.Site.HasSecret() && u.HasLogin(ref)
+	return ok && p.deps.Site.HasSecret() && !p.deps.Restricted.Has(ref) && u.HasLogin(ref)
 }
 
 // presentPermit checks that the registry lets this node read the blob in q, and reports whether it does. It sends a

@@ -42,6 +42,7 @@ type permitMessage struct {
 	Digest   digest.Digest `json:"digest"`             // digest of the manifest or index
 	Document []byte        `json:"document,omitempty"` // the manifest or index, if it is small enough
 	Age      int64         `json:"age"`                // milliseconds since the registry granted access
+	Blob     bool          `json:"blob,omitempty"`     // Digest is a single layer or config instead
 }
 
 // A peerPermit is a site member's claim that a registry lets it read a manifest or index. The member may then download
@@ -121,7 +122,7 @@ func (s *Site) HandlePermit(_ context.Context, from peer.ID, req []byte) ([]byte
 	if !s.HasSecret() || !s.IsMember(from) || left <= 0 {
 		return nil, errdefs.ErrNotFound
 	}
-	if len(q.Document) == 0 {
+	if len(q.Document) == 0 && !q.Blob {
 		if b, err := s.deps.Seeder.ReadBlob(q.Digest, image.MaxManifest); err == nil {
 			named, _ = blobsIn(b) // an invalid manifest lists no blobs
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/identity"
@@ -39,6 +40,8 @@ type PullerDeps struct {
 	Grants       *Grants
 	Site         *Site
 	HolderFinder *HolderFinder
+	Access       *access.Checker // nil if every client may read everything in the cache
+	Restricted   *access.Repositories
 }
 
 // A Puller is the pull-through cache for other registries. It takes layers from peers where it can, and downloads
@@ -57,6 +60,7 @@ type Puller struct {
 	upstreamStats    upstreamStats
 	visibilityChecks *transfers.Tasks[*Visibility] // running checks of whether an image is public
 	probedLayers     *cache.LRU[string, struct{}]  // private layers that the registry let this node read
+	proven           *cache.LRU[string, struct{}]  // HOST/REPO@DIGEST of blobs that the repository has
 }
 
 // NewPuller returns a Puller. Call [Puller.Stop] to end its background downloads.
@@ -70,6 +74,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		probes:           visibilityProbes{lastProbe: cache.New[string, time.Time](maxVisibilityProbes)},
 		registryRates:    cache.New[string, rateSample](maxRegistryRates),
 		probedLayers:     cache.New[string, struct{}](maxPermits),
+		proven:           cache.New[string, struct{}](maxProven),
 	}
 	p.tags = newTags(TagsDeps{
 		Blobs:      deps.Blobs,
@@ -81,6 +86,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		Documents:  p,
 		Registries: deps.Upstream,
 		Records:    deps.Store.Upstream(),
+		Restricted: deps.Restricted,
 	}, log)
 	return p
 }

@@ -45,6 +45,7 @@ func documentFromNeighbours(ctx context.Context, want *Want, d digest.Digest) []
 
 // fetchDocument downloads and stores a manifest or index. Concurrent requests for the same digest share one download.
 func (p *Puller) fetchDocument(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
+	ctx = p.withCheckedLogin(ctx, ref)
 	if ref.Digest == "" {
 		return p.downloadDocument(ctx, ref)
 	}
@@ -73,7 +74,7 @@ func (p *Puller) downloadDocument(ctx context.Context, ref upstream.Ref) (image.
 	}
 	ref.Tag, ref.Digest = "", d.Digest
 	defer p.deps.Site.Want(d, p.checkVisibility(ref), nil).End()
-	return d, p.storeDocument(ctx, d, b)
+	return d, p.storeDocument(ctx, ref, d, b)
 }
 
 // downloadByDigest downloads and stores the manifest or index ref.Digest, trying nearby nodes before the registry. If
@@ -100,7 +101,7 @@ func (p *Puller) downloadByDigest(ctx context.Context, ref upstream.Ref) (image.
 	stop()
 	switch {
 	case err == nil:
-		return d, p.storeDocument(ctx, d, b)
+		return d, p.storeDocument(ctx, ref, d, b)
 	case !isRefusal(err) && (found || askAll(ctx, upstream.IsAway(err))):
 		return near, nearErr
 	}
@@ -119,10 +120,11 @@ func (p *Puller) tryNeighbourDocument(ctx context.Context, ref upstream.Ref, wan
 		return d, false, nil //nolint:nilerr // fall back to the registry
 	}
 	p.deps.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Neighbours: d.Size})
-	return d, true, p.storeDocument(ctx, d, b)
+	return d, true, p.storeDocument(ctx, ref, d, b)
 }
 
-func (p *Puller) storeDocument(ctx context.Context, d image.Descriptor, b []byte) error {
+func (p *Puller) storeDocument(ctx context.Context, ref upstream.Ref, d image.Descriptor, b []byte) error {
+	p.markProven(ref)
 	return errdefs.SpaceError(p.deps.Blobs.Put(ctx, d.Digest, d.Size, bytes.NewReader(b)))
 }
 

@@ -3,6 +3,7 @@ package mirror
 import (
 	"context"
 
+	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -15,13 +16,21 @@ func (p *Puller) PullUpstream(ctx context.Context, req transfers.PullRequest) (t
 	if err != nil {
 		name = req.Target // pullUpstream fails below, and the pull is listed as failed
 	}
-	o := p.deps.Fetcher.TrackPull(req, name)
+	// A challenge is not a failed pull, so a client that can answer one is listed only once the result is known.
+	var o *transfers.TrackedPull
+	canLogIn := login.ClientFrom(ctx).Repository() != ""
+	if !canLogIn {
+		o = p.deps.Fetcher.TrackPull(req, name)
+	}
 	endPhase := p.deps.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
 	got, err := p.pullUpstream(ctx, req)
 	if err == nil {
 		err = p.checkResolved(ctx, req, ref, got)
 	}
 	endPhase()
+	if canLogIn && !p.isChallenged(ctx, err) {
+		o = p.deps.Fetcher.TrackPull(req, name)
+	}
 	if err == nil {
 		if !req.Peek {
 			p.probeVisibility(name, p.localBlobsOf(got.Root)...)

@@ -26,7 +26,7 @@ func (p *Puller) CachedTag(ref upstream.Ref) (TagRecord, bool) {
 
 // Document returns the descriptor of a manifest or index, downloading it unless it is already stored.
 func (p *Puller) Document(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
-	if ref.Digest != "" {
+	if ref.Digest != "" && p.isProven(ctx, ref) {
 		if b, err := p.deps.Seeder.ReadBlob(ref.Digest, image.MaxManifest); err == nil {
 			if doc, err := image.Parse("", b); err == nil {
 				return image.Descriptor{MediaType: doc.MediaType, Digest: ref.Digest, Size: int64(len(b))}, nil

@@ -10,8 +10,10 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -47,6 +49,10 @@ func (p *Puller) pullUpstream(ctx context.Context, req transfers.PullRequest) (t
 	if err := p.deps.Grants.checkBlocked(ref.Name(), ref.Digest); err != nil {
 		return transfers.Pulled{}, err
 	}
+	ctx, approval, err := p.checkAccess(ctx, ref, access.Resolve)
+	if err != nil {
+		return transfers.Pulled{}, err
+	}
 	if ref.Digest != "" {
 		got, err := p.pullByDigest(ctx, ref)
 		if was, ok := p.heads.find(req, ref); ok && err == nil {
@@ -54,12 +60,18 @@ func (p *Puller) pullUpstream(ctx context.Context, req transfers.PullRequest) (t
 		}
 		return got, err
 	}
-	if !req.Peek {
+	isRestricted := approval.Digest != ""
+	if !req.Peek && !isRestricted {
 		if got, ok := p.heads.take(req, ref); ok {
 			return got, nil
 		}
 	}
-	got, err := p.tags.Resolve(ctx, ref)
+	var got transfers.Pulled
+	if isRestricted {
+		got, err = p.pullApprovedTag(ctx, ref, approval)
+	} else {
+		got, err = p.tags.Resolve(ctx, ref)
+	}
 	if err != nil {
 		return transfers.Pulled{}, err
 	}
@@ -110,11 +122,51 @@ func (p *Puller) OpenUpstream(ctx context.Context, name string, d digest.Digest)
 	if !ok {
 		return nil, fmt.Errorf("%w: %s was not pulled as part of %s", errdefs.ErrNotFound, d, name)
 	}
+	ref, err := upstream.ParseRef(name + "@" + d.String())
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	kind := accessKind(want)
+	if ctx, _, err = p.checkAccess(ctx, ref, kind); err != nil {
+		return nil, err
+	}
+	if kind == access.ReadManifest {
+		return p.openDocument(ctx, ref, want)
+	}
+	return p.openBlob(ctx, ref, want)
+}
+
+// openDocument opens the manifest or index want of ref's repository, after downloading it if necessary.
+func (p *Puller) openDocument(ctx context.Context, ref upstream.Ref, want image.Descriptor) (transfers.Content, error) {
+	if p.HasBlob(want) && p.isProven(ctx, ref) {
+		p.probeVisibility(ref.Name(), want)
+		return p.deps.Transfers.OpenComplete(want.Digest)
+	}
+	if p.deps.Upstream == nil {
+		return nil, errdefs.ErrOffline
+	}
+	got, err := p.fetchDocument(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+	if got.Size != want.Size {
+		return nil, fmt.Errorf("%w: %s has %d bytes, not %d", errdefs.ErrUpstream, want.Digest, got.Size, want.Size)
+	}
+	if err := p.deps.Grants.add(ref.Name(), want); err != nil {
+		return nil, err
+	}
+	return p.deps.Transfers.OpenComplete(want.Digest)
+}
+
+// openBlob opens the layer or config want of ref's repository. It starts a download if the blob is missing.
+func (p *Puller) openBlob(ctx context.Context, ref upstream.Ref, want image.Descriptor) (transfers.Content, error) {
 	var o *transfers.TrackedPull
-	isDocument := image.IsManifest(want.MediaType) || image.IsIndex(want.MediaType)
-	background := transfers.IsBackground(ctx)
-	if !isDocument && !background {
+	name, d, background := ref.Name(), want.Digest, transfers.IsBackground(ctx)
+	if !background {
 		o = p.deps.Transfers.PullList.BeginRead(ctx, name, d)
+	}
+	if !p.mayUseCache(ctx, ref, want) {
+		return p.openPassthrough(ctx, ref, want, 0, o), nil
 	}
 	if p.HasBlob(want) {
 		p.deps.Transfers.PullList.AddDiskBytes(o, want)
@@ -124,30 +176,17 @@ func (p *Puller) OpenUpstream(ctx context.Context, name string, d digest.Digest)
 	if p.deps.Upstream == nil {
 		return nil, errdefs.ErrOffline
 	}
-	ref, err := upstream.ParseRef(name + "@" + d.String())
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
-	}
-	if isDocument {
-		got, err := p.fetchDocument(ctx, ref)
-		if err == nil && got.Size != want.Size {
-			err = fmt.Errorf("%w: %s has %d bytes, not %d", errdefs.ErrUpstream, d, got.Size, want.Size)
-		}
-		if err == nil {
-			err = p.deps.Grants.add(name, want)
-		}
-		if err != nil {
-			return nil, err
-		}
-		return p.deps.Transfers.OpenComplete(d)
-	}
-	e, leave, err := p.layers.Join(ref.String(),
+	// Each login has its own task. They take turns at one file, so the next continues if a login expires.
+	client := login.ClientFrom(ctx)
+	e, leave, err := p.layers.Join(ref.String()+client.ID(),
 		func() *layerDownload {
 			l := &layerDownload{puller: p, ref: ref, desc: want, pull: o}
 			l.background.Store(background)
 			return l
 		},
-		func(ctx context.Context, e *transfers.Task[*layerDownload]) error { return e.Value.run(ctx) })
+		func(ctx context.Context, e *transfers.Task[*layerDownload]) error {
+			return e.Value.run(login.WithClient(ctx, client))
+		})
 	if errors.Is(err, transfers.ErrBusy) {
 		return p.openPassthrough(ctx, ref, want, 0, o), nil
 	}

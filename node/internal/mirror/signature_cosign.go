@@ -9,6 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -81,9 +82,12 @@ func (s *SignatureFinder) searchSignatures(ctx context.Context, ref upstream.Ref
 	if s.cooldown.Active(ref.Host, time.Now()) {
 		return newSignatureRecord(), fmt.Errorf("%w: %s did not answer a moment ago", errdefs.ErrUpstream, ref.Host)
 	}
-	task, leave, err := s.searches.Join(ref.String(),
+	client := login.ClientFrom(ctx)
+	task, leave, err := s.searches.Join(ref.String()+client.ID(),
 		func() *signatureSearch { return newSignatureSearch(s, registry, ref, last) },
-		func(ctx context.Context, t *transfers.Task[*signatureSearch]) error { return t.Value.run(ctx) })
+		func(ctx context.Context, t *transfers.Task[*signatureSearch]) error {
+			return t.Value.run(login.WithClient(ctx, client))
+		})
 	if err != nil {
 		return newSignatureRecord(), err
 	}

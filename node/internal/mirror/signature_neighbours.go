@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -38,7 +39,7 @@ type signatureVisibility interface {
 // isPublic reports whether the image ref is available without a login, so that its signatures may be disclosed.
 func isPublic(ctx context.Context, r Registry, ref upstream.Ref) bool {
 	u, ok := r.(signatureVisibility)
-	if !ok {
+	if !ok || login.ClientFrom(ctx).IsFor(ref.Repository()) {
 		return false
 	}
 	if !u.HasLogin(ref) {

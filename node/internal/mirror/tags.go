@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -56,6 +57,7 @@ type TagsDeps struct {
 	Catalog    *authorlog.Catalog
 	Documents  Documents
 	Site       Members
+	Restricted *access.Repositories
 }
 
 // Tags resolves the tags of other registries to digests. When a registry is slow or unreachable, it falls back to the

@@ -41,7 +41,7 @@ type visibilityRegistry interface {
 // this node's site secret.
 func (ts *Tags) isPublic(ctx context.Context, ref upstream.Ref) bool {
 	r, ok := ts.deps.Registries.(visibilityRegistry)
-	if !ok {
+	if !ok || ts.deps.Restricted.Has(ref) {
 		return false
 	}
 	if !r.HasLogin(ref) {

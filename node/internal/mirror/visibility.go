@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -32,6 +34,9 @@ type Visibility struct {
 	// isPrivate reports whether the registry has identified itself as part of a private dockchain network. It may be
 	// nil.
 	isPrivate func() bool
+	// isWithheld reports whether neighbours must not be asked for a blob, because members would send it on the permit
+	// of another repository. It may be nil.
+	isWithheld func(digest.Digest) bool
 
 	mu        sync.Mutex
 	audience  Audience
@@ -101,6 +106,9 @@ func (o *Visibility) MayQuery() bool {
 // mayQueryBlob reports whether nearby nodes may be asked for the blob in q. If the blob needs a login, it first tells
 // the nodes that share this node's site secret that the registry grants this node access.
 func (o *Visibility) mayQueryBlob(ctx context.Context, q blobAccess) bool {
+	if o.isWithheld != nil && o.isWithheld(q.blob.Digest) {
+		return false
+	}
 	if o.authorize == nil || o.isPrivateNetwork() {
 		return o.MayQuery()
 	}

@@ -59,16 +59,15 @@ func (p *Puller) checkVisibility(ref upstream.Ref) *Visibility {
 	if !ok {
 		return KnownVisibility(AudienceUnknown)
 	}
+	if p.deps.Restricted.Has(ref) {
+		return p.restrictedVisibility(ref)
+	}
 	begin := func() *Visibility {
 		o := NewVisibility()
 		if u.HasLogin(ref) {
 			o = p.loginVisibility(ref)
 		}
-		if c, ok := u.(interface{ IsPrivate(upstream.Ref) bool }); ok {
-			asked := ref
-			o.isPrivate = func() bool { return c.IsPrivate(asked) }
-		}
-		return o
+		return p.withGuards(o, ref)
 	}
 	task, leave, err := p.visibilityChecks.Join(ref.Name(), begin, func(ctx context.Context, t *transfers.Task[*Visibility]) error {
 		if !u.HasLogin(ref) {
@@ -83,10 +82,21 @@ func (p *Puller) checkVisibility(ref upstream.Ref) *Visibility {
 		return err
 	})
 	if err != nil {
-		return KnownVisibility(AudienceUnknown)
+		return p.withGuards(KnownVisibility(AudienceUnknown), ref)
 	}
 	leave()
 	return task.Value
+}
+
+// withGuards adds to o the checks that apply to ref's repository whatever its audience is, and returns o.
+func (p *Puller) withGuards(o *Visibility, ref upstream.Ref) *Visibility {
+	if c, ok := p.deps.Upstream.(interface{ IsPrivate(upstream.Ref) bool }); ok {
+		o.isPrivate = func() bool { return c.IsPrivate(ref) }
+	}
+	o.isWithheld = func(d digest.Digest) bool {
+		return p.belongsToOthers(upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: d})
+	}
+	return o
 }
 
 // pulledImage is the stored record of a pulled image, under ImageKey.
@@ -120,16 +130,19 @@ type pulledStore struct {
 	seeder  *images.Seeder
 	site    *Site
 	log     *slog.Logger
+	// needsProof means that a public manifest is not enough to share the blobs that it lists.
+	needsProof bool
 }
 
 // pulled returns the store of the images that p has pulled.
 func (p *Puller) pulled() pulledStore {
 	return pulledStore{
-		records: p.deps.Store.Upstream(),
-		clock:   p.deps.Clock,
-		seeder:  p.deps.Seeder,
-		site:    p.deps.Site,
-		log:     p.log,
+		records:    p.deps.Store.Upstream(),
+		clock:      p.deps.Clock,
+		seeder:     p.deps.Seeder,
+		site:       p.deps.Site,
+		log:        p.log,
+		needsProof: p.deps.Access != nil,
 	}
 }
 
@@ -197,6 +210,9 @@ func setImages(tx kv.Txn, images map[string]pulledImage) error {
 // come from that image. It keeps access to a blob that a public image still contains.
 func (pl pulledStore) reshare(images map[string]pulledImage, to Audience) {
 	open := to != AudienceAuthenticated
+	if open && pl.needsProof {
+		return
+	}
 	except := map[digest.Digest]bool{}
 	pl.eachImage(func(_ string, a pulledImage) {
 		if pl.isPublic(a) != open {

@@ -57,6 +57,9 @@ func (p *Puller) probeVisibility(name string, blobs ...image.Descriptor) {
 		if err != nil || d.Size == 0 || !p.HasBlob(d) || p.deps.Site.findWant(d.Digest) != nil {
 			continue
 		}
+		if p.deps.Restricted.Has(ref) || p.belongsToOthers(ref) {
+			continue
+		}
 		if p.deps.Site.IsShared(d.Digest) || p.deps.Site.isPrivate(hostOf(ref), d.Digest) || !p.probes.tryBegin(ref.String(), p.deps.Clock.Now()) {
 			continue
 		}
@@ -99,7 +102,20 @@ func (p *Puller) probeUpstreamBlob(ctx context.Context, ref upstream.Ref, d imag
 		return err
 	}
 	defer f.Close()
-	from := rand.Int64N(max(1, d.Size-probeBytes+1))
+	last := max(0, d.Size-probeBytes)
+	if p.deps.Access != nil && last > 0 {
+		// Most of a private layer may be well known. But gzip ends with a checksum of all of it.
+		if err := p.compareRange(ctx, ref, d, f, last); err != nil {
+			return err
+		}
+	}
+	return p.compareRange(ctx, ref, d, f, rand.Int64N(last+1))
+}
+
+// compareRange compares up to probeBytes of f, the local copy of blob d, with the registry's, starting at offset from.
+func (p *Puller) compareRange(
+	ctx context.Context, ref upstream.Ref, d image.Descriptor, f io.ReaderAt, from int64,
+) error {
 	ours, err := io.ReadAll(io.NewSectionReader(f, from, min(probeBytes, d.Size-from)))
 	if err != nil {
 		return fmt.Errorf("reading %s: %w", d.Digest, err)

@@ -172,6 +172,8 @@ func (s *fakeSources) OpenReleased(
 
 func (s *fakeSources) DiscoverBlob(context.Context, string, digest.Digest) {}
 
+func (*fakeSources) CheckAccess(context.Context, string, digest.Digest) error { return nil }
+
 func (s *fakeSources) OpenUpstream(_ context.Context, name string, _ digest.Digest) (transfers.Content, error) {
 	return nil, s.deliver("registry", name, nil)
 }

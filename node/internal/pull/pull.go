@@ -63,6 +63,10 @@ func (s *Service) Open(ctx context.Context, blob Blob, opts Options) (transfers.
 	thirdParty := s.deps.Mirror.IsThirdParty(blob.Name)
 	if thirdParty {
 		s.deps.Mirror.DiscoverBlob(ctx, blob.Name, blob.Digest) // the rules need the blob's manifest
+		// The rules may need the client's login too, to read signatures.
+		if err := s.deps.Mirror.CheckAccess(ctx, blob.Name, blob.Digest); err != nil {
+			return nil, err
+		}
 	}
 	if err := s.rules(opts).CheckOpen(ctx, blob.Name, blob.Digest); err != nil {
 		return nil, err

@@ -73,6 +73,7 @@ type Releases interface {
 type Mirror interface {
 	IsThirdParty(name string) bool
 	PullUpstream(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error)
+	CheckAccess(ctx context.Context, name string, d digest.Digest) error
 	DiscoverBlob(ctx context.Context, name string, d digest.Digest)
 	OpenUpstream(ctx context.Context, name string, d digest.Digest) (transfers.Content, error)
 }

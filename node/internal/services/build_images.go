@@ -74,6 +74,8 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Seeder:     s.Seeder,
 		Updater:    s.Updater,
 		Documents:  s.Documents,
+
+		NeedsProof: s.Access != nil,
 	}, s.Log)
 	s.ContentsReader = images.NewContentsReader(images.ContentsReaderDeps{
 		Blobs:   deps.Blobs,
@@ -158,6 +160,8 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Grants:       s.Grants,
 		Site:         s.Site,
 		HolderFinder: s.HolderFinder,
+		Access:       s.Access,
+		Restricted:   s.Restricted,
 	}, s.Log)
 	s.Tags = s.Puller.Tags()
 	s.Sharer = mirror.NewSharer(mirror.SharerDeps{

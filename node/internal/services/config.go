@@ -44,6 +44,8 @@ type Config struct {
 	Site          mirror.Config
 	Storage       retention.StorageConfig
 	JournalCopies journalcopies.Config
+	// CheckAccess means that the node may hold private blobs which only some of its clients may read.
+	CheckAccess bool
 	// TrustFile is the path of trust.toml. If it is empty, there are no rules.
 	TrustFile string
 	// CacheDir is for chunk lists and unpacked layers, which can be recreated. If it is empty, none are kept.

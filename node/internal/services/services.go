@@ -8,6 +8,7 @@ import (
 	"errors"
 	"log/slog"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/guests"
@@ -65,6 +66,8 @@ type Services struct {
 	Grants          *mirror.Grants
 	Site            *mirror.Site
 	HolderFinder    *mirror.HolderFinder
+	Restricted      *access.Repositories
+	Access          *access.Checker // nil if every client may read everything in the cache
 	Puller          *mirror.Puller
 	Tags            *mirror.Tags
 	Sharer          *mirror.Sharer
@@ -111,6 +114,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
 		func(cfg Config, deps Deps) error { return s.buildNameResolver(cfg.Features, deps, log) },
 		s.buildCatalog,
 		s.buildReplication,
+		s.buildAccess,
 		s.buildImages,
 		s.buildMembers,
 		s.buildMirror,

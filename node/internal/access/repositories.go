@@ -1,0 +1,94 @@
+package access
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// restrictedKey is the key prefix of restricted repositories. The keys have no values:
+//
+//	restricted/HOST/REPO    spelled as in the pull
+const restrictedKey = "restricted/"
+
+// maxRepositories limits the restricted names. The node refuses further ones, because it must not forget any.
+const maxRepositories = 10_000
+
+// Repositories is the set of restricted repositories: those that were read with a client's login. It is safe for
+// concurrent use. A nil *Repositories is empty.
+type Repositories struct {
+	records kv.Bucket
+
+	mu        sync.RWMutex
+	names     []upstream.Ref // only ever appended to
+	canonical map[string]bool
+}
+
+// LoadRepositories reads the restricted repositories from records. It forgets those for which isCached returns false.
+func LoadRepositories(records kv.Bucket, isCached func(kv.Txn, upstream.Ref) bool) (*Repositories, error) {
+	r := &Repositories{records: records, canonical: map[string]bool{}}
+	var unused []string
+	err := records.View(func(tx kv.Txn) error {
+		for _, name := range slices.Collect(kv.Keys(tx, restrictedKey, "")) {
+			if ref, err := upstream.ParseRef(name); err == nil && isCached(tx, ref) {
+				r.insert(ref)
+			} else {
+				unused = append(unused, name)
+			}
+		}
+		return tx.Err()
+	})
+	if err != nil {
+		return nil, fmt.Errorf("reading which repositories need a login: %w", err)
+	}
+	for _, name := range unused { // a full disk must not stop the node; the next start tries again
+		_ = records.Update(func(tx kv.Txn) error { return tx.Delete(restrictedKey + name) })
+	}
+	return r, nil
+}
+
+// Has reports whether ref's repository is restricted, under any spelling of its name.
+func (r *Repositories) Has(ref upstream.Ref) bool {
+	if r == nil {
+		return false
+	}
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.canonical[ref.Repository()]
+}
+
+// All returns the restricted repositories, once for each spelling. The caller must not modify the slice.
+func (r *Repositories) All() []upstream.Ref {
+	if r == nil {
+		return nil
+	}
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.names
+}
+
+// add restricts ref's repository. The record is written before any content, so that a restart exposes nothing.
+func (r *Repositories) add(ref upstream.Ref) error {
+	ref.Tag, ref.Digest = "", ""
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if slices.Contains(r.names, ref) {
+		return nil
+	}
+	if len(r.names) >= maxRepositories {
+		return fmt.Errorf("this node already caches %d private repositories", maxRepositories)
+	}
+	if err := r.records.Update(func(tx kv.Txn) error { return tx.Set(restrictedKey+ref.Name(), nil) }); err != nil {
+		return fmt.Errorf("saving that %s needs a login: %w", ref, err)
+	}
+	r.insert(ref)
+	return nil
+}
+
+func (r *Repositories) insert(ref upstream.Ref) {
+	r.names = append(r.names, ref)
+	r.canonical[ref.Repository()] = true
+}

@@ -1,0 +1,60 @@
+package login
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+)
+
+// DoAs sends req with the credentials that client c has sent, and answers no challenge. Only [Config.Registry] gets
+// the credentials. Requests to the targets of its redirects carry none.
+func (k *Authorizer) DoAs(c Client, req *http.Request, scope string, send Send) (*http.Response, error) {
+	to := originOf(req.URL)
+	if !k.isPrimary(to) || to.scheme != "https" && !k.allowsHTTP(to.host) {
+		return send(withAuthorization(req, ""))
+	}
+	res, err := send(withAuthorization(req, c.authorization()))
+	if err == nil {
+		k.recordChallenges(tokenKey{to, scope}, parseChallenges(res.Header.Values("WWW-Authenticate")))
+	}
+	return res, err
+}
+
+// Challenge returns the last challenge of [Config.Registry] for scope as a WWW-Authenticate header, or "" if there
+// was none.
+func (k *Authorizer) Challenge(scope string) string {
+	header, _ := k.challenges.Get(scope)
+	return header
+}
+
+// recordChallenges saves the best of the offered challenges for [Authorizer.Challenge]. It ignores the targets of
+// redirects, which must not choose where a client sends its password.
+func (k *Authorizer) recordChallenges(u tokenKey, offered []challenge) {
+	if header := formatChallenge(offered); header != "" && k.isPrimary(u.origin) {
+		k.challenges.Set(u.scope, header)
+	}
+}
+
+// formatChallenge returns one of the offered challenges as a header. It prefers Bearer, with which a client does not
+// reveal its password to the node. It omits the error parameter, which concerns a single request.
+func formatChallenge(offered []challenge) (header string) {
+	for _, c := range offered {
+		switch {
+		case c.scheme == "bearer" && c.params["realm"] != "":
+			header = "Bearer " + c.formatParam("realm")
+			for _, name := range []string{"service", "scope"} {
+				if c.params[name] != "" {
+					header += "," + c.formatParam(name)
+				}
+			}
+			return header
+		case c.scheme == "basic":
+			header = "Basic " + c.formatParam("realm")
+		}
+	}
+	return header
+}
+
+func (c challenge) formatParam(name string) string {
+	return fmt.Sprintf(`%s="%s"`, name, strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(c.params[name]))
+}

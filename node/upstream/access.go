@@ -1,0 +1,77 @@
+package upstream
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/login"
+)
+
+// CheckManifest returns the digest of ref's manifest, if the registry lets the caller read it. It downloads the
+// manifest only if a HEAD request is inconclusive.
+func (c *Client) CheckManifest(ctx context.Context, ref Ref) (digest.Digest, error) {
+	res, err := c.do(ctx, http.MethodHead, ref, "manifests", ref.reference(), acceptAll)
+	if err == nil {
+		discard(res)
+		d := digest.Digest(res.Header.Get("Docker-Content-Digest"))
+		if image.CheckDigest(d) == nil && (ref.Digest == "" || ref.Digest == d) {
+			return d, nil
+		}
+	} else if !refusesHead(err) {
+		return "", err
+	}
+	desc, _, err := c.Manifest(ctx, ref)
+	return desc.Digest, err
+}
+
+// CheckBlob returns nil if the registry lets the caller read the blob ref.Digest. It requests one byte, and does not
+// wait for a download slot.
+func (c *Client) CheckBlob(ctx context.Context, ref Ref) error {
+	res, err := c.requestBlob(ctx, ref, ref.Digest, 0, 1)
+	if err != nil {
+		return err
+	}
+	defer discard(res)
+	return webPage(res)
+}
+
+// Challenge returns the WWW-Authenticate header with which ref's registry last asked for a login to the repository.
+// It returns "" if there was none, or if [Config.Instead] replaces the registry.
+func (c *Client) Challenge(ref Ref) string {
+	r, err := c.routeOf(ref)
+	if err != nil || r.instead {
+		return ""
+	}
+	return c.hostClient(r.server).keys.Challenge(r.server.pullScope(ref.path()))
+}
+
+// pullScope returns the scope of a token for reading a repository at p.
+func (p endpoint) pullScope(repo string) string { return "repository:" + p.prefix + repo + ":pull" }
+
+// askAs sends call with the credentials of one of the node's clients. Only the server to which the client would have
+// sent them itself gets them, never a mirror.
+func (c *Client) askAs(
+	ctx context.Context, client login.Client, r route, ref Ref, call apiCall,
+) (*http.Response, error) {
+	if r.instead {
+		return nil, fmt.Errorf("%w: a login for %s is not sent to its mirror", ErrDenied, ref.Host)
+	}
+	call.client = &client
+	res, err := c.doAt(ctx, r.server, ref.path(), call)
+	if IsAccessDenied(err) {
+		return nil, fmt.Errorf("%w: %s does not accept the client's login for %s", ErrDenied, ref.Host, ref.Repo)
+	}
+	return res, err
+}
+
+// sendAuthorized sends req with the credentials of v's client, or else with the node's.
+func (v *request) sendAuthorized(req *http.Request, send login.Send) (*http.Response, error) {
+	if v.client != nil {
+		return v.keys.DoAs(*v.client, req, v.scope, send)
+	}
+	return v.keys.Do(req, v.scope, send)
+}

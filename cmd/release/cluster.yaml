@@ -32,11 +32,11 @@ data:
     registry_ca = "/run/node/ca.crt"
     site = "cluster"
     site_secret = "/site/secret"
-  
+
     [storage]
       containerd_content = "/containerd/content"
       quota = "20GB"
-  
+
     [upstream]
       machine_dir = "/run/machine"
 ---

@@ -1,4 +1,4 @@
-{{- if and (contains "-gke" .Capabilities.KubeVersion.Version) (hasPrefix "system-" .Values.priorityClassName) }}
+{{- if and (.Capabilities.APIVersions.Has "networking.gke.io/v1") (hasPrefix "system-" .Values.priorityClassName) }}
 # Outside of kube-system, GKE admits critical pods only if a quota covers them.
 apiVersion: v1
 kind: ResourceQuota

@@ -1,0 +1,159 @@
+//go:build e2e
+
+package chart
+
+import (
+	"flag"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/pelletier/go-toml/v2"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/dockchains/dockchain/internal/testenv"
+)
+
+var update = flag.Bool("update", false, "rewrite cmd/release/cluster.yaml")
+
+const manifestHeader = `# Generated from cmd/release/chart: go test -tags e2e ./testnet/e2e/chart -run TestManifest -update
+# docs/clusters.md explains how to use it.
+`
+
+// TestManifest is not parallel, so that it builds Helm once for the other tests.
+func TestManifest(t *testing.T) {
+	path := testenv.ModulePath("cmd/release/cluster.yaml")
+	want := manifestHeader + newRenderer(t).run(t, "--set=existingSecret=site")
+	if *update {
+		writeFile(t, path, want)
+	}
+	if diff := cmp.Diff(want, readFile(t, path)); diff != "" {
+		t.Errorf("cluster.yaml is outdated; run this test with -update (-chart +file):\n%s", diff)
+	}
+}
+
+func TestPackage(t *testing.T) {
+	t.Parallel()
+	release := command{"env", "SOURCE_DATE_EPOCH=1", "go", "run", "./cmd/release"}
+	archive := strings.TrimSpace(release.run(t, "-only=chart", "-version=v1.2.3-rc.1", "-out="+t.TempDir()))
+	helm := command{testenv.KubernetesTool(t, "helm")}
+	wantText(t, helm.run(t, "show", "chart", archive), "\nversion: 1.2.3-rc.1\n")
+	const values = "--set=image=dockchain,existingSecret=site"
+	helm.run(t, "lint", "--strict", archive, allValues, values)
+	want := helm.run(t, "template", chartDir, allValues, values)
+	if diff := cmp.Diff(want, helm.run(t, "template", archive, allValues, values)); diff != "" {
+		t.Errorf("(-source +package):\n%s", diff)
+	}
+}
+
+func TestValues(t *testing.T) {
+	t.Parallel()
+	render := newRenderer(t)
+	for arg, want := range map[string]string{
+		"--set=distribution=k3s":                  "--hosts-dir=/var/lib/rancher/k3s/agent/etc/containerd/certs.d",
+		"--set=distribution=rke2":                 `path: "/var/lib/rancher/rke2/agent/containerd/io.containerd.`,
+		"--set=distribution=k0s":                  "/host/etc/k0s/containerd.d/certs.d",
+		"--set=distribution=microk8s":             "--config-dir=/var/snap/microk8s/current/args",
+		"--set=distribution=talos":                "--hosts-dir=/etc/cri/conf.d/hosts",
+		"--set=distribution=k3s,paths.hosts=/a #": `"--hosts-dir=/a #"`,
+		"--set=resources.limits.memory=2.5Gi":     `"2048MiB"`,
+		"--set=resources.limits.memory=500M":      `"381MiB"`,
+		"--set=resources.limits=null":             `"off"`,
+		"--set=existingInvitation=acme":           "secretName: acme",
+		"--set=imagePullSecrets[0].name=login":    "- name: login",
+		"--set=tolerations=null,startupTaint=new": "- key: new",
+		"--set=settings.mdns=true":                "mdns = true",
+		"--set=settings.registry_ca=":             `registry_ca = ""`,
+		"--api-versions=networking.gke.io/v1":     "kind: ResourceQuota",
+	} {
+		wantText(t, render.run(t, arg), want)
+	}
+}
+
+func TestBadValues(t *testing.T) {
+	t.Parallel()
+	render := newRenderer(t)
+	const rule = "trust.rules[0].images=a,trust.rules[0].signatures=1"
+	for values, want := range map[string]string{
+		"image=":                           "image is required",
+		"strcit=true":                      "'strcit' not allowed",
+		"quota=much":                       "/quota",
+		"distribution=k4s":                 "/distribution",
+		"paths.data=data":                  "/paths/data",
+		"ports.registry=443":               "/ports/registry",
+		"except={https://quay.io}":         "/except/0",
+		"startupTaint=new:NoSchedule":      "/startupTaint",
+		"resources.limits.memory=512m":     "/resources/limits/memory",
+		"existingSecret=a,invitation=b":    "set only one of",
+		"settings.registry=127.0.0.1:5001": "use the value ports.registry",
+		"trust.rules[0].images=a":          "missing property 'signatures'",
+		rule + ",trust.rules[0].of={eve}":  "not in trust.keys",
+	} {
+		_, err := render.try(t, "--set="+values)
+		wantText(t, fmt.Sprint(err), want)
+	}
+}
+
+func TestTextStaysText(t *testing.T) {
+	t.Parallel()
+	const text = " a\"\nmdns = true\r\n---\nkind: Pod # ''' \\ {{ fail 1 }} $(HOME) <&> é\u2028\t\n"
+	file := tempFile(t, text)
+	render := newRenderer(t)
+	for _, key := range []string{"invitation", "proxy.url", "proxy.noProxy[0]", "settings.site", "trust.keys.a[0]"} {
+		render = append(render, "--set-file="+key+"="+file)
+	}
+	all := parse(t, render.run(t))
+	var files struct {
+		Site    string
+		NoProxy []string `toml:"no_proxy"`
+		Person  []struct{ Keys []string }
+	}
+	for _, content := range all["ConfigMap/config"].Data {
+		check(t, toml.Unmarshal([]byte(content), &files))
+	}
+	for key, got := range map[string]string{
+		"invitation":    all["Secret/dockchain-invitation"].Data["secret"],
+		"proxy.url":     all["Secret/dockchain-proxy"].Data["secret"],
+		"proxy.noProxy": files.NoProxy[0],
+		"settings":      files.Site,
+		"trust.keys":    files.Person[0].Keys[0],
+	} {
+		if got != text {
+			t.Errorf("%s = %q, want %q", key, got, text)
+		}
+	}
+}
+
+func TestRestarts(t *testing.T) {
+	t.Parallel()
+	render := append(newRenderer(t), allValues, "--set=invitation=old")
+	before := parse(t, render.run(t))["DaemonSet/dockchain"]
+	for values, want := range map[string]bool{
+		"quota=1GB":                true,
+		"invitation=new":           true,
+		"proxy.url=http://new":     true,
+		"trust.keys.carol={key}":   true,
+		"settings.log_level=debug": true,
+		"dashboard.enabled=false":  false,
+	} {
+		after := parse(t, render.run(t, "--set="+values))["DaemonSet/dockchain"]
+		if got := !cmp.Equal(before, after); got != want {
+			t.Errorf("%s replaces the pods: %v, want %v", values, got, want)
+		}
+	}
+}
+
+func TestMonitoring(t *testing.T) {
+	t.Parallel()
+	all := parse(t, newRenderer(t).run(t, allValues))
+	var rules struct{ Groups any }
+	check(t, yaml.Unmarshal([]byte(readFile(t, testenv.ModulePath("docs/alerts.yml"))), &rules))
+	if diff := cmp.Diff(rules.Groups, all["PrometheusRule/dockchain"].Spec.Groups); diff != "" {
+		t.Errorf("alerts (-docs +chart):\n%s", diff)
+	}
+	dashboard := readFile(t, testenv.ModulePath("docs/grafana.json"))
+	if diff := cmp.Diff(dashboard, all["ConfigMap/dashboard"].Data["dockchain.json"]); diff != "" {
+		t.Errorf("dashboard (-docs +chart):\n%s", diff)
+	}
+}

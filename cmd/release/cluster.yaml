@@ -96,6 +96,7 @@ spec:
         # The kubelet creates the data directory for root. This gives it to the node's user.
         - name: data
           image: localhost/dockchain:latest
+          imagePullPolicy: IfNotPresent
           args: [setup, data, /data]
           env:
             - name: HOME
@@ -113,6 +114,7 @@ spec:
       containers:
         - name: node
           image: localhost/dockchain:latest
+          imagePullPolicy: IfNotPresent
           args: [run]
           env:
             - name: DOCKCHAIN_CONFIG
@@ -180,6 +182,7 @@ spec:
         # containerd waits for a mirror that hangs. This sidecar lists the node only while it answers.
         - name: containerd
           image: localhost/dockchain:latest
+          imagePullPolicy: IfNotPresent
           command: [/dockchain-sidecar]
           args:
             - --root=/host
@@ -210,12 +213,36 @@ spec:
               readOnly: true
             - name: certs
               mountPath: "/host/etc/containerd/certs.d"
+            - name: resolver
+              mountPath: /host/etc/resolv.conf
+              readOnly: true
+            - name: certificates-0
+              mountPath: "/host/etc/ssl/certs"
+              readOnly: true
+            - name: certificates-1
+              mountPath: "/host/etc/pki/ca-trust/extracted/pem"
+              readOnly: true
+            - name: certificates-2
+              mountPath: "/host/etc/docker/certs.d"
+              readOnly: true
             - name: node
               mountPath: /run/node
               readOnly: true
             - name: machine
               mountPath: /run/machine
       volumes:
+        - name: certificates-0
+          hostPath:
+            path: "/etc/ssl/certs"
+            type: DirectoryOrCreate
+        - name: certificates-1
+          hostPath:
+            path: "/etc/pki/ca-trust/extracted/pem"
+            type: DirectoryOrCreate
+        - name: certificates-2
+          hostPath:
+            path: "/etc/docker/certs.d"
+            type: DirectoryOrCreate
         - name: certs
           hostPath:
             path: "/etc/containerd/certs.d"
@@ -232,6 +259,10 @@ spec:
           hostPath:
             path: "/var/lib/dockchain"
             type: DirectoryOrCreate
+        - name: resolver
+          hostPath:
+            path: /etc/resolv.conf
+            type: File
         - name: config
           configMap:
             name: config

@@ -16,6 +16,7 @@ paths:
   config: "" # containerd's configuration
   hosts: "" # its config_path
   content: "" # its content store
+  certificates: [] # further folders with CAs or client certificates that a hosts.toml names
 
 # Ports of the machine. The first two listen on 127.0.0.1, and the last only with serviceMonitor.
 ports:
@@ -36,6 +37,8 @@ existingInvitation: ""
 
 # Makes the node containerd's only source, so that the rules below bind it.
 strict: false
+# You pull each new `image` on all machines beforehand, so strict machines need not reach its registry in an update.
+prepulled: false
 trust:
   # Public keys or author ids by person, such as {alice: [KEY]}.
   keys: {}

@@ -3,23 +3,29 @@ containerd:
   config: /etc/containerd
   hosts: /etc/containerd/certs.d
   content: /var/lib/containerd/io.containerd.content.v1.content
+  certificates: [/etc/ssl/certs, /etc/pki/ca-trust/extracted/pem, /etc/docker/certs.d]
 k3s:
   config: /var/lib/rancher/k3s/agent/etc/containerd
   hosts: /var/lib/rancher/k3s/agent/etc/containerd/certs.d
   content: /var/lib/rancher/k3s/agent/containerd/io.containerd.content.v1.content
+  certificates: [/etc/ssl/certs, /etc/pki/ca-trust/extracted/pem]
 rke2:
   config: /var/lib/rancher/rke2/agent/etc/containerd
   hosts: /var/lib/rancher/rke2/agent/etc/containerd/certs.d
   content: /var/lib/rancher/rke2/agent/containerd/io.containerd.content.v1.content
+  certificates: [/etc/ssl/certs, /etc/pki/ca-trust/extracted/pem]
 k0s:
   config: /etc/k0s
   hosts: /etc/k0s/containerd.d/certs.d
   content: /var/lib/k0s/containerd/io.containerd.content.v1.content
+  certificates: [/etc/ssl/certs, /etc/pki/ca-trust/extracted/pem]
 microk8s:
   config: /var/snap/microk8s/current/args
   hosts: /var/snap/microk8s/current/args/certs.d
   content: /var/snap/microk8s/common/var/lib/containerd/io.containerd.content.v1.content
+  certificates: [/etc/ssl/certs, /etc/pki/ca-trust/extracted/pem]
 talos:
   config: /etc/cri
   hosts: /etc/cri/conf.d/hosts
   content: /var/lib/containerd/io.containerd.content.v1.content
+  certificates: [/etc/ssl/certs]

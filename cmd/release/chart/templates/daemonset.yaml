@@ -1,6 +1,8 @@
 {{- $image := required "image is required, such as --set image=registry.example/dockchain:1" .Values.image | toYaml }}
 {{- $preset := get (.Files.Get "files/distributions.yaml" | fromYaml) .Values.distribution }}
 {{- $paths := merge (deepCopy .Values.paths) $preset }}
+{{- $certificates := concat $preset.certificates (default list .Values.paths.certificates) | uniq }}
+{{- $certificates = without $certificates "" $paths.config $paths.hosts }}
 {{- $trust := include "dockchain.trust" . }}
 {{- $settings := list (include "dockchain.config" .) $trust .Values.invitation .Values.proxy.url }}
 {{- $usesAPI := include "dockchain.usesAPI" . -}}
@@ -49,6 +51,7 @@ spec:
         # The kubelet creates the data directory for root. This gives it to the node's user.
         - name: data
           image: {{ $image }}
+          imagePullPolicy: IfNotPresent
           args: [setup, data, /data]
           env:
             - name: HOME
@@ -67,6 +70,7 @@ spec:
         # A mount at /data/trust.toml would leave an empty file on the machine, with which no later node starts.
         - name: trust
           image: {{ $image }}
+          imagePullPolicy: IfNotPresent
           args: [setup, data, /data, --trust, /config/trust.toml]
           securityContext:
             {{- include "dockchain.unprivileged" . | nindent 12 }}
@@ -80,6 +84,7 @@ spec:
       containers:
         - name: node
           image: {{ $image }}
+          imagePullPolicy: IfNotPresent
           args: [run]
           env:
             - name: DOCKCHAIN_CONFIG
@@ -141,6 +146,7 @@ spec:
         # containerd waits for a mirror that hangs. This sidecar lists the node only while it answers.
         - name: containerd
           image: {{ $image }}
+          imagePullPolicy: IfNotPresent
           command: [/dockchain-sidecar]
           args:
             - --root=/host
@@ -155,6 +161,9 @@ spec:
             {{- if .Values.strict }}
             - --strict
             - --daemonset={{ .Release.Namespace }}/dockchain
+            {{- if not .Values.prepulled }}
+            - {{ print "--image=" .Values.image | toJson }}
+            {{- end }}
             {{- end }}
             {{- if or .Values.zones .Values.startupTaint }}
             - --node-name=$(NODE_NAME)
@@ -188,6 +197,14 @@ spec:
               readOnly: true
             - name: certs
               mountPath: {{ print "/host" $paths.hosts | toJson }}
+            - name: resolver
+              mountPath: /host/etc/resolv.conf
+              readOnly: true
+            {{- range $i, $path := $certificates }}
+            - name: certificates-{{ $i }}
+              mountPath: {{ print "/host" $path | toJson }}
+              readOnly: true
+            {{- end }}
             - name: node
               mountPath: /run/node
               readOnly: true
@@ -199,13 +216,20 @@ spec:
               readOnly: true
             {{- end }}
       volumes:
-        {{- range $name, $path := dict
-              "data" $paths.data "containerd" $paths.config "certs" $paths.hosts "content" $paths.content }}
+        {{- $dirs := dict "data" $paths.data "containerd" $paths.config "certs" $paths.hosts "content" $paths.content }}
+        {{- range $i, $path := $certificates }}
+          {{- $_ := set $dirs (print "certificates-" $i) $path }}
+        {{- end }}
+        {{- range $name, $path := $dirs }}
         - name: {{ $name }}
           hostPath:
             path: {{ toJson $path }}
             type: DirectoryOrCreate
         {{- end }}
+        - name: resolver
+          hostPath:
+            path: /etc/resolv.conf
+            type: File
         - name: config
           configMap:
             name: config

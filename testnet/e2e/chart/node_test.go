@@ -86,8 +86,12 @@ func prepare(t *testing.T, program string, all objects, c container) (start comm
 	t.Helper()
 	volumes := all.pod().Volumes
 	for _, mount := range c.Mounts {
-		check(t, os.MkdirAll(mount.Path, 0o755))
 		v := volumes[slices.IndexFunc(volumes, func(v volume) bool { return v.Name == mount.Name })]
+		if v.HostPath.Type == "File" {
+			writeFile(t, mount.Path, "")
+			continue
+		}
+		check(t, os.MkdirAll(mount.Path, 0o755))
 		for _, source := range []string{"ConfigMap/" + v.ConfigMap.Name, "Secret/" + v.Secret.Name} {
 			for name, text := range all[source].Data {
 				path := writeFile(t, filepath.Join(mount.Path, name), text)

@@ -71,6 +71,7 @@ type container struct {
 
 type volume struct {
 	Name      string
+	HostPath  struct{ Type string } `yaml:"hostPath"`
 	ConfigMap struct{ Name string } `yaml:"configMap"`
 	Secret    struct {
 		Name string `yaml:"secretName"`

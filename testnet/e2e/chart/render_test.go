@@ -63,6 +63,7 @@ func TestValues(t *testing.T) {
 		"--set=existingInvitation=acme":           "secretName: acme",
 		"--set=imagePullSecrets[0].name=login":    "- name: login",
 		"--set=tolerations=null,startupTaint=new": "- key: new",
+		"--set=paths.certificates={/srv/ca}":      "/host/srv/ca",
 		"--set=settings.mdns=true":                "mdns = true",
 		"--set=settings.registry_ca=":             `registry_ca = ""`,
 		"--api-versions=networking.gke.io/v1":     "kind: ResourceQuota",

@@ -154,7 +154,7 @@ func composed(t *testing.T, page string) string {
 	return strings.Join(append(line, s.Image, s.Command), " ")
 }
 
-// TestContainer runs the commands in docs/container.md and docs/clusters.md verbatim.
+// TestContainer runs the commands in docs/container.md verbatim, and uploads the image as docs/clusters.md does.
 func TestContainer(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {
@@ -199,7 +199,7 @@ func TestContainer(t *testing.T) {
 		}
 	}
 	u.typed(page["Give it to others"]...)
-	u.cluster(l)
+	u.uploadImage(l)
 }
 
 // asker is a program that prints the answer of a web server: there is none in the image.

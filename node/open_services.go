@@ -66,7 +66,7 @@ func (n *Node) servicesConfig() (cfg services.Config, err error) {
 		TrustFile: n.cfg.trustFile(),
 		CacheDir:  n.cfg.chunksDir(),
 
-		CheckAccess: n.cfg.RegistryCA != "",
+		CheckAccess: n.cfg.RegistryCA != "" || n.cfg.Storage.ContainerdContent != "",
 	}
 	if cfg.WitnessRule, err = n.cfg.witnessRule(); err != nil {
 		return cfg, fmt.Errorf("reading the witness policy: %w", err)

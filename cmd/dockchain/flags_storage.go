@@ -29,6 +29,8 @@ type storageConfig struct {
 	EarlyHolders *int    `toml:"early_holders"`
 	Lend         any     `toml:"lend"`
 	ShareRoom    any     `toml:"share_room"`
+
+	ContainerdContent *string `toml:"containerd_content"`
 }
 
 // settings returns the [storage] keys under the names of their flags. Only quota differs: its flag is --storage-quota.
@@ -69,6 +71,7 @@ func (c storageConfig) settings() []setting {
 		{"early_holders", text(c.EarlyHolders)},
 		{"lend", text(c.Lend)},
 		{"share_room", text(c.ShareRoom)},
+		{"containerd_content", text(c.ContainerdContent)},
 	}
 }
 
@@ -93,6 +96,8 @@ func addStorageFlags(cmd *cobra.Command, s *node.Storage) {
 	f.Var((*durationValue)(&s.FollowEvery), "follow-every", "`time`: interval between checks of followed tags in other registries (default 15m)")
 	f.Var((*byteCount)(&s.Lend), "lend", "`size`: disk space for images that other nodes ask to keep (default none)")
 	f.Var((*byteCount)(&s.ShareRoom), "share-room", "`size`: disk space for copies of rare shared images, such as 50GB (default none)")
+	f.StringVar(&s.ContainerdContent, "containerd-content", "",
+		"`directory`: containerd's content store, whose layers the node serves without a copy")
 }
 
 // byteCount is a size flag, such as 10GB.

@@ -46,6 +46,9 @@ type StorageConfig struct {
 	// ShareRoom is the space, in bytes, donated to rare upstream images that others share (see [Donor]). Default 0:
 	// none.
 	ShareRoom int64
+	// ContainerdContent is containerd's directory io.containerd.content.v1.content. The node only reads it. It serves
+	// layers from there, and deletes its own copies of cached ones. Default: none.
+	ContainerdContent string
 }
 
 func (c StorageConfig) withDefaults() StorageConfig {

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"golang.org/x/crypto/bcrypt"
@@ -64,6 +65,9 @@ func TestCtrLogin(t *testing.T) {
 	bearer.Push(l, "1")
 	tokens := bearer.RequireTokens()
 	expire := sync.OnceFunc(tokens.ExpireAll)
+	if sandbox.Current() == sandbox.Bookworm {
+		expire = func() {} // containerd 1.6 does not replace a rejected token
+	}
 	bearer.Set(func() {
 		bearer.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
 			if r.URL.Path == bearer.BlobPath(fixture.LargestBlob(l)) && r.Header.Get("Range") != "bytes=0-0" {
@@ -87,7 +91,6 @@ func TestCtrLogin(t *testing.T) {
 		if err != nil || len(pulls) != len(images) || pulls[0].State == exchange.PullFailed {
 			t.Errorf("pulls: %+v, %v", pulls, err)
 		}
-		t.Logf("%+v", pulls)
 		for _, image := range images {
 			for _, user := range []string{"", "alice:wrong"} {
 				if _, err := ctr.Try("images", "pull", "--hosts-dir", hosts, "--user="+user, image); err == nil {
@@ -106,12 +109,11 @@ func TestDockerOwnLogin(t *testing.T) {
 	}
 	l, bearer := fixture.UnpackableImage(t), fixture.NewOrigin(t)
 	bearer.Push(l, "1")
-	tokens, asked := bearer.RequireTokens(), make(chan struct{})
-	markAsked := sync.OnceFunc(func() { close(asked) })
+	tokens, asked := bearer.RequireTokens(), new(atomic.Bool)
 	bearer.Set(func() {
 		bearer.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
 			if strings.HasPrefix(r.UserAgent(), "dockchain") {
-				markAsked()
+				asked.Store(true)
 			}
 			return tokens.Intercept(w, r)
 		}
@@ -119,15 +121,12 @@ func TestDockerOwnLogin(t *testing.T) {
 	registries := []string{servePrivateImage(t, l), bearer.Host}
 	n := startRelayingNode(t, "/etc/docker/certs.d", false, registries...)
 	docker := tool.Docker(t)
-	t.Log(docker.Must("version"))
 	for _, registry := range registries {
 		docker.Must("login", "--username", "alice", "--password", "right", registry)
 		docker.Must("pull", registry+"/org/app:1")
 		docker.Must("rmi", registry+"/org/app:1")
 	}
-	select {
-	case <-asked:
-	default:
+	if !asked.Load() {
 		t.Error("Docker did not ask the node")
 	}
 	if fixture.NewPuller(t, n).Has(l.Root.Digest) {

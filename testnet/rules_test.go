@@ -45,7 +45,7 @@ var groups = []struct {
 			~images ~journalcopies ~lazypull ~leakcheck ~linkhints ~listeners ~machine ~members ~metrics ~mirror ~multinet ~news
 			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
-			node/chunks node/journal ~access ~authorlog ~claims ~guests ~imagediff ~images ~journalcopies ~lazypull
+			node/chunks node/journal ~access ~authorlog ~claims ~contentstore ~guests ~imagediff ~images ~journalcopies ~lazypull
 			~members ~mirror ~news ~pull ~retention ~scrub ~sealing ~talk ~timestamps ~trustpolicy ~views`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
 			node/journal p2p/swarm ~authorlog ~images ~journalcopies ~mirror ~pull ~retention ~services
@@ -88,7 +88,7 @@ var groups = []struct {
 		{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", base + `
 			node/chunks p2p/press p2p/swarm ~authorlog ~docfetch`},
 		{"node/internal/mirror", 3, "the pull-through cache for other registries: tags, neighbours, sites, signatures, sharing", base + `
-			p2p/swarm ~access ~authorlog ~docfetch ~images ~login`},
+			p2p/swarm ~access ~authorlog ~contentstore ~docfetch ~images ~login`},
 		{"node/internal/access", 2, "lets a registry decide which clients may read its cached private images", `
 			node/kv node/upstream ~login`},
 		{"node/internal/lazypull", 3, "early starts: which layers are mounted, and the pieces that containers wait for", base + `
@@ -187,8 +187,10 @@ var groups = []struct {
 	}},
 	{"Storage", []rule{
 		{"node/internal/retention", 3, "pins, garbage collection, background fetches, donated space, loading into Docker", base + `
-			~authorlog ~images ~mirror ~pull ~trustpolicy`},
+			~authorlog ~contentstore ~images ~mirror ~pull ~trustpolicy`},
 		{"node/internal/scrub", 3, "finds damaged blobs in the background, and has them downloaded again", `
+			node/blobs node/kv ~contentstore`},
+		{"node/internal/contentstore", 2, "uses the layers in containerd's content store instead of the node's own copies", `
 			node/blobs node/kv`},
 		{"node/blobs", 0, "content files: stage, verify, sync, rename; quota, garbage collection", ""},
 		{"node/store", 2, "the Badger database; each owner has a key prefix and a file", `

@@ -1,0 +1,90 @@
+package contentstore
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+const (
+	linkKey = "containerd/"
+	// maxUnlinks is how many deletions fit in one transaction.
+	maxUnlinks = 5000
+)
+
+func (o *Overlay) loadLinks() error {
+	if !o.IsEnabled() {
+		return nil
+	}
+	return o.records.View(func(tx kv.Txn) error {
+		for d, b := range tx.Each(linkKey, "") {
+			if size, err := strconv.ParseInt(string(b), 10, 64); err == nil {
+				o.links[digest.Digest(d)] = size
+			}
+		}
+		return tx.Err()
+	})
+}
+
+// Link durably makes containerd's file of d a part of the node's cache. It also works on a full disk.
+func (o *Overlay) Link(d digest.Digest, size int64) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	err := kv.MakeRoom(o.records, func(tx kv.Txn) error {
+		return tx.Set(linkKey+d.String(), strconv.AppendInt(nil, size, 10))
+	})
+	if err != nil {
+		return fmt.Errorf("saving that containerd has %s: %w", d, err)
+	}
+	o.links[d] = size
+	return nil
+}
+
+// Prune removes the links of all blobs that are not in needed.
+func (o *Overlay) Prune(needed map[digest.Digest]bool) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	unneeded := slices.DeleteFunc(slices.Collect(maps.Keys(o.links)), func(d digest.Digest) bool { return needed[d] })
+	for batch := range slices.Chunk(unneeded, maxUnlinks) {
+		err := kv.MakeRoom(o.records, func(tx kv.Txn) error {
+			for _, d := range batch {
+				delete(o.links, d)
+				if err := tx.Delete(linkKey + d.String()); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return fmt.Errorf("forgetting layers in containerd's store: %w", err)
+		}
+	}
+	return nil
+}
+
+// Linked returns the sizes of the cached blobs that are now only in containerd's store.
+func (o *Overlay) Linked() map[digest.Digest]int64 {
+	o.mu.Lock()
+	links := maps.Clone(o.links)
+	o.mu.Unlock()
+	maps.DeleteFunc(links, func(d digest.Digest, _ int64) bool {
+		if _, err := o.own.Stat(d); err == nil {
+			return true
+		}
+		_, err := o.Stat(d)
+		return err != nil
+	})
+	return links
+}
+
+func (o *Overlay) linkedSize(d digest.Digest) (size int64, ok bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	size, ok = o.links[d]
+	return size, ok
+}

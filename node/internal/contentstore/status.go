@@ -1,0 +1,62 @@
+package contentstore
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// ContainerdStatus describes the node's use of containerd's content store.
+type ContainerdStatus struct {
+	Layers  int    `json:"layers"`            // number of cached layers that only containerd stores
+	Bytes   int64  `json:"bytes"`             // their size, which does not count against the quota
+	Damaged int    `json:"damaged,omitempty"` // number of containerd's files that the node found damaged
+	Fault   string `json:"fault,omitempty"`   // why the node cannot read the store
+}
+
+// Status returns the current state of containerd's store, or nil if none is configured.
+func (o *Overlay) Status() *ContainerdStatus {
+	if !o.IsEnabled() {
+		return nil
+	}
+	var s ContainerdStatus
+	for _, size := range o.Linked() {
+		s.Layers++
+		s.Bytes += size
+	}
+	for d := range o.damaged.All() {
+		if info, err := os.Lstat(o.path(d)); err == nil && o.isDamaged(d, info) {
+			s.Damaged++
+		}
+	}
+	if err := o.checkReadable(); err != nil {
+		s.Fault = err.Error()
+	}
+	return &s
+}
+
+// checkReadable tries to open one of containerd's blobs. Their modes depend on containerd's umask.
+func (o *Overlay) checkReadable() error {
+	dir, err := os.Open(filepath.Join(o.dir, "blobs", "sha256"))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	names, err := dir.Readdirnames(1)
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	f, err := os.Open(filepath.Join(dir.Name(), names[0]))
+	if errors.Is(err, fs.ErrNotExist) { // containerd has just deleted it
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return f.Close()
+}

@@ -34,6 +34,7 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 		Config: n.cfg.File,
 		Store:  n.store,
 		Blobs:  n.blobs,
+		Layers: n.services.Layers,
 	})
 }
 

@@ -191,6 +191,11 @@ func addStorage(add func(name, value string), u *ui, s *api.StorageStatus) {
 	if s.Fault != "" {
 		add("disk", "cannot write files: "+s.Fault+"; dockchain doctor shows more")
 	}
+	if c := s.Containerd; c != nil && c.Fault != "" {
+		add("containerd", "cannot read its layers: "+c.Fault)
+	} else if c != nil {
+		add("containerd", fmt.Sprintf("stores %s of the cache, %s", units.Bytes(c.Bytes), plural(c.Layers, "layer")))
+	}
 	if s.Lent > 0 {
 		add("lent", units.Bytes(s.Lent))
 	}

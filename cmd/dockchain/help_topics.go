@@ -68,8 +68,8 @@ status         version network peer author home addresses peers authors entries
                today has what stats registries has, of all registries;
                limits has limits authors entries bytes largest given_up refused; storage has
                used [quota] free [keep_free] pinned [lent keep_seeders pins] gc_runs
-               gc_bytes gc_evicted refused [gc_last]; each transfer has target done
-               total rate peers started
+               gc_bytes gc_evicted refused [gc_last containerd]; each transfer has
+               target done total rate peers started
 limits         upload download limit_lan upload_rate download_rate classes paused
                [paused_by paused_until changed window next] connections budget
                torrents_loaded torrents_active unreachable banned refused; each class

@@ -30,6 +30,14 @@ type Source struct {
 	Config string // path of the configuration file to back up; empty if there is none
 	Store  *store.Store
 	Blobs  *blobs.Store
+	Layers BlobSource // replaces Blobs, if some layers are stored elsewhere
+}
+
+// A BlobSource supplies the blobs of a backup, as [blobs.Store] does.
+type BlobSource interface {
+	Walk(func(d digest.Digest, size int64) error) error
+	CheckPaced(ctx context.Context, d digest.Digest, pace func(n int)) error
+	Open(digest.Digest) (*os.File, error)
 }
 
 // Write writes a backup archive of s to w. If it fails after output has begun, it also records the error in the
@@ -40,6 +48,9 @@ func Write(ctx context.Context, w io.Writer, s Source) error {
 		return err
 	}
 	s.About.Format, s.About.Data, s.About.Made = format, data, time.Now().UTC().Truncate(time.Second)
+	if s.Layers == nil {
+		s.Layers = s.Blobs
+	}
 	a := &archiveWriter{ctx: ctx, Source: s, tar: tar.NewWriter(w)}
 	err = a.write()
 	if err != nil && a.begun {
@@ -64,7 +75,7 @@ func (a *archiveWriter) write() error {
 		return err
 	}
 	if a.About.Images {
-		if err := a.Blobs.Walk(a.addBlob); err != nil {
+		if err := a.Layers.Walk(a.addBlob); err != nil {
 			return fmt.Errorf("reading images: %w", err)
 		}
 	}
@@ -206,11 +217,11 @@ func (a *archiveWriter) addBlob(d digest.Digest, size int64) error {
 	if err := a.ctx.Err(); err != nil {
 		return err
 	}
-	if errors.Is(a.Blobs.Check(a.ctx, d), blobs.ErrDigestMismatch) {
+	if errors.Is(a.Layers.CheckPaced(a.ctx, d, nil), blobs.ErrDigestMismatch) {
 		a.total.Damaged++
 		return nil // it would make the whole backup fail to restore
 	}
-	f, err := a.Blobs.Open(d)
+	f, err := a.Layers.Open(d)
 	if errors.Is(err, blobs.ErrNotFound) {
 		return nil
 	}

@@ -111,7 +111,7 @@ func Examine(ctx context.Context, p *Patient) []Line {
 		checkConfig, checkData, checkDisk, checkStore, checkBlobs, checkRevoked, checkKeys, checkAuthor, checkNames,
 		checkGuests, checkDates, checkReaders, checkMembers, checkWitnesses,
 		checkPorts, checkRegistry, checkProxy, checkPeers, checkSite, checkRateLimits,
-		checkClock, checkDocker, checkLoads, checkMounts, checkClients,
+		checkClock, checkDocker, checkLoads, checkMounts, checkClients, checkContentStore,
 	} {
 		lines = append(lines, check(ctx, p)...)
 	}

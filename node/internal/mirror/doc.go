@@ -24,6 +24,8 @@
 // zones, the members that want it elect one importer, as they would for the registry. The importer answers "coming"
 // within its zone, and relays there without a redirect.
 //
+// Layers that containerd had before the node came go only to members that show a sample from the registry (sample.go).
+//
 // Every downloader verifies the blob's digest. A node that relays unverified bytes names their source, so that corrupt
 // data is blamed on the source and not on honest relays.
 //

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node/internal/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
@@ -36,9 +37,11 @@ func newFixture(t testing.TB) fixture {
 		Blocks: l.Validator.Blocks,
 		Seeder: seeder,
 	}, log)
+	layers := contentstore.NewOverlay("", l.Blobs, nil, log)
 	site, err := NewSite(Config{}, SiteDeps{
 		Store:     l.Store,
 		Blobs:     l.Blobs,
+		Layers:    layers,
 		Ledger:    l.Ledger,
 		Transfers: l.Transfers,
 		Seeder:    seeder,
@@ -54,6 +57,7 @@ func newFixture(t testing.TB) fixture {
 		Me:        l.Me,
 		Store:     l.Store,
 		Blobs:     l.Blobs,
+		Layers:    layers,
 		Ledger:    l.Ledger,
 		Index:     l.Index,
 		Peers:     l.Peers,
@@ -67,6 +71,7 @@ func newFixture(t testing.TB) fixture {
 		Me:        l.Me,
 		Store:     l.Store,
 		Blobs:     l.Blobs,
+		Layers:    layers,
 		Ledger:    l.Ledger,
 		Transfers: l.Transfers,
 		Catalog:   l.Catalog,

@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -25,6 +26,7 @@ type PullerDeps struct {
 	Me           *identity.Author
 	Store        *store.Store
 	Blobs        *blobs.Store
+	Layers       *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
 	Ledger       *ledger.Ledger
 	Index        *index.Index
 	Clock        clock.Source

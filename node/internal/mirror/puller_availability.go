@@ -111,7 +111,7 @@ func (p *Puller) checkBlobs(ctx context.Context, ref upstream.Ref, root image.De
 	}
 	asked := 0
 	for _, l := range doc.Layers {
-		if !image.IsForeign(l.MediaType) && !p.HasBlob(l) && (unreachable || asked == 0) {
+		if !image.IsForeign(l.MediaType) && !p.hasLayer(l) && (unreachable || asked == 0) {
 			g.Go(func() error { return p.probeLayer(ctx, name, l, unreachable) })
 			asked++ // a registry serves all layers or none; neighbours may have only some
 		}

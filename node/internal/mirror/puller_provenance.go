@@ -45,8 +45,10 @@ func (p *Puller) mayUseCache(ctx context.Context, ref upstream.Ref, want image.D
 	if p.deps.Access == nil {
 		return true
 	}
-	size, err := p.deps.Blobs.Stat(ref.Digest)
+	size, err := p.deps.Layers.Stat(ref.Digest)
 	switch {
+	case err != nil && p.linkIfProven(ctx, ref, want):
+		return true
 	case err != nil: // no client reads a background download
 		return transfers.IsBackground(ctx) || !p.belongsToOthers(ref) && !p.isAwaitedByOthers(ref)
 	case p.isProven(ctx, ref):
@@ -58,11 +60,16 @@ func (p *Puller) mayUseCache(ctx context.Context, ref upstream.Ref, want image.D
 		p.log.Debug("cannot confirm that a registry has a stored blob", "ref", ref, "err", err)
 		return false
 	}
+	p.recordProof(ref)
+	return true
+}
+
+// recordProof records that ref's registry has shown the same bytes as the stored blob.
+func (p *Puller) recordProof(ref upstream.Ref) {
 	p.markProven(ref)
 	if p.deps.Restricted.Has(ref) {
 		p.deps.Site.markPrivate(hostOf(ref), ref.Digest)
 	}
-	return true
 }
 
 // belongsToOthers reports whether the blob is part of a restricted image whose registry does not check requests for

@@ -17,7 +17,7 @@ import (
 func (p *Puller) Refetch(ctx context.Context, d digest.Digest) error {
 	names, err := p.deps.Grants.namesWith(d)
 	for _, name := range names {
-		if _, err := p.deps.Blobs.Stat(d); err == nil {
+		if _, err := p.deps.Layers.Stat(d); err == nil {
 			return nil
 		}
 		var c transfers.Content

@@ -113,6 +113,12 @@ func (p *Puller) pullByDigest(ctx context.Context, ref upstream.Ref) (transfers.
 // HasBlob reports whether a blob is stored with the expected size, and marks it as used.
 func (p *Puller) HasBlob(d image.Descriptor) bool { return hasBlob(p.deps.Blobs, d) }
 
+// hasLayer is like HasBlob, but also finds the cached layers that only containerd stores.
+func (p *Puller) hasLayer(d image.Descriptor) bool {
+	size, err := p.deps.Layers.Use(d.Digest)
+	return err == nil && size == d.Size
+}
+
 // OpenUpstream opens blob d of an image that was pulled under name. It starts a download if the blob is missing.
 func (p *Puller) OpenUpstream(ctx context.Context, name string, d digest.Digest) (transfers.Content, error) {
 	if err := p.deps.Grants.checkBlocked(name, d); err != nil {
@@ -168,10 +174,15 @@ func (p *Puller) openBlob(ctx context.Context, ref upstream.Ref, want image.Desc
 	if !p.mayUseCache(ctx, ref, want) {
 		return p.openPassthrough(ctx, ref, want, 0, o), nil
 	}
-	if p.HasBlob(want) {
-		p.deps.Transfers.PullList.AddDiskBytes(o, want)
-		p.probeVisibility(name, want)
-		return p.deps.Transfers.OpenComplete(d)
+	if p.hasLayer(want) {
+		switch f, err := p.deps.Layers.Open(d); {
+		case err == nil:
+			p.deps.Transfers.PullList.AddDiskBytes(o, want)
+			p.probeVisibility(name, want)
+			return transfers.FileContent(f, want.Size), nil
+		case !errdefs.IsNotFound(err): // containerd may have just deleted it
+			return nil, err
+		}
 	}
 	if p.deps.Upstream == nil {
 		return nil, errdefs.ErrOffline

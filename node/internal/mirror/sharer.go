@@ -8,6 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -21,6 +22,7 @@ type SharerDeps struct {
 	Me        *identity.Author
 	Store     *store.Store
 	Blobs     *blobs.Store
+	Layers    *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
 	Ledger    *ledger.Ledger
 	Clock     clock.Source
 	Net       peers.Network // the peer-to-peer network; nil if the node is offline

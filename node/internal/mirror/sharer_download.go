@@ -65,6 +65,9 @@ func (b *imageDownload) downloadAll(ctx context.Context, img *image.Image) error
 
 // downloadBlob downloads blob d if it is missing, and reports each increment of bytes to the callback.
 func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, onProgress func(int64)) error {
+	if err := b.sharer.deps.Layers.Restore(ctx, d.Digest); err != nil {
+		return err
+	}
 	if b.sharer.deps.Puller.HasBlob(d) {
 		onProgress(d.Size)
 		return nil
@@ -76,6 +79,9 @@ func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, on
 	defer c.Close()
 	if err := awaitBlob(c, onProgress); err != nil {
 		return fmt.Errorf("%s: %w", d.Digest, err)
+	}
+	if err := b.sharer.deps.Layers.Restore(ctx, d.Digest); err != nil { // c may be containerd's file
+		return err
 	}
 	if b.sharer.deps.Puller.HasBlob(d) {
 		return nil

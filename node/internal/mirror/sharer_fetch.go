@@ -261,7 +261,7 @@ func (s *Sharer) FetchUpstream(
 		}
 	}
 	for _, blob := range img.Blobs {
-		if s.deps.Puller.HasBlob(blob.Descriptor) {
+		if s.deps.Puller.hasLayer(blob.Descriptor) {
 			got.BytesFromDisk += blob.Size
 		}
 	}

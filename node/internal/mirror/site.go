@@ -12,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -41,6 +42,7 @@ type sameHostChecker interface{ IsHere(p peer.ID) bool }
 type SiteDeps struct {
 	Store       *store.Store
 	Blobs       *blobs.Store
+	Layers      *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
 	Ledger      *ledger.Ledger
 	Net         peers.Network // the peer-to-peer network; nil if the node is offline
 	SiteNetwork SiteNetwork   // identifies and reaches nearby nodes; nil if the node is offline

@@ -80,7 +80,7 @@ func (s *Site) ensurePrivateCapacity() bool {
 
 func (s *Site) prunePrivate() {
 	for d, hosts := range s.private.hosts {
-		if _, err := s.deps.Blobs.Stat(d); err == nil {
+		if _, err := s.deps.Layers.Stat(d); err == nil {
 			continue
 		}
 		for _, host := range hosts {

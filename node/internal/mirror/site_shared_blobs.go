@@ -85,7 +85,7 @@ func (s *Site) share(to Audience, blobs []digest.Digest) {
 // pruneShared forgets shared blobs that are no longer stored. The caller holds s.shared.mu.
 func (s *Site) pruneShared() {
 	for d := range s.shared.all {
-		if _, err := s.deps.Blobs.Stat(d); err != nil {
+		if _, err := s.deps.Layers.Stat(d); err != nil {
 			delete(s.shared.all, d)
 			s.shared.dirty[d] = AudienceUnknown
 		}
@@ -149,7 +149,7 @@ func (s *Site) canServe(d digest.Digest, p peer.ID) (size int64, ok bool) {
 	if (to == AudienceUnknown || to == AudienceIntranet && !s.isOnIntranet(p)) && !s.hasPermit(p, d, "") || s.deps.Grants.isOnlyInBlocked(d) {
 		return 0, false
 	}
-	size, err := s.deps.Blobs.Use(d)
+	size, err := s.deps.Layers.Use(d)
 	return size, err == nil
 }
 

@@ -21,6 +21,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
@@ -83,7 +84,10 @@ func newVillage(t *testing.T, seed uint64, n, size int) *village {
 		m.stop = sync.OnceFunc(func() { close(m.stopped) })
 		log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})).With("me", m.id)
 		m.site = &Site{
-			deps:   SiteDeps{Net: m, SiteNetwork: m, Blobs: store, Transfers: &transfers.Transfers{}, Grants: &Grants{}},
+			deps: SiteDeps{
+				Net: m, SiteNetwork: m, Blobs: store, Layers: contentstore.NewOverlay("", store, nil, nil),
+				Transfers: &transfers.Transfers{}, Grants: &Grants{},
+			},
 			log:    log,
 			health: newPeerHealth(),
 			wants:  map[digest.Digest]*Want{}, uploads: map[digest.Digest]map[peer.ID]int{},

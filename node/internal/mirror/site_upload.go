@@ -159,6 +159,9 @@ func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*
 	if size, ok := s.canServe(q.Digest, to); ok {
 		return &uploadSource{s: s, digest: q.Digest, size: size}, nil
 	}
+	if src := s.sampledSource(to, q); src != nil {
+		return src, nil
+	}
 	w := s.findWant(q.Digest)
 	if w == nil || !w.mayServe(ctx, to) {
 		return nil, nil
@@ -217,7 +220,7 @@ var errStopped = errors.New("the relayed download has stopped")
 // await waits until more than off bytes are available or the blob is complete, and returns the available length.
 func (src *uploadSource) await(ctx context.Context, off int64) (int64, error) {
 	if src.want == nil {
-		return src.size, src.open(src.s.deps.Blobs.Open)
+		return src.size, src.open(src.s.deps.Layers.Open)
 	}
 	for {
 		here, generation, changed := src.want.partial.Written()
@@ -263,7 +266,7 @@ func (src *uploadSource) open(open func(digest.Digest) (*os.File, error)) (err e
 func (src *uploadSource) openPartial(d digest.Digest) (*os.File, error) {
 	f, err := os.Open(src.s.deps.Blobs.Partial(d))
 	if err != nil {
-		return src.s.deps.Blobs.Open(d)
+		return src.s.deps.Layers.Open(d)
 	}
 	return f, nil
 }

@@ -64,6 +64,8 @@ type downloadRequest struct {
 	From   int64         `json:"from"`
 	// Redirected is set if another neighbour redirected the downloader to this node.
 	Redirected bool `json:"sent"`
+	// Sample is set if the holder has asked for one.
+	Sample *sample `json:"sample,omitempty"`
 }
 
 // downloadResponse is the line that precedes a blob's bytes on a stream. Size is the size of the whole blob, or 0 if

@@ -17,6 +17,7 @@ func FuzzQuestions(f *testing.F) {
 	f.Add([]byte(`{"digest":"` + aDigest + `","at":5}`))
 	f.Add([]byte(`{"digest":"` + aDigest + `","at":-1}`))
 	f.Add([]byte(`{"digest":"` + aDigest + `","from":5,"sent":true}`))
+	f.Add([]byte(`{"digest":"` + aDigest + `","from":0,"sent":false,"sample":{"at":-7,"sum":"` + aDigest + `"}}`))
 	f.Add([]byte(`{"state":"whole","at":0}`))
 	f.Add([]byte(`{"size":7,"by":"12D3KooWGVoz2gua6GDFAkVFz6njFucdfzjvNf7G2YQnpaRSG9Zc","ask":["12D3KooWGVoz2gua6GDFAkVFz6njFucdfzjvNf7G2YQnpaRSG9Zc"]}`))
 	f.Add([]byte(`{"size":-1,"by":"","ask":null}`))

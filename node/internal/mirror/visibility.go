@@ -37,6 +37,8 @@ type Visibility struct {
 	// isWithheld reports whether neighbours must not be asked for a blob, because members would send it on the permit
 	// of another repository. It may be nil.
 	isWithheld func(digest.Digest) bool
+	// takeSample requests a sample of a layer from the repository, and returns nil on failure. It may be nil.
+	takeSample func(context.Context, image.Descriptor) *sample
 
 	mu        sync.Mutex
 	audience  Audience

@@ -93,6 +93,7 @@ func (p *Puller) withGuards(o *Visibility, ref upstream.Ref) *Visibility {
 	if c, ok := p.deps.Upstream.(interface{ IsPrivate(upstream.Ref) bool }); ok {
 		o.isPrivate = func() bool { return c.IsPrivate(ref) }
 	}
+	o.takeSample = func(ctx context.Context, l image.Descriptor) *sample { return p.takeSample(ctx, ref, l) }
 	o.isWithheld = func(d digest.Digest) bool {
 		return p.belongsToOthers(upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: d})
 	}

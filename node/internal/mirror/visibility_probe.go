@@ -54,7 +54,7 @@ func (p *Puller) probeVisibility(name string, blobs ...image.Descriptor) {
 		ref, err := upstream.ParseRef(name + "@" + d.Digest.String())
 		// The order of these checks matters: a finishing download stores the blob, shares it, and then removes its
 		// Want.
-		if err != nil || d.Size == 0 || !p.HasBlob(d) || p.deps.Site.findWant(d.Digest) != nil {
+		if err != nil || d.Size == 0 || !p.hasLayer(d) || p.deps.Site.findWant(d.Digest) != nil {
 			continue
 		}
 		if p.deps.Restricted.Has(ref) || p.belongsToOthers(ref) {
@@ -97,7 +97,7 @@ func (p *Puller) probeUpstreamBlob(ctx context.Context, ref upstream.Ref, d imag
 		_, _, err := p.deps.Upstream.Manifest(ctx, ref) // Manifest verifies the digest
 		return err
 	}
-	f, err := p.deps.Blobs.Open(d.Digest)
+	f, err := p.deps.Layers.Open(d.Digest)
 	if err != nil {
 		return err
 	}

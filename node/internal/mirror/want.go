@@ -30,6 +30,7 @@ type Want struct {
 	corruptPeers []peer.ID                // peers that definitely sent corrupt data
 	misled       []peer.ID                // peers that redirected this node to a sender of corrupt data
 	sources      map[peer.ID]contribution // peers that sent parts of the blob since the download (re)started
+	sampling     sampling
 
 	mu sync.Mutex
 	wantStatus

@@ -155,7 +155,8 @@ func (w *Want) openFrom(ctx context.Context, p peer.ID, at int64, sent bool) (pa
 	if w.site.health.isVerified(p) {
 		trustConn(c)
 	}
-	got, err := w.request(c, r, downloadRequest{Digest: w.blob.Digest, From: at, Redirected: sent})
+	q := downloadRequest{Digest: w.blob.Digest, From: at, Redirected: sent, Sample: w.sampling.sampleFor(p)}
+	got, err := w.request(c, r, q)
 	if !attend() {
 		err = context.Cause(ctx)
 	}

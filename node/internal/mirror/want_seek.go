@@ -54,6 +54,10 @@ func (w *Want) chooseSources(ctx context.Context, at int64) (from []peer.ID, isC
 		if from, isComplete = w.seek(ctx, w.candidates(), at); len(from) > 0 {
 			break
 		}
+		if from = w.sampledHolders(ctx); len(from) > 0 {
+			isComplete = true
+			break
+		}
 		first := w.claimDownload()
 		if first == "" {
 			return nil, false
@@ -92,6 +96,7 @@ func (w *Want) seek(ctx context.Context, neighbours []peer.ID, at int64) (from [
 		}
 		return answers
 	}
+	w.sampling.holders = nil
 	local, remote := w.splitByZone(neighbours)
 	localAnswers, remoteAnswers := ask(local), ask(remote)
 	if from, isComplete = w.collect(localAnswers, len(local)); len(from) > 0 {
@@ -112,6 +117,10 @@ func (w *Want) collect(answers <-chan seekResult, n int) (from []peer.ID, isComp
 			from = append(from, a.peer)
 		case blobSeeking:
 			w.onPeerSeek(a.peer, a.Offset)
+		case blobAbsent:
+			if a.Offset == needsSample && w.site.HasSecret() && w.site.IsMember(a.peer) {
+				w.sampling.holders = append(w.sampling.holders, a.peer)
+			}
 		}
 	}
 	rand.Shuffle(len(from), func(i, j int) { from[i], from[j] = from[j], from[i] })
@@ -150,6 +159,9 @@ func (s *Site) HandleSeek(ctx context.Context, from peer.ID, req []byte) ([]byte
 			if a = w.onPeerSeek(from, q.Offset); w.isServable() {
 				a = seekResponse{State: blobComplete}
 			}
+		} else if f, _, ok := s.openUnknown(q.Digest, from); ok {
+			_ = f.Close() // read-only
+			a.Offset = needsSample
 		}
 	}
 	return peers.Encode(a), nil

@@ -179,6 +179,7 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	if c.req.DryRun {
 		return errdefs.SpaceError(err)
 	}
+	err = errors.Join(err, c.gc.deps.Layers.Prune(needed))
 	return errdefs.SpaceError(errors.Join(err, c.gc.pruneTorrents(needed, c.began), c.gc.deps.Seeder.PruneNames()))
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
@@ -27,6 +28,7 @@ type CollectorDeps struct {
 	Store         imageRecords
 	Upstream      kv.Bucket // tags and images of other registries
 	Blobs         *blobs.Store
+	Layers        *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
 	Clock         clock.Source
 	Net           peers.Network // the peer-to-peer network; nil if the node is offline
 	Swarm         images.Swarm  // transfers images between peers; nil if the node is offline
@@ -61,6 +63,7 @@ type imageRecords interface {
 
 // collectorSeeder is the part of [images.Seeder] that a Collector uses.
 type collectorSeeder interface {
+	blobReader
 	imageRemover
 	imageNames
 	ReadMap(digest.Digest) (image.TorrentMap, error)
@@ -117,6 +120,9 @@ func NewCollector(deps CollectorDeps, log *slog.Logger) *Collector {
 func (gc *Collector) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { gc.runGC(ctx) })
+	if gc.deps.Net != nil && gc.deps.Layers.IsEnabled() {
+		wg.Go(func() { gc.runDeduplication(ctx) })
+	}
 	if gc.deps.Net != nil {
 		wg.Go(func() { gc.runReplication(ctx) })
 	}

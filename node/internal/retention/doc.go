@@ -1,7 +1,8 @@
 // Package retention decides which images stay on the disk.
 //
 //   - [Pinner] keeps pinned images, the newest releases of followed names, and replicas for peers.
-//   - [Collector] deletes unused files, and evicts the least valuable images when space is short.
+//   - [Collector] deletes unused files, and evicts the least valuable images when space is short. It also drops the
+//     node's copies of cached layers that containerd has.
 //   - [Fetches] is the queue of background fetches.
 //   - [Loads] schedules the loading of followed images into Docker. Package internal/loader does the work.
 //   - [Donor] fills donated space with rare shared images, which are the first to be evicted.

@@ -157,13 +157,16 @@ func (p *evictionPlan) choose(units []*storedImage, keep int, now, settled time.
 
 // evictionClass returns u's primary sort key for eviction; lower values are evicted first. It is 0 for images that
 // fail validation or fill donated space. It is 2 for images that fewer than keep other nodes have, unless they came
-// from a registry. Otherwise it is 1.
+// from a registry. It is 3 for images that containerd stores almost entirely, whose eviction frees little. Otherwise
+// it is 1.
 func (u *storedImage) evictionClass(keep int) int {
 	switch {
 	case u.refused, u.reason == donatedImage:
 		return 0
 	case keep > 0 && u.reason != upstreamImage && u.holders < keep:
 		return 2
+	case u.linked > u.size-u.size/10:
+		return 3
 	}
 	return 1
 }

@@ -42,6 +42,7 @@ type storedImage struct {
 	lastUsed time.Time
 	refused  bool                   // no signed release of the image passes validation any more
 	part     *images.PlatformSubset // the platforms stored on this node; nil if all are
+	linked   int64                  // the part of size that only containerd stores
 	holderInfo
 }
 
@@ -285,13 +286,18 @@ func (gc *Collector) markUpstreamImages(s *liveSet) error {
 	if err != nil {
 		return err
 	}
+	linked := gc.deps.Layers.Linked()
 	for _, u := range byRoot {
 		if gc.deps.PinState.IsPinned(u.root) {
 			u.reason = pinnedImage
 		}
 		err := gc.deps.Pinner.WalkBlobs(u.root, func(d digest.Digest, size int64) {
 			u.files = append(u.files, d)
-			u.size += size
+			if gc.deps.Layers.IsEnabled() { // containerd may have deleted the layer
+				size, _ = gc.deps.Blobs.Stat(d)
+			}
+			u.size += size + linked[d]
+			u.linked += linked[d]
 		})
 		if err != nil {
 			return err

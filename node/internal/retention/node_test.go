@@ -21,6 +21,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
@@ -99,7 +100,9 @@ func (n *testNode) restart(cfg StorageConfig) {
 		PinState: state, IsRegistry: func(host string) bool { return host == ownRegistry },
 	}, log)
 	n.check(err)
+	layers := contentstore.NewOverlay("", n.blobs, nil, nil)
 	n.pinner, err = NewPinner(PinnerDeps{
+		Layers:  layers,
 		Records: &n.records, Upstream: &n.upstream, Blobs: n.blobs, Ledger: n.alice.Ledger, Net: net, Peers: net,
 		Pause: n.paused.Load, Catalog: cat, Shares: cat, Fetcher: cat, Seeder: seeder, Inventory: n.inventory,
 		Puller: mir, Tags: mir, Pulls: n.fetcher, PinState: state, Loads: n.loads,
@@ -112,7 +115,7 @@ func (n *testNode) restart(cfg StorageConfig) {
 	}, log)
 	n.check(err)
 	n.gc = NewCollector(CollectorDeps{
-		Me: me, Store: db, Documents: db, Publisher: db, Upstream: &n.upstream, Blobs: n.blobs,
+		Me: me, Store: db, Documents: db, Publisher: db, Upstream: &n.upstream, Blobs: n.blobs, Layers: layers,
 		LocalRegistry: registry, Clients: registry, Validator: policy, Catalog: cat, Shares: cat, Seeder: seeder,
 		Inventory: n.inventory, Grants: mir, Puller: mir, Sharer: mir,
 		PinState: state, Fetches: n.fetches, Pinner: n.pinner, Donor: n.donor,

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -30,6 +31,7 @@ type PinnerDeps struct {
 	Records    kv.Bucket
 	Upstream   kv.Bucket // tags and images of other registries
 	Blobs      *blobs.Store
+	Layers     *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
 	Ledger     *ledger.Ledger
 	Reputation *reputation.Book
 	Clock      clock.Source

@@ -106,6 +106,9 @@ func (pn *Pinner) fetchTag(
 	if image.IsIndex(root.MediaType) {
 		rec.platforms = wanted
 	}
+	if err := pn.restoreLayers(ctx, root.Digest); err != nil {
+		return rec, err
+	}
 	for _, platform := range rec.platforms.each() {
 		if noFetch {
 			break

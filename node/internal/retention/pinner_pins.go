@@ -96,6 +96,9 @@ func (pn *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers
 	release := pn.deps.Blobs.Lease() // prevents eviction between the fetch and the pin
 	defer release()
 	rec, err := pn.findPin(ctx, req, report)
+	if err == nil && rec.Infohash == "" {
+		err = pn.restoreLayers(ctx, rec.Digest)
+	}
 	if err == nil {
 		rec, err = pn.putPin(rec)
 	}

@@ -196,7 +196,7 @@ func (r *removal) free(before time.Time, had, has map[digest.Digest]bool) (freed
 		freed += size
 		later -= size
 	})
-	return freed, later, errors.Join(err, r.gc.pruneTorrents(has, time.Now()))
+	return freed, later, errors.Join(err, r.gc.deps.Layers.Prune(has), r.gc.pruneTorrents(has, time.Now()))
 }
 
 // describe builds the result that the user sees: the removed names, the remaining names, and notes on side effects.

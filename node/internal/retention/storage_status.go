@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/contentstore"
 )
 
 // Shelf lets the garbage collector clean up the local registry. The registry reports the files that it still needs,
@@ -43,6 +44,9 @@ type StorageStatus struct {
 	Evicted   int64     `json:"gc_evicted"` // number of evicted images
 	Refused   int64     `json:"refused"`    // number of writes refused for lack of space
 	Last      time.Time `json:"gc_last,omitzero"`
+
+	// Containerd is set if the node uses containerd's content store.
+	Containerd *contentstore.ContainerdStatus `json:"containerd,omitempty"`
 }
 
 // SpareRoom is the usage of the disk space donated to images that others share.
@@ -102,6 +106,7 @@ func (gc *Collector) StorageStatus(ctx context.Context) (*StorageStatus, error) 
 		Evicted:   st.evicted.Load(),
 		Refused:   st.refused.Load(),
 	}
+	s.Containerd = gc.deps.Layers.Status()
 	s.Spare.Images, s.Spare.Bytes = gc.deps.Donor.Usage()
 	s.Spare.Size = gc.deps.PinState.Cfg.ShareRoom
 	st.mu.Lock()

@@ -22,6 +22,7 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -47,7 +48,7 @@ type Repair func(context.Context) error
 
 // Deps are the dependencies of [Scrubber].
 type Deps struct {
-	Blobs   *blobs.Store
+	Blobs   *contentstore.Overlay
 	Records kv.Bucket
 	// Withdraw stops offering a quarantined blob, and returns a function that downloads it again.
 	Withdraw func(digest.Digest) Repair
@@ -143,7 +144,8 @@ func (s *Scrubber) checkQueued(ctx context.Context, q *queue, pace func(int)) {
 		if !ok {
 			return
 		}
-		if size, err := s.deps.Blobs.Stat(d); err == nil && s.check(ctx, d, pace) {
+		size, _ := s.deps.Blobs.Stat(d) // members also get files of containerd that are not in the cache
+		if s.check(ctx, d, pace) {
 			q.backOff(d, time.Second+time.Duration(size/recheckRate)*time.Second)
 		}
 	}
@@ -156,6 +158,9 @@ func (s *Scrubber) check(ctx context.Context, d digest.Digest, pace func(int)) b
 	if err == nil {
 		s.firstSent.Delete(d)
 		return true
+	}
+	if _, ok := errors.AsType[*contentstore.DamagedError](err); ok { // blobs.Store reports its own files
+		s.Damaged(d)
 	}
 	if _, err := s.deps.Blobs.Stat(d); errors.Is(err, blobs.ErrNotFound) {
 		return false

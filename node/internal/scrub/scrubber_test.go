@@ -15,6 +15,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -43,7 +44,7 @@ func withScrubber(t *testing.T, test func(*testing.T, *fixture)) {
 func (f *fixture) restart() {
 	f.stop()
 	s := New(Deps{
-		Blobs:     f.store,
+		Blobs:     contentstore.NewOverlay("", f.store, nil, nil),
 		Records:   &f.records,
 		FailPulls: func(digest.Digest, time.Time) { f.failedPulls.Add(1) },
 		Withdraw: func(digest.Digest) Repair {

@@ -117,6 +117,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 	s.Site, err = mirror.NewSite(cfg.Site, mirror.SiteDeps{
 		Store:       deps.Store,
 		Blobs:       deps.Blobs,
+		Layers:      s.Layers,
 		Ledger:      deps.Ledger,
 		Net:         deps.Net,
 		SiteNetwork: deps.SiteNetwork,
@@ -145,6 +146,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Me:           deps.Me,
 		Store:        deps.Store,
 		Blobs:        deps.Blobs,
+		Layers:       s.Layers,
 		Ledger:       deps.Ledger,
 		Index:        deps.Index,
 		Clock:        deps.Clock,
@@ -168,6 +170,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Me:        deps.Me,
 		Store:     deps.Store,
 		Blobs:     deps.Blobs,
+		Layers:    s.Layers,
 		Ledger:    deps.Ledger,
 		Clock:     deps.Clock,
 		Net:       deps.Net,

@@ -1,6 +1,9 @@
 package services
 
-import "github.com/dockchains/dockchain/node/internal/retention"
+import (
+	"github.com/dockchains/dockchain/node/internal/contentstore"
+	"github.com/dockchains/dockchain/node/internal/retention"
+)
 
 // buildRetention builds the services that decide which images stay on the disk.
 func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
@@ -40,6 +43,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Records:    deps.Store.Storage(),
 		Upstream:   deps.Store.Upstream(),
 		Blobs:      deps.Blobs,
+		Layers:     s.Layers,
 		Ledger:     deps.Ledger,
 		Reputation: deps.Reputation,
 		Clock:      deps.Clock,
@@ -88,6 +92,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Store:         deps.Store,
 		Upstream:      deps.Store.Upstream(),
 		Blobs:         deps.Blobs,
+		Layers:        s.Layers,
 		Clock:         deps.Clock,
 		Net:           deps.Net,
 		Swarm:         deps.Swarm,
@@ -115,5 +120,10 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Site:  s.Site,
 		Pulls: s.Pulls,
 	}, s.Log)
+	return nil
+}
+
+func (s *Services) buildLayers(cfg Config, deps Deps) error {
+	s.Layers = contentstore.NewOverlay(cfg.Storage.ContainerdContent, deps.Blobs, deps.Store.Storage(), s.Log)
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 // images cached from other registries.
 func (s *Services) buildScrubber(_ Config, deps Deps) error {
 	s.Scrubber = scrub.New(scrub.Deps{
-		Blobs:     deps.Blobs,
+		Blobs:     s.Layers,
 		Records:   deps.Store.Storage(),
 		FailPulls: s.Transfers.PullList.FailDamaged,
 		Withdraw: func(d digest.Digest) scrub.Repair {

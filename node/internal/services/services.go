@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/claims"
+	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/guests"
 	"github.com/dockchains/dockchain/node/internal/imagediff"
 	"github.com/dockchains/dockchain/node/internal/images"
@@ -86,6 +87,7 @@ type Services struct {
 	Donor     *retention.Donor
 	Collector *retention.Collector
 	Preheater *retention.Preheater
+	Layers    *contentstore.Overlay
 	Scrubber  *scrub.Scrubber
 
 	Images       views.Images
@@ -114,6 +116,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
 		func(cfg Config, deps Deps) error { return s.buildNameResolver(cfg.Features, deps, log) },
 		s.buildCatalog,
 		s.buildReplication,
+		s.buildLayers,
 		s.buildAccess,
 		s.buildImages,
 		s.buildMembers,

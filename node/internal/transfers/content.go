@@ -27,6 +27,9 @@ type fileContent struct {
 	size int64
 }
 
+// FileContent returns the Content of the complete blob in f, and takes ownership of f.
+func FileContent(f *os.File, size int64) Content { return &fileContent{f, size} }
+
 func (c *fileContent) Size() int64 { return c.size }
 
 // CompleteFile returns the file behind c, at its current offset, so that it can be sent without copying. It returns

@@ -240,6 +240,10 @@ func TestThreatManifestListsPrivateLayer(t *testing.T) {
 	o.RequireLogin()
 	mirrorClient{nodes[0], o, login}.wantImage(l)
 	mirrorClient{nodes[1], o, login}.wantImage(l)
+	testnet.Await(t, "the second node to evict the layer, but keep its permit", func() bool {
+		fixture.Collect(t, nodes[1], 1)
+		return !fixture.NewPuller(t, nodes[1]).Has(layer)
+	})
 
 	for _, isPrivate := range []bool{false, true} {
 		other := fixture.NewOrigin(t)

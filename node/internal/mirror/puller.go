@@ -63,6 +63,7 @@ type Puller struct {
 	visibilityChecks *transfers.Tasks[*Visibility] // running checks of whether an image is public
 	probedLayers     *cache.LRU[string, struct{}]  // private layers that the registry let this node read
 	proven           *cache.LRU[string, struct{}]  // HOST/REPO@DIGEST of blobs that the repository has
+	blobPermits      *cache.LRU[digest.Digest, blobPermit]
 }
 
 // NewPuller returns a Puller. Call [Puller.Stop] to end its background downloads.
@@ -77,6 +78,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		registryRates:    cache.New[string, rateSample](maxRegistryRates),
 		probedLayers:     cache.New[string, struct{}](maxPermits),
 		proven:           cache.New[string, struct{}](maxProven),
+		blobPermits:      cache.New[digest.Digest, blobPermit](maxPermits),
 	}
 	p.tags = newTags(TagsDeps{
 		Blobs:      deps.Blobs,

@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"context"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
@@ -78,6 +79,12 @@ func (p *Puller) pullApprovedTag(ctx context.Context, ref upstream.Ref, a access
 	return transfers.Pulled{Root: root}, p.tags.save(ref, TagRecord{Root: root, Checked: a.Time.UTC()})
 }
 
+// A blobPermit records that members may send this node a blob which they got from the registry host.
+type blobPermit struct {
+	host  string
+	until time.Time
+}
+
 // restrictedVisibility returns the Visibility of a restricted repository. Members get a permit for each blob that the
 // registry lets the client read. A permit for the manifest would cover too much: its author can list any digest.
 func (p *Puller) restrictedVisibility(ref upstream.Ref) *Visibility {
@@ -93,6 +100,7 @@ func (p *Puller) restrictedVisibility(ref upstream.Ref) *Visibility {
 			p.log.Debug("no permit for a blob behind a login", "ref", blob, "err", err)
 			return false
 		}
+		p.blobPermits.Set(blob.Digest, blobPermit{o.host, time.Now().Add(peerPermitTTL + p.deps.Site.cfg.AnswerWithin)})
 		p.deps.Site.sendPermit(ctx, permitMessage{Name: ref.Name(), Digest: blob.Digest, Blob: true}, members)
 		return true
 	}

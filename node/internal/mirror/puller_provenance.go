@@ -3,6 +3,7 @@ package mirror
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -75,6 +76,9 @@ func (p *Puller) recordProof(ref upstream.Ref) {
 // belongsToOthers reports whether the blob is part of a restricted image whose registry does not check requests for
 // ref.
 func (p *Puller) belongsToOthers(ref upstream.Ref) bool {
+	if sent, _ := p.blobPermits.Get(ref.Digest); time.Now().Before(sent.until) && !p.isCheckedBy(ref, sent.host) {
+		return !p.deps.Site.IsShared(ref.Digest) // members honour the permit even if the image is evicted here
+	}
 	return slices.ContainsFunc(p.deps.Restricted.All(), func(owner upstream.Ref) bool {
 		if p.isCheckedBy(ref, hostOf(owner)) {
 			return false

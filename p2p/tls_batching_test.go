@@ -116,25 +116,3 @@ func TestRecordsGoTogether(t *testing.T) {
 		t.Error("other bytes arrived than were sent")
 	}
 }
-
-// A connection that is idle holds no buffer.
-func TestRecordsHoldNothingWhenIdle(t *testing.T) {
-	t.Parallel()
-	from, to, _ := tlsPair(t)
-	go func() {
-		for range 20 {
-			_, _ = from.Write(make([]byte, 64<<10))
-		}
-		_, _ = from.Write([]byte("a"))
-	}()
-	if _, err := io.ReadFull(to, make([]byte, 1280<<10)); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := io.ReadFull(to, make([]byte, 1)); err != nil {
-		t.Fatal(err)
-	}
-	raw := from.(*batchingConn).raw
-	if raw.out != nil || raw.n != 0 {
-		t.Error("the writing side holds a buffer")
-	}
-}

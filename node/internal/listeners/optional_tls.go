@@ -7,18 +7,20 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/tlsbatch"
 )
 
 const (
 	// tlsHandshakeRecord is the first byte of every TLS connection (RFC 8446, section 5.1). No HTTP method begins
 	// with it.
 	tlsHandshakeRecord = 0x16
-	// firstByteTimeout is how long a new connection may stay silent.
-	firstByteTimeout = 10 * time.Second
+	// handshakeTimeout limits the wait for a connection's first byte and its TLS handshake.
+	handshakeTimeout = 10 * time.Second
 )
 
-// OptionalTLS returns a listener that accepts both plain and TLS connections from l. The latter are of type
-// [*tls.Conn], so that an HTTP server sets Request.TLS. Closing the listener closes l.
+// OptionalTLS returns a listener that accepts both plain and TLS connections from l. An HTTP server sets
+// Request.TLS for the latter. Closing the listener closes l.
 func OptionalTLS(l net.Listener, cert tls.Certificate) net.Listener {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &optionalTLS{
@@ -93,7 +95,7 @@ func (l *optionalTLS) deliver(r acceptResult) bool {
 
 // detect waits for the first byte of raw, and returns a connection that speaks the client's protocol.
 func (l *optionalTLS) detect(raw net.Conn) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(l.ctx, firstByteTimeout)
+	ctx, cancel := context.WithTimeout(l.ctx, handshakeTimeout)
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
 	defer stop()
@@ -101,10 +103,29 @@ func (l *optionalTLS) detect(raw net.Conn) (net.Conn, error) {
 	if _, err := io.ReadFull(raw, c.unread); err != nil {
 		return nil, err
 	}
-	if c.unread[0] == tlsHandshakeRecord {
-		return tls.Server(c, l.config), nil
+	if c.unread[0] != tlsHandshakeRecord {
+		return c, nil
 	}
-	return c, nil
+	records := tlsbatch.New(c)
+	secure := tls.Server(records, l.config)
+	return batchingConn{secure, records}, secure.Handshake() // net/http does that only for a *tls.Conn
+}
+
+// batchingConn is a TLS connection that sends the records of one write together.
+type batchingConn struct {
+	*tls.Conn
+	records *tlsbatch.Conn
+}
+
+func (c batchingConn) Write(b []byte) (int, error) { return c.records.Batch(c.Conn, b) }
+
+var copyBuffers = sync.Pool{New: func() any { return new([2 * tlsbatch.Size]byte) }}
+
+// ReadFrom lets an HTTP server send files in whole batches. Its own buffer is too small for that.
+func (c batchingConn) ReadFrom(r io.Reader) (int64, error) {
+	buf := copyBuffers.Get().(*[2 * tlsbatch.Size]byte)
+	defer copyBuffers.Put(buf)
+	return io.CopyBuffer(struct{ io.Writer }{c}, r, buf[:]) // hides ReadFrom, which would recurse
 }
 
 // peekedConn is a connection whose first bytes were read in advance.

@@ -10,7 +10,9 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+	"time"
 )
 
 func TestOptionalTLS(t *testing.T) {
@@ -31,8 +33,10 @@ func TestOptionalTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	padding := strings.Repeat(".", 300_000) // several batches of TLS records
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		fmt.Fprint(w, r.Method, " ", r.Proto, " ", r.TLS != nil)
+		body := fmt.Sprint(r.Method, " ", r.Proto, " ", r.TLS != nil, padding)
+		http.ServeContent(w, r, "", time.Time{}, strings.NewReader(body))
 	}))
 	server.Listener = OptionalTLS(server.Listener, cert)
 	server.Start()
@@ -53,8 +57,8 @@ func TestOptionalTLS(t *testing.T) {
 		}
 		got, err := io.ReadAll(res.Body)
 		res.Body.Close()
-		if err != nil || string(got) != want {
-			t.Errorf("%s: got %q, %v; want %q", scheme, got, err, want)
+		if err != nil || string(got) != want+padding {
+			t.Errorf("%s: got %.30q, %v; want %q", scheme, got, err, want)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strconv"
 	"time"
 
@@ -263,6 +264,8 @@ func runRun(ctx context.Context, g *global, o *runOptions) error {
 		}
 		return err
 	}
+	// Starting leaves garbage that an idle node would keep for minutes, such as 16 MiB from deriving the site's key.
+	defer time.AfterFunc(time.Second, debug.FreeOSMemory).Stop()
 	context.AfterFunc(ctx, func() { g.sdNotify("STOPPING=1") })
 	err = serveAndNotify(ctx, g, n, o.readyFile, ready)
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {

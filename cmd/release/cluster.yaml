@@ -119,6 +119,8 @@ spec:
           env:
             - name: DOCKCHAIN_CONFIG
               value: /config/config.toml
+            - name: GOGC
+              value: "25" # most of the heap is a database buffer that is reserved, but hardly used
             - name: GOMEMLIMIT
               value: "409MiB"
           resources:

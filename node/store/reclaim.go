@@ -135,6 +135,8 @@ func (s *Store) reopen(ctx context.Context) error {
 			s.log.Warn("cannot close the database properly", "err", err)
 		}
 	}
+	// The runtime clears memory that it reuses, which would make all 21 MiB of the next, empty memtable resident.
+	debug.FreeOSMemory()
 	s.disk.tight = s.disk.isTight()
 	db, err := s.openRecords()
 	if err != nil {

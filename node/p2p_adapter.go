@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -14,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
+	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/news"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/store"
@@ -125,6 +127,16 @@ func (u *prefixedConn) Read(b []byte) (int, error) {
 	n := copy(b, u.prefix)
 	u.prefix = u.prefix[n:]
 	return n, nil
+}
+
+var _ mirror.FileSender = (*prefixedConn)(nil)
+
+// SendFile keeps sendfile available through the wrapper.
+func (u *prefixedConn) SendFile(head []byte, f *os.File, off, n int64) error {
+	if next, ok := u.Conn.(mirror.FileSender); ok {
+		return next.SendFile(head, f, off, n)
+	}
+	return errors.ErrUnsupported
 }
 
 // copiesAdapter implements [identity.Copies]: it finds other nodes with this node's key.

@@ -17,6 +17,8 @@
 //	{"size":3145728,"by":"","ask":null}   the bytes follow
 //	{"size":0,"by":"","ask":["12D3K…"]}   redirect to these peers
 //
+// If the digest matches, the downloader may send the byte "+" as a receipt. The sender then skips its own check.
+//
 // A node serves a blob to at most four downloaders at a time. It redirects others to those four, which relay what they
 // have received so far. A relaying node is contacted only after a redirect, which prevents cycles.
 //

@@ -127,8 +127,9 @@ func (l *layerDownload) resume(ctx context.Context, f *os.File, tee *sequentialW
 	}
 	if size == 0 {
 		l.clearUnverified()
+		return 0, nil
 	}
-	buf := make([]byte, 256<<10)
+	buf := make([]byte, copyBufferSize)
 	for r := io.NewSectionReader(f, 0, size); ; {
 		n, err := r.Read(buf)
 		if n > 0 {
@@ -139,9 +140,7 @@ func (l *layerDownload) resume(ctx context.Context, f *os.File, tee *sequentialW
 		}
 		switch {
 		case err == io.EOF:
-			if size > 0 {
-				l.setReason(fmt.Sprintf("it had been started before and continued at byte %d", size))
-			}
+			l.setReason(fmt.Sprintf("it had been started before and continued at byte %d", size))
 			return size, nil
 		case err != nil:
 			return 0, fmt.Errorf("reading partial download: %w", err)
@@ -239,6 +238,10 @@ func (l *layerDownload) fillOnce(
 	}
 	params := rangeCopy{gap: gap, from: s.from, tee: tee, neighbour: s.neighbour, onProgress: onProgress}
 	done, err = l.copyRange(f, s.ReadCloser, params)
+	if p, ok := s.ReadCloser.(*NeighbourReader); ok && tee != nil && tee.n == l.desc.Size && tee.compare() == nil {
+		p.verified = true
+		l.partial.SetVerified(l.desc.Size) // clients need not wait for the fsync
+	}
 	if sent(); errors.Is(err, errNeighbour) {
 		l.transfer.AddPhase(transfers.PhaseIdle, time.Since(last))
 	}
@@ -248,10 +251,21 @@ func (l *layerDownload) fillOnce(
 	return done, err
 }
 
-// backgroundReadDelay is the pause between reads of a background download while client pulls are active. It throttles
-// the download to about 1.3 MB/s, which is still fast enough that nearby nodes receiving the blob do not consider it
-// stalled.
-const backgroundReadDelay = 50 * time.Millisecond
+const (
+	// copyBufferSize is the most that a transfer copies at a time. With less, system calls take much of the CPU time.
+	copyBufferSize = 256 << 10
+	// While client pulls are active, a background download pauses for backgroundReadDelay after each read of up to
+	// backgroundReadSize. That is about 1.3 MB/s, so nearby nodes receiving the blob do not consider it stalled.
+	backgroundReadDelay = 50 * time.Millisecond
+	backgroundReadSize  = 64 << 10
+)
+
+func (l *layerDownload) readSize() int64 {
+	if l.background.Load() {
+		return backgroundReadSize
+	}
+	return copyBufferSize
+}
 
 func (l *layerDownload) yieldToClients() {
 	if l.background.Load() && l.puller.deps.Transfers.PullList.HasActiveClients() {
@@ -270,7 +284,7 @@ type rangeCopy struct {
 
 // copyRange writes body to f, and returns how many bytes of the missing range p.gap it filled.
 func (l *layerDownload) copyRange(f *os.File, body io.Reader, p rangeCopy) (done int64, err error) {
-	buf := make([]byte, 64<<10)
+	buf := make([]byte, min(l.readSize(), l.desc.Size))
 	for at := p.from; at < p.gap.To; {
 		n, rerr := body.Read(buf)
 		if n > 0 {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -30,8 +31,8 @@ const (
 	flushDelay  = 100 * time.Millisecond
 )
 
-// fileSender is a connection that can send a range of a file with zero-copy I/O, if the system supports it.
-type fileSender interface {
+// FileSender is a connection that can send a range of a file with zero-copy I/O, if the system supports it.
+type FileSender interface {
 	SendFile(head []byte, f *os.File, off, n int64) error
 }
 
@@ -52,12 +53,18 @@ func (s *Site) ServeStream(ctx context.Context, to peer.ID, c net.Conn) {
 	s.health.markResponsive(to)
 	ctx, left := context.WithCancel(ctx)
 	defer left()
-	go func() { // the downloader sends nothing more, so this detects a disconnect
-		_ = c.SetReadDeadline(time.Time{})
-		_, _ = io.Copy(io.Discard, c)
+	var confirmed atomic.Bool
+	go func() {
+		confirmed.Store(awaitReceipt(c))
 		left()
 	}()
-	if err := s.serveBlob(ctx, to, c, q); err != nil {
+	stored, err := s.serveBlob(ctx, to, c, q)
+	defer func() {
+		if stored && !confirmed.Load() {
+			s.deps.Blobs.CheckLater(q.Digest)
+		}
+	}()
+	if err != nil {
 		s.log.Debug("cannot send a blob to a neighbour", "peer", to, "digest", q.Digest, "err", err)
 		return
 	}
@@ -67,22 +74,24 @@ func (s *Site) ServeStream(ctx context.Context, to peer.ID, c net.Conn) {
 	}
 }
 
-func (s *Site) serveBlob(ctx context.Context, to peer.ID, c net.Conn, q downloadRequest) error {
+// serveBlob answers q. It reports whether it sent from a stored file, which may have been damaged on the disk.
+func (s *Site) serveBlob(ctx context.Context, to peer.ID, c net.Conn, q downloadRequest) (stored bool, err error) {
 	src, ask := s.findSource(ctx, to, q)
 	if src == nil {
-		return writeDownloadResponse(c, downloadResponse{Redirects: peers.PeerStrings(ask)})
+		return false, writeDownloadResponse(c, downloadResponse{Redirects: peers.PeerStrings(ask)})
 	}
 	defer src.close()
 	leave, others := s.acquireUploadSlot(q.Digest, to)
 	if leave == nil {
-		return writeDownloadResponse(c, downloadResponse{Redirects: peers.PeerStrings(others)})
+		return false, writeDownloadResponse(c, downloadResponse{Redirects: peers.PeerStrings(others)})
 	}
 	defer leave()
 	s.recordServed(q.Digest)
-	if src.want == nil {
-		defer s.deps.Blobs.CheckLater(q.Digest)
-	}
-	off := q.From
+	return src.want == nil, src.stream(ctx, c, q.From)
+}
+
+// stream writes the response line to c, and then the blob from offset off as it becomes available.
+func (src *uploadSource) stream(ctx context.Context, c net.Conn, off int64) error {
 	for told := false; ; told = true {
 		here, err := src.await(ctx, off)
 		if err != nil {
@@ -201,6 +210,7 @@ type uploadSource struct {
 	want       *Want // the blob's running download; nil if the blob is complete
 	generation int   // number of the download attempt whose file is being sent; each has its own file
 	f          *os.File
+	buf        []byte    // for connections without sendfile; nil until needed
 	lastSend   time.Time // when data was last sent
 }
 
@@ -286,11 +296,14 @@ func (src *uploadSource) send(c net.Conn, from, to int64) error {
 			return err
 		}
 		err := errors.ErrUnsupported
-		if w, ok := c.(fileSender); ok {
+		if w, ok := c.(FileSender); ok {
 			err = w.SendFile(nil, src.f, from, n)
 		}
 		if errors.Is(err, errors.ErrUnsupported) {
-			_, err = io.Copy(c, io.NewSectionReader(src.f, from, n))
+			if src.buf == nil {
+				src.buf = make([]byte, min(src.size, copyBufferSize))
+			}
+			_, err = io.CopyBuffer(c, io.NewSectionReader(src.f, from, n), src.buf)
 		}
 		if err != nil {
 			return err

@@ -51,6 +51,7 @@ type NeighbourReader struct {
 	r         *bufio.Reader
 	remaining int64
 	failed    error
+	verified  bool // the whole blob matched its digest
 	rateMeter
 }
 
@@ -151,7 +152,7 @@ func (w *Want) openFrom(ctx context.Context, p peer.ID, at int64, sent bool) (pa
 		return nil, nil, errors.Join(err, context.Cause(ctx))
 	}
 	attend := context.AfterFunc(ctx, func() { _ = c.Close() })
-	r := bufio.NewReaderSize(c, 64<<10)
+	r := bufio.NewReaderSize(c, maxLine)
 	if w.site.health.isVerified(p) {
 		trustConn(c)
 	}
@@ -274,5 +275,11 @@ func (p *NeighbourReader) maxLag() time.Duration {
 	return p.want.site.cfg.AnswerWithin / 3
 }
 
-// Close closes the stream to the neighbour.
-func (p *NeighbourReader) Close() error { return p.conn.Close() }
+// Close closes the stream to the neighbour. After a verified download, it sends a receipt in the background.
+func (p *NeighbourReader) Close() error {
+	if p.verified && p.Size >= minReceiptSize {
+		go closeWithReceipt(p.conn)
+		return nil
+	}
+	return p.conn.Close()
+}

@@ -23,7 +23,8 @@ type PartialBlob struct {
 	written  int64 // bytes from the start that are in the file, verified or not
 	complete bool  // the blob is in the store
 	attempts
-	changed chan struct{} // closed and replaced when the download advances, restarts or completes
+	changed chan struct{} // closed and replaced when verification advances, or the download restarts or completes
+	grown   chan struct{} // like changed, but also for unverified bytes, which need not wake registry clients
 
 	readers map[*partialReader]int64 // offsets at which readers want data to be downloaded first
 	last    Progress                 // the download's latest progress
@@ -51,7 +52,13 @@ func (bs *PartialBlobs) Acquire(d digest.Digest, size int64) *PartialBlob {
 		if bs.live == nil {
 			bs.live = map[digest.Digest]*PartialBlob{}
 		}
-		b = &PartialBlob{digest: d, size: size, changed: make(chan struct{}), readers: map[*partialReader]int64{}}
+		b = &PartialBlob{
+			digest:  d,
+			size:    size,
+			changed: make(chan struct{}),
+			grown:   make(chan struct{}),
+			readers: map[*partialReader]int64{},
+		}
 		bs.live[d] = b
 	}
 	b.refs++
@@ -141,6 +148,12 @@ func (b *PartialBlob) ReadOffset() (off int64, ok bool) {
 func (b *PartialBlob) notify() {
 	close(b.changed)
 	b.changed = make(chan struct{})
+	b.notifyGrown()
+}
+
+func (b *PartialBlob) notifyGrown() {
+	close(b.grown)
+	b.grown = make(chan struct{})
 }
 
 // SetVerified records that the blob is verified up to the given byte offset, and lets readers read that far. The
@@ -169,7 +182,7 @@ func (b *PartialBlob) SetWritten(n int64) {
 	defer b.mu.Unlock()
 	if n > b.written {
 		b.written = n
-		b.notify()
+		b.notifyGrown()
 	}
 }
 
@@ -178,7 +191,7 @@ func (b *PartialBlob) SetWritten(n int64) {
 func (b *PartialBlob) Written() (written int64, attempt int, changed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.written, b.attempt, b.changed
+	return b.written, b.attempt, b.grown
 }
 
 // Restart starts a new download attempt from byte 0, because the data was wrong. Readers that have read any of it

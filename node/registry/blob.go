@@ -38,7 +38,7 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 	}
 	x.trackRead(size)
 	x.w.clearDeadlines()
-	who := newReaderKey(x.req.RemoteAddr, d)
+	who := newReaderKey(x.req.RemoteAddr, x.repo.name, d)
 	if _, whole := c.(*os.File); !whole && !isSizeProbe(x.req, c) {
 		if err := r.rangeReaders.begin(client, who, c, rangeStart(x.req.Header.Get("Range"), size), r.Now(), idle); err != nil {
 			return err

@@ -94,6 +94,7 @@ func newRangeReaders() *rangeReaders {
 // readerKey identifies a client's download of a blob.
 type readerKey struct {
 	host string
+	repo string // so that one registry's failure does not refuse the same blob of another
 	blob digest.Digest
 }
 
@@ -103,12 +104,12 @@ const (
 	maxReaders     = 4096
 )
 
-func newReaderKey(remote string, d digest.Digest) readerKey {
+func newReaderKey(remote, repo string, d digest.Digest) readerKey {
 	host, _, err := net.SplitHostPort(remote)
 	if err != nil {
 		host = remote
 	}
-	return readerKey{host, d}
+	return readerKey{host, repo, d}
 }
 
 // isReading reports whether the client recently began to receive the blob, and no response was aborted since.

@@ -217,6 +217,14 @@ func TestContentStoreEarlierImage(t *testing.T) {
 	s.wantLinked(1)
 }
 
+func TestContentStoreEarlierImageIsForMembers(t *testing.T) {
+	t.Parallel()
+	s := newContentSite(t, 1, 1)
+	s.commit(s.image)
+	s.pull(1)
+	s.wantCopies(1)
+}
+
 func TestThreatEarlierImage(t *testing.T) {
 	t.Parallel()
 	s := newContentSite(t, 2, 1)
@@ -249,7 +257,14 @@ func TestThreatEarlierImage(t *testing.T) {
 		}
 		mirrorClient{n, s.origin, ""}.wantNothing(s.image)
 	}
+	mirrorClient{s.nodes[1], s.origin, basicLogin("alice", "right")}.wantImage(s.image)
+}
 
+func TestContentStoreEarlierPrivateImage(t *testing.T) {
+	t.Parallel()
+	s := newContentSite(t, 2, 1)
+	s.commit(s.image)
+	s.origin.RequireLogin()
 	login := basicLogin("alice", "right")
 	for _, n := range []*testnet.Node{s.nodes[1], s.nodes[0]} {
 		mirrorClient{n, s.origin, login}.wantImage(s.image)

@@ -61,6 +61,7 @@ func build(t *testing.T, pkg string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), filepath.Base(pkg))
 	command{"env", "CGO_ENABLED=0", "go"}.run(t, "run", "-trimpath", "-exec", "cp", pkg, path)
+	check(t, os.Chmod(filepath.Dir(filepath.Dir(path)), 0o755)) // for the node's user
 	return path
 }
 
@@ -80,8 +81,8 @@ func startNode(t *testing.T, program string, all objects) command {
 	return start
 }
 
-// prepare writes a container's volumes into the sandbox. It returns the program with the container's environment, and
-// the container's arguments.
+// prepare writes a container's volumes into the sandbox. It returns the program with the container's user and
+// environment, and the container's arguments.
 func prepare(t *testing.T, program string, all objects, c container) (start command, args []string) {
 	t.Helper()
 	volumes := all.pod().Volumes
@@ -92,6 +93,9 @@ func prepare(t *testing.T, program string, all objects, c container) (start comm
 			continue
 		}
 		check(t, os.MkdirAll(mount.Path, 0o755))
+		if v.EmptyDir != nil {
+			check(t, os.Chmod(mount.Path, 0o777))
+		}
 		for _, source := range []string{"ConfigMap/" + v.ConfigMap.Name, "Secret/" + v.Secret.Name} {
 			for name, text := range all[source].Data {
 				path := writeFile(t, filepath.Join(mount.Path, name), text)
@@ -102,7 +106,10 @@ func prepare(t *testing.T, program string, all objects, c container) (start comm
 	fields := map[string]string{"spec.nodeName": machine, "status.podIP": podIP}
 	var references []string
 	expand := func(s string) string { return strings.NewReplacer(references...).Replace(s) }
-	start = command{"env", "HOME=/data", "DOCKCHAIN_HOME=/data"} // as in the image
+	start = command{
+		"setpriv", "--reuid=" + c.Security.User, "--regid=" + c.Security.User, "--clear-groups",
+		"env", "--chdir=/", "HOME=/data", "DOCKCHAIN_HOME=/data", // as in the image
+	}
 	for _, env := range c.Env {
 		secret := all["Secret/"+env.From.Secret.Name].Data[env.From.Secret.Key]
 		value := cmp.Or(secret, fields[env.From.Field.Path], expand(env.Value))

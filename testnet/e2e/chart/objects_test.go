@@ -64,6 +64,9 @@ type container struct {
 		Name string
 		Path string `yaml:"mountPath"`
 	} `yaml:"volumeMounts"`
+	Security struct {
+		User string `yaml:"runAsUser"`
+	} `yaml:"securityContext"`
 	Readiness struct {
 		Get struct{ Host, Port, Path string } `yaml:"httpGet"`
 	} `yaml:"readinessProbe"`
@@ -72,6 +75,7 @@ type container struct {
 type volume struct {
 	Name      string
 	HostPath  struct{ Type string } `yaml:"hostPath"`
+	EmptyDir  *struct{}             `yaml:"emptyDir"`
 	ConfigMap struct{ Name string } `yaml:"configMap"`
 	Secret    struct {
 		Name string `yaml:"secretName"`
@@ -160,7 +164,7 @@ func readFile(t *testing.T, path string) string {
 func writeFile(t *testing.T, path, text string) string {
 	t.Helper()
 	check(t, os.MkdirAll(filepath.Dir(path), 0o755))
-	check(t, os.WriteFile(path, []byte(text), 0o600))
+	check(t, os.WriteFile(path, []byte(text), 0o644))
 	return path
 }
 

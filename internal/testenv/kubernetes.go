@@ -9,6 +9,7 @@ import (
 
 // kubernetesTools maps the tools of the module testnet/kubernetes to their packages.
 var kubernetesTools = map[string]string{
+	"cri":            "./cri",
 	"etcd":           "go.etcd.io/etcd/server/v3",
 	"helm":           "helm.sh/helm/v4/cmd/helm",
 	"kube-apiserver": "k8s.io/kubernetes/cmd/kube-apiserver",
@@ -16,7 +17,7 @@ var kubernetesTools = map[string]string{
 	"kubelet":        "k8s.io/kubernetes/cmd/kubelet",
 }
 
-// KubernetesTool builds etcd, helm, kube-apiserver, kubectl or kubelet, and returns its path in a temporary directory.
+// KubernetesTool builds cri, etcd, helm, kube-apiserver, kubectl or kubelet, and returns its temporary path.
 // The first build takes minutes. A sandbox discards what it builds, so call this before entering one, too.
 func KubernetesTool(t testing.TB, name string) string {
 	t.Helper()

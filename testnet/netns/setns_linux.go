@@ -9,9 +9,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// within calls f on a thread in the named network namespace. Sockets that f opens stay in that namespace.
-func within(space string, f func() error) error {
-	there, err := os.Open("/run/netns/" + space)
+// within calls f in the named network namespace.
+func within(space string, f func() error) error { return Enter("/run/netns/"+space, f) }
+
+// Enter calls f on a thread in the network namespace at path. Sockets that f opens stay in that namespace.
+func Enter(path string, f func() error) error {
+	there, err := os.Open(path)
 	if err != nil {
 		return err
 	}

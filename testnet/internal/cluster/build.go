@@ -1,0 +1,38 @@
+//go:build linux
+
+package cluster
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"testing"
+
+	"github.com/dockchains/dockchain/internal/testenv"
+)
+
+// Build writes the release image of dockchain and the lab's own programs to dir. program is a static dockchain for
+// that image. If it is empty, Build compiles one.
+func Build(t testing.TB, dir, program string) {
+	t.Helper()
+	// Unlike go build, go run caches the linked program.
+	if program == "" {
+		program = filepath.Join(t.TempDir(), "dockchain")
+		runOutside(t, "go", "run", "-trimpath", "-exec", "cp", "./cmd/dockchain", program)
+	}
+	runOutside(t, "go", "run", "-trimpath", "-exec", "cp", "./testnet/internal/cluster/pause", dir)
+	runOutside(t, "go", "run", "-trimpath", "./cmd/release/image",
+		"-out", filepath.Join(dir, "image"), "-program", "linux/"+runtime.GOARCH+"="+program)
+	runOutside(t, "cp", testenv.KubernetesTool(t, "cri"), dir)
+}
+
+// runOutside runs a command on the real machine, in the root of the module. Go builds static programs there.
+func runOutside(t testing.TB, name string, args ...string) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), name, args...)
+	cmd.Dir, cmd.Env = testenv.ModulePath(), append(os.Environ(), "CGO_ENABLED=0", "SOURCE_DATE_EPOCH=0")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, out)
+	}
+}

@@ -1,0 +1,146 @@
+//go:build linux
+
+package cluster
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+)
+
+// Directories of a machine.
+const (
+	HostsDir   = "/etc/containerd/certs.d"
+	ContentDir = "/var/lib/containerd/io.containerd.content.v1.content"
+	DataDir    = "/var/lib/dockchain"
+)
+
+// SystemCAs is a machine's trust store. At first it has only the CA of the cluster's registries.
+const SystemCAs = "/etc/ssl/certs/ca-certificates.crt"
+
+// MachineConfig describes a machine. The zero value is Debian's containerd, driven through CRI.
+type MachineConfig struct {
+	// DiscardLayers sets containerd's discard_unpacked_layers, as on EKS, GKE and Talos.
+	DiscardLayers bool
+	// LocalPull sets use_local_image_pull, with which containerd pulls as it did before version 2.1.
+	LocalPull bool
+	// Kubelet is the path of a kubelet, which then runs the machine's pods.
+	Kubelet string
+	// Prepare is called before containerd starts, unless it is nil.
+	Prepare func(*Machine)
+}
+
+// A Machine runs containerd, and has the image of pod sandboxes.
+type Machine struct {
+	*host
+	Addr netip.Addr
+
+	clusterDNS *DNS
+	pods       podRunner
+}
+
+const containerdConfig = `version = 3
+
+[plugins.'io.containerd.cri.v1.images']
+  discard_unpacked_layers = %t
+  use_local_image_pull = %t
+
+[plugins.'io.containerd.cri.v1.images'.pinned_images]
+  sandbox = %q
+
+[plugins.'io.containerd.cri.v1.images'.registry]
+  config_path = %q
+
+[plugins.'io.containerd.cri.v1.runtime']
+  disable_apparmor = true
+  restrict_oom_score_adj = true
+`
+
+// AddMachine starts a machine. The machines are named m1, m2 and so on.
+func (c *Cluster) AddMachine(config MachineConfig) *Machine {
+	c.t.Helper()
+	c.machines++
+	h := startHost(c.t, fmt.Sprint("m", c.machines), c.programs)
+	var pods podRunner = criRunner{h}
+	if config.Kubelet != "" {
+		pods = kubeletRunner{h}
+	}
+	addr := netip.AddrFrom4([4]byte{10, 77, 0, byte(10 + c.machines)})
+	m := &Machine{host: h, Addr: addr, clusterDNS: c.ClusterDNS, pods: pods}
+
+	m.connect(c.hub)
+	m.WriteFile(SystemCAs, c.Registry.CA())
+	m.WriteFile("/etc/containerd/config.toml",
+		fmt.Sprintf(containerdConfig, config.DiscardLayers, config.LocalPull, pauseImage, HostsDir))
+	m.script(`mkdir -p "$1"; chmod 700 /var/lib/containerd`, HostsDir)
+	m.bypassMissingControllers()
+	if config.Prepare != nil {
+		config.Prepare(m)
+	}
+	m.StartDaemon("containerd", "--log-level=warn")
+	m.Await("containerd", func() bool {
+		_, err := m.Try("cri", "remove", pauseImage) // does nothing, but needs the CRI service
+		return err == nil
+	})
+	check(c.t, m.Pull(pauseImage, ""))
+	if config.Kubelet != "" {
+		m.startKubelet(config.Kubelet)
+	}
+	return m
+}
+
+// connect links the machine to the hub's bridge.
+func (m *Machine) connect(hub *host) {
+	m.t.Helper()
+	// Only outside do both hosts have a process ID.
+	runOutside(m.t, "nsenter", "--net", "--target", fmt.Sprint(hub.pid),
+		"ip", "link", "add", m.Name, "up", "master", "lan", "type", "veth", "peer", "eth0", "netns", fmt.Sprint(m.pid))
+	m.script(`
+		ip link set eth0 up
+		ip address add "$1/24" dev eth0
+		ip route add default via "$2"
+		echo "nameserver $2" >/etc/resolv.conf
+		echo "$1 $3" >>/etc/hosts`, m.Addr, gatewayAddr, m.Name)
+}
+
+// bypassMissingControllers lets containers start without their limits where cgroup version 2 has delegated no
+// controllers to the sandbox. runc would refuse them.
+func (m *Machine) bypassMissingControllers() {
+	m.t.Helper()
+	const controllers = "/sys/fs/cgroup/cgroup.controllers"
+	if m.Exists(controllers) && !strings.Contains(m.ReadFile(controllers), "memory") {
+		m.t.Logf("%s has no memory controller, so its containers have no limits", m.Name)
+		m.script(`echo "$1" >/usr/local/bin/runc; chmod +x /usr/local/bin/runc`,
+			"#!/bin/sh\n"+`exec crun --cgroup-manager=disabled "$@"`)
+	}
+}
+
+// Pull pulls an image through CRI. login is USER:PASSWORD, or empty. It is safe for concurrent use.
+func (m *Machine) Pull(ref, login string) error {
+	_, err := m.Try("cri", "pull", ref, login)
+	return err
+}
+
+// RemoveImage removes an image from containerd, as the kubelet's garbage collection does.
+func (m *Machine) RemoveImage(ref string) {
+	m.t.Helper()
+	m.Run("cri", "remove", ref)
+}
+
+// PID returns the machine's process ID of a running container.
+func (m *Machine) PID(container string) int {
+	m.t.Helper()
+	return parsePID(m.t, m.Run("cri", "pid", container))
+}
+
+// Log returns the output of a container since its last start.
+func (m *Machine) Log(container string) string {
+	m.t.Helper()
+	return m.Run("cri", "logs", container)
+}
+
+// Dockchain runs a command of dockchain in the pod, like kubectl exec, and returns its stdout.
+func (m *Machine) Dockchain(args ...string) string {
+	m.t.Helper()
+	return m.Run(append([]string{"cri", "exec", "node", "/dockchain"}, args...)...)
+}

@@ -1,0 +1,148 @@
+//go:build linux
+
+package cluster
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/dockchains/dockchain/internal/testenv"
+)
+
+// ManifestImage is the image in a manifest for [Machine.StartPod], which replaces it with the cluster's own.
+const ManifestImage = "localhost/dockchain:latest"
+
+const (
+	podName    = "dockchain"
+	namespace  = "dockchain"
+	siteSecret = "5f1d3c7a9b2e4f60817263544536271809f8e7d6c5b4a3921a2b3c4d5e6f7081"
+)
+
+// A podRunner starts and stops pods, and waits for that.
+type podRunner interface {
+	start(name, file string)
+	stop(name string)
+}
+
+// criRunner runs pods without probes and restarts.
+type criRunner struct{ *host }
+
+func (r criRunner) start(_, file string) { r.Run("cri", "start", file) }
+func (r criRunner) stop(name string)     { r.Run("cri", "stop", name) }
+
+// Manifest returns cmd/release/cluster.yaml.
+func Manifest(t testing.TB) string {
+	t.Helper()
+	text, err := os.ReadFile(testenv.ModulePath("cmd/release/cluster.yaml"))
+	check(t, err)
+	return string(text)
+}
+
+// fields is a part of a Kubernetes object that is passed on unchanged.
+type fields = map[string]any
+
+type object struct {
+	Kind     string
+	Metadata struct{ Name, Namespace string }
+	Data     map[string]string
+	Spec     struct{ Template struct{ Spec podSpec } }
+}
+
+type podSpec struct {
+	Volumes []volume
+	Other   fields `yaml:",inline"`
+}
+
+type volume struct {
+	Name      string
+	ConfigMap *struct{ Name string } `yaml:"configMap"`
+	Secret    fields
+	Projected fields
+	Other     fields `yaml:",inline"`
+}
+
+// StartPod starts the pod of the DaemonSet in a rendered chart, and waits until containerd asks its node.
+func (m *Machine) StartPod(manifest string) {
+	m.t.Helper()
+	var spec podSpec
+	decoder := yaml.NewDecoder(strings.NewReader(strings.ReplaceAll(manifest, ManifestImage, nodeImage)))
+	for {
+		var o object
+		err := decoder.Decode(&o)
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		check(m.t, err)
+		switch o.Kind {
+		case "ConfigMap":
+			for name, text := range o.Data {
+				m.WriteFile("/run/configmaps/"+o.Metadata.Name+"/"+name, text)
+			}
+		case "Service":
+			m.clusterDNS.Add(o.Metadata.Name+"."+o.Metadata.Namespace+".svc.cluster.local", m.Addr)
+		case "DaemonSet":
+			spec = o.Spec.Template.Spec
+		}
+	}
+	m.WriteFile("/run/site/secret", siteSecret)
+	m.startPod(podName, spec.static())
+	m.Await("containerd to ask the node", func() bool {
+		m.PID("node") // ends the test early if it has crashed
+		return strings.Contains(m.Log("containerd"), "containerd asks the node")
+	})
+}
+
+// static returns the pod's fields without references to the API server's objects.
+func (s podSpec) static() fields {
+	var volumes []fields
+	for _, v := range s.Volumes {
+		source := v.Other
+		switch {
+		case v.ConfigMap != nil:
+			source = fields{"hostPath": fields{"path": "/run/configmaps/" + v.ConfigMap.Name}}
+		case v.Secret != nil:
+			source = fields{"hostPath": fields{"path": "/run/site"}}
+		case v.Projected != nil:
+			source = fields{"emptyDir": fields{}}
+		}
+		source["name"] = v.Name
+		volumes = append(volumes, source)
+	}
+	s.Other["volumes"] = volumes
+	delete(s.Other, "serviceAccountName")
+	return s.Other
+}
+
+// StopPod ends dockchain's pod gracefully, and removes it.
+func (m *Machine) StopPod() {
+	m.t.Helper()
+	m.pods.stop(podName)
+}
+
+// StartWorkload starts a pod with one container of the same name. It pulls the image if the machine lacks it.
+func (m *Machine) StartWorkload(name, image string) {
+	m.t.Helper()
+	m.startPod(name, fields{"hostNetwork": true, "containers": []fields{{"name": name, "image": image}}})
+}
+
+func (m *Machine) startPod(name string, spec fields) {
+	m.t.Helper()
+	unique := fields{"start": rand.Text()} // the UID of a static pod is a hash of its content
+	pod, err := json.Marshal(fields{
+		"apiVersion": "v1",
+		"kind":       "Pod",
+		"metadata":   fields{"name": name, "namespace": namespace, "annotations": unique},
+		"spec":       spec,
+	})
+	check(m.t, err)
+	file := "/etc/kubernetes/" + name
+	m.WriteFile(file, string(pod))
+	m.pods.start(name, file)
+}

@@ -242,7 +242,7 @@ var groups = []struct {
 		{"testnet/released", 6, "names, output and data of earlier releases", ""},
 		{"testnet/bench", 6, "measurements, next to the fastest comparable programs", `
 			ledger node node/api node/engine node/exchange node/journal node/kv node/store p2p p2p/swarm
-			reputation reputation/runs testnet/harness testnet/netns`},
+			reputation reputation/runs testnet/harness testnet/internal testnet/netns`},
 		{"testnet/herdsim", 6, "simulates the swarm's rules with thousands of nodes", `
 			p2p/swarm`},
 		{"testnet/harness", 6, "real nodes for tests, and hostile ones", `

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"runtime"
 	"slices"
 	"sync"
@@ -74,8 +75,12 @@ func (t *fakeTB) fail(err error) {
 	t.failures = append(t.failures, err)
 }
 
-// Logf discards the message. Only failures are reported.
-func (t *fakeTB) Logf(string, ...any) {}
+// Logf discards the message, unless it follows a failure.
+func (t *fakeTB) Logf(format string, args ...any) {
+	if t.Failed() {
+		t.Errorf(format, args...)
+	}
+}
 
 // Error records a failure.
 func (t *fakeTB) Error(args ...any) { t.fail(errors.New(fmt.Sprint(args...))) }
@@ -93,4 +98,20 @@ func (t *fakeTB) Fatal(args ...any) {
 func (t *fakeTB) Fatalf(format string, args ...any) {
 	t.Errorf(format, args...)
 	runtime.Goexit()
+}
+
+// tempDirTB adds TempDir to a fakeTB.
+type tempDirTB struct {
+	testing.TB
+	parent string
+}
+
+// TempDir returns a new directory, which is removed at the end.
+func (t tempDirTB) TempDir() string {
+	dir, err := os.MkdirTemp(t.parent, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) }) // the rig tries again, and reports errors
+	return dir
 }

@@ -16,6 +16,8 @@
 // its client, and count what an external docker-registry serves. The registry's load without sharing is measured once,
 // with an image a twentieth of the size.
 //
+// The rows cluster/… need root too. They pull through CRI on machines with dockchain's pod, and on others with Spegel.
+//
 // A row that misses its target is marked, but the exit code is still 0. The exit code is 1 if a measurement failed.
 package main
 

@@ -154,6 +154,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("site: %w", err))
 		}
 	}
+	if needs(plan, "cluster") {
+		if err := r.clusters(ctx, plan, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("cluster: %w", err))
+		}
+	}
 	if needs(plan, "team") {
 		if err := r.team(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("a site behind a login: %w", err))

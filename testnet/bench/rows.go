@@ -115,7 +115,7 @@ func allRows() []plannedRow {
 		plannedRow{name: "whole-fetch/link", what: "magnet link to whole 1 MiB image, durable and verified", unit: elapsed, ours: "first/whole", digits: 1},
 	), slices.Concat(refusedRows(), trustRows(), archiveRows(), manyRows(), startRows(), knownRows(), nameRows(),
 		guestRows(), diffRows(), dateRows(), talkRows(), sealedRows(), privateRows(), newsRows(), pageRows(),
-		sharedRows(), slowPeersRows(),
+		sharedRows(), slowPeersRows(), clusterRows(),
 		swarmRows(), siteRows(), teamRows(), followedRows(), servedRows(), earlyRows(), joinRows(),
 		transportRows(), updatesRows(), sizeRows(), registryRows(), datasetRows(), writtenRows(), verifyRows(),
 		ledgerRows(), proofRows(), journalRows())...)

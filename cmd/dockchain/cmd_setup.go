@@ -62,6 +62,10 @@ podman. Docker needs the containerd image store for that. With the classic store
 localhost:5000/docker.io/library/debian follows your rules. Pushes of containerd and docker need a
 running node too, which redirects them to the registry.
 
+With --ca, containerd reaches the node over TLS, and pulls private images through it with its own
+logins. Name the file that the node writes with --registry-ca. --host _default stands for all
+registries that have no folder in certs.d.
+
 With --watch the command keeps running, and containerd asks the node only while it answers. On its
 own, containerd skips a node that is down, but waits for one that hangs. At the end the hosts.toml
 files are restored, except with --strict.
@@ -87,6 +91,9 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 			if o.early && (args[0] != "podman" || o.watch || o.remote != "") {
 				return &usageError{err: errors.New("--early is for podman, with a node on this machine"), command: "dockchain setup"}
 			}
+			if o.CA != "" && o.remote != "" {
+				return &usageError{err: errors.New("--ca is for a node on this machine"), command: "dockchain setup"}
+			}
 			var notes []string
 			if o.remote == "" {
 				notes = o.queryNode(cmd.Context(), g, cmd.Flags().Changed)
@@ -104,6 +111,7 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 	f.StringVar(&o.Registry, "registry", o.Registry, "`address`: the node's registry; detected if the node is running")
 	f.StringVar(&o.Mirror, "mirror", o.Mirror, "`address`: the node's mirror of docker.io; detected if the node is running")
 	f.StringArrayVar(&o.Hosts, "host", o.Hosts, "`registry`: registry to pull from through the node; repeatable")
+	f.StringVar(&o.CA, "ca", "", "`file`: the node's --registry-ca, to reach it over TLS (containerd, docker)")
 	f.BoolVar(&o.Strict, "strict", false, "make the node the only source, so that images it rejects cannot be pulled elsewhere")
 	f.BoolVar(&o.early, "early", false, "start images before their layers are downloaded (podman)")
 	f.BoolVar(&o.print, "print", false, "only print what would change")

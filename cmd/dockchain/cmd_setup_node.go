@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/dockchains/dockchain/cmd/dockchain/internal/probe"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -38,7 +39,8 @@ func (o *setupOptions) queryNode(ctx context.Context, g *global, given func(flag
 			notes = append(notes, "the node has no registry, but clients need one: dockchain run --registry "+o.Registry)
 		} else {
 			o.Registry = localDialAddress(s.Addresses.Registry)
-			if name := certAddress(ctx, o.Registry); name != "" {
+			// With --registry-ca, the node accepts plain HTTP as well.
+			if name := certAddress(ctx, o.Registry); name != "" && probe.Registry(ctx, "http://"+o.Registry, nil) != nil {
 				notes = append(notes, "the node's registry uses TLS, so clients need a name from its certificate: --registry "+name)
 			}
 		}

@@ -19,6 +19,11 @@ func TestContainerdReadsIt(t *testing.T) {
 	if !sandbox.Enter(t) {
 		return
 	}
+	t.Run("known", func(t *testing.T) { testContainerdReadsIt(t, exec.LookPath) })
+	t.Run("unknown", func(t *testing.T) { testContainerdReadsIt(t, nil) }) // its version, as with --root
+}
+
+func testContainerdReadsIt(t *testing.T, look func(string) (string, error)) {
 	const root = "/" // the sandbox's, because setup asks for containerd's version only there
 	if err := os.MkdirAll("/etc/containerd/conf.d", 0o755); err != nil {
 		t.Fatal(err)
@@ -36,7 +41,7 @@ func TestContainerdReadsIt(t *testing.T) {
 		write(t, root+mainConfig, text)
 		write(t, root+"etc/containerd/conf.d/10.toml", "version = 2\n["+v2+"]\nsandbox_image = 'y'\n")
 		o := options(root)
-		o.Look = exec.LookPath
+		o.Look = look
 		apply(t, "containerd", o)
 		cmd := exec.CommandContext(t.Context(), "containerd", "--config", mainConfig, "config", "dump")
 		cmd.Dir = root
@@ -48,9 +53,12 @@ func TestContainerdReadsIt(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v2, v3 := criFile{doc: doc, version: 2}, criFile{doc: doc, version: 3}
-		if v2.registry(configPathKey) != defaultCerts && v3.registry(configPathKey) != defaultCerts {
-			t.Errorf("%q: containerd has %v", text, v2.registry())
+		dumped := criFile{doc: doc, version: 2}
+		if version, _ := doc["version"].(int64); version > 2 {
+			dumped.version = version
+		}
+		if dumped.registry(configPathKey) != defaultCerts {
+			t.Errorf("%q: containerd has %v", text, dumped.registry())
 		}
 		undo(t, "containerd", root)
 	}

@@ -112,6 +112,17 @@ func resolveImport(name, by, root string) ([]string, error) {
 	return files, nil
 }
 
+// withBothTables returns c for a containerd of unknown version. In a main file of version 1, containerd 1.x reads
+// only [plugins.cri], and 2.1 only the table of version 3. The result lists such a file once for each.
+func (c criConfig) withBothTables() criConfig {
+	if len(c.files) > 0 && c.files[0].version < 2 {
+		main := c.files[0]
+		main.version = 3
+		c.files = slices.Insert(slices.Clone(c.files), 1, main)
+	}
+	return c
+}
+
 // disabled reports whether the CRI plugin is listed in disabled_plugins.
 func (c criConfig) disabled() bool {
 	for _, f := range c.files {
@@ -158,8 +169,9 @@ func (c criConfig) filesMissingPath() []criFile {
 		return nil
 	}
 	var all []criFile
-	for i, f := range c.files {
-		if said, _ := f.registry(configPathKey).(string); said == "" && (i == 0 || lookup(f.doc, f.table()[:2]...) != nil) {
+	for _, f := range c.files {
+		isMain := f.path == c.files[0].path
+		if said, _ := f.registry(configPathKey).(string); said == "" && (isMain || lookup(f.doc, f.table()[:2]...) != nil) {
 			all = append(all, f)
 		}
 	}
@@ -190,10 +202,19 @@ func planCRIIn(main string, p *Plan, o Options, old record) (criCerts, error) {
 	if err != nil {
 		return usual, err
 	}
+	version := programVersion(o, "containerd")
+	if version == "" {
+		c = c.withBothTables()
+	}
+	var lost []string // since containerd 2.2, the default of config_path includes Docker's directory
+	if versionAtLeast(version, 2, 2) {
+		lost = []string{dockerCerts}
+	}
 	if len(c.files) == 0 {
+		usual.before = lost
 		return usual, p.editCRI(main, configPathEditor{table: criFile{version: 2}.table(), value: defaultCerts}, o, old)
 	}
-	if c.files[0].version < 2 && versionAtLeast(programVersion(o, "containerd"), 2, 1) {
+	if c.files[0].version < 2 && versionAtLeast(version, 2, 1) {
 		// containerd 2.1 ignores [plugins.cri.registry] in a file of version 1, but reads the table of version 3 there.
 		c.merges = true
 		for i := range c.files {
@@ -205,11 +226,11 @@ func planCRIIn(main string, p *Plan, o Options, old record) (criCerts, error) {
 		return usual, nil
 	}
 	dirs, files := c.configPath(), c.filesMissingPath()
-	if dirs == "" {
-		dirs = defaultCerts
-	}
 	certs := criCerts{read: filepath.SplitList(dirs)}
-	if len(certs.read) > 1 && (o.Strict || c.merges || versionAtLeast(programVersion(o, "containerd"), 2, 1)) {
+	if dirs == "" {
+		dirs, certs = defaultCerts, criCerts{read: usual.read, before: lost}
+	}
+	if len(certs.read) > 1 && (o.Strict || c.merges || versionAtLeast(version, 2, 1)) {
 		certs = criCerts{read: certs.read[:1], before: certs.read[1:]}
 		dirs = certs.read[0]
 		files = append(files, c.filesWithMultipleDirs()...)
@@ -222,12 +243,25 @@ func planCRIIn(main string, p *Plan, o Options, old record) (criCerts, error) {
 	} else if setting != "" {
 		p.note("%s has %s, which containerd does not accept together with config_path", path, setting)
 	}
-	for _, f := range files {
-		if err := p.editCRI(f.path, configPathEditor{table: f.table(), value: dirs}, o, old); err != nil {
-			return usual, err
+	return certs, p.setConfigPath(files, dirs, o, old)
+}
+
+// setConfigPath adds to p the changes that set config_path to dirs in files. A file may be listed with two tables.
+func (p *Plan) setConfigPath(files []criFile, dirs string, o Options, old record) error {
+	for i, f := range files {
+		samePath := func(other criFile) bool { return other.path == f.path }
+		if slices.ContainsFunc(files[:i], samePath) {
+			continue
+		}
+		k, rest := configPathEditor{table: f.table(), value: dirs}, files[i+1:]
+		if j := slices.IndexFunc(rest, samePath); j >= 0 {
+			k.also = rest[j].table()
+		}
+		if err := p.editCRI(f.path, k, o, old); err != nil {
+			return err
 		}
 	}
-	return certs, nil
+	return nil
 }
 
 // filesWithMultipleDirs returns the files whose config_path lists more than one directory.

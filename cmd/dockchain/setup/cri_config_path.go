@@ -17,6 +17,7 @@ import (
 type configPathEditor struct {
 	table []string
 	value string
+	also  []string // a second table that gets the setting, or nil
 }
 
 const (
@@ -53,6 +54,9 @@ func (c configPathEditor) add(text []byte) ([]byte, error) {
 	is, err := parseTOML(after)
 	if err != nil || !reflect.DeepEqual(is, withValue(doc, c.value, append(slices.Clone(c.table), configPathKey)...)) {
 		return nil, fmt.Errorf("%w: cannot insert %s: write it below %s by hand", ErrUnreadable, c.line(), strings.TrimSpace(formatHeading(c.table)))
+	}
+	if c.also != nil {
+		return configPathEditor{table: c.also, value: c.value}.add(after)
 	}
 	return after, nil
 }

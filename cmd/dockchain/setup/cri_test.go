@@ -223,3 +223,22 @@ func TestConfigPathInVersion1(t *testing.T) {
 		}
 	}
 }
+
+// With another root, containerd's version is unknown, so a file without a version gets both tables.
+func TestConfigPathForUnknownVersion(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"root = '/x'\n": defaultCerts,
+		"[plugins.cri.registry]\nconfig_path = '/opt'\n": "/opt",
+		"[" + v3 + ".registry]\nconfig_path = '/opt'\n":  "/opt",
+	} {
+		root := lay(t, map[string]string{mainConfig: text})
+		apply(t, "containerd", options(root))
+		doc, err := parseTOML([]byte(read(t, filepath.Join(root, mainConfig))))
+		for _, version := range []int64{1, 3} {
+			if got := (criFile{doc: doc, version: version}).registry(configPathKey); got != want {
+				t.Errorf("%q: the table of version %d has %v, %v", text, version, got, err)
+			}
+		}
+	}
+}

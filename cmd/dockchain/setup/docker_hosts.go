@@ -72,7 +72,7 @@ func (d dockerd) planHosts(p *Plan, o Options, old record) error {
 		return dirs.planStrict(p, o, old)
 	}
 	for _, h := range o.Hosts {
-		if err := dirs.edit(p, h, o.url(o.Registry), old); err != nil {
+		if err := dirs.edit(p, h, o, old); err != nil {
 			return err
 		}
 	}

@@ -58,7 +58,11 @@ func FuzzTOML(f *testing.F) {
 		if _, err := parseTOML(text); err != nil {
 			return
 		}
-		for _, k := range []editor{overrideEditor{"x = 1\n", validateTOML}, hostsFile("http://127.0.0.1:5000", "", ""), configPathEditor{criFile{version: 2}.table(), defaultCerts}} {
+		for _, k := range []editor{
+			overrideEditor{"x = 1\n", validateTOML},
+			hostsFile(hostEntry{url: "http://127.0.0.1:5000"}, "", ""),
+			configPathEditor{table: criFile{version: 2}.table(), value: defaultCerts},
+		} {
 			after, err := k.add(text)
 			if err != nil || bytes.Contains(text, []byte("dockchain setup")) {
 				continue

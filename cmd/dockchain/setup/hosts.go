@@ -40,9 +40,9 @@ type hostEntry struct {
 	settings map[string]any
 }
 
-// edit adds to p a change to the hosts.toml of the registry host, which makes the node at url its first mirror. old is
+// edit adds to p a change to the hosts.toml of the registry host, which makes the node its first mirror. old is
 // the undo record of the previous setup.
-func (d hostDirs) edit(p *Plan, host, url string, old record) error {
+func (d hostDirs) edit(p *Plan, host string, o Options, old record) error {
 	from, err := d.find(host, old)
 	if err != nil {
 		return err
@@ -62,7 +62,7 @@ func (d hostDirs) edit(p *Plan, host, url string, old record) error {
 		return fmt.Errorf("%s: %w", path, err)
 	case from == "" && d.inherited == nil, doc["host"] != nil:
 	default:
-		doc["host"] = map[string]any{url: true}
+		doc["host"] = map[string]any{o.hostsURL(): true}
 		if above, below, err = d.configIn(from, dir, host, doc, old); err != nil {
 			return err
 		}
@@ -70,7 +70,17 @@ func (d hostDirs) edit(p *Plan, host, url string, old record) error {
 	if from != "" && dir != from {
 		p.note("%s reads one folder for each registry, so the new hosts.toml repeat the settings of %s: set up again when those change", p.Client, from)
 	}
-	return p.edit(path, hostsFile(url, above, below), old)
+	var config hostsConfig
+	if o.CA != "" {
+		if config, err = loadHostsConfig(from, true, old); err != nil {
+			return err
+		}
+		config.rebase(from, dir)
+	}
+	if err := p.copyCA(filepath.Dir(dir), o, old); err != nil {
+		return err
+	}
+	return p.edit(path, hostsFile(config.nodeEntry(o), above, below), old)
 }
 
 // editAll plans a hosts.toml for the node's own address and for each registry in o.Hosts. old is the undo record of
@@ -84,11 +94,11 @@ func (d hostDirs) editAll(p *Plan, o Options, old record) error {
 	}
 	own := d
 	own.skipDefault = true
-	if err := own.edit(p, localName(o.Registry), o.url(o.Registry), old); err != nil {
+	if err := own.edit(p, localName(o.Registry), o, old); err != nil {
 		return err
 	}
 	for _, h := range o.Hosts {
-		if err := d.edit(p, h, o.url(o.Registry), old); err != nil {
+		if err := d.edit(p, h, o, old); err != nil {
 			return err
 		}
 	}
@@ -98,14 +108,22 @@ func (d hostDirs) editAll(p *Plan, o Options, old record) error {
 // defaultHostDir is containerd's fallback directory for registries without their own.
 const defaultHostDir = "_default"
 
+// foldersOfHost returns the names that containerd tries for a registry's own folder, in order.
+func foldersOfHost(host string) []string {
+	if i := strings.LastIndex(host, ":"); i > 0 {
+		return []string{host[:i] + "_" + host[i+1:] + "_", host}
+	}
+	return []string{host}
+}
+
+// hostOfFolder returns the registry whose folder has the given name.
+func hostOfFolder(name string) string { return hostPortDirRegexp().ReplaceAllString(name, "$1:$2") }
+
 // find returns the directory from which containerd would read the settings of the registry host, or "". It ignores the
 // files that the previous setup created, which old records.
 func (d hostDirs) find(host string, old record) (string, error) {
-	var names []string
-	if i := strings.LastIndex(host, ":"); i > 0 {
-		names = append(names, host[:i]+"_"+host[i+1:]+"_")
-	}
-	if names = append(names, host); !d.skipDefault {
+	names := foldersOfHost(host)
+	if !d.skipDefault {
 		names = append(names, defaultHostDir)
 	}
 	for _, root := range slices.Concat(d.read, d.extra) {
@@ -181,17 +199,25 @@ func loadHostsConfig(dir string, file bool, old record) (hostsConfig, error) {
 			return hostsConfig{}, fmt.Errorf("%s: %w", path, err)
 		}
 	}
-	doc, err := parseTOML(text)
+	if len(bytes.TrimSpace(text)) == 0 {
+		doc, err := certificates(dir)
+		return hostsConfig{topLevel: doc}, err
+	}
+	h, err := parseHostsConfig(text)
 	if err != nil {
 		return hostsConfig{}, fmt.Errorf("%s: %w", path, err)
 	}
-	if len(bytes.TrimSpace(text)) == 0 {
-		doc, err = certificates(dir)
-		return hostsConfig{topLevel: doc}, err
+	return h, nil
+}
+
+func parseHostsConfig(text []byte) (hostsConfig, error) {
+	doc, err := parseTOML(text)
+	if err != nil {
+		return hostsConfig{}, err
 	}
 	o, err := parseOutline(text)
 	if err != nil {
-		return hostsConfig{}, fmt.Errorf("%s: %w", path, err)
+		return hostsConfig{}, err
 	}
 	h := hostsConfig{topLevel: doc}
 	hosts, _ := doc["host"].(map[string]any)
@@ -234,7 +260,7 @@ func (d hostDirs) migrate(p *Plan, before []string, old record) error {
 				return err
 			}
 			if len(h.hosts) == 0 && len(h.topLevel) > 0 && e.Name() != defaultHostDir { // containerd ignores a file without hosts
-				h.hosts = []hostEntry{{urlOf(hostPortDirRegexp().ReplaceAllString(e.Name(), "$1:$2")), h.topLevel}}
+				h.hosts = []hostEntry{{urlOf(hostOfFolder(e.Name())), h.topLevel}}
 			}
 			if above, below := h.lines(from, dir, nil); above+below != "" {
 				if err := p.edit(path, tomlBlock{lines: above + below}, old); err != nil {
@@ -311,7 +337,7 @@ func formatSettings(settings map[string]any, from, to, indent string) string {
 func rebasePaths(value any, from, to string) any {
 	switch v := value.(type) {
 	case string:
-		if filepath.IsAbs(v) {
+		if v == "" || filepath.IsAbs(v) {
 			return v
 		}
 		if rel, err := filepath.Rel(to, filepath.Join(from, v)); err == nil {
@@ -327,12 +353,13 @@ func rebasePaths(value any, from, to string) any {
 	return value
 }
 
-// hostsFile returns an editor that inserts url as the first [host] table of a hosts.toml, because containerd tries
+// hostsFile returns an editor that inserts node as the first [host] table of a hosts.toml, because containerd tries
 // hosts in file order. The above and below arguments are extra TOML to write before and after that table.
-func hostsFile(url, above, below string) tomlBlock {
-	said := func(doc map[string]any) bool { return lookup(doc, "host", url) != nil }
+func hostsFile(node hostEntry, above, below string) tomlBlock {
+	table := fmt.Sprintf("[host.%q]\n  capabilities = [\"pull\", \"resolve\"]\n", node.url)
+	said := func(doc map[string]any) bool { return lookup(doc, "host", node.url) != nil }
 	return tomlBlock{
-		lines:     above + fmt.Sprintf("[host.%q]\n  capabilities = [\"pull\", \"resolve\"]\n", url) + below,
+		lines:     above + table + formatSettings(node.settings, "", "", "  ") + below,
 		skip:      func(doc map[string]any) (bool, error) { return said(doc), nil },
 		satisfied: said,
 		position: func(o tomlOutline) int {

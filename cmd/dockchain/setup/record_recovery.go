@@ -70,6 +70,7 @@ func candidateGlobs(client string, o Options) []string {
 		filepath.Join(etc, "containerd", "config.toml"),
 		filepath.Join(etc, "containerd", "conf.d", "*.toml"),
 		filepath.Join(etc, "containerd", "certs.d", "*", hostsTOML),
+		filepath.Join(etc, "containerd", "certs.d", nodeCAFile),
 	}
 	if o.User == nil {
 		files = append(files, filepath.Join(o.Root, k0sConfig), filepath.Join(o.Root, k0sFolder, "*.toml"))

@@ -23,6 +23,7 @@
 //
 // An undo record in /etc/dockchain/setup/CLIENT holds the original files and the list of created directories. It is
 // saved before the first change, and files are replaced atomically, so [Undo] works after a crash at any point.
+// A pod cannot keep such a record, and uses [HostsDir].
 package setup
 
 import (
@@ -66,6 +67,9 @@ type Options struct {
 	Registry, Mirror string
 	// Plain is true if the node is on another machine but uses plain HTTP, as with "dockchain run --serve".
 	Plain bool
+	// CA is the file that the node writes with --registry-ca. If it is set, hosts.toml files name the node by https,
+	// with a copy of that file.
+	CA string
 	// Hosts are the upstream registries to pull through the node.
 	Hosts []string
 	// Strict makes the node the only image source, so that the client cannot get refused images from upstream.
@@ -163,6 +167,9 @@ func For(client string, o Options) (Plan, error) {
 	default:
 		return Plan{}, fmt.Errorf("setting up %q: choose one of %v", client, Clients())
 	}
+	if err == nil && o.CA != "" && o.watch != nodeDown && !slices.ContainsFunc(p.Files, File.isNodeCA) {
+		err = errNoHostsFiles
+	}
 	if err == nil {
 		err = p.revertStale(old)
 	}
@@ -243,6 +250,7 @@ func (p *Plan) revertStale(old record) error {
 			return err
 		}
 	}
+	p.removeCALast()
 	return nil
 }
 
@@ -301,7 +309,7 @@ func nextStepAfterUndo(p Plan, o Options) string {
 	for _, f := range p.Files {
 		then := nextSteps[p.Client]
 		switch rel, _ := filepath.Rel(o.Root, f.Path); {
-		case p.Client == "docker" && filepath.Base(f.Path) == hostsTOML:
+		case p.Client == "docker" && (filepath.Base(f.Path) == hostsTOML || f.isNodeCA()):
 			then = nextHosts
 		case o.User != nil && p.Client == "docker":
 			then = nextRootless

@@ -80,6 +80,9 @@ func (d hostDirs) planStrict(p *Plan, o Options, old record) error {
 	if err != nil {
 		return err
 	}
+	if err := p.copyCA(d.read[0], o, old); err != nil {
+		return err
+	}
 	names = slices.Concat(names, []string{defaultHostDir, localName(o.Registry), o.Registry}, o.Hosts)
 	p.note("pulls and pushes now need a running node, which redirects pushes to their registries")
 	if o.Plain {
@@ -118,7 +121,7 @@ func (d hostDirs) strictHostsFile(p *Plan, dir, name string, o Options, old reco
 			return "", err
 		}
 	}
-	host := hostPortDirRegexp().ReplaceAllString(name, "$1:$2")
+	host := hostOfFolder(name)
 	isDocker := d.inherited != nil
 	if isDocker && len(config.hosts) == 0 {
 		for key, value := range d.inherited(host).topLevel {
@@ -127,24 +130,37 @@ func (d hostDirs) strictHostsFile(p *Plan, dir, name string, o Options, old reco
 			}
 		}
 	}
-	node := hostEntry{url: o.url(o.Registry)}
-	if i := slices.IndexFunc(config.hosts, func(e hostEntry) bool { return e.url == node.url }); i >= 0 {
-		node = config.hosts[i] // keep its TLS settings
+	lines, err := config.strictLines(p, host, o, isDocker)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", dir, err)
+	}
+	return lines, nil
+}
+
+// strictLines returns the hosts.toml that replaces h, the settings of the registry host. Warnings go to p.
+func (h hostsConfig) strictLines(p *Plan, host string, o Options, isDocker bool) (string, error) {
+	node := h.nodeEntry(o)
+	if i := slices.IndexFunc(h.hosts, func(e hostEntry) bool { return e.url == node.url }); i >= 0 && o.CA == "" {
+		node = h.hosts[i] // keep its TLS settings
 	}
 	node.settings = withValue(node.settings, "yes", "header", strictHeader)
 	node.settings["capabilities"] = []any{"pull", "resolve"}
 	strict := hostsConfig{topLevel: node.settings, hosts: []hostEntry{node}}
 	if host == localName(o.Registry) || host == o.Registry {
 		node.settings["capabilities"] = []any{"pull", "resolve", "push"}
-	} else if registry := config.pushHost(host, node.url); registry.url != "" {
+	} else if registry := h.pushHost(host, node.url); registry.url != "" {
 		push, err := registry.redirectedVia(node, isDocker)
 		if err != nil {
-			return "", fmt.Errorf("%s: %w", dir, err)
+			return "", err
+		}
+		if o.CA != "" && push.settings["skip_verify"] == true { // containerd also sends pulls to this entry
+			delete(push.settings, "skip_verify")
+			p.note("pushes to %s now need its ca, because skip_verify would also apply to the node", registry.url)
 		}
 		p.notePushLimits(registry, node.url)
 		strict.hosts = append(strict.hosts, push)
 	}
-	above, below := strict.lines(dir, dir, nil)
+	above, below := strict.lines("", "", nil)
 	return fmt.Sprintf("server = %q\n%s%s", node.url, above, below), nil
 }
 

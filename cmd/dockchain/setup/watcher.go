@@ -2,18 +2,17 @@ package setup
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"net/http"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/dockchains/dockchain/cmd/dockchain/internal/probe"
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
@@ -94,26 +93,14 @@ func (w *Watcher) probe(ctx context.Context, is watchState) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, w.url(w.Registry)+"/v2/", nil)
+	if w.CA == "" {
+		return probe.Registry(ctx, w.hostsURL(), nil)
+	}
+	ca, err := probe.ReadCA(w.CA)
 	if err != nil {
 		return err
 	}
-	res, err := probeClient.Do(req)
-	if err != nil {
-		return err
-	}
-	defer res.Body.Close()
-	if res.StatusCode != http.StatusOK && res.StatusCode != http.StatusUnauthorized {
-		return fmt.Errorf("it returns %s", res.Status)
-	}
-	return nil
-}
-
-// probeClient opens a new connection for each probe, as containerd does. It skips certificate verification: no data is
-// exchanged, and containerd may trust a CA that is unknown here.
-var probeClient = &http.Client{
-	Transport:     &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
-	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	return probe.Registry(ctx, w.hostsURL(), ca)
 }
 
 // reconcile updates containerd's configuration for the given node state.

@@ -1,0 +1,81 @@
+package setup
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/dockchains/dockchain/cmd/dockchain/internal/rootfs"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
+)
+
+// CheckConfig returns an error if containerd's config.toml suggests that it will not read d.Dir as intended. It cannot
+// be sure, because it does not know containerd's version.
+func (d HostsDir) CheckConfig() error {
+	dirs, err := d.configuredDirs()
+	switch {
+	case err != nil:
+		return fmt.Errorf("checking config_path: %w", err)
+	case len(dirs) == 0:
+		return fmt.Errorf("found no config_path in %s: unless containerd has it from elsewhere, "+
+			"set it to %s and restart containerd", d.ConfigDir, d.Dir)
+	case dirs[0] != filepath.Clean(d.Dir):
+		return fmt.Errorf("config_path begins with %s, not with %s", dirs[0], d.Dir)
+	case len(dirs) > 1:
+		err = errors.New("config_path names several folders, but then containerd 2.1.0 to 2.3.4 reads none of them")
+	}
+	for _, dir := range dirs[1:] {
+		if !d.isReadable(dir) {
+			err = errors.Join(err, fmt.Errorf("%s is not mounted, so _default hides its settings", dir))
+		}
+	}
+	return err
+}
+
+// configuredDirs returns the directories in containerd's config_path.
+func (d HostsDir) configuredDirs() ([]string, error) {
+	// The patterns are those of containerd and k3s, of Talos, of k0s, and of microk8s.
+	for _, pattern := range []string{"config.toml", "conf.d/*.toml", "containerd.d/*.toml", "containerd.toml"} {
+		files, err := filepath.Glob(filepath.Join(d.Root, d.ConfigDir, pattern))
+		if err != nil {
+			return nil, err
+		}
+		for _, file := range files {
+			c, err := openCRI(file, d.Root, record{})
+			dirs := filepath.SplitList(c.withBothTables().configPath())
+			for i, dir := range dirs {
+				dirs[i] = snapRevisionRegexp().ReplaceAllString(filepath.Clean(dir), "$1/current/")
+			}
+			if len(dirs) > 0 {
+				return dirs, nil // also if an import is not mounted
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+	}
+	return nil, nil
+}
+
+// snapRevisionRegexp matches the data directory of a snap's revision, to which the link "current" leads.
+var snapRevisionRegexp = lazyregexp.New(`^(/var/snap/[^/]+)/x?[0-9]+/`)
+
+// searchPath returns d.Dir, and the readable directories that containerd searches after it. A _default in d.Dir
+// hides these, so their settings must be repeated.
+func (d HostsDir) searchPath() []string {
+	dirs, _ := d.configuredDirs() // CheckConfig reports the error
+	if len(dirs) == 0 {
+		dirs = []string{defaultCerts, dockerCerts} // the default since containerd 2.2
+	}
+	path := []string{d.Dir}
+	if i := slices.Index(dirs, filepath.Clean(d.Dir)); i >= 0 {
+		path = append(path, slices.DeleteFunc(dirs[i+1:], func(dir string) bool { return !d.isReadable(dir) })...)
+	}
+	return path
+}
+
+func (d HostsDir) isReadable(dir string) bool {
+	_, err := rootfs.ReadDir(d.Root, dir)
+	return err == nil
+}

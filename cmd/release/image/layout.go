@@ -35,6 +35,7 @@ type release struct {
 type program struct {
 	platform v1.Platform
 	file     string
+	sidecar  string // the program of the pod's second container
 }
 
 // write writes an OCI layout with one multi-platform index to dir, and returns the index's digest.
@@ -128,7 +129,14 @@ func (r release) image(base v1.Layer, p program) (v1.Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	layer, err := buildLayer(entry{name: "dockchain", mode: 0o755, content: content})
+	sidecar, err := os.ReadFile(p.sidecar)
+	if err != nil {
+		return nil, err
+	}
+	layer, err := buildLayer(
+		entry{name: "dockchain", mode: 0o755, content: content},
+		entry{name: "dockchain-sidecar", mode: 0o755, content: sidecar},
+	)
 	if err != nil {
 		return nil, err
 	}

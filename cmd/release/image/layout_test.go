@@ -27,7 +27,7 @@ func written(t *testing.T, dir string, content string) v1.Hash {
 	t.Helper()
 	r := release{version: "v1.2.3", created: time.Unix(1e9, 0).UTC()}
 	for _, p := range platforms {
-		r.programs = append(r.programs, program{p, standIn(t, content+p.Architecture)})
+		r.programs = append(r.programs, program{p, standIn(t, content+p.Architecture), standIn(t, "sidecar")})
 	}
 	digest, err := r.write(dir)
 	if err != nil {
@@ -70,7 +70,7 @@ func TestImageIsReproducible(t *testing.T) {
 func TestForeignDirectoryIsLeftAlone(t *testing.T) {
 	t.Parallel()
 	file := standIn(t, "precious")
-	r := release{programs: []program{{platforms[0], file}}}
+	r := release{programs: []program{{platforms[0], file, file}}}
 	if _, err := r.write(filepath.Dir(file)); err == nil {
 		t.Error("it wrote into a directory with something else in it")
 	}

@@ -56,22 +56,16 @@ func run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	if len(given) == 0 {
-		dir, err := os.MkdirTemp("", "dockchain-image-")
-		if err != nil {
-			return err
-		}
-		defer os.RemoveAll(dir)
-		if given, err = build(ctx, dir); err != nil {
-			return err
-		}
+	dir, err := os.MkdirTemp("", "dockchain-image-")
+	if err != nil {
+		return err
 	}
-	release := release{version: *version, created: made}
-	for _, p := range platforms { // a fixed order, independent of the flags
-		if file := given[platformName(p)]; file != "" {
-			release.programs = append(release.programs, program{p, file})
-		}
+	defer os.RemoveAll(dir)
+	programs, err := buildPrograms(ctx, dir, given)
+	if err != nil {
+		return err
 	}
+	release := release{version: *version, created: made, programs: programs}
 	digest, err := release.write(*out)
 	if err != nil {
 		return fmt.Errorf("writing %s: %w", *out, err)
@@ -99,22 +93,40 @@ func platformNames() string {
 	return strings.Join(names, ", ")
 }
 
-// build compiles static, stripped binaries into dir, and returns their paths by platform.
-func build(ctx context.Context, dir string) (map[string]string, error) {
-	built := map[string]string{}
-	for i, p := range platforms {
-		fmt.Fprintf(os.Stderr, "building for %s, %d of %d: the first time this takes minutes\n", platformName(p), i+1, len(platforms))
-		file := filepath.Join(dir, p.Architecture)
-		cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-o", file,
-			"github.com/dockchains/dockchain/cmd/dockchain")
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+p.OS, "GOARCH="+p.Architecture, "GOARM="+strings.TrimPrefix(p.Variant, "v"))
-		cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
-		if err := cmd.Run(); err != nil {
-			return nil, fmt.Errorf("building for %s: %w", platformName(p), err)
+// buildPrograms compiles the image's programs into dir. If given has dockchain binaries by platform, it compiles only
+// the sidecars for those.
+func buildPrograms(ctx context.Context, dir string, given map[string]string) (programs []program, err error) {
+	for _, platform := range platforms { // a fixed order, independent of the flags
+		p := program{platform: platform, file: given[platformName(platform)]}
+		if p.file == "" && len(given) > 0 {
+			continue
 		}
-		built[platformName(p)] = file
+		if p.file == "" {
+			fmt.Fprintf(os.Stderr, "building for %s: the first time this takes minutes\n", platformName(platform))
+			if p.file, err = build(ctx, dir, platform, "cmd/dockchain"); err != nil {
+				return nil, err
+			}
+		}
+		if p.sidecar, err = build(ctx, dir, platform, "cmd/dockchain/internal/sidecar"); err != nil {
+			return nil, err
+		}
+		programs = append(programs, p)
 	}
-	return built, nil
+	return programs, nil
+}
+
+// build compiles a package of this module to a static, stripped binary in dir, and returns its path.
+func build(ctx context.Context, dir string, p v1.Platform, pkg string) (string, error) {
+	file := filepath.Join(dir, filepath.Base(pkg)+"-"+p.Architecture)
+	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-o", file,
+		"github.com/dockchains/dockchain/"+pkg)
+	cmd.Env = append(os.Environ(),
+		"CGO_ENABLED=0", "GOOS="+p.OS, "GOARCH="+p.Architecture, "GOARM="+strings.TrimPrefix(p.Variant, "v"))
+	cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
+	if err := cmd.Run(); err != nil {
+		return "", fmt.Errorf("building %s for %s: %w", pkg, platformName(p), err)
+	}
+	return file, nil
 }
 
 // sourceDate returns the image's creation time: SOURCE_DATE_EPOCH

@@ -65,6 +65,7 @@ func startHost(t testing.TB, name, programs string) *host {
 	h := &host{Name: name, t: t, pid: pid, root: root, env: []string{
 		"PATH=/usr/local/bin:/usr/sbin:/usr/bin:" + programs,
 		"HOME=/root",
+		"OTEL_TRACES_EXPORTER=none", // for docker-registry
 		"CONTAINER_RUNTIME_ENDPOINT=" + runtimeEndpoint,
 		"CLUSTER_DNS=" + clusterDNSAddr.String(),
 	}}

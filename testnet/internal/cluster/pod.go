@@ -71,6 +71,7 @@ type volume struct {
 // StartPod starts the pod of the DaemonSet in a rendered chart, and waits until containerd asks its node.
 func (m *Machine) StartPod(manifest string) {
 	m.t.Helper()
+	m.Run("rm", "-rf", "/run/configmaps")
 	var spec podSpec
 	decoder := yaml.NewDecoder(strings.NewReader(strings.ReplaceAll(manifest, ManifestImage, nodeImage)))
 	for {

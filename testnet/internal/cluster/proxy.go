@@ -69,11 +69,13 @@ func newProxy(backend http.RoundTripper) *proxy {
 	}
 }
 
+var aliases = strings.NewReplacer(MirrorHost, PublicHost, hubAPIHost, DockerHub)
+
 // rewrite makes the registry's host the first element of the repository's name.
 func rewrite(r *httputil.ProxyRequest) {
 	r.Out.URL.Scheme, r.Out.URL.Host = "http", backendAddr
 	if rest := strings.TrimPrefix(r.In.URL.Path, "/v2/"); rest != "" {
-		r.Out.URL.Path = path.Join("/v2", strings.Replace(r.In.Host, MirrorHost, PublicHost, 1), rest)
+		r.Out.URL.Path = path.Join("/v2", aliases.Replace(r.In.Host), rest)
 	}
 }
 
@@ -110,7 +112,7 @@ func (p *proxy) Sent(image Image) (bytes int64) {
 	return bytes
 }
 
-// Stall makes each download of a layer stop after the given number of bytes, until the Stall ends.
+// Stall withholds the part of a layer after the given offset, until the Stall ends.
 func (p *proxy) Stall(layer v1.Hash, after int64) *Stall {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -120,8 +122,10 @@ func (p *proxy) Stall(layer v1.Hash, after int64) *Stall {
 }
 
 func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var start int64
+	_, _ = fmt.Sscanf(r.Header.Get("Range"), "bytes=%d-", &start) // 0 without a range
 	p.mu.Lock()
-	w = &response{ResponseWriter: w, ctx: r.Context(), proxy: p, index: len(p.requests)}
+	w = &response{ResponseWriter: w, ctx: r.Context(), proxy: p, index: len(p.requests), start: start}
 	p.requests = append(p.requests, Request{
 		Time:   time.Now(),
 		From:   r.RemoteAddr,
@@ -151,7 +155,8 @@ type response struct {
 	http.ResponseWriter
 	ctx   context.Context
 	proxy *proxy
-	index int // in proxy.requests
+	index int   // in proxy.requests
+	start int64 // of the requested range
 }
 
 func (w *response) WriteHeader(status int) {
@@ -164,7 +169,7 @@ func (w *response) WriteHeader(status int) {
 func (w *response) Write(b []byte) (int, error) {
 	w.proxy.mu.Lock()
 	entry := &w.proxy.requests[w.index]
-	offset, stall := entry.Bytes, w.proxy.stalls[path.Base(entry.Path)]
+	offset, stall := w.start+entry.Bytes, w.proxy.stalls[path.Base(entry.Path)]
 	entry.Bytes += int64(len(b))
 	w.proxy.mu.Unlock()
 

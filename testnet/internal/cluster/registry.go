@@ -32,7 +32,9 @@ const (
 	BearerHost = "bearer.team.example"   // needs a token, which it issues for Login
 	PublicHost = "public.example"        // has a public address, and issues tokens to everybody
 	MirrorHost = "mirror.team.example"   // has the images of PublicHost, and needs no login
+	DockerHub  = "docker.io"             // a stand-in that needs no login
 
+	hubAPIHost = "registry-1.docker.io"
 	systemHost = "system.team.example"
 	pauseImage = systemHost + "/pause:1"
 	nodeImage  = systemHost + "/dockchain:1"
@@ -44,6 +46,7 @@ var registryAddrs = map[string]netip.Addr{
 	BearerHost: gatewayAddr,
 	PublicHost: publicAddr,
 	MirrorHost: gatewayAddr,
+	hubAPIHost: publicAddr,
 	systemHost: gatewayAddr,
 }
 
@@ -79,7 +82,7 @@ func startRegistry(hub *host, programs string) *Registry {
 	t := hub.t
 	t.Helper()
 	hub.WriteFile("/etc/registry.yaml", backendConfig)
-	hub.StartDaemon("env", "OTEL_TRACES_EXPORTER=none", "docker-registry", "serve", "/etc/registry.yaml")
+	hub.StartDaemon("docker-registry", "serve", "/etc/registry.yaml")
 	hub.Await("docker-registry", func() bool { return hub.Run("ss", "-Hlnt", "src", backendAddr) != "" })
 	backend := hub.transport(backendAddr)
 	t.Cleanup(backend.CloseIdleConnections)

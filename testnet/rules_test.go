@@ -38,6 +38,8 @@ var groups = []struct {
 		{"cmd/dockchain", 6, "the command; all but `run` are clients of the API", `
 			node node/api node/archive node/backup node/engine node/gpg node/lent node/people
 			node/transport node/upstream typed`},
+		{"cmd/dockchain/internal/sidecar", 6, "`/dockchain-sidecar` in Kubernetes: containerd's files, taints, zones", `
+			cmd/dockchain`},
 		{"node", 5, "Config, New, Run, Close: wiring only", `
 			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/journal
 			node/notify node/registry node/store node/upstream node/web p2p p2p/swarm p2p/swarm/metainfo

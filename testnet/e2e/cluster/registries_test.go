@@ -19,10 +19,10 @@ func TestExceptions(t *testing.T) {
 	m := l.AddMachine(cluster.MachineConfig{})
 	before := containerdFiles(m)
 	m.StartPod(render(t, "except={"+cluster.OpenHost+","+cluster.DockerHub+"}"))
-	for host, direct := range map[string]bool{cluster.OpenHost: true, cluster.DockerHub: true, cluster.PublicHost: false} {
+	for _, host := range []string{cluster.OpenHost, cluster.DockerHub, cluster.PublicHost} {
 		image := l.push(host)
 		l.pull(image, "", m)
-		l.wantDirect(image, direct)
+		l.wantDirect(image, host != cluster.PublicHost)
 	}
 	l.stopAndCompare(m, before)
 }

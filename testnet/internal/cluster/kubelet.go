@@ -85,7 +85,7 @@ func (r kubeletRunner) start(name, file string) {
 	r.Run("mv", file, staticPodDir+name)
 	r.Await("the pod "+name+" to be ready", func() bool {
 		containers := r.containers(name)
-		if slices.ContainsFunc(containers, func(c containerStatus) bool { return c.LastState.Terminated.ExitCode != 0 }) {
+		if slices.ContainsFunc(containers, containerStatus.hasCrashed) {
 			r.t.Fatalf("%s: the pod %s has crashed: %+v", r.Name, name, containers)
 		}
 		return len(containers) > 0 && !slices.ContainsFunc(containers, func(c containerStatus) bool { return !c.Ready })
@@ -108,6 +108,8 @@ type containerStatus struct {
 	Ready     bool
 	LastState struct{ Terminated struct{ ExitCode int } }
 }
+
+func (c containerStatus) hasCrashed() bool { return c.LastState.Terminated.ExitCode != 0 }
 
 // containers returns the status of a pod's containers, or nil if the kubelet does not tell it yet.
 func (r kubeletRunner) containers(pod string) []containerStatus {

@@ -1,12 +1,16 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 
 	"github.com/opencontainers/go-digest"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/dockchains/dockchain/internal/intoto"
 	"github.com/dockchains/dockchain/node/api"
@@ -17,9 +21,8 @@ const (
 	// maxPredicateFile limits the size, in bytes, of a file whose predicate goes into a log entry. It allows for white
 	// space and envelopes, which are stripped. The ledger enforces the exact limit.
 	maxPredicateFile = 256 << 10
-	// maxCheckedFile is how many bytes of a file "dockchain attest" searches for in-toto statements, if it logs only
-	// the file's digest.
-	maxCheckedFile = 128 << 20
+	// maxBufferedFile limits the size, in bytes, of a file that is parsed in memory. Larger ones are streamed.
+	maxBufferedFile = 128 << 20
 )
 
 var errPredicateTooLarge = errors.New("the predicate is too large for a log entry")
@@ -54,30 +57,20 @@ func loadPredicate(file io.Reader) (json.RawMessage, error) {
 
 // describeContent returns the descriptor of a file that is attested by its digest. It also returns the file's in-toto
 // statements, if any, without their predicates, so that the node can check their subjects.
-func describeContent(file io.Reader, mediaType string) (*api.AttestedContent, json.RawMessage, error) {
+func describeContent(file io.Reader, mediaType string, maxBuffered int) (*api.AttestedContent, json.RawMessage, error) {
 	digester := digest.Canonical.Digester()
-	start, err := io.ReadAll(io.TeeReader(io.LimitReader(file, maxCheckedFile), digester.Hash()))
+	counted := &io.LimitedReader{R: io.TeeReader(file, digester.Hash()), N: math.MaxInt64}
+	statements, err := findStatements(counted, maxBuffered)
 	if err != nil {
 		return nil, nil, err
 	}
-	rest, err := io.Copy(digester.Hash(), file)
-	if err != nil {
+	if _, err := io.Copy(io.Discard, counted); err != nil {
 		return nil, nil, err
 	}
 	content := &api.AttestedContent{
 		MediaType: mediaType,
 		Digest:    digester.Digest().String(),
-		Size:      int64(len(start)) + rest,
-	}
-	if rest > 0 {
-		return content, nil, nil
-	}
-	if text, err := typed.Saved(start); err == nil {
-		start = text
-	}
-	statements, err := intoto.Parse(start)
-	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
+		Size:      math.MaxInt64 - counted.N,
 	}
 	if len(statements) == 0 {
 		return content, nil, nil
@@ -87,4 +80,25 @@ func describeContent(file io.Reader, mediaType string) (*api.AttestedContent, js
 	}
 	subjects, err := json.Marshal(statements)
 	return content, subjects, err
+}
+
+// findStatements returns the in-toto statements in file, which it streams if it has more than maxBuffered bytes.
+func findStatements(file io.Reader, maxBuffered int) (statements []intoto.Statement, _ error) {
+	start, err := io.ReadAll(io.LimitReader(file, int64(maxBuffered)+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(start) > maxBuffered {
+		text := transform.NewReader(io.MultiReader(bytes.NewReader(start), file), unicode.BOMOverride(transform.Nop))
+		statements, err = intoto.Scan(text, maxBuffered)
+	} else {
+		if text, err := typed.Saved(start); err == nil {
+			start = text
+		}
+		statements, err = intoto.Parse(start)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
+	}
+	return statements, nil
 }

@@ -76,9 +76,6 @@ func runAttest(cmd *cobra.Command, g *global, o attestOptions, target string) er
 	if err != nil {
 		return fmt.Errorf("reading %s: %w", o.file, err)
 	}
-	if req.Content != nil && req.Content.Size > maxCheckedFile {
-		g.ui.printMarked("dockchain: warning:", toneWarn, " the file is too large to check which image it is about")
-	}
 	return g.appendOrPropose(cmd.Context(), o.proposeFlag, "attesting "+shorten(target, 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
 		if isSealed {
 			return c.Seal(ctx, api.SealRequest{AttestRequest: req, For: o.readers, Trustees: o.trustees})
@@ -95,7 +92,7 @@ func (o attestOptions) request(stdin io.Reader, target string) (api.AttestReques
 	}
 	defer in.Close()
 	if o.byDigest {
-		req.Content, req.Predicate, err = describeContent(in, o.mediaType)
+		req.Content, req.Predicate, err = describeContent(in, o.mediaType, maxBufferedFile)
 	} else {
 		req.Predicate, err = loadPredicate(in)
 	}

@@ -190,7 +190,9 @@ func (d *docker) create(name string, config object) (id string) {
 	if host == nil {
 		host = object{}
 	}
-	host["NetworkMode"] = "none"
+	if host["NetworkMode"] == nil {
+		host["NetworkMode"] = "none"
+	}
 	config["HostConfig"] = host
 	b := d.do("POST", "/containers/create", url.Values{"name": {d.name + "-" + name}}, config)
 	var made struct{ ID string }
@@ -297,6 +299,30 @@ func TestDocker(t *testing.T) {
 	b, err := os.ReadFile(j.path)
 	if err != nil || bytes.Contains(b, []byte("hunter2")) {
 		t.Errorf("a secret is in the journal, or %v", err)
+	}
+}
+
+// The journal has the failed start of a container that uses another one's network.
+func TestDockerSharedNet(t *testing.T) {
+	t.Parallel()
+	if !sandbox.Enter(t) {
+		return
+	}
+	d, j := openDocker(t), newFile(t)
+	w, _ := startWith(t, d.config(), j)
+	await(t, "a connection", w.listening.Load)
+	image := d.image("1")
+	owner := d.create("owner", object{"Image": image, "Cmd": []string{"deaf"}})
+	d.start(owner)
+	id := d.create("guest", object{
+		"Image":      image,
+		"Entrypoint": []string{"/nothing"},
+		"HostConfig": object{"NetworkMode": "container:" + owner},
+	})
+	d.try("POST", "/containers/"+id+"/start", nil, nil)
+	got := j.await(t, 1, action(runs.StartFailed))[0]
+	if got.ID != id || got.Class != runs.NotStarted || !d.identifies(got, image) {
+		t.Errorf("%+v", got)
 	}
 }
 

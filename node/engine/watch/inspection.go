@@ -25,6 +25,7 @@ type inspection struct {
 	startFailed         bool // the container could not be started
 	started             time.Time
 	networks            []string // names of the networks that the container is configured for
+	sharesNetwork       bool     // it uses another container's network
 
 	image      string // the Engine's id of the image
 	privileged bool
@@ -48,13 +49,7 @@ func readInspection(s *scanner, seed maphash.Seed) (*inspection, error) {
 		case "Image":
 			i.image, err = s.stringValue(runs.MaxText)
 		case "HostConfig":
-			err = s.object(func(key []byte) (err error) {
-				if string(key) != "Privileged" {
-					return s.skipValue()
-				}
-				i.privileged, err = s.boolean()
-				return err
-			})
+			err = s.object(func(key []byte) error { return i.hostConfig(s, string(key)) })
 		case "NetworkSettings":
 			err = s.object(func(key []byte) error { return i.networkSetting(s, string(key)) })
 		case "Config":
@@ -86,6 +81,20 @@ func (i *inspection) state(s *scanner, key string) (err error) {
 	case "StartedAt":
 		text, err = s.stringValue(maxNumber * 2)
 		i.started, _ = time.Parse(time.RFC3339Nano, text) // zero if invalid
+	default:
+		err = s.skipValue()
+	}
+	return err
+}
+
+func (i *inspection) hostConfig(s *scanner, key string) (err error) {
+	switch key {
+	case "Privileged":
+		i.privileged, err = s.boolean()
+	case "NetworkMode":
+		var mode string
+		mode, err = s.stringValue(runs.MaxText)
+		i.sharesNetwork = strings.HasPrefix(mode, "container:")
 	default:
 		err = s.skipValue()
 	}

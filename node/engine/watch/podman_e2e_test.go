@@ -83,6 +83,12 @@ func TestPodman(t *testing.T) {
 		d.do("POST", "/containers/"+id+"/stop", map[string][]string{"t": {"1"}}, nil)
 	}, runs.Stopped, runs.Unknown) // it seldom tells of a stop
 	run("kill", plain, "deaf", func(id string) { d.do("POST", "/containers/"+id+"/kill", nil, nil) }, runs.Stopped)
+	broken := d.create("no-program", object{"Image": plain, "Entrypoint": []string{"/nothing"}})
+	d.try("POST", "/containers/"+broken+"/start", nil, nil)
+	if state := d.do("GET", "/containers/"+broken+"/json", nil, nil); !strings.Contains(string(state), `"Error":""`) {
+		// podman 4.3 does not keep the error.
+		j.await(t, 1, func(e runs.Event) bool { return e.ID == broken && e.Action == runs.StartFailed })
+	}
 	stop()
 	startWith(t, d.config(), j) // it is asked for what happened meanwhile, and nothing comes twice
 	run("exit-1", plain, "1", nil, runs.Failed)

@@ -36,7 +36,8 @@ type recorder struct {
 	imageInfos *cache.LRU[string, *imageInfo]
 	execs      *cache.LRU[uint64, string] // program names of running execs, by hash of the exec ID
 	seen       dedupWindow
-	stored     storedImages // the images that podman has, to tell real pulls from no-op ones
+	stored     storedImages                   // the images that podman has, to tell real pulls from no-op ones
+	unstarted  *cache.LRU[string, *startPoll] // containers that have never started, by ID
 
 	// lastRead is the time of the last event read from Docker, and lastRecorded that of the last one put in the
 	// journal. gapAt is when the last period of lost events ended. All are Unix nanoseconds by Docker's clock.
@@ -59,6 +60,7 @@ func newRecorder(w *Watcher) *recorder {
 		execs:      cache.New[uint64, string](maxExecs),
 		seen:       newDedupWindow(),
 		stored:     newStoredImages(),
+		unstarted:  cache.New[string, *startPoll](maxUnstarted),
 	}
 }
 
@@ -72,6 +74,7 @@ func (k *recorder) replay(ctx context.Context) (last int64, ok bool) {
 		err := k.journal.Read(ctx, from, func(_ uint64, e runs.Event) error {
 			k.containers.apply(&e)
 			k.stored.apply(&e)
+			k.trackUnstarted(&e)
 			k.seen.add(keyOf(&e))
 			if isResumePoint(&e) {
 				last = e.At.UnixNano()
@@ -105,7 +108,7 @@ func (k *recorder) warnOnce(message string, err error) {
 // run records queued events until ctx is done, then drains the queue for at most cfg.Patience.
 func (k *recorder) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		k.record(ctx, k.queue.pop(ctx, time.Minute, maxBatch))
+		k.record(ctx, k.queue.pop(ctx, k.idleTime(), maxBatch))
 	}
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), k.cfg.Patience)
 	defer cancel()
@@ -145,6 +148,7 @@ func (k *recorder) record(ctx context.Context, items []item) {
 			k.translate(ctx, i.event)
 		}
 	}
+	k.pollUnstarted(ctx)
 	if k.lastRead-k.lastRecorded > markInterval && len(k.out) == 0 {
 		k.mark()
 	}
@@ -176,6 +180,7 @@ func (k *recorder) emit(e runs.Event) {
 	}
 	k.containers.apply(&e)
 	k.stored.apply(&e)
+	k.trackUnstarted(&e)
 	k.out = append(k.out, e)
 }
 

@@ -24,16 +24,6 @@ func (k *recorder) network(ctx context.Context, s *engineEvent) {
 	defer cancel()
 	delete(k.inspections, s.containerID)
 	k.inspect(ctx, []string{s.containerID})
-	e := runs.Event{
-		At:         s.time(),
-		Kind:       runs.Container,
-		Action:     runs.StartFailed,
-		ID:         s.containerID,
-		Name:       c.name,
-		Image:      c.imageName,
-		Privileged: c.privileged,
-		Class:      runs.Unknown,
-	}
 	switch i := k.inspections[s.containerID]; {
 	case i == nil: // already removed, as by docker run --rm
 		neverStarted := c.status == created && s.at-k.gapAt >= gapGrace
@@ -44,12 +34,29 @@ func (k *recorder) network(ctx context.Context, s *engineEvent) {
 		return
 	case !joined && c.failedAt != 0 && !slices.Contains(i.networks, s.name):
 		return // the user ran docker network disconnect, and the error is the one already recorded
-	default:
+	}
+	c.failedAt, c.failedNetwork = s.at, s.name
+	k.emitStartFailure(ctx, s.containerID, s.at)
+}
+
+// emitStartFailure records that a container failed to start. at is the time in Unix nanoseconds.
+func (k *recorder) emitStartFailure(ctx context.Context, id string, at int64) {
+	c := k.containers.get(id)
+	e := runs.Event{
+		At:         time.Unix(0, at).UTC(),
+		Kind:       runs.Container,
+		Action:     runs.StartFailed,
+		ID:         id,
+		Name:       c.name,
+		Image:      c.imageName,
+		Privileged: c.privileged,
+		Class:      runs.Unknown,
+	}
+	if i := k.inspections[id]; i != nil && i.exit != 0 { // podman may set no exit code
 		if e.Exit = &i.exit; i.exit == 126 || i.exit == 127 {
 			e.Class = runs.NotStarted
 		}
 	}
-	c.failedAt, c.failedNetwork = s.at, s.name
 	k.describe(ctx, c, &e)
 	k.emit(e)
 }

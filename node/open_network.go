@@ -73,6 +73,7 @@ func (n *Node) openSwarm() error {
 		DHTNodes:        n.cfg.dhtNodes(),
 		LSD:             n.cfg.LocalDiscovery,
 		LocalLinks:      n.cfg.LocalLinks,
+		MayDial:         n.host.MayDial,
 		PEX:             n.cfg.PEX,
 		Limits:          n.cfg.limits(),
 		LoopbackIsLAN:   n.cfg.LoopbackLAN,

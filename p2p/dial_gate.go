@@ -79,7 +79,22 @@ func (g *dialGate) allows(id peer.ID, a ma.Multiaddr) bool {
 	if relayed || !isPrivateIP(ip) { // the dial to a relay passes the gate separately
 		return true
 	}
-	if g.has(permit{ip: ip}) || g.has(permit{id: id}) || g.net.isRouted(ip) || g.net.sharesPublicIP(id) {
+	return g.has(permit{id: id}) || g.net.sharesPublicIP(id) || g.isNearby(ip, g.net.isPeerOnInternet(id))
+}
+
+// MayDial reports whether the node may dial ip outside libp2p, as for a BitTorrent client. It refuses addresses that
+// seem to be in someone else's private network.
+func (h *Host) MayDial(ip netip.Addr) bool { return h.gate.allowsIP(ip) }
+
+// allowsIP is like allows for a host of which only the IP is known. It assumes that the host is on the internet.
+func (g *dialGate) allowsIP(ip netip.Addr) bool {
+	ip = ip.Unmap()
+	return !isPrivateIP(ip) || g.isNearby(ip, true)
+}
+
+// isNearby reports whether a peer's private IP is probably on this side of the NAT.
+func (g *dialGate) isNearby(ip netip.Addr, peerOnInternet bool) bool {
+	if g.has(permit{ip: ip}) || g.net.isRouted(ip) {
 		return true
 	}
 	// These connections prove that the default route leads to private networks.
@@ -87,7 +102,7 @@ func (g *dialGate) allows(id peer.ID, a ma.Multiaddr) bool {
 		return !isPrivateIP(ip) || g.net.isRouted(ip)
 	})
 	// Public addresses can be compared only if both sides have one.
-	we, they := g.net.isOnInternet(), g.net.isPeerOnInternet(id)
+	we, they := g.net.isOnInternet(), peerOnInternet
 	switch {
 	case we && they:
 		return slices.ContainsFunc(intranet, privateBlock(ip).Contains)

@@ -59,6 +59,26 @@ func TestDialGate(t *testing.T) {
 	}
 }
 
+func TestDialGateByIP(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		ip   string
+		net  fakeTopology
+		want bool
+	}{
+		{"11.0.0.1", fakeTopology{}, true},
+		{"127.0.0.1", fakeTopology{}, true},
+		{"::ffff:192.168.1.2", fakeTopology{}, true},
+		{"192.168.2.2", fakeTopology{}, false},
+		{"10.1.0.1", fakeTopology{offline: true}, false},
+		{"10.244.2.2", fakeTopology{connected: "10.244.1.2"}, true},
+	} {
+		if got := newDialGate(tt.net).allowsIP(netip.MustParseAddr(tt.ip)); got != tt.want {
+			t.Errorf("%s: allowed = %t", tt.ip, got)
+		}
+	}
+}
+
 func TestDialPermits(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"time"
 
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -57,6 +58,9 @@ type Config struct {
 	// LocalLinks allows a Job's trackers and web seeds to have loopback or private addresses. The trackers in
 	// Config.Trackers are never restricted.
 	LocalLinks bool
+	// MayDial reports whether to dial a standard client that a tracker, the DHT or another client named. It does not
+	// apply to Job.Addrs, or if LocalLinks is set. Default: dial all.
+	MayDial func(ip netip.Addr) bool
 	// PEX exchanges addresses of ordinary clients with ordinary clients.
 	PEX bool
 

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -176,6 +177,9 @@ func (d *tcpDialer) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	if err := d.s.mayConnect(); err != nil {
 		return nil, err
 	}
+	if !d.s.mayDial(addr) {
+		return nil, errDialRefused
+	}
 	dialer := d.d
 	dialer.LocalAddr = d.s.dialSource(addr)
 	c, err := dialer.DialContext(ctx, "tcp", addr)
@@ -186,6 +190,26 @@ func (d *tcpDialer) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	dialer.Timeout = handshakeTimeout
 	m := d.s.meter(newFallbackConn(c, func() (net.Conn, error) { return dialer.Dial("tcp", addr) }), false)
 	return d.s.newClientConn(m, m, c.RemoteAddr(), addr), nil
+}
+
+var errDialRefused = errors.New("the address is in someone else's private network")
+
+// mayDial reports whether Config.MayDial allows the standard client at addr, or a running job lists it.
+func (s *Swarm) mayDial(addr string) bool {
+	if s.cfg.MayDial == nil || s.cfg.LocalLinks {
+		return true
+	}
+	if to, err := netip.ParseAddrPort(addr); err == nil && s.cfg.MayDial(to.Addr()) {
+		return true
+	}
+	s.fetchMu.RLock()
+	defer s.fetchMu.RUnlock()
+	for _, f := range s.fetches {
+		if slices.Contains(f.job.Addrs, addr) {
+			return true
+		}
+	}
+	return false
 }
 
 // dialSource returns the local address for dialling addr: the listener's IP if it is specific, because peers know the

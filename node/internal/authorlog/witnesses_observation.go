@@ -15,7 +15,7 @@ import (
 // Sighted shows which witnesses of this node's policy have cosigned a release or an author's log.
 type Sighted struct {
 	Author    string            `json:"author"`
-	Entry     *uint64           `json:"entry,omitempty"` // the release's position in the log; absent if none is meant
+	Entry     *uint64           `json:"entry,omitempty"` // the release's log index; absent for a whole log
 	LogSize   uint64            `json:"log_size"`        // number of entries on this node
 	Size      uint64            `json:"size"`            // number of cosigned entries
 	Time      *time.Time        `json:"time,omitempty"`  // median time of the cosignatures

@@ -100,7 +100,7 @@ func (c *completer) complete(ctx context.Context, r io.Reader) error {
 // assemble writes an archive of the image with the given manifest, taking every blob from c.fallback instead of from
 // Docker. tag is the image's name in the archive, and may be empty.
 func (c *completer) assemble(ctx context.Context, manifest image.Descriptor, tag string) error {
-	finder := c.fallback.Finder(c.img.Origins)
+	finder := c.fallback.Finder(c.likelyOrigins())
 	defer finder.Close()
 	if manifest.Size > image.MaxManifest {
 		return fmt.Errorf("manifest of %d bytes: %w", manifest.Size, image.ErrTooLarge)
@@ -195,6 +195,21 @@ func (c *completer) knownOrigins() []string {
 			host := (&url.URL{Host: reference.Domain(n)}).Hostname()
 			return slices.Contains(strings.Split(d.Annotations[sourceAnnotation+host], ","), reference.Path(n))
 		})
+	})
+}
+
+// likelyOrigins is like knownOrigins, for an image of which Docker exports no archive. If the Engine does not report
+// where it pulled the image from, it drops only Docker Hub's references: any local tag without a host looks like one.
+func (c *completer) likelyOrigins() []string {
+	return slices.DeleteFunc(slices.Clone(c.img.Origins), func(origin string) bool {
+		n, err := reference.ParseDockerRef(origin)
+		switch {
+		case err != nil:
+			return true
+		case len(c.img.pulledFrom) > 0:
+			return !slices.Contains(c.img.pulledFrom, n.Name())
+		}
+		return reference.Domain(n) == "docker.io"
 	})
 }
 

@@ -194,6 +194,41 @@ func TestImageWithoutBlobs(t *testing.T) {
 	}
 }
 
+// emptyRegistries answers every request with 404, and counts them.
+type emptyRegistries struct{ requests atomic.Int32 }
+
+func (e *emptyRegistries) RoundTrip(r *http.Request) (*http.Response, error) {
+	e.requests.Add(1)
+	return &http.Response{StatusCode: http.StatusNotFound, Body: http.NoBody, Request: r}, nil
+}
+
+func TestAssembleHidesLocalNames(t *testing.T) {
+	t.Parallel()
+	manifest := newMaker(t).small("app")
+	debian := []string{"docker.io/library/debian"}
+	for _, c := range []struct {
+		name       string
+		pulledFrom []string
+		asks       bool
+	}{
+		{"secret", nil, false},
+		{"team/secret", nil, false},
+		{"hub.example/app", nil, true},
+		{"debian", debian, true},
+		{"secret", debian, false},
+		{"hub.example/secret", debian, false},
+	} {
+		var registries emptyRegistries
+		from := transport.Fallback{Registries: upstream.New(upstream.Config{Transport: &registries})}
+		t.Cleanup(func() { from.Registries.Close() })
+		img := Image{Origins: []string{c.name + "@" + manifest.Digest.String()}, pulledFrom: c.pulledFrom}
+		err := newCompleter(io.Discard, img, from).assemble(t.Context(), manifest, "")
+		if n := registries.requests.Load(); !errors.Is(err, transport.ErrMissingBlobs) || (n > 0) != c.asks {
+			t.Errorf("%s, pulled from %q: %d requests, %v", c.name, c.pulledFrom, n, err)
+		}
+	}
+}
+
 func hashAll(t *testing.T, e *Engine) map[digest.Digest]error {
 	t.Helper()
 	all, err := e.Images(t.Context())

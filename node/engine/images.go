@@ -23,7 +23,8 @@ type Image struct {
 	Origins []string // registry references (REPO@DIGEST) the image was pulled from or pushed to
 	Size    int64    // uncompressed size of the image, in bytes
 
-	pulled bool // whether Docker's containerd image store recorded the image as pulled
+	pulled     bool     // whether Docker's containerd image store recorded the image as pulled
+	pulledFrom []string // repositories that the image was pulled from; only newer Engines report them
 
 	layers []digest.Digest // digests of the uncompressed layers (diff IDs), base layer first
 	sizes  []int64         // sizes of the non-empty layers, base layer first
@@ -63,6 +64,11 @@ func (e *Engine) inspect(ctx context.Context, ref string) (Image, error) {
 		classic: got.GraphDriver != nil && len(got.GraphDriver.Data) > 0,
 	}
 	img.setPlatforms(got.Manifests)
+	if got.Identity != nil {
+		for _, pull := range got.Identity.Pull {
+			img.pulledFrom = append(img.pulledFrom, pull.Repository)
+		}
+	}
 	for _, l := range got.RootFS.Layers {
 		img.layers = append(img.layers, digest.Digest(l))
 	}

@@ -23,7 +23,7 @@ func (e *Engine) loadsIndexes(ctx context.Context) bool {
 		return false
 	}
 	got, err := e.api.Info(ctx, client.InfoOptions{})
-	return err == nil && slices.Contains(got.Info.DriverStatus, [2]string{"driver-type", "io.containerd.snapshotter.v1"})
+	return err == nil && usesContainerdStore(got.Info)
 }
 
 // A loadSelection is the platform of an image that is being loaded.

@@ -60,10 +60,15 @@ func (e *Engine) Machine(ctx context.Context) (Machine, error) {
 	}, nil
 }
 
+// usesContainerdStore reports whether an Engine keeps its images in the containerd image store.
+func usesContainerdStore(info system.Info) bool {
+	return slices.Contains(info.DriverStatus, [2]string{"driver-type", "io.containerd.snapshotter.v1"})
+}
+
 // imageStoreSocket returns the socket of the containerd that stores an Engine's images, or "".
 func imageStoreSocket(info system.Info) string {
 	switch {
-	case !slices.Contains(info.DriverStatus, [2]string{"driver-type", "io.containerd.snapshotter.v1"}):
+	case !usesContainerdStore(info):
 		return ""
 	case info.Containerd != nil:
 		return info.Containerd.Address

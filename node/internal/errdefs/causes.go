@@ -41,7 +41,8 @@ func causes() []cause {
 		{typed.ErrBadWord, "write it as the message shows"},
 		{transport.ErrMissingBlobs,
 			"give Docker the layers with dockchain fetch NAME --load, where NAME is the image's release or its " +
-				"HOST/REPO:TAG; docker pull skips them. If you built the image, do that for its base image"},
+				"HOST/REPO:TAG; docker pull skips them. If you built the image, do that for its base image. " +
+				"For another platform, add --platform OS/ARCH"},
 		{transport.ErrSomePlatforms,
 			"choose one with --platform OS/ARCH; to save it, use docker save --platform OS/ARCH"},
 	}

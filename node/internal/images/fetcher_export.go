@@ -83,13 +83,13 @@ func (f *Fetcher) load(
 	ctx context.Context, req FetchRequest, c *Candidate, root image.Descriptor, src Source,
 	report func(transfers.Progress),
 ) (string, error) {
-	l := Loading{Name: req.LoadAs, Platform: req.Platform}
+	index, err := trustedParentIndex(c.NamedImage, f.deps.Catalog.Shares)
+	if err != nil {
+		return "", err
+	}
+	l := Loading{Name: req.LoadAs, Platform: req.Platform, Index: index}
 	if l.Name == "" {
 		l.Name = c.ExportName(f.deps.Catalog, req.Target)
-	}
-	if c.Share != nil && c.Share.Index != nil && c.ByName {
-		index := c.Share.Index
-		l.Index = &image.Descriptor{MediaType: index.MediaType, Digest: index.Digest, Size: index.Size}
 	}
 	l.Progress = func(done, total int64) {
 		report(transfers.Progress{Step: "load", Item: l.Name, Done: done, Total: total})

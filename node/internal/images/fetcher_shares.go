@@ -3,7 +3,9 @@ package images
 import (
 	"context"
 	"fmt"
+	"slices"
 
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -62,4 +64,27 @@ func (f *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report fun
 		return refuse(err)
 	}
 	return nil
+}
+
+// sharerLister finds the authors who share an image. See [authorlog.Shares.Of].
+type sharerLister interface {
+	Of(image string) (all []authorlog.Sharer, more int, err error)
+}
+
+// trustedParentIndex returns the upstream index to load into Docker along with the shared image c, or nil. A magnet
+// link does not cover the index, and a forged one could make Docker run another manifest. So an image that was fetched
+// by link gets its index only if a trusted author shares that index.
+func trustedParentIndex(c NamedImage, shares sharerLister) (*image.Descriptor, error) {
+	if c.Share == nil || c.Share.Index == nil {
+		return nil, nil
+	}
+	index := *c.Share.Index
+	if !c.ByName {
+		all, _, err := shares.Of(index.Digest.String())
+		vouches := func(s authorlog.Sharer) bool { return s.Trusted && s.Root() == index }
+		if err != nil || !slices.ContainsFunc(all, vouches) {
+			return nil, err
+		}
+	}
+	return &image.Descriptor{MediaType: index.MediaType, Digest: index.Digest, Size: index.Size}, nil
 }

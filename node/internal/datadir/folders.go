@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/internal/dirtree"
 )
 
@@ -24,6 +26,8 @@ var (
 		"blobs/sha256", "blobs/sha512", "blobs/.staging", "db/records", "index/store", "staging/fetch", "staging/put",
 		"staging/upload",
 	}
+	// attachmentFolders hold documents and messages, each named by its hex SHA-256 digest.
+	attachmentFolders = []string{"sealed", "talk", "talk-private"}
 )
 
 func isFolder(name string) bool {
@@ -47,11 +51,14 @@ func CheckLinks(home string) error {
 	return nil
 }
 
-// Remove deletes the data directory home, with the images, records and keys that it keeps on other disks. Other files
-// behind links stay, because they may not be the node's.
+// Remove deletes the data directory home, with the images, records, messages and keys that it keeps on other disks.
+// Other files behind links stay, because they may not be the node's.
 func Remove(home string) (err error) {
 	for _, name := range contentFolders {
 		err = errors.Join(err, dirtree.Clear(filepath.Join(home, name)))
+	}
+	for _, name := range attachmentFolders {
+		err = errors.Join(err, removeAttachments(filepath.Join(home, name)))
 	}
 	for _, path := range secretFiles(home) {
 		if filepath.Ext(path) == ".key" {
@@ -59,4 +66,15 @@ func Remove(home string) (err error) {
 		}
 	}
 	return errors.Join(err, dirtree.Remove(home))
+}
+
+// removeAttachments deletes the files in dir that are named by a digest.
+func removeAttachments(dir string) error {
+	entries, err := dirtree.List(dir)
+	for _, e := range entries {
+		if e.Type().IsRegular() && digest.SHA256.Validate(e.Name()) == nil {
+			err = errors.Join(err, os.Remove(filepath.Join(dir, e.Name())))
+		}
+	}
+	return err
 }

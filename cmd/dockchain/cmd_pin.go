@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 type pinOptions struct {
@@ -121,13 +123,31 @@ func runPin(ctx context.Context, g *global, o pinOptions, targets []string) erro
 			if err == nil {
 				pinned = append(pinned, p)
 			}
-			return err
+			return o.withHubHint(target, err)
 		})
 		if len(pinned) > 0 {
 			err = errors.Join(err, g.ui.print(pinsView(pinned, time.Now())), notLoadedError(pinned[len(pinned)-1].Loader))
 		}
 		return err
 	})
+}
+
+// withHubHint adds the command that pins Docker Hub's image to err, if target's first part is an unknown author name.
+func (o pinOptions) withHubHint(target string, err error) error {
+	first, _, _ := strings.Cut(target, "/")
+	name := "docker.io/" + target
+	if _, invalid := upstream.ParseRef(name); !errors.Is(err, api.ErrNoAlias) || upstream.IsHost(first) || invalid != nil {
+		return err
+	}
+	command := "dockchain pin"
+	if o.follow {
+		command += " --follow"
+	}
+	if o.load {
+		command += " --load"
+	}
+	return &nameError{err, fmt.Sprintf("for Docker Hub's image: %s %s; for an author's: dockchain alias add %s AUTHOR-ID",
+		command, name, first)}
 }
 
 // notLoadedError returns an error with exit code 3 saying why a pinned image cannot be loaded into Docker yet, or nil

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/archive"
 	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/transport"
@@ -81,13 +82,30 @@ func runSaveStream(cmd *cobra.Command, g *global, name string) error {
 // openEngineForSave connects to Docker to export an image for "dockchain save". Blobs that Docker lacks come from the
 // data directory, if the user can read it, or from the image's registry. The node need not run. Call done to clean up.
 func (g *global) openEngineForSave(ctx context.Context) (_ *engine.Engine, done func() error, _ error) {
+	cfg, err := g.file.registryClientConfig()
+	if err != nil {
+		return nil, nil, err
+	}
 	e, err := engine.Open(ctx)
 	if err != nil {
 		return nil, nil, noEngineError{err}
 	}
-	registries := upstream.New(upstream.Config{Logins: upstream.Logins(), UserAgent: "dockchain"})
+	registries := upstream.New(cfg)
 	e = e.WithFallback(transport.Fallback{Local: g.openStoredBlob, Registries: registries})
 	return e, func() error { return errors.Join(registries.Close(), e.Close()) }, nil
+}
+
+// registryClientConfig returns the [upstream] settings for a command that downloads from registries without a node.
+func (c fileConfig) registryClientConfig() (upstream.Config, error) {
+	n := node.Config{UpstreamLogin: true, Upstream: upstream.Config{UserAgent: "dockchain"}}
+	err := c.applyRegistry(&n)
+	if err = errors.Join(err, n.Upstream.Validate()); err != nil {
+		return upstream.Config{}, fmt.Errorf("reading the configuration: %s: %w", c.path, err)
+	}
+	if n.UpstreamLogin {
+		n.Upstream.Logins = upstream.Logins()
+	}
+	return n.Upstream, nil
 }
 
 // openStoredBlob opens a blob in the data directory. d must be valid.

@@ -4,12 +4,18 @@ package clients
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/opencontainers/go-digest"
@@ -198,7 +204,7 @@ func TestStoreNoBlobs(t *testing.T) {
 	}
 }
 
-// fetch --load gives an image the same ID as docker pull, for releases and for other registries' images.
+// fetch --load gives an image the same ID as docker pull, for releases, other registries' images and their links.
 func TestStoreLoadID(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {
@@ -214,7 +220,7 @@ func TestStoreLoadID(t *testing.T) {
 	for _, platform := range []string{nativePlatform, foreignPlatform} {
 		l.docker.Must("pull", "--platform", platform, name)
 		want := takeID(name)
-		for _, target := range []string{"me/app:1", name} {
+		wantID := func(target string) {
 			l.dockchain.Must("fetch", target, "--platform", platform, "--load-as", "app:1")
 			l.dockchain.Must("verify", "docker-daemon:app:1")
 			l.docker.Must("create", "--pull=never", "--name", "app", "app:1", "/file")
@@ -223,5 +229,62 @@ func TestStoreLoadID(t *testing.T) {
 				t.Errorf("%s for %s has the ID %s, want %s", target, platform, got, want)
 			}
 		}
+		wantID("me/app:1")
+		wantID(name)
+		shared := l.dockchain.Must("share", name, "--platform", platform, "--yes", "-o", "json")
+		wantID(regexp.MustCompile(`magnet:\?xt=urn:btih:\w+`).FindString(shared))
+	}
+}
+
+// insteadConfig writes a configuration file that replaces registry with mirror, and returns its path.
+func insteadConfig(t *testing.T, registry, mirror string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "config.toml")
+	text := fmt.Appendf(nil, "[upstream]\ninstead = { %q = %q }\n", registry, mirror)
+	if err := os.WriteFile(path, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// save downloads missing blobs from the mirror that [upstream] names.
+func TestSaveInstead(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newStoreLab(t)
+	name := l.pullWithoutBlobs(nativePlatform)
+	var asked atomic.Bool
+	mirror := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		asked.Store(true)
+		r.SetURL(&url.URL{Scheme: "http", Host: l.origin.Host})
+	}})
+	defer mirror.Close()
+	config := insteadConfig(t, l.origin.Host, mirror.Listener.Addr().String())
+	l.dockchain.Must("save", name, filepath.Join(t.TempDir(), "app.tar"), "--config", config)
+	if !asked.Load() {
+		t.Error("save bypassed the mirror")
+	}
+}
+
+// The hint for a Docker Hub name that looks like an author's is a command that works.
+func TestPinHubHint(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := storeLab{t: t, origin: fixture.NewOrigin(t)}
+	program, home := fixture.Program(t), testnet.Home(t)
+	testnet.Run(t, program, home, "--config", insteadConfig(t, "docker.io", l.origin.Host))
+	dockchain := tool.New(t, program, "--home", home)
+	_, name, _ := strings.Cut(l.push("app", true), "/")
+	for _, command := range []string{"pin ", "pin --follow "} {
+		out, err := dockchain.Try(strings.Fields(command + name)...)
+		want := command + "docker.io/" + name
+		if err == nil || !strings.Contains(out, "dockchain "+want) {
+			t.Errorf("%s: %v: %s", command+name, err, out)
+		}
+		dockchain.Must(strings.Fields(want)...)
 	}
 }

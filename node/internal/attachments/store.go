@@ -73,8 +73,8 @@ func Open(cfg Config, deps Deps) (*Store, error) {
 		d := digest.NewDigestFromEncoded(digest.SHA256, f.Name())
 		if info, err := f.Info(); err == nil && d.Validate() == nil {
 			s.sizes[d], s.bytes = info.Size(), s.bytes+info.Size()
-		} else {
-			_ = os.Remove(filepath.Join(s.dir(), f.Name())) // half written
+		} else if torn, _ := filepath.Match(".*.part", f.Name()); torn { // a linked folder may hold the user's files
+			_ = os.Remove(filepath.Join(s.dir(), f.Name()))
 		}
 	}
 	return s, nil

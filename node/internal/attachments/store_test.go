@@ -1,6 +1,8 @@
 package attachments
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/opencontainers/go-digest"
@@ -25,4 +27,21 @@ func FuzzAnswer(f *testing.F) {
 			t.Errorf("%s gets %q", req, b)
 		}
 	})
+}
+
+func TestOpenRemovesOnlyTornWrites(t *testing.T) {
+	t.Parallel()
+	torn := "." + digest.FromString("text").Encoded() + ".123.part"
+	for name, wantKept := range map[string]bool{torn: false, "notes.txt": true} {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := Open(Config{Home: filepath.Dir(dir), Kind: filepath.Base(dir)}, Deps{}); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(filepath.Join(dir, name)); (err == nil) != wantKept {
+			t.Errorf("%s: kept = %t, want %t", name, err == nil, wantKept)
+		}
+	}
 }

@@ -125,7 +125,7 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringArrayVar(&c.Trackers, "tracker", c.Trackers, "`URL`: BitTorrent tracker to announce images to; repeatable")
 	f.BoolVar(&c.LocalDiscovery, "local-discovery", false, "find BitTorrent clients on the local network, by multicast")
 	f.StringArrayVar(&c.WebSeeds, "web-seed", nil, "`URL`: web server with copies of this node's images, added to magnet links; repeatable")
-	f.BoolVar(&c.LocalLinks, "local-links", false, "allow local and private addresses for trackers and web seeds in links, and for hosts that authors claim")
+	f.BoolVar(&c.LocalLinks, "local-links", false, "allow local and private addresses for trackers and web seeds in links, for BitTorrent clients, and for hosts that authors claim")
 
 	f.StringArrayVar(&c.Serve, "serve", nil, "`range`: machines without a node that may pull public images, such as 10.0.0.0/8, or private; repeatable")
 	f.BoolVar(&c.ServePublic, "serve-public", false, "allow public addresses in --serve")

@@ -105,7 +105,7 @@ func (s *Store) reclaim(ctx context.Context) error {
 			return fmt.Errorf("rewriting a value log: %w", err)
 		}
 	}
-	debug.FreeOSMemory() // the runtime would hold on to the old memtables for a long time
+	releaseMemtables()
 	s.compactedSize, err = dirUsage(records)
 	s.log.Debug("compacted the database", "size", s.compactedSize, "was", size)
 	return err
@@ -135,8 +135,7 @@ func (s *Store) reopen(ctx context.Context) error {
 			s.log.Warn("cannot close the database properly", "err", err)
 		}
 	}
-	// The runtime clears memory that it reuses, which would make all 21 MiB of the next, empty memtable resident.
-	debug.FreeOSMemory()
+	releaseMemtables()
 	s.disk.tight = s.disk.isTight()
 	db, err := s.openRecords()
 	if err != nil {
@@ -145,6 +144,10 @@ func (s *Store) reopen(ctx context.Context) error {
 	s.db = db
 	return nil
 }
+
+// releaseMemtables returns the memory of closed memtables to the system. The runtime would keep it for a long time, or
+// clear it for the next memtable, which makes all its 21 MiB resident while it is still empty.
+func releaseMemtables() { debug.FreeOSMemory() }
 
 // openRecords opens Badger. If disk space is low, background compaction is disabled until the next reopen.
 func (s *Store) openRecords() (*badger.DB, error) {

@@ -114,6 +114,9 @@ func openAs(dir string, log *slog.Logger, l schema) (_ *Store, err error) {
 	if err := checkRecords(dir, l.newest()); err != nil {
 		return nil, err
 	}
+	if unflushed, _ := s.disk.unflushed(); unflushed > 0 { // after a crash, checkRecords has loaded a memtable
+		releaseMemtables()
+	}
 	if err := s.lock.writePID(); err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // benchTimeout limits the duration of the whole benchmark run.
-const benchTimeout = 30 * time.Minute
+const benchTimeout = 2 * time.Hour
 
 // largeImage is the size of the images whose transfer is measured, in bytes.
 const largeImage = 1 << 30
@@ -54,6 +54,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 	if needs(plan, "idle") {
 		if err := r.idle(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("idle node: %w", err))
+		}
+	}
+	if needs(plan, "scale/idle") {
+		if err := r.idleTraffic(ctx, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("idle traffic: %w", err))
 		}
 	}
 	if needs(plan, "many") {

@@ -113,7 +113,7 @@ func allRows() []plannedRow {
 			unit: elapsed, ours: "first/connected", aim: &aim{bound: 50}, digits: 1,
 		},
 		plannedRow{name: "whole-fetch/link", what: "magnet link to whole 1 MiB image, durable and verified", unit: elapsed, ours: "first/whole", digits: 1},
-	), slices.Concat(refusedRows(), trustRows(), archiveRows(), manyRows(), startRows(), knownRows(), nameRows(),
+	), slices.Concat(refusedRows(), trustRows(), archiveRows(), manyRows(), idleTrafficRows(), startRows(), knownRows(), nameRows(),
 		guestRows(), diffRows(), dateRows(), talkRows(), sealedRows(), privateRows(), newsRows(), pageRows(),
 		sharedRows(), slowPeersRows(), clusterRows(),
 		swarmRows(), siteRows(), teamRows(), followedRows(), servedRows(), earlyRows(), joinRows(),

@@ -198,6 +198,18 @@ func (p *Place) Sent() uint64 {
 	return p.up.sent
 }
 
+// Traffic returns the bytes of IP packets that p has sent to and received from the internet, as the kernel counts them.
+func (p *Place) Traffic() (uint64, error) {
+	const dir = "/sys/class/net/wan/statistics/"
+	out, err := exec.Command("ip", "netns", "exec", p.outer, "cat", dir+"rx_bytes", dir+"tx_bytes").Output()
+	if err != nil {
+		return 0, fmt.Errorf("reading interface counters: %w", err)
+	}
+	var received, sent uint64
+	_, err = fmt.Sscan(string(out), &received, &sent)
+	return received + sent, err
+}
+
 // read copies packets from p's TUN device to its uplink until the lab is closed.
 func (p *Place) read() {
 	buf := newPacket()

@@ -65,7 +65,7 @@ func (n *Node) httpTasks() (tasks []services.Task) {
 		serve(l, n.registryGuard.Clients(n.services.Guests.PrioritizeOwner(n.upstream.RejectLoops(h))))
 	}
 	if n.apiSocket != nil {
-		serve(n.apiSocket, api.GuardSocket(n.handler))
+		serve(n.apiSocket, api.GuardSocket(withProfiles(n.handler)))
 	}
 	if n.groupSocket != nil {
 		serve(n.groupSocket, api.GuardSocket(n.handler))

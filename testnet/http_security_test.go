@@ -106,3 +106,14 @@ func TestCrossSiteRequests(t *testing.T) {
 		}
 	}
 }
+
+func TestProfilesOnlyOnTheSocket(t *testing.T) {
+	t.Parallel()
+	for _, l := range listeners(t) {
+		for _, path := range []string{"/debug/pprof/", "/debug/pprof/heap"} {
+			if got := l.ask(t, http.MethodGet, path, "localhost", nil); (got == http.StatusOK) != (l.name == "socket") {
+				t.Errorf("%s, %s: %d", l.name, path, got)
+			}
+		}
+	}
+}

@@ -1,49 +1,81 @@
 package p2p
 
 import (
-	"bytes"
 	"context"
-	"crypto/rand"
-	"io"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
-	"github.com/libp2p/go-libp2p/p2p/protocol/ping"
-	"github.com/multiformats/go-multistream"
 )
 
-// Timing of the liveness checks on connections that carry raw (BitTorrent) streams. An idle connection is pinged, less
-// often the longer it has been idle.
-const (
-	connCheckInterval   = time.Second
-	minIdleBeforePing   = 3 * time.Second
-	maxConnPingInterval = 15 * time.Second
-	connPingTimeout     = 5 * time.Second
-	// relayLinger is how long a relayed connection stays open after a direct one is made, so that transfers in flight
-	// can finish.
-	relayLinger = 10 * time.Second
-)
+// relayLinger is how long a relayed connection stays open after a direct one is made, so that transfers in flight can
+// finish.
+const relayLinger = 10 * time.Second
 
-// connTracker tracks the libp2p connections that carry raw (BitTorrent) streams, so that dead ones can be closed.
+// connTracker tracks the libp2p connections that carry a request or a raw stream, and reports those that die silently.
 type connTracker struct {
+	onDead func(network.Conn)
+
 	mu sync.Mutex
 	m  map[network.Conn]*trackedConn
 }
 
-// A trackedConn is a libp2p connection that carries raw (BitTorrent) streams and is checked for liveness.
+// A trackedConn is a libp2p connection that is in use. It implements probeTarget.
 type trackedConn struct {
-	tracker    *connTracker
-	conn       network.Conn
-	lastActive atomic.Int64 // time of the last received data, in Unix nanoseconds
-	pinging    atomic.Bool
-	lastPing   atomic.Int64         // time of the last ping, in Unix nanoseconds
-	streams    map[*streamConn]bool // the connection's open streams; guarded by tracker.mu
+	tracker *connTracker
+	conn    network.Conn
+	stop    context.CancelFunc // ends the liveness check
+	// progress grows when a raw stream receives data, which may bypass conn, and when a probe cannot be sent.
+	progress atomic.Uint64
+
+	// Guarded by tracker.mu.
+	users   int
+	streams map[*streamConn]bool
 }
 
-func newConnTracker() *connTracker { return &connTracker{m: map[network.Conn]*trackedConn{}} }
+func newConnTracker(onDead func(network.Conn)) *connTracker {
+	return &connTracker{onDead: onDead, m: map[network.Conn]*trackedConn{}}
+}
+
+// acquire checks the liveness of c until the matching call of release.
+func (ws *connTracker) acquire(c network.Conn) *trackedConn {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	w := ws.m[c]
+	if w == nil {
+		ctx, stop := context.WithCancel(context.Background())
+		w = &trackedConn{tracker: ws, conn: c, stop: stop, streams: map[*streamConn]bool{}}
+		ws.m[c] = w
+		go func() {
+			if watchLiveness(ctx, w) && !c.IsClosed() {
+				ws.onDead(c)
+			}
+		}()
+	}
+	w.users++
+	return w
+}
+
+func (w *trackedConn) release() {
+	w.tracker.mu.Lock()
+	defer w.tracker.mu.Unlock()
+	if w.users--; w.users == 0 {
+		w.stop()
+		delete(w.tracker.m, w.conn)
+	}
+}
+
+func (w *trackedConn) touch() { w.progress.Add(1) }
+
+func (w *trackedConn) activity() uint64 { return statsOf(w.conn).received + w.progress.Load() }
+
+func (w *trackedConn) probe(ctx context.Context) {
+	if !probeConn(ctx, w.conn) {
+		w.touch()
+	}
+}
 
 // attach wraps the libp2p stream s in a streamConn, and registers its connection for liveness checks. The streamConn
 // reads and writes through bytes. done is called on close; it is nil for inbound streams.
@@ -56,30 +88,21 @@ func (ws *connTracker) attach(h *Host, s network.Stream, bytes byteStream, done 
 	if s.Conn().Stat().Limited {
 		c.budget = h.budget
 	}
+	h.used.add(s.Conn().RemotePeer())
 	c.closed, c.stop = context.WithCancel(context.Background())
+	c.tracked = ws.acquire(s.Conn())
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
-	w := ws.m[s.Conn()]
-	if w == nil {
-		w = &trackedConn{tracker: ws, conn: s.Conn(), streams: map[*streamConn]bool{}}
-		w.touch()
-		ws.m[s.Conn()] = w
-	}
-	w.streams[c] = true
-	c.tracked = w
+	c.tracked.streams[c] = true
 	return c
 }
 
 func (w *trackedConn) detach(c *streamConn) {
 	w.tracker.mu.Lock()
-	defer w.tracker.mu.Unlock()
 	delete(w.streams, c)
-	if len(w.streams) == 0 {
-		delete(w.tracker.m, w.conn)
-	}
+	w.tracker.mu.Unlock()
+	w.release()
 }
-
-func (w *trackedConn) touch() { w.lastActive.Store(time.Now().UnixNano()) }
 
 // closeRelayed resets the outbound relayed streams to a peer. It is called once a direct connection exists.
 func (ws *connTracker) closeRelayed(id peer.ID) {
@@ -88,98 +111,28 @@ func (ws *connTracker) closeRelayed(id peer.ID) {
 
 // closeStreams resets the peer's raw streams that match the predicate.
 func (ws *connTracker) closeStreams(id peer.ID, which func(*streamConn) bool) {
+	var matched []*streamConn
 	ws.mu.Lock()
-	defer ws.mu.Unlock()
 	for conn, w := range ws.m {
-		if conn.RemotePeer() != id {
-			continue
-		}
 		for c := range w.streams {
-			if which(c) {
-				c.stream.Reset()
+			if conn.RemotePeer() == id && which(c) {
+				matched = append(matched, c)
 			}
 		}
 	}
-}
-
-// watchConns closes connections that died silently, as when a cable is pulled, so that other transports are tried
-// within seconds.
-func (h *Host) watchConns(ctx context.Context) error {
-	tick := time.NewTicker(connCheckInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case now := <-tick.C:
-			for _, w := range h.conns.dueForPing(now) {
-				go h.checkLiveness(ctx, w)
-			}
-		}
+	ws.mu.Unlock()
+	for _, c := range matched {
+		c.stream.Reset() // can block if the peer does not read
 	}
 }
 
-// dueForPing returns the idle connections to ping now and marks them as being pinged.
-func (ws *connTracker) dueForPing(now time.Time) []*trackedConn {
-	ws.mu.Lock()
-	defer ws.mu.Unlock()
-	var out []*trackedConn
-	for _, w := range ws.m {
-		silence := now.Sub(time.Unix(0, w.lastActive.Load()))
-		since := now.Sub(time.Unix(0, w.lastPing.Load()))
-		if silence >= minIdleBeforePing && since >= min(max(silence/2, minIdleBeforePing), maxConnPingInterval) && w.pinging.CompareAndSwap(false, true) {
-			w.lastPing.Store(now.UnixNano())
-			out = append(out, w)
-		}
-	}
-	return out
-}
-
-// checkLiveness pings a connection and closes it if neither a reply nor other data arrives.
-func (h *Host) checkLiveness(ctx context.Context, w *trackedConn) {
-	defer w.pinging.Store(false)
-	before := w.lastActive.Load()
-	ctx, cancel := context.WithTimeout(allowRelay(ctx, "ping"), connPingTimeout)
-	defer cancel()
-	err := pingConn(ctx, w.conn)
-	if err == nil || w.lastActive.Load() != before || w.conn.IsClosed() || context.Cause(ctx) == context.Canceled {
-		return
-	}
+// closeDead closes a connection that stopped responding, so that its users fail and can try other peers or transports.
+func (h *Host) closeDead(c network.Conn) {
 	h.stats.deadConns.Add(1)
-	h.log.Debug("connection died", "peer", w.conn.RemotePeer(), "addr", w.conn.RemoteMultiaddr().String(), "err", err)
-	if err := w.conn.Close(); err != nil {
-		h.log.Debug("dead connection not closed cleanly", "peer", w.conn.RemotePeer(), "err", err)
+	h.log.Debug("connection died", "peer", c.RemotePeer(), "addr", c.RemoteMultiaddr().String())
+	if err := c.Close(); err != nil {
+		h.log.Debug("dead connection not closed cleanly", "peer", c.RemotePeer(), "err", err)
 	}
-}
-
-// pingConn pings the peer (github.com/libp2p/specs, ping) over c specifically, because another connection to the peer
-// may be alive while c is dead.
-func pingConn(ctx context.Context, c network.Conn) error {
-	s, err := c.NewStream(ctx)
-	if err != nil {
-		return err
-	}
-	defer s.Reset()
-	if d, ok := ctx.Deadline(); ok {
-		s.SetDeadline(d)
-	}
-	var sent, got [ping.PingSize]byte
-	rand.Read(sent[:])
-	ended := context.AfterFunc(ctx, func() { s.Reset() })
-	defer ended()
-	if err := multistream.SelectProtoOrFail(ping.ID, s); err != nil {
-		return err
-	}
-	if _, err := s.Write(sent[:]); err != nil {
-		return err
-	}
-	if _, err := io.ReadFull(s, got[:]); err != nil {
-		return err
-	}
-	if !bytes.Equal(sent[:], got[:]) {
-		return io.ErrUnexpectedEOF
-	}
-	return nil
 }
 
 // onConn handles a new connection. If it is direct, it replaces the relayed connections to the same peer. If it is

@@ -18,6 +18,7 @@ func (h *Host) newDHT(prefix protocol.ID) (*dht.IpfsDHT, error) {
 	return dht.New(h.base,
 		dht.ProtocolPrefix(prefix),
 		dht.Mode(dhtMode(h.cfg)),
+		dht.RoutingTableRefreshPeriod(24*time.Hour), // see refreshTable
 		dht.Validator(h.records),
 		dht.AddressFilter(h.policy.filterRemote),
 		dht.ValueDatastore(newBoundedStore(maxValueEntries, maxValueBytes, writerOf)),
@@ -156,7 +157,7 @@ func (f peerRouter) FindPeer(ctx context.Context, id peer.ID) (peer.AddrInfo, er
 }
 
 // Refresh fills the DHT routing table by looking up keys both near to and far from this node's ID, and waits for the
-// result. The same refresh runs automatically when the first peers connect.
+// result. The same refresh runs automatically when the first peers connect, and every few hours.
 func (h *Host) Refresh(ctx context.Context) error {
 	if err := h.awaitTable(ctx); err != nil {
 		return fmt.Errorf("refreshing routing table: %w", err)

@@ -174,13 +174,8 @@ func (s sink) Write(b []byte) (int, error) {
 	return s.w.Write(b)
 }
 
-// A silently broken connection with an open stream is closed, but an idle one stays open.
-func TestDeadConnectionIsClosed(t *testing.T) {
-	t.Parallel()
-	a, b, quiet := startHost(t, nil), startHost(t, nil), startHost(t, nil)
-	for _, h := range []*Host{b, quiet} {
-		h.HandleStream(func(_ peer.ID, c net.Conn) { io.Copy(io.Discard, c) })
-	}
+func connectByCable(t *testing.T, a, b *Host) (cut func()) {
+	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -192,11 +187,26 @@ func TestDeadConnectionIsClosed(t *testing.T) {
 	way := &cable{Listener: l, to: to}
 	go way.run()
 	t.Cleanup(func() { l.Close() })
-	connect(t, a, quiet)
 	port := l.Addr().(*net.TCPAddr).Port
 	if err := a.Connect(t.Context(), fmt.Sprintf("/ip4/127.0.0.1/tcp/%d/p2p/%s", port, b.ID())); err != nil {
 		t.Fatal(err)
 	}
+	return func() {
+		way.mu.Lock()
+		defer way.mu.Unlock()
+		way.cut = true
+	}
+}
+
+// A silently broken connection with an open stream is closed, but an idle one stays open.
+func TestDeadConnectionIsClosed(t *testing.T) {
+	t.Parallel()
+	a, b, quiet := startHost(t, nil), startHost(t, nil), startHost(t, nil)
+	for _, h := range []*Host{b, quiet} {
+		h.HandleStream(func(_ peer.ID, c net.Conn) { io.Copy(io.Discard, c) })
+	}
+	connect(t, a, quiet)
+	cut := connectByCable(t, a, b)
 	for _, h := range []*Host{b, quiet} {
 		c, err := a.DialStream(t.Context(), h.ID())
 		if err != nil {
@@ -207,9 +217,7 @@ func TestDeadConnectionIsClosed(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	way.mu.Lock()
-	way.cut = true
-	way.mu.Unlock()
+	cut()
 	await(t, "the dead connection to be closed", func() bool { return a.Stats().DeadConns == 1 })
 	if len(a.base.Network().ConnsToPeer(quiet.ID())) == 0 {
 		t.Error("the connection to a quiet peer was closed too")

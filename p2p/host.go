@@ -38,6 +38,7 @@ type Host struct {
 	presence       *presence
 	streams        streamHandler
 	conns          *connTracker
+	used           usedPeers
 	budget         *relayBudget
 	relays         *relayManager
 	plain          *plainTransport
@@ -56,7 +57,7 @@ type Host struct {
 type PeerInfo struct {
 	ID        peer.ID
 	Addrs     []string      // the remote ends of its connections
-	Latency   time.Duration // moving average of pings, 0 when not measured yet
+	Latency   time.Duration // moving average of round trips, 0 when not measured yet
 	Direction string        // "in" or "out": who opened the oldest connection
 	Agent     string        // printable ASCII, at most 64 bytes
 	Member    bool          // speaks the DHT protocol of this network
@@ -75,7 +76,7 @@ func New(cfg Config, log *slog.Logger) (_ *Host, err error) {
 	prefix := "/dockchain/" + cfg.Network
 	h := &Host{
 		cfg: cfg, log: log, bans: newBanList(), policy: newAddrPolicy(cfg), publicIPs: newPublicIPs(),
-		announcements: newAnnouncements(), provideLimiter: rate.NewLimiter(provideRate, provideBurst), presence: newPresence(), conns: newConnTracker(),
+		announcements: newAnnouncements(), provideLimiter: rate.NewLimiter(provideRate, provideBurst), presence: newPresence(),
 		budget: newRelayBudget(cfg.RelayBytes), relays: newRelayManager(), plain: newPlainTransport(cfg.EncryptLAN), copies: newCopyTracker(),
 		joinState: newJoinState(cfg.Bootstrap), holders: newHolderCache(), joinTracker: newJoinTracker(),
 		kadProto:  protocol.ID(prefix + "/kad/1.0.0"),
@@ -84,6 +85,7 @@ func New(cfg Config, log *slog.Logger) (_ *Host, err error) {
 		// The protocol of raw streams that can move to a separate, unencrypted TCP connection.
 		plainProto: protocol.ID(prefix + "/plain/2.0.0"),
 	}
+	h.conns = newConnTracker(h.closeDead)
 	h.bans.auth = newAuthenticator(cfg.Members)
 	h.gate = newDialGate(hostTopology{h, newRouteCache()})
 	if !cfg.AllowPrivate {
@@ -117,7 +119,10 @@ func New(cfg Config, log *slog.Logger) (_ *Host, err error) {
 	h.server.add(opInstance, instanceResponseSize+maxSignature, h.handleInstance)
 	h.server.add(opCopies, maxObservationSize, h.handleCopies)
 	h.server.add(opPublicIPs, maxPublicIPs*ipSize, h.publicIPs.handle)
-	h.base.SetStreamHandler(h.syncProto, h.server.serve)
+	h.base.SetStreamHandler(h.syncProto, func(s network.Stream) {
+		h.used.add(s.Conn().RemotePeer())
+		h.server.serve(s)
+	})
 	h.base.SetStreamHandler(h.btProto, h.acceptStream)
 	if !cfg.EncryptLAN {
 		h.base.SetStreamHandler(h.plainProto, h.acceptSwitching)
@@ -151,9 +156,9 @@ func (h *Host) Run(ctx context.Context) error {
 	g.Go(func() error { return h.findMembers(ctx) })
 	g.Go(func() error { return h.announce(ctx, h.announcements.wake, h.announceProviders) })
 	g.Go(func() error { return h.announce(ctx, nil, h.announceValues) })
-	g.Go(func() error { return h.pingPeers(ctx) })
+	g.Go(func() error { return h.refreshTable(ctx) })
 	g.Go(func() error { return h.watchCopies(ctx) })
-	g.Go(func() error { return h.watchConns(ctx) })
+	g.Go(func() error { return h.maintainPeers(ctx) })
 	if h.bans.auth != nil {
 		g.Go(func() error { return h.recheckMembers(ctx) })
 	}
@@ -226,7 +231,7 @@ func (h *Host) isPunched(id peer.ID, best ma.Multiaddr) bool {
 }
 
 func (h *Host) describe(id peer.ID, conns []network.Conn) PeerInfo {
-	info := PeerInfo{ID: id, Latency: h.base.Peerstore().LatencyEWMA(id), Member: h.isMember(id)}
+	info := PeerInfo{ID: id, Member: h.isMember(id)}
 	oldest := conns[0]
 	for _, c := range conns {
 		info.Addrs = append(info.Addrs, c.RemoteMultiaddr().String())
@@ -234,6 +239,7 @@ func (h *Host) describe(id peer.ID, conns []network.Conn) PeerInfo {
 			oldest = c
 		}
 	}
+	info.Latency = statsOf(bestConn(conns)).rtt
 	best := bestConn(conns).RemoteMultiaddr()
 	info.Road, info.Near = transportOf(best), isLANAddr(best)
 	info.Punched = h.isPunched(id, best)

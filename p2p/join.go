@@ -74,11 +74,13 @@ func (h *Host) IsNamed(id peer.ID) bool {
 	return h.joinState.named[id]
 }
 
-// Favour makes the connection manager prefer to keep this peer when it trims connections.
-func (h *Host) Favour(id peer.ID) { h.base.ConnManager().TagPeer(id, "site", favouredWeight) }
+// Favour keeps the connections to a peer open while they are idle, and prefers them when there are too many.
+func (h *Host) Favour(id peer.ID) { h.base.ConnManager().TagPeer(id, favouredTag, favouredWeight) }
 
 // favouredWeight is a connection manager tag value that outweighs the tags of the DHT and gossip.
 const favouredWeight = 100
+
+const favouredTag = "site"
 
 func (j *joinState) setNamed(id peer.ID, is bool) {
 	j.mu.Lock()

@@ -20,9 +20,14 @@
 // rate-limited and within [Config.RelayBytes]. They are reset once a direct connection exists, so that the caller
 // redials.
 //
-// A connection with raw streams is pinged after a few idle seconds and closed if the ping fails. Other connections
-// rely on TCP and QUIC keep-alives. Outside the LAN, TCP uses BBR if the kernel has it, because 1% packet loss reduces
-// the default congestion control to a few per cent of a link's capacity.
+// Outside the LAN, TCP uses BBR if the kernel has it, because 1% packet loss reduces the default congestion control to
+// a few per cent of a link's capacity.
+//
+// # Idle connections
+//
+// A connection is probed quickly only while it carries a request or a raw stream (liveness.go). Otherwise one end
+// sends a yamux keep-alive (yamux.go). QUIC keeps libp2p's 15 seconds, because many NATs forget a UDP mapping after 30.
+// A node with many peers closes the connections that it no longer needs (peer_plan.go).
 //
 // # Plain streams
 //

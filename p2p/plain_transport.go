@@ -139,7 +139,7 @@ func (h *Host) dialPlain(to network.Conn, o plainOffer) (net.Conn, error) {
 	if to.Stat().Direction != network.DirOutbound {
 		port = strconv.Itoa(int(o.port))
 	}
-	d := net.Dialer{KeepAliveConfig: keepAlive, Timeout: plainDialTimeout}
+	d := net.Dialer{Timeout: plainDialTimeout}
 	c, err := d.Dial("tcp", net.JoinHostPort(host, port))
 	if err != nil {
 		return nil, err

@@ -32,11 +32,13 @@ func (h *Host) request(ctx context.Context, to peer.ID, op string, req []byte) (
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*h.cfg.RequestTimeout)
 	defer cancel()
+	h.used.add(to)
 	stream, err := h.routed.NewStream(allowRelay(ctx, "request"), to, h.syncProto)
 	if err != nil {
 		return nil, err
 	}
 	defer stream.Reset() // a no-op when both sides are done
+	defer h.conns.acquire(stream.Conn()).release()
 	stop := context.AfterFunc(ctx, func() { stream.Reset() })
 	defer stop()
 	if d, ok := ctx.Deadline(); ok {

@@ -26,7 +26,7 @@ type Stats struct {
 	RequestsFailed  uint64 // outgoing requests that returned no result
 
 	StreamsAccepted, StreamsDialled uint64
-	// DeadConns counts connections with raw streams that were closed after a failed ping.
+	// DeadConns counts connections that were closed because they fell silent during a request or transfer.
 	DeadConns uint64
 	// Roads holds the statistics of each transport.
 	Roads map[Road]RoadStats

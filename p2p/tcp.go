@@ -19,9 +19,6 @@ import (
 	"github.com/dockchains/dockchain/internal/congestion"
 )
 
-// keepAlive is the TCP keep-alive setting. It detects a dead peer after 12 seconds.
-var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 6 * time.Second, Interval: 2 * time.Second, Count: 3}
-
 // ackTimeout is how long sent data may stay unacknowledged (TCP_USER_TIMEOUT on Linux).
 const ackTimeout = 12 * time.Second
 
@@ -62,7 +59,7 @@ func (t *tcpTransport) Dial(ctx context.Context, addr ma.Multiaddr, p peer.ID) (
 	return t.DialWithUpdates(ctx, addr, p, nil)
 }
 
-// DialWithUpdates implements transport.DialUpdater. It restores the keep-alive settings, which libp2p overwrites after
+// DialWithUpdates implements transport.DialUpdater. It disables TCP keep-alives, which libp2p enables after
 // dialling.
 func (t *tcpTransport) DialWithUpdates(
 	ctx context.Context, addr ma.Multiaddr, p peer.ID, updates chan<- transport.DialUpdate,
@@ -70,7 +67,7 @@ func (t *tcpTransport) DialWithUpdates(
 	var socket *net.TCPConn
 	c, err := t.TcpTransport.DialWithUpdates(context.WithValue(ctx, dialledKey{}, &socket), addr, p, updates)
 	if err == nil && socket != nil {
-		_ = socket.SetKeepAliveConfig(keepAlive)
+		_ = socket.SetKeepAlive(false)
 	}
 	return c, err
 }
@@ -79,12 +76,12 @@ func (t *tcpTransport) DialWithUpdates(
 // an ephemeral port.
 func (t *tcpTransport) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	if port := t.sourcePort(ctx, address); port != 0 {
-		d := net.Dialer{LocalAddr: &net.TCPAddr{Port: port}, Control: sharePort, KeepAliveConfig: keepAlive}
+		d := net.Dialer{LocalAddr: &net.TCPAddr{Port: port}, Control: sharePort}
 		if c, err := d.DialContext(ctx, network, address); err == nil || !portTaken(err) {
 			return t.dialled(ctx, c, err)
 		}
 	}
-	d := net.Dialer{Control: congestion.Control, KeepAliveConfig: keepAlive}
+	d := net.Dialer{Control: congestion.Control}
 	c, err := d.DialContext(ctx, network, address)
 	return t.dialled(ctx, c, err)
 }
@@ -171,7 +168,9 @@ func tune(c net.Conn) {
 		return
 	}
 	_ = tc.SetLinger(0) // skip TIME_WAIT, so that the address pair can be reused
-	_ = tc.SetKeepAliveConfig(keepAlive)
+	// yamux sends the keep-alives. Rare TCP probes would not work with ackTimeout: Linux then closes the connection
+	// after a single lost probe.
+	_ = tc.SetKeepAlive(false)
 	_ = onSocket(tc, setAckTimeout)
 	congestion.Adapt(tc)
 }

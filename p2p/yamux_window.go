@@ -2,14 +2,12 @@ package p2p
 
 import (
 	"context"
-	"net"
 	"reflect"
 	"sync"
 	"time"
 	"unsafe"
 
 	"github.com/libp2p/go-libp2p/core/network"
-	libp2pyamux "github.com/libp2p/go-libp2p/p2p/muxer/yamux"
 	"github.com/libp2p/go-yamux/v5"
 )
 
@@ -39,37 +37,6 @@ var windowField, windowKnown = func() (offset uintptr, known bool) {
 	return f.Offset, ok && f.Type.Kind() == reflect.Uint32 && len(f.Index) == 1
 }()
 
-// newMuxer returns yamux with this package's window growth, or stock yamux if its window field is not found.
-func newMuxer() network.Multiplexer {
-	if !windowKnown {
-		return libp2pyamux.DefaultTransport
-	}
-	inner := *libp2pyamux.DefaultTransport
-	inner.MaxStreamWindowSize = inner.InitialStreamWindowSize
-	return muxer{&inner}
-}
-
-type muxer struct{ inner *libp2pyamux.Transport }
-
-// NewConn implements network.Multiplexer.
-func (m muxer) NewConn(nc net.Conn, isServer bool, scope network.PeerScope) (network.MuxedConn, error) {
-	c, err := m.inner.NewConn(nc, isServer, scope)
-	if err != nil {
-		return nil, err
-	}
-	var session *yamux.Session
-	if !c.As(&session) {
-		return c, nil
-	}
-	return &muxedConn{c, session, scope}, nil
-}
-
-type muxedConn struct {
-	network.MuxedConn
-	session *yamux.Session
-	scope   network.PeerScope // accounts for the memory of receive windows; may be nil
-}
-
 // OpenStream implements network.MuxedConn.
 func (c *muxedConn) OpenStream(ctx context.Context) (network.MuxedStream, error) {
 	s, err := c.MuxedConn.OpenStream(ctx)
@@ -91,7 +58,7 @@ func (c *muxedConn) AcceptStream() (network.MuxedStream, error) {
 // wrapStream adds window growth to s, whose libp2p type is convertible to *yamux.Stream.
 func (c *muxedConn) wrapStream(s network.MuxedStream) network.MuxedStream {
 	v := reflect.ValueOf(s)
-	if v.Kind() != reflect.Pointer || !v.Type().ConvertibleTo(reflect.TypeFor[*yamux.Stream]()) {
+	if !windowKnown || v.Kind() != reflect.Pointer || !v.Type().ConvertibleTo(reflect.TypeFor[*yamux.Stream]()) {
 		return s
 	}
 	return &muxedStream{

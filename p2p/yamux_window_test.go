@@ -15,10 +15,10 @@ func muxed(t *testing.T, scope network.PeerScope) (from, to network.MuxedConn) {
 	t.Helper()
 	out, in := tcpPair(t)
 	var err error
-	if from, err = newMuxer().NewConn(out, false, &network.NullScope{}); err != nil {
+	if from, err = (muxer{}).NewConn(out, false, &network.NullScope{}); err != nil {
 		t.Fatal(err)
 	}
-	if to, err = newMuxer().NewConn(in, true, scope); err != nil {
+	if to, err = (muxer{}).NewConn(in, true, scope); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { from.Close(); to.Close() })

@@ -181,6 +181,12 @@ type Config struct {
 	WorkBits int
 	// Quota limits the data that this node accepts from peers and other authors. See its fields for defaults.
 	Quota quota.Config
+	// LogBudget limits the disk space for strangers' logs and their part of the search index, in bytes. Logs beyond it
+	// are evicted, even those that an earlier release stored. Default 256 MB, or no budget if Quota.Total is set or the
+	// data directory is from a release without one.
+	LogBudget int64
+	// FullIndex keeps all logs that Quota allows, and answers other nodes' searches. Default false.
+	FullIndex bool
 
 	// Storage configures disk usage and retention. See its fields for defaults.
 	Storage Storage
@@ -344,7 +350,7 @@ func (c Config) Validate() error {
 	if err := c.News.Validate(); err != nil {
 		errs = append(errs, fmt.Errorf("news: %w", err))
 	}
-	errs = append(errs, c.validateJournalCopies(), c.validateEvents(), c.validateBandwidth())
+	errs = append(errs, c.validateJournalCopies(), c.validateEvents(), c.validateBandwidth(), c.validateLogBudget())
 	if c.Storage.KeepSeeders < 0 || c.Storage.Quota < 0 || c.Storage.Lend < 0 || c.Storage.ShareRoom < 0 {
 		errs = append(errs, errors.New("storage: quota, lend, share-room and keep-seeders must not be negative"))
 	}

@@ -164,7 +164,7 @@ func (g *global) offlineWith(log *slog.Logger, policy, network string, work int,
 	o := &runOptions{node: node.DefaultConfig()}
 	settings := &cobra.Command{}
 	o.addWitnessFlags(settings)
-	addQuotaFlags(settings, &o.node.Quota)
+	addQuotaFlags(settings, &o.node)
 	addDateFlags(settings, &o.node.Dates)
 	addStorageFlags(settings, &o.node.Storage)
 	bindAllSettings(settings.Flags())

@@ -156,7 +156,7 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	addRateFlags(cmd, c)
 	addGuestFlags(cmd, &c.Guests)
 	addDateFlags(cmd, &c.Dates)
-	addQuotaFlags(cmd, &c.Quota)
+	addQuotaFlags(cmd, c)
 	addStorageFlags(cmd, &c.Storage)
 	f.Var((*durationValue)(&c.Journal.Keep), "journal-keep", "`time`: how long journal entries are kept (default 400 days)")
 	f.StringSliceVar(&c.JournalTrustees, "journal-trustees", nil,

@@ -76,6 +76,8 @@ type fileConfig struct {
 	WitnessPolicy    *string  `toml:"witness_policy"`
 	RequireWitnesses *bool    `toml:"require_witnesses"`
 	WitnessMaxAge    *string  `toml:"witness_max_age"`
+	FullIndex        *bool    `toml:"full_index"`
+	LogBudget        *string  `toml:"log_budget"`
 	Work             *int     `toml:"work"`
 	JournalKeep      *string  `toml:"journal_keep"`
 	JournalSize      *string  `toml:"journal_size"`
@@ -189,6 +191,8 @@ func (c fileConfig) settings() []setting {
 		{"witness_policy", text(c.WitnessPolicy)},
 		{"require_witnesses", truth(c.RequireWitnesses)},
 		{"witness_max_age", text(c.WitnessMaxAge)},
+		{"full_index", truth(c.FullIndex)},
+		{"log_budget", text(c.LogBudget)},
 		{"work", number(c.Work)},
 		{"journal_keep", text(c.JournalKeep)},
 		{"journal_size", text(c.JournalSize)},

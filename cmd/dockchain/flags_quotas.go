@@ -41,12 +41,17 @@ func quotaFlags(q *node.Quota) []quotaFlag {
 	}
 }
 
-func addQuotaFlags(cmd *cobra.Command, q *node.Quota) {
+func addQuotaFlags(cmd *cobra.Command, c *node.Config) {
+	f, q := cmd.Flags(), &c.Quota
 	*q = q.WithDefaults()
 	q.Now = nil
 	for _, l := range quotaFlags(q) {
-		cmd.Flags().Var(l.value, l.flag, l.usage)
+		f.Var(l.value, l.flag, l.usage)
 	}
+	q.Total = node.QuotaTotal{} // help has its default by now, and the node must see whether the user sets it
+	f.Var((*positiveSize)(&c.LogBudget), "log-budget",
+		"`size`: disk space for strangers' logs and their index (default 256MB in new data directories)")
+	f.BoolVar(&c.FullIndex, "full-index", false, "keep all logs up to --limit-total, and answer other nodes' searches")
 }
 
 // quotaConfig holds the limit_* configuration keys. Each value is a number, or a string in the flag's syntax.
@@ -184,6 +189,20 @@ func (v quotaValue) Set(s string) error {
 	return nil
 }
 
+// positiveSize is a flag for a size above 0, such as 256MB.
+type positiveSize int64
+
+func (v *positiveSize) Type() string   { return "size" }
+func (v *positiveSize) String() string { return (*byteCount)(v).String() }
+
+func (v *positiveSize) Set(s string) error {
+	err := (*byteCount)(v).Set(s)
+	if err == nil && *v < 1 {
+		return fmt.Errorf("%w: %q: want a size above 0, such as 256MB", errBadLimit, s)
+	}
+	return err
+}
+
 // countValue is an integer flag that accepts positive values and -1.
 type countValue int
 
@@ -249,6 +268,7 @@ func newQuotasTopic() *cobra.Command {
 	for _, l := range quotaFlags(&node.Quota{}) {
 		limits.rows = append(limits.rows, flagRow(flags.Lookup(l.flag)))
 	}
+	limits.rows = append(limits.rows, flagRow(flags.Lookup("log-budget")), flagRow(flags.Lookup("full-index")))
 	var text strings.Builder
 	writeSections(&text, []helpSection{limits}, helpWidth)
 	return &cobra.Command{
@@ -267,6 +287,11 @@ from, or asked for recently, are never removed to make room for others. Of the o
 with the fewest vouches, the least work and the longest time without use go first. They make room
 only for logs with more vouches or work, unless they were unused for --limit-unused. Logs with
 evidence against their authors stay as long as they use less than half of the author slots.
+
+Strangers' logs share --log-budget. Strangers are authors whom you have not named, do not trust or
+follow, and have no image from. The node fetches a log that it left out when you ask for it. There
+is no default budget with --limit-total or --full-index, or in a data directory from a release
+without one. Set --log-budget there to remove the logs beyond it.
 
 dockchain status --all shows how much is stored and what was rejected. So do the metrics
 dockchain_quota_limit, dockchain_quota_refused_total and dockchain_ledger_bytes.`,

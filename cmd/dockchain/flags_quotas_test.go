@@ -38,11 +38,38 @@ limit_unused = "1h30m"
 	}
 }
 
+// An explicit total turns the default log budget off, even if it equals the default total.
+func TestTotalIsZeroUnlessSet(t *testing.T) {
+	t.Parallel()
+	const total = "200000:16GiB"
+	file := filepath.Join(t.TempDir(), "c.toml")
+	writeFile(t, file, `limit_total = "`+total+`"`)
+	for _, c := range []struct {
+		env  map[string]string
+		args []string
+		set  bool
+	}{
+		{},
+		{args: []string{"--limit-total", total}, set: true},
+		{args: []string{"--config", file}, set: true},
+		{env: map[string]string{"DOCKCHAIN_LIMIT_TOTAL": total}, set: true},
+	} {
+		_, o, err := resolved(t, c.env, c.args...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := o.node.Quota.Total; (got != node.QuotaTotal{}) != c.set {
+			t.Errorf("%+v: the total is %v", c, got)
+		}
+	}
+}
+
 func TestBadLimits(t *testing.T) {
 	t.Parallel()
 	for flag, values := range map[string][]string{
 		"--limit-peer-entries": {"", "5", "5:", ":5", "0:5", "5:0", "-1:5", "5:-1", "5:1.5", "5:5:5", "NaN:5", "Inf:5", "1e300:5", "5:9999999TiB", "0x5:5", "1_0:5"},
 		"--limit-room":         {"", "5", "0:1MiB", "5:0", "5:x", "5:1XB", "1.5:5"},
+		"--log-budget":         {"", "0", "-1", "off"},
 		"--limit-work":         {"", "x", "0", "-2", "1.5"},
 		"--limit-unused":       {"", "5", "-1h", "0s"},
 	} {

@@ -55,7 +55,7 @@ func runHeadings() []heading {
 		newHeading("Dates", "timestamp timestamp-ca bitcoin-calendar bitcoin-server bitcoin-headers"),
 		newHeading("Limits on others", "limit-peer-entries limit-peer-bytes limit-peer-authors limit-peer-evidence limit-author-entries"+
 			" limit-author-bytes limit-new-authors limit-subjects limit-work limit-room limit-vouch-room limit-vouches limit-max-room"+
-			" limit-total limit-unused"),
+			" limit-total limit-unused log-budget full-index"),
 		newHeading("Logs and scripts", "detach log-level log-format ready-file"),
 	}
 }

@@ -2,6 +2,7 @@ package authorlog
 
 import (
 	"log/slog"
+	"sync/atomic"
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
@@ -30,6 +31,7 @@ type Quotas struct {
 	State   *QuotaState
 	LogLock transfers.KeyedMutex // one lock per author, so that only one sync of a log runs at a time
 	own     ownUsage
+	partial atomic.Bool
 }
 
 // NewQuotas returns a Quotas, or an error if cfg is invalid.
@@ -40,3 +42,6 @@ func NewQuotas(cfg quota.Config, deps QuotasDeps, log *slog.Logger) (*Quotas, er
 	}
 	return &Quotas{deps: deps, log: log, State: b}, nil
 }
+
+// Partial reports whether this node has left logs out for lack of space.
+func (q *Quotas) Partial() bool { return q.partial.Load() }

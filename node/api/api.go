@@ -146,10 +146,6 @@ type Backend interface {
 
 // Request and response bodies that only this package uses.
 type (
-	searchResponse struct {
-		Total   int     `json:"total"`
-		Results []Found `json:"results"`
-	}
 	peersResponse struct {
 		Peers []PeerStatus `json:"peers"`
 	}

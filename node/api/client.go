@@ -12,7 +12,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"strconv"
 	"syscall"
 )
 
@@ -93,27 +92,6 @@ func (c *Client) RebuildIndex(ctx context.Context, progress func(Progress)) (int
 	var res rebuildResponse
 	err := c.stream(ctx, "index/rebuild", rebuildRequest{}, progress, &res)
 	return res.Entries, err
-}
-
-// Search returns a page of results and the total number of matches.
-func (c *Client) Search(ctx context.Context, req SearchRequest) ([]Found, int, error) {
-	q := url.Values{"q": {req.Query}}
-	for name, value := range map[string]string{"platform": req.Platform, "author": req.Author, "signer": req.Signer} {
-		if value != "" {
-			q.Set(name, value)
-		}
-	}
-	if req.Local {
-		q.Set("local", "true")
-	}
-	for name, value := range map[string]int{"limit": req.Limit, "offset": req.Offset} {
-		if value != 0 {
-			q.Set(name, strconv.Itoa(value))
-		}
-	}
-	var res searchResponse
-	err := c.call(ctx, http.MethodGet, "search?"+q.Encode(), nil, &res)
-	return res.Results, res.Total, err
 }
 
 // Clock compares the node's clock with those of its peers.

@@ -9,9 +9,7 @@ import (
 	"log/slog"
 	"mime"
 	"net/http"
-	"net/url"
 	"runtime/debug"
-	"strconv"
 	"strings"
 	"time"
 
@@ -48,6 +46,8 @@ type Options struct {
 
 	Page   *Page  // the node's web interface; if nil, it is not served
 	Looker Looker // asks peers about unknown images; if nil, only local logs are used
+	// Searcher serves /api/v1/search. If it is nil, Backend.Search does.
+	Searcher Searcher
 
 	Images     Images       // verifies images in archives or Docker; if nil, only releases are verified
 	Trust      Trust        // serves /api/v1/trust; if nil, that route returns 404
@@ -274,40 +274,6 @@ func (s *server) peers(w http.ResponseWriter, r *http.Request) {
 		peers, err := s.backend.Peers(ctx)
 		return peersResponse{Peers: orEmpty(peers)}, err
 	})
-}
-
-func (s *server) search(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (searchResponse, error) {
-		req, err := searchRequest(r.URL.Query())
-		if err != nil {
-			return searchResponse{}, err
-		}
-		found, total, err := s.backend.Search(ctx, req)
-		return searchResponse{Total: total, Results: orEmpty(found)}, err
-	})
-}
-
-func searchRequest(q url.Values) (SearchRequest, error) {
-	req := SearchRequest{Query: q.Get("q"), Platform: q.Get("platform"), Author: q.Get("author"), Signer: q.Get("signer")}
-	switch local := q.Get("local"); local {
-	case "", "false":
-	case "true":
-		req.Local = true
-	default:
-		return req, fmt.Errorf("%w: local must be true or false, not %.100q", ErrBadRequest, local)
-	}
-	for name, into := range map[string]*int{"limit": &req.Limit, "offset": &req.Offset} {
-		text := q.Get(name)
-		if text == "" {
-			continue
-		}
-		n, err := strconv.Atoi(text)
-		if err != nil || n < 0 {
-			return req, fmt.Errorf("%w: %s must be a number, 0 or more: %q", ErrBadRequest, name, text)
-		}
-		*into = n
-	}
-	return req, nil
 }
 
 func (s *server) show(w http.ResponseWriter, r *http.Request) {

@@ -6,9 +6,11 @@ func imageRouteDocs() []Route {
 			Pattern: "GET /api/v1/search",
 			Does: "Searches the images that this node knows. Without `q`, it lists them all. `signer=trusted` " +
 				"finds only images signed by you or by people you trust, `local=true` only images that are " +
-				"stored on this node, for at least one platform.",
-			Query:  "q=WORDS platform=OS/ARCH author=AUTHOR signer=trusted local=true limit=25 offset=0",
-			Answer: searchResponse{},
+				"stored on this node, for at least one platform. `group=true` returns one result for each " +
+				"repository. With `remote=true`, a node that has left logs out also sends the query to up to " +
+				"three index nodes, and adds their verified results within two seconds.",
+			Query:  "q=WORDS platform=OS/ARCH author=AUTHOR signer=trusted local=true group=true remote=true limit=25 offset=0",
+			Answer: SearchPage{},
 		},
 		{
 			Pattern: "GET /api/v1/show",

@@ -144,6 +144,10 @@ type SearchRequest struct {
 	Signer string `json:"signer,omitempty"`
 	// Local finds only images of which all or some platforms are on this node.
 	Local bool `json:"local,omitempty"`
+	// Group returns one result for each repository: its newest matching tag.
+	Group bool `json:"group,omitempty"`
+	// Remote also sends the query to index nodes, if this node has left out logs that could match.
+	Remote bool `json:"remote,omitempty"`
 }
 
 // Values of Found.Signer, which says how the signer of a search result relates to the user.
@@ -188,6 +192,11 @@ type Found struct {
 	Standing *runs.Standing `json:"standing,omitempty"`
 	// Talk is the number of visible discussion threads about the image's repository.
 	Talk int `json:"talk,omitempty"`
+	// OtherTags is the number of the repository's other matching tags, in a grouped search. If Via is set, it is an
+	// index node's unverified count.
+	OtherTags int `json:"other_tags,omitempty"`
+	// Via lists the peer ids of the index nodes that sent this result. It is empty for results from this node's logs.
+	Via []string `json:"via,omitempty"`
 }
 
 // Shown is a complete description of one image.

@@ -1,0 +1,104 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"github.com/dockchains/dockchain/node/internal/views"
+)
+
+// Types of search results.
+type (
+	SearchPage   = views.SearchPage
+	RemoteSearch = views.RemoteSearch
+)
+
+// Values of RemoteSearch.State.
+const (
+	RemoteAvailable  = views.RemoteAvailable
+	RemoteAnswered   = views.RemoteAnswered
+	RemoteUnanswered = views.RemoteUnanswered
+	RemoteOff        = views.RemoteOff
+	RemoteOffline    = views.RemoteOffline
+	RemoteWithheld   = views.RemoteWithheld
+)
+
+// Searcher searches images, and reports whether the results are complete. [Client] implements it.
+type Searcher interface {
+	SearchPage(context.Context, SearchRequest) (SearchPage, error)
+}
+
+func (s *server) search(w http.ResponseWriter, r *http.Request) {
+	respond(w, r, func(ctx context.Context) (page SearchPage, err error) {
+		req, err := searchRequest(r.URL.Query())
+		if err != nil {
+			return page, err
+		}
+		if s.Searcher != nil {
+			page, err = s.Searcher.SearchPage(ctx, req)
+		} else {
+			page.Results, page.Total, err = s.backend.Search(ctx, req)
+		}
+		page.Results = orEmpty(page.Results)
+		return page, err
+	})
+}
+
+func searchRequest(q url.Values) (SearchRequest, error) {
+	req := SearchRequest{Query: q.Get("q"), Platform: q.Get("platform"), Author: q.Get("author"), Signer: q.Get("signer")}
+	for name, into := range map[string]*bool{"local": &req.Local, "group": &req.Group, "remote": &req.Remote} {
+		switch text := q.Get(name); text {
+		case "", "false":
+		case "true":
+			*into = true
+		default:
+			return req, fmt.Errorf("%w: %s must be true or false, not %.100q", ErrBadRequest, name, text)
+		}
+	}
+	for name, into := range map[string]*int{"limit": &req.Limit, "offset": &req.Offset} {
+		text := q.Get(name)
+		if text == "" {
+			continue
+		}
+		n, err := strconv.Atoi(text)
+		if err != nil || n < 0 {
+			return req, fmt.Errorf("%w: %s must be a number, 0 or more: %q", ErrBadRequest, name, text)
+		}
+		*into = n
+	}
+	return req, nil
+}
+
+var _ Searcher = (*Client)(nil)
+
+// Search returns a page of results and the total number of matches.
+func (c *Client) Search(ctx context.Context, req SearchRequest) ([]Found, int, error) {
+	page, err := c.SearchPage(ctx, req)
+	return page.Results, page.Total, err
+}
+
+// SearchPage is like [Client.Search], but also reports whether the results are complete.
+func (c *Client) SearchPage(ctx context.Context, req SearchRequest) (SearchPage, error) {
+	q := url.Values{"q": {req.Query}}
+	for name, value := range map[string]string{"platform": req.Platform, "author": req.Author, "signer": req.Signer} {
+		if value != "" {
+			q.Set(name, value)
+		}
+	}
+	for name, value := range map[string]bool{"local": req.Local, "group": req.Group, "remote": req.Remote} {
+		if value {
+			q.Set(name, "true")
+		}
+	}
+	for name, value := range map[string]int{"limit": req.Limit, "offset": req.Offset} {
+		if value != 0 {
+			q.Set(name, strconv.Itoa(value))
+		}
+	}
+	var page SearchPage
+	err := c.call(ctx, http.MethodGet, "search?"+q.Encode(), nil, &page)
+	return page, err
+}

@@ -176,8 +176,11 @@ func (s *Seeder) announceLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case hold := <-s.AnnounceQueue:
-			if ih, err := metainfo.ParseInfohash(hold.Record.Infohash); err == nil &&
-				s.Inventory.HasComplete(hold.Record.Infohash) { // it may have been removed
+			ih, err := metainfo.ParseInfohash(hold.Record.Infohash)
+			if err != nil {
+				continue
+			}
+			if hold, ok := s.Inventory.Get(ih); ok { // it may have been removed
 				s.provide(ctx, ih, hold.Map)
 			}
 		}

@@ -39,12 +39,12 @@ func (h *HolderFinder) Layer(ctx context.Context, want image.Descriptor, budget 
 	defer cancel()
 	answers := make(chan LayerTorrent)
 	var asking sync.WaitGroup
-	asked := 0
+	asked := map[peer.ID]bool{h.deps.Net.ID(): true}
 	ask := func(p peer.ID) {
-		if p == h.deps.Net.ID() || asked >= peers.MaxConnectedQueries {
+		if asked[p] {
 			return
 		}
-		asked++
+		asked[p] = true
 		asking.Go(func() {
 			ih, err := h.queryLayer(ctx, p, want)
 			if err != nil || slices.Contains(wrong, ih) {
@@ -59,7 +59,8 @@ func (h *HolderFinder) Layer(ctx context.Context, want image.Descriptor, budget 
 	looked := make(chan struct{})
 	go func() {
 		defer close(looked)
-		for _, p := range h.deps.Net.Connected() {
+		connected := h.deps.Net.Connected()
+		for _, p := range connected[:min(len(connected), peers.MaxConnectedQueries)] {
 			ask(p)
 		}
 		for info := range h.deps.Net.FindProviders(ctx, peers.BlobKey(want.Digest), peers.MaxProviders) {

@@ -28,6 +28,9 @@ func (e *RemoteError) Error() string {
 	return fmt.Sprintf("peer %s answers %s: %q", e.Peer, e.Code, e.Text)
 }
 
+// Refusal does nothing. It lets packages that do not import p2p distinguish an error response from no response.
+func (e *RemoteError) Refusal() {}
+
 // Unwrap returns the sentinel error for e.Code, such as ErrNotFound for "not-found".
 func (e *RemoteError) Unwrap() error { return sentinelOf(e.Code) }
 

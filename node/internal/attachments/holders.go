@@ -2,6 +2,7 @@ package attachments
 
 import (
 	"context"
+	"iter"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -34,7 +35,8 @@ type Holders struct {
 	key   []byte
 
 	lookupOnce sync.Once
-	found      []peer.ID
+	found      *peers.Holders // the providers that have answered a ping
+	lookupDone chan struct{}
 
 	mu   sync.Mutex
 	last peer.ID // the peer that sent the last fetched attachment; it is asked first
@@ -42,7 +44,9 @@ type Holders struct {
 
 // Holders returns a fetcher that downloads attachments from connected peers and from the peers that announce key in
 // the DHT.
-func (s *Store) Holders(key []byte) *Holders { return &Holders{store: s, key: key} }
+func (s *Store) Holders(key []byte) *Holders {
+	return &Holders{store: s, key: key, found: peers.NewHolders(), lookupDone: make(chan struct{})}
+}
 
 // Announce advertises this node as a provider of key in the DHT until the node stops.
 func (s *Store) Announce(ctx context.Context, key []byte) {
@@ -53,15 +57,36 @@ func (s *Store) Announce(ctx context.Context, key []byte) {
 	}
 }
 
-func (h *Holders) lookup(ctx context.Context) []peer.ID {
-	h.lookupOnce.Do(func() {
-		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
-		defer cancel()
-		for info := range h.store.deps.Net.FindProviders(ctx, h.key, maxHolders) {
-			h.found = append(h.found, info.ID)
+// lookup pings the providers in parallel, and adds those that respond to h.found.
+func (h *Holders) lookup(ctx context.Context) {
+	defer close(h.lookupDone)
+	var pings sync.WaitGroup
+	defer pings.Wait()
+	search, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	for info := range h.store.deps.Net.FindProviders(search, h.key, maxHolders) {
+		pings.Go(func() {
+			ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+			defer cancel()
+			if h.store.deps.Peers.Ping(ctx, info.ID) == nil {
+				h.found.Add(info.ID)
+			}
+		})
+	}
+}
+
+// candidates yields the peers in near, then the providers found so far. The lookup starts only when near is used up.
+// It outlives ctx by a few seconds, because later fetches share it.
+func (h *Holders) candidates(ctx context.Context, near []peer.ID) iter.Seq[peer.ID] {
+	return func(yield func(peer.ID) bool) {
+		for _, p := range near {
+			if !yield(p) {
+				return
+			}
 		}
-	})
-	return h.found
+		h.lookupOnce.Do(func() { go h.lookup(context.WithoutCancel(ctx)) })
+		slices.Values(h.found.List())(yield)
+	}
 }
 
 func shuffled(all []peer.ID, most int) []peer.ID {
@@ -83,24 +108,25 @@ func (h *Holders) Fetch(ctx context.Context, d digest.Digest) ([]byte, error) {
 	if !strings.HasPrefix(d.String(), "sha256:") {
 		return nil, ErrNoHolder // stores use no other algorithm
 	}
-	h.mu.Lock()
-	last := h.last
-	h.mu.Unlock()
-	if last != "" {
-		if b := h.request(ctx, []peer.ID{last}, request{Digest: d}); b != nil {
-			return b, nil
-		}
-	}
 	near := shuffled(h.store.deps.Net.Connected(), maxConnected)
-	if b := h.request(ctx, near, request{Digest: d}); b != nil {
+	h.mu.Lock()
+	if h.last != "" {
+		near = slices.Insert(near, 0, h.last)
+	}
+	h.mu.Unlock()
+	changed, unsubscribe := h.found.Subscribe()
+	defer unsubscribe()
+	hedge := peers.Hedge{
+		Candidates: h.candidates(ctx, near),
+		Changed:    changed,
+		Complete:   h.lookupDone,
+		Delay:      peers.HedgeDelay,
+	}
+	if b := h.request(ctx, hedge, request{Digest: d}); b != nil {
 		return b, nil
 	}
-	holders := shuffled(h.lookup(ctx), maxHolders)
-	far := slices.DeleteFunc(slices.Clone(holders), func(p peer.ID) bool { return slices.Contains(near, p) })
-	if b := h.request(ctx, far, request{Digest: d}); b != nil {
-		return b, nil
-	}
-	if b := h.request(ctx, append(far, near...), request{Digest: d, Insist: true}); b != nil {
+	hedge.Candidates = slices.Values(append(h.found.List(), near...))
+	if b := h.request(ctx, hedge, request{Digest: d, Insist: true}); b != nil {
 		return b, nil
 	}
 	return nil, ErrNoHolder
@@ -108,13 +134,16 @@ func (h *Holders) Fetch(ctx context.Context, d digest.Digest) ([]byte, error) {
 
 // request asks the candidates in turn for the attachment that q names, and remembers which one sent it. It returns nil
 // if none does.
-func (h *Holders) request(ctx context.Context, candidates []peer.ID, q request) []byte {
-	doc, err := docfetch.New(h.store.deps.Net, h.store.deps.Peers).Hedged(ctx, candidates, docfetch.Request{
+func (h *Holders) request(ctx context.Context, hedge peers.Hedge, q request) []byte {
+	req := docfetch.Request{
 		Op:      h.store.cfg.Kind,
 		Body:    peers.Encode(q),
 		Digest:  q.Digest,
 		Timeout: requestTimeout,
 		Penalty: reputation.BadPiece,
+	}
+	doc, err := peers.First(ctx, hedge, func(ctx context.Context, p peer.ID) (docfetch.Document, error) {
+		return docfetch.New(h.store.deps.Net, h.store.deps.Peers).From(ctx, p, req)
 	})
 	if err != nil {
 		return nil

@@ -136,17 +136,17 @@ func open(t testing.TB, stores *nodetest.Stores, cfg fixtureConfig) *fixture {
 		CopyFinder: s.CopyFinder,
 	}, log)
 	s.Witnesses, err = NewWitnesses(WitnessesDeps{
-		Me:         s.Me,
-		Store:      s.Store,
-		Ledger:     s.Ledger,
-		Reputation: s.Reputation,
-		Clock:      cfg.Clock,
-		Net:        cfg.Net,
-		Witness:    cfg.Witness,
-		Validator:  s.Validator,
-		Catalog:    s.Catalog,
-		Forks:      s.Forks,
-		Syncer:     s.Syncer,
+		Me:        s.Me,
+		Store:     s.Store,
+		Ledger:    s.Ledger,
+		Peers:     s.Peers,
+		Clock:     cfg.Clock,
+		Net:       cfg.Net,
+		Witness:   cfg.Witness,
+		Validator: s.Validator,
+		Catalog:   s.Catalog,
+		Forks:     s.Forks,
+		Syncer:    s.Syncer,
 	}, log)
 	if err != nil {
 		t.Fatal(err)

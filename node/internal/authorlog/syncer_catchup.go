@@ -206,7 +206,7 @@ func (syncer *Syncer) FetchRest(ctx context.Context, author ledger.AuthorID) boo
 	defer cancel()
 	var answered atomic.Bool
 	syncer.deps.Peers.EachPeer(ctx, peers.LogKey(author), func(p peer.ID) {
-		if err := syncer.CatchUp(ctx, author, p); err != nil && !errdefs.IsNotFound(err) {
+		if err := syncer.CatchUpIfAlive(ctx, author, p); err != nil && !errdefs.IsNotFound(err) {
 			syncer.log.Debug("cannot fetch a log", "author", author, "peer", p, "err", err)
 			return
 		}
@@ -223,7 +223,7 @@ func (syncer *Syncer) FetchLog(ctx context.Context, author ledger.AuthorID) bool
 	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
 	defer cancel()
 	syncer.deps.Peers.EachPeer(ctx, peers.LogKey(author), func(p peer.ID) {
-		if err := syncer.CatchUp(ctx, author, p); err != nil {
+		if err := syncer.CatchUpIfAlive(ctx, author, p); err != nil {
 			syncer.log.Debug("cannot fetch a log", "author", author, "peer", p, "err", err)
 		}
 		if _, err := syncer.deps.Ledger.Head(author); err == nil {

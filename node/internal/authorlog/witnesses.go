@@ -21,22 +21,21 @@ import (
 	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/store"
-	"github.com/dockchains/dockchain/reputation"
 )
 
 // WitnessesDeps are the dependencies of [Witnesses].
 type WitnessesDeps struct {
-	Me         *identity.Author
-	Store      *store.Store
-	Ledger     *ledger.Ledger
-	Reputation *reputation.Book
-	Clock      clock.Source
-	Net        peers.Network    // the peer-to-peer network; nil if the node is offline
-	Witness    *witness.Witness // cosigns other authors' logs; nil if this node is not a witness
-	Validator  *Validator
-	Catalog    *Catalog
-	Forks      *Forks
-	Syncer     *Syncer
+	Me        *identity.Author
+	Store     *store.Store
+	Ledger    *ledger.Ledger
+	Peers     *peers.Peers
+	Clock     clock.Source
+	Net       peers.Network    // the peer-to-peer network; nil if the node is offline
+	Witness   *witness.Witness // cosigns other authors' logs; nil if this node is not a witness
+	Validator *Validator
+	Catalog   *Catalog
+	Forks     *Forks
+	Syncer    *Syncer
 }
 
 // Witnesses requests cosignatures from the witnesses in the policy, and serves peers' requests to cosign.

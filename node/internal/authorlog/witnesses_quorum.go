@@ -15,7 +15,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/reputation"
 )
 
 const (
@@ -102,39 +101,14 @@ func (witnesses *Witnesses) queryPeerCosignatures(ctx context.Context, author le
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	slots := make(chan struct{}, peers.MaxParallelQueries)
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	asked := map[peer.ID]bool{witnesses.deps.Net.ID(): true}
-	ask := func(p peer.ID) {
-		if asked[p] {
-			return
+	witnesses.deps.Peers.EachPeerOnce(ctx, peers.LogKey(author), func(p peer.ID) {
+		if err := witnesses.queryHead(ctx, author, p); err != nil {
+			witnesses.log.Debug("no cosignatures", "peer", p, "author", author, "err", err)
 		}
-		asked[p] = true
-		select {
-		case slots <- struct{}{}:
-		case <-ctx.Done():
-			return
+		if s, err := witnesses.deps.Validator.Observation(author, 0); err == nil && s.Wrong == nil {
+			cancel()
 		}
-		wg.Go(func() {
-			defer func() { <-slots }()
-			if err := witnesses.queryHead(ctx, author, p); err != nil {
-				witnesses.log.Debug("no cosignatures", "peer", p, "author", author, "err", err)
-			}
-			if s, err := witnesses.deps.Validator.Observation(author, 0); err == nil && s.Wrong == nil {
-				cancel()
-			}
-		})
-	}
-	connected := peers.PeerStrings(witnesses.deps.Net.Connected())
-	for _, s := range witnesses.deps.Reputation.Rank(reputation.Peer, connected)[:min(len(connected), peers.MaxConnectedQueries)] {
-		if p, err := peer.Decode(s); err == nil {
-			ask(p)
-		}
-	}
-	for info := range witnesses.deps.Net.FindProviders(ctx, peers.LogKey(author), peers.MaxProviders) {
-		ask(info.ID)
-	}
+	})
 }
 
 // queryHead adopts a peer's cosignatures on the local head of author's log, or catches up if the peer's log is longer.

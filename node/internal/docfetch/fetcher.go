@@ -1,8 +1,8 @@
 // Package docfetch requests a small document from peers and verifies it against its digest.
 //
 // A document is anything that fits in one response of the direct protocol, such as a manifest, a README or an
-// attachment. The caller chooses the wire operation and which peers to ask: one ([Fetcher.From]), a list in turn
-// ([Fetcher.Hedged]), or all likely holders at once ([Fetcher.Search]). Nothing is stored.
+// attachment. The caller chooses the wire operation and which peers to ask: one ([Fetcher.From]), or all likely
+// holders at once ([Fetcher.Search]). Nothing is stored.
 package docfetch
 
 import (

@@ -153,27 +153,6 @@ func (s *fakeSwarm) check(t *testing.T, want outcome, fetch func(context.Context
 	})
 }
 
-func TestHedged(t *testing.T) {
-	for _, tt := range []struct {
-		name       string
-		candidates []peer.ID
-		want       outcome
-	}{
-		{"no candidates", nil, outcome{}},
-		{"stops at the first holder", []peer.ID{"good", "slow"}, outcome{"good", 1, 0}},
-		{"failures cost no time", []peer.ID{"empty", "corrupt", "good"}, outcome{"good", 3, 0}},
-		{"silence costs one delay", []peer.ID{"silent", "good"}, outcome{"good", 2, hedgeDelay}},
-		{"a late response counts", []peer.ID{"slow", "empty"}, outcome{"slow", 2, slowDelay}},
-		{"all fail", []peer.ID{"silent", "corrupt"}, outcome{"", 2, peerTimeout}},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			new(fakeSwarm).check(t, tt.want, func(ctx context.Context, f Fetcher) (Document, error) {
-				return f.Hedged(ctx, tt.candidates, newRequest())
-			})
-		})
-	}
-}
-
 func TestSearch(t *testing.T) {
 	lateHolder := [][]peer.ID{nil, {"empty"}, {"empty", "good"}, {"good"}}
 	for _, tt := range []struct {

@@ -6,11 +6,14 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime"
+	"slices"
 	"time"
 
+	"github.com/libp2p/go-libp2p/core/peer"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
@@ -221,22 +224,22 @@ func (r *ContentsReader) Discover(ctx context.Context, target string) error {
 	if err != nil {
 		return t.WrapNotFound(err)
 	}
-	for {
-		for _, p := range r.deps.Net.Connected() {
-			if _, _, err := r.find(ctx, target); !errdefs.IsNotFound(err) {
-				return err
-			}
-			if err := r.deps.Syncer.CatchUp(ctx, c.Author, p); err != nil {
-				r.log.Debug("cannot sync the log of an image's author", "peer", p, "err", err)
-			}
-		}
+	for ctx.Err() == nil {
 		if _, _, err := r.find(ctx, target); !errdefs.IsNotFound(err) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return t.WrapNotFound(context.Cause(ctx))
-		case <-time.After(peers.LookupInterval):
+		hedge := peers.Hedge{Candidates: slices.Values(r.deps.Net.Connected()), Delay: peers.HedgeDelay}
+		_, err := peers.First(ctx, hedge, func(ctx context.Context, p peer.ID) (struct{}, error) {
+			if err := r.deps.Syncer.CatchUpIfAlive(ctx, c.Author, p); err != nil {
+				r.log.Debug("cannot sync the log of an image's author", "peer", p, "err", err)
+			}
+			_, _, err := r.find(ctx, target)
+			return struct{}{}, err
+		})
+		if err == nil {
+			return nil
 		}
+		retry.Sleep(ctx, peers.LookupInterval)
 	}
+	return t.WrapNotFound(context.Cause(ctx))
 }

@@ -10,20 +10,17 @@ import (
 	"sync"
 	"time"
 
-	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/docfetch"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
-	"github.com/dockchains/dockchain/reputation"
 )
 
 const (
@@ -43,7 +40,7 @@ type download struct {
 	ih       metainfo.Infohash
 	repo     Repo // the image's repository; set before fetchBlobs
 	report   func(transfers.Progress)
-	holders  *peers.Holders
+	holders  *peers.Sources
 	external externalSource
 	hashing  *ImageHashing   // computes the image torrent's piece hashes; set before fetchBlobs
 	ctx      context.Context // for background lookups; canceled by close
@@ -57,7 +54,7 @@ func (f *Fetcher) newDownload(ctx context.Context, ih metainfo.Infohash, report 
 	d := &download{
 		fetcher:       f,
 		ih:            ih,
-		holders:       peers.NewHolders(),
+		holders:       f.deps.Peers.NewSources(ctx),
 		ctx:           ctx,
 		stop:          stop,
 		downloadStats: downloadStats{from: map[string]int64{}, seen: map[digest.Digest]bool{}},
@@ -71,17 +68,14 @@ func (f *Fetcher) newDownload(ctx context.Context, ih metainfo.Infohash, report 
 func (d *download) close() {
 	d.stop()
 	d.lookups.Wait()
+	d.holders.Close()
 }
 
 // findHolders searches the DHT for peers that have the image, at growing intervals, until ctx is done.
 func (d *download) findHolders(ctx context.Context) {
 	backoff := retry.Backoff{Min: peers.LookupInterval, Max: 15 * time.Second}
 	for n := 0; ctx.Err() == nil; n++ {
-		for info := range d.fetcher.deps.Net.FindProviders(ctx, peers.InfohashKey(d.ih), peers.MaxProviders) {
-			if info.ID != d.fetcher.deps.Net.ID() {
-				d.holders.Add(info.ID)
-			}
-		}
+		d.holders.Lookup(ctx, peers.InfohashKey(d.ih))
 		retry.Sleep(ctx, backoff.Delay(n))
 	}
 }
@@ -114,41 +108,10 @@ func (d *download) fetchMetadata(ctx context.Context, c *Candidate) (image.Torre
 	if err != nil {
 		return m, "", fmt.Errorf("fetching the torrent map: %w", err)
 	}
-	if err := d.ensureLog(ctx, c); err != nil {
+	if err := d.fetcher.ensureLog(ctx, c, d.holders); err != nil {
 		return m, "", fmt.Errorf("fetching the author's log: %w", err)
 	}
 	return m, mapDigest, nil
-}
-
-// ensureLog syncs the author's log up to the release, so that this node can prove the release to peers and notices
-// later changes to the log.
-func (d *download) ensureLog(ctx context.Context, c *Candidate) error {
-	defer d.fetcher.deps.Quotas.State.MarkAwaited(c.Author)()
-	for {
-		head, err := d.fetcher.deps.Ledger.Head(c.Author)
-		if err != nil && !errdefs.IsNotFound(err) {
-			return err
-		}
-		if head.Size >= c.size {
-			return nil
-		}
-		for _, p := range d.rankedPeers(d.fetcher.deps.Net.Connected(), nil) {
-			if err = d.fetcher.deps.Syncer.CatchUp(ctx, c.Author, p); err == nil {
-				break
-			}
-			if errors.Is(err, errdefs.ErrOverQuota) {
-				return err // trying other peers would not help
-			}
-		}
-		if head, herr := d.fetcher.deps.Ledger.Head(c.Author); herr == nil && head.Size >= c.size {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return errors.Join(context.Cause(ctx), err)
-		case <-time.After(peers.LookupInterval):
-		}
-	}
 }
 
 // fetchBlobs downloads the missing blobs of m. Digests received on wants skip the queue.
@@ -242,91 +205,9 @@ func (d *download) countLocal(b image.TorrentBlob) {
 	d.report(transfers.Progress{Step: "fetch", Item: b.Digest.String(), Done: b.Size, Total: b.Size})
 }
 
-// fetchDirect downloads a small blob with a single request, trying peers until one has it or ctx ends.
-func (d *download) fetchDirect(ctx context.Context, want digest.Digest, size int64) error {
-	var last error
-	feed, cancel := d.holders.Subscribe()
-	defer cancel()
-	connected := d.fetcher.deps.Net.Connected()
-	failed := map[peer.ID]int{}
-	externalDone := d.external.done
-	for {
-		if d.hasBlob(want, size) {
-			return nil
-		}
-		for d.fetcher.deps.Pause.Active() {
-			if !retry.Sleep(ctx, peers.LookupInterval) {
-				return context.Cause(ctx)
-			}
-		}
-		var p peer.ID
-		if ranked := d.rankedPeers(connected, failed); len(ranked) > 0 {
-			p = ranked[0]
-		} else {
-			select {
-			case <-feed:
-				continue
-			case <-externalDone:
-				externalDone = nil
-				continue
-			case <-time.After(peers.LookupInterval):
-				connected = d.fetcher.deps.Net.Connected()
-				clear(failed)
-				continue
-			case <-ctx.Done():
-				return errors.Join(context.Cause(ctx), last)
-			}
-		}
-		if last = d.fetchDirectFrom(ctx, p, want, size); last == nil {
-			return nil
-		}
-		if errors.Is(last, errdefs.ErrNoSpace) || errors.Is(last, errdefs.ErrStorageQuota) {
-			return last
-		}
-		failed[p]++
-	}
-}
-
 func (d *download) hasBlob(want digest.Digest, size int64) bool {
 	got, err := d.fetcher.deps.Blobs.Use(want)
 	return err == nil && got == size
-}
-
-// fetchDirectFrom requests a small blob from p and stores it.
-func (d *download) fetchDirectFrom(ctx context.Context, p peer.ID, want digest.Digest, size int64) error {
-	doc, err := docfetch.New(d.fetcher.deps.Net, d.fetcher.deps.Peers).From(ctx, p, docfetch.Request{
-		Op:      peers.OpBlob,
-		Body:    peers.Encode(peers.BlobRequest{Digest: want}),
-		Digest:  want,
-		Size:    &size,
-		Timeout: peers.QueryTimeout,
-		Penalty: reputation.BadPiece,
-		Reward:  true,
-	})
-	if err != nil {
-		return err
-	}
-	d.countPeerBytes(p, size)
-	d.holders.Add(p)
-	d.report(transfers.Progress{Step: "fetch", Item: want.String(), Done: size, Total: size, Peers: 1})
-	return errdefs.SpaceError(d.fetcher.deps.Blobs.Put(ctx, want, size, bytes.NewReader(doc.Data)))
-}
-
-// rankedPeers returns the peers known to have the image, then the other connected peers, each group best reputation
-// first. It omits peers whose count of failures in failed is above zero.
-func (d *download) rankedPeers(connected []peer.ID, failed map[peer.ID]int) []peer.ID {
-	var out []peer.ID
-	seen := map[peer.ID]bool{d.fetcher.deps.Net.ID(): true}
-	for _, group := range [][]peer.ID{d.holders.List(), connected} {
-		for _, s := range d.fetcher.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(group)) {
-			p, err := peer.Decode(s)
-			if err == nil && !seen[p] && failed[p] == 0 {
-				seen[p] = true
-				out = append(out, p)
-			}
-		}
-	}
-	return out
 }
 
 // isStalled reports whether err means that no peer was sending data.
@@ -341,7 +222,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partia
 	if err != nil {
 		return err
 	}
-	more, cancel := d.holders.Feed(ctx)
+	more, cancel := d.holders.Reachable.Feed(ctx)
 	defer cancel()
 	if b.Size >= MinProvidedBlobSize {
 		// Peers that have other images may have this layer too.
@@ -349,13 +230,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partia
 		var lookups sync.WaitGroup
 		defer lookups.Wait()
 		defer stop()
-		lookups.Go(func() {
-			for info := range d.fetcher.deps.Net.FindProviders(lookupCtx, peers.BlobKey(b.Digest), peers.MaxProviders) {
-				if info.ID != d.fetcher.deps.Net.ID() {
-					d.holders.Add(info.ID)
-				}
-			}
-		})
+		lookups.Go(func() { d.holders.Lookup(lookupCtx, peers.BlobKey(b.Digest)) })
 	}
 	found, missing := d.reuseChunks(ctx, b)
 	began := time.Now()
@@ -368,7 +243,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partia
 		Infohash: ih, Name: b.Digest.Encoded(), Size: b.Size,
 		Partial:   d.fetcher.deps.Blobs.Partial(b.Digest),
 		Missing:   missing,
-		Peers:     d.fetcher.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(d.holders.List())),
+		Peers:     peers.PeerStrings(d.holders.Holders()),
 		MorePeers: more,
 		Patience:  nodeIdleTimeout,
 		LeastRate: minRate,
@@ -396,7 +271,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partia
 	for isStalled(err) && retry.Sleep(fetchCtx, peers.LookupInterval) {
 		// No dockchain node is sending. Add ordinary BitTorrent clients, which use smaller requests and are slower.
 		job.Addrs, job.Public, job.Missing = d.external.link.Peers, !d.fetcher.deps.Catalog.IsPrivate(), nil
-		job.Peers = d.fetcher.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(d.holders.List()))
+		job.Peers = peers.PeerStrings(d.holders.Holders())
 		res, err = d.fetchPreemptible(fetchCtx, b, job, content)
 	}
 	if err != nil && d.hasBlob(b.Digest, b.Size) {

@@ -11,7 +11,7 @@ import (
 // copied, and the ranges still missing, which are nil if unknown.
 func (d *download) reuseChunks(ctx context.Context, b image.TorrentBlob) (found int64, missing []swarm.Extent) {
 	found, runs := d.fetcher.deps.Updater.Fill(ctx, WantedLayer{
-		Blob: b, Author: d.repo.Author, Repo: d.repo.Name, Holders: d.rankedPeers(d.fetcher.deps.Net.Connected(), nil),
+		Blob: b, Author: d.repo.Author, Repo: d.repo.Name, Holders: d.holders.All(),
 	})
 	for _, r := range runs {
 		missing = append(missing, swarm.Extent(r))

@@ -128,7 +128,7 @@ func (d *download) awaitIdle(ctx context.Context) bool {
 	for retry.Sleep(ctx, peers.LookupInterval) {
 		limit := externalFallbackDelay
 		connected := d.fetcher.deps.Net.Connected()
-		for _, p := range d.holders.List() {
+		for _, p := range d.holders.Reachable.List() {
 			if slices.Contains(connected, p) {
 				limit = nodeIdleTimeout
 			}

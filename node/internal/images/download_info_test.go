@@ -93,7 +93,7 @@ func TestFetchInfo(t *testing.T) {
 			net := &scriptedNet{info: c.holders, asked: make(chan peer.ID, 10)}
 			on := peers.Deps{Net: net, Reputation: reputation.New(reputation.Config{})}
 			x := &Fetcher{deps: FetcherDeps{Net: net, Reputation: on.Reputation, Peers: peers.New(on, nodetest.DiscardLogger)}, log: nodetest.DiscardLogger}
-			d := &download{fetcher: x, ih: c.ih, holders: peers.NewHolders(), hashing: &ImageHashing{Torrent: torrent}}
+			d := &download{fetcher: x, ih: c.ih, holders: x.deps.Peers.NewSources(t.Context()), hashing: &ImageHashing{Torrent: torrent}}
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			done := make(chan struct{})
@@ -101,7 +101,7 @@ func TestFetchInfo(t *testing.T) {
 			// The good one comes last.
 			for _, p := range []peer.ID{liar, absent, good} {
 				if c.holders[p] != nil {
-					d.holders.Add(p)
+					d.holders.Prefer(p)
 					if got := <-net.asked; got != p {
 						t.Errorf("asked %s instead of %s", got, p)
 					}

@@ -42,7 +42,7 @@ func (f *Fetcher) orMoved(ctx context.Context, t authorlog.Target, from peer.ID,
 		return err
 	}
 	if _, unknown := f.deps.Ledger.Head(t.Author); !errors.Is(unknown, ledger.ErrUnknownAuthor) ||
-		f.deps.Syncer.CatchUp(ctx, t.Author, from) != nil {
+		f.deps.Syncer.CatchUpIfAlive(ctx, t.Author, from) != nil {
 		return err
 	}
 	if next, followed := f.deps.Catalog.FollowMoves(t); followed == nil && len(next.Moved) > 0 {

@@ -224,7 +224,7 @@ func (f *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Can
 			return err
 		}
 		if s, err = f.readPreview(ctx, t, c); err == nil {
-			c.holders = dl.holders.List()
+			c.holders = dl.holders.Holders()
 		}
 		return err
 	})

@@ -2,6 +2,7 @@ package images
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -24,43 +25,25 @@ const (
 func (u *Updater) requestChunks(ctx context.Context, b image.TorrentBlob, holders []peer.ID) chunks.List {
 	ctx, cancel := context.WithTimeout(ctx, chunksTimeout)
 	defer cancel()
-	holders = holders[:min(len(holders), maxChunkPeers)]
-	answers := make(chan chunks.List, len(holders))
-	waiting := 0
-	for len(holders) > 0 || waiting > 0 {
-		var next <-chan time.Time
-		if len(holders) > 0 {
-			p := holders[0]
-			holders = holders[1:]
-			waiting++
-			go func() { answers <- u.requestChunksFrom(ctx, p, b) }()
-			next = time.After(chunksHedgeDelay)
-		}
-		select {
-		case l := <-answers:
-			if waiting--; l != nil {
-				return l
-			}
-		case <-next:
-		case <-ctx.Done():
-			return nil
-		}
-	}
-	return nil
+	hedge := peers.Hedge{Candidates: slices.Values(holders[:min(len(holders), maxChunkPeers)]), Delay: chunksHedgeDelay}
+	list, _ := peers.First(ctx, hedge, func(ctx context.Context, p peer.ID) (chunks.List, error) {
+		return u.requestChunksFrom(ctx, p, b)
+	})
+	return list
 }
 
 // requestChunksFrom requests the chunk list of b from p. A failed request is not penalized, because older versions
 // lack the operation.
-func (u *Updater) requestChunksFrom(ctx context.Context, p peer.ID, b image.TorrentBlob) chunks.List {
+func (u *Updater) requestChunksFrom(ctx context.Context, p peer.ID, b image.TorrentBlob) (chunks.List, error) {
 	answer, err := u.deps.Net.Request(ctx, p, peers.OpChunks, peers.Encode(peers.BlobRequest{Digest: b.Digest}))
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	l, err := chunks.Decode(answer, b.Size)
 	if err != nil {
 		u.log.Debug("a peer sent an invalid chunk list", "peer", p, "digest", b.Digest, "err", err)
 		u.deps.Reputation.Observe(peers.PeerSubject(p), reputation.BrokenPromise, 1)
-		return nil
+		return nil, err
 	}
-	return l
+	return l, nil
 }

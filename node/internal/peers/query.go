@@ -1,14 +1,10 @@
 package peers
 
 import (
-	"context"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/reputation"
 )
 
@@ -39,49 +35,18 @@ func GroupByPeer(addrs []string) map[peer.ID][]string {
 	return out
 }
 
-// EachPeer calls f concurrently for peers that may have the content with the given DHT key. It works in rounds: first
-// connected peers, then those that a DHT lookup finds. f may get the same peer again after QueryTimeout. EachPeer
-// stops when ctx ends, or when the optional callback enough returns true after a round. It waits for all calls of f.
-func (ps *Peers) EachPeer(ctx context.Context, key []byte, f func(peer.ID), enough func() bool) {
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	var asking atomic.Int32
-	slots := make(chan struct{}, MaxParallelQueries)
-	asked := map[peer.ID]time.Time{}
-	ask := func(p peer.ID) {
-		if last, ok := asked[p]; p == ps.deps.Net.ID() || ok && time.Since(last) < QueryTimeout {
-			return
-		}
-		select {
-		case slots <- struct{}{}:
-		case <-ctx.Done():
-			return
-		}
-		asked[p] = time.Now()
-		asking.Add(1)
-		wg.Go(func() {
-			defer func() {
-				asking.Add(-1)
-				<-slots
-			}()
-			f(p)
-		})
+// rank returns ids with the best reputation first. Equal peers keep their order.
+func (ps *Peers) rank(ids []peer.ID) []peer.ID {
+	names := PeerStrings(ids)
+	byName := make(map[string]peer.ID, len(ids))
+	for i, name := range names {
+		byName[name] = ids[i]
 	}
-	for ctx.Err() == nil {
-		connected := PeerStrings(ps.deps.Net.Connected())
-		for _, s := range ps.deps.Reputation.Rank(reputation.Peer, connected)[:min(len(connected), MaxConnectedQueries)] {
-			if p, err := peer.Decode(s); err == nil {
-				ask(p)
-			}
-		}
-		for info := range ps.deps.Net.FindProviders(ctx, key, MaxProviders) {
-			ask(info.ID)
-		}
-		retry.Sleep(ctx, LookupInterval)
-		if enough != nil && asking.Load() == 0 && enough() {
-			return
-		}
+	out := make([]peer.ID, len(ids))
+	for i, name := range ps.deps.Reputation.Rank(reputation.Peer, names) {
+		out[i] = byName[name]
 	}
+	return out
 }
 
 // PeerStrings converts peer IDs to the strings that package reputation uses.

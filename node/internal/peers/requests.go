@@ -2,6 +2,7 @@ package peers
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -116,6 +117,8 @@ func (ps *Peers) Connect(ctx context.Context, addr string) error {
 const (
 	// requestTimeout limits the round trip of Peers.Request.
 	requestTimeout = 30 * time.Second
+	// pingTimeout is shorter than QueryTimeout, so that a search can end before a silent peer is due again.
+	pingTimeout = QueryTimeout - 2*LookupInterval
 )
 
 // Request sends one request to a peer and returns the response. It times out after requestTimeout.
@@ -123,6 +126,23 @@ func (ps *Peers) Request(ctx context.Context, to peer.ID, op string, req []byte)
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	return ps.deps.Net.Request(ctx, to, op, req)
+}
+
+// A refusal is an error response from a peer, such as "busy".
+type refusal interface {
+	error
+	Refusal()
+}
+
+// Ping returns nil if p responds to a request, even with a refusal. It dials p if necessary.
+func (ps *Peers) Ping(ctx context.Context, p peer.ID) error {
+	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+	defer cancel()
+	_, err := ps.deps.Net.Request(ctx, p, OpTime, nil)
+	if _, refused := errors.AsType[refusal](err); refused {
+		return nil
+	}
+	return err
 }
 
 // An Operation is the handler for one kind of request from peers.

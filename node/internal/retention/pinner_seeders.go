@@ -72,15 +72,12 @@ func (pn *Pinner) CountHolders(ctx context.Context, ih metainfo.Infohash, root d
 	var found []peer.ID
 	asked := map[peer.ID]bool{pn.deps.Net.ID(): true}
 	var wg sync.WaitGroup
-	slots := make(chan struct{}, peers.MaxParallelQueries)
 	ask := func(p peer.ID) {
 		if asked[p] || len(asked) > 2*maxCounted {
 			return
 		}
 		asked[p] = true
 		wg.Go(func() {
-			slots <- struct{}{}
-			defer func() { <-slots }()
 			req := peers.Encode(mirror.LayerRequest{Digest: root})
 			if _, err := pn.deps.Net.Request(ctx, p, peers.OpLayer, req); err == nil {
 				mu.Lock()

@@ -123,17 +123,17 @@ func (s *Services) buildReplication(cfg Config, deps Deps) (err error) {
 		CopyFinder: s.CopyFinder,
 	}, s.Log)
 	s.Witnesses, err = authorlog.NewWitnesses(authorlog.WitnessesDeps{
-		Me:         deps.Me,
-		Store:      deps.Store,
-		Ledger:     deps.Ledger,
-		Reputation: deps.Reputation,
-		Clock:      deps.Clock,
-		Net:        deps.Net,
-		Witness:    deps.Witness,
-		Validator:  s.Validator,
-		Catalog:    s.Catalog,
-		Forks:      s.Forks,
-		Syncer:     s.Syncer,
+		Me:        deps.Me,
+		Store:     deps.Store,
+		Ledger:    deps.Ledger,
+		Peers:     s.Peers,
+		Clock:     deps.Clock,
+		Net:       deps.Net,
+		Witness:   deps.Witness,
+		Validator: s.Validator,
+		Catalog:   s.Catalog,
+		Forks:     s.Forks,
+		Syncer:    s.Syncer,
 	}, s.Log)
 	if err != nil {
 		return err

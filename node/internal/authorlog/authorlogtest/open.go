@@ -140,17 +140,17 @@ func Open(t testing.TB, stores *nodetest.Stores, cfg Config) *Logs {
 		CopyFinder: s.CopyFinder,
 	}, log)
 	s.Witnesses, err = authorlog.NewWitnesses(authorlog.WitnessesDeps{
-		Me:         s.Me,
-		Store:      s.Store,
-		Ledger:     s.Ledger,
-		Reputation: s.Reputation,
-		Clock:      cfg.Clock,
-		Net:        cfg.Net,
-		Witness:    cfg.Witness,
-		Validator:  s.Validator,
-		Catalog:    s.Catalog,
-		Forks:      s.Forks,
-		Syncer:     s.Syncer,
+		Me:        s.Me,
+		Store:     s.Store,
+		Ledger:    s.Ledger,
+		Peers:     s.Peers,
+		Clock:     cfg.Clock,
+		Net:       cfg.Net,
+		Witness:   cfg.Witness,
+		Validator: s.Validator,
+		Catalog:   s.Catalog,
+		Forks:     s.Forks,
+		Syncer:    s.Syncer,
 	}, log)
 	if err != nil {
 		t.Fatal(err)

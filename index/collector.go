@@ -3,145 +3,84 @@ package index
 import (
 	"bytes"
 	"cmp"
-	"container/heap"
-	"context"
 	"slices"
-
-	"github.com/blevesearch/bleve/v2"
-	"github.com/blevesearch/bleve/v2/index/scorch"
-	blevesearch "github.com/blevesearch/bleve/v2/search"
 )
 
-// topCollector collects the top results of a query. Bleve's own sorting would read each match's ID and sort key from
-// disk, which costs more than the search.
-type topCollector struct {
-	size     int
-	sortMask uint16 // selects the sort criteria: trusted author, reputation, name length
-	scored   bool   // break ties by match score
-	ranks    *rankCache
-	snapshot *scorch.IndexSnapshot
-	err      error
-
-	segmentRange // the Bleve index segment that holds the search hit being processed
-	top          []candidate
-}
-
-// segmentRange is an index segment and its range of document numbers, [first, next).
-type segmentRange struct {
-	*segmentRanks
-	segment     *scorch.SegmentSnapshot
-	first, next uint64
-}
-
+// candidate is a matching document with its sort keys.
 type candidate struct {
-	doc      uint64
+	doc      docAddress
+	repo     repoHash
 	sortBits uint16
-	tie      uint64
 	score    float64
-	id       []byte // document ID, loaded lazily from a mapped file; valid during the search
+	tie      uint64
 }
 
-// topResults returns the best matches of q, best first, and the highest text match score of all matches. b sets how
-// many results to keep and how to sort them.
-func (index *Index) topResults(ctx context.Context, q query, b topCollector) ([]searchResult, float64, error) {
-	req := bleve.NewSearchRequestOptions(q, 0, 0, false)
-	if !b.scored {
-		req.Score = "none"
-	}
-	b.ranks = index.ranks.Load()
-	var answers []searchResult
-	var collect blevesearch.MakeDocumentMatchHandler = func(c *blevesearch.SearchContext) (blevesearch.DocumentMatchHandler, bool, error) {
-		b.snapshot = c.IndexReader.(*scorch.IndexSnapshot) // create always makes a scorch index
-		return func(hit *blevesearch.DocumentMatch) error {
-			if hit == nil {
-				answers = b.sorted()
-				return b.err
-			}
-			b.add(hit.IndexInternalID.Value(), hit.Score)
-			c.DocumentMatchPool.Put(hit)
-			return b.err
-		}, false, nil
-	}
-	res, err := index.run(context.WithValue(ctx, blevesearch.MakeDocumentMatchHandlerKey, collect), req)
-	if err != nil {
-		return nil, 0, err
-	}
-	return answers, res.MaxScore, nil
+// resultKey is equal for candidates that make the same search result.
+type resultKey struct {
+	doc  docAddress
+	repo repoHash
 }
 
-func (b *topCollector) add(doc uint64, score float64) {
-	if doc < b.first || doc >= b.next {
-		if b.segmentRange = b.segmentOf(doc); b.err == nil {
-			b.segmentRanks, b.err = b.ranks.forSegment(b.segment, b.snapshot.Segments())
+func (c *candidate) key(grouped bool) resultKey {
+	if grouped {
+		return resultKey{repo: c.repo}
+	}
+	return resultKey{doc: c.doc}
+}
+
+// topCollector keeps the best candidates, one for each result.
+type topCollector struct {
+	size    int
+	grouped bool
+	exclude map[resultKey]bool // the results of higher tiers
+
+	top  []candidate
+	full bool // top[:size] is sorted, so a candidate must beat the last of these
+	err  error
+}
+
+func (t *topCollector) add(c *candidate) {
+	if t.full && t.compare(c, &t.top[t.size-1]) > 0 || t.exclude[c.key(t.grouped)] {
+		return
+	}
+	if t.top = append(t.top, *c); len(t.top) >= 2*t.size {
+		t.prune()
+	}
+}
+
+// prune sorts the candidates, and drops those that are not needed.
+func (t *topCollector) prune() {
+	slices.SortFunc(t.top, func(a, b candidate) int { return t.compare(&a, &b) })
+	seen := make(map[resultKey]bool, t.size)
+	kept := t.top[:0]
+	for _, c := range t.top {
+		if key := c.key(t.grouped); len(kept) < t.size && !seen[key] {
+			seen[key] = true
+			kept = append(kept, c)
 		}
-		if b.err != nil {
-			return
-		}
 	}
-	f := candidate{doc: doc, sortBits: b.sortBits[doc-b.first] & b.sortMask}
-	if b.scored {
-		f.score = score
-	}
-	if b.ties != nil && f.sortBits&byPreferred == 0 {
-		f.tie = b.ties[doc-b.first]
-	}
+	t.top, t.full = kept, len(kept) == t.size
+}
+
+// sorted returns the best candidates, best first.
+func (t *topCollector) sorted() ([]candidate, error) {
+	t.prune()
+	return t.top, t.err
+}
+
+func (t *topCollector) compare(a, b *candidate) int {
 	switch {
-	case len(b.top) < b.size:
-		heap.Push(b, f)
-	case b.compare(&f, &b.top[0]) < 0:
-		b.top[0] = f
-		heap.Fix(b, 0)
+	case a.sortBits != b.sortBits:
+		return cmp.Compare(b.sortBits, a.sortBits)
+	case a.score != b.score:
+		return cmp.Compare(b.score, a.score)
+	case a.tie != b.tie:
+		return cmp.Compare(a.tie, b.tie)
+	case t.grouped && a.repo == b.repo:
+		return 0
 	}
+	idA, errA := a.doc.id()
+	idB, errB := b.doc.id()
+	t.err = cmp.Or(t.err, errA, errB)
+	return bytes.Compare(idA, idB)
 }
-
-func (b *topCollector) segmentOf(doc uint64) segmentRange {
-	var p segmentRange
-	for _, s := range b.snapshot.Segments() {
-		p.segment, p.first, p.next = s, p.next, p.next+uint64(s.FullSize())
-		if doc < p.next {
-			break
-		}
-	}
-	return p
-}
-
-func (b *topCollector) compare(f, g *candidate) int {
-	switch {
-	case f.sortBits != g.sortBits:
-		return cmp.Compare(g.sortBits, f.sortBits)
-	case f.score != g.score:
-		return cmp.Compare(g.score, f.score)
-	case f.tie != g.tie:
-		return cmp.Compare(f.tie, g.tie)
-	}
-	return bytes.Compare(b.id(f), b.id(g))
-}
-
-func (b *topCollector) id(f *candidate) []byte {
-	if f.id == nil && b.err == nil {
-		p := b.segmentRange
-		if f.doc < p.first || f.doc >= p.next {
-			p = b.segmentOf(f.doc)
-		}
-		f.id, b.err = p.segment.DocID(f.doc - p.first)
-	}
-	return f.id
-}
-
-func (b *topCollector) sorted() []searchResult {
-	slices.SortFunc(b.top, func(f, g candidate) int { return b.compare(&f, &g) })
-	answers := make([]searchResult, len(b.top))
-	for n := range b.top {
-		f := &b.top[n]
-		answers[n] = searchResult{string(b.id(f)), f.score, f.sortBits}
-	}
-	return answers
-}
-
-// Len and the following methods implement heap.Interface, with the worst result on top.
-
-func (b *topCollector) Len() int           { return len(b.top) }
-func (b *topCollector) Less(i, j int) bool { return b.compare(&b.top[i], &b.top[j]) > 0 }
-func (b *topCollector) Swap(i, j int)      { b.top[i], b.top[j] = b.top[j], b.top[i] }
-func (b *topCollector) Push(f any)         { b.top = append(b.top, f.(candidate)) }
-func (b *topCollector) Pop() any           { panic("index: topCollector does not support Pop") }

@@ -10,7 +10,7 @@ import (
 )
 
 // filters returns the clauses for the query's non-text filters. Images from other registries have no labels and are
-// not filtered by platform; [Index.Known] returns their platforms.
+// not filtered by platform; [Index.Known] returns their platforms, and grouped searches add withSharedPlatform.
 func (index *Index) filters(ctx context.Context, q Query) ([]query, error) {
 	both := []query{}
 	for field, value := range map[string]string{fieldRepo: q.Repo, fieldTag: q.Tag} {

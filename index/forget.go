@@ -7,7 +7,7 @@ import (
 )
 
 // Forget removes from the index an author's releases, the records of the external images that the author shares, and
-// the record of how much of the author's log is indexed.
+// the record of how much of the author's log is indexed. [Index.Compact] frees their disk space.
 func (index *Index) Forget(author ledger.AuthorID) error {
 	index.applyMu.Lock()
 	defer index.applyMu.Unlock()

@@ -84,6 +84,8 @@ type Index struct {
 	applyMu sync.Mutex                    // serializes updates; acquired before mu
 	logs    map[ledger.AuthorID]logCursor // how much of each author's log is indexed; guarded by applyMu
 	ranks   atomic.Pointer[rankCache]     // cached sort keys
+
+	compactMu sync.Mutex // serializes Compact; acquired before applyMu
 }
 
 // Open opens or creates the index in dir. An empty dir gives an in-memory index. It returns ErrRebuild if the existing
@@ -287,11 +289,13 @@ func (index *Index) run(ctx context.Context, req *bleve.SearchRequest) (res *ble
 	return res, err
 }
 
+var errNoRecord = errors.New("document without record")
+
 // decodeRecord decodes into v the JSON record that is stored among the fields of a Bleve search hit.
 func decodeRecord(fields map[string]any, v any) error {
 	s, ok := fields[fieldRec].(string)
 	if !ok {
-		return fmt.Errorf("%w: document without record", ErrRebuild)
+		return fmt.Errorf("%w: %w", ErrRebuild, errNoRecord)
 	}
 	if err := json.Unmarshal([]byte(s), v); err != nil {
 		return fmt.Errorf("%w: %w", ErrRebuild, err)

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/blevesearch/bleve/v2/index/scorch"
-
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -84,37 +82,14 @@ func (index *Index) lookalikes(ctx context.Context, repo string) ([]string, erro
 // compares two document counts: those with exactly this name, and those whose name is equal once similar-looking
 // characters are normalized.
 func (index *Index) hasNoLookalike(repo string) (alone bool, err error) {
-	index.mu.RLock()
-	defer index.mu.RUnlock()
-	err = catchCorruption(func() error {
-		in, err := index.snapshot()
+	err = index.view(func(r *reader) error {
+		like, err := r.docFrequency(fieldShareKeys, lookalikeTerm(repo))
 		if err != nil {
 			return err
 		}
-		defer in.Close()
-		like, err := docFrequency(in, fieldShareKeys, lookalikeTerm(repo))
-		if err != nil {
-			return err
-		}
-		its, err := docFrequency(in, fieldShareRepo, repo)
+		its, err := r.docFrequency(fieldShareRepo, repo)
 		alone = like == its
 		return err
 	})
 	return alone, err
-}
-
-// docFrequency counts the documents with a term.
-func docFrequency(in *scorch.IndexSnapshot, field, term string) (n uint64, err error) {
-	for _, s := range in.Segments() {
-		dict, err := s.Segment().Dictionary(field)
-		if err != nil {
-			return 0, err
-		}
-		docs, err := dict.PostingsList([]byte(term), s.Deleted(), nil)
-		if err != nil {
-			return 0, err
-		}
-		n += docs.Count()
-	}
-	return n, nil
 }

@@ -76,11 +76,13 @@ func (index *Index) list(all ...query) ([]Record, error) {
 // Len returns the number of searchable images: published releases, plus the names of images that someone shares from
 // other registries.
 func (index *Index) Len() (int, error) {
-	req := bleve.NewSearchRequestOptions(exact(fieldKind, kindSearchable), 0, 0, false)
-	req.Score = "none"
-	res, err := index.run(context.Background(), req)
+	var n int
+	err := index.view(func(r *reader) (err error) {
+		n, err = r.docFrequency(fieldKind, kindSearchable)
+		return err
+	})
 	if err != nil {
 		return 0, fmt.Errorf("counting images: %w", err)
 	}
-	return int(res.Total), nil
+	return n, nil
 }

@@ -35,6 +35,7 @@ type Query struct {
 	Infohash string            // infohash of the image's torrent, as 40 lower-case hex digits
 	Authors  []ledger.AuthorID // if not nil, only releases by these authors
 	Among    *Among            // if not nil, only these images
+	Group    bool              // one hit for each repository; see [Index.Search]
 	Limit    int               // maximum number of results; 0 means 25
 	Offset   int               // number of results to skip
 }

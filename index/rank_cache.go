@@ -1,7 +1,9 @@
 package index
 
 import (
+	"bytes"
 	"crypto/cipher"
+	"hash/maphash"
 	"sync"
 
 	"github.com/blevesearch/bleve/v2/index/scorch"
@@ -17,9 +19,15 @@ type rankCache struct {
 }
 
 type segmentRanks struct {
-	sortBits []uint16 // packed ranking key of each document; higher ranks first
-	ties     []uint64 // tie-break key of each document; lower ranks first
+	sortBits []uint16   // packed ranking key of each document; higher ranks first
+	ties     []uint64   // tie-break key of each document; lower ranks first
+	repos    []repoHash // repository of each document
 }
+
+// repoHash identifies a repository within this process. The seed is random, so publishers cannot craft collisions.
+type repoHash uint64
+
+var repoSeed = maphash.MakeSeed()
 
 // forSegment returns the sort keys of s, loading them if needed, and then evicts segments not listed in inUse.
 func (r *rankCache) forSegment(s *scorch.SegmentSnapshot, inUse []*scorch.SegmentSnapshot) (*segmentRanks, error) {
@@ -80,13 +88,12 @@ func (r *rankCache) read(s *scorch.SegmentSnapshot) (*segmentRanks, error) {
 			made.sortBits[doc.Number()] = place
 		}
 	}
-	return made, r.fillTies(s, made)
+	return made, r.readIDs(s, made)
 }
 
-func (r *rankCache) fillTies(s *scorch.SegmentSnapshot, made *segmentRanks) error {
-	if r.cipher == nil {
-		return nil
-	}
+// readIDs fills in the keys that derive from document IDs.
+func (r *rankCache) readIDs(s *scorch.SegmentSnapshot, made *segmentRanks) error {
+	made.repos = make([]repoHash, len(made.sortBits))
 	made.ties = make([]uint64, len(made.sortBits))
 	by := tiebreaker{cipher: r.cipher}
 	for n, place := range made.sortBits {
@@ -97,7 +104,10 @@ func (r *rankCache) fillTies(s *scorch.SegmentSnapshot, made *segmentRanks) erro
 		if err != nil {
 			return err
 		}
-		made.ties[n] = by.key(id)
+		made.repos[n] = repoHash(maphash.Bytes(repoSeed, id[:bytes.LastIndexByte(id, ':')]))
+		if r.cipher != nil && place&byPreferred == 0 {
+			made.ties[n] = by.key(id)
+		}
 	}
 	return nil
 }

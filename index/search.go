@@ -3,14 +3,6 @@ package index
 import (
 	"context"
 	"fmt"
-	"slices"
-	"unicode/utf8"
-
-	"github.com/blevesearch/bleve/v2"
-	"github.com/blevesearch/bleve/v2/mapping"
-	blevesearch "github.com/blevesearch/bleve/v2/search"
-	blevequery "github.com/blevesearch/bleve/v2/search/query"
-	blevindex "github.com/blevesearch/bleve_index_api"
 )
 
 // Hit is a search result: a release, or a shared image from another registry, which has no author.
@@ -18,6 +10,8 @@ type Hit struct {
 	Record
 	// Score is the relevance: 1 for an exact name match, less for weaker matches, and 0 if the query has no words.
 	Score float64
+	// OtherTags is the number of further matching tags in the repository. It is 0 unless [Query.Group] is set.
+	OtherTags int
 }
 
 // Search runs a query and ranks the results in these tiers:
@@ -37,280 +31,169 @@ type Hit struct {
 //
 // A query without words lists all images that pass the filters, by preference, standing and owner. total is the number
 // of all matches. An invalid query returns ErrBadQuery.
+//
+// With [Query.Group], hits, total, offset and limit count repositories. Each ranks as its best tag does, and its hit is
+// the newest tag in that tier, so "nginx alpine" gives nginx:alpine even if nginx:latest is newer. The newest release
+// is the last in its author's log. The newest shared tag is the last to get its present digest, among those that
+// preferred authors share, if there are any.
 func (index *Index) Search(ctx context.Context, q Query) (hits []Hit, total int, err error) {
-	q, ws, err := q.read()
+	q, words, err := q.read()
 	if err != nil {
 		return nil, 0, err
 	}
-	return index.search(ctx, q, ws, tiers(q.Text, ws))
-}
-
-func (index *Index) search(ctx context.Context, q Query, ws []string, ts []tier) (hits []Hit, total int, err error) {
-	filters, err := index.filters(ctx, q)
-	if err != nil {
-		return nil, 0, fmt.Errorf("searching: %w", err)
-	}
-	s := search{x: index, filters: filters, want: q.Offset + q.Limit, seen: map[string]bool{}}
-	for _, t := range ts {
-		if len(s.found) >= s.want {
-			break
-		}
-		if err := s.tier(ctx, t); err != nil {
-			return nil, 0, fmt.Errorf("searching: %w", err)
-		}
-	}
-	if total, err = s.total(ctx, ws); err != nil {
-		return nil, 0, fmt.Errorf("searching: %w", err)
-	}
-	page := s.found[min(q.Offset, len(s.found)):min(s.want, len(s.found))]
-	if hits, err = index.read(ctx, page); err != nil {
+	if hits, total, err = index.search(ctx, index, q, words); err != nil {
 		return nil, 0, fmt.Errorf("searching: %w", err)
 	}
 	return hits, total, nil
 }
 
-// search is the state of a running search.
-type search struct {
-	x       *Index
-	filters []query
-	want    int             // results needed: offset plus limit
-	found   []searchResult  // results so far, in order
-	seen    map[string]bool // document IDs of the results found so far
+// search finds q among the documents of source. It takes word frequencies and sharers' claims from index.
+func (index *Index) search(ctx context.Context, source *Index, q Query, words []string) ([]Hit, int, error) {
+	clauses, err := index.filters(ctx, q)
+	if err != nil {
+		return nil, 0, err
+	}
+	if len(words) > 0 {
+		clauses = append(clauses, anyTier(words))
+	}
+	s := searcher{query: q, matching: allOf(clauses...), tiers: tiers(q.Text, words), seen: map[resultKey]bool{}}
+	if q.Group && q.Platform != "" {
+		if s.matching, err = index.withSharedPlatform(ctx, source, s.matching, q.Platform); err != nil {
+			return nil, 0, err
+		}
+	}
+	if s.weights, err = index.weigh(words); err != nil {
+		return nil, 0, err
+	}
+	if err := source.view(func(r *reader) error { return s.run(ctx, r) }); err != nil {
+		return nil, 0, err
+	}
+	hits := make([]Hit, len(s.page))
+	for i, res := range s.page {
+		if err := index.pickNewestShared(ctx, res); err != nil {
+			return nil, 0, err
+		}
+		hits[i] = res.hit
+	}
+	return hits, s.total, nil
 }
 
-type searchResult struct {
-	id       string
-	score    float64
-	sortBits uint16
+// searcher runs one search on one snapshot.
+type searcher struct {
+	query    Query
+	matching query // selects all matches
+	tiers    []tier
+	weights  termWeights
+
+	seen  map[resultKey]bool // the results so far, including those before the offset
+	page  []*result
+	total int
 }
 
-// tier is one ranking level of search results; see Index.Search.
-type tier struct {
-	q        query
-	sortMask uint16  // selects the sort criteria: trusted author, reputation, name length
-	scored   bool    // break ties by match score
-	lo, hi   float64 // range of Hit.Score in this tier
+// result is a candidate on the requested page.
+type result struct {
+	candidate
+	hit         Hit
+	sharedNames []string // in a grouped search, the shared images among which the newest is yet to be picked
 }
 
-// tiers returns the queries that make up a search, from the closest kind of match to the loosest. ws holds the words
-// of the search text. If there are none, a single tier matches everything.
-func tiers(text string, ws []string) []tier {
-	if len(ws) == 0 {
-		return []tier{{sortMask: byPreferred | byStanding}}
-	}
-	typed := joinWords(ws)
-	whole := func(q query, score float64) tier {
-		return tier{q: q, sortMask: byPreferred | byStanding | byLength, lo: score, hi: score}
-	}
-	scored := func(by uint16, q query, lo, hi float64) tier {
-		return tier{q: q, sortMask: by, scored: true, lo: lo, hi: hi}
-	}
-	return []tier{
-		whole(exact(fieldRepo, text), 1),
-		whole(exact(fieldWords, typed), 0.9),
-		scored(byPreferred|byStanding, matchAllWords(ws, literalIn(inName)), 0.7, 0.8),
-		scored(byPreferred|byStanding, matchAllWords(ws, literalIn(inTitle)), 0.6, 0.7),
-		scored(byPreferred|byStanding, matchAllWords(ws, literalIn(anywhere)), 0.5, 0.6),
-		whole(fuzzyName(typed), 0.45),
-		whole(matchAllWords(ws, fuzzyIn(inName)), 0.4),
-		whole(matchAllWords(ws, fuzzyIn(anywhere)), 0.35),
-		scored(byPreferred, matchAnyWord(ws, inName), 0.2, 0.3),
-		scored(byPreferred, matchAnyWord(ws, anywhere), 0.1, 0.2),
-	}
-}
-
-// tier runs the query of the ranking level t, and appends to s.found the results that no higher level found.
-func (s *search) tier(ctx context.Context, t tier) error {
-	clauses := []query{unscored{allOf(s.filters...)}}
-	if t.q != nil {
-		clauses = append(clauses, t.q)
-	}
-	first, highest, err := s.x.topResults(ctx, allOf(clauses...), topCollector{size: s.want + len(s.seen), sortMask: t.sortMask, scored: t.scored})
+// run sets s.page and s.total.
+func (s *searcher) run(ctx context.Context, r *reader) error {
+	matches, err := r.match(ctx, s.matching, nil)
 	if err != nil {
 		return err
 	}
-	for _, a := range first {
-		if s.seen[a.id] || len(s.found) >= s.want {
-			continue
+	s.total = matches.len()
+	var tags map[repoHash]int
+	if s.query.Group {
+		if tags, err = r.countTags(ctx, matches); err != nil {
+			return err
 		}
-		s.seen[a.id] = true
-		match := a.score
-		a.score = t.lo
-		if t.scored && highest > 0 {
-			a.score += (t.hi - t.lo) * t.relativeScore(sortKeyFromBits(a.sortBits), match/highest)
+		s.total = len(tags)
+	}
+	for _, t := range s.tiers {
+		if s.missing() == 0 {
+			break
 		}
-		s.found = append(s.found, a)
+		if err := s.addTier(ctx, r, t, matches); err != nil {
+			return err
+		}
+	}
+	for _, res := range s.page {
+		if res.hit.Record, err = res.doc.record(); err != nil {
+			return err
+		}
+		if s.query.Group {
+			res.hit.OtherTags = tags[res.repo] - 1
+		}
 	}
 	return nil
 }
 
-// relativeScore rates a search result from 0 to 1 among the results of the ranking level t. It combines the trust and
-// reputation in p with match, the score of the text match.
-func (t tier) relativeScore(p sortKey, match float64) float64 {
-	if t.sortMask&byStanding != 0 {
-		match = (float64(p.standing) + match) / (maxStanding + 1)
-	}
-	if p.preferred {
-		match++
-	}
-	return match / 2
-}
+// missing returns how many results are still needed to reach the end of the page.
+func (s *searcher) missing() int { return min(s.query.Offset+s.query.Limit, s.total) - len(s.seen) }
 
-// total counts the documents that pass the search's filters and match the search words ws, however loosely.
-func (s *search) total(ctx context.Context, ws []string) (int, error) {
-	clauses := slices.Clone(s.filters)
-	if len(ws) > 0 {
-		clauses = append(clauses, anyOf(fuzzyName(joinWords(ws)), matchAllWords(ws, fuzzyIn(anywhere)), matchAnyWord(ws, anywhere)))
+// addTier adds the best results of t that no higher tier has.
+func (s *searcher) addTier(ctx context.Context, r *reader, t tier, matches docSet) (err error) {
+	if t.q != nil {
+		if matches, err = r.match(ctx, t.q, matches); err != nil {
+			return err
+		}
 	}
-	req := bleve.NewSearchRequestOptions(allOf(clauses...), 0, 0, false)
-	req.Score = "none"
-	res, err := s.x.run(ctx, req)
+	best, highest, err := s.collect(ctx, r, t, matches)
 	if err != nil {
-		return 0, err
+		return err
 	}
-	return int(res.Total), nil
-}
-
-// read loads the records of a page of results, skipping any that were deleted meanwhile.
-func (index *Index) read(ctx context.Context, page []searchResult) ([]Hit, error) {
-	hits := make([]Hit, 0, len(page))
-	if len(page) == 0 {
-		return hits, nil
-	}
-	ids := make([]string, len(page))
-	for i, a := range page {
-		ids[i] = a.id
-	}
-	res, err := index.run(ctx, listRequest(bleve.NewDocIDQuery(ids), len(ids)))
-	if err != nil {
-		return nil, err
-	}
-	records := make(map[string]Record, len(res.Hits))
-	for _, hit := range res.Hits {
-		var r Record
-		if err := decodeRecord(hit.Fields, &r); err != nil {
-			return nil, err
+	var added []*result
+	for _, c := range best {
+		s.seen[c.key(s.query.Group)] = true
+		if len(s.seen) <= s.query.Offset {
+			continue
 		}
-		records[hit.ID] = r
-	}
-	for _, a := range page {
-		if r, ok := records[a.id]; ok {
-			hits = append(hits, Hit{r, a.score})
+		score := t.lo
+		if highest > 0 {
+			score += (t.hi - t.lo) * t.relativeScore(sortKeyFromBits(c.sortBits), c.score/highest)
 		}
+		added = append(added, &result{candidate: c, hit: Hit{Score: score}})
 	}
-	return hits, nil
-}
-
-type query = blevequery.Query
-
-// exact returns a term query that does not affect the score.
-func exact(field, value string) query {
-	return term(field, value, 0)
-}
-
-func term(field, value string, boost float64) query {
-	t := bleve.NewTermQuery(value)
-	t.SetField(field)
-	t.SetBoost(boost)
-	return t
-}
-
-func allOf(qs ...query) query { return simplifyClauses(qs, bleve.NewConjunctionQuery(qs...)) }
-func anyOf(qs ...query) query { return simplifyClauses(qs, bleve.NewDisjunctionQuery(qs...)) }
-
-// unscored wraps a query so that it skips reading the data needed for scoring.
-type unscored struct{ query }
-
-func (u unscored) Searcher(
-	ctx context.Context, in blevindex.IndexReader, m mapping.IndexMapping, o blevesearch.SearcherOptions,
-) (blevesearch.Searcher, error) {
-	o.Score = "none"
-	return u.query.Searcher(ctx, in, m, o)
-}
-
-// simplifyClauses returns qs[0] if it is the only clause. Otherwise it returns the argument all, the compound query
-// built from qs. Unwrapping is faster: in unscored searches Bleve combines bare term queries as bitmaps, but iterates
-// over a term that is nested in a compound query.
-func simplifyClauses(qs []query, all query) query {
-	if len(qs) == 1 {
-		return qs[0]
+	s.page = append(s.page, added...)
+	if !s.query.Group || len(added) == 0 {
+		return nil
 	}
-	return all
+	return r.pickNewest(ctx, matches, added)
 }
 
-// textField is a searchable text field and its score boost.
-type textField struct {
-	name  string
-	boost float64
-}
-
-// Sets of text fields to search, most significant field first.
-var (
-	anywhere = []textField{{fieldName, 6}, {fieldTitle, 3}, {fieldText, 1}, {fieldExtra, 1}}
-	inTitle  = anywhere[:2]
-	inName   = anywhere[:1]
-)
-
-// literalIn returns a function that builds an exact query for a word in any of the fields.
-func literalIn(fields []textField) func(w string) query {
-	return func(w string) query {
-		qs := make([]query, len(fields))
-		for i, f := range fields {
-			qs[i] = term(f.name, w, f.boost)
-		}
-		return anyOf(qs...)
-	}
-}
-
-// minFuzzyLen is the minimum word length, in characters, for typo-tolerant matching.
-const minFuzzyLen = 4
-
-// fuzzyIn returns a function that builds a typo-tolerant query for one word in any of the fields. The query matches
-// the exact word, prefixes of name words, and name or title words within edit distance 1 (including transposition).
-// Longer fields are not fuzzy-matched, because filling them with misspellings would slow down every search.
-func fuzzyIn(fields []textField) func(w string) query {
-	return func(w string) query {
-		qs := []query{literalIn(fields)(w), exact(fieldPrefixes, wordPrefixMark+w)}
-		if utf8.RuneCountInString(w) >= minFuzzyLen {
-			for _, f := range fields[:min(len(fields), len(inTitle))] {
-				qs = append(qs, fuzzy(f.name, w))
+// collect returns the best new results in set, in the order of t, and the highest tf-idf score in the whole set.
+func (s *searcher) collect(ctx context.Context, r *reader, t tier, set docSet) (best []candidate, highest float64, err error) {
+	top := topCollector{size: s.missing(), grouped: s.query.Group, exclude: s.seen}
+	scorers := map[*segmentReader]scorer{}
+	scores := make([]float64, scanBatch)
+	err = r.scan(ctx, set, func(segment *segmentReader, ranks *segmentRanks, docs []uint32) (err error) {
+		if t.scored {
+			if scorers[segment] == nil {
+				if scorers[segment], err = newScorer(segment, t.q, s.weights); err != nil {
+					return err
+				}
+			}
+			if err := scorers[segment].score(docs, scores[:len(docs)]); err != nil {
+				return err
 			}
 		}
-		return anyOf(qs...)
+		for i, doc := range docs {
+			highest = max(highest, scores[i])
+			top.add(&candidate{
+				doc:      docAddress{segment, doc},
+				repo:     ranks.repos[doc],
+				sortBits: ranks.sortBits[doc] & t.sortMask,
+				score:    scores[i],
+				tie:      ranks.ties[doc],
+			})
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, 0, err
 	}
-}
-
-// fuzzyName matches repositories whose name or last path element starts with the user's search text, typed, or is one
-// typo away from it.
-func fuzzyName(typed string) query {
-	begins := exact(fieldPrefixes, namePrefixMark+typed)
-	if utf8.RuneCountInString(typed) < minFuzzyLen {
-		return begins
-	}
-	return anyOf(begins, fuzzy(fieldWords, typed))
-}
-
-func fuzzy(field, s string) query {
-	f := bleve.NewFuzzyQuery(s)
-	f.SetField(field)
-	f.SetFuzziness(1)
-	return f
-}
-
-// matchAllWords returns the conjunction of one(w) for all words w.
-func matchAllWords(ws []string, one func(string) query) query {
-	qs := make([]query, len(ws))
-	for i, w := range ws {
-		qs[i] = one(w)
-	}
-	return allOf(qs...)
-}
-
-// matchAnyWord matches documents with at least one of the words in the given fields.
-func matchAnyWord(ws []string, fields []textField) query {
-	qs := make([]query, len(ws))
-	for i, w := range ws {
-		qs[i] = literalIn(fields)(w)
-	}
-	return anyOf(qs...)
+	best, err = top.sorted()
+	return best, highest, err
 }

@@ -138,6 +138,11 @@ func (index *Index) updateName(c *changeSet, full string, now []*Word) error {
 	return nil
 }
 
+// keepName rebuilds in c the search document for an image name that is known to be shared.
+func (index *Index) keepName(c *changeSet, full string) error {
+	return index.updateName(c, full, []*Word{{Claim: &Claim{}}})
+}
+
 var errStopIteration = errors.New("enough")
 
 // oneOf matches documents whose field has any of the values.

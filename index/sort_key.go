@@ -121,7 +121,7 @@ func (index *Index) reindexStandings(was, now map[Repo]int) error {
 			if err := index.each(allOf(of, exact(fieldRepo, repo.Name)), func(r Record) error {
 				if repo.Author != "" {
 					c.newest[releaseID(r.Ref())] = r
-				} else if err := index.updateName(c, r.Ref(), []*Word{{Claim: &Claim{}}}); err != nil { // a dummy claim keeps the name
+				} else if err := index.keepName(c, r.Ref()); err != nil {
 					return err
 				}
 				return flush(maxBatch)

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -152,49 +151,5 @@ func TestShuffle(t *testing.T) {
 		if slices.Equal(one, order("another", text)) {
 			t.Errorf("%q: the same order with another secret", text)
 		}
-	}
-}
-
-// BenchmarkSearchMany searches among 100,000 releases, of which some have a standing: in turns with
-// the order by trust and standing, and without. It gives the median of each.
-func BenchmarkSearchMany(b *testing.B) {
-	x := openAt(b, filepath.Join(b.TempDir(), "index"))
-	es := corpus(100_000)
-	for i, e := range es {
-		e.Release.Repo += fmt.Sprint("-", i) // all of them stay
-	}
-	apply(b, x, es...)
-	standings := map[Repo]int{}
-	for i, e := range es {
-		if i%100 == 0 {
-			standings[Repo{e.Author, e.Release.Repo}] = 1 + i%97
-		}
-	}
-	stand(b, x, standings)
-	for _, text := range []string{"nginx", "ngnix", "web server python", "databse toool", "nothing", ""} {
-		b.Run(text, func(b *testing.B) {
-			q, ws, err := Query{Text: text}.read()
-			if err != nil {
-				b.Fatal(err)
-			}
-			with, without := tiers(q.Text, ws), tiers(q.Text, ws)
-			for i := range without {
-				without[i].sortMask &= byLength
-			}
-			took := map[string][]time.Duration{}
-			for b.Loop() {
-				for what, ts := range map[string][]tier{"with": with, "without": without} {
-					begin := time.Now()
-					if _, _, err := x.search(b.Context(), q, ws, ts); err != nil {
-						b.Fatal(err)
-					}
-					took[what] = append(took[what], time.Since(begin))
-				}
-			}
-			for what, all := range took {
-				slices.Sort(all)
-				b.ReportMetric(all[len(all)/2].Seconds()*1000, what+"-ms")
-			}
-		})
 	}
 }

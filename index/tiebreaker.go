@@ -21,7 +21,7 @@ func (index *Index) Shuffle(secret []byte) {
 }
 
 // tiebreaker orders equally ranked search results by a keyed hash of their author or external repository, so that
-// publishers cannot pick a name that sorts first. Authors whom the user trusts are exempt; see topCollector.add.
+// publishers cannot pick a name that sorts first. Authors whom the user trusts are exempt.
 type tiebreaker struct {
 	cipher cipher.Block
 	mac    [aes.BlockSize]byte

@@ -1,0 +1,112 @@
+package index
+
+import (
+	"unicode/utf8"
+
+	"github.com/blevesearch/bleve/v2"
+	blevequery "github.com/blevesearch/bleve/v2/search/query"
+)
+
+type query = blevequery.Query
+
+// exact returns a term query that does not affect the score.
+func exact(field, value string) query {
+	return term(field, value, 0)
+}
+
+func term(field, value string, boost float64) query {
+	t := bleve.NewTermQuery(value)
+	t.SetField(field)
+	t.SetBoost(boost)
+	return t
+}
+
+func allOf(qs ...query) query { return simplifyClauses(qs, bleve.NewConjunctionQuery(qs...)) }
+func anyOf(qs ...query) query { return simplifyClauses(qs, bleve.NewDisjunctionQuery(qs...)) }
+
+// simplifyClauses returns qs[0] if it is the only clause. Otherwise it returns the argument all, the compound query
+// built from qs. Unwrapping is faster: in unscored searches Bleve combines bare term queries as bitmaps, but iterates
+// over a term that is nested in a compound query.
+func simplifyClauses(qs []query, all query) query {
+	if len(qs) == 1 {
+		return qs[0]
+	}
+	return all
+}
+
+// textField is a searchable text field and its score boost.
+type textField struct {
+	name  string
+	boost float64
+}
+
+// Sets of text fields to search, most significant field first.
+var (
+	anywhere = []textField{{fieldName, 6}, {fieldTitle, 3}, {fieldText, 1}, {fieldExtra, 1}}
+	inTitle  = anywhere[:2]
+	inName   = anywhere[:1]
+)
+
+// literalIn returns a function that builds an exact query for a word in any of the fields.
+func literalIn(fields []textField) func(w string) query {
+	return func(w string) query {
+		qs := make([]query, len(fields))
+		for i, f := range fields {
+			qs[i] = term(f.name, w, f.boost)
+		}
+		return anyOf(qs...)
+	}
+}
+
+// minFuzzyLen is the minimum word length, in characters, for typo-tolerant matching.
+const minFuzzyLen = 4
+
+// fuzzyIn returns a function that builds a typo-tolerant query for one word in any of the fields. The query matches
+// the exact word, prefixes of name words, and name or title words within edit distance 1 (including transposition).
+// Longer fields are not fuzzy-matched, because filling them with misspellings would slow down every search.
+func fuzzyIn(fields []textField) func(w string) query {
+	return func(w string) query {
+		qs := []query{literalIn(fields)(w), exact(fieldPrefixes, wordPrefixMark+w)}
+		if utf8.RuneCountInString(w) >= minFuzzyLen {
+			for _, f := range fields[:min(len(fields), len(inTitle))] {
+				qs = append(qs, fuzzy(f.name, w))
+			}
+		}
+		return anyOf(qs...)
+	}
+}
+
+// fuzzyName matches repositories whose name or last path element starts with the user's search text, typed, or is one
+// typo away from it.
+func fuzzyName(typed string) query {
+	begins := exact(fieldPrefixes, namePrefixMark+typed)
+	if utf8.RuneCountInString(typed) < minFuzzyLen {
+		return begins
+	}
+	return anyOf(begins, fuzzy(fieldWords, typed))
+}
+
+func fuzzy(field, s string) query {
+	f := bleve.NewFuzzyQuery(s)
+	f.SetField(field)
+	f.SetFuzziness(1)
+	return f
+}
+
+// matchAllWords returns the conjunction of one(w) for all words w.
+func matchAllWords(ws []string, one func(string) query) query {
+	qs := make([]query, len(ws))
+	for i, w := range ws {
+		qs[i] = one(w)
+	}
+	return allOf(qs...)
+}
+
+// matchAnyWord matches documents with at least one of the words in the given fields.
+func matchAnyWord(ws []string, fields []textField) query {
+	qs := make([]query, len(ws))
+	for i, w := range ws {
+		qs[i] = literalIn(fields)(w)
+	}
+	return anyOf(qs...)
+}

@@ -22,7 +22,7 @@ func (set docSet) len() (n int) {
 // match returns the documents that match q. If within is not nil, it considers only those.
 //
 // It combines the terms' bitmaps. Bleve's searchers would step through the matches of a nested query one by one, which
-// takes a second for a million.
+// is several times slower.
 func (r *reader) match(ctx context.Context, q query, within docSet) (docSet, error) {
 	set := make(docSet, len(r.segments))
 	for i, s := range r.segments {
@@ -133,6 +133,9 @@ func (r *reader) scan(ctx context.Context, set docSet, visit func(*segmentReader
 		docs := set[i].ManyIterator()
 		for n := docs.NextMany(batch); n > 0; n = docs.NextMany(batch) {
 			if err := ctx.Err(); err != nil {
+				return err
+			}
+			if err := ranks.load(s.SegmentSnapshot, batch[:n]); err != nil {
 				return err
 			}
 			if err := visit(s, ranks, batch[:n]); err != nil {

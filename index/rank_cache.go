@@ -18,10 +18,14 @@ type rankCache struct {
 	segments map[uint64]*segmentRanks // sort keys by segment ID; loaded on first use, as segments never change
 }
 
+// segmentRanks holds the sort keys of one segment, by document number.
 type segmentRanks struct {
-	sortBits []uint16   // packed ranking key of each document; higher ranks first
-	ties     []uint64   // tie-break key of each document; lower ranks first
-	repos    []repoHash // repository of each document
+	sortBits []uint16 // packed ranking key; higher ranks first
+
+	mu         sync.Mutex // held by load, which writes each element once; loaded elements can be read without it
+	tiebreaker tiebreaker
+	ties       []uint64   // tie-break key; lower ranks first
+	repos      []repoHash // 0 until loaded
 }
 
 // repoHash identifies a repository within this process. The seed is random, so publishers cannot craft collisions.
@@ -58,7 +62,12 @@ func (r *rankCache) reset() {
 }
 
 func (r *rankCache) read(s *scorch.SegmentSnapshot) (*segmentRanks, error) {
-	made := &segmentRanks{sortBits: make([]uint16, s.FullSize())}
+	made := &segmentRanks{
+		sortBits:   make([]uint16, s.FullSize()),
+		tiebreaker: tiebreaker{cipher: r.cipher},
+		ties:       make([]uint64, s.FullSize()),
+		repos:      make([]repoHash, s.FullSize()),
+	}
 	dict, err := s.Segment().Dictionary(fieldOrder)
 	if err != nil {
 		return nil, err
@@ -88,25 +97,25 @@ func (r *rankCache) read(s *scorch.SegmentSnapshot) (*segmentRanks, error) {
 			made.sortBits[doc.Number()] = place
 		}
 	}
-	return made, r.readIDs(s, made)
+	return made, nil
 }
 
-// readIDs fills in the keys that derive from document IDs.
-func (r *rankCache) readIDs(s *scorch.SegmentSnapshot, made *segmentRanks) error {
-	made.repos = make([]repoHash, len(made.sortBits))
-	made.ties = make([]uint64, len(made.sortBits))
-	by := tiebreaker{cipher: r.cipher}
-	for n, place := range made.sortBits {
-		if place == 0 {
-			continue // not a searchable document
+// load fills in the keys of docs that derive from their IDs. Reading all IDs at once would page in most of the segment,
+// even for a search with one match.
+func (r *segmentRanks) load(s *scorch.SegmentSnapshot, docs []uint32) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, doc := range docs {
+		if r.repos[doc] != 0 {
+			continue
 		}
-		id, err := s.DocID(uint64(n))
+		id, err := s.DocID(uint64(doc))
 		if err != nil {
 			return err
 		}
-		made.repos[n] = repoHash(maphash.Bytes(repoSeed, id[:bytes.LastIndexByte(id, ':')]))
-		if r.cipher != nil && place&byPreferred == 0 {
-			made.ties[n] = by.key(id)
+		r.repos[doc] = repoHash(maphash.Bytes(repoSeed, id[:bytes.LastIndexByte(id, ':')]) | 1)
+		if r.tiebreaker.cipher != nil && r.sortBits[doc]&byPreferred == 0 {
+			r.ties[doc] = r.tiebreaker.key(id)
 		}
 	}
 	return nil

@@ -36,6 +36,9 @@ type Hit struct {
 // the newest tag in that tier, so "nginx alpine" gives nginx:alpine even if nginx:latest is newer. The newest release
 // is the last in its author's log. The newest shared tag is the last to get its present digest, among those that
 // preferred authors share, if there are any.
+//
+// The platform filter applies to shared images only in a grouped search that matches at most 2,000 of them. So check
+// their hits with [Index.Known].
 func (index *Index) Search(ctx context.Context, q Query) (hits []Hit, total int, err error) {
 	q, words, err := q.read()
 	if err != nil {
@@ -68,11 +71,11 @@ func (index *Index) search(ctx context.Context, source *Index, q Query, words []
 	if err := source.view(func(r *reader) error { return s.run(ctx, r) }); err != nil {
 		return nil, 0, err
 	}
+	if err := index.pickNewestShared(ctx, s.page, q.Platform); err != nil {
+		return nil, 0, err
+	}
 	hits := make([]Hit, len(s.page))
 	for i, res := range s.page {
-		if err := index.pickNewestShared(ctx, res); err != nil {
-			return nil, 0, err
-		}
 		hits[i] = res.hit
 	}
 	return hits, s.total, nil

@@ -11,7 +11,7 @@ import (
 )
 
 // checkSegments verifies the trailing CRC-32 of every segment file in dir. Bleve writes the checksum but never checks
-// it, and would later panic in a background goroutine. The check runs at about 2 GB/s; 300,000 releases take 40 MB.
+// it, and would later panic in a background goroutine. The check runs at about 2 GB/s; 100,000 releases take 85 MB.
 func checkSegments(dir string) error {
 	files, err := filepath.Glob(filepath.Join(dir, "*.zap"))
 	if err != nil {

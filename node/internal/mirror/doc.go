@@ -5,7 +5,7 @@
 // site (a group of nodes with a shared secret) on any network. A node queries its neighbours before the registry. If
 // several nodes want a blob at once, one downloads it from the registry and streams it to the others as it arrives.
 //
-// Neighbours query each other with direct requests:
+// In a small site, a node asks all its neighbours. Those that want the blob too elect the one that uses the registry:
 //
 //	seek  {"digest":"sha256:…","at":0}    do you have this blob, or are you downloading it?
 //	      {"state":"whole"}               stored; or "coming", "asking", "no"
@@ -20,7 +20,25 @@
 // If the digest matches, the downloader may send the byte "+" as a receipt. The sender then skips its own check.
 //
 // A node serves a blob to at most four downloaders at a time. It redirects others to those four, which relay what they
-// have received so far. A relaying node is contacted only after a redirect, which prevents cycles.
+// have received so far. A relaying node is contacted only after a redirect or through a queue, which prevents cycles.
+//
+// With eight nodes or more, a node first turns to the blob's trackers: the three among itself and its neighbours that
+// rank highest for the digest (rendezvous hashing; Thaler and Ravishankar, 1998). A tracker keeps a queue of the nodes
+// that wanted the blob. The node joins one queue after another, until it can download from a node ahead of it:
+//
+//	track  {"key":"sha256:…","zone":"a","ticket":7}  → {"ahead":[{"peer":"12D3K…","ticket":3}]}
+//	relay  {"digest":"sha256:…","at":0,"ticket":3}   → as for seek
+//
+// Only a node that finds no source there asks all neighbours. That finds holders that no tracker knows, such as earlier
+// releases. So a tracker that fails, forgets or lies costs requests, but no copy from the registry.
+//
+// Members of a large site are connected to only some of the others, and keep no list of the rest. Several of them may
+// win an election. Each winner asks its members for their trackers, dials the best, and joins a second queue there.
+// Only the first in that queue uses the registry. So no tracker needs a connection to every member.
+//
+//	trackers  {"key":"sha256:…"}                             → {"peers":["12D3K…"]}
+//	card      {"peer":"12D3K…"}                              → the member's signed peer record
+//	track     {"key":"sha256:…","registry":true,"ticket":7}  → as above
 //
 // Members may have a zone, which they exchange after the handshake and whenever it changes. If a layer is only in other
 // zones, the members that want it elect one importer, as they would for the registry. The importer answers "coming"
@@ -50,6 +68,11 @@
 //	     {"ref":"quay.io/org/app:1.0","ask":true}  the same, but try the registry too
 //	     {"root":DESCRIPTOR,"age":5000}            the result, and its age in milliseconds
 //	     {"root":null,"age":0}                     no result
+//
+// With eight members or more, a tracker asks them all once, and names the few with the newest results. Signatures are
+// found in the same way:
+//
+//	survey  {"tag":"quay.io/org/app:1.0"} or {"signed":"sha256:…"}  → {"peers":["12D3K…"],"asked":39}
 //
 // Responses carry an age instead of a time because clocks differ. Only members exchange tags: otherwise anyone on the
 // local network who can delay the registry could choose which image runs. Only tags of public repositories are

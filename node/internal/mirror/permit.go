@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
@@ -19,8 +18,8 @@ import (
 // with a shared secret.
 //
 // A member that wants a layer uses its own login to request the layer's manifest and one byte of the layer. If the
-// registry serves both, the member has a permit. It sends the permit and the manifest to all members. They then serve
-// it the manifest's blobs, if they got them from the same registry.
+// registry serves both, the member has a permit. It sends the permit and the manifest to each member that it asks.
+// These then serve it the manifest's blobs, if they got them from the same registry.
 //
 // While the registry is unreachable, a permit stays valid for [Config.LoginValid], unless a refusal has withdrawn it.
 // Permits are stored in the bucket store.Upstream:
@@ -55,23 +54,23 @@ type permit struct {
 
 // loginVisibility returns the Visibility that decides whether nearby nodes may be asked for blobs of ref, a repository
 // for which this node has a login. Unless the image turns out to be public, the node first confirms its access with
-// the registry. It then announces that access to the other nodes of its site, a group with a shared secret.
+// the registry. The result is a permit for the members of its site.
 func (p *Puller) loginVisibility(ref upstream.Ref) *Visibility {
 	o := NewVisibility()
 	o.host = hostOf(ref)
-	o.authorize = func(ctx context.Context, q blobAccess) bool {
-		members := p.deps.Site.membersIn(q.scope)
-		if len(members) == 0 {
-			return o.MayQuery()
+	o.authorize = func(ctx context.Context, q blobAccess) (*permitOffer, bool) {
+		if len(p.deps.Site.membersIn(q.scope)) == 0 {
+			return nil, o.MayQuery()
 		}
 		soon := visibilityWait
 		if q.upstreamDown = q.upstreamDown || p.isUnreachable(ref); q.upstreamDown {
 			soon = 0
 		}
 		if to := o.wait(ctx, soon); to == AudiencePublic || to == AudienceIntranet {
-			return true
+			return nil, true
 		}
-		return p.presentPermit(ctx, ref, q, members) || o.MayQuery() && !p.isWithdrawn(ref, q.blob.Digest)
+		offer := p.offerPermit(ctx, ref, q)
+		return offer, offer != nil || o.MayQuery() && !p.isWithdrawn(ref, q.blob.Digest)
 	}
 	return o
 }
@@ -84,12 +83,10 @@ func (p *Puller) needsLogin(ref upstream.Ref) bool {
 	return ok && p.deps.Site.HasSecret() && !p.deps.Restricted.Has(ref) && u.HasLogin(ref)
 }
 
-// presentPermit checks that the registry lets this node read the blob in q, and reports whether it does. It sends a
-// record of that access to the peers in members, so that they serve the blob. Those peers belong to this node's site,
-// a group of nodes with a shared secret.
-func (p *Puller) presentPermit(ctx context.Context, ref upstream.Ref, q blobAccess, members []peer.ID) bool {
+// offerPermit returns a permit for the blob in q, or nil unless the registry lets this node read it.
+func (p *Puller) offerPermit(ctx context.Context, ref upstream.Ref, q blobAccess) *permitOffer {
 	if q.isDocument && !q.upstreamDown {
-		return false // checking access costs as much as downloading the manifest
+		return nil // checking access costs as much as downloading the manifest
 	}
 	got, err := p.permitFor(ctx, ref, q)
 	if err == nil && !q.upstreamDown {
@@ -100,14 +97,13 @@ func (p *Puller) presentPermit(ctx context.Context, ref upstream.Ref, q blobAcce
 	}
 	if err != nil {
 		p.log.Debug("no permit for an image behind a login", "ref", ref, "digest", q.blob.Digest, "err", err)
-		return false
+		return nil
 	}
 	shown := permitMessage{Name: ref.Name(), Digest: got.root, Age: p.permitAge(got).Milliseconds()}
 	if doc, err := p.deps.Seeder.ReadBlob(got.root, maxPermitDocument); err == nil { // otherwise members may have their own copy
 		shown.Document = doc
 	}
-	p.deps.Site.sendPermit(ctx, shown, members)
-	return true
+	return &permitOffer{shown, time.Now()}
 }
 
 var errNoPermit = errors.New("the registry has not recently granted this node access to the image")

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -30,6 +29,8 @@ const (
 	// permitResendInterval is the minimum time before the same permit is sent to the same peer again. A permit is a
 	// node's claim that a registry lets it read a private image.
 	permitResendInterval = time.Minute
+	// permitOfferTTL is how long after its check a permit may be sent.
+	permitOfferTTL = 30 * time.Second
 	// maxPermitsPerPeer limits the permits (claims of access to a private image) that are remembered for each site
 	// member.
 	maxPermitsPerPeer = 256
@@ -88,26 +89,35 @@ func blobsIn(b []byte) (all []digest.Digest, err error) {
 	return all, nil
 }
 
-// sendPermit tells the peers in members that the registry lets this node read the private image in a, and waits for
-// their responses. It skips peers that were told recently.
-func (s *Site) sendPermit(ctx context.Context, a permitMessage, members []peer.ID) {
-	question := peers.Encode(a)
+// A permitOffer is a permit that this node sends to each member before it asks that member for a private blob.
+type permitOffer struct {
+	message permitMessage
+	checked time.Time
+}
+
+// sendPermit sends offer, which may be nil, to p and waits for the response. It does nothing if p is not a member, or
+// got the same permit recently.
+func (s *Site) sendPermit(ctx context.Context, p peer.ID, offer *permitOffer) {
+	if offer == nil || !s.IsMember(p) || time.Since(offer.checked) > permitOfferTTL {
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
 	defer cancel()
-	var wg sync.WaitGroup
-	for _, p := range members {
-		key := a.Name + "@" + a.Digest.String()
-		if !s.private.markSent(p, key) {
-			continue
-		}
-		wg.Go(func() {
-			if _, err := s.deps.Net.Request(ctx, p, peers.OpPermit, question); err != nil {
-				s.private.unmarkSent(p, key)
-				s.log.Debug("cannot send a permit to a site member", "peer", p, "name", a.Name, "err", err)
-			}
-		})
+	a := offer.message
+	key := a.Name + "@" + a.Digest.String()
+	unlock, err := s.private.sending.Lock(ctx, string(p)+key) // requests for other layers must not overtake the permit
+	if err != nil {
+		return
 	}
-	wg.Wait()
+	defer unlock()
+	if !s.private.markSent(p, key) {
+		return
+	}
+	a.Age += time.Since(offer.checked).Milliseconds()
+	if _, err := s.deps.Net.Request(ctx, p, peers.OpPermit, peers.Encode(a)); err != nil {
+		s.private.unmarkSent(p, key)
+		s.log.Debug("cannot send a permit to a site member", "peer", p, "name", a.Name, "err", err)
+	}
 }
 
 // HandlePermit receives a permit from a node of this node's site. A site is a group of nodes that share a secret. A

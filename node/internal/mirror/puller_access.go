@@ -90,19 +90,18 @@ type blobPermit struct {
 func (p *Puller) restrictedVisibility(ref upstream.Ref) *Visibility {
 	o := KnownVisibility(AudienceAuthenticated)
 	o.host = hostOf(ref)
-	o.authorize = func(ctx context.Context, q blobAccess) bool {
-		members := p.deps.Site.membersIn(q.scope)
+	o.authorize = func(ctx context.Context, q blobAccess) (*permitOffer, bool) {
 		blob := upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: q.blob.Digest}
-		if q.isDocument || len(members) == 0 {
-			return false
+		if q.isDocument || len(p.deps.Site.membersIn(q.scope)) == 0 {
+			return nil, false
 		}
 		if _, _, err := p.checkAccess(ctx, blob, access.ReadBlob); err != nil {
 			p.log.Debug("no permit for a blob behind a login", "ref", blob, "err", err)
-			return false
+			return nil, false
 		}
-		p.blobPermits.Set(blob.Digest, blobPermit{o.host, time.Now().Add(peerPermitTTL + p.deps.Site.cfg.AnswerWithin)})
-		p.deps.Site.sendPermit(ctx, permitMessage{Name: ref.Name(), Digest: blob.Digest, Blob: true}, members)
-		return true
+		now := time.Now()
+		p.blobPermits.Set(blob.Digest, blobPermit{o.host, now.Add(permitOfferTTL + p.deps.Site.cfg.AnswerWithin + peerPermitTTL)})
+		return &permitOffer{permitMessage{Name: ref.Name(), Digest: blob.Digest, Blob: true}, now}, true
 	}
 	return p.withGuards(o, ref)
 }

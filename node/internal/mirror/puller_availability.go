@@ -144,18 +144,21 @@ func (p *Puller) readUpstream(ctx context.Context, name string, d image.Descript
 // neighboursHave reports whether a nearby node has blob d of image ref, or is downloading it. scope says whether slow
 // and unresponsive nodes are asked too.
 func (p *Puller) neighboursHave(ctx context.Context, ref upstream.Ref, d image.Descriptor, scope neighbourScope) bool {
-	return p.mayAskNeighbours(ctx, ref, d, scope) &&
-		p.deps.Site.anyInState(ctx, d.Digest, scope, blobComplete, blobDownloading)
+	return p.probeNeighbours(ctx, ref, d, scope, blobComplete, blobDownloading)
 }
 
 // neighboursStore reports whether any neighbour, even a slow one, can send blob d of image ref without the registry.
 func (p *Puller) neighboursStore(ctx context.Context, ref upstream.Ref, d image.Descriptor) bool {
-	return p.mayAskNeighbours(ctx, ref, d, allNeighbours) && p.deps.Site.NeighbourHas(ctx, d.Digest)
+	return p.probeNeighbours(ctx, ref, d, allNeighbours, blobComplete)
 }
 
-func (p *Puller) mayAskNeighbours(ctx context.Context, ref upstream.Ref, d image.Descriptor, in neighbourScope) bool {
+func (p *Puller) probeNeighbours(
+	ctx context.Context, ref upstream.Ref, d image.Descriptor, scope neighbourScope, states ...string,
+) bool {
 	isDocument := image.IsManifest(d.MediaType) || image.IsIndex(d.MediaType)
-	return p.checkVisibility(ref).mayQueryBlob(ctx, blobAccess{blob: d, isDocument: isDocument, scope: in})
+	permit, ok := p.checkVisibility(ref).mayQueryBlob(ctx, blobAccess{blob: d, isDocument: isDocument, scope: scope})
+	q := sourceQuery{digest: d.Digest, isDocument: isDocument, states: states, permit: permit}
+	return ok && p.deps.Site.hasSource(ctx, q, scope)
 }
 
 // probeLayer checks that a layer can be obtained. It asks responsive nearby nodes, then requests one byte from the

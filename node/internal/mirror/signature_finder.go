@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -15,8 +16,8 @@ import (
 // Neighbours is the part of [Site] that a SignatureFinder uses to exchange signatures with nearby nodes.
 type Neighbours interface {
 	IsNeighbour(p peer.ID) bool
-	// Broadcast sends a request to all neighbours and returns the responses that arrive in time.
-	Broadcast(ctx context.Context, op string, question []byte) [][]byte
+	// RequestSignatures asks neighbours for the signatures of image d, and returns their responses.
+	RequestSignatures(ctx context.Context, d digest.Digest) [][]byte
 }
 
 // SignatureFinderDeps are the dependencies of [SignatureFinder].

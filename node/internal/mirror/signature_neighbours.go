@@ -57,7 +57,7 @@ func (s *SignatureFinder) queryNeighbours(ctx context.Context, ref upstream.Ref,
 		return
 	}
 	heard, size := newSignatureRecord(), 0
-	for _, b := range s.deps.Site.Broadcast(ctx, peers.OpSigned, peers.Encode(signaturesRequest{Digest: ref.Digest})) {
+	for _, b := range s.deps.Site.RequestSignatures(ctx, ref.Digest) {
 		all, err := decodeSignaturesResponse(b, ref.Digest)
 		if err != nil {
 			s.log.Debug("invalid signatures response from a neighbour", "ref", ref, "err", err)

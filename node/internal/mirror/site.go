@@ -10,6 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
@@ -66,6 +67,12 @@ type Site struct {
 	private privateBlobs
 	health  *peerHealth
 	members *memberSet
+	dials   transfers.KeyedMutex // by peer
+
+	// This node's state as a tracker.
+	queues    *trackerQueues
+	surveys   *cache.LRU[digest.Digest, cachedSurvey]
+	surveying transfers.KeyedMutex // by key
 
 	mu      sync.Mutex
 	wants   map[digest.Digest]*Want
@@ -79,11 +86,29 @@ func NewSite(cfg Config, deps SiteDeps, log *slog.Logger) (_ *Site, err error) {
 		cfg:     cfg.normalized(),
 		log:     log,
 		health:  newPeerHealth(),
+		queues:  newTrackerQueues(),
+		surveys: cache.New[digest.Digest, cachedSurvey](maxSurveys),
 		wants:   map[digest.Digest]*Want{},
 		uploads: map[digest.Digest]map[peer.ID]int{},
 	}
 	s.members, err = newMemberSet(s.cfg, deps.Ledger.Network())
 	return s, err
+}
+
+// Operations returns the requests that a Site answers.
+func (s *Site) Operations() []peers.Operation {
+	return []peers.Operation{
+		{Name: peers.OpSite, MaxAnswer: MaxProofResponse, Answer: s.HandleProof},
+		{Name: peers.OpZone, MaxAnswer: MaxZoneResponse, Answer: s.HandleZone},
+		{Name: peers.OpView, MaxAnswer: MaxViewResponse, Answer: s.HandleView},
+		{Name: peers.OpPermit, MaxAnswer: MaxPermitResponse, Answer: s.HandlePermit},
+		{Name: peers.OpSeek, MaxAnswer: MaxSiteResponse, Answer: s.HandleSeek},
+		{Name: peers.OpTrack, MaxAnswer: MaxSiteResponse, Answer: s.handleTrack},
+		{Name: peers.OpTrackers, MaxAnswer: MaxSiteResponse, Answer: s.handleTrackers},
+		{Name: peers.OpRelay, MaxAnswer: MaxSiteResponse, Answer: s.handleRelay},
+		{Name: peers.OpCard, MaxAnswer: MaxSiteResponse, Answer: s.handleCard},
+		{Name: peers.OpSurvey, MaxAnswer: MaxSiteResponse, Answer: s.handleSurvey},
+	}
 }
 
 // isEnabled reports whether this node exchanges blobs with nearby nodes now: the feature is on, the node is online,
@@ -114,16 +139,19 @@ const (
 	allNeighbours                    // includes slow and unresponsive nodes, for when the registry cannot deliver
 )
 
+func (s *Site) isInScope(p peer.ID, scope neighbourScope) bool {
+	now := time.Now()
+	return !s.health.isCorrupt(p, now) && (scope == allNeighbours || !s.health.isUnresponsive(p, now))
+}
+
 // neighbours returns the connected peers that are on the local network or share this node's site secret. scope says
 // whether slow and unresponsive peers are included.
 func (s *Site) neighbours(scope neighbourScope) (out []peer.ID) {
 	if !s.isEnabled() {
 		return nil
 	}
-	now := time.Now()
 	for _, p := range s.deps.Net.Connected() {
-		skip := s.health.isCorrupt(p, now) || scope == healthyNeighbours && s.health.isUnresponsive(p, now)
-		if len(out) < maxNeighboursQueried && !skip && s.IsNeighbour(p) {
+		if len(out) < maxNeighboursQueried && s.isInScope(p, scope) && s.IsNeighbour(p) {
 			out = append(out, p)
 		}
 	}

@@ -7,24 +7,21 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// Broadcast sends the request question, of type op, to all neighbours and returns the responses that arrive in time.
-// Neighbours are nodes on the local network, or nodes configured with the same site secret.
-func (s *Site) Broadcast(ctx context.Context, op string, question []byte) (answers [][]byte) {
+// requestAll sends the same request to the given peers, and returns the responses that arrive in time.
+func (s *Site) requestAll(ctx context.Context, to []peer.ID, op string, question []byte) map[peer.ID][]byte {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
 	defer cancel()
 	var wg sync.WaitGroup
 	var mu sync.Mutex
-	ask := func(p peer.ID) {
-		b, err := s.deps.Net.Request(ctx, p, op, question)
-		if err != nil {
-			return
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		answers = append(answers, b)
-	}
-	for _, p := range s.neighbours(allNeighbours) {
-		wg.Go(func() { ask(p) })
+	answers := map[peer.ID][]byte{}
+	for _, p := range to {
+		wg.Go(func() {
+			if b, err := s.deps.Net.Request(ctx, p, op, question); err == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				answers[p] = b
+			}
+		})
 	}
 	wg.Wait()
 	return answers

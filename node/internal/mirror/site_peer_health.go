@@ -20,7 +20,7 @@ const (
 	// sent only part of a corrupt blob. It is short to limit the effect of false accusations.
 	accusedCooldown = 10 * time.Minute
 	// unsupportedCooldown is how long a nearby node is skipped after it sent an invalid response when asked whether it
-	// has a blob.
+	// has a blob. It also applies to the choice of trackers, after a node refused to be one.
 	unsupportedCooldown = 10 * time.Minute
 
 	maxPeerHealthEntries = 4096
@@ -33,6 +33,7 @@ type peerHealth struct {
 	corrupt      *expiries
 	suspect      *expiries // peers that passed on corrupt data once, perhaps unknowingly
 	verified     *expiries // peers that sent valid data and may use plaintext streams
+	noTracker    *expiries // peers that refused to act as a tracker, as earlier releases do
 }
 
 func newPeerHealth() *peerHealth {
@@ -40,6 +41,7 @@ func newPeerHealth() *peerHealth {
 		unresponsive: cache.New[peer.ID, time.Time](maxPeerHealthEntries),
 		corrupt:      cache.New[peer.ID, time.Time](maxPeerHealthEntries),
 		suspect:      cache.New[peer.ID, time.Time](maxPeerHealthEntries),
+		noTracker:    cache.New[peer.ID, time.Time](maxPeerHealthEntries),
 		verified:     cache.New[peer.ID, time.Time](maxPeerHealthEntries),
 	}
 }
@@ -112,6 +114,17 @@ func (s *peerHealth) isVerified(p peer.ID) bool {
 	defer s.mu.Unlock()
 	return time.Now().Before(expiry(s.verified, p))
 }
+
+// mayTrack reports whether p is worth trying as a tracker.
+func (s *peerHealth) mayTrack(p peer.ID, now time.Time) bool {
+	return !s.isSkipped(p, now) && !now.Before(expiry(s.noTracker, p))
+}
+
+func (s *peerHealth) markNoTracker(p peer.ID) {
+	s.noTracker.Set(p, time.Now().Add(unsupportedCooldown))
+}
+
+func (s *peerHealth) clearNoTracker(p peer.ID) { s.noTracker.Delete(p) }
 
 // expiries maps each peer to the time at which a temporary mark on it, such as unresponsive or suspect, expires.
 type expiries = cache.LRU[peer.ID, time.Time]

@@ -10,6 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -22,6 +23,8 @@ const loginKey = "login/"
 // privateBlobs tracks the blobs that were downloaded with a registry login, and the permits that let peers download
 // them from this node. A permit is a node's claim that a registry lets it read a private image.
 type privateBlobs struct {
+	sending transfers.KeyedMutex // by peer and permit
+
 	mu          sync.Mutex
 	hosts       map[digest.Digest][]string // the registries that served each blob
 	dirty       map[privateBlob]bool       // unsaved changes to the blob list: true if added, false if removed

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -15,22 +16,34 @@ const probeOffset = -1
 
 // NeighbourHas reports whether any neighbour, even a slow one, has all of blob d.
 func (s *Site) NeighbourHas(ctx context.Context, d digest.Digest) bool {
-	return s.anyInState(ctx, d, allNeighbours, blobComplete)
+	return s.hasSource(ctx, sourceQuery{digest: d, states: []string{blobComplete}}, allNeighbours)
 }
 
-// anyInState reports whether a nearby node has blob d in one of the given states, such as blobComplete. scope says
-// whether slow and unresponsive nodes are asked too.
-func (s *Site) anyInState(ctx context.Context, d digest.Digest, scope neighbourScope, states ...string) bool {
-	neighbours := s.neighbours(scope)
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
+// hasSource reports whether a neighbour satisfies q. Callers use healthyNeighbours while they can still turn to the
+// registry, so the trackers' answer is then final.
+func (s *Site) hasSource(ctx context.Context, q sourceQuery, scope neighbourScope) bool {
+	name := s.localQueue(q.digest, q.isDocument)
+	trackers := s.localTrackers(name.Key)
+	for tracker, queue := range s.joinQueues(ctx, trackers, trackRequest{queueName: name}) {
+		queue = slices.DeleteFunc(queue, func(e queueEntry) bool { return !s.isInScope(e.Peer, scope) })
+		if _, ok := s.pickSource(ctx, tracker, queue, q); ok {
+			return true
+		}
+	}
+	return (len(trackers) == 0 || scope == allNeighbours) && s.probeAll(ctx, q, s.neighbours(scope))
+}
+
+// probeAll reports whether one of the given neighbours satisfies q.
+func (s *Site) probeAll(ctx context.Context, q sourceQuery, neighbours []peer.ID) bool {
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	question := peers.Encode(seekRequest{Digest: d, Offset: probeOffset})
+	question := peers.Encode(seekRequest{Digest: q.digest, Offset: probeOffset})
 	answers := make(chan string, len(neighbours))
 	for _, p := range neighbours {
-		go func() { answers <- s.querySeek(ctx, p, question).State }()
+		go func() { answers <- s.queryState(ctx, p, q.permit, peers.OpSeek, question).State }()
 	}
 	for range neighbours {
-		if slices.Contains(states, <-answers) {
+		if slices.Contains(q.states, <-answers) {
 			return true
 		}
 	}

@@ -10,8 +10,10 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
+	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,6 +21,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
@@ -34,6 +37,11 @@ type village struct {
 	blob image.Descriptor
 	all  map[peer.ID]*villager
 
+	sparse    bool            // only nodes that have had a handshake are connected
+	readDelay time.Duration   // added to each read from the registry
+	onRead    func(*villager) // called after each such read, under mu; may be nil
+	requests  atomic.Int64
+
 	mu     sync.Mutex
 	copied int       // bytes that the registry gave
 	asked  int       // how often
@@ -47,6 +55,12 @@ type villager struct {
 	id   peer.ID
 	v    *village
 	site *Site
+
+	idle       bool // it takes no part in the rollout
+	visibility *Visibility
+	ops        []peers.Operation
+	cards      sync.Map     // the peers whose addresses it has
+	uploaded   atomic.Int64 // bytes
 
 	away context.Context // over when it is gone
 	kill context.CancelFunc
@@ -78,23 +92,19 @@ func newVillage(t *testing.T, seed uint64, n, size int) *village {
 		if err != nil {
 			t.Fatal(err)
 		}
-		m := &villager{id: peer.ID(fmt.Sprintf("\x00\x07peer %02d", i)), v: v}
+		m := &villager{id: peer.ID(fmt.Sprintf("\x00\x07peer%03d", i)), v: v, visibility: KnownVisibility(AudiencePublic)}
 		m.away, m.kill = context.WithCancel(t.Context())
 		m.stopped = make(chan struct{})
 		m.stop = sync.OnceFunc(func() { close(m.stopped) })
 		log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})).With("me", m.id)
-		m.site = &Site{
-			deps: SiteDeps{
-				Net: m, SiteNetwork: m, Blobs: store, Layers: contentstore.NewOverlay("", store, nil, nil),
-				Transfers: &transfers.Transfers{}, Grants: &Grants{},
-			},
-			log:    log,
-			health: newPeerHealth(),
-			wants:  map[digest.Digest]*Want{}, uploads: map[digest.Digest]map[peer.ID]int{},
-		}
-		if m.site.members, err = newMemberSet(Config{}, "test"); err != nil {
+		m.site, err = NewSite(Config{}, SiteDeps{
+			Net: m, SiteNetwork: m, Blobs: store, Layers: contentstore.NewOverlay("", store, nil, nil),
+			Transfers: &transfers.Transfers{}, Grants: &Grants{}, Ledger: ledger.New(ledger.NewMem(), "test"),
+		}, log)
+		if err != nil {
 			t.Fatal(err)
 		}
+		m.ops = m.site.Operations()
 		v.all[m.id] = m
 	}
 	return v
@@ -103,18 +113,27 @@ func newVillage(t *testing.T, seed uint64, n, size int) *village {
 // some waits for up to so long.
 func (v *village) some(d time.Duration) { time.Sleep(time.Duration(v.rand(int(d)))) }
 
-func (m *villager) ID() peer.ID          { return m.id }
-func (m *villager) IsNear(peer.ID) bool  { return true }
-func (m *villager) IsNamed(peer.ID) bool { return false }
-func (m *villager) IsHere(peer.ID) bool  { return true }
-func (m *villager) Favour(peer.ID)       {}
-func (m *villager) Card(peer.ID) []byte  { return nil }
+func (m *villager) ID() peer.ID           { return m.id }
+func (m *villager) IsNear(peer.ID) bool   { return !m.v.sparse }
+func (m *villager) IsNamed(peer.ID) bool  { return false }
+func (m *villager) IsHere(peer.ID) bool   { return true }
+func (m *villager) Favour(peer.ID)        {}
+func (m *villager) Card(p peer.ID) []byte { return []byte(p) }
 
-func (m *villager) Meet(peer.ID, []byte) error { return nil }
+func (m *villager) Meet(_ peer.ID, card []byte) error {
+	m.cards.Store(peer.ID(card), true)
+	return nil
+}
+
+// reaches reports whether m is connected to p, or can dial it.
+func (m *villager) reaches(p peer.ID) bool {
+	_, hasCard := m.cards.Load(p)
+	return m.v.all[p] != nil && m.v.all[p].away.Err() == nil && (!m.v.sparse || hasCard || m.site.IsMember(p))
+}
 
 func (m *villager) Connected() (out []peer.ID) {
 	for id, other := range m.v.all {
-		if id != m.id && other.away.Err() == nil {
+		if id != m.id && other.away.Err() == nil && (!m.v.sparse || m.site.IsMember(id)) {
 			out = append(out, id)
 		}
 	}
@@ -122,9 +141,10 @@ func (m *villager) Connected() (out []peer.ID) {
 }
 
 func (m *villager) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error) {
+	m.v.requests.Add(1)
 	m.v.some(20 * time.Millisecond)
 	other := m.v.all[to]
-	if other == nil || other.away.Err() != nil {
+	if !m.reaches(to) {
 		return nil, errGone
 	}
 	select {
@@ -136,13 +156,17 @@ func (m *villager) Request(ctx context.Context, to peer.ID, op string, req []byt
 	if other.answer != nil {
 		return other.answer(ctx, op, req)
 	}
-	return other.site.HandleSeek(ctx, m.id, req)
+	i := slices.IndexFunc(other.ops, func(o peers.Operation) bool { return o.Name == op })
+	if i < 0 {
+		return nil, errors.New("unknown operation")
+	}
+	return other.ops[i].Answer(ctx, m.id, req)
 }
 
 func (m *villager) OpenStream(_ context.Context, to peer.ID) (net.Conn, error) {
 	m.v.some(20 * time.Millisecond)
 	other := m.v.all[to]
-	if other == nil || other.away.Err() != nil {
+	if !m.reaches(to) {
 		return nil, errGone
 	}
 	here, there := net.Pipe()
@@ -171,6 +195,7 @@ func (s stopping) Write(b []byte) (int, error) {
 		<-s.m.away.Done()
 		return 0, errGone
 	default:
+		s.m.uploaded.Add(int64(len(b)))
 		return s.Conn.Write(b)
 	}
 }
@@ -182,20 +207,24 @@ func (v *village) registry(m *villager, at int64) io.ReadCloser {
 	v.asked++
 	v.brings = m
 	v.t.Logf("%s: %s asks the registry from byte %d", time.Now(), m.id, at)
-	return &fromRegistry{v: v, r: bytes.NewReader(v.data[at:])}
+	return &fromRegistry{v: v, m: m, r: bytes.NewReader(v.data[at:])}
 }
 
 type fromRegistry struct {
 	v *village
+	m *villager
 	r *bytes.Reader
 }
 
 func (f *fromRegistry) Read(b []byte) (int, error) {
 	n, err := f.r.Read(b[:min(len(b), 32<<10)])
-	time.Sleep(time.Duration(n) * time.Microsecond)
+	time.Sleep(f.v.readDelay + time.Duration(n)*time.Microsecond)
 	f.v.mu.Lock()
 	defer f.v.mu.Unlock()
 	f.v.copied += n
+	if f.v.onRead != nil {
+		f.v.onRead(f.m)
+	}
 	return n, err
 }
 
@@ -216,7 +245,7 @@ func (m *villager) isGone() bool {
 func (m *villager) pull() error {
 	part := m.site.deps.Transfers.PartialBlobs.Acquire(m.v.blob.Digest, m.v.blob.Size)
 	defer m.site.deps.Transfers.PartialBlobs.Release(part)
-	want := m.site.Want(m.v.blob, KnownVisibility(AudiencePublic), part)
+	want := m.site.Want(m.v.blob, m.visibility, part)
 	defer want.End()
 	for tries := 0; ; tries++ {
 		err := m.fill(want, part)
@@ -274,7 +303,7 @@ func (v *village) pull(within time.Duration, spread time.Duration) {
 	began := time.Now()
 	var wg sync.WaitGroup
 	for _, m := range v.all {
-		if m.answer != nil || m.give != nil {
+		if m.idle || m.isGone() || m.answer != nil || m.give != nil {
 			continue
 		}
 		wg.Go(func() {

@@ -165,13 +165,13 @@ func (s *Site) hasSlotFor(p peer.ID, downloaders map[peer.ID]int) bool {
 // findSource returns the stored or partly downloaded blob that peer to requests in q. If this node cannot serve it,
 // findSource returns nil, possibly with other peers for the requester to try.
 func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*uploadSource, []peer.ID) {
+	w := s.findWant(q.Digest) // before the store, so that a download that ends now is seen in one of them
 	if size, ok := s.canServe(q.Digest, to); ok {
 		return &uploadSource{s: s, digest: q.Digest, size: size}, nil
 	}
 	if src := s.sampledSource(to, q); src != nil {
 		return src, nil
 	}
-	w := s.findWant(q.Digest)
 	if w == nil || !w.mayServe(ctx, to) {
 		return nil, nil
 	}
@@ -180,6 +180,7 @@ func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*
 	for {
 		w.mu.Lock()
 		state, from, ended, changed := w.state, w.from, w.ended, w.changed
+		isSearching := state == blobSeeking || w.queued
 		relays := q.Redirected || w.importing && !w.isRemote(to)
 		w.mu.Unlock()
 		switch {
@@ -191,7 +192,7 @@ func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*
 			return nil, nil
 		case state == blobAbsent && !relays && from != "":
 			return nil, []peer.ID{from}
-		case state != blobSeeking && w.partial != nil:
+		case !isSearching && w.partial != nil:
 			return &uploadSource{s: s, digest: q.Digest, size: w.blob.Size, want: w}, nil
 		}
 		select {

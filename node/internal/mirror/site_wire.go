@@ -62,7 +62,7 @@ func decodeSeekResponse(b []byte) (seekResponse, error) {
 type downloadRequest struct {
 	Digest digest.Digest `json:"digest"`
 	From   int64         `json:"from"`
-	// Redirected is set if another neighbour redirected the downloader to this node.
+	// Redirected is set if a tracker or another neighbour sent the downloader to this node.
 	Redirected bool `json:"sent"`
 	// Sample is set if the holder has asked for one.
 	Sample *sample `json:"sample,omitempty"`

@@ -44,6 +44,8 @@ type Members interface {
 	IsMember(p peer.ID) bool
 	Members() []peer.ID                    // returns the reachable nodes that share the site secret
 	ShareWithMembers(all ...digest.Digest) // lets nodes that share the site secret download these blobs
+	// MembersWithTag returns the members that are worth asking for their cached result of a tag.
+	MembersWithTag(ctx context.Context, tag string) []peer.ID
 }
 
 // TagsDeps are the dependencies of [Tags].

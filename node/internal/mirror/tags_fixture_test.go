@@ -132,6 +132,8 @@ func (n *node) Members() (out []peer.ID) {
 	return out
 }
 
+func (n *node) MembersWithTag(context.Context, string) []peer.ID { return n.Members() }
+
 func (n *node) ShareWithMembers(...digest.Digest) {}
 
 // Document gives the manifest that a tag means, which is its text.

@@ -1,10 +1,7 @@
 package mirror
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"slices"
 	"time"
@@ -72,14 +69,13 @@ func (ts *Tags) rankedMembers(host string) []peer.ID {
 	if ts.deps.Net == nil {
 		return nil
 	}
+	return rankPeers(host, append(ts.responsive(ts.deps.Site.Members()), ts.deps.Net.ID()))
+}
+
+// responsive removes the members whose tag requests timed out recently.
+func (ts *Tags) responsive(members []peer.ID) []peer.ID {
 	now := time.Now()
-	all := slices.DeleteFunc(ts.deps.Site.Members(), func(p peer.ID) bool { return ts.unreachable.memberCooldown.Active(string(p), now) })
-	all = append(all, ts.deps.Net.ID())
-	slices.SortFunc(all, func(a, b peer.ID) int {
-		i, j := sha256.Sum256([]byte(string(a)+host)), sha256.Sum256([]byte(string(b)+host))
-		return cmp.Or(bytes.Compare(i[:], j[:]), cmp.Compare(a, b))
-	})
-	return all
+	return slices.DeleteFunc(members, func(p peer.ID) bool { return ts.unreachable.memberCooldown.Active(string(p), now) })
 }
 
 // queryMembers returns the digests that the other nodes of this node's site have cached for tag ref. A site is a group
@@ -90,19 +86,22 @@ func (ts *Tags) queryMembers(ctx context.Context, ref upstream.Ref, known bool) 
 	if known {
 		timeout = memberShortTimeout
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	members := ts.rankedMembers(hostOf(ref))
-	if len(members) < 2 || !ts.mayQueryMembers(ctx, ref) {
+	ranked := ts.rankedMembers(hostOf(ref))
+	if len(ranked) < 2 || !ts.mayQueryMembers(ctx, ref) {
 		return nil
 	}
+	surveying, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	leader, members := ranked[0], ts.responsive(ts.deps.Site.MembersWithTag(surveying, canonicalTag(ref)))
+	if leader != ts.deps.Net.ID() && !slices.Contains(members, leader) {
+		members = append(members, leader)
+	}
+	ctx, cancel = context.WithTimeout(ctx, timeout)
+	defer cancel()
 	answers := make(chan TagRecord, len(members))
-	for i, p := range members {
+	for _, p := range members {
 		go func() {
-			a := TagRecord{}
-			if p != ts.deps.Net.ID() {
-				a, _ = ts.queryMember(ctx, p, ref, i == 0) // empty records are dropped below
-			}
+			a, _ := ts.queryMember(ctx, p, ref, p == leader) // empty records are dropped below
 			answers <- a
 		}()
 	}

@@ -29,7 +29,7 @@ type Visibility struct {
 	// host and authorize are set only if this node has a login for the registry. host is the registry. authorize
 	// reports whether neighbours may be queried for a blob that may require the login.
 	host      string
-	authorize func(context.Context, blobAccess) bool
+	authorize func(context.Context, blobAccess) (*permitOffer, bool)
 
 	// isPrivate reports whether the registry has identified itself as part of a private dockchain network. It may be
 	// nil.
@@ -105,14 +105,14 @@ func (o *Visibility) MayQuery() bool {
 	return o.current() != AudienceAuthenticated && !o.isPrivateNetwork()
 }
 
-// mayQueryBlob reports whether nearby nodes may be asked for the blob in q. If the blob needs a login, it first tells
-// the nodes that share this node's site secret that the registry grants this node access.
-func (o *Visibility) mayQueryBlob(ctx context.Context, q blobAccess) bool {
+// mayQueryBlob reports whether nearby nodes may be asked for the blob in q. If the blob needs a login, it also
+// returns the permit that members need.
+func (o *Visibility) mayQueryBlob(ctx context.Context, q blobAccess) (*permitOffer, bool) {
 	if o.isWithheld != nil && o.isWithheld(q.blob.Digest) {
-		return false
+		return nil, false
 	}
 	if o.authorize == nil || o.isPrivateNetwork() {
-		return o.MayQuery()
+		return nil, o.MayQuery()
 	}
 	return o.authorize(ctx, q)
 }

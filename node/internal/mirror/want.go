@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"sync"
 	"time"
 
@@ -31,9 +30,12 @@ type Want struct {
 	misled       []peer.ID                // peers that redirected this node to a sender of corrupt data
 	sources      map[peer.ID]contribution // peers that sent parts of the blob since the download (re)started
 	sampling     sampling
+	permit       *permitOffer // sent to each member before it is asked; nil for public blobs
+	hasSearched  bool         // neighbours have been asked before
 
 	mu sync.Mutex
 	wantStatus
+	ticket      ticket           // identifies the running OpenFromNeighbour, which alone writes it
 	origin      peer.ID          // the peer that a relaying node named as the source of its unverified bytes
 	failedPeers map[peer.ID]bool // neighbours that offered the blob but did not deliver
 	changed     chan struct{}    // closed and replaced on each status change
@@ -43,6 +45,7 @@ type Want struct {
 type wantStatus struct {
 	state      string  // blobSeeking, blobDownloading, or blobAbsent while a neighbour sends it
 	from       peer.ID // the neighbour that is sending the blob
+	queued     bool    // this node looks for a source through trackers, and stays out of elections
 	ended      bool
 	failed     bool   // the download failed, so if the blob is stored, it came from somewhere else
 	offset     int64  // bytes already downloaded when this node began asking neighbours
@@ -148,7 +151,10 @@ func (w *Want) beginSeek(at int64) {
 // setSource records that the blob is being downloaded from peer p. If p is forwarding another peer's data, by is the
 // peer that p names as its source; otherwise by is "".
 func (w *Want) setSource(p, by peer.ID) {
-	w.update(func() { w.state, w.from, w.origin, w.importing = blobAbsent, p, cmp.Or(by, p), w.isRemote(p) })
+	w.update(func() {
+		w.state, w.queued = blobAbsent, false
+		w.from, w.origin, w.importing = p, cmp.Or(by, p), w.isRemote(p)
+	})
 }
 
 // claimDownload decides who downloads the blob from the registry when several nearby nodes want it. It returns the
@@ -166,7 +172,7 @@ func (w *Want) claimDownload() (first peer.ID) {
 // Withdraw undoes [Want.OpenFromNeighbour] when the caller has used none of the downloaded data. This node stops
 // telling nearby nodes that it is downloading the blob, and forgets which of them failed to send it.
 func (w *Want) Withdraw() {
-	w.failures = 0
+	w.failures, w.hasSearched = 0, false
 	w.resetSources()
 	w.update(func() { w.wantStatus, w.failedPeers = wantStatus{state: blobAbsent}, nil })
 }
@@ -198,13 +204,9 @@ func (w *Want) hasPriority(a, b seeker) bool {
 	if a.offset != b.offset {
 		return a.offset > b.offset
 	}
-	return comparePeers(w.blob.Digest, a.peer, b.peer) < 0
+	key := w.blob.Digest.String()
+	return bytes.Compare(rendezvousScore(key, a.peer), rendezvousScore(key, b.peer)) < 0
 }
 
-// comparePeers orders peers by a hash of their ID and blob digest d. The order picks the peer that downloads d from
-// the registry, and hashing d spreads that work across peers.
-func comparePeers(d digest.Digest, a, b peer.ID) int {
-	of := func(p peer.ID) [sha256.Size]byte { return sha256.Sum256([]byte(string(p) + string(d))) }
-	x, y := of(a), of(b)
-	return cmp.Or(bytes.Compare(x[:], y[:]), cmp.Compare(a, b))
-}
+// key returns the key under which trackers know the blob.
+func (w *Want) key() digest.Digest { return trackerKey(w.blob.Digest.String()) }

@@ -84,7 +84,7 @@ func TestBadNeighbours(t *testing.T) {
 				q.From += 10
 				ok = err == nil
 			}
-		}, 110, 8 * time.Second},
+		}, 110, 9 * time.Second}, // a node behind a relay waits relayGrace longer
 		{"circles", 3, blobComplete, 0, func(m *villager, c net.Conn, _ downloadRequest) {
 			says(c, downloadResponse{Redirects: peers.PeerStrings(m.v.ids()[:3])})
 		}, 110, 4 * time.Second},

@@ -91,40 +91,61 @@ func (p *NeighbourReader) MarkSlow() {
 // openFirst tries the given neighbours, following redirects, until one serves the blob from offset at. It returns nil
 // if none does.
 func (w *Want) openFirst(ctx context.Context, from []peer.ID, at int64) *NeighbourReader {
-	sent := len(from) // peers from this index on are redirect targets
+	got := w.tryPeers(ctx, from, at, false)
+	if got.stalled != "" {
+		w.markStalled(got.stalled)
+	}
+	w.markFailed(got.failed)
+	return got.part
+}
+
+// An openResult is the outcome of [Want.tryPeers]. At most one field is set.
+type openResult struct {
+	part    *NeighbourReader
+	stalled peer.ID   // the peer that timed out
+	failed  []peer.ID // the given peers that are not worth asking again
+}
+
+// tryPeers is like openFirst, but leaves it to the caller to blame peers. fromQueue means that a tracker named them, so
+// they may relay without a redirect.
+func (w *Want) tryPeers(ctx context.Context, from []peer.ID, at int64, fromQueue bool) openResult {
+	given := len(from) // peers from this index on are redirect targets
 	failed := slices.Clone(from)
+	via := map[peer.ID]peer.ID{}
 	for i := 0; i < len(from) && i < maxTried; i++ {
-		part, redirects, err := w.openFrom(ctx, from[i], at, i >= sent)
+		p := from[i]
+		if i >= given && !w.site.IsNeighbour(p) && w.site.connect(ctx, referral{peer: p, via: via[p]}) != nil {
+			continue
+		}
+		part, redirects, err := w.openFrom(ctx, p, at, fromQueue || i >= given)
 		if err != nil {
-			w.site.log.Debug("cannot download a blob from a neighbour", "peer", from[i], "digest", w.blob.Digest, "err", err)
+			w.site.log.Debug("cannot download a blob from a neighbour", "peer", p, "digest", w.blob.Digest, "err", err)
 		}
 		switch {
 		case part != nil:
 			w.setSource(part.Peer, part.origin)
 			w.recordSource(part)
-			return part
+			return openResult{part: part}
 		case isTimeout(err):
-			w.markStalled(from[i])
-			return nil
+			return openResult{stalled: p}
 		}
-		if w.isMisled(from[i], redirects) {
-			failed = slices.DeleteFunc(failed, func(p peer.ID) bool { return p == from[i] })
+		if w.isMisled(p, redirects) {
+			failed = slices.DeleteFunc(failed, func(other peer.ID) bool { return other == p })
 		}
-		for _, p := range redirects {
-			if !slices.Contains(from, p) && w.mayQuery(p) {
-				from = append(from, p)
+		for _, next := range redirects {
+			if !slices.Contains(from, next) && w.mayQuery(next) {
+				from, via[next] = append(from, next), p
 			}
 		}
-		w.localFirst(from[max(i+1, sent):])
+		w.nearestFirst(from[max(i+1, given):])
 	}
-	w.markFailed(failed)
-	return nil
+	return openResult{failed: failed}
 }
 
 // mayQuery reports whether this node may ask peer p for the blob after another node redirected it to p. That node
 // cannot know which peers have stalled or sent corrupt data to this one.
 func (w *Want) mayQuery(p peer.ID) bool {
-	return p != w.site.deps.Net.ID() && w.site.IsNeighbour(p) && !w.site.health.isUnresponsive(p, time.Now()) && !slices.Contains(w.corruptPeers, p)
+	return p != w.site.deps.Net.ID() && !w.site.health.isUnresponsive(p, time.Now()) && !slices.Contains(w.corruptPeers, p)
 }
 
 func isTimeout(err error) bool {
@@ -145,6 +166,7 @@ func (w *Want) markStalled(p peer.ID) {
 // openFrom requests the blob from p, starting at offset at. sent means that another peer redirected this node to p. It
 // returns a reader, or the peers that p suggests instead. p responds only once it has data to send.
 func (w *Want) openFrom(ctx context.Context, p peer.ID, at int64, sent bool) (part *NeighbourReader, redirects []peer.ID, err error) {
+	w.site.sendPermit(ctx, p, w.permit)
 	ctx, cancel := context.WithTimeoutCause(ctx, w.site.idleTimeout(), errNeighbourStalled)
 	defer cancel()
 	c, err := w.site.deps.SiteNetwork.OpenStream(ctx, p)

@@ -26,7 +26,6 @@ func wantFromHolder(t *testing.T, size int, rate float64, pauses ...time.Duratio
 	})
 	t.Cleanup(func() { time.Sleep(time.Minute) }) // the sender ends
 	site := v.all[v.ids()[1]].site
-	site.cfg = site.cfg.normalized()
 	return site.Want(v.blob, KnownVisibility(AudiencePublic), nil)
 }
 

@@ -3,10 +3,12 @@ package mirror
 import (
 	"context"
 	"errors"
+	"math"
 	"math/rand/v2"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -27,23 +29,53 @@ const (
 // OpenFromNeighbour returns a reader for the blob from offset at. If it returns nil, the caller must download from the
 // registry, and neighbours that want the blob are told that this node is doing so.
 func (w *Want) OpenFromNeighbour(ctx context.Context, at int64) *NeighbourReader {
+	w.update(func() { w.ticket = 1 + rand.N[ticket](math.MaxUint32) })
+	defer w.update(func() { w.ticket = 0 })
 	for range maxRounds {
-		w.beginSeek(at)
-		if len(w.candidates()) == 0 || w.failures >= maxNeighbourFailures || ctx.Err() != nil ||
-			!w.visibility.mayQueryBlob(ctx, blobAccess{w.blob, w.partial == nil, w.upstreamDown, w.scope}) {
+		trackers := w.beginRound(at)
+		if !w.authorize(ctx) {
 			break
+		}
+		w.hasSearched = true
+		if len(trackers) > 0 {
+			if part := w.openFromLocalQueue(ctx, trackers); part != nil {
+				return part
+			}
+			w.beginSeek(at)
 		}
 		from, isComplete := w.chooseSources(ctx, at)
 		if len(from) == 0 {
-			return nil
+			return w.openFromSiteQueue(ctx, at)
 		}
 		if part := w.openFirst(ctx, from, at); part != nil {
 			part.isComplete = isComplete && part.Peer == from[0]
 			return part
 		}
 	}
-	w.update(func() { w.state = blobDownloading })
+	w.update(func() { w.state, w.queued = blobDownloading, false })
 	return nil
+}
+
+// beginRound marks this node as looking for a source, and returns the trackers to try before it asks all neighbours.
+// Only a new download uses them: later, the nodes in their queues may depend on this one.
+func (w *Want) beginRound(at int64) []referral {
+	if at == 0 && !w.hasSearched {
+		if trackers := w.site.localTrackers(w.key()); len(trackers) > 0 {
+			w.update(func() { w.wantStatus = wantStatus{state: blobAbsent, queued: true} })
+			return trackers
+		}
+	}
+	w.beginSeek(at)
+	return nil
+}
+
+// authorize reports whether neighbours may and should be asked for the blob, and renews the permit for them.
+func (w *Want) authorize(ctx context.Context) (ok bool) {
+	if len(w.candidates()) == 0 || w.failures >= maxNeighbourFailures || ctx.Err() != nil {
+		return false
+	}
+	w.permit, ok = w.visibility.mayQueryBlob(ctx, blobAccess{w.blob, w.partial == nil, w.upstreamDown, w.scope})
+	return ok
 }
 
 // chooseSources returns the neighbours to request the blob from, and whether the first has all of it. If there are
@@ -86,13 +118,13 @@ type seekResult struct {
 // first node that has the whole blob, with isComplete set, or else all that are downloading it, in random order. It
 // returns nodes of other zones only if this node's zone has neither.
 func (w *Want) seek(ctx context.Context, neighbours []peer.ID, at int64) (from []peer.ID, isComplete bool) {
-	ctx, cancel := context.WithTimeout(ctx, w.site.cfg.AnswerWithin)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	question := peers.Encode(seekRequest{Digest: w.blob.Digest, Offset: at})
 	ask := func(group []peer.ID) <-chan seekResult {
 		answers := make(chan seekResult, len(group))
 		for _, p := range group {
-			go func() { answers <- seekResult{p, w.site.querySeek(ctx, p, question)} }()
+			go func() { answers <- seekResult{p, w.site.queryState(ctx, p, w.permit, peers.OpSeek, question)} }()
 		}
 		return answers
 	}
@@ -127,10 +159,13 @@ func (w *Want) collect(answers <-chan seekResult, n int) (from []peer.ID, isComp
 	return from, false
 }
 
-// querySeek asks peer p whether it has a blob; question is the encoded seekRequest. After a timeout or an invalid
+// queryState sends p the permit, if any, and then a request for the state of a blob. After a timeout or an invalid
 // response, p is skipped for a while.
-func (s *Site) querySeek(ctx context.Context, p peer.ID, question []byte) seekResponse {
-	b, err := s.deps.Net.Request(ctx, p, peers.OpSeek, question)
+func (s *Site) queryState(ctx context.Context, p peer.ID, permit *permitOffer, op string, question []byte) seekResponse {
+	s.sendPermit(ctx, p, permit)
+	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
+	defer cancel()
+	b, err := s.deps.Net.Request(ctx, p, op, question)
 	if err == nil {
 		a, err := decodeSeekResponse(b)
 		if err != nil {
@@ -150,19 +185,28 @@ func (s *Site) HandleSeek(ctx context.Context, from peer.ID, req []byte) ([]byte
 	if err != nil {
 		return nil, err
 	}
+	return peers.Encode(s.blobState(ctx, from, q.Digest, func(w *Want) seekResponse {
+		return w.onPeerSeek(from, q.Offset)
+	})), nil
+}
+
+// blobState returns the state of blob d as far as p may know it. ofWant supplies the state of a running download.
+func (s *Site) blobState(ctx context.Context, p peer.ID, d digest.Digest, ofWant func(*Want) seekResponse) seekResponse {
 	a := seekResponse{State: blobAbsent}
-	if s.IsNeighbour(from) {
-		s.health.markResponsive(from)
-		if _, ok := s.canServe(q.Digest, from); ok {
-			a.State = blobComplete
-		} else if w := s.findWant(q.Digest); w != nil && w.mayServe(ctx, from) {
-			if a = w.onPeerSeek(from, q.Offset); w.isServable() {
-				a = seekResponse{State: blobComplete}
-			}
-		} else if f, _, ok := s.openUnknown(q.Digest, from); ok {
-			_ = f.Close() // read-only
-			a.Offset = needsSample
-		}
+	if !s.IsNeighbour(p) {
+		return a
 	}
-	return peers.Encode(a), nil
+	s.health.markResponsive(p)
+	w := s.findWant(d) // before the store, so that a download that ends now is seen in one of them
+	if _, ok := s.canServe(d, p); ok {
+		a.State = blobComplete
+	} else if w != nil && w.mayServe(ctx, p) {
+		if a = ofWant(w); w.isServable() {
+			a = seekResponse{State: blobComplete}
+		}
+	} else if f, _, ok := s.openUnknown(d, p); ok {
+		_ = f.Close() // read-only
+		a.Offset = needsSample
+	}
+	return a
 }

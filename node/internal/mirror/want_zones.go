@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -23,10 +24,18 @@ func (w *Want) splitByZone(all []peer.ID) (local, remote []peer.ID) {
 	return local, remote
 }
 
-// localFirst moves the peers in this node's zone to the front of all.
-func (w *Want) localFirst(all []peer.ID) {
-	local, remote := w.splitByZone(all)
-	copy(all, slices.Concat(local, remote))
+// nearestFirst sorts all: neighbours in this node's zone, then other neighbours, then peers that must be dialled.
+func (w *Want) nearestFirst(all []peer.ID) {
+	distance := map[peer.ID]int{}
+	for _, p := range all {
+		switch {
+		case !w.site.IsNeighbour(p):
+			distance[p] = 2
+		case w.isRemote(p):
+			distance[p] = 1
+		}
+	}
+	slices.SortStableFunc(all, func(a, b peer.ID) int { return cmp.Compare(distance[a], distance[b]) })
 }
 
 // claimImport decides who downloads the blob from another zone. It returns the member of this zone that has priority
@@ -42,9 +51,5 @@ func (w *Want) claimImport() (first peer.ID) {
 // importsFor reports whether this node offers to relay the blob from another zone to seeker p. If p resumes a download,
 // this node must be ahead of it: otherwise its own data might come from p. The caller holds w.mu.
 func (w *Want) importsFor(p seeker) bool {
-	if !w.importing || p.offset == probeOffset || w.isRemote(p.peer) {
-		return false
-	}
-	written, _, _ := w.partial.Written()
-	return p.offset == 0 || p.offset < written
+	return w.importing && p.offset != probeOffset && !w.isRemote(p.peer) && w.isAheadOf(p.offset)
 }

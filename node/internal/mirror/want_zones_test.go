@@ -42,7 +42,6 @@ func (v *village) spreadOverZones(ids []peer.ID, n int) (crossings func() int) {
 	var crossed atomic.Int64
 	for i, id := range ids {
 		s := v.all[id].site
-		s.cfg = s.cfg.normalized()
 		s.deps.SiteNetwork = zonedNetwork{v.all[id], &crossed}
 		s.members.zones.setLocal(strconv.Itoa(i%n), time.Now())
 		for j, other := range ids {
@@ -74,7 +73,7 @@ func TestStoredLayerEntersEachZoneOnce(t *testing.T) {
 		if err := holder.pull(); err != nil {
 			t.Fatal(err)
 		}
-		holder.give = func(c net.Conn) { holder.site.ServeStream(holder.away, v.ids()[3], c) } // it does not pull again
+		holder.idle = true
 		v.pull(3*time.Second, startSpreads[seed%4])
 		v.copies(100)
 		if got := crossings(); got != 2 {

@@ -81,6 +81,15 @@ const (
 	OpChunks    = "chunks"
 )
 
+// Operations with which the nodes of a site find content without asking everybody. Package mirror specifies them.
+const (
+	OpTrack    = "track"    // joins a tracker's queue for a blob
+	OpTrackers = "trackers" // gets a member's trackers for a blob
+	OpRelay    = "relay"    // asks a node from a queue whether it can send the blob
+	OpCard     = "card"     // gets the addresses of another member
+	OpSurvey   = "survey"   // asks a tracker which members know a tag or signatures
+)
+
 const (
 	// MaxReleases limits the releases in one response.
 	MaxReleases = 16

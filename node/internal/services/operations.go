@@ -32,10 +32,6 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: peers.OpLayer, MaxAnswer: peers.MaxResponse, Answer: s.HolderFinder.HandleLayer},
 		{Name: peers.OpKeep, MaxAnswer: peers.MaxResponse, Answer: s.Pinner.HandleKeep},
 		{Name: peers.OpTag, MaxAnswer: mirror.MaxTagResponse, Answer: s.Tags.HandleTag},
-		{Name: peers.OpView, MaxAnswer: mirror.MaxViewResponse, Answer: s.Site.HandleView},
-		{Name: peers.OpSeek, MaxAnswer: mirror.MaxSiteResponse, Answer: s.Site.HandleSeek},
-		{Name: peers.OpSite, MaxAnswer: mirror.MaxProofResponse, Answer: s.Site.HandleProof},
-		{Name: peers.OpZone, MaxAnswer: mirror.MaxZoneResponse, Answer: s.Site.HandleZone},
 		{Name: peers.OpSigned, MaxAnswer: mirror.MaxSignaturesResponse, Answer: s.SignatureFinder.HandleSignatures},
 		{Name: peers.OpCopy, MaxAnswer: authorlog.MaxCopyResponse, Answer: s.CopyFinder.HandleCopy},
 		{Name: journalcopies.Op, MaxAnswer: journalcopies.MaxResponse, Answer: s.Copier.Take},
@@ -44,10 +40,10 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: peers.OpChunks, MaxAnswer: chunks.MaxList, Answer: s.Updater.HandleChunks},
 		{Name: peers.OpTime, MaxAnswer: 20, Answer: s.Peers.HandleTime},
 		{Name: peers.OpDocument, MaxAnswer: images.MaxDocument, Answer: s.Documents.HandleDocument},
-		{Name: peers.OpPermit, MaxAnswer: mirror.MaxPermitResponse, Answer: s.Site.HandlePermit},
 		{Name: peers.OpRecent, MaxAnswer: mirror.MaxTagResponse, Answer: s.Tags.HandleRecent},
 		{Name: peers.OpPreheat, MaxAnswer: retention.MaxPreheatResponse, Answer: s.Preheater.HandlePreheat},
 	}
+	ops = append(ops, s.Site.Operations()...)
 	if s.Config.Features != nil {
 		ops = slices.Concat(ops, s.Sealer.Operations(), s.Talk.Operations())
 	}

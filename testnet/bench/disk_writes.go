@@ -248,6 +248,9 @@ func diskUsage(dir string) (size int64, err error) {
 			return err
 		}
 		info, err := f.Info()
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil // a running node has deleted the file
+		}
 		if err != nil {
 			return err
 		}

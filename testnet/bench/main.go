@@ -18,6 +18,10 @@
 //
 // The rows cluster/… need root too. They pull through CRI on machines with dockchain's pod, and on others with Spegel.
 //
+// The rows scale/index/… and scale/newcomer/… also need root. Their first run signs and indexes a million releases,
+// which takes about ten minutes. The result, 3 GB, stays in dockchain-bench in the user's cache directory. The flag
+// -scale divides the number of releases, the newcomer's budget and its ten minutes.
+//
 // A row that misses its target is marked, but the exit code is still 0. The exit code is 1 if a measurement failed.
 package main
 

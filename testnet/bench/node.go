@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/testnet/netns"
 )
 
 // A nodeProcess is `dockchain run` with a throwaway data directory.
@@ -36,6 +37,19 @@ func (r *rig) startNodeAt(ctx context.Context, at endpoint, name string, args ..
 		"--registry", "127.0.0.1:0", "--api", "127.0.0.1:0", "--bittorrent", at.ip + ":0", "--peer", "/ip4/" + at.ip + "/tcp/0",
 	}, args...)
 	return r.runNode(ctx, at, home, args...)
+}
+
+// runIsolated starts a node in a simulated internet, without name servers, Docker or automatic discovery of peers.
+func (r *rig) runIsolated(ctx context.Context, at *netns.Place, home string, args ...string) (*nodeProcess, error) {
+	resolver := filepath.Join(home, "resolv.conf")
+	if err := errors.Join(os.MkdirAll(home, 0o700), os.WriteFile(resolver, nil, 0o600)); err != nil {
+		return nil, err
+	}
+	args = append([]string{
+		"--log-level", "warn", "--mdns=false", "--find-peers=false", "--mainline-dht=false", "--port-mapping=false",
+	}, args...)
+	prefix := append(at.WithinResolving(resolver), "env", "DOCKER_HOST=unix://"+filepath.Join(home, "none"))
+	return r.runNode(ctx, endpoint{exec: prefix}, home, args...)
 }
 
 // runNode starts a node with args, leaving all other settings at their defaults, and waits until it is ready.

@@ -71,6 +71,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("start: %w", err))
 		}
 	}
+	if needs(plan, "scale/index") || needs(plan, "scale/newcomer") {
+		if err := r.largeNetwork(ctx, plan, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("large network: %w", err))
+		}
+	}
 	if needs(plan, "known") {
 		if err := r.known(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("shared images: %w", err))

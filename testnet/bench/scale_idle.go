@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -74,19 +73,11 @@ func (r *rig) idleTraffic(ctx context.Context, s series) (err error) {
 
 func (w *idleNetwork) start(ctx context.Context, i int) (*nodeProcess, error) {
 	home := filepath.Join(w.r.dir, fmt.Sprint("quiet-", i))
-	resolver := filepath.Join(home, "resolv.conf")
-	if err := errors.Join(os.MkdirAll(home, 0o700), os.WriteFile(resolver, nil, 0o600)); err != nil {
-		return nil, err
-	}
-	args := []string{
-		"--network", w.r.network, "--log-level", "warn", "--work", "16",
-		"--mdns=false", "--find-peers=false", "--mainline-dht=false", "--port-mapping=false",
-	}
+	args := []string{"--network", w.r.network, "--work", "16"}
 	if i > 0 {
 		args = append(args, "--bootstrap", w.places[0].Addr.String())
 	}
-	prefix := append(w.places[i].WithinResolving(resolver), "env", "DOCKER_HOST=unix://"+filepath.Join(home, "none"))
-	return w.r.runNode(ctx, endpoint{exec: prefix}, home, args...)
+	return w.r.runIsolated(ctx, w.places[i], home, args...)
 }
 
 func (w *idleNetwork) measure(ctx context.Context, s series) error {

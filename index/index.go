@@ -25,7 +25,9 @@
 //
 // # Queries
 //
-// See [Parse] for the query syntax and [Index.Search] for the ranking.
+// See [Parse] for the query syntax and [Index.Search] for the ranking. Lookups use Bleve's searchers. A search can
+// match millions of documents, so it works on the segments directly: it combines the terms' bitmaps (match.go), scores
+// only the tiers that reach the page (scorer.go), and sorts and groups by cached keys (rank_cache.go).
 package index
 
 import (

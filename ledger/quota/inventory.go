@@ -3,6 +3,7 @@ package quota
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"slices"
 	"sync"
 	"time"
@@ -60,6 +61,19 @@ func (s *Stock) Get(author string) (Log, bool) {
 		return *l, true
 	}
 	return Log{}, false
+}
+
+// All yields the records of all logs, by author. The loop must not call methods of s.
+func (s *Stock) All() iter.Seq2[string, Log] {
+	return func(yield func(string, Log) bool) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		for author, l := range s.logs {
+			if !yield(author, *l) {
+				return
+			}
+		}
+	}
 }
 
 // Set adds or replaces the record for the author's log.

@@ -2,7 +2,10 @@ package store
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
+	"syscall"
 
 	"github.com/dgraph-io/badger/v4"
 
@@ -52,7 +55,10 @@ func (s *Store) forgetHead(author ledger.AuthorID) error {
 		if err != nil {
 			return err
 		}
-		for _, prefix := range []string{headPrefix, faultPrefix, usagePrefix, stagePrefix, targetPrefix, replacedPrefix, swappingPrefix} {
+		for _, prefix := range []string{
+			headPrefix, faultPrefix, usagePrefix, stagePrefix, targetPrefix, replacedPrefix, swappingPrefix,
+			cosignedPrefix,
+		} {
 			if err := txn.Delete([]byte(prefix + string(author))); err != nil {
 				return err
 			}
@@ -96,29 +102,58 @@ func (s *Store) updateWithReserve(fn func(*badger.Txn) (records, values int64, e
 
 // finishForgetting deletes a log's remaining records, then its deletion marker.
 func (s *Store) finishForgetting(author ledger.AuthorID) error {
-	defer s.acquire()()
-	if s.closed {
-		return ErrClosed
+	for _, prefix := range logPrefixes(author) {
+		if err := s.deletePrefix(prefix); err != nil {
+			return err
+		}
 	}
-	batch := s.db.NewWriteBatch()
-	defer batch.Cancel()
-	err := s.db.View(func(txn *badger.Txn) error {
-		for _, prefix := range logPrefixes(author) {
-			for rest := range each(txn, prefix, "", false) {
-				if err := batch.Delete([]byte(prefix + rest)); err != nil {
-					return err
+	return s.deleteKeys([][]byte{[]byte(applyPrefix + author), []byte(forgetPrefix + author)})
+}
+
+// deleteBatch is the number of records that one transaction deletes.
+const deleteBatch = 1000
+
+// deletePrefix deletes all records whose keys start with prefix, and counts their size for the next compaction.
+func (s *Store) deletePrefix(prefix string) error {
+	for from := ""; ; {
+		var keys [][]byte
+		var size int64
+		err := s.view(func(txn *badger.Txn) error {
+			for rest, item := range each(txn, prefix, from, false) {
+				from, size = rest, size+item.EstimatedSize()
+				if keys = append(keys, []byte(prefix+rest)); len(keys) == deleteBatch {
+					break
 				}
 			}
+			return nil
+		})
+		if err != nil || len(keys) == 0 {
+			return err
 		}
-		return batch.Delete([]byte(applyPrefix + string(author)))
-	})
-	if err != nil {
-		return err
+		if err := s.deleteKeys(keys); err != nil {
+			return err
+		}
+		s.deletedBytes.Add(size)
 	}
-	if err := batch.Flush(); err != nil {
-		return err
+}
+
+// deleteKeys deletes records in batches. On a full disk it uses the reserved space.
+func (s *Store) deleteKeys(keys [][]byte) error {
+	for batch := range slices.Chunk(keys, deleteBatch) {
+		err := s.updateWithReserve(func(txn *badger.Txn) (records, _ int64, _ error) {
+			for _, key := range batch {
+				if err := txn.Delete(key); err != nil {
+					return 0, 0, err
+				}
+				records += int64(len(key)) + 64 // per-record overhead
+			}
+			return records, 0, nil
+		})
+		if err != nil {
+			return err
+		}
 	}
-	return s.db.Update(func(txn *badger.Txn) error { return txn.Delete([]byte(forgetPrefix + string(author))) })
+	return nil
 }
 
 // finishForgetAll completes all log deletions that a crash interrupted.
@@ -134,27 +169,27 @@ func (s *Store) finishForgetAll() error {
 		return err
 	}
 	for _, author := range authors {
-		if err := s.finishForgetting(author); err != nil {
+		err := s.finishForgetting(author)
+		if errors.Is(err, syscall.ENOSPC) { // the store must open, so that the user can free space
+			s.log.Warn("cannot finish removing a log; the next start does it", "author", author, "err", err)
+			return nil
+		}
+		if err != nil {
 			return fmt.Errorf("forgetting log of %s: %w", author, err)
 		}
 	}
 	return nil
 }
 
-// ForgetReleases removes the given log entries from the lookup indexes that [Store.NoteReleases] added them to.
+// ForgetReleases removes the given log entries from the lookup indexes that [Store.NoteReleases] and [Store.NoteAbout]
+// added them to.
 func (s *Store) ForgetReleases(entries ...*ledger.Entry) error {
-	defer s.acquire()()
-	if s.closed {
-		return ErrClosed
-	}
-	batch := s.db.NewWriteBatch()
-	defer batch.Cancel()
+	var keys [][]byte
 	for _, e := range entries {
-		for _, key := range releaseKeys(e) {
-			if err := batch.Delete(key); err != nil {
-				return fmt.Errorf("forgetting a release: %w", err)
-			}
-		}
+		keys = append(append(keys, releaseKeys(e)...), subjectKeys(e)...)
 	}
-	return batch.Flush()
+	if err := s.deleteKeys(keys); err != nil {
+		return fmt.Errorf("forgetting releases: %w", err)
+	}
+	return nil
 }

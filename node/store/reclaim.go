@@ -25,6 +25,10 @@ const (
 	compactGrowthDivisor = 4
 	// gcDiscardRatio is the fraction of a value log that must be stale before it is rewritten.
 	gcDiscardRatio = 0.3
+	// Deleted logs must free their space, because they count against a disk budget. So the database is also compacted
+	// once they amount to both compactMinGrowth bytes and 1/compactDeletedDivisor of its size, with a lower ratio.
+	compactDeletedDivisor = 32
+	deletedDiscardRatio   = 0.05
 	// compactInterval is how often the database size is checked.
 	compactInterval = 10 * time.Minute
 	// idleWaitTimeout is how long reopen waits for the database to become idle.
@@ -44,7 +48,9 @@ func (s *Store) Run(ctx context.Context) error {
 		case <-ticker.C:
 			ticker.Reset(time.Minute)
 			s.refillReserve()
-			continue
+			if !s.hasDeletedMuch() {
+				continue
+			}
 		case <-next.C:
 		}
 		next.Reset(compactInterval)
@@ -69,7 +75,7 @@ func (s *Store) refillReserve() {
 func (s *Store) Reclaim(ctx context.Context) error { return s.reclaim(ctx) }
 
 // reclaim compacts the database if, since the last compaction, it has grown by both compactMinGrowth bytes and
-// 1/compactGrowthDivisor of its size.
+// 1/compactGrowthDivisor of its size, or many logs were deleted.
 func (s *Store) reclaim(ctx context.Context) error {
 	if s.db.IsClosed() { // the previous reopen failed
 		if err := s.reopen(ctx); err != nil {
@@ -81,14 +87,20 @@ func (s *Store) reclaim(ctx context.Context) error {
 	}
 	records := s.disk.records()
 	size, err := dirUsage(records)
-	if err != nil || size-s.compactedSize < max(compactMinGrowth, s.compactedSize/compactGrowthDivisor) {
+	deleted, discardRatio := s.hasDeletedMuch(), gcDiscardRatio
+	if err != nil || !deleted && size-s.compactedSize < max(compactMinGrowth, s.compactedSize/compactGrowthDivisor) {
 		return err
 	}
 	// Compaction needs space for a second copy of the tables, and for part of one value log.
 	if err := s.disk.checkSpaceFor(min(size, s.disk.tableBytes()+valueLogSize)); err != nil {
 		return err
 	}
-	if s.compactedSize > 0 || slices.ContainsFunc(s.db.Tables(), func(t badger.TableInfo) bool { return t.Level == 0 }) {
+	if deleted {
+		discardRatio = deletedDiscardRatio
+		s.deletedBytes.Store(0)
+	}
+	if deleted || s.compactedSize > 0 ||
+		slices.ContainsFunc(s.db.Tables(), func(t badger.TableInfo) bool { return t.Level == 0 }) {
 		if err := s.reopen(ctx); err != nil { // unnecessary if just opened after a clean shutdown
 			return err
 		}
@@ -97,7 +109,7 @@ func (s *Store) reclaim(ctx context.Context) error {
 		return fmt.Errorf("merging tables: %w", err)
 	}
 	for ctx.Err() == nil {
-		err := s.db.RunValueLogGC(gcDiscardRatio)
+		err := s.db.RunValueLogGC(discardRatio)
 		if errors.Is(err, badger.ErrNoRewrite) || errors.Is(err, badger.ErrRejected) {
 			break
 		}
@@ -109,6 +121,11 @@ func (s *Store) reclaim(ctx context.Context) error {
 	s.compactedSize, err = dirUsage(records)
 	s.log.Debug("compacted the database", "size", s.compactedSize, "was", size)
 	return err
+}
+
+// hasDeletedMuch reports whether enough logs were deleted to justify a compaction.
+func (s *Store) hasDeletedMuch() bool {
+	return s.deletedBytes.Load() >= max(compactMinGrowth, s.compactedSize/compactDeletedDivisor)
 }
 
 // reopen closes and reopens the database while it is idle. This makes Badger compact its memtable and newest tables

@@ -25,6 +25,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
@@ -80,7 +81,8 @@ type Store struct {
 	closed  bool         // the store is closed; guarded by useMu
 	closing chan error   // result of closing Badger, non-nil while that is pending; guarded by useMu
 
-	compactedSize int64 // database size in bytes after the last compaction; used only by reclaim
+	compactedSize int64        // database size in bytes after the last compaction; used only by reclaim
+	deletedBytes  atomic.Int64 // size of the log records that were deleted since then
 
 	buckets buckets
 	writeMu sync.Mutex // serializes read-modify-write operations

@@ -66,14 +66,20 @@ func subjectOf(e *ledger.Entry) (subjects []string) {
 	return nil
 }
 
+// subjectKeys returns the database keys that index e by its subjects.
+func subjectKeys(e *ledger.Entry) (keys [][]byte) {
+	for _, subject := range subjectOf(e) {
+		keys = append(keys, fmt.Appendf(nil, "%s%s/%s/%016x", subjectPrefix, subject, e.Author, e.Index))
+	}
+	return keys
+}
+
 // NoteAbout indexes the log entries that endorse or attest to an image, or vouch for an author, so that [Store.About]
 // finds them by that image or author. It is idempotent.
 func (s *Store) NoteAbout(entries ...*ledger.Entry) error {
 	var keys [][]byte
 	for _, e := range entries {
-		for _, subject := range subjectOf(e) {
-			keys = append(keys, fmt.Appendf(nil, "%s%s/%s/%016x", subjectPrefix, subject, e.Author, e.Index))
-		}
+		keys = append(keys, subjectKeys(e)...)
 	}
 	if len(keys) == 0 {
 		return nil

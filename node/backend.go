@@ -81,5 +81,18 @@ func (b backend) resetPeerID() error {
 
 // ExportLog writes an author's log to dir. If the client passes file descriptors, dir is opened by the client.
 func (b backend) ExportLog(ctx context.Context, name, dir string) (authorlog.ExportedLog, error) {
+	b.node.services.Syncer.RequireAuthor(ctx, name)
 	return imageio.ExportLog(ctx, b.node.services.Reader, name, dir)
+}
+
+// Log lists log entries. It first fetches the requested author's log if the node has left it out.
+func (b backend) Log(ctx context.Context, req authorlog.LogRequest) (authorlog.Log, error) {
+	b.node.services.Syncer.RequireAuthor(ctx, req.Author)
+	return b.Exchange.Log(ctx, req)
+}
+
+// LogEntry returns one log entry. It first fetches the log if the node has left it out.
+func (b backend) LogEntry(ctx context.Context, name string, index uint64) (authorlog.LogEntry, error) {
+	b.node.services.Syncer.RequireAuthor(ctx, name)
+	return b.Exchange.LogEntry(ctx, name, index)
 }

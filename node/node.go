@@ -149,6 +149,7 @@ func open(cfg Config, log *slog.Logger, online bool, primary *Node) (_ *Node, er
 	for _, step := range []func() error{
 		n.openPrivate,
 		n.openData,
+		n.enableDefaultBudget,
 		n.openAuthor,
 		n.openMembers,
 		n.openJournal,

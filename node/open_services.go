@@ -68,6 +68,9 @@ func (n *Node) servicesConfig() (cfg services.Config, err error) {
 
 		CheckAccess: n.cfg.RegistryCA != "" || n.cfg.Storage.ContainerdContent != "",
 	}
+	if cfg.LogBudget, err = n.logBudget(); err != nil {
+		return cfg, fmt.Errorf("reading the log budget: %w", err)
+	}
 	if cfg.WitnessRule, err = n.cfg.witnessRule(); err != nil {
 		return cfg, fmt.Errorf("reading the witness policy: %w", err)
 	}

@@ -12,6 +12,7 @@ type DatesConfig = timestamps.Config
 
 // ProveRelease returns a proof that the release named by target is in its author's log, with its timestamps.
 func (b backend) ProveRelease(ctx context.Context, target string) (authorlog.LedgerProof, error) {
+	b.node.services.Syncer.RequireImage(ctx, target)
 	return b.withDates(ctx, target, b.node.services.Reader.ProveRelease)
 }
 

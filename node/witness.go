@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/witness"
@@ -22,7 +23,7 @@ func (n *Node) openWitness() error {
 	n.witness, err = witness.New(witness.Config{
 		Name:  n.cfg.Network + "/w/" + key.Public().Fingerprint()[:16],
 		Key:   key,
-		Logs:  witness.BoundJournals(witness.Authors(n.ledger), n.store.Witness()),
+		Logs:  witness.BoundJournals(witness.LogsFunc(n.verifyWitnessed), n.store.Witness()),
 		Store: n.store.Witness(),
 		Now:   n.safeNow, // one timestamp from the future would force all later ones to be as late
 		Fork: func(origin string, _, theirs []byte) {
@@ -36,6 +37,12 @@ func (n *Node) openWitness() error {
 		return fmt.Errorf("opening this node's witness: %w", err)
 	}
 	return nil
+}
+
+// verifyWitnessed checks the author's signature on a checkpoint that this node is asked to cosign.
+func (n *Node) verifyWitnessed(ctx context.Context, c ledger.Checkpoint, signed note.Note) error {
+	n.services.Witnesses.OnRequest(ctx, c.Origin)
+	return witness.Authors(n.ledger).Verify(ctx, c, signed)
 }
 
 // WitnessKey returns the public key that identifies this node in a witness policy.

@@ -160,6 +160,10 @@ func statusView(u *ui, s api.Status) view {
 	if l := s.Limits; l != nil {
 		add("of others", fmt.Sprintf("%s of %.0f, %s of %s", plural(int(l.Authors), "author"), l.Limits["total_authors"],
 			units.Bytes(l.Bytes), units.Bytes(int64(l.Limits["total_bytes"]))))
+		if l.Budget > 0 {
+			add("strangers", fmt.Sprintf("logs use %s of %s", units.Bytes(l.BudgetUsed), units.Bytes(l.Budget)))
+		}
+		add("left out", leftOutSummary(l))
 		add("over quota", refusalsSummary(l))
 	}
 	if s.Saved > 0 {
@@ -220,6 +224,18 @@ func addAuthorProblems(add func(name, value string), s api.Status) {
 			add("copy", "another node has this node's peer id, at "+c.Addr+"; dockchain doctor shows more")
 		}
 	}
+}
+
+// leftOutSummary says which logs the node lacks, or returns "" if it keeps them all.
+func leftOutSummary(l *api.LimitStatus) string {
+	if l == nil || !l.Partial {
+		return ""
+	}
+	limit := "--limit-total"
+	if l.Budget > 0 {
+		limit = units.Bytes(l.Budget)
+	}
+	return "strangers' logs beyond " + limit + "; they are fetched on demand"
 }
 
 // refusalsSummary formats, for the status command, how often each quota made the node reject data from peers, and how

@@ -38,6 +38,7 @@ func statusSummaryView(u *ui, s api.Status) view {
 	}
 	add("peers", peers)
 	add("images", fmt.Sprintf("%d here, %s; %d known", s.Images, units.Bytes(s.Bytes), s.Releases))
+	add("left out", leftOutSummary(s.Limits))
 	add("disk", diskSummary(u, s))
 	today := "no pulls"
 	if s.Today != nil {

@@ -9,7 +9,8 @@
 // aliases, and follows repository transfers.
 //
 // [Quotas] limits what peers and other authors may store on this node, and evicts the least valuable logs when space
-// runs out. Aliased authors have no limits.
+// runs out. Aliased authors have no limits. Strangers' logs share a disk budget. A node that has left logs out is
+// called partial, and fetches them on demand.
 //
 // [Forks] detects authors who signed two histories. Evidence that anyone can verify freezes the log and is forwarded
 // regardless of quotas.

@@ -3,6 +3,7 @@ package authorlog
 import (
 	"testing"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/witness"
@@ -18,6 +19,8 @@ import (
 type fixtureConfig struct {
 	Rule    policy.Rule
 	Quota   quota.Config
+	Budget  int64
+	Needed  []ledger.AuthorID
 	Clock   clock.Source
 	Net     peers.Network
 	Witness *witness.Witness
@@ -87,7 +90,8 @@ func open(t testing.TB, stores *nodetest.Stores, cfg fixtureConfig) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Quotas, err = NewQuotas(cfg.Quota, QuotasDeps{
+	s.Quotas, err = NewQuotas(cfg.Quota, cfg.Budget, QuotasDeps{
+		Needed:    func() []ledger.AuthorID { return cfg.Needed },
 		Me:        s.Me,
 		Store:     s.Store,
 		Ledger:    s.Ledger,

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"golang.org/x/time/rate"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/evidence"
@@ -31,14 +32,20 @@ type ForksDeps struct {
 
 // Forks verifies and spreads proofs that a log has two histories, and freezes such logs.
 type Forks struct {
-	deps     ForksDeps
-	log      *slog.Logger
-	suspects chan suspect // DHT records that may reveal a fork
+	deps      ForksDeps
+	log       *slog.Logger
+	suspects  chan suspect  // DHT records that may reveal a fork
+	relayRate *rate.Limiter // for evidence about logs that this node left out
 }
 
 // NewForks returns a Forks.
 func NewForks(deps ForksDeps, log *slog.Logger) *Forks {
-	return &Forks{deps: deps, log: log, suspects: make(chan suspect, maxSuspects)}
+	return &Forks{
+		deps:      deps,
+		log:       log,
+		suspects:  make(chan suspect, maxSuspects),
+		relayRate: rate.NewLimiter(evidenceRelayRate, evidenceRelayBurst),
+	}
 }
 
 // Run examines conflicting DHT records for forks until ctx is done.
@@ -57,6 +64,9 @@ const (
 const (
 	// maxFrozenPages limits how many pages SyncEvidence requests of a peer's list of authors with proven misbehavior.
 	maxFrozenPages = 64
+	// A partial node forwards this much evidence per second about logs that it lacks. That is a tenth of what its peers
+	// tolerate by default.
+	evidenceRelayRate, evidenceRelayBurst = 0.1, 20
 )
 
 // Check verifies the log entry p against the local copy of its log, and returns it decoded. If p shows that the author
@@ -175,8 +185,8 @@ func (forks *Forks) matchesLocalLog(ctx context.Context, author ledger.AuthorID,
 }
 
 // verifyEvidence verifies gossiped evidence and freezes the author's log if it is valid. Evidence about an unknown
-// author is not forwarded, because anyone can create authors and fork their logs. known is true if the log was already
-// frozen.
+// author is forwarded only by partial nodes, and slowly, because anyone can create authors and fork their logs. known
+// is true if the log was already frozen.
 func (forks *Forks) verifyEvidence(ctx context.Context, from peer.ID, data []byte) (_ Judgement, known bool) {
 	proof, err := evidence.Decode(data)
 	if err != nil {
@@ -196,6 +206,9 @@ func (forks *Forks) verifyEvidence(ctx context.Context, from peer.ID, data []byt
 	}
 	if err := forks.freeze(ctx, fork, data); err != nil {
 		forks.log.Debug("evidence not stored", "author", fork.Author, "err", err)
+		if errdefs.IsNotFound(err) && forks.deps.Quotas.Partial() && forks.relayRate.Allow() {
+			return Accept, false // in a large network, most nodes between the author's users lack the log
+		}
 		return Ignore, errors.Is(err, errDuplicateEvidence)
 	}
 	return Accept, false
@@ -294,17 +307,25 @@ func (forks *Forks) SyncEvidence(ctx context.Context, from peer.ID) error {
 			if _, known := forks.deps.Catalog.headOf(author); !known || forks.deps.Validator.IsFrozen(author) {
 				continue
 			}
-			b, err := forks.deps.Net.Request(ctx, from, peers.OpEvidence, peers.Encode(peers.EvidenceRequest{Author: after}))
-			if err != nil {
+			if err := forks.fetchEvidence(ctx, author, from); err != nil {
 				return fmt.Errorf("asking for evidence: %w", err)
-			}
-			if judged, _ := forks.verifyEvidence(ctx, from, b); judged == Reject {
-				return fmt.Errorf("asking for evidence: %w", errdefs.ErrMalformed)
 			}
 		}
 		if len(authors) < peers.MaxFrozen {
 			return nil
 		}
+	}
+	return nil
+}
+
+// fetchEvidence requests a peer's evidence against author, and freezes the log if it is valid.
+func (forks *Forks) fetchEvidence(ctx context.Context, author ledger.AuthorID, from peer.ID) error {
+	b, err := forks.deps.Peers.Request(ctx, from, peers.OpEvidence, peers.Encode(peers.EvidenceRequest{Author: string(author)}))
+	if err != nil {
+		return err
+	}
+	if judged, _ := forks.verifyEvidence(ctx, from, b); judged == Reject {
+		return errdefs.ErrMalformed
 	}
 	return nil
 }

@@ -217,6 +217,7 @@ func (signer *Signer) knownImage(ctx context.Context, text string) (index.Record
 		}
 		return signer.deps.Catalog.RecordAt(ctx, places[0])
 	}
+	signer.deps.Syncer.RequireImage(ctx, text)
 	t, err := signer.deps.Catalog.MovedTarget(text)
 	if err != nil {
 		return index.Record{}, err

@@ -42,6 +42,7 @@ type LogFetch struct {
 	From     peer.ID
 	Head     ledger.Head // local head before the download; Size is 0 for a new author
 	received int         // bytes received so far
+	relayed  bool        // From only forwarded the entry as gossip, and could not check it against the log
 }
 
 // CatchUp fetches the missing entries of author's log from a peer, then verifies and indexes them. It returns nil if
@@ -66,13 +67,13 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 	}
 	wasFrozen := syncer.deps.Validator.IsFrozen(author)
 	if head.Size == 0 && first == nil { // a prefetched log was already charged to the peer
-		if err := syncer.deps.Quotas.AdmitLog(author, from); err != nil {
+		if err := syncer.admitLog(ctx, author, from); err != nil {
 			return fmt.Errorf("asking for the log of %s: %w", author, err)
 		}
 	}
-	p := &LogFetch{Syncer: syncer, Author: author, From: from, Head: head}
+	p := &LogFetch{Syncer: syncer, Author: author, From: from, Head: head, relayed: first != nil && first.relayed}
 	err = p.run(ctx, first)
-	syncer.deps.Quotas.State.RecordRefusal(author, err)
+	syncer.deps.Quotas.State.recordRefusal(author, err, refusalTTL)
 	if head.Size > 0 && errors.Is(err, errdefs.ErrOverQuota) {
 		// The rejected entries are unverified. Only a head that the author signed proves that some are missing.
 		if newest, err := p.requestHead(ctx); err == nil {
@@ -81,6 +82,9 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 	}
 	if ierr := syncer.indexChanged(context.WithoutCancel(ctx), author, head, wasFrozen); ierr != nil {
 		err = errors.Join(err, fmt.Errorf("indexing the log of %s: %w", author, ierr))
+	}
+	if head.Size == 0 && err == nil && syncer.deps.Quotas.Partial() { // evidence was dropped while the log was left out
+		_ = syncer.deps.Forks.fetchEvidence(ctx, author, from) // usually there is none
 	}
 	if author == syncer.deps.Me.ID {
 		if now, herr := syncer.deps.Ledger.Head(author); herr == nil && now.Root != head.Root {
@@ -207,7 +211,7 @@ func (p *LogFetch) extend(ctx context.Context, part *reconcile.Part) error {
 		return nil
 	case errors.Is(err, ledger.ErrShrunk) && len(leaves) == 0: // the peer is behind
 		return nil
-	case p.Head.Size > 0 && needsFullCompare(err, len(leaves)):
+	case p.Head.Size > 0 && !p.relayed && needsFullCompare(err, len(leaves)):
 		return p.compareFork(ctx, err, func() error { return p.diagnoseConflict(ctx, nil) })
 	default:
 		p.assignBlame(ctx, err)
@@ -223,7 +227,7 @@ func (p *LogFetch) assignBlame(ctx context.Context, err error) {
 			p.Syncer.deps.Validator.Invalidate()
 			p.Syncer.deps.Forks.PublishEvidence(ctx, f.Evidence)
 		}
-	} else if errdefs.IsForgery(err) {
+	} else if errdefs.IsForgery(err) && !p.relayed {
 		p.Syncer.deps.Peers.Penalize(p.From, reputation.BadSignature)
 	}
 }
@@ -312,6 +316,11 @@ func (p *LogFetch) catchUpLong(ctx context.Context, part *reconcile.Part) error 
 // fetchParts downloads batches of log entries until it reaches target's checkpoint. It passes each batch to a, which
 // verifies it and stores it uncommitted. part is an already received first batch, or nil.
 func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *ledger.Proved, part *reconcile.Part) error {
+	if p.Head.Size == 0 {
+		if err := p.Syncer.deps.Quotas.Screen(ctx, target); err != nil {
+			return errors.Join(err, p.dropRefused(ctx))
+		}
+	}
 	size := a.Goal().Size
 	for {
 		reached, _, err := p.Syncer.deps.Ledger.Reached(ctx, p.Author)
@@ -336,7 +345,7 @@ func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *l
 			if p.Head.Size > 0 && errors.Is(err, errdefs.ErrOverQuota) {
 				p.Syncer.deps.Validator.recordRejectedHead(target)
 			}
-			return errors.Join(err, p.Syncer.deps.Ledger.Unstage(ctx, p.Author))
+			return errors.Join(err, p.dropRefused(ctx))
 		}
 		done, err := a.Add(ctx, part.Leaves, part.Growth)
 		if errors.Is(err, ledger.ErrBadRange) || errors.Is(err, ledger.ErrFrozen) {
@@ -352,6 +361,18 @@ func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *l
 		p.received += SizeOf(part.Leaves)
 		part = nil
 	}
+}
+
+// dropRefused drops the uncommitted entries of a refused download.
+func (p *LogFetch) dropRefused(ctx context.Context) error {
+	l := p.Syncer.deps.Ledger
+	if _, err := l.Staged(p.Author); errors.Is(err, ledger.ErrNotFound) {
+		return nil
+	}
+	if _, err := l.Head(p.Author); errors.Is(err, ledger.ErrUnknownAuthor) {
+		return l.Forget(ctx, p.Author) // Unstage would leave the entries on disk
+	}
+	return l.Unstage(ctx, p.Author)
 }
 
 // blamePeer penalizes the peer for advertising a log of size entries but not serving it. It returns the error to

@@ -2,6 +2,7 @@ package authorlog
 
 import (
 	"log/slog"
+	"sync"
 	"sync/atomic"
 
 	"github.com/dockchains/dockchain/index"
@@ -22,6 +23,8 @@ type QuotasDeps struct {
 	Clock     clock.Source
 	Validator *Validator
 	Catalog   *Catalog
+	// Needed returns the authors whose logs higher services need, such as followed ones. It may be nil.
+	Needed func() []ledger.AuthorID
 }
 
 // Quotas limits how much peers and other authors may store on this node.
@@ -32,16 +35,21 @@ type Quotas struct {
 	LogLock transfers.KeyedMutex // one lock per author, so that only one sync of a log runs at a time
 	own     ownUsage
 	partial atomic.Bool
+	budget  budget
+	grown   chan struct{} // signalled when a log grows
+	usageMu sync.Mutex    // serializes changes to a record in State.inventory
 }
 
-// NewQuotas returns a Quotas, or an error if cfg is invalid.
-func NewQuotas(cfg quota.Config, deps QuotasDeps, log *slog.Logger) (*Quotas, error) {
-	b, err := newQuotaState(cfg)
+// NewQuotas returns a Quotas, or an error if cfg is invalid. logBudget is the disk space for strangers' logs in bytes,
+// or 0 for no budget. A private network never has one.
+func NewQuotas(cfg quota.Config, logBudget int64, deps QuotasDeps, log *slog.Logger) (*Quotas, error) {
+	state, err := newQuotaState(cfg)
 	if err != nil {
 		return nil, err
 	}
-	return &Quotas{deps: deps, log: log, State: b}, nil
+	q := &Quotas{deps: deps, log: log, State: state, grown: make(chan struct{}, 1)}
+	if !deps.Catalog.IsPrivate() {
+		q.budget = budget(logBudget)
+	}
+	return q, q.loadPartial()
 }
-
-// Partial reports whether this node has left logs out for lack of space.
-func (q *Quotas) Partial() bool { return q.partial.Load() }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"golang.org/x/time/rate"
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
@@ -20,7 +21,7 @@ import (
 //
 //	gossip            Hear before verification, Publish after it
 //	direct responses  Hear before verification
-//	catch-up          Begin before requesting a new log, Keep and Admit before storing;
+//	catch-up          Begin and Screen before requesting a new log, Keep and Admit before storing;
 //	                  no other rate limit, because this node makes the requests and
 //	                  stores a log either completely or not at all
 //	evidence          Accuse before verification, refunded if the evidence is valid,
@@ -35,6 +36,10 @@ type QuotaState struct {
 	inventory *quota.Stock
 	evicted   atomic.Uint64 // number of evicted logs
 	refused   *cache.LRU[ledger.AuthorID, refusedLog]
+
+	requests         *cache.LRU[ledger.AuthorID, time.Time] // the user's last request for each log
+	peerInterests    *cache.LRU[ledger.AuthorID, struct{}]
+	peerInterestRate *rate.Limiter
 
 	mu      sync.Mutex
 	vouches map[ledger.AuthorID]map[ledger.AuthorID]time.Time // expiry of each vouch, by the author vouched for, then by who vouched
@@ -53,6 +58,10 @@ func newQuotaState(cfg quota.Config) (*QuotaState, error) {
 		awaited: map[ledger.AuthorID]int{},
 		refused: cache.New[ledger.AuthorID, refusedLog](maxCachedRefusals),
 		dirty:   map[ledger.AuthorID]bool{},
+
+		requests:         cache.New[ledger.AuthorID, time.Time](maxInterests),
+		peerInterests:    cache.New[ledger.AuthorID, struct{}](maxInterests),
+		peerInterestRate: rate.NewLimiter(rate.Every(peerInterestInterval), peerInterestBurst),
 	}, nil
 }
 
@@ -88,8 +97,8 @@ func (q *Quotas) ChargeAuthor(ctx context.Context, p *ledger.Proved) error {
 	return QuotaRefusal(q.State.Publish(a, quota.Cost{Entries: 1, Bytes: int64(len(p.Entry))}))
 }
 
-// Fits returns an error if the additional entries and bytes would exceed author's quota. It is for logs that are still
-// downloading. inception is entry 0 of the log.
+// Fits returns an error if the additional entries and bytes would exceed author's quota or this node's space. It is for
+// logs that are still downloading. inception is entry 0 of the log.
 func (q *Quotas) Fits(ctx context.Context, author ledger.AuthorID, inception []byte, entries uint64, bytes int) error {
 	a, err := q.quotaOf(ctx, author, inception)
 	if err != nil || a.Exempt {
@@ -99,7 +108,8 @@ func (q *Quotas) Fits(ctx context.Context, author ledger.AuthorID, inception []b
 	if entries > uint64(max(0, may.Entries-a.Held.Entries)) || int64(bytes) > may.Bytes-a.Held.Bytes {
 		return q.EnsureSpace(ctx, author, inception, int(min(entries, math.MaxInt32)), bytes)
 	}
-	return nil
+	_, err = q.findSpace(a, quota.Cost{Entries: int64(entries), Bytes: int64(bytes)})
+	return err
 }
 
 // EnsureSpace checks that author's quota allows the additional entries and bytes, and evicts less valuable logs if the
@@ -113,7 +123,16 @@ func (q *Quotas) EnsureSpace(ctx context.Context, author ledger.AuthorID, incept
 	if err := QuotaRefusal(q.State.Keep(a, cost)); err != nil {
 		return err
 	}
-	return q.reclaim(ctx, a, cost)
+	victims, err := q.findSpace(a, cost)
+	if err != nil {
+		return err
+	}
+	for _, victim := range victims {
+		if err := q.evict(ctx, ledger.AuthorID(victim)); err != nil {
+			return fmt.Errorf("removing the log of %s: %w", victim, err)
+		}
+	}
+	return nil
 }
 
 // AdmitLog returns an error if this node should not download a new author's log from a peer. It counts the log against
@@ -124,7 +143,7 @@ func (q *Quotas) AdmitLog(author ledger.AuthorID, from peer.ID) error {
 	if err != nil || trusted || q.deps.Catalog.IsPrivate() || q.State.isAwaited(author) {
 		return err
 	}
-	if err := q.State.CachedRefusal(author); err != nil {
+	if err := q.State.CachedRefusal(author); err != nil || q.State.isRequested(author) {
 		return err
 	}
 	return QuotaRefusal(q.State.Begin(from.String()))

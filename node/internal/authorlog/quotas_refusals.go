@@ -13,6 +13,8 @@ const (
 	maxCachedRefusals = 16_384
 	// refusalTTL is how long to wait before requesting a log that exceeded a quota, if the quota gives no retry time.
 	refusalTTL = 10 * time.Minute
+	// screenedRefusalTTL applies instead if the log's signed head was refused, which no peer can have made up.
+	screenedRefusalTTL = 7 * 24 * time.Hour
 )
 
 // refusedLog is a cached quota refusal of a log.
@@ -21,17 +23,31 @@ type refusedLog struct {
 	until    time.Time // when the log may be requested again
 }
 
-// RecordRefusal caches err if it is a quota refusal of author's log.
-func (l *QuotaState) RecordRefusal(author ledger.AuthorID, err error) {
+// recordRefusal caches err for ttl if it is a quota refusal of author's log.
+func (l *QuotaState) recordRefusal(author ledger.AuthorID, err error, ttl time.Duration) {
 	var over *OverQuotaError
 	if !errors.As(err, &over) || over.Rule == quota.PeerAuthors || over.Again { // nothing new about the author
 		return
 	}
-	wait := refusalTTL
 	if over.Wait > 0 {
-		wait = min(over.Wait, refusalTTL)
+		ttl = min(over.Wait, ttl)
 	}
-	l.refused.Set(author, refusedLog{over.Decision, time.Now().Add(wait)})
+	until := time.Now().Add(ttl)
+	if old, _ := l.refused.Peek(author); old.until.Before(until) {
+		l.refused.Set(author, refusedLog{over.Decision, until})
+	}
+}
+
+// isForSpace reports whether the log was refused because this node is full, and not because of its author's quota.
+func (r refusedLog) isForSpace() bool {
+	return r.decision.Rule == quota.TotalAuthors || r.decision.Rule == quota.TotalBytes
+}
+
+// clearSpaceRefusal drops a refusal for lack of space. Call it when the log's rank has risen.
+func (l *QuotaState) clearSpaceRefusal(author ledger.AuthorID) {
+	if r, _ := l.refused.Peek(author); r.isForSpace() {
+		l.ClearRefusal(author)
+	}
 }
 
 // ClearRefusal drops the cached refusal of author's log. Call it when the author's quota may have changed.
@@ -47,12 +63,13 @@ func (l *QuotaState) CachedRefusal(author ledger.AuthorID) error {
 	return nil
 }
 
-// RefusalReason returns the quota error that keeps an author's log out, or nil.
+// RefusalReason returns the quota error that keeps an author's log out, or nil. The budget is no such reason,
+// because it yields to the user's requests.
 func (q *Quotas) RefusalReason(author ledger.AuthorID) error {
 	if author == "" {
 		return nil
 	}
-	if r, ok := q.State.refused.Peek(author); ok {
+	if r, ok := q.State.refused.Peek(author); ok && (q.budget == 0 || !r.isForSpace()) {
 		return &OverQuotaError{Decision: r.decision}
 	}
 	return nil
@@ -60,6 +77,7 @@ func (q *Quotas) RefusalReason(author ledger.AuthorID) error {
 
 // MarkAwaited records that a local operation is waiting for author's log, until done is called.
 func (l *QuotaState) MarkAwaited(author ledger.AuthorID) (done func()) {
+	l.MarkRequested(author)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.awaited[author]++

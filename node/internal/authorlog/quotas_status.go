@@ -13,6 +13,10 @@ type LimitStatus struct {
 	Largest int64              `json:"largest"` // bytes of the largest log
 	GivenUp uint64             `json:"given_up"`
 	Refused map[string]uint64  `json:"refused"` // number of refusals, by limit
+	// Budget is the disk space for strangers' logs, in bytes. It is left out if there is no budget.
+	Budget     int64 `json:"budget,omitempty"`
+	BudgetUsed int64 `json:"budget_used,omitempty"` // estimated disk usage of strangers' logs, index included
+	Partial    bool  `json:"partial,omitempty"`     // the node has left logs out for lack of space
 }
 
 // QuotaStats returns the quota counters, for metrics.
@@ -24,6 +28,10 @@ func (q *Quotas) Limits() LimitStatus {
 	s := LimitStatus{
 		Limits: map[string]float64{}, Refused: map[string]uint64{},
 		Authors: t.Authors, Entries: t.Entries, Bytes: t.Bytes, Largest: t.Largest, GivenUp: q.State.evicted.Load(),
+	}
+	s.Partial = q.Partial()
+	if q.budget > 0 {
+		s.Budget, s.BudgetUsed = int64(q.budget), q.diskOfStrangers()+q.indexExcess()
 	}
 	for _, l := range q.State.Config().Limits() {
 		s.Limits[l.Name] = l.Value

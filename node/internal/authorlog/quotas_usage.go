@@ -7,7 +7,6 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/quota"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -36,6 +35,13 @@ func (q *Quotas) measure(ctx context.Context, author ledger.AuthorID, size uint6
 	}
 	if err := q.countEntries(ctx, author, &l, size); err != nil {
 		return l, err
+	}
+	q.usageMu.Lock()
+	defer q.usageMu.Unlock()
+	if now, ok := q.State.inventory.Get(string(author)); ok { // Touch may have run meanwhile
+		l.Used, l.Fetched = now.Used, now.Fetched
+	} else if q.State.isRequested(author) {
+		l.Used = q.deps.Clock.Now()
 	}
 	q.State.inventory.Set(string(author), l)
 	q.State.markDirty(author)
@@ -119,6 +125,7 @@ func (q *Quotas) OnStored(entries []*ledger.Entry) error {
 		}
 		q.State.ClearRefusal(last)
 		q.deps.Validator.pruneRejectedHead(last)
+		wake(q.grown)
 	}
 	return nil
 }
@@ -126,8 +133,15 @@ func (q *Quotas) OnStored(entries []*ledger.Entry) error {
 // Touch records that this node used author's log, for deciding which logs to evict. fetched is true if one of the
 // author's images was downloaded, which also raises the log's quota.
 func (q *Quotas) Touch(author ledger.AuthorID, fetched bool) {
+	if _, ok := q.State.inventory.Get(string(author)); !ok && author != q.deps.Me.ID { // it may not be indexed yet
+		if _, err := q.UsageOf(context.Background(), author); err != nil {
+			q.log.Warn("cannot measure a log", "author", author, "err", err)
+		}
+	}
 	wasInUse := q.isInUse(author)
+	q.usageMu.Lock()
 	q.State.inventory.Use(string(author), fetched)
+	q.usageMu.Unlock()
 	q.State.markDirty(author)
 	if !wasInUse && q.isInUse(author) { // its quota has grown, which a crash must not undo
 		q.State.ClearRefusal(author)
@@ -156,69 +170,4 @@ func (q *Quotas) FlushUsage() {
 	if err := q.deps.Store.SaveUsage(all); err != nil {
 		q.log.Warn("cannot save the usage", "err", err)
 	}
-}
-
-// reclaim makes room for author a's log to grow by cost. If that would exceed the storage limit for all logs together,
-// it evicts other authors' logs, or returns a quota error if it cannot.
-func (q *Quotas) reclaim(ctx context.Context, a quota.Author, cost quota.Cost) error {
-	giveUp, d := q.State.inventory.Admit(a, q.State.isAwaited(ledger.AuthorID(a.ID)), cost, q.authorPriority,
-		func(author string) bool { return q.deps.Validator.IsFrozen(ledger.AuthorID(author)) })
-	if !d.OK {
-		q.State.Refuse(d)
-		return QuotaRefusal(d)
-	}
-	for _, author := range giveUp {
-		if err := q.evict(ctx, ledger.AuthorID(author)); err != nil {
-			return fmt.Errorf("removing the log of %s: %w", author, err)
-		}
-	}
-	return nil
-}
-
-// authorPriority returns the facts that protect an author's log from eviction: whether the user trusts the author, how
-// many trusted authors vouch for them, and whether a local operation is waiting for the log. Storing one of the
-// author's images does not count, because anyone can republish someone else's image.
-func (q *Quotas) authorPriority(author string) quota.Regard {
-	id := ledger.AuthorID(author)
-	r := quota.Regard{Asked: q.State.isAwaited(id)}
-	trusted, err := q.deps.Catalog.Trusts(id)
-	r.Kept = err != nil || trusted
-	if r.Vouches, err = q.VouchesFor(id); err != nil {
-		r.Kept = true
-	}
-	return r
-}
-
-// evict deletes author's log and the data derived from it, unless the log is being synced or indexed. The log itself
-// is deleted last, so that the next start can recover from a crash midway.
-func (q *Quotas) evict(ctx context.Context, author ledger.AuthorID) error {
-	unlock, ok := q.LogLock.TryLock(string(author))
-	if !ok {
-		return nil
-	}
-	defer unlock()
-	release, ok := q.deps.Catalog.TryLockLog(author)
-	if !ok {
-		return nil
-	}
-	defer release()
-	ctx = context.WithoutCancel(ctx)
-	if err := q.deps.Index.Forget(author); err != nil {
-		return err
-	}
-	if err := q.deps.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error {
-		return q.deps.Store.ForgetReleases(e)
-	}); err != nil && !errdefs.IsNotFound(err) {
-		return err
-	}
-	if err := q.deps.Ledger.Forget(ctx, author); err != nil {
-		return err
-	}
-	q.deps.Catalog.Heads.Remove(author)
-	q.deps.Catalog.Claims().OnLogRemoved(author)
-	q.State.inventory.Remove(string(author))
-	q.deps.Validator.pruneRejectedHead(author)
-	q.State.evicted.Add(1)
-	q.log.Debug("log evicted to free space", "author", author)
-	return nil
 }

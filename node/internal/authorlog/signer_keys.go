@@ -58,6 +58,7 @@ const (
 
 // Author returns the keys, quota and vouches of the named author.
 func (signer *Signer) Author(ctx context.Context, name string) (AuthorStatus, error) {
+	signer.deps.Syncer.RequireAuthor(ctx, name)
 	author, head, err := signer.deps.Reader.LogOf(name)
 	if err != nil {
 		return AuthorStatus{}, err

@@ -164,6 +164,9 @@ func (r *Restoration) queryHolders(ctx context.Context) error {
 		return err
 	}
 	asked := append(x.ownLogPeers(), r.copies.LogProviders(ctx)...)
+	lookup, endLookup := context.WithTimeout(ctx, refreshTimeout)
+	defer endLookup()
+	asked = slices.AppendSeq(asked, x.deps.Syncer.indexNodes(lookup)) // the others may all have left the log out
 	slices.Sort(asked)
 	ask, cancel := context.WithTimeout(ctx, ownLogTimeout)
 	defer cancel()

@@ -5,6 +5,10 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"golang.org/x/time/rate"
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
@@ -40,6 +44,10 @@ type Syncer struct {
 	delayed   atomic.Int64 // number of log fetches that wait for a retry
 	compared  comparedHeads
 	refreshes *cache.LRU[ledger.AuthorID, refreshState]
+
+	required         *cache.LRU[ledger.AuthorID, time.Time] // when Require last updated each log
+	listings         *cache.LRU[peer.ID, *rate.Limiter]     // see headsFor
+	strangerCompares *rate.Limiter                          // see newSession
 }
 
 // NewSyncer returns a Syncer with empty queues.
@@ -51,6 +59,10 @@ func NewSyncer(deps SyncerDeps, log *slog.Logger) *Syncer {
 		compares:  newFairQueue(comparesPerPeer, 1, maxQueuedPeers),
 		compared:  newComparedHeads(),
 		refreshes: cache.New[ledger.AuthorID, refreshState](maxRefreshStates),
+
+		required:         cache.New[ledger.AuthorID, time.Time](maxRefreshStates),
+		listings:         cache.New[peer.ID, *rate.Limiter](maxQueuedPeers),
+		strangerCompares: rate.NewLimiter(strangerCompareRate, strangerCompareBurst),
 	}
 }
 
@@ -60,5 +72,7 @@ func (syncer *Syncer) Run(ctx context.Context) {
 	wg.Go(func() { syncer.compareLoop(ctx) })
 	wg.Go(func() { syncer.runWorkers(ctx, syncer.catchUps, catchUpWorkers) })
 	wg.Go(func() { syncer.runWorkers(ctx, syncer.compares, compareWorkers) })
+	wg.Go(func() { syncer.whileOnline(ctx, indexCompareInterval, syncer.compareWithIndexNodes) })
+	wg.Go(func() { syncer.whileOnline(ctx, authorRefreshInterval, syncer.refreshKept) })
 	wg.Wait()
 }

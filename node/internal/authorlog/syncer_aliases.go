@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -46,20 +45,16 @@ func (syncer *Syncer) RemoveAlias(_ context.Context, name string) error {
 // retryRefused requests author's log again if a quota refused it. Call it when the quota may have grown.
 func (syncer *Syncer) retryRefused(author ledger.AuthorID) {
 	gap, _ := syncer.deps.Validator.rejected.gap(author) // the verdict reports errors
-	if gap == nil && syncer.deps.Quotas.RefusalReason(author) == nil {
+	leftOut := syncer.deps.Quotas.Partial() && !syncer.hasLog(author)
+	if gap == nil && !leftOut && syncer.deps.Quotas.RefusalReason(author) == nil {
 		return
 	}
 	syncer.deps.Quotas.State.ClearRefusal(author)
-	if syncer.deps.Net == nil {
-		return
+	job := syncJob{author: author, size: 1}
+	if gap != nil {
+		job.size = gap.Want
 	}
-	if peers := syncer.deps.Net.Connected(); len(peers) > 0 {
-		job := syncJob{author: author, from: peers[rand.IntN(len(peers))], size: 1}
-		if gap != nil {
-			job.size = gap.Want
-		}
-		syncer.enqueue(job)
-	}
+	syncer.enqueueAnywhere(job)
 }
 
 // RecordVouches passes the vouches by trusted authors among entries to the quota system. Since a vouch can raise an
@@ -83,18 +78,11 @@ func (syncer *Syncer) RecordVouches(entries []*ledger.Entry) error {
 }
 
 // LoadVouches reads vouches, statements that raise another author's log quota, from the stored logs. The argument only
-// names the one log to read; if it is "", this node's log and those of all aliased authors are read.
+// names the one log to read; if it is "", this node's log and those of all trusted authors are read.
 func (syncer *Syncer) LoadVouches(ctx context.Context, only ledger.AuthorID) error {
 	authors := []ledger.AuthorID{only}
 	if only == "" {
-		aliases, err := syncer.deps.Store.Aliases()
-		if err != nil {
-			return err
-		}
-		authors[0] = syncer.deps.Me.ID
-		for _, a := range aliases {
-			authors = append(authors, a.Author)
-		}
+		authors = syncer.deps.Catalog.TrustedAuthors()
 	}
 	for _, by := range authors {
 		err := syncer.deps.Ledger.EntriesOf(ctx, by, 0, func(e *ledger.Entry) error {

@@ -2,6 +2,7 @@ package authorlog
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -27,6 +28,9 @@ const (
 	maxQueuedPeers  = 256
 	// maxCatchUpTries bounds the requests for a log that is known to be longer than the local copy.
 	maxCatchUpTries = 8
+	// lookupAfterTries is the number of failed requests after which a log is also looked up in the DHT. In a large
+	// network, the connected peers have probably left it out.
+	lookupAfterTries = 4
 	// compareInterval is how often all logs are reconciled with a random peer, to make up for lost gossip.
 	compareInterval = time.Minute
 	// recompareDelay is how long after a peer connects all logs are compared with it a second time. That finds entries
@@ -41,22 +45,36 @@ var catchUpBackoff = retry.Backoff{Min: 50 * time.Millisecond, Max: 5 * time.Sec
 type syncJob struct {
 	author ledger.AuthorID
 	from   peer.ID
-	size   uint64 // number of entries that the log is known to have on other nodes
-	signed []byte // a checkpoint whose witness cosignatures are stored if it matches the fetched log
-	tries  int    // attempts so far
-	keys   int    // how often the author is known to have changed keys, if the local log shows fewer changes
+	size   uint64         // number of entries that the log is known to have on other nodes; 0 if unknown
+	signed []byte         // a checkpoint whose witness cosignatures are stored if it matches the fetched log
+	tries  int            // attempts so far
+	keys   int            // how often the author is known to have changed keys, if the local log shows fewer changes
+	gossip *ledger.Proved // the entry that announced the growth of a stored log, or nil
 }
 
 // OnConnect schedules two log reconciliations with a new peer. The second finds entries that were published after the
 // first but before gossip with the peer started.
 func (syncer *Syncer) OnConnect(p peer.ID) {
+	syncer.listings.Delete(p)
 	syncer.enqueue(syncJob{from: p})
 	syncer.enqueueAfter(syncJob{from: p}, recompareDelay)
 }
 
-// Enqueue schedules a fetch of author's log from a peer.
+// Enqueue schedules a fetch of author's log, or of its new entries, from a peer.
 func (syncer *Syncer) Enqueue(author ledger.AuthorID, from peer.ID) {
 	syncer.enqueue(syncJob{author: author, from: from})
+}
+
+// enqueueAnywhere schedules c, with a random peer if it names none.
+func (syncer *Syncer) enqueueAnywhere(c syncJob) {
+	if c.from == "" && syncer.deps.Net != nil {
+		if connected := syncer.deps.Net.Connected(); len(connected) > 0 {
+			c.from = connected[rand.IntN(len(connected))]
+		}
+	}
+	if c.from != "" {
+		syncer.enqueue(c)
+	}
 }
 
 func (syncer *Syncer) enqueue(c syncJob) {
@@ -94,8 +112,8 @@ func (syncer *Syncer) process(ctx context.Context, c syncJob) {
 		err = syncer.compare(ctx, from)
 	} else {
 		before := syncer.localSize(ctx, c.author)
-		if head, herr := syncer.deps.Ledger.Head(c.author); herr != nil || head.Size < c.size {
-			err = syncer.CatchUp(ctx, c.author, from)
+		if head, herr := syncer.deps.Ledger.Head(c.author); herr != nil || head.Size < c.size || c.size == 0 {
+			err = syncer.fetchJob(ctx, c, from)
 		}
 		syncer.deps.Validator.AdoptCosignatures(ctx, c.author, c.signed)
 		if syncer.localSize(ctx, c.author) > before {
@@ -108,6 +126,19 @@ func (syncer *Syncer) process(ctx context.Context, c syncJob) {
 	if c.author != "" && ctx.Err() == nil {
 		syncer.retryLater(c)
 	}
+}
+
+// fetchJob fetches c's log from a peer. If the peer has left the log out, it falls back to the gossiped entry, and
+// later to the DHT.
+func (syncer *Syncer) fetchJob(ctx context.Context, c syncJob, from peer.ID) error {
+	err := syncer.CatchUp(ctx, c.author, from)
+	if errdefs.IsNotFound(err) && c.gossip != nil {
+		err = syncer.appendGossip(ctx, c.gossip, from)
+	}
+	if c.tries == lookupAfterTries && !errors.Is(err, errdefs.ErrOverQuota) && syncer.localSize(ctx, c.author) < c.size {
+		syncer.catchUpFrom(ctx, c.author, syncer.authorNodes(c.author), syncer.indexNodes)
+	}
+	return err
 }
 
 // localSize returns how many entries of author's log are stored, including those of an unfinished download. It returns
@@ -185,9 +216,7 @@ func (syncer *Syncer) compareLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			if peers := syncer.deps.Net.Connected(); len(peers) > 0 {
-				syncer.enqueue(syncJob{from: peers[rand.IntN(len(peers))]})
-			}
+			syncer.enqueueAnywhere(syncJob{})
 		}
 	}
 }
@@ -202,6 +231,7 @@ const fetchLogTimeout = 10 * time.Second
 // FetchRest asks connected peers and DHT providers for newer entries of a local log, and reports whether any of them
 // answered.
 func (syncer *Syncer) FetchRest(ctx context.Context, author ledger.AuthorID) bool {
+	syncer.catchUpFrom(ctx, author, syncer.indexNodes) // the others may all have left the log out
 	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
 	defer cancel()
 	var answered atomic.Bool
@@ -213,23 +243,4 @@ func (syncer *Syncer) FetchRest(ctx context.Context, author ledger.AuthorID) boo
 		answered.Store(true)
 	}, answered.Load)
 	return answered.Load()
-}
-
-// FetchLog fetches an unknown author's log from peers, and reports whether it succeeded.
-func (syncer *Syncer) FetchLog(ctx context.Context, author ledger.AuthorID) bool {
-	if syncer.deps.Net == nil {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
-	defer cancel()
-	syncer.deps.Peers.EachPeer(ctx, peers.LogKey(author), func(p peer.ID) {
-		if err := syncer.CatchUpIfAlive(ctx, author, p); err != nil {
-			syncer.log.Debug("cannot fetch a log", "author", author, "peer", p, "err", err)
-		}
-		if _, err := syncer.deps.Ledger.Head(author); err == nil {
-			cancel()
-		}
-	}, nil)
-	_, err := syncer.deps.Ledger.Head(author)
-	return err == nil
 }

@@ -3,10 +3,12 @@ package authorlog
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -90,11 +92,54 @@ func (syncer *Syncer) Receive(ctx context.Context, from peer.ID, data []byte) {
 			syncer.deps.Validator.AdoptCosignatures(ctx, author, p.Checkpoint)
 			return
 		}
+		c.gossip = p
+	} else if syncer.leavesOut(ctx, p) {
+		return
 	}
 	if len(syncer.deps.Validator.WitnessKeys()) > 0 {
 		c.signed = p.Checkpoint // the sender may not have stored the cosignatures
 	}
 	syncer.enqueue(c)
+}
+
+// leavesOut reports whether this node has no space for the unknown log of the gossiped entry p.
+func (syncer *Syncer) leavesOut(ctx context.Context, p *ledger.Proved) bool {
+	q := syncer.deps.Quotas
+	if syncer.isAddressedToMe(p) {
+		q.State.markPeerInterest(p.Author())
+	}
+	if q.neededAuthors()[p.Author()] {
+		q.State.clearSpaceRefusal(p.Author())
+		return false
+	}
+	return q.State.CachedRefusal(p.Author()) != nil || q.Screen(ctx, p) != nil
+}
+
+// isAddressedToMe reports whether p is a question or comment about a repository of this node's author.
+func (syncer *Syncer) isAddressedToMe(p *ledger.Proved) bool {
+	e, err := ledger.DecodeEntry(p.Author(), p.Index, p.Entry)
+	if err != nil {
+		return false
+	}
+	attest, ok := e.Statement.(*ledger.Attest)
+	if !ok {
+		return false
+	}
+	talk, ok := ledger.TalkIn(attest)
+	return ok && strings.HasPrefix(talk.Repo, string(syncer.deps.Me.ID)+"/")
+}
+
+// appendGossip appends the gossiped entry p to its stored log, if no other entry is missing.
+func (syncer *Syncer) appendGossip(ctx context.Context, p *ledger.Proved, from peer.ID) error {
+	_, head, err := p.Verify()
+	if err != nil {
+		return err
+	}
+	if head.Size != p.Index+1 || syncer.localSize(ctx, p.Author()) != p.Index {
+		return errCheckpointUnavailable
+	}
+	part := reconcile.Part{Size: head.Size, Leaves: [][]byte{p.Entry}, Checkpoint: p.Checkpoint}
+	return syncer.catchUp(ctx, p.Author(), from, &prefetchedPart{from: p.Index, part: part, relayed: true})
 }
 
 // isLatest reports whether e is the newest entry of its author's log that this node knows.

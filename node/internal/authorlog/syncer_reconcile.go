@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -50,7 +51,7 @@ func (syncer *Syncer) HandleReconcile(_ context.Context, from peer.ID, req []byt
 	if own, err := syncer.deps.Ledger.Head(syncer.deps.Me.ID); err == nil && syncer.deps.Catalog.isWithheld(own) && syncer.deps.Catalog.isVisibleTo(from, own) {
 		also = append(also, reconcile.Head{Author: own.Author, Size: own.Size, Root: own.Root})
 	}
-	b, err := syncer.deps.Catalog.Heads.RespondWith(req, also...)
+	b, err := syncer.headsFor(from, req).RespondWith(req, also...)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
@@ -69,7 +70,11 @@ func (syncer *Syncer) compare(ctx context.Context, from peer.ID) error {
 }
 
 func (syncer *Syncer) compareHeads(ctx context.Context, from peer.ID) error {
-	s := reconcile.New(syncer.deps.Catalog.Heads)
+	full := syncer.deps.Quotas.isFull()
+	s, err := syncer.newSession(full)
+	if err != nil {
+		return err
+	}
 	failures := 0
 	syncer.deps.Transfers.Priority.Yield(ctx)
 	for req, done := s.First(), false; !done; {
@@ -91,26 +96,32 @@ func (syncer *Syncer) compareHeads(ctx context.Context, from peer.ID) error {
 		if err != nil {
 			return fmt.Errorf("comparing logs: %w", err)
 		}
+		if !done && !full && syncer.deps.Quotas.isFull() {
+			return syncer.compareHeads(ctx, from) // without listing the remaining strangers
+		}
 	}
 	return nil
 }
 
-// prefetchedPart is a part of a log that arrived in a batched response.
+// prefetchedPart is a part of a log that arrived in a batched response, or by gossip.
 type prefetchedPart struct {
-	from uint64 // index of the first requested entry
-	part reconcile.Part
+	from    uint64 // index of the first requested entry
+	part    reconcile.Part
+	relayed bool // see LogFetch.relayed
 }
 
 // syncHeads fetches the logs for which a peer has newer or different heads, many logs per request. *failures counts
 // consecutive failed fetches across calls; syncHeads gives up when it reaches maxFailures.
-func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, heads []reconcile.Head, failures *int) error {
-	heads = slices.DeleteFunc(slices.Clone(heads), func(h reconcile.Head) bool { return !syncer.needsSync(h) })
-	// Partly fetched logs resume in their own jobs.
-	heads = slices.DeleteFunc(heads, func(h reconcile.Head) bool { return syncer.resumeLater(h.Author, from) })
-	heads = slices.DeleteFunc(heads, func(h reconcile.Head) bool { return syncer.admitLog(h, from) != nil })
-	for len(heads) > 0 {
+func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, rest []reconcile.Head, failures *int) (err error) {
+	// Without a shuffle, all nodes would fill their budgets with the same logs.
+	rand.Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] })
+	var heads []reconcile.Head
+	for {
+		if heads, rest, err = syncer.admitBatch(ctx, from, heads, rest); err != nil || len(heads) == 0 {
+			return err
+		}
 		q := reconcile.Pull{MaxBytes: MultiPartSize}
-		for _, h := range heads[:min(len(heads), reconcile.MaxWants)] {
+		for _, h := range heads {
 			mine, _ := syncer.deps.Catalog.headOf(h.Author)
 			q.Wants = append(q.Wants, reconcile.Want{Author: h.Author, From: mine.Size})
 		}
@@ -121,7 +132,7 @@ func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, heads []recon
 		for i, part := range parts {
 			syncer.deps.Transfers.Priority.Yield(ctx)
 			author := q.Wants[i].Author
-			err := syncer.catchUp(ctx, author, from, &prefetchedPart{q.Wants[i].From, part})
+			err := syncer.catchUp(ctx, author, from, &prefetchedPart{from: q.Wants[i].From, part: part})
 			if err == nil {
 				*failures = 0
 				continue
@@ -144,16 +155,48 @@ func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, heads []recon
 		}
 		heads = heads[len(parts):]
 	}
-	return nil
 }
 
-// admitLog returns an error if the quota for new logs forbids downloading the log with head h from the given peer. A
-// log that is already stored always passes.
-func (syncer *Syncer) admitLog(h reconcile.Head, from peer.ID) error {
-	if _, known := syncer.deps.Catalog.headOf(h.Author); known {
+// admitBatch moves the heads whose logs may be downloaded from rest to batch, until batch fills a request.
+func (syncer *Syncer) admitBatch(ctx context.Context, from peer.ID, batch, rest []reconcile.Head) (_, _ []reconcile.Head, err error) {
+	skip := syncer.unwanted()
+	batch = slices.DeleteFunc(batch, skip)
+	for ; len(rest) > 0 && len(batch) < reconcile.MaxWants; rest = rest[1:] {
+		h := rest[0]
+		if skip(h) || !syncer.needsSync(h) || syncer.resumeLater(h.Author, from) { // that takes a job of its own
+			continue
+		}
+		switch err := syncer.admitLog(ctx, h.Author, from); {
+		case err == nil:
+			batch = append(batch, h)
+		case !errors.Is(err, errdefs.ErrOverQuota):
+			return nil, nil, err
+		}
+	}
+	return batch, rest, nil
+}
+
+// admitLog returns an error if author's log is new and should not be downloaded from a peer. If a refusal is likely, it
+// requests only the log's first entry and head to decide.
+func (syncer *Syncer) admitLog(ctx context.Context, author ledger.AuthorID, from peer.ID) error {
+	q := syncer.deps.Quotas
+	if _, known := syncer.deps.Catalog.headOf(author); known {
 		return nil
 	}
-	return syncer.deps.Quotas.AdmitLog(h.Author, from)
+	if err := q.AdmitLog(author, from); err != nil {
+		return err
+	}
+	if q.State.isRequested(author) || !q.Partial() && q.RefusalReason(author) == nil {
+		return nil
+	}
+	head, err := (&LogFetch{Syncer: syncer, Author: author, From: from}).requestHead(ctx)
+	if err != nil {
+		return err
+	}
+	if err = q.Screen(ctx, head); !errors.Is(err, errdefs.ErrOverQuota) && errdefs.IsForgery(err) {
+		syncer.deps.Peers.Penalize(from, reputation.BadSignature)
+	}
+	return err
 }
 
 // needsSync reports whether a peer's head h is ahead of the local log or conflicts with it.

@@ -119,7 +119,7 @@ func (r *refresh) run(ctx context.Context, was refreshState) refreshState {
 		r.queryPeers(ctx, connectedPeerTimeout, staticPeers(nil), connected)
 		return refreshState{unreachableAt: was.unreachableAt}
 	}
-	r.queryPeers(ctx, refreshTimeout, r.providers, connected)
+	r.queryPeers(ctx, refreshTimeout, r.syncer.authorNodes(r.author), connected)
 	if len(r.authorNodes) > 0 {
 		return refreshState{authorNodes: r.authorNodes}
 	}
@@ -131,19 +131,6 @@ type peerSource func(ctx context.Context) iter.Seq[peer.ID]
 
 func staticPeers(ids []peer.ID) peerSource {
 	return func(context.Context) iter.Seq[peer.ID] { return slices.Values(ids) }
-}
-
-// providers yields the nodes that announce the log in the DHT.
-func (r *refresh) providers(ctx context.Context) iter.Seq[peer.ID] {
-	return func(yield func(peer.ID) bool) {
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		for info := range r.syncer.deps.Net.FindProviders(ctx, peers.LogKey(r.author), peers.MaxParallelQueries) {
-			if info.ID != r.syncer.deps.Net.ID() && !yield(info.ID) {
-				return
-			}
-		}
-	}
 }
 
 // queryPeers fetches newer entries of an author's log from that author's nodes and from the peers whose IDs are in
@@ -210,6 +197,7 @@ func (syncer *Syncer) Watch(ctx context.Context, author ledger.AuthorID, grown f
 		syncer.log.Debug("cannot refresh a log", "author", author, "err", err)
 	}
 	for size := uint64(0); ctx.Err() == nil; retry.Sleep(ctx, peers.LookupInterval) {
+		syncer.deps.Quotas.State.MarkRequested(author) // a download can outlast requestGrace
 		if head, err := syncer.deps.Ledger.Head(author); err == nil && head.Size != size {
 			size = head.Size
 			grown()

@@ -155,11 +155,24 @@ func (witnesses *Witnesses) HandleCosign(ctx context.Context, from peer.ID, req 
 	if witnesses.deps.Witness == nil {
 		return nil, errdefs.ErrNotFound
 	}
-	a, err := witnesses.deps.Witness.Serve(ctx, req)
+	a, err := witnesses.deps.Witness.Serve(context.WithValue(ctx, requesterKey{}, from), req)
 	if err != nil {
 		witnesses.log.Debug("checkpoint is not cosigned", "peer", from, "err", err)
 	}
 	return a.Encode(), nil
+}
+
+// requesterKey is the context key of the peer that asks for a cosignature. HTTP requests have none.
+type requesterKey struct{}
+
+// OnRequest makes a partial node keep or fetch the log that it needs to cosign a checkpoint with the given origin.
+func (witnesses *Witnesses) OnRequest(ctx context.Context, origin string) {
+	_, name, _ := strings.Cut(origin, "/l/")
+	name, _, _ = strings.Cut(name, "/") // a journal's origin goes on
+	if author, err := ledger.ParseAuthorID(name); err == nil {
+		from, _ := ctx.Value(requesterKey{}).(peer.ID)
+		witnesses.deps.Syncer.fetchForPeer(author, from)
+	}
 }
 
 // OnContradiction handles theirs, a checkpoint that conflicts with one that this node cosigned as a witness. It stops

@@ -122,7 +122,7 @@ func (witnesses *Witnesses) queryHead(ctx context.Context, author ledger.AuthorI
 		return err
 	}
 	if part.Size > head.Size {
-		return witnesses.deps.Syncer.CatchUp(ctx, author, from)
+		return witnesses.deps.Syncer.CatchUpOnDemand(ctx, author, from)
 	}
 	witnesses.deps.Validator.AdoptCosignatures(ctx, author, part.Checkpoint)
 	return nil

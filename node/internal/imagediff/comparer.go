@@ -34,6 +34,7 @@ type Deps struct {
 	Ledger    *ledger.Ledger
 	Net       peers.Network // the peer-to-peer network; nil if the node is offline
 	Catalog   *authorlog.Catalog
+	Syncer    *authorlog.Syncer
 	Seeder    *images.Seeder
 	Publisher *images.Publisher
 	Grants    *mirror.Grants
@@ -77,6 +78,7 @@ func (c *Comparer) open(ctx context.Context, target string, insecure bool, repor
 	case trustpolicy.IsSource(target):
 		return c.openImported(ctx, target, insecure, report)
 	}
+	c.deps.Syncer.RequireImage(ctx, target)
 	t, notReleased := c.deps.Catalog.MovedTarget(target)
 	if notReleased == nil {
 		if img, notReleased = c.openRelease(ctx, t); !errdefs.IsNoRelease(notReleased) || t.Magnet != nil {

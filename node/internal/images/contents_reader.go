@@ -230,7 +230,7 @@ func (r *ContentsReader) Discover(ctx context.Context, target string) error {
 		}
 		hedge := peers.Hedge{Candidates: slices.Values(r.deps.Net.Connected()), Delay: peers.HedgeDelay}
 		_, err := peers.First(ctx, hedge, func(ctx context.Context, p peer.ID) (struct{}, error) {
-			if err := r.deps.Syncer.CatchUpIfAlive(ctx, c.Author, p); err != nil {
+			if err := r.deps.Syncer.CatchUpOnDemand(ctx, c.Author, p); err != nil {
 				r.log.Debug("cannot sync the log of an image's author", "peer", p, "err", err)
 			}
 			_, _, err := r.find(ctx, target)

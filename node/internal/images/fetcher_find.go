@@ -53,6 +53,9 @@ const lookupTimeout = 10 * time.Second
 // it returns a RejectedError. It searches for a magnet link until ctx ends, but fails at once for a name that is not
 // in its author's complete log.
 func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, error) {
+	if _, err := f.deps.Ledger.Head(t.Author); err == nil || t.Magnet == nil || t.Author == "" {
+		f.deps.Syncer.RequireTarget(ctx, t) // otherwise the link's holders have the log
+	}
 	c, refused, err := f.findLocal(ctx, t)
 	if refused != nil && f.completeLog(ctx, t) {
 		c, refused, err = f.findLocal(ctx, t)

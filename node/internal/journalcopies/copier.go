@@ -172,10 +172,17 @@ func (copier *Copier) acceptsAuthor(author ledger.AuthorID) (bool, error) {
 	if trusted, err := copier.deps.Catalog.Trusts(author); err != nil || trusted {
 		return trusted, err
 	}
-	return slices.ContainsFunc(copier.cfg.Of, func(name string) bool {
-		id, err := copier.deps.Catalog.ResolveAuthor(name)
-		return err == nil && id == author
-	}), nil
+	return slices.Contains(copier.ConfiguredAuthors(), author), nil
+}
+
+// ConfiguredAuthors returns the authors whose journals the configuration accepts, in addition to trusted ones.
+func (copier *Copier) ConfiguredAuthors() (authors []ledger.AuthorID) {
+	for _, name := range copier.cfg.Of {
+		if id, err := copier.deps.Catalog.ResolveAuthor(name); err == nil {
+			authors = append(authors, id)
+		}
+	}
+	return authors
 }
 
 // decodeRequest parses a peer's request to store journal entries ([Op]). It rejects encrypted entries, which must use

@@ -57,3 +57,6 @@ func PeerStrings(ids []peer.ID) []string {
 	}
 	return out
 }
+
+// FullIndexKey returns the DHT key that nodes with all logs announce.
+func FullIndexKey() []byte { return []byte("/full-index") }

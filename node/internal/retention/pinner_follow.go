@@ -154,6 +154,17 @@ func (pn *Pinner) pinFollowedRepo(
 	return rec, err
 }
 
+// FollowedAuthors returns the authors of the followed repositories and tags.
+func (pn *Pinner) FollowedAuthors() (authors []ledger.AuthorID) {
+	for key := range pn.deps.PinState.Pins.allFollowed() {
+		first, _, _ := strings.Cut(key, "/")
+		if author, err := ledger.ParseAuthorID(first); err == nil { // otherwise it is a registry
+			authors = append(authors, author)
+		}
+	}
+	return authors
+}
+
 // checkReleased returns an error if the repository or tag to follow has no release yet, because that is usually a
 // typo. key is its canonical name, and typed is what the user entered.
 func (pn *Pinner) checkReleased(ctx context.Context, key, typed string) error {

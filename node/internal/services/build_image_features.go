@@ -41,6 +41,7 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		Net:         deps.Net,
 		Catalog:     s.Catalog,
 		Seeder:      s.Seeder,
+		Syncer:      s.Syncer,
 		Publisher:   s.Publisher,
 		Grants:      s.Grants,
 		Puller:      s.Puller,

@@ -235,6 +235,7 @@ func (s *Services) buildVerification(_ Config, deps Deps) error {
 		ImageReader: deps.ImageReader,
 		Catalog:     s.Catalog,
 		Quotas:      s.Quotas,
+		Syncer:      s.Syncer,
 		Witnesses:   s.Witnesses,
 		Seeder:      s.Seeder,
 		Puller:      s.Puller,

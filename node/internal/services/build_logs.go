@@ -68,7 +68,7 @@ func (s *Services) buildCatalog(cfg Config, deps Deps) (err error) {
 	if err != nil {
 		return err
 	}
-	s.Quotas, err = authorlog.NewQuotas(cfg.Quota, authorlog.QuotasDeps{
+	s.Quotas, err = authorlog.NewQuotas(cfg.Quota, cfg.LogBudget, authorlog.QuotasDeps{
 		Me:        deps.Me,
 		Store:     deps.Store,
 		Ledger:    deps.Ledger,
@@ -76,6 +76,7 @@ func (s *Services) buildCatalog(cfg Config, deps Deps) (err error) {
 		Clock:     deps.Clock,
 		Validator: s.Validator,
 		Catalog:   s.Catalog,
+		Needed:    s.neededAuthors,
 	}, s.Log)
 	if err != nil {
 		return err

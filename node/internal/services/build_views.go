@@ -10,6 +10,7 @@ func (s *Services) buildViews(cfg Config, deps Deps) error {
 		Validator: s.Validator,
 		Catalog:   s.Catalog,
 		Quotas:    s.Quotas,
+		Syncer:    s.Syncer,
 		Seeder:    s.Seeder,
 		Documents: s.Documents,
 		Approver:  s.Approver,

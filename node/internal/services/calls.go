@@ -2,9 +2,12 @@ package services
 
 import (
 	"context"
+	"slices"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -43,4 +46,19 @@ func (s *Services) AppendProposal(ctx context.Context, proposal string) (authorl
 		err = s.Sharer.OnSigned(ctx, out.Entry)
 	}
 	return out, err
+}
+
+// neededAuthors returns the authors whose logs the services need, even if the user has not named them.
+func (s *Services) neededAuthors() []ledger.AuthorID {
+	return slices.Concat(s.Rater.LastCircle(), s.Pinner.FollowedAuthors(), s.Copier.ConfiguredAuthors())
+}
+
+// enforceLogBudget evicts strangers' logs until ctx ends. It starts once it is known whom the user's trust reaches.
+func (s *Services) enforceLogBudget(ctx context.Context) {
+	for s.Rater.LastCircle() == nil {
+		if !retry.Sleep(ctx, time.Second) {
+			return
+		}
+	}
+	s.Quotas.Run(ctx)
 }

@@ -44,6 +44,8 @@ type Config struct {
 	Site          mirror.Config
 	Storage       retention.StorageConfig
 	JournalCopies journalcopies.Config
+	// LogBudget is the disk space for strangers' logs, in bytes. Zero means no budget.
+	LogBudget int64
 	// CheckAccess means that the node may hold private blobs which only some of its clients may read.
 	CheckAccess bool
 	// TrustFile is the path of trust.toml. If it is empty, there are no rules.

@@ -35,9 +35,6 @@ func (s *Services) subscribe() {
 // Restore rebuilds the state that is derived from the ledger. It may start seeding images, so the caller must first
 // connect the BitTorrent swarm's callbacks to s.
 func (s *Services) Restore(ctx context.Context) error {
-	if err := s.Syncer.LoadVouches(ctx, ""); err != nil {
-		return err
-	}
 	if err := s.Quotas.MeasureAll(ctx); err != nil {
 		return err
 	}
@@ -48,6 +45,9 @@ func (s *Services) Restore(ctx context.Context) error {
 		return fmt.Errorf("registering shared images: %w", err)
 	}
 	s.Catalog.SetTrustedAuthors(s.Approver.People().Authors())
+	if err := s.Syncer.LoadVouches(ctx, ""); err != nil {
+		return err
+	}
 	if err := s.Catalog.ResetRewrittenLogs(); err != nil {
 		return err
 	}

@@ -46,7 +46,7 @@ func (s *Services) loops() []func(context.Context) {
 	}
 	loops = append(loops,
 		s.Syncer.Run, s.Forks.Run, s.Witnesses.Run, s.CopyFinder.Run, s.Signer.Restoration.Run,
-		s.Seeder.Run, s.Updater.Run,
+		s.enforceLogBudget, s.Seeder.Run, s.Updater.Run,
 		s.Site.Run, s.Puller.Run, s.Sharer.Run,
 		s.Fetches.Run, s.Pinner.Run, s.Donor.Run, s.Scrubber.Run,
 	)

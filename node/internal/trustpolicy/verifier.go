@@ -49,6 +49,7 @@ type VerifierDeps struct {
 	ImageReader Reader          // hashes images in place; if nil, only releases can be verified
 	Catalog     *authorlog.Catalog
 	Quotas      *authorlog.Quotas
+	Syncer      *authorlog.Syncer
 	Witnesses   *authorlog.Witnesses
 	Seeder      *images.Seeder
 	Puller      *mirror.Puller

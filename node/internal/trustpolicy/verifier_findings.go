@@ -146,6 +146,7 @@ func (vf *Verifier) checkRegistryName(ctx context.Context, img Image, name, full
 // parsed from name, and same lists the digests that identify img.
 func (vf *Verifier) checkAuthorName(ctx context.Context, img Image, name string, p imageLocation, same []digest.Digest) (finding, error) {
 	unknown := finding{state: Unknown, reason: fmt.Sprintf("%s is not known to have released it", vf.deps.Catalog.NameOf(p.author))}
+	vf.deps.Syncer.Require(ctx, p.author)
 	rec, found, err := vf.releaseOf(ctx, p, same)
 	if err != nil {
 		return unknown, err

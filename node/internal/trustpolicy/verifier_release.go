@@ -47,6 +47,7 @@ const (
 // VerifyRelease verifies a known release. Locally stored content is hashed again unless req.Quick is set. A rejection
 // is reported in the result, not as an error.
 func (vf *Verifier) VerifyRelease(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (Verified, error) {
+	vf.deps.Syncer.RequireImage(ctx, req.Target)
 	t, err := vf.deps.Catalog.MovedTarget(req.Target)
 	if err != nil {
 		return Verified{}, err

@@ -24,6 +24,7 @@ type ImagesDeps struct {
 	Validator *authorlog.Validator
 	Catalog   *authorlog.Catalog
 	Quotas    *authorlog.Quotas
+	Syncer    *authorlog.Syncer
 	Seeder    *images.Seeder
 	Documents *images.Documents
 	Approver  *trustpolicy.Approver

@@ -84,6 +84,7 @@ func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) 
 // Release resolves an image name or magnet link to a release in the local ledger. It also returns the repository
 // transfers that it followed.
 func (x Images) Release(ctx context.Context, text string) (rec index.Record, moved []authorlog.Move, err error) {
+	x.deps.Syncer.RequireImage(ctx, text)
 	t, err := x.deps.Catalog.MovedTarget(text)
 	if err != nil {
 		return rec, nil, err

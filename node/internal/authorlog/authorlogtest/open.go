@@ -91,7 +91,7 @@ func Open(t testing.TB, stores *nodetest.Stores, cfg Config) *Logs {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Quotas, err = authorlog.NewQuotas(cfg.Quota, authorlog.QuotasDeps{
+	s.Quotas, err = authorlog.NewQuotas(cfg.Quota, 0, authorlog.QuotasDeps{
 		Me:        s.Me,
 		Store:     s.Store,
 		Ledger:    s.Ledger,

@@ -1,0 +1,178 @@
+package authorlog
+
+import (
+	"context"
+	"iter"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/peers"
+)
+
+const (
+	// maxIndexNodes is how many nodes with all logs are asked for one.
+	maxIndexNodes = 3
+	// requireTTL is how long Require relies on gossip after it has updated a log.
+	requireTTL = time.Minute
+)
+
+// FetchLog fetches an unknown author's log from peers, and reports whether it succeeded.
+func (syncer *Syncer) FetchLog(ctx context.Context, author ledger.AuthorID) bool {
+	return syncer.deps.Net != nil && syncer.fetchLog(ctx, author, nil)
+}
+
+// fetchLog searches for author's log until it is stored. giveUp, if not nil, can end the search after each round.
+func (syncer *Syncer) fetchLog(ctx context.Context, author ledger.AuthorID, giveUp func() bool) bool {
+	syncer.deps.Quotas.State.MarkRequested(author)
+	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
+	defer cancel()
+	ask := func(p peer.ID) {
+		syncer.catchUpOrResume(ctx, author, p)
+		if syncer.hasLog(author) {
+			cancel()
+		}
+	}
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for p := range syncer.indexNodes(ctx) {
+			wg.Go(func() { ask(p) })
+		}
+	})
+	syncer.deps.Peers.EachPeer(ctx, peers.LogKey(author), ask, giveUp)
+	wg.Wait()
+	return syncer.hasLog(author)
+}
+
+func (syncer *Syncer) hasLog(author ledger.AuthorID) bool {
+	_, err := syncer.deps.Ledger.Head(author)
+	return err == nil
+}
+
+// CatchUpOnDemand is CatchUpIfAlive for a log that the user asks for, so that a full node makes space for it.
+func (syncer *Syncer) CatchUpOnDemand(ctx context.Context, author ledger.AuthorID, from peer.ID) error {
+	syncer.deps.Quotas.State.MarkRequested(author)
+	return syncer.CatchUpIfAlive(ctx, author, from)
+}
+
+// Require fetches or updates author's log before the user reads it. It does nothing on a node that keeps all logs, or
+// if the user has the author's images, because those logs are kept current. After a failure the caller sees the stored
+// log, if any.
+func (syncer *Syncer) Require(ctx context.Context, author ledger.AuthorID) {
+	q := syncer.deps.Quotas
+	if !q.Partial() || syncer.deps.Net == nil || author == "" || author == syncer.deps.Me.ID || q.isInUse(author) {
+		return
+	}
+	q.State.MarkRequested(author)
+	if !syncer.hasLog(author) && !syncer.fetchLog(ctx, author, func() bool { return true }) {
+		return
+	}
+	if at, ok := syncer.required.Get(author); ok && time.Since(at) < requireTTL {
+		return
+	}
+	// Also update a log that has just arrived: the fastest peer may have an old copy.
+	syncer.catchUpFrom(ctx, author, syncer.authorNodes(author), syncer.indexNodes)
+	if ctx.Err() == nil {
+		syncer.required.Set(author, time.Now())
+	}
+}
+
+// RequireTarget calls Require for the authors who may have released t, including later owners of its repository.
+func (syncer *Syncer) RequireTarget(ctx context.Context, t Target) {
+	if !syncer.deps.Quotas.Partial() {
+		return
+	}
+	if t.Magnet != nil && t.Author == "" {
+		if records, _ := syncer.deps.Catalog.LocalRecords(ctx, t); len(records) > 0 { // the caller reports errors
+			t.Author = records[0].Author
+		}
+	}
+	for author, seen := t.Author, map[ledger.AuthorID]bool{"": true}; !seen[author]; {
+		seen[author] = true
+		syncer.Require(ctx, author)
+		if next, err := syncer.deps.Catalog.FollowMoves(t); err == nil && len(next.Moved) > 0 {
+			author = ledger.AuthorID(next.Moved[len(next.Moved)-1].To)
+		}
+	}
+}
+
+// RequireImage is RequireTarget for an image name or a magnet link. It ignores other text.
+func (syncer *Syncer) RequireImage(ctx context.Context, text string) {
+	if !syncer.deps.Quotas.Partial() {
+		return
+	}
+	if t, err := syncer.deps.Catalog.ParseTarget(text); err == nil {
+		syncer.RequireTarget(ctx, t)
+	}
+}
+
+// RequireAuthor is Require for an author's name or ID. It ignores other text.
+func (syncer *Syncer) RequireAuthor(ctx context.Context, name string) {
+	if author, err := syncer.deps.Catalog.ResolveAuthor(name); err == nil {
+		syncer.Require(ctx, author)
+	}
+}
+
+// fetchForPeer raises the rank of author's log, and schedules its download if it was left out. from may be "".
+func (syncer *Syncer) fetchForPeer(author ledger.AuthorID, from peer.ID) {
+	if q := syncer.deps.Quotas; q.State.markPeerInterest(author) && q.Partial() && !syncer.hasLog(author) {
+		syncer.enqueueAnywhere(syncJob{author: author, from: from, size: 1})
+	}
+}
+
+// catchUpFrom fetches the missing entries of author's log from all peers that sources yield within refreshTimeout.
+func (syncer *Syncer) catchUpFrom(ctx context.Context, author ledger.AuthorID, sources ...peerSource) {
+	asking, cancel := context.WithTimeout(ctx, refreshTimeout)
+	defer cancel()
+	ctx, cancel = context.WithTimeout(ctx, fetchLogTimeout)
+	defer cancel()
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for _, source := range sources {
+		wg.Go(func() {
+			for p := range source(asking) {
+				wg.Go(func() { syncer.catchUpOrResume(ctx, author, p) })
+			}
+		})
+	}
+}
+
+// catchUpOrResume fetches the missing entries of author's log from p. If ctx ends first, it goes on in the background.
+func (syncer *Syncer) catchUpOrResume(ctx context.Context, author ledger.AuthorID, p peer.ID) {
+	ping, cancel := context.WithTimeout(ctx, refreshTimeout)
+	defer cancel()
+	if syncer.deps.Peers.Ping(ping, p) != nil { // a peer that has left must not hold the log's lock
+		return
+	}
+	if err := syncer.CatchUp(ctx, author, p); err != nil {
+		syncer.log.Debug("cannot fetch a log", "author", author, "peer", p, "err", err)
+		syncer.resumeLater(author, p)
+	}
+}
+
+// authorNodes returns a source of the nodes that announce author's log in the DHT.
+func (syncer *Syncer) authorNodes(author ledger.AuthorID) peerSource {
+	return func(ctx context.Context) iter.Seq[peer.ID] {
+		return syncer.providers(ctx, peers.LogKey(author), peers.MaxParallelQueries)
+	}
+}
+
+// indexNodes yields nodes that keep all logs.
+func (syncer *Syncer) indexNodes(ctx context.Context) iter.Seq[peer.ID] {
+	return syncer.providers(ctx, peers.FullIndexKey(), maxIndexNodes)
+}
+
+// providers yields up to limit other nodes that announce key in the DHT.
+func (syncer *Syncer) providers(ctx context.Context, key []byte, limit int) iter.Seq[peer.ID] {
+	return func(yield func(peer.ID) bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		for info := range syncer.deps.Net.FindProviders(ctx, key, limit) {
+			if info.ID != syncer.deps.Net.ID() && !yield(info.ID) {
+				return
+			}
+		}
+	}
+}

@@ -85,21 +85,11 @@ func (p *Signed) Verify() ([]Signature, error) {
 }
 
 func (l *SignedLog) verify(repository string, d digest.Digest) ([]Signature, error) {
-	v, err := l.Last.verifySigned()
+	v, c, err := l.verifyLast()
 	if err != nil {
 		return nil, err
-	}
-	c, err := l.Last.verifyLogged(v)
-	if err != nil {
-		return nil, err
-	}
-	if l.Last.Index != c.Size-1 {
-		return nil, fmt.Errorf("%w: entry %d is not the last of %d", ErrBadProof, l.Last.Index, c.Size)
 	}
 	root := v.entry.State
-	if err := l.verifyKeys(root, v); err != nil {
-		return nil, err
-	}
 	if err := l.Digest.verify(root, itemRevokedDigest+string(d)); err != nil {
 		return nil, err
 	}
@@ -125,6 +115,22 @@ func (l *SignedLog) verify(repository string, d digest.Digest) ([]Signature, err
 		all = append(all, s)
 	}
 	return all, nil
+}
+
+// verifyLast verifies that l.Last is the last entry under its checkpoint, and that it omits no key change.
+func (l *SignedLog) verifyLast() (*verifiedProof, Checkpoint, error) {
+	v, err := l.Last.verifySigned()
+	if err != nil {
+		return nil, Checkpoint{}, err
+	}
+	c, err := l.Last.verifyLogged(v)
+	if err != nil {
+		return nil, Checkpoint{}, err
+	}
+	if l.Last.Index != c.Size-1 {
+		return nil, Checkpoint{}, fmt.Errorf("%w: entry %d is not the last of %d", ErrBadProof, l.Last.Index, c.Size)
+	}
+	return v, c, l.verifyKeys(v.entry.State, v)
 }
 
 // verifyKeys checks that the proof v omits none of the author's key changes, because an omitted one could have

@@ -25,6 +25,7 @@ type backend struct {
 
 // Show describes an image, including the source that it was built from and its number of discussion threads.
 func (b backend) Show(ctx context.Context, target string) (authorlog.Shown, error) {
+	b.node.services.RecentResults.FetchLogs(ctx, target)
 	s, err := b.node.services.Images.Show(ctx, target)
 	if err == nil {
 		b.node.services.Comparer.Describe(ctx, &s)

@@ -187,6 +187,8 @@ type Config struct {
 	LogBudget int64
 	// FullIndex keeps all logs that Quota allows, and answers other nodes' searches. Default false.
 	FullIndex bool
+	// NoRemoteSearch keeps the node from sending searches to index nodes, even if a request asks for it. Default false.
+	NoRemoteSearch bool
 
 	// Storage configures disk usage and retention. See its fields for defaults.
 	Storage Storage

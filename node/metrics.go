@@ -47,6 +47,7 @@ func (n *Node) metrics() http.Handler {
 		src.RefusedConns = n.secondaries.refusedConns
 		src.RegistrySaved = n.registry.Saved
 		src.ReusedBytes = n.services.Updater.ReusedBytes.Load
+		src.IndexRequests = n.services.IndexServer.Requests
 	}
 	return metrics.NewHandler(n.cfg.Version, src)
 }

@@ -78,6 +78,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 		Witness:      n.witness.Handler(func(err error) { n.log.Warn("cannot cosign a checkpoint", "err", err) }),
 		Page:         &api.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL},
 		Looker:       n.exchange,
+		Searcher:     b,
 		Journal:      journalAPI{n},
 		Sealer:       s.Sealer,
 		Talk:         s.Talk,

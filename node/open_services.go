@@ -66,7 +66,9 @@ func (n *Node) servicesConfig() (cfg services.Config, err error) {
 		TrustFile: n.cfg.trustFile(),
 		CacheDir:  n.cfg.chunksDir(),
 
-		CheckAccess: n.cfg.RegistryCA != "" || n.cfg.Storage.ContainerdContent != "",
+		CheckAccess:    n.cfg.RegistryCA != "" || n.cfg.Storage.ContainerdContent != "",
+		FullIndex:      n.cfg.FullIndex,
+		NoRemoteSearch: n.cfg.NoRemoteSearch,
 	}
 	if cfg.LogBudget, err = n.logBudget(); err != nil {
 		return cfg, fmt.Errorf("reading the log budget: %w", err)
@@ -107,6 +109,7 @@ func (n *Node) servicesDeps() services.Deps {
 		LocalRegistry:   pushed,
 		IsRegistry:      n.isRegistry,
 		LeakCheck:       n.checkPrivateLayers,
+		NamesPrivate:    n.namesPrivate,
 	}
 	if n.primary != nil {
 		deps.RegistryPrefix = n.prefix()

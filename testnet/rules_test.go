@@ -48,7 +48,7 @@ var groups = []struct {
 			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
 			node/chunks node/journal ~access ~authorlog ~claims ~contentstore ~guests ~imagediff ~images ~journalcopies ~lazypull
-			~members ~mirror ~news ~pull ~retention ~scrub ~sealing ~talk ~timestamps ~trustpolicy ~views`},
+			~members ~mirror ~news ~pull ~remotesearch ~retention ~scrub ~sealing ~talk ~timestamps ~trustpolicy ~views`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
 			node/journal p2p/swarm ~authorlog ~images ~journalcopies ~mirror ~pull ~retention ~services
 			~trustpolicy ~views`},
@@ -71,7 +71,7 @@ var groups = []struct {
 		{"node/web", 4, "the page: three files that use only `/api/v1`", ""},
 		{"node/internal/views", 3, "queries that combine several services: search, status, statistics", base + `
 			node/journal ~authorlog ~claims ~images ~journalcopies ~members ~mirror ~news ~retention ~talk
-			~trustpolicy`},
+			~remotesearch ~trustpolicy`},
 		{"node/internal/guests", 3, "a read-only registry and pages for people without a node", base + `
 			node/markdown ~authorlog ~images ~mirror ~views`},
 		{"node/internal/listeners", 5, "sockets, and which remote clients they serve", `
@@ -88,7 +88,7 @@ var groups = []struct {
 		{"node/internal/pull", 3, "the entry for every pull and fetch: name, blocks, rules, source", base + `
 			~authorlog ~images ~mirror`},
 		{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", base + `
-			node/chunks p2p/press p2p/swarm ~authorlog ~docfetch`},
+			node/chunks p2p/press p2p/swarm ~authorlog ~docfetch ~remotesearch`},
 		{"node/internal/mirror", 3, "the pull-through cache for other registries: tags, neighbours, sites, signatures, sharing", base + `
 			p2p/swarm ~access ~authorlog ~contentstore ~docfetch ~images ~login`},
 		{"node/internal/access", 2, "lets a registry decide which clients may read its cached private images", `
@@ -131,6 +131,8 @@ var groups = []struct {
 			~sealed`},
 		{"index", 1, "catalogue and full-text search; can be rebuilt", `
 			ledger typed`},
+		{"node/internal/remotesearch", 3, "asks index nodes about the logs that this node left out, and answers as one", `
+			index ledger node/upstream p2p reputation ~authorlog ~errdefs ~peers`},
 		{"node/internal/identity", 3, "this node's author, and other nodes that run with its keys", `
 			ledger`},
 		{"node/internal/authorkeys", 4, "the author's key files, also for several key holders", `
@@ -153,7 +155,7 @@ var groups = []struct {
 	}},
 	{"Trust and privacy", []rule{
 		{"node/internal/trustpolicy", 3, "whether the user's rules allow an image; the standing of images", base + `
-			~authorlog ~images ~mirror ~pull`},
+			~authorlog ~images ~mirror ~pull ~remotesearch`},
 		{"node/people", 1, "`trust.toml`: people, their keys, and rules for signatures", `
 			ledger node/image node/upstream typed`},
 		{"node/gpg", 1, "signs with the user's own GnuPG, in the user's terminal", `

@@ -116,6 +116,8 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.Var(findPeersValue{c}, "find-peers", "find nodes through BitTorrent's DHT when there are no peers; "+
 		"this reveals that your address runs a node (default: in open networks)")
 	f.Lookup("find-peers").NoOptDefVal = "true"
+	f.Var((*negatedBool)(&c.NoRemoteSearch), "remote-search", "let searches ask index nodes about logs that this node left out")
+	f.Lookup("remote-search").NoOptDefVal = "true"
 	f.BoolVar(&c.EncryptLAN, "encrypt-lan", false, "also encrypt traffic on the local network, at two thirds of the speed")
 
 	f.Var(mainlineValue{c}, "mainline-dht", "announce images in BitTorrent's DHT (default: in new data directories of the public network)")
@@ -214,6 +216,18 @@ func (v checkNamesValue) Set(s string) (err error) {
 
 func (v checkNamesValue) String() string { return "false" }
 func (v checkNamesValue) Type() string   { return "bool" }
+
+// negatedBool is the pflag.Value of a flag that is on by default, for a field that turns the feature off.
+type negatedBool bool
+
+func (v *negatedBool) Set(s string) error {
+	on, err := strconv.ParseBool(s)
+	*v = negatedBool(!on)
+	return err
+}
+
+func (v *negatedBool) String() string { return strconv.FormatBool(!bool(*v)) }
+func (v *negatedBool) Type() string   { return "bool" }
 
 // addWitnessFlags registers the flags for log witnesses, for news, and for verifying the domains and accounts that
 // authors claim. Commands that open the data directory without a running node also read these settings, from the

@@ -77,6 +77,7 @@ type fileConfig struct {
 	RequireWitnesses *bool    `toml:"require_witnesses"`
 	WitnessMaxAge    *string  `toml:"witness_max_age"`
 	FullIndex        *bool    `toml:"full_index"`
+	RemoteSearch     *bool    `toml:"remote_search"`
 	LogBudget        *string  `toml:"log_budget"`
 	Work             *int     `toml:"work"`
 	JournalKeep      *string  `toml:"journal_keep"`
@@ -192,6 +193,7 @@ func (c fileConfig) settings() []setting {
 		{"require_witnesses", truth(c.RequireWitnesses)},
 		{"witness_max_age", text(c.WitnessMaxAge)},
 		{"full_index", truth(c.FullIndex)},
+		{"remote_search", truth(c.RemoteSearch)},
 		{"log_budget", text(c.LogBudget)},
 		{"work", number(c.Work)},
 		{"journal_keep", text(c.JournalKeep)},

@@ -36,7 +36,7 @@ func commandHeadings() []heading {
 func runHeadings() []heading {
 	return []heading{
 		newHeading("Start here", "bootstrap network registry mirror api peer bittorrent storage-quota upload-limit download-limit"),
-		newHeading("Network", "invitation find-peers site site-secret site-zone login-valid accept-preheat reach relay port-mapping mdns encrypt-lan"),
+		newHeading("Network", "invitation find-peers site site-secret site-zone login-valid accept-preheat reach relay port-mapping mdns encrypt-lan remote-search"),
 		newHeading("Behind a proxy", "proxy no-proxy"),
 		newHeading("BitTorrent", "mainline-dht mainline-listen mainline-bootstrap tracker local-discovery web-seed local-links"),
 		newHeading("Registry and API for other machines",

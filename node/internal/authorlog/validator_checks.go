@@ -184,10 +184,25 @@ func (j *Validator) UnwitnessedReason(author ledger.AuthorID, index uint64) (str
 		return "", nil
 	}
 	s, err := j.Observation(author, index+1)
-	if err != nil || s.Wrong == nil {
+	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("%d of %d witnesses", s.Asked, s.Of), nil
+	return missingWitnesses(s), nil
+}
+
+// UnwitnessedAt is like [Validator.UnwitnessedReason] for a signed checkpoint of a log that is not stored.
+func (j *Validator) UnwitnessedAt(checkpoint []byte) string {
+	if j.Rule.Policy == nil {
+		return ""
+	}
+	return missingWitnesses(j.Rule.Judge(checkpoint))
+}
+
+func missingWitnesses(s policy.Sighting) string {
+	if s.Wrong == nil {
+		return ""
+	}
+	return fmt.Sprintf("%d of %d witnesses", s.Asked, s.Of)
 }
 
 // AdoptCosignatures copies the policy witnesses' cosignatures from a checkpoint sent by a peer to the matching local

@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/remotesearch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/reputation"
@@ -34,6 +35,7 @@ type FetcherDeps struct {
 	Quotas     *authorlog.Quotas
 	Forks      *authorlog.Forks
 	Syncer     *authorlog.Syncer
+	Remote     *remotesearch.Client // knows the heads that index nodes have proven; may be nil
 	Witnesses  *authorlog.Witnesses
 	Seeder     *Seeder
 	Updater    *Updater

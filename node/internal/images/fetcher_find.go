@@ -38,12 +38,14 @@ func (c *Candidate) root() image.Descriptor {
 
 // requiredLogSize returns how many entries of the author's log must be synced to accept release e. Normally the log is
 // needed up to e. If other nodes (witnesses) must cosign the log, it is needed up to checkpoint c, so that later
-// entries such as revocations are seen.
+// entries such as revocations are seen. For the same reason, it is needed up to any head that an index node
+// has proven.
 func (f *Fetcher) requiredLogSize(e *ledger.Entry, c ledger.Checkpoint) uint64 {
+	size := e.Index + 1
 	if f.deps.Validator.Rule.Required {
-		return c.Size
+		size = c.Size
 	}
-	return e.Index + 1
+	return max(size, f.deps.Remote.MinLogSize(e.Author))
 }
 
 // lookupTimeout limits the search among peers for a name whose author's log is missing or incomplete locally.

@@ -74,6 +74,7 @@ type Sources struct {
 	RefusedConns  func() uint64 // connections that private networks refused
 	RegistrySaved func() int64  // bytes saved by compressing blobs for clients
 	ReusedBytes   func() int64  // layer bytes copied from stored layers instead of being downloaded
+	IndexRequests func() map[string]uint64
 }
 
 // NewHandler returns a handler that serves the metrics of src, the Go runtime and the process.
@@ -114,6 +115,7 @@ func NewHandler(version string, src Sources) http.Handler {
 		refusedConnsTable(src.RefusedConns),
 		registrySavedTable(src.RegistrySaved),
 		reusedBytesTable(src.ReusedBytes),
+		indexRequestsTable(src.IndexRequests),
 	)
 	return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})
 }

@@ -68,3 +68,10 @@ func timestampsTable(read func() map[timestamps.Result]int64) prometheus.Collect
 			}),
 	)
 }
+
+func indexRequestsTable(read func() map[string]uint64) prometheus.Collector {
+	return newTable(read,
+		counterVec("index_requests_total", "Other nodes' requests to this index node, admitted or refused by its limits.",
+			labels{"result"}, func(counts map[string]uint64, emit emitFunc) { emitMap(emit, counts) }),
+	)
+}

@@ -104,6 +104,9 @@ func (s *Service) fetch(ctx context.Context, req images.FetchRequest, opts Optio
 			ctx = images.WithLocalCheck(ctx)
 		}
 	}
+	if s.deps.Logs != nil {
+		s.deps.Logs.FetchLogs(ctx, req.Target)
+	}
 	check := s.rules(opts).CheckRelease(req.Target)
 	shared, ok, err := s.deps.Shares.Lookup(req.Target)
 	if err != nil {

@@ -30,6 +30,12 @@ type Deps struct {
 	Releases Releases
 	Mirror   Mirror
 	Shares   Shares
+	Logs     Logs // may be nil
+}
+
+// Logs fetches the logs behind a result of a remote search. It is implemented by remotesearch.Recent.
+type Logs interface {
+	FetchLogs(ctx context.Context, target string)
 }
 
 // A Catalog resolves author and image names from the data that the node already has. See [authorlog.Catalog].

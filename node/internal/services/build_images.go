@@ -70,6 +70,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Quotas:     s.Quotas,
 		Forks:      s.Forks,
 		Syncer:     s.Syncer,
+		Remote:     s.IndexClient,
 		Witnesses:  s.Witnesses,
 		Seeder:     s.Seeder,
 		Updater:    s.Updater,
@@ -256,6 +257,7 @@ func (s *Services) buildVerification(_ Config, deps Deps) error {
 		Syncer:    s.Syncer,
 		Signer:    s.Signer,
 		Puller:    s.Puller,
+		Recent:    s.RecentResults,
 		People:    s.Approver.People,
 	}, s.Log)
 	return nil

@@ -11,6 +11,7 @@ func (s *Services) buildPulls(Config, Deps) error {
 		Releases: s.Fetcher,
 		Mirror:   s.Puller,
 		Shares:   s.Sharer,
+		Logs:     s.RecentResults,
 	}
 	if s.Names != nil {
 		deps.Domains = s.Names

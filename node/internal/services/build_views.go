@@ -4,7 +4,8 @@ import "github.com/dockchains/dockchain/node/internal/views"
 
 // buildViews builds the queries that combine several services.
 func (s *Services) buildViews(cfg Config, deps Deps) error {
-	s.Images = views.NewImages(views.ImagesDeps{
+	search := views.ImagesConfig{NoRemoteSearch: cfg.NoRemoteSearch, Offline: deps.Net == nil}
+	s.Images = views.NewImages(search, views.ImagesDeps{
 		Ledger:    deps.Ledger,
 		Index:     deps.Index,
 		Validator: s.Validator,
@@ -15,6 +16,10 @@ func (s *Services) buildViews(cfg Config, deps Deps) error {
 		Documents: s.Documents,
 		Approver:  s.Approver,
 		Rater:     s.Rater,
+		Remote:    s.IndexClient,
+		Recent:    s.RecentResults,
+
+		NamesPrivate: deps.NamesPrivate,
 	})
 	s.StatusReader = views.NewStatusReader(views.StatusReaderDeps{
 		Me:         deps.Me,

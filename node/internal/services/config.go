@@ -48,6 +48,10 @@ type Config struct {
 	LogBudget int64
 	// CheckAccess means that the node may hold private blobs which only some of its clients may read.
 	CheckAccess bool
+	// FullIndex makes this node answer other nodes' searches.
+	FullIndex bool
+	// NoRemoteSearch keeps this node from sending searches to index nodes.
+	NoRemoteSearch bool
 	// TrustFile is the path of trust.toml. If it is empty, there are no rules.
 	TrustFile string
 	// CacheDir is for chunk lists and unpacked layers, which can be recreated. If it is empty, none are kept.
@@ -95,6 +99,8 @@ type Deps struct {
 	// LeakCheck returns an error if publishing the image root would expose a layer from a private network. allowed
 	// lists the digests of exempt layers, separated by commas.
 	LeakCheck func(ctx context.Context, root digest.Digest, allowed string) error
+	// NamesPrivate reports whether a search term refers to another network that is private.
+	NamesPrivate func(ctx context.Context, terms []string) bool
 	// EngineNames returns the id and all names of an image in the Docker Engine.
 	EngineNames func(ctx context.Context, ref string) (id string, names []string, err error)
 	// LocalStatus returns the status that this node reports to the other nodes of its site. A site is a group of nodes

@@ -43,7 +43,7 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: peers.OpRecent, MaxAnswer: mirror.MaxTagResponse, Answer: s.Tags.HandleRecent},
 		{Name: peers.OpPreheat, MaxAnswer: retention.MaxPreheatResponse, Answer: s.Preheater.HandlePreheat},
 	}
-	ops = append(ops, s.Site.Operations()...)
+	ops = slices.Concat(ops, s.Site.Operations(), s.IndexServer.Operations())
 	if s.Config.Features != nil {
 		ops = slices.Concat(ops, s.Sealer.Operations(), s.Talk.Operations())
 	}

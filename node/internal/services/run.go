@@ -46,7 +46,8 @@ func (s *Services) loops() []func(context.Context) {
 	}
 	loops = append(loops,
 		s.Syncer.Run, s.Forks.Run, s.Witnesses.Run, s.CopyFinder.Run, s.Signer.Restoration.Run,
-		s.enforceLogBudget, s.Seeder.Run, s.Updater.Run,
+		s.enforceLogBudget, s.IndexServer.Announce, s.IndexClient.Run,
+		s.Seeder.Run, s.Updater.Run,
 		s.Site.Run, s.Puller.Run, s.Sharer.Run,
 		s.Fetches.Run, s.Pinner.Run, s.Donor.Run, s.Scrubber.Run,
 	)

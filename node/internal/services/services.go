@@ -22,6 +22,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/news"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
+	"github.com/dockchains/dockchain/node/internal/remotesearch"
 	"github.com/dockchains/dockchain/node/internal/retention"
 	"github.com/dockchains/dockchain/node/internal/scrub"
 	"github.com/dockchains/dockchain/node/internal/sealing"
@@ -56,6 +57,10 @@ type Services struct {
 	Witnesses  *authorlog.Witnesses
 	Signer     *authorlog.Signer
 	Members    *members.Service // manages a private network's members; nil in an open network
+
+	IndexServer   *remotesearch.Server
+	IndexClient   *remotesearch.Client
+	RecentResults *remotesearch.Recent
 
 	Seeder         *images.Seeder
 	Updater        *images.Updater
@@ -116,6 +121,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
 		func(cfg Config, deps Deps) error { return s.buildNameResolver(cfg.Features, deps, log) },
 		s.buildCatalog,
 		s.buildReplication,
+		s.buildRemoteSearch,
 		s.buildLayers,
 		s.buildAccess,
 		s.buildImages,

@@ -98,6 +98,18 @@ func (rt *Rater) releasedAs(ctx context.Context, name string, checkHub bool) ([]
 	if err != nil {
 		return nil, err
 	}
+	for _, r := range rt.deps.Recent.Records() {
+		if r.Ref() == hub.String() {
+			return nil, nil
+		}
+		matches := r.Repo == ref.Repo && (ref.Tag == "" || r.Tag == ref.Tag) && (ref.Digest == "" || r.Digest == ref.Digest)
+		if !matches || r.Author == "" || len(hits) >= maxFullNames {
+			continue
+		}
+		if _, err := rt.deps.Ledger.Head(r.Author); errdefs.IsNotFound(err) { // otherwise the index is up to date
+			hits = append(hits, index.Hit{Record: r})
+		}
+	}
 	var names []FullName
 	for _, h := range hits {
 		if h.Author == "" { // a shared upstream image
@@ -170,8 +182,8 @@ func (rt *Rater) authorsLike(short string) (ids []ledger.AuthorID, err error) {
 	return ids[:min(len(ids), maxFullNames)], nil
 }
 
-// listedAuthors returns the authors in the user's people, rules, aliases and blocks. Commands print their ids even if
-// their logs are not stored.
+// listedAuthors returns the authors in the user's people, rules, aliases, blocks and remote search results. Commands
+// print their ids even if their logs are not stored.
 func (rt *Rater) listedAuthors() ([]ledger.AuthorID, error) {
 	trust := rt.deps.People()
 	ids := trust.Authors()
@@ -186,6 +198,9 @@ func (rt *Rater) listedAuthors() ([]ledger.AuthorID, error) {
 	}
 	for _, b := range rt.deps.Validator.Blocks.All() {
 		add(b.ID)
+	}
+	for _, r := range rt.deps.Recent.Records() {
+		add(string(r.Author))
 	}
 	aliases, err := rt.deps.Store.Aliases()
 	for _, a := range aliases {

@@ -18,6 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/remotesearch"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/node/store"
@@ -49,6 +50,7 @@ type RaterDeps struct {
 	Syncer    *authorlog.Syncer
 	Signer    *authorlog.Signer
 	Puller    *mirror.Puller
+	Recent    *remotesearch.Recent // results of remote searches; may be nil
 	// People returns the people that the user trusts.
 	People func() *people.Trust
 }

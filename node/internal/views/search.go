@@ -12,10 +12,17 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/remotesearch"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/typed"
 )
+
+// ImagesConfig configures [Images].
+type ImagesConfig struct {
+	NoRemoteSearch bool // never send a query to index nodes
+	Offline        bool
+}
 
 // ImagesDeps are the dependencies of [Images].
 type ImagesDeps struct {
@@ -29,23 +36,60 @@ type ImagesDeps struct {
 	Documents *images.Documents
 	Approver  *trustpolicy.Approver
 	Rater     *trustpolicy.Rater
+	Remote    *remotesearch.Client
+	Recent    *remotesearch.Recent
+	// NamesPrivate reports whether a search term refers to another network that is private. It may be nil.
+	NamesPrivate func(ctx context.Context, terms []string) bool
 }
 
 // Images searches and describes the images that this node knows of.
 type Images struct {
+	cfg  ImagesConfig
 	deps ImagesDeps
 }
 
 // NewImages returns an Images.
-func NewImages(deps ImagesDeps) Images { return Images{deps} }
+func NewImages(cfg ImagesConfig, deps ImagesDeps) Images { return Images{cfg, deps} }
 
-// Search returns a page of matching images from the local catalog, and the total number of matches. It never waits for
-// the network.
+// Search returns the results and the total of [Images.SearchPage].
 func (x Images) Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
+	page, err := x.SearchPage(ctx, req)
+	return page.Results, page.Total, err
+}
+
+// SearchPage returns a page of matching images. It uses the network only if req.Remote is set.
+func (x Images) SearchPage(ctx context.Context, req authorlog.SearchRequest) (SearchPage, error) {
+	q, err := x.query(ctx, req)
+	if err != nil {
+		return SearchPage{}, err
+	}
+	state := x.remoteState(ctx, q, req.Query)
+	if req.Remote && state == RemoteAvailable {
+		return x.searchEverywhere(ctx, q)
+	}
+	hits, total, err := x.searchIndex(ctx, q)
+	if err != nil {
+		return SearchPage{}, err
+	}
+	if total == 0 && state != RemoteAvailable {
+		if err := x.deps.Quotas.RefusalReason(ledger.AuthorID(q.Author)); err != nil {
+			return SearchPage{}, err
+		}
+	}
+	page, err := x.page(ctx, q, hits, total, nil)
+	if state != "" {
+		page.Remote = &RemoteSearch{State: state}
+	}
+	return page, err
+}
+
+// query converts req to a query of the index.
+func (x Images) query(ctx context.Context, req authorlog.SearchRequest) (index.Query, error) {
 	q, err := parseQuery(req.Query)
 	if err != nil {
-		return nil, 0, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return q, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
+	q.Group = req.Group
 	q.Offset, q.Limit = max(req.Offset, 0), authorlog.DefaultResults
 	if req.Limit > 0 {
 		q.Limit = min(req.Limit, authorlog.MaxResults)
@@ -57,48 +101,52 @@ func (x Images) Search(ctx context.Context, req authorlog.SearchRequest) ([]auth
 	if name := authorlog.FirstNonEmpty(req.Author, q.Author); name != "" {
 		author, err := x.deps.Catalog.ResolveAuthor(name)
 		if err != nil {
-			return nil, 0, err
+			return q, err
 		}
 		q.Author = string(author)
 	}
-	if err := x.addLocalFilters(ctx, &q, req); err != nil {
-		return nil, 0, err
-	}
+	err = x.addLocalFilters(ctx, &q, req)
+	return q, err
+}
+
+func (x Images) searchIndex(ctx context.Context, q index.Query) ([]index.Hit, int, error) {
 	hits, total, err := x.deps.Index.Search(ctx, q)
 	if errors.Is(err, index.ErrBadQuery) {
-		return nil, 0, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		err = fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	if err != nil {
-		return nil, 0, err
-	}
-	if total == 0 {
-		if err := x.deps.Quotas.RefusalReason(ledger.AuthorID(q.Author)); err != nil {
-			return nil, 0, err
-		}
-	}
+	return hits, total, err
+}
+
+// page converts hits to results. Hits that are not in remote come from the local index.
+func (x Images) page(
+	ctx context.Context, q index.Query, hits []index.Hit, total int, remote remoteResults,
+) (SearchPage, error) {
 	shared, err := x.sharedAmong(ctx, hits)
 	if err != nil {
-		return nil, 0, err
+		return SearchPage{}, err
 	}
-	found := make([]authorlog.Found, 0, len(hits))
+	page := SearchPage{Total: total, Results: make([]authorlog.Found, 0, len(hits))}
 	for _, h := range hits {
 		var f authorlog.Found
-		if h.Author != "" {
+		switch ref := h.Ref(); {
+		case remote[ref] != nil:
+			f, err = x.remoteResult(ctx, h, remote[ref])
+		case h.Author != "":
 			f = x.releaseResult(ctx, h.Record)
-			f.Unwitnessed, err = x.deps.Validator.UnwitnessedReason(h.Record.Author, h.Record.Index)
-		} else if k := shared[h.Ref()]; k != nil && k.HasPlatform(q.Platform) {
-			f = x.sharedResult(ctx, h.Ref(), k)
-		} else {
-			total-- // the share was revoked meanwhile, or is for another platform
+			f.Unwitnessed, err = x.deps.Validator.UnwitnessedReason(h.Author, h.Index)
+		case shared[ref] != nil && shared[ref].HasPlatform(q.Platform):
+			f = x.sharedResult(ctx, ref, shared[ref])
+		default:
+			page.Total-- // the share was revoked meanwhile, or is for another platform
 			continue
 		}
 		if err != nil {
-			return nil, 0, err
+			return SearchPage{}, err
 		}
-		f.Score, f.Standing = h.Score, x.standingOf(h.Record)
-		found = append(found, f)
+		f.Score, f.OtherTags, f.Standing = h.Score, h.OtherTags, x.standingOf(h.Record)
+		page.Results = append(page.Results, f)
 	}
-	return found, total, nil
+	return page, nil
 }
 
 // normalizePlatform converts a platform filter to the search index's spelling. It adds no default variant, so os/arch

@@ -1,6 +1,16 @@
 package views
 
-import "github.com/dockchains/dockchain/node/internal/authorlog"
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/remotesearch"
+)
 
 // SearchPage is one page of search results.
 type SearchPage struct {
@@ -19,6 +29,7 @@ type RemoteSearch struct {
 	State    string   `json:"state"`
 	Asked    int      `json:"asked,omitempty"`    // number of index nodes that were sent the query
 	Answered []string `json:"answered,omitempty"` // peer ids of those that gave a valid answer in time
+	More     bool     `json:"more,omitempty"`     // one of them has more matches than it sent; narrow the search
 }
 
 // Values of RemoteSearch.State.
@@ -30,3 +41,143 @@ const (
 	RemoteOffline    = "offline"
 	RemoteWithheld   = "withheld"
 )
+
+// remoteState returns whether index nodes can be asked for q, or "" if no log that was left out could match it. text is
+// the query as the user typed it.
+func (x Images) remoteState(ctx context.Context, q index.Query, text string) string {
+	switch {
+	case !x.deps.Quotas.Partial(), q.Authors != nil, q.Among != nil, x.keepsLog(ledger.AuthorID(q.Author)):
+		return ""
+	case x.cfg.NoRemoteSearch:
+		return RemoteOff
+	case x.cfg.Offline:
+		return RemoteOffline
+	case x.isConfidential(ctx, q, text):
+		return RemoteWithheld
+	}
+	return RemoteAvailable
+}
+
+// keepsLog reports whether this node stores author's log, or fetches it anyway because the user trusts the author.
+func (x Images) keepsLog(author ledger.AuthorID) bool {
+	if author == "" {
+		return false
+	}
+	trusted, _ := x.deps.Catalog.Trusts(author)
+	_, err := x.deps.Ledger.Head(author)
+	return trusted || err == nil
+}
+
+// isConfidential reports whether a query has a name that begins with an alias, or names something in another network
+// that is private.
+func (x Images) isConfidential(ctx context.Context, q index.Query, text string) bool {
+	terms := slices.Concat(strings.Fields(text), []string{q.Author, q.Repo, q.Digest})
+	if q.Infohash != "" {
+		terms = append(terms, "magnet:?xt=urn:btih:"+q.Infohash)
+	}
+	for _, term := range terms {
+		if first, _, ok := strings.Cut(x.deps.Catalog.Normalize(term), "/"); ok {
+			if author, err := x.deps.Catalog.ResolveAuthor(first); err == nil && x.deps.Catalog.IsNamed(author) {
+				return true
+			}
+		}
+	}
+	return x.deps.NamesPrivate != nil && x.deps.NamesPrivate(ctx, terms)
+}
+
+// searchEverywhere returns a page of the local hits merged with those of index nodes.
+func (x Images) searchEverywhere(ctx context.Context, q index.Query) (SearchPage, error) {
+	upToPage := q
+	upToPage.Offset, upToPage.Limit = 0, q.Offset+q.Limit
+	local, total, err := x.searchIndex(ctx, upToPage) // first, so that an invalid query is not sent
+	if err != nil {
+		return SearchPage{}, err
+	}
+	outcome := x.deps.Remote.Search(ctx, q)
+	found, remote, err := x.newHits(ctx, q, outcome.Results)
+	if err != nil {
+		return SearchPage{}, err
+	}
+	hits := local
+	if len(found) > 0 {
+		if hits, err = x.rank(ctx, q, slices.Concat(local, found)); err != nil {
+			return SearchPage{}, err
+		}
+	}
+	total += len(hits) - len(local)
+	page, err := x.page(ctx, q, hits[min(q.Offset, len(hits)):min(upToPage.Limit, len(hits))], total, remote)
+	page.Remote = &RemoteSearch{
+		State:    RemoteAnswered,
+		Asked:    outcome.Asked,
+		Answered: peers.PeerStrings(outcome.Answered),
+		More:     outcome.More,
+	}
+	if len(outcome.Answered) == 0 {
+		page.Remote.State = RemoteUnanswered
+	}
+	return page, err
+}
+
+// remoteResults are index nodes' results, by the Ref of their hit.
+type remoteResults map[string][]remotesearch.Result
+
+// newHits returns one hit for each name among results. It omits the images of other registries that the local index
+// lists, so that strangers cannot replace what trusted sharers say.
+func (x Images) newHits(
+	ctx context.Context, q index.Query, results []remotesearch.Result,
+) (hits []index.Hit, byRef remoteResults, err error) {
+	byRef = remoteResults{}
+	for _, r := range results {
+		h := r.Hit()
+		if !q.Group {
+			h.OtherTags = 0
+		}
+		if byRef[h.Ref()] == nil {
+			hits = append(hits, h)
+		}
+		byRef[h.Ref()] = append(byRef[h.Ref()], r)
+	}
+	known, err := x.sharedAmong(ctx, hits)
+	for name := range known {
+		delete(byRef, name)
+	}
+	return slices.DeleteFunc(hits, func(h index.Hit) bool { return known[h.Ref()] != nil }), byRef, err
+}
+
+// rank drops the hits that do not match q, and orders the others by this node's trust.
+func (x Images) rank(ctx context.Context, q index.Query, hits []index.Hit) ([]index.Hit, error) {
+	if q.Digest == "" && q.Infohash == "" {
+		return x.deps.Index.Rank(ctx, q, hits)
+	}
+	// The hit of a shared image is only a name. Its source has checked the digest and the infohash.
+	isShared := func(h index.Hit) bool { return h.Author == "" }
+	releases, err := x.deps.Index.Rank(ctx, q, slices.DeleteFunc(slices.Clone(hits), isShared))
+	if err != nil {
+		return nil, err
+	}
+	q.Digest, q.Infohash = "", ""
+	shared, err := x.deps.Index.Rank(ctx, q, slices.DeleteFunc(hits, func(h index.Hit) bool { return !isShared(h) }))
+	return append(releases, shared...), err
+}
+
+// remoteResult converts a hit that index nodes sent to a search result. sent holds their proven entries.
+func (x Images) remoteResult(ctx context.Context, h index.Hit, sent []remotesearch.Result) (f authorlog.Found, _ error) {
+	var entries []*ledger.Entry
+	var via []string
+	for _, r := range sent {
+		entries, via = append(entries, r.Entry), append(via, r.From.String())
+	}
+	if h.Author != "" {
+		f = x.releaseResult(ctx, h.Record)
+		f.Unwitnessed = x.deps.Validator.UnwitnessedAt(sent[0].Checkpoint)
+	} else {
+		k, err := x.deps.Catalog.Shares.Describe(ctx, x.deps.Approver.People(), entries)
+		if err != nil {
+			return f, err
+		}
+		f = x.sharedResult(ctx, h.Ref(), k)
+	}
+	f.Via = slices.Compact(via)
+	x.deps.Recent.Add(sent...)
+	return f, nil
+}

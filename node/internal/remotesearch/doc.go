@@ -1,0 +1,25 @@
+// Package remotesearch searches the logs that a node has left out, by asking index nodes, which keep all logs.
+//
+// # Protocol
+//
+// Index nodes are the providers of [peers.FullIndexKey]. They answer two requests, encoded as in package peers:
+//
+//	search       {"text":"nginx","platform":"linux/amd64","group":true,"limit":50}
+//	             → {"results":[{"proof":CURRENT,"other_tags":3},…],"more":true}
+//	newer-heads  {"logs":[{"author":"bafk…","key_changes":0,"size":7},…]}
+//	             → {"heads":[PROVED,…]}: the last entry of each log of which the node has a newer version
+//
+// CURRENT is a [ledger.Current], and PROVED a [ledger.Proved]. A newer-heads request without logs is a probe: it shows
+// that a peer is a running index node before it is sent any words. Other nodes answer both with an error.
+//
+// # Trust
+//
+// Index nodes are strangers. Everything in a result derives from a signed entry, except "other_tags" and "more". One
+// bad proof discards the whole answer, and costs its sender reputation.
+//
+// A proof holds as of one checkpoint, so an index node can replay one from before a revocation. The client therefore
+// asks each index node for newer heads of the logs in the others' answers, remembers the newest head of each log, and
+// drops results from older ones. That costs no reputation, because honest nodes lag too. A replay goes unnoticed if no
+// index node that answers in time has a newer head. Before a result is used, its log is fetched, also from the author's
+// nodes, and must reach [Client.MinLogSize].
+package remotesearch

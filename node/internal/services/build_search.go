@@ -1,0 +1,31 @@
+package services
+
+import "github.com/dockchains/dockchain/node/internal/remotesearch"
+
+// buildRemoteSearch builds the services that ask index nodes, and that answer as one.
+func (s *Services) buildRemoteSearch(cfg Config, deps Deps) error {
+	s.IndexServer = remotesearch.NewServer(remotesearch.ServerConfig{FullIndex: cfg.FullIndex}, remotesearch.ServerDeps{
+		Net:    deps.Net,
+		Ledger: deps.Ledger,
+		Index:  deps.Index,
+		Shares: s.Catalog.Shares,
+		Blocks: s.Validator.Blocks,
+	}, s.Log)
+	client := remotesearch.ClientDeps{
+		Net:       deps.Net,
+		Peers:     s.Peers,
+		Ledger:    deps.Ledger,
+		Validator: s.Validator,
+		Quotas:    s.Quotas,
+	}
+	if deps.Members != nil {
+		client.Members = deps.Members
+	}
+	s.IndexClient = remotesearch.NewClient(client, s.Log)
+	s.RecentResults = remotesearch.NewRecent(remotesearch.RecentDeps{
+		Ledger: deps.Ledger,
+		Names:  s.Catalog.Shares,
+		Syncer: s.Syncer,
+	}, s.Log)
+	return nil
+}

@@ -71,7 +71,7 @@ func (x Images) SearchPage(ctx context.Context, req authorlog.SearchRequest) (Se
 	if err != nil {
 		return SearchPage{}, err
 	}
-	if total == 0 && state != RemoteAvailable {
+	if total == 0 {
 		if err := x.deps.Quotas.RefusalReason(ledger.AuthorID(q.Author)); err != nil {
 			return SearchPage{}, err
 		}

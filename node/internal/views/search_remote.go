@@ -94,7 +94,7 @@ func (x Images) searchEverywhere(ctx context.Context, q index.Query) (SearchPage
 		return SearchPage{}, err
 	}
 	outcome := x.deps.Remote.Search(ctx, q)
-	found, remote, err := x.newHits(ctx, q, outcome.Results)
+	found, remote, err := x.newHits(ctx, q, local, outcome.Results)
 	if err != nil {
 		return SearchPage{}, err
 	}
@@ -121,16 +121,18 @@ func (x Images) searchEverywhere(ctx context.Context, q index.Query) (SearchPage
 // remoteResults are index nodes' results, by the Ref of their hit.
 type remoteResults map[string][]remotesearch.Result
 
-// newHits returns one hit for each name among results. It omits the images of other registries that the local index
-// lists, so that strangers cannot replace what trusted sharers say.
+// newHits returns one hit for each name among results. It omits the shared images, and in a grouped search the
+// repositories, that the local index lists, so that strangers cannot replace what trusted sharers say.
 func (x Images) newHits(
-	ctx context.Context, q index.Query, results []remotesearch.Result,
+	ctx context.Context, q index.Query, local []index.Hit, results []remotesearch.Result,
 ) (hits []index.Hit, byRef remoteResults, err error) {
 	byRef = remoteResults{}
 	for _, r := range results {
 		h := r.Hit()
 		if !q.Group {
 			h.OtherTags = 0
+		} else if slices.ContainsFunc(local, func(l index.Hit) bool { return l.Author == h.Author && l.Repo == h.Repo }) {
+			continue
 		}
 		if byRef[h.Ref()] == nil {
 			hits = append(hits, h)

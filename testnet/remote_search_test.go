@@ -136,15 +136,26 @@ func TestThreatReplayedResultIsNotFetched(t *testing.T) {
 	n.awaitRemote(req, 0)
 }
 
-func TestThreatLyingIndexNodeAnswersAnotherQuery(t *testing.T) {
+// The index node answers every query with app:2, and with a release by an author whom it made up without work.
+func TestThreatLyingIndexNodeSendsSpam(t *testing.T) {
 	t.Parallel()
-	n := newIndexedNet(t)
-	var canned []byte
-	testnet.AwaitNil(t, "the index node's answer", func() (err error) {
-		canned, err = n.alice.Host().Request(t.Context(), n.index.ID(), "search", []byte(`{"tag":"2","limit":9}`))
-		return err
-	})
-	n.replaceIndex().Answer("search", func([]byte) ([]byte, error) { return canned, nil })
+	n, idler := newIndexedNet(t), testnet.Idler(t)
+	madeUp := idler.History()
+	madeUp.Release(testnet.Invent("app", "1"))
+	prove := func(l *ledger.Ledger, author ledger.AuthorID, tag string) []byte {
+		entry, err := l.Tagged(author, "app", tag)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, _, err := l.ProveCurrent(t.Context(), author, entry)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return p.Encode()
+	}
+	spam := fmt.Appendf(nil, `{"results":[{"proof":%s},{"proof":%s}]}`,
+		prove(n.alice.Exchange().Ledger, ledger.AuthorID(n.app.Author), "2"), prove(madeUp.Ledger, idler.ID, "1"))
+	n.replaceIndex().Answer("search", func([]byte) ([]byte, error) { return spam, nil })
 	for query, total := range map[string]int{"app": 1, "postgres": 0, "app:1": 0, "app platform:linux/s390x": 0} {
 		n.awaitRemote(api.SearchRequest{Query: query}, total)
 	}

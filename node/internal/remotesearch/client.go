@@ -54,6 +54,7 @@ type validator interface {
 
 type quotas interface {
 	Partial() bool
+	IsEligible(context.Context, *ledger.Proved) bool
 }
 
 type memberList interface {
@@ -150,10 +151,13 @@ func (c *Client) ask(ctx context.Context, p peer.ID, q index.Query) (answer, err
 	a := answer{more: res.More}
 	for _, w := range res.Results {
 		if ctx.Err() != nil {
+			if len(a.results) == 0 {
+				return answer{}, ctx.Err()
+			}
 			a.more = true
 			break
 		}
-		r, ok, err := c.verify(ctx, w, p)
+		r, ok, err := c.verify(context.WithoutCancel(ctx), w, p)
 		if err != nil {
 			return answer{}, fmt.Errorf("%w: %w", ledger.ErrBadProof, err)
 		}
@@ -216,11 +220,10 @@ func (c *Client) askNewerHeads(ctx context.Context, p peer.ID, authors map[ledge
 	return nil
 }
 
-// penalize lowers p's reputation according to err, the outcome of a request. A refusal counts like a timeout, so that
-// other nodes get the next query.
+// penalize lowers p's reputation according to err, the outcome of a request.
 func (c *Client) penalize(p peer.ID, err error) {
 	switch {
-	case err == nil || errors.Is(err, context.Canceled):
+	case err == nil, errors.Is(err, context.Canceled), errors.Is(err, p2p.ErrBusy):
 		return
 	case errdefs.IsForgery(err):
 		c.deps.Peers.Penalize(p, reputation.BadSignature)

@@ -25,6 +25,7 @@ type testLog struct {
 	*ledger.Ledger
 	author ledger.AuthorID
 	hits   []index.Hit
+	lag    authorlog.Lag
 }
 
 func keySet(n uint64) ledger.KeySet {
@@ -64,7 +65,8 @@ func (l *testLog) Search(context.Context, index.Query) ([]index.Hit, int, error)
 func (l *testLog) OfEntry(*ledger.Entry) *authorlog.Block { return nil }
 
 func (l *testLog) server() *Server {
-	return NewServer(ServerConfig{FullIndex: true}, ServerDeps{Ledger: l.Ledger, Index: l, Blocks: l}, discard)
+	deps := ServerDeps{Ledger: l.Ledger, Index: l, Blocks: l, Lag: func() authorlog.Lag { return l.lag }}
+	return NewServer(ServerConfig{FullIndex: true}, deps, discard)
 }
 
 // A fakePeer answers requests.
@@ -125,6 +127,8 @@ func newLaptop(nodes map[peer.ID]fakePeer) *laptop {
 func (l *laptop) Partial() bool                 { return true }
 func (l *laptop) IsFrozen(ledger.AuthorID) bool { return l.frozen }
 func (l *laptop) IsMember(ledger.AuthorID) bool { return false }
+
+func (l *laptop) IsEligible(context.Context, *ledger.Proved) bool { return true }
 
 func (l *laptop) Verdict(ctx context.Context, c ledger.Claim) ledger.Verdict {
 	if l.blocked {

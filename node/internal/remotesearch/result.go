@@ -46,7 +46,7 @@ func (c *Client) verify(ctx context.Context, w wireResult, from peer.ID) (_ Resu
 	if checkpoint.Origin != ledger.Origin(c.deps.Ledger.Network(), e.Author) {
 		return Result{}, false, ledger.ErrWrongNetwork
 	}
-	if !c.wants(e.Author) {
+	if !c.wants(e.Author) || !c.deps.Quotas.IsEligible(ctx, proved) {
 		return Result{}, false, nil
 	}
 	others := min(uint64(w.OtherTags), maxOtherTags)
@@ -62,7 +62,7 @@ func (c *Client) verify(ctx context.Context, w wireResult, from peer.ID) (_ Resu
 	}
 	c.newest.observe(e.Author, r.version)
 	// Like local results, those that lack only witnesses are shown with a warning.
-	v := c.deps.Validator.Verdict(context.WithoutCancel(ctx), ledger.Claim{Proved: proved, Tagged: true})
+	v := c.deps.Validator.Verdict(ctx, ledger.Claim{Proved: proved, Tagged: true})
 	return r, v.Accepted || authorlog.LacksWitnesses(v), nil
 }
 

@@ -40,6 +40,7 @@ type ServerDeps struct {
 	Index  searcher
 	Shares sharerLister
 	Blocks blocklist
+	Lag    func() authorlog.Lag // returns the progress of indexing
 }
 
 type announcer interface {
@@ -97,9 +98,20 @@ func (s *Server) Requests() map[string]uint64 {
 	return map[string]uint64{"admitted": s.admitted.Load(), "refused": s.refused.Load()}
 }
 
+// checkReady fails unless this node has a full index. Answers from one that is being rebuilt would look complete.
+func (s *Server) checkReady() error {
+	switch {
+	case !s.cfg.FullIndex:
+		return errdefs.ErrNotFound
+	case s.deps.Lag().Total > 0:
+		return fmt.Errorf("%w: the index is being rebuilt", p2p.ErrBusy)
+	}
+	return nil
+}
+
 func (s *Server) handleSearch(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-	if !s.cfg.FullIndex {
-		return nil, errdefs.ErrNotFound
+	if err := s.checkReady(); err != nil {
+		return nil, err
 	}
 	q, err := decodeSearchRequest(req)
 	if err != nil {
@@ -110,8 +122,8 @@ func (s *Server) handleSearch(ctx context.Context, from peer.ID, req []byte) ([]
 }
 
 func (s *Server) handleNewerHeads(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-	if !s.cfg.FullIndex {
-		return nil, errdefs.ErrNotFound
+	if err := s.checkReady(); err != nil {
+		return nil, err
 	}
 	logs, err := decodeHeadsRequest(req)
 	if err != nil {

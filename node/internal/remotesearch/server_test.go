@@ -77,6 +77,17 @@ func TestOrdinaryNodeAnswersNothing(t *testing.T) {
 	}
 }
 
+func TestRebuildingNodeGetsNoQuery(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		log := newLog(t, "public", release("1", 0))
+		log.lag.Total = 1
+		if out := newLaptop(map[peer.ID]fakePeer{"a": log.peer()}).wantEntries(t); out.Asked != 0 {
+			t.Errorf("outcome: %+v", out)
+		}
+	})
+}
+
 func TestTruncatedAnswerSaysSo(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, "public", release("1", 0), release("2", 0)).server()

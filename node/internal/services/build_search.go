@@ -10,6 +10,7 @@ func (s *Services) buildRemoteSearch(cfg Config, deps Deps) error {
 		Index:  deps.Index,
 		Shares: s.Catalog.Shares,
 		Blocks: s.Validator.Blocks,
+		Lag:    s.Catalog.Lag,
 	}, s.Log)
 	client := remotesearch.ClientDeps{
 		Net:       deps.Net,

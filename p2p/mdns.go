@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -32,6 +33,10 @@ const (
 	// livenessTimeout limits the pings that check existing connections to a peer that mDNS found at another address.
 	livenessTimeout = 2 * time.Second
 )
+
+// errEnoughNeighbours keeps a node from dialling everybody on a LAN that has more nodes than it may have connections.
+// It would close them again, and redial them at the next query.
+var errEnoughNeighbours = errors.New("enough nodes on the local network are connected")
 
 // discover uses mDNS to find LAN peers, and other nodes that run with this node's key. If multicast is unavailable, it
 // logs a warning and retries later.
@@ -168,6 +173,9 @@ func (n *neighbours) connect(ctx context.Context, info peer.AddrInfo) error {
 		if !retry.Sleep(ctx, tieBreakDelay) {
 			return ctx.Err()
 		}
+	}
+	if len(n.known()) > n.host.cfg.HighWater*2/3 {
+		return errEnoughNeighbours
 	}
 	n.host.gate.permit(info, dialTimeout) // routers can forward mDNS between their subnets
 	return n.host.connectBy(ctx, info, ByNeighbour)

@@ -33,6 +33,17 @@ func TestNeighboursAreConnected(t *testing.T) {
 	}
 }
 
+func TestLargeLANIsNotDialledWhole(t *testing.T) {
+	t.Parallel()
+	n := &neighbours{host: openHost(t, func(c *Config) { c.LowWater, c.HighWater = 1, 2 })}
+	for i, want := range []error{nil, nil, errEnoughNeighbours} {
+		other := openHost(t, nil)
+		if err := n.connect(t.Context(), peer.AddrInfo{ID: other.ID(), Addrs: other.base.Addrs()}); err != want {
+			t.Errorf("neighbour %d: %v, want %v", i, err, want)
+		}
+	}
+}
+
 func TestMDNSAdvertisesInterfaceAddrs(t *testing.T) {
 	t.Parallel()
 	listen := multiaddrs("/ip4/0.0.0.0/udp/2/quic-v1 /ip4/0.0.0.0/tcp/1 /ip6/::/tcp/1 /ip4/10.0.0.1/tcp/3 /p2p-circuit ")

@@ -20,6 +20,9 @@ const (
 	// shared secret. The pause grows to maxDiscoveryInterval, and is reset when the last such node disconnects.
 	minDiscoveryInterval = 2 * time.Second
 	maxDiscoveryInterval = 5 * time.Minute
+	// A node whose number of members has not changed for settledAfter searches the DHT only every
+	// settledLookupInterval. Newcomers search for themselves.
+	settledAfter, settledLookupInterval = 15 * time.Minute, 2 * time.Hour
 	// discoveryTimeout limits one search for other nodes of this node's site, a group with a shared secret. It
 	// includes the time to authenticate them.
 	discoveryTimeout = time.Minute
@@ -56,6 +59,25 @@ func (v peerBackoff) next(err error, wasMember bool) peerBackoff {
 	return peerBackoff{v.attempts + 1, time.Now().Add(retry.Jitter(pause, 0.75, 1))}
 }
 
+// A lookupSchedule decides which rounds of discovery search the DHT, which is most of an idle member's traffic.
+type lookupSchedule struct {
+	members             int
+	changed, lastLookup time.Time
+}
+
+// take reports whether a node with the given number of connected members searches now.
+func (l *lookupSchedule) take(members int) bool {
+	if members != l.members {
+		l.members, l.changed = members, time.Now()
+	}
+	settled := members > 0 && time.Since(l.changed) > settledAfter
+	if members >= targetMembers || settled && time.Since(l.lastLookup) < settledLookupInterval {
+		return false
+	}
+	l.lastLookup = time.Now()
+	return true
+}
+
 // runDiscovery searches for other nodes that know this site's shared secret, until ctx ends. It searches most often
 // after startup and after the last such node disconnects.
 func (s *Site) runDiscovery(ctx context.Context) {
@@ -66,6 +88,7 @@ func (s *Site) runDiscovery(ctx context.Context) {
 	}()
 	defer s.deps.Net.StopProvide(s.members.key.dhtKey[:])
 	failed := cache.New[peer.ID, peerBackoff](maxKnownPeers)
+	var lookups lookupSchedule
 	backoff := retry.Backoff{Min: minDiscoveryInterval, Max: maxDiscoveryInterval}
 	for wait := minDiscoveryInterval; ; wait = backoff.Next(wait) {
 		timer := time.NewTimer(retry.Jitter(wait, 0.5, 1))
@@ -80,18 +103,18 @@ func (s *Site) runDiscovery(ctx context.Context) {
 			timer.Stop()
 			return
 		}
-		s.discoverOnce(ctx, failed)
+		s.discoverOnce(ctx, failed, lookups.take(s.members.count()))
 	}
 }
 
 // discoverOnce makes one attempt to connect to other nodes that know this site's shared secret. It redials those that
-// disconnected. While few are connected, it also tries peers found in the DHT. failed records when to retry each peer
+// disconnected. If lookup is true, it also tries peers found in the DHT. failed records when to retry each peer
 // whose handshake failed.
-func (s *Site) discoverOnce(ctx context.Context, failed *cache.LRU[peer.ID, peerBackoff]) {
+func (s *Site) discoverOnce(ctx context.Context, failed *cache.LRU[peer.ID, peerBackoff], lookup bool) {
 	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
 	defer cancel()
 	found := s.lostMembers()
-	if s.members.count() < targetMembers {
+	if lookup {
 		for info := range s.deps.Net.FindProviders(ctx, s.members.key.dhtKey[:], maxDiscovered) {
 			found = append(found, info.ID)
 		}
@@ -130,8 +153,12 @@ func (s *Site) discoverOnce(ctx context.Context, failed *cache.LRU[peer.ID, peer
 // lostMembers returns up to maxRedials peers that proved knowledge of this site's shared secret and have since
 // disconnected. It restores their addresses so that they can be dialled.
 func (s *Site) lostMembers() (out []peer.ID) {
+	limit := maxRedials
+	if s.members.count() >= targetMembers {
+		limit = 1 // most were closed to make room, and one redial for each member is enough to heal a partition
+	}
 	for p, card := range s.members.lostSince(time.Now().Add(-lostMemberTTL)) {
-		if len(out) == maxRedials {
+		if len(out) == limit {
 			break
 		}
 		if err := s.deps.SiteNetwork.Meet(p, card); err != nil {

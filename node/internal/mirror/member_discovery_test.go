@@ -106,3 +106,22 @@ func TestIsolatedMemberRetriesDiscovery(t *testing.T) {
 		}
 	})
 }
+
+func TestLookupSchedule(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var schedule lookupSchedule
+		for _, day := range []struct{ members, lookups int }{{0, 288}, {5, 15}, {5, 12}, {6, 15}, {targetMembers, 0}} {
+			lookups := 0
+			for range 24 * time.Hour / maxDiscoveryInterval {
+				if schedule.take(day.members) {
+					lookups++
+				}
+				time.Sleep(maxDiscoveryInterval)
+			}
+			if lookups != day.lookups {
+				t.Errorf("%d lookups in a day with %d members, want %d", lookups, day.members, day.lookups)
+			}
+		}
+	})
+}

@@ -58,7 +58,7 @@ var confined = []struct {
 	{"github.com/dgraph-io/badger", []string{"node/store"}, nil},
 	{"github.com/moby/", []string{"node/engine"}, nil},
 	{"github.com/docker/", []string{"node/engine"}, nil},
-	{"github.com/google/go-containerregistry", []string{"node/transport", "node/upstream", "internal/nameproof", "cmd/release", "testnet/internal"}, nil},
+	{"github.com/google/go-containerregistry", []string{"node/transport", "node/upstream", "internal/nameproof", "cmd/release", "testnet/internal", "testnet/bench"}, nil},
 	{"github.com/spf13/", []string{"cmd"}, nil},
 	{"github.com/vbauerster/mpb", []string{"cmd"}, nil},
 	{"github.com/blevesearch/", []string{"index"}, nil},

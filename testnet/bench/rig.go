@@ -164,6 +164,16 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("site: %w", err))
 		}
 	}
+	if needs(plan, "scale/gone-holders") {
+		if err := r.goneHolders(ctx, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("gone holders: %w", err))
+		}
+	}
+	if needs(plan, "scale/rollout") {
+		if err := r.rollouts(ctx, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("rollout: %w", err))
+		}
+	}
 	if needs(plan, "cluster") {
 		if err := r.clusters(ctx, plan, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("cluster: %w", err))

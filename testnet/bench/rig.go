@@ -174,6 +174,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("rollout: %w", err))
 		}
 	}
+	if needs(plan, "scale/simulated") {
+		if err := r.simulatedRollouts(ctx, s); err != nil {
+			return nil, cause(ctx, err)
+		}
+	}
 	if needs(plan, "cluster") {
 		if err := r.clusters(ctx, plan, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("cluster: %w", err))

@@ -30,7 +30,16 @@ type answers struct {
 	say func() ([]byte, error)
 }
 
-func (a answers) Request(context.Context, peer.ID, string, []byte) ([]byte, error) { return a.say() }
+func (a answers) Request(ctx context.Context, _ peer.ID, _ string, _ []byte) ([]byte, error) {
+	b, err := a.say()
+	if errors.Is(err, errNoResponse) {
+		<-ctx.Done()
+	}
+	return b, err
+}
+
+// errNoResponse makes a request wait until it is cancelled.
+var errNoResponse = errors.New("no response")
 
 // layer is a tar of 80 files of random bytes, of which one is another version.
 func layer(t testing.TB, changed int) []byte {
@@ -217,8 +226,7 @@ func TestSilentHolder(t *testing.T) {
 	x, _ := newTestUpdater(t, layer(t, 10), func() ([]byte, error) {
 		select {
 		case <-first:
-			<-t.Context().Done()
-			return nil, t.Context().Err()
+			return nil, errNoResponse
 		default:
 			return listOf(t, next), nil
 		}

@@ -350,8 +350,9 @@ func TestDockerExecs(t *testing.T) {
 	}
 	d.do("POST", "/exec/"+made.ID+"/start", nil, object{"Detach": true})
 	ended := j.await(t, 1, mine(runs.ExecDie))
-	d.do("POST", "/containers/"+id+"/kill", nil, nil)
-	j.await(t, 1, mine(runs.Die))
+	// A rename marks the end of the events. A kill could interrupt a health check, and so change the status.
+	d.do("POST", "/containers/"+id+"/rename", url.Values{"name": {d.name + "-renamed"}}, nil)
+	j.await(t, 1, mine(runs.Rename))
 	if got := j.all(t, mine(runs.Exec, runs.ExecDie, runs.Health)); len(got) != 3 || got[0].Health != "healthy" || got[1].Program != "main" || *ended[0].Exit != 7 {
 		t.Errorf("%s", fmt.Sprint(got))
 	}

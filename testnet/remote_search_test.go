@@ -66,7 +66,9 @@ func (n *indexedNet) replaceIndex() *testnet.Hostile {
 	n.CutPeer(n.index, h.ID())
 	n.Cut(n.index, n.alice)
 	n.Cut(n.index, n.laptop)
-	return h.Connect(n.laptop).Claim([]byte("/full-index"))
+	h.Connect(n.laptop)
+	testnet.AwaitNil(n.t, "the announcement", func() error { return h.Host.Provide(n.t.Context(), []byte("/full-index")) })
+	return h
 }
 
 func TestRemoteResultCanBeShownAndFetched(t *testing.T) {

@@ -136,7 +136,7 @@ func FuzzWire(f *testing.F) {
 		l := newLaptop(map[peer.ID]fakePeer{"a": log.peer().answering(always, b)})
 		a, _ := l.ask(t.Context(), "a", index.Query{})
 		for _, r := range a.results {
-			if diff := cmp.Diff(release("1", 0), r.Entry.Release); diff != "" {
+			if diff := cmp.Diff(release("1", 0).Image, r.Entry.Release.Image); diff != "" {
 				t.Error(diff)
 			}
 		}

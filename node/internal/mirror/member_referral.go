@@ -13,12 +13,13 @@ import (
 type referral struct{ peer, via peer.ID }
 
 // connect makes sure that r.peer is a neighbour. It dials only peers that a member has named, and these must prove that
-// they are members too. A peer that times out is skipped for a while.
+// they are members too. A peer that times out is skipped for a while. Small sites dial nobody, because a member
+// without a connection has left.
 func (s *Site) connect(ctx context.Context, r referral) error {
 	if s.IsMember(r.peer) {
 		return nil
 	}
-	if !s.HasSecret() || r.via != s.deps.Net.ID() && !s.IsMember(r.via) {
+	if s.members.count() < minTrackedPeers || r.via != s.deps.Net.ID() && !s.IsMember(r.via) {
 		if s.IsNeighbour(r.peer) {
 			return nil
 		}

@@ -28,6 +28,9 @@ const (
 	minLargeSite = targetMembers * 3 / 4
 )
 
+// isLarge reports whether the site may have many members to which this node is not connected.
+func (s *Site) isLarge() bool { return s.members.count() >= minLargeSite }
+
 // trackerKey returns the key of a digest or tag. It is a hash, so that trackers do not learn private digests.
 func trackerKey(name string) digest.Digest { return digest.FromString("dockchain tracker\n" + name) }
 

@@ -106,9 +106,9 @@ type openResult struct {
 	failed  []peer.ID // the given peers that are not worth asking again
 }
 
-// tryPeers is like openFirst, but leaves it to the caller to blame peers. fromQueue means that a tracker named them, so
-// they may relay without a redirect.
-func (w *Want) tryPeers(ctx context.Context, from []peer.ID, at int64, fromQueue bool) openResult {
+// tryPeers is like openFirst, but leaves it to the caller to blame peers. relay asks the given peers to relay
+// their own downloads, instead of redirecting to their sources.
+func (w *Want) tryPeers(ctx context.Context, from []peer.ID, at int64, relay bool) openResult {
 	given := len(from) // peers from this index on are redirect targets
 	failed := slices.Clone(from)
 	via := map[peer.ID]peer.ID{}
@@ -117,7 +117,7 @@ func (w *Want) tryPeers(ctx context.Context, from []peer.ID, at int64, fromQueue
 		if i >= given && !w.site.IsNeighbour(p) && w.site.connect(ctx, referral{peer: p, via: via[p]}) != nil {
 			continue
 		}
-		part, redirects, err := w.openFrom(ctx, p, at, fromQueue || i >= given)
+		part, redirects, err := w.openFrom(ctx, p, at, relay || i >= given)
 		if err != nil {
 			w.site.log.Debug("cannot download a blob from a neighbour", "peer", p, "digest", w.blob.Digest, "err", err)
 		}
@@ -133,7 +133,7 @@ func (w *Want) tryPeers(ctx context.Context, from []peer.ID, at int64, fromQueue
 			failed = slices.DeleteFunc(failed, func(other peer.ID) bool { return other == p })
 		}
 		for _, next := range redirects {
-			if !slices.Contains(from, next) && w.mayQuery(next) {
+			if !slices.Contains(from[given:], next) && w.mayQuery(next) { // a given peer may relay after a redirect
 				from, via[next] = append(from, next), p
 			}
 		}

@@ -20,7 +20,7 @@ func (w *Want) openFromLocalQueue(ctx context.Context, trackers []referral) *Nei
 // openFromSiteQueue is the last step before the registry. Members of a large site do not all know each other, so
 // several may win an election. It returns nil for the first of them, and the others download from that one.
 func (w *Want) openFromSiteQueue(ctx context.Context, at int64) *NeighbourReader {
-	if w.site.members.count() < minLargeSite {
+	if !w.site.isLarge() {
 		return nil
 	}
 	return w.openFromQueues(ctx, w.site.siteTrackers(ctx, w.key()), queueName{Key: w.key(), Registry: true}, at)
@@ -66,7 +66,14 @@ func (w *Want) mayFollow(p peer.ID) bool {
 
 // follow requests the blob from a node in a queue. A node that has no source yet is not blamed for a timeout.
 func (w *Want) follow(ctx context.Context, source seekResult, at int64) *NeighbourReader {
-	got := w.tryPeers(ctx, []peer.ID{source.peer}, at, true)
+	var got openResult
+	if source.State == blobDownloading && w.partial != nil && !w.site.isLarge() {
+		// A relay may be a slow machine, so let it redirect to its own source. In a large site, that would need a dial.
+		got = w.tryPeers(ctx, []peer.ID{source.peer}, at, false)
+	}
+	if got.part == nil && got.stalled == "" {
+		got = w.tryPeers(ctx, []peer.ID{source.peer}, at, true)
+	}
 	switch {
 	case got.part != nil:
 		got.part.isComplete = source.State == blobComplete && got.part.Peer == source.peer

@@ -61,6 +61,16 @@ func (m *villager) respond(op string, response any) {
 	m.ops = slices.Insert(m.ops, 0, peers.Operation{Name: op, Answer: answer})
 }
 
+// hold gives m the blob without the trackers' knowledge, as after a restart of the whole site.
+func (m *villager) hold() {
+	v := m.v
+	if err := m.site.deps.Blobs.Put(v.t.Context(), v.blob.Digest, v.blob.Size, bytes.NewReader(v.data)); err != nil {
+		v.t.Fatal(err)
+	}
+	m.site.Share(v.blob.Digest)
+	m.idle = true
+}
+
 // downgrade makes m behave as an earlier release, which neither is nor uses a tracker.
 func (m *villager) downgrade() {
 	added := []string{peers.OpTrack, peers.OpTrackers, peers.OpRelay, peers.OpCard, peers.OpSurvey}
@@ -142,18 +152,29 @@ func TestOneCopyWithEarlierReleases(t *testing.T) {
 func TestHolderUnknownToTrackersIsFound(t *testing.T) {
 	seeds(t, 4, func(t *testing.T, seed uint64) {
 		v := newSimulatedSite(t, seed, 16, 20_000)
-		holder := v.all[v.ids()[seed]].site
-		if err := holder.deps.Blobs.Put(t.Context(), v.blob.Digest, v.blob.Size, bytes.NewReader(v.data)); err != nil {
-			t.Fatal(err)
-		}
-		v.all[v.ids()[seed]].idle = true
-		holder.Share(v.blob.Digest)
+		v.all[v.ids()[seed]].hold()
 		if !v.all[v.ids()[15]].site.NeighbourHas(t.Context(), v.blob.Digest) {
 			t.Error("a probe does not find the holder")
 		}
 		v.pull(3*time.Second, startSpreads[seed])
 		v.copies(0)
 		v.wantRequestsPerNode(5)
+	})
+}
+
+func TestLatecomerBypassesASlowRelay(t *testing.T) {
+	seeds(t, 1, func(t *testing.T, seed uint64) {
+		v := newSimulatedSite(t, seed, 8, 20_000)
+		all := v.ranked(v.blobKey())
+		all[0].hold()
+		defer time.Sleep(time.Minute) // the senders end
+		for _, m := range all[1:3] {  // neither reads
+			partial := m.site.deps.Transfers.PartialBlobs.Acquire(v.blob.Digest, v.blob.Size)
+			want := m.site.Want(v.blob, m.visibility, partial)
+			if part := want.OpenFromNeighbour(t.Context(), 0); part == nil || part.Peer != all[0].id || want.failures > 0 {
+				t.Errorf("%s did not go straight to the holder", m.id)
+			}
+		}
 	})
 }
 
@@ -252,7 +273,7 @@ func TestLargeSiteGetsOneCopy(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			seeds(t, 1, func(t *testing.T, seed uint64) {
-				v := newSimulatedSite(t, seed, 200, 70_000)
+				v := newSimulatedSite(t, seed, 160, 70_000)
 				v.readDelay = 400 * time.Millisecond
 				tc.prepare(v)
 				v.pull(20*time.Second, 50*time.Millisecond)

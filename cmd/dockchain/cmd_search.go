@@ -1,17 +1,15 @@
 package main
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -20,6 +18,11 @@ type searchOptions struct {
 	author   string
 	limit    int
 	offset   int
+	allTags  bool
+	group    bool
+	remote   bool
+	// remoteSet is true if --remote was given, with either value.
+	remoteSet bool
 }
 
 func newSearchCommand(g *global) *cobra.Command {
@@ -27,28 +30,40 @@ func newSearchCommand(g *global) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "search [WORD...]",
 		Short: "Search for images",
-		Long: `Search for images that this node has heard of. Exact names come first, then images of people you
-trust, then images with a good standing (dockchain standing).
+		Long: `Search for images. Exact names come first, then images of people you trust, then images with a
+good standing (dockchain standing).
+
+A terminal shows one row for each repository, with its newest matching tag. A node that keeps only
+part of the network also asks up to three index nodes, and adds up to --limit verified results.
+Those nodes see your query. To never ask them, set remote_search = false for the node.
+
+Pipes, -o name and JSON list every tag that this node knows, unless you add --group or --remote.
+With --remote, an incomplete search prints what it found and exits with 3.
 
 An image of another registry is listed once, under its name there, however many people share it.
 dockchain show lists what they say about it.
 
 A query can contain author:NAME, platform:OS/ARCH, label:KEY=VALUE and repo:tag besides words.
-Without a query, all images are listed. To fetch an image, use its name, or its magnet link from
--o json.`,
+Without a query, the images that this node knows are listed. To fetch an image, use its name, or
+its magnet link from -o json.`,
 		Example: `  dockchain search debian
+  dockchain search author:alice repo:debian --all-tags
   dockchain search web server --platform linux/arm64
-  dockchain search author:alice label:team=blue -o json
+  dockchain search label:team=blue --remote --group -o json
   dockchain search nginx -o name | head -1 | xargs dockchain fetch`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			o.remoteSet = cmd.Flags().Changed("remote")
 			return runSearch(cmd.Context(), g, o, args)
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.platform, "platform", "", "`os/arch[/variant]`: platform of the images")
 	f.StringVar(&o.author, "author", "", "`author`: me, a short name or an id")
-	f.IntVar(&o.limit, "limit", 25, "`number`: maximum images to list, up to 100")
-	f.IntVar(&o.offset, "offset", 0, "`number`: images to skip")
+	f.IntVar(&o.limit, "limit", 25, "`number`: maximum rows to list, up to 100")
+	f.IntVar(&o.offset, "offset", 0, "`number`: rows to skip")
+	f.BoolVar(&o.allTags, "all-tags", false, "list every tag (default in scripts)")
+	f.BoolVar(&o.group, "group", false, "list one row for each repository (default on a terminal)")
+	f.BoolVar(&o.remote, "remote", false, "also ask index nodes, which see the query (default on a terminal)")
 	return cmd
 }
 
@@ -56,25 +71,68 @@ func runSearch(ctx context.Context, g *global, o searchOptions, words []string) 
 	if o.limit < 1 || o.limit > 100 || o.offset < 0 {
 		return &usageError{err: fmt.Errorf("--limit must be from 1 to 100, and --offset 0 or more"), command: "dockchain search"}
 	}
-	req := api.SearchRequest{
-		Query: strings.Join(words, " "), Platform: o.platform, Author: o.author, Limit: o.limit, Offset: o.offset,
+	if o.allTags && o.group {
+		return &usageError{err: errors.New("use either --all-tags or --group"), command: "dockchain search"}
 	}
+	req := o.request(words, g.ui.isTableOnTerminal())
 	return g.withData(ctx, func(c *api.Client) error {
-		found, total, err := c.Search(ctx, req)
+		page, err := printSearch(ctx, g.ui, c, req)
 		if err != nil {
 			return fmt.Errorf("searching: %w", err)
 		}
-		if err := g.ui.print(searchView(g.ui, found)); err != nil {
+		if len(page.Results) == 0 {
+			err = noResultsHint(ctx, g, c, req, page.Total)
+		} else {
+			noteMoreResults(g.ui, req, page)
+			err = g.noteNoPeers(ctx, c)
+		}
+		if err != nil {
 			return err
 		}
-		if len(found) == 0 {
-			return noResultsHint(ctx, g, c, req, total)
-		}
-		if shown := o.offset + len(found); shown < total {
-			g.ui.note("%d of %d; for more: --offset %d", len(found), total, shown)
-		}
-		return g.noteNoPeers(ctx, c)
+		return reportCoverage(g.ui, page.Remote, o.remote)
 	})
+}
+
+// request returns the API request for a search. Only a table on a terminal groups and asks index nodes by default.
+func (o searchOptions) request(words []string, onTerminal bool) api.SearchRequest {
+	req := api.SearchRequest{
+		Query:    strings.Join(words, " "),
+		Platform: o.platform,
+		Author:   o.author,
+		Limit:    o.limit,
+		Offset:   o.offset,
+		Group:    o.group || onTerminal && !o.allTags,
+		Remote:   o.remote,
+	}
+	if !o.remoteSet {
+		req.Remote = onTerminal && strings.TrimSpace(req.Query+req.Author) != ""
+	}
+	return req
+}
+
+// noteMoreResults says how to list the tags and rows that page leaves out.
+func noteMoreResults(u *ui, req api.SearchRequest, page api.SearchPage) {
+	hidesTags := slices.ContainsFunc(page.Results, func(f api.Found) bool { return f.OtherTags > 0 })
+	switch {
+	case hidesTags && u.isTableOnTerminal():
+		u.note("for the other tags: --all-tags")
+	case req.Group && repeatsRepository(page.Results): // earlier releases ignore the option
+		u.note("the running node is too old to group tags; restart it")
+	}
+	if shown := req.Offset + len(page.Results); shown < page.Total {
+		u.note("%d of %d; for more: --offset %d", len(page.Results), page.Total, shown)
+	} else if page.Remote != nil && page.Remote.More {
+		u.note("index nodes have more matches; add words to narrow the search")
+	}
+}
+
+// repeatsRepository reports whether two results are tags of the same repository.
+func repeatsRepository(found []api.Found) bool {
+	repos := map[string]bool{}
+	for _, f := range found {
+		repos[f.Ref[:strings.LastIndexByte(f.Ref, ':')+1]] = true
+	}
+	return len(repos) < len(found)
 }
 
 // noResultsHint explains an empty search result. It prints the number of known images, similar names, and how to find
@@ -93,7 +151,8 @@ func noResultsHint(ctx context.Context, g *global, c *api.Client, req api.Search
 	}
 	alike := map[string]bool{}
 	for _, words := range append([]string{req.Query}, wordPrefixes(req.Query)...) {
-		found, _, err := c.Search(ctx, api.SearchRequest{Query: words, Limit: 3}) // without --author and --platform
+		// Suggestions ignore --author and --platform, and never ask index nodes.
+		found, _, err := c.Search(ctx, api.SearchRequest{Query: words, Limit: 3, Group: req.Group})
 		if err != nil {
 			return fmt.Errorf("searching: %w", err)
 		}
@@ -129,115 +188,4 @@ func countPhrase(n int, one string) string {
 		return plural(n, one) + " is"
 	}
 	return plural(n, one) + " are"
-}
-
-func searchView(u *ui, found []api.Found) view {
-	v := view{
-		value: found, list: anyList(found), tty: searchTTYLines(u, found),
-		header: []string{"IMAGE", "DIGEST", "SIZE", "PLATFORMS", "AGE", "HERE", "DESCRIPTION"},
-	}
-	for _, f := range found {
-		v.names = append(v.names, f.Ref)
-		text := f.Description
-		if text == "" {
-			text = f.Title
-		}
-		if f.Unwitnessed != "" {
-			text = "[seen by " + f.Unwitnessed + "] " + text
-		}
-		text = shorten(oneLine(text), 60)
-		if alike := lookalikeWarnings(f.Names); alike != "" {
-			text = "[" + alike + "] " + text
-		}
-		if f.Talk > 0 {
-			text = "[" + plural(f.Talk, "thread") + "] " + text
-		}
-		age := u.age(f.Created)
-		if f.Shared != nil { // never show text chosen by untrusted sharers
-			text, age = f.Shared.Summary(u.now()), u.ageInDays(f.Created)
-		}
-		v.rows = append(v.rows, []string{
-			f.Ref, shortItem(f.Digest), units.Bytes(f.Size), shorten(orDash(strings.Join(f.Platforms, ",")), 30),
-			age, yesNo(f.Local), text,
-		})
-	}
-	if slices.ContainsFunc(found, func(f api.Found) bool { return f.Standing != nil }) {
-		v.header = slices.Insert(v.header, 1, "STANDING")
-		for i, f := range found {
-			v.rows[i] = slices.Insert(v.rows[i], 1, f.Standing.String())
-		}
-	}
-	return v
-}
-
-// searchTTYLines formats search results for a terminal: each image's name, with its signers and details below.
-func searchTTYLines(u *ui, found []api.Found) []ttyLine {
-	lines, width := []ttyLine{}, tableWidth(u.out)
-	for _, f := range found {
-		lines = append(lines, ttyLine{toneBold, shortIDs(f.Ref), ""})
-		by, t := signedOrSharedBy(f)
-		rest := searchResultDetails(f)
-		by = truncateWidth("  "+sanitize(by), width-displayWidth(rest))
-		text := cmp.Or(oneLine(f.Description), oneLine(f.Title))
-		if f.Shared != nil { // never show text chosen by untrusted sharers
-			text = ""
-		}
-		if room := width - displayWidth(by+rest) - columnGap; text != "" && room >= minLastColumnWidth {
-			rest += "  " + truncateWidth(sanitize(text), room)
-		}
-		lines = append(lines, ttyLine{t, by, rest})
-		if text := cmp.Or(shareWarnings(f.Shared), lookalikeWarnings(f.Names)); text != "" {
-			lines = append(lines, ttyLine{toneWarn, truncateWidth("  "+sanitize(text), width), ""})
-		}
-	}
-	return lines
-}
-
-// searchResultDetails formats a search result's size, local availability, witnesses, number of discussion threads and
-// reputation score.
-func searchResultDetails(f api.Found) string {
-	text := "  " + units.Bytes(f.Size)
-	switch {
-	case f.Local:
-		text += "  here"
-	case len(f.LocalPlatforms) > 0:
-		text += "  partly here"
-	}
-	if f.Unwitnessed != "" {
-		text += "  seen by " + f.Unwitnessed
-	}
-	if f.Talk > 0 {
-		text += "  " + plural(f.Talk, "thread")
-	}
-	if f.Standing != nil {
-		text += fmt.Sprintf("  standing %d", f.Standing.Score)
-	}
-	return sanitize(text)
-}
-
-// ageInDays formats the age of a date-only timestamp as "today" or "N days".
-func (u *ui) ageInDays(t time.Time) string {
-	if t.IsZero() {
-		return "-"
-	}
-	const day = 24 * time.Hour
-	days := u.now().UTC().Truncate(day).Sub(t.UTC().Truncate(day)) / day
-	if days <= 0 {
-		return "today"
-	}
-	return plural(int(days), "day")
-}
-
-func orDash(s string) string {
-	if s == "" {
-		return "-"
-	}
-	return s
-}
-
-func yesNo(b bool) string {
-	if b {
-		return "yes"
-	}
-	return "no"
 }

@@ -49,7 +49,7 @@ fetch          ref digest author magnet verdict size bytes_from_peers
                bytes_from_disk seconds [bytes_on_wire sources loaded
                exported foreign]
 search         a list of: ref digest magnet author [title] description [labels
-               platforms] size created local score
+               platforms] size created local score [other_tags via]
 load           archive images required provided signers; each signer has name state
                [why]
 save           image archive size [existed] signatures

@@ -18,7 +18,12 @@ type ttyLine struct {
 
 // isTTY reports whether output is in table format and goes to a terminal, rather than to a script.
 func (u *ui) isTTY() bool {
-	return u.format == formatTable && (u.forceTTY || terminalWidth(u.out) > 0)
+	return u.format == formatTable && u.isTableOnTerminal()
+}
+
+// isTableOnTerminal is like isTTY, but is also true for -o wide.
+func (u *ui) isTableOnTerminal() bool {
+	return u.isTable() && (u.forceTTY || terminalWidth(u.out) > 0)
 }
 
 // reword chooses between two versions of a message. On a terminal it returns words, the current wording. Otherwise it

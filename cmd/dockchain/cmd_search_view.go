@@ -1,0 +1,159 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/node/api"
+)
+
+func searchView(u *ui, found []api.Found) view {
+	v := view{
+		value: found, list: anyList(found), tty: searchTTYLines(u, found),
+		header: []string{"IMAGE", "DIGEST", "SIZE", "PLATFORMS", "AGE", "HERE", "DESCRIPTION"},
+	}
+	for _, f := range found {
+		v.names = append(v.names, f.Ref)
+		text := f.Description
+		if text == "" {
+			text = f.Title
+		}
+		if f.Unwitnessed != "" {
+			text = "[seen by " + f.Unwitnessed + "] " + text
+		}
+		text = shorten(oneLine(text), 60)
+		if alike := lookalikeWarnings(f.Names); alike != "" {
+			text = "[" + alike + "] " + text
+		}
+		if f.Talk > 0 {
+			text = "[" + plural(f.Talk, "thread") + "] " + text
+		}
+		age := u.age(f.Created)
+		if f.Shared != nil { // never show text chosen by untrusted sharers
+			text, age = f.Shared.Summary(u.now()), u.ageInDays(f.Created)
+		}
+		v.rows = append(v.rows, []string{
+			f.Ref, shortItem(f.Digest), units.Bytes(f.Size), shorten(orDash(strings.Join(f.Platforms, ",")), 30),
+			age, yesNo(f.Local), text,
+		})
+	}
+	// These columns follow IMAGE, in reverse order, if any result has a value for them.
+	addColumn := func(title string, cell func(api.Found) string) {
+		if !slices.ContainsFunc(found, func(f api.Found) bool { return orDash(cell(f)) != "-" }) {
+			return
+		}
+		v.header = slices.Insert(v.header, 1, title)
+		for i, f := range found {
+			v.rows[i] = slices.Insert(v.rows[i], 1, orDash(cell(f)))
+		}
+	}
+	addColumn("VIA", func(f api.Found) string { return shortIDs(strings.Join(f.Via, ",")) })
+	addColumn("STANDING", func(f api.Found) string { return f.Standing.String() })
+	addColumn("TAGS", otherTagsText)
+	return v
+}
+
+// otherTagsText formats the number of a result's other tags, or returns "" if it has none. An index node's count has
+// no proof, so it is shown as approximate.
+func otherTagsText(f api.Found) string {
+	switch {
+	case f.OtherTags == 0:
+		return ""
+	case len(f.Via) > 0:
+		return "about " + plural(f.OtherTags, "more tag")
+	}
+	return plural(f.OtherTags, "more tag")
+}
+
+// searchTTYLines formats search results for a terminal: each image's name, with its signers and details below.
+func searchTTYLines(u *ui, found []api.Found) []ttyLine {
+	lines, width := []ttyLine{}, tableWidth(u.out)
+	for _, f := range found {
+		lines = append(lines, searchNameLines(f, width)...)
+		by, t := signedOrSharedBy(f)
+		rest := searchResultDetails(f)
+		by = truncateWidth("  "+sanitize(by), width-displayWidth(rest))
+		text := cmp.Or(oneLine(f.Description), oneLine(f.Title))
+		if f.Shared != nil { // never show text chosen by untrusted sharers
+			text = ""
+		}
+		if room := width - displayWidth(by+rest) - columnGap; text != "" && room >= minLastColumnWidth {
+			rest += "  " + truncateWidth(sanitize(text), room)
+		}
+		lines = append(lines, ttyLine{t, by, rest})
+		if text := cmp.Or(shareWarnings(f.Shared), lookalikeWarnings(f.Names)); text != "" {
+			lines = append(lines, ttyLine{toneWarn, truncateWidth("  "+sanitize(text), width), ""})
+		}
+	}
+	return lines
+}
+
+// searchNameLines formats a result's name and the number of its other tags, on one line if they fit width.
+func searchNameLines(f api.Found, width int) []ttyLine {
+	name := ttyLine{toneBold, shortIDs(f.Ref), ""}
+	if f.OtherTags == 0 {
+		return []ttyLine{name}
+	}
+	others := "  and " + otherTagsText(f)
+	if displayWidth(name.first+others) > width {
+		return []ttyLine{name, {tonePlain, others, ""}}
+	}
+	name.rest = others
+	return []ttyLine{name}
+}
+
+// searchResultDetails formats a search result's size, local availability, origin, witnesses, number of discussion
+// threads and reputation score.
+func searchResultDetails(f api.Found) string {
+	text := "  " + units.Bytes(f.Size)
+	switch {
+	case f.Local:
+		text += "  here"
+	case len(f.LocalPlatforms) > 0:
+		text += "  partly here"
+	}
+	if len(f.Via) > 0 {
+		text += "  remote"
+	}
+	if f.Unwitnessed != "" {
+		text += "  seen by " + f.Unwitnessed
+	}
+	if f.Talk > 0 {
+		text += "  " + plural(f.Talk, "thread")
+	}
+	if f.Standing != nil {
+		text += fmt.Sprintf("  standing %d", f.Standing.Score)
+	}
+	return sanitize(text)
+}
+
+// ageInDays formats the age of a date-only timestamp as "today" or "N days".
+func (u *ui) ageInDays(t time.Time) string {
+	if t.IsZero() {
+		return "-"
+	}
+	const day = 24 * time.Hour
+	days := u.now().UTC().Truncate(day).Sub(t.UTC().Truncate(day)) / day
+	if days <= 0 {
+		return "today"
+	}
+	return plural(int(days), "day")
+}
+
+func orDash(s string) string {
+	if s == "" {
+		return "-"
+	}
+	return s
+}
+
+func yesNo(b bool) string {
+	if b {
+		return "yes"
+	}
+	return "no"
+}

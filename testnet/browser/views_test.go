@@ -127,7 +127,7 @@ func TestSigners(t *testing.T) {
 		{s.shared, "mind", "signed by nobody, shared by bob", "Signed by nobody, shared by bob."},
 	} {
 		has[bool](b, `(location.hash = "#/search/kit", true)`)
-		row := `[...document.querySelectorAll(".rows > li")].find(e => e.querySelector("[title='` + one.name + `']") || e.textContent.includes("also") && ` + quote(one.name) + `.includes(e.querySelector("b").textContent))`
+		row := `[...document.querySelectorAll(".rows > li")].find(e => e.querySelector("[title='` + one.name + `']") || e.textContent.includes("more tag") && ` + quote(one.name) + `.includes(e.querySelector("b").textContent))`
 		b.holds(one.name+" in the list", row)
 		if kind, text := has[string](b, row+`.querySelector(".who").className`), has[string](b, row+`.querySelector(".meta").textContent`); kind != "who "+one.kind || !strings.HasPrefix(text, one.list) {
 			t.Errorf("%s in the list: %q, %q", one.name, kind, text)

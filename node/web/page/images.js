@@ -1,37 +1,33 @@
 // The images that this node has heard of: filters, and a row for each repository.
 import {make, soft, theirs, chips, choose, copier} from "./elements.js";
-import {get, inThis, look, query, pull} from "./node.js";
-import {ago, bytes, count, named, parts, to} from "./words.js";
+import {inThis, look, pull} from "./node.js";
+import {ago, bytes, count, named, to} from "./words.js";
 import {badge, signer, stands, warnings} from "./signer.js";
+import {listResults, otherTags} from "./results.js";
 import {watch} from "./tray.js";
 import {unread} from "./talk.js";
 import {newsList} from "./news.js";
 
-const pageSize = 25, filter = {which: "", platform: ""}, platforms = new Set(["linux/amd64", "linux/arm64"]);
+const filter = {which: "", platform: ""}, platforms = new Set(["linux/amd64", "linux/arm64"]);
 
-// imagesView draws the filters at once, and the answer below them. It returns what searches for other words.
-export async function imagesView(box, words, signal) {
+/**
+ * Draws the filters at once, and the results below them. Returns a function that searches for other words.
+ * @param {HTMLElement} box
+ * @param {string} words
+ * @param {AbortSignal} signal
+ * @param {boolean} group false to list every tag
+ */
+export async function imagesView(box, words, signal, group = true) {
+  const coverage = make("p", {class: "soft small coverage", role: "status"});
   const rows = make("ul", {class: "rows", "aria-label": "Images"}), more = make("p"), total = make("span", {class: "soft small wide"}), home = make("p", {class: "line small home"}), news = make("div");
   let asking = new AbortController();
 
   async function find() {
     asking.abort();
     const own = asking = new AbortController(), either = AbortSignal.any([signal, own.signal]);
-    let offset = 0;
-    const next = async () => {
-      const found = await get("search" + query({q: words, limit: pageSize, offset, platform: filter.platform, signer: filter.which === "trusted" && "trusted", local: filter.which === "local" && "true"}), either);
-      const first = !offset;
-      offset += found.results.length;
-      total.textContent = count(found.total, "image");
-      found.results.forEach(i => i.platforms?.forEach(p => platforms.add(p)));
-      if (first) rows.replaceChildren();
-      rows.append(...folded(found.results));
-      more.replaceChildren(...(offset < found.total && found.results.length ? [make("button", {type: "button", click: next}, "More")] : []));
-      rows.hidden = !offset;
-      if (!offset) more.replaceChildren(...await nothing(words, either));
-    };
+    const request = {q: words, group, platform: filter.platform, signer: filter.which === "trusted" && "trusted", local: filter.which === "local"};
     try {
-      await next();
+      await listResults(request, {rows, more, total, coverage, row, empty: () => nothing(words, either)}, either);
     } catch (e) {
       if (!either.aborted) throw e;
     }
@@ -45,7 +41,7 @@ export async function imagesView(box, words, signal) {
     chips("Which images", [["", "All"], ["trusted", "Trusted"], ["local", "On this node"]], filter.which, value => {
       filter.which = value;
       find();
-    }), total, make("span", {class: "end"}, choice)), rows, more);
+    }), total, make("span", {class: "end"}, choice)), coverage, rows, more);
   rows.hidden = true;
   const glance = async () => {
     home.hidden = !!words;
@@ -74,25 +70,16 @@ async function nothing(words, signal) {
     : [soft("This node is alone, and has not heard of any image yet. It looks for others automatically. To connect to a node that you know:"), inThis("dockchain peers --connect ADDRESS")];
 }
 
-// folded has a row for each repository of an answer, with its best tag; the others stand beside it.
-function folded(images) {
-  const by = new Map();
-  for (const image of images) {
-    const key = parts(image.ref).slice(0, 2).join("");
-    by.set(key, [...by.get(key) ?? [], image]);
-  }
-  return [...by.values()].map(([image, ...others]) => row(image, others));
-}
-
-function row(image, others) {
+function row(image) {
+  image.platforms?.forEach(p => platforms.add(p));
   const [kind, sign, by, , more] = signer(image), text = image.description || image.title, list = (image.platforms ?? []).map(p => p.replace("linux/", ""));
-  const tags = others.slice(0, 4).map((o, i) => [i ? ", " : "also ", make("a", {href: to(o.ref)}, parts(o.ref)[2].slice(1) || o.ref)]);
   const here = image.local ? "on this node" : image.local_platforms?.length ? image.local_platforms.join(", ").replaceAll("linux/", "") + " on this node" : "";
   const says = [[make("span", {class: kind + "-word"}, by), more], bytes(image.size),
     list.length > 0 && make("span", {class: "wide"}, list.slice(0, 2).join(", ") + (list.length > 2 ? ` and ${list.length - 2} more` : "")), stands(image.standing),
+    image.via && make("span", {title: image.via.join(", ")}, "from " + count(image.via.length, "index node")),
     image.unwitnessed && "seen by " + image.unwitnessed, ...warnings(image), here || make("span", {hidden: true, "data-digest": image.digest}, "on this node"), ago(image.created, !!image.shared)];
   return make("li", {}, badge(kind, sign),
-    make("p", {class: "name"}, make("a", {href: to(image.ref), class: "open"}, named(image.ref)), tags.length > 0 && make("span", {class: "soft small"}, " ", tags, others.length > 4 && ` and ${others.length - 4} more`)),
+    make("p", {class: "name"}, make("a", {href: to(image.ref), class: "open"}, named(image.ref)), otherTags(image)),
     copier(["Copy", make("span", {class: "wide"}, " pull")], image.ref, () => pull(image.ref)),
     text ? theirs("p", text, {class: "says"}) : make("p", {class: "says soft"}, image.shared ? "An image of another registry" : "No description"),
     make("p", {class: "meta small soft"}, says.filter(Boolean).map(s => s instanceof Element ? s : make("span", {}, s))));

@@ -4,6 +4,7 @@ import {get, look, signIn, signOut, token, when} from "./node.js";
 import {isLink, linkName, to} from "./words.js";
 import {watch} from "./tray.js";
 import {imagesView} from "./images.js";
+import {skipPause} from "./results.js";
 import {imageView} from "./image.js";
 import {activityView} from "./activity.js";
 import {storageView} from "./storage.js";
@@ -35,7 +36,7 @@ function frame(view, of) {
   at("words").form.hidden = !token;
   document.querySelector("nav").replaceChildren(...(token ? views : []).map(v => make("a", {href: v[1], "aria-current": v === now && "page"}, v[0])));
   document.title = (view === "image" ? isLink(of) ? linkName(of) : of : now[0]) + " · dockchain";
-  if (document.activeElement !== words) words.value = view === "search" ? of : "";
+  if (document.activeElement !== words) words.value = view === "search" || view === "tags" ? of : "";
 }
 
 // render draws what the address says: the heading at once, and the rest when the node has answered.
@@ -48,9 +49,9 @@ async function render(why) {
   seek = null;
   if (!token) return box.append(signedOut(why));
   try {
-    const found = await ({image: imageView, activity: activityView, storage: storageView, mine: (b, _, s) => storageView(b, "published", s), peers: peersView, talk: inboxView}[view] ?? (isShort(of) ? alikeView : imagesView))(box, of, signal);
+    const found = await ({image: imageView, activity: activityView, storage: storageView, mine: (b, _, s) => storageView(b, "published", s), tags: (b, q, s) => imagesView(b, q, s, false), peers: peersView, talk: inboxView}[view] ?? (isShort(of) ? alikeView : imagesView))(box, of, signal);
     whole = true;
-    if (!signal.aborted && view !== "image") seek = found;
+    if (!signal.aborted && view !== "image" && view !== "tags") seek = found;
   } catch (e) {
     if (!signal.aborted && !e.told) box.append(sheet(make("p", {}, e.message)));
   }
@@ -92,7 +93,10 @@ words.form.addEventListener("submit", async e => { // Enter leads to the first i
   e.preventDefault();
   clearTimeout(typing);
   await (searching = search(words.value.trim()));
-  move(0);
+  const remote = skipPause(), hash = location.hash;
+  if (move(0)) return;
+  await remote;
+  if (location.hash === hash && document.activeElement === words) move(0);
 });
 
 // move goes to a row of the list, counted from the one that has the focus.

@@ -11,7 +11,8 @@ class Refusal extends Error {
 export let token = sessionStorage.getItem("token");
 export const network = sessionStorage.getItem("network") ?? ""; // "": the first
 export let lost = null; // a timer, while the node does not answer
-export let status = null; // the last one
+/** @type {?Record<string, any>} the last answer of /api/v1/status */
+export let status = null;
 const watchers = {back: [], out: []};
 export const when = (what, f) => watchers[what].push(f);
 

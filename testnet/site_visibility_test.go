@@ -135,7 +135,7 @@ func TestStrangersHearNothingOfPulls(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.WantAllBlobs(name, l)
-	for _, op := range []string{"seek", "signed", "layer", "blob", "info", "release", "releases"} {
+	for _, op := range []string{"seek", "track", "relay", "signed", "layer", "blob", "info", "release", "releases"} {
 		if n := stranger.Asked(op); n != 0 {
 			t.Errorf("a stranger was asked %d times by %s", n, op)
 		}

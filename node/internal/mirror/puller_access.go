@@ -100,7 +100,8 @@ func (p *Puller) restrictedVisibility(ref upstream.Ref) *Visibility {
 			return nil, false
 		}
 		now := time.Now()
-		p.blobPermits.Set(blob.Digest, blobPermit{o.host, now.Add(permitOfferTTL + p.deps.Site.cfg.AnswerWithin + peerPermitTTL)})
+		until := now.Add(permitOfferTTL + p.deps.Site.cfg.AnswerWithin + peerPermitTTL)
+		p.blobPermits.Set(blob.Digest, blobPermit{o.host, until})
 		return &permitOffer{permitMessage{Name: ref.Name(), Digest: blob.Digest, Blob: true}, now}, true
 	}
 	return p.withGuards(o, ref)

@@ -86,7 +86,8 @@ func (s *Site) localTrackers(key digest.Digest) []referral {
 // theirs: with 64 connections each, two hops reach 98% of 1,000 members.
 func (s *Site) siteTrackers(ctx context.Context, key digest.Digest) []referral {
 	all := map[peer.ID]peer.ID{s.deps.Net.ID(): ""}
-	for via, b := range s.requestAll(ctx, s.membersIn(healthyNeighbours), peers.OpTrackers, peers.Encode(trackersRequest{key})) {
+	question := peers.Encode(trackersRequest{key})
+	for via, b := range s.requestAll(ctx, s.membersIn(healthyNeighbours), peers.OpTrackers, question) {
 		a, _ := decodeMessage[peerList](b) // an invalid list is empty
 		for _, p := range a.Peers {
 			all[p] = via

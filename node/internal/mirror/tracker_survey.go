@@ -142,7 +142,8 @@ func (s *Site) survey(ctx context.Context, q surveyRequest) (surveyResponse, err
 	if q.Tag != "" {
 		a.Peers = newestTagHolders(s.requestAll(ctx, members, peers.OpTag, peers.Encode(tagRequest{Ref: q.Tag})))
 	} else {
-		a.Peers = signatureHolders(s.requestAll(ctx, members, peers.OpSigned, peers.Encode(signaturesRequest{q.Signed})), q.Signed)
+		answers := s.requestAll(ctx, members, peers.OpSigned, peers.Encode(signaturesRequest{q.Signed}))
+		a.Peers = signatureHolders(answers, q.Signed)
 	}
 	if ctx.Err() != nil {
 		return surveyResponse{}, context.Cause(ctx)

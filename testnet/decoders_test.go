@@ -19,7 +19,6 @@ var trusted = map[string]string{
 	"node/exchange.Judge":                  "forwards to ValidateGossip",
 	"node/exchange.JudgeEvidence":          "forwards to ValidateEvidence",
 	"node/internal/members.readNewerEntry": "hands on to ledger.DecodeProved",
-	"node/internal/views.parseQuery":       "hands on to index and metainfo",
 	"node/internal/views.Readme":           "finds the release of a name",
 	"cmd/dockchain.readProof":              "reads a file",
 	"index.DecodeValue":                    "gives it back as it is",

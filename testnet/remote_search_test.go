@@ -161,7 +161,8 @@ func TestThreatLyingIndexNodeSendsSpam(t *testing.T) {
 	for query, total := range map[string]int{"app": 1, "postgres": 0, "app:1": 0, "app platform:linux/s390x": 0} {
 		n.awaitRemote(api.SearchRequest{Query: query}, total)
 	}
-	if _, err := clientOf(n.laptop).Block(t.Context(), api.BlockRequest{Target: n.app.Digest}); err != nil {
+	block := api.BlockRequest{Target: n.app.Digest, Reason: "spam"}
+	if _, err := clientOf(n.laptop).Block(t.Context(), block); err != nil {
 		t.Fatal(err)
 	}
 	n.awaitRemote(api.SearchRequest{Query: "app"}, 0)

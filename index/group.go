@@ -2,26 +2,57 @@ package index
 
 import "context"
 
+// repoSlots is the size of the small tables that save most documents a map lookup, which would be the main cost of
+// grouping.
+const repoSlots = 1 << 10
+
+func (h repoHash) slot() int { return int(h >> 32 % repoSlots) }
+
 // countTags returns how many documents of set each repository has.
 func (r *reader) countTags(ctx context.Context, set docSet) (map[repoHash]int, error) {
+	type tally struct {
+		repo repoHash
+		tags int
+	}
 	counts := map[repoHash]int{}
-	return counts, r.scan(ctx, set, func(_ *segmentReader, ranks *segmentRanks, docs []uint32) error {
+	flush := func(t tally) {
+		if t.tags > 0 {
+			counts[t.repo] += t.tags
+		}
+	}
+	var recent [repoSlots]tally // a log is indexed in batches, so a repository's tags are mostly close together
+	err := r.scan(ctx, set, func(_ *segmentReader, ranks *segmentRanks, docs []uint32) error {
 		for _, doc := range docs {
-			counts[ranks.repos[doc]]++
+			repo := ranks.repos[doc]
+			t := &recent[repo.slot()]
+			if t.repo != repo {
+				flush(*t)
+				*t = tally{repo: repo}
+			}
+			t.tags++
 		}
 		return nil
 	})
+	for _, t := range recent {
+		flush(t)
+	}
+	return counts, err
 }
 
 // pickNewest points each result at its repository's latest release in set. The tags of shared images have no common
 // log that would order them, so it only lists them for Index.pickNewestShared.
 func (r *reader) pickNewest(ctx context.Context, set docSet, results []*result) error {
 	byRepo := make(map[repoHash]*result, len(results))
+	var wanted [repoSlots]bool
 	for _, res := range results {
+		wanted[res.repo.slot()] = true
 		byRepo[res.repo] = res
 	}
 	return r.scan(ctx, set, func(s *segmentReader, ranks *segmentRanks, docs []uint32) error {
 		for _, doc := range docs {
+			if !wanted[ranks.repos[doc].slot()] {
+				continue
+			}
 			res := byRepo[ranks.repos[doc]]
 			// A stranger's tag must not take the rank that a preferred author's tag has earned.
 			if res == nil || ranks.sortBits[doc]&byPreferred != res.sortBits&byPreferred {

@@ -183,7 +183,9 @@ func (s *searcher) collect(ctx context.Context, r *reader, t tier, set docSet) (
 			}
 		}
 		for i, doc := range docs {
-			highest = max(highest, scores[i])
+			if scores[i] > highest { // faster than max, which handles NaN
+				highest = scores[i]
+			}
 			top.add(&candidate{
 				doc:      docAddress{segment, doc},
 				repo:     ranks.repos[doc],

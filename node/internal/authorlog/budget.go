@@ -38,7 +38,7 @@ type interest int
 
 const (
 	noInterest   interest = iota
-	peerInterest          // its author uses this node as a witness, or wrote to this node's author
+	peerInterest          // it is witnessed here, addresses this node's author, or has a revocation that a peer needs
 	pastInterest          // the user asked for it within quota.Config.Unused
 	unevictable           // the user is asking for it, or it holds evidence against its author
 )

@@ -29,15 +29,16 @@ type QuotasDeps struct {
 
 // Quotas limits how much peers and other authors may store on this node.
 type Quotas struct {
-	deps    QuotasDeps
-	log     *slog.Logger
-	State   *QuotaState
-	LogLock transfers.KeyedMutex // one lock per author, so that only one sync of a log runs at a time
-	own     ownUsage
-	partial atomic.Bool
-	budget  budget
-	grown   chan struct{} // signalled when a log grows
-	usageMu sync.Mutex    // serializes changes to a record in State.inventory
+	deps         QuotasDeps
+	log          *slog.Logger
+	State        *QuotaState
+	LogLock      transfers.KeyedMutex // one lock per author, so that only one sync of a log runs at a time
+	own          ownUsage
+	partial      atomic.Bool
+	partialSaved atomic.Bool // partialKey was written since the start
+	budget       budget
+	grown        chan struct{} // signalled when a log grows
+	usageMu      sync.Mutex    // serializes changes to a record in State.inventory
 }
 
 // NewQuotas returns a Quotas, or an error if cfg is invalid. logBudget is the disk space for strangers' logs in bytes,

@@ -35,6 +35,9 @@ func (q *Quotas) Run(ctx context.Context) {
 }
 
 func (q *Quotas) trim(ctx context.Context) error {
+	if q.Partial() {
+		q.markPartial() // it may have become full since
+	}
 	if q.diskOfStrangers() <= q.budget.percent(evictPercent) {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// partialKey is in store.Storage once the node has left a log out. Its value names the limits at that time. With other
+// partialKey is in store.Storage once a full node has left a log out. Its value names the limits at that time. With other
 // limits, the node tries again to keep all logs.
 const partialKey = "log-budget/partial"
 
@@ -42,11 +42,15 @@ func (q *Quotas) loadPartial() error {
 	return nil
 }
 
+// markPartial records that a log was left out. It saves that only if the node is full, because anyone can sign the head
+// of a huge log. Any other node finds the log again when it compares logs after a restart.
 func (q *Quotas) markPartial() {
-	if q.partial.Swap(true) {
+	if !q.partial.Swap(true) {
+		q.log.Info("not all logs fit on this node; it fetches the others on demand")
+	}
+	if q.partialSaved.Load() || !q.isFull() || q.partialSaved.Swap(true) {
 		return
 	}
-	q.log.Info("not all logs fit on this node; it fetches the others on demand")
 	err := q.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(partialKey, []byte(q.spaceLimits())) })
 	if err != nil {
 		q.log.Warn("cannot record that logs were left out", "err", err)

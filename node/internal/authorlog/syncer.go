@@ -48,6 +48,8 @@ type Syncer struct {
 	required         *cache.LRU[ledger.AuthorID, time.Time] // when Require last updated each log
 	listings         *cache.LRU[peer.ID, *rate.Limiter]     // see headsFor
 	strangerCompares *rate.Limiter                          // see newSession
+	// relayedRevocations has the peer from which a revocation in a left-out log came. See OnLogRequest.
+	relayedRevocations *cache.LRU[ledger.AuthorID, peer.ID]
 }
 
 // NewSyncer returns a Syncer with empty queues.
@@ -60,9 +62,10 @@ func NewSyncer(deps SyncerDeps, log *slog.Logger) *Syncer {
 		compared:  newComparedHeads(),
 		refreshes: cache.New[ledger.AuthorID, refreshState](maxRefreshStates),
 
-		required:         cache.New[ledger.AuthorID, time.Time](maxRefreshStates),
-		listings:         cache.New[peer.ID, *rate.Limiter](maxQueuedPeers),
-		strangerCompares: rate.NewLimiter(strangerCompareRate, strangerCompareBurst),
+		required:           cache.New[ledger.AuthorID, time.Time](maxRefreshStates),
+		listings:           cache.New[peer.ID, *rate.Limiter](maxQueuedPeers),
+		strangerCompares:   rate.NewLimiter(strangerCompareRate, strangerCompareBurst),
+		relayedRevocations: cache.New[ledger.AuthorID, peer.ID](maxInterests),
 	}
 }
 

@@ -2,22 +2,18 @@ package authorlog
 
 import (
 	"context"
-	"iter"
 	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-const (
-	// maxIndexNodes is how many nodes with all logs are asked for one.
-	maxIndexNodes = 3
-	// requireTTL is how long Require relies on gossip after it has updated a log.
-	requireTTL = time.Minute
-)
+// requireTTL is how long Require relies on gossip after it has updated a log.
+const requireTTL = time.Minute
 
 // FetchLog fetches an unknown author's log from peers, and reports whether it succeeded.
 func (syncer *Syncer) FetchLog(ctx context.Context, author ledger.AuthorID) bool {
@@ -30,7 +26,7 @@ func (syncer *Syncer) fetchLog(ctx context.Context, author ledger.AuthorID, give
 	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
 	defer cancel()
 	ask := func(p peer.ID) {
-		syncer.catchUpOrResume(ctx, author, p)
+		syncer.catchUpOrResume(ctx, ctx, author, p)
 		if syncer.hasLog(author) {
 			cancel()
 		}
@@ -122,57 +118,17 @@ func (syncer *Syncer) fetchForPeer(author ledger.AuthorID, from peer.ID) {
 	}
 }
 
-// catchUpFrom fetches the missing entries of author's log from all peers that sources yield within refreshTimeout.
-func (syncer *Syncer) catchUpFrom(ctx context.Context, author ledger.AuthorID, sources ...peerSource) {
-	asking, cancel := context.WithTimeout(ctx, refreshTimeout)
-	defer cancel()
-	ctx, cancel = context.WithTimeout(ctx, fetchLogTimeout)
-	defer cancel()
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	for _, source := range sources {
-		wg.Go(func() {
-			for p := range source(asking) {
-				wg.Go(func() { syncer.catchUpOrResume(ctx, author, p) })
-			}
-		})
-	}
-}
-
-// catchUpOrResume fetches the missing entries of author's log from p. If ctx ends first, it goes on in the background.
-func (syncer *Syncer) catchUpOrResume(ctx context.Context, author ledger.AuthorID, p peer.ID) {
-	ping, cancel := context.WithTimeout(ctx, refreshTimeout)
-	defer cancel()
-	if syncer.deps.Peers.Ping(ping, p) != nil { // a peer that has left must not hold the log's lock
+// OnLogRequest fetches a left-out log if a peer asks for a revocation in it that this node has forwarded. Nodes of
+// earlier releases get entries only from their connected peers, and retry for some seconds.
+func (syncer *Syncer) OnLogRequest(req []byte) {
+	pull, err := reconcile.DecodePull(req)
+	if err != nil {
 		return
 	}
-	if err := syncer.CatchUp(ctx, author, p); err != nil {
-		syncer.log.Debug("cannot fetch a log", "author", author, "peer", p, "err", err)
-		syncer.resumeLater(author, p)
-	}
-}
-
-// authorNodes returns a source of the nodes that announce author's log in the DHT.
-func (syncer *Syncer) authorNodes(author ledger.AuthorID) peerSource {
-	return func(ctx context.Context) iter.Seq[peer.ID] {
-		return syncer.providers(ctx, peers.LogKey(author), peers.MaxParallelQueries)
-	}
-}
-
-// indexNodes yields nodes that keep all logs.
-func (syncer *Syncer) indexNodes(ctx context.Context) iter.Seq[peer.ID] {
-	return syncer.providers(ctx, peers.FullIndexKey(), maxIndexNodes)
-}
-
-// providers yields up to limit other nodes that announce key in the DHT.
-func (syncer *Syncer) providers(ctx context.Context, key []byte, limit int) iter.Seq[peer.ID] {
-	return func(yield func(peer.ID) bool) {
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		for info := range syncer.deps.Net.FindProviders(ctx, key, limit) {
-			if info.ID != syncer.deps.Net.ID() && !yield(info.ID) {
-				return
-			}
+	for _, w := range pull.Wants {
+		if source, ok := syncer.relayedRevocations.Peek(w.Author); ok && w.From > 0 {
+			syncer.relayedRevocations.Delete(w.Author)
+			syncer.fetchForPeer(w.Author, source)
 		}
 	}
 }

@@ -94,6 +94,10 @@ func (syncer *Syncer) Receive(ctx context.Context, from peer.ID, data []byte) {
 		}
 		c.gossip = p
 	} else if syncer.leavesOut(ctx, p) {
+		e, err := ledger.DecodeEntry(author, p.Index, p.Entry)
+		if err == nil && (e.Type == ledger.TypeRevoke || e.Type == ledger.TypeRecover) {
+			syncer.relayedRevocations.Set(author, from)
+		}
 		return
 	}
 	if len(syncer.deps.Validator.WitnessKeys()) > 0 {

@@ -21,7 +21,7 @@ import (
 const (
 	// A full node compares this many strangers' logs per second with its peers, which is about 70 MB a month.
 	strangerCompareRate, strangerCompareBurst = 2, 100_000
-	// listingInterval is how often a partial node lists its logs for a peer that stays connected. Listings of up to
+	// listingInterval is how often a full node lists its logs for a peer that stays connected. Listings of up to
 	// smallListing logs have no limit.
 	listingInterval = 12 * time.Hour
 	smallListing    = 16
@@ -65,10 +65,10 @@ func (syncer *Syncer) unwanted() func(reconcile.Head) bool {
 }
 
 // headsFor returns the heads with which to answer a peer's reconciliation request. If the peer compares all logs with
-// this partial node too often, it sees only this node's own log. That ends its session in one round.
+// this full node too often, it sees only this node's own log. That ends its session in one round.
 func (syncer *Syncer) headsFor(from peer.ID, req []byte) *reconcile.Index {
 	heads := syncer.deps.Catalog.Heads
-	if !syncer.deps.Quotas.Partial() || heads.Len() <= smallListing || !reconcile.CoversAll(req) {
+	if heads.Len() <= smallListing || !syncer.deps.Quotas.isFull() || !reconcile.CoversAll(req) {
 		return heads
 	}
 	listings, ok := syncer.listings.Get(from)

@@ -13,12 +13,13 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/quota"
+	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// logNet connects a fixture to others. Only "peer" is connected, and only "index" is in the DHT.
+// logNet connects a fixture to others. Only "peer" is connected, and the DHT has "index" and nodes that left.
 type logNet struct {
 	peers.Network
 	nodes             map[peer.ID]*fixture
@@ -29,15 +30,22 @@ func (*logNet) ID() peer.ID          { return "me" }
 func (*logNet) Connected() []peer.ID { return []peer.ID{"peer"} }
 
 func (*logNet) FindProviders(_ context.Context, key []byte, _ int) <-chan peer.AddrInfo {
-	found := make(chan peer.AddrInfo, 1)
+	found := make(chan peer.AddrInfo, maxIndexNodes+1)
 	defer close(found)
 	if bytes.Equal(key, peers.FullIndexKey()) {
+		for range maxIndexNodes {
+			found <- peer.AddrInfo{ID: "gone"}
+		}
 		found <- peer.AddrInfo{ID: "index"}
 	}
 	return found
 }
 
 func (n *logNet) Request(ctx context.Context, to peer.ID, op string, req []byte) (answer []byte, err error) {
+	if to == "gone" {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
 	switch x := n.nodes[to]; op {
 	case peers.OpReconcile:
 		answer, err = x.Syncer.HandleReconcile(ctx, "me", req)
@@ -129,7 +137,7 @@ func (x *fixture) wantSize(t *testing.T, what string, a *nodetest.Author, want u
 func TestFullNodeStopsDownloading(t *testing.T) {
 	t.Parallel()
 	for name, cfg := range map[string]fixtureConfig{
-		"budget": {Budget: 200_000},
+		"budget": {Budget: 250_000},
 		"total":  {Quota: quota.Config{Total: quota.Total{Authors: 20, Bytes: 1 << 30}}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -178,6 +186,9 @@ func TestLongLogIsRefusedByItsHead(t *testing.T) {
 			t.Errorf("log %d: downloaded %d bytes", i, n)
 		}
 		x.wantSize(t, "refused", authors[i], 0)
+	}
+	if start(t, x.Stores, fixtureConfig{Budget: 100_000}).Quotas.Partial() {
+		t.Error("a signed head alone makes an empty node partial for ever")
 	}
 	x.Syncer.Require(t.Context(), authors[0].ID)
 	must(t, x.Quotas.trim(t.Context()))
@@ -253,7 +264,7 @@ func TestUsedLogStaysCurrentOnAFullNode(t *testing.T) {
 func TestFullNodeFetchesWhatItIsAskedFor(t *testing.T) {
 	t.Parallel()
 	net, authors := newLogNet(t, 8, 1)
-	x := start(t, nodetest.OpenStores(t), fixtureConfig{Net: net, Budget: 30_000})
+	x := start(t, nodetest.OpenStores(t), fixtureConfig{Net: net, Budget: 45_000})
 	for _, a := range authors {
 		_ = x.Syncer.CatchUp(t.Context(), a.ID, "index") // the last ones do not fit
 	}
@@ -269,6 +280,18 @@ func TestFullNodeFetchesWhatItIsAskedFor(t *testing.T) {
 	net.upload(t, asker)
 	x.gossip(t, "index", question)
 	x.wantSize(t, "asked this author a question", asker, 3)
+
+	revoker := authors[5]
+	revocation, err := revoker.Ledger.Append(t.Context(), revoker.ID, []ledger.Key{revoker.Key}, &ledger.Revoke{Repo: "app", Tag: "0", Reason: "bug"})
+	must(t, err)
+	net.upload(t, revoker)
+	x.gossip(t, "index", revocation)
+	x.wantSize(t, "a stranger's revocation", revoker, 0)
+	req, err := reconcile.Pull{MaxBytes: 1, Wants: []reconcile.Want{{Author: revoker.ID, From: 2}}}.Encode()
+	must(t, err)
+	x.Syncer.OnLogRequest(req)
+	x.runJobs(t)
+	x.wantSize(t, "a peer needs the revocation", revoker, 3)
 
 	stale.Release(t, "missed", nodetest.FakeInfohash)
 	net.upload(t, stale)

@@ -158,8 +158,10 @@ func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, rest []reconc
 }
 
 // admitBatch moves the heads whose logs may be downloaded from rest to batch, until batch fills a request.
-func (syncer *Syncer) admitBatch(ctx context.Context, from peer.ID, batch, rest []reconcile.Head) (_, _ []reconcile.Head, err error) {
-	skip := syncer.unwanted()
+func (syncer *Syncer) admitBatch(
+	ctx context.Context, from peer.ID, batch, rest []reconcile.Head,
+) (_, _ []reconcile.Head, err error) {
+	skip, failures := syncer.unwanted(), 0
 	batch = slices.DeleteFunc(batch, skip)
 	for ; len(rest) > 0 && len(batch) < reconcile.MaxWants; rest = rest[1:] {
 		h := rest[0]
@@ -170,7 +172,9 @@ func (syncer *Syncer) admitBatch(ctx context.Context, from peer.ID, batch, rest 
 		case err == nil:
 			batch = append(batch, h)
 		case !errors.Is(err, errdefs.ErrOverQuota):
-			return nil, nil, err
+			if failures++; failures == maxFailures { // a single one may be a log that the peer has just evicted
+				return nil, nil, err
+			}
 		}
 	}
 	return batch, rest, nil

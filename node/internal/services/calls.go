@@ -62,3 +62,9 @@ func (s *Services) enforceLogBudget(ctx context.Context) {
 	}
 	s.Quotas.Run(ctx)
 }
+
+// handleLog serves a peer's request for log entries.
+func (s *Services) handleLog(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+	s.Syncer.OnLogRequest(req)
+	return s.Reader.HandleLog(ctx, from, req)
+}

@@ -21,7 +21,7 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: peers.OpReleases, MaxAnswer: peers.MaxResponse, Answer: s.Reader.HandleReleases},
 		{Name: peers.OpRelease, MaxAnswer: peers.MaxResponse, Answer: s.Reader.HandleRelease},
 		{Name: peers.OpReconcile, MaxAnswer: reconcile.MaxAnswer, Answer: s.Syncer.HandleReconcile},
-		{Name: peers.OpLog, MaxAnswer: reconcile.MaxPullAnswer, Answer: s.Reader.HandleLog},
+		{Name: peers.OpLog, MaxAnswer: reconcile.MaxPullAnswer, Answer: s.handleLog},
 		{Name: peers.OpHead, MaxAnswer: ledger.MaxProved, Answer: s.Reader.HandleHead},
 		{Name: peers.OpGrowth, MaxAnswer: peers.MaxResponse, Answer: s.Reader.HandleGrowth},
 		{Name: peers.OpFrozen, MaxAnswer: peers.MaxResponse, Answer: s.Forks.HandleFrozen},

@@ -1,0 +1,105 @@
+package authorlog
+
+import (
+	"context"
+	"iter"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/peers"
+)
+
+const (
+	// maxIndexNodes is how many nodes with all logs are asked for one.
+	maxIndexNodes = 3
+	// stragglerWait is how long the search for more sources of a log goes on after one has served it.
+	stragglerWait = 300 * time.Millisecond
+)
+
+// catchUpFrom fetches the missing entries of author's log, and any evidence against it, from the peers that sources
+// yield within refreshTimeout.
+func (syncer *Syncer) catchUpFrom(ctx context.Context, author ledger.AuthorID, sources ...peerSource) {
+	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
+	defer cancel()
+	search, endSearch := context.WithTimeout(ctx, refreshTimeout)
+	defer endSearch()
+	ask := func(p peer.ID) {
+		if syncer.catchUpOrResume(ctx, search, author, p) {
+			time.AfterFunc(stragglerWait, endSearch)
+			_ = syncer.deps.Forks.fetchEvidence(ctx, author, p) // usually there is none
+		}
+	}
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for _, source := range sources {
+		wg.Go(func() {
+			for p := range source(search) {
+				wg.Go(func() { ask(p) })
+			}
+		})
+	}
+}
+
+// catchUpOrResume fetches the missing entries of author's log from p, if p responds before search ends. It reports
+// whether it succeeded. An interrupted download goes on in the background.
+func (syncer *Syncer) catchUpOrResume(ctx, search context.Context, author ledger.AuthorID, p peer.ID) bool {
+	if syncer.deps.Peers.Ping(search, p) != nil { // a peer that has left must not hold the log's lock
+		return false
+	}
+	err := syncer.CatchUp(ctx, author, p)
+	if err != nil {
+		syncer.log.Debug("cannot fetch a log", "author", author, "peer", p, "err", err)
+		syncer.resumeLater(author, p)
+	}
+	return err == nil
+}
+
+// authorNodes returns a source of the nodes that announce author's log in the DHT.
+func (syncer *Syncer) authorNodes(author ledger.AuthorID) peerSource {
+	return func(ctx context.Context) iter.Seq[peer.ID] {
+		return syncer.providers(ctx, peers.LogKey(author), peers.MaxParallelQueries)
+	}
+}
+
+// indexNodes yields the first nodes with all logs that answer a ping. Their DHT records outlive them by days.
+func (syncer *Syncer) indexNodes(ctx context.Context) iter.Seq[peer.ID] {
+	return func(yield func(peer.ID) bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		alive := make(chan peer.ID, peers.MaxProviders)
+		go func() {
+			defer close(alive)
+			var pings sync.WaitGroup
+			defer pings.Wait()
+			for p := range syncer.providers(ctx, peers.FullIndexKey(), cap(alive)) {
+				pings.Go(func() {
+					if syncer.deps.Peers.Ping(ctx, p) == nil {
+						alive <- p
+					}
+				})
+			}
+		}()
+		found := 0
+		for p := range alive { // drained, so that no ping outlives the call
+			if found++; ctx.Err() == nil && (!yield(p) || found == maxIndexNodes) {
+				cancel()
+			}
+		}
+	}
+}
+
+// providers yields up to limit other nodes that announce key in the DHT.
+func (syncer *Syncer) providers(ctx context.Context, key []byte, limit int) iter.Seq[peer.ID] {
+	return func(yield func(peer.ID) bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		for info := range syncer.deps.Net.FindProviders(ctx, key, limit) {
+			if info.ID != syncer.deps.Net.ID() && !yield(info.ID) {
+				return
+			}
+		}
+	}
+}

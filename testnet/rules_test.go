@@ -41,7 +41,7 @@ var groups = []struct {
 		{"cmd/dockchain/internal/sidecar", 6, "`/dockchain-sidecar` in Kubernetes: containerd's files, taints, zones", `
 			cmd/dockchain`},
 		{"node", 5, "Config, New, Run, Close: wiring only", `
-			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/journal
+			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/journal node/kv
 			node/notify node/registry node/store node/upstream node/web p2p p2p/swarm p2p/swarm/metainfo
 			reputation typed ~authorkeys ~authorlog ~claims ~clock ~datadir ~errdefs ~guests ~identity ~imageio
 			~images ~journalcopies ~lazypull ~leakcheck ~linkhints ~listeners ~machine ~members ~metrics ~mirror ~multinet ~news

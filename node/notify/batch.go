@@ -15,10 +15,10 @@ import (
 )
 
 // flushBytes is the approximate size at which a batch is committed, and maxBytes the limit including evictions. A
-// database transaction holds 2 MB.
+// database transaction holds 1.2 MB.
 const (
-	flushBytes = 768 << 10
-	maxBytes   = 1 << 20
+	flushBytes = 384 << 10
+	maxBytes   = 640 << 10
 )
 
 // maxEvict is the maximum number of records deleted in one eviction step.

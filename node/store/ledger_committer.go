@@ -279,11 +279,11 @@ func (g *groupWrite) recordsUnder(r *commit, leaves, hashes string) error {
 }
 
 // Limits above which a database transaction is committed, so that the next one has room for a log's head record and
-// derived state. These need up to maxDirectBytes plus keys, and Badger allows 2.5 MB (15% of a memtable) and 25,000
+// derived state. These need up to maxDirectBytes plus keys, and Badger allows 1.2 MB (15% of a memtable) and 13,000
 // records per transaction.
 const (
-	txnFlushBytes   = 5 << 18
-	txnFlushRecords = 8192
+	txnFlushBytes   = 640 << 10
+	txnFlushRecords = 4096
 )
 
 func (g *groupWrite) finish() error {

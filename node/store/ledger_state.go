@@ -142,8 +142,8 @@ func decodeChange(b []byte) ([]byte, error) {
 // Limits, in records and bytes, on the changes to an author's state that are written in the transaction that commits
 // the log. Larger sets are first written to temporary keys; see [groupWrite.spill].
 const (
-	maxDirect      = 4096
-	maxDirectBytes = 512 << 10
+	maxDirect      = 2048
+	maxDirectBytes = 256 << 10
 )
 
 func changesSize(changes map[string][]byte) int {

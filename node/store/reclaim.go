@@ -163,7 +163,7 @@ func (s *Store) reopen(ctx context.Context) error {
 }
 
 // releaseMemtables returns the memory of closed memtables to the system. The runtime would keep it for a long time, or
-// clear it for the next memtable, which makes all its 21 MiB resident while it is still empty.
+// clear it for the next memtable, which makes all of it resident while it is still empty.
 func releaseMemtables() { debug.FreeOSMemory() }
 
 // openRecords opens Badger. If disk space is low, background compaction is disabled until the next reopen.

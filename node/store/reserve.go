@@ -33,7 +33,7 @@ const (
 	// set aside for deleting data on a full disk.
 	minFreeBytes = 4 << 20
 	// ampleFreeBytes is the free disk space above which database writes need no precautions against a full disk.
-	ampleFreeBytes = 2*memTableSize + maxReserve
+	ampleFreeBytes = 2*legacyMemTableSize + maxReserve
 	// openBytes is the space needed to start a node, in addition to Badger's unflushed data.
 	openBytes = 512 << 10
 	// slackBytes is added to the disk space that a database write needs, to allow for other writes in progress.

@@ -172,7 +172,6 @@ func (s *Store) acquire() (release func()) {
 }
 
 const (
-	memTableSize   = 16 << 20
 	valueThreshold = 1 << 10  // values of at least this many bytes go to Badger's value log
 	valueLogSize   = 64 << 20 // approximate size of a Badger value log file, in bytes
 )
@@ -184,7 +183,7 @@ func badgerOptions(dir string, log *slog.Logger) badger.Options {
 		WithSyncWrites(true).
 		WithValueThreshold(valueThreshold). // entries are written once, into the value log, and not again with every compaction
 		WithDetectConflicts(false).         // writeMu and the committer serialize read-modify-write
-		WithMemTableSize(memTableSize).
+		WithMemTableSize(memTableSizeFor(dir)).
 		WithNumMemtables(2).
 		WithNumCompactors(2).
 		WithCompactL0OnClose(true). // lets Badger find stale values; see reclaim

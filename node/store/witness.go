@@ -105,7 +105,7 @@ func (w Witness) Records(ctx context.Context, after string, limit int) ([]witnes
 }
 
 // maxSwapped limits the bytes of cosigned checkpoints that one transaction writes. It is well below Badger's limit.
-const maxSwapped = 1 << 20
+const maxSwapped = 512 << 10
 
 // writeSwaps applies a group of [Witness.Swap] calls and sets the err of each. The update callback runs one database
 // transaction. Nothing else writes witness records.

@@ -158,12 +158,5 @@ func (r *Documents) addReferenced(
 	if err != nil || len(stale) == 0 {
 		return err
 	}
-	return kv.MakeRoom(r.deps.Store.Storage(), func(tx kv.Txn) error {
-		for _, key := range stale {
-			if err := tx.Delete(key); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	return deleteKeys(r.deps.Store.Storage(), stale)
 }

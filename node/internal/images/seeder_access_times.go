@@ -2,6 +2,7 @@ package images
 
 import (
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -60,20 +61,19 @@ func (s *Seeder) FlushAccessTimes() {
 	st.mu.Lock()
 	all := maps.Clone(st.at)
 	st.mu.Unlock()
-	if len(all) == 0 {
-		return
-	}
-	err := s.deps.Store.Storage().Update(func(tx kv.Txn) error {
-		for root, at := range all {
-			if err := tx.Set(usedKey+root.String(), at.UTC().AppendFormat(nil, time.RFC3339)); err != nil {
-				return err
+	for roots := range slices.Chunk(slices.Collect(maps.Keys(all)), keysPerTxn) {
+		err := s.deps.Store.Storage().Update(func(tx kv.Txn) error {
+			for _, root := range roots {
+				if err := tx.Set(usedKey+root.String(), all[root].UTC().AppendFormat(nil, time.RFC3339)); err != nil {
+					return err
+				}
 			}
+			return nil
+		})
+		if err != nil {
+			s.log.Warn("cannot save when images were used", "err", err)
+			return
 		}
-		return nil
-	})
-	if err != nil {
-		s.log.Warn("cannot save when images were used", "err", err)
-		return
 	}
 	st.mu.Lock()
 	defer st.mu.Unlock()

@@ -67,19 +67,25 @@ func loadParentIndexes(x *Seeder) error {
 	return deleteKeys(x.deps.Store.Storage(), stale)
 }
 
+// keysPerTxn is how many small records are written in one transaction, whose size is limited.
+const keysPerTxn = 2000
+
 // deleteKeys deletes the given keys. It works even if the disk is full.
 func deleteKeys(from kv.Bucket, stale []string) error {
-	if len(stale) == 0 {
-		return nil
-	}
-	return kv.MakeRoom(from, func(tx kv.Txn) error {
-		for _, key := range stale {
-			if err := tx.Delete(key); err != nil {
-				return err
+	for keys := range slices.Chunk(stale, keysPerTxn) {
+		err := kv.MakeRoom(from, func(tx kv.Txn) error {
+			for _, key := range keys {
+				if err := tx.Delete(key); err != nil {
+					return err
+				}
 			}
+			return nil
+		})
+		if err != nil {
+			return err
 		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // addParentIndex associates an upstream index with the local image ih, and reports whether it added the association.

@@ -36,8 +36,7 @@ const (
 	byteProbeTimeout = 2 * time.Second
 	// maxPermitRequests limits how many of the manifests that contain a layer are checked with the registry.
 	maxPermitRequests = 3
-	// maxPermits limits the cached results of checking that this node's registry login can read a layer. It also
-	// limits how many stored records of registry access one pruning pass deletes.
+	// maxPermits limits the cached results of checking that this node's registry login can read a layer.
 	maxPermits = 10_000
 	// visibilityWait is how long a pull waits to learn whether an image is public.
 	visibilityWait = time.Second

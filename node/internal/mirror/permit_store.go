@@ -86,6 +86,9 @@ func dropPermits(tx kv.Txn, ref upstream.Ref, root digest.Digest, now time.Time)
 	return errors.Join(tx.Err(), setRefusal(tx, ref, allManifests, now))
 }
 
+// maxPrunedPermits is how many records with the longest names fit in one transaction.
+const maxPrunedPermits = 2500
+
 // prunePermits deletes the expired records of registries granting or denying access to private images.
 func (p *Puller) prunePermits() {
 	err := p.deps.Store.Upstream().Update(func(tx kv.Txn) error {
@@ -95,7 +98,7 @@ func (p *Puller) prunePermits() {
 				gone = append(gone, permitKey+key)
 			}
 		}
-		for _, key := range gone[:min(len(gone), maxPermits)] {
+		for _, key := range gone[:min(len(gone), maxPrunedPermits)] {
 			if err := tx.Delete(key); err != nil {
 				return err
 			}

@@ -118,7 +118,7 @@ func (s *Site) savePrivate() {
 	news := s.private.dirty
 	s.private.dirty = nil
 	s.private.mu.Unlock()
-	const atOnce = 10_000 // keys that fit in one transaction
+	const atOnce = 2000 // keys that fit in one transaction
 	for some := range slices.Chunk(slices.Collect(maps.Keys(news)), atOnce) {
 		err := s.deps.Store.Upstream().Update(func(tx kv.Txn) error {
 			for _, k := range some {

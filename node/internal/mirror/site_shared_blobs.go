@@ -118,7 +118,7 @@ func (s *Site) SaveShared() {
 	news := maps.Clone(s.shared.dirty)
 	clear(s.shared.dirty)
 	s.shared.mu.Unlock()
-	const atOnce = 10_000 // blobs that fit in one transaction
+	const atOnce = 2000 // blobs that fit in one transaction
 	for some := range slices.Chunk(slices.Collect(maps.Keys(news)), atOnce) {
 		err := s.deps.Store.Upstream().Update(func(tx kv.Txn) error {
 			for _, d := range some {

@@ -105,7 +105,7 @@ func (r *recentImages) flush(bucket kv.Bucket) error {
 	dirty := r.dirty
 	r.dirty = map[string]bool{}
 	r.mu.Unlock()
-	for keys := range slices.Chunk(slices.Collect(maps.Keys(dirty)), 500) { // a transaction holds about 2 MB
+	for keys := range slices.Chunk(slices.Collect(maps.Keys(dirty)), 500) { // a transaction holds about 1 MB
 		if err := bucket.Update(func(tx kv.Txn) error { return r.write(tx, keys) }); err != nil {
 			r.mu.Lock()
 			maps.Copy(r.dirty, dirty)

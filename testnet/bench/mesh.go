@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 // A mesh is a group of nodes on loopback that are all connected to each other.
@@ -20,13 +23,24 @@ func (r *rig) startMesh(ctx context.Context, size int, args ...string) (m mesh, 
 		}
 		m = append(m, n)
 		for _, other := range m[:i] {
-			tcp := slices.IndexFunc(other.addresses.Peer, func(a string) bool { return strings.Contains(a, "/tcp/") })
-			if err := n.Connect(ctx, other.addresses.Peer[tcp]); err != nil {
+			if err := n.dial(ctx, other); err != nil {
 				return m, n.failure(err)
 			}
 		}
 	}
 	return m, nil
+}
+
+// dial connects n to other over TCP. It retries, because a handshake can time out while many nodes share few cores.
+func (n *nodeProcess) dial(ctx context.Context, other *nodeProcess) error {
+	const attempts, pause = 4, 5 * time.Second
+	tcp := slices.IndexFunc(other.addresses.Peer, func(a string) bool { return strings.Contains(a, "/tcp/") })
+	for i := 1; ; i++ {
+		err := n.Connect(ctx, other.addresses.Peer[tcp])
+		if err == nil || i == attempts || !retry.Sleep(ctx, pause) {
+			return err
+		}
+	}
 }
 
 func (m mesh) kill() {

@@ -118,7 +118,8 @@ func allRows() []plannedRow {
 		sharedRows(), slowPeersRows(), clusterRows(),
 		swarmRows(), siteRows(), teamRows(), followedRows(), servedRows(), earlyRows(), joinRows(),
 		transportRows(), updatesRows(), sizeRows(), registryRows(), datasetRows(), writtenRows(), verifyRows(),
-		ledgerRows(), proofRows(), goneHolderRows(), rolloutRows(), simulatedRolloutRows(), journalRows(), newcomerRows(), indexNodeRows())...)
+		ledgerRows(), proofRows(), goneHolderRows(), rolloutRows(), simulatedRolloutRows(),
+		journalRows(), newcomerRows(), indexNodeRows())...)
 }
 
 func transferRows(layers int) []plannedRow {

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// MaxParallelQueries bounds the peers asked at once.
+	// MaxParallelQueries bounds the peers that a search asks at once without a ping, and again those after one.
 	MaxParallelQueries = 8
 	// MaxConnectedQueries limits how many already connected peers a search asks, in addition to the peers that it
 	// finds in the DHT.

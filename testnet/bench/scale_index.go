@@ -101,12 +101,26 @@ func (w *largeNetwork) prepareIndexNode(ctx context.Context) (home string, err e
 		case err != nil:
 			return "", n.failure(err)
 		case status.Releases == releases:
-			return home, nil
+			return home, awaitQuiet(ctx, n.process) // Bleve goes on merging segments
 		case status.Authors < w.authors || status.Releases > releases:
 			return "", fmt.Errorf("%s has %d logs and %d releases: delete it", home, status.Authors, status.Releases)
 		}
 		retry.Sleep(ctx, 5*time.Second)
 	}
+}
+
+// awaitQuiet waits until p uses less than 3 % of a core.
+func awaitQuiet(ctx context.Context, p *process) error {
+	const interval, share = 5 * time.Second, 0.03
+	before, err := p.cpu()
+	for err == nil && retry.Sleep(ctx, interval) {
+		var now float64
+		if now, err = p.cpu(); now-before < share*interval.Seconds() {
+			break
+		}
+		before = now
+	}
+	return errors.Join(err, ctx.Err())
 }
 
 func (w *largeNetwork) startIndexNode(ctx context.Context, home string) (*nodeProcess, error) {

@@ -186,8 +186,14 @@ func (f fakeNet) FindProviders(context.Context, []byte, int) <-chan peer.AddrInf
 
 func (f fakeNet) Request(ctx context.Context, to peer.ID, name string, req []byte) ([]byte, error) {
 	n := f.world.nodes[string(to)]
+	if time.Now().Before(n.offlineUntil) {
+		return nil, errdefs.ErrOffline
+	}
+	if name == peers.OpTime { // a ping
+		return nil, nil
+	}
 	for _, op := range n.Operations() {
-		if op.Name == name && !time.Now().Before(n.offlineUntil) {
+		if op.Name == name {
 			return op.Answer(ctx, f.id, req)
 		}
 	}

@@ -150,7 +150,7 @@ func InvitedBy(home, author string, log *slog.Logger) (_ []string, err error) {
 	if err != nil || p == nil || string(p.Founder) != author {
 		return nil, err
 	}
-	db, err := store.Open(Config{Home: home}.dbDir(), log)
+	db, err := store.OpenSmall(Config{Home: home}.dbDir(), log)
 	if err != nil {
 		return nil, err
 	}

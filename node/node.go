@@ -193,7 +193,7 @@ func (n *Node) openData() (err error) {
 		return err
 	}
 	last := lastWritten(filepath.Join(n.cfg.dbDir(), "records"))
-	if n.store, err = store.Open(n.cfg.dbDir(), n.log); err != nil {
+	if n.store, err = store.OpenSmall(n.cfg.dbDir(), n.log); err != nil {
 		return fmt.Errorf("opening the database: %w", err)
 	}
 	n.onClose(n.store.Close)

@@ -6,14 +6,14 @@ import (
 )
 
 const (
-	// memTableSize sets most of an idle node's heap, because Badger allocates 1.3 times as much at once. It also limits
+	// smallMemTable sets most of an idle node's heap, because Badger allocates 1.3 times as much at once. It also limits
 	// a transaction to 15% of it: 1.2 MB, or 13,000 records.
-	memTableSize = 8 << 20
-	// legacyMemTableSize is the size that earlier releases used.
-	legacyMemTableSize = 16 << 20
+	smallMemTable = 8 << 20
+	// largeMemTable is the size that [Open] and earlier releases use.
+	largeMemTable = 16 << 20
 )
 
-// memTableSizeFor returns the memtable size with which to open Badger in dir. After a crash, Badger replays each
+// memTableSizeFor returns the least memtable size with which Badger opens dir. After a crash, Badger replays each
 // write-ahead log into one memtable, and exits the process if the log does not fit. It creates a log at twice the
 // memtable size, so a log of any other size may be from an earlier release.
 func memTableSizeFor(dir string) int64 {
@@ -22,9 +22,9 @@ func memTableSizeFor(dir string) int64 {
 		if filepath.Ext(f.Name()) != ".mem" {
 			continue
 		}
-		if info, err := f.Info(); err != nil || info.Size() != 2*memTableSize {
-			return legacyMemTableSize
+		if info, err := f.Info(); err != nil || info.Size() != 2*smallMemTable {
+			return largeMemTable
 		}
 	}
-	return memTableSize
+	return smallMemTable
 }

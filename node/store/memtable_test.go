@@ -33,7 +33,7 @@ func TestReplaysTheLargerLogOfAnEarlierRelease(t *testing.T) {
 	must(batch.Flush())
 	must(os.CopyFS(filepath.Join(crashed, "records"), os.DirFS(running)))
 
-	for _, want := range []int64{legacyMemTableSize, memTableSize} {
+	for _, want := range []int64{largeMemTable, smallMemTable} {
 		s, found := openAt(t, crashed), 0
 		must(s.Standing().View(func(tx kv.Txn) error {
 			for range tx.Each("", "") {
@@ -57,5 +57,25 @@ func TestLedgerLimitsFitATransaction(t *testing.T) {
 	size := txnFlushBytes + valueThreshold + maxDirectBytes + maxDirect*keyPrefix + records*recordOverhead
 	if records >= db.MaxBatchCount() || size >= db.MaxBatchSize() {
 		t.Errorf("%d records and %d bytes, but Badger allows %d and %d", records, size, db.MaxBatchCount(), db.MaxBatchSize())
+	}
+}
+
+func TestOpenAllowsTransactionsOfTwoMegabytes(t *testing.T) {
+	t.Parallel()
+	s, err := Open(t.TempDir(), testLog(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	err = s.Standing().Update(func(tx kv.Txn) error {
+		for i := range 2000 {
+			if err := tx.Set(fmt.Sprint(i), make([]byte, 1000)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
 	}
 }

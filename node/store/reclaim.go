@@ -172,6 +172,7 @@ func (s *Store) openRecords() (*badger.DB, error) {
 		return nil, fmt.Errorf("opening records: %w", err)
 	}
 	options := badgerOptions(s.disk.records(), s.log)
+	options.MemTableSize = max(options.MemTableSize, s.memTable)
 	if s.disk.tight {
 		options = options.WithNumCompactors(0).WithNumLevelZeroTablesStall(math.MaxInt32)
 	}

@@ -33,7 +33,7 @@ const (
 	// set aside for deleting data on a full disk.
 	minFreeBytes = 4 << 20
 	// ampleFreeBytes is the free disk space above which database writes need no precautions against a full disk.
-	ampleFreeBytes = 2*legacyMemTableSize + maxReserve
+	ampleFreeBytes = 2*largeMemTable + maxReserve
 	// openBytes is the space needed to start a node, in addition to Badger's unflushed data.
 	openBytes = 512 << 10
 	// slackBytes is added to the disk space that a database write needs, to allow for other writes in progress.
@@ -222,7 +222,7 @@ func (d *diskReserve) ensureSpace(records, values int64) (end func(), err error)
 		_ = d.grow() // Run retries every minute
 		d.mu.Unlock()
 	}
-	if unflushed, _ := d.unflushed(); unflushed+records+slackBytes > memTableSize { // this write may begin a new log
+	if unflushed, _ := d.unflushed(); unflushed+records+slackBytes > smallMemTable { // this write may begin a new log
 		err = d.release(unflushed + records + values + minFreeBytes)
 	} else {
 		err = errors.Join(d.preallocLog("*.mem", records+slackBytes), d.preallocLog("*.vlog", values))

@@ -74,6 +74,8 @@ type Store struct {
 	lock *dirLock
 	db   *badger.DB // the open database; replaced under useMu when it is reopened for compaction
 
+	memTable int64 // least size of a memtable, in bytes
+
 	commits   *committer            // batches ledger commits
 	witnessed *groupCommitter[swap] // batches writes of the checkpoints that this node cosigns
 
@@ -90,10 +92,17 @@ type Store struct {
 
 // Open opens or creates the database in dir, and migrates older formats. If the format is too new, it returns a
 // [*VersionError] and changes nothing.
-func Open(dir string, log *slog.Logger) (*Store, error) { return openAs(dir, log, currentSchema()) }
+func Open(dir string, log *slog.Logger) (*Store, error) {
+	return openAs(dir, largeMemTable, log, currentSchema())
+}
 
-// openAs is Open with an explicit schema.
-func openAs(dir string, log *slog.Logger, l schema) (_ *Store, err error) {
+// OpenSmall is like [Open], but needs about 10 MB less memory. In return, a transaction holds only about 1 MB.
+func OpenSmall(dir string, log *slog.Logger) (*Store, error) {
+	return openAs(dir, smallMemTable, log, currentSchema())
+}
+
+// openAs is Open with an explicit memtable size and schema.
+func openAs(dir string, memTable int64, log *slog.Logger, l schema) (_ *Store, err error) {
 	if err := checkFiles(dir, l.newest()); err != nil {
 		return nil, err
 	}
@@ -101,7 +110,7 @@ func openAs(dir string, log *slog.Logger, l schema) (_ *Store, err error) {
 		return nil, fmt.Errorf("making data directory: %w", err)
 	}
 	split := dirtree.OnDifferentMounts(dir, filepath.Join(dir, "records"))
-	s := &Store{disk: diskReserve{dir: dir, split: split}, log: log}
+	s := &Store{disk: diskReserve{dir: dir, split: split}, log: log, memTable: memTable}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.Close())

@@ -19,7 +19,7 @@ func testLog(t testing.TB) *slog.Logger {
 
 func openAt(t testing.TB, dir string) *Store {
 	t.Helper()
-	s, err := Open(dir, testLog(t))
+	s, err := OpenSmall(dir, testLog(t))
 	if err != nil {
 		t.Fatal(err)
 	}

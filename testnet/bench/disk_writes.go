@@ -153,7 +153,7 @@ func month(ctx context.Context, dir string) (series, error) {
 }
 
 func monthOf(ctx context.Context, dir string, images int) (before, after int64, err error) {
-	st, err := store.Open(dir, slog.New(slog.DiscardHandler))
+	st, err := store.OpenSmall(dir, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return 0, 0, err
 	}

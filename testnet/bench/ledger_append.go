@@ -32,7 +32,7 @@ const (
 // appendTo measures how many signed releases per second a node's database in dir can append durably, spread over the
 // given number of logs. Each payload has about 600 bytes.
 func appendTo(ctx context.Context, dir string, logs int) (_ series, err error) {
-	st, err := store.Open(dir, slog.New(slog.DiscardHandler))
+	st, err := store.OpenSmall(dir, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, err
 	}

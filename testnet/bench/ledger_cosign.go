@@ -44,7 +44,7 @@ func (c *cosigner) close() error {
 }
 
 func newCosigner(dir string, n int) (_ *cosigner, err error) {
-	st, err := store.Open(dir, slog.New(slog.DiscardHandler))
+	st, err := store.OpenSmall(dir, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, err
 	}

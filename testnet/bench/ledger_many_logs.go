@@ -22,7 +22,7 @@ const manyLogs = 10_000
 // holdLogs measures this process's resident memory after it has created manyLogs logs in a node's store, appended to
 // each and indexed their heads.
 func holdLogs(ctx context.Context, dir string) (_ series, err error) {
-	st, err := store.Open(dir, slog.New(slog.DiscardHandler))
+	st, err := store.OpenSmall(dir, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, err
 	}

@@ -100,7 +100,7 @@ func (r *rig) newsFrom(ctx context.Context, name, from string) (status, entries 
 
 // pinSome pins one in every newsImages of the releases in the database at dir.
 func pinSome(dir string) (err error) {
-	st, err := store.Open(dir, slog.New(slog.DiscardHandler))
+	st, err := store.OpenSmall(dir, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return err
 	}

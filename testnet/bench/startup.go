@@ -107,7 +107,7 @@ func writeLogs(network, dir, entries string, ofEach int, say func(ctx context.Co
 	if err != nil {
 		return err
 	}
-	st, err := store.Open(dir, slog.New(slog.DiscardHandler))
+	st, err := store.OpenSmall(dir, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return err
 	}

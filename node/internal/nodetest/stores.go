@@ -29,7 +29,7 @@ type Stores struct {
 // OpenStores opens stores in temporary directories. The ledger has the first entry of the node's own log.
 func OpenStores(t testing.TB) *Stores {
 	t.Helper()
-	s, err := store.Open(t.TempDir(), DiscardLogger)
+	s, err := store.OpenSmall(t.TempDir(), DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}

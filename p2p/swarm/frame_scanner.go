@@ -6,18 +6,20 @@ const handshakeSize = len(protocolHeader) + 8 + 2*len(Infohash{})
 
 // Message types of the peer wire protocol (BEP 3, 6 and 10).
 const (
-	frameChoke    = 0
-	frameUnchoke  = 1
-	frameHave     = 4
-	frameBitfield = 5
-	frameRequest  = 6
-	framePiece    = 7
-	frameCancel   = 8
-	frameSuggest  = 13
-	frameHaveAll  = 14
-	frameHaveNone = 15
-	frameReject   = 16
-	frameExtended = 20
+	frameChoke         = 0
+	frameUnchoke       = 1
+	frameInterested    = 2
+	frameNotInterested = 3
+	frameHave          = 4
+	frameBitfield      = 5
+	frameRequest       = 6
+	framePiece         = 7
+	frameCancel        = 8
+	frameSuggest       = 13
+	frameHaveAll       = 14
+	frameHaveNone      = 15
+	frameReject        = 16
+	frameExtended      = 20
 )
 
 // frameBody is the number of payload bytes that a frameScanner passes to onMessage, by message type. For piece

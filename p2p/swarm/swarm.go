@@ -391,7 +391,7 @@ func (s *Swarm) drop(ih Infohash, e *loadedTorrent) {
 	e.t.Drop()
 }
 
-// janitor unloads torrents that have had no peers for Config.Idle.
+// janitor closes idle streams, and unloads torrents that have had no peers for Config.Idle.
 func (s *Swarm) janitor(ctx context.Context) error {
 	tick := time.NewTicker(max(s.cfg.Idle/4, 10*time.Millisecond))
 	defer tick.Stop()
@@ -399,7 +399,8 @@ func (s *Swarm) janitor(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-tick.C:
+		case now := <-tick.C:
+			s.closeIdleStreams(now)
 			s.dropIdle()
 		}
 	}

@@ -40,6 +40,8 @@ type wireConn struct {
 	flow *flow
 	// choked is true while the peer is choking this node, as it is initially.
 	choked atomic.Bool
+	// uninterestedSince is nil while the peer wants pieces from this node.
+	uninterestedSince atomic.Pointer[time.Time]
 
 	sentReadPos atomic.Int64 // 1 + the piece that the peer was last told the local reader needs; 0 if none
 	// inject and pieces are used only by the reading goroutine.
@@ -84,6 +86,7 @@ func (s *Swarm) newWireConn(c net.Conn, addr peerAddr) *wireConn {
 	w.out.onType = w.onWriteType
 	w.conn = conn{Conn: c, r: w.in, remote: addr}
 	w.choked.Store(true)
+	w.uninterestedSince.Store(new(time.Now()))
 	s.wires.add(addr, w)
 	if s.trusted.isProven(addr.peer) {
 		w.Trust()
@@ -115,6 +118,10 @@ func (w *wireConn) onMessage(kind int, body []byte) {
 		w.choked.Store(true)
 	case frameUnchoke:
 		w.choked.Store(false)
+	case frameInterested:
+		w.uninterestedSince.Store(nil)
+	case frameNotInterested:
+		w.uninterestedSince.Store(new(now))
 	case frameExtended:
 		w.onExtHandshake(body)
 	case frameSuggest:

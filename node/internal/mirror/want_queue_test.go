@@ -285,3 +285,23 @@ func TestLargeSiteGetsOneCopy(t *testing.T) {
 		})
 	}
 }
+
+func TestSiteQueueRetriesAFetcherThatTimedOut(t *testing.T) {
+	seeds(t, 1, func(t *testing.T, seed uint64) {
+		v := newSimulatedSite(t, seed, minLargeSite+1, 70_000)
+		v.readDelay = 400 * time.Millisecond
+		all := v.ranked(v.blobKey())
+		first, second := all[len(all)-1], all[len(all)-2]
+		for _, m := range all {
+			m.idle = m != second
+		}
+		pulled := make(chan error, 1)
+		go func() { pulled <- first.pull() }()
+		time.Sleep(v.readDelay)
+		second.site.health.skipFor(first.id, neighbourCooldown)
+		v.pull(20*time.Second, 1)
+		if err := <-pulled; v.asked != 1 { // the end of the simulation may interrupt the first pull
+			t.Errorf("%d downloads from the registry; the first pull ended with %v", v.asked, err)
+		}
+	})
+}

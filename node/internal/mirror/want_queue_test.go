@@ -106,7 +106,10 @@ func TestSmallSiteUsesNoTrackers(t *testing.T) {
 
 func TestOneCopyWhenTrackersFail(t *testing.T) {
 	t.Parallel()
-	soon := func(m *villager, f func()) { time.AfterFunc(time.Duration(m.v.rand(40))*time.Millisecond, f) }
+	soon := func(m *villager, f func()) {
+		m.idle = true // or it might fail with bytes from the registry that it has not passed on
+		time.AfterFunc(time.Duration(m.v.rand(40))*time.Millisecond, f)
+	}
 	for name, fail := range map[string]func(*villager){
 		"dead":            func(m *villager) { m.kill() },
 		"hung":            func(m *villager) { m.stop() },

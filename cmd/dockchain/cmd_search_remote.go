@@ -51,7 +51,7 @@ func printSearch(ctx context.Context, u *ui, c searchClient, req api.SearchReque
 	return page, u.print(searchView(u, added))
 }
 
-// noteSearchAudience says who is about to see the query.
+// noteSearchAudience prints a notice of who will receive the query.
 func noteSearchAudience(ctx context.Context, u *ui, c searchClient) error {
 	s, err := c.Status(ctx)
 	if err != nil {

@@ -155,7 +155,7 @@ func (s *Site) discoverOnce(ctx context.Context, failed *cache.LRU[peer.ID, peer
 func (s *Site) lostMembers() (out []peer.ID) {
 	limit := maxRedials
 	if s.members.count() >= targetMembers {
-		limit = 1 // most were closed to make room, and one redial for each member is enough to heal a partition
+		limit = 1 // most were closed at the connection limit; one redial per member heals a partition
 	}
 	for p, card := range s.members.lostSince(time.Now().Add(-lostMemberTTL)) {
 		if len(out) == limit {

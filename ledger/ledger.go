@@ -297,6 +297,30 @@ func (l *Ledger) commit(ctx context.Context, s *logState, b *batch, signed []byt
 // Forget deletes an author's log and any fault recorded against it. If the log is downloaded again, it cannot be
 // checked for consistency with the deleted copy.
 func (l *Ledger) Forget(ctx context.Context, author AuthorID) error {
+	return l.deleteLog(ctx, author, l.store.Forget)
+}
+
+// An Evicter is a [Store] that can delete a log and keep the fault recorded against it.
+type Evicter interface {
+	Evict(ctx context.Context, author AuthorID) error
+}
+
+// Evict is like [Ledger.Forget], but keeps the fault of a frozen log, so the log is still frozen if it is downloaded
+// again. For a frozen log it returns [errors.ErrUnsupported] unless the store is an [Evicter].
+func (l *Ledger) Evict(ctx context.Context, author AuthorID) error {
+	return l.deleteLog(ctx, author, func(ctx context.Context, author AuthorID) error {
+		if _, err := l.Fault(author); errors.Is(err, ErrNotFound) {
+			return l.store.Forget(ctx, author)
+		}
+		if store, ok := l.store.(Evicter); ok {
+			return store.Evict(ctx, author)
+		}
+		return fmt.Errorf("evicting the frozen log of %s: %w", author, errors.ErrUnsupported)
+	})
+}
+
+// deleteLog calls del with the log locked. It does not load the log, which may be corrupt.
+func (l *Ledger) deleteLog(ctx context.Context, author AuthorID, del func(context.Context, AuthorID) error) error {
 	s := l.acquire(author)
 	defer l.release(s)
 	select {
@@ -306,5 +330,5 @@ func (l *Ledger) Forget(ctx context.Context, author AuthorID) error {
 		return ctx.Err()
 	}
 	s.loaded, s.authorState = false, nil
-	return l.store.Forget(ctx, author)
+	return del(ctx, author)
 }

@@ -286,7 +286,8 @@ vouches of these authors count, and they add up for the author they are for. Log
 from, or asked for recently, are never removed to make room for others. Of the other logs, those
 with the fewest vouches, the least work and the longest time without use go first. They make room
 only for logs with more vouches or work, unless they were unused for --limit-unused. Logs with
-evidence against their authors stay as long as they use less than half of the author slots.
+evidence against their authors stay as long as they use less than half of the author slots. The
+evidence itself always stays.
 
 Strangers' logs share --log-budget. Strangers are authors whom you have not named, do not trust or
 follow, and have no image from. The node fetches a log that it left out when you ask for it. There

@@ -29,11 +29,21 @@ func logPrefixes(author ledger.AuthorID) []string {
 // Forget deletes author's log. It first replaces the log's head record with a deletion marker, so that the next Open
 // can finish the deletion after a crash.
 func (l Ledgers) Forget(ctx context.Context, author ledger.AuthorID) error {
+	return l.forget(ctx, author, faultPrefix)
+}
+
+// Evict is like [Ledgers.Forget], but keeps the evidence against author.
+func (l Ledgers) Evict(ctx context.Context, author ledger.AuthorID) error {
+	return l.forget(ctx, author)
+}
+
+// forget deletes author's log, and author's records under the extra prefixes.
+func (l Ledgers) forget(ctx context.Context, author ledger.AuthorID, extra ...string) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 	l.s.commits.sizes.invalidate(author)
-	err := l.s.forgetHead(author)
+	err := l.s.forgetHead(author, extra...)
 	if err == nil {
 		err = l.s.finishForgetting(author)
 	}
@@ -45,7 +55,7 @@ func (l Ledgers) Forget(ctx context.Context, author ledger.AuthorID) error {
 
 // forgetHead starts deleting author's log. It deletes the head record (size, Merkle root and checkpoint) and the
 // metadata, and marks the other records for deletion.
-func (s *Store) forgetHead(author ledger.AuthorID) error {
+func (s *Store) forgetHead(author ledger.AuthorID, extra ...string) error {
 	return s.delete(func(txn *badger.Txn) error {
 		there, err := exists(txn, headPrefix+string(author))
 		if err != nil {
@@ -55,10 +65,9 @@ func (s *Store) forgetHead(author ledger.AuthorID) error {
 		if err != nil {
 			return err
 		}
-		for _, prefix := range []string{
-			headPrefix, faultPrefix, usagePrefix, stagePrefix, targetPrefix, replacedPrefix, swappingPrefix,
-			cosignedPrefix,
-		} {
+		for _, prefix := range append([]string{
+			headPrefix, usagePrefix, stagePrefix, targetPrefix, replacedPrefix, swappingPrefix, cosignedPrefix,
+		}, extra...) {
 			if err := txn.Delete([]byte(prefix + string(author))); err != nil {
 				return err
 			}
@@ -103,7 +112,7 @@ func (s *Store) updateWithReserve(fn func(*badger.Txn) (records, values int64, e
 // finishForgetting deletes a log's remaining records, then its deletion marker.
 func (s *Store) finishForgetting(author ledger.AuthorID) error {
 	for _, prefix := range logPrefixes(author) {
-		if err := s.deletePrefix(prefix); err != nil {
+		if err := s.deleteRange(prefix, ""); err != nil {
 			return err
 		}
 	}
@@ -113,9 +122,9 @@ func (s *Store) finishForgetting(author ledger.AuthorID) error {
 // deleteBatch is the number of records that one transaction deletes.
 const deleteBatch = 1000
 
-// deletePrefix deletes all records whose keys start with prefix, and counts their size for the next compaction.
-func (s *Store) deletePrefix(prefix string) error {
-	for from := ""; ; {
+// deleteRange deletes the records under prefix, starting at prefix+from, and counts their size for the next compaction.
+func (s *Store) deleteRange(prefix, from string) error {
+	for {
 		var keys [][]byte
 		var size int64
 		err := s.view(func(txn *badger.Txn) error {

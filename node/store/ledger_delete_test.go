@@ -7,7 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dgraph-io/badger/v4"
 	"github.com/google/go-cmp/cmp"
+	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
@@ -85,5 +87,22 @@ func TestUsageIsKept(t *testing.T) {
 	delete(all, author("a"))
 	if got, err = s.LoadUsage(); err != nil || !cmp.Equal(got, all) {
 		t.Errorf("after forgetting one: %v, %v", got, err)
+	}
+}
+
+func TestUnstageDeletesRecords(t *testing.T) {
+	t.Parallel()
+	s := open(t)
+	const author = "a"
+	hashes := make([]tlog.Hash, tlog.StoredHashCount(2))
+	err := s.Ledgers().Stage(t.Context(), author, 0, [][]byte{{1}, {2}}, hashes, ledger.Stage{Size: 2, Bytes: 2})
+	err = errors.Join(err, s.Ledgers().Unstage(t.Context(), author), s.view(func(txn *badger.Txn) error {
+		for key := range each(txn, "ledger/", "", false) {
+			t.Errorf("%q is left", key)
+		}
+		return nil
+	}))
+	if err != nil {
+		t.Fatal(err)
 	}
 }

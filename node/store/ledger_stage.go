@@ -155,16 +155,60 @@ func (l Ledgers) Unstage(ctx context.Context, author ledger.AuthorID) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	err := l.s.update(func(txn *badger.Txn) error {
-		for _, prefix := range []string{stagePrefix, targetPrefix} {
-			if err := txn.Delete([]byte(prefix + string(author))); err != nil {
+	if err := l.s.deleteStaged(author); err != nil {
+		return fmt.Errorf("dropping the staged entries of %s: %w", author, err)
+	}
+	return nil
+}
+
+// deleteStaged deletes the description of the staged entries first, so a crash leaves only ignored records.
+func (s *Store) deleteStaged(author ledger.AuthorID) error {
+	var committed uint64
+	var swapping bool // the log has no head now, so its size is unknown
+	err := s.delete(func(txn *badger.Txn) (err error) {
+		if swapping, err = exists(txn, swappingPrefix+string(author)); err != nil {
+			return err
+		}
+		if committed, err = size(txn, author); err != nil {
+			return err
+		}
+		return errors.Join(txn.Delete([]byte(stagePrefix+author)), txn.Delete([]byte(targetPrefix+author)))
+	})
+	if err != nil || swapping {
+		return err
+	}
+	if err := s.deleteRange(leafPrefix+string(author)+"/", indexKey(committed)); err != nil {
+		return err
+	}
+	return s.deleteRange(hashPrefix+string(author)+"/", indexKey(uint64(tlog.StoredHashCount(int64(committed)))))
+}
+
+// StagedLog is the uncommitted part of a log.
+type StagedLog struct {
+	Author         ledger.AuthorID
+	Entries, Bytes int64
+}
+
+// StagedLogs returns all logs that have uncommitted entries.
+func (s *Store) StagedLogs() ([]StagedLog, error) {
+	var logs []StagedLog
+	err := s.view(func(txn *badger.Txn) error {
+		for id := range each(txn, stagePrefix, "", false) {
+			author := ledger.AuthorID(id)
+			st, err := readStage(txn, author)
+			if err != nil {
 				return err
 			}
+			committed, err := size(txn, author)
+			if err != nil {
+				return err
+			}
+			logs = append(logs, StagedLog{Author: author, Entries: int64(st.Size - committed), Bytes: st.Bytes})
 		}
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("dropping the staged entries of %s: %w", author, err)
+		return nil, fmt.Errorf("listing staged logs: %w", err)
 	}
-	return nil
+	return logs, nil
 }

@@ -12,10 +12,12 @@ import (
 type budget int64
 
 // New logs may fill fillPercent of the budget. Stored logs always grow, so that they miss no revocation. Once they
-// exceed evictPercent, some are evicted. The gap prevents churn, and the rest is for data that awaits compaction.
+// exceed evictPercent, some are evicted. The gap prevents churn. Interrupted downloads may use stagedPercent, and the
+// rest is for data that awaits compaction.
 const (
-	fillPercent  = 85
-	evictPercent = 90
+	fillPercent   = 85
+	evictPercent  = 90
+	stagedPercent = 5
 )
 
 func (b budget) percent(n int64) int64 { return int64(b) / 100 * n }

@@ -92,6 +92,7 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 		}
 	}
 	if err != nil {
+		syncer.deps.Quotas.scheduleTrim() // the download may have left staged entries
 		return fmt.Errorf("catching up with the log of %s: %w", author, err)
 	}
 	return nil
@@ -368,9 +369,6 @@ func (p *LogFetch) dropRefused(ctx context.Context) error {
 	l := p.Syncer.deps.Ledger
 	if _, err := l.Staged(p.Author); errors.Is(err, ledger.ErrNotFound) {
 		return nil
-	}
-	if _, err := l.Head(p.Author); errors.Is(err, ledger.ErrUnknownAuthor) {
-		return l.Forget(ctx, p.Author) // Unstage would leave the entries on disk
 	}
 	return l.Unstage(ctx, p.Author)
 }

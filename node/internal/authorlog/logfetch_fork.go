@@ -39,6 +39,11 @@ func (p *LogFetch) compareFork(ctx context.Context, why error, fallback func() e
 	if err := p.Syncer.deps.Catalog.Members().CheckAppend(p.Author, 0, leaves); err != nil {
 		return err
 	}
+	if p.Head.Size == 0 { // only the evidence is stored
+		if err := p.Syncer.deps.Quotas.EnsureSpace(ctx, p.Author, leaves[0], len(leaves), SizeOf(leaves)); err != nil {
+			return err
+		}
+	}
 	if err := p.Syncer.deps.Ledger.Unstage(ctx, p.Author); err != nil {
 		return err
 	}

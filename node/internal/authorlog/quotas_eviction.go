@@ -2,6 +2,7 @@ package authorlog
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -34,7 +35,41 @@ func (q *Quotas) Run(ctx context.Context) {
 	}
 }
 
+func (q *Quotas) scheduleTrim() { wake(q.grown) }
+
 func (q *Quotas) trim(ctx context.Context) error {
+	return errors.Join(q.trimStaged(ctx), q.trimLogs(ctx))
+}
+
+// trimStaged drops the interrupted downloads of strangers' logs that exceed their share of the budget.
+func (q *Quotas) trimStaged(ctx context.Context) error {
+	staged, err := q.deps.Store.StagedLogs()
+	if err != nil || len(staged) == 0 {
+		return err
+	}
+	free, kept := q.budget.percent(stagedPercent), q.keptAuthors()
+	for _, l := range staged {
+		if kept[l.Author] || q.State.isRequested(l.Author) {
+			continue
+		}
+		if disk := diskEstimate(1, l.Entries, l.Bytes); disk <= free {
+			free -= disk
+			continue
+		}
+		unlock, ok := q.LogLock.TryLock(string(l.Author))
+		if !ok {
+			continue // still downloading
+		}
+		err := q.deps.Ledger.Unstage(ctx, l.Author)
+		unlock()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (q *Quotas) trimLogs(ctx context.Context) error {
 	if q.Partial() {
 		q.markPartial() // it may have become full since
 	}
@@ -61,7 +96,7 @@ func (q *Quotas) trim(ctx context.Context) error {
 }
 
 // evict deletes author's log and the data derived from it, unless it is in use, or being synced or indexed. The log
-// itself is deleted last, so that the next start can recover from a crash midway.
+// itself is deleted last, so that the next start can recover from a crash midway. Evidence against author stays.
 func (q *Quotas) evict(ctx context.Context, author ledger.AuthorID) error {
 	unlock, ok := q.LogLock.TryLock(string(author))
 	if !ok {
@@ -84,7 +119,7 @@ func (q *Quotas) evict(ctx context.Context, author ledger.AuthorID) error {
 	if err := q.forgetLookupKeys(ctx, author); err != nil && !errdefs.IsNotFound(err) {
 		return err
 	}
-	if err := q.deps.Ledger.Forget(ctx, author); err != nil {
+	if err := q.deps.Ledger.Evict(ctx, author); err != nil {
 		return err
 	}
 	q.deps.Catalog.Heads.Remove(author)

@@ -125,7 +125,7 @@ func (q *Quotas) OnStored(entries []*ledger.Entry) error {
 		}
 		q.State.ClearRefusal(last)
 		q.deps.Validator.pruneRejectedHead(last)
-		wake(q.grown)
+		q.scheduleTrim()
 	}
 	return nil
 }

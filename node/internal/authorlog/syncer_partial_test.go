@@ -24,6 +24,7 @@ type logNet struct {
 	peers.Network
 	nodes             map[peer.ID]*fixture
 	traffic, logBytes atomic.Int64
+	hangUpAt          int64 // if positive, requests for entries fail once logBytes reaches it
 }
 
 func (*logNet) ID() peer.ID          { return "me" }
@@ -50,6 +51,9 @@ func (n *logNet) Request(ctx context.Context, to peer.ID, op string, req []byte)
 	case peers.OpReconcile:
 		answer, err = x.Syncer.HandleReconcile(ctx, "me", req)
 	case peers.OpLog:
+		if n.hangUpAt > 0 && n.logBytes.Load() >= n.hangUpAt {
+			return nil, errors.New("connection reset")
+		}
 		answer, err = x.Reader.HandleLog(ctx, "me", req)
 		n.logBytes.Add(int64(len(answer)))
 	case peers.OpHead:

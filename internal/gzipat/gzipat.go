@@ -1,5 +1,5 @@
-// Package gzipat provides random access to the uncompressed content of a gzip file. [Scan] decompresses the file once
-// and records checkpoints where decompression can resume: deflate block boundaries, each with the preceding 32 KiB
+// Package gzipat provides random access to the uncompressed content of a gzip file. A [Scanner] decompresses the file
+// once and records checkpoints where decompression can resume: deflate block boundaries, each with the preceding 32 KiB
 // window (RFC 1951, RFC 1952).
 package gzipat
 
@@ -37,40 +37,67 @@ func IsGzip(f io.ReaderAt) bool {
 	return err == nil && head == [3]byte{0x1f, 0x8b, 8}
 }
 
-// Scan decompresses the size bytes of f into out and returns checkpoints. It writes the deflate window of each
-// checkpoint to windows. It does not verify checksums.
-func Scan(f io.ReaderAt, size int64, out, windows io.Writer) (checkpoints []Checkpoint, err error) {
-	at := io.NewSectionReader(f, 0, size)
-	r := bufio.NewReaderSize(at, 64<<10)
-	if _, err := gzip.NewReader(r); err != nil { // consumes only the header
+// A Scanner decompresses a gzip file and records checkpoints. It does not verify checksums.
+type Scanner struct {
+	Checkpoints []Checkpoint
+
+	file     *io.LimitedReader
+	buffered *bufio.Reader
+	z        io.Reader
+	windows  io.Writer
+	writeErr error
+
+	size       int64
+	begin, end int64 // offsets of the deflate stream in the file
+	drift      int64 // error in the offsets that the flate package reports
+}
+
+// NewScanner returns a Scanner for the size bytes of r. It writes the deflate window of each checkpoint to windows.
+func NewScanner(r io.Reader, size int64, windows io.Writer) (*Scanner, error) {
+	s := &Scanner{file: &io.LimitedReader{R: r, N: size}, windows: windows, size: size}
+	s.buffered = bufio.NewReaderSize(s.file, 256<<10)
+	if _, err := gzip.NewReader(s.buffered); err != nil { // consumes only the header
 		return nil, fmt.Errorf("%w: %w", ErrUnsupported, err)
 	}
-	consumed := func() int64 {
-		read, _ := at.Seek(0, io.SeekCurrent) // cannot fail
-		return read - int64(r.Buffered())
+	s.begin = s.consumed()
+	s.Checkpoints = []Checkpoint{{In: s.begin}}
+	s.z = flate.NewReaderOpts(s.buffered, flate.WithEobCallback(s.onBlockEnd))
+	return s, nil
+}
+
+func (s *Scanner) consumed() int64 { return s.size - s.file.N - int64(s.buffered.Buffered()) }
+
+func (s *Scanner) onBlockEnd(c flate.InflateCheckpoint) {
+	// At a stored block, the flate package counts its read-ahead bytes twice. It has no read-ahead at the end of that
+	// block, so the error can be measured there.
+	begun := int64(min(c.BitOffset, 1))
+	s.drift = max(s.drift, s.begin+c.CompressedOffset+begun-s.consumed())
+	switch last, in := s.Checkpoints[len(s.Checkpoints)-1], s.begin+c.CompressedOffset-s.drift; {
+	case c.Final:
+		s.end = in + begun
+	case c.UncompressedOffset-last.Out >= checkpointSpacing && s.writeErr == nil:
+		window := last.Window + int64(last.Length)
+		s.Checkpoints = append(s.Checkpoints, Checkpoint{c.UncompressedOffset, in, c.BitOffset, window, len(c.Window)})
+		_, s.writeErr = s.windows.Write(c.Window)
 	}
-	begin, end, drift := consumed(), int64(-1), int64(0)
-	checkpoints = []Checkpoint{{In: begin}}
-	var writeErr error
-	z := flate.NewReaderOpts(r, flate.WithEobCallback(func(c flate.InflateCheckpoint) {
-		// At a stored block, the flate package counts its read-ahead bytes twice. It has no read-ahead at the end of
-		// that block, so the error can be measured there.
-		begun := int64(min(c.BitOffset, 1))
-		drift = max(drift, begin+c.CompressedOffset+begun-consumed())
-		switch last, in := checkpoints[len(checkpoints)-1], begin+c.CompressedOffset-drift; {
-		case c.Final:
-			end = in + begun
-		case c.UncompressedOffset-last.Out >= checkpointSpacing && writeErr == nil:
-			checkpoints = append(checkpoints, Checkpoint{c.UncompressedOffset, in, c.BitOffset, last.Window + int64(last.Length), len(c.Window)})
-			_, writeErr = windows.Write(c.Window)
-		}
-	}))
+}
+
+// Read reads uncompressed bytes. It returns io.EOF only after it has read the whole file.
+func (s *Scanner) Read(b []byte) (int, error) {
 	const trailer = 8 // bytes
-	_, err = io.Copy(out, z)
-	if _, damaged := errors.AsType[flate.CorruptInputError](err); damaged || errors.Is(err, io.ErrUnexpectedEOF) || err == nil && end+trailer != size {
-		return nil, ErrUnsupported
+	n, err := s.z.Read(b)
+	_, damaged := errors.AsType[flate.CorruptInputError](err)
+	switch {
+	case s.writeErr != nil:
+		return n, s.writeErr
+	case damaged, errors.Is(err, io.ErrUnexpectedEOF), err == io.EOF && s.end+trailer != s.size:
+		return n, ErrUnsupported
+	case err == io.EOF:
+		if _, err := io.CopyN(io.Discard, s.file, s.file.N); err != nil {
+			return n, fmt.Errorf("reading the gzip trailer: %w", err)
+		}
 	}
-	return checkpoints, errors.Join(err, writeErr)
+	return n, err
 }
 
 // Reader reads the uncompressed content of a gzip file at any offset. It continues from the previous read if that is

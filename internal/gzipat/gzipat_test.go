@@ -23,7 +23,7 @@ func pack(level int, parts ...[]byte) []byte {
 
 func scan(packed []byte) (*Reader, []byte, error) {
 	var out, windows bytes.Buffer
-	places, err := Scan(bytes.NewReader(packed), int64(len(packed)), &out, &windows)
+	places, err := scan(bytes.NewReader(packed), int64(len(packed)), &out, &windows)
 	return &Reader{File: bytes.NewReader(packed), Windows: bytes.NewReader(windows.Bytes()), Checkpoints: places}, out.Bytes(), err
 }
 
@@ -77,4 +77,13 @@ func FuzzScan(f *testing.F) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	})
+}
+
+func scan(r io.Reader, size int64, out, windows io.Writer) ([]Checkpoint, error) {
+	s, err := NewScanner(r, size, windows)
+	if err != nil {
+		return nil, err
+	}
+	_, err = io.Copy(out, s)
+	return s.Checkpoints, err
 }

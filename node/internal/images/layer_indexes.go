@@ -182,9 +182,13 @@ func (s *Seeder) MountedBlobs() (all []digest.Digest, err error) {
 	err = s.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(MountedKey, "") {
 			all = append(all, digest.Digest(path.Dir(key)))
-			var coming struct{ Index, Info digest.Digest }
-			if json.Unmarshal(b, &coming) == nil && coming.Info != "" {
-				all = append(all, coming.Index, coming.Info)
+			var l struct{ Index, Info, Chain, Packed digest.Digest }
+			_ = json.Unmarshal(b, &l) // package lazypull reports damaged records
+			if l.Info != "" {
+				all = append(all, l.Index, l.Info)
+			}
+			if l.Packed != "" && (l.Info != "" || l.Chain != "") { // yet to be unpacked, or given to containerd
+				all = append(all, l.Packed)
 			}
 		}
 		return tx.Err()

@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/store"
@@ -31,6 +32,7 @@ type SeederDeps struct {
 	Me        *identity.Author
 	Store     *store.Store
 	Blobs     *blobs.Store
+	Layers    *contentstore.Overlay // Blobs, and the cached layers that only containerd stores; may be nil
 	Ledger    *ledger.Ledger
 	Clock     clock.Source
 	Net       peers.Network // the peer-to-peer network; nil if the node is offline

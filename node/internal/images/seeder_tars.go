@@ -2,7 +2,6 @@ package images
 
 import (
 	"bufio"
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/binary"
@@ -13,8 +12,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/klauspost/compress/gzip"
 	"github.com/opencontainers/go-digest"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/gzipat"
@@ -26,8 +25,11 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// maxCompressionRatio guards against gzip bombs: a layer may unpack to this multiple of its size, plus 64 MiB.
-const maxCompressionRatio = 50
+// MaxTarSize returns the size to which a gzip layer of the given size may unpack. It guards against gzip bombs.
+func MaxTarSize(size int64) int64 { return 50*size + 64<<20 }
+
+// usualCompressionRatio is the ratio up to which one pass over a layer is always enough.
+const usualCompressionRatio = 5
 
 // Tar describes the uncompressed content of a gzip layer. Computing it takes a full decompression, so it is cached in
 // a file that may be deleted at any time. The file has three parts: the deflate windows that package gzipat needs to
@@ -51,9 +53,17 @@ func (s *Seeder) TarFile(layer digest.Digest) string {
 	return filepath.Join(s.tars.dir, layer.Encoded())
 }
 
+// OpenLayer opens a stored layer. The file may be containerd's.
+func (s *Seeder) OpenLayer(layer digest.Digest) (*os.File, error) {
+	if s.deps.Layers != nil {
+		return s.deps.Layers.Open(layer)
+	}
+	return s.deps.Blobs.Open(layer)
+}
+
 // IsGzip reports whether a layer is stored locally and is gzip-compressed.
 func (s *Seeder) IsGzip(layer digest.Digest) bool {
-	f, err := s.deps.Blobs.Open(layer)
+	f, err := s.OpenLayer(layer)
 	if err != nil {
 		return false
 	}
@@ -63,6 +73,20 @@ func (s *Seeder) IsGzip(layer digest.Digest) bool {
 
 // TarOf returns the [Tar] of a local gzip layer, computing it if it is not cached.
 func (s *Seeder) TarOf(ctx context.Context, layer digest.Digest) (*Tar, error) {
+	f, err := s.OpenLayer(layer)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+	return s.TarFrom(ctx, layer, info.Size(), f)
+}
+
+// TarFrom is like [Seeder.TarOf], but reads the layer's size bytes from r, so the layer may still be downloading.
+func (s *Seeder) TarFrom(ctx context.Context, layer digest.Digest, size int64, r io.Reader) (*Tar, error) {
 	unlock, err := s.tars.locks.Lock(ctx, layer.String())
 	if err != nil {
 		return nil, err
@@ -71,18 +95,15 @@ func (s *Seeder) TarOf(ctx context.Context, layer digest.Digest) (*Tar, error) {
 	if t, err := readTar(s.TarFile(layer)); err == nil {
 		return t, nil
 	}
-	f, err := s.deps.Blobs.Open(layer)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err := errors.Join(err, os.MkdirAll(s.tars.dir, 0o700)); err != nil {
+	if err := os.MkdirAll(s.tars.dir, 0o700); err != nil {
 		return nil, err
 	}
 	var t *Tar
 	err = durable.WriteFunc(s.TarFile(layer), 0o600, func(windows io.Writer) (err error) {
-		if t, err = scanTar(ctx, f, info.Size(), layer.Encoded(), windows); err != nil {
+		if t, err = scanTar(ctx, r, size, windows); errors.Is(err, metainfo.ErrUnexpectedSize) {
+			t.Info, err = s.hashPieces(ctx, layer, t)
+		}
+		if err != nil {
 			return err
 		}
 		last := t.Places[len(t.Places)-1]
@@ -110,69 +131,52 @@ func readTar(path string) (*Tar, error) {
 	return t, json.NewDecoder(io.NewSectionReader(f, begin, end-begin)).Decode(t)
 }
 
-// scanTar decompresses the gzip layer f, of size bytes, and describes the tar inside. It writes the deflate windows
-// needed for seeking to windows. To hash torrent pieces in the same pass, it takes the tar's size from the gzip
-// trailer. That size is modulo 4 GiB, so larger tars need a second pass. name stands in for the tar's digest in the
-// torrent's info dictionary until the digest is known.
-func scanTar(ctx context.Context, f io.ReaderAt, size int64, name string, windows io.Writer) (*Tar, error) {
-	var trailer [4]byte
-	if _, err := f.ReadAt(trailer[:], size-4); err != nil {
-		return nil, gzipat.ErrUnsupported
+// scanTar decompresses the gzip layer r, of size bytes, and describes the tar inside. It writes the deflate windows
+// needed for seeking to windows. With metainfo.ErrUnexpectedSize, the result lacks only its Info.
+func scanTar(ctx context.Context, r io.Reader, size int64, windows io.Writer) (*Tar, error) {
+	z, err := gzipat.NewScanner(cancelableReader{ctx, r}, size, windows)
+	if err != nil {
+		return nil, cmp.Or(context.Cause(ctx), err)
 	}
-	t, sum, guess := &Tar{}, digest.SHA256.Digester(), int64(binary.LittleEndian.Uint32(trailer[:]))
-	err := tee(size*maxCompressionRatio+64<<20, func(w io.Writer) (err error) {
-		t.Places, err = gzipat.Scan(f, size, w, windows)
-		return err
-	}, func(r io.Reader) (err error) {
-		t.Index, t.Size, err = layerindex.BuildFrom(ctx, io.TeeReader(r, sum.Hash()))
-		return err
-	}, func(r io.Reader) error {
-		t.Info, _, _ = metainfo.BuildLayer(ctx, name, guess, r, nil) // a wrong guess is noticed below
-		return nil
-	})
+	limit := MaxTarSize(size)
+	t, hasher := &Tar{}, metainfo.NewLayerHasher(size, size*usualCompressionRatio)
+	unpacked := bufio.NewReaderSize(io.TeeReader(io.LimitReader(z, limit), hasher), 64<<10)
+	if t.Index, t.Size, err = layerindex.BuildFrom(ctx, unpacked); t.Size == limit {
+		err = fmt.Errorf("%w: it unpacks to more than %d bytes", layerindex.ErrUnmountable, limit)
+	}
 	if err != nil {
 		return nil, err
 	}
-	if t.Digest = sum.Digest(); t.Size == guess && t.Info != nil {
-		t.Info = bytes.Replace(t.Info, []byte(name), []byte(t.Digest.Encoded()), 1)
-		return t, nil
-	}
-	again := io.NewSectionReader(&gzipat.Reader{File: f, Checkpoints: t.Places[:1], Windows: bytes.NewReader(nil)}, 0, t.Size)
-	t.Info, _, err = metainfo.BuildLayer(ctx, t.Digest.Encoded(), t.Size, again, nil)
+	t.Digest, t.Places = hasher.Digest(), z.Checkpoints
+	t.Info, err = hasher.Info()
 	return t, err
 }
 
-// tee streams the output of source to concurrent readers, which may stop early. It fails if the output reaches limit
-// bytes.
-func tee(limit int64, source func(io.Writer) error, readers ...func(io.Reader) error) error {
-	var g errgroup.Group
-	var pipes []*io.PipeWriter
-	var all []io.Writer
-	for _, read := range readers {
-		r, w := io.Pipe()
-		pipes, all = append(pipes, w), append(all, w)
-		g.Go(func() error {
-			bounded := &io.LimitedReader{R: r, N: limit}
-			err := read(bufio.NewReaderSize(bounded, 1<<20))
-			if err == nil {
-				_, err = io.Copy(io.Discard, bounded)
-			}
-			if bounded.N == 0 {
-				err = fmt.Errorf("%w: it unpacks to more than %d bytes", layerindex.ErrUnmountable, limit)
-			}
-			_ = r.CloseWithError(err) // it never fails
-			return err
-		})
+// hashPieces decompresses a stored layer a second time, and returns the info dictionary of its tar t.
+func (s *Seeder) hashPieces(ctx context.Context, layer digest.Digest, t *Tar) ([]byte, error) {
+	f, err := s.OpenLayer(layer)
+	if err != nil {
+		return nil, err
 	}
-	to := bufio.NewWriterSize(io.MultiWriter(all...), 1<<20)
-	err := source(to)
-	if err == nil {
-		err = to.Flush()
+	defer f.Close()
+	z, err := gzip.NewReader(f)
+	if err != nil {
+		return nil, err
 	}
-	for _, w := range pipes {
-		_ = w.CloseWithError(err)
+	info, _, err := metainfo.BuildLayer(ctx, t.Digest.Encoded(), t.Size, z, nil)
+	return info, err
+}
+
+type cancelableReader struct {
+	ctx context.Context
+	r   io.Reader
+}
+
+func (c cancelableReader) Read(b []byte) (int, error) {
+	if err := context.Cause(c.ctx); err != nil {
+		return 0, err
 	}
-	return cmp.Or(g.Wait(), err)
+	return c.r.Read(b)
 }
 
 // PruneTars deletes the cached [Tar] files of layers that are no longer stored.
@@ -180,7 +184,9 @@ func (s *Seeder) PruneTars() {
 	all, _ := os.ReadDir(s.tars.dir) // the directory may not exist
 	for _, e := range all {
 		if d := digest.NewDigestFromEncoded(digest.SHA256, e.Name()); d.Validate() == nil {
-			if _, err := s.deps.Blobs.Stat(d); errors.Is(err, blobs.ErrNotFound) {
+			if f, err := s.OpenLayer(d); err == nil {
+				_ = f.Close() // it was not read
+			} else if errors.Is(err, blobs.ErrNotFound) {
 				_ = os.Remove(s.TarFile(d)) // the next call retries
 			}
 		}

@@ -18,6 +18,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Me:        deps.Me,
 		Store:     deps.Store,
 		Blobs:     deps.Blobs,
+		Layers:    s.Layers,
 		Ledger:    deps.Ledger,
 		Clock:     deps.Clock,
 		Net:       deps.Net,

@@ -12,12 +12,12 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// EarlyConfig configures lazy pulls, in which podman starts a container before its layers are downloaded.
+// EarlyConfig configures lazy pulls, in which a container starts before its layers are downloaded.
 type EarlyConfig = lazypull.Config
 
 type backgroundFetches = retention.Fetches
 
-// allFetches implements [api.Fetches]. It lists podman's lazy pulls together with the background fetches.
+// allFetches implements [api.Fetches]. It lists the lazy pulls together with the background fetches.
 type allFetches struct {
 	*backgroundFetches
 	starter *lazypull.Starter
@@ -39,8 +39,12 @@ func (all allFetches) Fetches(ctx context.Context) ([]api.FetchRecord, error) {
 	list, err := all.backgroundFetches.Fetches(ctx)
 	pulled := all.starter.Fetches()
 	for _, f := range pulled {
+		client := "podman"
+		if f.Client == lazypull.Containerd {
+			client = "containerd"
+		}
 		r := api.FetchRecord{
-			ID:      "podman-" + f.Manifest.Encoded()[:8],
+			ID:      client + "-" + f.Manifest.Encoded()[:8],
 			Target:  f.Image,
 			Ref:     f.Image,
 			Digest:  f.Manifest.String(),
@@ -60,7 +64,7 @@ func (all allFetches) Fetches(ctx context.Context) ([]api.FetchRecord, error) {
 		case f.Read:
 			r.State, r.Why = api.FetchRunning, "a container reads it already"
 		default:
-			r.State, r.Why = api.FetchRunning, "podman can run it already"
+			r.State, r.Why = api.FetchRunning, client+" can run it already"
 		}
 		list = append(list, r)
 	}

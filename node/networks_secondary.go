@@ -168,7 +168,7 @@ func (f *secondaries) config(name string) (c Config, err error) {
 	c.WatchDocker, c.JournalEndpoints, c.JournalCopy, c.JournalCopiesOf, c.Notify = false, nil, nil, nil, NotifyConfig{}
 	c.Policy, c.RequireWitnesses, c.WitnessMaxAge = "", false, 0
 	c.Site.SecretFile, c.News.Endpoints, c.Guests = "", nil, GuestsConfig{}
-	c.Storage.ContainerdContent = ""
+	c.Storage.ContainerdContent, c.Early.Site = "", false
 	if c.News.From == news.FromAll {
 		c.News.From = news.FromLocal
 	}

@@ -63,6 +63,7 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/reputation"
+	"github.com/libp2p/go-libp2p/core/crypto"
 )
 
 // Node is a dockchain node. New opens it, Run serves, and Close releases what New opened.
@@ -79,6 +80,7 @@ type Node struct {
 	ledger     *ledger.Ledger
 	index      *index.Index
 	reputation *reputation.Book
+	peerKey    crypto.PrivKey      // nil if the node was opened without networking
 	host       *p2p.Host           // nil if the node was opened without networking
 	swarm      bitTorrent          // nil if the node was opened without networking
 	bandwidth  *bandwidth.Governor // nil if the node was opened without networking

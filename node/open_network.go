@@ -18,7 +18,7 @@ func (n *Node) openNetwork() (err error) {
 	if !n.online {
 		return nil
 	}
-	key, err := p2p.LoadOrCreateKey(n.cfg.peerKey())
+	n.peerKey, err = p2p.LoadOrCreateKey(n.cfg.peerKey())
 	if err != nil {
 		return fmt.Errorf("opening the peer identity: %w", err)
 	}
@@ -26,7 +26,7 @@ func (n *Node) openNetwork() (err error) {
 	n.host, err = p2p.New(n.restrictToMembers(p2p.Config{
 		Network:     n.cfg.Network,
 		Version:     n.cfg.Version,
-		Key:         key,
+		Key:         n.peerKey,
 		Listen:      n.cfg.Peer,
 		Announce:    n.cfg.Announce,
 		Bootstrap:   n.cfg.Bootstrap,

@@ -154,6 +154,7 @@ func (n *Node) features() (*services.Features, error) {
 			IsRegistry: n.upstream.IsNamed,
 		},
 		LazyPull:    n.cfg.Early,
+		PeerKey:     n.peerKey,
 		LazySwarm:   n.swarm,
 		News:        n.cfg.News,
 		NewsSources: n.newsSources(),

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 
@@ -53,6 +54,9 @@ func (c Config) validateSite() error {
 	_, err := os.Stat(filepath.Join(c.Home, invitationFile))
 	if err == nil || c.Invitation != "" && IsNew(c.Home) && c.Network != datadir.DefaultNetwork {
 		site.NetworkSecret = "of the invitation"
+	}
+	if c.Early.Site && !site.HasMembers() {
+		return errors.New("--early-site trusts the members of a site: add --site NAME and, outside a private network, --site-secret FILE")
 	}
 	return site.Validate()
 }

@@ -18,9 +18,12 @@ func newMountsCommand(g *global) *cobra.Command {
 	cfg := mounts.Config{Dir: mounts.DefaultDir, Podman: setup.DefaultGraphRoot, Grace: time.Minute, ReadTimeout: time.Minute}
 	cmd := &cobra.Command{
 		Use:   "mounts",
-		Short: "Mount layers so that podman starts images early",
-		Long: `Mount the node's layers for podman, so that images start before they are downloaded. It runs as root
-until you stop it. dockchain setup podman --early installs it as the service dockchain-mounts.
+		Short: "Mount layers so that images start early",
+		Long: `Mount the node's layers, so that images start before they are downloaded. It runs as root until you
+stop it. dockchain setup with --early installs it as the service dockchain-mounts.
+
+It serves podman. With --containerd it is also a snapshotter for containerd and Docker, and no container
+of that snapshotter starts while it is not running.
 
 The mounts stay when it ends. Containers can then still read layers that are complete. Reads of the others
 fail until it runs again.`,
@@ -33,7 +36,9 @@ fail until it runs again.`,
 	f.StringVar(&cfg.Socket, "socket", "", "`file`: the node's socket (default: the one that other commands use)")
 	f.StringVar(&cfg.Dir, "dir", cfg.Dir, "`directory`: where the layers are mounted")
 	f.StringVar(&cfg.Podman, "graphroot", cfg.Podman, "`directory`: podman's own storage")
-	f.DurationVar(&cfg.Grace, "grace", cfg.Grace, "`time`: how long to keep a layer that podman does not use")
+	f.StringVar(&cfg.Containerd, "containerd", "", "`file`: containerd's socket; turns on the snapshotter")
+	f.StringVar(&cfg.Listen, "listen", mounts.DefaultSnapshotterSocket, "`file`: the snapshotter's socket, unless systemd passes one")
+	f.DurationVar(&cfg.Grace, "grace", cfg.Grace, "`time`: how long to keep an unused layer")
 	f.DurationVar(&cfg.ReadTimeout, "timeout", cfg.ReadTimeout, "`time`: how long a read waits for a node that is not running")
 	return cmd
 }
@@ -45,13 +50,16 @@ func runMounts(ctx context.Context, g *global, cfg mounts.Config) (err error) {
 	if cfg.Dir, err = filepath.Abs(cfg.Dir); err != nil {
 		return err
 	}
-	if err := mounts.Check(); err != nil {
-		return err
-	}
 	log := slog.New(slog.NewTextHandler(g.ui.err, nil))
+	if err := mounts.Check(); err != nil {
+		if cfg.Containerd == "" {
+			return err
+		}
+		log.Warn("serving only ordinary images", "err", err) // without its snapshotter, containerd starts nothing
+	}
 	cfg.Socket = cmp.Or(cfg.Socket, g.socket())
 	cfg.Ready = func() {
-		log.Info("mounting layers for podman", "store", mounts.StoreDir(cfg.Dir))
+		log.Info("mounting layers for podman and containerd", "store", mounts.StoreDir(cfg.Dir), "containerd", cfg.Containerd)
 		g.sdNotify("READY=1")
 	}
 	c := api.NewSocketClient(cfg.Socket)

@@ -27,6 +27,7 @@ type storageConfig struct {
 	FollowEvery  *string `toml:"follow_every"`
 	Loader       *bool   `toml:"loader"`
 	EarlyHolders *int    `toml:"early_holders"`
+	EarlySite    *bool   `toml:"early_site"`
 	Lend         any     `toml:"lend"`
 	ShareRoom    any     `toml:"share_room"`
 
@@ -69,6 +70,7 @@ func (c storageConfig) settings() []setting {
 		{"follow_every", text(c.FollowEvery)},
 		{"loader", text(c.Loader)},
 		{"early_holders", text(c.EarlyHolders)},
+		{"early_site", text(c.EarlySite)},
 		{"lend", text(c.Lend)},
 		{"share_room", text(c.ShareRoom)},
 		{"containerd_content", text(c.ContainerdContent)},

@@ -49,7 +49,7 @@ func runHeadings() []heading {
 		newHeading("Notifications of other registries", "events events-cert events-key events-token-file"),
 		newHeading("Journal of this machine", "watch-docker journal-keep journal-size journal-copy journal-trustees journal-need journal-copies-of"),
 		newHeading("News of your images", "news"),
-		newHeading("Storage", "keep-free keep-seeders lend share-room containerd-content follow-every loader early-holders check-every gc-every gc-grace gc-settle gc-untagged"),
+		newHeading("Storage", "keep-free keep-seeders lend share-room containerd-content follow-every loader early-holders early-site check-every gc-every gc-grace gc-settle gc-untagged"),
 		newHeading("Bandwidth", "class-limit lan-limited"),
 		newHeading("Trust and witnesses", "check-names offline-tags witness-policy require-witnesses witness-max-age work"),
 		newHeading("Dates", "timestamp timestamp-ca bitcoin-calendar bitcoin-server bitcoin-headers"),

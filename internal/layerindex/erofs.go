@@ -2,6 +2,7 @@ package layerindex
 
 import (
 	"archive/tar"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -19,6 +20,9 @@ func (t *Tree) WriteEROFS(out *os.File) error {
 	w := erofs.Create(out)
 	err := w.CopyFrom(treeFS{t}, erofs.MetadataOnly())
 	if err == nil {
+		err = t.writeContents(w)
+	}
+	if err == nil {
 		err = w.Close()
 	}
 	var info fs.FileInfo
@@ -31,6 +35,20 @@ func (t *Tree) WriteEROFS(out *os.File) error {
 	}
 	if err != nil {
 		return fmt.Errorf("writing the file system of a layer: %w", err)
+	}
+	return nil
+}
+
+func (t *Tree) writeContents(w *erofs.Writer) error {
+	for name, content := range t.contents {
+		f, err := w.Create("/" + name)
+		if err != nil {
+			return err
+		}
+		_, err = io.WriteString(f, content)
+		if err := errors.Join(err, f.Close()); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -34,6 +34,8 @@ type Tree struct {
 	root *file
 	size int64 // size of the layer's tar archive in bytes
 
+	contents map[string]string // files whose content is not in the tar, by path
+
 	files, paths, xattrs, xattrBytes int // totals of files, path bytes, xattrs and xattr bytes, to enforce limits
 }
 

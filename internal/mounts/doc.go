@@ -1,5 +1,5 @@
-// Package mounts implements the service that mounts lazily pulled layers for podman. It runs as root without network
-// access, and mounts the layers that a node lists in its plan (package node/internal/lazypull).
+// Package mounts implements the service that mounts lazily pulled layers for podman and containerd. It runs as root
+// without network access, and mounts the layers that a node lists in its plan (package node/internal/lazypull).
 //
 // Each layer is an EROFS image, generated here from the layer's index, with the layer's tar as a second device. While
 // the tar is downloading, that device is a loop device backed by a FUSE file. The service reads each piece from the
@@ -9,9 +9,11 @@
 //
 //	DIR/state.json   the layers, so that they can be mounted after a restart without the node
 //	DIR/layers/ID.*  each layer's EROFS image, and its torrent info dict until the download is complete
-//	DIR/store/       an additional image store for podman: layers.json, and the mounts at overlay/ID/diff
+//	DIR/mounts/ID    each layer's mount, with its files in diff/
+//	DIR/store/       an additional image store for podman: layers.json, and links to the mounts
+//	DIR/containerd/  containerd's snapshots (package internal/snapshotter)
 //
-// A layer stays mounted for as long as a podman image or container needs it.
+// A layer stays mounted for as long as a podman image or container needs it, or until it is unpacked for containerd.
 package mounts
 
 import (
@@ -26,11 +28,18 @@ import (
 // DefaultDir is the state directory of the service that "dockchain setup podman --early" installs.
 const DefaultDir = "/var/lib/dockchain-mounts"
 
+const (
+	// SnapshotterName is the name of the snapshotter in containerd's configuration.
+	SnapshotterName = "dockchain"
+	// DefaultSnapshotterSocket is where containerd finds the snapshotter.
+	DefaultSnapshotterSocket = "/run/dockchain-mounts/snapshotter.sock"
+)
+
 // ErrCannot means that this machine cannot mount layers.
 var ErrCannot = errors.New("this machine cannot start images early")
 
-// ErrInUse means that podman still needs mounted layers.
-var ErrInUse = errors.New("podman still uses layers that the node mounted")
+// ErrInUse means that podman or containerd still needs mounted layers.
+var ErrInUse = errors.New("layers that the node mounted are still in use")
 
 // Config configures the mount service.
 type Config struct {
@@ -39,7 +48,10 @@ type Config struct {
 	// Socket is the path of the node's API socket. Only files that belong to the socket's owner are mounted, so the
 	// node cannot use this root service to read other users' files.
 	Socket string
-	// Grace is how long a layer that podman does not use stays mounted after a pull. The default is one minute.
+	// Containerd is the path of containerd's socket. If it is set, the service is also a snapshotter. That listens on
+	// the socket from systemd, or else on Listen.
+	Containerd, Listen string
+	// Grace is how long an unused layer stays mounted after a pull. The default is one minute.
 	Grace time.Duration
 	// ReadTimeout is how long a read waits for an unresponsive node. The default is one minute.
 	ReadTimeout time.Duration
@@ -51,8 +63,12 @@ type Config struct {
 type Node interface {
 	SyncMounts(context.Context, api.MountsReport) (api.MountsPlan, error)
 	MountSource(ctx context.Context, id string) (api.MountSource, error)
+	MountChain(context.Context, api.ChainRequest) (api.Mount, error)
 	ReadPiece(context.Context, api.PieceRequest) error
 }
 
 // StoreDir returns the directory to list in podman's additionalimagestores, given the service's state directory.
 func StoreDir(dir string) string { return filepath.Join(dir, "store") }
+
+// SnapshotterDir returns the directory of containerd's snapshots, given the service's state directory.
+func SnapshotterDir(dir string) string { return filepath.Join(dir, "containerd") }

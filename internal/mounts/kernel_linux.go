@@ -90,10 +90,27 @@ func mountEROFS(image string, tar int, at string) (loop int, err error) {
 		return 0, err
 	}
 	defer data.Close()
-	if err := unix.Mount(names.Name(), at, "erofs", unix.MS_RDONLY|unix.MS_NODEV|unix.MS_NOSUID, "device="+data.Name()); err != nil {
+	options := "device=" + data.Name() + selinuxOption("/")
+	if err := unix.Mount(names.Name(), at, "erofs", unix.MS_RDONLY|unix.MS_NODEV|unix.MS_NOSUID, options); err != nil {
 		return 0, fmt.Errorf("mounting EROFS: %w", err)
 	}
 	return loop, nil
+}
+
+// selinuxOption returns the mount option that labels a layer's files as readable for containers. It is empty unless
+// the system in root has an SELinux policy that knows the label.
+func selinuxOption(root string) string {
+	const label = "system_u:object_r:container_ro_file_t:s0"
+	f, err := os.OpenFile(filepath.Join(root, "sys/fs/selinux/context"), os.O_RDWR, 0)
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	_, noPolicy := os.Stat(filepath.Join(root, "sys/fs/selinux/class/file"))
+	if _, err := f.WriteString(label); err != nil || noPolicy != nil { // see security_check_context(3)
+		return ""
+	}
+	return ",context=" + strconv.Quote(label)
 }
 
 func isMounted(at string) bool {
@@ -114,6 +131,10 @@ func writeEROFS(path string, index []byte, size int64) error {
 	if err != nil {
 		return err
 	}
+	return writeTree(path, tree)
+}
+
+func writeTree(path string, tree *layerindex.Tree) error {
 	_ = os.Remove(path) // a loop device may still be reading the old file
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {

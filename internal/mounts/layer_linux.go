@@ -1,6 +1,7 @@
 package mounts
 
 import (
+	"archive/tar"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/layerindex"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -20,9 +22,29 @@ const sourceTimeout = 30 * time.Second
 func imagePath(dir, id string) string { return filepath.Join(dir, "layers", id+".erofs") }
 func infoPath(dir, id string) string  { return filepath.Join(dir, "layers", id+".info") }
 
+func nestedMountPoint(dir, id string) string { return filepath.Join(dir, "mounts", id) }
+func flatMountPoint(dir, id string) string   { return filepath.Join(layerDir(dir, id), "diff") }
+
+func (l *layer) mountPoint(dir string) string {
+	if l.Nested {
+		return nestedMountPoint(dir, l.ID)
+	}
+	return flatMountPoint(dir, l.ID)
+}
+
+// filesDir returns the root directory of l's files.
+func (l *layer) filesDir(dir string) string {
+	if l.Nested {
+		return filepath.Join(l.mountPoint(dir), "diff")
+	}
+	return l.mountPoint(dir)
+}
+
 // update mounts, remounts or unmounts the layer l so that it matches m, the state that the node requests for it.
 func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
-	isNew, isOther := m.Offered != l.Offered, m.Index != l.Index || m.Size != l.Size
+	isNew := m.Offered != l.Offered
+	// The page cache keeps what was read under other piece hashes, even if the loop device gets a new file.
+	isOther := m.Index != l.Index || m.Size != l.Size || !l.Plain && m.Pieces != l.Pieces
 	if isNew {
 		l.lastUsed, l.hiddenAt = time.Now(), time.Time{}
 	}
@@ -36,7 +58,7 @@ func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 		return errors.New(m.Broken)
 	case l.mounted && m.Whole && !l.Plain:
 		return s.mount(l)
-	case l.mounted:
+	case l.mounted && (l.Nested || !l.Plain), l.Chain != "" && !l.isAttached():
 		return nil
 	case !retries && l.failed != "":
 		return errors.New(l.failed)
@@ -62,17 +84,51 @@ func (s *service) prepare(ctx context.Context, l *layer) error {
 	if digest.FromBytes(src.Index).String() != l.Index {
 		return errors.New("the index from the node does not match its digest")
 	}
-	l.File, l.Partial, l.Owner, l.Whole = src.File, src.Partial, ownerOf(socket), len(src.Info) == 0
-	if err := writeEROFS(imagePath(s.Dir, l.ID), src.Index, l.Size); err != nil || l.Whole {
+	if !l.Nested { // running containers keep the old mount
+		s.withdraw(l)
+		if err := unlinkLayer(s.Dir, l.ID); err != nil {
+			return err
+		}
+		l.Nested, l.File = true, ""
+		if err := saveState(s.Dir, s.sorted()); err != nil {
+			return err
+		}
+	}
+	if err := s.writeImage(l, src.Index); err != nil {
 		return err
 	}
+	l.File, l.Partial, l.Blob, l.Owner, l.Whole = src.File, src.Partial, src.Blob, ownerOf(socket), len(src.Info) == 0
+	if l.Whole {
+		return nil
+	}
 	return durable.Write(infoPath(s.Dir, l.ID), src.Info, 0o600)
+}
+
+// writeImage writes the EROFS image of l. It depends on the layers below, which must be mounted.
+func (s *service) writeImage(l *layer, index []byte) error {
+	if !s.ancestorsMounted(l) {
+		return errors.New("a layer below it is not mounted")
+	}
+	tree, err := layerindex.Parse(index, l.Size)
+	if err != nil {
+		return err
+	}
+	var below []*layer
+	lowers := l.Lowers
+	for lower := s.layers[l.Parent]; lower != nil; lower = s.layers[lower.Parent] {
+		below, lowers = append(below, lower), append(lowers, lower.filesDir(s.Dir))
+	}
+	tree.Inherit(func(name string) *tar.Header { return findDir(lowers, name) })
+	if err := tree.Nest("diff", podmanFiles(l, below)); err != nil {
+		return err
+	}
+	return writeTree(imagePath(s.Dir, l.ID), tree)
 }
 
 // mount mounts l, backed by its regular file if it is complete and by FUSE otherwise. If l is already mounted,
 // possibly by an earlier run, mount swaps the backing file of the existing loop device.
 func (s *service) mount(l *layer) error {
-	at := mountPoint(s.Dir, l.ID)
+	at := l.mountPoint(s.Dir)
 	if l.Broken != "" {
 		return errors.Join(errors.New(l.Broken), unmount(at))
 	}
@@ -80,15 +136,11 @@ func (s *service) mount(l *layer) error {
 		s.ensureTarSplit(l, 0)
 		return nil
 	}
-	below, ok := s.ancestors(l)
-	if !ok {
-		return errors.New("a layer below it is unknown")
-	}
 	use := func(file int) (err error) {
 		if l.mounted {
 			return changeLoop(l.Loop, file)
 		}
-		if err := makeLayerDir(s.Dir, l.ID, below); err != nil {
+		if err := os.MkdirAll(at, 0o700); err != nil {
 			return err
 		}
 		l.Loop, err = mountEROFS(imagePath(s.Dir, l.ID), file, at)
@@ -165,19 +217,19 @@ func (s *service) withdraw(l *layer) {
 		l.pieces.withdrawn.Store(true)
 		l.pieces.release()
 	}
-	if err := unmount(mountPoint(s.Dir, l.ID)); err != nil {
+	if err := unmount(l.mountPoint(s.Dir)); err != nil {
 		s.log.Warn("cannot unmount a layer", "digest", l.Digest, "err", err)
 	}
 	l.mounted, l.Plain, l.pieces, l.cancelTarSplit = false, false, nil, nil
 }
 
 // removeLayer removes the files of a layer that is not mounted.
-func removeLayer(dir, id string) error {
-	if isMounted(mountPoint(dir, id)) {
+func removeLayer(dir string, l *layer) error {
+	if isMounted(l.mountPoint(dir)) {
 		return errors.New("it is still mounted")
 	}
-	var errs []error
-	for _, path := range []string{linkPath(dir, id), layerDir(dir, id), imagePath(dir, id), infoPath(dir, id), tarSplitPath(dir, id)} {
+	errs := []error{unlinkLayer(dir, l.ID)}
+	for _, path := range []string{l.mountPoint(dir), imagePath(dir, l.ID), infoPath(dir, l.ID), tarSplitPath(dir, l.ID)} {
 		errs = append(errs, os.RemoveAll(path))
 	}
 	return errors.Join(errs...)

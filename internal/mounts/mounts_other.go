@@ -22,3 +22,6 @@ func Remove(_ string, first func() error) error { return first() }
 
 // MakeStore returns [ErrCannot] on this platform.
 func MakeStore(string) error { return Check() }
+
+// CheckSnapshotsUnused returns nil, because there are no snapshots on this platform.
+func CheckSnapshotsUnused(string) error { return nil }

@@ -115,7 +115,9 @@ func (p *pieceReader) get(piece int) ([]byte, error) {
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
-		if err := p.request(piece); err != nil {
+		if err := p.request(piece); errors.Is(err, api.ErrDownloading) {
+			began = time.Now()
+		} else if err != nil {
 			return nil, err
 		}
 	}
@@ -130,7 +132,7 @@ func (p *pieceReader) request(piece int) error {
 	if err == nil {
 		p.unreachable.Store(false)
 	}
-	if errors.Is(err, api.ErrTimeout) || p.ctx.Err() != nil {
+	if errors.Is(err, api.ErrTimeout) || errors.Is(err, api.ErrDownloading) || p.ctx.Err() != nil {
 		return errors.Join(err, p.ctx.Err())
 	}
 	return nil

@@ -7,15 +7,14 @@ import (
 	"encoding/base32"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/layerindex"
 )
 
 // Paths of metadata files in a containers/storage image store that uses the overlay driver.
@@ -54,8 +53,7 @@ func MakeStore(dir string) error {
 	return errors.Join(os.MkdirAll(filepath.Join(StoreDir(dir), "overlay", "l"), 0o700), os.MkdirAll(filepath.Join(dir, "layers"), 0o700))
 }
 
-func layerDir(dir, id string) string   { return filepath.Join(StoreDir(dir), "overlay", id) }
-func mountPoint(dir, id string) string { return filepath.Join(layerDir(dir, id), "diff") }
+func layerDir(dir, id string) string { return filepath.Join(StoreDir(dir), "overlay", id) }
 
 // linkName returns the short name that stands for a layer in overlay mount options. It is deterministic, because
 // higher layers refer to it.
@@ -68,22 +66,63 @@ func linkPath(dir, id string) string {
 	return filepath.Join(StoreDir(dir), "overlay", "l", linkName(id))
 }
 
-// makeLayerDir creates a layer's directory in the image store. The IDs of its lower layers are in below, parent first.
-func makeLayerDir(dir, id string, below []string) error {
-	if err := os.MkdirAll(mountPoint(dir, id), 0o755); err != nil {
-		return err
+// For a container with a user namespace, podman clones a directory above each layer's files, without the mounts below
+// that directory. So that directory must be the layer's mount. podman 6 clones overlay/ID. Earlier versions clone the
+// parent of the last "l" in the path that the file "link" gives them. That path is therefore l/ALIAS/l/d, where l/ALIAS
+// leads to the mount, and l/d is inside it.
+const innerLink = "l/d"
+
+// aliasName is so short that ALIAS/l/d has the usual length of a link.
+func aliasName(id string) string { return linkName(id)[:22] }
+
+func aliasPath(dir, id string) string {
+	return filepath.Join(StoreDir(dir), "overlay", "l", aliasName(id))
+}
+
+// link returns the path of the symbolic link to l's files, relative to overlay/l.
+func (l *layer) link() string {
+	if l.Nested {
+		return aliasName(l.ID) + "/" + innerLink
 	}
-	if err := os.Symlink(filepath.Join("..", id, "diff"), linkPath(dir, id)); err != nil && !errors.Is(err, fs.ErrExist) {
-		return err
+	return linkName(l.ID)
+}
+
+// podmanFiles returns what podman expects beside a layer's "diff". below holds the lower layers, parent first.
+func podmanFiles(l *layer, below []*layer) map[string]layerindex.Extra {
+	files := map[string]layerindex.Extra{
+		"link":    {Content: l.link()},
+		innerLink: {Link: "../" + l.ID + "/diff"}, // podman reads the ID from it
+		l.ID:      {Link: "."},
+		"merged":  {},
+		"empty":   {},
 	}
-	if err := os.WriteFile(filepath.Join(layerDir(dir, id), "link"), []byte(linkName(id)), 0o644); err != nil || len(below) == 0 {
-		return err
+	var lower []string
+	for _, l := range below {
+		lower = append(lower, "l/"+l.link())
 	}
-	lower := make([]string, len(below))
-	for i, id := range below {
-		lower[i] = "l/" + linkName(id)
+	if len(lower) > 0 {
+		files["lower"] = layerindex.Extra{Content: strings.Join(lower, ":")}
 	}
-	return os.WriteFile(filepath.Join(layerDir(dir, id), "lower"), []byte(strings.Join(lower, ":")), 0o644)
+	return files
+}
+
+// linkLayer makes a mounted layer's directory appear in the image store.
+func linkLayer(dir string, l *layer) error {
+	for path, target := range map[string]string{
+		layerDir(dir, l.ID):  nestedMountPoint(dir, l.ID),
+		aliasPath(dir, l.ID): "../" + l.ID,
+		linkPath(dir, l.ID):  "../" + l.ID + "/diff", // for what podman has built on a layer that was not nested
+	} {
+		if err := os.Symlink(target, path); err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// unlinkLayer removes a layer's directory from the image store. While it is there, podman cannot pull that layer.
+func unlinkLayer(dir, id string) error {
+	return errors.Join(os.RemoveAll(layerDir(dir, id)), os.RemoveAll(aliasPath(dir, id)), os.RemoveAll(linkPath(dir, id)))
 }
 
 // writeLayersFile replaces the store's layers.json, so that podman sees exactly the given layers. podman reloads the
@@ -103,52 +142,4 @@ func writeLayersFile(dir string, all []*layer) error {
 	// Newer podman versions and CRI-O reload layers.json when the lock file's content changes. They never write to
 	// this lock file.
 	return os.WriteFile(filepath.Join(StoreDir(dir), "overlay-layers", "layers.lock"), []byte(rand.Text() + rand.Text() + rand.Text())[:64], 0o600)
-}
-
-// layerUsers returns the layers in additional stores that podman depends on, given its graphroot. It maps each layer
-// ID to the images and containers on top of that layer.
-func layerUsers(podman string) (map[string][]string, error) {
-	type entry struct {
-		ID, Parent, Layer string
-		Names             []string
-	}
-	var layers, others []entry
-	for name, into := range map[string]*[]entry{
-		layersFile: &layers, "overlay-layers/volatile-layers.json": &layers, imagesFile: &others, "overlay-containers/containers.json": &others,
-	} {
-		b, err := os.ReadFile(filepath.Join(podman, name))
-		var some []entry
-		if err == nil && len(b) > 0 {
-			err = json.Unmarshal(b, &some)
-		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("reading %s of podman: %w", name, err)
-		}
-		*into = append(*into, some...)
-	}
-	parents, users := map[string]string{}, map[string][]string{}
-	for _, l := range layers {
-		parents[l.ID] = l.Parent
-	}
-	use := func(id, by string) {
-		for range len(parents) {
-			if parent, own := parents[id]; own {
-				id = parent
-			} else {
-				break
-			}
-		}
-		if id != "" && !slices.Contains(users[id], by) {
-			users[id] = append(users[id], by)
-		}
-	}
-	for _, o := range others {
-		use(o.Layer, append(o.Names, o.ID[:min(len(o.ID), 12)])[0])
-	}
-	for _, l := range layers { // an unfinished pull or build has layers but no image
-		if _, own := parents[l.Parent]; !own && l.Parent != "" && users[l.Parent] == nil {
-			use(l.ID, "a layer without an image")
-		}
-	}
-	return users, nil
 }

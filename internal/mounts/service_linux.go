@@ -8,29 +8,37 @@ import (
 	"log/slog"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
+	"github.com/dockchains/dockchain/internal/snapshotter"
 	"github.com/dockchains/dockchain/node/api"
 )
 
 // pollInterval is how often the service checks for changes to report, and retries an unresponsive node.
 const pollInterval = 500 * time.Millisecond
 
-// service holds the state of the mount service. Only one goroutine uses it, except for the reads field, which has its
-// own locks.
+// service holds the state of the mount service.
 type service struct {
 	Config
-	log            *slog.Logger
-	reads          *readState
+	log        *slog.Logger
+	reads      *readState
+	snapshots  *snapshotter.Snapshotter // nil unless the service serves containerd
+	nodeHungAt atomic.Pointer[time.Time]
+
+	// mu is held during requests to the node, so nothing that an ordinary image needs may take it.
+	mu             sync.Mutex
 	layers         map[string]*layer // layers that are mounted or about to be, by layer ID
 	released       map[string]uint64 // Mount.Offered of removed layers, by ID; only a new pull remounts them
 	version        uint64            // version of the last api.MountsPlan applied
-	lastUsageCheck time.Time         // when prune last checked which layers podman uses
+	changed        bool              // there is something new to report
+	lastUsageCheck time.Time         // when prune last checked which layers are used
 }
 
 // Run remounts the layers of the previous run, and then mounts what the node requests until ctx is done. The mounts
@@ -45,15 +53,23 @@ func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 		return err
 	}
 	defer unlock()
+	g, ctx := errgroup.WithContext(ctx)
 	s := &service{Config: cfg, log: log, reads: &readState{ctx: ctx, node: node, timeout: cfg.ReadTimeout}, released: map[string]uint64{}}
-	if s.layers, err = loadState(cfg.Dir); err != nil {
+	if err := s.restore(); err != nil {
 		return err
 	}
-	for _, l := range s.sorted() {
-		l.lastUsed = time.Now()
-		s.recordError(l, s.mount(l))
+	if cfg.Containerd != "" {
+		if s.snapshots, err = snapshotter.New(SnapshotterDir(cfg.Dir), s); err != nil {
+			return err
+		}
+		defer s.snapshots.Close()
+		listener, err := listen(cfg.Listen)
+		if err != nil {
+			return err
+		}
+		g.Go(func() error { return s.snapshots.Serve(ctx, listener) })
+		g.Go(func() error { s.settleLayers(ctx); return nil })
 	}
-	s.publish()
 	if cfg.Ready != nil {
 		cfg.Ready()
 	}
@@ -62,6 +78,20 @@ func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 			s.reconcile(ctx, plan)
 		}
 	}
+	return g.Wait()
+}
+
+// restore mounts the layers of the previous run.
+func (s *service) restore() (err error) {
+	if s.layers, err = loadState(s.Dir); err != nil {
+		return err
+	}
+	for _, l := range s.sorted() {
+		if l.lastUsed = time.Now(); l.File != "" {
+			s.recordError(l, s.mount(l))
+		}
+	}
+	s.publish()
 	return nil
 }
 
@@ -82,13 +112,13 @@ func (s *service) sync(ctx context.Context) (plan api.MountsPlan, ok bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	report, answered := s.report(), make(chan api.MountsPlan, 1)
-	failed := make(chan struct{})
+	var failed atomic.Bool
 	go func() {
 		if plan, err := s.reads.node.SyncMounts(ctx, report); err == nil {
 			answered <- plan
 		} else {
 			s.log.Debug("the node does not answer", "err", err)
-			close(failed)
+			failed.Store(true)
 		}
 	}()
 	for {
@@ -99,29 +129,44 @@ func (s *service) sync(ctx context.Context) (plan api.MountsPlan, ok bool) {
 			return plan, false
 		case <-time.After(pollInterval):
 		}
-		select {
-		case <-failed:
-			s.prune()
-			return plan, false
-		default:
-		}
-		s.reads.mu.Lock()
-		isRead := len(s.reads.firstReads) > 0
-		s.reads.mu.Unlock()
-		if s.prune() || isRead {
+		if s.poll(ctx) || failed.Load() {
 			return plan, false
 		}
 	}
 }
 
+// poll prunes unused layers, and reports whether there is something new for the node.
+func (s *service) poll(ctx context.Context) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.prune(ctx)
+	s.reads.mu.Lock()
+	defer s.reads.mu.Unlock()
+	return s.changed || len(s.reads.firstReads) > 0
+}
+
 func (s *service) report() api.MountsReport {
-	r := api.MountsReport{Dir: s.Dir, Version: s.version, Mounts: []api.MountState{}, Read: s.reads.drainFirstReads()}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.changed = false
+	r := api.MountsReport{
+		Dir:         s.Dir,
+		Version:     s.version,
+		Mounts:      []api.MountState{},
+		Read:        s.reads.drainFirstReads(),
+		Snapshotter: s.snapshots != nil,
+		Users:       map[string][]string{},
+	}
 	for id, offered := range s.released {
 		r.Mounts = append(r.Mounts, api.MountState{ID: id, Offered: offered, State: api.MountReleased})
 	}
 	for _, l := range s.sorted() {
 		m := api.MountState{ID: l.ID, Offered: l.Offered, State: api.MountEarly}
+		if l.Broken != "" && len(l.Users) > 0 {
+			r.Users[l.ID] = slices.Clone(l.Users)
+		}
 		switch {
+		case l.Chain != "" && !l.isAttached(): // containerd has yet to ask for it
 		case !l.mounted || !s.ancestorsMounted(l):
 			m.State, m.Why = api.MountFailed, cmp.Or(l.failed, "a layer below it is not mounted")
 		case l.Plain:
@@ -162,8 +207,10 @@ func (s *service) sorted() []*layer {
 }
 
 // reconcile updates the mounts to match plan, the list of layers that the node wants mounted. Layers missing from it
-// stay for as long as podman uses them.
+// stay for as long as they are used.
 func (s *service) reconcile(ctx context.Context, plan api.MountsPlan) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if plan.Version == s.version {
 		return
 	}
@@ -173,17 +220,39 @@ func (s *service) reconcile(ctx context.Context, plan api.MountsPlan) {
 			s.log.Warn("the node requested an invalid layer", "err", err)
 		} else if offered, ok := s.released[m.ID]; ok && offered == m.Offered {
 			released[m.ID] = offered
-		} else if wanted[m.ID] = m; s.layers[m.ID] == nil {
-			s.layers[m.ID] = &layer{Mount: api.Mount{ID: m.ID, Parent: m.Parent, Digest: m.Digest, Size: m.Size}, Created: time.Now().UTC()}
+		} else if l := s.track(m); l.Offered <= plan.Version { // Attach may have overtaken the plan
+			wanted[m.ID], l.Holds = m, plan.Holds[m.ID]
 		}
 	}
+	var appearing []*layer
 	for _, l := range s.sorted() {
 		if m, ok := wanted[l.ID]; ok {
+			if !s.isListed(l) && m.Offered != l.Offered {
+				appearing = append(appearing, l)
+			}
 			s.recordError(l, s.update(ctx, l, m))
+		}
+	}
+	for _, l := range appearing {
+		if l.Chain == "" && !l.Expires.IsZero() && time.Now().After(l.Expires) { // podman is pulling it itself
+			l.lastUsed, l.hiddenAt = time.Time{}, time.Now()
 		}
 	}
 	s.version, s.released = plan.Version, released
 	s.publish()
+}
+
+// track returns the layer that m describes, and adds it if it is new.
+func (s *service) track(m api.Mount) *layer {
+	if s.layers[m.ID] == nil {
+		s.layers[m.ID] = &layer{
+			Mount:   api.Mount{ID: m.ID, Parent: m.Parent, Chain: m.Chain, Digest: m.Digest, Size: m.Size},
+			Nested:  true,
+			Created: time.Now().UTC(),
+		}
+		delete(s.released, m.ID)
+	}
+	return s.layers[m.ID]
 }
 
 // recordError stores the result of mounting l, and logs the error if it differs from the previous one.
@@ -196,86 +265,24 @@ func (s *service) recordError(l *layer, err error) {
 	}
 }
 
-// publish saves the state of all layers, and then lists the usable ones in podman's layers.json.
+// isListed reports whether podman should see l.
+func (s *service) isListed(l *layer) bool {
+	return l.Chain == "" && l.mounted && l.hiddenAt.IsZero() && s.ancestorsMounted(l)
+}
+
+// publish saves the state of all layers, and then shows the usable ones to podman.
 func (s *service) publish() {
 	all := s.sorted()
-	usable := slices.DeleteFunc(slices.Clone(all), func(l *layer) bool { return !l.mounted || !l.hiddenAt.IsZero() || !s.ancestorsMounted(l) })
-	if err := errors.Join(saveState(s.Dir, all), writeLayersFile(s.Dir, usable)); err != nil {
+	errs := []error{saveState(s.Dir, all)}
+	var listed []*layer
+	for _, l := range all {
+		if s.isListed(l) {
+			listed, errs = append(listed, l), append(errs, linkLayer(s.Dir, l))
+		} else if l.Nested {
+			errs = append(errs, unlinkLayer(s.Dir, l.ID))
+		}
+	}
+	if err := errors.Join(append(errs, writeLayersFile(s.Dir, listed))...); err != nil {
 		s.log.Error("cannot write the list of layers", "err", err)
 	}
-}
-
-// prune removes the layers that podman does not use, and reports whether it removed any. A layer is first hidden from
-// podman for a while, because a pull may have just started to use it.
-func (s *service) prune() (removed bool) {
-	if len(s.layers) == 0 || time.Since(s.lastUsageCheck) < min(s.Grace/4, 5*time.Second) {
-		return false
-	}
-	s.lastUsageCheck = time.Now()
-	users, err := layerUsers(s.Podman)
-	if err != nil {
-		s.log.Debug("cannot determine which layers podman uses", "err", err)
-		return false
-	}
-	needed, changed := map[string]bool{}, false
-	for _, l := range slices.Backward(s.sorted()) {
-		switch isNeeded := needed[l.ID] || users[l.ID] != nil || time.Since(l.lastUsed) < s.Grace; {
-		case isNeeded:
-			needed[l.Parent], changed, l.hiddenAt = true, changed || !l.hiddenAt.IsZero(), time.Time{}
-		case l.hiddenAt.IsZero():
-			l.hiddenAt, changed = time.Now(), true
-		case time.Since(l.hiddenAt) > s.Grace/2:
-			s.withdraw(l)
-			if err := removeLayer(s.Dir, l.ID); err != nil {
-				s.log.Warn("cannot remove a layer", "digest", l.Digest, "err", err)
-			}
-			delete(s.layers, l.ID)
-			s.released[l.ID], removed = l.Offered, true
-		}
-	}
-	if changed || removed {
-		s.publish()
-	}
-	return removed
-}
-
-// CheckUnused returns [ErrInUse] if podman images or containers need layers that are mounted in dir. The argument
-// podman is podman's storage directory (graphroot).
-func CheckUnused(dir, podman string) error {
-	layers, err := loadState(dir)
-	if err != nil {
-		return err
-	}
-	users, err := layerUsers(podman)
-	var names []string
-	for id := range layers {
-		names = append(names, users[id]...)
-	}
-	if slices.Sort(names); len(names) > 0 {
-		return fmt.Errorf("%w: %s", ErrInUse, strings.Join(slices.Compact(names), ", "))
-	}
-	return err
-}
-
-// Remove unmounts all layers in the state directory dir and deletes it. Before that, it runs the callback named first.
-// If the mount service is running in dir, Remove fails without running the callback.
-func Remove(dir string, first func() error) error {
-	if _, err := os.Stat(filepath.Join(StoreDir(dir), layersFile)); err != nil {
-		return first() // dir is missing, or is not the service's directory
-	}
-	unlock, err := lock(dir)
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	if err := first(); err != nil {
-		return err
-	}
-	points, _ := filepath.Glob(mountPoint(dir, "*")) // the pattern is valid
-	for _, at := range points {
-		if err := unmount(at); err != nil {
-			return fmt.Errorf("unmounting %s: %w", at, err)
-		}
-	}
-	return os.RemoveAll(dir)
 }

@@ -27,6 +27,20 @@ type layer struct {
 	Boot    string    `json:"boot,omitempty"` // boot ID for which Loop is valid
 	Plain   bool      `json:"plain"`          // the loop device reads File directly, not through FUSE
 	Created time.Time `json:"created"`
+	// Nested is false for layers of earlier releases, whose EROFS image has the layer's files at its root.
+	Nested bool `json:"nested,omitempty"`
+
+	// These fields are only for layers of containerd.
+	Blob       string   `json:"blob,omitempty"`
+	Lowers     []string `json:"lowers,omitempty"`     // directories of the snapshots below, parent first
+	Namespaces []string `json:"namespaces,omitempty"` // that skipped the download
+	Delivered  bool     `json:"delivered,omitempty"`  // all Namespaces have the blob
+	Holds      []string `json:"holds,omitempty"`      // see api.MountsPlan
+	Users      []string `json:"users,omitempty"`      // what has used the layer unverified
+
+	settleErr   error
+	settlePause time.Duration
+	settleAt    time.Time // of the next attempt
 
 	mounted        bool
 	failed         string       // error of the last attempt to mount
@@ -36,11 +50,14 @@ type layer struct {
 	hiddenAt       time.Time    // when the unused layer was hidden from podman, ahead of its removal
 }
 
-// checkMount verifies that the ID and digests of m are safe to use in paths, and that the ID is the one podman derives
-// from the parent and digest.
+// isAttached reports whether containerd has asked for l.
+func (l *layer) isAttached() bool { return len(l.Namespaces) > 0 }
+
+// checkMount verifies that the ID and digests of m are safe to use in paths, and that the ID follows from the other
+// fields.
 func checkMount(m api.Mount) error {
 	d := digest.Digest(m.Digest)
-	if d.Validate() != nil || d.Algorithm() != digest.SHA256 || m.ID != api.LayerID(m.Parent, d) ||
+	if d.Validate() != nil || d.Algorithm() != digest.SHA256 || m.ID != m.IDFor(d) || m.Chain != "" && m.Parent != "" ||
 		m.Parent != "" && digest.SHA256.Validate(m.Parent) != nil || m.Size <= 0 || m.Packed != "" && digest.Digest(m.Packed).Validate() != nil {
 		return fmt.Errorf("%.80q is not the ID of the layer %.80q", m.ID, m.Digest)
 	}

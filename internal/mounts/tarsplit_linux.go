@@ -27,7 +27,7 @@ func tarSplitPath(dir, id string) string {
 // ensureTarSplit starts writing the tar-split file of l in the background, unless it exists. It blocks until the file
 // is written or wait has passed.
 func (s *service) ensureTarSplit(l *layer, wait time.Duration) {
-	if _, err := os.Stat(tarSplitPath(s.Dir, l.ID)); err == nil || l.cancelTarSplit != nil {
+	if _, err := os.Stat(tarSplitPath(s.Dir, l.ID)); err == nil || l.cancelTarSplit != nil || l.Chain != "" {
 		return
 	}
 	ctx, stop := context.WithCancel(s.reads.ctx)

@@ -7,11 +7,14 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
 )
 
-// Layers that are mounted for podman.
+// Layers that are mounted for early starts.
 type (
+	ChainRequest = lazypull.ChainRequest
+	FalseClaim   = lazypull.FalseClaim
 	Mount        = lazypull.Mount
 	MountState   = lazypull.MountState
 	MountSource  = lazypull.MountSource
@@ -22,7 +25,7 @@ type (
 	PieceRequest = lazypull.PieceRequest
 )
 
-// States of an image layer that is mounted for podman.
+// States of an image layer that is mounted for early starts.
 const (
 	MountEarly    = lazypull.Early
 	MountWhole    = lazypull.Whole
@@ -41,6 +44,14 @@ type Mounts interface {
 	ReadPiece(context.Context, PieceRequest) error
 }
 
+// chainMounter is an optional interface of [Mounts], for containerd's snapshotter.
+type chainMounter interface {
+	MountChain(context.Context, ChainRequest) (Mount, error)
+}
+
+// ErrDownloading means that no peer sends a piece, but its layer is on its way. The read should be retried.
+var ErrDownloading = errdefs.ErrDownloading
+
 var _ Mounts = (*Client)(nil)
 
 func (s *server) mountsRoutes(mux *router) {
@@ -52,6 +63,9 @@ func (s *server) mountsRoutes(mux *router) {
 	mux.HandleFunc("GET /api/v1/mounts/{id}", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(ctx context.Context) (MountSource, error) { return s.Mounts.MountSource(ctx, r.PathValue("id")) })
 	})
+	if m, ok := s.Mounts.(chainMounter); ok {
+		mux.HandleFunc("POST /api/v1/mounts/chain", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, m.MountChain) })
+	}
 	mux.HandleFunc("POST /api/v1/mounts/read", func(w http.ResponseWriter, r *http.Request) {
 		var req PieceRequest
 		err := readJSON(r, &req)
@@ -62,14 +76,14 @@ func (s *server) mountsRoutes(mux *router) {
 	})
 }
 
-// Mounts lists the layers that are mounted for podman.
+// Mounts lists the layers that are mounted for early starts.
 func (c *Client) Mounts(ctx context.Context) (MountsStatus, error) {
 	var res MountsStatus
 	err := c.call(ctx, http.MethodGet, "mounts", nil, &res)
 	return res, err
 }
 
-// SyncMounts sends the node r, the state of the layers that the caller has mounted for podman. It then waits for the
+// SyncMounts sends the node r, the state of the layers that the caller has mounted for early starts. It then waits for the
 // node's next list of layers to mount.
 func (c *Client) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, error) {
 	var res MountsPlan
@@ -87,4 +101,12 @@ func (c *Client) MountSource(ctx context.Context, id string) (MountSource, error
 // ReadPiece blocks until a piece of a mounted layer has been downloaded to the layer's file.
 func (c *Client) ReadPiece(ctx context.Context, req PieceRequest) error {
 	return c.call(ctx, http.MethodPost, "mounts/read", req, nil)
+}
+
+// MountChain starts a lazy pull of a layer that containerd lacks. It returns the layer to mount, or ErrNotFound if
+// containerd should download it.
+func (c *Client) MountChain(ctx context.Context, req ChainRequest) (Mount, error) {
+	var res Mount
+	err := c.call(ctx, http.MethodPost, "mounts/chain", req, &res)
+	return res, err
 }

@@ -59,7 +59,7 @@ func storageRouteDocs() []Route {
 		},
 		{
 			Pattern: "GET /api/v1/mounts",
-			Does:    "Lists the layers that are mounted for podman.",
+			Does:    "Lists the layers that are mounted for early starts.",
 			Answer:  MountsStatus{},
 		},
 		{
@@ -73,6 +73,12 @@ func storageRouteDocs() []Route {
 			Pattern: "GET /api/v1/mounts/{id}",
 			Does:    "Returns the data needed to mount a layer.",
 			Answer:  MountSource{},
+		},
+		{
+			Pattern: "POST /api/v1/mounts/chain",
+			Does:    "Starts a layer early that containerd lacks, or answers 404 if containerd should download it.",
+			Body:    ChainRequest{},
+			Answer:  Mount{},
 		},
 		{
 			Pattern: "POST /api/v1/mounts/read",

@@ -96,7 +96,7 @@ make_devices() {
 	local device
 	mkdir dev/pts dev/net
 	mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
-	for device in null zero full random urandom tty fuse net/tun; do
+	for device in null zero full random urandom tty fuse loop-control net/tun; do
 		[ ! -e "/dev/$device" ] || cp -a "/dev/$device" "dev/$device"
 	done
 	ln -s pts/ptmx dev/ptmx

@@ -39,6 +39,8 @@ var (
 	ErrNotFound = errors.New("not found")
 	// ErrTimeout means that an operation made no progress within its timeout.
 	ErrTimeout = errors.New("timed out waiting for peers")
+	// ErrDownloading means that no peer sends a piece of a mounted layer, but the whole layer is on its way.
+	ErrDownloading = errors.New("the layer is still downloading")
 	// ErrNotYours means that the user tried to sign under another author's name.
 	ErrNotYours = errors.New("you can only sign for your own author")
 	// ErrNeedsOthers means that an entry of a multisig author needs the signatures of other key holders.

@@ -191,6 +191,7 @@ func Problems() []Problem {
 			"wait, or log in to that registry with docker login: most registries have higher limits for users who " +
 				"are logged in"},
 		{ErrUpstream, "upstream", http.StatusBadGateway, 1, unreachableHint},
+		{ErrDownloading, "downloading", http.StatusServiceUnavailable, 1, "try again; dockchain fetches shows the progress"},
 		{ErrTimeout, "timeout", http.StatusGatewayTimeout, 10,
 			"check your peers with dockchain peers, or wait longer with --timeout 5m"},
 		{ErrNotFound, "not_found", http.StatusNotFound, 10,

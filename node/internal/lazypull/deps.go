@@ -2,9 +2,12 @@ package lazypull
 
 import (
 	"context"
+	"io"
 	"net"
+	"os"
 	"time"
 
+	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
@@ -37,6 +40,8 @@ type Deps struct {
 	Documents    documentGetter
 	Pulls        fetcher
 	Approver     approver
+	Upstream     upstreamCache
+	Key          crypto.PrivKey // the peer key, which signs claims; nil if the node is offline
 
 	// Previewed returns the release that contains a manifest which a client requested by name, AUTHOR-ID/REPO.
 	Previewed func(ctx context.Context, name string, manifest digest.Digest) (images.Previewed, bool)
@@ -79,6 +84,8 @@ type indexer interface {
 	IndexOf(context.Context, digest.Digest) ([]byte, error)
 	IsGzip(digest.Digest) bool
 	TarOf(context.Context, digest.Digest) (*images.Tar, error)
+	TarFrom(ctx context.Context, layer digest.Digest, size int64, r io.Reader) (*images.Tar, error)
+	OpenLayer(digest.Digest) (*os.File, error)
 	TarFile(digest.Digest) string
 	PruneTars()
 }
@@ -93,10 +100,24 @@ type documentGetter interface {
 // A fetcher downloads complete images, as opposed to the single pieces that containers wait for.
 type fetcher interface {
 	Fetch(context.Context, images.FetchRequest, pull.Options) (images.Fetched, error)
+	Open(context.Context, pull.Blob, pull.Options) (transfers.Content, error)
 }
 
 // An approver evaluates the user's trust policy.
 type approver interface {
 	AuthorSuffices(name string, author ledger.AuthorID) bool
+	CheckPull(target string) (_ transfers.Approver, hasRule bool)
 	Trusts(ledger.AuthorID) bool
+}
+
+// An upstreamCache downloads the layers of other registries, and knows the members of the site.
+type upstreamCache interface {
+	CacheBlob(ctx context.Context, name string, d digest.Digest) error
+	Arrivals() <-chan image.Descriptor
+	OpenArrival(context.Context, image.Descriptor) (io.ReadCloser, error)
+
+	MembersWith(ctx context.Context, name string, layers []digest.Digest) ([]peer.ID, error)
+	MayServeMember(peer.ID, digest.Digest) bool
+	MayRelay(context.Context, peer.ID, digest.Digest) bool
+	BanMember(peer.ID)
 }

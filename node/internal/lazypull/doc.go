@@ -1,4 +1,4 @@
-// Package lazypull lets podman run an image before its layers have been downloaded.
+// Package lazypull lets podman and containerd run an image before its layers have been downloaded.
 //
 // When podman requests a manifest, [Starter.Prepare] downloads what is needed to mount the layers: the file indexes
 // that the author signed, and the info dicts that verify each piece. The mount service (package internal/mounts),
@@ -12,9 +12,13 @@
 // (wire.go), and the fetch yields meanwhile (transfers.ReadPriority). Nodes that start an image at the same time relay
 // pieces to each other (referral.go). A gzip layer is mounted as its tar (unpack.go).
 //
+// containerd asks for layers through the snapshotter instead (containerd.go). It can also start images of other
+// registries, on the signed word of a member of the site (upstream.go).
+//
 // The package keeps these keys in the bucket store.Storage, where earlier releases ignore them:
 //
-//	mounted/sha256:LAYER/ID  layer: a mounted layer, under podman's ID for it
+//	mounted/sha256:LAYER/ID  layer: a mounted layer, under its ID
+//	false-claim/PEER/DIGEST  FalseClaim: the proof against a member
 //	order/sha256:MANIFEST    the pieces that a container read at startup, in order (read_order.go)
 //
 // A layer's index and info dict are stored as blobs until the layer is complete.

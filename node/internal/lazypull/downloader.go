@@ -296,6 +296,9 @@ func (d *downloader) receive(p peer.ID, c *stream, w *wantedPiece) error {
 		return err
 	}
 	if _, err := w.layer.layout.Verify(w.piece, bytes.NewReader(b)); err != nil || int64(len(b)) != n {
+		if w.layer.claim != nil && p != w.layer.claimant { // the claim may be false, and p right
+			return fmt.Errorf("piece %d of %s does not match the claim", w.piece, w.layer.digest)
+		}
 		return fmt.Errorf("%w: piece %d of %s is wrong", errdefs.ErrMalformed, w.piece, w.layer.digest)
 	}
 	d.s.deps.Peers.Reward(p, n, time.Since(began))

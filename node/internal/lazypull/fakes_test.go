@@ -21,6 +21,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -133,7 +134,7 @@ func (s fakeSeeder) PutBytes(ctx context.Context, b []byte) (digest.Digest, erro
 
 func (s fakeSeeder) MayServeBlob(_ context.Context, d digest.Digest) bool {
 	_, err := s.n.blobs.Stat(d)
-	return err == nil
+	return err == nil && !s.n.f.thirdParty
 }
 
 func (s fakeSeeder) KnownLayer(digest.Digest) (store.Torrent, error) {
@@ -150,7 +151,7 @@ func (s fakeSeeder) IndexOf(ctx context.Context, _ digest.Digest) ([]byte, error
 
 func (s fakeSeeder) TarOf(context.Context, digest.Digest) (*images.Tar, error) {
 	l := s.n.f.layer
-	return &images.Tar{Digest: l.diffID(), Index: l.index, Info: l.info}, nil
+	return &images.Tar{Digest: l.diffID(), Size: int64(len(l.tar)), Index: l.index, Info: l.info}, nil
 }
 
 func (s fakeSeeder) IsGzip(d digest.Digest) bool { return d != s.n.f.layer.diffID() }
@@ -168,3 +169,46 @@ func (f fakeFetcher) Fetch(ctx context.Context, _ images.FetchRequest, _ pull.Op
 		return images.Fetched{}, ctx.Err()
 	}
 }
+
+func (fakeFetcher) Open(context.Context, pull.Blob, pull.Options) (transfers.Content, error) {
+	return nil, errdefs.ErrNotFound
+}
+
+func (s fakeSeeder) OpenLayer(d digest.Digest) (*os.File, error) { return s.n.blobs.Open(d) }
+
+func (s fakeSeeder) TarFrom(ctx context.Context, d digest.Digest, _ int64, _ io.Reader) (*images.Tar, error) {
+	return s.TarOf(ctx, d)
+}
+
+func (fakeCatalog) CheckPull(name string) (transfers.Approver, bool) {
+	return nil, strings.HasSuffix(name, "/signed")
+}
+
+// A fakeUpstream is a cache in a site to which all nodes of the fixture belong.
+type fakeUpstream struct {
+	fakeNetwork
+	fetcher fakeFetcher
+}
+
+func (u fakeUpstream) CacheBlob(ctx context.Context, _ string, _ digest.Digest) error {
+	_, err := u.fetcher.Fetch(ctx, images.FetchRequest{}, pull.Options{})
+	return err
+}
+
+func (u fakeUpstream) MembersWith(context.Context, string, []digest.Digest) (all []peer.ID, _ error) {
+	for _, n := range u.others() {
+		if n.holder && !n.banned.Load() {
+			all = append(all, n.id)
+		}
+	}
+	return all, u.f.accessError
+}
+
+func (fakeUpstream) OpenArrival(context.Context, image.Descriptor) (io.ReadCloser, error) {
+	return nil, errdefs.ErrNotFound
+}
+
+func (fakeUpstream) Arrivals() <-chan image.Descriptor                     { return nil }
+func (u fakeUpstream) MayServeMember(peer.ID, digest.Digest) bool          { return !u.f.strangers }
+func (fakeUpstream) MayRelay(context.Context, peer.ID, digest.Digest) bool { return false }
+func (u fakeUpstream) BanMember(id peer.ID)                                { u.Ban(id.String()) }

@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
@@ -88,6 +89,9 @@ type fixture struct {
 	thirdParty  bool
 	paused      bool
 	mountError  string
+	client      Client
+	accessError error // from the registry
+	strangers   bool  // holders do not take the others for members
 
 	mu    sync.Mutex
 	nodes []*testNode // holders first
@@ -110,6 +114,7 @@ func runCase(t *testing.T, name string, test func(*testing.T, *fixture)) {
 type testNode struct {
 	f       *fixture
 	id      peer.ID
+	key     crypto.PrivKey
 	store   kv.Mem
 	blobs   *blobs.Store
 	dir     string
@@ -134,8 +139,11 @@ func (f *fixture) start() *testNode {
 func (f *fixture) addNode() *testNode {
 	store, err := blobs.Open(f.t.TempDir())
 	must(f.t, err)
-	id := peer.ID([]byte{0, 1, byte(len(f.nodes))}) // an identity multihash
-	n := &testNode{f: f, id: id, blobs: store, dir: f.t.TempDir(), stop: func() {}, fetcher: make(fakeFetcher)}
+	key, _, err := crypto.GenerateEd25519Key(nil)
+	must(f.t, err)
+	id, err := peer.IDFromPrivateKey(key)
+	must(f.t, err)
+	n := &testNode{f: f, id: id, key: key, blobs: store, dir: f.t.TempDir(), stop: func() {}, fetcher: make(fakeFetcher)}
 	n.restart()
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -159,11 +167,14 @@ func (n *testNode) restart() {
 		Documents:    fakeCatalog{f},
 		Pulls:        n.fetcher,
 		Approver:     fakeCatalog{f},
+		Upstream:     fakeUpstream{fakeNetwork{f, n.id}, n.fetcher},
+		Key:          n.key,
 		Previewed:    fakeCatalog{f}.previewed,
 		Aliases:      func(ledger.AuthorID) ([]string, error) { return f.aliases, nil },
 		IsThirdParty: func(string) bool { return f.thirdParty },
 	}, slog.New(slog.NewTextHandler(f.t.Output(), nil)))
 	must(f.t, err)
+	s.minMissing = 1
 	ctx, cancel := context.WithCancel(f.t.Context())
 	var wg sync.WaitGroup
 	n.starter, n.stop = s, func() { cancel(); wg.Wait(); synctest.Wait() }
@@ -175,7 +186,7 @@ func (n *testNode) restart() {
 
 // runMountService acknowledges each plan.
 func (n *testNode) runMountService(ctx context.Context) {
-	report := MountsReport{Dir: n.dir}
+	report := MountsReport{Dir: n.dir, Snapshotter: true}
 	for ctx.Err() == nil {
 		plan, err := n.starter.SyncMounts(ctx, report)
 		if err != nil {
@@ -221,7 +232,7 @@ func (n *testNode) pull(name string) error {
 		},
 	})
 	defer synctest.Wait()
-	return n.starter.Prepare(n.f.t.Context(), name, n.put(image.MediaTypeDockerManifest, manifest))
+	return n.starter.Prepare(WithClient(n.f.t.Context(), n.f.client), name, n.put(image.MediaTypeDockerManifest, manifest))
 }
 
 // startEarly pulls alice/app, and checks that its layer is mounted.

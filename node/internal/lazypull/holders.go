@@ -10,6 +10,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/layerindex"
 	"github.com/dockchains/dockchain/node/blobs"
@@ -24,13 +25,23 @@ const (
 	holdersTimeout = 3 * time.Second
 	// maxHolders limits the peers from which the pieces of one layer are requested.
 	maxHolders = 4
+	// maxMetadataStreams limits the layers of an image whose indexes are downloaded at once.
+	maxMetadataStreams = 3
 )
 
+// sources are the peers from which an image is read while it downloads.
+type sources struct {
+	holders []peer.ID
+	order   []byte // a peer's record of the pieces that a container reads at startup
+}
+
 // prepareFetch downloads the metadata needed to read the missing layers piece by piece, and reserves disk space for
-// the whole image.
-func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*layer) (*lazyFetch, error) {
-	if err := s.checkAuthorSuffices(p); err != nil {
-		return nil, err
+// them. It finds the sources of a released image itself.
+func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*layer, src sources) (*lazyFetch, error) {
+	if !p.isUpstream() {
+		if err := s.checkAuthorSuffices(p); err != nil {
+			return nil, err
+		}
 	}
 	if s.deps.Pause.Active() {
 		return nil, errdefs.ErrPaused
@@ -41,26 +52,34 @@ func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*lay
 	if st != nil {
 		return st, nil // an earlier pull started the fetch
 	}
-	var digests []digest.Digest
-	for _, l := range missing {
-		digests = append(digests, l.blob())
-	}
-	holders, order := s.findHolders(ctx, p.Release.Infohash, p.manifest, digests, s.cfg.Holders)
-	if len(holders) < s.cfg.Holders {
-		return nil, fmt.Errorf("%d of the %d nodes that an early start needs have it", len(holders), s.cfg.Holders)
-	}
-	st = newLazyFetch(missing[0], p.layers)
-	st.order = order
-	for _, l := range missing {
-		c, err := s.fetchMetadata(ctx, l, holders)
-		if err != nil {
-			return nil, err
+	reserved := missing
+	if !p.isUpstream() {
+		src.holders, src.order = s.findHolders(ctx, p.Release.Infohash, p.manifest, blobsOf(missing), s.cfg.Holders)
+		if len(src.holders) < s.cfg.Holders {
+			return nil, fmt.Errorf("%d of the %d nodes that an early start needs have it", len(src.holders), s.cfg.Holders)
 		}
-		c.holders = slices.Clone(holders)
-		st.pending = append(st.pending, c)
+		reserved = p.layers // a release is fetched as a whole
+	}
+	st = newLazyFetch(missing[0], reserved)
+	st.order, st.pending = src.order, make([]*pendingLayer, len(missing))
+	for _, l := range p.layers {
+		st.digests = append(st.digests, l.diffID)
+	}
+	var g errgroup.Group
+	g.SetLimit(maxMetadataStreams)
+	for i, l := range missing {
+		g.Go(func() (err error) {
+			if st.pending[i], err = s.fetchMetadata(ctx, l, src.holders); err == nil {
+				st.pending[i].holders = slices.Clone(src.holders)
+			}
+			return err
+		})
+	}
+	if err := g.Wait(); err != nil {
+		return nil, err
 	}
 	var wants []blobs.Want
-	for _, l := range p.layers {
+	for _, l := range reserved {
 		wants = append(wants, l.requiredBlobs()...)
 	}
 	var err error
@@ -134,9 +153,9 @@ func (s *Starter) fetchMetadata(ctx context.Context, l *layer, holders []peer.ID
 	err := errNotAvailable
 	for _, holder := range holders {
 		info, index, err = s.fetchMetadataFrom(ctx, holder, l)
-		if err == nil && (metainfo.InfohashOf(info).String() != l.signedInfohash || digest.FromBytes(index).String() != l.Index) {
+		if err == nil && (metainfo.InfohashOf(info).String() != l.Pieces || digest.FromBytes(index).String() != l.Index) {
 			err = errIndexMismatch // the author may have signed a wrong index, so the peer is not blamed for that
-			if metainfo.InfohashOf(info).String() != l.signedInfohash && l.Packed == "" {
+			if metainfo.InfohashOf(info).String() != l.Pieces && l.Packed == "" {
 				s.deps.Peers.Penalize(holder, reputation.BadPiece)
 			}
 		}

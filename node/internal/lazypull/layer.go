@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
@@ -22,7 +23,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// layer is the stored record of a layer that is mounted for podman.
+// layer is the stored record of a mounted layer.
 type layer struct {
 	Mount
 	Info     digest.Digest   `json:"info,omitempty"` // blob with the info dictionary, until the layer is complete
@@ -30,15 +31,17 @@ type layer struct {
 	Manifest digest.Digest   `json:"manifest"`       // manifest of the image that the layer was pulled with
 	Author   ledger.AuthorID `json:"author"`         // author of the image that the layer was pulled with
 	Repo     string          `json:"repo"`
-	Image    string          `json:"image"` // the image's display name
-	Dir      string          `json:"dir"`   // the mount service's directory
+	Image    string          `json:"image"`           // the image's display name
+	Dir      string          `json:"dir"`             // the mount service's directory
+	Claim    []byte          `json:"claim,omitempty"` // the member's signed claim, for a layer of another registry
+	Holds    []string        `json:"holds,omitempty"` // see MountsPlan.Holds
 
-	signedInfohash string // the signed infohash of the layer's tar; set during a pull
+	diffID digest.Digest // as stated in the image's config; set during a pull
 }
 
-// Mount describes a layer that the mount service should mount for podman.
+// Mount describes a layer that the mount service should mount.
 type Mount struct {
-	ID     string `json:"id"`               // podman's layer ID
+	ID     string `json:"id"`               // podman's layer ID, or a hash of the chain ID
 	Parent string `json:"parent,omitempty"` // the ID of the layer below
 	Digest string `json:"digest"`
 	Size   int64  `json:"size"`  // size of the layer's uncompressed tar, in bytes
@@ -51,6 +54,20 @@ type Mount struct {
 	Broken string `json:"broken,omitempty"` // why the layer may no longer be read
 	// Offered is a version number that increases with each pull that uses the layer.
 	Offered uint64 `json:"offered"`
+	// Expires is when podman stops waiting. A layer that appeared later would break its ordinary pull.
+	Expires time.Time `json:"expires,omitzero"`
+	// Pieces is the infohash that verifies reads until the layer is complete. If it changes, the layer is mounted again.
+	Pieces string `json:"pieces,omitempty"`
+	// Chain is the chain ID of a layer for containerd. It is empty for podman.
+	Chain string `json:"chain,omitempty"`
+}
+
+// IDFor returns the ID that m must have if its tar has the digest diffID.
+func (m Mount) IDFor(diffID digest.Digest) string {
+	if m.Chain != "" {
+		return LayerID(m.Chain, diffID)
+	}
+	return LayerID(m.Parent, diffID)
 }
 
 // blob returns the layer's digest in the image manifest: that of the gzip file, or else of the tar.
@@ -64,7 +81,16 @@ func (m Mount) requiredBlobs() []blobs.Want {
 
 func (l *layer) digest() digest.Digest { return digest.Digest(l.Digest) }
 func (l *layer) isPending() bool       { return !l.Whole && l.Broken == "" }
+func (l *layer) isUpstream() bool      { return l.Author == "" }
 func (l *layer) key() string           { return images.MountedKey + l.Digest + "/" + l.ID }
+
+func blobsOf(layers []*layer) []digest.Digest {
+	all := make([]digest.Digest, len(layers))
+	for i, l := range layers {
+		all[i] = l.blob()
+	}
+	return all
+}
 
 // LayerID returns podman's ID for the layer diffID on top of parent, which is empty for the base layer. With any other
 // ID, podman would copy the layer out of its mount.
@@ -84,7 +110,7 @@ func decodeLayer(b []byte) (*layer, error) {
 	if err := errors.Join(image.CheckDigest(l.digest()), image.CheckDigest(l.blob()), image.CheckDigest(l.Manifest)); err != nil {
 		return nil, err
 	}
-	if l.ID != LayerID(l.Parent, l.digest()) || l.Size <= 0 {
+	if l.ID != l.IDFor(l.digest()) || l.Size <= 0 {
 		return nil, errors.New("the layer record has a wrong ID or size")
 	}
 	return l, nil
@@ -103,7 +129,7 @@ func (s *Starter) load() error {
 		return tx.Err()
 	})
 	if err != nil {
-		return fmt.Errorf("reading which layers podman has: %w", err)
+		return fmt.Errorf("reading the mounted layers: %w", err)
 	}
 	return nil
 }
@@ -119,7 +145,7 @@ func (s *Starter) put(all ...*layer) error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("saving which layers podman has: %w", errdefs.SpaceError(err))
+		return fmt.Errorf("saving the mounted layers: %w", errdefs.SpaceError(err))
 	}
 	for _, l := range all {
 		s.layers[l.ID] = l
@@ -136,10 +162,10 @@ func (s *Starter) replan() {
 	s.wake()
 }
 
-// drop forgets a layer that podman no longer has. The caller holds mu.
+// drop forgets a layer that is no longer mounted. The caller holds mu.
 func (s *Starter) drop(l *layer) {
 	if err := kv.MakeRoom(s.deps.Store, func(tx kv.Txn) error { return tx.Delete(l.key()) }); err != nil {
-		s.log.Warn("cannot save that podman no longer uses a layer", "digest", l.Digest, "err", err)
+		s.log.Warn("cannot save that a layer is no longer used", "digest", l.Digest, "err", err)
 		return
 	}
 	delete(s.layers, l.ID)
@@ -147,17 +173,24 @@ func (s *Starter) drop(l *layer) {
 }
 
 // finishLayer records that the download of the mounted layer d has ended. broken is why the layer failed permanently,
-// or "" if it is complete.
-func (s *Starter) finishLayer(d digest.Digest, broken string) {
+// or nil if it is complete.
+func (s *Starter) finishLayer(d digest.Digest, broken error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.layers {
 		if l.digest() != d || !l.isPending() {
 			continue
 		}
-		if l.Whole, l.Broken, l.Info = broken == "", broken, ""; broken != "" {
+		if l.Whole, l.Info = broken == nil, ""; broken != nil {
+			l.Broken = broken.Error()
 			s.log.Error("a layer that containers already read is withdrawn; their reads fail from now on",
 				"image", l.Image, "digest", d, "err", broken)
+		}
+		if l.Claim != nil && errors.Is(broken, errMismatch) {
+			s.convict(l)
+		}
+		if c := s.pending[d]; c == nil || c.layout == nil {
+			l.Pieces = "" // they could not be checked
 		}
 		if err := s.put(l); err != nil { // the layer is checked again after a restart
 			s.log.Warn("cannot save the state of a mounted layer", "digest", d, "err", err)

@@ -20,6 +20,7 @@ type layerMetadata struct {
 
 	// These fields are set only for a gzip layer.
 	tar        digest.Digest
+	tarSize    int64
 	info       []byte
 	seekPoints []gzipat.Checkpoint
 }
@@ -43,7 +44,7 @@ func (ps *pieceServer) metadataOf(ctx context.Context, d digest.Digest) (layerMe
 	if m.layer = d; !isGzip {
 		m.index, m.err = ps.indexer.IndexOf(ctx, d)
 	} else if t, err := ps.indexer.TarOf(ctx, d); err == nil {
-		m.index, m.tar, m.info, m.seekPoints = t.Index, t.Digest, t.Info, t.Places
+		m.index, m.tar, m.tarSize, m.info, m.seekPoints = t.Index, t.Digest, t.Size, t.Info, t.Places
 	} else {
 		m.err = err
 	}

@@ -31,20 +31,21 @@ const (
 
 // lazyFetch is one platform of an image that containers may read while it is fetched.
 type lazyFetch struct {
-	target  string          // the image to fetch, as AUTHOR-ID/REPO@MANIFEST
-	digests []digest.Digest // all layers, base layer first; nil after a restart
-	pending []*pendingLayer
-	order   []byte // a peer's record of the pieces that a container reads at startup
-	release func() // releases the reserved disk space
-	stop    context.CancelFunc
-	read    []pieceRef // pieces that containers have read; guarded by the Starter's mu
+	target   string          // the image to fetch, as AUTHOR-ID/REPO@MANIFEST
+	upstream string          // HOST/REPO of an image from another registry, instead of target
+	digests  []digest.Digest // all layers, base layer first; nil after a restart
+	pending  []*pendingLayer
+	order    []byte // a peer's record of the pieces that a container reads at startup
+	release  func() // releases the reserved disk space
+	stop     context.CancelFunc
+	read     []pieceRef // pieces that containers have read; guarded by the Starter's mu
 
 	mu    sync.Mutex
 	state Fetch
 	sum   transfers.ProgressSum
 }
 
-// Fetch is the progress of a lazy pull by podman, or the reason why the pull was not lazy.
+// Fetch is the progress of a lazy pull, or the reason why the pull was not lazy.
 type Fetch struct {
 	Image          string
 	Manifest       digest.Digest
@@ -52,16 +53,23 @@ type Fetch struct {
 	Rate           float64
 	Peers          int
 	Started, Ended time.Time
-	Read           bool   // a container is already reading the image
-	Declined       bool   // podman pulled the image normally
+	Read           bool // a container is already reading the image
+	Declined       bool // the client pulled the image normally
+	Client         Client
 	Why            string // why the lazy pull was declined or is failing
 }
 
 func newLazyFetch(of *layer, all []*layer) *lazyFetch {
 	st := &lazyFetch{target: string(of.Author) + "/" + of.Repo + "@" + of.Manifest.String(), release: func() {}}
 	st.state = Fetch{Image: of.Image, Manifest: of.Manifest}
+	if of.isUpstream() {
+		st.upstream = of.Repo
+	}
+	if of.Chain != "" {
+		st.state.Client = Containerd
+	}
 	for _, l := range all {
-		st.digests, st.state.Total = append(st.digests, l.digest()), st.state.Total+l.blobSize()
+		st.state.Total += l.blobSize()
 	}
 	return st
 }
@@ -125,7 +133,6 @@ func (s *Starter) resume() {
 	s.mu.Unlock()
 	for _, all := range byManifest {
 		st := newLazyFetch(all[0], all)
-		st.digests = nil
 		var wants []blobs.Want
 		for _, l := range all {
 			info, err := s.deps.Seeder.ReadBlob(l.Info, metainfo.MaxInfo)
@@ -155,8 +162,7 @@ func (s *Starter) fetchRest(ctx context.Context, st *lazyFetch) {
 	}
 	backoff := retry.Backoff{Min: minBackoff, Max: maxBackoff}
 	for pause := headStart; retry.Sleep(ctx, pause); pause = backoff.Next(pause) {
-		opts := pull.Options{SkipRules: pull.AlreadyApproved, Progress: st.progress}
-		_, err := s.deps.Pulls.Fetch(ctx, images.FetchRequest{Target: st.target}, opts)
+		err := s.fetch(ctx, st)
 		if ctx.Err() != nil {
 			return
 		}
@@ -171,12 +177,22 @@ func (s *Starter) fetchRest(ctx context.Context, st *lazyFetch) {
 		if isPermanent(err) {
 			for _, c := range st.pending {
 				if !s.finishIfComplete(ctx, c) {
-					s.finishLayer(c.digest, err.Error())
+					s.finishLayer(c.digest, err)
 				}
 			}
 			return
 		}
 	}
+}
+
+func (s *Starter) fetch(ctx context.Context, st *lazyFetch) error {
+	if st.upstream != "" {
+		st.update(func(f *Fetch) { f.Why = "" })
+		return s.cacheLayers(ctx, st)
+	}
+	opts := pull.Options{SkipRules: pull.AlreadyApproved, Progress: st.progress}
+	_, err := s.deps.Pulls.Fetch(ctx, images.FetchRequest{Target: st.target}, opts)
+	return err
 }
 
 // isPermanent reports whether err means that the image was revoked or does not match its signed release.
@@ -196,7 +212,7 @@ func (s *Starter) finish(st *lazyFetch) {
 	f := st.snapshot()
 	for _, c := range st.pending {
 		if _, err := s.deps.Blobs.Stat(c.blob()); err != nil && f.Why == "" {
-			return // podman removed the image, or the node stops
+			return // the image was removed, or the node stops
 		}
 	}
 	for _, l := range s.layers {
@@ -246,7 +262,10 @@ func (s *Starter) Fetches() []Fetch {
 	for _, st := range s.active {
 		f, received := st.snapshot(), int64(0)
 		for _, c := range st.pending {
-			if c.Packed == "" { // tar pieces do not count towards a gzip download
+			if st.upstream != "" {
+				n, _ := s.downloaded(c)
+				received += n
+			} else if c.Packed == "" { // tar pieces do not count towards a gzip download
 				received += c.received.Load()
 			}
 		}

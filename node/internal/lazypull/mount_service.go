@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -20,13 +21,13 @@ const (
 	Early    = "early"    // the layer is still downloading; reads may wait for pieces
 	Whole    = "whole"    // the layer is complete; reads go directly to the blob file
 	Failed   = "failed"   // mounting failed, or the layer may no longer be read
-	Released = "released" // podman no longer uses the layer
+	Released = "released" // the layer is no longer used
 )
 
 const (
 	// syncTimeout is how long SyncMounts waits for the list of layers to mount to change before it returns it anyway.
 	syncTimeout = 20 * time.Second
-	// serviceTTL is how long the process that mounts layers for podman counts as running after its last request.
+	// serviceTTL is how long the process that mounts layers counts as running after its last request.
 	serviceTTL = 3 * time.Second
 )
 
@@ -36,6 +37,10 @@ type MountsReport struct {
 	Version uint64         `json:"version"`        // version of the last plan applied; 0: none
 	Mounts  []MountState   `json:"mounts"`         // the state of each layer that the service was told to mount
 	Read    []PieceRequest `json:"read,omitempty"` // pieces that containers read for the first time since the last report
+	// Snapshotter is true if the service also serves containerd.
+	Snapshotter bool `json:"snapshotter,omitempty"`
+	// Users lists the containers and images that used each broken layer, by layer ID.
+	Users map[string][]string `json:"users,omitempty"`
 }
 
 // MountState is the state of one mount.
@@ -46,10 +51,12 @@ type MountState struct {
 	Why     string `json:"why,omitempty"`
 }
 
-// MountsPlan lists all layers that the mount service should mount for podman.
+// MountsPlan lists all layers that the mount service should mount.
 type MountsPlan struct {
 	Version uint64  `json:"version"`
 	Mounts  []Mount `json:"mounts"`
+	// Holds lists the chain IDs that containerd must not use until a layer is verified, by that layer's ID.
+	Holds map[string][]string `json:"holds,omitempty"`
 }
 
 // MountSource is the data from which a layer is mounted.
@@ -58,19 +65,23 @@ type MountSource struct {
 	Info    []byte `json:"info,omitempty"` // the info dictionary that verifies pieces; absent for a complete layer
 	File    string `json:"file"`           // path of the layer once it is complete
 	Partial string `json:"partial"`        // path of the layer while it is downloading
+	Blob    string `json:"blob,omitempty"` // path of the complete layer as the manifest names it, which may be a gzip file
 }
 
-// mountService holds the last reported state of the privileged process that mounts layers for podman.
+// mountService holds the last reported state of the privileged process that mounts layers.
 type mountService struct {
-	dir      string
-	mounts   map[string]MountState
-	waiting  int
-	lastSeen time.Time
+	dir         string
+	mounts      map[string]MountState
+	waiting     int
+	lastSeen    time.Time
+	version     uint64
+	snapshotter bool
+	users       map[string][]string
 }
 
 func (m *mountService) isRunning() bool { return m.waiting > 0 || time.Since(m.lastSeen) < serviceTTL }
 
-// SyncMounts answers the long poll of the process that mounts layers for podman. It records that process's report r,
+// SyncMounts answers the long poll of the process that mounts layers. It records that process's report r,
 // and returns the list of layers to mount as soon as the list's version differs from r.Version, or after syncTimeout.
 func (s *Starter) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, error) {
 	defer s.applyReport(r)()
@@ -82,9 +93,12 @@ func (s *Starter) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, e
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	plan := MountsPlan{Version: s.version, Mounts: []Mount{}}
+	plan := MountsPlan{Version: s.version, Mounts: []Mount{}, Holds: map[string][]string{}}
 	for _, id := range slices.Sorted(maps.Keys(s.layers)) {
 		plan.Mounts = append(plan.Mounts, s.layers[id].Mount)
+		if holds := s.layers[id].Holds; len(holds) > 0 {
+			plan.Holds[id] = holds
+		}
 	}
 	return plan, nil
 }
@@ -93,7 +107,13 @@ func (s *Starter) applyReport(r MountsReport) (left func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.service.dir, s.service.mounts = r.Dir, map[string]MountState{}
+	s.service.version, s.service.snapshotter, s.service.users = r.Version, r.Snapshotter, r.Users
 	s.service.waiting++
+	for id, users := range r.Users {
+		if l := s.layers[id]; l != nil {
+			s.recordUsers(l, users)
+		}
+	}
 	s.recordReads(r.Read)
 	for _, m := range r.Mounts {
 		l := s.layers[m.ID]
@@ -111,7 +131,7 @@ func (s *Starter) applyReport(r MountsReport) (left func()) {
 	}
 }
 
-// MountSource returns the file index and the paths needed to mount the layer with the given podman ID.
+// MountSource returns the file index and the paths needed to mount the layer with the given ID.
 func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, err error) {
 	s.mu.Lock()
 	known, ok := s.layers[id]
@@ -124,6 +144,7 @@ func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, 
 		return src, fmt.Errorf("%w: no such layer is to be mounted", errdefs.ErrNotFound)
 	}
 	src.File, src.Partial = s.deps.Blobs.Path(l.digest()), s.deps.Blobs.Partial(l.digest())
+	src.Blob = s.deps.Blobs.Path(l.blob())
 	if l.Whole {
 		s.deps.Blobs.CheckLater(l.digest())
 		found, err := s.server.metadataOf(ctx, l.digest())
@@ -137,28 +158,40 @@ func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, 
 	return src, err
 }
 
-// MountsStatus lists the layers that podman mounts from this node.
+// MountsStatus lists the layers that are mounted from this node.
 type MountsStatus struct {
 	Service bool          `json:"service"` // the mount service is running
 	Layers  []MountStatus `json:"layers"`
+
+	Snapshotter bool         `json:"snapshotter,omitempty"` // the service serves containerd
+	Site        bool         `json:"site,omitempty"`        // images of other registries may start early
+	FalseClaims []FalseClaim `json:"false_claims,omitempty"`
 }
 
-// MountStatus is the status of one layer that is mounted for podman.
+// MountStatus is the status of one layer that is mounted.
 type MountStatus struct {
 	Image  string `json:"image"` // the image that the layer was pulled with
 	Digest string `json:"digest"`
 	Size   int64  `json:"size"`          // size of the layer, in bytes
 	State  string `json:"state"`         // early (still downloading), whole (complete) or failed
 	Why    string `json:"why,omitempty"` // why mounting or reading the layer failed
+
+	Containerd bool   `json:"containerd,omitempty"` // the layer is for containerd, not podman
+	Users      string `json:"users,omitempty"`      // the containers and images that used a failed layer
 }
 
-// Mounts returns the status of the layers mounted for podman, sorted by image.
+// Mounts returns the status of the layers mounted, sorted by image.
 func (s *Starter) Mounts(context.Context) (MountsStatus, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	all := MountsStatus{Service: s.service.isRunning(), Layers: []MountStatus{}}
+	all := MountsStatus{Service: s.service.isRunning(), Layers: []MountStatus{}, Site: s.cfg.Site}
+	all.Snapshotter = all.Service && s.service.snapshotter
+	for _, id := range slices.Sorted(maps.Keys(s.falseClaims)) {
+		all.FalseClaims = append(all.FalseClaims, s.falseClaims[id])
+	}
 	for id, l := range s.layers {
 		m, said := MountStatus{Image: l.Image, Digest: l.Digest, Size: l.Size, State: Early}, s.service.mounts[id]
+		m.Containerd, m.Users = l.Chain != "", strings.Join(s.service.users[id], ", ")
 		switch c := s.pending[l.digest()]; {
 		case l.Broken != "" || said.State == Failed:
 			m.State, m.Why = Failed, cmp.Or(l.Broken, said.Why)

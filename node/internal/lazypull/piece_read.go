@@ -32,11 +32,16 @@ type pendingLayer struct {
 	Mount            // how the layer was to be mounted when its download began
 	digest, manifest digest.Digest
 	infohash, image  string
-	signedInfohash   string           // infohash of the layer's torrent, which covers its piece hashes
+	info             digest.Digest // blob with the info dictionary
+	claim            []byte        // the signed claim, for a layer of another registry
+	claimant         peer.ID       // the member who signed it
+	repo             string
 	layout           *metainfo.Layout // the layer's piece sizes and hashes; nil if they were lost
 	end              func()           // tells the download scheduler that the layer is no longer mounted
 
 	received atomic.Int64 // bytes of pieces requested directly from peers, not by the BitTorrent client
+	// awaitsDownload is set while no member sends pieces, so reads depend on the download of the gzip file.
+	awaitsDownload atomic.Bool
 
 	mu              sync.Mutex
 	holders         []peer.ID
@@ -48,13 +53,16 @@ type pendingLayer struct {
 
 func newPendingLayer(l *layer, info []byte) (c *pendingLayer, err error) {
 	c = &pendingLayer{
-		Mount:          l.Mount,
-		digest:         l.digest(),
-		manifest:       l.Manifest,
-		infohash:       l.Infohash,
-		image:          l.Image,
-		signedInfohash: metainfo.InfohashOf(info).String(),
-		lastPiece:      -2,
+		Mount:     l.Mount,
+		digest:    l.digest(),
+		manifest:  l.Manifest,
+		infohash:  l.Infohash,
+		image:     l.Image,
+		info:      l.Info,
+		claim:     l.Claim,
+		claimant:  l.claimant(),
+		repo:      l.Repo,
+		lastPiece: -2,
 	}
 	if err = metainfo.CheckLayerInfo(info, c.digest.Encoded(), l.Size); err == nil {
 		c.layout, err = metainfo.Parse(info)
@@ -80,7 +88,9 @@ func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	if c == nil || c.layout == nil || req.Piece < 0 || req.Piece >= c.layout.NumPieces() {
 		return fmt.Errorf("%w: no mounted layer has this piece", errdefs.ErrNotFound)
 	}
-	defer s.deps.ReadPriority.BeginRead()()
+	if !c.awaitsDownload.Load() {
+		defer s.deps.ReadPriority.BeginRead()()
+	}
 	w := s.downloader.enqueue(c, req.Piece, true)
 	defer s.downloader.leave(w)
 	ahead, timeout := c.recordRead(req.Piece, s.cfg.Patience)
@@ -130,6 +140,12 @@ func (s *Starter) awaitPiece(ctx context.Context, w *wantedPiece, timeout time.D
 		if s.hasPiece(w.layer, w.piece) { // from the swarm or another source
 			return nil
 		}
+		if c := w.layer; c.claim != nil && min(time.Since(began), s.downloader.idleTime(c)) > min(timeout, holdersTimeout) {
+			if _, grown := s.downloaded(c); time.Since(grown) < s.cfg.Patience {
+				c.awaitsDownload.Store(true)
+				return errdefs.ErrDownloading
+			}
+		}
 		stalled := time.Since(began) > timeout && s.downloader.idleTime(w.layer) > timeout
 		if stalled && !s.hasBlob(w.layer.blob(), w.layer.blobSize()) { // a stored blob is still being unpacked
 			return fmt.Errorf("%w: nobody sends a piece of %s", errdefs.ErrTimeout, w.layer.image)
@@ -151,7 +167,12 @@ func (s *Starter) refreshHolders(c *pendingLayer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.spawn(func() {
-		found, _ := s.findHolders(s.ctx, c.infohash, c.manifest, []digest.Digest{c.blob()}, 1)
+		var found []peer.ID
+		if blob := []digest.Digest{c.blob()}; c.claim == nil {
+			found, _ = s.findHolders(s.ctx, c.infohash, c.manifest, blob, 1)
+		} else {
+			found, _ = s.deps.Upstream.MembersWith(s.withLogin(s.ctx, c.repo, c.manifest), c.repo, blob) // the read retries
+		}
 		c.addHolders(found)
 		s.downloader.connectHolders(c)
 	})
@@ -211,6 +232,7 @@ func (s *Starter) writePiece(c *pendingLayer, piece int, b []byte) error {
 	}
 	off, _ := c.layout.Extent(piece)
 	_, err = f.WriteAt(b, off)
+	c.awaitsDownload.Store(false)
 	c.received.Add(int64(len(b)))
 	c.mu.Lock()
 	defer c.mu.Unlock()

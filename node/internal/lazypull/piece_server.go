@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -32,6 +34,7 @@ const (
 type pieceServer struct {
 	indexer    indexer
 	buildLocks transfers.KeyedMutex
+	indexing   singleflight.Group // by layer
 
 	mu       sync.Mutex
 	streams  []peer.ID       // the remote peer of each open stream
@@ -97,25 +100,34 @@ type serverStream struct {
 	tar     tarPieceReader
 }
 
-// reply returns the response to a peer's request q. It serves only data of images whose signed release is valid on
-// this node.
+// mayServe reports whether a stored blob belongs to a valid release, or is cached and the peer may download it.
+func (ss *serverStream) mayServe(d digest.Digest) bool {
+	s := ss.starter
+	return s.deps.Seeder.MayServeBlob(s.ctx, d) || s.cfg.Site && s.deps.Upstream.MayServeMember(ss.to, d)
+}
+
+// reply returns the response to a peer's request q.
 func (ss *serverStream) reply(q request) ([]byte, error) {
 	s := ss.starter
 	isPiece := q.kind == opPiece || q.kind == opPieceDirect
 	switch {
-	case q.kind == opOrder:
+	case q.kind == opOrder && (s.isFetchingRelease(q.digest) || ss.mayServe(q.digest)):
 		return s.orderOf(q.digest)
 	case s.deps.Pause.Active():
 		return nil, errdefs.ErrPaused
-	case !s.deps.Seeder.MayServeBlob(s.ctx, q.digest):
+	case !ss.mayServe(q.digest):
 		if isPiece {
-			return s.relayPiece(q.digest, int(q.piece))
+			return s.relayPiece(ss.to, q.digest, int(q.piece))
 		}
 		return nil, errdefs.ErrNotFound
 	}
+	isGzip := s.deps.Indexer.IsGzip(q.digest) // also if only containerd stores the layer
 	size, err := s.deps.Blobs.Stat(q.digest)
-	if err != nil || q.kind == opHas {
+	if err != nil && !isGzip {
 		return nil, err
+	}
+	if q.kind == opHas {
+		return nil, nil
 	}
 	if q.kind == opPiece {
 		if other := s.server.refer(ss.to, q); other != "" {
@@ -123,7 +135,9 @@ func (ss *serverStream) reply(q request) ([]byte, error) {
 		}
 	}
 	s.deps.Blobs.CheckLater(q.digest)
-	switch isGzip := s.deps.Indexer.IsGzip(q.digest); {
+	switch {
+	case q.kind == opClaim && isGzip && s.cfg.Site:
+		return s.signClaim(q.digest)
 	case q.kind == opIndex:
 		found, err := s.server.metadataOf(s.ctx, q.digest)
 		return found.index, err

@@ -3,7 +3,6 @@ package lazypull
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -25,25 +23,30 @@ const (
 	prepareTimeout = 20 * time.Second
 	// maxLayers bounds the layers that are mounted: each takes two loop devices.
 	maxLayers = 1000
+	// maxOldPodmanLayers is the most layers that OldPodman can mount from an additional store, with a margin: their
+	// paths must fit into one page of memory.
+	maxOldPodmanLayers = 48
+	// publishTime is how long the mount service may take to show mounted layers to podman.
+	publishTime = 2 * time.Second
 )
 
-// mountPlan holds the release and layers of an image that podman is pulling.
-type mountPlan struct {
-	images.Previewed
-	name     string // the requested AUTHOR-ID/REPO
-	ref      string // the image's display name
-	manifest digest.Digest
-	layers   []*layer // the image's layers, base layer first
-}
+var errPrepareTimeout = errors.New("it took too long to prepare")
 
-// Prepare mounts the layers of a released image while podman waits for its manifest, so that containers can start
-// before the download ends. If mounting is not possible, podman pulls normally and Fetches reports why. Prepare
-// returns an error only to keep podman from reusing a layer that is mounted for another image and not yet verified.
+// Prepare is called while a client waits for a manifest; see [WithClient]. For podman it mounts the layers of a released
+// image, so that containers can start before the download ends. If that is not possible, podman pulls normally and
+// Fetches reports why. Prepare returns an error only to keep the client from reusing a layer that is mounted for another
+// image and not yet verified.
 func (s *Starter) Prepare(ctx context.Context, name string, manifest image.Descriptor) error {
+	isContainerd := clientFrom(ctx) == Containerd
 	s.mu.Lock()
-	idle := !s.service.isRunning() && len(s.layers) == 0
+	idle := len(s.layers) == 0 && (!s.service.isRunning() || isContainerd && !s.service.snapshotter)
 	s.mu.Unlock()
-	if idle || !image.IsManifest(manifest.MediaType) || s.deps.IsThirdParty(name) {
+	switch {
+	case idle:
+		return nil
+	case isContainerd:
+		return s.rememberPull(ctx, name, manifest)
+	case !image.IsManifest(manifest.MediaType) || s.deps.IsThirdParty(name):
 		return nil
 	}
 	defer s.deps.Blobs.Lease()()
@@ -56,87 +59,89 @@ func (s *Starter) Prepare(ctx context.Context, name string, manifest image.Descr
 		return err
 	}
 	defer unlock()
-	prepareCtx, cancel := context.WithTimeoutCause(ctx, prepareTimeout, errors.New("it took too long to prepare"))
+	prepareCtx, cancel := context.WithTimeoutCause(ctx, prepareTimeout, errPrepareTimeout)
 	defer cancel()
-	mounted, err := s.mount(prepareCtx, p)
+	mounted, err := s.mountForPodman(prepareCtx, p)
 	if err != nil && ctx.Err() == nil {
 		s.decline(p, err)
 	}
 	return s.awaitVerified(prepareCtx, p, mounted)
 }
 
-// planFor reads an image's manifest and config. It returns false if podman cannot run the image.
-func (s *Starter) planFor(ctx context.Context, name string, manifest image.Descriptor) (*mountPlan, bool) {
-	t, err := s.deps.Catalog.ParseTarget(name + "@" + manifest.Digest.String())
+// mountForPodman mounts the image's lowest layers before ctx's deadline or never, and returns their number.
+func (s *Starter) mountForPodman(ctx context.Context, p *mountPlan) (int, error) {
+	layers := p.layers
+	if p.client == OldPodman && len(layers) > maxOldPodmanLayers {
+		return 0, fmt.Errorf("it has more than %d layers, which needs podman 5", maxOldPodmanLayers)
+	}
+	// "podman image mount" needs the top layer in podman's own store. That is worth a short wait, but not a long one.
+	if top := len(layers) - 1; top > 0 && layers[top].Size < images.MinIndexedSize {
+		layers = layers[:top]
+	}
+	deadline, _ := ctx.Deadline()
+	for _, l := range layers {
+		l.Expires = deadline.Add(-publishTime).UTC()
+	}
+	mounted, err := s.mount(ctx, p, layers)
+	if err == nil {
+		err = s.awaitMounts(ctx, mounted)
+	}
 	if err != nil {
-		return nil, false
+		return 0, err
 	}
-	name = authorlog.RepoName(t)
-	seen, ok := s.deps.Previewed(ctx, name, manifest.Digest)
-	b, err := s.deps.Seeder.ReadDocument(ctx, manifest)
-	if !ok || err != nil {
-		return nil, false
-	}
-	doc, err := image.Parse(manifest.MediaType, b)
-	if err != nil || doc.Config == nil {
-		return nil, false
-	}
-	var config struct {
-		RootFS struct {
-			DiffIDs []digest.Digest `json:"diff_ids"`
-		} `json:"rootfs"`
-	}
-	b, err = s.deps.Seeder.ReadDocument(ctx, *doc.Config)
-	if err != nil || json.Unmarshal(b, &config) != nil || len(config.RootFS.DiffIDs) != len(doc.Layers) {
-		return nil, false
-	}
-	r := seen.Release
-	p := &mountPlan{Previewed: seen, name: name, ref: s.deps.Catalog.RefOf(seen.Author, r.Repo, r.Tag), manifest: manifest.Digest}
-	parent := ""
-	for i, d := range doc.Layers {
-		diffID := config.RootFS.DiffIDs[i]
-		if image.CheckDigest(diffID) != nil {
-			return nil, false
-		}
-		l := &layer{Infohash: r.Infohash, Manifest: manifest.Digest, Author: seen.Author, Repo: r.Repo, Image: p.ref}
-		l.Mount = Mount{ID: LayerID(parent, diffID), Parent: parent, Digest: d.Digest.String(), Size: d.Size}
-		p.layers, parent = append(p.layers, l), l.ID
-	}
-	return p, len(p.layers) > 0
+	return len(mounted), nil
 }
 
-// mount mounts as many of the image's layers as possible, starting at the base layer, and returns their number.
-func (s *Starter) mount(ctx context.Context, p *mountPlan) (int, error) {
-	indexes, err := s.signedIndexes(ctx, p)
+// mount offers as many of the given layers of p to the mount service as possible, lowest first, and returns them.
+func (s *Starter) mount(ctx context.Context, p *mountPlan, layers []*layer) (_ []*layer, err error) {
+	if p.client == Containerd && s.missingBytes(layers) < s.minMissing {
+		return nil, fmt.Errorf("less than %s of it is missing", units.Bytes(s.minMissing))
+	}
+	var src sources
+	if p.isUpstream() {
+		layers, src, err = s.applyClaims(ctx, p, layers)
+	} else {
+		layers, err = s.applySignedIndexes(ctx, p, layers)
+	}
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
-	var all, missing []*layer
-	for _, l := range p.layers {
-		if !l.applySignedIndex(indexes, p.Blobs) {
-			break
-		}
-		all = append(all, l)
-	}
-	if len(all) == 0 {
-		return 0, errors.New("its lowest layer has no index")
-	}
-	if missing, err = s.verifyLocal(ctx, all); err != nil {
-		return 0, err
+	missing, err := s.verifyLocal(ctx, layers)
+	if err != nil {
+		return nil, err
 	}
 	var st *lazyFetch
 	if len(missing) > 0 {
-		if st, err = s.prepareFetch(ctx, p, missing); err != nil {
-			return 0, err
+		if st, err = s.prepareFetch(ctx, p, missing, src); err != nil {
+			return nil, err
 		}
 	}
-	if err := s.addMounts(all, st); err != nil {
-		return 0, err
+	return layers, s.addMounts(layers, st)
+}
+
+func (s *Starter) missingBytes(layers []*layer) (n int64) {
+	for _, l := range layers {
+		if !s.hasBlob(l.blob(), l.blobSize()) {
+			n += l.blobSize()
+		}
 	}
-	if err := s.awaitMounts(ctx, all); err != nil {
-		return 0, err
+	return n
+}
+
+// applySignedIndexes returns the lowest of the given layers for which p's author signed an index.
+func (s *Starter) applySignedIndexes(ctx context.Context, p *mountPlan, layers []*layer) ([]*layer, error) {
+	indexes, err := s.signedIndexes(ctx, p)
+	if err != nil {
+		return nil, err
 	}
-	return len(all), nil
+	n := 0
+	for n < len(layers) && layers[n].applySignedIndex(indexes, p.Blobs) {
+		n++
+	}
+	if n == 0 {
+		return nil, errors.New("its lowest layer has no index")
+	}
+	return layers[:n], nil
 }
 
 // applySignedIndex copies into l what the author signed about it: the digest of its file index, its torrent's infohash
@@ -147,12 +152,12 @@ func (l *layer) applySignedIndex(indexes images.Indexes, torrents []image.Torren
 	if !ok || i < 0 {
 		return false
 	}
-	l.Index, l.signedInfohash = index.String(), torrents[i].Infohash
+	l.Index, l.Pieces = index.String(), torrents[i].Infohash
 	if tar, ok := indexes.Tars[l.digest()]; ok {
 		l.Packed, l.PackedSize = l.Digest, l.Size
-		l.Digest, l.Size, l.signedInfohash = tar.Digest.String(), tar.Size, tar.Infohash
+		l.Digest, l.Size, l.Pieces = tar.Digest.String(), tar.Size, tar.Infohash
 	}
-	return l.ID == LayerID(l.Parent, l.digest()) // the config's diff ID must match the tar
+	return l.digest() == l.diffID
 }
 
 func (s *Starter) hasBlob(d digest.Digest, size int64) bool {
@@ -199,39 +204,64 @@ func (s *Starter) checkAuthorSuffices(p *mountPlan) error {
 	return nil
 }
 
-// addMounts adds all to the layers to mount for podman. Unless st is nil, it also starts st, the download of the
-// layers that are not stored yet.
-func (s *Starter) addMounts(all []*layer, st *lazyFetch) (err error) {
+// addMounts adds all to the layers to mount. Unless st is nil, it also starts st, the download of the layers that are
+// not stored yet.
+func (s *Starter) addMounts(all []*layer, st *lazyFetch) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if st != nil {
 		defer s.cancelUnneeded()
 		s.startFetch(st)
 	}
-	added := 0
+	added, records := 0, make([]*layer, len(all))
 	for i, l := range all {
-		for _, known := range s.layers {
-			if s.conflicts(known, l) {
-				return fmt.Errorf("%s has one of its layers in another form", known.Image)
-			}
+		if err := s.checkMountable(l); err != nil {
+			return err
 		}
-		if known := s.layers[l.ID]; known == nil {
+		l.Offered = s.version + 1
+		record := *l
+		if l.Whole {
+			record.Pieces = "" // nobody has checked them
+		}
+		switch known := s.layers[l.ID]; {
+		case known == nil:
 			added++
-		} else if known.isPending() {
-			same := *known
-			all[i] = &same
+		case known.isPending() || known.Whole && l.Whole && known.isSame(l):
+			record = *known
 		}
-		all[i].Offered, all[i].Dir = s.version+1, s.service.dir
+		if record.isPending() { // several layers may share one download, which checks one claim
+			c := s.pending[l.digest()]
+			if c == nil {
+				return errors.New("an earlier pull of it is still running")
+			}
+			record.Info, record.Claim = c.info, c.claim
+		}
+		record.Offered, record.Expires, record.Dir = l.Offered, l.Expires, s.service.dir
+		records[i] = &record
 	}
 	if len(s.layers)+added > maxLayers {
 		return fmt.Errorf("%d layers are mounted already", len(s.layers))
 	}
-	return s.put(all...)
+	return s.put(records...)
 }
 
-// conflicts reports whether the already mounted layer known is unsafe to reuse for l: both claim the same digest, but
-// known's content may differ from what l's author signed. The caller must hold mu.
-func (s *Starter) conflicts(known, l *layer) bool {
+// checkMountable returns an error if mounting l could show other bytes to an image than those that it may trust. The
+// caller holds mu.
+func (s *Starter) checkMountable(l *layer) error {
+	for _, known := range s.layers {
+		if known.ID == l.ID && known.Chain != "" && known.Broken != "" {
+			return errors.New("an earlier early start of one of its layers has failed")
+		}
+		if conflicts(known, l) {
+			return fmt.Errorf("%s has one of its layers in another form", known.Image)
+		}
+	}
+	return s.checkOtherPulls(l)
+}
+
+// conflicts reports whether the mounted layer known is unsafe to reuse for l: both claim the same digest, but known's
+// content may differ from what was signed for l.
+func conflicts(known, l *layer) bool {
 	if known.Digest != l.Digest || known.Broken != "" {
 		return false
 	}
@@ -239,8 +269,7 @@ func (s *Starter) conflicts(known, l *layer) bool {
 		return known.isPending() || !l.Whole
 	}
 	// An index does not cover file contents. Until the layer is complete, only its piece hashes do.
-	c := s.pending[known.digest()]
-	return known.isPending() && known.Author != l.Author && (c == nil || c.signedInfohash != l.signedInfohash)
+	return known.isPending() && known.Pieces != l.Pieces
 }
 
 // awaitMounts waits until podman can find the layers.
@@ -266,13 +295,12 @@ func (s *Starter) awaitMounts(ctx context.Context, all []*layer) error {
 // of p's layers that are already mounted. For each remaining layer, it waits until no unverified mount matches it.
 // Mounts from the same author are exempt if lazy pulls are allowed for that author.
 func (s *Starter) awaitVerified(ctx context.Context, p *mountPlan, mounted int) error {
-	mayRely := s.checkAuthorSuffices(p) == nil
 	other := ""
 	err := s.await(ctx, func() bool {
 		return !slices.ContainsFunc(p.layers[mounted:], func(l *layer) bool {
 			for _, known := range s.layers { // podman matches layers by ID, blob digest or tar digest
 				isFound := known.ID == l.ID || known.blob() == l.blob() || known.digest() == l.blob()
-				if isFound && known.isPending() && !(mayRely && known.Author == p.Author) {
+				if isFound && known.Chain == "" && known.isPending() && !p.mayUse(known) {
 					other = known.Image
 					return true
 				}
@@ -294,5 +322,5 @@ func (s *Starter) decline(p *mountPlan, why error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.deps.Clock.Now().UTC()
-	s.addHistory(Fetch{Image: p.ref, Manifest: p.manifest, Started: now, Ended: now, Declined: true, Why: text})
+	s.addHistory(Fetch{Image: p.ref, Manifest: p.manifest, Started: now, Ended: now, Declined: true, Why: text, Client: p.client})
 }

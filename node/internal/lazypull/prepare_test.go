@@ -93,6 +93,7 @@ func TestSharedLayer(t *testing.T) {
 		{"same author without index", "alice/tool", noIndex, false, 0, nil},
 		{"other author without index", "bob/tool", noIndex, false, prepareTimeout, transfers.ErrBusy},
 		{"other author with other hashes", "bob/tool", otherHashes, false, prepareTimeout, transfers.ErrBusy},
+		{"same author with other hashes", "alice/tool", otherHashes, false, 0, nil},
 		{"other author with the same hashes", "bob/tool", func(*fixture) {}, false, 0, nil},
 		{"layer completes", "bob/tool", noIndex, true, 5 * time.Second, nil},
 	} {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -24,7 +23,7 @@ const (
 	// at startup.
 	maxOrderPieces = 2048
 	maxOrderBytes  = maxOrderPieces * 6
-	// startupWindow is how long after podman's pull a container's reads count as startup reads, which are recorded for
+	// startupWindow is how long after a pull a container's reads count as startup reads, which are recorded for
 	// later pulls to prefetch.
 	startupWindow = 30 * time.Second
 	// maxPrefetchBytes limits the bytes prefetched because an earlier container of the image read them at startup.
@@ -58,15 +57,15 @@ func decodeOrder(b []byte) (all []pieceRef) {
 	return all
 }
 
-// orderOf returns the encoded list of pieces that a container of the image read at startup. It reveals nothing about
-// images that this node may not serve.
-func (s *Starter) orderOf(manifest digest.Digest) (order []byte, err error) {
+func (s *Starter) isFetchingRelease(manifest digest.Digest) bool {
 	s.mu.Lock()
-	isComing := s.active[manifest] != nil
-	s.mu.Unlock()
-	if !isComing && !s.deps.Seeder.MayServeBlob(s.ctx, manifest) {
-		return nil, errdefs.ErrNotFound
-	}
+	defer s.mu.Unlock()
+	st := s.active[manifest]
+	return st != nil && st.upstream == ""
+}
+
+// orderOf returns the encoded list of pieces that a container of the image read at startup.
+func (s *Starter) orderOf(manifest digest.Digest) (order []byte, err error) {
 	err = s.deps.Store.View(func(tx kv.Txn) error {
 		order, err = tx.Get(orderKey + manifest.String())
 		return err

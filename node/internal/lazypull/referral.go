@@ -57,7 +57,7 @@ func (ps *pieceServer) refer(requester peer.ID, q request) peer.ID {
 
 // relayPiece returns a piece of a layer that this node is itself pulling lazily. It waits briefly if the piece is
 // still queued.
-func (s *Starter) relayPiece(layer digest.Digest, piece int) ([]byte, error) {
+func (s *Starter) relayPiece(to peer.ID, layer digest.Digest, piece int) ([]byte, error) {
 	var c *pendingLayer
 	s.mu.Lock()
 	for _, one := range s.pending {
@@ -66,7 +66,7 @@ func (s *Starter) relayPiece(layer digest.Digest, piece int) ([]byte, error) {
 		}
 	}
 	s.mu.Unlock()
-	if c == nil {
+	if c == nil || c.claim != nil && !s.deps.Upstream.MayRelay(s.ctx, to, layer) {
 		return nil, errdefs.ErrNotFound
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, responseTimeout/2)

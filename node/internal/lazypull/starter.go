@@ -3,12 +3,14 @@ package lazypull
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 	"sync"
 	"time"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -18,9 +20,12 @@ type Config struct {
 	Holders int
 	// Patience is how long a container's read waits while no peer sends data. Default one minute.
 	Patience time.Duration
+	// Site lets images of other registries start early on the word of one member of the site, and makes this node index
+	// the layers that it caches. Until a layer is complete, any member can put its own code into the containers.
+	Site bool
 }
 
-// A Starter runs lazy pulls. It decides which layers the mount service mounts for podman, downloads the pieces that
+// A Starter runs lazy pulls. It decides which layers the mount service mounts, downloads the pieces that
 // containers wait for, and serves pieces to other nodes. It is safe for concurrent use.
 type Starter struct {
 	deps         Deps
@@ -31,17 +36,21 @@ type Starter struct {
 	wg           sync.WaitGroup
 	prepareLocks transfers.KeyedMutex // one lock per image being mounted and per layer being unpacked
 	writeMu      sync.RWMutex         // piece writes hold it shared; a layer's final digest check waits for them
+	minMissing   int64                // bytes that containerd must lack of an image for it to start early
 	downloader   *downloader
 	server       *pieceServer
 
 	mu      sync.Mutex
-	layers  map[string]*layer               // the mounted layers, keyed by podman's layer ID
+	layers  map[string]*layer               // the mounted layers, by ID
 	pending map[digest.Digest]*pendingLayer // mounted layers that are still downloading
 	active  map[digest.Digest]*lazyFetch    // images that are still being fetched, by manifest
 	history []Fetch                         // recent lazy pulls that finished or were declined
 	version uint64                          // version of the list of layers to mount
 	changed chan struct{}                   // closed when the layers to mount or their states change
 	service mountService
+	pulls   []*recentPull // oldest first
+
+	falseClaims map[string]FalseClaim
 }
 
 // New returns a Starter with the mounted layers saved in deps.Store. It starts no downloads.
@@ -57,15 +66,21 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Starter, error) {
 		layers:  map[string]*layer{},
 		pending: map[digest.Digest]*pendingLayer{},
 		active:  map[digest.Digest]*lazyFetch{},
+
+		minMissing:  images.MinIndexedSize,
+		falseClaims: map[string]FalseClaim{},
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.downloader = newDownloader(s)
-	return s, s.load()
+	return s, errors.Join(s.load(), s.loadFalseClaims())
 }
 
 // Run resumes interrupted fetches and prunes unused layers until ctx is done. It then stops all background work.
 func (s *Starter) Run(ctx context.Context) {
 	s.resume()
+	if s.cfg.Site {
+		s.wg.Go(s.indexArrivals)
+	}
 	for tidy := time.NewTicker(time.Minute); ctx.Err() == nil; {
 		s.pruneRemoved()
 		s.deps.Indexer.PruneTars()

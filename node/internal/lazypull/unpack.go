@@ -20,12 +20,12 @@ import (
 
 // A gzip layer is mounted as its uncompressed tar, and peers serve pieces of that tar. The background fetch still
 // downloads the gzip file, so that the node can seed the image normally. That file is then unpacked into a blob that
-// only podman uses.
+// only the mount uses.
 
 // maxSyncUnpackBytes bounds the gzip files that are unpacked while podman waits for a manifest, in bytes.
 const maxSyncUnpackBytes = 1 << 30
 
-var errTarMismatch = fmt.Errorf("%w: it unpacks to other bytes", errIndexMismatch)
+var errTarMismatch = fmt.Errorf("%w: it unpacks to other bytes", errMismatch)
 
 // unpack decompresses the gzip layer of m into the blob store, unless the tar is already stored. It checks that the
 // gzip file's content matches m.Digest.
@@ -54,7 +54,7 @@ func (s *Starter) unpack(ctx context.Context, m Mount) error {
 		s.writeMu.Unlock()
 	}
 	_, isDisk := errors.AsType[*os.PathError](err)
-	if err != nil && !isDisk && ctx.Err() == nil && !errors.Is(err, blobs.ErrNoSpace) {
+	if err != nil && !isDisk && ctx.Err() == nil && !errors.Is(err, blobs.ErrNoSpace) && !errors.Is(err, blobs.ErrNotFound) {
 		return fmt.Errorf("%w: %w", errTarMismatch, err)
 	}
 	return errdefs.SpaceError(err)
@@ -106,7 +106,7 @@ func (r *tarPieceReader) open(s *Starter, layer digest.Digest) error {
 		s.server.dropMetadata(layer) // the cache file was deleted
 		return err
 	}
-	if r.file, err = s.deps.Blobs.Open(layer); err != nil {
+	if r.file, err = s.deps.Indexer.OpenLayer(layer); err != nil {
 		return err
 	}
 	if r.layout, err = metainfo.Parse(made.info); err == nil {

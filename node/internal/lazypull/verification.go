@@ -1,9 +1,11 @@
 package lazypull
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // verifyLocal checks the locally stored layers against their signed indexes, and returns the layers that are missing.
@@ -47,7 +50,11 @@ func (s *Starter) verifyLocal(ctx context.Context, all []*layer) (missing []*lay
 
 func (l *layer) isSame(as *layer) bool { return l.Index == as.Index && l.Packed == as.Packed }
 
-var errIndexMismatch = errors.New("the layer has other files than the index that its author signed")
+var (
+	errMismatch      = errors.New("the layer is not what was signed")
+	errIndexMismatch = fmt.Errorf("%w: it has other files than its index", errMismatch)
+	errPieceMismatch = fmt.Errorf("%w: it has other bytes than its piece hashes", errMismatch)
+)
 
 // verifyLayer unpacks a local layer if necessary, and compares its tar with the signed index.
 func (s *Starter) verifyLayer(ctx context.Context, m Mount) (err error) {
@@ -87,17 +94,45 @@ func (s *Starter) finishIfComplete(ctx context.Context, c *pendingLayer) bool {
 	if err == nil {
 		err = s.verifyLayer(ctx, c.Mount)
 	}
+	if err == nil {
+		err = s.verifyPieces(ctx, c)
+	}
 	switch {
-	case err == nil:
-		s.finishLayer(c.digest, "")
-	case errors.Is(err, errIndexMismatch):
-		s.finishLayer(c.digest, err.Error())
+	case err == nil, errors.Is(err, errMismatch):
+		s.finishLayer(c.digest, err)
 	default: // for example, the disk is full
 		s.log.Debug("a mounted layer cannot be compared with its index", "digest", c.digest, "err", err)
 		retry.Sleep(ctx, maxBackoff)
 		return false
 	}
 	return true
+}
+
+// verifyPieces compares the piece hashes, which verified what containers read, with the complete tar. The tar's digest
+// says nothing about them: the download may have overwritten false pieces.
+func (s *Starter) verifyPieces(ctx context.Context, c *pendingLayer) error {
+	if c.layout == nil {
+		return nil
+	}
+	f, err := s.deps.Blobs.Open(c.digest)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	for piece := range c.layout.NumPieces() {
+		off, n := c.layout.Extent(piece)
+		_, err := c.layout.Verify(piece, io.NewSectionReader(f, off, n))
+		if err == nil && piece == c.layout.NumPieces()-1 { // Verify accepts the last piece by either hash
+			err = c.layout.VerifySHA1(piece, io.NewSectionReader(f, off, n))
+		}
+		if errors.Is(err, metainfo.ErrWrongPiece) {
+			return errPieceMismatch
+		}
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // rehash verifies the digest of a completed layer, and deletes the layer on a mismatch. Pieces written outside the

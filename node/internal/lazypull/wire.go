@@ -43,6 +43,7 @@ const (
 	// opPieceDirect requests a piece of a layer, and forbids a redirect to another peer.
 	opPieceDirect = 'P'
 	opOrder       = 'o' // requests the list of pieces that an image's container read at startup
+	opClaim       = 'c' // requests a member's signed claim about a gzip layer
 )
 
 const (

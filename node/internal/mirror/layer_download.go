@@ -58,6 +58,7 @@ type layerDownload struct {
 
 	swarmBytes     atomic.Int64 // verified bytes of the running swarm download
 	winner         *raceWinner  // an open stream that proved faster than BitTorrent; nil once in use
+	throttled      bool         // the download has yielded to containers, so its rate says nothing about the source
 	registryFailed bool         // the registry failed or was silent, so slow sources are acceptable
 
 	lan         neighbourState
@@ -120,6 +121,7 @@ func (l *layerDownload) downloadOnce(ctx context.Context) error {
 		return errdefs.SpaceError(err)
 	}
 	defer unreserve()
+	x.announceArrival(l.desc)
 	l.lan.want = x.deps.Site.Want(l.desc, x.checkVisibility(l.ref), l.partial)
 	defer l.lan.want.End()
 	stall, ctx := transfers.NewStall(ctx, x.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)

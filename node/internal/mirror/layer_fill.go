@@ -258,6 +258,8 @@ const (
 	// backgroundReadSize. That is about 1.3 MB/s, so nearby nodes receiving the blob do not consider it stalled.
 	backgroundReadDelay = 50 * time.Millisecond
 	backgroundReadSize  = 64 << 10
+	// mountedLayerRate limits the download of a mounted layer while containers wait for reads, in bytes per second.
+	mountedLayerRate = 512 << 10
 )
 
 func (l *layerDownload) readSize() int64 {
@@ -267,7 +269,11 @@ func (l *layerDownload) readSize() int64 {
 	return copyBufferSize
 }
 
-func (l *layerDownload) yieldToClients() {
+func (l *layerDownload) yieldToClients(n int) {
+	if l.puller.deps.Transfers.ReadPriority.MustYield(l.desc.Digest) {
+		l.throttled = true
+		time.Sleep(transferTime(int64(n), mountedLayerRate))
+	}
 	if l.background.Load() && l.puller.deps.Transfers.PullList.HasActiveClients() {
 		time.Sleep(backgroundReadDelay)
 	}
@@ -289,7 +295,7 @@ func (l *layerDownload) copyRange(f *os.File, body io.Reader, p rangeCopy) (done
 		n, rerr := body.Read(buf)
 		if n > 0 {
 			p.onProgress()
-			l.yieldToClients()
+			l.yieldToClients(n)
 			if err := l.recordReceived(n, p.neighbour); err != nil {
 				return done, err
 			}
@@ -310,7 +316,7 @@ func (l *layerDownload) copyRange(f *os.File, body io.Reader, p rangeCopy) (done
 			}
 			at += int64(n)
 		}
-		if rerr == nil && l.isSlowRelay(body, p.gap.To-at) {
+		if rerr == nil && !l.throttled && l.isSlowRelay(body, p.gap.To-at) {
 			rerr = errNeighbourSlow
 		}
 		if rerr != nil {

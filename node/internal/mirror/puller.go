@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
@@ -64,6 +65,7 @@ type Puller struct {
 	probedLayers     *cache.LRU[string, struct{}]  // private layers that the registry let this node read
 	proven           *cache.LRU[string, struct{}]  // HOST/REPO@DIGEST of blobs that the repository has
 	blobPermits      *cache.LRU[digest.Digest, blobPermit]
+	arrivals         chan image.Descriptor
 }
 
 // NewPuller returns a Puller. Call [Puller.Stop] to end its background downloads.
@@ -79,6 +81,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		probedLayers:     cache.New[string, struct{}](maxPermits),
 		proven:           cache.New[string, struct{}](maxProven),
 		blobPermits:      cache.New[digest.Digest, blobPermit](maxPermits),
+		arrivals:         make(chan image.Descriptor, maxArrivals),
 	}
 	p.tags = newTags(TagsDeps{
 		Blobs:      deps.Blobs,

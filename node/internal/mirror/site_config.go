@@ -80,6 +80,9 @@ func (c Config) normalized() Config {
 	return c
 }
 
+// HasMembers reports whether c names a site.
+func (c Config) HasMembers() bool { return c.normalized().Name != "" }
+
 // Validate checks the configuration. It does not read SecretFile.
 func (c Config) Validate() error {
 	c = c.normalized()

@@ -26,6 +26,8 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		Documents:    s.Documents,
 		Pulls:        s.Pulls,
 		Approver:     s.Approver,
+		Upstream:     s.Puller,
+		Key:          f.PeerKey,
 		Previewed:    s.Fetcher.Previewed,
 		Aliases:      deps.Store.NamesOf,
 		IsThirdParty: s.Puller.IsThirdParty,

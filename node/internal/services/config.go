@@ -5,6 +5,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/libp2p/go-libp2p/core/crypto"
+
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/policy"
@@ -121,6 +123,7 @@ type Features struct {
 
 	LazyPull  lazypull.Config
 	LazySwarm lazypull.Swarm // downloads from peers for lazy pulls; nil if the node is offline
+	PeerKey   crypto.PrivKey // nil if the node is offline
 
 	News        news.Config
 	NewsSources news.Sources

@@ -91,7 +91,7 @@ func (r *ReadPriority) Acquire(
 func (r *ReadPriority) tryAcquire(t *fetchSlot) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.mounted[t.blob] > 0 && (r.waiting > 0 || time.Since(r.last) < readGracePeriod) {
+	if r.mustYield(t.blob) {
 		return false
 	}
 	if r.slots == nil {
@@ -99,4 +99,16 @@ func (r *ReadPriority) tryAcquire(t *fetchSlot) bool {
 	}
 	r.slots[t] = true
 	return true
+}
+
+// MustYield reports whether the download of blob d competes with a container's read. It is for downloads that slow down
+// instead of pausing.
+func (r *ReadPriority) MustYield(d digest.Digest) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.mustYield(d)
+}
+
+func (r *ReadPriority) mustYield(d digest.Digest) bool {
+	return r.mounted[d] > 0 && (r.waiting > 0 || time.Since(r.last) < readGracePeriod)
 }

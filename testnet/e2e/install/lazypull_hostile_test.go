@@ -55,7 +55,7 @@ func (l *earlyLab) lie(change func(*keptTar)) {
 func TestEarlyStartOfALie(t *testing.T) {
 	t.Parallel()
 	for why, change := range map[string]func(*keptTar){
-		"other files than the index": func(tar *keptTar) { tar.Index = bytes.Replace(tar.Index, []byte("data/10"), []byte("data/xx"), 1) },
+		"other files than its index": func(tar *keptTar) { tar.Index = bytes.Replace(tar.Index, []byte("data/10"), []byte("data/xx"), 1) },
 		"it unpacks to other bytes": func(tar *keptTar) {
 			other := digest.FromString("another layer")
 			tar.Digest, tar.Info = other, bytes.Replace(tar.Info, []byte(tar.Digest.Encoded()), []byte(other.Encoded()), 1)

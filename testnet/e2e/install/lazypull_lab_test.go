@@ -81,7 +81,8 @@ func quickGzip(tar testnet.Blob) testnet.Blob {
 	return testnet.Blob{MediaType: ocispec.MediaTypeImageLayerGzip, Data: b.Bytes(), DiffID: digest.FromBytes(tar.Data)}
 }
 
-// earlyImage has two layers. The upper one adds /word, and deletes the lower one's /gone.
+// earlyImage has two layers. The upper one adds /word, and deletes the lower one's /gone. It is small, so podman
+// pulls it itself.
 func earlyImage(t *testing.T, word string) testnet.Image {
 	t.Helper()
 	program, err := readerProgram()
@@ -205,7 +206,7 @@ func (l *earlyLab) boot() {
 	l.t.Helper()
 	l.podman.Must("rm", "-a", "-f", "-t", "0")
 	l.killService()
-	points, _ := filepath.Glob(mounts.StoreDir(l.dir+"/mounts") + "/overlay/*/diff")
+	points, _ := filepath.Glob(l.dir + "/mounts/mounts/*")
 	for _, at := range points {
 		tool.New(l.t, "umount").Must("--lazy", at)
 	}

@@ -54,7 +54,7 @@ func startEarly(t *testing.T, packed bool) {
 	}
 
 	l.limit(l.alice, 0)
-	l.awaitWhole(2)
+	l.awaitWhole(1)
 	if own, _ := filepath.Glob(l.dir + "/root/overlay/*/diff/reader"); len(own) > 0 {
 		t.Errorf("podman has a copy: %s", own)
 	}
@@ -121,7 +121,7 @@ func TestEarlyStartWhenAllFail(t *testing.T) {
 	c.reads(name, content)
 	start()
 	l.limit(l.alice, 0)
-	l.awaitWhole(2)
+	l.awaitWhole(1)
 	c.readsAll()
 }
 
@@ -152,7 +152,7 @@ func TestEarlyStartWhenHoldersLeave(t *testing.T) {
 	}
 	l.alice.Start().Connect(bob)
 	l.limit(l.alice, 0)
-	l.awaitWhole(2)
+	l.awaitWhole(1)
 	c.reads(name, content)
 }
 
@@ -183,10 +183,10 @@ func TestEarlyStartBesideALiar(t *testing.T) {
 	bob := l.useNode(1)
 	l.limit(l.alice, 8*trickle)
 	c := l.run("alice/app:1")
-	l.awaitMounts("an early start", func(m api.MountsStatus) bool { return len(m.Layers) == 2 })
+	l.awaitMounts("an early start", func(m api.MountsStatus) bool { return len(m.Layers) == 1 })
 	c.readsAll()
 	bob.AwaitReason(liar.ID(), "piece")
-	l.awaitWhole(2)
+	l.awaitWhole(1)
 }
 
 // Machines that lazily pull an image at once get most pieces from each other. The seeder need not be the publisher.
@@ -208,7 +208,7 @@ func TestEarlyStartsTogether(t *testing.T) {
 	}
 	for i, c := range all {
 		c.awaitReady()
-		if m, err := machines[i].bob.Mounts(t.Context()); len(m.Layers) != 2 {
+		if m, err := machines[i].bob.Mounts(t.Context()); len(m.Layers) != 1 {
 			t.Fatalf("it has not started early: %+v, %v", m, err)
 		}
 	}
@@ -258,5 +258,5 @@ func TestNoEarlyStart(t *testing.T) {
 	image := fixture.AuthorID(t, l.alice) + "/app:1"
 	l.alice.Stop()
 	l.run(image).reads(earlyFile(1))
-	l.awaitWhole(2)
+	l.awaitWhole(1)
 }

@@ -1,0 +1,145 @@
+package mounts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/snapshotter"
+	"github.com/dockchains/dockchain/node/api"
+)
+
+const (
+	// hungNodePause is how long containerd pulls without asking the node, after a request to it has timed out.
+	hungNodePause = time.Minute
+	// maxUsers limits the containers that are remembered for an unverified layer.
+	maxUsers = 200
+)
+
+// listen returns the socket that systemd has passed (sd_listen_fds(3)), or else creates one that only root can use.
+func listen(path string) (net.Listener, error) {
+	if os.Getenv("LISTEN_PID") == strconv.Itoa(os.Getpid()) {
+		f := os.NewFile(3, "systemd socket")
+		defer f.Close()
+		return net.FileListener(f)
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return nil, err
+	}
+	if c, err := net.Dial("unix", path); err == nil {
+		return nil, errors.Join(fmt.Errorf("another snapshotter listens on %s", path), c.Close())
+	}
+	if info, err := os.Lstat(path); err == nil && info.Mode().Type() == os.ModeSocket {
+		_ = os.Remove(path) // left by a crash; if it stays, Listen fails
+	}
+	l, err := net.Listen("unix", path)
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Chmod(path, 0o600); err != nil {
+		return nil, errors.Join(err, l.Close())
+	}
+	return l, nil
+}
+
+// Attach implements [snapshotter.Layers].
+func (s *service) Attach(ctx context.Context, chain, namespace string, lowers []string) (dir string, ok bool) {
+	m, err := s.requestChain(ctx, chain)
+	if err != nil {
+		s.log.Debug("a layer does not start early", "chain", chain, "err", err)
+		return "", false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	l := s.track(m)
+	if !slices.Contains(l.Namespaces, namespace) {
+		l.Namespaces = append(l.Namespaces, namespace)
+	}
+	l.Lowers, l.Delivered, l.lastUsed = lowers, false, time.Now()
+	if m.Offered <= l.Offered {
+		m = l.Mount // a newer plan may have overtaken the response
+	}
+	err = s.update(ctx, l, m)
+	if err == nil {
+		err = saveState(s.Dir, s.sorted())
+	}
+	s.recordError(l, err)
+	s.changed = true
+	return l.filesDir(s.Dir), err == nil
+}
+
+func (s *service) requestChain(ctx context.Context, chain string) (api.Mount, error) {
+	if hung := s.nodeHungAt.Load(); hung != nil && time.Since(*hung) < hungNodePause {
+		return api.Mount{}, errors.New("the node does not respond")
+	}
+	limited, cancel := context.WithTimeout(ctx, sourceTimeout)
+	defer cancel()
+	m, err := s.reads.node.MountChain(limited, api.ChainRequest{Chain: chain})
+	if limited.Err() != nil && ctx.Err() == nil {
+		s.nodeHungAt.Store(new(time.Now()))
+	}
+	if err != nil {
+		return m, err
+	}
+	if m.Chain != chain {
+		return m, errors.New("the node answered with another layer")
+	}
+	return m, checkMount(m)
+}
+
+// Admit implements [snapshotter.Layers].
+func (s *service) Admit(dir string, use snapshotter.Use) (bool, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	l := s.layers[filepath.Base(filepath.Dir(dir))]
+	switch {
+	case l == nil:
+		return false, errors.New("dockchain has lost a layer; remove the image and pull it again")
+	case !l.mounted && l.canSettle() && l.settleErr == nil:
+		return false, nil // the true layer is being unpacked
+	case !l.mounted:
+		return false, fmt.Errorf("dockchain cannot mount layer %s: %s; remove the image and pull it again", l.Digest, l.failed)
+	case use.Mapped:
+		return false, nil
+	case l.Whole:
+		return true, nil
+	case slices.ContainsFunc(use.Chains, func(chain string) bool { return slices.Contains(l.Holds, chain) }):
+		return false, nil
+	case use.Name == "" || strings.Contains(use.Name, "-init"): // Docker puts such a snapshot below each container
+		return true, nil
+	}
+	l.addUser("container " + use.Name)
+	return true, saveState(s.Dir, s.sorted())
+}
+
+func (l *layer) addUser(name string) {
+	if !slices.Contains(l.Users, name) {
+		l.Users = append(l.Users[max(0, len(l.Users)+1-maxUsers):], name)
+	}
+}
+
+// CheckSnapshotsUnused returns [ErrInUse] if containers run from the snapshots in dir, or containerd still lacks the
+// blobs of layers.
+func CheckSnapshotsUnused(dir string) error {
+	layers, err := loadState(dir)
+	if err != nil {
+		return err
+	}
+	for _, l := range layers {
+		if l.isAttached() && l.Broken == "" && !l.Delivered {
+			return fmt.Errorf("%w: containerd has images that are still downloading", ErrInUse)
+		}
+	}
+	table, err := os.ReadFile(mountTable)
+	if strings.Contains(string(table), "upperdir="+SnapshotterDir(dir)+"/") {
+		return fmt.Errorf("%w: containers are running", ErrInUse)
+	}
+	return err
+}

@@ -1,0 +1,105 @@
+package mounts
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+const mountTable = "/proc/self/mountinfo"
+
+// prune removes the layers that nothing uses. A layer is first hidden from podman for a while, because a pull may have
+// just started to use it.
+func (s *service) prune(ctx context.Context) {
+	if len(s.layers) == 0 || time.Since(s.lastUsageCheck) < min(s.Grace/4, 5*time.Second) {
+		return
+	}
+	s.lastUsageCheck = time.Now()
+	isUsed, needed, changed := s.usage(ctx), map[string]bool{}, false
+	for _, l := range slices.Backward(s.sorted()) {
+		switch isNeeded := needed[l.ID] || isUsed(l) || time.Since(l.lastUsed) < s.Grace; {
+		case isNeeded:
+			needed[l.Parent], changed, l.hiddenAt = true, changed || !l.hiddenAt.IsZero(), time.Time{}
+		case l.hiddenAt.IsZero():
+			l.hiddenAt, changed = time.Now(), true
+		case time.Since(l.hiddenAt) > s.Grace/2:
+			s.withdraw(l)
+			if err := removeLayer(s.Dir, l); err != nil {
+				s.log.Warn("cannot remove a layer", "digest", l.Digest, "err", err)
+			}
+			delete(s.layers, l.ID)
+			s.released[l.ID], s.changed, changed = l.Offered, true, true
+		}
+	}
+	if changed {
+		s.publish()
+	}
+}
+
+// usage returns a function that reports whether podman or containerd uses a layer. If in doubt, it says yes.
+func (s *service) usage(ctx context.Context) func(*layer) bool {
+	users, err := layerUsers(s.Podman, podmanConfigDirs)
+	if err != nil {
+		s.log.Debug("cannot determine which layers podman uses", "err", err)
+	}
+	table, _ := os.ReadFile(mountTable) // it shows running containers of "podman --root"
+	var linked map[string][]string
+	if s.snapshots != nil {
+		if linked, err = s.snapshots.Linked(ctx); err != nil {
+			s.log.Debug("cannot determine which layers containerd uses", "err", err)
+			linked = nil
+		}
+	}
+	return func(l *layer) bool {
+		if l.Chain != "" {
+			return linked == nil && l.isAttached() || linked[l.filesDir(s.Dir)] != nil || l.canSettle() && !l.Delivered
+		}
+		return users == nil || users[l.ID] != nil || strings.Contains(string(table), aliasPath(s.Dir, l.ID))
+	}
+}
+
+// CheckUnused returns [ErrInUse] if podman images or containers need layers that are mounted in dir. The argument
+// podman is podman's storage directory (graphroot).
+func CheckUnused(dir, podman string) error {
+	layers, err := loadState(dir)
+	if err != nil || len(layers) == 0 {
+		return err
+	}
+	users, err := layerUsers(podman, podmanConfigDirs)
+	var names []string
+	for id := range layers {
+		names = append(names, users[id]...)
+	}
+	if slices.Sort(names); len(names) > 0 {
+		return fmt.Errorf("%w: %s", ErrInUse, strings.Join(slices.Compact(names), ", "))
+	}
+	return err
+}
+
+// Remove unmounts all layers in the state directory dir and deletes it. Before that, it runs the callback named first.
+// If the mount service is running in dir, Remove fails without running the callback.
+func Remove(dir string, first func() error) error {
+	if _, err := os.Stat(filepath.Join(StoreDir(dir), layersFile)); err != nil {
+		return first() // dir is missing, or is not the service's directory
+	}
+	unlock, err := lock(dir)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if err := first(); err != nil {
+		return err
+	}
+	nested, _ := filepath.Glob(nestedMountPoint(dir, "*")) // the patterns are valid
+	flat, _ := filepath.Glob(flatMountPoint(dir, "*"))
+	for _, at := range slices.Concat(nested, flat) {
+		if err := unmount(at); err != nil {
+			return fmt.Errorf("unmounting %s: %w", at, err)
+		}
+	}
+	return os.RemoveAll(dir)
+}

@@ -1,0 +1,217 @@
+package snapshotter
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	snapshotsapi "github.com/containerd/containerd/api/services/snapshots/v1"
+	"github.com/containerd/containerd/v2/contrib/snapshotservice"
+	"github.com/containerd/containerd/v2/core/mount"
+	"github.com/containerd/containerd/v2/core/snapshots"
+	"github.com/containerd/containerd/v2/core/snapshots/storage"
+	"github.com/containerd/containerd/v2/pkg/namespaces"
+	"github.com/containerd/containerd/v2/plugins/snapshots/overlay"
+	"github.com/containerd/errdefs"
+	"google.golang.org/grpc"
+
+	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/retry"
+)
+
+const (
+	// chainLabel holds the chain ID of the layer that a snapshot is for.
+	chainLabel = "containerd.io/snapshot.ref"
+	// pollInterval is how often a waiting Prepare checks the layers below it.
+	pollInterval = 100 * time.Millisecond
+)
+
+// Layers mounts the layers that start early.
+type Layers interface {
+	// Attach mounts the layer with a chain ID for a containerd namespace, and returns the directory with its files. It
+	// returns false if containerd should download the layer. lowers are the layers below it, parent first.
+	Attach(ctx context.Context, chain, namespace string, lowers []string) (dir string, ok bool)
+	// Admit reports whether a new snapshot may use the mounted layer in dir now. If not, it is asked again.
+	Admit(dir string, use Use) (bool, error)
+}
+
+// A Use describes a new snapshot on top of a mounted layer.
+type Use struct {
+	Name   string   // NAMESPACE/KEY, where KEY is usually a container's ID; empty for a layer or a read-only view
+	Chains []string // the chain IDs of the snapshot and of those below it
+	// Mapped is set for a container with a user namespace. containerd maps the IDs of the snapshots' directory, which
+	// does not reach through a link.
+	Mapped bool
+}
+
+// A Snapshotter is an overlay snapshotter in which some layers are links to mounts.
+type Snapshotter struct {
+	snapshots.Snapshotter
+	root   string
+	meta   *storage.MetaStore
+	layers Layers
+}
+
+// New opens the snapshots in the directory root.
+func New(root string, layers Layers) (*Snapshotter, error) {
+	meta, err := storage.NewMetaStore(filepath.Join(root, "metadata.db"))
+	if err != nil {
+		return nil, err
+	}
+	base, err := overlay.NewSnapshotter(root, overlay.WithMetaStore(meta), overlay.AsynchronousRemove, overlay.WithRemapIDs)
+	if err != nil {
+		return nil, fmt.Errorf("opening the snapshots in %s: %w", root, err)
+	}
+	return &Snapshotter{Snapshotter: base, root: root, meta: meta, layers: layers}, nil
+}
+
+// Serve answers containerd's requests on l until ctx is done.
+func (s *Snapshotter) Serve(ctx context.Context, l net.Listener) error {
+	server := grpc.NewServer(grpc.WaitForHandlers(true))
+	snapshotsapi.RegisterSnapshotsServer(server, snapshotservice.FromSnapshotter(s))
+	defer context.AfterFunc(ctx, server.Stop)()
+	if err := server.Serve(l); ctx.Err() == nil {
+		return err
+	}
+	return nil
+}
+
+// Cleanup implements [snapshots.Cleaner].
+func (s *Snapshotter) Cleanup(ctx context.Context) error {
+	return s.Snapshotter.(snapshots.Cleaner).Cleanup(ctx)
+}
+
+// Prepare creates an active snapshot. For a layer that can be mounted, it creates the committed snapshot instead, and
+// returns ErrAlreadyExists.
+func (s *Snapshotter) Prepare(ctx context.Context, key, parent string, opts ...snapshots.Opt) ([]mount.Mount, error) {
+	labels, err := labelsOf(opts)
+	if err != nil {
+		return nil, err
+	}
+	namespace, name := splitKey(ctx, key)
+	chain, use := labels[chainLabel], useOf(labels)
+	if chain == "" {
+		use.Name = namespace + "/" + name
+	}
+	lowers, err := s.awaitLowers(ctx, parent, use)
+	if err != nil {
+		return nil, err
+	}
+	if chain != "" && !use.Mapped {
+		if dir, ok := s.layers.Attach(ctx, chain, namespace, lowers); ok {
+			if err := s.commitLink(ctx, key, parent, dir, opts); err != nil {
+				return nil, fmt.Errorf("linking layer %s: %w", chain, err)
+			}
+			return nil, fmt.Errorf("layer %s: %w", chain, errdefs.ErrAlreadyExists)
+		}
+	}
+	return s.Snapshotter.Prepare(ctx, key, parent, opts...)
+}
+
+// View creates a read-only snapshot.
+func (s *Snapshotter) View(ctx context.Context, key, parent string, opts ...snapshots.Opt) ([]mount.Mount, error) {
+	labels, err := labelsOf(opts)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := s.awaitLowers(ctx, parent, useOf(labels)); err != nil {
+		return nil, err
+	}
+	return s.Snapshotter.View(ctx, key, parent, opts...)
+}
+
+func labelsOf(opts []snapshots.Opt) (map[string]string, error) {
+	var info snapshots.Info
+	for _, opt := range opts {
+		if err := opt(&info); err != nil {
+			return nil, err
+		}
+	}
+	return info.Labels, nil
+}
+
+func useOf(labels map[string]string) Use {
+	return Use{
+		Chains: []string{labels[chainLabel]},
+		Mapped: labels[snapshots.LabelSnapshotUIDMapping]+labels[snapshots.LabelSnapshotGIDMapping] != "",
+	}
+}
+
+// splitKey returns a request's namespace, and the client's name for a snapshot. containerd sends NAMESPACE/NUMBER/NAME.
+func splitKey(ctx context.Context, key string) (namespace, name string) {
+	parts := strings.SplitN(key, "/", 3)
+	namespace, ok := namespaces.Namespace(ctx)
+	if !ok {
+		namespace = parts[0]
+	}
+	return namespace, parts[len(parts)-1]
+}
+
+// awaitLowers waits until each layer from parent down is unpacked or admits use, and returns their directories.
+func (s *Snapshotter) awaitLowers(ctx context.Context, parent string, use Use) ([]string, error) {
+	dirs, chains, err := s.ancestry(ctx, parent)
+	if err != nil {
+		return nil, err
+	}
+	use.Chains = append(use.Chains, chains...)
+	for _, dir := range dirs {
+		for target := linkTarget(dir); target != ""; target = linkTarget(dir) {
+			ok, err := s.layers.Admit(target, use)
+			if err != nil {
+				return nil, fmt.Errorf("%w: %w", err, errdefs.ErrFailedPrecondition)
+			}
+			if ok {
+				break
+			}
+			if !retry.Sleep(ctx, pollInterval) {
+				return nil, fmt.Errorf("waiting for a layer to be complete: %w", ctx.Err())
+			}
+		}
+	}
+	return dirs, nil
+}
+
+// ancestry returns the directories and chain IDs of a snapshot and of those below it.
+func (s *Snapshotter) ancestry(ctx context.Context, key string) (dirs, chains []string, err error) {
+	err = s.meta.WithTransaction(ctx, false, func(ctx context.Context) error {
+		for key != "" {
+			id, info, _, err := storage.GetInfo(ctx, key)
+			if err != nil {
+				return err
+			}
+			dirs, chains, key = append(dirs, s.dirOf(id)), append(chains, info.Labels[chainLabel]), info.Parent
+		}
+		return nil
+	})
+	return dirs, chains, err
+}
+
+// dirOf returns the directory in which the overlay snapshotter keeps a snapshot's files.
+func (s *Snapshotter) dirOf(id string) string { return filepath.Join(s.root, "snapshots", id, "fs") }
+
+// linkTarget returns the mount that a snapshot's directory links to, or "" for an ordinary snapshot.
+func linkTarget(dir string) string {
+	target, _ := os.Readlink(dir) // it fails for a directory
+	return target
+}
+
+// commitLink commits a snapshot that links to target. containerd collects whatever a crash leaves of it.
+func (s *Snapshotter) commitLink(ctx context.Context, key, parent, target string, opts []snapshots.Opt) error {
+	if _, err := s.Snapshotter.Prepare(ctx, key, parent, opts...); err != nil {
+		return err
+	}
+	dirs, _, err := s.ancestry(ctx, key)
+	if err != nil {
+		return err
+	}
+	dir := dirs[0]
+	if err := errors.Join(os.Remove(dir), os.Symlink(target, dir), durable.SyncDir(filepath.Dir(dir))); err != nil {
+		return err
+	}
+	return s.Commit(ctx, key+" (early)", key, opts...)
+}

@@ -1,0 +1,183 @@
+package lazypull
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/login"
+)
+
+// containerd requests an image's manifest from the registry, and then asks its snapshotter for each layer that it
+// lacks, by chain ID. So Prepare only remembers the image, and MountChain mounts it if the snapshotter asks.
+
+const (
+	// planTTL is how long after a manifest request the image counts as being pulled.
+	planTTL  = 10 * time.Minute
+	maxPlans = 256
+)
+
+var errNoEarlyStart = fmt.Errorf("%w: the layer does not start early", errdefs.ErrNotFound)
+
+// A recentPull is an image whose manifest containerd has requested.
+type recentPull struct {
+	*mountPlan // never changed
+
+	// The Starter's lock for the manifest guards these.
+	tried, declined bool
+}
+
+// rememberPull records the image with the manifest or index root.
+func (s *Starter) rememberPull(ctx context.Context, name string, root image.Descriptor) error {
+	for _, manifest := range s.nativeManifests(ctx, root) {
+		if p, ok := s.planFor(ctx, name, manifest); ok {
+			if err := s.addPull(ctx, p); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// nativeManifests returns root or, if it is an index, its manifests for this machine. containerd does not request those
+// again if it has them.
+func (s *Starter) nativeManifests(ctx context.Context, root image.Descriptor) []image.Descriptor {
+	if image.IsManifest(root.MediaType) {
+		return []image.Descriptor{root}
+	}
+	index, err := s.readManifest(ctx, root)
+	if err != nil {
+		return nil
+	}
+	return slices.DeleteFunc(index.Manifests, func(m image.Descriptor) bool {
+		return m.Platform == nil || m.Platform.OS != runtime.GOOS || m.Platform.Architecture != runtime.GOARCH
+	})
+}
+
+// addPull records p. If the image shares an unverified layer that it may not use, addPull tells the snapshotter to hold
+// the image back. Delaying the manifest would not do: containerd would get it from the next registry.
+func (s *Starter) addPull(ctx context.Context, p *mountPlan) error {
+	s.mu.Lock()
+	s.pulls = slices.DeleteFunc(s.pulls, func(old *recentPull) bool { return old.manifest == p.manifest && old.name == p.name })
+	s.pulls = append(s.pulls[max(0, len(s.pulls)+1-maxPlans):], &recentPull{mountPlan: p})
+	held := s.holdsFor(p)
+	if len(held) == 0 {
+		s.mu.Unlock()
+		return nil
+	}
+	err := s.put(held...)
+	version := s.version
+	s.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, prepareTimeout)
+	defer cancel()
+	return s.await(ctx, func() bool { return s.service.version >= version })
+}
+
+// holdsFor returns updated records of the unverified layers for which p must wait. It waits at its first layer of its
+// own, and at its top layer. The caller holds mu.
+func (s *Starter) holdsFor(p *mountPlan) (held []*layer) {
+	for i, l := range p.layers {
+		known := s.layers[l.ID]
+		if known == nil || !known.isPending() || p.mayUse(known) {
+			continue
+		}
+		next := slices.IndexFunc(p.layers[i:], func(l *layer) bool { return s.layers[l.ID] == nil })
+		chains := append(slices.Clone(known.Holds), p.layers[len(p.layers)-1].Chain)
+		if next >= 0 {
+			chains = append(chains, p.layers[i+next].Chain)
+		}
+		slices.Sort(chains)
+		known = new(*known)
+		known.Holds = slices.Compact(chains)
+		held = append(held, known)
+	}
+	return held
+}
+
+// checkOtherPulls returns an error if an image that is being pulled has layer l, and may not use it unverified. The
+// caller holds mu.
+func (s *Starter) checkOtherPulls(l *layer) error {
+	for _, p := range s.pulls {
+		if l.isPending() && p.indexOf(l.Chain) >= 0 && !p.mayUse(l) {
+			return fmt.Errorf("it shares a layer with %s, which must be verified before it runs", p.ref)
+		}
+	}
+	return nil
+}
+
+// indexOf returns the position of the layer with a chain ID, or -1 if there is none or the pull is long past.
+func (p *recentPull) indexOf(chain string) int {
+	if time.Since(p.requested) > planTTL {
+		return -1
+	}
+	return slices.IndexFunc(p.layers, func(l *layer) bool { return l.Chain == chain })
+}
+
+// ChainRequest names a layer that containerd lacks.
+type ChainRequest struct {
+	Chain string `json:"chain"` // the layer's chain ID
+}
+
+// MountChain starts a lazy pull of a layer that containerd lacks, and of those above it. It returns the layer to mount,
+// or ErrNotFound if containerd should download it.
+func (s *Starter) MountChain(ctx context.Context, req ChainRequest) (Mount, error) {
+	defer s.deps.Blobs.Lease()()
+	ctx, cancel := context.WithTimeoutCause(ctx, prepareTimeout, errPrepareTimeout)
+	defer cancel()
+	pull, from := s.findPull(req.Chain)
+	if pull == nil || pull.isUpstream() && !s.cfg.Site {
+		return Mount{}, errNoEarlyStart
+	}
+	unlock, err := s.prepareLocks.Lock(ctx, pull.manifest.String())
+	if err != nil {
+		return Mount{}, errors.Join(errNoEarlyStart, err)
+	}
+	defer unlock()
+	if !pull.tried {
+		p := pull.clone()
+		_, err := s.mount(login.WithClient(ctx, p.login), p, p.layers[from:])
+		if pull.tried, pull.declined = true, err != nil; pull.declined {
+			s.decline(p, err)
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if l := s.layers[pull.layers[from].ID]; l != nil && l.Broken == "" && !pull.declined {
+		return l.Mount, nil
+	}
+	return Mount{}, errNoEarlyStart
+}
+
+// findPull returns the newest pull that has the layer with a chain ID, and that layer's position.
+func (s *Starter) findPull(chain string) (*recentPull, int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range slices.Backward(s.pulls) {
+		if i := p.indexOf(chain); i >= 0 {
+			return p, i
+		}
+	}
+	return nil, -1
+}
+
+// withLogin adds the credentials of an image's latest pull to ctx. They are never saved.
+func (s *Starter) withLogin(ctx context.Context, name string, manifest digest.Digest) context.Context {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range s.pulls {
+		if p.name == name && p.manifest == manifest {
+			return login.WithClient(ctx, p.login)
+		}
+	}
+	return ctx
+}

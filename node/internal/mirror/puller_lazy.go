@@ -1,0 +1,192 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// This file has what package lazypull needs to start images of other registries before they are downloaded.
+
+const (
+	// holderBatch is how many members are asked for a layer at once, until one has it.
+	holderBatch = 8
+	// maxArrivals is the capacity of [Puller.Arrivals].
+	maxArrivals = 1024
+	// liarBan is how long a member that signed a false claim is ignored.
+	liarBan = 366 * 24 * time.Hour
+)
+
+// MembersWith returns some members that have the last of the layers of repository name, and sends them the permits for
+// all layers. It fails unless the registry lets the client in ctx read each layer.
+func (p *Puller) MembersWith(ctx context.Context, name string, layers []digest.Digest) ([]peer.ID, error) {
+	permits := make([]*permitOffer, len(layers))
+	var g errgroup.Group
+	g.SetLimit(holderBatch)
+	for i, d := range layers {
+		g.Go(func() (err error) {
+			permits[i], err = p.authorizeLayer(ctx, name, d)
+			return err
+		})
+	}
+	if err := g.Wait(); err != nil {
+		return nil, err
+	}
+	return p.deps.Site.membersWith(ctx, layers[len(layers)-1], permits), nil
+}
+
+// authorizeLayer makes the checks that precede a download from neighbours. The permit is nil for a public layer.
+func (p *Puller) authorizeLayer(ctx context.Context, name string, d digest.Digest) (*permitOffer, error) {
+	if err := p.deps.Grants.checkBlocked(name, d); err != nil {
+		return nil, err
+	}
+	ref, err := upstream.ParseRef(name + "@" + d.String())
+	if err != nil {
+		return nil, err
+	}
+	if ctx, _, err = p.checkAccess(ctx, ref, access.ReadBlob); err != nil {
+		return nil, err
+	}
+	if want, ok := p.deps.Grants.Granted(name, d); ok && p.mayUseCache(ctx, ref, want) {
+		q := blobAccess{blob: want, upstreamDown: p.isUnreachable(ref), scope: allNeighbours}
+		if permit, ok := p.checkVisibility(ref).mayQueryBlob(ctx, q); ok {
+			return permit, nil
+		}
+	}
+	return nil, errors.New("no member may be asked for its layers")
+}
+
+// membersWith returns some members that have blob d, and sends them the permits. The last permit is for d.
+func (s *Site) membersWith(ctx context.Context, d digest.Digest, permits []*permitOffer) (holders []peer.ID) {
+	members := s.membersIn(healthyNeighbours)
+	rand.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
+	question := peers.Encode(seekRequest{Digest: d, Offset: probeOffset})
+	for batch := range slices.Chunk(members, holderBatch) {
+		var mu sync.Mutex
+		var wg sync.WaitGroup
+		for _, member := range batch {
+			wg.Go(func() {
+				if s.queryState(ctx, member, permits[len(permits)-1], peers.OpSeek, question).State != blobComplete {
+					return
+				}
+				for _, permit := range permits {
+					s.sendPermit(ctx, member, permit)
+				}
+				mu.Lock()
+				defer mu.Unlock()
+				holders = append(holders, member)
+			})
+		}
+		if wg.Wait(); len(holders) > 0 || ctx.Err() != nil {
+			break
+		}
+	}
+	return holders
+}
+
+// MayServeMember reports whether member may download the cached blob d.
+func (p *Puller) MayServeMember(member peer.ID, d digest.Digest) bool {
+	if !p.deps.Site.IsMember(member) {
+		return false
+	}
+	_, ok := p.deps.Site.canServe(d, member)
+	return ok
+}
+
+// MayRelay reports whether member may get parts of a layer that this node is still downloading.
+func (p *Puller) MayRelay(ctx context.Context, member peer.ID, layer digest.Digest) bool {
+	w := p.deps.Site.findWant(layer)
+	return w != nil && p.deps.Site.IsMember(member) && w.mayServe(ctx, member)
+}
+
+// BanMember stops asking a member for anything.
+func (p *Puller) BanMember(member peer.ID) { p.deps.Site.health.markCorrupt(member, liarBan) }
+
+// CacheBlob downloads blob d of an image that was pulled under name, and returns once the node has its own copy.
+func (p *Puller) CacheBlob(ctx context.Context, name string, d digest.Digest) error {
+	c, err := p.OpenUpstream(ctx, name, d)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if task, leave, ok := p.findDownload(d); ok {
+		defer leave()
+		select {
+		case <-task.Done:
+			return task.Err
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	if err := p.deps.Layers.Restore(ctx, d); err != nil {
+		return err
+	}
+	if _, err := p.deps.Blobs.Use(d); err != nil {
+		return fmt.Errorf("caching %s: %w", d, err)
+	}
+	return nil
+}
+
+func (p *Puller) findDownload(d digest.Digest) (_ *transfers.Task[*layerDownload], leave func(), ok bool) {
+	return p.layers.Find(func(l *layerDownload) bool { return l.desc.Digest == d })
+}
+
+// Arrivals returns the blobs whose downloads have started. It drops those that are not received in time.
+func (p *Puller) Arrivals() <-chan image.Descriptor { return p.arrivals }
+
+func (p *Puller) announceArrival(d image.Descriptor) {
+	select {
+	case p.arrivals <- d:
+	default:
+	}
+}
+
+// OpenArrival opens a blob that is stored or downloading. The reader neither starts nor prolongs a download, and
+// yields to clients' pulls. It returns the last byte only if the digest matches.
+func (p *Puller) OpenArrival(ctx context.Context, d image.Descriptor) (io.ReadCloser, error) {
+	task, leave, ok := p.findDownload(d.Digest)
+	if !ok {
+		f, err := p.deps.Layers.Open(d.Digest)
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
+		}
+		return yieldingReader{f, p.deps.Transfers}, nil
+	}
+	leave()
+	c := p.deps.Transfers.OpenPartial(ctx, d.Digest, d.Size, task.Done, func() error { return task.Err }, func() {})
+	c.DisablePriority()
+	return yieldingReader{c, p.deps.Transfers}, nil
+}
+
+// yieldRate limits a yieldingReader, in bytes per second. Indexing at this rate takes a third of a core.
+const yieldRate = 32 << 20
+
+// A yieldingReader slows down while clients are pulling.
+type yieldingReader struct {
+	io.ReadCloser
+	transfers *transfers.Transfers
+}
+
+func (r yieldingReader) Read(b []byte) (int, error) {
+	n, err := r.ReadCloser.Read(b)
+	if r.transfers.PullList.HasActiveClients() {
+		time.Sleep(transferTime(int64(n), yieldRate))
+	}
+	return n, err
+}

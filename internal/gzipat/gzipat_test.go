@@ -23,7 +23,7 @@ func pack(level int, parts ...[]byte) []byte {
 
 func scan(packed []byte) (*Reader, []byte, error) {
 	var out, windows bytes.Buffer
-	places, err := scan(bytes.NewReader(packed), int64(len(packed)), &out, &windows)
+	places, err := scanAll(bytes.NewReader(packed), int64(len(packed)), &out, &windows)
 	return &Reader{File: bytes.NewReader(packed), Windows: bytes.NewReader(windows.Bytes()), Checkpoints: places}, out.Bytes(), err
 }
 
@@ -79,7 +79,7 @@ func FuzzScan(f *testing.F) {
 	})
 }
 
-func scan(r io.Reader, size int64, out, windows io.Writer) ([]Checkpoint, error) {
+func scanAll(r io.Reader, size int64, out, windows io.Writer) ([]Checkpoint, error) {
 	s, err := NewScanner(r, size, windows)
 	if err != nil {
 		return nil, err

@@ -53,12 +53,15 @@ func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 	}
 	retries := isNew || m.Whole != l.Whole
 	l.Mount = m
+	if l.mounted && m.Whole && !l.Plain {
+		if err := s.mount(l); err != nil {
+			return err
+		}
+	}
 	switch {
 	case m.Broken != "":
 		return errors.New(m.Broken)
-	case l.mounted && m.Whole && !l.Plain:
-		return s.mount(l)
-	case l.mounted && (l.Nested || !l.Plain), l.Chain != "" && !l.isAttached():
+	case l.mounted && !s.canNest(l), l.Chain != "" && !l.isAttached():
 		return nil
 	case !retries && l.failed != "":
 		return errors.New(l.failed)
@@ -67,6 +70,12 @@ func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 		return err
 	}
 	return s.mount(l)
+}
+
+// canNest reports whether l was mounted by an earlier release, and can now get the present layout.
+func (s *service) canNest(l *layer) bool {
+	parent := s.layers[l.Parent]
+	return !l.Nested && l.Plain && (parent == nil || parent.Nested)
 }
 
 // prepare fetches the index of l from the node, and writes the EROFS image and torrent info needed to mount it.

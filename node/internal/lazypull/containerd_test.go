@@ -98,6 +98,7 @@ func TestPublisherForgesPiece(t *testing.T) {
 			f.layer.blob = gzipped(t, f.layer.tar)
 			f.forgePiece(off)
 			n := f.start().startEarly()
+			advance(headStart)
 			n.finishFetch(nil)
 			advance(time.Second)
 			if got := n.status(); got.State != Failed || got.Why != errPieceMismatch.Error() {
@@ -122,6 +123,7 @@ func TestFalseClaim(t *testing.T) {
 			m, err := n.mountChain("r.example/app")
 			must(t, err)
 			n.restart()
+			advance(headStart)
 			n.finishFetch(nil)
 			advance(time.Second)
 			n.report(MountsReport{Users: map[string][]string{m.ID: {"container a"}}})

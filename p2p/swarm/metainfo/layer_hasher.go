@@ -16,21 +16,21 @@ var ErrUnexpectedSize = errors.New("the layer's size is outside of the expected 
 // length depends on the size, so it hashes pieces of each length that is still possible.
 type LayerHasher struct {
 	states     *States
-	candidates []*pieceSums
+	candidates []*pieceStream
 }
 
 // NewLayerHasher returns a LayerHasher for a layer of minSize to maxSize bytes.
 func NewLayerHasher(minSize, maxSize int64) *LayerHasher {
 	h := &LayerHasher{states: NewStates(digest.SHA256)}
 	for length := PieceLength(minSize); length <= PieceLength(maxSize); length *= 4 {
-		h.candidates = append(h.candidates, &pieceSums{length: length, hash: sha1.New()})
+		h.candidates = append(h.candidates, &pieceStream{length: length, hash: sha1.New()})
 	}
 	return h
 }
 
 // Write hashes the layer's next bytes. It never fails.
 func (h *LayerHasher) Write(b []byte) (int, error) {
-	h.candidates = slices.DeleteFunc(h.candidates, func(p *pieceSums) bool { return p.length < PieceLength(h.states.n) })
+	h.candidates = slices.DeleteFunc(h.candidates, func(p *pieceStream) bool { return p.length < PieceLength(h.states.n) })
 	for _, p := range h.candidates {
 		p.write(b)
 	}
@@ -46,7 +46,7 @@ func (h *LayerHasher) Info() ([]byte, error) {
 	if size == 0 {
 		return nil, ErrEmpty
 	}
-	i := slices.IndexFunc(h.candidates, func(p *pieceSums) bool { return p.length == PieceLength(size) })
+	i := slices.IndexFunc(h.candidates, func(p *pieceStream) bool { return p.length == PieceLength(size) })
 	if i < 0 {
 		return nil, ErrUnexpectedSize
 	}
@@ -56,15 +56,15 @@ func (h *LayerHasher) Info() ([]byte, error) {
 	return info, err
 }
 
-// pieceSums hashes a stream in pieces of one length.
-type pieceSums struct {
+// pieceStream hashes a stream in pieces of one length.
+type pieceStream struct {
 	length int64
 	sums   []byte    // of all pieces but the last
 	hash   hash.Hash // of the last piece
 	filled int64     // bytes in the last piece
 }
 
-func (p *pieceSums) write(b []byte) {
+func (p *pieceStream) write(b []byte) {
 	for len(b) > 0 {
 		if p.filled == p.length {
 			p.sums, p.filled = p.hash.Sum(p.sums), 0

@@ -1,0 +1,197 @@
+//go:build e2e
+
+package early
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/binary"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/mounts"
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+)
+
+// Docker runs an image of another registry before it has arrived. Afterwards it is an ordinary image.
+func TestDocker(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newDockerLab(t)
+	c := l.run(app)
+	c.read(30)()
+	mounted := l.tree(mounts.SnapshotterName)
+	wantEarly(t, l.node)
+	l.awaitOrdinary()
+	l.node.Kill()
+	for i := range dataFiles {
+		c.read(i)()
+	}
+	want := l.tree("overlayfs")
+	if diff := cmp.Diff(want, mounted) + cmp.Diff(want, l.tree(mounts.SnapshotterName)); diff != "" {
+		t.Errorf("the files differ from an ordinary pull's:\n%s", diff)
+	}
+
+	if saved := l.docker.Must("save", app); !strings.Contains(saved, string(l.base.Data[:1<<20])) {
+		t.Errorf("docker save wrote %d bytes, without the base layer", len(saved))
+	}
+	fixture.WantWords(t, "inspect", l.docker.Must("image", "inspect", app), "/shell")
+	writeFile(t, "/build/Dockerfile", "FROM "+app+"\nRUN [\"/shell\", \"cp\", \"word\", \"built\"]\n")
+	built := fixture.ServeDockerRegistry(t, t.TempDir(), "") + "/built"
+	l.docker.Must("build", "--network", "none", "-t", built, "/build")
+	l.docker.Must("push", built)
+	l.run(built).send("cat built")("true")
+}
+
+// Each part fails while a container reads.
+func TestDockerFailures(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newDockerLab(t)
+	c := l.run(app)
+
+	l.node.Kill()
+	check := c.read(39)
+	l.startNode(l.node.Home())
+	check()
+
+	l.snapshotter.stop(os.Kill)
+	c.send("sha256sum /data/20")("input/output error")
+	l.snapshotter.start()
+	c.read(20)()
+
+	check = c.read(35)
+	l.containerd.stop(os.Kill)
+	check()
+	l.containerd.start()
+
+	l.reboot()
+	c = l.run(app)
+	c.read(39)()
+
+	l.holder.Kill()
+	l.startNode(l.node.Home())
+	wantEarly(t, l.node)
+	check = c.read(10)
+	l.awaitOrdinary()
+	check()
+}
+
+// An image under a signature rule does not run on a layer that rests on a member's word.
+func TestDockerRule(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newDockerLab(t)
+	signed := imageOn(t, l.base, "signed").Lay(t)
+	l.origin.Push(signed, "2")
+	writeFile(t, "/etc/cosign.pub", l.origin.Sign(signed))
+	command(t, l.node, "trust", "add", "carol", "/etc/cosign.pub")
+	command(t, l.node, "trust", "require", "1", "signed.example/*")
+	l.run(app)
+	wantEarly(t, l.node)
+	l.throttle(10 * trickle)
+	l.run("signed.example/org/app:2").send("cat top")("signed")
+	m, err := l.node.Mounts(t.Context())
+	if err != nil || slices.ContainsFunc(m.Layers, func(l api.MountStatus) bool { return l.State == api.MountEarly }) {
+		t.Errorf("it ran on unverified layers: %+v, %v", m, err)
+	}
+}
+
+// tarRecord is the JSON in a node's description of a gzip layer.
+type tarRecord struct {
+	Digest      digest.Digest
+	Size        int64
+	Index, Info []byte
+	Places      json.RawMessage
+}
+
+// lie changes what the holder claims about the base layer.
+func (l *dockerLab) lie(change func(*tarRecord)) {
+	b, err := os.ReadFile(l.indexFile())
+	must(l.t, err)
+	var record tarRecord
+	begin, end := binary.BigEndian.Uint64(b[len(b)-8:]), len(b)-8
+	must(l.t, json.Unmarshal(b[begin:end], &record))
+	change(&record)
+	text, err := json.Marshal(record)
+	must(l.t, err, os.WriteFile(l.indexFile(), slices.Concat(b[:begin], text, b[end:]), 0o600))
+}
+
+// wantConviction checks that the lie is proved, its victim is named and loses the layer, and the image is repaired.
+func (l *dockerLab) wantConviction(victim shell, why string) {
+	proofs := l.awaitOrdinary().FalseClaims
+	if len(proofs) != 1 || !strings.HasSuffix(l.holder.Addresses.Peer[0], proofs[0].Peer) {
+		l.t.Fatalf("proofs: %+v", proofs)
+	}
+	id := strings.TrimSpace(l.docker.Must("ps", "-q"))
+	fixture.WantWords(l.t, "the proof", proofs[0].Why+strings.Join(proofs[0].Users, " "), why, "container moby/"+id, "image "+app)
+	victim.send("sha256sum /data/20")("input/output error")
+	c := l.run(app)
+	c.send("cat word")("true")
+	c.read(10)()
+}
+
+func TestDockerFalseIndex(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newDockerLab(t)
+	l.lie(func(r *tarRecord) { r.Index = bytes.Replace(r.Index, []byte("data/10"), []byte("data/xx"), 1) })
+	c := l.run(app)
+	c.send("sha256sum data/10")("no such file")
+	l.wantConviction(c, "other files than its index")
+}
+
+func TestDockerFalsePiece(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newDockerLab(t)
+	forged := baseLayer(t, "fake").Data
+	l.lie(func(r *tarRecord) {
+		z, err := gzip.NewReader(bytes.NewReader(forged))
+		must(t, err)
+		r.Info, _, err = metainfo.BuildLayer(t.Context(), r.Digest.Encoded(), r.Size, z, nil)
+		must(t, err)
+	})
+	must(t, filepath.Walk(filepath.Join(l.holder.Home(), "blobs"), func(path string, info os.FileInfo, err error) error {
+		if err == nil && info.Size() == int64(len(forged)) {
+			must(t, os.WriteFile(path, forged, 0o600), os.Chtimes(path, info.ModTime(), info.ModTime()))
+		}
+		return err
+	}))
+	c := l.run(app)
+	c.send("cat word")("fake")
+	l.wantConviction(c, "other bytes than its piece hashes")
+}
+
+// A claim that contradicts the image's config is refused at once.
+func TestDockerFalseDiffID(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newDockerLab(t)
+	l.lie(func(r *tarRecord) { r.Digest = digest.FromString("another layer") })
+	l.throttle(fullSpeed)
+	l.run(app).read(1)()
+	fixture.WantWords(t, "fetches", command(t, l.node, "fetches"), "no early start", "does not match the image")
+}

@@ -1,0 +1,130 @@
+//go:build e2e
+
+package early
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/dockchains/dockchain/internal/mounts"
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
+	"github.com/dockchains/dockchain/node/api"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/tool"
+)
+
+// A podmanLab is a machine with podman and the mount service, and the author alice.
+type podmanLab struct {
+	t           *testing.T
+	alice, node *testnet.Process
+	podman      tool.Client
+	service     *daemon
+}
+
+func newPodmanLab(t *testing.T, program string) *podmanLab {
+	l := &podmanLab{t: t, podman: tool.New(t, "podman")}
+	l.alice = testnet.Run(t, fixture.Program(t), testnet.Home(t), "--lan-limited")
+	writeFile(t, "/etc/containers/storage.conf", fmt.Sprintf(`[storage]
+driver = "overlay"
+graphroot = "/var/lib/containers/storage"
+runroot = "/run/containers/storage"
+[storage.options]
+additionalimagestores = [%q]
+`, mounts.StoreDir(mounts.DefaultDir)))
+	l.start(program, testnet.Home(t))
+	command(t, l.node, "alias", "add", "alice", command(t, l.alice, "author", "show", "-o", "name"))
+	return l
+}
+
+func (l *podmanLab) start(program, home string) {
+	l.node = testnet.Run(l.t, program, home, "--registry", "127.0.0.1:5000", "--early-holders", "1", "--bootstrap", l.alice.Addresses.Peer[0])
+	l.service = startDaemon(l.t, "", program, "mounts", "--socket", l.node.Addresses.Socket)
+	awaitMounts(l.t, l.node, "the service", func(m api.MountsStatus) bool { return m.Service })
+}
+
+func (l *podmanLab) publish(image testnet.Image) string {
+	command(l.t, l.alice, "publish", "oci:"+image.Lay(l.t).Dir, "--as", "me/app:1")
+	return "localhost:5000/alice/app:1"
+}
+
+func (l *podmanLab) run(image string) shell {
+	l.t.Helper()
+	return startShell(l.t, "podman", "run", "-iq", "--network", "none", "--tls-verify=false", image)
+}
+
+// wantMappedOwners checks the files of a container with a user namespace.
+func (l *podmanLab) wantMappedOwners(image string) {
+	l.t.Helper()
+	l.podman.Must("create", "--name", "mapped", "--uidmap", "0:100000:65536", image)
+	files := describe(l.t, lastLine(l.podman.Must("mount", "mapped")))
+	fixture.WantWords(l.t, "/word with --uidmap", files["/word"], " 100000:100000 ")
+}
+
+func lastLine(out string) string {
+	out = strings.TrimSpace(out)
+	return out[strings.LastIndexByte(out, '\n')+1:]
+}
+
+func TestPodman(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t) {
+		return
+	}
+	l := newPodmanLab(t, fixture.Program(t))
+	image := l.publish(imageOn(t, baseLayer(t, "true"), "app"))
+	limitUpload(t, l.alice, 2*trickle)
+	c := l.run(image)
+	files := describe(t, lastLine(l.podman.Must("image", "mount", image)))
+	if files["/word"] == "" || files["/top"] == "" || files["/gone"]+files["/opaque/old"] != "" {
+		t.Errorf("podman image mount shows %q", files)
+	}
+	fixture.WantWords(t, "inherited directories", files["/tmp"]+files["/home/ann"], "41777 0:0", "40750 1000:0")
+	wantEarly(t, l.node)
+	limitUpload(t, l.alice, 0)
+	l.wantMappedOwners(image)
+	c.send("cp word new")("new")
+	l.podman.Must("commit", "--pause=false", lastLine(l.podman.Must("ps", "-q")), "committed")
+	l.run("committed").send("cat new")("true")
+}
+
+func TestPodmanManyLayers(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t) {
+		return
+	}
+	l, image := newPodmanLab(t, fixture.Program(t)), imageOn(t, baseLayer(t, "true"), "app")
+	for i := range 60 {
+		image.Blobs = append(image.Blobs, gzipLayer(t, file(fmt.Sprint("k/", i), []byte("deep"))))
+	}
+	l.run(l.publish(image)).send("cat k/30")("deep")
+}
+
+// Layers that release 79119c3 mounted stay usable, and get the present layout.
+func TestPodmanUpgrade(t *testing.T) {
+	t.Parallel()
+	released := fixture.ProgramOf(t, "79119c3")
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newPodmanLab(t, released)
+	image := l.publish(imageOn(t, baseLayer(t, "true"), "app"))
+	limitUpload(t, l.alice, 2*trickle)
+	c := l.run(image)
+	wantEarly(t, l.node)
+	l.service.stop(os.Kill)
+	l.node.Stop()
+	l.start(fixture.Program(t), l.node.Home())
+	c.read(30)()
+	limitUpload(t, l.alice, 0)
+	testnet.Await(t, "the new mounts", func() bool {
+		links, _ := filepath.Glob(mounts.StoreDir(mounts.DefaultDir) + "/overlay/*/l/d")
+		return len(links) == 3
+	})
+	c.read(20)()
+	l.wantMappedOwners(image)
+	l.run(image).read(10)()
+}

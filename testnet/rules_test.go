@@ -54,14 +54,15 @@ var groups = []struct {
 			~trustpolicy ~views`},
 		{"internal/loader", 5, "has Docker pull the images that a node follows; can run apart from the node", `
 			node/api node/engine`},
-		{"internal/mounts", 5, "the service that mounts layers for podman, as root: FUSE, loop devices, EROFS", `
-			node/api p2p/swarm/metainfo`},
+		{"internal/mounts", 5, "the service that mounts layers for early starts, as root: FUSE, loop devices, EROFS", `
+			internal/snapshotter node/api p2p/swarm/metainfo`},
+		{"internal/snapshotter", 1, "containerd's overlay snapshotter, with layers that are links to mounts", ""},
 		{"cmd/release", 6, "release files: programs, packages, checksums", ""},
 		{"cmd/release/image", 6, "writes the container image", ""},
 	}},
 	{"Serving clients", []rule{
 		{"node/registry", 4, "OCI `/v2`: pushes, pulls, pushed repositories", `
-			node/blobs node/image node/kv node/upstream p2p/press ~authorlog ~errdefs ~images ~login ~mirror ~pull
+			node/blobs node/image node/kv node/upstream p2p/press ~authorlog ~errdefs ~images ~lazypull ~login ~mirror ~pull
 			~retention ~transfers ~views`},
 		{"node/api", 4, "JSON `/api/v1`: handlers, guards, Go client", `
 			ledger node/bandwidth node/image node/journal node/markdown node/people p2p/swarm/metainfo
@@ -88,13 +89,13 @@ var groups = []struct {
 		{"node/internal/pull", 3, "the entry for every pull and fetch: name, blocks, rules, source", base + `
 			~authorlog ~images ~mirror`},
 		{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", base + `
-			node/chunks p2p/press p2p/swarm ~authorlog ~docfetch ~remotesearch`},
+			node/chunks p2p/press p2p/swarm ~authorlog ~contentstore ~docfetch ~remotesearch`},
 		{"node/internal/mirror", 3, "the pull-through cache for other registries: tags, neighbours, sites, signatures, sharing", base + `
 			p2p/swarm ~access ~authorlog ~contentstore ~docfetch ~images ~login`},
 		{"node/internal/access", 2, "lets a registry decide which clients may read its cached private images", `
 			node/kv node/upstream ~login`},
 		{"node/internal/lazypull", 3, "early starts: which layers are mounted, and the pieces that containers wait for", base + `
-			~authorlog ~images ~pull`},
+			~authorlog ~images ~login ~pull`},
 		{"node/internal/transfers", 3, "downloads that clients share; the lists of fetches and pulls; saved traffic", `
 			node/blobs node/image node/kv node/store node/upstream p2p/swarm ~clock ~errdefs`},
 		{"node/internal/docfetch", 3, "requests a small document from its holders, and verifies its digest", `

@@ -112,7 +112,7 @@ func (s *service) Admit(dir string, use snapshotter.Use) (bool, error) {
 		return true, nil
 	case slices.ContainsFunc(use.Chains, func(chain string) bool { return slices.Contains(l.Holds, chain) }):
 		return false, nil
-	case use.Name == "" || strings.Contains(use.Name, "-init"): // Docker puts such a snapshot below each container
+	case use.Name == "" || strings.HasSuffix(strings.TrimSuffix(use.Name, "-key"), "-init"): // Docker puts such a snapshot below each container
 		return true, nil
 	}
 	l.addUser("container " + use.Name)

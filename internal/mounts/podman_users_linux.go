@@ -18,14 +18,14 @@ const defaultGraphRoot = "/var/lib/containers/storage"
 var podmanConfigDirs = []string{"/usr/share/containers", "/etc/containers", "/root/.config/containers"}
 
 // layerUsers returns the images and containers of podman that depend on each layer of an additional store, by layer ID.
-// It looks in graphRoot and in every storage directory that a file in configDirs names, whichever takes precedence. It
+// It looks in roots and in every storage directory that a file in configDirs names, whichever takes precedence. It
 // fails if it cannot be sure.
-func layerUsers(graphRoot string, configDirs []string) (map[string][]string, error) {
+func layerUsers(roots, configDirs []string) (map[string][]string, error) {
 	graphRoots, imageStores, err := configuredStores(configDirs)
 	if err != nil {
 		return nil, err
 	}
-	graphRoots = append(graphRoots, graphRoot, defaultGraphRoot)
+	graphRoots = append(graphRoots, roots...)
 	slices.Sort(graphRoots)
 	users := map[string][]string{}
 	for _, root := range slices.Compact(graphRoots) {

@@ -42,7 +42,7 @@ func (s *service) prune(ctx context.Context) {
 
 // usage returns a function that reports whether podman or containerd uses a layer. If in doubt, it says yes.
 func (s *service) usage(ctx context.Context) func(*layer) bool {
-	users, err := layerUsers(s.Podman, podmanConfigDirs)
+	users, err := layerUsers([]string{s.Podman, defaultGraphRoot}, podmanConfigDirs)
 	if err != nil {
 		s.log.Debug("cannot determine which layers podman uses", "err", err)
 	}
@@ -69,7 +69,7 @@ func CheckUnused(dir, podman string) error {
 	if err != nil || len(layers) == 0 {
 		return err
 	}
-	users, err := layerUsers(podman, podmanConfigDirs)
+	users, err := layerUsers([]string{podman, defaultGraphRoot}, podmanConfigDirs)
 	var names []string
 	for id := range layers {
 		names = append(names, users[id]...)

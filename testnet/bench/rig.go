@@ -204,6 +204,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("early starts: %w", err))
 		}
 	}
+	if needs(plan, "snapshotter") {
+		if err := r.snapshotters(ctx, plan, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("snapshotter: %w", err))
+		}
+	}
 	if needs(plan, "join") {
 		if err := r.joins(ctx, plan, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("joining: %w", err))

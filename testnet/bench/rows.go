@@ -116,7 +116,7 @@ func allRows() []plannedRow {
 	), slices.Concat(refusedRows(), trustRows(), archiveRows(), manyRows(), idleTrafficRows(), startRows(), knownRows(), nameRows(),
 		guestRows(), diffRows(), dateRows(), talkRows(), sealedRows(), privateRows(), newsRows(), pageRows(),
 		sharedRows(), slowPeersRows(), clusterRows(),
-		swarmRows(), siteRows(), teamRows(), followedRows(), servedRows(), earlyRows(), joinRows(),
+		swarmRows(), siteRows(), teamRows(), followedRows(), servedRows(), earlyRows(), snapshotterRows(), joinRows(),
 		transportRows(), updatesRows(), sizeRows(), registryRows(), datasetRows(), writtenRows(), verifyRows(),
 		ledgerRows(), proofRows(), goneHolderRows(), rolloutRows(), simulatedRolloutRows(),
 		journalRows(), newcomerRows(), indexNodeRows())...)

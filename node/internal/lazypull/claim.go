@@ -7,19 +7,18 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/peer"
-	"github.com/libp2p/go-libp2p/core/record"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // maxClaimBytes limits the size of a signed claim.
 const maxClaimBytes = 4096
 
-// A claim is a member's statement about the tar inside a gzip layer. It travels as JSON in a libp2p signed envelope
-// (libp2p RFC 0002), so anyone who has the layer can prove it false.
+// A claim is a member's statement about the tar inside a gzip layer. Anyone who has the layer can prove it false.
 type claim struct {
 	Blob   digest.Digest `json:"blob"`
 	DiffID digest.Digest `json:"diff_id"`
@@ -28,14 +27,16 @@ type claim struct {
 	Pieces string        `json:"pieces"` // infohash of the tar's info dictionary
 }
 
-func (*claim) Domain() string                   { return "dockchain-layer-claim" }
-func (*claim) Codec() []byte                    { return []byte("/dockchain/layer-claim/1") }
-func (c *claim) MarshalRecord() ([]byte, error) { return json.Marshal(c) }
+// claimContext precedes a claim in the signed message, so that the signature is valid for nothing else.
+const claimContext = "dockchain layer claim 1\n"
 
-func (c *claim) UnmarshalRecord(b []byte) error {
-	if err := json.Unmarshal(b, c); err != nil {
-		return err
-	}
+type signedClaim struct {
+	Claim     json.RawMessage `json:"claim"`
+	Signer    peer.ID         `json:"signer"`
+	Signature []byte          `json:"signature"` // of claimContext and Claim, by the peer key
+}
+
+func (c claim) validate() error {
 	if c.Size <= 0 || c.Blob == c.DiffID {
 		return errors.New("it describes no gzip file")
 	}
@@ -43,22 +44,32 @@ func (c *claim) UnmarshalRecord(b []byte) error {
 	return errors.Join(err, image.CheckDigest(c.Blob), image.CheckDigest(c.DiffID), image.CheckDigest(c.Index))
 }
 
-func (c *claim) sign(key crypto.PrivKey) ([]byte, error) {
-	envelope, err := record.Seal(c, key)
-	if err != nil {
+func (c claim) sign(key crypto.PrivKey) (_ []byte, err error) {
+	signed := signedClaim{Claim: peers.Encode(c)}
+	if signed.Signer, err = peer.IDFromPrivateKey(key); err != nil {
 		return nil, err
 	}
-	return envelope.Marshal()
+	signed.Signature, err = key.Sign(append([]byte(claimContext), signed.Claim...))
+	return peers.Encode(signed), err
 }
 
-// decodeClaim verifies the signature of a claim.
+// decodeClaim parses a signed claim, and verifies the signature.
 func decodeClaim(b []byte) (c claim, signer peer.ID, err error) {
-	envelope, err := record.ConsumeTypedEnvelope(b, &c)
-	if err != nil {
-		return c, "", fmt.Errorf("%w: claim: %w", errdefs.ErrMalformed, err)
+	var signed signedClaim
+	if err := peers.DecodeStrict(b, &signed); err != nil {
+		return c, "", err
 	}
-	signer, err = peer.IDFromPublicKey(envelope.PublicKey)
-	return c, signer, err
+	key, err := signed.Signer.ExtractPublicKey()
+	if err != nil {
+		return c, "", err
+	}
+	if ok, err := key.Verify(append([]byte(claimContext), signed.Claim...), signed.Signature); !ok || err != nil {
+		return c, "", fmt.Errorf("%w: the claim has a wrong signature", errdefs.ErrMalformed)
+	}
+	if err := peers.DecodeStrict(signed.Claim, &c); err != nil {
+		return c, "", err
+	}
+	return c, signed.Signer, c.validate()
 }
 
 // claimant returns the member on whose word l is mounted, or "" if there is none.

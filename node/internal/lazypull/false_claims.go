@@ -23,7 +23,7 @@ type FalseClaim struct {
 	Why    string    `json:"why"`
 	Time   time.Time `json:"time"`
 	Users  []string  `json:"users,omitempty"` // the containers and images that used the layer
-	Claim  []byte    `json:"claim"`           // the member's statement, in a libp2p signed envelope
+	Claim  []byte    `json:"claim"`           // the member's signed statement
 }
 
 func falseClaimID(l *layer) string { return l.claimant().String() + "/" + l.Packed }

@@ -34,6 +34,8 @@ type host struct {
 	pid  int // of its init process, as seen from outside
 	root *os.Root
 	env  []string
+
+	network []string // nsenter's option for another network than the sandbox's
 }
 
 func startHost(t testing.TB, name, programs string) *host {
@@ -133,7 +135,7 @@ func (h *host) Try(args ...string) (string, error) { return h.enter(nil, args) }
 func (h *host) enter(prefix, args []string) (string, error) {
 	ctx, cancel := context.WithTimeout(h.t.Context(), timeout)
 	defer cancel()
-	line := slices.Concat(prefix, []string{"nsenter", "--all", "--root", "--wd", "--target", strconv.Itoa(h.pid)}, args)
+	line := slices.Concat(prefix, []string{"nsenter", "--all", "--root", "--wd", "--target", strconv.Itoa(h.pid)}, h.network, args)
 	var stderr strings.Builder
 	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
 	cmd.Env, cmd.Stderr, cmd.WaitDelay = h.env, &stderr, 30*time.Second

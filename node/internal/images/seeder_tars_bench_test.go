@@ -1,0 +1,40 @@
+//go:build unix
+
+package images
+
+import (
+	"bytes"
+	"io"
+	"os/exec"
+	"syscall"
+	"testing"
+	"time"
+)
+
+func cpuTime(who int) time.Duration {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(who, &usage) // who is valid
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
+// BenchmarkScanTar compares the CPU time for indexing a layer with that of gzip -d. The layer is Go's installation.
+func BenchmarkScanTar(b *testing.B) {
+	layer, err := exec.Command("sh", "-c", `tar cz -C "$(go env GOROOT)" .`).Output()
+	if err != nil {
+		b.Fatal(err)
+	}
+	ours, theirs := cpuTime(syscall.RUSAGE_SELF), cpuTime(syscall.RUSAGE_CHILDREN)
+	for b.Loop() {
+		if _, err := scanTar(b.Context(), bytes.NewReader(layer), int64(len(layer)), io.Discard); err != nil {
+			b.Fatal(err)
+		}
+		gunzip := exec.Command("gzip", "-d")
+		gunzip.Stdin = bytes.NewReader(layer)
+		if err := gunzip.Run(); err != nil {
+			b.Fatal(err)
+		}
+	}
+	ours, theirs = cpuTime(syscall.RUSAGE_SELF)-ours, cpuTime(syscall.RUSAGE_CHILDREN)-theirs
+	b.ReportMetric(float64(ours)/float64(b.N*len(layer)), "cpu-s/GB")
+	b.ReportMetric(float64(ours)/float64(theirs), "x-gzip")
+}

@@ -27,7 +27,7 @@ import (
 const (
 	// chainLabel holds the chain ID of the layer that a snapshot is for.
 	chainLabel = "containerd.io/snapshot.ref"
-	// pollInterval is how often a waiting Prepare checks the layers below it.
+	// pollInterval is how often a waiting Mounts checks the layers below it.
 	pollInterval = 100 * time.Millisecond
 )
 
@@ -36,14 +36,14 @@ type Layers interface {
 	// Attach mounts the layer with a chain ID for a containerd namespace, and returns the directory with its files. It
 	// returns false if containerd should download the layer. lowers are the layers below it, parent first.
 	Attach(ctx context.Context, chain, namespace string, lowers []string) (dir string, ok bool)
-	// Admit reports whether a new snapshot may use the mounted layer in dir now. If not, it is asked again.
+	// Admit reports whether a snapshot may use the mounted layer in dir now. It fails if waiting would not help.
 	Admit(dir string, use Use) (bool, error)
 }
 
-// A Use describes a new snapshot on top of a mounted layer.
+// A Use describes a snapshot on top of a mounted layer.
 type Use struct {
-	Name   string   // NAMESPACE/KEY, where KEY is usually a container's ID; empty for a layer or a read-only view
-	Chains []string // the chain IDs of the snapshot and of those below it
+	Name   string   // NAMESPACE/KEY, where KEY is usually a container's ID; set only when it is created
+	Chains []string // the chain IDs of the layers below it
 	// Mapped is set for a container with a user namespace. containerd maps the IDs of the snapshots' directory, which
 	// does not reach through a link.
 	Mapped bool
@@ -98,7 +98,7 @@ func (s *Snapshotter) Prepare(ctx context.Context, key, parent string, opts ...s
 	if chain == "" {
 		use.Name = namespace + "/" + name
 	}
-	lowers, err := s.awaitLowers(ctx, parent, use)
+	lowers, _, err := s.admit(ctx, parent, use) // Mounts does the waiting
 	if err != nil {
 		return nil, err
 	}
@@ -113,16 +113,25 @@ func (s *Snapshotter) Prepare(ctx context.Context, key, parent string, opts ...s
 	return s.Snapshotter.Prepare(ctx, key, parent, opts...)
 }
 
-// View creates a read-only snapshot.
-func (s *Snapshotter) View(ctx context.Context, key, parent string, opts ...snapshots.Opt) ([]mount.Mount, error) {
-	labels, err := labelsOf(opts)
+// Mounts returns the mounts of a snapshot, once all layers below it may be used. Every container's start calls it.
+// Prepare must not wait instead: containerd calls that under a lock, and all other containers would wait too.
+func (s *Snapshotter) Mounts(ctx context.Context, key string) ([]mount.Mount, error) {
+	info, err := s.Stat(ctx, key)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.awaitLowers(ctx, parent, useOf(labels)); err != nil {
-		return nil, err
+	for {
+		_, ok, err := s.admit(ctx, info.Parent, useOf(info.Labels))
+		if err != nil {
+			return nil, err
+		}
+		if ok {
+			return s.Snapshotter.Mounts(ctx, key)
+		}
+		if !retry.Sleep(ctx, pollInterval) {
+			return nil, fmt.Errorf("waiting for a layer to be complete: %w", ctx.Err())
+		}
 	}
-	return s.Snapshotter.View(ctx, key, parent, opts...)
 }
 
 func labelsOf(opts []snapshots.Opt) (map[string]string, error) {
@@ -137,7 +146,6 @@ func labelsOf(opts []snapshots.Opt) (map[string]string, error) {
 
 func useOf(labels map[string]string) Use {
 	return Use{
-		Chains: []string{labels[chainLabel]},
 		Mapped: labels[snapshots.LabelSnapshotUIDMapping]+labels[snapshots.LabelSnapshotGIDMapping] != "",
 	}
 }
@@ -152,28 +160,23 @@ func splitKey(ctx context.Context, key string) (namespace, name string) {
 	return namespace, parts[len(parts)-1]
 }
 
-// awaitLowers waits until each layer from parent down is unpacked or admits use, and returns their directories.
-func (s *Snapshotter) awaitLowers(ctx context.Context, parent string, use Use) ([]string, error) {
-	dirs, chains, err := s.ancestry(ctx, parent)
+// admit returns the directories of the layers from parent down, and whether each is unpacked or admits use.
+func (s *Snapshotter) admit(ctx context.Context, parent string, use Use) (dirs []string, ok bool, err error) {
+	dirs, use.Chains, err = s.ancestry(ctx, parent)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	use.Chains = append(use.Chains, chains...)
+	ok = true
 	for _, dir := range dirs {
-		for target := linkTarget(dir); target != ""; target = linkTarget(dir) {
-			ok, err := s.layers.Admit(target, use)
+		if target := linkTarget(dir); target != "" {
+			admitted, err := s.layers.Admit(target, use)
 			if err != nil {
-				return nil, fmt.Errorf("%w: %w", err, errdefs.ErrFailedPrecondition)
+				return nil, false, fmt.Errorf("%w: %w", err, errdefs.ErrFailedPrecondition)
 			}
-			if ok {
-				break
-			}
-			if !retry.Sleep(ctx, pollInterval) {
-				return nil, fmt.Errorf("waiting for a layer to be complete: %w", ctx.Err())
-			}
+			ok = ok && admitted
 		}
 	}
-	return dirs, nil
+	return dirs, ok, nil
 }
 
 // ancestry returns the directories and chain IDs of a snapshot and of those below it.

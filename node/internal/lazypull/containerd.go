@@ -83,22 +83,17 @@ func (s *Starter) addPull(ctx context.Context, p *mountPlan) error {
 	return s.await(ctx, func() bool { return s.service.version >= version })
 }
 
-// holdsFor returns updated records of the unverified layers for which p must wait. It waits at its first layer of its
-// own, and at its top layer. The caller holds mu.
+// holdsFor returns updated records of the unverified layers for which p's containers must wait. The caller holds mu.
 func (s *Starter) holdsFor(p *mountPlan) (held []*layer) {
-	for i, l := range p.layers {
+	top := p.layers[len(p.layers)-1].Chain
+	for _, l := range p.layers {
 		known := s.layers[l.ID]
 		if known == nil || !known.isPending() || p.mayUse(known) {
 			continue
 		}
-		next := slices.IndexFunc(p.layers[i:], func(l *layer) bool { return s.layers[l.ID] == nil })
-		chains := append(slices.Clone(known.Holds), p.layers[len(p.layers)-1].Chain)
-		if next >= 0 {
-			chains = append(chains, p.layers[i+next].Chain)
+		if known = new(*known); !slices.Contains(known.Holds, top) {
+			known.Holds = append(slices.Clip(known.Holds), top)
 		}
-		slices.Sort(chains)
-		known = new(*known)
-		known.Holds = slices.Compact(chains)
 		held = append(held, known)
 	}
 	return held

@@ -43,7 +43,7 @@ func newDockerLab(t *testing.T) *dockerLab {
 	image := imageOn(t, l.base, "app").Lay(t)
 	l.origin.Push(image, "1")
 	writeFile(t, "/etc/secret", "the secret of this site")
-	writeFile(t, "/etc/node.toml", fmt.Sprintf("[upstream]\ninstead = { \"registry.example\" = %q, \"signed.example\" = %[1]q }\n", l.origin.Host))
+	writeFile(t, "/etc/node.toml", fmt.Sprintf("[upstream]\ninstead = { \"registry.example\" = %q }\n", l.origin.Host))
 	l.holder = l.runNode(testnet.Home(t))
 	repo := "http://" + l.holder.Addresses.Registry + "/v2/registry.example/org/app/"
 	fixture.Get(t, repo+"manifests/1")

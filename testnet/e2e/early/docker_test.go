@@ -102,11 +102,11 @@ func TestDockerRule(t *testing.T) {
 	l.origin.Push(signed, "2")
 	writeFile(t, "/etc/cosign.pub", l.origin.Sign(signed))
 	command(t, l.node, "trust", "add", "carol", "/etc/cosign.pub")
-	command(t, l.node, "trust", "require", "1", "signed.example/*")
+	command(t, l.node, "trust", "require", "1", l.origin.Host+"/*")
 	l.run(app)
 	wantEarly(t, l.node)
 	l.throttle(10 * trickle)
-	l.run("signed.example/org/app:2").send("cat top")("signed")
+	l.run(l.origin.Host+"/org/app:2").send("cat top")("signed")
 	m, err := l.node.Mounts(t.Context())
 	if err != nil || slices.ContainsFunc(m.Layers, func(l api.MountStatus) bool { return l.State == api.MountEarly }) {
 		t.Errorf("it ran on unverified layers: %+v, %v", m, err)

@@ -7,6 +7,7 @@ import (
 	"compress/gzip"
 	"encoding/binary"
 	"encoding/json"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -106,7 +107,7 @@ func TestDockerRule(t *testing.T) {
 	l.run(app)
 	wantEarly(t, l.node)
 	l.throttle(10 * trickle)
-	l.run(l.origin.Host+"/org/app:2").send("cat top")("signed")
+	l.run(l.origin.Host + "/org/app:2").send("cat top")("signed")
 	m, err := l.node.Mounts(t.Context())
 	if err != nil || slices.ContainsFunc(m.Layers, func(l api.MountStatus) bool { return l.State == api.MountEarly }) {
 		t.Errorf("it ran on unverified layers: %+v, %v", m, err)
@@ -165,19 +166,16 @@ func TestDockerFalsePiece(t *testing.T) {
 		return
 	}
 	l := newDockerLab(t)
-	forged := baseLayer(t, "fake").Data
+	z, err := gzip.NewReader(bytes.NewReader(baseLayer(t, "fake").Data))
+	must(t, err)
+	forged, err := io.ReadAll(z)
+	must(t, err)
 	l.lie(func(r *tarRecord) {
-		z, err := gzip.NewReader(bytes.NewReader(forged))
-		must(t, err)
-		r.Info, _, err = metainfo.BuildLayer(t.Context(), r.Digest.Encoded(), r.Size, z, nil)
+		r.Info, _, err = metainfo.BuildLayer(t.Context(), r.Digest.Encoded(), r.Size, bytes.NewReader(forged), nil)
 		must(t, err)
 	})
-	must(t, filepath.Walk(filepath.Join(l.holder.Home(), "blobs"), func(path string, info os.FileInfo, err error) error {
-		if err == nil && info.Size() == int64(len(forged)) {
-			must(t, os.WriteFile(path, forged, 0o600), os.Chtimes(path, info.ModTime(), info.ModTime()))
-		}
-		return err
-	}))
+	// A real node repairs a forged blob instead of sending it, so the test delivers the pieces.
+	writeFile(t, filepath.Join(l.node.Home(), "staging", "fetch", "sha256-"+l.base.DiffID.Encoded()), string(forged))
 	c := l.run(app)
 	c.send("cat word")("fake")
 	l.wantConviction(c, "other bytes than its piece hashes")

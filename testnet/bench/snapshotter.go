@@ -33,8 +33,11 @@ func snapshotterRows() []plannedRow {
 			digits: 2,
 		}
 	}
+	converted := row("docker-far", "docker run over the slow link, beside a converted image", "stargz-snapshotter", "docker-far/stargz", 0)
+	converted.name, converted.aim = "snapshotter/stargz", nil
 	return []plannedRow{
 		row("docker-far", "docker run of 1.6 GB over 100 Mbit/s and 20 ms", "ordinary pull", "docker-far/overlayfs", 0.05),
+		converted,
 		row("cri-far", "the same through CRI", "ordinary pull", "cri-far/overlayfs", 0.05),
 		row("docker-near", "docker run of 1.6 GB over loopback", "ordinary pull", "docker-near/overlayfs", 0.2),
 		row("cri-near", "the same through CRI", "ordinary pull", "cri-near/overlayfs", 0.2),
@@ -69,7 +72,7 @@ func (r *rig) snapshotters(ctx context.Context, plan []plannedRow, s series) (er
 		l.programs = t.TempDir()
 		cluster.Build(t, l.programs, r.binary)
 		l.scope(t, func(t testing.TB) {
-			l.startSource(t, earlyImage)
+			l.startSource(t, earlyImage, needs(plan, "snapshotter/docker-far/stargz"))
 			for _, name := range []string{"docker-far", "cri-far", "docker-near", "cri-near"} {
 				l.measureStarts(t, plan, name)
 			}
@@ -78,7 +81,7 @@ func (r *rig) snapshotters(ctx context.Context, plan []plannedRow, s series) (er
 			}
 		})
 		if needs(plan, "snapshotter/large") {
-			l.startSource(t, snapshotterLarge)
+			l.startSource(t, snapshotterLarge, false)
 			l.measureStarts(t, plan, "large")
 		}
 	})
@@ -95,19 +98,28 @@ func (l *snapshotterLab) registry() string { return l.source.Addr.String() + ":5
 func (l *snapshotterLab) image() string    { return l.registry() + "/python:1" }
 
 // startSource pushes an image to the registry, and waits until the node beside it has indexed the layers.
-func (l *snapshotterLab) startSource(t testing.TB, size int64) {
+func (l *snapshotterLab) startSource(t testing.TB, size int64, withStargz bool) {
 	layout := filepath.Join(l.programs, "layout")
 	img, err := l.r.writeLazyImage(t.Context(), l.r.scaled(size), true)
 	if err := errors.Join(err, os.Rename(img.path, layout)); err != nil {
 		t.Fatal(err)
 	}
 	defer os.RemoveAll(layout)
+	converted := imageDir{path: filepath.Join(layout, stargz)}
+	if withStargz {
+		if err := l.convertToStargz(t.Context(), imageDir{path: layout}, converted); err != nil {
+			t.Fatal(err)
+		}
+	}
 	m := cluster.NewStandalone(t, l.programs, l.source)
 	m.WriteFile("/etc/registry.yml", "version: 0.1\nstorage: {filesystem: {rootdirectory: /var/lib/registry}}\nhttp: {addr: ':5001'}\n")
 	m.StartDaemon("docker-registry", "serve", "/etc/registry.yml")
 	awaitSuccess(m, "bash", "-c", ": </dev/tcp/127.0.0.1/5001")
 	m.Run("skopeo", "copy", "--dest-tls-verify=false", "oci:"+layout, "docker://"+l.image())
-	m.Run("sh", "-ec", `tar c -C "$0" pause | podman import -c CMD=/pause - "$1"; podman push --tls-verify=false "$1"`,
+	if withStargz {
+		m.Run("skopeo", "copy", "--dest-tls-verify=false", "oci:"+converted.path, "docker://"+l.image()+stargz)
+	}
+	m.Run("sh", "-ec", `tar c -C "$0" pause | podman import -c 'CMD ["/pause"]' - "$1"; podman push --tls-verify=false "$1"`,
 		l.programs, l.registry()+"/pause:1")
 	l.startNode(m, "--peer", "/ip4/0.0.0.0/tcp/4747")
 	m.Run("dockchain", "preheat", "--site", "--home", snapshotterHome, l.image())
@@ -117,16 +129,21 @@ func (l *snapshotterLab) startSource(t testing.TB, size int64) {
 
 // measureStarts times the first line of a container on new machines. The ordinary pull is timed once.
 func (l *snapshotterLab) measureStarts(t testing.TB, plan []plannedRow, name string) {
-	for snapshotter, rounds := range map[string]int{mounts.SnapshotterName: l.r.rounds, overlayfs: 1} {
+	for snapshotter, rounds := range map[string]int{mounts.SnapshotterName: l.r.rounds, stargz: l.r.rounds, overlayfs: 1} {
 		for ; rounds > 0 && needs(plan, "snapshotter/"+name+"/"+snapshotter); rounds-- {
 			l.scope(t, func(t testing.TB) {
 				m := l.startMachine(t, snapshotter, strings.HasSuffix(name, "near"))
-				run := l.runWithDocker
-				if strings.HasPrefix(name, "cri") {
-					run = l.runWithCRI
-				}
-				l.time(t, name, snapshotter, func() { run(m) })
-				if snapshotter != overlayfs && !strings.Contains(m.ReadFile("/proc/1/mounts"), "erofs") {
+				l.time(t, name, snapshotter, func() {
+					switch {
+					case strings.HasPrefix(name, "cri"):
+						runWithCRI(m)
+					case snapshotter == stargz:
+						runWithDocker(m, l.image()+stargz)
+					default:
+						runWithDocker(m, l.image())
+					}
+				})
+				if snapshotter == mounts.SnapshotterName && !strings.Contains(m.ReadFile("/proc/1/mounts"), "erofs") {
 					t.Fatal("no early start: ", m.Run("dockchain", "fetches", "--home", snapshotterHome))
 				}
 			})
@@ -139,7 +156,7 @@ func (l *snapshotterLab) measureComplete(t testing.TB) {
 	machines := map[string]*cluster.Machine{}
 	for _, snapshotter := range []string{mounts.SnapshotterName, overlayfs} {
 		m := l.startMachine(t, snapshotter, true)
-		l.runWithDocker(m)
+		runWithDocker(m, l.image())
 		awaitSuccess(m, "sh", "-c", "! grep erofs /proc/mounts")
 		machines[snapshotter] = m
 	}

@@ -19,6 +19,7 @@ const (
 
 const snapshotterConfig = `version = 3
 proxy_plugins.dockchain = { type = "snapshot", address = %q }
+proxy_plugins.stargz = { type = "snapshot", address = "/run/stargz.sock" }
 
 [plugins.'io.containerd.transfer.v1.local']
 unpack_config = [{ platform = "linux", snapshotter = %q }]
@@ -55,7 +56,7 @@ func (l *snapshotterLab) startNode(m *cluster.Machine, args ...string) (port int
 	return port
 }
 
-// startMachine starts containerd and Docker with a snapshotter. With overlayfs they pull straight from the registry. A
+// startMachine starts containerd and Docker with a snapshotter. Only with ours do they pull through a node. A
 // near machine shares the network of the source.
 func (l *snapshotterLab) startMachine(t testing.TB, snapshotter string, near bool) *cluster.Machine {
 	place := l.source
@@ -67,7 +68,11 @@ func (l *snapshotterLab) startMachine(t testing.TB, snapshotter string, near boo
 	}
 	m := cluster.NewStandalone(t, l.programs, place)
 	hosts := fmt.Sprintf("server = \"http://%s\"\n", l.registry())
-	if snapshotter != overlayfs {
+	switch snapshotter {
+	case stargz:
+		m.StartDaemon(stargz, "serve", "/run/stargz.sock", "/var/lib/containerd/stargz", l.registry())
+		awaitSuccess(m, "test", "-S", "/run/stargz.sock")
+	case mounts.SnapshotterName:
 		port := l.startNode(m, "--peer", "/ip4/0.0.0.0/tcp/0", "--bootstrap", fmt.Sprintf("/ip4/%s/tcp/4747", l.source.Addr))
 		hosts += fmt.Sprintf("[host.\"http://127.0.0.1:%d\"]\n", port)
 		m.StartDaemon("dockchain", "mounts", "--socket", node.SocketPath(snapshotterHome), "--containerd", containerdSocket,
@@ -94,10 +99,10 @@ func (l *snapshotterLab) startMachine(t testing.TB, snapshotter string, near boo
 }
 
 // runWithDocker and runWithCRI pull the image, and return at the container's first line.
-func (l *snapshotterLab) runWithDocker(m *cluster.Machine) {
-	m.Run("bash", "-c", `grep -q ready <(docker run -q --network none "$0" python3 -c "$1" 2>/var/log/daemons/run & exec 2>&-)`, l.image(), earlyProgram)
+func runWithDocker(m *cluster.Machine, image string) {
+	m.Run("bash", "-c", `grep -q ready <(docker run -q --network none "$0" python3 -c "$1" 2>/var/log/daemons/run & exec 2>&-)`, image, earlyProgram)
 }
 
-func (l *snapshotterLab) runWithCRI(m *cluster.Machine) {
+func runWithCRI(m *cluster.Machine) {
 	m.Run("sh", "-ec", `cri start /etc/pod.json; until grep -qr ready /var/log/pods; do sleep 0.02; done`)
 }

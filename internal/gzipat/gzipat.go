@@ -16,7 +16,7 @@ import (
 )
 
 // checkpointSpacing is the minimum distance between checkpoints, in uncompressed bytes.
-const checkpointSpacing = 4 << 20
+const checkpointSpacing = 1 << 20
 
 // ErrUnsupported means that a file is not gzip, is corrupt, or has several concatenated gzip streams.
 var ErrUnsupported = errors.New("not one gzip stream")

@@ -118,6 +118,6 @@ type upstreamCache interface {
 
 	MembersWith(ctx context.Context, name string, layers []digest.Digest) ([]peer.ID, error)
 	MayServeMember(peer.ID, digest.Digest) bool
-	MayRelay(context.Context, peer.ID, digest.Digest) bool
+	MayRelay(ctx context.Context, member peer.ID, manifest, layer digest.Digest) bool
 	BanMember(peer.ID)
 }

@@ -208,7 +208,9 @@ func (fakeUpstream) OpenArrival(context.Context, image.Descriptor) (io.ReadClose
 	return nil, errdefs.ErrNotFound
 }
 
-func (fakeUpstream) Arrivals() <-chan image.Descriptor                     { return nil }
-func (u fakeUpstream) MayServeMember(peer.ID, digest.Digest) bool          { return !u.f.strangers }
-func (fakeUpstream) MayRelay(context.Context, peer.ID, digest.Digest) bool { return false }
-func (u fakeUpstream) BanMember(id peer.ID)                                { u.Ban(id.String()) }
+func (fakeUpstream) Arrivals() <-chan image.Descriptor            { return nil }
+func (u fakeUpstream) MayServeMember(peer.ID, digest.Digest) bool { return !u.f.strangers }
+func (fakeUpstream) MayRelay(context.Context, peer.ID, digest.Digest, digest.Digest) bool {
+	return false
+}
+func (u fakeUpstream) BanMember(id peer.ID) { u.Ban(id.String()) }

@@ -25,6 +25,9 @@ import (
 // claimTimeout is how long a member waits for the index of a layer before it answers that it has none yet.
 const claimTimeout = 2 * time.Second
 
+// maxStartupDelay is how long a starting container may delay the download of its image.
+const maxStartupDelay = 10 * time.Second
+
 // applyClaims asks the members that have the given layers of p for their claims. It returns the lowest layers that can
 // be mounted, and where to get them.
 func (s *Starter) applyClaims(ctx context.Context, p *mountPlan, layers []*layer) ([]*layer, sources, error) {
@@ -152,12 +155,22 @@ func (s *Starter) indexArrival(d image.Descriptor) error {
 // cacheLayers downloads the pending layers of st from members or the registry. All start at once, because the client's
 // token may soon expire.
 func (s *Starter) cacheLayers(ctx context.Context, st *lazyFetch) error {
+	s.awaitQuiet(ctx, st.pending[0].blob())
 	ctx = s.withLogin(ctx, st.upstream, st.state.Manifest)
 	var g errgroup.Group
 	for _, c := range st.pending {
 		g.Go(func() error { return s.deps.Upstream.CacheBlob(ctx, st.upstream, c.blob()) })
 	}
 	return g.Wait()
+}
+
+// awaitQuiet waits, for at most maxStartupDelay, until no container is reading. A new download fills the link's buffers
+// before it can be slowed down.
+func (s *Starter) awaitQuiet(ctx context.Context, blob digest.Digest) {
+	ctx, cancel := context.WithTimeout(ctx, maxStartupDelay)
+	defer cancel()
+	_, done := s.deps.ReadPriority.Acquire(ctx, blob, func() {})
+	done()
 }
 
 // downloaded returns how much of c's gzip file has arrived, and when it last grew.

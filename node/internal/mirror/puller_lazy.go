@@ -109,8 +109,11 @@ func (p *Puller) MayServeMember(member peer.ID, d digest.Digest) bool {
 	return ok
 }
 
-// MayRelay reports whether member may get parts of a layer that this node is still downloading.
-func (p *Puller) MayRelay(ctx context.Context, member peer.ID, layer digest.Digest) bool {
+// MayRelay reports whether member may get parts of a manifest's layer that this node does not have yet.
+func (p *Puller) MayRelay(ctx context.Context, member peer.ID, manifest, layer digest.Digest) bool {
+	if p.deps.Site.IsShared(manifest) { // the image needs no login
+		return p.MayServeMember(member, manifest)
+	}
 	w := p.deps.Site.findWant(layer)
 	return w != nil && p.deps.Site.IsMember(member) && w.mayServe(ctx, member)
 }

@@ -16,6 +16,8 @@ paths:
   config: "" # containerd's configuration
   hosts: "" # its config_path
   content: "" # its content store
+  socket: "" # its socket file, for early starts
+  mounts: /var/lib/dockchain-mounts # layers and containers of pods that start early
   certificates: [] # further folders with CAs or client certificates that a hosts.toml names
 
 # Ports of the machine. The first two listen on 127.0.0.1, and the last only with serviceMonitor.
@@ -44,6 +46,15 @@ trust:
   keys: {}
   # Required signatures, such as [{images: "quay.io/org/*", signatures: 1, of: [alice]}].
   rules: []
+
+# Starts pods with the RuntimeClass dockchain before their images have arrived. containerd needs files/early.toml.
+# Until a layer is complete, any member of your site can put its own code into your containers.
+early:
+  enabled: false
+  nodeSelector: {} # labels of the machines whose containerd is configured, unless all are
+  resources: # of the snapshotter
+    requests: {cpu: 100m, memory: 64Mi}
+    limits: {memory: 512Mi}
 
 proxy:
   url: "" # such as http://proxy.example:3128; it is stored in a Secret

@@ -69,6 +69,23 @@ func TestInstall(t *testing.T) {
 	}
 }
 
+func TestInstallEarly(t *testing.T) {
+	if !enterCluster(t) {
+		return
+	}
+	notes := install.run(t, "--set=early.enabled=true,early.nodeSelector.pool=gpu,paths.mounts=/srv/mounts")
+	wantText(t, notes, `root = "/srv/mounts/containerd"`, "restart containerd", "can put its own code")
+	kubectl.run(t, "create", "serviceaccount", "default")
+	kubectl.run(t, "run", "app", "--image=app", `--overrides={"spec": {"runtimeClassName": "dockchain"}}`)
+	wantText(t, field(t, "pod/app", ".spec.nodeSelector"),
+		"gpu", field(t, "ds/dockchain-mounts", ".spec.template.spec.nodeSelector"))
+
+	install.run(t, "--set=early.enabled=false")
+	if left := kubectl.run(t, "get", "ds,runtimeclass", "-o=name"); left != "daemonset.apps/dockchain\n" {
+		t.Errorf("turning early starts off left:\n%s", left)
+	}
+}
+
 // podRights lists what the pod's service account may do beyond every other account.
 func podRights(t *testing.T) string {
 	t.Helper()

@@ -77,19 +77,23 @@ func TestBadValues(t *testing.T) {
 	render := newRenderer(t)
 	const rule = "trust.rules[0].images=a,trust.rules[0].signatures=1"
 	for values, want := range map[string]string{
-		"image=":                           "image is required",
-		"strcit=true":                      "'strcit' not allowed",
-		"quota=much":                       "/quota",
-		"distribution=k4s":                 "/distribution",
-		"paths.data=data":                  "/paths/data",
-		"ports.registry=443":               "/ports/registry",
-		"except={https://quay.io}":         "/except/0",
-		"startupTaint=new:NoSchedule":      "/startupTaint",
-		"resources.limits.memory=512m":     "/resources/limits/memory",
-		"existingSecret=a,invitation=b":    "set only one of",
-		"settings.registry=127.0.0.1:5001": "use the value ports.registry",
-		"trust.rules[0].images=a":          "missing property 'signatures'",
-		rule + ",trust.rules[0].of={eve}":  "not in trust.keys",
+		"image=":                             "image is required",
+		"strcit=true":                        "'strcit' not allowed",
+		"quota=much":                         "/quota",
+		"distribution=k4s":                   "/distribution",
+		"paths.data=data":                    "/paths/data",
+		"ports.registry=443":                 "/ports/registry",
+		"except={https://quay.io}":           "/except/0",
+		"startupTaint=new:NoSchedule":        "/startupTaint",
+		"resources.limits.memory=512m":       "/resources/limits/memory",
+		"existingSecret=a,invitation=b":      "set only one of",
+		"settings.registry=127.0.0.1:5001":   "use the value ports.registry",
+		"early.enabled=true,strict=true":     "only one of early.enabled and strict",
+		"early.enabled=true,settings.site=":  "needs a site with a secret",
+		"settings.storage.early_site=true":   "use the value early.enabled",
+		"early.enabled=true,paths.data=/var": "outside of paths.data",
+		"trust.rules[0].images=a":            "missing property 'signatures'",
+		rule + ",trust.rules[0].of={eve}":    "not in trust.keys",
 	} {
 		_, err := render.try(t, "--set="+values)
 		wantText(t, fmt.Sprint(err), want)
@@ -143,6 +147,28 @@ func TestRestarts(t *testing.T) {
 			t.Errorf("%s replaces the pods: %v, want %v", values, got, want)
 		}
 	}
+}
+
+func TestEarlyValues(t *testing.T) {
+	t.Parallel()
+	render := append(newRenderer(t), "--set=early.enabled=true")
+	for values, want := range map[string]string{
+		"invitation=text":                "early_site = true",
+		"settings.storage.keep_free=1GB": "early_site = true",
+		"distribution=k3s":               `path: "/run/k3s/containerd"`,
+		"paths.socket=/run/cri/cri.sock": "--containerd=/containerd/run/cri.sock",
+		"paths.mounts=/srv/mounts":       `mountPath: "/srv/mounts"`,
+		"early.nodeSelector.pool=gpu":    "  nodeSelector:\n    kubernetes.io/os: linux\n    pool: gpu\n",
+	} {
+		wantText(t, render.run(t, "--set="+values), want)
+	}
+	const snapshotter = "DaemonSet/dockchain-mounts"
+	before, after := parse(t, render.run(t)), parse(t, render.run(t, "--set=quota=1GB"))
+	if diff := cmp.Diff(before[snapshotter], after[snapshotter]); diff != "" {
+		t.Errorf("a setting of the node restarts the snapshotter:\n%s", diff)
+	}
+	// With --reuse-values, an upgrade lacks the values that the installed chart did not have.
+	newRenderer(t).run(t, "--set=early=null,paths.mounts=null,paths.socket=null")
 }
 
 func TestMonitoring(t *testing.T) {

@@ -8,6 +8,9 @@
     {{- fail (printf "settings.%s belongs to the chart; use the value %s" $key $value) }}
   {{- end }}
 {{- end }}
+{{- if hasKey (default dict (.Values.settings).storage) "early_site" }}
+  {{- fail "settings.storage.early_site belongs to the chart; use the value early.enabled" }}
+{{- end }}
 {{- $ports := .Values.ports }}
 {{- $listeners := list }}
 {{- range list "/ip4/0.0.0.0" "/ip6/::" }}
@@ -25,6 +28,9 @@
       "mdns" false "find_peers" false "port_mapping" false "mainline_dht" false "bittorrent" ""
       "storage" (dict "quota" .Values.quota "containerd_content" "/containerd/content")
       "upstream" (dict "machine_dir" "/run/machine") }}
+{{- if (.Values.early).enabled }}
+  {{- $_ := set $config.storage "early_site" true }}
+{{- end }}
 {{- if .Values.zones }}
   {{- $_ := set $config "site_zone" "/run/machine/zone" }}
 {{- end }}

@@ -13,6 +13,15 @@
 {{- first $given | default "dockchain-site" }}
 {{- end }}
 
+{{/* dockchain.tolerations lists the configured tolerations, and one for the start-up taint. */}}
+{{- define "dockchain.tolerations" -}}
+{{- $tolerations := default list .Values.tolerations }}
+{{- with .Values.startupTaint }}
+  {{- $tolerations = append $tolerations (dict "key" . "operator" "Exists") }}
+{{- end }}
+{{- toYaml $tolerations }}
+{{- end }}
+
 {{/* dockchain.goMemLimit is GOMEMLIMIT for the given resources. The rest is for code, buffers and kubectl exec. */}}
 {{- define "dockchain.goMemLimit" -}}
 {{- with dig "limits" "memory" "" (default dict .) }}

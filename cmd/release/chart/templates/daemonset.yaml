@@ -39,12 +39,8 @@ spec:
       {{- dict $key $value | toYaml | nindent 6 }}
       {{- end }}
       {{- end }}
-      {{- $tolerations := default list .Values.tolerations }}
-      {{- with .Values.startupTaint }}
-      {{- $tolerations = append $tolerations (dict "key" . "operator" "Exists") }}
-      {{- end }}
       tolerations:
-        {{- toYaml $tolerations | nindent 8 }}
+        {{- include "dockchain.tolerations" . | nindent 8 }}
       securityContext:
         {{- toYaml .Values.podSecurityContext | nindent 8 }}
       initContainers:

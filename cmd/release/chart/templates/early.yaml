@@ -1,0 +1,109 @@
+{{- if (.Values.early).enabled }}
+{{- if .Values.strict }}
+  {{- fail "set only one of early.enabled and strict: an early start runs layers before they are verified" }}
+{{- end }}
+{{- if not (dig "site" true .Values.settings) }}
+  {{- fail "early.enabled needs a site with a secret; remove the empty settings.site" }}
+{{- end }}
+{{- $preset := get (.Files.Get "files/distributions.yaml" | fromYaml) .Values.distribution }}
+{{- $paths := merge (deepCopy .Values.paths) $preset }}
+{{- $_ := required "early.enabled needs paths.mounts; upgrade with --reset-then-reuse-values" $paths.mounts }}
+{{- if hasPrefix (print $paths.data "/") (print $paths.mounts "/") }}
+  {{- fail "paths.mounts must be outside of paths.data, which the node's user can change" }}
+{{- end }}
+{{- $machines := merge dict (default dict .Values.early.nodeSelector) (default dict .Values.nodeSelector) -}}
+apiVersion: node.k8s.io/v1
+kind: RuntimeClass
+metadata:
+  name: dockchain
+handler: dockchain
+scheduling:
+  nodeSelector:
+    {{- toYaml $machines | nindent 4 }}
+---
+# The snapshotter has its own pods, so that it keeps running while the nodes restart. They use the default runtime.
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: dockchain-mounts
+  namespace: {{ quote .Release.Namespace }}
+spec:
+  selector:
+    matchLabels:
+      app: dockchain-mounts
+  minReadySeconds: 10 # a snapshotter that cannot start stops the rollout
+  updateStrategy:
+    rollingUpdate:
+      maxUnavailable: 10%
+  template:
+    metadata:
+      labels:
+        app: dockchain-mounts
+    spec:
+      hostNetwork: true # it opens no port, and need not wait for the pod network
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      nodeSelector:
+        {{- toYaml $machines | nindent 8 }}
+      {{- range $key, $value := pick .Values "imagePullSecrets" "priorityClassName" }}
+      {{- if $value }}
+      {{- dict $key $value | toYaml | nindent 6 }}
+      {{- end }}
+      {{- end }}
+      tolerations:
+        {{- include "dockchain.tolerations" . | nindent 8 }}
+      containers:
+        - name: mounts
+          image: {{ toYaml .Values.image }}
+          imagePullPolicy: IfNotPresent
+          args:
+            - mounts
+            - --socket=/data/api.sock
+            - {{ print "--containerd=/containerd/run/" (base $paths.socket) | toJson }}
+            - {{ print "--dir=" $paths.mounts | toJson }}
+          workingDir: /
+          env:
+            # The image's home is /data. Root must not take its settings from the node's user.
+            - name: HOME
+              value: /tmp
+            - name: DOCKCHAIN_HOME
+              value: /tmp
+            - name: GOMEMLIMIT
+              value: {{ include "dockchain.goMemLimit" .Values.early.resources | quote }}
+          resources:
+            {{- toYaml .Values.early.resources | nindent 12 }}
+          securityContext:
+            runAsUser: 0
+            runAsGroup: 0
+            privileged: true # for FUSE, loop devices, and mounts that reach the machine
+            readOnlyRootFilesystem: true
+          volumeMounts:
+            - name: mounts
+              mountPath: {{ toJson $paths.mounts }} # containerd mounts the paths that the snapshotter names
+              mountPropagation: Bidirectional
+            - name: snapshotter
+              mountPath: /run/dockchain-mounts
+            # The whole folder, because containerd replaces its socket. Without propagation, the pod would keep the
+            # root file systems of other containers mounted.
+            - name: containerd
+              mountPath: /containerd/run
+              mountPropagation: HostToContainer
+            - name: data
+              mountPath: /data # the node names its files by this path
+              readOnly: true
+            - name: tmp
+              mountPath: /tmp
+      volumes:
+        {{- range $name, $path := set (pick $paths "data" "mounts") "snapshotter" "/run/dockchain-mounts" }}
+        - name: {{ $name }}
+          hostPath:
+            path: {{ toJson $path }}
+            type: DirectoryOrCreate
+        {{- end }}
+        - name: containerd
+          hostPath:
+            path: {{ dir $paths.socket | toJson }}
+            type: Directory
+        - name: tmp
+          emptyDir: {}
+{{- end }}

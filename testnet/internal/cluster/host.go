@@ -76,7 +76,7 @@ func startHost(t testing.TB, name, programs string) *host {
 	// Files in memory would count against the pod's memory limit.
 	h.script(`
 		hostname "$1"
-		for dir in containerd dockchain kubelet registry; do
+		for dir in containerd dockchain dockchain-mounts kubelet registry; do
 			mkdir -p "$2/$dir" "/var/lib/$dir" /var/log/daemons
 			mount --bind "$2/$dir" "/var/lib/$dir"
 		done`, name, disk)
@@ -179,6 +179,13 @@ func (h *host) StartDaemon(args ...string) int {
 	out, err := h.enter([]string{"sh", "-ec", join, strconv.Itoa(h.pid)}, append([]string{"sh", "-c", detach}, args...))
 	check(h.t, err)
 	return parsePID(h.t, out)
+}
+
+// kill sends SIGKILL to a process, and waits for its end.
+func (h *host) kill(pid int) {
+	h.t.Helper()
+	h.Run("kill", "-KILL", strconv.Itoa(pid))
+	h.Await("a killed process to end", func() bool { return !h.Exists(fmt.Sprint("/proc/", pid)) })
 }
 
 // Await polls until done returns true. what completes the phrase "waiting for".

@@ -12,8 +12,12 @@ import (
 const (
 	HostsDir   = "/etc/containerd/certs.d"
 	ContentDir = "/var/lib/containerd/io.containerd.content.v1.content"
+	MountsDir  = "/var/lib/dockchain-mounts"
 	DataDir    = "/var/lib/dockchain"
 )
+
+// ConfigFile is the configuration of a machine's containerd.
+const ConfigFile = "/etc/containerd/config.toml"
 
 // SystemCAs is a machine's trust store. At first it has only the CA of the cluster's registries.
 const SystemCAs = "/etc/ssl/certs/ca-certificates.crt"
@@ -24,6 +28,8 @@ type MachineConfig struct {
 	DiscardLayers bool
 	// LocalPull sets use_local_image_pull, with which containerd pulls as it did before version 2.1.
 	LocalPull bool
+	// Early prepares containerd for the chart's early.enabled.
+	Early bool
 	// Kubelet is the path of a kubelet, which then runs the machine's pods.
 	Kubelet string
 	// Prepare is called before containerd starts, unless it is nil.
@@ -37,6 +43,7 @@ type Machine struct {
 
 	clusterDNS *DNS
 	pods       podRunner
+	containerd int // its process ID
 }
 
 const containerdConfig = `version = 3
@@ -70,23 +77,37 @@ func (c *Cluster) AddMachine(config MachineConfig) *Machine {
 
 	m.connect(c.hub)
 	m.WriteFile(SystemCAs, c.Registry.CA())
-	m.WriteFile("/etc/containerd/config.toml",
-		fmt.Sprintf(containerdConfig, config.DiscardLayers, config.LocalPull, pauseImage, HostsDir))
+	m.WriteFile(ConfigFile, fmt.Sprintf(containerdConfig, config.DiscardLayers, config.LocalPull, pauseImage, HostsDir))
 	m.script(`mkdir -p "$1"; chmod 700 /var/lib/containerd`, HostsDir)
 	m.bypassMissingControllers()
+	if config.Early {
+		m.ConfigureEarly()
+	}
 	if config.Prepare != nil {
 		config.Prepare(m)
 	}
-	m.StartDaemon("containerd", "--log-level=warn")
-	m.Await("containerd", func() bool {
-		_, err := m.Try("cri", "remove", pauseImage) // does nothing, but needs the CRI service
-		return err == nil
-	})
+	m.StartContainerd()
 	check(c.t, m.Pull(pauseImage, ""))
 	if config.Kubelet != "" {
 		m.startKubelet(config.Kubelet)
 	}
 	return m
+}
+
+// StartContainerd starts containerd, and waits for its CRI service. AddMachine calls it the first time.
+func (m *Machine) StartContainerd() {
+	m.t.Helper()
+	m.containerd = m.StartDaemon("containerd", "--log-level=warn")
+	m.Await("containerd", func() bool {
+		_, err := m.Try("cri", "remove", systemHost+"/absent:1") // does nothing, but needs the CRI service
+		return err == nil
+	})
+}
+
+// KillContainerd kills containerd. Its containers keep running.
+func (m *Machine) KillContainerd() {
+	m.t.Helper()
+	m.kill(m.containerd)
 }
 
 // connect links the machine to the hub's bridge.
@@ -131,6 +152,16 @@ func (m *Machine) RemoveImage(ref string) {
 func (m *Machine) PID(container string) int {
 	m.t.Helper()
 	return parsePID(m.t, m.Run("cri", "pid", container))
+}
+
+// KillContainer kills a container's process, and waits until containerd has noticed.
+func (m *Machine) KillContainer(container string) {
+	m.t.Helper()
+	m.kill(m.PID(container))
+	m.Await("the end of "+container, func() bool {
+		_, err := m.Try("cri", "pid", container)
+		return err != nil
+	})
 }
 
 // Log returns the output of a container since its last start.

@@ -68,19 +68,37 @@ type volume struct {
 	Other     fields `yaml:",inline"`
 }
 
-// StartPod starts the pod of the DaemonSet in a rendered chart, and waits until containerd asks its node.
-func (m *Machine) StartPod(manifest string) {
-	m.t.Helper()
-	m.Run("rm", "-rf", "/run/configmaps")
-	var spec podSpec
+func parseManifest(t testing.TB, manifest string) (objects []object) {
+	t.Helper()
 	decoder := yaml.NewDecoder(strings.NewReader(strings.ReplaceAll(manifest, ManifestImage, nodeImage)))
 	for {
 		var o object
 		err := decoder.Decode(&o)
 		if errors.Is(err, io.EOF) {
-			break
+			return objects
 		}
-		check(m.t, err)
+		check(t, err)
+		objects = append(objects, o)
+	}
+}
+
+// podOf returns the spec of a static pod for the DaemonSet with the given name.
+func podOf(t testing.TB, manifest, name string) fields {
+	t.Helper()
+	for _, o := range parseManifest(t, manifest) {
+		if o.Kind == "DaemonSet" && o.Metadata.Name == name {
+			return o.Spec.Template.Spec.static()
+		}
+	}
+	t.Fatalf("the manifest has no DaemonSet %s", name)
+	return nil
+}
+
+// StartPod starts the node's pod of a rendered chart, and waits until containerd asks its node.
+func (m *Machine) StartPod(manifest string) {
+	m.t.Helper()
+	m.Run("rm", "-rf", "/run/configmaps")
+	for _, o := range parseManifest(m.t, manifest) {
 		switch o.Kind {
 		case "ConfigMap":
 			for name, text := range o.Data {
@@ -88,12 +106,10 @@ func (m *Machine) StartPod(manifest string) {
 			}
 		case "Service":
 			m.clusterDNS.Add(o.Metadata.Name+"."+o.Metadata.Namespace+".svc.cluster.local", m.Addr)
-		case "DaemonSet":
-			spec = o.Spec.Template.Spec
 		}
 	}
 	m.WriteFile("/run/site/secret", siteSecret)
-	m.startPod(podName, spec.static())
+	m.startPod(podName, podOf(m.t, manifest, podName))
 	m.Await("containerd to ask the node", func() bool {
 		m.PID("node") // ends the test early if it has crashed
 		return strings.Contains(m.Log("containerd"), "containerd asks the node")
@@ -135,15 +151,21 @@ func (m *Machine) StartWorkload(name, image string) {
 
 func (m *Machine) startPod(name string, spec fields) {
 	m.t.Helper()
-	unique := fields{"start": rand.Text()} // the UID of a static pod is a hash of its content
+	m.pods.start(name, m.writePod(name, fields{}, spec))
+}
+
+// writePod writes a pod's manifest, and returns its path.
+func (m *Machine) writePod(name string, annotations, spec fields) string {
+	m.t.Helper()
+	annotations["start"] = rand.Text() // the UID of a static pod is a hash of its content
 	pod, err := json.Marshal(fields{
 		"apiVersion": "v1",
 		"kind":       "Pod",
-		"metadata":   fields{"name": name, "namespace": namespace, "annotations": unique},
+		"metadata":   fields{"name": name, "namespace": namespace, "annotations": annotations},
 		"spec":       spec,
 	})
 	check(m.t, err)
 	file := "/etc/kubernetes/" + name
 	m.WriteFile(file, string(pod))
-	m.pods.start(name, file)
+	return file
 }

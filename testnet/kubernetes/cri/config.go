@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	core "k8s.io/api/core/v1"
@@ -10,10 +11,25 @@ import (
 	"k8s.io/utils/ptr"
 )
 
+// firstHostID is the machine's user and group ID of root in a pod with a user namespace.
+const firstHostID = 1 << 16
+
+var propagations = map[core.MountPropagationMode]cri.MountPropagation{
+	core.MountPropagationHostToContainer: cri.MountPropagation_PROPAGATION_HOST_TO_CONTAINER,
+	core.MountPropagationBidirectional:   cri.MountPropagation_PROPAGATION_BIDIRECTIONAL,
+}
+
 // sandboxConfig translates a pod as the kubelet does. $CLUSTER_DNS is the address of the cluster's name server.
 func sandboxConfig(pod *core.Pod, uid string) *cri.PodSandboxConfig {
 	security := &cri.LinuxSandboxSecurityContext{
 		NamespaceOptions: &cri.NamespaceOption{Pid: cri.NamespaceMode_CONTAINER},
+		Privileged: slices.ContainsFunc(pod.Spec.Containers, func(c core.Container) bool {
+			return c.SecurityContext != nil && ptr.Deref(c.SecurityContext.Privileged, false)
+		}),
+	}
+	if !ptr.Deref(pod.Spec.HostUsers, true) {
+		ids := []*cri.IDMapping{{HostId: firstHostID, Length: 1 << 16}}
+		security.NamespaceOptions.UsernsOptions = &cri.UserNamespace{Mode: cri.NamespaceMode_POD, Uids: ids, Gids: ids}
 	}
 	if pod.Spec.HostNetwork {
 		security.NamespaceOptions.Network = cri.NamespaceMode_NODE
@@ -26,6 +42,7 @@ func sandboxConfig(pod *core.Pod, uid string) *cri.PodSandboxConfig {
 	config := &cri.PodSandboxConfig{
 		Metadata:     &cri.PodSandboxMetadata{Name: pod.Name, Namespace: pod.Namespace, Uid: uid},
 		Labels:       map[string]string{nameLabel: pod.Name, graceLabel: fmt.Sprint(grace)},
+		Annotations:  pod.Annotations,
 		LogDirectory: fmt.Sprintf("/var/log/pods/%s_%d", pod.Name, time.Now().UnixMilli()),
 		Linux:        &cri.LinuxPodSandboxConfig{CgroupParent: "/pods/" + uid, SecurityContext: security},
 	}
@@ -59,8 +76,12 @@ func containerConfig(
 		config.Envs = append(config.Envs, &cri.KeyValue{Key: e.Name, Value: e.Value})
 	}
 	for _, m := range c.VolumeMounts {
-		mount := &cri.Mount{ContainerPath: m.MountPath, HostPath: volumes[m.Name], Readonly: m.ReadOnly}
-		config.Mounts = append(config.Mounts, mount)
+		config.Mounts = append(config.Mounts, &cri.Mount{
+			ContainerPath: m.MountPath,
+			HostPath:      volumes[m.Name],
+			Readonly:      m.ReadOnly,
+			Propagation:   propagations[ptr.Deref(m.MountPropagation, core.MountPropagationNone)],
+		})
 	}
 	return config
 }
@@ -70,6 +91,7 @@ func securityContext(s core.SecurityContext, pod *cri.LinuxSandboxSecurityContex
 	return &cri.LinuxContainerSecurityContext{
 		NamespaceOptions: pod.NamespaceOptions,
 		Seccomp:          pod.Seccomp,
+		Privileged:       ptr.Deref(s.Privileged, false),
 		RunAsUser:        optional(s.RunAsUser),
 		RunAsGroup:       optional(s.RunAsGroup),
 		NoNewPrivs:       !ptr.Deref(s.AllowPrivilegeEscalation, true),

@@ -3,7 +3,7 @@
 //
 //	cri pull IMAGE [USER:PASSWORD]
 //	cri remove IMAGE
-//	cri start POD.json
+//	cri start POD.json [USER:PASSWORD]
 //	cri stop POD
 //	cri exec CONTAINER COMMAND...
 //	cri logs CONTAINER
@@ -46,12 +46,12 @@ type client struct {
 func (c client) run(ctx context.Context, command, name string, args []string) error {
 	switch command {
 	case "pull":
-		return c.pull(ctx, name, strings.Join(args, " "))
+		return c.pull(ctx, name, strings.Join(args, " "), nil)
 	case "remove":
 		_, err := c.images.RemoveImage(ctx, &cri.RemoveImageRequest{Image: &cri.ImageSpec{Image: name}})
 		return err
 	case "start":
-		return c.startPod(ctx, name)
+		return c.startPod(ctx, name, strings.Join(args, " "))
 	case "stop":
 		return c.stopPod(ctx, name)
 	case "exec":
@@ -64,8 +64,9 @@ func (c client) run(ctx context.Context, command, name string, args []string) er
 	return fmt.Errorf("unknown command %q", command)
 }
 
-func (c client) pull(ctx context.Context, image, login string) error {
-	req := &cri.PullImageRequest{Image: &cri.ImageSpec{Image: image}}
+// pull pulls an image for a pod, which may be nil. The pod's annotations select the snapshotter.
+func (c client) pull(ctx context.Context, image, login string, pod *cri.PodSandboxConfig) error {
+	req := &cri.PullImageRequest{Image: &cri.ImageSpec{Image: image}, SandboxConfig: pod}
 	if user, password, ok := strings.Cut(login, ":"); ok {
 		req.Auth = &cri.AuthConfig{Username: user, Password: password}
 	}
@@ -73,10 +74,10 @@ func (c client) pull(ctx context.Context, image, login string) error {
 	return err
 }
 
-func (c client) pullIfNotPresent(ctx context.Context, image string) error {
+func (c client) pullIfNotPresent(ctx context.Context, image, login string, pod *cri.PodSandboxConfig) error {
 	status, err := c.images.ImageStatus(ctx, &cri.ImageStatusRequest{Image: &cri.ImageSpec{Image: image}})
 	if err != nil || status.Image != nil {
 		return err
 	}
-	return c.pull(ctx, image, "")
+	return c.pull(ctx, image, login, pod)
 }

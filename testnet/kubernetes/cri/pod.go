@@ -24,7 +24,7 @@ const (
 )
 
 // startPod runs a pod's init containers and starts its other ones. It neither probes nor restarts them.
-func (c client) startPod(ctx context.Context, file string) error {
+func (c client) startPod(ctx context.Context, file, login string) error {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return err
@@ -40,12 +40,15 @@ func (c client) startPod(ctx context.Context, file string) error {
 			return fmt.Errorf("creating volume %s: %w", v.Name, err)
 		}
 	}
-	sandbox, err := c.runtime.RunPodSandbox(ctx, &cri.RunPodSandboxRequest{Config: config})
+	sandbox, err := c.runtime.RunPodSandbox(ctx, &cri.RunPodSandboxRequest{
+		Config:         config,
+		RuntimeHandler: ptr.Deref(pod.Spec.RuntimeClassName, ""), // the chart's class has the name of its handler
+	})
 	if err != nil {
 		return err
 	}
 	for i, container := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
-		err := c.startContainer(ctx, &cri.CreateContainerRequest{
+		err := c.startContainer(ctx, login, &cri.CreateContainerRequest{
 			PodSandboxId:  sandbox.PodSandboxId,
 			SandboxConfig: config,
 			Config:        containerConfig(container, config.Linux.SecurityContext, volumes),
@@ -60,8 +63,8 @@ func (c client) startPod(ctx context.Context, file string) error {
 	return nil
 }
 
-func (c client) startContainer(ctx context.Context, req *cri.CreateContainerRequest) error {
-	if err := c.pullIfNotPresent(ctx, req.Config.Image.Image); err != nil {
+func (c client) startContainer(ctx context.Context, login string, req *cri.CreateContainerRequest) error {
+	if err := c.pullIfNotPresent(ctx, req.Config.Image.Image, login, req.SandboxConfig); err != nil {
 		return err
 	}
 	created, err := c.runtime.CreateContainer(ctx, req)

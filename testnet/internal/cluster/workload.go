@@ -1,0 +1,63 @@
+//go:build linux
+
+package cluster
+
+// A Workload is a pod with one container of the same name.
+type Workload struct {
+	Name, Image string
+	// Command replaces the image's entrypoint, unless it is empty.
+	Command []string
+	// Login is USER:PASSWORD, or empty.
+	Login string
+	// Class selects the RuntimeClass dockchain, and Annotation pulls for it. An early start needs both.
+	Class, Annotation bool
+	// UserNamespace sets hostUsers to false. The machine needs [Machine.AllowUserNamespaces].
+	UserNamespace bool
+}
+
+// TryWorkload starts a pod through CRI, and pulls its image if the machine lacks it. The machine must have no kubelet,
+// which ignores RuntimeClasses without an API server.
+func (m *Machine) TryWorkload(w Workload) error {
+	m.t.Helper()
+	annotations, spec := fields{}, fields{
+		"hostNetwork": !w.UserNamespace,
+		"hostUsers":   !w.UserNamespace,
+		"containers":  []fields{{"name": w.Name, "image": w.Image, "command": w.Command}},
+	}
+	if w.Class {
+		spec["runtimeClassName"] = "dockchain"
+	}
+	if w.Annotation {
+		annotations["io.containerd.cri.runtime-handler"] = "dockchain"
+	}
+	_, err := m.Try("cri", "start", m.writePod(w.Name, annotations, spec), w.Login)
+	return err
+}
+
+// StopWorkload ends a pod gracefully, and removes it.
+func (m *Machine) StopWorkload(name string) {
+	m.t.Helper()
+	m.pods.stop(name)
+}
+
+const (
+	cniConfig = `
+[plugins.'io.containerd.cri.v1.runtime'.cni]
+  bin_dirs = ["/opt/cni/bin"]
+  use_internal_loopback = true
+`
+	// cniPlugin reports an address, and connects nothing.
+	cniPlugin = `#!/bin/sh
+echo '{"cniVersion": "1.0.0", "interfaces": [{"name": "eth0"}], "ips": [{"interface": 0, "address": "10.78.0.2/24"}]}'
+`
+)
+
+// AllowUserNamespaces prepares the machine for pods with a user namespace. Use it as [MachineConfig.Prepare].
+func (m *Machine) AllowUserNamespaces() {
+	m.t.Helper()
+	m.WriteFile(ConfigFile, m.ReadFile(ConfigFile)+cniConfig)
+	m.WriteFile("/etc/cni/net.d/00-lab.conf", `{"cniVersion": "1.0.0", "name": "lab", "type": "lab"}`)
+	m.script(`mkdir -p /opt/cni/bin; cd /opt/cni/bin; echo "$1" >lab; chmod +x lab`, cniPlugin)
+	// A user namespace can mount /proc only if the machine has one without covers. This one has no kernel settings.
+	m.script(`mkdir /run/proc; mount -t proc -o subset=pid proc /run/proc`)
+}

@@ -59,6 +59,7 @@ users: [{name: admin, user: {token: admin}}]
 		"--service-cluster-ip-range=10.0.0.0/24", "--service-account-issuer="+serverURL,
 		"--service-account-key-file="+key, "--service-account-signing-key-file="+key,
 		"--token-auth-file="+tempFile(t, "admin,admin,1,system:masters\n"), "--authorization-mode=RBAC",
+		"--allow-privileged", // as with kubeadm; Pod Security still applies
 		"--admission-control-config-file="+testenv.ModulePath(testdata, "admission.yaml"),
 	), func(context.Context) error {
 		_, err := kubectl.try(t, "get", "--raw=/readyz")

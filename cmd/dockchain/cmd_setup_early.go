@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -50,6 +49,7 @@ func setupEarly(ctx context.Context, g *global, o *setupOptions, notes []string)
 			return err
 		}
 	}
+	p.Notes = append(p.Notes, o.checkPodmanStore(ctx, e.Store)...)
 	if o.hasSystemd() {
 		if err := systemctl(ctx, "daemon-reload", "enable "+setup.MountsUnit, "restart "+setup.MountsUnit); err != nil {
 			return err
@@ -86,19 +86,11 @@ func detectEarlySupport(ctx context.Context, g *global, o *setupOptions) (e setu
 		return e, errors.New("a service needs an installed program, and this one is a temporary file of go run")
 	}
 	e = setup.Early{Root: o.Root, Store: mounts.StoreDir(mounts.DefaultDir), Command: []string{program, "mounts", "--socket", socket}}
-	e.Storage, err = o.podmanStorage(ctx)
+	e.Paths = []string{mounts.DefaultDir, program, s.Home}
+	info, _ := o.queryPodman(ctx) // on error, fall back to the files
+	e.PodmanVersion = o.podmanVersion(ctx)
+	e.Storage, err = setup.StorageOf(o.Root, info.Storage)
 	return e, err
-}
-
-// podmanStorage returns podman's storage settings from "podman info", falling back to its configuration files.
-func (o *setupOptions) podmanStorage(ctx context.Context) (setup.Storage, error) {
-	var info struct{ Store setup.Storage }
-	if o.Root == "/" && os.Geteuid() == 0 {
-		if out, err := exec.CommandContext(ctx, "podman", "info", "--format", "json").Output(); err == nil {
-			_ = json.Unmarshal(out, &info) // on error, fall back to the files
-		}
-	}
-	return setup.StorageOf(o.Root, info.Store)
 }
 
 func (o *setupOptions) hasSystemd() bool { return o.Root == "/" && pathExists("/run/systemd/system") }
@@ -125,7 +117,8 @@ func undoEarly(ctx context.Context, o *setupOptions) ([]setup.File, error) {
 	if os.Geteuid() != 0 && o.Root == "/" {
 		return nil, fmt.Errorf("removing the service dockchain-mounts: %w", setup.ErrNotAllowed)
 	}
-	storage, err := o.podmanStorage(ctx)
+	info, _ := o.queryPodman(ctx) // on error, fall back to the files
+	storage, err := setup.StorageOf(o.Root, info.Storage)
 	if err != nil {
 		return nil, err
 	}

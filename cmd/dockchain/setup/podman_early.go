@@ -35,6 +35,10 @@ type Early struct {
 	Command []string
 	// Storage is the result of "podman info". Empty fields fall back to storage.conf, then to podman's defaults.
 	Storage Storage
+	// PodmanVersion is a version such as "6.0.1". If it is empty, a podman before version 6 is assumed.
+	PodmanVersion string
+	// Paths are the files and directories that must be mounted before the service starts.
+	Paths []string
 }
 
 // Storage holds podman's storage settings, as reported by "podman info".
@@ -90,61 +94,38 @@ func ForEarly(e Early) (Plan, error) {
 	if e.Storage.Driver != "overlay" {
 		return Plan{}, fmt.Errorf("%w, and it uses %s", ErrOtherDriver, e.Storage.Driver)
 	}
-	defaults, err := readConfig(filepath.Join(systemDirs(o)[1], "storage.conf"))
-	if err != nil {
-		return Plan{}, err
-	}
+	e.Root, e.Paths = o.Root, append(slices.Clone(e.Paths), e.Storage.GraphRoot)
 	// The unit comes first: podman does not run while the store is missing.
-	if err := p.edit(UnitOf(o.Root), unitEditor(append(slices.Clone(e.Command), "--graphroot", e.Storage.GraphRoot)), old); err != nil {
+	if err := p.editUnit(e, podmanFlag, e.Storage.GraphRoot); err != nil {
 		return Plan{}, err
 	}
-	if err := p.edit(storageConf(o.Root), storageEditor{e, defaults}, old); err != nil {
+	if err := p.editStores(e); err != nil {
 		return Plan{}, err
 	}
 	p.Next = "systemctl enable --now " + MountsUnit
 	if exists(o.Root, "etc/crio") {
 		p.note("CRI-O starts images early too, after systemctl restart crio")
 	}
-	return p, nil
+	err = p.revertStale(old)
+	return p, err
 }
 
-// unitEditor writes the systemd unit that runs the given command line. The service's mounts must be visible to podman,
-// so the unit avoids options that create a mount namespace.
-type unitEditor []string
-
-func (u unitEditor) add(text []byte) ([]byte, error) {
-	if !isEmpty(text) {
-		return nil, fmt.Errorf("%w: somebody else wrote it", ErrUnreadable)
+// editStores adds e.Store to the additional image stores of root's podman.
+func (p *Plan) editStores(e Early) error {
+	// Since version 6, rootless users read storage.conf too, and their podman fails on a store that they cannot read.
+	if versionAtLeast(e.PodmanVersion, 6, 0) {
+		lines := fmt.Sprintf("[storage.options]\nadditionalimagestores = [%q, {append = true}]\n", e.Store)
+		return p.edit(storageDropIn(e.Root), ownFile(lines), p.old)
 	}
-	words := slices.Clone(u)
-	for i, w := range words {
-		if w = strings.NewReplacer("%", "%%", "$", "$$").Replace(w); strings.ContainsAny(w, " \t\n\"'\\;") {
-			w = strconv.Quote(w)
-		}
-		words[i] = w
+	defaults, err := readConfig(filepath.Join(systemDirs(Options{Root: e.Root})[1], "storage.conf"))
+	if err != nil {
+		return err
 	}
-	return []byte(wrapInMarkers(`[Unit]
-Description=dockchain, mounting layers so that podman starts images early
-Documentation=man:dockchain-mounts(1)
-Before=podman.service podman-restart.service podman-auto-update.service crio.service
-
-[Service]
-Type=notify
-ExecStart=` + strings.Join(words, " ") + `
-Restart=always
-RestartSec=1
-NoNewPrivileges=yes
-CapabilityBoundingSet=CAP_SYS_ADMIN CAP_DAC_OVERRIDE CAP_MKNOD
-RestrictAddressFamilies=AF_UNIX
-IPAddressDeny=any
-
-[Install]
-WantedBy=multi-user.target
-`)), nil
+	return p.edit(storageConf(e.Root), storageEditor{e, defaults}, p.old)
 }
 
-func (unitEditor) remove(text, before []byte) ([]byte, error) {
-	return tomlBlock{}.remove(text, before)
+func storageDropIn(root string) string {
+	return filepath.Join(root, "etc", "containers", "storage.rootful.conf.d", "90-dockchain.conf")
 }
 
 // storageEditor adds an entry to additionalimagestores in storage.conf.

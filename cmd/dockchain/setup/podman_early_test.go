@@ -55,3 +55,29 @@ func TestEarlyNeedsOverlay(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestEarlyMovesToDropInWithPodman6(t *testing.T) {
+	t.Parallel()
+	e := Early{Root: t.TempDir(), Store: "/store", Command: []string{"/dockchain", "mounts"}}
+	for _, e.PodmanVersion = range []string{"5.8.0", "6.0.0"} {
+		if p, err := ForEarly(e); err != nil || p.Apply() != nil {
+			t.Fatal(err)
+		}
+	}
+	if exists(storageConf(e.Root)) || !exists(storageDropIn(e.Root)) {
+		t.Error("want only the drop-in")
+	}
+	if p, err := Undo(EarlyClient, e.Root); err != nil || p.Apply() != nil || exists(storageDropIn(e.Root)) {
+		t.Errorf("the drop-in was not removed: %v", err)
+	}
+}
+
+func TestNeedsNetwork(t *testing.T) {
+	t.Parallel()
+	const fstab = "a:/ / nfs rw\na:/h /home nfs4 rw\n/dev/b /data/ xfs _netdev\n#a:/ /var nfs rw\n/dev/c /var xfs rw\n"
+	for path, want := range map[string]bool{"/home/a": true, "/data": true, "/data2": false, "/var/lib": false} {
+		if got := needsNetwork(fstab, path); got != want {
+			t.Errorf("%s: got %t", path, got)
+		}
+	}
+}

@@ -55,7 +55,7 @@ func candidateGlobs(client string, o Options) []string {
 		}
 		return files
 	case EarlyClient:
-		return []string{UnitOf(o.Root), storageConf(o.Root)}
+		return []string{UnitOf(o.Root), storageConf(o.Root), storageDropIn(o.Root)}
 	case "podman":
 		var files []string
 		for _, dir := range podmanDirs(o) {

@@ -70,9 +70,14 @@ With --watch the command keeps running, and containerd asks the node only while 
 own, containerd skips a node that is down, but waits for one that hangs. At the end the hosts.toml
 files are restored, except with --strict.
 
-With --early, podman starts large images of authors before their layers are downloaded. This adds a
-store to /etc/containers/storage.conf, and installs the service dockchain-mounts. It needs Linux 6.4 or
-later with EROFS, and podman as root.
+With --early, large images start before their layers are downloaded. This installs the service
+dockchain-mounts, needs Linux 6.4 or later with EROFS, and excludes --strict. Root's podman gets an
+additional image store. containerd 2.1 or later gets a snapshotter and a runtime handler, both named
+dockchain. Docker 28 or later, with the containerd image store, switches to that snapshotter, which
+hides its existing containers until --undo. The command asks first, and restarts containerd and Docker.
+
+Images of other registries start early only if the node runs with --early-site. Until a layer is
+complete, any member of your site can put its own code into your containers.
 
 --undo removes exactly what was written, whatever else has changed since. If nothing was written,
 it says so. Copies of the original files are kept below /etc/dockchain/setup or
@@ -82,14 +87,17 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
   dockchain setup containerd --watch
   dockchain setup podman --host quay.io --host ghcr.io
   dockchain setup podman --strict
-  dockchain setup podman --early
+  dockchain setup docker --early
   dockchain setup docker --node 10.0.3.7
   dockchain setup docker --undo`,
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: setup.Clients(),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if o.early && (args[0] != "podman" || o.watch || o.remote != "") {
-				return &usageError{err: errors.New("--early is for podman, with a node on this machine"), command: "dockchain setup"}
+			if o.early && (args[0] == "buildkit" || o.watch || o.remote != "") {
+				return &usageError{err: errors.New("--early is for docker, containerd and podman, with a node on this machine"), command: "dockchain setup"}
+			}
+			if o.early && o.Strict && !o.undo {
+				return &usageError{err: setup.ErrEarlyAndStrict, command: "dockchain setup"}
 			}
 			if o.CA != "" && o.remote != "" {
 				return &usageError{err: errors.New("--ca is for a node on this machine"), command: "dockchain setup"}
@@ -113,7 +121,8 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 	f.StringArrayVar(&o.Hosts, "host", o.Hosts, "`registry`: registry to pull from through the node; repeatable")
 	f.StringVar(&o.CA, "ca", "", "`file`: the node's --registry-ca, to reach it over TLS (containerd, docker)")
 	f.BoolVar(&o.Strict, "strict", false, "make the node the only source, so that images it rejects cannot be pulled elsewhere")
-	f.BoolVar(&o.early, "early", false, "start images before their layers are downloaded (podman)")
+	f.BoolVar(&o.early, "early", false, "start images before their layers are downloaded")
+	f.Bool("yes", false, "do not ask before --early restarts containerd and Docker")
 	f.BoolVar(&o.print, "print", false, "only print what would change")
 	f.BoolVar(&o.undo, "undo", false, "undo the setup")
 	f.BoolVar(&o.watch, "watch", false, "keep running, and bypass the node while it does not answer (containerd)")
@@ -152,11 +161,11 @@ func runSetup(ctx context.Context, g *global, client string, o *setupOptions, no
 	}
 	o.Root, o.Look = root, exec.LookPath
 	if o.early && !o.undo {
-		return setupEarly(ctx, g, o, notes)
+		return setupEarly(ctx, g, client, o, notes)
 	}
-	var early []setup.File
-	if o.undo && client == "podman" && (o.early || os.Geteuid() == 0) {
-		if early, err = undoEarly(ctx, o); err != nil {
+	var early setup.Plan
+	if o.undo && (o.early || os.Geteuid() == 0) {
+		if early, err = undoEarly(ctx, client, o); err != nil {
 			return err
 		}
 	}
@@ -164,8 +173,8 @@ func runSetup(ctx context.Context, g *global, client string, o *setupOptions, no
 	if !o.early {
 		p, err = planSetup(g.setupEnvironment(), client, o)
 	}
-	if len(early) > 0 && errors.Is(err, setup.ErrNothing) {
-		return g.ui.print(setupView(setup.Plan{Client: client, Files: early, Next: "nothing: podman downloads images before it starts them"}, o.print))
+	if len(early.Files) > 0 && errors.Is(err, setup.ErrNothing) {
+		return g.ui.print(setupView(early, o.print))
 	}
 	if o.undo && errors.Is(err, setup.ErrNothing) { // --undo is idempotent
 		p = setup.Plan{Client: client, Files: []setup.File{}, Next: "nothing to undo: " + client + " was not set up here"}
@@ -182,7 +191,13 @@ func runSetup(ctx context.Context, g *global, client string, o *setupOptions, no
 			return err
 		}
 	}
-	p.Files = append(p.Files, early...)
+	if len(early.Files) > 0 {
+		next := p.Next
+		p = setup.Steps{early, p}.Summary(client)
+		if p.Next = next; client != "podman" && !o.hasSystemd() {
+			p.Next = early.Next
+		}
+	}
 	return g.ui.print(setupView(p, o.print))
 }
 

@@ -17,44 +17,68 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// setupEarly lets podman start containers before the download ends (lazy pulls). It adds the node's layer store to
-// podman's configuration and installs the mount service. It also configures the node as podman's mirror if that is not
-// done yet. notes are warnings to print with the result.
-func setupEarly(ctx context.Context, g *global, o *setupOptions, notes []string) error {
-	e, err := detectEarlySupport(ctx, g, o)
+const mountsRunning = "nothing: the service dockchain-mounts is running"
+
+// setupEarly lets client start containers before the download ends (lazy pulls), and installs the mount service. It
+// also makes the node the client's mirror if that is not done yet. notes are warnings about that mirror.
+func setupEarly(ctx context.Context, g *global, client string, o *setupOptions, notes []string) error {
+	mirror, err := planMissingMirror(g, client, o, notes)
 	if err != nil {
 		return err
 	}
-	p, err := setup.ForEarly(e)
+	e, err := detectEarlySupport(ctx, g, client, o)
 	if err != nil {
-		return fmt.Errorf("setting up podman: %w", err)
+		return err
 	}
-	plans := []setup.Plan{p}
-	if !slices.ContainsFunc(setup.Stands(o.Options), func(s setup.Standing) bool { return s.Client == "podman" }) {
-		mirrors, err := planSetup(g.setupEnvironment(), "podman", o)
-		if err != nil {
-			return err
+	if client == "podman" {
+		return setupPodmanEarly(ctx, g, o, e, mirror)
+	}
+	return setupSnapshotter(ctx, g, client, o, e, mirror)
+}
+
+// planMissingMirror returns the steps that make the local node client's mirror, or none if it already is.
+func planMissingMirror(g *global, client string, o *setupOptions, notes []string) (setup.Steps, error) {
+	for _, s := range setup.Stands(o.Options) {
+		switch {
+		case s.Client != client:
+		case s.Strict || s.Leak != "":
+			return nil, fmt.Errorf("%w, and %s is set up with --strict", setup.ErrEarlyAndStrict, client)
+		case client == "docker" && len(s.Hosts) == 0: // set up for the classic image store
+		case client == "podman" || !s.Plain:
+			return nil, nil
 		}
-		plans = append(plans, mirrors)
-		p.Files, p.Notes = slices.Concat(p.Files, mirrors.Files), slices.Concat(notes, p.Notes, mirrors.Notes)
 	}
-	if o.print {
-		return g.ui.print(setupView(p, true))
-	}
+	p, err := planSetup(g.setupEnvironment(), client, o)
+	p.Notes = slices.Concat(notes, p.Notes)
+	return setup.Steps{p}, err
+}
+
+func (o *setupOptions) applyEarly(steps setup.Steps) error {
 	if err := mounts.MakeStore(filepath.Join(o.Root, mounts.DefaultDir)); err != nil {
 		return err
 	}
-	for _, plan := range plans {
-		if err := plan.Apply(); err != nil {
-			return err
-		}
+	return steps.Apply()
+}
+
+func setupPodmanEarly(ctx context.Context, g *global, o *setupOptions, e setup.Early, mirror setup.Steps) error {
+	store, err := setup.ForEarly(e)
+	if err != nil {
+		return fmt.Errorf("setting up podman: %w", err)
+	}
+	steps := append(setup.Steps{store}, mirror...)
+	p := steps.Summary(store.Client)
+	if p.Next = store.Next; o.print {
+		return g.ui.print(setupView(p, true))
+	}
+	if err := o.applyEarly(steps); err != nil {
+		return err
 	}
 	p.Notes = append(p.Notes, o.checkPodmanStore(ctx, e.Store)...)
 	if o.hasSystemd() {
 		if err := systemctl(ctx, "daemon-reload", "enable "+setup.MountsUnit, "restart "+setup.MountsUnit); err != nil {
 			return err
 		}
-		p.Next = "nothing: the service dockchain-mounts is running"
+		p.Next = mountsRunning
 	} else if o.Root == "/" {
 		p.Next = "systemd is not running; start this as root at each boot, before podman: " +
 			strings.Join(e.Command, " ") + " --graphroot " + e.Storage.GraphRoot
@@ -63,9 +87,9 @@ func setupEarly(ctx context.Context, g *global, o *setupOptions, notes []string)
 }
 
 // detectEarlySupport checks that this machine supports lazy pulls, and returns the parameters for setting them up.
-func detectEarlySupport(ctx context.Context, g *global, o *setupOptions) (e setup.Early, err error) {
+func detectEarlySupport(ctx context.Context, g *global, client string, o *setupOptions) (e setup.Early, err error) {
 	if o.Root == "/" && inContainer() {
-		return e, fmt.Errorf("%w: this is a container, whose mounts podman on the machine does not see", mounts.ErrCannot)
+		return e, fmt.Errorf("%w: this is a container, whose mounts %s on the machine does not see", mounts.ErrCannot, client)
 	}
 	if err := mounts.Check(); err != nil && !(o.print && os.Geteuid() != 0) {
 		return e, err
@@ -86,8 +110,12 @@ func detectEarlySupport(ctx context.Context, g *global, o *setupOptions) (e setu
 		return e, errors.New("a service needs an installed program, and this one is a temporary file of go run")
 	}
 	e = setup.Early{Root: o.Root, Store: mounts.StoreDir(mounts.DefaultDir), Command: []string{program, "mounts", "--socket", socket}}
-	e.Paths = []string{mounts.DefaultDir, program, s.Home}
-	info, _ := o.queryPodman(ctx) // on error, fall back to the files
+	e.Paths = []string{mounts.DefaultDir, program}
+	if client != "podman" {
+		return e, nil
+	}
+	e.Paths = append(e.Paths, s.Home) // podman reads complete layers from the node's files
+	info, _ := o.queryPodman(ctx)     // on error, fall back to the files
 	e.PodmanVersion = o.podmanVersion(ctx)
 	e.Storage, err = setup.StorageOf(o.Root, info.Storage)
 	return e, err
@@ -102,34 +130,4 @@ func systemctl(ctx context.Context, commands ...string) error {
 		}
 	}
 	return nil
-}
-
-// undoEarly turns off podman's lazy pulls, which start containers before the download ends, and returns the changed
-// files. It fails if podman still uses mounted layers.
-func undoEarly(ctx context.Context, o *setupOptions) ([]setup.File, error) {
-	p, err := setup.Undo(setup.EarlyClient, o.Root)
-	if errors.Is(err, setup.ErrNothing) || err == nil && o.print {
-		return p.Files, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	if os.Geteuid() != 0 && o.Root == "/" {
-		return nil, fmt.Errorf("removing the service dockchain-mounts: %w", setup.ErrNotAllowed)
-	}
-	info, _ := o.queryPodman(ctx) // on error, fall back to the files
-	storage, err := setup.StorageOf(o.Root, info.Storage)
-	if err != nil {
-		return nil, err
-	}
-	dir := filepath.Join(o.Root, mounts.DefaultDir)
-	if err := mounts.CheckUnused(dir, filepath.Join(o.Root, storage.GraphRoot)); err != nil {
-		return nil, err
-	}
-	if o.hasSystemd() && pathExists(setup.UnitOf(o.Root)) {
-		if err := systemctl(ctx, "disable --now "+setup.MountsUnit); err != nil {
-			return nil, err
-		}
-	}
-	return p.Files, mounts.Remove(dir, p.Apply) // podman fails if a configured store is missing
 }

@@ -124,8 +124,11 @@ func hints() []errorHint {
 			"{\"containerd-snapshotter\": true} in daemon.json changes the store, " +
 			"which hides the images of the other one"},
 		{setup.ErrOtherDriver, "nothing was changed; dockchain setup podman, without --early, works with every driver"},
-		{mounts.ErrCannot, "nothing was changed; dockchain setup podman, without --early, works everywhere"},
-		{mounts.ErrInUse, "remove these with sudo podman rm and sudo podman rmi, and run the same command again; nothing was changed"},
+		{mounts.ErrCannot, "nothing was changed; dockchain setup without --early works everywhere"},
+		{setup.ErrNoSnapshotter, "nothing was changed; dockchain setup without --early still makes the node a mirror"},
+		{setup.ErrEarlyAndStrict, "an early start runs layers before they are verified; to switch, run dockchain setup … --undo first"},
+		{mounts.ErrInUse, "remove these containers and images, as with docker rm or sudo podman rmi, " +
+			"and run the same command again; nothing was changed"},
 		{setup.ErrOthersData, "choose another directory, or give that one to the user: chown -R"},
 		{setup.ErrNothing, "dockchain setup --help lists the files; their content was written by somebody else"},
 		{setup.ErrBadAddress, "name the node's listeners with --registry HOST:PORT and --mirror HOST:PORT, and other registries with --host quay.io"},

@@ -185,15 +185,19 @@ type criCerts struct{ read, before []string }
 // planCRI makes the CRI plugin, which Kubernetes pulls with, read hosts.toml files. It returns their directories. old
 // is the undo record of the previous setup.
 func planCRI(p *Plan, o Options, old record) (criCerts, error) {
-	main := filepath.Join(o.Root, "etc", "containerd", "config.toml")
-	flags, err := started.Containerd(o.Root, readConfig)
+	main, err := containerdConfigPath(o.Root)
 	if err != nil {
 		return criCerts{}, err
 	}
-	if f, ok := flags.Find("config"); ok && filepath.IsAbs(f.Value) {
-		main = filepath.Join(o.Root, f.Value)
-	}
 	return planCRIIn(main, p, o, old)
+}
+
+func containerdConfigPath(root string) (string, error) {
+	flags, err := started.Containerd(root, readConfig)
+	if f, ok := flags.Find("config"); ok && filepath.IsAbs(f.Value) {
+		return filepath.Join(root, f.Value), err
+	}
+	return filepath.Join(root, "etc", "containerd", "config.toml"), err
 }
 
 func planCRIIn(main string, p *Plan, o Options, old record) (criCerts, error) {

@@ -17,8 +17,12 @@ import (
 
 // engineInfo is the relevant part of the Docker Engine's GET /info response.
 type engineInfo struct {
-	ServerVersion string
-	DriverStatus  [][2]string
+	ServerVersion      string
+	DriverStatus       [][2]string
+	Driver             string
+	Containerd         struct{ Address string }
+	LiveRestoreEnabled bool
+	ContainersRunning  int
 }
 
 // engineTimeout limits the GET /info request to the Docker Engine.

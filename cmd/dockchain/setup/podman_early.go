@@ -26,8 +26,8 @@ const (
 // ErrOtherDriver means that podman's storage driver cannot use mounted layers. Nothing was changed.
 var ErrOtherDriver = errors.New("podman must use the storage driver overlay to start images early")
 
-// Early holds the parameters for setting up lazy pulls, in which podman starts containers from layers that the node
-// mounts.
+// Early holds the parameters for setting up lazy pulls, in which containers start from mounted layers. Docker and
+// containerd need only Root, Command and Paths.
 type Early struct {
 	Root  string // file system root, as in Options
 	Store string // directory to list in podman's additionalimagestores

@@ -10,6 +10,10 @@ import (
 // record belongs.
 func recoverRecord(client, dir string, o Options) (record, error) {
 	r := record{dir: dir}
+	if client == dockerEarly || client == containerdEarly || client == snapshotterRecord {
+		r.Files = recoverSnapshotterFiles(client, o.Root)
+		return r, nil
+	}
 	for _, name := range candidateGlobs(client, o) {
 		paths, err := filepath.Glob(name)
 		if err != nil {
@@ -19,6 +23,9 @@ func recoverRecord(client, dir string, o Options) (record, error) {
 			text, err := readConfig(path)
 			if err != nil {
 				return r, err
+			}
+			if path == UnitOf(o.Root) && parseMountsUnit(text).flags[podmanFlag] == "" {
+				continue // the service runs only for containerd
 			}
 			w := recordedFile{Path: path}
 			if client == "docker" && filepath.Base(path) != hostsTOML {

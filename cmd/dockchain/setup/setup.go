@@ -81,8 +81,9 @@ type Options struct {
 	// planning queries Docker for its image store.
 	Look func(name string) (string, error)
 
-	watch  watchState
-	engine string // address of the Docker Engine; "" if unknown
+	watch   watchState
+	engine  string // address of the Docker Engine; "" if unknown
+	pending []File // changes of the plans that are applied first
 }
 
 // DefaultHosts are the registries that are commonly pulled from.
@@ -102,6 +103,7 @@ type Plan struct {
 	dir      string   // directory that holds the data for undoing this plan
 	old      record   // data for undoing the previous run of "dockchain setup"
 	lookPath func(string) (string, error)
+	pending  []File // as in Options
 }
 
 // Values of File.Action.
@@ -149,6 +151,9 @@ func For(client string, o Options) (Plan, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Plan{}, err
 	}
+	if o.Strict && o.User == nil && slices.Contains(EarlyClients(o.Root), client) {
+		return Plan{}, fmt.Errorf("%w, and %s is set up with --early", ErrEarlyAndStrict, client)
+	}
 	if o.watch != notWatched {
 		if old, err = old.withLeftovers(client, p.dir, o); err != nil {
 			return Plan{}, fmt.Errorf("setting up %s: %w", client, err)
@@ -189,7 +194,7 @@ func newPlan(client string, o *Options) (Plan, record, error) {
 	if o.Root, err = filepath.Abs(o.Root); err != nil {
 		return Plan{}, record{}, err
 	}
-	p := Plan{Client: client, Next: nextSteps[client], dir: recordDir(o.Root, client), lookPath: o.Look}
+	p := Plan{Client: client, Next: nextSteps[client], dir: recordDir(o.Root, client), lookPath: o.Look, pending: o.pending}
 	if o.User != nil {
 		p.dir = filepath.Join(o.User.Config, "dockchain", "setup", client)
 	}
@@ -202,7 +207,7 @@ func newPlan(client string, o *Options) (Plan, record, error) {
 func (p *Plan) edit(path string, k editor, old record) error {
 	f := File{Path: path, editor: k}
 	var err error
-	if f.current, err = readConfig(path); err != nil {
+	if f.current, err = p.read(path); err != nil {
 		return err
 	}
 	if f.before, err = old.reverted(path, f.current); err != nil {
@@ -213,6 +218,16 @@ func (p *Plan) edit(path string, k editor, old record) error {
 	}
 	p.add(f)
 	return nil
+}
+
+// read returns the content that the file at path will have when p is applied.
+func (p *Plan) read(path string) ([]byte, error) {
+	for _, f := range p.pending {
+		if f.Path == path {
+			return f.after, nil
+		}
+	}
+	return readConfig(path)
 }
 
 // note adds a message to p.Notes, unless it is already there.
@@ -257,7 +272,7 @@ func (p *Plan) revertStale(old record) error {
 func (p *Plan) revert(w recordedFile, old record) error {
 	f := File{Path: w.Path, editor: editorFor(w)}
 	var err error
-	if f.current, err = readConfig(w.Path); err != nil {
+	if f.current, err = p.read(w.Path); err != nil {
 		return err
 	}
 	if f.before, err = old.reverted(w.Path, f.current); err != nil {

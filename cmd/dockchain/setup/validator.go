@@ -28,9 +28,9 @@ type validator struct {
 // validatorFor returns the validator for f, based on its editor. It returns false if there is none.
 func validatorFor(f File) (validator, bool) {
 	switch f.editor.(type) {
-	case mirrorsEditor:
+	case mirrorsEditor, driverEditor:
 		return validator{program: "dockerd", args: []string{"--validate", "--config-file"}, requiredHelp: "--validate"}, true
-	case configPathEditor:
+	case configPathEditor, namedBlock:
 		return validator{program: "containerd", args: []string{"--config"}, trailingArgs: []string{"config", "dump"}, requiredHelp: "config"}, true
 	}
 	return validator{}, false

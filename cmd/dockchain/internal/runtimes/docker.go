@@ -1,0 +1,47 @@
+package runtimes
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/moby/moby/client"
+
+	"github.com/dockchains/dockchain/internal/mounts"
+)
+
+// dockerSocket belongs to the system's Docker, which setup configures. The user's context may name another one.
+const dockerSocket = "/var/run/docker.sock"
+
+const infoTimeout = 20 * time.Second
+
+// DockerDriver returns the storage driver that Docker is running with.
+func DockerDriver(ctx context.Context) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, infoTimeout)
+	defer cancel()
+	c, err := client.New(client.WithHost("unix://" + dockerSocket))
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+	res, err := c.Info(ctx, client.InfoOptions{})
+	return res.Info.Driver, err
+}
+
+// pruneBuildCache empties the build cache that refers to the snapshotter's snapshots. Each driver has its own.
+func pruneBuildCache(ctx context.Context) error {
+	driver, err := DockerDriver(ctx)
+	if err != nil {
+		return err
+	}
+	if driver != mounts.SnapshotterName {
+		return fmt.Errorf("clearing the build cache: Docker is running with the storage driver %s", driver)
+	}
+	c, err := client.New(client.WithHost("unix://" + dockerSocket))
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	_, err = c.BuildCachePrune(ctx, client.BuildCachePruneOptions{All: true})
+	return err
+}

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/cmd/dockchain/internal/runtimes"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
@@ -39,7 +40,8 @@ func newDoctorCommand(g *global) *cobra.Command {
 		Short: "Diagnose problems and suggest fixes",
 		Long: `Diagnose problems of the node and its surroundings: configuration, data, disk, records, image
 files, keys, your author's log, witnesses, ports, registry, proxy, peers, clock, Docker, and clients
-that use a node or bypass your trust rules. Nothing is changed.
+that use a node or bypass your trust rules. Nothing is changed. If Docker or containerd starts images
+early, the command runs a tiny container there, and removes it.
 
 Each line says ok, warn or fail. The lines below it explain the cause and suggest a fix. If a
 check fails, the exit code is 1. Without a running node, the command opens the data itself.`,
@@ -71,10 +73,12 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	c := o.node
 	p := &doctor.Patient{
 		Home: g.home, Policy: c.Policy, ConfigErr: g.configErr, Samples: samples, Room: doctor.Room, Now: time.Now, OpenEngine: openEngine,
-		Clients: g.clients(), Installed: doctor.Installed, StartsEarly: pathExists(setup.UnitOf(systemRoot)),
-		InContainer: inContainer,
-		ShellProxy:  upstream.Proxy(),
-		Listeners:   map[string]string{"registry": c.Registry, "mirror": c.Mirror, "api": c.API, "bittorrent": c.BitTorrent, "peer": peerPort(c.Peer)},
+		Clients: g.clients(), Installed: doctor.Installed,
+		EarlyClients: setup.EarlyClients(systemRoot),
+		RunContainer: runTestContainer,
+		InContainer:  inContainer,
+		ShellProxy:   upstream.Proxy(),
+		Listeners:    map[string]string{"registry": c.Registry, "mirror": c.Mirror, "api": c.API, "bittorrent": c.BitTorrent, "peer": peerPort(c.Peer)},
 	}
 	if !g.configSet {
 		p.ConfigSkipped = g.configSkipped
@@ -163,6 +167,13 @@ func withDoctorNode(ctx context.Context, g *global, p *doctor.Patient, examine f
 	}
 	p.OpenErr = err
 	return examine(nil)
+}
+
+func runTestContainer(ctx context.Context, client string) error {
+	if client == "docker" {
+		return runtimes.ProbeDocker(ctx)
+	}
+	return runtimes.ProbeContainerd(ctx, setup.ContainerdSocket(systemRoot))
 }
 
 func openEngine(ctx context.Context) (doctor.Engine, error) {

@@ -1,5 +1,5 @@
 // Package doctor diagnoses problems with a node and its environment. Each result states the problem, its cause and a
-// suggested fix. The checks change nothing.
+// suggested fix. The checks leave nothing changed.
 package doctor
 
 import (
@@ -89,6 +89,10 @@ type Patient struct {
 	Installed func(program string) bool
 	// StartsEarly is true if podman is set up for lazy pulls ("dockchain setup podman --early").
 	StartsEarly bool
+	// EarlyClients are all container runtimes that are set up for lazy pulls.
+	EarlyClients []string
+	// RunContainer runs and removes a test container in "docker" or "containerd". It may be nil.
+	RunContainer func(ctx context.Context, client string) error
 	// Clients are the container runtimes that are configured to use a node as their mirror.
 	Clients []Client
 	// Bypasses lists the container runtimes that can pull an image directly from its registry even if the node refuses
@@ -111,7 +115,7 @@ func Examine(ctx context.Context, p *Patient) []Line {
 		checkConfig, checkData, checkDisk, checkStore, checkBlobs, checkRevoked, checkKeys, checkAuthor, checkNames,
 		checkGuests, checkDates, checkReaders, checkMembers, checkWitnesses,
 		checkPorts, checkRegistry, checkProxy, checkPeers, checkSite, checkRateLimits,
-		checkClock, checkDocker, checkLoads, checkMounts, checkClients, checkContentStore,
+		checkClock, checkDocker, checkLoads, checkSnapshotter, checkMounts, checkClients, checkContentStore,
 	} {
 		lines = append(lines, check(ctx, p)...)
 	}

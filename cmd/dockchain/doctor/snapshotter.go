@@ -1,0 +1,33 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os/exec"
+)
+
+// checkSnapshotter runs a test container in each client that uses the snapshotter. It does not need the node.
+func checkSnapshotter(ctx context.Context, p *Patient) (lines []Line) {
+	for _, client := range p.EarlyClients {
+		if client != "podman" && p.RunContainer != nil {
+			lines = append(lines, probeResult(client, p.RunContainer(ctx, client))...)
+		}
+	}
+	return lines
+}
+
+func probeResult(client string, err error) []Line {
+	untested := "the snapshotter was not tested with " + client
+	switch {
+	case err == nil:
+		return ok("early", client+" ran a test container through the snapshotter")
+	case errors.Is(err, fs.ErrPermission):
+		return warn("early", untested, err.Error(), "sudo dockchain doctor")
+	case errors.Is(err, exec.ErrNotFound), errors.Is(err, errors.ErrUnsupported):
+		return warn("early", untested, err.Error(), "start a container yourself")
+	}
+	command := "sudo dockchain setup " + client + " --early"
+	return fail("early", client+" cannot run a container through the snapshotter", err.Error(),
+		"read journalctl -u dockchain-mounts, then repeat "+command+", or add --undo to go back")
+}

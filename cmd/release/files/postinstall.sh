@@ -4,6 +4,7 @@
 set -e
 
 case "$1" in
+abort-remove) exit 0 ;; # preremove.sh has refused, and the services still run
 configure) earlier=$2 ;;
 1) earlier= ;;
 *) earlier=some ;;
@@ -26,6 +27,9 @@ elif systemctl --quiet is-enabled dockchain.service; then
 	start='systemctl restart'
 else
 	start='systemctl try-restart'
+fi
+if systemctl --quiet is-active dockchain-mounts.service; then
+	$start dockchain-mounts.service || echo 'dockchain: dockchain-mounts did not start; journalctl -u dockchain-mounts shows why'
 fi
 if ! $start dockchain.service; then
 	echo 'dockchain: the node did not start; journalctl -u dockchain shows why. To try again: sudo systemctl start dockchain'

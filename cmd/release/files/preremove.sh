@@ -12,6 +12,10 @@ esac
 for client in docker containerd podman; do
 	code=0
 	said=$(/usr/bin/dockchain setup "$client" --undo 2>&1) || code=$?
+	if [ "$code" != 0 ] && [ -e /etc/systemd/system/dockchain-mounts.socket ]; then
+		printf 'dockchain: cannot remove the package, because containers need its snapshotter:\n%s\n' "$said" >&2
+		exit 1
+	fi
 	case "$code $said" in
 	*' nothing to undo'*) ;; # it never did
 	'0 '*) printf 'dockchain: %s no longer uses the node:\n%s\n' "$client" "$said" ;;

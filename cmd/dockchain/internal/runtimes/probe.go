@@ -51,7 +51,8 @@ func ProbeContainerd(ctx context.Context, socket string) error {
 	if err := p.run(ctx, p.archive, "images", "import", "--snapshotter", mounts.SnapshotterName, "-"); err != nil {
 		return err
 	}
-	return p.run(ctx, nil, "run", "--rm", "--snapshotter", mounts.SnapshotterName, p.image, p.id)
+	// ctr's default CPU shares would need the cpu controller.
+	return p.run(ctx, nil, "run", "--rm", "--cpu-shares=0", "--snapshotter", mounts.SnapshotterName, p.image, p.id)
 }
 
 type probe struct {

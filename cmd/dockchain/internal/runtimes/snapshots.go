@@ -14,10 +14,8 @@ import (
 	snapshots "github.com/containerd/containerd/api/services/snapshots/v1"
 	"github.com/opencontainers/go-digest"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
 
 	"github.com/dockchains/dockchain/internal/mounts"
 )
@@ -34,18 +32,18 @@ func RemoveSnapshots(ctx context.Context, socket string, match func(namespace st
 		return err
 	}
 	defer conn.Close()
-	trees, err := unusedSnapshots(ctx, conn, match)
+	names, err := namespacesToClean(ctx, conn, match)
 	if err != nil {
 		return err
 	}
-	for namespace, t := range trees {
-		if IsDockerNamespace(namespace) && len(t) > 0 {
+	for _, namespace := range names {
+		if IsDockerNamespace(namespace) {
 			if err := pruneBuildCache(ctx); err != nil {
 				return err
 			}
 		}
-		if err := t.removeChildren(inNamespace(ctx, namespace), snapshots.NewSnapshotsClient(conn), ""); err != nil {
-			return err
+		if err := collectSnapshots(inNamespace(ctx, namespace), conn); err != nil {
+			return fmt.Errorf("removing snapshots in the namespace %s: %w", namespace, err)
 		}
 	}
 	return nil
@@ -58,24 +56,28 @@ func inNamespace(ctx context.Context, name string) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, "containerd-namespace", name)
 }
 
-// unusedSnapshots returns the snapshots by namespace, or an error that names their containers.
-func unusedSnapshots(ctx context.Context, conn *grpc.ClientConn, match func(string) bool) (map[string]tree, error) {
+// namespacesToClean returns the matching namespaces that have snapshots, or an error that names their containers.
+func namespacesToClean(ctx context.Context, conn *grpc.ClientConn, match func(string) bool) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	all, err := namespaces.NewNamespacesClient(conn).List(ctx, &namespaces.ListNamespacesRequest{})
 	if err != nil {
 		return nil, fmt.Errorf("listing containerd's namespaces: %w", err)
 	}
-	trees := map[string]tree{}
+	var names []string
 	for _, ns := range all.Namespaces {
 		if !match(ns.Name) {
 			continue
 		}
 		ctx := inNamespace(ctx, ns.Name)
-		if trees[ns.Name], err = listSnapshots(ctx, snapshots.NewSnapshotsClient(conn)); err != nil {
+		found, err := listSnapshots(ctx, conn)
+		if err != nil {
 			return nil, fmt.Errorf("listing snapshots: %w", err)
 		}
-		if ids := trees[ns.Name].dockerContainers(); IsDockerNamespace(ns.Name) && len(ids) > 0 {
+		if len(found) > 0 {
+			names = append(names, ns.Name)
+		}
+		if ids := dockerContainers(found); IsDockerNamespace(ns.Name) && len(ids) > 0 {
 			return nil, fmt.Errorf("%w: Docker's containers %s", mounts.ErrInUse, strings.Join(ids, " "))
 		}
 		list, err := containers.NewContainersClient(conn).List(ctx, &containers.ListContainersRequest{})
@@ -88,53 +90,32 @@ func unusedSnapshots(ctx context.Context, conn *grpc.ClientConn, match func(stri
 			}
 		}
 	}
-	return trees, nil
+	return names, nil
 }
 
-// tree holds snapshots by the name of their parent.
-type tree map[string][]*snapshots.Info
-
-func listSnapshots(ctx context.Context, c snapshots.SnapshotsClient) (tree, error) {
-	stream, err := c.List(ctx, &snapshots.ListSnapshotsRequest{Snapshotter: mounts.SnapshotterName})
+func listSnapshots(ctx context.Context, conn *grpc.ClientConn) (all []*snapshots.Info, _ error) {
+	stream, err := snapshots.NewSnapshotsClient(conn).List(ctx, &snapshots.ListSnapshotsRequest{Snapshotter: mounts.SnapshotterName})
 	if err != nil {
 		return nil, err
 	}
-	t := tree{}
 	for {
 		batch, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
-			return t, nil
+			return all, nil
 		}
 		if err != nil {
 			return nil, err
 		}
-		for _, s := range batch.Info {
-			t[s.Parent] = append(t[s.Parent], s)
-		}
+		all = append(all, batch.Info...)
 	}
 }
 
 // dockerContainers returns short container ids. containerd knows a stopped Docker container only by its snapshot.
-func (t tree) dockerContainers() (ids []string) {
-	for _, children := range t {
-		for _, s := range children {
-			if s.Kind == snapshots.Kind_ACTIVE && digest.SHA256.Validate(s.Name) == nil {
-				ids = append(ids, s.Name[:12])
-			}
+func dockerContainers(all []*snapshots.Info) (ids []string) {
+	for _, s := range all {
+		if s.Kind == snapshots.Kind_ACTIVE && digest.SHA256.Validate(s.Name) == nil {
+			ids = append(ids, s.Name[:12])
 		}
 	}
 	return ids
-}
-
-func (t tree) removeChildren(ctx context.Context, c snapshots.SnapshotsClient, parent string) error {
-	for _, s := range t[parent] {
-		if err := t.removeChildren(ctx, c, s.Name); err != nil {
-			return err
-		}
-		_, err := c.Remove(ctx, &snapshots.RemoveSnapshotRequest{Snapshotter: mounts.SnapshotterName, Key: s.Name})
-		if err != nil && status.Code(err) != codes.NotFound {
-			return fmt.Errorf("removing snapshot %s: %w", s.Name, err)
-		}
-	}
-	return nil
 }

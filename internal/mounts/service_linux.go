@@ -230,6 +230,9 @@ func (s *service) reconcile(ctx context.Context, plan api.MountsPlan) {
 			if !s.isListed(l) && m.Offered != l.Offered {
 				appearing = append(appearing, l)
 			}
+			if s.version == 0 {
+				l.failed = "" // retry: the node's disk may have been missing at boot
+			}
 			s.recordError(l, s.update(ctx, l, m))
 		}
 	}

@@ -21,7 +21,14 @@ const (
 	loopChangeFD = 0x4C06 // LOOP_CHANGE_FD in linux/loop.h
 )
 
-func loopPath(n int) string { return "/dev/loop" + strconv.Itoa(n) }
+// openLoop opens loop device n. It creates the device file if udev has not, as in a container.
+func openLoop(n int) (*os.File, error) {
+	path := "/dev/loop" + strconv.Itoa(n)
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		_ = unix.Mknod(path, unix.S_IFBLK|0o600, int(unix.Mkdev(loopMajor, uint32(n)))) // may race with udev
+	}
+	return os.Open(path)
+}
 
 // newLoop attaches file to a free read-only loop device, and returns the device and its number. The kernel detaches
 // the device once it is neither open nor mounted. If direct is true, the device uses direct I/O, so that data is not
@@ -40,11 +47,7 @@ func newLoop(file int, direct bool) (device *os.File, n int, err error) {
 		if n, err = unix.IoctlRetInt(int(control.Fd()), unix.LOOP_CTL_GET_FREE); err != nil {
 			break
 		}
-		if device, err = os.Open(loopPath(n)); errors.Is(err, fs.ErrNotExist) {
-			_ = unix.Mknod(loopPath(n), unix.S_IFBLK|0o600, int(unix.Mkdev(loopMajor, uint32(n)))) // may race with udev
-			device, err = os.Open(loopPath(n))
-		}
-		if err != nil {
+		if device, err = openLoop(n); err != nil {
 			break
 		}
 		if err = unix.IoctlLoopConfigure(int(device.Fd()), &cfg); err == nil {
@@ -60,7 +63,7 @@ func newLoop(file int, direct bool) (device *os.File, n int, err error) {
 // changeLoop replaces the backing file of loop device n with a file of the same size. Containers may keep reading
 // meanwhile.
 func changeLoop(n, file int) error {
-	device, err := os.Open(loopPath(n))
+	device, err := openLoop(n)
 	if err != nil {
 		return err
 	}

@@ -35,7 +35,7 @@ func newLong(t *testing.T, entries int, each int64) *long {
 	l := &long{cutter: testnet.NewCutter(t, each)}
 	l.Net = testnet.New(t, 1).Configure(func(i int, cfg *node.Config) {
 		if i == 0 {
-			cfg.Announce = []string{l.cutter.Addr()}
+			cfg.Announce, cfg.FullIndex = []string{l.cutter.Addr()}, true // the log is a stranger's, and long
 		} else {
 			cfg.Peer = []string{} // it dials, and cannot be dialled
 		}

@@ -230,6 +230,7 @@ var groups = []struct {
 		{"internal/filemode", 0, "file permissions, also on file systems that have none", ""},
 		{"internal/diskspace", 0, "the size and free space of a file system", ""},
 		{"internal/units", 0, "formats sizes and durations", ""},
+		{"internal/mountpaths", 0, "the names and paths of the mount service", ""},
 		{"internal/lazyregexp", 0, "regular expressions, compiled at their first use", ""},
 		{"internal/gzipat", 0, "random access to the contents of a gzip file", ""},
 		{"internal/keypair", 0, "loads TLS certificate chains, in any order, with their keys", `

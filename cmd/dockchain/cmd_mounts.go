@@ -10,12 +10,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/internal/mounts"
 	"github.com/dockchains/dockchain/node/api"
 )
 
 func newMountsCommand(g *global) *cobra.Command {
-	cfg := mounts.Config{Dir: mounts.DefaultDir, Podman: setup.DefaultGraphRoot, Grace: time.Minute, ReadTimeout: time.Minute}
+	cfg := mounts.Config{Dir: mountpaths.DefaultDir, Podman: setup.DefaultGraphRoot, Grace: time.Minute, ReadTimeout: time.Minute}
 	cmd := &cobra.Command{
 		Use:   "mounts",
 		Short: "Mount layers so that images start early",
@@ -37,7 +38,7 @@ fail until it runs again.`,
 	f.StringVar(&cfg.Dir, "dir", cfg.Dir, "`directory`: where the layers are mounted")
 	f.StringVar(&cfg.Podman, "graphroot", cfg.Podman, "`directory`: podman's own storage")
 	f.StringVar(&cfg.Containerd, "containerd", "", "`file`: containerd's socket; turns on the snapshotter")
-	f.StringVar(&cfg.Listen, "listen", mounts.DefaultSnapshotterSocket, "`file`: the snapshotter's socket, unless systemd passes one")
+	f.StringVar(&cfg.Listen, "listen", mountpaths.DefaultSnapshotterSocket, "`file`: the snapshotter's socket, unless systemd passes one")
 	f.DurationVar(&cfg.Grace, "grace", cfg.Grace, "`time`: how long to keep an unused layer")
 	f.DurationVar(&cfg.ReadTimeout, "timeout", cfg.ReadTimeout, "`time`: how long a read waits for a node that is not running")
 	return cmd

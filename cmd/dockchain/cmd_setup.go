@@ -96,7 +96,7 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 			if o.early && (args[0] == "buildkit" || o.watch || o.remote != "") {
 				return &usageError{err: errors.New("--early is for docker, containerd and podman, with a node on this machine"), command: "dockchain setup"}
 			}
-			if o.early && o.Strict && !o.undo {
+			if o.early && o.Strict && !o.undo && args[0] != "podman" { // podman starts only signed layers early
 				return &usageError{err: setup.ErrEarlyAndStrict, command: "dockchain setup"}
 			}
 			if o.CA != "" && o.remote != "" {

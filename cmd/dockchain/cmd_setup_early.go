@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/internal/mounts"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -41,7 +42,7 @@ func planMissingMirror(g *global, client string, o *setupOptions, notes []string
 	for _, s := range setup.Stands(o.Options) {
 		switch {
 		case s.Client != client:
-		case s.Strict || s.Leak != "":
+		case client != "podman" && (s.Strict || s.Leak != ""):
 			return nil, fmt.Errorf("%w, and %s is set up with --strict", setup.ErrEarlyAndStrict, client)
 		case client == "docker" && len(s.Hosts) == 0: // set up for the classic image store
 		case client == "podman" || !s.Plain:
@@ -54,7 +55,7 @@ func planMissingMirror(g *global, client string, o *setupOptions, notes []string
 }
 
 func (o *setupOptions) applyEarly(steps setup.Steps) error {
-	if err := mounts.MakeStore(filepath.Join(o.Root, mounts.DefaultDir)); err != nil {
+	if err := mounts.MakeStore(filepath.Join(o.Root, mountpaths.DefaultDir)); err != nil {
 		return err
 	}
 	return steps.Apply()
@@ -109,8 +110,8 @@ func detectEarlySupport(ctx context.Context, g *global, client string, o *setupO
 	if strings.Contains(program, "/go-build") {
 		return e, errors.New("a service needs an installed program, and this one is a temporary file of go run")
 	}
-	e = setup.Early{Root: o.Root, Store: mounts.StoreDir(mounts.DefaultDir), Command: []string{program, "mounts", "--socket", socket}}
-	e.Paths = []string{mounts.DefaultDir, program}
+	e = setup.Early{Root: o.Root, Store: mounts.StoreDir(mountpaths.DefaultDir), Command: []string{program, "mounts", "--socket", socket}}
+	e.Paths = []string{mountpaths.DefaultDir, program}
 	if client != "podman" {
 		return e, nil
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/runtimes"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/internal/mounts"
 )
 
@@ -24,7 +25,7 @@ func undoEarly(ctx context.Context, client string, o *setupOptions) (setup.Plan,
 		setupOptions: o,
 		steps:        steps,
 		result:       steps.Summary(client),
-		dir:          filepath.Join(o.Root, mounts.DefaultDir),
+		dir:          filepath.Join(o.Root, mountpaths.DefaultDir),
 		others:       slices.DeleteFunc(setup.EarlyClients(o.Root), func(c string) bool { return c == client }),
 	}
 	u.result.Next = "nothing: " + client + " downloads images before it starts them"
@@ -90,7 +91,7 @@ func (u *earlyUndo) undoSnapshotter(ctx context.Context, client string) error {
 }
 
 func (u *earlyUndo) hasSnapshots() bool {
-	entries, _ := os.ReadDir(filepath.Join(mounts.SnapshotterDir(u.dir), "snapshots"))
+	entries, _ := os.ReadDir(filepath.Join(mountpaths.SnapshotterDir(u.dir), "snapshots"))
 	return len(entries) > 0
 }
 
@@ -122,7 +123,7 @@ func (u *earlyUndo) apply(ctx context.Context, keepSnapshots bool) (err error) {
 		return systemctl(ctx, "daemon-reload")
 	}
 	if u.removes(setup.MountsSocket) && !keepSnapshots { // the service has stopped with its socket
-		err = os.RemoveAll(mounts.SnapshotterDir(u.dir))
+		err = os.RemoveAll(mountpaths.SnapshotterDir(u.dir))
 	}
 	return errors.Join(err, systemctl(ctx, "daemon-reload", "start "+setup.MountsUnit))
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/runtimes"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/internal/mounts"
+	"github.com/dockchains/dockchain/internal/mountpaths"
 )
 
 const earlySiteNote = "images of other registries start early only in a site with a secret or in a private network, " +
@@ -69,7 +69,7 @@ func setupSnapshotter(ctx context.Context, g *global, client string, o *setupOpt
 func (o *setupOptions) usesSnapshotter(ctx context.Context, client string) bool {
 	if client == "docker" && o.hasSystemd() {
 		driver, _ := runtimes.DockerDriver(ctx) // empty on error
-		return driver == mounts.SnapshotterName
+		return driver == mountpaths.SnapshotterName
 	}
 	return slices.Contains(setup.EarlyClients(o.Root), client)
 }

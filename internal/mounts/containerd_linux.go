@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/internal/snapshotter"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -132,13 +133,16 @@ func CheckSnapshotsUnused(dir string) error {
 	if err != nil {
 		return err
 	}
+	if unlock, err := lock(dir); err == nil { // without the service, no download would ever end
+		_, layers = unlock(), nil
+	}
 	for _, l := range layers {
 		if l.isAttached() && l.Broken == "" && !l.Delivered {
 			return fmt.Errorf("%w: containerd has images that are still downloading", ErrInUse)
 		}
 	}
 	table, err := os.ReadFile(mountTable)
-	if strings.Contains(string(table), "upperdir="+SnapshotterDir(dir)+"/") {
+	if strings.Contains(string(table), "upperdir="+mountpaths.SnapshotterDir(dir)+"/") {
 		return fmt.Errorf("%w: containers are running", ErrInUse)
 	}
 	return err

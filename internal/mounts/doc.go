@@ -25,16 +25,6 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// DefaultDir is the state directory of the service that "dockchain setup podman --early" installs.
-const DefaultDir = "/var/lib/dockchain-mounts"
-
-const (
-	// SnapshotterName is the name of the snapshotter in containerd's configuration.
-	SnapshotterName = "dockchain"
-	// DefaultSnapshotterSocket is where containerd finds the snapshotter.
-	DefaultSnapshotterSocket = "/run/dockchain-mounts/snapshotter.sock"
-)
-
 // ErrCannot means that this machine cannot mount layers.
 var ErrCannot = errors.New("this machine cannot start images early")
 
@@ -69,6 +59,3 @@ type Node interface {
 
 // StoreDir returns the directory to list in podman's additionalimagestores, given the service's state directory.
 func StoreDir(dir string) string { return filepath.Join(dir, "store") }
-
-// SnapshotterDir returns the directory of containerd's snapshots, given the service's state directory.
-func SnapshotterDir(dir string) string { return filepath.Join(dir, "containerd") }

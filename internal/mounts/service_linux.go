@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
+	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/internal/snapshotter"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -59,7 +60,7 @@ func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 		return err
 	}
 	if cfg.Containerd != "" {
-		if s.snapshots, err = snapshotter.New(SnapshotterDir(cfg.Dir), s); err != nil {
+		if s.snapshots, err = snapshotter.New(mountpaths.SnapshotterDir(cfg.Dir), s); err != nil {
 			return err
 		}
 		defer s.snapshots.Close()

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/mounts"
+	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/testnet/internal/cluster"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
@@ -26,7 +26,7 @@ func snapshotterRows() []plannedRow {
 			name:   "snapshotter/" + name,
 			what:   what,
 			unit:   seconds,
-			ours:   "snapshotter/" + name + "/" + mounts.SnapshotterName,
+			ours:   "snapshotter/" + name + "/" + mountpaths.SnapshotterName,
 			who:    who,
 			peer:   "snapshotter/" + peer,
 			aim:    &aim{ratio: true, bound: most},
@@ -129,7 +129,7 @@ func (l *snapshotterLab) startSource(t testing.TB, size int64, withStargz bool) 
 
 // measureStarts times the first line of a container on new machines. The ordinary pull is timed once.
 func (l *snapshotterLab) measureStarts(t testing.TB, plan []plannedRow, name string) {
-	for snapshotter, rounds := range map[string]int{mounts.SnapshotterName: l.r.rounds, stargz: l.r.rounds, overlayfs: 1} {
+	for snapshotter, rounds := range map[string]int{mountpaths.SnapshotterName: l.r.rounds, stargz: l.r.rounds, overlayfs: 1} {
 		for ; rounds > 0 && needs(plan, "snapshotter/"+name+"/"+snapshotter); rounds-- {
 			l.scope(t, func(t testing.TB) {
 				m := l.startMachine(t, snapshotter, strings.HasSuffix(name, "near"))
@@ -143,7 +143,7 @@ func (l *snapshotterLab) measureStarts(t testing.TB, plan []plannedRow, name str
 						runWithDocker(m, l.image())
 					}
 				})
-				if snapshotter == mounts.SnapshotterName && !strings.Contains(m.ReadFile("/proc/1/mounts"), "erofs") {
+				if snapshotter == mountpaths.SnapshotterName && !strings.Contains(m.ReadFile("/proc/1/mounts"), "erofs") {
 					t.Fatal("no early start: ", m.Run("dockchain", "fetches", "--home", snapshotterHome))
 				}
 			})
@@ -154,7 +154,7 @@ func (l *snapshotterLab) measureStarts(t testing.TB, plan []plannedRow, name str
 // measureComplete compares an image that has started early with an ordinary one, once both are complete.
 func (l *snapshotterLab) measureComplete(t testing.TB) {
 	machines := map[string]*cluster.Machine{}
-	for _, snapshotter := range []string{mounts.SnapshotterName, overlayfs} {
+	for _, snapshotter := range []string{mountpaths.SnapshotterName, overlayfs} {
 		m := l.startMachine(t, snapshotter, true)
 		runWithDocker(m, l.image())
 		awaitSuccess(m, "sh", "-c", "! grep erofs /proc/mounts")

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/mounts"
+	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/testnet/internal/cluster"
 	"github.com/dockchains/dockchain/testnet/netns"
@@ -72,16 +72,16 @@ func (l *snapshotterLab) startMachine(t testing.TB, snapshotter string, near boo
 	case stargz:
 		m.StartDaemon(stargz, "serve", "/run/stargz.sock", "/var/lib/containerd/stargz", l.registry())
 		awaitSuccess(m, "test", "-S", "/run/stargz.sock")
-	case mounts.SnapshotterName:
+	case mountpaths.SnapshotterName:
 		port := l.startNode(m, "--peer", "/ip4/0.0.0.0/tcp/0", "--bootstrap", fmt.Sprintf("/ip4/%s/tcp/4747", l.source.Addr))
 		hosts += fmt.Sprintf("[host.\"http://127.0.0.1:%d\"]\n", port)
 		m.StartDaemon("dockchain", "mounts", "--socket", node.SocketPath(snapshotterHome), "--containerd", containerdSocket,
 			"--dir", "/var/lib/dockchain/mounts", "--grace", "20s")
 		awaitSuccess(m, "sh", "-c", `[ -S "$1" ] && [ "$(dockchain status --site --home "$0" | grep -c ' running')" -ge 2 ]`,
-			snapshotterHome, mounts.DefaultSnapshotterSocket)
+			snapshotterHome, mountpaths.DefaultSnapshotterSocket)
 	}
 	m.WriteFile("/etc/docker/certs.d/"+l.registry()+"/hosts.toml", hosts)
-	m.WriteFile("/etc/containerd/config.toml", fmt.Sprintf(snapshotterConfig, mounts.DefaultSnapshotterSocket, snapshotter, l.registry()))
+	m.WriteFile("/etc/containerd/config.toml", fmt.Sprintf(snapshotterConfig, mountpaths.DefaultSnapshotterSocket, snapshotter, l.registry()))
 	m.StartDaemon("containerd", "--log-level", "warn")
 	awaitSuccess(m, "cri", "pull", l.registry()+"/pause:1")
 	m.StartDaemon("dockerd", "--containerd", containerdSocket, "--bridge", "none", "--iptables=false", "--ip6tables=false",

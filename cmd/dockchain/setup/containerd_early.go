@@ -9,7 +9,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"github.com/dockchains/dockchain/internal/mounts"
+	"github.com/dockchains/dockchain/internal/mountpaths"
 )
 
 const (
@@ -68,11 +68,11 @@ func mergeTables(a, b any) map[string]any {
 }
 
 func proxyPlugin(doc map[string]any) (string, error) {
-	return missingTable(doc, []string{"proxy_plugins", mounts.SnapshotterName}, map[string]any{
+	return missingTable(doc, []string{"proxy_plugins", mountpaths.SnapshotterName}, map[string]any{
 		"type":         "snapshot",
-		"address":      mounts.DefaultSnapshotterSocket,
+		"address":      mountpaths.DefaultSnapshotterSocket,
 		"capabilities": []string{"remap-ids"},
-		"exports":      map[string]any{"root": mounts.SnapshotterDir(mounts.DefaultDir)},
+		"exports":      map[string]any{"root": mountpaths.SnapshotterDir(mountpaths.DefaultDir)},
 	})
 }
 
@@ -102,10 +102,10 @@ func (c containerdConfig) planHandler(p *Plan, o Options) error {
 	if err := checkVersion("containerd", programVersion(o, "containerd"), 2, 1); err != nil {
 		return err
 	}
-	p.note("with ctr and nerdctl, add --snapshotter %s", mounts.SnapshotterName)
+	p.note("with ctr and nerdctl, add --snapshotter %s", mountpaths.SnapshotterName)
 	if !c.disabled() {
 		p.note("pods need a RuntimeClass with the handler %s, and the annotation io.containerd.cri.runtime-handler: %[1]s",
-			mounts.SnapshotterName)
+			mountpaths.SnapshotterName)
 	}
 	return p.edit(c.path, namedBlock{handlerBlock, c.handlerTables}, p.old)
 }
@@ -125,8 +125,8 @@ func (c containerdConfig) handlerTables(main map[string]any) (string, error) {
 		return "", err
 	}
 	// containerd does not derive this table from a file of version 2.
-	pulls, err := missingTable(doc, []string{"plugins", criPlugin(3), "runtime_platforms", mounts.SnapshotterName},
-		map[string]any{"snapshotter": mounts.SnapshotterName})
+	pulls, err := missingTable(doc, []string{"plugins", criPlugin(3), "runtime_platforms", mountpaths.SnapshotterName},
+		map[string]any{"snapshotter": mountpaths.SnapshotterName})
 	return unpackConfig(doc) + handler + pulls, err
 }
 
@@ -139,8 +139,8 @@ func runtimeHandler(doc map[string]any) (string, error) {
 	cri := lookup(doc, table...)
 	name, _ := lookup(cri, "default_runtime_name").(string)
 	settings := mergeTables(map[string]any{"runtime_type": "io.containerd.runc.v2"}, lookup(cri, "runtimes", cmp.Or(name, "runc")))
-	settings["snapshotter"] = mounts.SnapshotterName
-	return missingTable(doc, append(table, "runtimes", mounts.SnapshotterName), settings)
+	settings["snapshotter"] = mountpaths.SnapshotterName
+	return missingTable(doc, append(table, "runtimes", mountpaths.SnapshotterName), settings)
 }
 
 // unpackConfig returns the entries that let the transfer service unpack into the snapshotter.
@@ -151,9 +151,9 @@ func unpackConfig(doc map[string]any) string {
 	}
 	switch list, _ := lookup(doc, path...).([]any); {
 	case len(list) == 0: // any entry replaces the default one
-		return entry("overlayfs") + entry(mounts.SnapshotterName)
-	case slices.ContainsFunc(list, func(e any) bool { return lookup(e, "snapshotter") == mounts.SnapshotterName }):
+		return entry("overlayfs") + entry(mountpaths.SnapshotterName)
+	case slices.ContainsFunc(list, func(e any) bool { return lookup(e, "snapshotter") == mountpaths.SnapshotterName }):
 		return ""
 	}
-	return entry(mounts.SnapshotterName)
+	return entry(mountpaths.SnapshotterName)
 }

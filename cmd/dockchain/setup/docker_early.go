@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/mounts"
+	"github.com/dockchains/dockchain/internal/mountpaths"
 )
 
 const (
 	driverKey     = "storage-driver"
-	driverValue   = `"` + mounts.SnapshotterName + `"`
+	driverValue   = `"` + mountpaths.SnapshotterName + `"`
 	driverSetting = `"` + driverKey + `": ` + driverValue
 )
 
@@ -48,7 +48,7 @@ func (d dockerd) checkSnapshotter(o Options, socket string) error {
 	newStore, address := d.willReadHosts(version), cmp.Or(flag.Value, socket)
 	if info := queryEngine(o.engine); info != nil {
 		version, newStore, address = info.ServerVersion, info.readsHosts(), cmp.Or(info.Containerd.Address, address)
-		if info.LiveRestoreEnabled && info.ContainersRunning > 0 && info.Driver != mounts.SnapshotterName {
+		if info.LiveRestoreEnabled && info.ContainersRunning > 0 && info.Driver != mountpaths.SnapshotterName {
 			return fmt.Errorf("%w: with live-restore, hidden containers would keep running: stop them first", ErrNoSnapshotter)
 		}
 	}

@@ -151,7 +151,7 @@ func For(client string, o Options) (Plan, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Plan{}, err
 	}
-	if o.Strict && o.User == nil && slices.Contains(EarlyClients(o.Root), client) {
+	if o.Strict && o.User == nil && client != "podman" && slices.Contains(EarlyClients(o.Root), client) {
 		return Plan{}, fmt.Errorf("%w, and %s is set up with --early", ErrEarlyAndStrict, client)
 	}
 	if o.watch != notWatched {

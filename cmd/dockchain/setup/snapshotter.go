@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/dockchains/dockchain/internal/mounts"
+	"github.com/dockchains/dockchain/internal/mountpaths"
 )
 
 // Early starts have one undo record for each client, and one for the parts that Docker and containerd share: the
@@ -115,7 +115,7 @@ Description=dockchain, the socket of its snapshotter for containerd
 Documentation=man:dockchain-mounts(1)
 
 [Socket]
-ListenStream=` + mounts.DefaultSnapshotterSocket + `
+ListenStream=` + mountpaths.DefaultSnapshotterSocket + `
 SocketMode=0600
 DirectoryMode=0700
 TriggerLimitIntervalSec=0

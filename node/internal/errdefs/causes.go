@@ -42,7 +42,7 @@ func causes() []cause {
 		{transport.ErrMissingBlobs,
 			"give Docker the layers with dockchain fetch NAME --load, where NAME is the image's release or its " +
 				"HOST/REPO:TAG; docker pull skips them. If you built the image, do that for its base image. " +
-				"For another platform, add --platform OS/ARCH"},
+				"If it started early, wait until it is complete. For another platform, add --platform OS/ARCH"},
 		{transport.ErrSomePlatforms,
 			"choose one with --platform OS/ARCH; to save it, use docker save --platform OS/ARCH"},
 	}

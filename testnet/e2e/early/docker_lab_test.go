@@ -13,7 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/time/rate"
 
-	"github.com/dockchains/dockchain/internal/mounts"
+	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -63,14 +63,14 @@ disabled_plugins = ["io.containerd.grpc.v1.cri"]
 [proxy_plugins.dockchain]
 type = "snapshot"
 address = %q
-`, mounts.DefaultSnapshotterSocket))
+`, mountpaths.DefaultSnapshotterSocket))
 	writeFile(t, "/etc/docker/certs.d/_default/hosts.toml", "[host.\"http://127.0.0.1:5000\"]\ncapabilities = [\"pull\", \"resolve\"]\n")
-	l.snapshotter = startDaemon(t, mounts.DefaultSnapshotterSocket, fixture.Program(t), "mounts",
+	l.snapshotter = startDaemon(t, mountpaths.DefaultSnapshotterSocket, fixture.Program(t), "mounts",
 		"--socket", l.node.Addresses.Socket, "--containerd", containerdSocket, "--dir", snapshotterDir, "--grace", "6s")
 	l.containerd = startDaemon(t, containerdSocket, "containerd", "--log-level", "warn")
 	l.dockerd = startDaemon(t, "/run/docker.sock", "dockerd", "--containerd", containerdSocket, "--bridge", "none",
 		"--iptables=false", "--ip6tables=false", "--shutdown-timeout", "1", "--log-level", "warn",
-		"--feature", "containerd-snapshotter=true", "--storage-driver", mounts.SnapshotterName)
+		"--feature", "containerd-snapshotter=true", "--storage-driver", mountpaths.SnapshotterName)
 	awaitMounts(t, l.node, "the snapshotter", func(m api.MountsStatus) bool { return m.Snapshotter })
 	return l
 }

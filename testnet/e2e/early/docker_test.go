@@ -17,7 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/mounts"
+	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -33,7 +33,7 @@ func TestDocker(t *testing.T) {
 	l := newDockerLab(t)
 	c := l.run(app)
 	c.read(30)()
-	mounted := l.tree(mounts.SnapshotterName)
+	mounted := l.tree(mountpaths.SnapshotterName)
 	wantEarly(t, l.node)
 	l.awaitOrdinary()
 	l.node.Kill()
@@ -41,7 +41,7 @@ func TestDocker(t *testing.T) {
 		c.read(i)()
 	}
 	want := l.tree("overlayfs")
-	if diff := cmp.Diff(want, mounted) + cmp.Diff(want, l.tree(mounts.SnapshotterName)); diff != "" {
+	if diff := cmp.Diff(want, mounted) + cmp.Diff(want, l.tree(mountpaths.SnapshotterName)); diff != "" {
 		t.Errorf("the files differ from an ordinary pull's:\n%s", diff)
 	}
 

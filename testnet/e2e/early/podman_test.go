@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/internal/mounts"
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node/api"
@@ -34,7 +35,7 @@ graphroot = "/var/lib/containers/storage"
 runroot = "/run/containers/storage"
 [storage.options]
 additionalimagestores = [%q]
-`, mounts.StoreDir(mounts.DefaultDir)))
+`, mounts.StoreDir(mountpaths.DefaultDir)))
 	l.start(program, testnet.Home(t))
 	command(t, l.node, "alias", "add", "alice", command(t, l.alice, "author", "show", "-o", "name"))
 	return l
@@ -121,7 +122,7 @@ func TestPodmanUpgrade(t *testing.T) {
 	c.read(30)()
 	limitUpload(t, l.alice, 0)
 	testnet.Await(t, "the new mounts", func() bool {
-		links, _ := filepath.Glob(mounts.StoreDir(mounts.DefaultDir) + "/overlay/*/l/d")
+		links, _ := filepath.Glob(mounts.StoreDir(mountpaths.DefaultDir) + "/overlay/*/l/d")
 		return len(links) == 3
 	})
 	c.read(20)()

@@ -24,10 +24,6 @@ func (m *Machine) ConfigureEarly() {
 // Its container is named mounts.
 func (m *Machine) StartSnapshotter(manifest string) {
 	m.t.Helper()
-	// A real machine's devtmpfs has the loop devices of the previous pod, and a privileged container gets copies.
-	m.script(`for loop in $(ls /sys/block | grep ^loop); do
-		[ -e "/dev/$loop" ] || mknod -m 600 "/dev/$loop" b $(tr : ' ' <"/sys/block/$loop/dev")
-	done`)
 	m.startPod(snapshotterPod, podOf(m.t, manifest, snapshotterPod))
 	m.Await("containerd to reach the snapshotter", func() bool {
 		m.PID("mounts") // ends the test early if it has crashed

@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/moby/moby/client"
-
-	"github.com/dockchains/dockchain/internal/mounts"
+	"github.com/dockchains/dockchain/internal/mountpaths"
+	"github.com/dockchains/dockchain/node/engine"
 )
 
 // dockerSocket belongs to the system's Docker, which setup configures. The user's context may name another one.
@@ -19,13 +18,7 @@ const infoTimeout = 20 * time.Second
 func DockerDriver(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, infoTimeout)
 	defer cancel()
-	c, err := client.New(client.WithHost("unix://" + dockerSocket))
-	if err != nil {
-		return "", err
-	}
-	defer c.Close()
-	res, err := c.Info(ctx, client.InfoOptions{})
-	return res.Info.Driver, err
+	return engine.StorageDriver(ctx, "unix://"+dockerSocket)
 }
 
 // pruneBuildCache empties the build cache that refers to the snapshotter's snapshots. Each driver has its own.
@@ -34,14 +27,8 @@ func pruneBuildCache(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if driver != mounts.SnapshotterName {
+	if driver != mountpaths.SnapshotterName {
 		return fmt.Errorf("clearing the build cache: Docker is running with the storage driver %s", driver)
 	}
-	c, err := client.New(client.WithHost("unix://" + dockerSocket))
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	_, err = c.BuildCachePrune(ctx, client.BuildCachePruneOptions{All: true})
-	return err
+	return engine.PruneBuildCache(ctx, "unix://"+dockerSocket)
 }

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/fieldmaskpb"
 
-	"github.com/dockchains/dockchain/internal/mounts"
+	"github.com/dockchains/dockchain/internal/mountpaths"
 )
 
 // collectSnapshots drops the references to the snapshots of one namespace, and runs containerd's garbage collector.
@@ -40,7 +40,7 @@ func collectSnapshots(ctx context.Context, conn *grpc.ClientConn) error {
 
 // dropLabels removes the label by which an image's config refers to its unpacked layers.
 func dropLabels(ctx context.Context, c content.ContentClient) error {
-	const label = "containerd.io/gc.ref.snapshot." + mounts.SnapshotterName
+	const label = "containerd.io/gc.ref.snapshot." + mountpaths.SnapshotterName
 	stream, err := c.List(ctx, &content.ListContentRequest{Filters: []string{`labels."` + label + `"`}})
 	if err != nil {
 		return err
@@ -77,7 +77,7 @@ func dropLeased(ctx context.Context, c leases.LeasesClient) error {
 			return err
 		}
 		for _, r := range held.GetResources() {
-			if r.Type != "snapshots/"+mounts.SnapshotterName {
+			if r.Type != "snapshots/"+mountpaths.SnapshotterName {
 				continue
 			}
 			if _, err := c.DeleteResource(ctx, &leases.DeleteResourceRequest{ID: l.ID, Resource: r}); ignoreNotFound(err) != nil {

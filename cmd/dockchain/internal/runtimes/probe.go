@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/mounts"
+	"github.com/dockchains/dockchain/internal/mountpaths"
 )
 
 const (
@@ -30,7 +30,7 @@ func ProbeDocker(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if driver != mounts.SnapshotterName {
+	if driver != mountpaths.SnapshotterName {
 		return fmt.Errorf("it is running with the storage driver %s", driver)
 	}
 	defer p.cleanUp(ctx, "rmi", p.image)
@@ -48,11 +48,11 @@ func ProbeContainerd(ctx context.Context, socket string) error {
 	}
 	defer p.cleanUp(ctx, "namespaces", "rm", probeName)
 	defer p.cleanUp(ctx, "images", "rm", "--sync", p.image)
-	if err := p.run(ctx, p.archive, "images", "import", "--snapshotter", mounts.SnapshotterName, "-"); err != nil {
+	if err := p.run(ctx, p.archive, "images", "import", "--snapshotter", mountpaths.SnapshotterName, "-"); err != nil {
 		return err
 	}
 	// ctr's default CPU shares would need the cpu controller.
-	return p.run(ctx, nil, "run", "--rm", "--cpu-shares=0", "--snapshotter", mounts.SnapshotterName, p.image, p.id)
+	return p.run(ctx, nil, "run", "--rm", "--cpu-shares=0", "--snapshotter", mountpaths.SnapshotterName, p.image, p.id)
 }
 
 type probe struct {

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 
+	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/internal/mounts"
 )
 
@@ -85,7 +86,7 @@ func namespacesToClean(ctx context.Context, conn *grpc.ClientConn, match func(st
 			return nil, fmt.Errorf("listing containers: %w", err)
 		}
 		for _, c := range list.Containers {
-			if c.Snapshotter == mounts.SnapshotterName {
+			if c.Snapshotter == mountpaths.SnapshotterName {
 				return nil, fmt.Errorf("%w: container %s in containerd's namespace %s", mounts.ErrInUse, c.ID, ns.Name)
 			}
 		}
@@ -94,7 +95,7 @@ func namespacesToClean(ctx context.Context, conn *grpc.ClientConn, match func(st
 }
 
 func listSnapshots(ctx context.Context, conn *grpc.ClientConn) (all []*snapshots.Info, _ error) {
-	stream, err := snapshots.NewSnapshotsClient(conn).List(ctx, &snapshots.ListSnapshotsRequest{Snapshotter: mounts.SnapshotterName})
+	stream, err := snapshots.NewSnapshotsClient(conn).List(ctx, &snapshots.ListSnapshotsRequest{Snapshotter: mountpaths.SnapshotterName})
 	if err != nil {
 		return nil, err
 	}

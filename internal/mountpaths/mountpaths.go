@@ -1,0 +1,16 @@
+// Package mountpaths holds the names and paths of the mount service, for programs that configure it and must stay small.
+package mountpaths
+
+import "path/filepath"
+
+const (
+	// DefaultDir is the state directory of the service that "dockchain setup --early" installs.
+	DefaultDir = "/var/lib/dockchain-mounts"
+	// SnapshotterName is the name of the snapshotter in containerd's configuration.
+	SnapshotterName = "dockchain"
+	// DefaultSnapshotterSocket is where containerd finds the snapshotter.
+	DefaultSnapshotterSocket = "/run/dockchain-mounts/snapshotter.sock"
+)
+
+// SnapshotterDir returns the directory of containerd's snapshots, given the service's state directory.
+func SnapshotterDir(dir string) string { return filepath.Join(dir, "containerd") }

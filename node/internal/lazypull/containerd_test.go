@@ -159,6 +159,30 @@ func TestReadWaitsForRegistry(t *testing.T) {
 	})
 }
 
+// A node in a pod does not see the snapshotter's directory, and must not conclude that the layers are gone.
+func TestInvisibleServiceDirectory(t *testing.T) {
+	t.Parallel()
+	runCase(t, "restart", func(t *testing.T, f *fixture) {
+		n := f.inSite().start()
+		must(t, os.Remove(n.dir))
+		n.restart()
+		_, err := n.mountChain("r.example/app")
+		must(t, err)
+		n.finishFetch(errdefs.ErrTimeout)
+		n.noService = true
+		n.restart()
+		advance(2 * time.Minute)
+		if got := n.status(); got.State != Early {
+			t.Fatalf("layer = %+v", got)
+		}
+		n.finishFetch(nil)
+		advance(serviceGoneAfter)
+		if got := n.status(); got.State != "" {
+			t.Errorf("a day later: %+v", got)
+		}
+	})
+}
+
 func TestClientOf(t *testing.T) {
 	t.Parallel()
 	for agent, want := range map[string]Client{

@@ -112,16 +112,17 @@ func runCase(t *testing.T, name string, test func(*testing.T, *fixture)) {
 
 // A testNode is a Starter with fake dependencies and a fake mount service.
 type testNode struct {
-	f       *fixture
-	id      peer.ID
-	key     crypto.PrivKey
-	store   kv.Mem
-	blobs   *blobs.Store
-	dir     string
-	starter *Starter
-	stop    func()
-	holder  bool
-	fetcher fakeFetcher
+	f         *fixture
+	id        peer.ID
+	key       crypto.PrivKey
+	store     kv.Mem
+	blobs     *blobs.Store
+	dir       string
+	starter   *Starter
+	stop      func()
+	holder    bool
+	fetcher   fakeFetcher
+	noService bool
 
 	offline, banned atomic.Bool
 }
@@ -180,7 +181,9 @@ func (n *testNode) restart() {
 	n.starter, n.stop = s, func() { cancel(); wg.Wait(); synctest.Wait() }
 	f.t.Cleanup(n.stop)
 	wg.Go(func() { s.Run(ctx) })
-	wg.Go(func() { n.runMountService(ctx) })
+	if !n.noService {
+		wg.Go(func() { n.runMountService(ctx) })
+	}
 	synctest.Wait()
 }
 

@@ -32,7 +32,7 @@ type layer struct {
 	Author   ledger.AuthorID `json:"author"`         // author of the image that the layer was pulled with
 	Repo     string          `json:"repo"`
 	Image    string          `json:"image"`           // the image's display name
-	Dir      string          `json:"dir"`             // the mount service's directory
+	Dir      string          `json:"dir"`             // the mount service's directory, if this node can see it
 	Claim    []byte          `json:"claim,omitempty"` // the member's signed claim, for a layer of another registry
 	Holds    []string        `json:"holds,omitempty"` // see MountsPlan.Holds
 
@@ -199,13 +199,23 @@ func (s *Starter) finishLayer(d digest.Digest, broken error) {
 	}
 }
 
-// pruneRemoved drops the layer records of a mount service that has stopped and whose directory is gone.
+// pruneRemoved drops the layer records of a mount service that has stopped and whose directory is gone. If this node
+// never saw that directory, it waits for serviceGoneAfter instead.
 func (s *Starter) pruneRemoved() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.service.isRunning() {
+		return
+	}
+	longGone := min(time.Since(s.started), time.Since(s.service.lastSeen)) > serviceGoneAfter
 	for _, l := range s.layers {
-		if _, err := os.Lstat(l.Dir); errors.Is(err, fs.ErrNotExist) && !s.service.isRunning() {
+		if l.Dir == "" && longGone || l.Dir != "" && isMissing(l.Dir) {
 			s.drop(l)
 		}
 	}
+}
+
+func isMissing(path string) bool {
+	_, err := os.Lstat(path)
+	return errors.Is(err, fs.ErrNotExist)
 }

@@ -29,6 +29,8 @@ const (
 	syncTimeout = 20 * time.Second
 	// serviceTTL is how long the process that mounts layers counts as running after its last request.
 	serviceTTL = 3 * time.Second
+	// serviceGoneAfter is how long that process must be silent to count as uninstalled.
+	serviceGoneAfter = 24 * time.Hour
 )
 
 // MountsReport is the state that the mount service reports to the node.
@@ -106,6 +108,9 @@ func (s *Starter) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, e
 func (s *Starter) applyReport(r MountsReport) (left func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if isMissing(r.Dir) { // this node runs in a pod
+		r.Dir = ""
+	}
 	s.service.dir, s.service.mounts = r.Dir, map[string]MountState{}
 	s.service.version, s.service.snapshotter, s.service.users = r.Version, r.Snapshotter, r.Users
 	s.service.waiting++

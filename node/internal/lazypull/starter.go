@@ -37,6 +37,7 @@ type Starter struct {
 	prepareLocks transfers.KeyedMutex // one lock per image being mounted and per layer being unpacked
 	writeMu      sync.RWMutex         // piece writes hold it shared; a layer's final digest check waits for them
 	minMissing   int64                // bytes that containerd must lack of an image for it to start early
+	started      time.Time
 	downloader   *downloader
 	server       *pieceServer
 
@@ -61,6 +62,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Starter, error) {
 		cfg:     cfg,
 		server:  newPieceServer(deps.Indexer),
 		log:     log.With("component", "early"),
+		started: time.Now(),
 		changed: make(chan struct{}),
 		version: uint64(time.Now().UnixMilli()),
 		layers:  map[string]*layer{},

@@ -151,6 +151,12 @@ func TestEarlyCrashes(t *testing.T) {
 	check(t, l.read(root, 48, 50))
 	second := l.startEarly("second", "")
 
+	reading = l.startRead(root, 40, 42)
+	m.KillContainer("node")
+	m.StopPod()
+	m.StartPod(l.manifest)
+	check(t, <-reading)
+
 	// The snapshotter must find containerd's new socket to store the blobs.
 	m.KillContainerd()
 	m.StartContainerd()

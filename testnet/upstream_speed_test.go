@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -57,45 +56,29 @@ func TestSlowNeighbourIsTheLastResort(t *testing.T) {
 	for fault, handler := range faults {
 		t.Run(fault, func(t *testing.T) {
 			t.Parallel()
-			for range 3 { // on a busy machine, the registry can lose the comparison
-				if pullFromLastResort(t, handler) {
-					return
+			const size = 4 << 20
+			o := fixture.NewOrigin(t)
+			l := testnet.Image{Seed: 96, Layers: []int64{size}}.Lay(t)
+			o.Push(l, "1.0")
+			nodes := site(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 800_000 }))
+			name, layer := o.Host+"/org/app", o.BlobPath(fixture.LargestBlob(l))
+			holder, p := fixture.NewPuller(t, nodes.Node(0)), fixture.NewPuller(t, nodes.Node(1))
+			holder.Pull(name + ":1.0")
+			holder.WantAllBlobs(name, l)
+			o.Set(func() { // the registry wins the comparison, but does not send the rest
+				o.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
+					isRest := r.URL.Path == layer && strings.HasSuffix(r.Header.Get("Range"), fmt.Sprint(size-1))
+					if isRest {
+						handler.ServeHTTP(w, r)
+					}
+					return isRest
 				}
-			}
-			t.Error("the slow neighbour was never dropped")
+			})
+			p.Pull(name + ":1.0")
+			p.WantAllBlobs(name, l)
+			p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+				return strings.Contains(r.Why, "the registry failed")
+			})
 		})
 	}
-}
-
-// pullFromLastResort reports whether the node turned from its neighbour to the registry, which then runs handler.
-func pullFromLastResort(t *testing.T, handler http.Handler) bool {
-	const size = 4 << 20
-	o := fixture.NewOrigin(t)
-	l := testnet.Image{Seed: 96, Layers: []int64{size}}.Lay(t)
-	o.Push(l, "1.0")
-	nodes := site(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 800_000 }))
-	name, layer := o.Host+"/org/app", o.BlobPath(fixture.LargestBlob(l))
-	holder, p := fixture.NewPuller(t, nodes.Node(0)), fixture.NewPuller(t, nodes.Node(1))
-	holder.Pull(name + ":1.0")
-	holder.WantAllBlobs(name, l)
-	var asked atomic.Bool
-	o.Set(func() { // the registry wins the comparison, but does not send the rest
-		o.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
-			isRest := r.URL.Path == layer && strings.HasSuffix(r.Header.Get("Range"), fmt.Sprint(size-1))
-			if isRest {
-				asked.Store(true)
-				handler.ServeHTTP(w, r)
-			}
-			return isRest
-		}
-	})
-	p.Pull(name + ":1.0")
-	p.WantAllBlobs(name, l)
-	if !asked.Load() {
-		return false
-	}
-	p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
-		return strings.Contains(r.Why, "the registry failed")
-	})
-	return true
 }

@@ -165,7 +165,7 @@ func (p *PullList) add(req PullRequest, repo string, now time.Time) *TrackedPull
 	return o
 }
 
-func truncate(s string, max int) string { return s[:min(len(s), max)] }
+func truncate(s string, max int) string { return strings.ToValidUTF8(s[:min(len(s), max)], "") }
 
 // targetDigest returns the digest after "@" in target, or "" if there is none.
 func targetDigest(target string) digest.Digest {
@@ -221,8 +221,8 @@ func (o *TrackedPull) AddReason(why string) {
 	case why == "" || o.Why == why:
 	case o.Why == "":
 		o.Why = why
-	case len(o.Why)+len(why) < maxReasonLen && !containsReason(o.Why, why):
-		o.Why += "; " + why
+	case !containsReason(o.Why, why):
+		o.Why = truncate(o.Why+"; "+why, maxReasonLen)
 	}
 }
 

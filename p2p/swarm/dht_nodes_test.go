@@ -42,12 +42,12 @@ func TestMainlineIsRemembered(t *testing.T) {
 	}
 	second := tn.node("second", asking("127.0.0.1:9"))
 	var heard []netip.AddrPort
-	if err := second.AskMainline(t.Context(), key, 0, func(a netip.AddrPort) { heard = append(heard, a) }); err != nil {
-		t.Fatal(err)
-	}
-	if !slices.Contains(heard, netip.MustParseAddrPort("127.0.0.1:4747")) {
-		t.Errorf("heard of %v", heard)
-	}
+	await(t, "the first node's address", func() bool { // the router answers an announcement before it stores it
+		if err := second.AskMainline(t.Context(), key, 0, func(a netip.AddrPort) { heard = append(heard, a) }); err != nil {
+			t.Fatal(err)
+		}
+		return slices.Contains(heard, netip.MustParseAddrPort("127.0.0.1:4747"))
+	})
 	if second.dht != nil || len(second.announceQueues()) != 0 {
 		t.Error("images are announced where nobody asked for it")
 	}

@@ -120,7 +120,7 @@ func linkLayer(dir string, l *layer) error {
 	return nil
 }
 
-// unlinkLayer removes a layer's directory from the image store. While it is there, podman cannot pull that layer.
+// unlinkLayer removes a layer's directory from the image store. podman cannot pull a layer whose directory exists.
 func unlinkLayer(dir, id string) error {
 	return errors.Join(os.RemoveAll(layerDir(dir, id)), os.RemoveAll(aliasPath(dir, id)), os.RemoveAll(linkPath(dir, id)))
 }

@@ -13,7 +13,7 @@ import (
 
 func cpuTime(who int) time.Duration {
 	var usage syscall.Rusage
-	_ = syscall.Getrusage(who, &usage) // who is valid
+	_ = syscall.Getrusage(who, &usage) // fails only for an invalid argument
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 

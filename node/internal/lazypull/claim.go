@@ -18,7 +18,7 @@ import (
 // maxClaimBytes limits the size of a signed claim.
 const maxClaimBytes = 4096
 
-// A claim is a member's statement about the tar inside a gzip layer. Anyone who has the layer can prove it false.
+// A claim is a member's statement about the tar inside a gzip layer. It can be verified against the complete layer.
 type claim struct {
 	Blob   digest.Digest `json:"blob"`
 	DiffID digest.Digest `json:"diff_id"`

@@ -36,7 +36,7 @@ func ClientOf(agent string) (Client, bool) {
 
 type clientKey struct{}
 
-// WithClient returns a context that tells [Starter.Prepare] who is pulling. The default is Podman.
+// WithClient returns a copy of ctx that carries c, for [Starter.Prepare]. The default is Podman.
 func WithClient(ctx context.Context, c Client) context.Context {
 	return context.WithValue(ctx, clientKey{}, c)
 }

@@ -111,7 +111,7 @@ func (s *service) Admit(dir string, use snapshotter.Use) (bool, error) {
 		return false, nil
 	case l.Whole:
 		return true, nil
-	case slices.ContainsFunc(use.Chains, func(chain string) bool { return slices.Contains(l.Holds, chain) }):
+	case use.Unpacking, slices.ContainsFunc(use.Chains, func(chain string) bool { return slices.Contains(l.Holds, chain) }):
 		return false, nil
 	case use.Name == "" || strings.HasSuffix(strings.TrimSuffix(use.Name, "-key"), "-init"): // Docker puts such a snapshot below each container
 		return true, nil

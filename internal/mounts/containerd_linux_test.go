@@ -13,12 +13,13 @@ func TestAdmit(t *testing.T) {
 	whole, broken := api.Mount{Whole: true}, api.Mount{Broken: "false"}
 	for name, tt := range map[string]struct {
 		layer                     layer
-		mapped                    bool
+		mapped, unpacking         bool
 		admitted, fails, recorded bool
 	}{
 		"unverified":      {layer: layer{mounted: true}, admitted: true, recorded: true},
 		"held":            {layer: layer{mounted: true, Holds: []string{"top"}}},
 		"held, verified":  {layer: layer{mounted: true, Holds: []string{"top"}, Mount: whole}, admitted: true},
+		"unpacking":       {layer: layer{mounted: true}, unpacking: true},
 		"user namespace":  {layer: layer{mounted: true, Mount: whole}, mapped: true},
 		"being repaired":  {layer: layer{Mount: broken, Blob: "."}},
 		"beyond repair":   {layer: layer{Mount: broken, Blob: ".", settleErr: snapshotter.ErrWrongDiffID}, fails: true},
@@ -27,7 +28,7 @@ func TestAdmit(t *testing.T) {
 		l := &tt.layer
 		l.ID, l.Nested, l.Namespaces = "id", true, []string{"moby"}
 		s := &service{Config: Config{Dir: t.TempDir()}, layers: map[string]*layer{l.ID: l}}
-		ok, err := s.Admit(l.filesDir(s.Dir), snapshotter.Use{Name: "moby/c", Chains: []string{"top"}, Mapped: tt.mapped})
+		ok, err := s.Admit(l.filesDir(s.Dir), snapshotter.Use{Name: "moby/c", Chains: []string{"top"}, Mapped: tt.mapped, Unpacking: tt.unpacking})
 		if ok != tt.admitted || (err != nil) != tt.fails || slices.Contains(l.Users, "container moby/c") != tt.recorded {
 			t.Errorf("%s: Admit = %t, %v; users: %q", name, ok, err, l.Users)
 		}

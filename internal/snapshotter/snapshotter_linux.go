@@ -1,6 +1,7 @@
 package snapshotter
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +28,7 @@ import (
 const (
 	// chainLabel holds the chain ID of the layer that a snapshot is for.
 	chainLabel = "containerd.io/snapshot.ref"
-	// pollInterval is how often a waiting Mounts checks the layers below it.
+	// pollInterval is how often a waiting snapshot checks the layers below it.
 	pollInterval = 100 * time.Millisecond
 )
 
@@ -47,6 +48,9 @@ type Use struct {
 	// Mapped is set for a container with a user namespace. containerd maps the IDs of the snapshots' directory, which
 	// does not reach through a link.
 	Mapped bool
+	// Unpacking is set for a layer that containerd unpacks. Directories that its tar does not list get their owners and
+	// modes from the layers below, and keep them for good.
+	Unpacking bool
 }
 
 // A Snapshotter is an overlay snapshotter in which some layers are links to mounts.
@@ -55,6 +59,7 @@ type Snapshotter struct {
 	root   string
 	meta   *storage.MetaStore
 	layers Layers
+	gate   *gate
 }
 
 // New opens the snapshots in the directory root.
@@ -67,8 +72,14 @@ func New(root string, layers Layers) (*Snapshotter, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening the snapshots in %s: %w", root, err)
 	}
-	return &Snapshotter{Snapshotter: base, root: root, meta: meta, layers: layers}, nil
+	s := &Snapshotter{Snapshotter: base, root: root, meta: meta, layers: layers}
+	s.gate = &gate{dir: gateDir(root), target: filepath.Join(root, "snapshots"), wait: s.waitForID}
+	_ = s.gate.restore() // ordinary images work without it, and redirect reports the error
+	return s, nil
 }
+
+// Close undoes New.
+func (s *Snapshotter) Close() error { return errors.Join(s.gate.unmount(), s.Snapshotter.Close()) }
 
 // Serve answers containerd's requests on l until ctx is done.
 func (s *Snapshotter) Serve(ctx context.Context, l net.Listener) error {
@@ -94,11 +105,11 @@ func (s *Snapshotter) Prepare(ctx context.Context, key, parent string, opts ...s
 		return nil, err
 	}
 	namespace, name := splitKey(ctx, key)
-	chain, use := labels[chainLabel], useOf(labels)
-	if chain == "" {
+	chain, use := labels[chainLabel], useOf(name, labels)
+	if !use.Unpacking {
 		use.Name = namespace + "/" + name
 	}
-	lowers, _, err := s.admit(ctx, parent, use) // Mounts does the waiting
+	lowers, _, err := s.admit(ctx, parent, use)
 	if err != nil {
 		return nil, err
 	}
@@ -110,28 +121,79 @@ func (s *Snapshotter) Prepare(ctx context.Context, key, parent string, opts ...s
 			return nil, fmt.Errorf("layer %s: %w", chain, errdefs.ErrAlreadyExists)
 		}
 	}
-	return s.Snapshotter.Prepare(ctx, key, parent, opts...)
-}
-
-// Mounts returns the mounts of a snapshot, once all layers below it may be used. Every container's start calls it.
-// Prepare must not wait instead: containerd calls that under a lock, and all other containers would wait too.
-func (s *Snapshotter) Mounts(ctx context.Context, key string) ([]mount.Mount, error) {
-	info, err := s.Stat(ctx, key)
+	mounts, err := s.Snapshotter.Prepare(ctx, key, parent, opts...)
 	if err != nil {
 		return nil, err
 	}
+	return s.gated(ctx, key, mounts)
+}
+
+// View creates a read-only snapshot.
+func (s *Snapshotter) View(ctx context.Context, key, parent string, opts ...snapshots.Opt) ([]mount.Mount, error) {
+	mounts, err := s.Snapshotter.View(ctx, key, parent, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return s.gated(ctx, key, mounts)
+}
+
+// Mounts returns the mounts of a snapshot, once all layers below it may be used.
+func (s *Snapshotter) Mounts(ctx context.Context, key string) ([]mount.Mount, error) {
+	if err := s.wait(ctx, key); err != nil {
+		return nil, err
+	}
+	return s.Snapshotter.Mounts(ctx, key)
+}
+
+// gated returns the mounts of a new snapshot. If it may not use its layers yet, they lead through the gate.
+func (s *Snapshotter) gated(ctx context.Context, key string, mounts []mount.Mount) ([]mount.Mount, error) {
+	id, ok, err := s.check(ctx, key)
+	if err == nil && !ok {
+		err = s.gate.redirect(id, mounts)
+	}
+	if err != nil {
+		return nil, errors.Join(err, s.Remove(ctx, key))
+	}
+	return mounts, nil
+}
+
+// check returns the ID of a snapshot, and whether it may use the layers below it now.
+func (s *Snapshotter) check(ctx context.Context, key string) (id string, ok bool, err error) {
+	var info snapshots.Info
+	err = s.meta.WithTransaction(ctx, false, func(ctx context.Context) (err error) {
+		id, info, _, err = storage.GetInfo(ctx, key)
+		return err
+	})
+	if err != nil {
+		return "", false, err
+	}
+	_, name := splitKey(ctx, key)
+	_, ok, err = s.admit(ctx, info.Parent, useOf(name, info.Labels))
+	return id, ok, err
+}
+
+// wait blocks until a snapshot may use the layers below it.
+func (s *Snapshotter) wait(ctx context.Context, key string) error {
 	for {
-		_, ok, err := s.admit(ctx, info.Parent, useOf(info.Labels))
-		if err != nil {
-			return nil, err
-		}
-		if ok {
-			return s.Snapshotter.Mounts(ctx, key)
+		if _, ok, err := s.check(ctx, key); ok || err != nil {
+			return err
 		}
 		if !retry.Sleep(ctx, pollInterval) {
-			return nil, fmt.Errorf("waiting for a layer to be complete: %w", ctx.Err())
+			return fmt.Errorf("waiting for a layer to be complete: %w", ctx.Err())
 		}
 	}
+}
+
+func (s *Snapshotter) waitForID(ctx context.Context, id string) error {
+	var keys map[string]string
+	err := s.meta.WithTransaction(ctx, false, func(ctx context.Context) (err error) {
+		keys, err = storage.IDMap(ctx)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return s.wait(ctx, keys[id])
 }
 
 func labelsOf(opts []snapshots.Opt) (map[string]string, error) {
@@ -144,10 +206,16 @@ func labelsOf(opts []snapshots.Opt) (map[string]string, error) {
 	return info.Labels, nil
 }
 
-func useOf(labels map[string]string) Use {
+func useOf(name string, labels map[string]string) Use {
 	return Use{
-		Mapped: labels[snapshots.LabelSnapshotUIDMapping]+labels[snapshots.LabelSnapshotGIDMapping] != "",
+		Mapped:    labels[snapshots.LabelSnapshotUIDMapping]+labels[snapshots.LabelSnapshotGIDMapping] != "",
+		Unpacking: labels[chainLabel] != "" || isUnpackKey(name),
 	}
+}
+
+// isUnpackKey reports whether name has [snapshots.UnpackKeyFormat]. A container's ID has no space.
+func isUnpackKey(name string) bool {
+	return strings.HasPrefix(name, snapshots.UnpackKeyPrefix+"-") && strings.Contains(name, " ")
 }
 
 // splitKey returns a request's namespace, and the client's name for a snapshot. containerd sends NAMESPACE/NUMBER/NAME.
@@ -187,7 +255,8 @@ func (s *Snapshotter) ancestry(ctx context.Context, key string) (dirs, chains []
 			if err != nil {
 				return err
 			}
-			dirs, chains, key = append(dirs, s.dirOf(id)), append(chains, info.Labels[chainLabel]), info.Parent
+			_, name := splitKey(ctx, key) // a layer that is unpacked after its pull has no label, but this name
+			dirs, chains, key = append(dirs, s.dirOf(id)), append(chains, cmp.Or(info.Labels[chainLabel], name)), info.Parent
 		}
 		return nil
 	})

@@ -9,9 +9,11 @@ import (
 	"encoding/json"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -106,12 +108,47 @@ func TestDockerRule(t *testing.T) {
 	command(t, l.node, "trust", "require", "1", l.origin.Host+"/*")
 	l.run(app)
 	wantEarly(t, l.node)
+	image := l.origin.Host + "/org/app:2"
+	l.docker.Must("pull", image)
 	l.throttle(10 * trickle)
-	l.run(l.origin.Host + "/org/app:2").send("cat top")("signed")
-	m, err := l.node.Mounts(t.Context())
-	if err != nil || slices.ContainsFunc(m.Layers, func(l api.MountStatus) bool { return l.State == api.MountEarly }) {
-		t.Errorf("it ran on unverified layers: %+v, %v", m, err)
+	var clients sync.WaitGroup
+	for _, line := range [][]string{
+		{"docker", "run", "--network", "none", image, "cat", "top"},
+		{"ctr", "-n", "moby", "images", "mount", "--snapshotter", mountpaths.SnapshotterName, image, "/mnt"},
+		{"ctr", "-n", "moby", "images", "mount", "--snapshotter", mountpaths.SnapshotterName, "--rw", image, "/srv"},
+	} {
+		clients.Go(func() {
+			if out, err := exec.CommandContext(t.Context(), line[0], line[1:]...).CombinedOutput(); err != nil {
+				t.Errorf("%s: %v\n%s", line, err, out)
+			}
+			m, err := l.node.Mounts(t.Context())
+			if err != nil || slices.ContainsFunc(m.Layers, func(l api.MountStatus) bool { return l.State == api.MountEarly }) {
+				t.Errorf("%s used unverified layers: %+v, %v", line, m, err)
+			}
+		})
 	}
+	clients.Wait()
+	l.run(image).send("cat top")("signed")
+}
+
+// A layer that containerd unpacks takes no directory from an unverified layer.
+func TestDockerFalseDirectory(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newDockerLab(t)
+	l.lie(func(r *tarRecord) { r.Index = bytes.Replace(r.Index, []byte("home/ann"), []byte("home/bob"), 1) })
+	other := imageOn(t, l.base, "other")
+	other.Blobs[1] = gzipLayer(t, file("home/ann/c", nil))
+	l.origin.Push(other.Lay(t), "2")
+	l.run(app)
+	wantEarly(t, l.node)
+	l.throttle(10 * trickle)
+	l.docker.Must("pull", "registry.example/org/app:2")
+	l.docker.Must("tag", "registry.example/org/app:2", app)
+	l.awaitOrdinary()
+	fixture.WantWords(t, "/home/ann", l.tree(mountpaths.SnapshotterName)["/home/ann"], "40750 1000:0")
 }
 
 // tarRecord is the JSON in a node's description of a gzip layer.

@@ -123,7 +123,7 @@ func (u *earlyUndo) apply(ctx context.Context, keepSnapshots bool) (err error) {
 		return systemctl(ctx, "daemon-reload")
 	}
 	if u.removes(setup.MountsSocket) && !keepSnapshots { // the service has stopped with its socket
-		err = os.RemoveAll(mountpaths.SnapshotterDir(u.dir))
+		err = mounts.RemoveSnapshots(u.dir)
 	}
 	return errors.Join(err, systemctl(ctx, "daemon-reload", "start "+setup.MountsUnit))
 }

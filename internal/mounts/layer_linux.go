@@ -2,6 +2,7 @@ package mounts
 
 import (
 	"archive/tar"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,6 +54,9 @@ func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 	}
 	retries := isNew || m.Whole != l.Whole
 	l.Mount = m
+	if m.OldPodman && l.GraphRoot == "" {
+		l.GraphRoot = cmp.Or(s.Podman, defaultGraphRoot)
+	}
 	if l.mounted && m.Whole && !l.Plain {
 		if err := s.mount(l); err != nil {
 			return err
@@ -95,7 +99,7 @@ func (s *service) prepare(ctx context.Context, l *layer) error {
 	}
 	if !l.Nested { // running containers keep the old mount
 		s.withdraw(l)
-		if err := unlinkLayer(s.Dir, l.ID); err != nil {
+		if err := unlinkLayer(s.Dir, l); err != nil {
 			return err
 		}
 		l.Nested, l.File = true, ""
@@ -237,7 +241,7 @@ func removeLayer(dir string, l *layer) error {
 	if isMounted(l.mountPoint(dir)) {
 		return errors.New("it is still mounted")
 	}
-	errs := []error{unlinkLayer(dir, l.ID)}
+	errs := []error{unlinkLayer(dir, l)}
 	for _, path := range []string{l.mountPoint(dir), imagePath(dir, l.ID), infoPath(dir, l.ID), tarSplitPath(dir, l.ID)} {
 		errs = append(errs, os.RemoveAll(path))
 	}

@@ -25,3 +25,6 @@ func MakeStore(string) error { return Check() }
 
 // CheckSnapshotsUnused returns nil, because there are no snapshots on this platform.
 func CheckSnapshotsUnused(string) error { return nil }
+
+// RemoveSnapshots does nothing on this platform.
+func RemoveSnapshots(string) error { return nil }

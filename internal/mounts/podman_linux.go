@@ -117,12 +117,17 @@ func linkLayer(dir string, l *layer) error {
 			return err
 		}
 	}
-	return nil
+	return addOwnAlias(dir, l)
 }
 
 // unlinkLayer removes a layer's directory from the image store. podman cannot pull a layer whose directory exists.
-func unlinkLayer(dir, id string) error {
-	return errors.Join(os.RemoveAll(layerDir(dir, id)), os.RemoveAll(aliasPath(dir, id)), os.RemoveAll(linkPath(dir, id)))
+func unlinkLayer(dir string, l *layer) error {
+	return errors.Join(
+		removeOwnAlias(l),
+		os.RemoveAll(layerDir(dir, l.ID)),
+		os.RemoveAll(aliasPath(dir, l.ID)),
+		os.RemoveAll(linkPath(dir, l.ID)),
+	)
 }
 
 // writeLayersFile replaces the store's layers.json, so that podman sees exactly the given layers. podman reloads the

@@ -2,12 +2,16 @@ package mounts
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/mountpaths"
+	"github.com/dockchains/dockchain/internal/snapshotter"
 )
 
 const mountTable = "/proc/self/mountinfo"
@@ -101,5 +105,14 @@ func Remove(dir string, first func() error) error {
 			return fmt.Errorf("unmounting %s: %w", at, err)
 		}
 	}
-	return os.RemoveAll(dir)
+	layers, _ := loadState(dir) // podman ignores aliases that stay behind
+	for _, l := range layers {
+		if err := removeOwnAlias(l); err != nil {
+			return err
+		}
+	}
+	return errors.Join(RemoveSnapshots(dir), os.RemoveAll(dir))
 }
+
+// RemoveSnapshots deletes containerd's snapshots in the state directory dir. The mount service must be stopped.
+func RemoveSnapshots(dir string) error { return snapshotter.RemoveAll(mountpaths.SnapshotterDir(dir)) }

@@ -283,7 +283,7 @@ func (s *service) publish() {
 		if s.isListed(l) {
 			listed, errs = append(listed, l), append(errs, linkLayer(s.Dir, l))
 		} else if l.Nested {
-			errs = append(errs, unlinkLayer(s.Dir, l.ID))
+			errs = append(errs, unlinkLayer(s.Dir, l))
 		}
 	}
 	if err := errors.Join(append(errs, writeLayersFile(s.Dir, listed))...); err != nil {

@@ -60,6 +60,8 @@ type Mount struct {
 	Pieces string `json:"pieces,omitempty"`
 	// Chain is the chain ID of a layer for containerd. It is empty for podman.
 	Chain string `json:"chain,omitempty"`
+	// OldPodman is true if the client may be older than podman 5.
+	OldPodman bool `json:"old_podman,omitempty"`
 }
 
 // IDFor returns the ID that m must have if its tar has the digest diffID.

@@ -77,7 +77,7 @@ func (s *Starter) planFor(ctx context.Context, name string, manifest image.Descr
 		if p.client == Containerd {
 			l.Chain = chains[i].String()
 		} else {
-			l.Parent = parent
+			l.Parent, l.OldPodman = parent, p.client == OldPodman
 		}
 		l.ID = l.IDFor(l.diffID)
 		p.layers, parent = append(p.layers, &l), l.ID

@@ -237,6 +237,7 @@ func (s *Starter) addMounts(all []*layer, st *lazyFetch) error {
 			record.Info, record.Claim = c.info, c.claim
 		}
 		record.Offered, record.Expires, record.Dir = l.Offered, l.Expires, s.service.dir
+		record.OldPodman = record.OldPodman || l.OldPodman
 		records[i] = &record
 	}
 	if len(s.layers)+added > maxLayers {

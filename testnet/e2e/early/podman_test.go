@@ -48,8 +48,9 @@ func (l *podmanLab) start(program, home string) {
 }
 
 func (l *podmanLab) publish(image testnet.Image) string {
-	command(l.t, l.alice, "publish", "oci:"+image.Lay(l.t).Dir, "--as", "me/app:1")
-	return "localhost:5000/alice/app:1"
+	name := fmt.Sprint("app:", len(image.Blobs))
+	command(l.t, l.alice, "publish", "oci:"+image.Lay(l.t).Dir, "--as", "me/"+name)
+	return "localhost:5000/alice/" + name
 }
 
 func (l *podmanLab) run(image string) shell {
@@ -98,10 +99,30 @@ func TestPodmanManyLayers(t *testing.T) {
 		return
 	}
 	l, image := newPodmanLab(t, fixture.Program(t)), imageOn(t, baseLayer(t, "true"), "app")
+	l.run(l.publish(image)) // the deep image shares its mounted layers
 	for i := range 60 {
 		image.Blobs = append(image.Blobs, gzipLayer(t, file(fmt.Sprint("k/", i), []byte("deep"))))
 	}
 	l.run(l.publish(image)).send("cat k/30")("deep")
+}
+
+// podman mounts only images whose top layer is in its own store. The manual says how to get one.
+func TestPodmanLargeTopLayer(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t) {
+		return
+	}
+	l, single := newPodmanLab(t, fixture.Program(t)), imageOn(t, baseLayer(t, "true"), "app")
+	single.Blobs = single.Blobs[:1]
+	image := l.publish(single)
+	limitUpload(t, l.alice, 2*trickle)
+	l.run(image)
+	wantEarly(t, l.node)
+	limitUpload(t, l.alice, 0)
+	l.podman.Must("commit", lastLine(l.podman.Must("create", image)), "copy")
+	if files := describe(t, lastLine(l.podman.Must("image", "mount", "copy"))); files["/word"] == "" {
+		t.Errorf("podman image mount shows %q", files)
+	}
 }
 
 // Layers that release 79119c3 mounted stay usable, and get the present layout.

@@ -40,6 +40,8 @@ type ui struct {
 	forceTTY bool   // format the output for a terminal even if stdout is not one
 	now      func() time.Time
 
+	adaptHint func(string) string // see advice; may be nil
+
 	progressDelay time.Duration // delay before progress bars appear
 	spinnerMu     sync.Mutex
 	spinner       *spinner // the running spinner, or nil; guarded by spinnerMu
@@ -103,7 +105,7 @@ func (u *ui) print(v view) error {
 		return fmt.Errorf("writing the output: %w", err)
 	}
 	if v.emptyHint != "" && len(v.rows) == 0 && u.isTable() {
-		u.note("%s", v.emptyHint)
+		u.note("%s", u.advice(v.emptyHint))
 	}
 	return nil
 }
@@ -215,8 +217,16 @@ func (u *ui) printMarked(mark string, t tone, text string) {
 func (u *ui) fail(err error) {
 	u.printMarked("dockchain:", toneError, " "+oneLine(strings.ReplaceAll(strings.TrimSpace(err.Error()), "\n", "; ")))
 	if h := hint(err); h != "" {
-		u.printMarked("dockchain: hint:", toneWarn, " "+h)
+		u.printMarked("dockchain: hint:", toneWarn, " "+u.advice(h))
 	}
+}
+
+// advice adapts the commands in a hint to the node, which may be running already or be a service.
+func (u *ui) advice(hint string) string {
+	if u.adaptHint == nil {
+		return hint
+	}
+	return u.adaptHint(hint)
 }
 
 // oneLine collapses all whitespace in s, including newlines, into single spaces.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/datadir"
@@ -62,6 +63,11 @@ func InvitationText(b []byte) (string, error) {
 	}
 	if strings.TrimSpace(text) == "" {
 		return "", fmt.Errorf("%w: it is empty", errdefs.ErrBadInvitation)
+	}
+	if m := filetype.Detect(b); m != "" && !strings.Contains(strings.ToLower(text), members.Scheme) {
+		if _, err := members.Parse(text); err != nil { // an HTML email may have one that is split across lines
+			return "", fmt.Errorf("%w: %w", errdefs.ErrBadInvitation, m)
+		}
 	}
 	return text, nil
 }

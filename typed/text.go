@@ -11,6 +11,8 @@ import (
 	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/dockchains/dockchain/internal/filetype"
 )
 
 // ErrNotText means that the input is not the expected plain text, or is too long.
@@ -44,7 +46,7 @@ func Read(r io.Reader, limit int64) ([]byte, error) {
 func ReadRaw(r io.Reader, limit int64) ([]byte, error) {
 	b, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if err == nil && int64(len(b)) > limit {
-		err = fmt.Errorf("%w: it has more than %d bytes", ErrNotText, limit)
+		err = filetype.Explain(b, fmt.Errorf("%w: it has more than %d bytes", ErrNotText, limit))
 	}
 	return b, err
 }
@@ -90,6 +92,10 @@ func decode(b []byte, commentOf func(line string) int) (string, error) {
 	if strings.ContainsRune(s, '\r') {
 		s = normalizeNewlines(s)
 	}
+	head := []byte(s[:min(len(s), filetype.HeadSize)])
+	if m := filetype.Detect(head); m == filetype.LFSPointer || m == filetype.WebPage {
+		return "", filetype.Explain(head, ErrNotText)
+	}
 	for _, k := range nonTextFormats {
 		begin := s[:min(len(s), len(k.begins))]
 		if begin == k.begins || utf8.ValidString(begin) && strings.EqualFold(begin, k.begins) { // EqualFold equates all invalid bytes
@@ -116,7 +122,7 @@ func decode(b []byte, commentOf func(line string) int) (string, error) {
 // nonTextFormats lists the magic prefixes of formats that users may save by mistake instead of plain text.
 var nonTextFormats = []struct{ begins, is string }{
 	{`{\rtf`, "an RTF document"}, {"PK\x03\x04", "a document or archive"}, {"%PDF-", "a PDF document"},
-	{"\xd0\xcf\x11\xe0", "a Word document"}, {"<!doctype html", "a web page"}, {"<html", "a web page"}, {"\x1f\x8b", "compressed"},
+	{"\xd0\xcf\x11\xe0", "a Word document"}, {"\x1f\x8b", "compressed"},
 }
 
 // normalizeNewlines converts \r\n, a lone \r, and the doubly converted \r\r\n to \n.

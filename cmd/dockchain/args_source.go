@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/dockchains/dockchain/node/transport"
@@ -55,9 +56,14 @@ func detectBarePath(source string) (kind, path, ref string, ok bool) {
 	case err == nil && st.IsDir():
 		return "oci", path, ref, plain || pathExists(filepath.Join(path, "oci-layout"))
 	case err == nil || packed:
-		return "docker-archive", path, ref, plain || packed
+		return "docker-archive", path, ref, plain || packed || hasDownloadExtension(path)
 	}
 	return "oci", path, ref, plain
+}
+
+// hasDownloadExtension reports whether path is named like a download that users mistake for an image archive.
+func hasDownloadExtension(path string) bool {
+	return slices.Contains([]string{".zip", ".html", ".htm"}, strings.ToLower(filepath.Ext(path)))
 }
 
 // withFileHint returns a "did you mean the file" suffix for an error message if source was treated as an image name

@@ -94,10 +94,10 @@ func TestCheckStream(t *testing.T) {
 // If a missing image has the name of a local file, the error suggests that file.
 func TestFileHint(t *testing.T) {
 	t.Chdir(t.TempDir())
-	if err := errors.Join(os.Mkdir("img", 0o700), os.WriteFile("img/app.zip", []byte("PK"), 0o600)); err != nil {
+	if err := errors.Join(os.Mkdir("img", 0o700), os.WriteFile("img/app.bin", []byte("PK"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	for source, want := range map[string]string{"img/app.zip": "; did you mean the file ./img/app.zip?", "img/other": "", "./img/app.zip": "", "debian:12": ""} {
+	for source, want := range map[string]string{"img/app.bin": "; did you mean the file ./img/app.bin?", "img/other": "", "./img/app.bin": "", "debian:12": ""} {
 		if got := withFileHint(source); got != want {
 			t.Errorf("%s: %q, want %q", source, got, want)
 		}

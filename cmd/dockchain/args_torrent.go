@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -37,7 +38,7 @@ func resolveTarget(arg string) (string, error) {
 	}
 	link, err := api.MagnetOf(b)
 	if err != nil {
-		return "", fmt.Errorf("reading %s: %w", arg, err)
+		return "", fmt.Errorf("reading %s: %w", arg, filetype.Explain(b, err))
 	}
 	return link, nil
 }

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
+	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/internal/intoto"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/typed"
@@ -40,7 +41,7 @@ func loadPredicate(file io.Reader) (json.RawMessage, error) {
 		return nil, err
 	}
 	if len(b) > maxPredicateFile {
-		return nil, errPredicateTooLarge
+		return nil, filetype.Explain(b, errPredicateTooLarge)
 	}
 	if b, err = typed.Saved(b); err != nil || json.Valid(b) {
 		return b, err
@@ -50,7 +51,7 @@ func loadPredicate(file io.Reader) (json.RawMessage, error) {
 		return nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if len(statements) == 0 {
-		return nil, notJSONError{}
+		return nil, filetype.Explain(b, notJSONError{})
 	}
 	return json.Marshal(statements)
 }
@@ -87,6 +88,9 @@ func findStatements(file io.Reader, maxBuffered int) (statements []intoto.Statem
 	start, err := io.ReadAll(io.LimitReader(file, int64(maxBuffered)+1))
 	if err != nil {
 		return nil, err
+	}
+	if filetype.Detect(start) == filetype.LFSPointer { // its digest is not that of the file
+		return nil, filetype.Explain(start, api.ErrBadRequest)
 	}
 	if len(start) > maxBuffered {
 		text := transform.NewReader(io.MultiReader(bytes.NewReader(start), file), unicode.BOMOverride(transform.Nop))

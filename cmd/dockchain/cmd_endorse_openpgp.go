@@ -75,7 +75,8 @@ func (o endorseOptions) signatures(ctx context.Context, stdin io.Reader, g *glob
 		if err != nil {
 			return nil, err
 		}
-		return gpg.Read(file)
+		signed, err := gpg.Read(file)
+		return signed, explainFile(o.signature, file, err)
 	}
 	g.ui.note("signing %s with %s", asked.Image, o.key)
 	s, err := gpg.Sign(ctx, o.key, strings.NewReader(asked.Text))

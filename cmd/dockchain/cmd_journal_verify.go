@@ -239,7 +239,7 @@ func runJournalCheck(ctx context.Context, g *global, stdin io.Reader, name strin
 	}
 	p, err := api.CheckJournalProof(b)
 	if err != nil {
-		return err
+		return explainFile(name, b, err)
 	}
 	v := journalView(g.ui, []api.JournalEntry{p.Entry})
 	v.value, v.list = p, nil

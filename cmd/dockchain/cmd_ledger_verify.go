@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/people"
 )
@@ -115,7 +116,7 @@ func runLedgerVerify(ctx context.Context, g *global, stdin io.Reader, by api.Che
 	}
 	res, err := checkProof(proof, by)
 	if err != nil {
-		return err
+		return explainFile(args[0], proof, err)
 	}
 	if len(args) == 2 {
 		if err := checkProvedImage(ctx, args[1], res.Digest); err != nil {
@@ -165,6 +166,15 @@ func loadFile(stdin io.Reader, name string, max int64) ([]byte, error) {
 	}
 	defer in.Close()
 	return io.ReadAll(io.LimitReader(in, max+1))
+}
+
+// explainFile returns err, the result of parsing the named file. If content is an error page or a similar mistake, the
+// message says so instead.
+func explainFile(name string, content []byte, err error) error {
+	if err == nil || filetype.Detect(content) == "" {
+		return err
+	}
+	return fmt.Errorf("reading %s: %w", name, filetype.Explain(content, err))
 }
 
 // openFile opens the named file for reading, or returns stdin if name is "-".

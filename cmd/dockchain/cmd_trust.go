@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/typed"
@@ -96,7 +97,7 @@ func (g *global) keysFor(cmd *cobra.Command, arg string) ([]string, error) {
 	for i, k := range keys {
 		all[i] = k.Text()
 	}
-	return all, err
+	return all, filetype.Explain(text, err)
 }
 
 // rejectKeyURI returns an error if arg is a URL or a cosign key URI (KMS, PKCS#11). The error explains how to get a

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 
+	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -51,7 +52,7 @@ func readDocument(stdin io.Reader, name string) (string, error) {
 		return "", err
 	}
 	if len(b) > maxBytes {
-		return "", errReadmeTooLarge
+		return "", filetype.Explain(b, errReadmeTooLarge)
 	}
 	text, err := typed.Document(b)
 	switch {

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/internal/units"
 )
 
@@ -216,6 +218,9 @@ func (u *ui) printMarked(mark string, t tone, text string) {
 // fail prints err as one line on stderr, followed by its hint if it has one.
 func (u *ui) fail(err error) {
 	u.printMarked("dockchain:", toneError, " "+oneLine(strings.ReplaceAll(strings.TrimSpace(err.Error()), "\n", "; ")))
+	if _, ok := errors.AsType[filetype.Mistake](err); ok {
+		return // the message has the next step
+	}
 	if h := hint(err); h != "" {
 		u.printMarked("dockchain: hint:", toneWarn, " "+u.advice(h))
 	}

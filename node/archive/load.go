@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/ledger/openpgp"
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/node/transport"
@@ -32,7 +33,7 @@ type Loading struct {
 func (l *Loading) TrustKeyring(file []byte) error {
 	keys, err := openpgp.ReadKeys(file)
 	l.Keyring = append(l.Keyring, keys...)
-	return err
+	return filetype.Explain(file, err)
 }
 
 // Loaded is the result of Load. It is also filled in if the archive had too few signatures.

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/ledger/openpgp"
 	"github.com/dockchains/dockchain/node/transport"
@@ -34,7 +35,7 @@ func (s *signatures) add(name string, b []byte) error {
 	all, err := openpgp.ReadSignatures(b)
 	if err != nil {
 		s.unreadable = append(s.unreadable, name)
-		return err
+		return filetype.Explain(b, err)
 	}
 	for _, one := range all {
 		s.all = append(s.all, signatureFile{one, name})

@@ -9,6 +9,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/dockchains/dockchain/internal/filetype"
 	secret "github.com/dockchains/dockchain/internal/passphrase"
 )
 
@@ -52,7 +53,8 @@ func Unseal(r io.Reader, passphrase string) (io.Reader, error) {
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil, err
 		}
-		return nil, ErrNoBackup
+		head, _ = file.Peek(filetype.HeadSize) // the file may be shorter
+		return nil, filetype.Explain(head, ErrNoBackup)
 	}
 	var by []age.Identity
 	for _, spelling := range secret.Variants(passphrase) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -153,7 +154,7 @@ func (h *Hasher) openTar(ctx context.Context, f *os.File, p Progress) (*Opened, 
 	if err != nil {
 		return nil, err
 	}
-	head := make([]byte, sniffLen)
+	head := make([]byte, filetype.HeadSize)
 	if n, err := f.ReadAt(head, 0); info.Mode().IsRegular() && (err == nil || errors.Is(err, io.EOF)) {
 		if err := checkKind(head[:n]); err != nil {
 			return nil, err

@@ -175,9 +175,10 @@ func walkPresent(ctx context.Context, t tree, root image.Descriptor) (*image.Ima
 		if err != nil {
 			return nil, err
 		}
+		err = f.checkSize(b.Descriptor)
 		f.Close()
-		if f.size != b.Size {
-			return nil, fmt.Errorf("%s has %d bytes, its descriptor says %d: %w", b.Digest, f.size, b.Size, ErrCorrupt)
+		if err != nil {
+			return nil, err
 		}
 	}
 	return img, nil

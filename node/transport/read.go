@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 
+	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -104,7 +105,7 @@ func readArchive(ctx context.Context, path, refName string, dst Blobs, p Progres
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	head := make([]byte, magicLen)
+	head := make([]byte, filetype.HeadSize)
 	if fi.Mode().IsRegular() {
 		n, err := f.ReadAt(head, 0)
 		if err != nil && !errors.Is(err, io.EOF) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -42,7 +43,7 @@ func storeStream(ctx context.Context, r io.Reader, dst Blobs, m *meter) (tarTree
 // Unpacked returns a reader that decompresses an archive, and reports whether it was compressed.
 func Unpacked(r io.Reader) (plain io.ReadCloser, compressed bool, err error) {
 	br := bufio.NewReaderSize(r, copyBuffer)
-	head, err := br.Peek(magicLen)
+	head, err := br.Peek(filetype.HeadSize)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, false, err
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -264,29 +265,18 @@ func indexTar(ctx context.Context, ra io.ReaderAt, size int64) (tarTree, error) 
 // isAppleDouble reports whether name is a macOS "._" metadata file.
 func isAppleDouble(name string) bool { return strings.HasPrefix(path.Base(name), "._") }
 
-// magicLen is how many leading bytes of a file are needed to recognize that it is not an image archive.
-const magicLen = 64
-
-// otherFileTypes lists file types that users often mistake for an archive, with their first bytes and a hint.
-var otherFileTypes = []struct{ begins, is string }{
-	{"PK\x03\x04", "it is a zip file: unzip it first, and use its content"},
-	{"<!doctype html", "it is a web page instead of the file: download it again from the address of the file itself"},
-	{"<html", "it is a web page instead of the file: download it again from the address of the file itself"},
-	{"<?xml", "it is XML, probably an error message from the server it was downloaded from"},
-	{`{"`, "it is JSON, probably an error message from the server it was downloaded from"},
-	{"version https://git-lfs.github.com/", "it is only a pointer of Git LFS: get the file with git lfs pull"},
-}
-
-// checkKind returns a helpful error if head is empty or matches one of otherFileTypes.
+// checkKind returns an error that says what a file is if head, its first filetype.HeadSize bytes, cannot start an
+// archive.
 func checkKind(head []byte) error {
 	if len(head) == 0 {
 		return fmt.Errorf("it is empty, so the program that wrote it probably failed: %w", ErrBadArchive)
 	}
-	text := strings.ToLower(strings.TrimLeft(strings.TrimPrefix(string(head), "\ufeff"), " \t\r\n"))
-	for _, o := range otherFileTypes {
-		if strings.HasPrefix(text, strings.ToLower(o.begins)) {
-			return fmt.Errorf("%s: %w", o.is, ErrBadArchive)
-		}
+	if filetype.Detect(head) != "" {
+		return filetype.Explain(head, ErrBadArchive)
+	}
+	isBinary := func(c byte) bool { return c < '\t' } // every tar header has NUL bytes
+	if sniff(head) == uncompressed && !slices.ContainsFunc(head, isBinary) {
+		return fmt.Errorf("it is text, perhaps an error message from the server it came from: %w", ErrBadArchive)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -76,6 +77,9 @@ func readFile(t tree, name string) ([]byte, error) {
 // readText is readFile without a leading byte-order mark, for files that have no digest and may be edited by hand.
 func readText(t tree, name string) ([]byte, error) {
 	b, err := readFile(t, name)
+	if filetype.Detect(b) == filetype.LFSPointer {
+		return nil, fmt.Errorf("%s: %w", name, filetype.Explain(b, ErrBadArchive))
+	}
 	return bytes.TrimPrefix(b, []byte("\xef\xbb\xbf")), err
 }
 
@@ -102,9 +106,19 @@ func treeGetter(t tree) image.Getter {
 			return nil, err
 		}
 		defer f.Close()
-		if f.size != d.Size {
-			return nil, fmt.Errorf("%s has %d bytes, its descriptor says %d: %w", d.Digest, f.size, d.Size, ErrCorrupt)
+		if err := f.checkSize(d); err != nil {
+			return nil, err
 		}
 		return readDocument(f, d.Size)
 	}
+}
+
+// checkSize returns ErrCorrupt if f does not have the size in d. Only then does it read from f.
+func (f file) checkSize(d image.Descriptor) error {
+	if f.size == d.Size {
+		return nil
+	}
+	head, _ := io.ReadAll(io.LimitReader(f, filetype.HeadSize)) // only improves the message
+	cause := filetype.Explain(head, ErrCorrupt)
+	return fmt.Errorf("%s has %d bytes, its descriptor says %d: %w", d.Digest, f.size, d.Size, cause)
 }

@@ -27,6 +27,7 @@ func (b backend) Images(ctx context.Context, req retention.ImagesRequest) (reten
 	}
 	here.Add(retention.KindUnfinished, unfinished)
 	here.Add(retention.KindDatabase, records)
+	here.Reserved = min(b.node.store.ReservedBytes(), records)
 	if req.Kind != "" {
 		here.Bytes = 0
 		for _, k := range here.Kinds {
@@ -34,6 +35,7 @@ func (b backend) Images(ctx context.Context, req retention.ImagesRequest) (reten
 				here.Bytes = k.Bytes
 			}
 		}
+		here.ImageBytes = here.Bytes
 	}
 	return here, nil
 }

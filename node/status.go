@@ -16,6 +16,12 @@ func (b backend) Status(ctx context.Context) (views.Status, error) {
 	if err == nil {
 		s.Revoked, err = b.node.services.Collector.Revoked(ctx)
 	}
+	if err == nil {
+		s.StoredImages, err = b.node.services.Collector.CountImages()
+	}
+	if err == nil {
+		s.MissingReleases, err = b.node.services.StatusReader.MissingReleases(ctx)
+	}
 	if s.FurtherNetworks = b.node.secondaries.names(); b.node.members != nil {
 		private := b.node.networkStatus()
 		s.Private = &private

@@ -28,7 +28,8 @@ Kinds of images: published (by you), pinned, fetched, lent (kept for other nodes
 
 Other files were pushed to the local registry but not published, are incomplete downloads, are
 unneeded (dockchain gc removes them), or belong to the database with its logs and index. Files
-that several images use count once in the totals.
+that several images use count once in the totals. The last line has the number of images and the
+size of all image files, as in dockchain status, and then the size of the whole data directory.
 
 Revoked images are marked, with the reason. If some images are here for a few of their platforms
 only, a column names these.`,
@@ -102,13 +103,28 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 			v.rows[len(v.rows)-1] = slices.Insert(row, len(row)-1, localPlatforms(i))
 		}
 	}
+	v.lines = append(v.lines, diskUsageLines(here)...)
+	return v
+}
+
+// diskUsageLines lists the space that no image uses, and ends with the totals. The number and size of the images are
+// those of the status command.
+func diskUsageLines(here api.ImagesHere) (lines []string) {
 	for _, k := range here.Kinds {
-		if k.Images == 0 {
-			v.lines = append(v.lines, k.Kind+": "+units.Bytes(k.Bytes))
+		switch {
+		case k.Kind == "database" && here.Reserved > 0:
+			lines = append(lines, fmt.Sprintf("database: %s, plus %s reserved for a full disk",
+				units.Bytes(k.Bytes-here.Reserved), units.Bytes(here.Reserved)))
+		case k.Images == 0:
+			lines = append(lines, k.Kind+": "+units.Bytes(k.Bytes))
 		}
 	}
-	v.lines = append(v.lines, fmt.Sprintf("%s, %s in all", plural(here.Total, "image"), units.Bytes(here.Bytes)))
-	return v
+	total := units.Bytes(here.Bytes) + " in all"
+	known := here.ImageBytes > 0 || here.Total == 0 // older nodes do not set ImageBytes
+	if known && here.ImageBytes != here.Bytes {
+		total = units.Bytes(here.ImageBytes) + "; data directory: " + total
+	}
+	return append(lines, plural(here.Total, "image")+", "+total)
 }
 
 // localPlatforms returns the PLATFORMS cell of an image: "all", or the platforms that are stored locally.

@@ -179,6 +179,10 @@ func restoredView(u *ui, r restoreResult) view {
 	default:
 		v.lines = append(v.lines, "The configuration file is "+r.Settings+".")
 	}
+	if !r.Images {
+		v.lines = append(v.lines, "The backup has no images, so any releases of yours are no longer on this disk. "+
+			"dockchain status names them. Fetch them from peers, or publish them again.")
+	}
 	if r.Asks {
 		v.lines = append(v.lines, u.reword("Start the node now. "+
 			"It signs nothing until other nodes have confirmed how long your log is; dockchain status shows this.",

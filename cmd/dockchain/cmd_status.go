@@ -145,8 +145,9 @@ func statusView(u *ui, s api.Status) view {
 		catalogue += ", " + indexProgress(s)
 	}
 	add("catalogue", catalogue)
-	add("held", fmt.Sprintf("%s in %s, %s", plural(s.Images, "image"), plural(s.Blobs, "file"), units.Bytes(s.Bytes)))
+	add("held", fmt.Sprintf("%s in %s, %s", plural(storedImages(s), "image"), plural(s.Blobs, "file"), units.Bytes(s.Bytes)))
 	addRevoked(add, s)
+	addMissingReleases(add, s)
 	addTimestamps(add, s, u.now(), true)
 	addChangedNames(add, s)
 	add("news", newsStatusLine(s.News))

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -37,7 +38,7 @@ func statusSummaryView(u *ui, s api.Status) view {
 		peers += ", joined by " + way
 	}
 	add("peers", peers)
-	add("images", fmt.Sprintf("%d here, %s; %d known", s.Images, units.Bytes(s.Bytes), s.Releases))
+	add("images", fmt.Sprintf("%d here, %s; %d known", storedImages(s), units.Bytes(s.Bytes), s.Releases))
 	add("left out", leftOutSummary(s.Limits))
 	add("disk", diskSummary(u, s))
 	today := "no pulls"
@@ -48,6 +49,7 @@ func statusSummaryView(u *ui, s api.Status) view {
 	addAuthorProblems(add, s)
 	addUnreachable(add, u, s)
 	addRevoked(add, s)
+	addMissingReleases(add, s)
 	addGuests(add, s)
 	addTimestamps(add, s, u.now(), false)
 	addChangedNames(add, s)
@@ -98,6 +100,15 @@ func addRevoked(add func(name, value string), s api.Status) {
 		add("revoked", r.Ref+": "+r.Reason)
 	}
 }
+
+func addMissingReleases(add func(name, value string), s api.Status) {
+	if problem, fix := doctor.MissingReleases(s.MissingReleases); problem != "" {
+		add("missing", problem+"; "+fix)
+	}
+}
+
+// storedImages returns the number of images on the disk. Older nodes report only those that they seed.
+func storedImages(s api.Status) int { return cmp.Or(s.StoredImages, s.Images) }
 
 func addChangedNames(add func(name, value string), s api.Status) {
 	for _, c := range s.ChangedNames {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // Types for listing and removing local images, and for disk usage.
@@ -20,6 +21,9 @@ type (
 	RemoveRequest = retention.RemoveRequest
 	RemovedImage  = retention.Removed
 )
+
+// MissingReleases describes the user's own releases that are not on the disk.
+type MissingReleases = views.MissingReleases
 
 // Stock lists the local images and their disk usage. [Client] implements it.
 type Stock interface {

@@ -40,6 +40,9 @@ const (
 	slackBytes = 64 << 10
 )
 
+// ReservedBytes returns the disk space that is set aside so that the database can be opened on a full disk.
+func (s *Store) ReservedBytes() int64 { return s.disk.size() }
+
 // spaceDir returns an existing directory on the same disk as Badger's files, for measuring free space.
 func (d *diskReserve) spaceDir() string {
 	if d.split {

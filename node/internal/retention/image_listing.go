@@ -81,6 +81,10 @@ type ImagesHere struct {
 	Bytes  int64       `json:"bytes"` // bytes of these images; without a kind, of the whole data directory
 	Kinds  []KindHere  `json:"kinds"`
 	Images []ImageHere `json:"images"`
+	// ImageBytes is the size of all image files, as in the status; with a kind, of the files of that kind.
+	ImageBytes int64 `json:"image_bytes,omitempty"`
+	// Reserved is the part of the database's bytes that is only set aside, so that the node can start on a full disk.
+	Reserved int64 `json:"reserved,omitempty"`
 }
 
 // Add adds bytes to the usage of kind and to the total. Use it for data other than image files.
@@ -166,6 +170,7 @@ func (gc *Collector) newInventory(ctx context.Context) (*inventory, error) {
 			inv.sums.Bytes += bytes[kind]
 		}
 	}
+	inv.sums.ImageBytes = inv.sums.Bytes
 	return inv, err
 }
 
@@ -258,6 +263,26 @@ func (gc *Collector) Images(ctx context.Context, req ImagesRequest) (ImagesHere,
 		out.Images = append(out.Images, gc.describeImage(ctx, u))
 	}
 	return out, ctx.Err()
+}
+
+// CountImages returns the number of images that [Collector.Images] lists, without reading their files.
+func (gc *Collector) CountImages() (int, error) {
+	roots := map[digest.Digest]bool{}
+	for _, img := range slices.Concat(gc.deps.Inventory.All(), gc.deps.Inventory.Partial()) {
+		roots[img.Record.Root.Digest] = true
+	}
+	err := gc.deps.Upstream.View(func(tx kv.Txn) error {
+		for _, b := range tx.Each(mirror.ImageKey, "") {
+			if rec, err := mirror.DecodeTagRecord(b); err == nil { // corrupt records are not listed
+				roots[rec.Root.Digest] = true
+			}
+		}
+		return tx.Err()
+	})
+	if err != nil {
+		return 0, fmt.Errorf("counting the images: %w", err)
+	}
+	return len(roots), nil
 }
 
 // describeImage returns the entry for u in the listing of stored images. It is called only for the images on the

@@ -41,6 +41,10 @@ type Status struct {
 	Blobs     int                  `json:"blobs"`
 	Bytes     int64                `json:"bytes"` // bytes of all blobs
 	Transfers []transfers.Transfer `json:"transfers,omitempty"`
+	// StoredImages is the number of all images on this disk, including those cached from other registries.
+	StoredImages int `json:"stored_images,omitempty"`
+	// MissingReleases describes your own releases that are not on this disk; absent if there are none.
+	MissingReleases *MissingReleases `json:"missing_releases,omitempty"`
 	// Today is the pull statistics since midnight UTC; absent if there were no pulls.
 	Today *transfers.PullFigures `json:"today,omitempty"`
 	// Site describes the nodes with which a running node shares cached registry images.

@@ -42,10 +42,13 @@ type StatusReaderDeps struct {
 // A StatusReader collects a node's status from its services.
 type StatusReader struct {
 	deps StatusReaderDeps
+	own  ownReleases
 }
 
 // NewStatusReader returns a StatusReader.
-func NewStatusReader(deps StatusReaderDeps) *StatusReader { return &StatusReader{deps} }
+func NewStatusReader(deps StatusReaderDeps) *StatusReader {
+	return &StatusReader{deps: deps, own: ownReleases{ledger: deps.Ledger, author: deps.Me.ID}}
+}
 
 // Status returns the state of the stores, logs and peers. The caller adds version, home and addresses.
 func (r *StatusReader) Status(ctx context.Context) (Status, error) {
@@ -90,6 +93,14 @@ func (r *StatusReader) Status(ctx context.Context) (Status, error) {
 		s.RegistriesAway = r.deps.Tags.Unreachable()
 	}
 	return s, err
+}
+
+// MissingReleases returns the author's current releases that are not completely on the disk, or nil if there are none.
+// It leaves out those that the user revoked or removed.
+func (r *StatusReader) MissingReleases(ctx context.Context) (*MissingReleases, error) {
+	return r.own.missing(ctx, func(infohash string) bool {
+		return !r.deps.Seeder.Inventory.HasComplete(infohash) && !r.deps.Seeder.IsRemoved(infohash)
+	})
 }
 
 // countLogs returns the number of logs and their total number of entries.

@@ -141,6 +141,7 @@ func (u *ui) printMore(v view, first bool) error {
 func journalView(u *ui, list []api.JournalEntry) view {
 	v := view{
 		value: list, list: anyList(list), header: []string{"ENTRY", "WHEN", "WHAT", "CONTAINER", "IMAGE", "MORE"},
+		reason:    "MORE",
 		emptyHint: "no matching entries in the journal; dockchain run --watch-docker records what Docker does",
 	}
 	if list == nil {

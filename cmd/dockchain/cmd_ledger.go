@@ -68,7 +68,7 @@ func runLedgerLog(ctx context.Context, g *global, req api.LogRequest) error {
 }
 
 func logView(l api.Log) view {
-	v := view{value: l, list: anyList(l.Entries), header: []string{"ENTRY", "TYPE", "ABOUT"}}
+	v := view{value: l, list: anyList(l.Entries), header: []string{"ENTRY", "TYPE", "ABOUT"}, reason: "ABOUT"}
 	for _, e := range l.Entries {
 		index := strconv.FormatUint(e.Index, 10)
 		v.names = append(v.names, index)

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -26,7 +28,7 @@ func newPullsCommand(g *global) *cobra.Command {
 		Short: "Show recent pulls and where their bytes came from",
 		Long: `Show recent pulls through this node's registry, newest first, and where their bytes came from:
 peers, neighbours among them, the original registry, or this disk, and why. The node keeps the
-last 1,000 pulls.
+last 1,000 pulls. A terminal shows the largest source first; -o wide has a column for each.
 
 A slow pull says what took the time. With --site the list has the pulls through all members of the
 node's site.
@@ -135,30 +137,73 @@ func lastByteTime(r api.PullRecord) time.Time {
 func pullsView(u *ui, list []api.PullRecord) view {
 	v := view{
 		value: list, list: anyList(list), shortIDs: true,
-		header: []string{"WHEN", "IMAGE", "STATE", "PEERS", "NEIGHBOURS", "REGISTRY", "DISK", u.reword("TOOK", "SECONDS"), "CLIENT", "WHY"},
+		header: []string{"WHEN", "IMAGE", "STATE", "PEERS", "NEIGHBOURS", "REGISTRY", "DISK", "SECONDS", "CLIENT", "WHY"},
 		emptyHint: "no pulls through the registry yet; try docker pull ADDRESS/AUTHOR/REPO:TAG, " +
 			"with the registry's address from dockchain status. " +
 			"To send Docker's other pulls through the node, use dockchain setup docker",
+	}
+	row := widePullRow
+	if u.isTTY() {
+		v.header, row = []string{"WHEN", "IMAGE", "STATE", "SOURCE", "TOOK", "CLIENT", "WHY"}, terminalPullRow
 	}
 	site := slices.ContainsFunc(list, func(r api.PullRecord) bool { return r.Member != "" })
 	if site {
 		v.header = slices.Insert(v.header, 2, "MEMBER")
 	}
 	for _, r := range list {
-		took := strconv.FormatFloat(r.Seconds, 'f', 1, 64)
-		if u.isTTY() {
-			took = units.Duration(time.Duration(r.Seconds * float64(time.Second)))
-		}
-		v.names = append(v.names, r.Name)
-		v.rows = append(v.rows, []string{
-			formatTimestamp(r.Started), r.Name, r.State, units.Bytes(r.FromPeers), units.Bytes(r.FromNeighbours),
-			units.Bytes(r.FromUpstream), units.Bytes(r.FromDisk),
-			took, u.truncateForPipe(orDash(r.Client), 24), orDash(r.Why),
-		})
+		v.names, v.rows = append(v.names, r.Name), append(v.rows, row(r))
 		if site {
 			last := len(v.rows) - 1
 			v.rows[last] = slices.Insert(v.rows[last], 2, orDash(r.Member))
 		}
 	}
 	return v
+}
+
+func widePullRow(r api.PullRecord) []string {
+	return []string{
+		formatTimestamp(r.Started), r.Name, r.State,
+		units.Bytes(r.FromPeers), units.Bytes(r.FromNeighbours), units.Bytes(r.FromUpstream), units.Bytes(r.FromDisk),
+		strconv.FormatFloat(r.Seconds, 'f', 1, 64), shorten(orDash(r.Client), 24), orDash(r.Why),
+	}
+}
+
+// terminalPullRow has one cell for the largest source, which fits any terminal. Other sources precede the reason.
+func terminalPullRow(r api.PullRecord) []string {
+	var largest string
+	var others, notes []string
+	for i, s := range pullSources(r) {
+		if i == 0 {
+			largest = s.name + " " + units.Bytes(s.bytes)
+		} else {
+			others = append(others, units.Bytes(s.bytes)+" from "+s.name)
+		}
+	}
+	if len(others) > 0 {
+		notes = append(notes, "also "+joinWithAnd(others))
+	}
+	if r.Why != "" {
+		notes = append(notes, r.Why)
+	}
+	return []string{
+		formatTimestamp(r.Started), r.Name, r.State, orDash(largest),
+		units.Duration(lastByteTime(r).Sub(r.Started)), orDash(r.Client), orDash(strings.Join(notes, "; ")),
+	}
+}
+
+type pullSource struct {
+	name  string
+	bytes int64
+}
+
+// pullSources returns the sources that contributed to a pull, largest first.
+func pullSources(r api.PullRecord) []pullSource {
+	all := []pullSource{
+		{"registry", r.FromUpstream},
+		{"neighbours", r.FromNeighbours},
+		{"peers", r.FromPeers - r.FromNeighbours},
+		{"disk", r.FromDisk},
+	}
+	slices.SortStableFunc(all, func(a, b pullSource) int { return cmp.Compare(b.bytes, a.bytes) })
+	return slices.DeleteFunc(all, func(s pullSource) bool { return s.bytes <= 0 })
 }

@@ -146,7 +146,7 @@ func reposView(all []api.Repository) view {
 }
 
 func repoView(u *ui, r api.Repository) view {
-	v := view{value: r, header: []string{"TAG", "DIGEST", "PUSHED", "STATE"}}
+	v := view{value: r, header: []string{"TAG", "DIGEST", "PUSHED", "STATE"}, reason: "STATE"}
 	for _, t := range r.Tags {
 		pushed := t.Pushed.Format("2006-01-02 15:04")
 		if u.isTTY() {

@@ -86,7 +86,9 @@ func searchTTYLines(u *ui, found []api.Found) []ttyLine {
 		}
 		lines = append(lines, ttyLine{t, by, rest})
 		if text := cmp.Or(shareWarnings(f.Shared), lookalikeWarnings(f.Names)); text != "" {
-			lines = append(lines, ttyLine{toneWarn, truncateWidth("  "+sanitize(text), width), ""})
+			for _, line := range fitLine("  "+sanitize(text), width) {
+				lines = append(lines, ttyLine{toneWarn, line, ""})
+			}
 		}
 	}
 	return lines

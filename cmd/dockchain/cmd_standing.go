@@ -73,6 +73,7 @@ func authorStandingView(u *ui, s api.Standings, author string) view {
 		value:     s,
 		shortIDs:  true,
 		header:    []string{"IMAGE", "STANDING"},
+		reason:    "STANDING",
 		emptyHint: "nobody whose opinion counts has said anything about the images of " + shorten(author, 80),
 	}
 	for _, r := range s.Repositories {

@@ -238,6 +238,7 @@ func trustView(s api.TrustStatus) view {
 	v := view{
 		value:  s,
 		header: []string{"WHO", "KEY", "STATE", "NAMES"},
+		reason: "STATE",
 		emptyHint: "you trust nobody yet, and images need no signatures; to trust somebody: " +
 			"dockchain trust add NAME KEY",
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // Tables are fitted to the terminal width by dropping columns, least important first, and then truncating the last
-// column. Pipes, files and -o wide get the full table.
+// column. A reason is never dropped or truncated: it moves below its row. Pipes, files and -o wide get the full table.
 
 // nameColumns returns the titles of columns that identify a row. A table's first such column is never dropped or
 // truncated.
@@ -18,16 +18,22 @@ func nameColumns() []string {
 	return []string{"IMAGE", "NAME", "REPOSITORY", "REGISTRY", "PEER", "PEERS", "WHO", "AUTHOR", "WITNESS", "TAG"}
 }
 
+// reasonColumns returns the titles of columns that explain a row.
+func reasonColumns() []string { return []string{"WHY", "REASON", "BECAUSE", "NOTE"} }
+
+// shortReasons marks the place in columnDropOrder at which even short reasons move below their rows.
+const shortReasons = ""
+
 // columnDropOrder returns column titles in the order in which they are dropped from a table that is too wide.
 func columnDropOrder() []string {
 	return []string{
 		"DIGEST", "ID", "VERSION", "CLIENT", "AGENT", "ORIGIN", "ACTORS", "CONNECTIONS", "NEIGHBOURS", "PLATFORMS", "STARTED", "ENTRY", "ENDPOINT",
 		"RELEASE", "TOOK", "SECONDS", "FROM IT", "OTHER PEERS", "SCORE", "CONNECTED", "SENT", "RECEIVED", "ASKED", "DISK", "REGISTRY", "PEERS", "RATE", "STARS",
 		"FOUR WEEKS FROM", "LAST PUSH", "LAST", "HOLDERS", "ADDRESS", "FOLLOWED", "SINCE", "LATENCY", "PLATFORM", "SIGNED IN", "RUNNING", "NOW", "USED", "HOST",
-		"WAITING", "ENDS", "NAMES", "MORE", "HERE", "KEY", "BYTES", "SIZE", "PUSHED", "LAST PULL", "PUSHES", "DAYS", "PUBLISHES", "TAGS", "AUTHOR", "CONTAINER",
+		"WAITING", "ENDS", "NAMES", shortReasons, "HERE", "KEY", "BYTES", "SIZE", "PUSHED", "LAST PULL", "PUSHES", "DAYS", "PUBLISHES", "TAGS", "AUTHOR", "CONTAINER",
 		"ROAD", "WHEN", "TIME", "COSIGNED", "COUNTS", "AGE", "KIND", "DAY", "WHAT", "TYPE", "IMAGE", "SAVED",
 		"PULLS LEFT", "MEMBER", "PULLS", "BAD", "DOWNLOAD LIMIT", "UPLOAD LIMIT",
-		"STANDING", "ANSWER", "DOCKER", "STATE", "NOTE", "BECAUSE", "ABOUT", "DESCRIPTION", "WHY",
+		"STANDING", "ANSWER", "DOCKER", "STATE", "ABOUT", "DESCRIPTION",
 	}
 }
 
@@ -44,11 +50,18 @@ type table struct {
 	noHeader   bool // true to omit the row of column titles
 	name       int  // index of the column that identifies each row, or -1
 	widths     []int
-	alignRight []bool // per column, true if it is numeric and so aligned right
+	alignRight []bool   // per column, true if it is numeric and so aligned right
+	reason     string   // title of the column that explains each row, or ""
+	below      []string // per row, its reason, once that column has moved below the rows
 }
 
 func (u *ui) newTable(v view, width int) *table {
-	t := &table{width: width, noHeader: v.noHeader, titles: slices.Clone(v.header)}
+	t := &table{width: width, noHeader: v.noHeader, titles: slices.Clone(v.header), reason: v.reason}
+	for _, title := range v.header {
+		if slices.Contains(reasonColumns(), title) {
+			t.reason = title
+		}
+	}
 	t.name = slices.IndexFunc(v.header, func(title string) bool { return slices.Contains(nameColumns(), title) })
 	for _, row := range v.rows {
 		cells := make([]string, len(t.titles))
@@ -86,14 +99,17 @@ func (t *table) measure() {
 // fit drops columns and truncates the last one until the table fits. A name wider than half the terminal gets its own
 // line, to leave space for the other columns.
 func (t *table) fit() {
+	t.moveReasons(minLastColumnWidth)
 	if t.minWidth(true) <= t.width {
-		t.truncateLast()
 		return
 	}
 	if t.name >= 0 {
 		t.widths[t.name] = min(t.widths[t.name], t.width/2)
 	}
 	for _, title := range columnDropOrder() {
+		if title == shortReasons {
+			t.moveReasons(0)
+		}
 		for i := len(t.titles) - 1; i >= 0 && t.minWidth(false) > t.width; i-- {
 			if t.titles[i] == title && i != t.name {
 				t.remove(i)
@@ -101,6 +117,18 @@ func (t *table) fit() {
 		}
 	}
 	t.truncateLast()
+}
+
+// moveReasons moves the reasons below their rows if the table is too wide and their column is wider than limit.
+func (t *table) moveReasons(limit int) {
+	i := slices.Index(t.titles, t.reason)
+	if i < 0 || t.widths[i] <= limit || t.minWidth(true) <= t.width {
+		return
+	}
+	for _, row := range t.rows {
+		t.below = append(t.below, row[i])
+	}
+	t.remove(i)
 }
 
 // minWidth returns the table's width with the last column truncated as far as allowed, or untruncated if whole is
@@ -116,7 +144,7 @@ func (t *table) minWidth(whole bool) int {
 	return sum
 }
 
-func (t *table) canTruncate(i int) bool { return i != t.name && !t.alignRight[i] }
+func (t *table) canTruncate(i int) bool { return t.reason == "" && i != t.name && !t.alignRight[i] }
 
 func (t *table) remove(i int) {
 	t.titles, t.widths, t.alignRight = slices.Delete(t.titles, i, i+1), slices.Delete(t.widths, i, i+1), slices.Delete(t.alignRight, i, i+1)
@@ -146,7 +174,7 @@ func (t *table) render(painted bool) string {
 	if !t.noHeader {
 		t.line(&b, t.titles, func(int, string) tone { return tonePlain })
 	}
-	for _, row := range t.rows {
+	for r, row := range t.rows {
 		t.line(&b, row, func(i int, cell string) tone {
 			switch {
 			case !painted:
@@ -157,6 +185,11 @@ func (t *table) render(painted bool) string {
 			}
 			return tonePlain
 		})
+		if t.below != nil && t.below[r] != "" && t.below[r] != "-" {
+			for _, line := range wrap(t.below[r], t.width-columnGap) {
+				b.WriteString(strings.Repeat(" ", columnGap) + line + "\n")
+			}
+		}
 	}
 	return b.String()
 }

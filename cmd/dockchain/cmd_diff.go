@@ -141,22 +141,30 @@ func diffView(d api.Diff, limit int) view {
 	return v
 }
 
+// diffSummary returns the answer for one platform, and a sentence that explains it.
 func diffSummary(p api.PlatformDiff) string {
-	all := plural(p.Compared, "file")
-	if p.UnreadLayers > 0 {
-		all += " above " + plural(p.UnreadLayers, "common layer")
-	}
-	switch {
+	var text string
+	switch files := plural(p.Compared, "file"); {
 	case p.Answer == api.Same:
-		return "same: one digest"
+		return "same: the digests are equal"
+	case p.Answer == api.SameFiles && p.Compared == 0:
+		return "same files: the layers and the runtime settings are equal"
 	case p.Answer == api.SameFiles:
-		return "same files: " + all + ", and how it starts"
+		text = files + " and the runtime settings are equal"
 	case p.Differing == 0:
-		return p.Answer + ": how it starts"
-	case len(p.Starts) > 0:
-		all += ", and how it starts"
+		return p.Answer + ": only the runtime settings differ"
+	case p.Differing == 1:
+		text = "1 of " + files + " differs"
+	default:
+		text = fmt.Sprintf("%d of %s differ", p.Differing, files)
 	}
-	return fmt.Sprintf("%s: %d of %s", p.Answer, p.Differing, all)
+	if len(p.Starts) > 0 {
+		text += ", and so do the runtime settings"
+	}
+	if p.UnreadLayers > 0 {
+		text += " (not counting " + plural(p.UnreadLayers, "shared layer") + ")"
+	}
+	return p.Answer + ": " + text
 }
 
 func settingLines(word string, all []api.Setting, limit int) (lines []string) {

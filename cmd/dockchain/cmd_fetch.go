@@ -115,26 +115,27 @@ func runFetch(ctx context.Context, g *global, o fetchOptions, target string) err
 			return fmt.Errorf("fetching %s: %w", shorten(target, 80), err)
 		}
 		v := fetchedView(g.ui, res)
-		v.tty = fetchedTTYLines(res, target)
+		v.tty = fetchedTTYLines(res)
 		return g.ui.print(v)
 	})
 }
 
-// fetchedTTYLines returns the terminal summary of a fetch: who signed the image, and its resulting name or path if
-// that differs from target.
-func fetchedTTYLines(f api.Fetched, target string) []ttyLine {
+// fetchedTTYLines returns the terminal summary of a fetch: who signed the image, its name and size, and where it was
+// loaded or written.
+func fetchedTTYLines(f api.Fetched) []ttyLine {
 	signed, _ := signersText(signerKind(f.Ref, f.Author), signerName(f.Ref), f.SignedBy)
 	if f.SharedBy != "" {
 		signed += ", shared by " + shortIDs(f.SharedBy)
 	}
-	lines := []ttyLine{{toneOK, "accepted", "  " + signed}}
-	switch {
-	case f.Loaded != "" && f.Loaded != target:
-		lines = append(lines, ttyLine{tonePlain, "loaded", "    docker run " + f.Loaded})
-	case f.Exported != "":
+	lines := []ttyLine{
+		{toneOK, "accepted", "  " + signed},
+		{tonePlain, "fetched", "   " + shortIDs(f.Ref) + "  " + units.Bytes(f.Size)},
+	}
+	if f.Exported != "" {
 		lines = append(lines, ttyLine{tonePlain, "written", "   " + f.Exported})
-	case f.Loaded == "" && f.Ref != target:
-		lines = append(lines, ttyLine{tonePlain, "name", "      " + shortIDs(f.Ref)})
+	}
+	if f.Loaded != "" {
+		lines = append(lines, ttyLine{tonePlain, "loaded", "    docker run " + f.Loaded})
 	}
 	for _, l := range foreignLines(f.Foreign) {
 		lines = append(lines, ttyLine{toneWarn, l, ""})

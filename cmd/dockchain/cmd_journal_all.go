@@ -99,7 +99,7 @@ func addJournalCopies(add func(name, value string), u *ui, s api.Status) {
 			text = shorten(c.Name, 20) + ", nothing yet"
 		}
 		if c.Silent {
-			text += "; SILENT for " + u.age(c.Heard)
+			text += "; SILENT for " + u.elapsed(c.Heard)
 		}
 		switch c.Wrong {
 		case "":

@@ -101,7 +101,7 @@ func memberCells(u *ui, m api.NetworkMember) []string {
 	case m.Online > 0:
 		seen = "now"
 	case !m.Seen.IsZero():
-		seen = u.age(m.Seen) + " ago"
+		seen = u.elapsedAgo(m.Seen)
 	}
 	return []string{name, may, until, strconv.Itoa(m.Online), seen}
 }

@@ -76,10 +76,11 @@ func runQuickstart(ctx context.Context, g *global, o quickstartOptions) (err err
 		}
 		return err
 	}
-	if o.keep {
-		q.res.Homes = q.nodes.homes()
+	if !o.keep {
+		return q.res.finish(g.ui)
 	}
-	if err := g.ui.print(q.res.view()); err != nil || !o.keep {
+	q.res.Homes = q.nodes.homes()
+	if err := g.ui.print(q.res.view()); err != nil {
 		return err
 	}
 	for i, home := range q.nodes.homes() {
@@ -87,6 +88,20 @@ func runQuickstart(ctx context.Context, g *global, o quickstartOptions) (err err
 	}
 	g.ui.note("press Ctrl-C to stop the nodes and remove their data")
 	<-ctx.Done()
+	return nil
+}
+
+// finish prints the commands to type after the demo. Only scripts get the magnet link, which stops working when the
+// demo's nodes do.
+func (r quickstartResult) finish(u *ui) error {
+	if !u.isTableOnTerminal() {
+		if err := u.print(r.view()); err != nil || !u.isTable() {
+			return err
+		}
+	}
+	u.note("It works. The three nodes were temporary. To use a node of your own:")
+	u.note("  start it               dockchain run --detach")
+	u.note("  cache Docker's pulls   sudo dockchain setup docker")
 	return nil
 }
 

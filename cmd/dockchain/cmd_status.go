@@ -106,7 +106,7 @@ func statusView(u *ui, s api.Status) view {
 	running := "no"
 	if s.Addresses.Socket != "" {
 		if running = "yes"; u.now().Sub(s.Started) >= time.Minute {
-			running = "for " + u.age(s.Started)
+			running = "for " + u.elapsed(s.Started)
 		}
 	}
 	add("running", running)

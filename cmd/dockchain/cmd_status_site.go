@@ -40,7 +40,7 @@ func membersView(u *ui, all []api.MemberStatus) view {
 			left = append(left, fmt.Sprintf("%d of %d from %s", l.Remaining, l.Limit, l.Registry))
 		}
 		v.rows = append(v.rows, []string{
-			orDash(m.Name), "running for " + u.age(m.Started), formatCount(today.Pulls), units.Bytes(today.Saved), units.Bytes(m.Bytes),
+			orDash(m.Name), "running for " + u.elapsed(m.Started), formatCount(today.Pulls), units.Bytes(today.Saved), units.Bytes(m.Bytes),
 			orDash(strings.Join(left, ", ")), orDash(m.Version), m.Peer,
 		})
 	}

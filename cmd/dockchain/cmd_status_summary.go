@@ -22,7 +22,7 @@ func statusSummaryView(u *ui, s api.Status) view {
 	}
 	state := "not running"
 	if s.Addresses.Socket != "" {
-		state = "running for " + u.age(s.Started)
+		state = "running for " + u.elapsed(s.Started)
 	}
 	state += ", network " + s.Network
 	if s.Addresses.Registry != "" {
@@ -87,7 +87,7 @@ func todaySummary(u *ui, t *api.PullFigures) string {
 // addUnreachable adds a status row for each unreachable upstream registry.
 func addUnreachable(add func(name, value string), u *ui, s api.Status) {
 	for _, r := range s.RegistriesAway {
-		text := r.Host + " has not answered for " + u.age(r.Since)
+		text := r.Host + " has not answered for " + u.elapsed(r.Since)
 		if r.Old > 0 {
 			text += "; " + plural(r.Old, "older answer") + " served"
 		}

@@ -302,6 +302,22 @@ func (u *ui) age(t time.Time) string {
 	}
 }
 
+// elapsed formats the time since t for use in a sentence, as in "running for 3 minutes".
+func (u *ui) elapsed(t time.Time) string {
+	if !u.isTTY() && u.now().Sub(t) < time.Minute {
+		return "less than a minute"
+	}
+	return u.age(t)
+}
+
+// elapsedAgo formats t as "3 minutes ago" or "just now". Unlike ago, it never prints a date.
+func (u *ui) elapsedAgo(t time.Time) string {
+	if u.now().Sub(t) < time.Minute {
+		return "just now"
+	}
+	return u.age(t) + " ago"
+}
+
 func anyList[T any](list []T) []any {
 	out := make([]any, len(list))
 	for i, v := range list {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/node/api"
@@ -20,12 +19,8 @@ func noPeersHint(u *ui, s api.Status) []string {
 	if s.Private != nil && s.Private.State != "member" && s.Private.State != "waiting" {
 		return []string{"no peers: " + doctor.Membership(*s.Private)}
 	}
-	started := "just now"
-	if u.now().Sub(s.Started) >= time.Minute {
-		started = u.age(s.Started) + " ago"
-	}
 	return []string{
-		"no peers: the node started " + started + " and has not found any yet",
+		"no peers: the node started " + u.elapsedAgo(s.Started) + " and has not found any yet",
 		"dockchain doctor shows why. To connect to a node that you know, use dockchain peers --connect ADDRESS, " +
 			"or dockchain run --bootstrap ADDRESS for every start. Fetching a magnet link also connects you",
 	}

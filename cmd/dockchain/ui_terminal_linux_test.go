@@ -264,7 +264,7 @@ func TestFirstMinutes(t *testing.T) {
 	ref := strings.TrimSpace(b.output(t, "search", "hello", "-o", "name"))
 	want("fetch --load without Docker", b.sees(t, 80, "fetch", ref, "--load"), `cannot\s+reach the Docker Engine`)
 	want("images", b.output(t, "images"), `(?m)^0 images, `) // it was said before the download
-	want("fetch", b.sees(t, 80, "fetch", ref), `(?m)^accepted  signed by a stranger\n$`)
+	want("fetch", b.sees(t, 80, "fetch", ref), `(?m)^accepted  signed by a stranger\nfetched   bafkrei.…\w{4}/hello:1  [\d.]+ kB\n$`)
 	for line := range strings.Lines(control.ReplaceAllString(b.sees(t, 80, "verify", ref), "")) {
 		if line = line[strings.LastIndexByte(line, '\r')+1:]; displayWidth(line) > 81 && !strings.Contains(line, "sha256:") {
 			t.Errorf("verify has a wide line: %s", line)

@@ -58,7 +58,7 @@ commit first && git rev-parse HEAD && echo later > app && commit second`, 0))
 	bob.types("dockchain alias add alice "+alice.id(), 0)
 	image := "alice/" + name + ":1.1"
 	bob.awaits("dockchain show "+image, 0, "says a label of the release")
-	bob.types("dockchain rebuild "+image+" --with buildah > rebuild.sh && sh rebuild.sh", 0, "same: one digest")
+	bob.types("dockchain rebuild "+image+" --with buildah > rebuild.sh && sh rebuild.sh", 0, "same: the digests are equal")
 	bob.types("dockchain rebuild "+image+" | sh", 0, "same files")
 	bob.types("dockchain endorse "+image+" --rebuilt docker-daemon:"+name+":rebuilt", 0, "same files")
 	bob.types("dockchain rebuild "+image+" --with buildah --revision \"$(git -C "+alice.dir+"/app.git rev-parse HEAD)\" | sh", 12, "different: 1 of", "changed /usr/local/bin/app")

@@ -122,7 +122,7 @@ func TestRulesAskForRebuilds(t *testing.T) {
 		bob.types("dockchain endorse "+image+" --rebuilt oci:"+old.Dir, 12, "nothing was signed", "changed /app")
 		bob.types("dockchain endorse "+image+" --rebuilt oci:"+same.Dir, 0, "same files")
 		if repo == "alice/app" {
-			alice.types("dockchain endorse me/app:1.1 --rebuilt oci:"+app.Dir, 0, "same: one digest")
+			alice.types("dockchain endorse me/app:1.1 --rebuilt oci:"+app.Dir, 0, "same: the digests are equal")
 			dave.awaits("dockchain verify "+image, 12, "Signed as rebuilt by bob, but the rule requires 2 signatures: alice published it, ")
 		}
 		fixture.WantRegistryResponse(t, dave.Node, manifest, 403, "as rebuilt")
@@ -145,7 +145,7 @@ func TestRulesAskForRebuilds(t *testing.T) {
 		t.Errorf("the rule without a role is gone: %s", out)
 	}
 
-	out := bob.types("dockchain diff alice/app:1.0 alice/app:1.1", 12, "different: 2 of 5 files, and how it starts", "changed /app", "removed /old", `starts Entrypoint was not set, is ["app"]`)
+	out := bob.types("dockchain diff alice/app:1.0 alice/app:1.1", 12, "different: 2 of 5 files differ, and so do the runtime settings", "changed /app", "removed /old", `starts Entrypoint was not set, is ["app"]`)
 	if strings.Contains(out, "\x1b") {
 		t.Error("the name of a file reaches the terminal as it is")
 	}
@@ -174,7 +174,7 @@ func TestDiffOfPlatforms(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	alice.types("dockchain diff me/app:1 me/app:2", 12, "linux/amd64: same: one digest", "linux/arm64: different: 31 of 31 files", "and 11 more; --all lists them")
+	alice.types("dockchain diff me/app:1 me/app:2", 12, "linux/amd64: same: the digests are equal", "linux/arm64: different: 31 of 31 files", "and 11 more; --all lists them")
 	alice.types("dockchain diff me/app:1 me/app:2 --all", 12, "added /f29")
 	alice.types("dockchain diff me/app:1 me/app:2 -o json", 12, `"path": "/f29"`)
 	alice.types("dockchain diff me/app:1 me/app:2 --platform linux/x86_64", 0, "not compared, of the first image: linux/arm64")

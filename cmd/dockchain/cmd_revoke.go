@@ -21,7 +21,7 @@ endorsements and statements about an image. To revoke what a key signed, use doc
 
 A revoked tag is valid again with its next release. A revoked digest is revoked for good, under
 all names. Every node that learns of it rejects the image from then on. Existing copies are not
-deleted.
+deleted. On a terminal, the command asks first.
 
 The founder of a private network can also revoke a release of a removed or expired member, as
 NAME/REPO:TAG or NAME/REPO@DIGEST. Then --last-valid is an entry of that member's log.`,
@@ -36,6 +36,7 @@ NAME/REPO:TAG or NAME/REPO@DIGEST. Then --last-valid is an entry of that member'
 	}
 	cmd.AddCommand(newRevokeKeyCommand(g))
 	p.addFlag(cmd)
+	cmd.Flags().Bool("yes", false, "skip the question")
 	cmd.Flags().StringVar(&req.Reason, "reason", "", "`text`: public reason, on one line")
 	cmd.Flags().Uint64Var(&req.LastValid, "last-valid", 0, "releases up to this `entry` of your log stay valid")
 	return cmd
@@ -64,6 +65,7 @@ Your only key cannot be revoked; replace it with dockchain author rotate or reco
 		},
 	}
 	p.addFlag(cmd)
+	cmd.Flags().Bool("yes", false, "skip the question")
 	cmd.Flags().StringVar(&req.Reason, "reason", "", "`text`: public reason, on one line")
 	cmd.Flags().Uint64Var(&req.LastValid, "last-valid", 0, "what the key signed up to this `entry` of your log stays valid")
 	return cmd
@@ -72,7 +74,7 @@ Your only key cannot be revoked; replace it with dockchain author rotate or reco
 func runRevoke(ctx context.Context, g *global, p proposeFlag, req api.RevokeRequest) error {
 	req.Way = p.mode()
 	return g.withData(ctx, func(c *api.Client) error {
-		if err := g.confirmAudience(ctx, c, req.Way); err != nil {
+		if err := g.confirmRevoke(ctx, c, req); err != nil {
 			return err
 		}
 		res, err := c.Revoke(ctx, req)
@@ -84,6 +86,21 @@ func runRevoke(ctx context.Context, g *global, p proposeFlag, req api.RevokeRequ
 		}
 		return g.ui.print(revokedView(res))
 	})
+}
+
+// confirmRevoke prints who will see the revocation, and asks a user at a terminal to confirm it. It does not ask with
+// --yes, or for a proposal, which revokes nothing yet.
+func (g *global) confirmRevoke(ctx context.Context, c *api.Client, req api.RevokeRequest) error {
+	a, err := g.announceAudience(ctx, c)
+	if err != nil || g.yes || req.Way.Propose || !isInteractive() {
+		return err
+	}
+	what := req.Target
+	if req.Key != "" {
+		what = fmt.Sprintf("everything that key %s signed after entry %d", req.Key, req.LastValid)
+	}
+	g.ui.note("Nodes reject what you revoke, and you cannot delete a revocation.")
+	return a.ask("Revoke "+sanitize(what)+"?", errAudienceDeclined)
 }
 
 func revokedView(r api.Revoked) view {

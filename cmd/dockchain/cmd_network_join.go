@@ -123,7 +123,7 @@ func (g *global) printJoined(ctx context.Context, n api.Joined) error {
 
 func (g *global) printRunHint(n api.Joined) {
 	if len(n.Listens) == 0 {
-		g.ui.note("To start the node: %s", g.commandLine("run"))
+		g.ui.note("To start the node: %s", g.ui.advice(g.commandLine("run")))
 	}
 }
 

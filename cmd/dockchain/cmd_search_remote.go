@@ -81,7 +81,7 @@ func reportCoverage(u *ui, r *api.RemoteSearch, required bool) error {
 		return &nameError{fmt.Errorf("%w: %s", errPartial, text), next}
 	}
 	u.note("%s", text)
-	u.note("%s", next)
+	u.note("%s", u.advice(next))
 	return nil
 }
 
@@ -91,7 +91,7 @@ func incompleteReason(state string) (reason, next string) {
 	case api.RemoteAvailable:
 		return "this node keeps only part of the network", "add --remote to send the query to index nodes"
 	case api.RemoteOff:
-		return "remote search is off", "to turn it on, restart the node with remote_search = true"
+		return "remote search is off", "to turn it on: dockchain run --remote-search"
 	case api.RemoteOffline:
 		return "no node is running to ask index nodes", "start one with dockchain run"
 	case api.RemoteWithheld:

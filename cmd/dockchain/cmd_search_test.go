@@ -97,7 +97,7 @@ func TestIncompleteSearchFailsOnlyWithRemoteFlag(t *testing.T) {
 	for state, want := range map[string]string{
 		api.RemoteAvailable:  "add --remote",
 		api.RemoteUnanswered: "no index node answered",
-		api.RemoteOff:        "remote_search",
+		api.RemoteOff:        "--remote-search",
 		api.RemoteOffline:    "no node is running",
 		api.RemoteWithheld:   "private names",
 	} {

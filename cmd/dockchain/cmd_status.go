@@ -75,13 +75,13 @@ func runStatus(ctx context.Context, g *global, o statusOptions) error {
 // nextSteps returns hints for a node that is not running, has no peers, is still indexing, or knows no images.
 func nextSteps(u *ui, s api.Status) []string {
 	if s.Addresses.Socket == "" {
-		return []string{"no node is running; to start one: dockchain run"}
+		return []string{u.advice("no node is running; to start one: dockchain run")}
 	}
 	out := noPeersHint(u, s)
 	switch {
 	case s.Indexing != nil:
 		out = append(out, fmt.Sprintf("the index is not complete yet, so searches find less: %s", indexProgress(s)))
-	case s.Releases == 0:
+	case s.Releases == 0 && storedImages(s) == 0:
 		out = append(out, noImagesHint)
 	}
 	return out

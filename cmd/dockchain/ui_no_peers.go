@@ -21,8 +21,8 @@ func noPeersHint(u *ui, s api.Status) []string {
 	}
 	return []string{
 		"no peers: the node started " + u.elapsedAgo(s.Started) + " and has not found any yet",
-		"dockchain doctor shows why. To connect to a node that you know, use dockchain peers --connect ADDRESS, " +
-			"or dockchain run --bootstrap ADDRESS for every start. Fetching a magnet link also connects you",
+		u.advice("dockchain doctor shows why. To connect to a node that you know, use dockchain peers --connect ADDRESS, " +
+			"or dockchain run --bootstrap ADDRESS for every start. Fetching a magnet link also connects you"),
 	}
 }
 

@@ -23,7 +23,10 @@ const (
 	maxNegativeEntries       = 1000
 )
 
-var errDisabled = fmt.Errorf("%w: this node does not check names; start it with --check-names", errdefs.ErrUnproven)
+var errDisabled = fmt.Errorf("%w: %s", errdefs.ErrUnproven, disabledText)
+
+const disabledText = "this node does not check names; " +
+	"to turn on --check-names: dockchain config set check_names true && dockchain restart"
 
 // Lookup fetches the ownership proof of the name text, such as a domain, and returns the author whose claim it
 // confirms. If the owner has changed, it returns the new owner together with ErrChangedHands.

@@ -61,7 +61,7 @@ func (r *Resolver) ownClaims() []OwnClaim {
 			own.Problem = name.invalidReason(r.deps.Me.ID)
 		}
 		if !own.Holds && !r.cfg.Check {
-			own.Problem = "this node does not check names; start it with --check-names"
+			own.Problem = disabledText
 		}
 		all = append(all, own)
 	}

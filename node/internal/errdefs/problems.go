@@ -53,13 +53,13 @@ func Problems() []Problem {
 				"and they are fetched automatically; " +
 				"if nobody has them, continue with dockchain author recover --without-missing"},
 		{ErrRestored, "restored", http.StatusConflict, 1,
-			"start the node (dockchain run) and wait until it has peers (dockchain peers); " +
+			"wait until the node runs and has peers (dockchain peers); " +
 				"it asks them automatically. If nobody else has your log: dockchain restore --nobody-else"},
 		{ErrDiverged, "diverged", http.StatusConflict, 1,
 			"your key signed two histories: use the newest copy of the data directory, " +
 				"or replace the keys with dockchain author recover --without-missing"},
 		{ErrUnwitnessed, "unwitnessed", http.StatusServiceUnavailable, 1,
-			"start the node and check that its witnesses can be reached (dockchain witness); " +
+			"check that the node runs and can reach its witnesses (dockchain witness); " +
 				"to sign without them, leave out --witness-policy"},
 		{ledger.ErrTransferred, "transferred", http.StatusGone, 1,
 			"the repository was transferred to another author; dockchain ledger log AUTHOR shows who it is"},

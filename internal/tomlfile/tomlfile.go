@@ -1,5 +1,5 @@
 // Package tomlfile parses handwritten TOML leniently. It accepts strings without quotes or with typographic quotes,
-// and its errors include the line number.
+// and its errors include the line number. [Set] and [Delete] edit such a file, and keep its comments and order.
 //
 //	upload_limit = “5MB”
 //	registry = 127.0.0.1:5000
@@ -24,6 +24,7 @@ func Read(text string) (map[string]any, Lines, error) {
 		return given, indexLines(text), nil
 	}
 	mended := fixQuotes(text)
+	clear(given) // the first attempt stored the values before the error
 	if toml.Unmarshal([]byte(mended), &given) == nil {
 		return given, indexLines(mended), nil
 	}
@@ -126,6 +127,7 @@ func fixQuotes(text string) string {
 			continue
 		}
 		value, _, _ := strings.Cut(m[3], " #")
+		comment := m[3][len(value):]
 		plain := strings.NewReplacer("“", `"`, "”", `"`, "„", `"`, "‟", `"`, "″", `"`, "‘", "'", "’", "'", "\u00a0", " ").Replace(value)
 		switch bare := strings.Trim(plain, " \t\"'"); {
 		case isTOML(plain):
@@ -138,6 +140,9 @@ func fixQuotes(text string) string {
 			value = strconv.Quote(bare)
 		}
 		lines[i] = m[1] + "= " + value
+		if isTOML(value + comment) {
+			lines[i] += comment
+		}
 	}
 	return strings.Join(lines, "\n")
 }

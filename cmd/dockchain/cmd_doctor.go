@@ -101,6 +101,9 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	for i, l := range lines {
+		lines[i].Mend = g.adaptHint(ctx, l.Mend)
+	}
 	err := g.ui.print(doctorView(g.ui, lines))
 	g.noteService()
 	return errors.Join(err, doctorError(lines))

@@ -96,6 +96,7 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 		newWebCommand(g), newTopCommand(g), newJournalCommand(g), newShareCommand(g), newUnshareCommand(g),
 		newPinCommand(g), newUnpinCommand(g), newLoaderCommand(g), newMountsCommand(g), newGCCommand(g),
 		newLoadCommand(g), newSaveCommand(g), newBackupCommand(g), newRestoreCommand(g),
+		newConfigCommand(g), newRestartCommand(g), newSigningTopic(),
 	)
 	for _, c := range root.Commands() {
 		// Only commands whose argument may be a path complete file names.
@@ -106,8 +107,10 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 		}
 	}
 	addYesFlags(root)
+	addYesShorthand(root)
 	g.acceptShortNames(root)
 	configureHelpCommand(root)
+	addCompletions(root)
 	normalizeFlags(root)
 	root.SetFlagErrorFunc(flagError)
 	return root
@@ -151,6 +154,7 @@ func (g *global) prepare(cmd *cobra.Command) error {
 	if !named {
 		g.chooseNode()
 	}
+	g.ui.adaptHint = func(text string) string { return g.adaptHint(cmd.Context(), text) }
 	return nil // homeErr is deferred: version and help need no data directory
 }
 

@@ -1,25 +1,12 @@
 package main
 
 import (
-	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"io"
-	"io/fs"
 	"log/slog"
-	"os"
-	"path/filepath"
-	"runtime/debug"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/api"
 )
 
 type runOptions struct {
@@ -39,7 +26,8 @@ func newRunCommand(g *global) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run",
 		Short: "Run a node on this machine",
-		Long: `Run a node until you press Ctrl-C. It needs no configuration and no other service.
+		Long: `Run a node until you press Ctrl-C. It needs no configuration and no other service. Flags last
+until the node stops; to keep a setting, save it with dockchain config set.
 
 On a terminal it says when it is ready; dockchain status --all lists its addresses. In a pipe, a
 file or a service it prints the addresses. Port 0 takes any free port, and an empty address turns a
@@ -83,6 +71,7 @@ environment. To limit the traffic with peers while the node runs, use dockchain 
 		},
 	}
 	o.addFlags(cmd)
+	addHelpAllFlag(cmd)
 	return cmd
 }
 
@@ -241,189 +230,4 @@ func (o *runOptions) addWitnessFlags(cmd *cobra.Command) {
 	f.StringVar(&c.Policy, "witness-policy", "", "`file`: witness policy (dockchain witness --help)")
 	f.BoolVar(&c.RequireWitnesses, "require-witnesses", false, "reject images whose log lacks the policy's quorum of cosignatures")
 	f.DurationVar(&c.WitnessMaxAge, "witness-max-age", 0, "`time`: maximum age of cosignatures, such as 24h (default: any age)")
-}
-
-func runRun(ctx context.Context, g *global, o *runOptions) error {
-	ready, err := g.initDetached()
-	if err != nil {
-		return err
-	}
-	log, err := newLogger(logWriter{g.ui}, o.logFormat, &o.logLevel)
-	if err != nil {
-		return err
-	}
-	if g.useService && g.service.running(ctx) {
-		return errServiceRunning // a new user data directory would shadow the service
-	}
-	if err := o.configure(g); err != nil {
-		return permanentError{err}
-	}
-	if err := g.rejectForeignDataDir(); err != nil {
-		return err
-	}
-	if err := removeReadyFile(o.readyFile); err != nil {
-		return err
-	}
-	for _, n := range g.file.notes {
-		g.ui.note("dockchain: reading the configuration: %s", n)
-	}
-	if warning := o.proxy.passwordWarning(g.args, g.file); warning != "" {
-		g.ui.printMarked("dockchain: warning:", toneWarn, " "+warning)
-	}
-	g.ui.startSpinner("starting the node")
-	n, err := g.newNode(ctx, o.node, log)
-	if err != nil {
-		err = fmt.Errorf("starting the node: %w", g.wrapOwnerError(err))
-		if isPermanent(err) {
-			err = permanentError{err}
-		}
-		return err
-	}
-	// Starting leaves garbage that an idle node would keep for minutes, such as 16 MiB from deriving the site's key.
-	defer time.AfterFunc(time.Second, debug.FreeOSMemory).Stop()
-	context.AfterFunc(ctx, func() { g.sdNotify("STOPPING=1") })
-	err = serveAndNotify(ctx, g, n, o.readyFile, ready)
-	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
-		err = nil // cancellation is a normal shutdown
-	}
-	return errors.Join(err, n.Close(), removeReadyFile(o.readyFile))
-}
-
-// configure completes the node's configuration with the settings that have no flag, and validates it. It also
-// sets the proxy for the whole process.
-func (o *runOptions) configure(g *global) error {
-	if err := g.useUserHome(); err != nil {
-		return err
-	}
-	o.node.NoRelaying, o.node.Site.NoPreheat, o.node.NoLoader = !o.relay, !o.preheat, !o.loader
-	o.node.Home, o.node.Version, o.node.File = g.home, version(), g.file.path
-	var err error
-	if o.node.Notify, err = g.file.Notifications.config(); err != nil {
-		return fmt.Errorf("reading the configuration: notifications: %w", err)
-	}
-	if o.node.JournalEndpoints, err = g.file.Journal.endpoints(); err != nil {
-		return fmt.Errorf("reading the configuration: journal: %w", err)
-	}
-	if o.node.News.Endpoints, err = (journalConfig{g.file.News.Endpoints}).endpoints(); err != nil {
-		return fmt.Errorf("reading the configuration: news: %w", err)
-	}
-	if err := g.file.applyRegistry(&o.node); err != nil {
-		return fmt.Errorf("reading the configuration: %w", err)
-	}
-	if err := g.file.Limits.apply(&o.node); err != nil {
-		return fmt.Errorf("reading the configuration: limits: %w", err)
-	}
-	if err := o.node.Validate(); err != nil {
-		return &usageError{err: err, command: "dockchain run"}
-	}
-	return o.proxy.export(os.Setenv)
-}
-
-// serveAndNotify runs the node n. Once its API responds, serveAndNotify announces that in readyFile, to systemd and on
-// stdout. With --detach it also notifies the parent process, through the pipe passed as ready.
-func serveAndNotify(parent context.Context, g *global, n *node.Node, readyFile string, ready *os.File) error {
-	running, ended := context.WithCancel(parent)
-	tasks, ctx := errgroup.WithContext(running)
-	tasks.Go(func() error {
-		defer ended() // also unblocks the readiness wait below
-		return n.Run(ctx)
-	})
-	tasks.Go(func() error {
-		if err := waitForSocket(ctx, n.Addresses().Socket); err != nil {
-			return parent.Err()
-		}
-		if err := writeReadyFile(readyFile, n.Addresses()); err != nil {
-			return err
-		}
-		if err := notifyReady(ready, n.Addresses()); err != nil {
-			return err
-		}
-		g.sdNotify("READY=1")
-		if err := g.ui.print(g.readyView(ctx, n.Addresses())); err != nil {
-			return err
-		}
-		g.warnOpenNetwork()
-		return g.printWebHint()
-	})
-	return tasks.Wait()
-}
-
-func waitForSocket(ctx context.Context, socket string) error {
-	c := api.NewSocketClient(socket)
-	defer c.Close()
-	for {
-		_, err := c.Version(ctx)
-		if err == nil || ctx.Err() != nil {
-			return ctx.Err()
-		}
-		retry.Sleep(ctx, 20*time.Millisecond)
-	}
-}
-
-// newLogger returns a logger that writes to w in the format "text" or "json".
-func newLogger(w io.Writer, format string, level slog.Leveler) (*slog.Logger, error) {
-	o := &slog.HandlerOptions{Level: level}
-	switch format {
-	case "text":
-		return slog.New(slog.NewTextHandler(w, o)), nil
-	case "json":
-		return slog.New(slog.NewJSONHandler(w, o)), nil
-	}
-	return nil, &usageError{err: fmt.Errorf("--log-format %s: use text or json", format), command: "dockchain run"}
-}
-
-// writeReadyFile writes the addresses to path as JSON. The write is atomic, so a poller never sees a partial file.
-func writeReadyFile(path string, a api.Addresses) (err error) {
-	if path == "" {
-		return nil
-	}
-	b, err := json.MarshalIndent(a, "", "  ")
-	if err != nil {
-		return fmt.Errorf("writing the ready file: %w", err)
-	}
-	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*")
-	if err != nil {
-		return fmt.Errorf("writing the ready file: %w", err)
-	}
-	_, err = f.Write(append(b, '\n'))
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		return fmt.Errorf("writing the ready file: %w", errors.Join(err, os.Remove(f.Name())))
-	}
-	return nil
-}
-
-// removeReadyFile deletes the file, if any, in which the node lists its addresses once it is ready. It is called
-// before startup, for stale files, and after shutdown.
-func removeReadyFile(path string) error {
-	if path == "" {
-		return nil
-	}
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("removing the ready file: %w", err)
-	}
-	return nil
-}
-
-func addressesView(a api.Addresses) view {
-	v := view{value: a, names: a.Peer}
-	add := func(name, value string) {
-		if value != "" {
-			v.rows = append(v.rows, []string{name, value})
-		}
-	}
-	add("registry", a.Registry)
-	add("mirror", a.Mirror)
-	add("api", a.API)
-	add("metrics", a.Metrics)
-	add("socket", a.Socket)
-	add("group socket", a.GroupSocket)
-	add("events", a.Events)
-	add("bittorrent", a.BitTorrent)
-	for _, p := range a.Peer {
-		add("peer", p)
-	}
-	return v
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -27,6 +28,7 @@ import (
 const (
 	readyPipeEnv = "DOCKCHAIN_READY_PIPE"
 	readyFD      = 3
+	noReadyPipe  = "none" // the value of readyPipeEnv after a restart
 )
 
 // runDetached starts the node in the background and returns when it is ready. A node that is already running counts as
@@ -35,13 +37,13 @@ func runDetached(ctx context.Context, g *global, o *runOptions) error {
 	if g.useService && g.service.running(ctx) {
 		return errServiceRunning
 	}
-	if err := errors.Join(o.configure(g), g.rejectForeignDataDir()); err != nil {
+	if err := errors.Join(o.complete(g), g.rejectForeignDataDir()); err != nil {
 		return err
 	}
 	addresses, runs := g.runningAddresses(ctx)
 	if !runs {
 		var err error
-		if addresses, err = startDetached(ctx, g); err != nil {
+		if addresses, err = startDetached(ctx, g, g.args); err != nil {
 			if addresses, runs = g.runningAddresses(ctx); !runs { // another command may have started it first
 				return err
 			}
@@ -52,12 +54,33 @@ func runDetached(ctx context.Context, g *global, o *runOptions) error {
 	}
 	if runs {
 		g.ui.note("A node is already running with this data directory. Its settings did not change.")
+		g.warnIgnoredSettings(ctx)
 	} else {
 		g.ui.note("The node runs in the background. Log: %s", logPath(g.home))
 	}
 	g.warnOpenNetwork()
 	g.ui.note("To stop it: %s", g.stopCommand())
 	return g.printWebHint()
+}
+
+// warnIgnoredSettings warns if this command's flags, variables or file differ from those of the running node.
+func (g *global) warnIgnoredSettings(ctx context.Context) {
+	n, wanted := g.nodeState(ctx), g.runSources()
+	var changes []configChange
+	var names []string
+	for _, k := range n.keys {
+		by, v := wanted.override(k), wanted.value(g.file, k).Value
+		if by != "" && !k.isForCommands() && !slices.Equal(valueWords(v), valueWords(n.value(n.file, k).Value)) {
+			changes, names = append(changes, configChange{k, v}), append(names, by)
+		}
+	}
+	if len(changes) > 0 {
+		g.warn("%s had no effect. To apply: %s", strings.Join(names, ", "), n.howToApply(changes))
+	}
+	if g.configSet && wanted.File != n.File {
+		g.warn("--config had no effect: the node reads %s, even after dockchain restart. Stop it first.", n.File)
+	}
+	g.notePending(n.configSources, n.file)
 }
 
 // runningAddresses returns the addresses of the node that runs with this data directory. runs is false if no node
@@ -79,8 +102,8 @@ func (g *global) stopCommand() string {
 	return "dockchain stop --home " + g.home
 }
 
-// startDetached starts the background node, and waits until it reports its addresses or exits.
-func startDetached(ctx context.Context, g *global) (a api.Addresses, err error) {
+// startDetached runs the command line args as the background node, and waits until it reports its addresses or exits.
+func startDetached(ctx context.Context, g *global, args []string) (a api.Addresses, err error) {
 	_, missing := os.Stat(g.home)
 	if err := os.MkdirAll(g.home, 0o700); err != nil {
 		return a, fmt.Errorf("creating the data directory: %w", err)
@@ -94,7 +117,7 @@ func startDetached(ctx context.Context, g *global) (a api.Addresses, err error) 
 	if err != nil {
 		return a, fmt.Errorf("opening the node's log: %w", err)
 	}
-	ready, child, err := g.startProcess(log)
+	ready, child, err := startProcess(args, log)
 	if err != nil {
 		return a, fmt.Errorf("starting the node: %w", err)
 	}
@@ -117,10 +140,10 @@ func startDetached(ctx context.Context, g *global) (a api.Addresses, err error) 
 	return a, why
 }
 
-// startProcess runs the current command line again in a background process, without --detach. It returns a pipe on
+// startProcess runs this program with args in a background process, without --detach. It returns a pipe on
 // which the child reports that the node has started. The child inherits only that pipe and log, so that it does not
 // hold the caller's pipes or locks open.
-func (g *global) startProcess(log *os.File) (ready *os.File, child *exec.Cmd, err error) {
+func startProcess(args []string, log *os.File) (ready *os.File, child *exec.Cmd, err error) {
 	program, err := os.Executable()
 	if err != nil {
 		return nil, nil, err
@@ -130,7 +153,6 @@ func (g *global) startProcess(log *os.File) (ready *os.File, child *exec.Cmd, er
 		return nil, nil, err
 	}
 	defer w.Close()
-	args := g.args
 	if n := len(args); args[n-1] == "--" {
 		args = args[:n-1]
 	}
@@ -182,20 +204,24 @@ func exitErrorFromLog(log *os.File, from int64, cause error) error {
 func logPath(home string) string { return filepath.Join(home, "node.log") }
 
 // initDetached sets up log rotation in the background process of "run --detach", and returns the pipe on which that
-// process tells its parent that it is ready. In any other process it returns nil.
+// process tells its parent that it is ready. In any other process, and after a restart, it returns nil.
 func (g *global) initDetached() (*os.File, error) {
-	if os.Getenv(readyPipeEnv) != strconv.Itoa(readyFD) {
+	pipe := os.Getenv(readyPipeEnv)
+	if pipe != strconv.Itoa(readyFD) && pipe != noReadyPipe {
 		return nil, nil
 	}
 	if err := os.Unsetenv(readyPipeEnv); err != nil { // subprocesses must not inherit it
 		return nil, err
 	}
-	syscall.CloseOnExec(readyFD)
 	log, err := newRotatingLog(os.Stderr, logPath(g.home)+".1", maxLogSize)
 	if err != nil {
 		return nil, err
 	}
 	g.ui.err = log
+	if pipe == noReadyPipe {
+		return nil, nil
+	}
+	syscall.CloseOnExec(readyFD)
 	return os.NewFile(readyFD, "ready pipe"), nil
 }
 

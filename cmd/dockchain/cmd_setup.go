@@ -35,10 +35,13 @@ running node.
 
   docker      /etc/docker/certs.d/*/hosts.toml, if Docker uses the containerd image store, the
               default in new installations since Docker 29; with the classic store
-              /etc/docker/daemon.json, for docker.io only, and the node needs --mirror
+              /etc/docker/daemon.json, for docker.io only
   containerd  /etc/containerd/certs.d/*/hosts.toml, and config_path in config.toml
   podman      /etc/containers/registries.conf.d/50-dockchain.conf
   buildkit    /etc/buildkit/buildkitd.toml, for buildkitd and docker buildx create
+
+Docker's classic store needs the node's mirror. If that is off, the command saves the setting mirror
+and restarts the node. --undo leaves it on.
 
 On a machine or in a CI job without a node, --node names one on another machine, which runs with
 --serve. If it does not answer, nothing is written. If it fails later, clients use the registries
@@ -191,6 +194,7 @@ func runSetup(ctx context.Context, g *global, client string, o *setupOptions, no
 			return err
 		}
 	}
+	o.provideMirror(ctx, g, &p)
 	if len(early.Files) > 0 {
 		next := p.Next
 		p = setup.Steps{early, p}.Summary(client)

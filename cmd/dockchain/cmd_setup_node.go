@@ -36,7 +36,7 @@ func (o *setupOptions) queryNode(ctx context.Context, g *global, given func(flag
 	}
 	if !given("registry") {
 		if s.Addresses.Registry == "" {
-			notes = append(notes, "the node has no registry, but clients need one: dockchain run --registry "+o.Registry)
+			notes = append(notes, g.adaptHint(ctx, "the node has no registry, but clients need one: dockchain run --registry "+o.Registry))
 		} else {
 			o.Registry = localDialAddress(s.Addresses.Registry)
 			// With --registry-ca, the node accepts plain HTTP as well.

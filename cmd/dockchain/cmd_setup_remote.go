@@ -72,12 +72,12 @@ func probeRemote(ctx context.Context, addr string) error {
 	direct := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}} // no proxy, like clients of a mirror
 	res, err := direct.Do(req)
 	if err != nil {
-		return fmt.Errorf("%w; on its machine, run dockchain run --serve with this machine's IP range", err)
+		return fmt.Errorf("%w; on its machine, add this machine's IP range to the setting serve", err)
 	}
 	defer res.Body.Close()
 	switch {
 	case res.StatusCode == http.StatusForbidden:
-		return errors.New("it does not serve this machine; on its machine, run dockchain run --serve with this machine's IP range")
+		return errors.New("it does not serve this machine; on its machine, add this machine's IP range to the setting serve")
 	case certAddress(ctx, addr) != "":
 		return errors.New("it uses TLS; name it with --registry and --mirror instead of --node, as in its certificate")
 	case res.StatusCode != http.StatusOK, res.Header.Get("Server") != "dockchain":

@@ -45,7 +45,7 @@ func TestProbeRemote(t *testing.T) {
 		t.Errorf("TLS: %v", err)
 	}
 	secure.Close()
-	if err := probeRemote(t.Context(), addr); err == nil || !strings.Contains(err.Error(), "dockchain run --serve") {
+	if err := probeRemote(t.Context(), addr); err == nil || !strings.Contains(err.Error(), "the setting serve") {
 		t.Errorf("nobody: %v", err)
 	}
 }

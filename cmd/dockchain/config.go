@@ -112,9 +112,10 @@ type fileConfig struct {
 	Door          registryConfig      `toml:"door"`
 	Upstream      upstreamConfig      `toml:"upstream"`
 
-	lines tomlfile.Lines
-	path  string   // path of the file; empty if there is none
-	notes []string // messages about values that were converted to another type
+	values map[string]any // the keys that are set, in their canonical spelling and table
+	lines  tomlfile.Lines
+	path   string   // path of the file; empty if there is none
+	notes  []string // messages about values that were converted to another type
 }
 
 // setting is a configuration key with its values from the file. values is nil if the file does not set the key.
@@ -228,7 +229,12 @@ func (g *global) resolveSettings(cmd *cobra.Command) error {
 	// Apply the environment even if the file is invalid, because doctor keeps running.
 	file, fileErr := g.readConfig(g.configSet)
 	g.file = file
-	for _, s := range file.settings() {
+	return errors.Join(fileErr, g.applySettings(cmd))
+}
+
+// applySettings sets the unset flags of cmd that are bound to a setting, from the environment or else from g.file.
+func (g *global) applySettings(cmd *cobra.Command) error {
+	for _, s := range g.file.settings() {
 		flag := cmd.Flags().Lookup(s.flag())
 		if flag == nil || flag.Changed || !isSetting(flag) {
 			continue
@@ -255,12 +261,15 @@ func (g *global) resolveSettings(cmd *cobra.Command) error {
 			from := s.envVar()
 			if !inEnvironment {
 				table, key, _ := flagLocation(s.key)
-				from = "the configuration file: " + file.lines.Prefix(tomlfile.JoinKey(table, key)) + tomlfile.JoinKey(table, key)
+				from = tomlfile.JoinKey(table, key)
+				if g.file.path != "" { // text that is not saved yet has no lines to look up
+					from = "the configuration file: " + g.file.lines.Prefix(from) + from
+				}
 			}
-			return errors.Join(fileErr, fmt.Errorf("%s: %w", from, err))
+			return fmt.Errorf("%s: %w", from, err)
 		}
 	}
-	return fileErr
+	return nil
 }
 
 // readConfig reads the configuration file. The default file may be missing. If it cannot be read, for example because

@@ -41,7 +41,7 @@ func decodeConfig(text string) (c fileConfig, err error) {
 	if err == nil {
 		err = toml.Unmarshal(b, &c)
 	}
-	c.lines, c.notes = f.lines, f.notes
+	c.values, c.lines, c.notes = f.root, f.lines, f.notes
 	return c, err
 }
 

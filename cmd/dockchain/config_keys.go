@@ -26,7 +26,7 @@ type flagKeyGroup struct {
 	keys  []flagKey
 }
 
-// flagKeys returns all settings that have a flag, grouped as in "dockchain run --help".
+// flagKeys returns all settings that have a flag, grouped as in "dockchain run --help-all".
 func flagKeys() (groups []flagKeyGroup) {
 	root := newRunFlagSet()
 	for _, h := range append(runHeadings(), newHeading("Every command", "home output")) {

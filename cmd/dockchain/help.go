@@ -26,7 +26,7 @@ func commandHeadings() []heading {
 			"load save share unshare pin unpin repo pulls news stats events journal setup"),
 		newHeading("Authors", "trust alias author revoke endorse attest talk open disclose vouch judgement transfer accept"),
 		newHeading("Logs and witnesses", "ledger witness"),
-		newHeading("The node", "stop top peers network limits gc index backup restore loader mounts"),
+		newHeading("The node", "config restart stop top peers network limits gc index backup restore loader mounts"),
 		newHeading("This program", "completion man help version"),
 	}
 }
@@ -35,12 +35,12 @@ func commandHeadings() []heading {
 // The most commonly needed come first.
 func runHeadings() []heading {
 	return []heading{
-		newHeading("Start here", "bootstrap network registry mirror api peer bittorrent storage-quota upload-limit download-limit"),
-		newHeading("Network", "invitation find-peers site site-secret site-zone login-valid accept-preheat reach relay port-mapping mdns encrypt-lan remote-search"),
+		newHeading("Start here", "detach mirror serve bootstrap network registry api storage-quota upload-limit download-limit"),
+		newHeading("Network", "peer invitation find-peers site site-secret site-zone login-valid accept-preheat reach relay port-mapping mdns encrypt-lan remote-search"),
 		newHeading("Behind a proxy", "proxy no-proxy"),
-		newHeading("BitTorrent", "mainline-dht mainline-listen mainline-bootstrap tracker local-discovery web-seed local-links"),
+		newHeading("BitTorrent", "bittorrent mainline-dht mainline-listen mainline-bootstrap tracker local-discovery web-seed local-links"),
 		newHeading("Registry and API for other machines",
-			"serve serve-public registry-cert registry-key registry-htpasswd registry-readers logins-for "+
+			"serve-public registry-cert registry-key registry-htpasswd registry-readers logins-for "+
 				"registry-ca registry-host api-cert api-key metrics"),
 		newHeading("People without a node", "guests guests-show guests-contact guests-htpasswd guests-traffic "+
 			"guests-pulls guests-listen guests-proxy guests-acme guests-cert guests-key"),
@@ -56,7 +56,7 @@ func runHeadings() []heading {
 		newHeading("Limits on others", "limit-peer-entries limit-peer-bytes limit-peer-authors limit-peer-evidence limit-author-entries"+
 			" limit-author-bytes limit-new-authors limit-subjects limit-work limit-room limit-vouch-room limit-vouches limit-max-room"+
 			" limit-total limit-unused log-budget full-index"),
-		newHeading("Logs and scripts", "detach log-level log-format ready-file"),
+		newHeading("Logs and scripts", "log-level log-format ready-file help-all"),
 	}
 }
 
@@ -69,13 +69,16 @@ type helpSection struct {
 	rows  []helpRow
 }
 
-// commonCommands are the commands in the short help, in the order in which a new user needs them.
-const commonCommands = "run web publish search fetch images verify status trust share rm doctor quickstart"
-
 // installHelp replaces cobra's help and usage output with versions that wrap to the terminal width.
 func installHelp(root *cobra.Command) {
 	root.SetHelpFunc(func(c *cobra.Command, _ []string) {
-		_, _ = io.WriteString(c.OutOrStdout(), helpText(c, textWidth(c.OutOrStdout())))
+		text := helpText
+		if all, err := c.Flags().GetBool(helpAllFlag); err == nil && !all {
+			text = abridgedHelp
+		} else if c == root {
+			text = shortHelp
+		}
+		_, _ = io.WriteString(c.OutOrStdout(), text(c, textWidth(c.OutOrStdout())))
 	})
 	root.SetUsageFunc(func(c *cobra.Command) error {
 		_, err := io.WriteString(c.OutOrStderr(), usageText(c, textWidth(c.OutOrStderr())))
@@ -83,7 +86,7 @@ func installHelp(root *cobra.Command) {
 	})
 }
 
-// helpText is the help of a command or a topic.
+// helpText returns the whole help of a command or a topic.
 func helpText(c *cobra.Command, width int) string {
 	if c.Name() == allTopic && c.HasParent() {
 		c = c.Root()
@@ -97,22 +100,6 @@ func helpText(c *cobra.Command, width int) string {
 		text += "\n" + usageText(c, width)
 	}
 	return text
-}
-
-// shortHelp returns the output of dockchain without arguments: the common commands, and how to get full help.
-func shortHelp(root *cobra.Command, width int) string {
-	l := helpSection{title: "Start here"}
-	for _, name := range strings.Fields(commonCommands) {
-		if c, _, err := root.Find([]string{name}); err == nil && c != root {
-			l.rows = append(l.rows, helpRow{name, c.Short})
-		}
-	}
-	var b strings.Builder
-	b.WriteString(reflow(root.Long, width) + "\n")
-	writeSections(&b, []helpSection{l}, width)
-	b.WriteString("\n" + reflow("dockchain COMMAND --help  explains a command\ndockchain help all        lists "+
-		"every command, and topics to read", width) + "\n")
-	return b.String()
 }
 
 // usageText returns the help after a command's description: synopsis, examples, subcommands and flags.
@@ -287,9 +274,4 @@ func (l helpSection) indent(r helpRow) string {
 		return "      "
 	}
 	return "  "
-}
-
-func printShortHelp(root *cobra.Command) error {
-	_, err := io.WriteString(root.OutOrStdout(), shortHelp(root, textWidth(root.OutOrStdout())))
-	return err
 }

@@ -122,3 +122,49 @@ func TestReflowCommands(t *testing.T) {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
+
+func TestHelpIsShortUnlessAsked(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ short, long, rare string }{
+		{"--help", "help all", "judgement"},
+		{"run --help", "run --help-all", "--gc-grace"},
+	} {
+		_, short, _ := executeIn(t.Context(), nil, strings.Fields(tt.short)...)
+		if n := strings.Count(short, "\n"); n > 40 || strings.Contains(short, tt.rare) || !strings.Contains(short, tt.long) {
+			t.Errorf("%s has %d lines:\n%s", tt.short, n, short)
+		}
+		if _, long, stderr := executeIn(t.Context(), nil, strings.Fields(tt.long)...); !strings.Contains(long, tt.rare) {
+			t.Errorf("%s lacks %s: %s", tt.long, tt.rare, stderr)
+		}
+	}
+}
+
+func TestYesHasAShorthand(t *testing.T) {
+	t.Parallel()
+	root := newTestRoot(t, nil)
+	for _, name := range commandNames(root) {
+		cmd, _, _ := root.Find(strings.Fields(name))
+		if yes := cmd.Flag("yes"); yes != nil {
+			if err := cmd.ParseFlags([]string{"-y", "-o", "json"}); err != nil || yes.Value.String() != "true" {
+				t.Errorf("%s -y: %v", name, err)
+			}
+		}
+	}
+}
+
+func TestCompletionOffersEverything(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"judg":                 "judgement",
+		"help sig":             "signing",
+		"help config un":       "unset",
+		"run --gc-gr":          "--gc-grace",
+		"run --reach ":         "auto",
+		"config get storage.q": "storage.quota",
+		"config set mdns f":    "false",
+	} {
+		if _, out, _ := executeIn(t.Context(), nil, strings.Split("__complete "+line, " ")...); !strings.HasPrefix(out, want) {
+			t.Errorf("%q: got %q, want %s", line, out, want)
+		}
+	}
+}

@@ -14,6 +14,29 @@ func newAllTopic() *cobra.Command {
 	return &cobra.Command{Use: allTopic, Short: "Every command"}
 }
 
+func newSigningTopic() *cobra.Command {
+	return &cobra.Command{
+		Use:   "signing",
+		Short: "Compare alias, trust, endorse, attest, vouch and judgement",
+		Long: `Six commands record what you think of people and images. Most users need only alias and trust.
+
+These stay on your node:
+
+  alias      Gives an AUTHOR a short name, so that you can write alice/app:1.0.
+  trust      Lists the PEOPLE whose signatures count, and the images that need them. Your node
+             refuses images that break these rules.
+
+These add a signed entry to your log, which everyone in your network can read:
+
+  endorse    Approves an IMAGE. It counts as your signature in the rules of anyone who trusts you.
+  attest     Attaches a statement to an IMAGE, such as an SBOM or a scan. It is not an approval.
+  vouch      Supports an AUTHOR's quota. Nodes that have an alias for you keep more of that
+             author's log. It approves no image.
+  judgement  Recommends an AUTHOR's opinions. For anyone who trusts you, they count a little in
+             the standing of images. That author cannot sign for you.`,
+	}
+}
+
 func newExitCodesTopic() *cobra.Command {
 	return &cobra.Command{
 		Use:   "exit-codes",
@@ -120,6 +143,11 @@ run            [registry mirror events metrics] api socket peer [bittorrent], on
                serves; the same as addresses of status and as the document of
                --ready-file
 stop           home stopped
+restart        home restarted addresses; the addresses are those of run
+config get     key value source [origin note]
+config list    a list of what config get has
+config set     file keys changed; config unset has the same
+config path    file
 pulls          a list of: id started name [digest client] state bytes_from_peers
                bytes_from_neighbours bytes_from_upstream bytes_from_disk seconds [why
                answer_seconds queue_seconds neighbour_wait_seconds registry_seconds
@@ -158,6 +186,7 @@ func newEnvironmentTopic() *cobra.Command {
 		Short: "Environment variables and the configuration file",
 		Long: `Each flag of dockchain run can also be set in the environment or in the configuration file.
 A flag overrides the environment, which overrides the file, which overrides the default.
+dockchain config set saves a setting, and dockchain config list shows where each comes from.
 Other commands use a setting only for a flag that means the same, such as doctor --registry.
 
 The configuration file is the one that --config or $DOCKCHAIN_CONFIG names, else

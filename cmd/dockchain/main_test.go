@@ -28,7 +28,7 @@ func TestExitCodes(t *testing.T) {
 		1:   {errors.New("x"), api.ErrDamaged, api.ErrNoEngine, api.ErrNoSpace, api.ErrStorageQuota, api.ErrBroken, node.ErrLocked, node.ErrNewerData, syscall.EADDRINUSE},
 		2:   {&usageError{err: errors.New("x")}, api.ErrBadRequest, api.ErrUnknownHash, api.ErrBadLimit},
 		3:   {fmt.Errorf("%w: %w", errPartial, api.ErrNotFound)},
-		4:   {api.ErrNotYours, api.ErrAliasTaken, api.ErrUnauthorized, api.ErrRefused, api.ErrOverQuota, api.ErrPaused, errDataDirOwner, fs.ErrPermission, syscall.EACCES},
+		4:   {api.ErrNotYours, api.ErrAliasTaken, api.ErrUnauthorized, api.ErrRefused, api.ErrOverQuota, api.ErrPaused, errServiceNeedsRoot, errDataDirOwner, fs.ErrPermission, syscall.EACCES},
 		10:  {api.ErrNotFound, api.ErrNotGiven, api.ErrTimeout, api.ErrNoAlias, fs.ErrNotExist},
 		11:  {api.ErrNotRunning, api.ErrOffline},
 		12:  {api.ErrRejected, &api.RejectedError{}, errBadProof, errImageMismatch, errNoAttachedProof, api.ErrNoProof, errNoQuorum},
@@ -83,7 +83,7 @@ func TestEverySentinelHasAHint(t *testing.T) {
 			}
 		}
 	}
-	for _, err := range []error{errNotPublished, errStopService, errRootNode, errServiceRunning, errUserNodeStopped, errMountNotWritable, errDataDirOwner, errForeignDataDir, node.ErrLocked, node.ErrNewerData, errPartial, errDifferent, errOnlyLogs, errChecksFailed, errBadProof, errImageMismatch, errNoAttachedProof, api.ErrNoProof, errNoQuorum, errChangedJournal, errUnwitnessedJournal, errNoJournal, api.ErrBadJournalProof, errPredicateTooLarge, errReadmeTooLarge, typed.ErrEncrypted, typed.ErrNotText, setup.ErrNotAllowed, setup.ErrUnreadable, setup.ErrWouldFail, setup.ErrElsewhere, setup.ErrNotHeld, setup.ErrBuildersAskOthers, errNoNode, setup.ErrNothing, setup.ErrOthersData, setup.ErrBadAddress, node.ErrExposed, node.ErrHasData, node.ErrHalfRestored, backup.ErrPassphrase, backup.ErrDamaged, backup.ErrNoBackup, backup.ErrNewer, errExists, errNoPassphrase, errWeakPassphrase, node.ErrProposed, node.ErrBadKey, fs.ErrPermission, fs.ErrNotExist, syscall.EADDRINUSE, &api.RejectedError{}} {
+	for _, err := range []error{errServiceNeedsRoot, errRootConfig, errUnknownKey, errNotSaved, errInvalidConfig, errCannotRestart, errNotPublished, errStopService, errRootNode, errServiceRunning, errUserNodeStopped, errMountNotWritable, errDataDirOwner, errForeignDataDir, node.ErrLocked, node.ErrNewerData, errPartial, errDifferent, errOnlyLogs, errChecksFailed, errBadProof, errImageMismatch, errNoAttachedProof, api.ErrNoProof, errNoQuorum, errChangedJournal, errUnwitnessedJournal, errNoJournal, api.ErrBadJournalProof, errPredicateTooLarge, errReadmeTooLarge, typed.ErrEncrypted, typed.ErrNotText, setup.ErrNotAllowed, setup.ErrUnreadable, setup.ErrWouldFail, setup.ErrElsewhere, setup.ErrNotHeld, setup.ErrBuildersAskOthers, errNoNode, setup.ErrNothing, setup.ErrOthersData, setup.ErrBadAddress, node.ErrExposed, node.ErrHasData, node.ErrHalfRestored, backup.ErrPassphrase, backup.ErrDamaged, backup.ErrNoBackup, backup.ErrNewer, errExists, errNoPassphrase, errWeakPassphrase, node.ErrProposed, node.ErrBadKey, fs.ErrPermission, fs.ErrNotExist, syscall.EADDRINUSE, &api.RejectedError{}} {
 		if hint(err) == "" {
 			t.Errorf("%v has no hint", err)
 		}

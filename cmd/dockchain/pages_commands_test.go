@@ -12,7 +12,7 @@ import (
 func commandsPage(t *testing.T) string {
 	p := newPage(t, "commands.md")
 	p.add("# Commands",
-		"`dockchain run` starts a node; the other commands talk to it. `dockchain COMMAND --help` shows the same text as this page.")
+		"`dockchain run` starts a node; the other commands talk to it. `dockchain COMMAND --help` shows the same text as this page; for `run`, use `--help-all`.")
 	for _, l := range commandSections(p.root) {
 		var links []string
 		for _, r := range l.rows {

@@ -21,6 +21,9 @@ func configurationPage(t *testing.T) string {
 	p.add("# Configuration",
 		"A node needs no configuration. Precedence, highest first: the flag, the environment variable, the\n"+
 			"file, the default.",
+		"[`dockchain config`](commands.md#dockchain-config) saves a setting, and shows where each value comes from. For the\n"+
+			"service, whose file is `/etc/dockchain/config.toml`, run `config set` and `restart` with `sudo`.",
+		fenced("console", "$ dockchain config set storage.quota 50GB\n$ dockchain restart\n$ dockchain config list"),
 		"The file is `~/.config/dockchain/config.toml` (`$XDG_CONFIG_HOME/dockchain/config.toml`), or the one that `--config` or\n"+
 			"`DOCKCHAIN_CONFIG` names. It is TOML, and unknown keys are errors. [`dockchain run`](commands.md#dockchain-run)\n"+
 			"reads it when it starts. A complete example:",

@@ -31,7 +31,7 @@ import (
 
 func TestMain(m *testing.M) {
 	scryptWorkFactor = 10 // backups that nobody keeps need not take a second to open
-	systemRoot = "/nonexistent"
+	systemRoot = cmp.Or(os.Getenv("TEST_SYSTEM_ROOT"), "/nonexistent")
 	inContainer = func() bool { return false }
 	testenv.Parallel(6)
 	testenv.TempInMemory()
@@ -120,6 +120,12 @@ func scriptParams(t *testing.T, setup func(*testscript.Env) error) testscript.Pa
 	return testscript.Params{
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
+		Condition: func(name string) (bool, error) {
+			if name != "root" {
+				return false, fmt.Errorf("unknown condition %q", name)
+			}
+			return os.Geteuid() == 0, nil
+		},
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("DOCKCHAIN_HOME", filepath.Join(e.WorkDir, "home"))
 			e.Setenv("DOCKCHAIN_REGISTRY", "127.0.0.1:0")

@@ -41,6 +41,8 @@ var (
 	errServiceStopped = errors.New("the service dockchain is not running")
 	// errServiceRunning prevents accidentally starting a second node next to the service.
 	errServiceRunning = errors.New("a node already runs on this machine, as the service dockchain")
+	// errServiceNeedsRoot means that a user other than root tried to configure or restart the service.
+	errServiceNeedsRoot error = causeError{errors.New("only root may configure or restart the service dockchain"), fs.ErrPermission}
 	// errUserNodeStopped means that the user has a data directory whose node is stopped, while the service is running.
 	errUserNodeStopped = errors.New("your own node is not running, but the service dockchain is")
 )
@@ -77,6 +79,11 @@ func (g *global) chooseNode() {
 	if g.service.installed() {
 		g.useService, g.home, g.homeErr = true, g.service.home, nil
 	}
+}
+
+// usesService reports whether the command's node is the service, by default or because --home names its directory.
+func (g *global) usesService() bool {
+	return g.useService || g.home == g.service.home && g.service.installed()
 }
 
 // useUserHome switches from the system service back to the user's own data directory. Commands that create a data

@@ -29,13 +29,16 @@ func hint(err error) string {
 			"then dockchain publish me/NAME:TAG; to load one, use docker pull"
 	}
 	if errors.Is(err, node.ErrExposed) {
-		return "listen on 127.0.0.1, or make a certificate and a file of users (htpasswd -Bc users NAME); dockchain run --help has an example"
+		return "listen on 127.0.0.1, or make a certificate and a file of users (htpasswd -Bc users NAME); dockchain run --help-all has an example"
 	}
 	if _, text, _ := api.Advice(err); errors.Is(err, api.ErrSiteSecret) {
 		return text
 	}
 	var usage *usageError
-	if errors.As(err, &usage) && usage.command != "" {
+	if errors.As(err, &usage) && usage.command == "dockchain run" {
+		return "dockchain run --" + helpAllFlag
+	}
+	if usage != nil && usage.command != "" {
 		return usage.command + " --help"
 	}
 	var listed *notListedError
@@ -102,11 +105,17 @@ type errorHint struct {
 // specific errors come before general ones.
 func hints() []errorHint {
 	return []errorHint{
+		{errServiceNeedsRoot, "run the same command with sudo"},
+		{errRootConfig, "run the same command without sudo, or name a file with --config"},
+		{errUnknownKey, "dockchain config list --all lists the keys"},
+		{errNotSaved, "correct the key named above; set keys that need each other together, as KEY=VALUE KEY=VALUE"},
+		{errInvalidConfig, "correct the key with dockchain config set or dockchain config unset, or edit the file"},
+		{errCannotRestart, "use dockchain stop, and start it again the way you did before"},
 		{errNotInGroup, "add yourself to it with sudo usermod -aG dockchain $USER, and log in again; or start a node of your own with dockchain run"},
 		{errServiceStopped, "start it with sudo systemctl start dockchain; " +
 			"journalctl -u dockchain shows why it stopped. Or start a node of your own with dockchain run"},
 		{errForeignDataDir, "a node needs no root: run the same command without sudo, as the owner of the data (ls -ld shows who)"},
-		{errRootNode, "without sudo the same command asks your own node; start one with dockchain run, also without sudo"},
+		{errRootNode, "without sudo the same command asks your own node; start one of your own with dockchain run, also without sudo"},
 		{errMountNotWritable, "the folder must belong to the container's user, by default 65534: sudo chown -R 65534:65534 FOLDER"},
 		{errDataDirOwner, "if it was yours before you ran dockchain with sudo, run sudo chown -R $(id -u) on it, " +
 			"and use no sudo from then on; otherwise choose another directory with --home DIR"},
@@ -116,7 +125,7 @@ func hints() []errorHint {
 		{setup.ErrUnreadable, "fix that file, or add by hand what dockchain setup … --print --root /nowhere shows; nothing was changed"},
 		{setup.ErrWouldFail, "do what it says, and run the setup again"},
 		{setup.ErrElsewhere, "DOCKER_HOST=unix:///var/run/docker.sock dockchain setup docker --print shows what to add to that Engine's daemon.json"},
-		{errNoNode, "dockchain run --serve 10.0.0.0/8 on the node's machine lets all machines of that range pull; " +
+		{errNoNode, "on the node's machine, dockchain config set serve 10.0.0.0/8 && dockchain restart lets all machines of that range pull; " +
 			"without --node, setup uses a node on this machine"},
 		{setup.ErrBuildersAskOthers, "run it without --strict: builders then ask the node first"},
 		{setup.ErrNotHeld, "docker pull localhost:5000/docker.io/library/debian follows your rules; " +
@@ -175,10 +184,12 @@ func hints() []errorHint {
 		{errExists, "choose another name, or overwrite it with --force"},
 		{errNoPassphrase, "without a terminal, write the passphrase to a file, and name it with --passphrase-file FILE"},
 		{errWeakPassphrase, "use several unrelated words, or the output of openssl rand -base64 24"},
-		{errServiceRunning, "dockchain status shows it. A second node needs --home DIR and its own ports"},
+		{errServiceRunning, "dockchain status shows it. To change a setting: sudo dockchain config set KEY VALUE && sudo dockchain restart. " +
+			"A second node needs --home DIR and its own ports"},
 		{errStopService, "stop it with sudo systemctl stop dockchain; for another node, use --home DIR"},
 		{errUserNodeStopped, "start yours with dockchain run, or move its data directory away to use the service's node"},
-		{node.ErrLocked, "a node runs there already, or a command: dockchain status shows it. A second node needs --home DIR and its own ports"},
+		{node.ErrLocked, "a node runs there already, or a command: dockchain status shows it. A second node needs --home DIR and its own ports. " +
+			"To change a setting, use dockchain config set, then dockchain restart"},
 		{errChecksFailed, "the lines marked fail say why, and suggest a fix"},
 		{errBadImages, "dockchain verify docker-daemon:IMAGE lists the reasons; replace the image with docker pull or dockchain fetch --load"},
 		{errDifferent, "the lines above show how; dockchain diff --help says what counts"},

@@ -17,14 +17,14 @@ func checkClients(ctx context.Context, p *Patient) []Line {
 	var lines []Line
 	rule := describeRule(ctx, p, isRegistry)
 	for _, c := range p.Clients {
-		if sameLocalAddress(c.Node, p.Listeners["mirror"]) {
+		if sameLocalAddress(c.Node, mirrorAddress(ctx, p)) {
 			continue // covered by checkMirror
 		}
 		d := net.Dialer{Timeout: probeTimeout}
 		conn, err := d.DialContext(ctx, "tcp", c.Node)
 		if err != nil {
 			lines = append(lines, warn("setup", c.Name+" asks a node before the registry, "+
-				"but that node does not answer", err.Error(), p.startHint()+"; or: "+c.Undo)...)
+				"but that node does not answer", err.Error(), unreachableFix(ctx, p, c)+"; or: "+c.Undo)...)
 			continue
 		}
 		_ = conn.Close()
@@ -41,6 +41,31 @@ func checkClients(ctx context.Context, p *Patient) []Line {
 		lines = append(lines, ok("setup", c.Name+" asks the node at "+c.Node)...)
 	}
 	return append(lines, bypassLines(p.Bypasses, rule != "")...)
+}
+
+// unreachableFix returns the fix for a client whose node does not answer.
+func unreachableFix(ctx context.Context, p *Patient, c Client) string {
+	host, port, _ := net.SplitHostPort(c.Node)
+	switch {
+	case !sameLocalAddress(c.Node, "localhost:"+port):
+		return "check that the node on " + host + " is running and serves this machine"
+	case !p.Running:
+		return p.startHint()
+	}
+	if s, err := p.Node.Status(ctx); err == nil && s.Addresses.Registry == "" && c.Name != "docker" {
+		return "dockchain run --registry " + c.Node
+	}
+	return strings.TrimSuffix(c.Undo, " --undo") + " connects it to the running node" // and turns on the mirror
+}
+
+// mirrorAddress returns the address of the running node's mirror, or else the configured one.
+func mirrorAddress(ctx context.Context, p *Patient) string {
+	if p.Running {
+		if s, err := p.Node.Status(ctx); err == nil {
+			return s.Addresses.Mirror
+		}
+	}
+	return p.Listeners["mirror"]
 }
 
 // describeNonNode describes the program listening on addr, or returns "" if it is a dockchain node. Older nodes do not

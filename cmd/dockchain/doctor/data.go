@@ -157,7 +157,7 @@ func checkStore(ctx context.Context, p *Patient) []Line {
 	}
 	s, err := p.Node.Status(ctx)
 	if err != nil {
-		return fail("store", "cannot read the database", err.Error(), "check the node's log, and restart it: dockchain run")
+		return fail("store", "cannot read the database", err.Error(), "check the node's log, and restart it: dockchain restart")
 	}
 	return ok("store", plural(int(s.Entries), "one record of ", "%d records of ")+
 		plural(s.Authors, "one author, ", "%d authors, ")+plural(s.Releases, "one image", "%d images")+

@@ -265,6 +265,10 @@ func faults() map[string]fault {
 			_ = ln.Close()
 			p.Clients = []Client{{Name: "podman", Node: ln.Addr().String(), Undo: "dockchain setup podman --undo"}}
 		}), "setup", Warn, "setup podman --undo"},
+		"a mirror that is saved, but off": {running(func(p *Patient, n *fakeNode) {
+			n.status.Addresses.Mirror, p.Listeners["mirror"] = "", "127.0.0.1:0"
+			p.Clients = []Client{{Name: "docker", Node: "127.0.0.1:0", Undo: "dockchain setup docker --undo"}}
+		}), "setup", Warn, "dockchain setup docker connects it"},
 		"a way around": {func(t *testing.T, p *Patient, n *fakeNode) {
 			srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Server", "dockchain") }))
 			t.Cleanup(srv.Close)

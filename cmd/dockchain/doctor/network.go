@@ -69,7 +69,7 @@ func checkRegistry(ctx context.Context, p *Patient) []Line {
 	}
 	s, err := p.Node.Status(ctx)
 	if err != nil {
-		return fail("registry", "cannot read the node's status", err.Error(), "check its log, and restart it: dockchain run")
+		return fail("registry", "cannot read the node's status", err.Error(), "check its log, and restart it: dockchain restart")
 	}
 	if s.Addresses.Registry == "" {
 		return warn("registry", "it is turned off", "registry is empty in the configuration", "dockchain run --registry 127.0.0.1:5000")
@@ -118,7 +118,7 @@ func isNode(res *http.Response) bool {
 func probeRegistry(ctx context.Context, addr string) []Line {
 	addr = dialAddress(addr)
 	res, err := ping(ctx, addr)
-	mend := "check the node's log, and restart it: dockchain run"
+	mend := "check the node's log, and restart it: dockchain restart"
 	switch {
 	case err != nil:
 		return fail("registry", "no answer on "+addr, err.Error(), mend)
@@ -238,12 +238,7 @@ func checkMirror(ctx context.Context, p *Patient, e Engine) []Line {
 	if err != nil {
 		return warn("mirror", "cannot read the mirrors of the Docker Engine", err.Error(), "docker info")
 	}
-	addr := p.Listeners["mirror"]
-	if p.Running {
-		if s, err := p.Node.Status(ctx); err == nil {
-			addr = s.Addresses.Mirror
-		}
-	}
+	addr := mirrorAddress(ctx, p)
 	ours := slices.ContainsFunc(mirrors, func(m string) bool {
 		host := strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(m, "http://"), "https://"), "/")
 		return host != "" && addr != "" && sameLocalAddress(host, addr)

@@ -16,7 +16,7 @@ const proxyTimeout = 3 * time.Second
 
 // ProxyFix returns the instructions for making the node use proxy, a URL without credentials.
 func ProxyFix(proxy string) string {
-	return fmt.Sprintf("add proxy = %q to the node's config.toml, with USER:PASSWORD@ if needed, and restart it", proxy)
+	return fmt.Sprintf("dockchain run --proxy %s; add USER:PASSWORD@ if needed", proxy)
 }
 
 // checkProxy checks that the running node's HTTP proxy accepts connections. It warns if the user's shell sets
@@ -37,7 +37,7 @@ func checkProxy(ctx context.Context, p *Patient) []Line {
 	}
 	if err := dialProxy(ctx, s.Proxy); err != nil {
 		return fail("proxy", "cannot connect to the node's proxy "+s.Proxy, err.Error(),
-			"correct the node's setting proxy, or its HTTPS_PROXY, and restart it")
+			"start the proxy, or name another one: dockchain run --proxy URL")
 	}
 	lines := ok("proxy", "the node uses "+s.Proxy)
 	if p.ShellProxy != "" && p.ShellProxy != s.Proxy {

@@ -17,7 +17,7 @@ func checkDates(ctx context.Context, p *Patient) (lines []Line) {
 	s, _ := p.Node.Status(ctx) // node errors are reported by another check
 	for _, service := range s.Timestamps {
 		if text, isBad := OfTimestamps(service, p.Now()); isBad {
-			lines = append(lines, warn("dates", service.Service+" gives no dates", text, "correct its address, or name another service with --timestamp")...)
+			lines = append(lines, warn("dates", service.Service+" gives no dates", text, "correct its address, or name another service with dockchain run --timestamp URL")...)
 		} else {
 			lines = append(lines, ok("dates", text)...)
 		}

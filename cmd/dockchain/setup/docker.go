@@ -69,10 +69,13 @@ func (d dockerd) planMirror(p *Plan, o Options, old record) error {
 		p.note("for other registries, use docker pull %s/quay.io/ORG/APP:TAG: "+
 			"this Docker has mirrors only for docker.io; with its containerd image store, it has them for all",
 			o.Registry)
-		p.note("the node must run with --mirror %s", o.Mirror)
+		p.note("%s", MirrorNote(o.Mirror))
 	}
 	return p.editDaemon(d.daemon, mirrorsEditor{urls: []string{o.url(o.Mirror)}}, d.flags, old)
 }
+
+// MirrorNote returns the entry of [Plan.Notes] which says that the plan needs the node's mirror to listen on addr.
+func MirrorNote(addr string) string { return "the node must run with --mirror " + addr }
 
 // hasDocker reports whether a non-snap Docker is installed under root.
 func hasDocker(root string) bool {

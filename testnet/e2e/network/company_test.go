@@ -131,7 +131,7 @@ func TestProxy(t *testing.T) {
 	}
 	image, u := companyRegistry+"/org/app:1", l.user()
 	for _, line := range []string{"fetch " + image, "publish --yes --as me/app:1 docker://" + image, "doctor"} {
-		says(u, line, "this shell sets HTTPS_PROXY", `proxy = "http://`+proxy+`"`)
+		says(u, line, "this shell sets HTTPS_PROXY", "config set proxy http://"+proxy)
 	}
 
 	l.write("config.toml", `proxy = "http://me:hunter2@`+proxy+`"`)

@@ -1,0 +1,134 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dockchains/dockchain/cmd/dockchain/internal/nodectl"
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// errCannotRestart means that the running node has no control socket, so its flags are unknown.
+var errCannotRestart = errors.New("the running node cannot restart itself: it is an older version, or belongs to another command")
+
+func newRestartCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use:   "restart",
+		Short: "Restart the node with its saved settings",
+		Long: `Restart the node, so that it uses your saved settings and the installed version of dockchain. The
+command returns when the node is ready. If no node is running, it starts one in the background.
+
+The node checks the configuration first. If a value is invalid, a file is unreadable or a new port
+is taken, it keeps running, and the command fails.
+
+The node stays in its terminal or container, and keeps its flags and environment, which override
+the file. To drop those, use dockchain stop and start it again. The service is restarted through
+systemd, which needs sudo.`,
+		Example: `  dockchain config set mirror 127.0.0.1:5005
+  dockchain restart`,
+		Args:        cobra.NoArgs,
+		Annotations: map[string]string{allowBadConfig: "yes"},
+		RunE:        func(cmd *cobra.Command, _ []string) error { return runRestart(cmd.Context(), g) },
+	}
+}
+
+// restartResult is the JSON output of the restart command.
+type restartResult struct {
+	Home      string        `json:"home"`
+	Restarted bool          `json:"restarted"` // false if no node was running, and one was started
+	Addresses api.Addresses `json:"addresses"`
+}
+
+func runRestart(ctx context.Context, g *global) (err error) {
+	if g.configErr != nil {
+		return invalidSetting(errInvalidConfig, g.configErr)
+	}
+	if g.homeErr != nil {
+		return g.homeErr
+	}
+	g.ui.startSpinner("restarting the node")
+	// Without the lock, a concurrent restart would find no node, and start one that lacks the flags.
+	unlock, err := lockDir(ctx, g.home)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	s := g.nodeSources(ctx)
+	if g.configSet && g.absPath(g.config) != s.File {
+		return &usageError{err: fmt.Errorf("--config: the node reads %s, and a restart keeps that", s.File), command: "dockchain restart"}
+	}
+	res := restartResult{Home: g.home}
+	if s.service {
+		res.Restarted = g.service.running(ctx)
+		err = restartService(ctx, s)
+	} else {
+		res.Restarted, err = g.restartOrStart(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	res.Addresses, _ = g.runningAddresses(ctx)
+	line := "restarted the node of " + g.home
+	if !res.Restarted {
+		line = "started the node of " + g.home + " in the background"
+		defer g.warnOpenNetwork()
+	}
+	return g.ui.print(view{value: res, names: []string{g.home}, lines: []string{line}})
+}
+
+// restartOrStart restarts the user's node. If none is running, it starts one and returns false.
+func (g *global) restartOrStart(ctx context.Context) (restarted bool, err error) {
+	_, err = callProcess(ctx, g.home, nodectl.Request{Op: nodectl.Restart})
+	if !errors.Is(err, nodectl.ErrUnreachable) || errors.Is(err, fs.ErrPermission) {
+		return true, err
+	}
+	err = g.withNode(ctx, func(*api.Client) error { return errCannotRestart })
+	if !errors.Is(err, api.ErrNotRunning) || errors.Is(err, errRootNode) || errors.Is(err, errUserNodeStopped) {
+		return false, err
+	}
+	if err := g.rejectForeignDataDir(); err != nil {
+		return false, err
+	}
+	args := []string{"run", "--home", g.home}
+	if g.configSet {
+		args = append(args, "--config", g.config)
+	}
+	_, err = startDetached(ctx, g, args)
+	return false, err
+}
+
+// restartService checks the service's configuration, and has systemd restart it.
+func restartService(ctx context.Context, s configSources) error {
+	if os.Geteuid() != 0 {
+		return errServiceNeedsRoot
+	}
+	// Only the service's own process can tell which files it may read.
+	_, err := callProcess(ctx, s.home, nodectl.Request{Op: nodectl.Check})
+	if errors.Is(err, nodectl.ErrUnreachable) {
+		err = s.validate()
+	}
+	if err != nil {
+		return err
+	}
+	// systemd refuses a sixth start within ten seconds, unless its counter is reset.
+	_ = systemctl(ctx, "reset-failed dockchain")
+	if err := systemctl(ctx, "restart dockchain"); err != nil {
+		return &nodeExitError{message: err.Error(), hint: "journalctl -u dockchain shows why", code: 1}
+	}
+	return nil
+}
+
+// callProcess sends req to the process that runs the node of home. It returns a failure of that process as an error.
+func callProcess(ctx context.Context, home string, req nodectl.Request) (nodectl.Response, error) {
+	res, err := nodectl.Call(ctx, nodectl.Path(node.SocketPath(home)), req)
+	if f := res.Failure; f != nil {
+		err = &nodeExitError{message: f.Message, hint: f.Hint, code: f.Code}
+	}
+	return res, err
+}

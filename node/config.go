@@ -321,6 +321,11 @@ func (c Config) Validate() error {
 			errs = append(errs, fmt.Errorf("%s: %w", name, err))
 		}
 	}
+	for _, addr := range c.Bootstrap {
+		if err := p2p.CheckBootstrap(addr); err != nil {
+			errs = append(errs, fmt.Errorf("bootstrap: %w", err))
+		}
+	}
 	for _, u := range c.WebSeeds {
 		if err := swarm.CheckWebSeed(u); err != nil {
 			errs = append(errs, fmt.Errorf("web-seed: %w", err))

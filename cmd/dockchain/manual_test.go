@@ -45,6 +45,21 @@ func TestManual(t *testing.T) {
 	}
 }
 
+// TestManualIndex checks that the index lists every page, so that each is two clicks from the README.
+func TestManualIndex(t *testing.T) {
+	t.Parallel()
+	pages, err := filepath.Glob("../../docs/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	index := readPage(t, "../../docs/README.md")
+	for _, page := range pages {
+		if name := filepath.Base(page); name != "README.md" && !strings.Contains(index, "]("+name+")") {
+			t.Errorf("docs/README.md does not list %s", name)
+		}
+	}
+}
+
 // TestManualFaults checks that TestManual's checks detect broken input.
 func TestManualFaults(t *testing.T) {
 	t.Parallel()

@@ -58,7 +58,7 @@ func printTable(w io.Writer, rows []Row, m machine) error {
 
 func markdown(rows []Row, m machine) []byte {
 	var b bytes.Buffer
-	fmt.Fprintln(&b, "| | ours (min–max) | peer | ratio | aim | holds |")
+	fmt.Fprintln(&b, "| | dockchain (min–max) | baseline | ratio | target | met |")
 	fmt.Fprintln(&b, "|---|---|---|---|---|---|")
 	for _, r := range rows {
 		mine, peer, ratio, aim, holds := r.cells()

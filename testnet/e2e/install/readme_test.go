@@ -19,10 +19,11 @@ func (m *machine) tryReadme() {
 	}
 	m.typed(readme["Install"][:2]...)
 	defer m.standInForHub("hello-world")()
-	for _, c := range readme["Publish, find, fetch, verify, remove"] {
-		if strings.Contains(c, "…") { // a link that was cut short
-			continue
-		}
+	commands := readme["Publish and fetch"]
+	if len(commands) == 0 {
+		m.t.Fatal("the README does not show how to publish")
+	}
+	for _, c := range commands {
 		m.typed(strings.Replace(c, "dockchain rm ", "dockchain rm --yes ", 1)) // without a terminal nobody can be asked
 	}
 	if left := m.as("alice", "dockchain images -o name"); left != "" {

@@ -55,6 +55,7 @@ func TestService(t *testing.T) {
 	m.tryLoader()
 
 	m.typed(page["Settings"]...)
+	m.says("alice", "dockchain config get storage.quota", "50GB")
 	m.as("root", "cp /etc/dockchain/config.toml . && echo 'registri = 1' >> /etc/dockchain/config.toml")
 	m.says("root", "systemctl restart dockchain || systemctl show -P ActiveState -P ExecMainStatus dockchain", "failed", "78")
 	m.says("alice", "dockchain status || echo code $?", "code 11", "sudo systemctl start dockchain")

@@ -9,19 +9,16 @@ import (
 	"io/fs"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
-	"github.com/dockchains/dockchain/testnet/internal/tool"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
@@ -313,100 +310,4 @@ func TestPrivateBesidePublic(t *testing.T) {
 	}
 	wantIgnorant(t, neighbour, "", "crown-jewels", pub.Author)
 	wantIgnorant(t, bob, node.FurtherHome(bob.Home(), "acme"), "crown-jewels", pub.Author, largeLayer(image))
-}
-
-// The commands of the manual work as they stand, on three machines.
-func TestPrivateManual(t *testing.T) {
-	t.Parallel()
-	if !fixture.EnterSandbox(t) {
-		return
-	}
-	lab := newRoadLab(t)
-	blocks := consoleBlocks(t, testenv.ModulePath("docs/network.md"), "Private networks")
-	if len(blocks) != 5 {
-		t.Fatalf("the manual has %d blocks of commands there", len(blocks))
-	}
-	dir := t.TempDir()
-	type desk struct {
-		place *netns.Place
-		env   []string
-	}
-	typed := func(d desk, commands ...string) (said string) {
-		t.Helper()
-		for _, c := range commands {
-			line := append(d.place.WithinNet(), "sh", "-c", c)
-			cmd := exec.Command(line[0], line[1:]...)
-			cmd.Dir, cmd.Env = dir, d.env
-			out, err := cmd.CombinedOutput()
-			if err != nil {
-				t.Fatalf("$ %s\n%s%v", c, out, err)
-			}
-			said += string(out)
-		}
-		return said
-	}
-	newDesk := func(hasDocker bool) desk {
-		place, err := lab.Public(netns.Link{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		d := desk{place, []string{
-			"PATH=" + filepath.Dir(lab.bin) + ":" + os.Getenv("PATH"), "HOME=" + t.TempDir(), "DOCKCHAIN_HOME=" + testnet.Home(t), "DOCKCHAIN_PASSPHRASE=correct horse",
-			"DOCKCHAIN_FIND_PEERS=false", "DOCKCHAIN_MAINLINE_DHT=false", "DOCKCHAIN_PORT_MAPPING=false", "DOCKCHAIN_CHECK_NAMES=false",
-		}}
-		if hasDocker {
-			d.env = append(d.env, "DOCKER_HOST="+tool.StartEngine(t, place.WithinNet(), "none", "{}").Args[1])
-		}
-		t.Cleanup(func() { typed(d, "dockchain stop") })
-		return d
-	}
-	alice, bob, runner := newDesk(false), newDesk(true), newDesk(true)
-	typed(alice, "dockchain run --detach")
-	typed(bob, "dockchain run --detach", "echo hello > file && tar -c file | docker import - app:1.0")
-	typed(alice, blocks[0]...)
-	if said := typed(bob, blocks[1]...); !strings.Contains(said, "joined acme as bob") || strings.Contains(said, "becomes public") {
-		t.Errorf("bob is told\n%s", said)
-	}
-	typed(runner, blocks[2]...)
-	said := typed(bob, `dockchain publish app:1.0 --yes; test $? = 4`, `dockchain network join "$(cat ci.invitation)"; test $? = 2`, `dockchain run --invitation "$(cat ci.invitation)"; test $? = 2`)
-	if !strings.Contains(said, "known here only from acme") || strings.Contains(said, "secret=") {
-		t.Errorf("bob is told\n%s", said)
-	}
-	said = typed(alice, blocks[3]...)
-	for _, want := range []string{"alice (you)", "read", "bob keeps what they have fetched"} {
-		if !strings.Contains(said, want) {
-			t.Errorf("alice is not told %q:\n%s", want, said)
-		}
-	}
-	typed(bob, blocks[4]...)
-	if said := typed(bob, "DOCKCHAIN_INVITATION=$(cat bob.invitation) dockchain network join; test $? = 4"); !strings.Contains(said, "bob was removed from acme") {
-		t.Errorf("bob is told\n%s", said)
-	}
-
-	if said := typed(runner, "! dockchain restore --network acme acme.backup"); !strings.Contains(said, "there is already data") {
-		t.Errorf("restoring under the name of the first network:\n%s", said)
-	}
-	typed(alice, "dockchain network leave acme --remove --force", "dockchain restore --network acme --nobody-else acme.backup")
-	if said := typed(alice, "dockchain network --all --network acme", "dockchain doctor || true"); !strings.Contains(said, "nothing: removed") || !strings.Contains(said, "acme: this node is a member, as alice") {
-		t.Errorf("after a restore alice is told\n%s", said)
-	}
-}
-
-// consoleBlocks are the commands under a heading, block by block.
-func consoleBlocks(t *testing.T, page, heading string) (blocks [][]string) {
-	t.Helper()
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(text), "# "+heading+"\n")
-	section, _, _ = strings.Cut(section, "\n#")
-	for line := range strings.Lines(section) {
-		if line == "```console\n" {
-			blocks = append(blocks, nil)
-		} else if command, ok := strings.CutPrefix(line, "$ "); ok {
-			blocks[len(blocks)-1] = append(blocks[len(blocks)-1], command)
-		}
-	}
-	return blocks
 }

@@ -4,10 +4,12 @@ package network
 
 import (
 	"fmt"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,7 +17,6 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
-	"github.com/dockchains/dockchain/testnet/netns"
 )
 
 // A tutorialCommand is a "$ " line of a tutorial.
@@ -116,12 +117,13 @@ func (tut *tutorial) step(heading string) (output string) {
 	return output
 }
 
-// A tutorialMachine has its own network namespace, home directory and Docker Engine.
+// A tutorialMachine has its own network namespace, home directory, /etc/docker and Docker Engine.
 type tutorialMachine struct {
-	t     *testing.T
-	place *netns.Place
-	dir   string
-	env   []string
+	t      *testing.T
+	addr   netip.Addr
+	within []string // command prefix that enters the machine
+	dir    string
+	env    []string
 }
 
 // addMachine adds the machine that the page calls name. Its node is not started.
@@ -132,10 +134,12 @@ func (tut *tutorial) addMachine(name string) *tutorialMachine {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &tutorialMachine{t: t, place: place, dir: tut.dir, env: []string{
+	const mount = `mkdir -p /etc/docker && mount --bind "$0" /etc/docker && exec "$@"`
+	within := slices.Concat(place.WithinNet(), []string{"unshare", "--mount", "sh", "-c", mount, t.TempDir()})
+	m := &tutorialMachine{t: t, addr: place.Inside, within: within, dir: tut.dir, env: []string{
 		"PATH=" + filepath.Dir(tut.bin) + ":" + os.Getenv("PATH"),
 		"HOME=" + t.TempDir(),
-		"DOCKER_HOST=" + tool.StartEngine(t, place.WithinNet(), "none", "{}").Args[1],
+		"DOCKER_HOST=" + tool.StartEngine(t, within, "none", "{}").Args[1],
 		"DOCKCHAIN_HOME=" + testnet.Home(t),
 		"DOCKCHAIN_PASSPHRASE=correct horse",
 		"DOCKCHAIN_FIND_PEERS=false",
@@ -159,19 +163,23 @@ func (tut *tutorial) startAliceAndBob() (alice, bob *tutorialMachine) {
 	return alice, bob
 }
 
-// shellPrelude replaces sudo and systemctl, which the sandbox cannot run. The machines share /etc, so a reload moves
-// daemon.json to the directory of this machine's Engine.
+// shellPrelude replaces sudo and systemctl, which the sandbox cannot run. sudo hides all other processes, or setup
+// would edit the files of another machine's dockerd. A reload copies daemon.json to where this machine's Engine reads
+// it. With the containerd image store, setup writes only hosts.toml, which needs no reload.
 const shellPrelude = `
-sudo() { "$@"; }
-systemctl() {
+sudo() {
+	if [ "$*" = "systemctl reload docker" ]; then reload_docker; else unshare --pid --fork --mount-proc "$@"; fi
+}
+reload_docker() {
 	local engine=$(dirname "${DOCKER_HOST#unix://}")
-	[ "$*" = "reload docker" ] && mv /etc/docker/daemon.json "$engine" && kill -HUP "$(cat "$engine/pid")" &&
+	[ -e /etc/docker/daemon.json ] || return 0
+	cp /etc/docker/daemon.json "$engine" && kill -HUP "$(cat "$engine/pid")" &&
 		timeout 60 sh -c 'until docker info 2>&1 | grep -q "Registry Mirrors"; do sleep 0.1; done'
 }
 `
 
 func (m *tutorialMachine) try(line string) (string, error) {
-	args := append(m.place.WithinNet(), "bash", "-c", shellPrelude+line)
+	args := slices.Concat(m.within, []string{"bash", "-c", shellPrelude + line})
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Dir, cmd.Env = m.dir, m.env
 	out, err := cmd.CombinedOutput()

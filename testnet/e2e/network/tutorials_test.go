@@ -19,7 +19,7 @@ func TestTutorialCache(t *testing.T) {
 	tut.pushToHub("postgres:17")
 	alice, _ := tut.startAliceAndBob()
 	tut.addMachine("The runner")
-	tut.placeholders = []string{"10.0.3.7", alice.place.Inside.String()}
+	tut.placeholders = []string{"10.0.3.7", alice.addr.String()}
 
 	tut.step("1. Pull through a node")
 	oneCopy := tut.hub.Counted().Blobs

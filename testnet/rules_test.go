@@ -231,6 +231,7 @@ var groups = []struct {
 		{"internal/diskspace", 0, "the size and free space of a file system", ""},
 		{"internal/units", 0, "formats sizes and durations", ""},
 		{"internal/mountpaths", 0, "the names and paths of the mount service", ""},
+		{"internal/filetype", 0, "recognizes saved error pages, Git LFS pointers and other wrong files", ""},
 		{"internal/lazyregexp", 0, "regular expressions, compiled at their first use", ""},
 		{"internal/gzipat", 0, "random access to the contents of a gzip file", ""},
 		{"internal/keypair", 0, "loads TLS certificate chains, in any order, with their keys", `
@@ -238,7 +239,7 @@ var groups = []struct {
 		{"internal/passphrase", 0, "normalizes passphrases and other secrets, however they were typed or saved", ""},
 		{"internal/pushredirect", 0, "how the node redirects the pushes of clients that have no other host", ""},
 		{"internal/statusline", 0, "puts the reason for refusing a HEAD request into the status line", ""},
-		{"internal/tomlfile", 0, "forgiving parser for TOML files that people edit, with line numbers of the keys", ""},
+		{"internal/tomlfile", 0, "forgiving parser for TOML files that people edit, and an editor that keeps their comments", ""},
 	}},
 	{"Tests and benchmarks", []rule{
 		{"testnet", 6, "scenarios, and the import rules", `

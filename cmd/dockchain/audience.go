@@ -134,7 +134,7 @@ func (a audience) ask(question string, declined error) error {
 	if len(a.alternatives) == 0 {
 		return declined
 	}
-	const hint = "for members only, add --network %s, or set default_network = %[1]q in the configuration file"
+	const hint = "for members only, add --network %s, or run dockchain config set default_network %[1]s"
 	return &nameError{declined, fmt.Sprintf(hint, a.alternatives[0])}
 }
 

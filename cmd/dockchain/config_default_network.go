@@ -61,7 +61,7 @@ func (g *global) noteDefaultNetwork(ctx context.Context, added api.Joined) {
 	}
 	if current := cmp.Or(g.defaultNetwork(), first.network); current != added.Name {
 		g.ui.note("Commands such as publish still use the network %s. For %s, add --network %[2]s, "+
-			"or set default_network = %[2]q in the configuration file.", current, added.Name)
+			"or run: dockchain config set default_network %[2]s", current, added.Name)
 	}
 	err = g.withData(ctx, func(c *api.Client) error {
 		repos, err := c.In("").Repos(ctx)

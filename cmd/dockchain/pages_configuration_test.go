@@ -33,7 +33,7 @@ func configurationPage(t *testing.T) string {
 		"Other commands use a key or variable only for a flag that means the same as that of `run`. For example, `registry`\n"+
 			"also sets `doctor --registry`, but `site` does not set `status --site`.",
 		"On a node with several networks, `default_network` or `DOCKCHAIN_DEFAULT_NETWORK` chooses\n"+
-			"[the one that commands use](network.md#who-sees-what-you-sign) without `--network`.")
+			"[the one that commands use](private-networks.md#the-default-network) without `--network`.")
 	var links []string
 	for _, g := range flagKeys() {
 		links = append(links, "["+g.title+"]("+anchor(g.title)+")")

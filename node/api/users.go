@@ -200,7 +200,7 @@ func registryError(w http.ResponseWriter, status int, code, message string) {
 func refuseClient(w http.ResponseWriter, err error) {
 	message := err.Error()
 	if errors.Is(err, errNotHost) {
-		message += "; dockchain run --registry-host NAME lets clients use another name"
+		message += "; the setting registry_host (--registry-host NAME) lets clients use another name"
 	}
 	registryError(w, http.StatusForbidden, "DENIED", message)
 }

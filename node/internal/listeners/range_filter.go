@@ -38,8 +38,8 @@ func (f *RangeFilter) Guard(next http.Handler) http.Handler {
 		from := client.Addr().Unmap().WithZone("")
 		if err != nil || !f.isServed(r, from) {
 			f.logRefusal(from)
-			api.RefuseClient(w, fmt.Errorf("%w: this node does not serve %s; its owner can, "+
-				"with dockchain run --serve %[2]s", api.ErrRefused, from))
+			api.RefuseClient(w, fmt.Errorf("%w: this node does not serve %s; its owner can add that "+
+				"to the setting serve (--serve %[2]s), and run dockchain restart", api.ErrRefused, from))
 			return
 		}
 		if isBrowser(r) {

@@ -17,7 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
-// docs/network.md, "Private networks": inviting and removing need the founder's author.
+// docs/private-networks.md: inviting and removing need the founder's author.
 func TestOnlyFounderEdits(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -45,7 +45,7 @@ func TestOnlyFounderEdits(t *testing.T) {
 	}
 }
 
-// docs/network.md, "Private networks": an invitation expires by each node's clock, and inviting the name again
+// docs/private-networks.md: an invitation expires by each node's clock, and inviting the name again
 // extends it.
 func TestExpiry(t *testing.T) {
 	t.Parallel()
@@ -77,7 +77,7 @@ func TestExpiry(t *testing.T) {
 	}
 }
 
-// docs/network.md, "Private networks": read-only and removed members cannot publish. A refusal by one member does not
+// docs/private-networks.md: read-only and removed members cannot publish. A refusal by one member does not
 // count while others are connected.
 func TestWhoMayPublish(t *testing.T) {
 	t.Parallel()
@@ -114,7 +114,7 @@ func TestWhoMayPublish(t *testing.T) {
 	}
 }
 
-// docs/network.md, "Private networks": a removal takes effect at once, and so does leaving. Subscribers close the
+// docs/private-networks.md: a removal takes effect at once, and so does leaving. Subscribers close the
 // connections.
 func TestSubscribersSeeChanges(t *testing.T) {
 	t.Parallel()
@@ -140,7 +140,7 @@ func TestSubscribersSeeChanges(t *testing.T) {
 	}
 }
 
-// docs/network.md, "Private networks": a removed member's releases stay, as far as the founder's node had heard of
+// docs/private-networks.md: a removed member's releases stay, as far as the founder's node had heard of
 // them.
 func TestRemovalKeepsKnownEntries(t *testing.T) {
 	t.Parallel()
@@ -167,7 +167,7 @@ func TestRemovalKeepsKnownEntries(t *testing.T) {
 	}
 }
 
-// docs/network.md, "Private networks": the first author that signs gets the member's name, and the others get a
+// docs/private-networks.md: the first author that signs gets the member's name, and the others get a
 // suffix.
 func TestAuthorNames(t *testing.T) {
 	t.Parallel()
@@ -194,7 +194,7 @@ func TestAuthorNames(t *testing.T) {
 	}
 }
 
-// docs/network.md, "Private networks": a runner with an empty disk can pull by a member's name as soon as it has
+// docs/private-networks.md: a runner with an empty disk can pull by a member's name as soon as it has
 // started.
 func TestAuthorOfWaitsForLog(t *testing.T) {
 	t.Parallel()
@@ -227,7 +227,7 @@ func TestAuthorOfWaitsForLog(t *testing.T) {
 	}
 }
 
-// docs/network.md, "Private networks": the founder sees who is in. The record survives a restart.
+// docs/private-networks.md: the founder sees who is in. The record survives a restart.
 func TestPresence(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -63,7 +63,7 @@ func (l *layerDownload) fromSwarm(
 	}
 	small := l.desc.Size < images.MinProvidedBlobSize
 	if small && !registryDown {
-		l.setReason("small blobs come from the registry")
+		l.setReason("strangers are not asked for small blobs")
 		return nil, ErrNoHolders
 	}
 	swarms := x.publicImagesWith(l.ref.Name(), l.desc.Digest)

@@ -61,7 +61,8 @@ type RateLimit struct {
 
 // errNoSite means that the other nodes of a site cannot be queried, because this node is offline or has no site
 // secret. A site is a group of nodes that share a secret.
-var errNoSite = fmt.Errorf("%w: this node is not running, or is in no site with a secret: dockchain run --site NAME --site-secret FILE", errdefs.ErrBadRequest)
+var errNoSite = fmt.Errorf("%w: this node is not running, or is in no site with a secret: "+
+	"dockchain config set site=NAME site_secret=FILE && dockchain restart", errdefs.ErrBadRequest)
 
 // SitePulls returns the image pulls of all nodes in this node's site, newest first, and the nodes that did not
 // respond. A site is a group of nodes that share a secret.

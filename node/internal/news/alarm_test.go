@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/journal/tally"
 )
 
-// docs/trust.md: the alarm lasts as long as a container runs the revoked image.
+// docs/monitoring.md: the alarm lasts as long as a container runs the revoked image.
 func TestAlarmDependsOnWhatRuns(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/journal/forward"
 )
 
-// docs/trust.md: the node reports revoked releases, newer versions of the same kind and rebuilt tags, in one line
+// docs/monitoring.md: the node reports revoked releases, newer versions of the same kind and rebuilt tags, in one line
 // for each repository.
 func TestKinds(t *testing.T) {
 	t.Parallel()
@@ -43,7 +43,7 @@ func TestKinds(t *testing.T) {
 }
 
 // docs/http-api.md: the most urgent news comes first, and an author whose log is frozen has one item.
-// docs/trust.md: --news off turns off all news.
+// docs/monitoring.md: --news off turns off all news.
 func TestList(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -67,7 +67,7 @@ func TestList(t *testing.T) {
 	}
 }
 
-// docs/trust.md: the news is about images that run here, are in the local Docker, are pinned, or were fetched or
+// docs/monitoring.md: the news is about images that run here, are in the local Docker, are pinned, or were fetched or
 // pulled in the last 30 days.
 func TestCoveredImages(t *testing.T) {
 	t.Parallel()
@@ -99,7 +99,7 @@ func TestCoveredImages(t *testing.T) {
 	}
 }
 
-// docs/trust.md: a new version is reported at most once a day.
+// docs/monitoring.md: a new version is reported at most once a day.
 // docs/http-api.md: a request with from and wait waits for something new.
 func TestReportDelay(t *testing.T) {
 	t.Parallel()
@@ -127,7 +127,7 @@ func TestReportDelay(t *testing.T) {
 	}
 }
 
-// docs/trust.md: --mute leaves a repository out, and --unmute includes it again.
+// docs/monitoring.md: --mute leaves a repository out, and --unmute includes it again.
 func TestMute(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -21,7 +21,7 @@ func (f *fixture) addPostgres(n int) {
 	}
 }
 
-// docs/trust.md: the node asks other registries whether your tags moved, unless --news is local or off. It asks
+// docs/monitoring.md: the node asks other registries whether your tags moved, unless --news is local or off. It asks
 // nobody about authors' images.
 func TestPolledTags(t *testing.T) {
 	t.Parallel()
@@ -67,7 +67,7 @@ func TestPolledTags(t *testing.T) {
 	}
 }
 
-// docs/trust.md: the node asks other registries every six hours.
+// docs/monitoring.md: the node asks other registries every six hours.
 func TestPollInterval(t *testing.T) {
 	t.Parallel()
 	for name, uptime := range map[string]time.Duration{"no restart": 2 * day, "hourly restarts": time.Hour} {

@@ -63,7 +63,7 @@ func TestSource(t *testing.T) {
 	}
 }
 
-// docs/trust.md: the node checks your rules on every pull and fetch, by tag and by digest.
+// docs/require-signatures.md: the node checks your rules on every pull and fetch, by tag and by digest.
 func TestRulesApply(t *testing.T) {
 	t.Parallel()
 	for _, r := range routes {
@@ -75,7 +75,7 @@ func TestRulesApply(t *testing.T) {
 	}
 }
 
-// docs/trust.md: trust rules apply to using an image, not to storing or inspecting it.
+// docs/require-signatures.md: trust rules apply to using an image, not to storing or inspecting it.
 func TestSkipRules(t *testing.T) {
 	t.Parallel()
 	for _, r := range routes {

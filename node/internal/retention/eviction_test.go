@@ -48,7 +48,7 @@ func TestEvictionSparesProtectedImages(t *testing.T) {
 }
 
 // storage.md, "What is deleted, and what stays": rejected images go first, then those unused longest and held by the
-// most nodes. Images with fewer holders than --keep-seeders go last. mirrors.md: donated space is freed first.
+// most nodes. Images with fewer holders than --keep-seeders go last. share.md: donated space is freed first.
 func TestEvictionOrder(t *testing.T) {
 	t.Parallel()
 	type state struct {
@@ -92,7 +92,7 @@ func TestEvictionOrder(t *testing.T) {
 	}
 }
 
-// storage.md, "Limit the disk usage": images are evicted to stay within the quota, but an image that does not fit is
+// limits.md, "Limit the disk usage": images are evicted to stay within the quota, but an image that does not fit is
 // refused before anything is deleted for it.
 func TestQuota(t *testing.T) {
 	t.Parallel()
@@ -119,7 +119,7 @@ func TestQuota(t *testing.T) {
 	}
 }
 
-// storage.md, "Limit the disk usage": unused files stay for --gc-grace and are collected every --gc-every.
+// limits.md, "Limit the disk usage": unused files stay for --gc-grace and are collected every --gc-every.
 func TestUnusedFilesExpire(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

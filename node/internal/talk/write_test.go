@@ -34,7 +34,7 @@ func TestQuestionsOff(t *testing.T) {
 	}
 }
 
-// docs/talk.md, "Your own words": --take-back deletes texts on every node, and --mute only on yours.
+// docs/talk.md, "Delete or mute texts": --take-back deletes texts on every node, and --mute only on yours.
 func TestTakeBackAndMute(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -66,7 +66,7 @@ func TestActivity(t *testing.T) {
 		}
 		return err == nil && saved > peers && strings.Contains(b.text(), bytesOf(saved)+" saved")
 	})
-	b.says("Peers gave " + bytesOf(peers))
+	b.says(bytesOf(peers) + " from peers")
 	b.holds("one bar", `document.querySelectorAll("main section:first-of-type svg rect").length === 1`)
 	b.says("bob/kit-web:1.5")
 }
@@ -97,7 +97,7 @@ func TestLanes(t *testing.T) {
 	b.fits("twelve containers")
 	b.press("All 14 containers")
 	b.holds("all lanes", `document.querySelectorAll("rect.run").length === 14 && document.querySelectorAll("rect.crash").length === 1`)
-	b.holds("a table of them", `[...document.querySelectorAll("details tr")].some(r => r.textContent.startsWith("web-13") && r.textContent.endsWith("runs"))`)
+	b.holds("a table of them", `[...document.querySelectorAll("details tr")].some(r => r.textContent.startsWith("web-13") && r.textContent.endsWith("running"))`)
 	if found := has[[]string](b, faults); len(found) > 0 {
 		t.Errorf("containers: %q", found)
 	}
@@ -117,12 +117,12 @@ func TestThirtyDays(t *testing.T) {
 	b.press("Activity")
 	b.says("46.5 GB saved")
 	b.says("of 48 GB pulled in 30 days")
-	b.says("Peers gave 600 MB, neighbours 300 MB of it")
+	b.says("600 MB from peers, including 300 MB from neighbours")
 	bars := has[map[string]float64](b, barsOf)
 	if ratio := bars["near"] / bars["registry"]; math.Abs(ratio-46.5/1.5) > 3 {
 		t.Errorf("saved and paid stand %.1f to 1 in the bars: %v", ratio, bars)
 	}
-	b.press("As a table")
+	b.press("Show as a table")
 	if rows := has[int](b, `document.querySelectorAll("main section:first-of-type tbody tr").length`); rows != 30 {
 		t.Errorf("%d days in the table", rows)
 	}

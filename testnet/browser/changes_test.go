@@ -21,7 +21,7 @@ func TestPageShowsChanges(t *testing.T) {
 	b := open(t, browser(t, phone), phone, link(t, reader))
 	b.says("app:1.")
 	has[string](b, `location.hash = "#/image/alice%2Fapp%3A1.1"`)
-	b.press("What changed since 1.0")
+	b.press("Compare with 1.0")
 	b.says("different, 1 file")
 	b.fits("the changes")
 }

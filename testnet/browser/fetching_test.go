@@ -53,7 +53,7 @@ func TestReadingUndisturbed(t *testing.T) {
 	s := newScene(t)
 	b := open(t, browser(t, phone), phone, link(t, s.reader))
 	b.press("dalia/kit-arabic")
-	b.press("Every reason")
+	b.press("All checks")
 	b.holds("a choice of platforms", `document.querySelector("[aria-label=Platform]")`)
 	has[bool](b, `(() => { const s = document.querySelector("[aria-label=Platform]"); s.value = "linux/arm64"; return s.dispatchEvent(new Event("change")) })()`)
 	b.holds("the other platform", `document.activeElement.value === "linux/arm64" && document.querySelector("[data-layer]")`)
@@ -76,7 +76,7 @@ func TestReadingUndisturbed(t *testing.T) {
 		t.Errorf("another image arrived, and the page went from %s to %s", before, now)
 	}
 	fetch("dalia/kit-arabic:latest")
-	b.holds("the image to be here", `document.querySelector("[data-layer]").textContent === "here" && [...document.querySelectorAll("button")].some(e => e.ariaLabel === "Pin dalia/kit-arabic:latest")`)
+	b.holds("the image to be here", `document.querySelector("[data-layer]").textContent === "stored" && [...document.querySelectorAll("button")].some(e => e.ariaLabel === "Pin dalia/kit-arabic:latest")`)
 	if now := has[string](b, state); now != before {
 		t.Errorf("the image arrived, and its page went from %s to %s", before, now)
 	}

@@ -74,10 +74,10 @@ func TestCopiedCommands(t *testing.T) {
 	second := b.clipboard()
 	pulls(t, second, other.Digest)
 	b.do("opening by a key", chromedp.KeyEvent(kb.Enter))
-	b.says("Said of it")
+	b.says("Endorsements")
 	b.holds("the whole command", `document.querySelector(".get code").textContent === `+quote(second))
 
-	b.press("exactly this digest")
+	b.press("by digest")
 	pulls(t, has[string](b, `document.querySelector(".get code").textContent`), other.Digest)
 	b.press("magnet link")
 	if got := testnet.New(t, 1).Start().Node(0).Fetch(has[string](b, `document.querySelector(".get code").textContent`)); got.Digest != other.Digest {

@@ -51,8 +51,8 @@ func TestNames(t *testing.T) {
 	b.says("xn--lice-43d.example/app:1")
 	b.says("a1ice.example looks like alice.example")
 	has[bool](b, `(location.hash = "#/image/xn--lice-43d.example%2Fapp%3A1", true)`)
-	b.says("a1ice.example names this author (checked")
-	b.says("xn--lice-43d.example names this author (checked")
+	b.says("a1ice.example (verified")
+	b.says("xn--lice-43d.example (verified")
 	b.says("Signed by a stranger")
 	b.fits("names")
 	if found := has[[]string](b, faults); len(found) > 0 {

@@ -24,6 +24,6 @@ func TestNews(t *testing.T) {
 		b.cancel()
 	}
 	b := open(t, browser(t, desk), desk, link(t, s.reader))
-	b.press("Dismiss the news of dalia/kit-bad:1")
+	b.press("Dismiss the notice about dalia/kit-bad:1")
 	b.holds("one left", `document.querySelectorAll(".news li").length === 1`)
 }

@@ -92,8 +92,8 @@ func TestFetch(t *testing.T) {
 		b.holds("the focus on it", `document.activeElement.matches(".rows .open")`)
 		b.do("opening it", chromedp.KeyEvent(kb.Enter))
 		b.says("RUN apt-get update")
-		b.says("Signed by alice, who has a name here but is not trusted yet.")
-		b.press("Every reason")
+		b.says("Signed by alice, whom you do not trust yet.")
+		b.press("All checks")
 		b.holds("seven checks that passed", `document.querySelectorAll(".reasons li:not(.no)").length === 7`)
 		b.says("nobody")
 		b.fits("an image")
@@ -125,13 +125,13 @@ func TestCounts(t *testing.T) {
 	p := publish(t, alice, exchange.PublishRequest{As: "me/app:1"}, testnet.Image{Seed: 9, Layers: []int64{100}})
 	reader.AwaitSearch("app", p.Digest)
 	b := open(t, browser(t, phone), phone, link(t, reader))
-	b.says("0 images here")
+	b.says("0 images stored")
 	b.press("alice/app:1")
 	b.press("Fetch to this node")
 	b.press("Remove alice/app:1") // it is here
 	b.press("Keep it")
 	b.press("Images")
-	b.says("1 image here")
+	b.says("1 image stored")
 
 	// Another program fetches one, which is over before the page looks again.
 	p = publish(t, alice, exchange.PublishRequest{As: "me/small:1"}, testnet.Image{Seed: 10, Layers: []int64{100}})
@@ -139,7 +139,7 @@ func TestCounts(t *testing.T) {
 	if _, err := reader.Exchange().AskFetch(t.Context(), exchange.FetchAsked{Target: "alice/small:1"}); err != nil {
 		t.Fatal(err)
 	}
-	b.says("2 images here")
+	b.says("2 images stored")
 }
 
 // Untrusted strings are always rendered as text, never as markup.
@@ -185,7 +185,7 @@ func TestLongAndMany(t *testing.T) {
 		b := open(t, browser(t, s), s, link(t, reader))
 		b.says(long[:50])
 		b.fits("search")
-		for _, one := range []struct{ name, says string }{{"alice/" + long[:50], "docker pull"}, {"alice/none", "Layers"}, {"alice/several", "to fetch"}, {"alice/many", "Show more of 20,000 layers"}} {
+		for _, one := range []struct{ name, says string }{{"alice/" + long[:50], "docker pull"}, {"alice/none", "Layers"}, {"alice/several", "not fetched"}, {"alice/many", "Show more of 20,000 layers"}} {
 			b.press("Images")
 			b.press(one.name)
 			b.says(one.says)
@@ -208,13 +208,13 @@ func TestNodeComesBack(t *testing.T) {
 	b.says("saved today")
 	reader.Stop()
 	b.press("Peers")
-	b.says("The node does not answer")
+	b.says("The node is not responding")
 	b.says("dockchain run") // with a button that copies it
 	b.holds("what was read to be grey and off", `document.querySelector("main").inert`)
 	reader.Start()
-	b.says("Others reach this node at")
+	b.says("This node's addresses")
 	b.holds("the page to be in use again", `!document.querySelector("main").inert`)
-	if strings.Contains(b.text(), "does not answer") {
+	if strings.Contains(b.text(), "is not responding") {
 		t.Error("the page goes on saying that the node is gone")
 	}
 }
@@ -225,7 +225,7 @@ func TestPastedLink(t *testing.T) {
 	other := testnet.New(t, 1).Start().Node(0)
 	p := other.Publish("found:1", testnet.Image{Seed: 5, Layers: []int64{5000}})
 	b := open(t, browser(t, desk), desk, link(t, alone))
-	b.says("This node is alone")
+	b.says("No images or peers yet")
 	has[bool](b, `(() => { const e = document.querySelector("#words"); e.value = " '" + `+quote(p.Magnet)+` + "' "; return e.dispatchEvent(new Event("input")) })()`)
 	b.says("found:1")
 	b.press("Fetch to this node")
@@ -285,7 +285,7 @@ func TestRemove(t *testing.T) {
 		b.says("alice/fetched:1")
 		b.press("Remove me/own:1")
 		b.says("Remove me/own:1?")
-		b.says("Others can no longer get it")
+		b.says("Others will no longer get it")
 		b.fits("a question")
 		b.press("Keep it")
 		b.holds("the question to go", `!document.querySelector("dialog")`)
@@ -295,7 +295,7 @@ func TestRemove(t *testing.T) {
 	b := open(t, browser(t, desk), desk, link(t, reader))
 	b.press("Storage")
 	b.press("alice/fetched:1")
-	b.says("exactly this digest") // the list has gone
+	b.says("by digest") // the list has gone
 	b.press("Remove")
 	b.says("You can fetch it again")
 	b.press("Remove it")
@@ -303,8 +303,8 @@ func TestRemove(t *testing.T) {
 	b.press("Storage")
 	b.press("Remove me/own:1")
 	b.press("Remove it")
-	b.says("None.")
-	b.press("Make room") // which first says what would go
+	b.says("No images.")
+	b.press("Free up space") // which first says what would go
 	b.holds("an answer", `/^(Nothing to remove|Remove .*\?)$/.test(document.querySelector("dialog h2")?.textContent)`)
 	has[bool](b, `[...document.querySelectorAll("dialog button")].at(-1).click() ?? true`)
 	b.holds("the question to go", `!document.querySelector("dialog")`)
@@ -323,8 +323,8 @@ func TestShortID(t *testing.T) {
 	b := open(t, browser(t, desk), desk, link(t, alice))
 	b.says("hello:1")
 	b.do("typing", chromedp.SendKeys(chromedp.CSS("#words"), p.Author[:8]+"…"+p.Author[55:]+"/hello:1"))
-	b.says("What “" + p.Author[:8] + "…")
-	b.says("you know the author")
+	b.says("Matches for “" + p.Author[:8] + "…")
+	b.holds("a known author", `document.querySelector(".meta span")?.textContent === "known author"`)
 	b.do("going to the first", chromedp.KeyEvent(kb.Enter))
 	b.holds("the focus on it", `document.activeElement.matches(".rows .open")`)
 	b.do("opening it", chromedp.KeyEvent(kb.Enter))

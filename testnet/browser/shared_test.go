@@ -38,9 +38,9 @@ func TestSharedImage(t *testing.T) {
 	b := open(t, browser(t, phone), phone, link(t, reader))
 	b.says("shared by alice")
 	b.press(at)
-	b.says("Signed by nobody, shared by alice.")
+	b.says("Unsigned, shared by alice.")
 	b.says("RUN make known")
-	b.says("All say the same")
+	b.says("All sharers report the same digest")
 	b.fits("a shared image")
 	b.press("Fetch to this node")
 	b.press("Pin")
@@ -59,10 +59,10 @@ func TestSharedImage(t *testing.T) {
 		return len(found) == 1 && found[0].Standing.String() == "33  1 person"
 	})
 	b.do("reloading", chromedp.Reload())
-	b.says("standing 33 by 1 person")
+	b.says("standing 33/100 (1 report)")
 	b.fits("a shared image that somebody signed")
 	b.press("Images")
-	b.holds("the list to tell it", `[...document.querySelectorAll(".rows .meta span")].some(e => e.textContent === "standing 33 by 1 person")`)
+	b.holds("the list to tell it", `[...document.querySelectorAll(".rows .meta span")].some(e => e.textContent === "standing 33/100 (1 report)")`)
 	b.fits("images with a standing")
 }
 

@@ -31,7 +31,7 @@ func TestActivityOfSite(t *testing.T) {
 	testnet.Await(t, "the members to meet", func() bool { return fixture.Services(reader.Exchange()).Site.Status().Members == 1 })
 	b := open(t, browser(t, desk), desk, link(t, reader))
 	b.press("Activity")
-	b.says("No client has pulled anything yet.")
+	b.says("No pulls yet.")
 	b.press("All of office")
 	b.says("machine-0")
 	b.says("on machine-1")
@@ -40,5 +40,5 @@ func TestActivityOfSite(t *testing.T) {
 	b.press("All of office")
 	b.says("no answer")
 	b.press("This node")
-	b.says("No client has pulled anything yet.")
+	b.says("No pulls yet.")
 }

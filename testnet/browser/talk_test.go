@@ -27,7 +27,7 @@ func TestTalkOnThePage(t *testing.T) {
 	write(asker, "a\u202eb", "Ask about")
 	asker.says("turns the direction of writing")
 	write(asker, evil, "Ask about")
-	asker.says("waits for alice")
+	asker.says("waiting for alice")
 
 	testnet.Await(t, "the question", func() bool {
 		s, err := api.NewLocalClient(alice.Handler()).Status(t.Context())
@@ -41,7 +41,7 @@ func TestTalkOnThePage(t *testing.T) {
 	}
 	author.fits("the inbox")
 	write(author, "Fixed in *1.2*", "Answer in thread")
-	author.says("Nothing waits for you")
+	author.says("Your inbox is empty")
 
 	reader.AwaitSearch("app", publish(t, alice, exchange.PublishRequest{As: "me/app:1.2"}, testnet.Image{Seed: 52, Layers: []int64{10}}).Digest)
 	has[string](asker, `location.hash = "#/image/alice%2Fapp%3A1.2"`)
@@ -49,7 +49,7 @@ func TestTalkOnThePage(t *testing.T) {
 	asker.says("Fixed in 1.2")
 	asker.fits("the threads")
 	asker.onlyHere(reader)
-	asker.press("Take back")
+	asker.press("Retract")
 	asker.says("are deleted here")
 
 	c := api.NewLocalClient(reader.Handler())
@@ -58,5 +58,5 @@ func TestTalkOnThePage(t *testing.T) {
 		t.Fatal(err)
 	}
 	has[string](asker, `location.hash = "#/image/alice%2Fapp%3A1.0"`)
-	asker.says("me sealed a document on")
+	asker.says("you sealed a document on")
 }

@@ -79,9 +79,9 @@ func TestEveryView(t *testing.T) {
 	pulled(t, s.reader, "bob/kit-web", "1.5")
 	views := []struct{ name, at, says string }{
 		{"images", "#/", "saved today"}, {"a search", "#/search/kit", "kit-arabic"}, {"nothing found", "#/search/nowhere", "No image matches"},
-		{"a trusted image", "#/image/bob%2Fkit-web%3A1.5", "README, signed by its author"}, {"a stranger's", "#/image/" + strings.ReplaceAll(s.images["kit-debug:1.29"].Author+"/kit-debug:1.29", "/", "%2F"), "Said of it"},
-		{"a shared one", "#/image/" + strings.ReplaceAll(s.shared, "/", "%2F"), "Who shares it"}, {"a revoked one", "#/image/dalia%2Fkit-bad%3A1", "Do not use it"},
-		{"activity", "#/activity", "Ran on this machine"}, {"storage", "#/storage", "Images on this node"}, {"mine", "#/mine", "kit-own"}, {"peers", "#/peers", "Others reach this node at"}, {"an error", "#/image/me%2Fnothing%3A1", "me/nothing:1"},
+		{"a trusted image", "#/image/bob%2Fkit-web%3A1.5", "README, signed by its author"}, {"a stranger's", "#/image/" + strings.ReplaceAll(s.images["kit-debug:1.29"].Author+"/kit-debug:1.29", "/", "%2F"), "Endorsements"},
+		{"a shared one", "#/image/" + strings.ReplaceAll(s.shared, "/", "%2F"), "All sharers report"}, {"a revoked one", "#/image/dalia%2Fkit-bad%3A1", "Do not use it"},
+		{"activity", "#/activity", "Containers on this machine"}, {"storage", "#/storage", "Images on this node"}, {"mine", "#/mine", "kit-own"}, {"peers", "#/peers", "This node's addresses"}, {"an error", "#/image/me%2Fnothing%3A1", "me/nothing:1"},
 	}
 	for _, sz := range []size{desk, phone} {
 		b := open(t, browser(t, sz), sz, link(t, s.reader))
@@ -122,9 +122,9 @@ func TestSigners(t *testing.T) {
 	for _, one := range []struct{ name, kind, list, page string }{
 		{"me/kit-own:1.29", "yes", "signed by you", "Signed by you."},
 		{"bob/kit-web:1.5", "yes", "signed by bob, whom you trust", "Signed by bob, whom you trust."},
-		{"dalia/kit-arabic:latest", "none", "signed by dalia", "Signed by dalia, who has a name here but is not trusted yet."},
-		{s.images["kit-debug:1.29"].Author + "/kit-debug:1.29", "mind", "signed by a stranger", "Signed by a stranger. No one you trust vouches for it."},
-		{s.shared, "mind", "signed by nobody, shared by bob", "Signed by nobody, shared by bob."},
+		{"dalia/kit-arabic:latest", "none", "signed by dalia", "Signed by dalia, whom you do not trust yet."},
+		{s.images["kit-debug:1.29"].Author + "/kit-debug:1.29", "mind", "signed by a stranger", "Signed by a stranger. No one you trust endorses it."},
+		{s.shared, "mind", "unsigned, shared by bob", "Unsigned, shared by bob."},
 	} {
 		has[bool](b, `(location.hash = "#/search/kit", true)`)
 		row := `[...document.querySelectorAll(".rows > li")].find(e => e.querySelector("[title='` + one.name + `']") || e.textContent.includes("more tag") && ` + quote(one.name) + `.includes(e.querySelector("b").textContent))`

@@ -11,7 +11,7 @@ let span = "";
 
 export async function activityView(box, _, signal) {
   const all = make("div"), fill = async () => {
-    const saved = sheet(), ran = sheet(heading("Ran on this machine")), pulled = sheet(heading("Pulls"));
+    const saved = sheet(), ran = sheet(heading("Containers on this machine")), pulled = sheet(heading("Pulls"));
     all.replaceChildren(saved, ran, pulled);
     await Promise.all([savings(saved, signal), (everywhere ? machines : running)(ran, signal), pulls(pulled, signal)]);
   };
@@ -29,34 +29,34 @@ async function savings(box, signal) {
     return {day, name, saved, paid, peers: sum(list, "bytes_from_peers"), parts: [["near", saved], ["registry", paid]], title: `${name}: ${bytes(saved)} saved, ${bytes(paid)} from registries`};
   });
   const saved = sum(all, "saved"), paid = sum(all, "paid"), name = days === 365 ? "1 year" : days + " days";
-  box.replaceChildren(...shown([missing(silent)]), make("div", {class: "line"}, make("div", {}, make("p", {class: "big"}, bytes(saved) + " saved"), soft(`of ${bytes(saved + paid)} pulled in ${name}: so much did not come from registries`)),
-    make("span", {class: "end"}, choose("Time", days === 14 ? [["14", "14 days"], ...spans] : spans, span, async value => {
+  box.replaceChildren(...shown([missing(silent)]), make("div", {class: "line"}, make("div", {}, make("p", {class: "big"}, bytes(saved) + " saved"), soft(`of ${bytes(saved + paid)} pulled in ${name}`)),
+    make("span", {class: "end"}, choose("Period", days === 14 ? [["14", "14 days"], ...spans] : spans, span, async value => {
       span = value;
       await savings(box, signal);
       box.querySelector("select").focus();
     }))),
-  bars("What clients pulled, by day", all),
-  make("p", {class: "small line"}, key("near", "saved " + bytes(saved)), key("registry", "from registries " + bytes(paid)), make("span", {class: "end soft"}, `Peers gave ${bytes(sum(registries, "bytes_from_peers"))}, neighbours ${bytes(sum(registries, "bytes_from_neighbours"))} of it`)),
+  bars("Pulls by day", all),
+  make("p", {class: "small line"}, key("near", "saved " + bytes(saved)), key("registry", "from registries " + bytes(paid)), make("span", {class: "end soft"}, `${bytes(sum(registries, "bytes_from_peers"))} from peers, including ${bytes(sum(registries, "bytes_from_neighbours"))} from neighbours`)),
   figures(["Day", "#Saved", "#From registries", "#From peers"], all.filter(d => d.saved || d.paid || d.peers).reverse().map(d => [date(d.day), bytes(d.saved), bytes(d.paid), bytes(d.peers)])));
 }
 
 async function running(box, signal) {
   const [runs, {images}] = await Promise.all([runsOf(signal), get("top?order=worst&limit=5", signal).catch(() => ({images: []}))]);
-  if (!runs) return box.append(soft("The node does not watch this machine's containers. To keep a journal of them:"), command("dockchain run --watch-docker"));
-  box.firstChild.append(make("span", {class: "soft small"}, "the last 24 hours"), make("span", {class: "end small"}, key("crash", "ended badly")));
+  if (!runs) return box.append(soft("The node does not watch this machine's containers. To record them, start it with:"), command("dockchain run --watch-docker"));
+  box.firstChild.append(make("span", {class: "soft small"}, "last 24 hours"), make("span", {class: "end small"}, key("crash", "failed")));
   box.append(...lanes(runs));
   const worst = images.filter(i => i.bad > 0);
-  if (worst.length) box.append(make("h3", {}, "Most bad days"), table(["Image", "#Bad days", "#Clean days"], worst.map(i => [make("bdi", {}, i.name || i.release || short(i.digest ?? i.config)), i.bad, i.clean])));
+  if (worst.length) box.append(make("h3", {}, "Most failures"), table(["Image", "#Days with failures", "#Days without"], worst.map(i => [make("bdi", {}, i.name || i.release || short(i.digest ?? i.config)), i.bad, i.clean])));
 }
 
 async function pulls(box, signal, limit = 20) {
   const list = (await get("pulls" + query({limit, site: everywhere}), signal)).pulls;
-  if (!list.length) return box.append(soft("No client has pulled anything yet."));
+  if (!list.length) return box.append(soft("No pulls yet."));
   const source = p => [["disk", p.bytes_from_disk], ["near", p.bytes_from_neighbours], ["peers", p.bytes_from_peers - p.bytes_from_neighbours], ["registry", p.bytes_from_upstream]];
   const size = p => source(p).reduce((n, [, v]) => n + v, 0), words = {disk: "this disk", near: "neighbours", peers: "other peers", registry: "registries"};
   box.replaceChildren(heading("Pulls", make("span", {class: "end small wide line"}, Object.entries(words).map(([kind, text]) => key(kind, text)))),
-    table(["Image", "From*", "#Size", "#Took*", "#When"], list.map(p => [
-      [make("a", {href: to(p.name)}, named(p.name)), p.state === "failed" && make("span", {class: "no-word small"}, " failed: ", make("bdi", {}, p.why || "nobody had it")), p.state === "running" && make("span", {class: "soft small"}, " now"), p.member && make("span", {class: "soft small"}, " on ", make("bdi", {}, p.member))],
+    table(["Image", "Source*", "#Size", "#Duration*", "#When"], list.map(p => [
+      [make("a", {href: to(p.name)}, named(p.name)), p.state === "failed" && make("span", {class: "no-word small"}, " failed: ", make("bdi", {}, p.why || "not found")), p.state === "running" && make("span", {class: "soft small"}, " running"), p.member && make("span", {class: "soft small"}, " on ", make("bdi", {}, p.member))],
       make("span", {title: source(p).filter(([, v]) => v > 0).map(([kind, v]) => words[kind] + " " + bytes(v)).join(", ")}, share(source(p), {class: "source"})), bytes(size(p)), duration(p.seconds), ago(p.started)])));
   if (list.length === limit && limit < 1000) {
     box.append(make("button", {type: "button", click: async () => {

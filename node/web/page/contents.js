@@ -10,7 +10,7 @@ export function layersOf(contents, ref, signal) {
   let drawn = 0;
   const next = () => {
     body.append(...layers.slice(drawn, drawn += drawn ? 500 : layersAtOnce).map(l => make("tr", {title: l.digest}, make("td", {class: "n"}, bytes(l.size)),
-      make("td", {}, l.step ? make("code", {dir: "auto"}, l.step) : make("span", {class: "soft"}, "The image does not say how this layer was made.")), make("td", {class: "n small soft", "data-layer": true}, l.local ? "here" : "to fetch"))));
+      make("td", {}, l.step ? make("code", {dir: "auto"}, l.step) : make("span", {class: "soft"}, "No build step recorded")), make("td", {class: "n small soft", "data-layer": true}, l.local ? "stored" : "not fetched"))));
     more.replaceChildren(...(drawn < layers.length ? [make("button", {type: "button", click: next}, "Show more of " + count(layers.length, "layer"))] : []));
   };
   next();
@@ -20,7 +20,7 @@ export function layersOf(contents, ref, signal) {
     box.replaceWith(other);
     other.querySelector("select").focus({preventScroll: true});
   });
-  const box = sheet(heading("Layers", choice, make("span", {class: "end small soft", "data-here": bytes(contents.size)}, layers.length ? `${bytes(have)} of ${bytes(contents.size)} are here` : "none")),
+  const box = sheet(heading("Layers", choice, make("span", {class: "end small soft", "data-here": bytes(contents.size)}, layers.length ? `${bytes(have)} of ${bytes(contents.size)} stored` : "none")),
     layers.length > 0 && blocks(layers, contents.size, have), make("table", {class: "layers"}, body), more);
   return box;
 }
@@ -38,16 +38,16 @@ function blocks(layers, size, have) {
 
 // arrived marks the layers on the page as here, where they stand.
 export function arrived() {
-  document.querySelectorAll("[data-layer]").forEach(e => e.textContent = "here");
-  document.querySelectorAll("[data-here]").forEach(e => e.textContent = "all " + e.dataset.here + " are here");
+  document.querySelectorAll("[data-layer]").forEach(e => e.textContent = "stored");
+  document.querySelectorAll("[data-here]").forEach(e => e.textContent = "all " + e.dataset.here + " stored");
   document.querySelectorAll("svg.bar .track").forEach(e => e.setAttribute("class", "done"));
 }
 
 export function startOf(run) {
   const quoted = words => (words ?? []).map(w => /^[\w@%+=:,./-]+$/.test(w) ? w : "'" + w.replaceAll("'", "'\\''") + "'").join(" ");
   const list = l => l?.length > 0 && theirs("span", l.join(", "));
-  return sheet(heading("Runs"), facts([["User", theirs("span", run.user || "root")], ["Ports", list(run.ports) || "none"], ["Volumes", list(run.volumes)], ["Directory", run.directory && theirs("span", run.directory)],
-    ["Starts", make("code", {dir: "auto"}, quoted([...(run.entrypoint ?? []), ...(run.command ?? [])]) || "no command of its own")]]));
+  return sheet(heading("Configuration"), facts([["User", theirs("span", run.user || "root")], ["Ports", list(run.ports) || "none"], ["Volumes", list(run.volumes)], ["Directory", run.directory && theirs("span", run.directory)],
+    ["Command", make("code", {dir: "auto"}, quoted([...(run.entrypoint ?? []), ...(run.command ?? [])]) || "none")]]));
 }
 
 // tree builds what the node made of a Markdown document.

@@ -19,7 +19,7 @@ export async function imageView(box, ref, signal) {
     image = await get("show" + query({ref}), signal);
   } catch (e) {
     if (e.code !== "not_found") throw e;
-    wait.textContent = "This node has not heard of it yet. It is asking others …";
+    wait.textContent = "Asking peers for this image …";
     image = await get("show" + query({ref, look: "true"}), signal);
   }
   const refused = e => {
@@ -41,7 +41,7 @@ export async function imageView(box, ref, signal) {
     make("div", {class: "two"},
       make("div", {}, later(readme, make("span", {hidden: true}), r => sheet(make("p", {class: "small soft"}, "README, signed by its author"), make("div", {class: "readme", dir: "auto"}, tree(r.nodes)))),
         !image.shared && later(talkOf(image, signal), make("span", {hidden: true}), e => e),
-        later(contents, sheet(heading("Layers"), soft("Looking for somebody who has it …")), c => layersOf(c, described, signal), e => sheet(heading("Layers"), soft(e.message)))),
+        later(contents, sheet(heading("Layers"), soft("Looking for peers …")), c => layersOf(c, described, signal), e => sheet(heading("Layers"), soft(e.message)))),
       make("div", {}, later(contents, make("span", {hidden: true}), startOf), changes(image, signal), holders(image, peers), image.shared && whoShares(image), opinions(image, signal), about(image)))].filter(Boolean));
 }
 
@@ -60,7 +60,7 @@ function verdictOf(verdict, image) {
   const every = !verdict.unknown && make("button", {type: "button", class: "plain", "aria-expanded": "false", click: e => {
     rest.hidden = !rest.hidden;
     e.target.setAttribute("aria-expanded", String(!rest.hidden));
-  }}, "Every reason");
+  }}, "All checks");
   return make("div", {class: "verdict " + kind}, badge(kind, sign), make("div", {}, make("p", {}, known ? make("b", {}, sentence) : [make("b", {}, "Do not use it: "), why], " ", every),
     !known && make("ul", {class: "reasons"}, failed.map(line)), rest));
 }
@@ -70,7 +70,7 @@ function getIt(image, asked, pinned, signal) {
   const [whose, repository] = parts(image.ref), exact = whose + repository + "@" + image.digest, target = isLink(asked) ? asked : image.shared ? image.magnet : image.ref + "@" + image.digest;
   let tool = localStorage.getItem("tool") ?? "docker", form = "tag";
   const code = make("code", {}), text = () => form === "link" ? image.magnet : pull(form === "digest" ? exact : image.ref, tool);
-  const forms = [["docker", "tool"], ["podman", "tool"], ["exactly this digest", "digest"], ["magnet link", "link"]].map(([name, kind]) => make("button", {type: "button", class: "plain", click: () => {
+  const forms = [["docker", "tool"], ["podman", "tool"], ["by digest", "digest"], ["magnet link", "link"]].map(([name, kind]) => make("button", {type: "button", class: "plain", click: () => {
     if (kind === "tool") localStorage.setItem("tool", tool = name);
     form = kind === "tool" ? form === "link" ? "tag" : form : form === kind ? "tag" : kind;
     show();
@@ -98,7 +98,7 @@ function getIt(image, asked, pinned, signal) {
     pinned &&= is;
     remove.hidden = !is;
     label(go, is ? pinned ? "Unpin" : "Pin" : "Fetch to this node", image.ref);
-    go.title = is ? "A pinned image stays, whatever the quota says." : "";
+    go.title = is ? "The node never removes a pinned image to free up space." : "";
   }
   here(image.local);
   watch.each(signal, fetches => {
@@ -107,28 +107,28 @@ function getIt(image, asked, pinned, signal) {
     done = ended;
     coming = !!f;
     if (f) {
-      write(go, f.state === "waiting" ? "Waits for its turn" : f.total ? `${bytes(f.done)} of ${bytes(f.total)}` : "Looking for it …");
+      write(go, f.state === "waiting" ? "Queued" : f.total ? `${bytes(f.done)} of ${bytes(f.total)}` : "Looking for peers …");
       if (!was) go.setAttribute("aria-label", "Fetching " + image.ref);
     } else if (fresh && !image.local) {
       here(true);
       arrived();
     } else if (was) here(image.local);
   });
-  return sheet(make("div", {class: "get"}, code, copier("Copy", image.ref, text, {class: "first"}), go, remove), make("p", {class: "small soft forms"}, "As ", forms));
+  return sheet(make("div", {class: "get"}, code, copier("Copy", image.ref, text, {class: "first"}), go, remove), make("p", {class: "small soft forms"}, forms));
 }
 
 function holders(image, peers) {
   const list = (image.holders ?? []).map(a => a.split("/p2p/").pop()).map(id => peers.find(p => p.id === id) ?? {id}), near = list.map(p => p.latency_ms).filter(Boolean).sort((a, b) => a - b)[0];
-  return sheet(heading("Who has it"), make("p", {}, list.length ? count(list.length, "node") + (near ? `, the nearest ${duration(near / 1000)} away` : "") : image.local ? "This node, and nobody else that it knows" : "Nobody that this node knows now. A fetch searches further."),
-    list.length > 0 && make("details", {}, make("summary", {class: "small soft"}, "Which nodes"), list.map(p => make("p", {class: "small"}, make("code", {title: p.id}, short(p.id)), " ", (p.reasons ?? []).join("; ") || "Nothing is known about it yet."))));
+  return sheet(heading("Available from"), make("p", {}, list.length ? count(list.length, "node") + (near ? `, the nearest ${duration(near / 1000)} away` : "") : image.local ? "This node. No known peer has it." : "No known peer has it. A fetch searches the network."),
+    list.length > 0 && make("details", {}, make("summary", {class: "small soft"}, "Show nodes"), list.map(p => make("p", {class: "small"}, make("code", {title: p.id}, short(p.id)), " ", (p.reasons ?? []).join("; ") || "Nothing is known about it yet."))));
 }
 
 function about(image) {
   const said = name => image.labels?.["org.opencontainers.image." + name], source = said("source");
   return sheet(heading("About"), facts([
     ["Author", image.author && make("code", {title: image.author}, short(image.author))],
-    ["Names", image.names && make("div", {}, image.names.map(n => make("div", {}, `${n.name} names this author (checked ${date(n.checked)})`)))], ["Log", image.author && `entry ${image.entry} of ${image.log_size}`],
-    ["Dated", image.dated && theirs("span", `said before ${new Date(image.dated.before).toUTCString()}, by ${image.dated.by}`)],
+    ["Names", image.names && make("div", {}, image.names.map(n => make("div", {}, `${n.name} (verified ${date(n.checked)})`)))], ["Log", image.author && `entry ${image.entry} of ${image.log_size}`],
+    ["Timestamp", image.dated && theirs("span", `signed before ${new Date(image.dated.before).toUTCString()}, according to ${image.dated.by}`)],
     ["Source", source && (/^https?:\/\//i.test(source) ? make("a", {href: source, rel: "noopener noreferrer nofollow", target: "_blank"}, source) : theirs("span", source))],
     ["Revision", said("revision") && theirs("span", said("revision"))], ["Licence", said("licenses") && theirs("span", said("licenses"))], ["Platforms", (image.platforms ?? []).join(", ")], ["Digest", make("code", {}, image.digest)],
   ]));

@@ -38,7 +38,7 @@ export async function imagesView(box, words, signal, group = true) {
   });
   choice.addEventListener("focus", () => platforms.forEach(p => [...choice.options].some(o => o.value === p) || choice.append(make("option", {}, p))));
   box.append(make("h1", {class: "unseen"}, "Images"), news, home, make("div", {class: "line filters"},
-    chips("Which images", [["", "All"], ["trusted", "Trusted"], ["local", "On this node"]], filter.which, value => {
+    chips("Filter", [["", "All"], ["trusted", "Trusted"], ["local", "On this node"]], filter.which, value => {
       filter.which = value;
       find();
     }), total, make("span", {class: "end"}, choice)), coverage, rows, more);
@@ -48,7 +48,7 @@ export async function imagesView(box, words, signal, group = true) {
     if (words) return news.replaceChildren();
     newsList(signal).then(list => words || news.replaceChildren(...list));
     const s = await look(signal);
-    home.replaceChildren(...unread(s.talk), make("a", {href: "#/peers"}, count(s.peers, "peer")), make("a", {href: "#/storage"}, `${count(s.images, "image")} here, ${bytes(s.bytes)}`),
+    home.replaceChildren(...unread(s.talk), make("a", {href: "#/peers"}, count(s.peers, "peer")), make("a", {href: "#/storage"}, `${count(s.images, "image")} stored, ${bytes(s.bytes)}`),
       make("a", {href: "#/activity"}, bytes(s.today?.bytes_saved ?? 0) + " saved today"));
   };
   await Promise.all([glance(), find()]);
@@ -65,9 +65,9 @@ export async function imagesView(box, words, signal, group = true) {
 }
 
 async function nothing(words, signal) {
-  if (words || filter.which || filter.platform) return [soft("No image matches. A magnet link works at once: paste it above.")];
-  return (await look(signal)).peers ? [soft("This node has not heard of any image yet. To publish one of yours:"), inThis("dockchain publish IMAGE")]
-    : [soft("This node is alone, and has not heard of any image yet. It looks for others automatically. To connect to a node that you know:"), inThis("dockchain peers --connect ADDRESS")];
+  if (words || filter.which || filter.platform) return [soft("No image matches. If you have a magnet link, paste it above.")];
+  return (await look(signal)).peers ? [soft("No images yet. To publish one:"), inThis("dockchain publish IMAGE")]
+    : [soft("No images or peers yet. The node looks for peers automatically. To connect to a node that you know:"), inThis("dockchain peers --connect ADDRESS")];
 }
 
 function row(image) {
@@ -81,6 +81,6 @@ function row(image) {
   return make("li", {}, badge(kind, sign),
     make("p", {class: "name"}, make("a", {href: to(image.ref), class: "open"}, named(image.ref)), otherTags(image)),
     copier(["Copy", make("span", {class: "wide"}, " pull")], image.ref, () => pull(image.ref)),
-    text ? theirs("p", text, {class: "says"}) : make("p", {class: "says soft"}, image.shared ? "An image of another registry" : "No description"),
+    text ? theirs("p", text, {class: "says"}) : make("p", {class: "says soft"}, image.shared ? "From another registry" : "No description"),
     make("p", {class: "meta small soft"}, says.filter(Boolean).map(s => s instanceof Element ? s : make("span", {}, s))));
 }

@@ -17,8 +17,8 @@ const views = [["Images", "#/"], ["Activity", "#/activity"], ["Storage", "#/stor
 let leave = new AbortController(), whole = false, seek = null;
 
 function signedOut(why) {
-  return sheet(make("h1", {}, "Sign in"), make("p", {}, why || "This tab is not signed in to the node. Run this where the node runs. It opens this page, signed in:"), command("dockchain web"),
-    soft("On a machine without a browser, dockchain web --print prints a link for another one."));
+  return sheet(make("h1", {}, "Sign in"), make("p", {}, why || "To sign in, run this on the node's machine:"), command("dockchain web"),
+    soft("If that machine has no browser, get a link with dockchain web --print."));
 }
 
 // address is the view and what it is of.

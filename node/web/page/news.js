@@ -8,12 +8,12 @@ const signs = {revoked: ["no", "✗"], frozen: ["no", "✗"], newer: ["none", "�
 
 // newsList has a line for each that nobody read yet. Without news it gives no element.
 export async function newsList(signal) {
-  const list = (await get("news", signal).catch(() => ({news: []}))).news.filter(n => !n.read), box = make("ul", {class: "rows news", "aria-label": "News of your images"});
+  const list = (await get("news", signal).catch(() => ({news: []}))).news.filter(n => !n.read), box = make("ul", {class: "rows news", "aria-label": "News about your images"});
   const show = n => {
     const [kind, sign] = signs[n.kind] ?? ["none", "•"];
     return make("li", {}, badge(kind, sign), make("p", {class: "name"}, make("a", {href: to(n.newer || n.ref), class: "open"}, named(n.ref)), " ", make("bdi", {class: kind + "-word"}, n.text), n.reason && [": “", make("bdi", {}, n.reason), "”"]),
       make("p", {class: "meta small soft"}, n.runs_as?.length > 0 && make("span", {class: "no-word"}, "runs here as ", make("bdi", {}, n.runs_as.join(", "))), n.command && make("code", {}, n.command), ago(n.since)),
-      make("div", {class: "line"}, n.command && copier("Copy", "the command for " + n.ref, () => n.command), action("Dismiss", "the news of " + n.ref, async b => {
+      make("div", {class: "line"}, n.command && copier("Copy", "the command for " + n.ref, () => n.command), action("Dismiss", "the notice about " + n.ref, async b => {
         await ask("DELETE", "news/" + encodeURIComponent(n.id));
         b.closest("li").remove();
         if (!box.querySelector("li")) box.remove();
@@ -21,7 +21,7 @@ export async function newsList(signal) {
   };
   box.append(...list.slice(0, newsAtFirst).map(show));
   if (list.length > newsAtFirst) {
-    const more = make("li", {class: "more"}, make("button", {type: "button", class: "plain", click: () => more.replaceWith(...list.slice(newsAtFirst).map(show))}, `${list.length - newsAtFirst} more news`));
+    const more = make("li", {class: "more"}, make("button", {type: "button", class: "plain", click: () => more.replaceWith(...list.slice(newsAtFirst).map(show))}, `Show ${list.length - newsAtFirst} more`));
     box.append(more);
   }
   return list.length ? [box] : [];

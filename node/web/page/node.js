@@ -3,7 +3,7 @@ import {command, at, trouble} from "./elements.js";
 
 class Refusal extends Error {
   constructor(status, error) {
-    super(error?.message ?? "the node answered " + status);
+    super(error?.message ?? "The node returned HTTP " + status);
     Object.assign(this, {status, code: error?.code});
   }
 }
@@ -51,7 +51,7 @@ export const look = async signal => status = await get("status", signal);
 // away says that the node is gone, with the command that starts it. What was read stays, in grey and without its buttons.
 function away() {
   if (lost) return;
-  trouble("The node does not answer. This page continues when it does. To start it:", command(status?.home.startsWith("/var/lib/") ? "sudo systemctl start dockchain" : "dockchain run"));
+  trouble("The node is not responding. This page reconnects automatically. To start the node:", command(status?.home.startsWith("/var/lib/") ? "sudo systemctl start dockchain" : "dockchain run"));
   at("main").inert = at("tray").inert = true;
   lost = setInterval(async () => {
     try {
@@ -101,4 +101,4 @@ const full = ref => (status?.private ? status.private.name + "/" : "") + ref;
 // inThis makes a command one of the network that the page shows.
 export const inThis = text => command(network || status?.further_networks ? `${text} --network ${status.private?.name ?? status.network}` : text);
 // audience is who can read what is signed in that network, as the start of a sentence.
-export const audience = () => status.private ? "All members of " + status.private.name : "Everybody";
+export const audience = () => status.private ? "All members of " + status.private.name : "Anyone";

@@ -9,7 +9,7 @@ export function plot(name, height, paint, attributes) {
   return svg;
 }
 
-export const figures = (header, rows) => make("details", {}, make("summary", {class: "small soft"}, "As a table"), table(header, rows));
+export const figures = (header, rows) => make("details", {}, make("summary", {class: "small soft"}, "Show as a table"), table(header, rows));
 
 // steps are round numbers up to a figure, at most four.
 function steps(most) {

@@ -26,5 +26,5 @@ export function removal(image, name, which, pinned, gone) {
     }
   }
   return action("Remove", name, () => really([
-    published ? "You published it. Others can no longer get it from this node. If no other node has it, it is lost." : (pinned() ? "You pinned it. " : "") + "You can fetch it again as long as others have it."], published || pinned()));
+    published ? "You published it. Others will no longer get it from this node. If no other node has it, it is lost." : (pinned() ? "You pinned it. " : "") + "You can fetch it again as long as others have it."], published || pinned()));
 }

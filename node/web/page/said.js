@@ -1,28 +1,28 @@
 // What others say of an image.
 import {make, sheet, heading, soft, table, theirs} from "./elements.js";
 import {get, query} from "./node.js";
-import {ago, count, short, to} from "./words.js";
+import {ago, count, displayName, to} from "./words.js";
 import {sharers} from "./signer.js";
 
-const saysWhat = [[/slsa\.dev\/provenance/, "how it was built"], [/spdx/i, "what is in it (SPDX)"], [/cyclonedx/i, "what is in it (CycloneDX)"], [/vuln/i, "which vulnerabilities it has"], [/test/i, "how it was tested"]];
+const saysWhat = [[/slsa\.dev\/provenance/, "its provenance"], [/spdx/i, "its SBOM (SPDX)"], [/cyclonedx/i, "its SBOM (CycloneDX)"], [/vuln/i, "a vulnerability report"], [/test/i, "test results"]];
 
 export function opinions(image, signal) {
-  const said = (image.endorsements ?? []).map(e => make("p", {}, make("b", {title: e.author}, e.person || short(e.name)), e.role && [" as ", theirs("span", e.role)], ": ", theirs("span", e.comment || "vouches for it"), !e.trusted && !e.person && make("span", {class: "mind-word small"}, " (a stranger)")));
+  const said = (image.endorsements ?? []).map(e => make("p", {}, make("b", {title: e.author}, e.person || displayName(e.name)), e.role && [" as ", theirs("span", e.role)], ": ", theirs("span", e.comment || "endorses it"), !e.trusted && !e.person && make("span", {class: "mind-word small"}, " (a stranger)")));
   const attested = (image.attestations ?? []).filter(a => !a.predicate_type.endsWith("/readme/v1")).map(a => {
     if (a.sealed) return sealedBy(a);
-    const line = make("p", {}, make("b", {title: a.author}, short(a.name)), " says ", saysWhat.find(([type]) => type.test(a.predicate_type))?.[1] ?? a.predicate_type);
+    const line = make("p", {}, make("b", {title: a.author}, displayName(a.name)), " attests to ", saysWhat.find(([type]) => type.test(a.predicate_type))?.[1] ?? a.predicate_type);
     if (/slsa\.dev\/provenance/.test(a.predicate_type) && !a.content) builtFrom(a, signal).then(found => line.append(...found), () => {});
     return line;
   });
-  return sheet(heading("Said of it"), said, attested, said.length + attested.length === 0 && soft("Nothing yet."));
+  return sheet(heading("Endorsements"), said, attested, said.length + attested.length === 0 && soft("None yet."));
 }
 
 // sealedBy says what everybody can know of a sealed document.
 function sealedBy({author, name, entry, sealed}) {
-  const whom = names => names?.map(short).join(", ") || "everybody";
-  return make("p", {}, make("b", {title: author}, short(name)), " sealed a document on " + sealed.since.slice(0, 10), sealed.for && " for " + whom(sealed.for), ".",
+  const whom = names => names?.map(displayName).join(", ") || "everybody";
+  return make("p", {}, make("b", {title: author}, displayName(name)), " sealed a document on " + sealed.since.slice(0, 10), sealed.for && " for " + whom(sealed.for), ".",
     sealed.trustees && ` ${sealed.need} of ${whom(sealed.trustees)} can disclose it.`,
-    (sealed.opened ?? []).map(d => ` ${short(d.by)} ${d.part ? "gave a trustee's part to" : "opened it for"} ${whom(d.to)}.`),
+    (sealed.opened ?? []).map(d => ` ${displayName(d.by)} ${d.part ? "disclosed a share of the key to" : "disclosed it to"} ${whom(d.to)}.`),
     " ", make("code", {}, `dockchain open ${name} ${entry}`));
 }
 
@@ -37,7 +37,7 @@ async function builtFrom(a, signal) {
 
 // whoShares shows side by side what people say that a tag of another registry was.
 export function whoShares({ref, shared}) {
-  return sheet(heading("Who shares it"), make("p", {}, shared.digests.length > 1 ? "They say that " + ref + " was:" : "All say the same."),
+  return sheet(heading("Shared by"), make("p", {}, shared.digests.length > 1 ? "Sharers report different digests for " + ref + ":" : "All sharers report the same digest."),
     table(["Digest", "Shared by", "#Since"], shared.digests.map(d => [make("a", {href: to(d.magnet), title: d.digest}, make("code", {}, d.digest.slice(7, 19))), sharers(d), ago(d.first, true)])),
-    shared.more > 0 && soft("and " + count(shared.more, "other image")), make("p", {class: "small soft"}, "Sharing records what the tag was on a day. It does not vouch for the image."));
+    shared.more > 0 && soft("and " + count(shared.more, "other image")), make("p", {class: "small soft"}, "Sharing records the tag's digest on that day. It does not endorse the image."));
 }

@@ -7,7 +7,7 @@ export let everywhere = "";
 const called = m => make("bdi", {title: m.peer}, m.name || short(m.peer));
 
 // extent chooses between this node and its site, where it is in one.
-export const extent = changed => status?.site?.name && make("div", {class: "line filters"}, chips("Of", [["", "This node"], ["true", "All of " + status.site.name]], everywhere, value => {
+export const extent = changed => status?.site?.name && make("div", {class: "line filters"}, chips("Scope", [["", "This node"], ["true", "All of " + status.site.name]], everywhere, value => {
   everywhere = value;
   return changed();
 }));
@@ -17,6 +17,6 @@ export const missing = silent => silent?.length > 0 && soft("No answer from ", s
 
 export async function machines(box, signal) {
   const {members} = await get("status?site=true", signal);
-  box.replaceChildren(heading("Machines"), table(["Machine", "#Pulls today", "#Saved today", "#Disk*", "#Running since*"], members.map(m => m.silent ? [called(m), "no answer", "", "", ""]
+  box.replaceChildren(heading("Machines"), table(["Machine", "#Pulls today", "#Saved today", "#Disk*", "#Started*"], members.map(m => m.silent ? [called(m), "no answer", "", "", ""]
     : [called(m), m.today?.pulls ?? 0, bytes(m.today?.bytes_saved ?? 0), bytes(m.bytes), ago(m.started)])));
 }

@@ -5,11 +5,11 @@ import {ago, bytes, count, dayLong, named, short, to} from "./words.js";
 import {key, share} from "./plots.js";
 import {no, question, removal} from "./remove.js";
 
-const kinds = {published: ["Published by you", "near"], pinned: ["Pinned", "yes-fill"], fetched: ["Fetched", "peers"], registry: ["From other registries", "registry"], lent: ["Kept for others", "mind-fill"], spare: ["Held for everybody while there is room", "disk"],
-  pushed: ["Pushed here", "disk"], unfinished: ["Unfinished downloads", "disk"], unneeded: ["Not needed any more", "disk"], database: ["Logs and records", "disk"], index: ["Search index", "disk"]};
+const kinds = {published: ["Published by you", "near"], pinned: ["Pinned", "yes-fill"], fetched: ["Fetched", "peers"], registry: ["From other registries", "registry"], lent: ["Stored for others", "mind-fill"], spare: ["Cached in spare space", "disk"],
+  pushed: ["Pushed here", "disk"], unfinished: ["Unfinished downloads", "disk"], unneeded: ["Unused files", "disk"], database: ["Database", "disk"], index: ["Search index", "disk"]};
 const month = 30 * dayLong, atMost = 1000;
 const tests = {
-  size: [["", "Any size"], ["100", "Over 100 MB"], ["1000", "Over 1 GB"]], holders: [["", "Any holders"], ["0", "Nobody else has it"], ["2", "At most 2 others"]], used: [["", "Used at any time"], ["1", "Not used for 30 days"], ["3", "Not used for 90 days"]],
+  size: [["", "Any size"], ["100", "Over 100 MB"], ["1000", "Over 1 GB"]], holders: [["", "Any number of peers"], ["0", "On no peer"], ["2", "On at most 2 peers"]], used: [["", "Used at any time"], ["1", "Not used for 30 days"], ["3", "Not used for 90 days"]],
 };
 const passes = (i, f) => i.size >= (f.size || 0) * 1e6 && (!f.holders || i.holders != null && i.holders <= +f.holders) && (!f.used || Date.now() - Date.parse(i.used) > f.used * month);
 
@@ -21,7 +21,7 @@ export async function storageView(box, kind, signal) {
   const show = () => {
     const left = images.filter(i => passes(i, filter));
     found.textContent = count(left.length, "image") + (total > images.length ? ` among the largest ${images.length.toLocaleString("en")} of ${total.toLocaleString("en")}` : "");
-    rows.replaceChildren(left.length ? table(["Image", "#Size", "#Others have it*", "#Last used*", "Pinned", ""], left.map(i => here(i, refresh))) : soft(filter.kind === "published" ? "None yet. dockchain publish signs an image and shares it." : "None."));
+    rows.replaceChildren(left.length ? table(["Image", "#Size", "#Peers*", "#Last used*", "Pinned", ""], left.map(i => here(i, refresh))) : soft(filter.kind === "published" ? "None yet. dockchain publish signs an image and shares it." : "No images."));
   };
   const load = async () => {
     const answer = await get("images" + query({kind: filter.kind, limit: atMost}), signal);
@@ -34,7 +34,7 @@ export async function storageView(box, kind, signal) {
   list.append(sheet(heading("Images on this node"), make("div", {class: "line filters"}, chips("Kind", [["", "All"], ...there.some(([k]) => k === filter.kind) || !filter.kind ? there : [[filter.kind, kinds[filter.kind][0]], ...there]], filter.kind, value => {
     filter.kind = value;
     return load();
-  }), Object.entries(tests).map(([name, choices]) => choose({size: "Size", holders: "Holders", used: "Last use"}[name], choices, "", value => {
+  }), Object.entries(tests).map(([name, choices]) => choose({size: "Size", holders: "Peers", used: "Last use"}[name], choices, "", value => {
     filter[name] = value;
     show();
   }))), found, rows));
@@ -42,9 +42,9 @@ export async function storageView(box, kind, signal) {
 
 // fill draws the disk as one bar: each kind, and what is free or left of the quota.
 async function fill(box, signal, refresh) {
-  const [{storage: s}, all] = await Promise.all([look(signal), get("images?limit=1", signal)]), free = s.quota ? Math.max(s.quota - s.used, 0) : s.free, left = bytes(free) + (s.quota ? ` left of ${bytes(s.quota)} for images` : " free on the disk");
+  const [{storage: s}, all] = await Promise.all([look(signal), get("images?limit=1", signal)]), free = s.quota ? Math.max(s.quota - s.used, 0) : s.free, left = bytes(free) + (s.quota ? ` left of ${bytes(s.quota)} for images` : " free");
   const parts = all.kinds.filter(k => k.bytes > 0).map(k => [...kinds[k.kind] ?? [k.kind, "disk"], k.bytes, k.images]);
-  box.replaceChildren(heading(bytes(all.bytes) + " on the disk", make("span", {class: "soft"}, left), make("span", {class: "end"}, action("Make room", "", () => room(refresh)))),
+  box.replaceChildren(heading(bytes(all.bytes) + " used", make("span", {class: "soft"}, left), make("span", {class: "end"}, action("Free up space", "", () => room(refresh)))),
     share([...parts.map(([name, colour, size]) => [colour, size, name + ": " + bytes(size)]), ["track", free, left]], {class: "whole"}),
     make("p", {class: "small line"}, parts.map(([name, colour, size, images]) => key(colour, `${name} ${bytes(size)}`, images > 0 && make("span", {class: "soft"}, ` in ${count(images, "image")}`))), key("track", left)));
   return all;
@@ -52,8 +52,8 @@ async function fill(box, signal, refresh) {
 
 async function room(refresh) {
   const would = await ask("POST", "gc", {dry_run: true}), images = would.items.filter(i => i.kind === "image");
-  if (!would.freed) return question("Nothing to remove", [would.recent ? `${bytes(would.recent)} came lately, and stay for now.` : "Everything on the disk is needed."], no("Close"));
-  question(`Remove ${bytes(would.freed)}?`, [count(would.files, "file") + " that nothing needs" + (images.length ? ", and " + count(images.length, "image") + ":" : "."), ...images.slice(0, 10).map(i => `${i.name || short(i.digest)}, ${bytes(i.bytes)}: ${i.why}`), images.length > 10 ? `and ${images.length - 10} more` : ""].filter(Boolean),
+  if (!would.freed) return question("Nothing to remove", [would.recent ? `${bytes(would.recent)} arrived recently and cannot be removed yet.` : "Everything on the disk is needed."], no("Close"));
+  question(`Remove ${bytes(would.freed)}?`, [count(would.files, "unused file") + (images.length ? " and " + count(images.length, "image") + ":" : "."), ...images.slice(0, 10).map(i => `${i.name || short(i.digest)}, ${bytes(i.bytes)}: ${i.why}`), images.length > 10 ? `and ${images.length - 10} more` : ""].filter(Boolean),
     action("Remove them", "", async () => {
       await ask("POST", "gc", {});
       await refresh();

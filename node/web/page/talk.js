@@ -1,7 +1,7 @@
 // Questions and answers: those about one image, and the inbox.
 import {make, sheet, heading, soft, action} from "./elements.js";
 import {ask, audience, get, query} from "./node.js";
-import {ago, count, parts, short, to} from "./words.js";
+import {ago, count, displayName, parts, to} from "./words.js";
 import {tree} from "./contents.js";
 
 // unread is the first line of the page; nothing, where all is read.
@@ -19,10 +19,10 @@ async function threads(of, signal, tag) {
   async function show(done) {
     const list = await get("talk" + query({...of, nodes: "true"}), signal);
     said.textContent = done?.says ?? "";
-    const closed = list.off ? soft("Its author takes no questions.") : list.elsewhere && soft("Its author takes questions at ", make("a", {href: list.elsewhere, rel: "noopener noreferrer nofollow", target: "_blank"}, list.elsewhere));
+    const closed = list.off ? soft("The author has turned off questions.") : list.elsewhere && soft("Ask the author at ", make("a", {href: list.elsewhere, rel: "noopener noreferrer nofollow", target: "_blank"}, list.elsewhere));
     box.replaceChildren(...[of.repo && heading("Questions and answers"), ...list.threads.map(th => thread(th, list.nodes, tag, show)),
-      !list.threads.length && soft(of.repo ? "Nothing was said that you can see." : "Nothing waits for you."), list.more && soft(`and ${list.more} more of strangers`),
-      of.repo && (closed || field("Ask", "about " + of.repo, text => ask("POST", "talk", {repo: of.repo, text}).then(show), audience() + " can read your text once it is answered, with your author id beside it. Copies may remain.")), said].filter(Boolean));
+      !list.threads.length && soft(of.repo ? "No questions to show." : "Your inbox is empty."), list.more && soft(`and ${list.more} more from strangers`),
+      of.repo && (closed || field("Ask", "about " + of.repo, text => ask("POST", "talk", {repo: of.repo, text}).then(show), audience() + " can read your question and author id once it is answered. Copies may remain.")), said].filter(Boolean));
     for (const th of list.threads) if (th.texts.some(t => t.unread)) await ask("POST", "talk/" + th.id, {read: true}, signal);
   }
   await show();
@@ -36,19 +36,19 @@ function field(verb, of, send, warning) {
 
 function thread(th, nodes, tag, show) {
   const id = th.id.slice(0, 6), written = parts(th.about)[2].slice(1), now = tag ?? th.newest;
-  const notes = [written && now && written !== now && `written for ${written}; ${tag ? "this" : "the newest"} is ${now}`, th.private && "private", th.closed && "closed", th.hidden && "hidden", th.waits && "waits for " + th.waits];
+  const notes = [written && now && written !== now && `written for ${written}; ${tag ? "this" : "the newest"} is ${now}`, th.private && "private", th.closed && "closed", th.hidden && "hidden", th.waits && "waiting for " + th.waits];
   const button = (name, method, body) => action(name, "thread " + id, () => ask(method, "talk/" + th.id, body).then(show), {class: "plain"});
-  const reply = (id, of) => field("Answer", of, text => ask("POST", "talk/" + id, {text}).then(show), th.yours ? `Your answer publishes what you answer. ${audience()} can read both.` : audience() + " can read it once the image's author answers it.");
+  const reply = (id, of) => field("Answer", of, text => ask("POST", "talk/" + id, {text}).then(show), th.yours ? `Answering also publishes the question. ${audience()} can read both.` : audience() + " can read it once the image's author answers it.");
   return make("article", {class: "thread"}, make("p", {class: "line small soft"}, make("code", {}, id), tag === undefined && make("a", {href: to(th.about)}, th.about), notes.filter(Boolean).map(n => make("span", {}, n))),
-    th.texts.map(t => [text(t, nodes[t.id], th), th.yours && !t.published && t.author !== th.texts[0].author && !t.by_author && make("details", {}, make("summary", {class: "small"}, "Answer this one"), reply(t.id, "to " + short(t.name)))]),
-    !th.private && (!th.closed || th.yours) && make("details", {}, make("summary", {class: "small"}, "Write"), reply(th.id, "in thread " + id)),
+    th.texts.map(t => [text(t, nodes[t.id], th), th.yours && !t.published && t.author !== th.texts[0].author && !t.by_author && make("details", {}, make("summary", {class: "small"}, "Answer this one"), reply(t.id, "to " + displayName(t.name)))]),
+    !th.private && (!th.closed || th.yours) && make("details", {}, make("summary", {class: "small"}, "Reply"), reply(th.id, "in thread " + id)),
     make("p", {class: "line small"}, th.yours && !th.closed && button(th.private ? "Delete" : "Close", "POST", {close: true}), th.yours && th.published && button("Hide", "POST", {hide: true}),
-      th.texts.some(t => t.name === "me") && button("Take back", "DELETE")));
+      th.texts.some(t => t.name === "me") && button("Retract", "DELETE")));
 }
 
 // text shows behind each link where it leads.
 function text(t, nodes, th) {
-  const body = make("div", {class: "readme", dir: "auto"}, t.text ? tree(nodes) : soft("No node that has this text could be reached yet."));
+  const body = make("div", {class: "readme", dir: "auto"}, t.text ? tree(nodes) : soft("Cannot reach a node that has this text."));
   for (const a of body.querySelectorAll("a")) if (a.textContent !== a.href) a.after(make("bdi", {class: "small soft"}, ` (${a.getAttribute("href")[0] === "#" ? "a magnet link" : a.href})`));
-  return make("div", {}, make("p", {class: "small"}, make("b", {title: t.author}, short(t.name)), t.by_author && " (the image's author)", ", who says ", ago(t.at), !t.published && !th.private && ", not public"), body);
+  return make("div", {}, make("p", {class: "small"}, make("b", {title: t.author}, displayName(t.name)), t.by_author && " (the image's author)", ", ", ago(t.at), !t.published && !th.private && ", not public"), body);
 }

@@ -9,7 +9,7 @@ let before = null, again, fetches = [];
 
 const nameOf = f => isLink(f.ref || f.target) ? linkName(f.ref || f.target) : brief(f.ref || f.target);
 const left = f => f.rate > 0 && f.total ? duration((f.total - f.done) / f.rate) + " left" : "";
-const size = f => f.total ? `${bytes(f.done)} of ${bytes(f.total)}` : "looking for it";
+const size = f => f.total ? `${bytes(f.done)} of ${bytes(f.total)}` : "looking for peers";
 
 function bar() {
   const done = draw("rect", {class: "done", height: 6, rx: 3, width: 0});
@@ -31,7 +31,7 @@ function line(f) {
   });
   return {li: make("li", {}, link, progress.svg, words, stop), set(now) {
     progress.set(now);
-    write(words, now.state === "running" ? [size(now), now.rate > 0 && bytes(now.rate) + "/s", left(now)].filter(Boolean).join(" · ") : now.why || "waits for its turn");
+    write(words, now.state === "running" ? [size(now), now.rate > 0 && bytes(now.rate) + "/s", left(now)].filter(Boolean).join(" · ") : now.why || "queued");
     const text = now.state === "failed" ? "Dismiss" : "Stop";
     if (stop && stop.textContent !== text) {
       write(stop, text);
@@ -48,14 +48,14 @@ function show(now) {
     list.hidden = true;
     summary.setAttribute("aria-expanded", "false");
   } else {
-    write(verb, {running: "Fetching", waiting: "Waiting:", failed: "Not fetched:"}[f.state]);
+    write(verb, {running: "Fetching", waiting: "Queued:", failed: "Cannot fetch"}[f.state]);
     write(name, nameOf(f));
     write(others, running.length > 1 ? `and ${running.length - 1} more` : "");
     first.set(all);
     write(amount, running.length ? size(all) : "");
     write(time, left(all));
     write(failed, count("failed") ? count("failed") + " failed" : "");
-    write(waits, count("waiting") ? count("waiting") + (count("waiting") === 1 ? " waits" : " wait") : "");
+    write(waits, count("waiting") ? count("waiting") + " queued" : "");
   }
   const key = f => f.id || f.target, keys = new Set(open.map(key));
   for (const [k, l] of lines) {
@@ -83,7 +83,7 @@ function tell(now) {
       if (!before) continue;
       document.querySelectorAll(`[data-digest="${CSS.escape(f.digest)}"]`).forEach(e => e.hidden = false);
     }
-    if (before && f.state !== "waiting") news.push({running: "Fetching ", done: "Fetched ", failed: "Not fetched: "}[f.state] + nameOf(f));
+    if (before && f.state !== "waiting") news.push({running: "Fetching ", done: "Fetched ", failed: "Cannot fetch "}[f.state] + nameOf(f));
   }
   if (news.length) at("news").textContent = news.join(". ");
   before = new Map(now.filter(f => f.id).map(f => [f.id, f.state]));

@@ -33,6 +33,8 @@ export const ago = (time, wholeDays) => make("time", {datetime: time, title: who
 
 export const count = (n, one) => n.toLocaleString("en") + " " + one + (n === 1 ? "" : "s");
 export const short = id => /^[a-z0-9]{50,}$/i.test(id) ? id.slice(0, 8) + "…" + id.slice(-4) : id;
+/** @param {string} name an author's alias or id */
+export const displayName = name => name === "me" ? "you" : short(name);
 export const to = ref => "#/image/" + encodeURIComponent(ref);
 export const isLink = text => /^\s*['"]?magnet:\?/i.test(text);
 export const linkName = link => new URLSearchParams(link.trim().slice(8)).get("dn") || "a magnet link";

@@ -3,7 +3,7 @@ package guests
 import (
 	"bytes"
 	"cmp"
-	"embed"
+	_ "embed" // for the templates and the style sheet
 	"encoding/json"
 	"html/template"
 	"net/http"
@@ -16,15 +16,25 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/internal/theme"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/markdown"
 )
 
-//go:embed page.html style.css
-var pageFiles embed.FS
+var (
+	//go:embed page.html
+	pageHTML string
+	//go:embed style.css
+	pageCSS string
+)
 
-var templates = sync.OnceValue(func() *template.Template { return template.Must(template.ParseFS(pageFiles, "page.html")) })
+var templates = sync.OnceValue(func() *template.Template {
+	// Browsers cache the style sheet for a day, so its URL changes with its content.
+	version := digest.FromString(theme.CSS + pageCSS).Encoded()[:8]
+	funcs := template.FuncMap{"styleVersion": func() string { return version }}
+	return template.Must(template.New("page").Funcs(funcs).Parse(pageHTML))
+})
 
 const (
 	rowsPerPage = 20
@@ -159,12 +169,8 @@ func (d *Server) render(q *request, status int, name string, p page) error {
 }
 
 func (d *Server) handleStyle(q *request) error {
-	b, err := pageFiles.ReadFile("style.css")
-	if err != nil {
-		return err
-	}
 	q.w.Header().Set("Cache-Control", "max-age=86400")
-	return q.send(http.StatusOK, "text/css; charset=utf-8", b)
+	return q.send(http.StatusOK, "text/css; charset=utf-8", []byte(theme.CSS+pageCSS))
 }
 
 // oneLine turns untrusted text into one line, cut off after limit runes. It removes control and bidirectional

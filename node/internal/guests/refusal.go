@@ -68,9 +68,9 @@ func (d *Server) writeError(q *request, err error) {
 	case errors.As(err, &blocked):
 		r = &httpError{status: http.StatusUnavailableForLegalReasons, code: "DENIED", text: blocked.Error()}
 	case errors.Is(err, errHidden), errdefs.IsNotFound(err):
-		r = &httpError{status: http.StatusNotFound, code: unknownCode(q.URL.Path), text: "there is no such image here; " + d.url("") + " lists all"}
+		r = &httpError{status: http.StatusNotFound, code: unknownCode(q.URL.Path), text: "this node has no such image; see the list at " + d.url("")}
 	default:
-		r = &httpError{status: http.StatusInternalServerError, code: "UNKNOWN", text: "the node could not answer; its log tells its owner why"}
+		r = &httpError{status: http.StatusInternalServerError, code: "UNKNOWN", text: "internal error; the node's log has the details"}
 		if !errors.Is(err, context.Canceled) {
 			d.log.Warn("cannot answer a guest", "err", err)
 		}

@@ -8,6 +8,8 @@ import (
 	"path"
 	"regexp"
 	"strings"
+
+	"github.com/dockchains/dockchain/internal/theme"
 )
 
 //go:embed page page.html
@@ -53,13 +55,14 @@ func bundleScript(files fs.FS, module string) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// bundleStyles joins the style sheets in the order of their names.
+// bundleStyles joins the theme and the style sheets in dir, in the order of their names.
 func bundleStyles(files fs.FS, dir string) ([]byte, error) {
 	names, err := fs.Glob(files, path.Join(dir, "*.css"))
 	if err != nil {
 		return nil, fmt.Errorf("listing style sheets: %w", err)
 	}
 	var out strings.Builder
+	out.WriteString(theme.CSS)
 	for _, name := range names {
 		text, err := fs.ReadFile(files, name)
 		if err != nil {

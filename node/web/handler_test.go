@@ -12,7 +12,7 @@ import (
 )
 
 // largest is what the page may take on the wire.
-const largest = 24_000
+const largest = 24_500
 
 func answerTo(t *testing.T, path string, header http.Header) *http.Response {
 	t.Helper()

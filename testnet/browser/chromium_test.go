@@ -110,6 +110,15 @@ func (b *tab) says(text string) {
 	b.holds("the page to say "+text, `document.body.textContent.toLowerCase().includes(`+quote(strings.ToLower(text))+`)`)
 }
 
+// saysOnce waits until the page has a text, and checks that it is visible exactly once.
+func (b *tab) saysOnce(text string) {
+	b.t.Helper()
+	b.says(text)
+	if page := b.text(); strings.Count(page, text) != 1 {
+		b.t.Errorf("want %q once in:\n%s", text, page)
+	}
+}
+
 // holds waits until an expression does.
 func (b *tab) holds(what, expression string) {
 	b.t.Helper()

@@ -48,3 +48,36 @@ func TestPageOfGuests(t *testing.T) {
 		t.Error("the page has no style, or does not fit a phone")
 	}
 }
+
+// Guests' pages have the colours, fonts and components of the node's own page.
+func TestGuestsShareTheme(t *testing.T) {
+	n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
+		cfg.Guests = node.GuestsConfig{Name: "localhost:8080", Listen: "127.0.0.1:0"}
+	}).Start().Node(0)
+	publishSamples(t, n)
+	status, err := api.NewLocalClient(n.Handler()).Status(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, port, _ := net.SplitHostPort(status.Guests.Listen)
+	guests := "http://localhost:" + port
+
+	const styles = `["body", "header a", "input", ".rows", ".rows a"].map(selector => {
+		const {font, color, backgroundColor, border} = getComputedStyle(document.querySelector(selector));
+		return [selector, font, color, backgroundColor, border].join(" ");
+	}).join("\n").toLowerCase()`
+	b := open(t, browser(t, desk), desk, link(t, n))
+	b.says("me/api")
+	want := has[string](b, styles)
+	b.do("opening the guests' page", chromedp.Navigate(guests))
+	if got := has[string](b, styles); got != want {
+		t.Errorf("guests' styles:\n%s\nwant:\n%s", got, want)
+	}
+	for name, path := range map[string]string{"list": "/", "image": "/api", "error": "/missing"} {
+		b.do("opening "+path, chromedp.Navigate(guests+path))
+		for _, s := range []size{desk, phone} {
+			b.resize(s)
+			b.checkAppearance("guests " + name)
+		}
+	}
+}

@@ -29,8 +29,11 @@ func TestNetworks(t *testing.T) {
 	}
 	b := open(t, browser(t, phone), phone, link(t, n))
 	b.says("open:1")
-	has[bool](b, `(s => !!s && (s.value = "acme", s.dispatchEvent(new Event("change")), true))(document.querySelector("footer select"))`)
+	const selected = `document.querySelector("header select").selectedOptions[0].text`
+	b.holds("the open network", selected+` === "public · open to anyone"`)
+	has[bool](b, `(s => !!s && (s.value = "acme", s.dispatchEvent(new Event("change")), true))(document.querySelector("header select"))`)
 	b.says("inner:1")
+	b.holds("the private network", selected+` === "acme · members only"`)
 	if text := has[string](b, `document.body.innerText`); strings.Contains(text, "open:1") {
 		t.Errorf("acme shows an image of the public network:\n%s", text)
 	}
@@ -40,8 +43,9 @@ func TestNetworks(t *testing.T) {
 	b.says("Members of acme")
 	b.says("This node is a member, as alice.")
 	b.says("--network acme")
-	b.fits("members")
-	if found := has[[]string](b, faults); len(found) > 0 {
-		t.Errorf("the page has %q", found)
-	}
+	b.checkAppearance("members")
+	b.resize(desk)
+	b.checkAppearance("members")
+	b.press("Sign out")
+	b.holds("the switch to disappear", `!document.querySelector("header select")`)
 }

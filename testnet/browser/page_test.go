@@ -219,6 +219,17 @@ func TestNodeComesBack(t *testing.T) {
 	}
 }
 
+// When a lookup fails, its error replaces the progress message.
+func TestUnknownImage(t *testing.T) {
+	b := open(t, browser(t, desk), desk, link(t, testnet.New(t, 1).Start().Node(0)))
+	b.says("saved today")
+	has[string](b, `location.hash = "#/image/me%2Fnothing%3A1"`)
+	b.holds("an error", `document.querySelector("main .sheet")`)
+	if text := b.text(); strings.Contains(text, "Asking peers") {
+		t.Errorf("the progress message stays:\n%s", text)
+	}
+}
+
 // A pasted link opens an image that the node has not heard of.
 func TestPastedLink(t *testing.T) {
 	alone := testnet.New(t, 1).Start().Node(0)

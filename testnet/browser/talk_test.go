@@ -49,7 +49,7 @@ func TestTalkOnThePage(t *testing.T) {
 	asker.says("Fixed in 1.2")
 	asker.fits("the threads")
 	asker.onlyHere(reader)
-	asker.press("Retract")
+	asker.press("Take back")
 	asker.says("are deleted here")
 
 	c := api.NewLocalClient(reader.Handler())

@@ -50,7 +50,7 @@ const faults = `(() => {
 		if (c < 3) say("plot " + c.toFixed(1), e);
 	}
 	for (const e of document.querySelectorAll("button, select, input, nav a, summary, main a")) {
-		if (!e.checkVisibility() || e.closest(".readme, p:not(.home), dd, .reasons, li > span, .name")) continue;
+		if (!e.checkVisibility() || e.closest(".readme, p:not(.home), dd, .reasons, li > span, .name, .rows .open")) continue;
 		if (e.getBoundingClientRect().height < 24) say(e.getBoundingClientRect().height + " px high", e);
 	}
 	const names = new Set();
@@ -95,13 +95,7 @@ func TestEveryView(t *testing.T) {
 		for _, v := range views {
 			has[bool](b, `(location.hash = `+quote(v.at)+`, true)`)
 			b.says(v.says)
-			for _, colours := range []string{"light", "dark"} {
-				b.do(colours, theme(colours))
-				b.fits(v.name)
-				if found := has[[]string](b, faults); len(found) > 0 {
-					t.Errorf("%s, %s, %s: %q", sz.name, colours, v.name, found[:min(len(found), 8)])
-				}
-			}
+			b.checkAppearance(v.name)
 		}
 		b.press("Fetching")
 		b.holds("the list of fetches", `document.querySelectorAll("#tray li").length === 2`)
@@ -140,7 +134,9 @@ func TestSigners(t *testing.T) {
 	}
 	has[bool](b, `(location.hash = "#/image/dalia%2Fkit-bad%3A1", true)`)
 	b.says("Do not use it: its author revoked it, saying “it leaks keys”.")
-	b.holds("its reason to be open, and red", `document.querySelector(".verdict.no .reasons li.no").checkVisibility()`)
+	b.saysOnce("it leaks keys")
+	b.press("All checks")
+	b.holds("the failed check", `document.querySelector(".verdict.no .reasons li.no").checkVisibility()`)
 	if has[bool](b, `/docker pull|Fetch to this node/.test(document.querySelector("main").textContent)`) {
 		t.Error("a refused image can be had")
 	}

@@ -1,6 +1,6 @@
 // What was saved, what ran on this machine, and what was pulled.
 import {choose, command, heading, make, sheet, shown, soft, table} from "./elements.js";
-import {get, query} from "./node.js";
+import {get, isService, query} from "./node.js";
 import {ago, bytes, date, dayLong, duration, named, short, to} from "./words.js";
 import {bars, figures, key, share} from "./plots.js";
 import {lanes, runsOf} from "./lanes.js";
@@ -42,7 +42,8 @@ async function savings(box, signal) {
 
 async function running(box, signal) {
   const [runs, {images}] = await Promise.all([runsOf(signal), get("top?order=worst&limit=5", signal).catch(() => ({images: []}))]);
-  if (!runs) return box.append(soft("The node does not watch this machine's containers. To record them, start it with:"), command("dockchain run --watch-docker"));
+  const sudo = isService() ? "sudo " : "";
+  if (!runs) return box.append(soft("The node does not watch this machine's containers. To record them:"), command(`${sudo}dockchain config set watch_docker true && ${sudo}dockchain restart`));
   box.firstChild.append(make("span", {class: "soft small"}, "last 24 hours"), make("span", {class: "end small"}, key("crash", "failed")));
   box.append(...lanes(runs));
   const worst = images.filter(i => i.bad > 0);

@@ -47,7 +47,7 @@ export function startOf(run) {
   const quoted = words => (words ?? []).map(w => /^[\w@%+=:,./-]+$/.test(w) ? w : "'" + w.replaceAll("'", "'\\''") + "'").join(" ");
   const list = l => l?.length > 0 && theirs("span", l.join(", "));
   return sheet(heading("Configuration"), facts([["User", theirs("span", run.user || "root")], ["Ports", list(run.ports) || "none"], ["Volumes", list(run.volumes)], ["Directory", run.directory && theirs("span", run.directory)],
-    ["Command", make("code", {dir: "auto"}, quoted([...(run.entrypoint ?? []), ...(run.command ?? [])]) || "none")]]));
+    ["Command", make("code", {dir: "auto"}, quoted([...(run.entrypoint ?? []), ...(run.command ?? [])]) || "(none)")]]));
 }
 
 // tree builds what the node made of a Markdown document.

@@ -1,7 +1,7 @@
 // One image: whose it is, how to get it, what it consists of, and what others say of it.
-import {make, sheet, heading, soft, theirs, action, copier, choose, facts, label, write} from "./elements.js";
+import {make, sheet, heading, soft, theirs, action, copier, facts, label, write} from "./elements.js";
 import {ask, get, look, lost, query, pull, token} from "./node.js";
-import {ago, bytes, count, date, duration, isLink, linkName, named, parts, short, to} from "./words.js";
+import {ago, bytes, count, date, duration, isLink, linkName, named, parts, short} from "./words.js";
 import {badge, signer, stands, warnings} from "./signer.js";
 import {watch} from "./tray.js";
 import {arrived, layersOf, startOf, tree} from "./contents.js";
@@ -10,6 +10,8 @@ import {opinions, whoShares} from "./said.js";
 import {talkOf} from "./talk.js";
 import {removal} from "./remove.js";
 import {haveOlder} from "./news.js";
+import {peerAddress} from "./hosts.js";
+import {tagLinks} from "./tags.js";
 
 export async function imageView(box, ref, signal) {
   const title = make("h1", {tabindex: -1}, isLink(ref) ? linkName(ref) : named(ref)), head = make("div", {class: "line title"}, title), wait = soft("");
@@ -20,24 +22,23 @@ export async function imageView(box, ref, signal) {
   } catch (e) {
     if (e.code !== "not_found") throw e;
     wait.textContent = "Asking peers for this image …";
-    image = await get("show" + query({ref, look: "true"}), signal);
+    image = await get("show" + query({ref, look: "true"}), signal).finally(() => wait.remove());
   }
   const refused = e => {
     if (signal.aborted || lost || !token) throw e;
     return {accepted: false, unknown: image.shared && e.code === "not_found", reasons: [{ok: false, text: e.message}]};
   };
-  const [verdict, {peers}, pins] = await Promise.all([ask("POST", "verify", {target: ref, quick: true}, signal).then(v => v.verdict, refused), get("peers", signal), get("pins", signal), look(signal)]);
-  const described = image.shared ? image.magnet : ref, [whose, repository, tag] = parts(image.ref), tags = image.tags ?? [], now = tag.startsWith(":") ? tag.slice(1) : "";
+  const [verdict, {peers}, pins, tags] = await Promise.all([ask("POST", "verify", {target: ref, quick: true}, signal).then(v => v.verdict, refused), get("peers", signal), get("pins", signal), tagLinks(image, signal).catch(() => null), look(signal)]);
+  const described = image.shared ? image.magnet : ref;
   const contents = get("contents" + query({ref: described}), signal), readme = image.readme ? get("readme" + query({ref}), signal) : Promise.reject();
   if (signal.aborted) return;
   wait.remove();
-  title.replaceChildren(named(tags.length > 1 && now ? whose + repository : image.ref));
-  head.append(...[tags.length > 1 && now && choose("Tag", tags.includes(now) ? tags : [now, ...tags], now, t => location.hash = to(whose + repository + ":" + t)),
-    make("span", {class: "end soft small line"}, [bytes(image.size), (image.platforms ?? []).map(p => p.replace("linux/", "")).slice(0, 3).join(", "), stands(image.standing),
-      ...warnings(image), ago(image.created, !!image.shared)].filter(Boolean).map(s => make("span", {}, s)))].filter(Boolean));
+  title.replaceChildren(named(image.ref));
+  head.append(make("span", {class: "end soft small line"}, [bytes(image.size), (image.platforms ?? []).map(p => p.replace("linux/", "")).slice(0, 3).join(", "), stands(image.standing),
+      ...warnings(image), ago(image.created, !!image.shared)].filter(Boolean).map(s => make("span", {}, s))));
   haveOlder(image.ref, signal).then(e => e && head.append(e), () => {});
   const getting = verdict.accepted || verdict.unknown ? getIt(image, ref, pins.pins.some(p => p.digest === image.digest), signal) : null;
-  box.append(...[image.description && theirs("p", image.description), verdictOf(verdict, image), getting,
+  box.append(...[image.description && theirs("p", image.description), tags, verdictOf(verdict, image), getting,
     make("div", {class: "two"},
       make("div", {}, later(readme, make("span", {hidden: true}), r => sheet(make("p", {class: "small soft"}, "README, signed by its author"), make("div", {class: "readme", dir: "auto"}, tree(r.nodes)))),
         !image.shared && later(talkOf(image, signal), make("span", {hidden: true}), e => e),
@@ -54,7 +55,8 @@ function later(known, meanwhile, how, without) {
 // verdictOf says in one sentence whose the image is. Reasons against it are always open; all are on request.
 function verdictOf(verdict, image) {
   const known = verdict.accepted || verdict.unknown, [kind, sign, , sentence] = known ? signer(image) : ["no", "✗"], failed = verdict.reasons.filter(r => !r.ok);
-  const line = r => make("li", {class: r.ok ? null : "no"}, theirs("span", r.text)), rest = make("ul", {class: "reasons", hidden: true}, [...verdict.unknown ? [] : failed.length && !known ? [] : failed, ...verdict.reasons.filter(r => r.ok)].map(line));
+  const visible = known ? [] : failed.filter(r => !image.revoked || !r.text.includes(image.revoked)); // the headline has the revocation
+  const line = r => make("li", {class: r.ok ? null : "no"}, theirs("span", r.text)), rest = make("ul", {class: "reasons", hidden: true}, [...verdict.unknown ? [] : failed.filter(r => !visible.includes(r)), ...verdict.reasons.filter(r => r.ok)].map(line));
   const revoked = /^the network.s founder withdrew it/.exec(image.revoked)?.[0] ?? "its author revoked it";
   const reason = /saying "(.*)"$/s.exec(image.revoked)?.[1].replace(/\\(["\\])/g, "$1"), why = image.revoked ? [revoked, reason ? [", saying “", make("bdi", {}, reason), "”."] : "."] : [failed.length > 1 ? `it failed ${failed.length} checks.` : "it failed a check."];
   const every = !verdict.unknown && make("button", {type: "button", class: "plain", "aria-expanded": "false", click: e => {
@@ -62,7 +64,7 @@ function verdictOf(verdict, image) {
     e.target.setAttribute("aria-expanded", String(!rest.hidden));
   }}, "All checks");
   return make("div", {class: "verdict " + kind}, badge(kind, sign), make("div", {}, make("p", {}, known ? make("b", {}, sentence) : [make("b", {}, "Do not use it: "), why], " ", every),
-    !known && make("ul", {class: "reasons"}, failed.map(line)), rest));
+    make("ul", {class: "reasons"}, visible.map(line)), rest));
 }
 
 // getIt has the command, in the form that this user likes, and the buttons of this node.
@@ -120,7 +122,7 @@ function getIt(image, asked, pinned, signal) {
 function holders(image, peers) {
   const list = (image.holders ?? []).map(a => a.split("/p2p/").pop()).map(id => peers.find(p => p.id === id) ?? {id}), near = list.map(p => p.latency_ms).filter(Boolean).sort((a, b) => a - b)[0];
   return sheet(heading("Available from"), make("p", {}, list.length ? count(list.length, "node") + (near ? `, the nearest ${duration(near / 1000)} away` : "") : image.local ? "This node. No known peer has it." : "No known peer has it. A fetch searches the network."),
-    list.length > 0 && make("details", {}, make("summary", {class: "small soft"}, "Show nodes"), list.map(p => make("p", {class: "small"}, make("code", {title: p.id}, short(p.id)), " ", (p.reasons ?? []).join("; ") || "Nothing is known about it yet."))));
+    list.length > 0 && make("details", {}, make("summary", {class: "small soft"}, "Show nodes"), list.map(p => make("p", {class: "small"}, make("code", {title: p.id}, peerAddress(p) || short(p.id)), " ", (p.reasons ?? []).join("; ") || "no history"))));
 }
 
 function about(image) {

@@ -48,7 +48,7 @@ export async function imagesView(box, words, signal, group = true) {
     if (words) return news.replaceChildren();
     newsList(signal).then(list => words || news.replaceChildren(...list));
     const s = await look(signal);
-    home.replaceChildren(...unread(s.talk), make("a", {href: "#/peers"}, count(s.peers, "peer")), make("a", {href: "#/storage"}, `${count(s.images, "image")} stored, ${bytes(s.bytes)}`),
+    home.replaceChildren(...unread(s.talk), make("a", {href: "#/peers"}, count(s.peers, "peer")), make("a", {href: "#/storage"}, `${count(s.stored_images ?? s.images, "image")} stored, ${bytes(s.bytes)}`),
       make("a", {href: "#/activity"}, bytes(s.today?.bytes_saved ?? 0) + " saved today"));
   };
   await Promise.all([glance(), find()]);

@@ -60,7 +60,9 @@ const isShort = text => /^bafkrei[a-z2-7]+(…|\.\.\.)/i.test(text);
 
 async function foot() {
   const s = token && await look().catch(() => null);
-  document.querySelector("footer").replaceChildren(...(s && token ? ["Network ", await chooser(), ` · version ${s.version} · `, make("button", {type: "button", class: "plain", click: signOut}, "Sign out")] : []));
+  const choice = s && await chooser();
+  at("network").replaceChildren(...(s && token ? [make("span", {class: "soft"}, "Network"), choice] : []));
+  document.querySelector("footer").replaceChildren(...(s && token ? [`Version ${s.version} · `, make("button", {type: "button", class: "plain", click: signOut}, "Sign out")] : []));
 }
 
 // ---- the search field and keys

@@ -3,15 +3,18 @@ import {command, heading, make, sheet, soft, table} from "./elements.js";
 import {get, network, status} from "./node.js";
 import {ago} from "./words.js";
 
+/** @type {(name: string, isPrivate: unknown) => string} */
+const networkLabel = (name, isPrivate) => name + (isPrivate ? " · members only" : " · open to anyone");
+
 // chooser names the network, and changes it where the node has several.
 export async function chooser() {
   const all = network || status.further_networks ? (await get("networks").catch(() => null))?.networks : null;
-  if (!all) return status.private?.name ?? status.network;
+  if (!all) return networkLabel(status.private?.name ?? status.network, status.private);
   return make("select", {"aria-label": "Network", change: e => {
     sessionStorage.setItem("network", e.target.value);
     location.hash = "#/";
     location.reload();
-  }}, all.map(n => make("option", {value: n.first ? "" : n.name, selected: n.first ? !network : n.name === network}, n.name)));
+  }}, all.map(n => make("option", {value: n.first ? "" : n.name, selected: n.first ? !network : n.name === network}, networkLabel(n.name, n.private))));
 }
 
 const day = time => time ? time.slice(0, 10) : "";

@@ -4,16 +4,18 @@ import {ask, get} from "./node.js";
 import {ago, named, to} from "./words.js";
 import {badge} from "./signer.js";
 
-const signs = {revoked: ["no", "✗"], frozen: ["no", "✗"], newer: ["none", "•"], moved: ["mind", "?"]}, newsAtFirst = 3;
+const signs = {revoked: ["no", "✗", "is revoked"], frozen: ["no", "✗", "is frozen"], newer: ["none", "•", "is available"], moved: ["mind", "?", "was rebuilt"]}, newsAtFirst = 3;
 
 // newsList has a line for each that nobody read yet. Without news it gives no element.
 export async function newsList(signal) {
   const list = (await get("news", signal).catch(() => ({news: []}))).news.filter(n => !n.read), box = make("ul", {class: "rows news", "aria-label": "News about your images"});
   const show = n => {
-    const [kind, sign] = signs[n.kind] ?? ["none", "•"];
-    return make("li", {}, badge(kind, sign), make("p", {class: "name"}, make("a", {href: to(n.newer || n.ref), class: "open"}, named(n.ref)), " ", make("bdi", {class: kind + "-word"}, n.text), n.reason && [": “", make("bdi", {}, n.reason), "”"]),
-      make("p", {class: "meta small soft"}, n.runs_as?.length > 0 && make("span", {class: "no-word"}, "runs here as ", make("bdi", {}, n.runs_as.join(", "))), n.command && make("code", {}, n.command), ago(n.since)),
-      make("div", {class: "line"}, n.command && copier("Copy", "the command for " + n.ref, () => n.command), action("Dismiss", "the notice about " + n.ref, async b => {
+    const [kind, sign, headline] = signs[n.kind] ?? ["none", "•"], ref = n.kind === "newer" && n.newer || n.ref;
+    // n.text has the reason. It also names the containers, unless it announces another tag.
+    return make("li", {}, badge(kind, sign), make("p", {class: "name"}, make("a", {href: to(ref), class: "open"}, named(ref)), " ", make("b", {class: kind + "-word"}, headline)),
+      make("p", {class: "small"}, n.text, ref !== n.ref && n.runs_as && ` (${n.runs_as.join(", ")})`),
+      make("p", {class: "says small soft"}, make("code", {}, n.command)),
+      make("div", {class: "line"}, make("span", {class: "small soft"}, ago(n.since)), n.command && copier("Copy", "the command for " + n.ref, () => n.command), action("Dismiss", "the notice about " + n.ref, async b => {
         await ask("DELETE", "news/" + encodeURIComponent(n.id));
         b.closest("li").remove();
         if (!box.querySelector("li")) box.remove();

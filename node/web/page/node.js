@@ -47,11 +47,13 @@ export async function ask(method, path, body, signal) {
 export const get = (path, signal) => ask("GET", path, null, signal);
 export const query = values => "?" + new URLSearchParams(Object.entries(values).filter(([, v]) => v));
 export const look = async signal => status = await get("status", signal);
+/** Reports whether the node runs as the system service. */
+export const isService = () => status?.home.startsWith("/var/lib/");
 
 // away says that the node is gone, with the command that starts it. What was read stays, in grey and without its buttons.
 function away() {
   if (lost) return;
-  trouble("The node is not responding. This page reconnects automatically. To start the node:", command(status?.home.startsWith("/var/lib/") ? "sudo systemctl start dockchain" : "dockchain run"));
+  trouble("The node is not responding. This page reconnects automatically. To start the node:", command(isService() ? "sudo systemctl start dockchain" : "dockchain run"));
   at("main").inert = at("tray").inert = true;
   lost = setInterval(async () => {
     try {

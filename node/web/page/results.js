@@ -1,6 +1,7 @@
 // Search results: local ones at once, and those of index nodes when the user has stopped typing.
 import {action, make, soft, write} from "./elements.js";
 import {get, query, status} from "./node.js";
+import {allTagsURL} from "./tags.js";
 import {count, short} from "./words.js";
 
 /**
@@ -102,8 +103,6 @@ function coverageText({state, asked, answered}) {
  */
 export function otherTags({ref, author, other_tags: others, via}) {
   if (!others) return null;
-  const name = ref.slice(0, ref.lastIndexOf(":"));
-  const filters = author ? `repo:${name.slice(name.indexOf("/") + 1)} author:${author}` : "repo:" + name;
-  const href = "#/tags/" + encodeURIComponent(filters);
+  const href = allTagsURL({ref, author});
   return make("span", {class: "small"}, " ", make("a", {href}, via ? "and about " : "and ", count(others, "more tag")));
 }

@@ -9,7 +9,7 @@ const kinds = {published: ["Published by you", "near"], pinned: ["Pinned", "yes-
   pushed: ["Pushed here", "disk"], unfinished: ["Unfinished downloads", "disk"], unneeded: ["Unused files", "disk"], database: ["Database", "disk"], index: ["Search index", "disk"]};
 const month = 30 * dayLong, atMost = 1000;
 const tests = {
-  size: [["", "Any size"], ["100", "Over 100 MB"], ["1000", "Over 1 GB"]], holders: [["", "Any number of peers"], ["0", "On no peer"], ["2", "On at most 2 peers"]], used: [["", "Used at any time"], ["1", "Not used for 30 days"], ["3", "Not used for 90 days"]],
+  size: [["", "Any size"], ["100", "Over 100 MB"], ["1000", "Over 1 GB"]], holders: [["", "Any peer count"], ["0", "On no peer"], ["2", "On at most 2 peers"]], used: [["", "Used at any time"], ["1", "Not used for 30 days"], ["3", "Not used for 90 days"]],
 };
 const passes = (i, f) => i.size >= (f.size || 0) * 1e6 && (!f.holders || i.holders != null && i.holders <= +f.holders) && (!f.used || Date.now() - Date.parse(i.used) > f.used * month);
 
@@ -43,8 +43,9 @@ export async function storageView(box, kind, signal) {
 // fill draws the disk as one bar: each kind, and what is free or left of the quota.
 async function fill(box, signal, refresh) {
   const [{storage: s}, all] = await Promise.all([look(signal), get("images?limit=1", signal)]), free = s.quota ? Math.max(s.quota - s.used, 0) : s.free, left = bytes(free) + (s.quota ? ` left of ${bytes(s.quota)} for images` : " free");
-  const parts = all.kinds.filter(k => k.bytes > 0).map(k => [...kinds[k.kind] ?? [k.kind, "disk"], k.bytes, k.images]);
-  box.replaceChildren(heading(bytes(all.bytes) + " used", make("span", {class: "soft"}, left), make("span", {class: "end"}, action("Free up space", "", () => room(refresh)))),
+  const parts = all.kinds.filter(k => k.bytes > 0).map(k => [...kinds[k.kind] ?? [k.kind, "disk"], k.bytes - (k.kind === "database" && all.reserved || 0), k.images]);
+  if (all.reserved) parts.push(["Reserved for a full disk", "disk", all.reserved]);
+  box.replaceChildren(heading(bytes(all.bytes) + " in the data directory", make("span", {class: "soft"}, left), make("span", {class: "end"}, action("Free up space", "", () => room(refresh)))),
     share([...parts.map(([name, colour, size]) => [colour, size, name + ": " + bytes(size)]), ["track", free, left]], {class: "whole"}),
     make("p", {class: "small line"}, parts.map(([name, colour, size, images]) => key(colour, `${name} ${bytes(size)}`, images > 0 && make("span", {class: "soft"}, ` in ${count(images, "image")}`))), key("track", left)));
   return all;

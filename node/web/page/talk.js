@@ -43,7 +43,7 @@ function thread(th, nodes, tag, show) {
     th.texts.map(t => [text(t, nodes[t.id], th), th.yours && !t.published && t.author !== th.texts[0].author && !t.by_author && make("details", {}, make("summary", {class: "small"}, "Answer this one"), reply(t.id, "to " + displayName(t.name)))]),
     !th.private && (!th.closed || th.yours) && make("details", {}, make("summary", {class: "small"}, "Reply"), reply(th.id, "in thread " + id)),
     make("p", {class: "line small"}, th.yours && !th.closed && button(th.private ? "Delete" : "Close", "POST", {close: true}), th.yours && th.published && button("Hide", "POST", {hide: true}),
-      th.texts.some(t => t.name === "me") && button("Retract", "DELETE")));
+      th.texts.some(t => t.name === "me") && button("Take back", "DELETE")));
 }
 
 // text shows behind each link where it leads.

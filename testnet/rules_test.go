@@ -232,6 +232,7 @@ var groups = []struct {
 		{"internal/units", 0, "formats sizes and durations", ""},
 		{"internal/mountpaths", 0, "the names and paths of the mount service", ""},
 		{"internal/filetype", 0, "recognizes saved error pages, Git LFS pointers and other wrong files", ""},
+		{"internal/theme", 0, "the style sheet that the page and guests' pages share", ""},
 		{"internal/lazyregexp", 0, "regular expressions, compiled at their first use", ""},
 		{"internal/gzipat", 0, "random access to the contents of a gzip file", ""},
 		{"internal/keypair", 0, "loads TLS certificate chains, in any order, with their keys", `

@@ -1,12 +1,15 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/dockchains/dockchain/internal/tomlfile"
 )
 
 // The decoder reads back every key that the config command can write.
@@ -78,4 +81,28 @@ func TestConcurrentSavesLoseNothing(t *testing.T) {
 	if file, err := s.read(); err != nil || len(file.values) != len(names) {
 		t.Errorf("got %v, %v; want %v", file.values, err, names)
 	}
+}
+
+// Whatever config set accepts from standard input gives a file with that value.
+func FuzzConfigSet(f *testing.F) {
+	f.Add("proxy", "http://ann:p\"#'\\@proxy.example\r\n")
+	f.Add("serve", "\ufeff10.0.0.0/8, 192.168.0.0/16")
+	f.Add("upstream.instead.docker.io", "a\n[storage]\nquota = 1")
+	keys := newConfigKeys()
+	f.Fuzz(func(t *testing.T, key, input string) {
+		changes, err := keys.parseChanges([]string{key, "-"}, func(k configKey, _ string) (string, error) {
+			return new(global).readValue(strings.NewReader(input), k)
+		})
+		if err != nil {
+			return
+		}
+		text, err := keys.apply("", changes[0])
+		if err != nil {
+			return
+		}
+		doc, _, err := tomlfile.Read(text)
+		if got := valueAt(doc, changes[0].key.path); err != nil || len(doc) != 1 || fmt.Sprint(got) != fmt.Sprint(changes[0].value) {
+			t.Errorf("%q has the value %v, want %v; error: %v", text, got, changes[0].value, err)
+		}
+	})
 }

@@ -239,14 +239,14 @@ func (n *News) newerThan(repo images.Repo, h *localImage, rec index.Record) *Ite
 	if len(h.containers) > 0 {
 		text = "you run " + h.tag
 	}
-	stands := ""
+	standing := ""
 	if s, _ := n.deps.Standing(repo.Author, repo.Name); s != nil {
-		stands = fmt.Sprintf("stands %d, by %d people", s.Score, s.People)
+		standing = fmt.Sprintf("standing %d/100 (%d people)", s.Score, s.People)
 		if s.People == 1 {
-			stands = fmt.Sprintf("stands %d, by 1 person", s.Score)
+			standing = fmt.Sprintf("standing %d/100 (1 person)", s.Score)
 		}
 	}
-	i.Text, i.Command = sentence(text, stands), fetchCommand(i.Newer)
+	i.Text, i.Command = sentence(text, standing), fetchCommand(i.Newer)
 	return i
 }
 

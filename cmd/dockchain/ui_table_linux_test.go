@@ -27,6 +27,7 @@ var tabled = []struct{ function, command string }{
 	{"authorView", "author show"},
 	{"runBlock", "block"},
 	{"collectedView", "gc --dry-run"},
+	{"configListView", "config list --all"},
 	{"cosignedView", "witness list"},
 	{"countedView", "standing"},
 	{"doctorView", "doctor"},

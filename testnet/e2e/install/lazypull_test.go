@@ -160,6 +160,7 @@ func TestEarlyStartWhenHoldersLeave(t *testing.T) {
 func TestEarlyStartBesideALiar(t *testing.T) {
 	t.Parallel()
 	l := newEarlyLab(t, 3, func(cfg *node.Config) { cfg.Early.Holders = 2 })
+	bob := l.useNode(1) // first, because the liar would repair its file while this builds the program
 	liar := l.nodes.Node(2)
 	liar.Fetch(fixture.AuthorID(t, l.alice) + "/app:1")
 	path := liar.Exchange().Blobs.Path(l.lowest)
@@ -180,7 +181,6 @@ func TestEarlyStartBesideALiar(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	bob := l.useNode(1)
 	l.limit(l.alice, 8*trickle)
 	c := l.run("alice/app:1")
 	l.awaitMounts("an early start", func(m api.MountsStatus) bool { return len(m.Layers) == 1 })

@@ -44,13 +44,13 @@ func TestDockerScripts(t *testing.T) {
 	runE2EScripts(t, "docker", "docker_names")
 }
 
-// The script tries to change /etc, so it runs in a sandbox.
+// The scripts try to change /etc and the service, so they run in a sandbox.
 func TestPermissions(t *testing.T) {
 	t.Parallel()
 	if !sandbox.Enter(t) {
 		return
 	}
-	runE2EScripts(t, "permissions")
+	runE2EScripts(t, "permissions", "restart")
 }
 
 func TestSudo(t *testing.T) {

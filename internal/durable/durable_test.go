@@ -68,7 +68,7 @@ func TestWhatCannotBeSynced(t *testing.T) {
 // losable are files that may be gone after a power cut, or as they were before.
 var losable = []string{
 	"cmd/dockchain/cmd_quickstart_image.go",    // an image that is made for each try
-	"cmd/dockchain/cmd_run_node.go",            // the ready file, which a new start writes anew
+	"cmd/dockchain/cmd_run_node.go",            // the ready file, which every start rewrites
 	"internal/dirtree/mount_unix.go",           // a probe that renames nothing
 	"node/blobs/damage.go",                     // the damage is found again
 	"node/internal/images/chunk_list_store.go", // lists that are made again

@@ -227,7 +227,7 @@ func TestAuthorOfWaitsForLog(t *testing.T) {
 	}
 }
 
-// docs/private-networks.md: the founder sees who is in. The record survives a restart.
+// docs/private-networks.md: the founder can list the members. The record survives a restart.
 func TestPresence(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

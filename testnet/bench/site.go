@@ -1,12 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	nethttp "net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"time"
 
@@ -134,7 +132,7 @@ func (o *siteLab) singlePull(ctx context.Context, s series, round int) error {
 // registryDown measures a node's first pull of an image while the registry is down and another trusted node on the LAN
 // has the image.
 func (o *siteLab) registryDown(ctx context.Context, s series) error {
-	flags, err := o.membership(ctx)
+	flags, err := o.membership()
 	if err != nil {
 		return err
 	}
@@ -184,12 +182,7 @@ func (o *siteLab) registryDown(ctx context.Context, s series) error {
 }
 
 // membership returns the flags that make a node a member of a site, whose members trust each other's tag resolutions.
-// It returns nil if the binary does not support sites.
-func (o *siteLab) membership(ctx context.Context) ([]string, error) {
-	help, err := exec.CommandContext(ctx, o.r.binary, "run", "--help").Output()
-	if err != nil || !bytes.Contains(help, []byte("--site-secret")) {
-		return nil, err
-	}
+func (o *siteLab) membership() ([]string, error) {
 	secret := filepath.Join(o.r.dir, "site-secret")
 	return []string{"--site", "office", "--site-secret", secret}, os.WriteFile(secret, []byte("a secret that only this office knows\n"), 0o600)
 }

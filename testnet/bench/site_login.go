@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	nethttp "net/http"
 	"os"
@@ -121,10 +120,7 @@ func (r *rig) team(ctx context.Context, s series) error {
 // openTeam starts a siteLab whose nodes share a site secret and are each logged in to the registry.
 func (r *rig) openTeam(ctx context.Context) (*siteLab, error) {
 	o := &siteLab{r: r, isTeam: true}
-	flags, err := o.membership(ctx)
-	if err == nil && flags == nil {
-		err = errors.New("this program has no sites")
-	}
+	flags, err := o.membership()
 	if err != nil {
 		return nil, err
 	}

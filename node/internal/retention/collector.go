@@ -8,6 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
@@ -107,11 +108,18 @@ type Collector struct {
 	deps CollectorDeps
 	log  *slog.Logger
 	disk *diskState
+
+	indexes *cache.LRU[digest.Digest, []digest.Digest] // the manifests that each index lists
 }
 
 // NewCollector returns a Collector. It sets the limits of deps.Blobs, which then calls it to reclaim space.
 func NewCollector(deps CollectorDeps, log *slog.Logger) *Collector {
-	gc := &Collector{deps: deps, log: log, disk: newDiskState()}
+	gc := &Collector{
+		deps:    deps,
+		log:     log,
+		disk:    newDiskState(),
+		indexes: cache.New[digest.Digest, []digest.Digest](maxCachedIndexes),
+	}
 	deps.Blobs.SetLimits(deps.PinState.Cfg.Limits(deps.Blobs.Usage().Disk), gc.reclaim)
 	return gc
 }

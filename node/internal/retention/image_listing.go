@@ -145,7 +145,12 @@ func (gc *Collector) newInventory(ctx context.Context) (*inventory, error) {
 	if err := gc.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
 		return nil, err
 	}
-	inv := &inventory{images: mergeDuplicates(s.images)}
+	listed, err := gc.listedUpstreamRoots()
+	if err != nil {
+		return nil, err
+	}
+	isPlatform := func(u *storedImage) bool { return u.infohash == "" && !listed[u.root] }
+	inv := &inventory{images: slices.DeleteFunc(mergeDuplicates(s.images), isPlatform)}
 	slices.SortFunc(inv.images, func(a, b *storedImage) int {
 		return cmp.Or(cmp.Compare(b.size, a.size), cmp.Compare(a.root, b.root))
 	})
@@ -154,7 +159,7 @@ func (gc *Collector) newInventory(ctx context.Context) (*inventory, error) {
 		images[u.kind()]++
 	}
 	of, bytes := s.kinds(inv.images), map[string]int64{}
-	err := gc.deps.Blobs.Walk(func(d digest.Digest, size int64) error {
+	err = gc.deps.Blobs.Walk(func(d digest.Digest, size int64) error {
 		kind := of[d]
 		if kind == "" {
 			if kind = KindUnfinished; gc.deps.Blobs.IsIdle(d, time.Now()) {
@@ -265,22 +270,14 @@ func (gc *Collector) Images(ctx context.Context, req ImagesRequest) (ImagesHere,
 	return out, ctx.Err()
 }
 
-// CountImages returns the number of images that [Collector.Images] lists, without reading their files.
+// CountImages returns the number of images that [Collector.Images] lists, without walking their files.
 func (gc *Collector) CountImages() (int, error) {
-	roots := map[digest.Digest]bool{}
-	for _, img := range slices.Concat(gc.deps.Inventory.All(), gc.deps.Inventory.Partial()) {
-		roots[img.Record.Root.Digest] = true
-	}
-	err := gc.deps.Upstream.View(func(tx kv.Txn) error {
-		for _, b := range tx.Each(mirror.ImageKey, "") {
-			if rec, err := mirror.DecodeTagRecord(b); err == nil { // corrupt records are not listed
-				roots[rec.Root.Digest] = true
-			}
-		}
-		return tx.Err()
-	})
+	roots, err := gc.listedUpstreamRoots()
 	if err != nil {
 		return 0, fmt.Errorf("counting the images: %w", err)
+	}
+	for _, img := range slices.Concat(gc.deps.Inventory.All(), gc.deps.Inventory.Partial()) {
+		roots[img.Record.Root.Digest] = true
 	}
 	return len(roots), nil
 }

@@ -30,6 +30,8 @@ func TestFlagsOfDockerd(t *testing.T) {
 		"ours already":        {map[string]string{"etc/default/docker": "DOCKER_OPTS='--registry-mirror=https://m.example --registry-mirror=http://127.0.0.1:5005'\n"}, ""},
 		"a comment":           {map[string]string{"etc/default/docker": "#DOCKER_OPTS=\"--registry-mirror=https://m.example\"\n"}, ""},
 		"running":             {map[string]string{"proc/7/cmdline": "/usr/bin/dockerd\x00--registry-mirror=https://m.example\x00"}, "process 7"},
+		"a second daemon":     {map[string]string{"run/docker.pid": "8", "proc/8/cmdline": "dockerd\x00", "proc/7/cmdline": "dockerd\x00--registry-mirror=https://m.example\x00"}, ""},
+		"a stale pid file":    {map[string]string{"run/docker.pid": "8", "proc/7/cmdline": "dockerd\x00--registry-mirror=https://m.example\x00"}, "process 7"},
 		"another program":     {map[string]string{"proc/7/cmdline": "/usr/bin/grep\x00--registry-mirror=https://m.example\x00"}, ""},
 		"another setting":     {map[string]string{"lib/systemd/system/docker.service": exec, daemonJSON: `{"hosts": ["tcp://127.0.0.1:2375"]}`}, "hosts"},
 		"settings that agree": {map[string]string{"lib/systemd/system/docker.service": exec + "--log-opt max-size=1m\n", daemonJSON: `{"log-driver": "json-file"}`}, ""},

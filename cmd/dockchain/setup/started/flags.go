@@ -94,9 +94,11 @@ func Dockerd(root string, load Load) (Flags, error) {
 	return append(all, runningFlags(root)...), nil
 }
 
-// runningFlags returns the flags of running dockerd processes, except those in containers or from snap.
+// runningFlags returns the flags of running dockerd processes, except those in containers or from snap. If the
+// default pid file names one of them, that is the system's daemon, and the others are ignored.
 func runningFlags(root string) Flags {
 	var all Flags
+	systemPID, _ := os.ReadFile(filepath.Join(root, "run", "docker.pid"))
 	dirs, _ := filepath.Glob(filepath.Join(root, "proc", "[0-9]*"))
 	here, _ := os.Readlink(filepath.Join(root, "proc", "self", "ns", "mnt"))
 	for _, dir := range dirs {
@@ -108,7 +110,12 @@ func runningFlags(root string) Flags {
 		if there, err := os.Readlink(filepath.Join(dir, "ns", "mnt")); err == nil && there != here {
 			continue
 		}
-		all = append(all, parseFlags(words[1:], "process "+filepath.Base(dir)+", which is running", true)...)
+		pid := filepath.Base(dir)
+		flags := parseFlags(words[1:], "process "+pid+", which is running", true)
+		if pid == strings.TrimSpace(string(systemPID)) {
+			return flags
+		}
+		all = append(all, flags...)
 	}
 	return all
 }

@@ -38,12 +38,12 @@ const (
 func sizeRows() []plannedRow {
 	return []plannedRow{
 		{
-			name: "size/site", what: fmt.Sprintf("peers of one address that a node takes, of %d", siteNodes),
+			name: "size/site", what: fmt.Sprintf("peers accepted from one IP address, of %d", siteNodes),
 			unit: "peers", ours: "size/site", aim: &aim{least: true, bound: 40},
 		},
 		{
 			name: "size/images",
-			what: fmt.Sprintf("images of one node that are found by what another keeps, of %d", ownedImages),
+			what: fmt.Sprintf("images of one node that others can find, of %d", ownedImages),
 			unit: "images", ours: "size/images", aim: &aim{least: true, bound: ownedImages},
 		},
 	}

@@ -34,7 +34,7 @@ func clusterRows() []plannedRow {
 		row("disk", "disk for that image", mebibytes, 0, aim{ratio: true, bound: 1.05}),
 		row("warm/memory", "the pod's memory after that pull, without file pages", mebibytes, 1, aim{bound: 30}),
 		row("cold/time", cold, seconds, 1, aim{ratio: true, bound: 0.3}),
-		row("cold/copies", "the same, sent by the registry", copiesSent, 2, aim{bound: 1.05}),
+		row("cold/copies", "the same, downloaded from the registry", copiesSent, 2, aim{bound: 1.05}),
 		row("private/copies", "the same with a private image", copiesSent, 2, aim{bound: 1.05}),
 	}
 }

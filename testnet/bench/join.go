@@ -35,7 +35,7 @@ func joinRows() []plannedRow {
 			name: "join/link", what: "the first piece of 1 MiB, on a node that has a link and nothing else", unit: elapsed,
 			ours: "join/link", who: kubo + " that is told the address", peer: "join/" + kubo + "/link",
 		},
-		{name: "join/alone", what: "what a node sends that finds nobody", unit: "bytes/s", ours: "join/alone", aim: &aim{bound: 1000}},
+		{name: "join/alone", what: "upload of a node that finds no peers", unit: "bytes/s", ours: "join/alone", aim: &aim{bound: 1000}},
 	}
 }
 

@@ -44,7 +44,7 @@ func journalRows() []plannedRow {
 	return []plannedRow{
 		rate,
 		row("cpu", "CPU of writing an event", perEvent, loadJournal+"/cpu", &aim{bound: 50}, 1),
-		row("bytes", "disk that an event takes", eventSize, loadJournal+"/bytes", &aim{bound: 400}, 0),
+		row("bytes", "disk per event", eventSize, loadJournal+"/bytes", &aim{bound: 400}, 0),
 		row("last", fmt.Sprintf("last %d events of an image, of ten times -entries", journalLast), elapsed, loadJournal+"/last", &aim{bound: 1000}, 1),
 		row("top", "dockchain top over as many images as -entries", elapsed, loadJournal+"/top", &aim{bound: 50}, 1),
 		row("burst", fmt.Sprintf("gaps after a burst of %d events of an Engine", burstEvents), "gaps", loadJournal+"/gaps", &aim{bound: 1}, 0),

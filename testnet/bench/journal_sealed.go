@@ -25,8 +25,8 @@ func sealedRows() []plannedRow {
 	}
 	return []plannedRow{
 		beside("cpu", "100,000 entries to a sealed copy, CPU of both nodes", seconds, 2),
-		beside("bytes", "the same, disk of the keeper", eventSize, 0),
-		{name: "sealed/open", what: "open that day, and prove all its entries", unit: seconds, digits: 2, ours: "sealed/open", aim: &aim{bound: 2}},
+		beside("bytes", "the same, disk of the copy", eventSize, 0),
+		{name: "sealed/open", what: "decrypt that copy, and prove all its entries", unit: seconds, digits: 2, ours: "sealed/open", aim: &aim{bound: 2}},
 	}
 }
 

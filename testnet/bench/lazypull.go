@@ -53,9 +53,9 @@ func earlyRows() []plannedRow {
 		row("large", "the same with 20 GB", "large", "1.6 GB", "far", 1.2),
 		row("near", "the same over loopback", "near", "image here", "here", 2),
 		row("gzip", "over 100 Mbit/s again, where the layers are gzip files", "gzip", "plain tars", "far", 0),
-		{name: "early/bytes", what: "on the wire before that line", unit: "% of the image", ours: "early/bytes", aim: &aim{bound: 6}, digits: 1},
-		row("whole", "until all of it is here", "whole", "its bytes on the wire", "wire", 1.15),
-		row("eight", "eight nodes at once from one source, the last first line", "eight", "one node", "far", 3),
+		{name: "early/bytes", what: "downloaded before that line", unit: "% of the image", ours: "early/bytes", aim: &aim{bound: 6}, digits: 1},
+		row("whole", "time until the image is complete", "whole", "its bytes on the wire", "wire", 1.15),
+		row("eight", "eight nodes at once from one source, until the last one prints", "eight", "one node", "far", 3),
 	}
 }
 

@@ -29,7 +29,7 @@ func TestMissingBaseline(t *testing.T) {
 	t.Parallel()
 	row := plannedRow{ours: "a", peer: "b", who: "x", unit: entryRate, aim: &aim{least: true, bound: 5}}
 	_, peer, ratio, _, holds := row.judge(series{"a": {7}}).cells()
-	if peer != "x: not to be had" || ratio != "" || holds != "yes" {
+	if peer != "x: not measured" || ratio != "" || holds != "yes" {
 		t.Errorf("%q, %q, %q", peer, ratio, holds)
 	}
 }

@@ -39,8 +39,8 @@ func nameRows() []plannedRow {
 	}
 	return []plannedRow{
 		row("search", "search among the images of 10,000 authors with a domain each", elapsed, 1, "without names", 1.05),
-		row("pull", "pull of 16 MiB that are here, by domain", elapsed, 1, "by alias", 1.02),
-		row("requests", "requests in an hour at a host that 10,000 authors claim", "requests", 0, "that one claims", 1.01),
+		row("pull", "pull of a cached image of 16 MiB, by domain", elapsed, 1, "by alias", 1.02),
+		row("requests", "requests in an hour at a host that 10,000 authors claim", "requests", 0, "with one author", 1.01),
 	}
 }
 

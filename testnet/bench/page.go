@@ -28,7 +28,7 @@ func pageRows() []plannedRow {
 	return []plannedRow{
 		{
 			name: "page/search",
-			what: "page, from the last letter typed to the first result, among -entries releases that all fit",
+			what: "page, from the last letter typed to the first result, among -entries releases that all match",
 			unit: elapsed, ours: "page/search", aim: &aim{bound: 300},
 		},
 		{name: "page/open", what: "CPU that a node takes for a page that is open", unit: "% of a core", ours: "page/open", aim: &aim{bound: 1}, digits: 2},

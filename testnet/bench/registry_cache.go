@@ -67,7 +67,7 @@ func (r *rig) cachedPullsOf(ctx context.Context, who, hub, layer string, s serie
 		return d.failure(err)
 	}
 	s.add("registry/"+who+"/cached", perSecond)
-	r.logf("%s: %.0f pulls/s of an image that is here", who, perSecond)
+	r.logf("%s: %.0f pulls/s of a local image", who, perSecond)
 	return nil
 }
 

@@ -40,7 +40,7 @@ func servedRows() []plannedRow {
 	}
 	return []plannedRow{
 		row("time", words+", until all have it", seconds, "time", &aim{ratio: true, bound: 1}, 1),
-		row("copies", "the same: given by the registry", copiesSent, "copies", &aim{bound: 1.1}, 2),
+		row("copies", "the same: downloaded from the registry", copiesSent, "copies", &aim{bound: 1.1}, 2),
 		{
 			name: "served/failed", what: fmt.Sprintf("then %d more pulls at once: failed", servedPulls), unit: "pulls",
 			ours: "served/" + ours + "/failed", aim: &aim{bound: 1},

@@ -27,7 +27,7 @@ func registryRows() []plannedRow {
 		fromPeer,
 		row("head-manifest", nethttp.MethodHead+" of a manifest by tag, 16 clients", requestRate, "head", &aim{ratio: true, least: true, bound: 1}),
 		row("get-small", "GET of a blob of 4 KiB, 16 clients", requestRate, "get", &aim{ratio: true, least: true, bound: 1}),
-		row("pull-cached", "pulls by tag of another registry's small image that is here, one client", "pulls/s",
+		row("pull-cached", "pulls by tag of a small cached image, one client", "pulls/s",
 			"cached", &aim{ratio: true, least: true, bound: 1}),
 		row("rss-50-pulls", "peak memory while 50 clients pull 128 MiB that only a peer has", memory, "rss-50", &aim{bound: 200}),
 	}

@@ -22,7 +22,7 @@ const (
 func (r Row) cells() (mine, peer, ratio, aim, holds string) {
 	mine = number(r.Ours) + " " + r.Unit
 	if r.Peer == nil && r.Who != "" {
-		peer = r.Who + ": not to be had"
+		peer = r.Who + ": not measured"
 	}
 	if r.Peer != nil {
 		peer = number(*r.Peer) + " " + r.Who
@@ -47,7 +47,7 @@ func (m machine) String() string {
 
 func printTable(w io.Writer, rows []Row, m machine) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "NAME\tOURS\tMIN-MAX\tPEER\tRATIO\tAIM\tHOLDS")
+	fmt.Fprintln(t, "NAME\tDOCKCHAIN\tMIN-MAX\tBASELINE\tRATIO\tTARGET\tMET")
 	for _, r := range rows {
 		mine, peer, ratio, aim, holds := r.cells()
 		fmt.Fprintf(t, "%s\t%s\t%s-%s\t%s\t%s\t%s\t%s\n", r.Name, mine, number(r.Min), number(r.Max), peer, ratio, aim, holds)

@@ -30,9 +30,9 @@ type refusedWay struct {
 }
 
 var refusedWays = []refusedWay{
-	{"link-here", "fetch by link of an image that is here", true, false},
+	{"link-here", "fetch by link of a local image", true, false},
 	{"link-away", "fetch by link of an image of 1 MiB that a peer had", false, false},
-	{"pull-here", "docker's request for an image that is here", true, true},
+	{"pull-here", "docker's request for a local image", true, true},
 	{"pull-away", "docker's request for an image that a peer had", false, true},
 }
 
@@ -42,7 +42,7 @@ func refusedRows() []plannedRow {
 	var rows []plannedRow
 	for _, w := range refusedWays {
 		rows = append(rows, plannedRow{
-			name: "refused/" + w.name, what: "refusing what was taken back: " + w.what, unit: elapsed, digits: 1,
+			name: "refused/" + w.name, what: "refusing a revoked image: " + w.what, unit: elapsed, digits: 1,
 			ours: "refused/" + ours + "/" + w.name, who: "accepting one", peer: "refused/accepted/" + w.name, aim: &aim{ratio: true, bound: 1},
 		})
 	}

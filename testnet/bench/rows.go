@@ -103,7 +103,7 @@ func allRows() []plannedRow {
 		rows = append(rows, transferRows(layers)...)
 	}
 	return append(append(rows,
-		plannedRow{name: "idle/rss", what: "idle node, resident", unit: memory, ours: "idle/rss", aim: &aim{bound: 100}},
+		plannedRow{name: "idle/rss", what: "memory of an idle node", unit: memory, ours: "idle/rss", aim: &aim{bound: 100}},
 		plannedRow{
 			name: "first-piece/link", what: "magnet link to first piece, 1 MiB image, peer named in the link",
 			unit: elapsed, ours: "first/link", aim: &aim{bound: 50}, digits: 1,

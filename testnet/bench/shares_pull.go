@@ -28,8 +28,8 @@ const (
 // registry.
 func sharedRows() []plannedRow {
 	return []plannedRow{{
-		name: "shared/fetch", what: fmt.Sprintf("shared image, 48 MB, from %d holders who give 3 MB/s each", sharers), unit: seconds, digits: 1,
-		ours: "shared/" + ours, who: "its registry, which gives 3 MB/s, by " + oras, peer: "shared/" + debianRegistry, aim: &aim{ratio: true, bound: 0.25},
+		name: "shared/fetch", what: fmt.Sprintf("shared image, 48 MB, from %d holders with 3 MB/s each", sharers), unit: seconds, digits: 1,
+		ours: "shared/" + ours, who: "its registry, with 3 MB/s, by " + oras, peer: "shared/" + debianRegistry, aim: &aim{ratio: true, bound: 0.25},
 	}}
 }
 

@@ -31,7 +31,7 @@ func knownRows() []plannedRow {
 	}
 	return []plannedRow{
 		row("found", fmt.Sprintf("start with -entries shared images, %d by each author, and no index, until search finds all", sharesOfEach), seconds, 1),
-		row("search", "search among -entries shared images that all fit", elapsed, 1),
+		row("search", "search among -entries shared images that all match", elapsed, 1),
 	}
 }
 

@@ -32,11 +32,11 @@ func teamRows() []plannedRow {
 		return plannedRow{name: "team/" + name, what: what, unit: unit, ours: "team/" + ours + "/" + name, aim: &aim{bound: most}, digits: digits}
 	}
 	return []plannedRow{
-		row("copies", fmt.Sprintf("%d members of a site pull %d MB behind a login at once: given by the registry",
+		row("copies", fmt.Sprintf("%d members of a site pull %d MB behind a login at once: downloaded from the registry",
 			teamPulls, teamPulled/oneMB), copiesSent, 1.1, 2),
 		row("preheat", fmt.Sprintf("%d members preheat %d MB, registry of %g MB/s, until all have it", siteHosts,
 			teamImage/oneMB, teamRate/1e6), "× one copy", 1.3, 2),
-		row("preheat-copies", "the same: given by the registry", copiesSent, 1.1, 2),
+		row("preheat-copies", "the same: downloaded from the registry", copiesSent, 1.1, 2),
 	}
 }
 

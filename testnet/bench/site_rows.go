@@ -36,18 +36,18 @@ func siteRows() []plannedRow {
 	one := beside(row("one", fmt.Sprintf("one pull of %d MB that no neighbour has", loneImage/oneMB), seconds, "one", 0, 2), oras+" without a node", "one")
 	one.aim = &aim{ratio: true, bound: 1.05}
 	return []plannedRow{
-		beside(row("copies", words+": given by the registry", copiesSent, "cold/copies", 1.1, 2), without, "copies"),
+		beside(row("copies", words+": downloaded from the registry", copiesSent, "cold/copies", 1.1, 2), without, "copies"),
 		beside(row("manifests", "the same, GETs of the manifest", "requests", "cold/manifests", 2, 0), without, "manifests"),
 		beside(row("time", "the same, until all have it", "× one copy", "cold/ratio", 1.3, 2), without, "ratio"),
 		row("cpu", "the same, CPU of all nodes", seconds, "cold/cpu", 0, 1),
 		row("rss", "the same, peak memory of the largest node", memory, "cold/peak", 0, 0),
-		row("killed/copies", "the same, who brings most of it is killed", copiesSent, "killed/copies", 1.1, 2),
-		row("killed/failed", "the same, pulls of others that fail", "pulls", "killed/failed", 1, 0),
-		row("stopped/copies", "the same, who brings most of it is stopped", copiesSent, "stopped/copies", 1.5, 2),
-		row("stopped/failed", "the same, pulls of others that fail", "pulls", "stopped/failed", 1, 0),
+		row("killed/copies", "the same, the main downloader is killed", copiesSent, "killed/copies", 1.1, 2),
+		row("killed/failed", "the same, failed pulls on other nodes", "pulls", "killed/failed", 1, 0),
+		row("stopped/copies", "the same, the main downloader freezes", copiesSent, "stopped/copies", 1.5, 2),
+		row("stopped/failed", "the same, failed pulls on other nodes", "pulls", "stopped/failed", 1, 0),
 		one,
-		row("away/failed", "the registry is away: pulls that fail of what a member of the site has", "pulls", "away/failed", 1, 0),
-		row("away/refusing", "the same, until the manifest is there; it answers 503", elapsed, "away/refusing", 500, 0),
-		row("away/silent", "the same; it answers nothing", elapsed, "away/silent", 1500, 0),
+		row("away/failed", "the registry is down: failed pulls of images that a member has", "pulls", "away/failed", 1, 0),
+		row("away/refusing", "the registry answers 503: time to get the manifest", elapsed, "away/refusing", 500, 0),
+		row("away/silent", "the registry is silent: time to get the manifest", elapsed, "away/silent", 1500, 0),
 	}
 }

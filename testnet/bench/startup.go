@@ -25,7 +25,7 @@ const releasesOfEach = 100
 func startRows() []plannedRow {
 	const what = "start with -entries releases and no index"
 	return []plannedRow{
-		{name: "start/no-index/doors", what: what + ", until the doors open", unit: seconds, ours: "start/doors", aim: &aim{bound: 2}, digits: 2},
+		{name: "start/no-index/doors", what: what + ", until the node listens", unit: seconds, ours: "start/doors", aim: &aim{bound: 2}, digits: 2},
 		{name: "start/no-index/found", what: what + ", until search finds all", unit: seconds, ours: "start/found", digits: 1},
 	}
 }

@@ -66,13 +66,13 @@ func (h swarmScenario) rows() []plannedRow {
 		waste.bound = 1
 	}
 	return append(rows,
-		row("waste", words+", bytes received in vain", percent, "waste", stock, waste, 3),
+		row("waste", words+", wasted bytes", percent, "waste", stock, waste, 3),
 		row("cpu", words+", CPU of all processes", seconds, "cpu", stock, nil, 1),
 	)
 }
 
 var swarmNames = map[string]string{
-	stock: "anacrolix/torrent as it comes", aria: "aria2c", debianRegistry: "docker-registry, HTTP + sha256",
+	stock: "anacrolix/torrent with its defaults", aria: "aria2c", debianRegistry: "docker-registry, HTTP + sha256",
 }
 
 // words returns the scenario's description for the results table.

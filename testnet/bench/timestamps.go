@@ -20,9 +20,9 @@ const datedReleases = 1000
 // difficulty.
 func dateRows() []plannedRow {
 	return []plannedRow{
-		{name: "dates/authority", what: "check a stamp of an authority, with its chain", unit: "ms", digits: 2, ours: "dates/authority", aim: &aim{bound: 2}},
-		{name: "dates/bitcoin", what: "check a stamp of Bitcoin", unit: "ms", digits: 3, ours: "dates/bitcoin", aim: &aim{bound: 2}},
-		{name: "dates/proof", what: "what an authority's date adds to a proof", unit: "bytes", ours: "dates/proof", aim: &aim{bound: 8000}},
+		{name: "dates/authority", what: "verify an authority's timestamp, with its chain", unit: "ms", digits: 2, ours: "dates/authority", aim: &aim{bound: 2}},
+		{name: "dates/bitcoin", what: "verify a Bitcoin timestamp", unit: "ms", digits: 3, ours: "dates/bitcoin", aim: &aim{bound: 2}},
+		{name: "dates/proof", what: "size of an authority's timestamp in a proof", unit: "bytes", ours: "dates/proof", aim: &aim{bound: 8000}},
 		{name: "dates/stamps", what: "stamps for 1,000 releases in an hour", unit: "stamps", ours: "dates/stamps", aim: &aim{bound: 2}},
 		{name: "dates/share", what: "their share of the log", unit: "%", digits: 2, ours: "dates/share", aim: &aim{bound: 2}},
 	}

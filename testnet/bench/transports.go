@@ -31,9 +31,9 @@ func transportRows() []plannedRow {
 	least := func(v float64) *aim { return &aim{ratio: true, least: true, bound: v} }
 	const far = "over 100 Mbit/s, 50 ms, 1 % loss"
 	return []plannedRow{
-		row("stream", "1 GiB from swarm to swarm, as neighbours do it", "stream/"+overLibp2p, "the same over plain TCP", "stream/"+overTCP, least(0.9)),
-		row("stream-encrypted", "1 GiB from swarm to swarm, encrypted, over TCP", "stream/"+overTLS, "the same over plain TCP", "stream/"+overTCP, nil),
-		row("stream-quic", "1 GiB from swarm to swarm, encrypted, over QUIC", "stream/"+overQUIC, "the same over plain TCP", "stream/"+overTCP, nil),
+		row("stream", "1 GiB, transfer code alone, unencrypted as between neighbours", "stream/"+overLibp2p, "the same over plain TCP", "stream/"+overTCP, least(0.9)),
+		row("stream-encrypted", "1 GiB, transfer code alone, encrypted, over TCP", "stream/"+overTLS, "the same over plain TCP", "stream/"+overTCP, nil),
+		row("stream-quic", "1 GiB, transfer code alone, encrypted, over QUIC", "stream/"+overQUIC, "the same over plain TCP", "stream/"+overTCP, nil),
 		row("far-1", "fetch of 256 MiB from one source "+far, "far/1", "the link", "far/link", least(0.8)),
 		row("far-4", "fetch of 256 MiB from four sources "+far, "far/4", "the link", "far/link", least(0.9)),
 		row("far-http", "fetch from one source "+far, "far/1", "HTTP + sha256, Reno", "far/http", nil),

@@ -28,7 +28,7 @@ func trustRows() []plannedRow {
 	}
 	return []plannedRow{
 		row("pull", "pull of 16 MiB that a peer has, two signatures needed", "pull/rule", "no rule", "pull/free", 1.05),
-		row("refusal", "refusing a manifest for want of a signature", "refused", "accepting one", "accepted", 2),
+		row("refusal", "refusing a manifest that lacks a signature", "refused", "accepting one", "accepted", 2),
 	}
 }
 

@@ -24,7 +24,7 @@ var updatesLink = netns.Link{Delay: farLink.Delay / 5, Rate: farLink.Rate, MTU: 
 func updatesRows() []plannedRow {
 	bytes := func(name, what string, most float64) plannedRow {
 		return plannedRow{
-			name: "updates/bytes/" + name, what: what + ": bytes that came", unit: "× its size on disk", digits: 4,
+			name: "updates/bytes/" + name, what: what + ": downloaded", unit: "× its size on disk", digits: 4,
 			ours: "updates/" + ours + "/" + name + "/bytes", who: skopeo + " from docker-registry", peer: "updates/" + skopeo + "/bytes",
 			aim: &aim{bound: most},
 		}
@@ -36,11 +36,11 @@ func updatesRows() []plannedRow {
 		}
 		if beside == plain {
 			r.name += "/" + plain
-			r.who, r.peer, r.aim = "whole, as it is", "updates/"+plain+"/seconds", &aim{ratio: true, bound: most}
+			r.who, r.peer, r.aim = "uncompressed", "updates/"+plain+"/seconds", &aim{ratio: true, bound: most}
 		}
 		return r
 	}
-	const whole, one, forty, times = "a Debian of which nothing is here", "one package changed", "forty packages changed", "the times of all files changed"
+	const whole, one, forty, times = "first fetch of a Debian", "one package changed", "forty packages changed", "the times of all files changed"
 	return []plannedRow{
 		bytes("whole", whole, 0.4),
 		bytes("one", one, 0.015),
@@ -48,7 +48,7 @@ func updatesRows() []plannedRow {
 		bytes("times", times, 0.03),
 		{
 			name: "updates/bytes/herd",
-			what: fmt.Sprintf("%d nodes get it at once from one: what that sends", updating),
+			what: fmt.Sprintf("%d nodes get it at once from one: uploaded by the source", updating),
 			unit: "× what one node gets", digits: 2,
 			ours: "updates/" + ours + "/herd", aim: &aim{bound: 1.2},
 		},
@@ -60,7 +60,7 @@ func updatesRows() []plannedRow {
 		time("times", times, skopeo, 0),
 		{
 			name: "updates/time/loopback", what: whole + ", on loopback", unit: seconds, digits: 2,
-			ours: "updates/near/" + ours, who: "as it is", peer: "updates/near/" + plain, aim: &aim{ratio: true, bound: 1.03},
+			ours: "updates/near/" + ours, who: "without reuse and compression", peer: "updates/near/" + plain, aim: &aim{ratio: true, bound: 1.03},
 		},
 	}
 }

@@ -321,6 +321,11 @@ func (c Config) Validate() error {
 			errs = append(errs, fmt.Errorf("%s: %w", name, err))
 		}
 	}
+	for name, addrs := range map[string][]string{"peer": c.Peer, "announce": c.Announce} {
+		if err := p2p.CheckMultiaddrs(addrs); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", name, err))
+		}
+	}
 	for _, addr := range c.Bootstrap {
 		if err := p2p.CheckBootstrap(addr); err != nil {
 			errs = append(errs, fmt.Errorf("bootstrap: %w", err))

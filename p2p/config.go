@@ -172,15 +172,11 @@ func (c Config) Validate() error {
 	if c.Key == nil {
 		bad("key: missing")
 	}
-	for _, a := range c.Listen {
-		if _, err := ma.NewMultiaddr(a); err != nil {
-			bad("listen address %q: %w", a, err)
-		}
+	if err := CheckMultiaddrs(c.Listen); err != nil {
+		bad("listen address %w", err)
 	}
-	for _, a := range c.Announce {
-		if _, err := ma.NewMultiaddr(a); err != nil {
-			bad("announced address %q: %w", a, err)
-		}
+	if err := CheckMultiaddrs(c.Announce); err != nil {
+		bad("announced address %w", err)
 	}
 	for _, a := range c.Bootstrap {
 		if err := CheckBootstrap(a); err != nil {
@@ -231,4 +227,15 @@ func ParseAddr(s string) (peer.AddrInfo, error) {
 		return peer.AddrInfo{}, fmt.Errorf("%w %q: %w", ErrBadAddress, s, err)
 	}
 	return *info, nil
+}
+
+// CheckMultiaddrs returns an error that names each malformed address in addrs.
+func CheckMultiaddrs(addrs []string) error {
+	var errs []error
+	for _, a := range addrs {
+		if _, err := ma.NewMultiaddr(a); err != nil {
+			errs = append(errs, fmt.Errorf("%q: %w", a, err))
+		}
+	}
+	return errors.Join(errs...)
 }

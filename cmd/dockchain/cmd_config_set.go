@@ -198,3 +198,9 @@ func (g *global) warnIneffective(s configSources, c configChange) {
 		g.warn("%s is set in this shell, and overrides the file", by)
 	}
 }
+
+// isInputFile reports whether k names a file that the node reads at every start.
+func isInputFile(k configKey) bool {
+	others := []string{"group_socket", "registry_ca", "invitation", "bitcoin_headers"}
+	return k.placeholder() == "file" && !slices.Contains(others, k.String())
+}

@@ -24,7 +24,7 @@ func newRestartCommand(g *global) *cobra.Command {
 		Long: `Restart the node, so that it uses your saved settings and the installed version of dockchain. The
 command returns when the node is ready. If no node is running, it starts one in the background.
 
-The node checks the configuration first. If a value is invalid, a file is unreadable or a new port
+The node checks the configuration first. If a value or a named file is invalid, or a new port
 is taken, it keeps running, and the command fails.
 
 The node stays in its terminal or container, and keeps its flags and environment, which override

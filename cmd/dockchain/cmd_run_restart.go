@@ -77,33 +77,15 @@ func (r restarter) check(ctx context.Context) error {
 	if err != nil && r.current.File != "" { // otherwise the node ignores an unreadable default file, as it did before
 		return err
 	}
-	next, flags, err := r.sources.resolve(text)
+	next, err := r.sources.resolve(text)
 	if err != nil {
 		return r.sources.invalid(err)
 	}
-	errs := []error{r.checkIdentity(ctx, next.node), r.checkPorts(next.node)}
-	for _, k := range r.sources.keys {
-		if !isInputFile(k) {
-			continue
-		}
-		if path := flags.Lookup(k.flagName()).Value.String(); path != "" {
-			if f, err := os.Open(path); err != nil {
-				errs = append(errs, fmt.Errorf("%s: %w", k, err))
-			} else {
-				_ = f.Close()
-			}
-		}
-	}
-	if err := errors.Join(errs...); err != nil {
+	err = errors.Join(r.checkIdentity(ctx, next.node), r.checkPorts(next.node), next.node.CheckFiles())
+	if err != nil {
 		return r.sources.invalid(err)
 	}
 	return nil
-}
-
-// isInputFile reports whether k names a file that the node reads at every start.
-func isInputFile(k configKey) bool {
-	others := []string{"group_socket", "registry_ca", "invitation", "bitcoin_headers"}
-	return k.placeholder() == "file" && !slices.Contains(others, k.String())
 }
 
 // checkIdentity returns an error if next is for another data directory or another network.

@@ -102,7 +102,7 @@ func (keys configKeys) apply(text string, c configChange) (string, error) {
 // edit returns text with all changes, if the node would start with the result. Keys can always be removed from a file
 // that is already invalid, so that it can be repaired step by step.
 func (s configSources) edit(text string, changes []configChange) (string, error) {
-	_, _, err := s.resolve(text)
+	_, err := s.resolve(text)
 	repairing := err != nil
 	alone := s // without the flags and variables that would hide a bad new value
 	alone.Flags, alone.Env = maps.Clone(s.Flags), maps.Clone(s.Env)
@@ -119,7 +119,7 @@ func (s configSources) edit(text string, changes []configChange) (string, error)
 	if len(text) > maxConfigSize {
 		return "", errors.New("the file would be larger than 1 MiB")
 	}
-	if _, _, err := alone.resolve(text); err != nil && !repairing {
+	if _, err := alone.resolve(text); err != nil && !repairing {
 		return "", err
 	}
 	return text, nil
@@ -162,7 +162,7 @@ func (s configSources) validate() error {
 	if err != nil {
 		return err
 	}
-	if _, _, err := s.resolve(text); err != nil {
+	if _, err := s.resolve(text); err != nil {
 		return s.invalid(err)
 	}
 	return nil

@@ -136,12 +136,12 @@ func (s configSources) pending(file fileConfig) (names []string) {
 	return names
 }
 
-// resolve returns the options and flag values that "dockchain run" would have if the file contained text. It validates
-// them as that command does.
-func (s configSources) resolve(text string) (*runOptions, *pflag.FlagSet, error) {
+// resolve returns the options that "dockchain run" would have if the file contained text. It validates them as
+// that command does.
+func (s configSources) resolve(text string) (*runOptions, error) {
 	file, err := decodeConfig(text)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	g := &global{ui: &ui{}, file: file, env: func(name string) (string, bool) { return s.Env[name], true }}
 	o, cmd := &runOptions{node: node.DefaultConfig()}, &cobra.Command{}
@@ -154,12 +154,12 @@ func (s configSources) resolve(text string) (*runOptions, *pflag.FlagSet, error)
 		}
 	}
 	if err := errors.Join(err, g.applySettings(cmd), g.expandPaths(cmd)); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if !slices.Contains(formats(), g.ui.format) {
-		return nil, nil, fmt.Errorf("output: %q: use table, wide, json, jsonl or name", g.ui.format)
+		return nil, fmt.Errorf("output: %q: use table, wide, json, jsonl or name", g.ui.format)
 	}
 	g.home = cmp.Or(g.absPath(g.home), s.home)
 	_, err = newLogger(io.Discard, o.logFormat, &o.logLevel)
-	return o, cmd.Flags(), errors.Join(err, o.complete(g))
+	return o, errors.Join(err, o.complete(g))
 }

@@ -64,7 +64,7 @@ func newMemberSet(cfg Config, network string) (_ *memberSet, err error) {
 	}
 	secret := []byte(cfg.NetworkSecret)
 	if cfg.SecretFile != "" || len(secret) == 0 {
-		secret, err = readSecret(cfg.SecretFile)
+		secret, err = ReadSecret(cfg.SecretFile)
 	}
 	if err == nil {
 		m.key, err = newSiteKey(secret, m.site, network)

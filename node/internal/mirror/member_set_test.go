@@ -72,7 +72,7 @@ func TestReadSecret(t *testing.T) {
 		if err := os.WriteFile(file, []byte(c.text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		got, err := readSecret(file)
+		got, err := ReadSecret(file)
 		if c.bad == "" && (err != nil || string(got) != aSecret) {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
@@ -86,7 +86,7 @@ func TestReadSecret(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		got, err := readSecret(file)
+		got, err := ReadSecret(file)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -95,7 +95,7 @@ func TestReadSecret(t *testing.T) {
 	if same[0] != same[1] {
 		t.Errorf("one secret is %q", same)
 	}
-	if _, err := readSecret(filepath.Join(t.TempDir(), "missing")); !errors.Is(err, os.ErrNotExist) || !errors.Is(err, errdefs.ErrSiteSecret) {
+	if _, err := ReadSecret(filepath.Join(t.TempDir(), "missing")); !errors.Is(err, os.ErrNotExist) || !errors.Is(err, errdefs.ErrSiteSecret) {
 		t.Errorf("a missing file: %v", err)
 	}
 }
@@ -384,7 +384,7 @@ func FuzzProof(f *testing.F) {
 	})
 }
 
-// Any secret that readSecret accepts has the minimum length.
+// Any secret that ReadSecret accepts has the minimum length.
 func FuzzSecretFile(f *testing.F) {
 	f.Add([]byte(aSecret))
 	f.Add([]byte("\xff\xfea\x00"))
@@ -393,7 +393,7 @@ func FuzzSecretFile(f *testing.F) {
 		if err := os.WriteFile(file, b, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if s, err := readSecret(file); err == nil && len(s) < minSecret {
+		if s, err := ReadSecret(file); err == nil && len(s) < minSecret {
 			t.Errorf("%q has the secret %q", b, s)
 		}
 	})

@@ -101,9 +101,9 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// readSecret reads the site secret from a file and trims surrounding whitespace. It does not check the file's
+// ReadSecret reads the site secret from a file and trims surrounding whitespace. It does not check the file's
 // permissions, because Kubernetes mounts secrets world-readable.
-func readSecret(name string) ([]byte, error) {
+func ReadSecret(name string) ([]byte, error) {
 	text, err := typed.ReadFile(name, maxSecret)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrSiteSecret, err)

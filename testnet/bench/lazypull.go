@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/klauspost/compress/gzip"
@@ -75,6 +76,7 @@ type podmanHost struct {
 	*nodeProcess
 	at      endpoint
 	service *process
+	running sync.WaitGroup // the podman run commands
 }
 
 func (r *rig) early(ctx context.Context, plan []plannedRow, s series) (err error) {
@@ -297,7 +299,7 @@ func (h *podmanHost) run(ctx context.Context) error {
 	if strings.TrimSpace(line) != "ready" {
 		return errors.Join(err, cmd.Wait(), fmt.Errorf("the container says %q: %s", line, &said))
 	}
-	go func() { _ = cmd.Wait() }() // the exit status does not matter
+	h.running.Go(func() { _ = cmd.Wait() }) // the exit status does not matter
 	return nil
 }
 
@@ -314,6 +316,7 @@ func (h *podmanHost) awaitWhole(ctx context.Context) error {
 }
 
 func (h *podmanHost) remove() {
+	h.running.Wait() // podman still writes to its store after the first line
 	_ = h.podman(context.Background(), "rm", "--all", "--force", "--time", "0").Run() // leftovers cause an error below
 	if h.service != nil {
 		h.service.kill()

@@ -316,7 +316,8 @@ func (h *podmanHost) awaitWhole(ctx context.Context) error {
 }
 
 func (h *podmanHost) remove() {
-	h.running.Wait() // podman still writes to its store after the first line
+	// podman still writes to its store after the container's first line.
+	h.running.Wait()
 	_ = h.podman(context.Background(), "rm", "--all", "--force", "--time", "0").Run() // leftovers cause an error below
 	if h.service != nil {
 		h.service.kill()

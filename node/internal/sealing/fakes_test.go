@@ -110,6 +110,7 @@ func (w *world) node(name string) *testNode {
 	w.check(err)
 	_, err = n.ReaderKey(w.t.Context(), ReaderKeyRequest{})
 	w.check(err)
+	synctest.Wait() // a provider lookup outlives its fetch, and reads w.nodes
 	w.nodes[name] = n
 	return n
 }

@@ -95,6 +95,7 @@ func (w *world) node(name string) *testNode {
 		Key:        func() (ledger.Key, error) { return n.me.Key, nil },
 	}, nodetest.DiscardLogger)
 	w.check(err)
+	synctest.Wait() // a provider lookup outlives its fetch, and reads w.nodes
 	w.nodes[name] = n
 	return n
 }

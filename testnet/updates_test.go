@@ -87,20 +87,30 @@ func TestPublishTellsWhatAnUpdateCosts(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Start().Connect()
 	alice, bob := nodes.Node(0), nodes.Node(1)
-	first := alice.Publish("app:1", fixture.VersionedImage(t, 74, -1))
+	v1, v2 := fixture.VersionedImage(t, 74, -1).Lay(t), fixture.VersionedImage(t, 74, 50).Lay(t)
+	first := alice.PublishLayout("app:1", v1)
 	if first.ToUpdate != 0 {
 		t.Errorf("the first release is said to be an update of %d bytes", first.ToUpdate)
 	}
 	bob.Fetch(first.Magnet)
-	layout := fixture.VersionedImage(t, 74, 50).Lay(t)
-	var second exchange.Published
-	testnet.AwaitNil(t, "the cost to be found out in time", func() error {
-		if second = alice.PublishLayout("app:2", layout); second.ToUpdate == 0 {
-			return errors.New("it is not told")
+
+	// On a busy machine the estimate times out, and chunking continues in the background. Each attempt needs a new
+	// repository, because an image that is already the newest release has no cost.
+	var (
+		second  exchange.Published
+		repo    string
+		attempt int
+	)
+	testnet.AwaitNil(t, "an estimate", func() error {
+		attempt++
+		repo = fmt.Sprint("app", attempt)
+		alice.PublishLayout(repo+":1", v1)
+		if second = alice.PublishLayout(repo+":2", v2); second.ToUpdate == 0 {
+			return errors.New("ToUpdate is 0")
 		}
 		return nil
 	})
-	if again := alice.PublishLayout("app:latest", layout); again.ToUpdate != 0 {
+	if again := alice.PublishLayout(repo+":latest", v2); again.ToUpdate != 0 {
 		t.Errorf("another tag for the last release is said to cost %d bytes", again.ToUpdate)
 	}
 	got := bob.Fetch(second.Magnet)

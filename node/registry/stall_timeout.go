@@ -15,9 +15,6 @@ const (
 	writeStep = 512 << 10
 )
 
-// streamBufferSize is how much of a downloading blob is sent at a time.
-const streamBufferSize = 128 << 10
-
 // stallReader reads a request body, and fails if any readStep bytes take too long. Read errors wrap errClient.
 type stallReader struct {
 	r     io.Reader
@@ -123,9 +120,7 @@ func (w *stallWriter) ReadFrom(src io.Reader) (total int64, err error) {
 	}
 	if _, ok := src.(*os.File); !ok {
 		_ = w.rc.Flush() // send the header without waiting for data
-		buf := make([]byte, max(1, min(left, streamBufferSize)))
-		// Hide ReadFrom, so that the copy does not recurse.
-		return io.CopyBuffer(struct{ io.Writer }{flushWriter{w}}, io.LimitReader(src, left), buf)
+		return copyStream(flushWriter{w}, io.LimitReader(src, left))
 	}
 	for left > 0 {
 		w.extend()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -95,12 +96,16 @@ func (p *PullList) pickByBlob(all []*TrackedPull, d digest.Digest) *TrackedPull 
 	if len(all) == 0 {
 		return nil
 	}
-	if len(all) > 1 && p.imageHasBlob != nil {
-		for _, o := range all {
-			if o.Digest != "" && p.imageHasBlob(digest.Digest(o.Digest), d) {
-				return o
-			}
+	otherImage := func(o *TrackedPull) bool { return o.Digest != all[0].Digest }
+	if p.imageHasBlob == nil || !slices.ContainsFunc(all, otherImage) {
+		return all[0]
+	}
+	checked := map[string]bool{} // each check reads and parses manifests
+	for _, o := range all {
+		if o.Digest != "" && !checked[o.Digest] && p.imageHasBlob(digest.Digest(o.Digest), d) {
+			return o
 		}
+		checked[o.Digest] = true
 	}
 	return all[0]
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -186,5 +187,31 @@ func TestPhaseTimer(t *testing.T) {
 	}
 	if len(s.past) > maxSpans {
 		t.Errorf("%d spans are remembered", len(s.past))
+	}
+}
+
+func TestPickByBlobChecksEachImageOnce(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		images, checked string
+		want            int
+	}{
+		{"aaa", "", 0},
+		{"aabb", "ab", 2},
+		{"acac", "ac", 0},
+	} {
+		_, p := newList()
+		checked := ""
+		p.imageHasBlob = func(root, _ digest.Digest) bool {
+			checked += string(root)
+			return root == "b"
+		}
+		var pulls []*TrackedPull
+		for _, d := range tt.images {
+			pulls = append(pulls, &TrackedPull{PullRecord: PullRecord{Digest: string(d)}})
+		}
+		if got := slices.Index(pulls, p.pickByBlob(pulls, "b/layer")); got != tt.want || checked != tt.checked {
+			t.Errorf("%s: picked %d after checking %q, want %d after %q", tt.images, got, checked, tt.want, tt.checked)
+		}
 	}
 }

@@ -18,13 +18,13 @@ func (t *Transfers) imageHasBlob(root, part digest.Digest) bool {
 	if root == part {
 		return true
 	}
-	if _, err := t.document(root); err != nil {
-		return true
-	}
 	below := []digest.Digest{root}
 	for i := 0; i < len(below) && i < maxScannedDocuments; i++ {
 		doc, err := t.document(below[i])
 		if err != nil {
+			if i == 0 {
+				return true
+			}
 			continue
 		}
 		is := func(d image.Descriptor) bool { return d.Digest == part }

@@ -80,11 +80,11 @@ func (ep *endpoint) recordSent(b batch) {
 }
 
 func (ep *endpoint) recordFailure(err error) {
-	message := strings.ToValidUTF8(err.Error(), "")
+	message := err.Error()
 	ep.mu.Lock()
 	defer ep.mu.Unlock()
 	ep.counters.Failures++
-	ep.counters.LastError = message[:min(len(message), 512)]
+	ep.counters.LastError = strings.ToValidUTF8(message[:min(len(message), 512)], "")
 }
 
 func (ep *endpoint) recordStatus(status int) {

@@ -194,5 +194,5 @@ func parseRejected(b []byte) (n int64, why string) {
 	if err != nil || n < 0 {
 		n = 0
 	}
-	return n, a.Partial.Message[:min(len(a.Partial.Message), runs.MaxText)]
+	return n, strings.ToValidUTF8(a.Partial.Message[:min(len(a.Partial.Message), runs.MaxText)], "")
 }

@@ -64,9 +64,12 @@ func (w fakeNetwork) OpenBeside(_ context.Context, id string) (net.Conn, error) 
 	return client, nil
 }
 
-func (w fakeNetwork) Ban(id string)                      { w.node(id).banned.Store(true) }
-func (fakeNetwork) Reward(peer.ID, int64, time.Duration) {}
-func (fakeNetwork) Penalize(peer.ID, reputation.Event)   {}
+func (w fakeNetwork) Ban(id string)                    { w.node(id).banned.Store(true) }
+func (fakeNetwork) Penalize(peer.ID, reputation.Event) {}
+
+func (w fakeNetwork) Reward(p peer.ID, _ int64, _ time.Duration) {
+	w.node(p.String()).piecesSent.Add(1)
+}
 
 // A fakeCatalog describes a fixture's release, its signed indexes and the user's trust policy.
 type fakeCatalog struct{ f *fixture }

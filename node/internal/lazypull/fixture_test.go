@@ -125,6 +125,7 @@ type testNode struct {
 	noService bool
 
 	offline, banned atomic.Bool
+	piecesSent      atomic.Int64 // verified pieces that other nodes received from this one
 }
 
 // start adds the holders, and returns a node that does not have the layer.

@@ -2,6 +2,7 @@ package lazypull
 
 import (
 	"errors"
+	"sync"
 	"testing"
 	"time"
 
@@ -99,6 +100,45 @@ func TestReferral(t *testing.T) {
 			err := second.read(1)
 			if second.hasPiece(1) != tt.relayed || holder.banned.Load() == tt.relayed {
 				t.Errorf("ReadPiece = %v, holder banned = %t; want relayed = %t", err, holder.banned.Load(), tt.relayed)
+			}
+		})
+	}
+}
+
+// A holder sends a piece once for a group of machines that read it at the same time. They relay it to each other.
+func TestSimultaneousReads(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		name                 string
+		machines, fromHolder int64
+	}{
+		{"three machines", 3, 1},
+		{"as many as one machine serves", 1 + fanOut, 1},
+		{"one more", 2 + fanOut, 2},
+	} {
+		runCase(t, tt.name, func(t *testing.T, f *fixture) {
+			f.holders, f.cfg.Holders = 1, 1
+			machines := []*testNode{f.start().startEarly()}
+			for range tt.machines - 1 {
+				machines = append(machines, f.addNode().startEarly())
+			}
+			var reads sync.WaitGroup
+			for i, n := range machines {
+				reads.Go(func() {
+					if err := n.read(1); err != nil || !n.hasPiece(1) {
+						t.Errorf("machine %d: ReadPiece = %v, piece stored: %t", i, err, n.hasPiece(1))
+					}
+				})
+			}
+			reads.Wait()
+			advance(responseTimeout) // count duplicates that arrive late, too
+			var relayed int64
+			for _, n := range machines {
+				relayed += n.piecesSent.Load()
+			}
+			if sent := f.nodes[0].piecesSent.Load(); sent != tt.fromHolder || relayed != tt.machines-sent {
+				t.Errorf("the holder sent the piece %d times and the machines %d times, want %d and %d",
+					sent, relayed, tt.fromHolder, tt.machines-tt.fromHolder)
 			}
 		})
 	}

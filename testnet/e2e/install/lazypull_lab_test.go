@@ -17,7 +17,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
@@ -35,8 +34,6 @@ const (
 	earlyFiles = 48
 	// trickle is an upload at which the image takes a minute and a half, in bytes a second.
 	trickle = 600_000
-	// earlyPatience is how long reads wait for a node or a holder.
-	earlyPatience = 8 * time.Second
 )
 
 // earlyLab is alice, who has published an image, and a machine with podman and the service that mounts layers.
@@ -112,7 +109,7 @@ func earlyLabWith(t *testing.T, n int, configure func(*node.Config), packed bool
 	}
 	l := (&earlyLab{t: t}).another()
 	l.nodes = testnet.New(t, n).Configure(func(_ int, cfg *node.Config) {
-		if cfg.Early = (node.EarlyConfig{Holders: 1, Patience: earlyPatience}); configure != nil {
+		if cfg.Early = (node.EarlyConfig{Holders: 1}); configure != nil {
 			configure(cfg)
 		}
 	}).Start().Connect()
@@ -177,7 +174,7 @@ func (l *earlyLab) useNode(i int) *testnet.Node {
 func (l *earlyLab) startService() {
 	l.t.Helper()
 	l.service = exec.Command(fixture.Program(l.t), "mounts", "--socket", l.socket, "--dir", l.dir+"/mounts", "--graphroot", l.dir+"/root",
-		"--grace", "6s", "--timeout", earlyPatience.String())
+		"--grace", "6s")
 	said, err := l.service.StderrPipe()
 	if err == nil {
 		err = l.service.Start()

@@ -9,11 +9,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dockchains/dockchain/internal/mounts"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -139,7 +141,9 @@ func dropCaches(t *testing.T, l *earlyLab) {
 // Reads fail while nobody has their pieces, and work again when somebody does.
 func TestEarlyStartWhenHoldersLeave(t *testing.T) {
 	t.Parallel()
-	l := newEarlyLab(t, 2, nil)
+	// Only this test waits for a read to time out. The others keep the default, because the race detector can stall
+	// the whole process for seconds.
+	l := newEarlyLab(t, 2, func(cfg *node.Config) { cfg.Early.Patience = 20 * time.Second })
 	bob := l.useNode(1)
 	l.limit(l.alice, trickle)
 	c := l.run("alice/app:1")
@@ -189,7 +193,8 @@ func TestEarlyStartBesideALiar(t *testing.T) {
 	l.awaitWhole(1)
 }
 
-// Machines that lazily pull an image at once get most pieces from each other. The seeder need not be the publisher.
+// Machines that lazily pull an image at once get pieces from each other. The seeder need not be the publisher. How many
+// they pass on depends on their speed, so TestSimultaneousReads in package lazypull counts that with a fake clock.
 func TestEarlyStartsTogether(t *testing.T) {
 	t.Parallel()
 	l := earlyLabWith(t, 5, nil, true)
@@ -212,7 +217,6 @@ func TestEarlyStartsTogether(t *testing.T) {
 			t.Fatalf("it has not started early: %+v, %v", m, err)
 		}
 	}
-	before := l.given(holder)
 	for i := range 4 {
 		name, content := earlyFile(30 + i)
 		for _, c := range all {
@@ -226,8 +230,8 @@ func TestEarlyStartsTogether(t *testing.T) {
 	for i := 2; i < 5; i++ {
 		passed += l.given(l.nodes.Node(i))
 	}
-	if given := l.given(holder) - before; passed < 4<<20 {
-		t.Errorf("for three times 4 MiB, the holder gave %d bytes, and the others %d", given, passed)
+	if pieceLength := metainfo.PieceLength(earlyFiles << 20); passed < pieceLength {
+		t.Errorf("the machines sent each other %d bytes, want at least one piece of %d", passed, pieceLength)
 	}
 }
 

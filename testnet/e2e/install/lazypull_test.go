@@ -15,7 +15,6 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/kv"
-	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -193,8 +192,7 @@ func TestEarlyStartBesideALiar(t *testing.T) {
 	l.awaitWhole(1)
 }
 
-// Machines that lazily pull an image at once get pieces from each other. The seeder need not be the publisher. How many
-// they pass on depends on their speed, so TestSimultaneousReads in package lazypull counts that with a fake clock.
+// Machines that lazily pull an image at once get most pieces from each other. The seeder need not be the publisher.
 func TestEarlyStartsTogether(t *testing.T) {
 	t.Parallel()
 	l := earlyLabWith(t, 5, nil, true)
@@ -217,6 +215,7 @@ func TestEarlyStartsTogether(t *testing.T) {
 			t.Fatalf("it has not started early: %+v, %v", m, err)
 		}
 	}
+	before := l.given(holder)
 	for i := range 4 {
 		name, content := earlyFile(30 + i)
 		for _, c := range all {
@@ -230,8 +229,8 @@ func TestEarlyStartsTogether(t *testing.T) {
 	for i := 2; i < 5; i++ {
 		passed += l.given(l.nodes.Node(i))
 	}
-	if pieceLength := metainfo.PieceLength(earlyFiles << 20); passed < pieceLength {
-		t.Errorf("the machines sent each other %d bytes, want at least one piece of %d", passed, pieceLength)
+	if given := l.given(holder) - before; passed < 4<<20 {
+		t.Errorf("for three times 4 MiB, the holder gave %d bytes, and the others %d", given, passed)
 	}
 }
 

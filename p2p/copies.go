@@ -7,12 +7,10 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
-	"github.com/multiformats/go-multihash"
 	"github.com/multiformats/go-multistream"
 )
 
@@ -24,7 +22,8 @@ import (
 //
 // A node sends "copies" to every new peer, and to every peer that requests its instance, because that peer is about to
 // report it to a copy. A copy cannot be forged, since the response needs the key. A stale connection from before a
-// restart does not respond, so it is not mistaken for a copy.
+// restart does not respond, so it is not mistaken for a copy. A slow copy looks the same, so a request that may have
+// run into a timeout is repeated.
 
 const (
 	opCopies   = "copies"
@@ -34,6 +33,8 @@ const (
 	// instanceTimeout limits the "instance" requests with which that peer makes each such node identify itself.
 	copiesTimeout   = 5 * time.Second
 	instanceTimeout = 2 * time.Second
+	// maxCopyAttempts limits how often one query sends its "copies" request.
+	maxCopyAttempts = 2
 	// copyPollInterval is how often peers are asked again while another node is known to run with this node's key.
 	// copyTTL is how long such a node is remembered after it was last reported.
 	copyPollInterval = 20 * time.Second
@@ -51,36 +52,6 @@ type Copy struct {
 	Speaks bool      // the duplicate node signs as the same identity, with equal or higher priority (see Claim)
 	Above  bool      // the duplicate node signs as the same identity, with higher priority (see Claim)
 	Seen   time.Time // time of the last report
-}
-
-// copyTracker tracks other nodes that run with this node's key.
-type copyTracker struct {
-	instance instanceID
-	claims   atomic.Pointer[func() Claim]
-	toQuery  chan peer.ID // peers to ask whether another node runs with this node's key
-
-	mu      sync.Mutex
-	pending map[challenge]*copyQuery // pending requests that ask peers for other nodes with this node's key
-	seen    map[instanceID]Copy
-	lan     map[peer.ID]peer.AddrInfo // LAN nodes that run with this node's key, by per-process ID
-}
-
-// alias returns a substitute peer ID, derived from the random ID that this process picked at startup. It distinguishes
-// nodes that run with the same key, and so have the same real peer ID.
-func (c *copyTracker) alias() peer.ID {
-	id, err := multihash.Sum(c.instance[:], multihash.SHA2_256, -1)
-	if err != nil {
-		return "" // unreachable: SHA-256 is always supported
-	}
-	return peer.ID(id)
-}
-
-func newCopyTracker() *copyTracker {
-	return &copyTracker{
-		instance: newInstanceID(), toQuery: make(chan peer.ID, 64),
-		pending: map[challenge]*copyQuery{}, seen: map[instanceID]Copy{},
-		lan: map[peer.ID]peer.AddrInfo{},
-	}
 }
 
 // Claim decides which node may sign when several run from copies of one data directory, since they must not sign at
@@ -143,14 +114,6 @@ func (h *Host) copyObservers() []peer.ID {
 	return ids[:min(len(ids), maxCopyQueries)]
 }
 
-// enqueue schedules a request that asks peer id whether another node runs with this node's key.
-func (c *copyTracker) enqueue(id peer.ID) {
-	select {
-	case c.toQuery <- id:
-	default: // queue full; SeekCopies queries peers before anything is signed
-	}
-}
-
 // watchCopies asks each new peer whether another node runs with this node's key, as happens when a data directory is
 // copied. It keeps asking while such a node is known.
 func (h *Host) watchCopies(ctx context.Context) error {
@@ -178,10 +141,12 @@ func (h *Host) watchCopies(ctx context.Context) error {
 }
 
 func (h *Host) runCopyQuery(ctx context.Context, q *copyQuery) {
-	ctx, cancel := context.WithTimeout(ctx, copiesTimeout)
-	defer cancel()
 	saw := h.copies.seenBy(q.to)
-	h.queryCopies(network.WithNoDial(ctx, "copies"), q)
+	err := h.copies.refresh(ctx, q.to, func(ctx context.Context) error { return h.requestCopies(ctx, q) })
+	h.copies.end(q)
+	if err != nil { // for example, an older version without this request
+		h.log.Debug("cannot query a peer for copies of this node", "peer", q.to, "err", err)
+	}
 	if saw && !h.copies.seenBy(q.to) {
 		h.reconnect(ctx, q.to)
 	}
@@ -194,38 +159,37 @@ func (h *Host) reconnect(ctx context.Context, id peer.ID) {
 	if !slices.ContainsFunc(conns, func(c network.Conn) bool { return c.Stat().Direction == network.DirOutbound }) {
 		return // an inbound peer may not be dialable
 	}
+	ctx, cancel := context.WithTimeout(ctx, copiesTimeout)
+	defer cancel()
 	info := peer.AddrInfo{ID: id, Addrs: h.base.Peerstore().Addrs(id)}
 	if err := errors.Join(h.Disconnect(id), h.connect(ctx, info)); err != nil {
 		h.log.Debug("cannot reconnect to a peer that knew a copy of this node", "peer", id, "err", err)
 	}
 }
 
-// queryCopies asks the peer in q for other nodes that run with this node's key, and records those whose signatures are
-// valid.
-func (h *Host) queryCopies(ctx context.Context, q *copyQuery) {
-	defer h.copies.end(q)
-	b, err := h.Request(ctx, q.to, opCopies, q.challenge[:])
-	var observations []observation
-	if err == nil {
-		observations, err = decodeObservations(b)
+// requestCopies asks the peer in q for other nodes that run with this node's key, and records those whose signatures
+// are valid.
+func (h *Host) requestCopies(ctx context.Context, q *copyQuery) error {
+	b, err := h.Request(network.WithNoDial(ctx, "copies"), q.to, opCopies, q.challenge[:])
+	if err != nil {
+		return err
 	}
-	if err != nil { // for example, an older version without this request
-		h.log.Debug("cannot query a peer for copies of this node", "peer", q.to, "err", err)
-		return
+	observations, err := decodeObservations(b)
+	if err != nil {
+		return err
 	}
-	h.verifyCopies(Copy{By: q.to}, q.challenge, observations)
+	return h.verifyCopies(Copy{By: q.to}, q.challenge, observations)
 }
 
 // verifyCopies records the other nodes that have proved that they hold this node's key. observations are their
 // responses, each of which must have a valid signature over the nonce in the parameter said. Each new record starts as
 // a copy of the parameter as, which names the reporting peer.
-func (h *Host) verifyCopies(as Copy, said challenge, observations []observation) {
+func (h *Host) verifyCopies(as Copy, said challenge, observations []observation) error {
 	mine, rank, err := h.claim()
 	if err != nil {
 		h.log.Warn("cannot detect copies of this node", "err", err)
-		return
+		return err
 	}
-	found := map[instanceID]Copy{}
 	for _, s := range observations {
 		ok, err := h.cfg.Key.GetPublic().Verify(s.signed(h.cfg.Network, said), s.signature)
 		if err != nil || !ok || s.instance == h.copies.instance {
@@ -234,38 +198,12 @@ func (h *Host) verifyCopies(as Copy, said challenge, observations []observation)
 		as.Addr, as.Seen = s.addr, time.Now()
 		as.Speaks = s.claim == mine && s.rank > 0 && s.rank >= rank
 		as.Above = as.Speaks && s.rank > rank
-		found[s.instance] = as
-	}
-	for _, c := range h.copies.update(as.By, found) {
-		h.log.Warn("another node runs with this node's key: one of them has a copy of the other's data directory", "addr", c.Addr, "seen_by", c.By)
-	}
-}
-
-// seenBy reports whether peer id has told this node about another node that runs with the same key.
-func (c *copyTracker) seenBy(id peer.ID) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, s := range c.seen {
-		if s.By == id {
-			return true
+		if h.copies.add(s.instance, as) {
+			h.log.Warn("another node runs with this node's key: one of them has a copy of the other's data directory",
+				"addr", as.Addr, "seen_by", as.By)
 		}
 	}
-	return false
-}
-
-// update stores found as the nodes that, according to the peer by, run with this node's key. This replaces that peer's
-// previous report. It returns the nodes that were not known before.
-func (c *copyTracker) update(by peer.ID, found map[instanceID]Copy) (fresh []Copy) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for number, s := range found {
-		if _, known := c.seen[number]; !known {
-			fresh = append(fresh, s)
-		}
-	}
-	maps.DeleteFunc(c.seen, func(_ instanceID, s Copy) bool { return s.By == by })
-	maps.Copy(c.seen, found)
-	return fresh
+	return nil
 }
 
 // handleInstance responds with the random ID that this process picked at startup, signed together with the nonce in

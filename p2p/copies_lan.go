@@ -2,9 +2,12 @@ package p2p
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"net/netip"
 	"slices"
+	"sync"
+	"time"
 
 	"github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -60,23 +63,31 @@ func (h *Host) pollLANCopies(ctx context.Context) {
 	h.copies.mu.Lock()
 	near := slices.Collect(maps.Values(h.copies.lan))
 	h.copies.mu.Unlock()
-	for _, info := range near {
-		h.checkLANCopy(ctx, info)
+	var wg sync.WaitGroup
+	for _, info := range near { // concurrently, or a node that has gone would use up the others' time
+		wg.Go(func() { h.checkLANCopy(ctx, info) })
 	}
+	wg.Wait()
 }
 
 func (h *Host) checkLANCopy(ctx context.Context, info peer.AddrInfo) {
 	ctx, cancel := context.WithTimeout(ctx, copiesTimeout)
 	defer cancel()
-	nonce := newChallenge()
+	start, nonce := time.Now(), newChallenge()
 	observations, err := h.queryLANInstance(ctx, info, nonce)
+	if err == nil {
+		err = h.verifyCopies(Copy{By: info.ID, Near: true}, nonce, observations)
+	}
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return // the caller gave up, which says nothing about the node
+	}
 	if err != nil {
 		h.log.Debug("neighbour with this node's peer id does not answer", "err", err)
 		h.copies.mu.Lock()
 		delete(h.copies.lan, info.ID)
 		h.copies.mu.Unlock()
 	}
-	h.verifyCopies(Copy{By: info.ID, Near: true}, nonce, observations)
+	h.copies.forget(info.ID, start)
 }
 
 // queryLANInstance asks a LAN node that seems to run with this node's key to prove it, by signing nonce and its

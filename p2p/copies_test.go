@@ -3,6 +3,7 @@ package p2p
 import (
 	"context"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -273,5 +274,43 @@ func TestSeveralCopies(t *testing.T) {
 	}
 	for _, h := range all {
 		await(t, "both others to be found", func() bool { return len(h.SeekCopies(t.Context())) == 2 })
+	}
+}
+
+// A copy that misses the common peer's deadline once is still found by the same search.
+func TestSlowCopyIsFound(t *testing.T) {
+	t.Parallel()
+	key := testKey(t)
+	hub, first := settledCopy(t, key)
+	var stalled sync.Map // the challenges that first has left unanswered
+	first.server.add(opInstance, MaxAnswer, func(ctx context.Context, from network.Conn, req []byte) ([]byte, error) {
+		if _, again := stalled.LoadOrStore(challenge(req), true); !again {
+			<-t.Context().Done()
+			return nil, ErrBusy
+		}
+		return first.handleInstance(ctx, from, req)
+	})
+	hub.server.add(opCopies, maxObservationSize, hub.handleCopies)
+	second := startHost(t, withKey(key))
+	connect(t, second, hub)
+	await(t, "the hub to be known", func() bool { return second.isMember(hub.ID()) })
+	if got := second.SeekCopies(t.Context()); len(got) != 1 {
+		t.Errorf("found %+v, want one copy", got)
+	}
+}
+
+// A canceled search does not forget a copy on the LAN.
+func TestCanceledSearchKeepsLANCopy(t *testing.T) {
+	t.Parallel()
+	key := testKey(t)
+	h, other := openHost(t, withKey(key)), openHost(t, withKey(key))
+	lanCopyFinder{t.Context(), h}.HandlePeerFound(peer.AddrInfo{ID: other.copies.alias(), Addrs: infoOf(other).Addrs})
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel()
+	if got := h.SeekCopies(canceled); len(got) != 1 {
+		t.Errorf("the canceled search found %+v, want one copy", got)
+	}
+	if got := h.SeekCopies(t.Context()); len(got) != 1 {
+		t.Errorf("the next search found %+v, want one copy", got)
 	}
 }

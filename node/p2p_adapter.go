@@ -33,8 +33,16 @@ type networkAdapter struct {
 func (n networkAdapter) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error) {
 	b, err := n.Host.Request(ctx, to, op, req)
 	n.node.swarm.Downloaded(n.node.classOf(to), len(b))
+	if errors.Is(err, p2p.ErrBusy) {
+		err = busyError{err}
+	}
 	return b, err
 }
+
+// busyError makes an error match peers.ErrBusy, for packages that do not import p2p.
+type busyError struct{ error }
+
+func (e busyError) Unwrap() []error { return []error{e.error, peers.ErrBusy} }
 
 func (n networkAdapter) Connected() []peer.ID {
 	var out []peer.ID

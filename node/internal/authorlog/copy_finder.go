@@ -5,6 +5,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -125,11 +126,14 @@ func (f *CopyFinder) Query(ctx context.Context, who ...peer.ID) {
 			if err == nil {
 				err = peers.DecodeStrict(b, &theirs)
 			}
-			if err != nil { // the normal case: the peer is not a copy
+			switch {
+			case err == nil:
+				f.verifyPeer(mine, p, theirs)
+			case errors.Is(ctx.Err(), context.Canceled), errors.Is(err, peers.ErrBusy):
+				// Neither shows that the peer has stopped or lacks the key.
+			default: // the normal case: the peer is not a copy
 				f.forget(p)
-				return
 			}
-			f.verifyPeer(mine, p, theirs)
 		})
 	}
 	wg.Wait()
@@ -222,6 +226,9 @@ func (f *CopyFinder) Run(ctx context.Context) {
 				f.Query(ctx, known...)
 			}
 		case <-f.grew:
+			if f.deps.Copies != nil {
+				f.deps.Copies.SeekCopies(ctx)
+			}
 			f.Query(ctx, append(f.deps.Net.Connected(), f.LogProviders(ctx)...)...)
 		}
 	}

@@ -32,7 +32,7 @@ type rekeyPlan struct {
 // RotateKeys replaces the author's keys with new ones that no backup or clone of the data directory has. If the author
 // founded this private network, it also replaces their membership key.
 func (signer *Signer) RotateKeys(ctx context.Context) (AuthorStatus, error) {
-	signer.deps.CopyFinder.SeekCopies(ctx) // a copy may have changed the keys already
+	signer.findCopies(ctx) // a copy may have changed the keys already
 	return signer.rekey(ctx, func() (rekeyPlan, error) { return rekeyPlan{}, nil })
 }
 

@@ -2,6 +2,7 @@ package peers
 
 import (
 	"context"
+	"errors"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 )
@@ -22,6 +23,9 @@ type Network interface {
 	GetValue(ctx context.Context, key string) ([]byte, error)
 	Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error)
 }
+
+// ErrBusy matches the error of a request that a peer refused for lack of capacity.
+var ErrBusy = errors.New("peer is busy")
 
 // Pause reports whether the user has paused downloads from peers. A nil Pause is never active.
 type Pause func() bool

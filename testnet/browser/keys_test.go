@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	permissions "github.com/chromedp/cdproto/browser"
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
@@ -18,6 +19,15 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
+
+// insertText enters text in one step. Typing it could start a search for each prefix, whose rows look like the final
+// ones but are replaced by them.
+func insertText(text string) chromedp.Action[chromedp.Void] {
+	return chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {
+		_, err := chromedp.Call(ctx, input.InsertText, input.InsertTextParams{Text: text})
+		return err
+	})
+}
 
 // clipboard reads what the page copied.
 func (b *tab) clipboard() string {
@@ -56,7 +66,7 @@ func TestCopiedCommands(t *testing.T) {
 	reader.AwaitSearch("clipped", p.Digest)
 	reader.AwaitSearch("pasted", other.Digest)
 	b := open(t, browser(t, desk), desk, link(t, reader))
-	b.do("typing", chromedp.SendKeys(chromedp.CSS("#words"), "clipped"))
+	b.do("typing", chromedp.Focus(chromedp.CSS("#words")), insertText("clipped"))
 	b.holds("the image alone", `document.querySelectorAll(".rows > li").length === 1`)
 	b.do("copying by a click", chromedp.Click(chromedp.CSS(".rows button")))
 	b.says("Copied")
@@ -67,7 +77,7 @@ func TestCopiedCommands(t *testing.T) {
 	pulls(t, first, p.Digest)
 
 	// By keyboard alone: to the field, another word, down to the image, copy, open.
-	b.do("going to the field", chromedp.KeyEvent(kb.Escape), chromedp.KeyEvent("a", chromedp.KeyModifiers(2)), chromedp.KeyEvent("pasted"))
+	b.do("going to the field", chromedp.KeyEvent(kb.Escape), chromedp.KeyEvent("a", chromedp.KeyModifiers(2)), insertText("pasted"))
 	b.holds("the other image alone", `document.querySelectorAll(".rows > li").length === 1 && document.querySelector(".rows").textContent.includes("pasted")`)
 	b.do("copying by a key", chromedp.KeyEvent(kb.ArrowDown), chromedp.KeyEvent("c"))
 	b.says("Copied")

@@ -58,6 +58,9 @@ END
 		}
 		t.Log(alice.types("cat rebuild.sh", 0))
 		alice.types("sh rebuild.sh", 0, "same files")
+		// The next build takes over the tag. Docker would then collect this image's snapshots while that build unpacks
+		// on top of them (moby/buildkit#6521).
+		alice.types("docker tag app:rebuilt kept:"+b.tag, 0)
 	}
 	// A directory that is a link out of the repository stops the script before the build.
 	alice.types("dockchain rebuild me/app:local --source $URL#main:link | sh", 128, "link/")

@@ -27,7 +27,8 @@ func (m *Machine) StartSnapshotter(manifest string) {
 	m.startPod(snapshotterPod, podOf(m.t, manifest, snapshotterPod))
 	m.Await("containerd to reach the snapshotter", func() bool {
 		m.PID("mounts") // ends the test early if it has crashed
-		_, err := m.Try("ctr", "snapshots", "--snapshotter=dockchain", "view", "probe")
+		// Unlike view, prepare protects the snapshot from containerd's garbage collector.
+		_, err := m.Try("ctr", "snapshots", "--snapshotter=dockchain", "prepare", "probe")
 		return err == nil
 	})
 	m.Run("ctr", "snapshots", "--snapshotter=dockchain", "remove", "probe")

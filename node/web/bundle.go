@@ -28,7 +28,7 @@ var (
 // their top-level names must be unique.
 func bundleScript(files fs.FS, module string) ([]byte, error) {
 	var out bytes.Buffer
-	out.WriteString("(() => {\n\"use strict\";\n") // a function scope lets the minifier shorten names
+	out.WriteString("(() => {\n\"use strict\";\n") // a function scope keeps the names apart from those of window
 	seen := map[string]bool{}
 	var add func(name string) error
 	add = func(name string) error {

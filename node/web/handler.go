@@ -9,23 +9,17 @@ import (
 	"compress/gzip"
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"net/http"
 	"path"
 	"strings"
 	"sync"
-
-	"github.com/tdewolff/minify/v2"
-	"github.com/tdewolff/minify/v2/css"
-	"github.com/tdewolff/minify/v2/html"
-	"github.com/tdewolff/minify/v2/js"
 )
 
 const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; " +
 	"connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; " +
 	"require-trusted-types-for 'script'"
 
-// asset is a minified static file, ready to serve.
+// asset is a static file, ready to serve.
 type asset struct {
 	mediaType string
 	plain     []byte
@@ -33,12 +27,8 @@ type asset struct {
 	etag      string
 }
 
-// assets builds the static files on first use, since minifying takes a few milliseconds.
+// assets builds the static files on first use, since compressing takes a few milliseconds.
 var assets = sync.OnceValues(func() (map[string]asset, error) {
-	m := minify.New()
-	m.AddFunc("text/html", (&html.Minifier{KeepDocumentTags: true, KeepEndTags: true, KeepQuotes: true}).Minify)
-	m.AddFunc("text/css", css.Minify)
-	m.AddFunc("text/javascript", js.Minify)
 	all := map[string]asset{}
 	for name, read := range map[string]func() ([]byte, error){
 		"page.html": func() ([]byte, error) { return sources.ReadFile("page.html") },
@@ -49,10 +39,6 @@ var assets = sync.OnceValues(func() (map[string]asset, error) {
 		text, err := read()
 		if err != nil {
 			return nil, err
-		}
-		text, err = m.Bytes(kind, text)
-		if err != nil {
-			return nil, fmt.Errorf("minifying %s: %w", name, err)
 		}
 		sum := sha256.Sum256(text)
 		all[name] = asset{kind + "; charset=utf-8", text, compressed(text), `"` + hex.EncodeToString(sum[:16]) + `"`}

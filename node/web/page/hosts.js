@@ -18,8 +18,7 @@ export function peerAddress({addrs = []}) {
 }
 
 /**
- * Returns the HOST:PORT at the start of a multiaddr. Do not inline it: minify v2.24.19 can move a destructuring
- * declaration ahead of the constants that it uses.
+ * Returns the HOST:PORT at the start of a multiaddr.
  * @param {string} multiaddr
  */
 function hostPort(multiaddr) {

@@ -146,9 +146,7 @@ func noResultsHint(ctx context.Context, g *global, c *api.Client, req api.Search
 	if err != nil {
 		return fmt.Errorf("searching: %w", err)
 	}
-	if s.Releases > 0 {
-		g.ui.note("nothing matches; %s known here: to list them, use dockchain search", countPhrase(s.Releases, "image"))
-	}
+	g.ui.note("%s", noMatchMessage(req, s))
 	alike := map[string]bool{}
 	for _, words := range append([]string{req.Query}, wordPrefixes(req.Query)...) {
 		// Suggestions ignore --author and --platform, and never ask index nodes.
@@ -167,6 +165,25 @@ func noResultsHint(ctx context.Context, g *global, c *api.Client, req api.Search
 		g.ui.note("%s", next)
 	}
 	return nil
+}
+
+// noMatchMessage says what a search without results looked for, and where.
+func noMatchMessage(req api.SearchRequest, s api.Status) string {
+	terms := strings.Fields(req.Query)
+	if req.Author != "" {
+		terms = append(terms, "author:"+req.Author)
+	}
+	if req.Platform != "" {
+		terms = append(terms, "platform:"+req.Platform)
+	}
+	known := "no published image is known here"
+	if s.Releases > 0 {
+		known = countPhrase(s.Releases, "image") + " known here: to list them, use dockchain search"
+	}
+	if len(terms) == 0 {
+		return fmt.Sprintf("nothing to list in the network %s", s.Network)
+	}
+	return fmt.Sprintf("nothing matches %q in the network %s; %s", strings.Join(terms, " "), s.Network, known)
 }
 
 // wordPrefixes returns the first half of each query word longer than three letters, to find matches despite a typo

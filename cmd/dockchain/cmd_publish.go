@@ -43,6 +43,7 @@ SOURCE is one of
   docker://HOST/REPO[:TAG]       an image in a registry
   blobs:DIGEST                   an image that is already on this node
   me/NAME[:TAG]                  an image pushed to this node's registry, else one in Docker
+  sample:                        an image of this program, to try things out
 
 If a file or directory has several images, NAME chooses one, as REPO:TAG; @0 is the first. The
 command reads files with your permissions, not the node's.
@@ -81,7 +82,12 @@ func (o *publishOptions) addFlags(cmd *cobra.Command) {
 }
 
 func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reader, source string) error {
-	req, err := o.request(source)
+	location, cleanup, err := resolveSample(ctx, source)
+	if err != nil {
+		return fmt.Errorf("building the sample image: %w", err)
+	}
+	defer cleanup()
+	req, err := o.request(location)
 	if err != nil {
 		return err
 	}
@@ -149,15 +155,14 @@ func publishedTTYLines(p api.Published) []ttyLine {
 	if p.Existed {
 		done = "already published"
 	}
-	link, _, _ := strings.Cut(p.Magnet, "&") // the other parameters only speed up discovery
 	if network := api.NetworkOfLink(p.Magnet); network != "" {
-		link, done = link+"&x.net="+network, done+" for all members of "+network
+		done += " for all members of " + network
 	}
 	lines := []ttyLine{{toneOK, done, "  " + p.Ref + "  " + briefDigest(p.Digest)}}
 	for _, l := range foreignLines(p.Foreign) {
 		lines = append(lines, ttyLine{toneWarn, l, ""})
 	}
-	return append(lines, ttyLine{tonePlain, "elsewhere", "  dockchain fetch '" + link + "' --load"})
+	return append(lines, ttyLine{tonePlain, "elsewhere", "  dockchain fetch '" + p.Magnet + "' --load"})
 }
 
 func (o *publishOptions) request(source string) (api.PublishRequest, error) {

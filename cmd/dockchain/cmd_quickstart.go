@@ -174,16 +174,8 @@ func (q *quickstart) start(ctx context.Context) (string, error) {
 }
 
 func (q *quickstart) build(ctx context.Context) (string, error) {
-	exe, err := os.Executable()
-	if err != nil {
-		return "", err
-	}
 	q.dir = filepath.Join(q.base, "image")
-	built, err := buildLayout(ctx, q.dir, exe, version())
-	if err != nil {
-		return "", err
-	}
-	return built, nil
+	return buildSample(ctx, q.dir)
 }
 
 func (q *quickstart) publish(ctx context.Context) (string, error) {

@@ -252,7 +252,10 @@ func TestFirstMinutes(t *testing.T) {
 	a.output(t, "fetch", "me/first:1", "--export", "docker-archive:"+archive)
 	shown := a.sees(t, 80, "publish", "hello:1")
 	want("publish", shown, `Docker is exporting hello:1`)
-	want("publish", shown, `(?m)^published  me/hello:1  sha256:[0-9a-f]{12}\nelsewhere  dockchain fetch 'magnet:\?xt=urn:btih:[0-9a-f]{40}' --load\n$`)
+	want("publish", shown, `(?m)^published  me/hello:1  sha256:[0-9a-f]{12}\nelsewhere  dockchain fetch 'magnet:\?xt=urn:btih:[0-9a-f]{40}&\S+' --load\n$`)
+	withAddress := `magnet:\S+&x\.dc=` + regexp.QuoteMeta(address[1]) + `\S*&x\.author=bafkrei[a-z2-7]{52}\b`
+	want("publish", shown, withAddress)
+	want("show", a.sees(t, 80, "show", "me/hello:1"), withAddress)
 
 	for deadline := time.Now().Add(patience); !strings.Contains(b.output(t, "search", "hello", "-o", "name"), "hello:1"); {
 		if time.Now().After(deadline) {

@@ -23,7 +23,7 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv"
 )
 
-// TestGoInstall runs the README's go install command against a file-based module proxy. The proxy has this tree as a
+// TestGoInstall runs go install MODULE@latest against a file-based module proxy. The proxy has this tree as a
 // release, and a stand-in for go-utp, whose archive cannot be downloaded through the proxy. A private module cache
 // keeps the stand-in from leaking.
 //

@@ -224,6 +224,7 @@ var groups = []struct {
 		{"internal/cache", 0, "a bounded LRU cache", ""},
 		{"internal/retry", 0, "exponential backoff, and a sleep that a context can cancel", ""},
 		{"internal/congestion", 0, "chooses TCP's congestion control by the distance of the peer", ""},
+		{"internal/ports", 0, "tests listen addresses, and finds free ports for a second node", ""},
 		{"internal/tlsbatch", 0, "reads and writes several TLS records per system call", ""},
 		{"internal/durable", 0, "replaces whole files so that they survive a power cut", ""},
 		{"internal/dirtree", 0, "walks and clears directories whose folders may be on other disks", ""},

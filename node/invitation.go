@@ -134,19 +134,23 @@ func (n *Node) joinInvited(ctx context.Context, text string) error {
 	if text == "" {
 		return nil
 	}
+	if used, err := n.hasUsedInvitation(text); used || err != nil {
+		return err
+	}
+	_, err := networksAPI{n.secondaries}.AddNetwork(ctx, api.NetworkRequest{Invitation: text})
+	return err
+}
+
+func (n *Node) hasUsedInvitation(text string) (bool, error) {
 	i, err := members.Parse(text)
 	if err != nil {
-		return err
+		return false, err
 	}
 	all := networksAPI{n.secondaries}
 	all.changeMu.Lock()
+	defer all.changeMu.Unlock()
 	known := all.findByInvitation(i)
-	all.changeMu.Unlock()
-	if known != nil && known.members.Invitation().IsSameKey(i) {
-		return nil
-	}
-	_, err = all.AddNetwork(ctx, api.NetworkRequest{Invitation: text})
-	return err
+	return known != nil && known.members.Invitation().IsSameKey(i), nil
 }
 
 // InvitedBy returns the names of the people who have a valid invitation to the private network of the data directory

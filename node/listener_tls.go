@@ -1,6 +1,7 @@
 package node
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -23,12 +24,25 @@ func (c Config) validateRegistryCA() error {
 // listenRegistry binds the registry's address. With Config.RegistryCA, it accepts TLS as well as plain HTTP.
 func (n *Node) listenRegistry() (net.Listener, error) {
 	l, err := n.listenShared(n.cfg.Registry, "")
-	if l == nil || n.cfg.RegistryCA == "" {
+	if err != nil {
+		return nil, err
+	}
+	cert, err := n.cfg.loopbackCertificate()
+	if cert == nil {
 		return l, err
 	}
-	cert, err := listeners.LoadOrCreateCertificate(filepath.Join(n.cfg.Home, "registry.key"), n.cfg.RegistryCA)
+	return listeners.OptionalTLS(l, *cert), nil
+}
+
+// loopbackCertificate returns the registry's self-signed certificate, and writes it to RegistryCA. It returns nil if
+// the registry needs none.
+func (c Config) loopbackCertificate() (*tls.Certificate, error) {
+	if c.Registry == "" || c.RegistryCA == "" {
+		return nil, nil
+	}
+	cert, err := listeners.LoadOrCreateCertificate(filepath.Join(c.Home, "registry.key"), c.RegistryCA)
 	if err != nil {
 		return nil, fmt.Errorf("writing the certificate for registry-ca: %w", err)
 	}
-	return listeners.OptionalTLS(l, cert), nil
+	return &cert, nil
 }

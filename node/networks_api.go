@@ -139,18 +139,12 @@ func (all networksAPI) AddNetwork(ctx context.Context, req api.NetworkRequest) (
 	}
 	all.changeMu.Lock()
 	defer all.changeMu.Unlock()
-	known := all.findByInvitation(i)
-	if known == nil {
-		err = all.checkName(ctx, localName)
-	}
-	var out api.Joined
-	if err == nil && i.Founder != placeholderFounder() {
-		out.Met, err = members.ProbeInvitation(ctx, i, nil, all.primary.safeNow())
-	}
+	known, met, err := all.checkJoin(ctx, i, localName)
 	if err != nil {
 		return api.Joined{}, err
 	}
-	if out.Existed = known != nil; known != nil {
+	out := api.Joined{Met: met, Existed: known != nil}
+	if known != nil {
 		err = known.rejoin(ctx, i)
 	} else {
 		known, err = all.add(ctx, i, localName)
@@ -163,6 +157,28 @@ func (all networksAPI) AddNetwork(ctx context.Context, req api.NetworkRequest) (
 	}
 	out.Network = known.networkStatus()
 	return out, nil
+}
+
+// checkJoin returns an error if the node cannot use the invitation i. known is the node of i's network, if it has one
+// already, and met reports whether a member has answered. The caller holds changeMu.
+func (all networksAPI) checkJoin(
+	ctx context.Context, i members.Invitation, localName string,
+) (known *Node, met bool, err error) {
+	if known = all.findByInvitation(i); known == nil {
+		err = all.checkName(ctx, localName)
+	}
+	if err == nil && i.Founder != placeholderFounder() {
+		met, err = members.ProbeInvitation(ctx, i, nil, all.primary.safeNow())
+	}
+	if err != nil || known == nil {
+		return nil, met, err
+	}
+	was := known.members.Invitation()
+	if known.me.ID == was.Founder && !was.IsSameKey(i) && known.networkStatus().State != members.StateLeft {
+		return nil, met, fmt.Errorf("%w: this node founded %s; the invitation is for the node of %s",
+			errdefs.ErrBadRequest, known.prefix(), i.Member)
+	}
+	return known, met, nil
 }
 
 // invitationOf parses req.Invitation, or creates the founder's invitation to a new network if it is empty. It also
@@ -257,11 +273,6 @@ const rejoinTimeout = 5 * time.Second
 
 // rejoin switches n to another invitation to the same network, or rejoins the network after leaving it.
 func (n *Node) rejoin(ctx context.Context, i members.Invitation) error {
-	was := n.members.Invitation()
-	if n.me.ID == was.Founder && !was.IsSameKey(i) && n.networkStatus().State != members.StateLeft {
-		return fmt.Errorf("%w: this node founded %s; the invitation is for the node of %s",
-			errdefs.ErrBadRequest, n.prefix(), i.Member)
-	}
 	if err := writePrivate(n.cfg.Home, i, n.prefix()); err != nil {
 		return err
 	}

@@ -104,3 +104,14 @@ func (d Dir) MarkShared() error {
 
 // ReaderKeyFile returns the path of the private key that decrypts documents encrypted for this author.
 func (d Dir) ReaderKeyFile() string { return d.path(readerKeyFile) }
+
+// Check returns an error if [Dir.Open] could not read the author's ID or keys. It changes nothing.
+func (d Dir) Check() error {
+	_, idErr := d.id()
+	if errors.Is(idErr, fs.ErrNotExist) {
+		idErr = nil
+	}
+	_, _, signingErr := loadKey(d.path(signingKeyFile))
+	_, _, nextErr := loadKey(d.path(nextKeyFile))
+	return errors.Join(idErr, signingErr, nextErr)
+}

@@ -55,6 +55,12 @@ func (f *PolicyFile) People() *people.Trust {
 	return &people.Trust{}
 }
 
+// Err returns why the current file is invalid, or nil.
+func (f *PolicyFile) Err() error {
+	_, _, err := f.read()
+	return err
+}
+
 // fileStamp is the file metadata used to detect changes.
 type fileStamp struct {
 	exists  bool

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/dockchains/dockchain/internal/ports"
 )
 
 func newConfigCommand(g *global) *cobra.Command {
@@ -170,6 +172,9 @@ func runConfigGet(ctx context.Context, g *global, name string) error {
 	} else if g.ui.isTTY() {
 		g.ui.note("Source: %s", strings.TrimSpace(v.Source+" "+v.Origin))
 	}
+	if slices.ContainsFunc(ports.Load(g.home), func(m ports.Move) bool { return m.Setting == k.flagName() }) {
+		g.noteMovedPorts()
+	}
 	g.notePending(s, file)
 	return nil
 }
@@ -197,6 +202,7 @@ func runConfigList(ctx context.Context, g *global, all bool) error {
 	if err := g.ui.print(configListView(values)); err != nil {
 		return err
 	}
+	g.noteMovedPorts()
 	g.notePending(s, file)
 	return nil
 }

@@ -157,8 +157,12 @@ func (g *global) changeConfig(ctx context.Context, s configSources, changes []co
 	if err := g.ui.print(view{value: res, names: res.Keys, lines: []string{line}}); err != nil {
 		return err
 	}
+	if forNode {
+		g.noteFileScope(s)
+	}
 	for _, c := range changes {
 		g.warnIneffective(s, c)
+		g.warnMissingUnits(c.key.missingUnits(c.key.String(), c.value))
 	}
 	if err := s.validate(); err != nil {
 		g.warn("%s", oneLine(err.Error()))
@@ -166,6 +170,21 @@ func (g *global) changeConfig(ctx context.Context, s configSources, changes []co
 		g.notePending(s, file)
 	}
 	return nil
+}
+
+// noteFileScope says which nodes read the file of s.
+func (g *global) noteFileScope(s configSources) {
+	switch s.File {
+	case g.service.config:
+		g.ui.note("This file applies to the service dockchain.")
+	case g.absPath(g.configPath()):
+		g.ui.note("This file applies to all your nodes, whatever their --home.")
+		if g.isSecondNode() {
+			g.ui.note("To give one node its own settings, start it with --config FILE.")
+		}
+	default:
+		g.ui.note("This file applies to nodes that you start with --config %s", quoteArg(s.File))
+	}
 }
 
 // rejectMistakenSudo returns an error if root is about to save settings that are meant for another user's node.

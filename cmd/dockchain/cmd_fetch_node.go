@@ -82,6 +82,7 @@ func (g *global) nodeForFetch(ctx context.Context) (*node.Node, error) {
 	cfg := o.node
 	cfg.News = node.NewsConfig{From: "off"}
 	cfg.Registry, cfg.Mirror, cfg.API, cfg.Events, cfg.GroupSocket, cfg.WatchDocker = "", "", "", "", "", false
+	cfg.Serve, cfg.Metrics = nil, ""
 	log := slog.New(slog.NewTextHandler(g.ui.err, &slog.HandlerOptions{Level: slog.LevelError}))
 	n, err := g.newNode(ctx, cfg, log)
 	if errors.Is(err, syscall.EADDRINUSE) { // another node has the ports; a temporary node can use any
@@ -98,6 +99,9 @@ func withFreePorts(cfg node.Config) node.Config {
 		peer[i] = multiaddrPortRegexp().ReplaceAllString(addr, "/$1/0")
 	}
 	cfg.Peer = peer
+	if host, _, err := net.SplitHostPort(cfg.MainlineListen); err == nil {
+		cfg.MainlineListen = net.JoinHostPort(host, "0")
+	}
 	if host, _, err := net.SplitHostPort(cfg.BitTorrent); err == nil {
 		cfg.BitTorrent = net.JoinHostPort(host, "0")
 	}

@@ -24,8 +24,8 @@ func newRestartCommand(g *global) *cobra.Command {
 		Long: `Restart the node, so that it uses your saved settings and the installed version of dockchain. The
 command returns when the node is ready. If no node is running, it starts one in the background.
 
-The node checks the configuration first. If a value or a named file is invalid, or a new port
-is taken, it keeps running, and the command fails.
+The node first checks its settings, the files that they name, its ports, keys and trust.toml. If it
+could not start with them, it keeps running, and the command fails.
 
 The node stays in its terminal or container, and keeps its flags and environment, which override
 the file. To drop those, use dockchain stop and start it again. The service is restarted through
@@ -63,6 +63,8 @@ func runRestart(ctx context.Context, g *global) (err error) {
 	if g.configSet && g.absPath(g.config) != s.File {
 		return &usageError{err: fmt.Errorf("--config: the node reads %s, and a restart keeps that", s.File), command: "dockchain restart"}
 	}
+	file, _ := s.read() // the node reports an invalid file
+	g.warnMissingUnits(s.missingUnits(file))
 	res := restartResult{Home: g.home}
 	if s.service {
 		res.Restarted = g.service.running(ctx)
@@ -74,6 +76,7 @@ func runRestart(ctx context.Context, g *global) (err error) {
 		return err
 	}
 	res.Addresses, _ = g.runningAddresses(ctx)
+	defer g.noteMovedPorts()
 	line := "restarted the node of " + g.home
 	if !res.Restarted {
 		line = "started the node of " + g.home + " in the background"

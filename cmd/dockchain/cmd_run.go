@@ -35,6 +35,9 @@ listener off. Registry, mirror and API are for this machine. Before they listen 
 that others can reach, they need a certificate, and registry and mirror a file of users;
 otherwise the node does not start.
 
+A second node needs only --home DIR. Where another node holds a port, it takes a free one and
+remembers it. Ports from flags, the environment or a file named with --config never change.
+
 With --serve, other machines and the containers of this one can pull public images through the
 node, without a login and in plain HTTP. They cannot push, and do not see images that need a login
 or were only pushed here. On those machines, run dockchain setup docker --node ADDRESS.
@@ -57,8 +60,7 @@ environment. To limit the traffic with peers while the node runs, use dockchain 
 		Example: `  dockchain run
   dockchain run --detach
   dockchain run --bootstrap seed.example:4747
-  dockchain run --home ./second --registry 127.0.0.1:0 --api 127.0.0.1:0 --bittorrent 127.0.0.1:0 \
-    --peer /ip4/127.0.0.1/tcp/0 --ready-file ready.json
+  dockchain run --home ./second
   dockchain run --registry 0.0.0.0:5000 --registry-cert cert.pem --registry-key key.pem \
     --registry-htpasswd users
   dockchain run --serve 10.0.0.0/8`,

@@ -42,6 +42,7 @@ func runDetached(ctx context.Context, g *global, o *runOptions) error {
 	}
 	addresses, runs := g.runningAddresses(ctx)
 	if !runs {
+		g.warnMissingUnits(g.runSources().missingUnits(g.file))
 		var err error
 		if addresses, err = startDetached(ctx, g, g.args); err != nil {
 			if addresses, runs = g.runningAddresses(ctx); !runs { // another command may have started it first
@@ -52,6 +53,7 @@ func runDetached(ctx context.Context, g *global, o *runOptions) error {
 	if err := g.ui.print(g.readyView(ctx, addresses)); err != nil {
 		return err
 	}
+	g.noteMovedPorts()
 	if runs {
 		g.ui.note("A node is already running with this data directory. Its settings did not change.")
 		g.warnIgnoredSettings(ctx)

@@ -46,7 +46,8 @@ func runRun(ctx context.Context, g *global, o *runOptions) (err error) {
 
 	running, stop := context.WithCancel(ctx)
 	defer stop()
-	r := restarter{program: program, sources: g.runSources(), named: g.namedConfig() != "", current: o.node, addresses: n.Addresses()}
+	s := g.runSources()
+	r := restarter{program: program, sources: s, named: g.namedConfig() != "", ports: g.portPolicy(s), node: n, options: o}
 	awaitRestart, err := r.serve(running, stop)
 	if err != nil {
 		return errors.Join(err, n.Close())
@@ -92,8 +93,9 @@ func (o *runOptions) openNode(ctx context.Context, g *global) (*node.Node, error
 	if warning := o.proxy.passwordWarning(g.args, g.file); warning != "" {
 		g.ui.printMarked("dockchain: warning:", toneWarn, " "+warning)
 	}
+	g.warnMissingUnits(g.runSources().missingUnits(g.file))
 	g.ui.startSpinner("starting the node")
-	n, err := g.newNode(ctx, o.node, log)
+	n, err := o.newNodeOnFreePorts(ctx, g, log)
 	if err != nil {
 		err = fmt.Errorf("starting the node: %w", g.wrapOwnerError(err))
 		if isPermanent(err) {
@@ -164,6 +166,7 @@ func serveAndNotify(parent context.Context, g *global, n *node.Node, readyFile s
 		if err := g.ui.print(g.readyView(ctx, n.Addresses())); err != nil {
 			return err
 		}
+		g.noteMovedPorts()
 		g.warnOpenNetwork()
 		return g.printWebHint()
 	})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/nodectl"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/ports"
 )
 
 // provideMirror turns on the node's mirror if the plan p needs it, and replaces the note that asks the user to do so.
@@ -45,7 +46,7 @@ func (o *setupOptions) provideMirror(ctx context.Context, g *global, p *setup.Pl
 
 // enableMirror saves addr as the setting mirror. If the node of home is running, it is restarted.
 func (g *global) enableMirror(ctx context.Context, addr, home string, running bool) error {
-	if err := tryListen(addr); err != nil {
+	if err := ports.Check([]ports.Listener{{Setting: "mirror", Addr: addr}}, nil); err != nil {
 		return err
 	}
 	pairs := []string{"mirror=" + addr}

@@ -43,11 +43,13 @@ func (g *global) ownSources() configSources {
 	return s
 }
 
-// runSources returns ownSources with the flags of this command, which is "dockchain run".
+// runSources returns ownSources with the flags of this command, as far as "dockchain run" has them.
 func (g *global) runSources() configSources {
 	s := g.ownSources()
 	s.Flags, s.Loaded = map[string][]string{}, s.snapshot(g.file)
-	_ = newRunFlagSet().ParseAll(g.args, func(f *pflag.Flag, value string) error { // cobra has accepted these arguments
+	flags := newRunFlagSet()
+	flags.ParseErrorsAllowlist.UnknownFlags = true
+	_ = flags.ParseAll(g.args, func(f *pflag.Flag, value string) error { // cobra has accepted these arguments
 		if i := s.keys.index("", f.Name); i >= 0 {
 			if s.keys[i].isPath() {
 				value = g.absPath(value)

@@ -185,10 +185,10 @@ func hints() []errorHint {
 		{errNoPassphrase, "without a terminal, write the passphrase to a file, and name it with --passphrase-file FILE"},
 		{errWeakPassphrase, "use several unrelated words, or the output of openssl rand -base64 24"},
 		{errServiceRunning, "dockchain status shows it. To change a setting: sudo dockchain config set KEY VALUE && sudo dockchain restart. " +
-			"A second node needs --home DIR and its own ports"},
+			"A second node needs --home DIR"},
 		{errStopService, "stop it with sudo systemctl stop dockchain; for another node, use --home DIR"},
 		{errUserNodeStopped, "start yours with dockchain run, or move its data directory away to use the service's node"},
-		{node.ErrLocked, "a node runs there already, or a command: dockchain status shows it. A second node needs --home DIR and its own ports. " +
+		{node.ErrLocked, "a node runs there already, or a command: dockchain status shows it. A second node needs --home DIR. " +
 			"To change a setting, use dockchain config set, then dockchain restart"},
 		{errChecksFailed, "the lines marked fail say why, and suggest a fix"},
 		{errBadImages, "dockchain verify docker-daemon:IMAGE lists the reasons; replace the image with docker pull or dockchain fetch --load"},
@@ -197,8 +197,7 @@ func hints() []errorHint {
 		{errPartial, "the lines above show what was left out"},
 		{syscall.EROFS, doctor.ReadOnlyFix},
 		{syscall.EADDRINUSE, "dockchain doctor shows which program uses the port, and the flag for another one; " +
-			"a second node gets free ports with --registry 127.0.0.1:0 --api 127.0.0.1:0 --bittorrent 127.0.0.1:0 " +
-			"--peer /ip4/0.0.0.0/tcp/0"},
+			"a second node, with --home DIR, finds free ports unless a flag, a variable or --config sets them"},
 	}
 }
 

@@ -42,7 +42,7 @@ func Serve(ctx context.Context, ln net.Listener, handle func(Request) Response) 
 
 func serveConn(conn *net.UnixConn, handle func(Request) Response) *Waiter {
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(requestTimeout))
+	_ = conn.SetReadDeadline(time.Now().Add(requestTimeout))
 	var req Request
 	if json.NewDecoder(io.LimitReader(conn, maxRequest)).Decode(&req) != nil {
 		return nil
@@ -55,6 +55,7 @@ func serveConn(conn *net.UnixConn, handle func(Request) Response) *Waiter {
 		}
 		res.Failure = &Failure{Message: err.Error(), Code: 1}
 	}
+	_ = conn.SetWriteDeadline(time.Now().Add(requestTimeout))
 	_ = json.NewEncoder(conn).Encode(res) // the client may have left
 	return nil
 }

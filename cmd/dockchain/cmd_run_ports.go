@@ -1,0 +1,147 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"github.com/dockchains/dockchain/internal/ports"
+	"github.com/dockchains/dockchain/node"
+)
+
+// maxPortRaces limits how often a node chooses its ports again, because one that starts at the same time took them.
+const maxPortRaces = 8
+
+// A portPolicy decides which of a node's ports give way to other nodes.
+type portPolicy struct {
+	sources configSources
+	second  bool // see isSecondNode
+	named   bool // the user named the configuration file
+}
+
+func (g *global) portPolicy(s configSources) portPolicy {
+	return portPolicy{sources: s, second: g.isSecondNode(), named: g.namedConfig() != ""}
+}
+
+// isSecondNode reports whether the user chose a data directory other than their usual one, the service's or a
+// container's. Clients rely on the ports of those three.
+func (g *global) isSecondNode() bool {
+	usual, _ := g.dataHome()
+	if g.file.Home != nil && g.namedConfig() == "" {
+		usual = g.absPath(*g.file.Home)
+	}
+	return g.homeSet && !isSameDir(g.home, usual) && !isSameDir(g.home, g.service.home) && !g.isContainerNode()
+}
+
+// isContainerNode reports whether the node is what a container was started for, even with the host's network. A node
+// that the user starts with --home in a container's shell is not.
+func (g *global) isContainerNode() bool {
+	program, _ := os.Executable() // the image has it in the root directory
+	home, _ := g.env("DOCKCHAIN_HOME")
+	return os.Getpid() == 1 || filepath.Dir(program) == "/" || g.absPath(home) == g.home && inContainer()
+}
+
+func isSameDir(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return a == b || errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}
+
+// plan returns the ports that replace those in c, which was configured with file. held are the node's open listeners.
+func (p portPolicy) plan(ctx context.Context, c node.Config, file fileConfig, held []ports.Listener) ports.Moves {
+	if !p.second {
+		return nil
+	}
+	planner := ports.Planner{Home: c.Home, Wanted: listenersOf(c), Defaults: listenersOf(node.DefaultConfig()), Held: held}
+	for _, l := range planner.Wanted {
+		k := p.sources.keys[p.sources.keys.index("", l.Setting)]
+		if p.sources.override(k) != "" || p.named && valueAt(file.values, k.path) != nil {
+			planner.Fixed = append(planner.Fixed, l.Setting)
+		}
+	}
+	networks, _ := node.NetworksIn(c.Home) // the start reports the error
+	if len(networks) > 0 && networks[0].Private || c.Invitation != "" && node.IsNew(c.Home) {
+		planner.Fixed = append(planner.Fixed, "bittorrent") // a private network turns it off, and rejects other ports
+	}
+	return planner.Plan(ctx)
+}
+
+// mapListeners returns c with each listen address replaced by the result of replace.
+func mapListeners(c node.Config, replace func(ports.Listener) string) node.Config {
+	if len(c.Serve) > 0 && c.Mirror == "" {
+		c.Mirror = ports.ServedMirror
+	}
+	visit := func(setting string, addr *string) { *addr = replace(ports.Listener{Setting: setting, Addr: *addr}) }
+	visit("registry", &c.Registry)
+	visit("mirror", &c.Mirror)
+	visit("api", &c.API)
+	c.Peer = slices.Clone(c.Peer)
+	for i := range c.Peer {
+		visit("peer", &c.Peer[i])
+	}
+	visit("bittorrent", &c.BitTorrent)
+	visit("metrics", &c.Metrics)
+	visit("events", &c.Events)
+	visit("mainline-listen", &c.MainlineListen)
+	return c
+}
+
+func listenersOf(c node.Config) (all []ports.Listener) {
+	mapListeners(c, func(l ports.Listener) string {
+		all = append(all, l)
+		return l.Addr
+	})
+	return all
+}
+
+// newNodeOnFreePorts opens the node, on other ports where its policy allows and requires that. It saves those in the
+// data directory and in o.
+func (o *runOptions) newNodeOnFreePorts(ctx context.Context, g *global, log *slog.Logger) (*node.Node, error) {
+	policy := g.portPolicy(g.runSources())
+	moves := policy.plan(ctx, o.node, g.file, nil)
+	for races := 0; ; races++ {
+		cfg := mapListeners(o.node, moves.Apply)
+		n, err := g.newNode(ctx, cfg, log)
+		if err == nil {
+			o.node = cfg
+			if err := moves.Save(cfg.Home); err != nil {
+				log.Warn("cannot save the node's ports, so they may change at the next start", "err", err)
+			}
+			return n, nil
+		}
+		if !errors.Is(err, syscall.EADDRINUSE) || !policy.second || races == maxPortRaces {
+			return nil, err
+		}
+		tried := moves
+		moves = policy.plan(ctx, o.node, g.file, nil)
+		if slices.Equal(moves, tried) && ports.Check(listenersOf(cfg), nil) != nil {
+			return nil, err
+		}
+	}
+}
+
+// noteMovedPorts prints the ports that the node uses in place of the configured ones.
+func (g *global) noteMovedPorts() {
+	if moves := ports.Load(g.home); len(moves) > 0 {
+		g.ui.note("Another node had the usual ports, so this node keeps its own:")
+		g.ui.note("  %s", moves)
+	}
+}
+
+// withStartPorts returns c, from doctor's flags, with the ports that the node would take if it started now.
+func (g *global) withStartPorts(ctx context.Context, c node.Config) node.Config {
+	if _, runs := g.runningAddresses(ctx); runs {
+		return c
+	}
+	s := g.runSources()
+	text, _, _ := configFile{path: s.File}.read() // doctor reports an invalid file
+	if o, err := s.resolve(text); err == nil {
+		c.Peer, c.Serve = o.node.Peer, o.node.Serve // doctor has no flags for these
+	}
+	c.Home = g.home
+	return mapListeners(c, g.portPolicy(s).plan(ctx, c, g.file, nil).Apply)
+}

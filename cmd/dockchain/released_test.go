@@ -105,8 +105,8 @@ var newerOutput = []string{
 	"trust add maker AUTHOR", "trust require 1 quay.io/org/* --of maker", "trust",
 }
 
-// freshOutput lists commands that are new in 79119c3, to run in this order on a new node.
-// LAYOUT and PREDICATE stand for paths.
+// freshOutput lists commands that are new in 79119c3 and 76728a5, to run in this order on a new node.
+// LAYOUT, PREDICATE and CONFIG stand for paths.
 var freshOutput = []string{
 	"publish oci:LAYOUT --as me/app:1",
 	"author reader-key",
@@ -114,6 +114,7 @@ var freshOutput = []string{
 	"open me 3",
 	"disclose me 3 --to all --yes",
 	"publish oci:LAYOUT --as me/app:2",
+	"search app --group",
 	"diff me/app:1 me/app:2",
 	"rebuild me/app:1 --source https://example.com/app.git --revision main",
 	"author claim alice.example --no-wait",
@@ -132,6 +133,11 @@ var freshOutput = []string{
 	"network",
 	"network rm bob --network acme",
 	"network leave acme --remove --force",
+	"config set site_zone west --config CONFIG",
+	"config get site_zone --config CONFIG",
+	"config list --config CONFIG",
+	"config path --config CONFIG",
+	"config unset site_zone --config CONFIG",
 }
 
 // addFreshOutput adds what the commands of freshOutput print, and what stop prints afterwards.
@@ -181,7 +187,8 @@ func TestReleasedOutput(t *testing.T) {
 	if _, err := buildLayout(t.Context(), layout, predicate, "test"); err != nil {
 		t.Fatal(err)
 	}
-	addFreshOutput(t, documents, strings.NewReplacer("PREDICATE", predicate, "LAYOUT", layout))
+	config := filepath.Join(dir, "config.toml")
+	addFreshOutput(t, documents, strings.NewReplacer("PREDICATE", predicate, "LAYOUT", layout, "CONFIG", config))
 	env := loopbackEnv(home)
 	say := func(ctx context.Context, line ...string) (int, []byte, string) {
 		var out bytes.Buffer

@@ -108,6 +108,12 @@ var requests = map[string][]string{"8170be9/a": {
 	`POST /api/v1/networks/acme/members {"name":"carol","read_only":true}`,
 	`GET /api/v1/networks/acme/members`,
 	`DELETE /api/v1/networks/acme/members/carol`,
+}, "76728a5/a": {
+	`GET /api/v1/search?q=five&group=true`,
+	`POST /api/v1/mounts/chain {"chain":"never-was"}`,
+}, "76728a5/p": {
+	`GET /api/v1/networks/locate?target=sha256:6ef513810255f7dc8a9bc104306b3ed915fd9cb92aaf2dc9237b4779615e6b87`,
+	`GET /api/v1/networks/acme/members/bob/missing`,
 }}
 
 // partners maps a data directory to another one of the same release and network.

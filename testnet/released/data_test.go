@@ -41,6 +41,8 @@ type expected struct {
 	Sealed  sealedDocument
 	Blocked map[string][]string // names of images, by data directory
 	Private privateNetwork
+
+	Cache registryCache
 }
 
 // Data of every release opens whole, and once more after this program had it.
@@ -93,6 +95,9 @@ func TestReleasedData(t *testing.T) {
 			}
 			if want.Backup.File != "" {
 				checkBackup(t, dir, want)
+			}
+			if want.Cache.Home != "" {
+				checkCache(t, filepath.Dir(file), want.Cache)
 			}
 			if want.Private.Network != "" {
 				for range 2 {

@@ -1,16 +1,22 @@
 // Package released checks backward compatibility. Its tests, and those named Released in
-// cmd/dockchain, fail when the program breaks a released API. Commits 8170be9, e6f5ef7 and
-// 79119c3 count as released.
+// cmd/dockchain, fail when the program breaks a released API. Commits 8170be9, e6f5ef7,
+// 79119c3 and 76728a5 count as released.
 //
 //	testdata/names.txt       exported Go names with their types, see [Names]
+//	testdata/packages.txt    the public packages; any other must be below an internal directory
 //	testdata/commands.txt    each command with its flags
 //	testdata/output.txt      the fields that -o json prints, with their types
 //	testdata/routes.txt      the routes of the API and of docker search
 //	testdata/answers.txt     the fields in the answers of the API
+//	testdata/metrics.txt     the metrics, with their types and labels
+//	testdata/chart.txt       the values of the Helm chart, with their types and choices
 //	testdata/COMMIT/         data directories that a release wrote, and what a newer
 //	                         program must answer from them
 //
 // Each release keeps the promises of those before it, so one file holds them all.
+//
+// The data of 76728a5 includes c, a site member that has cached four images of registry.example: a public one, a pinned
+// one, one behind the node's login, and one behind a client's login that the node relayed.
 //
 // # Internal types
 //
@@ -30,8 +36,8 @@
 //	go test ./testnet/released ./cmd/dockchain -run Released -update
 //	git diff testnet/released/testdata
 //
-// The diff may only add names, flags, routes and fields. If a test fails, fix the program and
-// not the file. Then:
+// The diff may only add names, flags, routes, fields, metrics and values. If a test fails, fix the program and not the
+// file. Then:
 //
 //   - Run the tests a few times. Add a question mark to the type of each field that is
 //     sometimes missing: number?.

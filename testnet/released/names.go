@@ -38,11 +38,10 @@ type promise struct {
 
 // LoadNames reads the exported names of the module in dir from the compiler's export data.
 func LoadNames(dir string) (*Names, error) {
-	libraries, err := list(dir, "-find", "-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./...")
+	ours, err := publicPackages(dir)
 	if err != nil {
 		return nil, err
 	}
-	ours := slices.DeleteFunc(libraries, func(path string) bool { return isInternal(path) || path == module+"/testnet/released" })
 	compiled, err := list(dir, append([]string{"-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, ours...)...)
 	if err != nil {
 		return nil, err
@@ -53,6 +52,16 @@ func LoadNames(dir string) (*Names, error) {
 		exports[path] = file
 	}
 	return newNames(ours, importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) }))
+}
+
+// publicPackages returns the paths of the packages in dir that other modules can import, except this one. The flags
+// are for go list.
+func publicPackages(dir string, flags ...string) ([]string, error) {
+	const format = `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`
+	libraries, err := list(dir, append(flags, "-find", "-f", format, "./...")...)
+	return slices.DeleteFunc(libraries, func(path string) bool {
+		return isInternal(path) || path == module+"/testnet/released"
+	}), err
 }
 
 // list runs go list in dir and returns the lines of its output.

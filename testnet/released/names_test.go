@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"go/types"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -23,6 +24,30 @@ func TestReleasedNames(t *testing.T) {
 	}
 	for _, why := range now.Broken(promised) {
 		t.Error(why)
+	}
+}
+
+// Every public package becomes a promise with the next release, so their list is closed.
+func TestReleasedPackages(t *testing.T) {
+	t.Parallel()
+	b, err := os.ReadFile("testdata/packages.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	allowed := strings.Fields(string(b))
+	public, err := publicPackages("../..", "-tags=e2e,kubernetes")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range public {
+		if name := strings.TrimPrefix(path, module+"/"); !slices.Contains(allowed, name) {
+			t.Errorf("%s is a new public package; move it below an internal directory", name)
+		}
+	}
+	for _, name := range allowed {
+		if !slices.Contains(public, module+"/"+name) {
+			t.Errorf("the released package %s is gone", name)
+		}
 	}
 }
 

@@ -31,7 +31,7 @@ type running struct {
 }
 
 // start opens a data directory as dockchain run does, without neighbours.
-func start(t *testing.T, home string) *running {
+func start(t *testing.T, home string, configure ...func(*node.Config)) *running {
 	t.Helper()
 	forgetPorts(t, home)
 	cfg := node.Loopback(home)
@@ -41,6 +41,9 @@ func start(t *testing.T, home string) *running {
 	}
 	cfg.Pull.Patience = time.Second // with peers who might have what is refused here
 	cfg.FindDocker = func() (engine.Place, error) { return engine.Place{}, errors.New("no Docker in this test") }
+	for _, change := range configure {
+		change(&cfg)
+	}
 	n, err := node.New(cfg, slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})))
 	if err != nil {
 		t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -43,6 +44,9 @@ const (
 	bareImage                   // an image name whose author id may be short or omitted
 	bareFetched                 // an image to fetch, author optional; unknown authors need confirmation
 	shortEither                 // an image name with a tag (author optional), or a short author id
+	bareStored                  // like bareImage, among the images on this disk
+	barePinned                  // like bareImage, among the pins and followed names
+	bareQueued                  // like bareImage, among the background fetches
 )
 
 // nameArgs maps commands to the kinds of their positional arguments. The last kind applies to all remaining arguments.
@@ -50,8 +54,8 @@ const (
 // image for endorse and attest. fetch expands its argument itself, once it has a node.
 func nameArgs() map[string][]nameKind {
 	return map[string][]nameKind{
-		"show": {bareImage}, "rm": {bareImage}, "verify": {shortImage}, "pin": {bareFetched},
-		"preheat": {bareFetched}, "unpin": {bareImage}, "fetches stop": {bareImage},
+		"show": {bareImage}, "rm": {bareStored}, "verify": {shortImage}, "pin": {bareFetched},
+		"preheat": {bareFetched}, "unpin": {barePinned}, "fetches stop": {bareQueued},
 		"endorse": {shortImage}, "attest": {shortImage}, "revoke": {shortImage}, "accept": {shortImage},
 		"ledger prove": {bareImage}, "ledger log": {shortAuthor}, "ledger show": {shortAuthor, plainName}, "ledger export": {shortAuthor, plainName},
 		"witness check": {shortEither}, "author show": {shortAuthor}, "standing": {shortAuthor}, "vouch": {shortAuthor}, "judgement": {shortAuthor},
@@ -145,10 +149,19 @@ func (g *global) expandName(ctx context.Context, c *api.Client, kind nameKind, n
 		return name, nil
 	case err != nil:
 		return "", err
+	}
+	if found, err = kind.narrow(ctx, c, name, found); err != nil {
+		return "", err
+	}
+	own := slices.IndexFunc(found, isOwnRelease)
+	switch {
 	case len(found) == 0 && kind == bareFetched && !strings.ContainsAny(name, "/:@"):
 		return name + ":latest", nil // a Docker Hub image, as with docker pull
 	case len(found) == 0:
 		return name, nil
+	case len(found) > 1 && own >= 0 && !strings.Contains(name, "/"): // a short id may well mean the other author
+		g.ui.note("%s matches several names. Using your own, %s.", name, found[own].Name)
+		return found[own].Name, nil
 	case len(found) > 1:
 		return "", g.reportAmbiguous(name, found)
 	}
@@ -157,6 +170,8 @@ func (g *global) expandName(ctx context.Context, c *api.Client, kind nameKind, n
 	}
 	return found[0].Name, nil
 }
+
+func isOwnRelease(f api.FullName) bool { return strings.HasPrefix(f.Name, "me/") }
 
 // reportAmbiguous prints the matches for name on stderr, and returns an error that wraps errAmbiguousName.
 func (g *global) reportAmbiguous(name string, found []api.FullName) error {

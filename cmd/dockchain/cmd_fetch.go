@@ -39,8 +39,9 @@ it is 12.
 With --platform, only the layers for that platform are downloaded, kept and shared. A later fetch
 adds what another platform needs, or everything if you leave --platform out.
 
-hello:1 is enough if exactly one author has it and Docker Hub does not. You can shorten an author id
-the way search shows it (bafkreid…wu6y, or with three dots), if only one known author matches.
+hello:1 means Docker Hub's image if there is one, else your own release, else that of the only
+author who has it. You can shorten an author id the way search shows it (bafkreid…wu6y, or with
+three dots), if only one known author matches.
 
 --load loads the image into the Docker Engine that the docker command uses here.
 alice/team/app:1.0 is called team/app:1.0 there, if that name is free or belongs to another

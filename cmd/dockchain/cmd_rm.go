@@ -28,6 +28,8 @@ IMAGE is a name or a digest, as dockchain images lists them, or a magnet link. I
 shared, fetched or pulled an image by several names, it loses the name you give, and is deleted with
 its last name, as with docker rmi. A digest or link removes it under all names.
 
+hello:1 is enough if only one image on this disk has that name. Among several, it means your own.
+
 If you published, shared or pinned an image, the command asks first on a terminal. Scripts need
 --yes. Your log keeps the release, so the name stays known, but others can no longer get the
 image from this node.

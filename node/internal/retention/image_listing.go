@@ -108,10 +108,11 @@ type inventory struct {
 }
 
 // inventoryCache caches the list of local images and their disk usage. The longer the list took to build, the longer
-// it is cached.
+// it is cached, unless a release arrives or leaves.
 type inventoryCache struct {
 	mu      sync.Mutex
 	value   *inventory
+	held    int // the number of stored releases when value was built
 	expires time.Time
 }
 
@@ -127,14 +128,15 @@ func (gc *Collector) inventory(ctx context.Context) (*inventory, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	began := time.Now()
-	if l.value != nil && began.Before(l.expires) {
+	held := len(gc.deps.Inventory.All())
+	if l.value != nil && held == l.held && began.Before(l.expires) {
 		return l.value, nil
 	}
 	inv, err := gc.newInventory(ctx)
 	if err != nil {
 		return nil, err
 	}
-	l.value, l.expires = inv, time.Now().Add(cacheTTLFactor*time.Since(began))
+	l.value, l.held, l.expires = inv, held, time.Now().Add(cacheTTLFactor*time.Since(began))
 	return inv, nil
 }
 

@@ -33,8 +33,8 @@ const registryTimeout = 8 * time.Second
 const maxFullNames = 20
 
 // FullImages expands a short image name such as "hello:1" or "bafkreid…wu6y/hello:1". It returns nothing for other
-// names, or for the name of a shared Docker Hub image. If checkHub is set and Docker Hub has the name too, that image
-// replaces the authors' matches; otherwise anyone could hijack debian:12.
+// names. The name of a shared Docker Hub image matches only the user's own release. If checkHub is set and Docker Hub
+// has the name too, that image replaces the authors' matches; otherwise anyone could hijack debian:12.
 //
 // Anyone can create an id whose short form equals another's. So short names are only for interactive use, where the
 // user can choose among the matches.
@@ -80,8 +80,8 @@ func (rt *Rater) fullName(author ledger.AuthorID, name string) (FullName, error)
 	return FullName{Name: name, Author: string(author), Known: known}, err
 }
 
-// releasedAs returns the full names of all authors' releases of name, REPO[:TAG]. It returns none if someone shares a
-// Docker Hub image of that name. If checkHub is set and Docker Hub has the name too, that image replaces the matches.
+// releasedAs returns the full names of all authors' releases of name, REPO[:TAG], with the user's own first. If
+// checkHub is set and Docker Hub has the name too, that image replaces the matches.
 func (rt *Rater) releasedAs(ctx context.Context, name string, checkHub bool) ([]FullName, error) {
 	ref, err := image.ParseRef(authorlog.SelfAuthor + "/" + name)
 	if _, is := image.BareDigest(name); is || err != nil {
@@ -91,6 +91,43 @@ func (rt *Rater) releasedAs(ctx context.Context, name string, checkHub bool) ([]
 	if err != nil {
 		return nil, err
 	}
+	hits, err := rt.searchReleases(ctx, ref, hub)
+	if err != nil {
+		return nil, err
+	}
+	// The user's own release comes from the log. No number of other authors can crowd it out there, and revoking it
+	// does not hand its name to a stranger.
+	me := rt.deps.Me.ID
+	own, err := rt.deps.Catalog.LocalRecords(ctx, authorlog.Target{Author: me, Ref: ref})
+	if err != nil {
+		return nil, err
+	}
+	if len(own) > 0 {
+		others := slices.DeleteFunc(hits, func(h index.Hit) bool { return h.Author == me })
+		hits = slices.Insert(others, 0, index.Hit{Record: own[0]})
+	}
+	var names []FullName
+	for _, h := range hits {
+		if h.Author == "" { // a shared upstream image
+			continue
+		}
+		ref.Author = rt.deps.Catalog.NameOf(h.Author)
+		full, err := rt.fullName(h.Author, ref.String())
+		if err != nil {
+			return nil, err
+		}
+		full.Standing, _ = rt.Of(h.Author, ref.Repo)
+		names = append(names, full)
+	}
+	if checkHub && len(names) > 0 && rt.isAtRegistry(ctx, hub) {
+		return []FullName{{Name: hub.String(), Known: true}}, nil
+	}
+	return names, nil
+}
+
+// searchReleases finds any author's releases of ref in the index and in recent remote searches. It returns none if
+// someone shares hub, the Docker Hub image of the same name.
+func (rt *Rater) searchReleases(ctx context.Context, ref image.Ref, hub upstream.Ref) ([]index.Hit, error) {
 	if sharers, _, err := rt.deps.Catalog.Shares.Of(hub.String()); err != nil || len(sharers) > 0 {
 		return nil, err
 	}
@@ -110,23 +147,7 @@ func (rt *Rater) releasedAs(ctx context.Context, name string, checkHub bool) ([]
 			hits = append(hits, index.Hit{Record: r})
 		}
 	}
-	var names []FullName
-	for _, h := range hits {
-		if h.Author == "" { // a shared upstream image
-			continue
-		}
-		ref.Author = rt.deps.Catalog.NameOf(h.Author)
-		full, err := rt.fullName(h.Author, ref.String())
-		if err != nil {
-			return nil, err
-		}
-		full.Standing, _ = rt.Of(h.Author, ref.Repo)
-		names = append(names, full)
-	}
-	if checkHub && len(names) > 0 && rt.isAtRegistry(ctx, hub) {
-		return []FullName{{Name: hub.String(), Known: true}}, nil
-	}
-	return names, nil
+	return hits, nil
 }
 
 // isAtRegistry reports whether ref exists in its registry, according to the tag cache or the registry itself.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
@@ -65,6 +66,26 @@ func TestThreatAlikeIDs(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.means(id[:8] + "/hello:1") // which is a name of the user's own now
+}
+
+// Neither many namesakes nor a shared Docker Hub image hide the user's own release.
+func TestFullImagesListsOwnReleaseFirst(t *testing.T) {
+	t.Parallel()
+	w := newStandingWorld(t)
+	me := w.deps.Me
+	if _, err := w.deps.Ledger.AppendRelease(t.Context(), me.ID, me.Key, ledgertest.Release("postgres", "17", 1)); err != nil {
+		t.Fatal(err)
+	}
+	strangers := authors(t, maxFullNames+1)
+	for _, a := range strangers {
+		w.releases(a, "postgres", "17", 2)
+	}
+	found, err := w.FullImages(t.Context(), "postgres:17", false)
+	if err != nil || len(found) < maxFullNames || found[0].Name != "me/postgres:17" {
+		t.Errorf("got %+v, %v, want me/postgres:17 and then the others", found, err)
+	}
+	w.says(strangers[0], shares(postgres, 3))
+	w.means("postgres:17", "me/postgres:17")
 }
 
 func TestFullImages(t *testing.T) {

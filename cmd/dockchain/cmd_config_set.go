@@ -72,6 +72,9 @@ func runConfigSet(ctx context.Context, g *global, stdin io.Reader, args []string
 	} else if err != nil {
 		return &usageError{err: err, command: "dockchain config set"}
 	}
+	for _, c := range changes {
+		g.warnMissingUnits(c.key.missingUnits(c.key.String(), c.value))
+	}
 	return g.changeConfig(ctx, s, changes)
 }
 
@@ -162,7 +165,6 @@ func (g *global) changeConfig(ctx context.Context, s configSources, changes []co
 	}
 	for _, c := range changes {
 		g.warnIneffective(s, c)
-		g.warnMissingUnits(c.key.missingUnits(c.key.String(), c.value))
 	}
 	if err := s.validate(); err != nil {
 		g.warn("%s", oneLine(err.Error()))

@@ -37,12 +37,12 @@ func runDetached(ctx context.Context, g *global, o *runOptions) error {
 	if g.useService && g.service.running(ctx) {
 		return errServiceRunning
 	}
+	g.warnMissingUnits(g.runSources().missingUnits(g.file))
 	if err := errors.Join(o.complete(g), g.rejectForeignDataDir()); err != nil {
 		return err
 	}
 	addresses, runs := g.runningAddresses(ctx)
 	if !runs {
-		g.warnMissingUnits(g.runSources().missingUnits(g.file))
 		var err error
 		if addresses, err = startDetached(ctx, g, g.args); err != nil {
 			if addresses, runs = g.runningAddresses(ctx); !runs { // another command may have started it first

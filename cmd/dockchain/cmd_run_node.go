@@ -78,6 +78,7 @@ func (o *runOptions) openNode(ctx context.Context, g *global) (*node.Node, error
 	if g.useService && g.service.running(ctx) {
 		return nil, errServiceRunning // a new user data directory would shadow the service
 	}
+	g.warnMissingUnits(g.runSources().missingUnits(g.file))
 	if err := o.configure(g); err != nil {
 		return nil, permanentError{err}
 	}
@@ -93,7 +94,6 @@ func (o *runOptions) openNode(ctx context.Context, g *global) (*node.Node, error
 	if warning := o.proxy.passwordWarning(g.args, g.file); warning != "" {
 		g.ui.printMarked("dockchain: warning:", toneWarn, " "+warning)
 	}
-	g.warnMissingUnits(g.runSources().missingUnits(g.file))
 	g.ui.startSpinner("starting the node")
 	n, err := o.newNodeOnFreePorts(ctx, g, log)
 	if err != nil {

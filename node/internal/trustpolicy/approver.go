@@ -107,10 +107,7 @@ func NewApprover(file *PolicyFile, deps ApproverDeps, log *slog.Logger) *Approve
 
 // PolicyError returns the error from loading the policy file, or nil. Until the file has loaded once, every image that
 // a rule could match is refused.
-func (ap *Approver) PolicyError() error {
-	_, _, err := ap.file.read()
-	return err
-}
+func (ap *Approver) PolicyError() error { return ap.file.Err() }
 
 // OnEntries invalidates the cached results of signature rule checks if the new log entries could add or revoke
 // signatures.

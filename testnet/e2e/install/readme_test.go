@@ -3,47 +3,94 @@
 package install
 
 import (
+	"regexp"
+	"slices"
 	"strings"
+	"testing"
 
 	"github.com/dockchains/dockchain/internal/testenv"
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
 
-// tryReadme does what the README shows a newcomer: the package's node publishes a small image of
-// Docker Hub, and finds, fetches, verifies and removes it.
-func (m *machine) tryReadme() {
-	m.t.Helper()
-	readme := fixture.PageCommands(m.t, testenv.ModulePath("README.md"))
-	if len(readme["Install"]) < 2 {
-		m.t.Fatal("the README does not tell how a package is installed")
+// prepareClone commits the source tree $0, clones it by URL, and adds a user and a sudo with Debian's secure_path.
+const prepareClone = `git init -q --bare /srv/dockchain.git
+	git() { command git -c user.name=test -c user.email=test@example.com -c gc.auto=0 "$@"; }
+	cd /srv
+	git --git-dir=dockchain.git --work-tree="$0" add --all
+	git --git-dir=dockchain.git --work-tree="$0" commit -q -m source
+	git clone -q file:///srv/dockchain.git clone
+	useradd -m alice
+	printf '#!/bin/sh\nPATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin exec "$@"\n' >/usr/bin/sudo
+	chmod 755 /usr/bin/sudo`
+
+// TestReadme types the README's install and first example, on a machine without a Docker Engine or a network.
+// TestService types the same example after it has installed the package.
+func TestReadme(t *testing.T) {
+	t.Parallel()
+	if !sandbox.Enter(t, sandbox.Bookworm) {
+		return
 	}
-	m.typed(readme["Install"][:2]...)
-	defer m.standInForHub("hello-world")()
-	commands := readme["Publish and fetch"]
-	if len(commands) == 0 {
-		m.t.Fatal("the README does not show how to publish")
+	install := pageCommands(t, "README.md", "Install")
+	if manual := pageCommands(t, "docs/install.md", "Without a package"); !slices.Equal(install, manual) {
+		t.Errorf("the README installs with %q, and the manual with %q", install, manual)
 	}
-	for _, c := range commands {
-		m.typed(strings.Replace(c, "dockchain rm ", "dockchain rm --yes ", 1)) // without a terminal nobody can be asked
+	root := tool.New(t, "bash", "-ec")
+	root.Must(prepareClone, testenv.ModulePath())
+	for range 2 {
+		root.Must("cd /srv/clone; " + onTerminal(install))
 	}
-	if left := m.as("alice", "dockchain images -o name"); left != "" {
-		m.t.Errorf("after the README's last command these images are left: %s", left)
+	root.Must("git -C /srv/clone diff --exit-code; rm -r /srv/clone; sudo dockchain version")
+
+	alice := tool.New(t, "runuser", "--login", "alice", "--command")
+	typeFirstExample(t, func(script string) string { return alice.Must(script) })
+}
+
+// typeFirstExample types the README's first example twice. run runs a shell script as the user, and returns its output.
+func typeFirstExample(t *testing.T, run func(script string) string) {
+	t.Helper()
+	var lines []string
+	for _, line := range pageCommands(t, "README.md", "Run, publish, search, fetch") {
+		if strings.HasPrefix(line, "dockchain search ") { // a person types more slowly than gossip spreads
+			lines = append(lines, "timeout 60 sh -c "+quote("until "+line+" -o name 2>/dev/null | grep -q .; do sleep 0.1; done")+" </dev/null")
+		}
+		lines = append(lines, line)
+	}
+	lines = append(lines, `echo "the link was $link"`)
+	for range 2 {
+		shown := escapeSequence.ReplaceAllString(run(onTerminal(lines)), "")
+		t.Log(shown)
+		_, link, _ := strings.Cut(shown, "the link was ")
+		fixture.WantWords(t, "the example", shown,
+			"Audience: anybody who joins the open network trial", "published me/hello:1",
+			"dockchain fetch '"+strings.TrimSpace(link)+"'",
+			"/hello:1 signed by a stranger", "accepted signed by a stranger fetched", "ok unrevoked")
+		if left := run("find . -path '*dockchain*' -type f ! -path './dist/*' ! -name '*.deb' ! -path '*/man/*'; ls -A trial"); strings.TrimSpace(left) != "" {
+			t.Errorf("the example leaves files behind:\n%s", left)
+		}
 	}
 }
 
-// standInForHub has a second node serve an image in the place of Docker Hub, which a machine
-// without a network cannot reach. What it returns ends that, and has systemd forget the restarts,
-// of which it allows five in ten seconds.
-func (m *machine) standInForHub(name string) (end func()) {
-	m.t.Helper()
-	m.copyIn(fixture.CompressibleImage(m.t, 1, 1<<20).Dir, "/srv/image")
-	m.as("root", `dockchain run --detach --home /srv/hub --network hub --registry 127.0.0.1:5999 --api 127.0.0.1:0 --bittorrent "" \
-			--peer /ip4/127.0.0.1/tcp/0 --site=off --find-peers=false --mainline-dht=false --mdns=false --port-mapping=false
-		dockchain publish --home /srv/hub oci:/srv/image --as me/library/`+name+`:latest
-		cp /etc/dockchain/config.toml /srv/before.toml
-		printf '\n[upstream.instead]\n"docker.io" = "http://127.0.0.1:5999/me"\n' >> /etc/dockchain/config.toml
-		systemctl restart dockchain`)
-	return func() {
-		m.as("root", "dockchain stop --home /srv/hub; cp /srv/before.toml /etc/dockchain/config.toml; systemctl restart dockchain; systemctl reset-failed dockchain; rm -r /srv/hub /srv/image /srv/before.toml")
+var escapeSequence = regexp.MustCompile(`\x1b\[[0-9;?]*[A-Za-z]`)
+
+// onTerminal returns a shell command that runs lines in one shell, on a terminal of 80 columns, until one fails.
+func onTerminal(lines []string) string {
+	script := "stty cols 80 rows 40\n"
+	for _, line := range lines {
+		script += "{ " + line + "\n} || exit\n"
 	}
+	return "SHELL=/bin/bash TERM=xterm script --quiet --return --command " + quote(script) + " /dev/null"
+}
+
+func quote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }
+
+// pageCommands returns the commands under a heading of a Markdown file. It fails the test if there are none.
+func pageCommands(t *testing.T, page, heading string) []string {
+	t.Helper()
+	commands := fixture.PageCommands(t, testenv.ModulePath(page))[heading]
+	if len(commands) == 0 {
+		t.Fatalf("%s has no commands under %q", page, heading)
+	}
+	return commands
 }

@@ -18,26 +18,22 @@ import (
 )
 
 // TestService follows docs/install.md on a fresh Debian: it verifies, installs, uses, configures, removes, upgrades
-// and purges the package. It also covers docs/backups.md and the README's first image.
+// and purges the package. It also covers docs/backups.md and the README's first example.
 func TestService(t *testing.T) {
 	t.Parallel()
 	page, backups := fixture.PageCommands(t, testenv.ModulePath("docs/install.md")), fixture.PageCommands(t, testenv.ModulePath("docs/backups.md"))
-	packages := page["Packages"]
-	if len(packages) == 0 {
-		t.Fatal("the page does not tell how a package is installed")
-	}
-	install := strings.ReplaceAll(packages[len(packages)-1], "dockchain_0.9.0_linux_amd64.deb", "dockchain.deb")
+	packages := pageCommands(t, "docs/install.md", "Packages")
+	install := strings.ReplaceAll(packages[len(packages)-1], "dist/dockchain_*.deb", "dockchain.deb")
 	m := newMachine(t, "")
 	m.as("root", "useradd -m alice && useradd -m bob && mkdir /etc/docker && echo '{\"debug\": true}' > /etc/docker/daemon.json && cp -a /etc/docker /root/before")
-	files := packed(t, "v0.9.0", fixture.Program(t), "deb,tar")
-	m.copyIn(files+"/.", "/home/alice")
-	m.copyIn(filepath.Join(files, "dockchain_0.9.0_linux_amd64.deb"), "/home/alice/dockchain.deb")
+	deb := debPackage(t, "v0.9.0", fixture.Program(t))
+	m.copyIn(filepath.Dir(deb), "/home/alice/dist")
+	m.copyIn(deb, "/home/alice/dockchain.deb")
 	m.as("root", "chown -R alice /home/alice")
 
-	m.typed(page["Without a package"]...)
+	m.as("alice", "cd dist && sha256sum -c SHA256SUMS")
+	m.typed(packages[1:]...)
 	m.says("alice", "dockchain version", versionOf(t, fixture.Program(t)))
-	m.as("root", "rm /usr/local/bin/dockchain")
-	m.typed(packages...)
 	m.typed(page["Manual pages and completion"]...)
 	m.says("alice", "ls ~/.local/share/man/man1", "dockchain-publish.1")
 
@@ -51,7 +47,8 @@ func TestService(t *testing.T) {
 	m.says("alice", "dockchain status", "/var/lib/dockchain", "the node of the service")
 	m.says("bob", "dockchain alias ls || echo code $?", "code 4", "not permitted")
 	m.says("bob", "dockchain author create", "/home/bob/.local/share/dockchain")
-	m.tryReadme()
+	typeFirstExample(t, func(script string) string { return m.as("alice", script) })
+	m.says("alice", "dockchain publish sample: && dockchain rm --yes me/sample", "published me/sample:latest")
 	m.tryLoader()
 
 	m.typed(page["Settings"]...)
@@ -118,32 +115,21 @@ func versionOf(t *testing.T, program string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// debPackage packs a program as a release does.
+// debPackage packs a program that is already built, with the command that the manual gives. It returns the package.
 func debPackage(t *testing.T, version, program string) string {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(packed(t, version, program, "deb"), "*.deb"))
-	if err != nil || len(files) != 1 {
-		t.Fatalf("the packages are %v, %v", files, err)
-	}
-	return files[0]
-}
-
-// packed is a folder with files of a release, made by the last command of the page that tells
-// how, but for this machine and of a program that is there.
-func packed(t *testing.T, version, program, kinds string) string {
-	t.Helper()
-	commands := fixture.PageCommands(t, testenv.ModulePath("CONTRIBUTING.md"))["Release"]
-	if len(commands) == 0 {
-		t.Fatal("the page does not tell how packages are made")
-	}
 	dir := t.TempDir()
-	command := strings.NewReplacer("-only deb", "-only "+kinds+" -version "+version+" -program "+program, "arm64", "amd64", "-out packages", "-out "+dir).Replace(commands[len(commands)-1])
+	command := pageCommands(t, "docs/install.md", "Packages")[0] + " -version " + version + " -program " + program + " -out " + dir
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", command)
 	cmd.Dir = testenv.ModulePath()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", command, err, out)
 	}
-	return dir
+	files, err := filepath.Glob(filepath.Join(dir, "*.deb"))
+	if err != nil || len(files) != 1 {
+		t.Fatalf("the packages are %v, %v", files, err)
+	}
+	return files[0]
 }
 
 // machine is a fresh Debian with systemd, in a container without a network.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/opencontainers/go-digest"
 
@@ -21,6 +22,9 @@ type Passed struct {
 	Configs []digest.Digest
 	// Names are the image's names in its archive or layout, as docker images shows them.
 	Names []string
+	// Indexes are the indexes in the archive or layout that list Root as a platform. docker save writes the whole index
+	// even if only one platform was pulled.
+	Indexes []digest.Digest
 }
 
 // Check verifies that the hashed layers of root match the diff ids in its configs. On a mismatch, the error satisfies
@@ -184,16 +188,42 @@ func (h *Hasher) HashStream(ctx context.Context, r io.Reader, p Progress) (*Open
 
 // Image finds the image refName in the archive or layout, and verifies its content against its digests.
 func (o *Opened) Image(ctx context.Context, refName string) (Passed, error) {
+	var p Passed
+	var sparse *sparseIndexError
 	root, err := o.root(ctx, refName)
-	if err != nil {
-		return Passed{}, err
+	if errors.As(err, &sparse) {
+		p, err = o.checkSparse(ctx, sparse, refName)
+	} else if err == nil {
+		p, err = o.h.Check(ctx, root)
 	}
-	p, err := o.h.Check(ctx, root)
 	if err != nil {
 		return p, err
 	}
-	p.Names = o.names(p)
-	return p, nil
+	entries, _ := readIndex(o) // older archives have no index.json
+	p.Indexes = indexesListing(ctx, o, entries, p.Root.Digest)
+	p.Names = o.names(p, entries)
+	if refName == "" {
+		err = checkOnlyImage(p, entries)
+	}
+	return p, err
+}
+
+// isEntry reports whether d, an entry of index.json, stands for the image p.
+func (p Passed) isEntry(d image.Descriptor) bool {
+	return d.Digest == p.Root.Digest || slices.Contains(p.Indexes, d.Digest)
+}
+
+// checkOnlyImage returns an error if an entry of index.json other than p has an image name. Docker loads such an entry
+// under that name even if it is marked as an attestation or a referrer.
+func checkOnlyImage(p Passed, entries []image.Descriptor) error {
+	for _, d := range entries {
+		name := nameInLayout(d.Annotations).full
+		isAttachmentTag := strings.HasPrefix(nameAsSaved(name).ref, "sha256-")
+		if name != "" && !p.isEntry(d) && !isAttachmentTag {
+			return fmt.Errorf("%w: an attachment is named like the image %.100q", ErrSeveral, name)
+		}
+	}
+	return nil
 }
 
 func (o *Opened) root(ctx context.Context, refName string) (image.Descriptor, error) {
@@ -214,8 +244,8 @@ func (o *Opened) root(ctx context.Context, refName string) (image.Descriptor, er
 	return readTree(ctx, o, refName, o.h, o.m)
 }
 
-// names returns the image's names from both manifest.json and index.json, ignoring parse errors.
-func (o *Opened) names(p Passed) (all []string) {
+// names returns the image's names from manifest.json and from the entries of index.json, ignoring parse errors.
+func (o *Opened) names(p Passed, entries []image.Descriptor) (all []string) {
 	add := func(name string) {
 		if name, err := DockerName(name); err == nil && !slices.Contains(all, name) {
 			all = append(all, name)
@@ -231,10 +261,10 @@ func (o *Opened) names(p Passed) (all []string) {
 			}
 		}
 	}
-	if roots, err := readIndex(o); err == nil {
-		for _, d := range roots {
-			if n := nameInLayout(d.Annotations); d.Digest == p.Root.Digest && n.full != "" {
-				add(n.full)
+	for _, d := range entries {
+		if p.isEntry(d) {
+			for name := range strings.SplitSeq(nameInLayout(d.Annotations).full, ",") { // BuildKit writes a list
+				add(name)
 			}
 		}
 	}

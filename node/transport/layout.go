@@ -187,15 +187,11 @@ func walkPresent(ctx context.Context, t tree, root image.Descriptor) (*image.Ima
 // walkOnlyPlatform returns the only platform of the index root whose blobs are all present. Docker 25 and later save
 // the whole index even if only one platform was pulled.
 func walkOnlyPlatform(ctx context.Context, t tree, root image.Descriptor) (*image.Image, error) {
-	b, err := treeGetter(t)(ctx, root)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrIncomplete, err)
-	}
-	doc, err := image.Parse(root.MediaType, b)
+	doc, err := readIndexBlob(ctx, t, root)
 	if err != nil {
 		return nil, err
 	}
-	var only *image.Image
+	var complete []*image.Image
 	for _, child := range doc.Manifests {
 		if isAttestation(child) || !image.IsManifest(child.MediaType) {
 			continue
@@ -206,15 +202,17 @@ func walkOnlyPlatform(ctx context.Context, t tree, root image.Descriptor) (*imag
 			continue
 		case err != nil:
 			return nil, err
-		case only != nil && only.Root.Digest != img.Root.Digest:
-			return nil, fmt.Errorf("it has several platforms, and others are missing (docker save --platform saves one): %w", ErrIncomplete)
+		case !slices.ContainsFunc(complete, func(c *image.Image) bool { return c.Root.Digest == img.Root.Digest }):
+			complete = append(complete, img)
 		}
-		only = img
 	}
-	if only == nil {
+	switch len(complete) {
+	case 0:
 		return nil, fmt.Errorf("no platform has all its files: %w", ErrIncomplete)
+	case 1:
+		return complete[0], nil
 	}
-	return only, nil
+	return nil, &sparseIndexError{root, complete}
 }
 
 // isAttestation reports whether d is a BuildKit attestation manifest.

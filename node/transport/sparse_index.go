@@ -1,0 +1,95 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+)
+
+// sparseIndexError means that a layout has several platforms of an index, but not all. Such an image can be verified,
+// but not imported.
+type sparseIndexError struct {
+	index     image.Descriptor
+	platforms []*image.Image // the platforms that have all their blobs
+}
+
+func (e *sparseIndexError) Unwrap() error { return ErrIncomplete }
+
+func (e *sparseIndexError) Error() string {
+	return "it has several platforms, and others are missing (docker save --platform saves one): " + ErrIncomplete.Error()
+}
+
+// readIndexBlob reads the index d from a layout, and checks its digest.
+func readIndexBlob(ctx context.Context, t tree, d image.Descriptor) (*image.Document, error) {
+	b, err := treeGetter(t)(ctx, d)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrIncomplete, err)
+	}
+	if got := d.Digest.Algorithm().FromBytes(b); got != d.Digest {
+		return nil, fmt.Errorf("%w: the index %s hashes to %s", ErrCorrupt, d.Digest, got)
+	}
+	return image.Parse(d.MediaType, b)
+}
+
+// indexesListing returns the intact indexes among entries that list manifest as a platform.
+func indexesListing(ctx context.Context, t tree, entries []image.Descriptor, manifest digest.Digest) (all []digest.Digest) {
+	isPlatform := func(m image.Descriptor) bool { return m.Digest == manifest && !isAttestation(m) }
+	seen := map[digest.Digest]bool{}
+	for _, d := range entries {
+		if !image.IsIndex(d.MediaType) || isAttestation(d) || isAttachment(d) || seen[d.Digest] {
+			continue
+		}
+		seen[d.Digest] = true
+		if doc, err := readIndexBlob(ctx, t, d); err == nil && slices.ContainsFunc(doc.Manifests, isPlatform) {
+			all = append(all, d.Digest)
+		}
+	}
+	return all
+}
+
+// checkSparse verifies each platform that the layout has of the image refName.
+func (o *Opened) checkSparse(ctx context.Context, sparse *sparseIndexError, refName string) (Passed, error) {
+	all := Passed{Root: sparse.index}
+	for _, img := range sparse.platforms {
+		if err := copyImage(ctx, img, o, o.h, o.m); err != nil {
+			return Passed{}, err
+		}
+		p, err := o.h.Check(ctx, img.Root)
+		if err != nil {
+			return Passed{}, err
+		}
+		all.Configs = append(all.Configs, p.Configs...)
+	}
+	return all, checkListed(o, refName, all.Configs)
+}
+
+// checkListed returns an error if t has a manifest.json in which the image refName has none of configs. Docker's
+// classic store loads the image that this file lists.
+func checkListed(t tree, refName string, configs []digest.Digest) error {
+	b, err := readText(t, archiveFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	items, err := parseArchive(b)
+	if err != nil {
+		return fmt.Errorf("reading %s: %w", archiveFile, err)
+	}
+	if it, err := selectItem(items, refName); err == nil {
+		items = []archiveItem{it}
+	}
+	for _, it := range items {
+		if config, err := readFile(t, it.Config); err == nil && slices.Contains(configs, digest.FromBytes(config)) {
+			return nil
+		}
+	}
+	return errManifestConflict
+}

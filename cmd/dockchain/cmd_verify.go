@@ -35,12 +35,12 @@ Sharing an image of another registry records what its tag pointed to, and does n
 signature. If the image is rejected, the exit code is 12. If nobody is known to have released or
 signed it, it is 10.
 
-If an author claims the namespace of an image in another registry, the command also asks that
-registry whether it has what the author released.
+If an author claims the namespace of an image in another registry, a copy with that name must be
+that author's release of it. The command also asks the registry whether it has that release.
 
 --all checks every image in Docker. Each one is
   trusted   accepted, and backed by a rule or by somebody you trust
-  refused   revoked, or a rule is not met
+  refused   revoked, a rule is not met, or the owner of its name has not released it
   altered   different from its config and manifest, or from the release of that name
   unknown   released or signed by nobody you trust
   unread    not readable

@@ -62,7 +62,7 @@ func hashResult(p transport.Passed, err error) (trustpolicy.Image, error) {
 	if transport.IsAltered(err) {
 		return trustpolicy.Image{Altered: err}, nil
 	}
-	return trustpolicy.Image{Names: p.Names, Root: p.Root.Digest, Configs: p.Configs}, err
+	return trustpolicy.Image{Names: p.Names, Root: p.Root.Digest, Configs: p.Configs, Indexes: p.Indexes}, err
 }
 
 func (r Reader) fromRegistry(
@@ -75,7 +75,6 @@ func (r Reader) fromRegistry(
 		p, err = h.Check(ctx, root)
 	}
 	img, err := hashResult(p, err)
-	name, _, _ = strings.Cut(name, "@")
 	img.Names = []string{name}
 	return img, err
 }
@@ -95,6 +94,8 @@ func (r Reader) fromEngine(ctx context.Context, ref string, report progressFunc)
 	}
 	if name, err := transport.DockerName(ref); err == nil && slices.Contains(img.Names, name) {
 		img.Names = []string{name} // other trust rules may apply to the image's other names
+	} else if strings.Contains(ref, "@") {
+		img.Names = append(img.Names, ref)
 	}
 	var out trustpolicy.Image
 	err = e.Hash(ctx, []engine.Image{img}, report, func(img engine.Image, p transport.Passed, err error) {
@@ -107,6 +108,7 @@ func (r Reader) fromEngine(ctx context.Context, ref string, report progressFunc)
 // if the image was tampered with, and into Unread otherwise.
 func engineResult(img engine.Image, p transport.Passed, err error) trustpolicy.Image {
 	out := trustpolicy.Image{ID: img.ID, Names: img.Names, Origins: img.Origins, Root: p.Root.Digest, Configs: p.Configs}
+	out.Indexes = p.Indexes
 	if engine.IsAltered(err) {
 		out.Altered = err
 	} else {

@@ -2,7 +2,6 @@ package trustpolicy
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -97,7 +96,7 @@ func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image
 	if !ok || err != nil && !errdefs.IsNoRelease(err) || vf.deps.Upstream == nil {
 		return v, err
 	}
-	author, repo := vf.deps.Catalog.Claims().NamespaceOf(ctx, ref.Repository(), true)
+	author, repo := vf.namespaceOwner(ctx, ref)
 	if author == "" {
 		return v, err
 	}
@@ -111,10 +110,10 @@ func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image
 	case err == nil:
 		v.add(c.reason)
 		return v, nil
-	case img != nil && c.reason.OK && !covers(c.configs, img.Configs):
-		return v, fmt.Errorf("%w. %s The image here is another one", err, c.reason.Text)
+	case img != nil: // the registry's image says nothing about the local copy
+		return v, err
 	}
-	return vf.namespaceVerdict(ctx, ref, c, img != nil)
+	return vf.namespaceVerdict(ctx, ref, c)
 }
 
 // comparison is the result of comparing an upstream image with a release.
@@ -145,7 +144,7 @@ func (vf *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger
 	if c.root == c.release.Digest {
 		return c, nil
 	}
-	released, err := vf.releaseConfigs(ctx, c.release)
+	released, err := vf.releaseConfigs(ctx, c.release, c.configs)
 	switch {
 	case covers(released, c.configs):
 		c.reason.Text = fmt.Sprintf("The registry %s has the image that was released as %s, packed in another way: "+
@@ -162,10 +161,8 @@ func (vf *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger
 
 // namespaceRelease returns author's release of ref's tag or, failing that, of the digest root.
 func (vf *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string, root digest.Digest) (index.Record, error) {
-	if ref.Tag != "" {
-		if rec, err := vf.deps.Catalog.Resolve(ctx, author, repo, ref.Tag); !errdefs.IsNotFound(err) && !errors.Is(err, ledger.ErrNotFound) {
-			return rec, err
-		}
+	if rec, ok, err := vf.taggedRelease(ctx, author, repo, ref.Tag); ok || err != nil {
+		return rec, err
 	}
 	all, err := vf.deps.Approver.releasesBy(ctx, author, repo, root)
 	if err != nil {
@@ -180,14 +177,14 @@ func (vf *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, auth
 
 // namespaceVerdict builds the verification result for ref, an image in a registry namespace that an author owns. It
 // combines three checks: whether that author's release is valid, whether the registry's image matches it (c), and the
-// user's rules for ref. local says whether a local copy of the image was hashed.
-func (vf *Verifier) namespaceVerdict(ctx context.Context, ref upstream.Ref, c comparison, local bool) (Verified, error) {
+// user's rules for ref. No local copy is checked.
+func (vf *Verifier) namespaceVerdict(ctx context.Context, ref upstream.Ref, c comparison) (Verified, error) {
 	t, err := vf.deps.Catalog.MovedTarget(c.release.Ref())
 	if err != nil {
 		return Verified{}, err
 	}
 	v := vf.describe(t, c.release)
-	v.Ref, v.Digest, v.Local = ref.String(), c.root.String(), local
+	v.Ref, v.Digest, v.Local = ref.String(), c.root.String(), false
 	p, err := vf.deps.Ledger.Prove(ctx, c.release.Author, c.release.Index)
 	if err != nil {
 		return v, err

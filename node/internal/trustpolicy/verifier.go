@@ -3,6 +3,7 @@ package trustpolicy
 import (
 	"context"
 	"log/slog"
+	"sync"
 
 	"github.com/opencontainers/go-digest"
 
@@ -23,6 +24,7 @@ type Image struct {
 	Origins []string        // REPO@DIGEST that Docker pulled from or pushed to
 	Root    digest.Digest   // manifest or index digest; "" if unreadable
 	Configs []digest.Digest // config digest of each platform
+	Indexes []digest.Digest // indexes that are stored with the image, and list Root as a platform
 	// Altered is set if the image's content does not match its config and manifest.
 	Altered error
 	// Unread is set if the image could not be read.
@@ -64,6 +66,9 @@ type VerifierDeps struct {
 type Verifier struct {
 	deps VerifierDeps
 	log  *slog.Logger
+
+	// ownerMu serializes lookups of namespace owners. While one lookup checks a claim, another would find no owner.
+	ownerMu sync.Mutex
 }
 
 // NewVerifier returns a Verifier that uses deps.

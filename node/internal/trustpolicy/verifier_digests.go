@@ -21,7 +21,7 @@ import (
 // equivalentDigests returns img's digest and those of the known manifests and indexes that have all its configs. A
 // signature on any of them covers the configs, and so img.
 func (vf *Verifier) equivalentDigests(ctx context.Context, img Image) []digest.Digest {
-	all := []digest.Digest{img.Root}
+	all := append([]digest.Digest{img.Root}, img.Indexes...)
 	add := func(d digest.Digest) {
 		if image.CheckDigest(d) == nil && !slices.Contains(all, d) {
 			all = append(all, d)
@@ -30,19 +30,28 @@ func (vf *Verifier) equivalentDigests(ctx context.Context, img Image) []digest.D
 	for _, origin := range img.Origins {
 		_, d, _ := strings.Cut(origin, "@")
 		// Docker verified this digest during the pull. Accept it unless the local manifest contradicts it.
-		if configs, err := vf.configs(ctx, digest.Digest(d), vf.localDocument); err != nil || covers(configs, img.Configs) {
+		configs, _ := vf.configs(ctx, digest.Digest(d), vf.localDocument)
+		if len(configs) == 0 || covers(configs, img.Configs) {
 			add(digest.Digest(d))
+		}
+	}
+	addIfCovers := func(root digest.Digest) {
+		if configs, err := vf.configs(ctx, root, vf.localDocument); err == nil && covers(configs, img.Configs) {
+			add(root)
+		}
+	}
+	for _, name := range img.Names { // podman and Docker's classic store save an image without its registry's manifests
+		p, _ := vf.parseLocation(name)
+		if ref, ok := vf.registryRef(p.full); ok {
+			if cached, ok := vf.deps.Puller.CachedTag(ref); ok {
+				addIfCovers(cached.Root.Digest)
+			}
 		}
 	}
 	for _, config := range img.Configs {
 		for _, ih := range vf.deps.Seeder.Inventory.WithBlob(config) {
-			hold, ok := vf.deps.Seeder.Inventory.Get(ih)
-			if !ok {
-				continue
-			}
-			root := hold.Map.Image.Digest
-			if configs, err := vf.configs(ctx, root, vf.localDocument); err == nil && covers(configs, img.Configs) {
-				add(root)
+			if hold, ok := vf.deps.Seeder.Inventory.Get(ih); ok {
+				addIfCovers(hold.Map.Image.Digest)
 			}
 		}
 	}
@@ -98,9 +107,16 @@ func (vf *Verifier) configs(ctx context.Context, root digest.Digest, get manifes
 // documentTimeout limits the download of a release's manifests.
 const documentTimeout = 5 * time.Second
 
-// releaseConfigs returns the config digests of a release. It downloads the manifests if they are not stored locally.
-func (vf *Verifier) releaseConfigs(ctx context.Context, rec index.Record) ([]digest.Digest, error) {
-	if configs, err := vf.configs(ctx, rec.Digest, vf.localDocument); err == nil && len(configs) > 0 {
+// releaseConfigs returns the config digests of a release. It downloads the manifests, unless the stored ones have all
+// configs in wanted.
+func (vf *Verifier) releaseConfigs(ctx context.Context, rec index.Record, wanted []digest.Digest) ([]digest.Digest, error) {
+	complete := true
+	configs, err := vf.configs(ctx, rec.Digest, func(ctx context.Context, d digest.Digest) ([]byte, error) {
+		b, err := vf.localDocument(ctx, d)
+		complete = complete && err == nil
+		return b, err
+	})
+	if err == nil && (complete || covers(configs, wanted)) {
 		return configs, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, documentTimeout)
@@ -128,35 +144,39 @@ type imageLocation struct {
 	tag            string
 	full           string // HOST/REPO:TAG in another registry
 	viaOwnRegistry bool   // the name starts with this node's registry, so it is unambiguous
+	viaDomain      bool   // the name starts with the author's domain, so it is unambiguous
 	isOrigin       bool   // dockchain loaded this exact image into Docker from this repository
 }
 
 // target returns AUTHOR-ID/REPO.
 func (p imageLocation) target() string { return string(p.author) + "/" + p.repo }
 
-// parseLocation resolves a name, as shown by docker images, to a repository and tag. It first tries loaded, which
-// looks up the names under which dockchain loaded images into Docker. ok is false for an image that was pushed to this
-// node without an author prefix.
-func (vf *Verifier) parseLocation(name string, loaded func(string) (imageLocation, bool)) (p imageLocation, ok bool) {
-	if p, ok := loaded(name); ok {
-		return p, true
-	}
+// parseLocation resolves a name, as shown by docker images, to a repository and tag. ok is false for an image that
+// was pushed to this node without an author prefix.
+func (vf *Verifier) parseLocation(name string) (p imageLocation, ok bool) {
 	host, rest, more := strings.Cut(name, "/")
 	own := more && vf.deps.IsRegistry != nil && vf.deps.IsRegistry(host)
 	if !own {
 		rest = name
 	}
-	repo, tag := rest, ""
-	if i := strings.LastIndexByte(rest, ':'); i > strings.LastIndexByte(rest, '/') {
-		repo, tag = rest[:i], rest[i+1:]
-	}
+	repo, tag := splitTag(rest)
 	first, below, more := strings.Cut(repo, "/")
 	if owner, err := vf.deps.Catalog.OwnerOf(first); more && err == nil && owner != authorlog.OwnerNone {
 		author, err := vf.deps.Catalog.ResolveAuthor(first)
-		return imageLocation{author: author, repo: below, tag: tag, viaOwnRegistry: own}, err == nil
+		domain := strings.Contains(first, ".")
+		return imageLocation{author: author, repo: below, tag: tag, viaOwnRegistry: own, viaDomain: domain}, err == nil
 	}
 	p.full = qualifyName(rest)
 	return p, !own || vf.deps.Puller.IsThirdParty(rest)
+}
+
+// splitTag splits REPO[:TAG][@DIGEST], and drops the digest.
+func splitTag(name string) (repo, tag string) {
+	name, _, _ = strings.Cut(name, "@")
+	if i := strings.LastIndexByte(name, ':'); i > strings.LastIndexByte(name, '/') {
+		return name[:i], name[i+1:]
+	}
+	return name, ""
 }
 
 // qualifyName adds Docker's default registry and namespace to name if they are missing.

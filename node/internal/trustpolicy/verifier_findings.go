@@ -23,7 +23,8 @@ const (
 	Trusted = "trusted"
 	// Unread means that the image could not be read.
 	Unread = "unread"
-	// Refused means that the image was revoked or does not meet a rule.
+	// Refused means that the image was revoked, does not meet a rule, or has a name whose owner is not known to have
+	// released it.
 	Refused = "refused"
 	// Altered means that the content does not match the image's config and manifest, or the release of the same name.
 	Altered = "altered"
@@ -38,6 +39,7 @@ const reasonUnknown = "no known author has released or signed it"
 type finding struct {
 	state  string
 	reason string
+	owned  bool // the name is an author's, so releases under other names do not count
 	Verified
 }
 
@@ -53,6 +55,13 @@ func alteredFinding(name, why string) finding {
 	f := finding{state: Altered, reason: why}
 	f.Ref = name
 	f.Verdict.Reasons = []ledger.Reason{{Rule: ledger.RuleContent, Text: sentence(why)}}
+	return f
+}
+
+// refusedFinding returns a finding that rejects an image because it is not known to be a release of its name's owner.
+func refusedFinding(name, why string) finding {
+	f := alteredFinding(name, why)
+	f.state = Refused
 	return f
 }
 
@@ -74,16 +83,18 @@ func (vf *Verifier) evaluate(ctx context.Context, img Image) (finding, error) {
 	}
 	same := vf.equivalentDigests(ctx, img)
 	out := finding{state: Unknown, reason: reasonUnknown}
-	for _, name := range img.Names {
+	owned := false
+	for _, name := range vf.namesToCheck(ctx, img) {
 		f, err := vf.checkName(ctx, img, name, same)
 		if err != nil {
 			return f, fmt.Errorf("verifying %s: %w", name, err)
 		}
-		if f.worse(out) {
+		if f.worse(out) || f.owned && out.Ref == "" {
 			out = f
 		}
+		owned = owned || f.owned
 	}
-	if out.state == Unknown && out.Author == "" {
+	if out.state == Unknown && out.Author == "" && !owned {
 		f, err := vf.findTrustedRelease(ctx, same)
 		if err != nil || f.worse(out) {
 			out = f
@@ -105,14 +116,17 @@ func (img Image) displayName() string {
 }
 
 func (vf *Verifier) checkName(ctx context.Context, img Image, name string, same []digest.Digest) (finding, error) {
-	p, ok := vf.parseLocation(name, func(name string) (imageLocation, bool) {
-		repo, id, ok := images.Loaded(vf.deps.Store.Storage(), name)
-		if !ok || img.ID == "" { // names in an archive may come from another machine
-			return imageLocation{}, false
-		}
-		_, tag, _ := strings.Cut(name[strings.LastIndexByte(name, '/')+1:], ":")
-		return imageLocation{author: repo.Author, repo: repo.Name, tag: tag, isOrigin: id == img.ID}, true
-	})
+	p, ok := vf.parseLocation(name)
+	if claimed, ok := vf.claimOn(ctx, name, p.full); ok {
+		return vf.checkClaimedName(ctx, img, claimed, same)
+	}
+	// Names in an archive may come from another machine. Loading an image under another author's name does not give it
+	// that name.
+	repo, id, loaded := images.Loaded(vf.deps.Store.Storage(), name)
+	if loaded && img.ID != "" && (!ok || p.author == "" || p.author == repo.Author || !p.viaDomain && !p.viaOwnRegistry) {
+		_, p.tag = splitTag(name)
+		p.author, p.repo, p.isOrigin, ok = repo.Author, repo.Name, id == img.ID, true
+	}
 	switch {
 	case !ok:
 		return finding{state: Unknown, reason: name + " was pushed here, but not published"}, nil
@@ -130,7 +144,8 @@ func (vf *Verifier) checkRegistryName(ctx context.Context, img Image, name, full
 	if err != nil || !ok {
 		return f, err
 	}
-	f.Ref, f.Digest, f.Local = name, img.Root.String(), true
+	f.Ref, _, _ = strings.Cut(name, "@")
+	f.Digest, f.Local = img.Root.String(), true
 	f.Verdict = ledger.Verdict{Accepted: true, Reasons: []ledger.Reason{{
 		Rule: ledger.RuleContent, OK: true, Text: "Its bytes match its config and manifest.",
 	}}}
@@ -146,6 +161,7 @@ func (vf *Verifier) checkRegistryName(ctx context.Context, img Image, name, full
 // parsed from name, and same lists the digests that identify img.
 func (vf *Verifier) checkAuthorName(ctx context.Context, img Image, name string, p imageLocation, same []digest.Digest) (finding, error) {
 	unknown := finding{state: Unknown, reason: fmt.Sprintf("%s is not known to have released it", vf.deps.Catalog.NameOf(p.author))}
+	unknown.owned = p.author != vf.deps.Me.ID && !p.isOrigin
 	vf.deps.Syncer.Require(ctx, p.author)
 	rec, found, err := vf.releaseOf(ctx, p, same)
 	if err != nil {
@@ -167,17 +183,27 @@ func (vf *Verifier) checkAuthorName(ctx context.Context, img Image, name string,
 	case found:
 		return alteredFinding(name, fmt.Sprintf("%s was released as another image: these are the bytes of %s",
 			vf.deps.Catalog.RefOf(rec.Author, rec.Repo, p.tag), vf.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag))), nil
-	case !p.viaOwnRegistry && !p.isOrigin && (len(now) == 0 || img.isFrom(name)):
-		return vf.checkRegistryName(ctx, img, name, qualifyName(name), same)
+	case !p.viaOwnRegistry && !p.viaDomain && !p.isOrigin && (len(now) == 0 || img.isFrom(name)):
+		if claimed, ok := vf.claimOn(ctx, name, qualifyName(name)); ok {
+			return vf.checkClaimedName(ctx, img, claimed, same)
+		}
+		f, err := vf.checkRegistryName(ctx, img, name, qualifyName(name), same)
+		f.owned = len(now) > 0
+		return f, err
+	case len(now) == 0 && p.viaDomain && !p.isOrigin:
+		return refusedFinding(name, "the owner of its name is not known to have released it"), nil
 	case len(now) == 0:
 		return unknown, nil
 	}
-	configs, err := vf.releaseConfigs(ctx, now[0])
+	configs, err := vf.releaseConfigs(ctx, now[0], img.Configs)
 	switch {
 	case ctx.Err() != nil:
 		return unknown, context.Cause(ctx)
 	case err != nil:
 		unknown.reason = fmt.Sprintf("it could not be compared with %s: %v", vf.deps.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag), err)
+		if p.viaDomain && !p.isOrigin {
+			return refusedFinding(name, unknown.reason), nil
+		}
 		return unknown, nil
 	case covers(configs, img.Configs):
 		return vf.checkRelease(ctx, now[0], append(same, now[0].Digest))
@@ -222,6 +248,15 @@ func (vf *Verifier) releaseOf(ctx context.Context, p imageLocation, same []diges
 // checkRelease returns the verification result for a local image that matches the release rec. same lists the digests
 // that identify the image; a signature on any of them counts.
 func (vf *Verifier) checkRelease(ctx context.Context, rec index.Record, same []digest.Digest) (finding, error) {
+	why, said, err := vf.deps.Approver.CheckLocal(ctx, string(rec.Author)+"/"+rec.Repo, same)
+	if err != nil {
+		return finding{}, err
+	}
+	return vf.releaseFinding(ctx, rec, why, said)
+}
+
+// releaseFinding combines the validity of rec with why and said, the results of [Approver.CheckLocal].
+func (vf *Verifier) releaseFinding(ctx context.Context, rec index.Record, why ledger.Reason, said bool) (finding, error) {
 	f := finding{}
 	t, err := vf.deps.Catalog.MovedTarget(rec.Ref())
 	if err != nil {
@@ -234,10 +269,6 @@ func (vf *Verifier) checkRelease(ctx context.Context, rec index.Record, same []d
 		return f, err
 	}
 	f.Verdict = vf.deps.Witnesses.Verdict(ctx, &ledger.Claim{Proved: p, Content: &ledger.Content{Digest: rec.Digest}})
-	why, said, err := vf.deps.Approver.CheckLocal(ctx, string(rec.Author)+"/"+rec.Repo, same)
-	if err != nil {
-		return f, err
-	}
 	if said {
 		f.add(why)
 	}

@@ -15,7 +15,7 @@ import (
 
 // withSharers adds the authors who share target, an image of another registry, to the verification result (v, err).
 // Sharing an image does not count as signing or releasing it, so it never makes an unknown image pass. same lists the
-// digests that identify the copy being verified.
+// digests that identify the copy being verified; signatures on another digest do not count for it.
 func (vf *Verifier) withSharers(ctx context.Context, target string, same []digest.Digest, v Verified, err error) (Verified, error) {
 	if err != nil && !errdefs.IsNoRelease(err) {
 		return v, err
@@ -27,7 +27,7 @@ func (vf *Verifier) withSharers(ctx context.Context, target string, same []diges
 	if v.Shared = k.View(name, vf.deps.Seeder.LinkTo); err == nil {
 		return v, nil
 	}
-	if signed, ok := vf.checkSignatures(ctx, name, k); ok {
+	if signed, ok := vf.checkSignatures(ctx, name, k); ok && (same == nil || slices.Contains(same, k.Said[0].Digest)) {
 		signed.Shared = v.Shared
 		return signed, nil
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/archive"
 	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/transport"
@@ -29,8 +31,8 @@ can be on a smartcard. With --openpgp 6FD2ECE3 the signature is FILE.6FD2ECE3.si
 load FILE finds it.
 
 If FILE already has the image, it is only signed. Several people can sign the same file this way:
-send it to them together with its signatures. Without --openpgp the file is not signed, and - is
-standard output.`,
+send it to them together with its signatures. They do not need Docker. Without --openpgp the file is
+not signed, and - is standard output.`,
 		Example: `  dockchain save debian debian.tar --openpgp 6FD2ECE3
   dockchain save debian:12 debian.tar --openpgp alice@example.org --openpgp 5FD1E0E3`,
 		Args: cobra.ExactArgs(2),
@@ -50,19 +52,38 @@ standard output.`,
 
 func runSave(ctx context.Context, g *global, s archive.Saving) error {
 	doing := "saving " + shorten(s.Image, 80)
-	e, done, err := g.openEngineForSave(ctx)
-	if err != nil {
+	if _, err := os.Stat(filepath.Dir(s.File)); err != nil {
+		return fmt.Errorf("%s: %w", doing, wrapNoFile(err))
+	}
+	var from archive.Saver
+	switch e, done, err := g.openEngineForSave(ctx); {
+	case err == nil:
+		defer done()
+		from = e
+		g.ui.startSpinner("Docker is exporting " + s.Image)
+	case errors.Is(err, api.ErrNoEngine) && len(s.Keys) > 0 && pathExists(s.File):
+		from = absentEngine{err}
+		g.ui.startSpinner("reading " + s.File)
+	default:
 		return fmt.Errorf("%s: %w", doing, err)
 	}
-	defer done()
-	g.ui.startSpinner("Docker is exporting " + s.Image)
 	s.Signing = g.ui.stopSpinner
-	res, err := archive.Save(ctx, e, s)
+	res, err := archive.Save(ctx, from, s)
+	if errors.Is(err, transport.ErrNoSuchImage) {
+		err = &nameError{err, "to sign the file, name an image that it has: dockchain save IMAGE FILE --openpgp KEY"}
+	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", doing, err)
 	}
 	return g.ui.print(savedView(res))
 }
+
+// absentEngine is an [archive.Saver] without images, for signing a file on a machine without Docker.
+type absentEngine struct{ err error }
+
+func (absentEngine) ID(context.Context, string) (string, error) { return "", nil }
+
+func (e absentEngine) SaveArchive(context.Context, string, io.Writer) error { return e.err }
 
 func runSaveStream(cmd *cobra.Command, g *global, name string) error {
 	if f, ok := cmd.OutOrStdout().(*os.File); ok && isTerminal(f) {

@@ -44,7 +44,8 @@ type Saver interface {
 }
 
 // Save writes an image to a file and signs the file. If the file already contains the image, it is only signed. This
-// lets several people sign the same bytes, since the Engine's output differs each time.
+// lets several people sign the same bytes, since the Engine's output differs each time. If the Engine does not have
+// the image, its name is looked up in the file.
 func Save(ctx context.Context, e Saver, s Saving) (Saved, error) {
 	res := Saved{Image: s.Image, Archive: s.File, Signatures: []string{}}
 	for _, key := range s.Keys { // before anything is written
@@ -115,10 +116,10 @@ func sign(ctx context.Context, file, key string) (string, error) {
 
 // containsImage reports whether s.File exists and contains s.Image.
 func containsImage(ctx context.Context, e Saver, s Saving) (bool, error) {
-	f, err := os.Open(s.File)
-	if errors.Is(err, fs.ErrNotExist) {
+	if st, err := os.Stat(s.File); errors.Is(err, fs.ErrNotExist) || err == nil && st.Size() == 0 {
 		return false, nil
 	}
+	f, err := os.Open(s.File)
 	if err != nil {
 		return false, err
 	}
@@ -126,6 +127,10 @@ func containsImage(ctx context.Context, e Saver, s Saving) (bool, error) {
 	id, err := savedID(ctx, e, s.Image)
 	if err != nil {
 		return false, err
+	}
+	if id == "" && len(s.Keys) > 0 {
+		err := checkImage(ctx, s)
+		return err == nil, err
 	}
 	plain, _, err := transport.Unpacked(f)
 	if err != nil {
@@ -137,6 +142,16 @@ func containsImage(ctx context.Context, e Saver, s Saving) (bool, error) {
 		return false, context.Cause(ctx)
 	}
 	return err == nil && slices.Contains(ids, id), nil
+}
+
+// checkImage returns an error unless s.File has an intact image with the name or digest s.Image.
+func checkImage(ctx context.Context, s Saving) error {
+	h, err := transport.NewHasher()
+	if err != nil {
+		return err
+	}
+	_, err = h.HashPath(ctx, s.File, s.Image, nil)
+	return errors.Join(err, h.Close())
 }
 
 // savedID returns the ID that an image has in the archives that e writes.

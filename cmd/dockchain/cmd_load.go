@@ -111,6 +111,11 @@ func parseSignatureCount(text string) (int, error) {
 
 func runLoad(ctx context.Context, g *global, l archive.Loading, name string) (err error) {
 	doing := "loading " + shorten(name, 80)
+	for _, file := range append([]string{l.File}, l.Signatures...) {
+		if _, err := os.Stat(file); file != "" && err != nil {
+			return fmt.Errorf("%s: %w", doing, wrapNoFile(err))
+		}
+	}
 	if l.Trust, err = g.loadTrust(ctx); err != nil {
 		return fmt.Errorf("%s: reading the people you trust: %w", doing, err)
 	}

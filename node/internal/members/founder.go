@@ -33,8 +33,7 @@ type Invited struct {
 	// it.
 	Invitation string `json:"invitation"`
 	Addresses  int    `json:"addresses"` // number of addresses in the invitation
-	// NameKeptBy is set if the member's name was invited before and not removed. It is the id of the author that the
-	// name continues to refer to.
+	// NameKeptBy is set if the name stays with an author of an earlier invitation. It is that author's id.
 	NameKeptBy string `json:"name_kept_by,omitempty"`
 }
 
@@ -95,18 +94,26 @@ func (s *Service) Invite(ctx context.Context, req InviteRequest) (Invited, error
 		return Invited{}, err
 	}
 	invited := ledger.Member{Name: i.Member, Key: i.publicKey(), ReadOnly: req.ReadOnly, Until: i.Until}
-	appended, err := s.sign(ctx, invited, req.Way, func() error {
-		if has := s.list.snapshot.Load().current(i.Member); has != nil && has.Until.IsZero() {
-			return fmt.Errorf("%w: %s is a member of %s already", errdefs.ErrMemberExists, i.Member, i.Network)
+	listed := invited
+	if listed.Name, err = s.list.nameToList(invited); err != nil {
+		return Invited{}, err
+	}
+	appended, err := s.sign(ctx, listed, req.Way, func() error {
+		name, err := s.list.nameToList(invited)
+		if err == nil && name != listed.Name {
+			return fmt.Errorf("the list of members changed meanwhile; invite %s again", i.Member)
 		}
-		return s.list.checkKeepsNames(invited)
+		return err
 	})
 	if err != nil {
 		return Invited{}, err
 	}
 	out := Invited{Appended: appended, Name: i.Member, Invitation: i.Encode(), Addresses: len(i.At)}
-	if !req.ReadOnly {
-		out.NameKeptBy = string(s.list.snapshot.Load().keeperOf(i.Member))
+	switch snap := s.list.snapshot.Load(); {
+	case listed.Name != invited.Name:
+		out.NameKeptBy = string(snap.authors[i.Member])
+	case !req.ReadOnly:
+		out.NameKeptBy = string(snap.keeperOf(i.Member))
 	}
 	return out, nil
 }
@@ -142,7 +149,7 @@ func (s *Service) Remove(ctx context.Context, req RemoveRequest) (appended autho
 		all = all[len(all)-1:]
 	}
 	for _, who := range all {
-		out := ledger.Member{Name: name, Key: who.Key, Removed: true, Logs: map[ledger.AuthorID]uint64{}}
+		out := ledger.Member{Name: who.listedName(), Key: who.Key, Removed: true, Logs: map[ledger.AuthorID]uint64{}}
 		for _, a := range who.authors[:min(len(who.authors), ledger.MaxRemovedLogs)] {
 			if head, err := s.list.deps.Ledger.Head(a.id); err == nil {
 				out.Logs[a.id] = head.Size

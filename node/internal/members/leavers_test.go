@@ -3,6 +3,7 @@ package members
 import (
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,27 +14,57 @@ import (
 
 func TestThreatLeaversNameReused(t *testing.T) {
 	t.Parallel()
-	for _, tt := range []struct {
-		name               string
-		released, readOnly bool
-		want               error
-	}{
-		{"with releases", true, false, errdefs.ErrMemberExists},
-		{"as a reader", true, true, nil},
-		{"without releases", false, false, nil},
-	} {
-		run(t, tt.name, func(t *testing.T, w *world) {
+	for _, name := range []string{"bob", strings.Repeat("b", 22) + "-" + strings.Repeat("o", 9)} {
+		run(t, name+" returns", func(t *testing.T, w *world) {
 			alice := w.found()
-			if bob := alice.invite(InviteRequest{Name: "bob"}); tt.released {
-				w.check(bob.signMembership())
-			}
-			w.check(alice.remove("bob"))
-			_, err := alice.Invite(t.Context(), InviteRequest{Name: "bob", ReadOnly: tt.readOnly})
-			if !errors.Is(err, tt.want) {
-				t.Errorf("Invite: got %v, want %v", err, tt.want)
+			bob := alice.invite(InviteRequest{Name: name})
+			w.check(bob.signMembership())
+			for _, step := range []string{"removed", "extended", "removed again"} {
+				if step != "extended" {
+					w.check(alice.remove(name))
+				}
+				back := alice.invite(InviteRequest{Name: name, Until: time.Now().Add(time.Hour)})
+				other := w.join(strings.ReplaceAll(step, " ", "-"), back.list.Invitation())
+				for _, n := range []*testNode{other, back} {
+					w.check(n.signMembership())
+					time.Sleep(time.Second)
+					if got := alice.list.AuthorOf(name); got != bob.me.ID {
+						t.Errorf("%s: the name means %s", step, w.NameOf(got))
+					}
+				}
+				names := alice.list.Names()
+				if names[bob.me.ID] != name || names[other.me.ID] != suffixedName(name, other.me.ID) {
+					t.Errorf("%s: Names = %v", step, names)
+				}
+				if !alice.list.IsMember(bob.me.ID) {
+					t.Errorf("%s: the author cannot publish", step)
+				}
 			}
 		})
 	}
+	run(t, "before the leaver's log arrives", func(t *testing.T, w *world) {
+		alice := w.found()
+		key := alice.invite(InviteRequest{Name: "bob"}).key()
+		logs := map[ledger.AuthorID]uint64{w.Named("bob").ID: 9}
+		st, err := ledger.Member{Name: "bob", Key: key, Removed: true, Logs: logs}.Attest(alice.me.ID)
+		w.check(err)
+		_, err = w.Append(alice.me, st)
+		w.check(err)
+		w.check(w.join("other", alice.invite(InviteRequest{Name: "bob"}).list.Invitation()).signMembership())
+		if got := alice.list.AuthorOf("bob"); got != "" {
+			t.Errorf("bob means %s", w.NameOf(got))
+		}
+	})
+	run(t, "without releases", func(t *testing.T, w *world) {
+		alice := w.found()
+		alice.invite(InviteRequest{Name: "bob"})
+		w.check(alice.remove("bob"))
+		other := w.join("other", alice.invite(InviteRequest{Name: "bob"}).list.Invitation())
+		w.check(other.signMembership())
+		if got := alice.list.AuthorOf("bob"); got != other.me.ID {
+			t.Errorf("bob means %q, want the newcomer", got)
+		}
+	})
 	run(t, "extension on another machine", func(t *testing.T, w *world) {
 		alice := w.found()
 		bob := alice.invite(InviteRequest{Name: "bob", Until: time.Now().Add(time.Hour)})

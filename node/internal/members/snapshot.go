@@ -20,6 +20,9 @@ type member struct {
 	// joined is the index, in the founder's log, of the member's original invitation. It differs from entry if the
 	// same name was invited again without having been removed.
 	joined uint64
+	// returning is true if the key was invited after a publisher of the same name was removed. The name then stays
+	// with that publisher's author.
+	returning bool
 }
 
 type author struct {
@@ -93,11 +96,13 @@ func (s *snapshot) add(e listEntry, isFrozen bool) {
 	known := s.byKey[keyID(m.Key)]
 	switch {
 	case known == nil:
+		var returning bool
+		m.Name, returning = s.nameOf(m)
 		joined := e.Index
 		if extended := s.current(m.Name); extended != nil {
 			joined = extended.joined
 		}
-		s.byKey[keyID(m.Key)] = &member{Member: m, entry: e.Index, joined: joined}
+		s.byKey[keyID(m.Key)] = &member{Member: m, entry: e.Index, joined: joined, returning: returning}
 		s.members = append(s.members, s.byKey[keyID(m.Key)])
 	case m.Removed && !known.Removed:
 		known.Removed, known.Logs = true, m.Logs
@@ -110,26 +115,55 @@ const suffixSize = 8
 
 // assignNames builds the maps between member names and author ids. A name refers to its member's first author; further
 // authors get an id suffix. If a name was reused after a removal, the newest member with an author gets it. Inviting a
-// current member again does not change what the name refers to. An author that belongs to several members is displayed
-// under the newest one's name, but all their names resolve to it.
+// current or returning member does not change what the name refers to. An author that belongs to several members is
+// displayed under the newest one's name, but all their names resolve to it.
 func (s *snapshot) assignNames() {
 	s.names, s.authors = map[ledger.AuthorID]string{}, map[string]ledger.AuthorID{}
 	newestFirst := func(a, b *member) int { return cmp.Compare(b.joined, a.joined) }
-	for _, m := range slices.SortedStableFunc(slices.Values(s.members), newestFirst) {
-		for _, a := range m.authors {
-			if _, counts := m.Logs[a.id]; m.ReadOnly || m.Removed && !counts {
-				continue
-			}
-			name := m.Name
-			if other, taken := s.authors[name]; taken && other != a.id {
-				name += "-" + string(a.id[len(a.id)-suffixSize:])
-			}
-			if _, taken := s.authors[name]; !taken {
-				s.authors[name] = a.id
-				s.names[a.id] = cmp.Or(s.names[a.id], name)
+	all := slices.SortedStableFunc(slices.Values(s.members), newestFirst)
+	// Returning members come last, when it is known who has their names.
+	for _, returning := range []bool{false, true} {
+		for _, m := range all {
+			if m.returning == returning {
+				s.claimNames(m)
 			}
 		}
 	}
+	for _, m := range all {
+		for _, id := range m.publishers() {
+			for _, name := range []string{m.Name, suffixedName(m.Name, id)} {
+				if s.authors[name] == id {
+					s.names[id] = cmp.Or(s.names[id], name)
+				}
+			}
+		}
+	}
+}
+
+// claimNames gives each of m's authors a name that is still free. A returning member never claims the plain name,
+// because the log of the author who has it may not have arrived yet.
+func (s *snapshot) claimNames(m *member) {
+	for _, id := range m.publishers() {
+		name := m.Name
+		if holder := s.authors[name]; holder != id && (holder != "" || m.returning) {
+			name = suffixedName(name, id)
+		}
+		s.authors[name] = cmp.Or(s.authors[name], id)
+	}
+}
+
+func suffixedName(name string, id ledger.AuthorID) string {
+	return name + "-" + string(id[len(id)-suffixSize:])
+}
+
+// publishers returns the authors of m whose releases count, earliest first.
+func (m *member) publishers() (ids []ledger.AuthorID) {
+	for _, a := range m.authors {
+		if _, counts := m.Logs[a.id]; !m.ReadOnly && (!m.Removed || counts) {
+			ids = append(ids, a.id)
+		}
+	}
+	return ids
 }
 
 // current returns the newest member with the given name who has not been removed, or nil.

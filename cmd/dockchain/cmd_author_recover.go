@@ -28,7 +28,7 @@ before the last change of keys cannot be revoked.
 
 Protective entries among them are signed again in the same step: revocations, removals of members,
 closed threads, and ended vouches and names. A thief may have signed some, so on a terminal the
-command asks about each. Elsewhere it signs them all, unless you choose with --sign-again.
+command asks about each. In scripts it signs them all, unless you choose with --sign-again.
 
 If two histories of a log were signed, the log is frozen after the last entry that both share.
 recover unfreezes it on every node: the history that next.key signs counts, and the other is void.
@@ -63,7 +63,7 @@ revoked, unless the log is frozen or you add --void-from.`,
 			if req.SignAgain, err = selectedEntries(signAgain); err != nil {
 				return &usageError{err: err, command: cmd.CommandPath()}
 			}
-			ask := signAgain == "" && !g.yes && isTerminal(os.Stdin)
+			ask := signAgain == "" && !g.yes && isTerminal(os.Stdin) && !g.isScripted()
 			return runAuthorRecover(cmd.Context(), g, req, ask)
 		},
 	}

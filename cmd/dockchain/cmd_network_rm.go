@@ -41,7 +41,7 @@ To withdraw a release afterwards, use dockchain revoke NAME/REPO:TAG.`,
   dockchain network rm bob --fetch`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.name, o.ask = args[0], isInteractive() && !cmd.Flags().Changed("fetch")
+			o.name, o.ask = args[0], isInteractive() && !g.isScripted() && !cmd.Flags().Changed("fetch")
 			return runNetworkRemove(cmd.Context(), g, o)
 		},
 	}

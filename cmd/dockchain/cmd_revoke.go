@@ -21,7 +21,7 @@ endorsements and statements about an image. To revoke what a key signed, use doc
 
 A revoked tag is valid again with its next release. A revoked digest is revoked for good, under
 all names. Every node that learns of it rejects the image from then on. Existing copies are not
-deleted. On a terminal, the command asks first.
+deleted. On a terminal, the command asks first, unless CI is set or -o is json, jsonl or name.
 
 The founder of a private network can also revoke a release of a removed or expired member, as
 NAME/REPO:TAG or NAME/REPO@DIGEST. Then --last-valid is an entry of that member's log.`,
@@ -89,10 +89,10 @@ func runRevoke(ctx context.Context, g *global, p proposeFlag, req api.RevokeRequ
 }
 
 // confirmRevoke prints who will see the revocation, and asks a user at a terminal to confirm it. It does not ask with
-// --yes, or for a proposal, which revokes nothing yet.
+// --yes, in a script, or for a proposal, which revokes nothing yet.
 func (g *global) confirmRevoke(ctx context.Context, c *api.Client, req api.RevokeRequest) error {
 	a, err := g.announceAudience(ctx, c)
-	if err != nil || g.yes || req.Way.Propose || !isInteractive() {
+	if err != nil || g.yes || req.Way.Propose || !isInteractive() || g.isScripted() {
 		return err
 	}
 	what := req.Target

@@ -15,7 +15,7 @@ func TestRevokeAsksOnTerminal(t *testing.T) {
 	if _, err := buildLayout(t.Context(), layout, program, "test"); err != nil {
 		t.Fatal(err)
 	}
-	for _, ref := range []string{"me/app:1", "me/app:2", "me/app:3"} {
+	for _, ref := range []string{"me/app:1", "me/app:2", "me/app:3", "me/app:4", "me/app:5"} {
 		s.output(t, "publish", "oci:"+layout, "--as", ref)
 	}
 	answer := func(answer, line string) string {
@@ -26,4 +26,7 @@ func TestRevokeAsksOnTerminal(t *testing.T) {
 	wantPhrases(t, answer("y", "revoke me/app:1"), "app:1 in entry")
 	wantPhrases(t, answer("n", "revoke me/app:2 --yes"), "app:2 in entry")
 	wantPhrases(t, s.output(t, "revoke", "me/app:3"), "app:3 in entry")
+	wantPhrases(t, answer("n", "revoke me/app:4 -o json"), `"entry":`)
+	s.env = append(s.env, "CI=true")
+	wantPhrases(t, answer("n", "revoke me/app:5"), "app:5 in entry")
 }

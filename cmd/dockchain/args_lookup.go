@@ -3,13 +3,15 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // idArgs are the arguments of a command that may be digests or ids.
@@ -63,6 +65,7 @@ func (g *global) lookUpNetwork(cmd *cobra.Command, args []string) error {
 	var err error
 	_ = g.withData(ctx, func(c *api.Client) error { // the command itself reports a node that cannot be asked
 		g.network, err = g.locateAll(ctx, c, ids, fallback)
+		err = explainUnsupported(ctx, c, err)
 		return nil
 	})
 	if g.network != "" && g.network != fallback {
@@ -77,7 +80,8 @@ func (g *global) lookUpNetwork(cmd *cobra.Command, args []string) error {
 func (g *global) locateAll(ctx context.Context, c api.Locator, ids idArgs, fallback string) (chosen string, _ error) {
 	for i, id := range ids.values {
 		loc, err := c.Locate(ctx, api.LocateRequest{Target: id, Purpose: ids.purpose, Default: fallback})
-		if errors.Is(err, api.ErrBadRequest) && strings.Contains(err.Error(), "no such route") {
+		// An older node would sign or remove a digest in its first network, even if the image is private.
+		if isUnsupported(err) && (ids.purpose == "" || !slices.ContainsFunc(ids.values, isImageID)) {
 			g.ui.note("The running node is too old to look in all its networks. Restart it, or add --network.")
 			return "", nil
 		}
@@ -99,6 +103,12 @@ func (g *global) locateAll(ctx context.Context, c api.Locator, ids idArgs, fallb
 		}
 	}
 	return chosen, nil
+}
+
+// isImageID reports whether name is a digest or a magnet link.
+func isImageID(name string) bool {
+	_, isDigest := image.BareDigest(name)
+	return isDigest || metainfo.IsMagnet(name)
 }
 
 // isNameInNetwork reports whether name is an image name that must be looked up in one of the node's networks. It is

@@ -45,10 +45,10 @@ func (g *global) withNode(ctx context.Context, do func(*api.Client) error) error
 	}
 	if g.network != "" { // an older node would ignore the choice and use its only network
 		if _, err := c.Networks(ctx); err != nil {
-			return fmt.Errorf("%w: the running node is too old to know --network; restart it: %w", api.ErrNoNetwork, err)
+			return explainUnsupported(ctx, c, fmt.Errorf("%w: --network: %w", api.ErrNoNetwork, err))
 		}
 	}
-	return withProxyHint(ctx, c, do(c.In(g.network)))
+	return withProxyHint(ctx, c, explainUnsupported(ctx, c, do(c.In(g.network))))
 }
 
 // errRootNode means that a command run with sudo looked for root's node. The user probably meant their own.

@@ -89,10 +89,10 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	var lines []doctor.Line
 	examine := func(c *api.Client) error {
 		if c != nil {
-			p.Node = c
+			p.Node, lines = c, checkNodeVersion(ctx, c)
 		}
 		p.Bypasses = g.bypasses(ctx, c)
-		lines = doctor.Examine(ctx, p)
+		lines = append(lines, doctor.Examine(ctx, p)...)
 		return nil
 	}
 	if err := withDoctorNode(ctx, g, p, examine); err != nil {
@@ -107,6 +107,21 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	err := g.ui.print(doctorView(g.ui, lines))
 	g.noteService()
 	return errors.Join(err, doctorError(lines))
+}
+
+// checkNodeVersion returns a warning if the node is older than this program.
+func checkNodeVersion(ctx context.Context, c *api.Client) []doctor.Line {
+	fix := olderNodeFix(ctx, c)
+	if fix == "" {
+		return nil
+	}
+	return []doctor.Line{{
+		Check: "version",
+		State: doctor.Warn,
+		Text:  errOlderNode.Error(),
+		Cause: "a node keeps running the program that started it, so it lacks later fixes",
+		Mend:  fix,
+	}}
 }
 
 // clients returns the container runtimes that "dockchain setup" has configured to use a node.

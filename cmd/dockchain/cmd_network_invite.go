@@ -29,8 +29,8 @@ that member. It is printed only once, and works on any number of machines.
 
 All members know the newcomer's images as NAME/REPO:TAG. With --read-only, the member can fetch and
 seed, but not publish; use that for CI runners and clusters. With --expires, the membership ends by
-itself; invite the same name again to renew. The name of a removed member who released images
-is not given to a publisher again, so that the names of these images keep their meaning.
+itself; invite the same name again to renew. You can also invite a removed member again. A name with
+releases stays with its author, so the member should join with the same data directory or a backup.
 
 The invitation has up to three addresses of this node. If others reach it by another address, or
 should first contact a node that is always on, name that with --at.`,
@@ -58,6 +58,9 @@ func runInvite(ctx context.Context, g *global, o inviteOptions) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		err := g.chooseFoundedNetwork(ctx, c)
 		if err == nil {
+			err = requireRevision(ctx, c, inviteRevision(ctx, c, g.network, o.req))
+		}
+		if err == nil {
 			_, err = g.announceAudience(ctx, c)
 		}
 		var res api.Invited
@@ -78,8 +81,8 @@ func runInvite(ctx context.Context, g *global, o inviteOptions) error {
 		}
 		g.ui.note("Send this line to %s as you would send a password. It is not shown again. To use it: dockchain network join", res.Name)
 		if res.NameKeptBy != "" {
-			g.ui.note("%s/REPO:TAG still means the images of the machine that has the name now. "+
-				"Another machine publishes as %[1]s- and the end of its author's id.", res.Name)
+			g.ui.note("%s/REPO:TAG still means the images of the author who has the name. "+
+				"A new data directory publishes as %[1]s- and the end of its author's id.", res.Name)
 		}
 		if res.Addresses == 0 {
 			g.ui.note("It has no address, because this node has not run yet. So it works only on the local network, or with --bootstrap.")

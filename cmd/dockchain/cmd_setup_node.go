@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -51,26 +52,29 @@ func (o *setupOptions) queryNode(ctx context.Context, g *global, given func(flag
 	return notes
 }
 
-// statusForSetup returns the running node's status. Under sudo it falls back to the invoking user's node.
+// statusForSetup returns the status of the node that clients are set up for.
 func (g *global) statusForSetup(ctx context.Context) (s api.Status, ok bool) {
-	ask := func(c *api.Client) (err error) {
+	err := g.withSetupNode(ctx, func(c *api.Client) (err error) {
 		s, err = c.Status(ctx)
 		return err
-	}
-	if g.withNode(ctx, ask) == nil {
-		return s, true
-	}
+	})
+	return s, err == nil
+}
+
+// withSetupNode is like withNode. Under sudo it falls back to the invoking user's node.
+func (g *global) withSetupNode(ctx context.Context, do func(*api.Client) error) error {
+	err := g.withNode(ctx, do)
 	name, _ := g.env("SUDO_USER")
-	if name == "" || g.homeSet {
-		return s, false
+	if err == nil || errors.Is(err, errOlderNode) || name == "" || g.homeSet {
+		return err
 	}
 	u, err := user.Lookup(name)
 	if err != nil {
-		return s, false
+		return err
 	}
 	c := api.NewSocketClient(node.SocketPath(filepath.Join(u.HomeDir, ".local", "share", "dockchain")))
 	defer c.Close()
-	return s, ask(c) == nil
+	return do(c)
 }
 
 // certAddress returns addr with its host replaced by the first DNS name in the listener's TLS certificate, or "" if

@@ -61,7 +61,12 @@ func runStatus(ctx context.Context, g *global, o statusOptions) error {
 		if g.ui.isTTY() && !o.all {
 			show = statusSummaryView
 		}
-		if err := g.ui.print(show(g.ui, s)); err != nil || !g.ui.isTable() {
+		v := show(g.ui, s)
+		if fix := olderNodeFix(ctx, c); fix != "" {
+			v.value = olderStatus{Status: s, Older: true}
+			v.rows = append(v.rows, []string{"outdated", errOlderNode.Error() + "; " + g.adaptHint(ctx, fix)})
+		}
+		if err := g.ui.print(v); err != nil || !g.ui.isTable() {
 			return err
 		}
 		g.noteService()
@@ -70,6 +75,12 @@ func runStatus(ctx context.Context, g *global, o statusOptions) error {
 		}
 		return nil
 	})
+}
+
+// olderStatus is the JSON output of the status command if the node is older than this program.
+type olderStatus struct {
+	api.Status
+	Older bool `json:"older"`
 }
 
 // nextSteps returns hints for a node that is not running, has no peers, is still indexing, or knows no images.

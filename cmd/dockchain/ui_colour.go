@@ -52,7 +52,7 @@ func colourize(t tone, s string) string {
 func toneOf(word string) tone {
 	for t, words := range map[tone][]string{
 		toneOK:    {"ok", "accepted", "accepted:", "trusted", "good", "done"},
-		toneWarn:  {"warn", "revoked:", "revoked", "frozen", "restored", "replaced", "missing"},
+		toneWarn:  {"warn", "revoked:", "revoked", "frozen", "restored", "replaced", "missing", "outdated"},
 		toneError: {"fail", "FAIL", "refused", "refused:", "rejected:", "altered", "failed"},
 	} {
 		if slices.Contains(words, word) {

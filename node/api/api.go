@@ -154,6 +154,8 @@ type (
 	}
 	versionResponse struct {
 		Version string `json:"version"`
+		// Revision grows when clients can rely on new behaviour of the node.
+		Revision int `json:"revision"`
 	}
 	aliasRequest struct {
 		// Author is the author that the alias points to: an author ID, or a domain or account that the author has

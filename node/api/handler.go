@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/ledger/tiles"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -266,7 +267,7 @@ func (s *server) clock(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *server) version(w http.ResponseWriter, _ *http.Request) {
-	writeJSON(w, http.StatusOK, versionResponse{Version: s.Version})
+	writeJSON(w, http.StatusOK, versionResponse{Version: s.Version, Revision: revision.Current})
 }
 
 func (s *server) peers(w http.ResponseWriter, r *http.Request) {

@@ -222,6 +222,7 @@ var groups = []struct {
 		{"node/internal/clock", 0, "the time and its possible skew, so that a jump expires nothing", `
 			node/kv`},
 		{"internal/cache", 0, "a bounded LRU cache", ""},
+		{"internal/revision", 0, "numbers the changes in a node's behaviour that commands rely on", ""},
 		{"internal/retry", 0, "exponential backoff, and a sleep that a context can cancel", ""},
 		{"internal/congestion", 0, "chooses TCP's congestion control by the distance of the peer", ""},
 		{"internal/ports", 0, "tests listen addresses, and finds free ports for a second node", ""},

@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -78,6 +80,9 @@ func runRevoke(ctx context.Context, g *global, p proposeFlag, req api.RevokeRequ
 			return err
 		}
 		res, err := c.Revoke(ctx, req)
+		if errors.Is(err, api.ErrNotYours) { // older nodes do not let a founder withdraw a member's release
+			err = cmp.Or(requireRevision(ctx, c, revision.Lockout), err)
+		}
 		if err != nil {
 			return fmt.Errorf("revoking %s: %w", shorten(req.Target+req.Key, 80), err)
 		}

@@ -78,6 +78,7 @@ The exit code is 12 if some images are refused or altered, and 3 if some could n
 
 func runVerify(ctx context.Context, g *global, o verifyOptions, target string) error {
 	return g.withData(ctx, func(c *api.Client) error {
+		checked := target
 		res, err := verifyTarget(ctx, g, c, o, target)
 		_, _, _, isPath := splitPath(target)
 		if !isPath && (errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrNoEngine)) { // expand a short name only if Docker has no such image
@@ -86,8 +87,12 @@ func runVerify(ctx context.Context, g *global, o verifyOptions, target string) e
 				return ferr
 			}
 			if full != target {
+				checked = full
 				res, err = verifyTarget(ctx, g, c, o, full)
 			}
+		}
+		if err := checkVerifyRevision(ctx, c, checked, res, err); err != nil {
+			return err
 		}
 		if err != nil {
 			return fmt.Errorf("verifying %s: %w%s", shorten(target, 80), g.wrapNoPeers(ctx, c, target, err), withFileHint(target))

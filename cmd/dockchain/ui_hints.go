@@ -109,7 +109,7 @@ func hints() []errorHint {
 		{errRootConfig, "run the same command without sudo, or name a file with --config"},
 		{errUnknownKey, "dockchain config list --all lists the keys"},
 		{errNotSaved, "correct the key named above; set keys that need each other together, as KEY=VALUE KEY=VALUE"},
-		{errInvalidConfig, "correct the key with dockchain config set or dockchain config unset, or edit the file"},
+		{errInvalidConfig, "correct the file named above, or the setting with dockchain config set or dockchain config unset"},
 		{errCannotRestart, "use dockchain stop, and start it again the way you did before"},
 		{errNotInGroup, "add yourself to it with sudo usermod -aG dockchain $USER, and log in again; or start a node of your own with dockchain run"},
 		{errServiceStopped, "start it with sudo systemctl start dockchain; " +

@@ -91,6 +91,9 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 	if err != nil {
 		return err
 	}
+	if err := checkSourceExists(req.Source); err != nil {
+		return fmt.Errorf("publishing %s: %w", source, err)
+	}
 	if req.Readme, err = readReadme(stdin, o.readme, source); err != nil {
 		return err
 	}

@@ -61,6 +61,9 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 			if err := g.prepare(cmd); err != nil {
 				return err
 			}
+			if err := checkArgs(cmd, args); err != nil {
+				return err
+			}
 			if err := g.checkNodeRevision(cmd, args); err != nil {
 				return err
 			}

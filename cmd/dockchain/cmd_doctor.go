@@ -70,7 +70,7 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	if g.homeErr != nil {
 		return g.homeErr
 	}
-	c := o.node
+	c := g.withStartPorts(ctx, o.node)
 	p := &doctor.Patient{
 		Home: g.home, Policy: c.Policy, ConfigErr: g.configErr, Samples: samples, Room: doctor.Room, Now: time.Now, OpenEngine: openEngine,
 		Clients: g.clients(), Installed: doctor.Installed,
@@ -101,6 +101,9 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	sources := g.editedSources(ctx)
+	file, _ := sources.read() // the check of the configuration reports the error
+	lines = withMissingUnits(lines, sources.missingUnits(file))
 	for i, l := range lines {
 		lines[i].Mend = g.adaptHint(ctx, l.Mend)
 	}

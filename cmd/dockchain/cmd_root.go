@@ -148,6 +148,7 @@ func (g *global) prepare(cmd *cobra.Command) error {
 	}
 	g.started = true
 	g.yes, _ = cmd.Flags().GetBool("yes") // false for commands without the flag
+	g.warnMissingUnits(flagsMissingUnits(cmd, g.args))
 	g.ui.spinnerForCommand(cmd)
 	named := g.home != ""
 	g.homeSet = named

@@ -36,8 +36,8 @@ var groups = []struct {
 }{
 	{"Programs and wiring", []rule{
 		{"cmd/dockchain", 6, "the command; all but `run` are clients of the API", `
-			node node/api node/archive node/backup node/engine node/gpg node/lent node/people
-			node/transport node/upstream typed`},
+			node node/api node/archive node/backup node/engine node/gpg node/image node/lent node/people
+			node/transport node/upstream p2p/swarm/metainfo typed`},
 		{"cmd/dockchain/internal/sidecar", 6, "`/dockchain-sidecar` in Kubernetes: containerd's files, taints, zones", `
 			cmd/dockchain`},
 		{"node", 5, "Config, New, Run, Close: wiring only", `

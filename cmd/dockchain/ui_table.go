@@ -248,7 +248,7 @@ func (u *ui) abbreviate(cell string) string {
 		return units.Ago(t, u.now())
 	})
 	cell = zeroTenthsRegexp.ReplaceAllString(unspacedUnitRegexp.ReplaceAllString(cell, "$1$2 $3$4"), "$1 $2") // reformat units in text from the node
-	return linkRegexp.ReplaceAllString(briefDigest(shortIDs(cell)), "$1…") // marked, so that nobody takes it for the whole link
+	return linkRegexp.ReplaceAllString(briefDigest(shortIDs(cell)), "$1…")                                    // marked, so that nobody takes it for the whole link
 }
 
 // shortIDs shortens the ids of authors and peers in the middle: bafkreid…wu6y. Names stay whole.

@@ -34,6 +34,7 @@ var tabled = []struct{ function, command string }{
 	{"entryView", "ledger show me 1"},
 	{"fetchesView", "fetches"},
 	{"searchView", "search"},
+	{"runStatus", "status"},
 	{"statusSummaryView", "status"},
 	{"localImagesView", "images"},
 	{"journalView", "journal"},

@@ -23,6 +23,7 @@ func (c Config) notify() NotifyConfig {
 	if c.Notify.Now == nil {
 		c.Notify.Now = c.Now
 	}
+	c.Notify.Sockets = c.Sockets
 	return c.Notify
 }
 

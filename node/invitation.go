@@ -97,7 +97,7 @@ func initPrimary(ctx context.Context, cfg Config, req api.NetworkRequest) (met b
 		now = cfg.Now
 	}
 	if i.Founder != placeholderFounder() {
-		if met, err = members.ProbeInvitation(ctx, i, cfg.Bootstrap, now()); err != nil {
+		if met, err = members.ProbeInvitation(ctx, cfg.Sockets, i, cfg.Bootstrap, now()); err != nil {
 			return met, err
 		}
 	}

@@ -21,6 +21,7 @@ func (n *Node) openForwarding() (err error) {
 		n.log.Debug("cannot get the host name", "err", err)
 	}
 	n.forwarding, err = forward.New(forward.Config{
+		Sockets:   n.cfg.Sockets,
 		Journal:   n.journal,
 		Endpoints: n.cfg.JournalEndpoints,
 		Source:    ledger.Origin(n.cfg.Network, n.me.ID),

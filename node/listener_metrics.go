@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/node/internal/listeners"
 )
 
@@ -20,7 +21,7 @@ func (n *Node) openMetrics(metrics http.Handler) error {
 	if n.cfg.Metrics == "" {
 		return nil
 	}
-	l, err := net.Listen("tcp", n.cfg.Metrics)
+	l, err := sockets.OrSystem(n.cfg.Sockets).Listen(net.ListenConfig{}, "tcp", n.cfg.Metrics)
 	if err != nil {
 		return fmt.Errorf("listening for metrics: %w", err)
 	}

@@ -89,6 +89,7 @@ func (n *Node) servicesConfig() (cfg services.Config, err error) {
 func (n *Node) servicesDeps() services.Deps {
 	pushed := registry.NewKeeper(n.store.Registry(), n.blobs)
 	deps := services.Deps{
+		Sockets:         n.cfg.Sockets,
 		Me:              &n.me,
 		Store:           n.store,
 		Blobs:           n.blobs,
@@ -148,6 +149,7 @@ func (n *Node) features() (*services.Features, error) {
 		TalkKey: n.keyring.Local,
 		Claims:  n.cfg.Names,
 		ClaimsEnv: claims.Environment{
+			Sockets:    n.cfg.Sockets,
 			LocalLinks: n.cfg.LocalLinks,
 			UserAgent:  "dockchain/" + n.cfg.Version,
 			Machine:    machine.Dir(n.cfg.Upstream.MachineDir),
@@ -178,6 +180,7 @@ func (n *Node) newsSources() news.Sources {
 		Grown:      watching.journal.Grown,
 		Docker:     (&dockerImages{find: n.cfg.FindDocker}).list,
 		Sending: forward.Config{
+			Sockets: n.cfg.Sockets,
 			Source:  ledger.Origin(n.cfg.Network, n.me.ID),
 			Host:    host,
 			Version: n.cfg.Version,
@@ -196,6 +199,7 @@ func (n *Node) guestsEnvironment() (*guests.Environment, error) {
 		return nil, nil
 	}
 	env := guests.Environment{
+		Sockets: n.cfg.Sockets,
 		Dir:     filepath.Join(n.cfg.Home, "guests"),
 		Rate:    n.bandwidth.OfGuests,
 		Observe: n.notify.Observe,

@@ -9,10 +9,11 @@
 package congestion
 
 import (
-	"context"
 	"net"
 	"syscall"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/sockets"
 )
 
 // farRoundTrip is the round-trip time from which a connection uses BBR.
@@ -33,24 +34,23 @@ func Adapt(c *net.TCPConn) {
 
 // Listen listens on a TCP address, and applies [Control] and [Adapt]. The listener accepts plain [net.TCPConn] values,
 // so sendfile works.
-func Listen(addr string) (net.Listener, error) {
+func Listen(stack sockets.Stack, addr string) (net.Listener, error) {
 	config := net.ListenConfig{Control: Control}
 	config.SetMultipathTCP(false) // MPTCP sockets support fewer options
-	l, err := config.Listen(context.Background(), "tcp", addr)
+	l, err := sockets.OrSystem(stack).Listen(config, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}
-	return listener{l.(*net.TCPListener)}, nil
+	return listener{l}, nil
 }
 
 // listener calls Adapt on each connection that it accepts.
-type listener struct{ *net.TCPListener }
+type listener struct{ net.Listener }
 
 func (l listener) Accept() (net.Conn, error) {
-	c, err := l.AcceptTCP()
-	if err != nil {
-		return nil, err
+	c, err := l.Listener.Accept()
+	if socket, ok := c.(*net.TCPConn); ok {
+		Adapt(socket)
 	}
-	Adapt(c)
-	return c, nil
+	return c, err
 }

@@ -16,7 +16,7 @@ func onSockets(t *testing.T, f func(listening, accepted uintptr)) {
 			t.Fatal(err)
 		}
 	}
-	l, err := Listen("127.0.0.1:0")
+	l, err := Listen(nil, "127.0.0.1:0")
 	check(err)
 	defer l.Close()
 	client, err := net.Dial("tcp", l.Addr().String())

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/node/internal/webhook"
 )
 
@@ -35,6 +36,8 @@ type Config struct {
 	Pulls int
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
+	// Sockets replaces the operating system's sockets in this module's tests. Default nil.
+	Sockets sockets.Stack
 }
 
 // Endpoint is a webhook that receives the local registry's events.

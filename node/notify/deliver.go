@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/node/internal/webhook"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -24,8 +25,9 @@ type endpoint struct {
 	problem             atomic.Pointer[string]
 }
 
-func newEndpoint(e Endpoint) (*endpoint, error) {
+func newEndpoint(stack sockets.Stack, e Endpoint) (*endpoint, error) {
 	client, err := webhook.NewClient(webhook.Config{
+		Sockets:   stack,
 		URL:       e.URL,
 		Headers:   e.Headers,
 		Token:     e.Token,

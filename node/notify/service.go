@@ -47,7 +47,7 @@ func New(cfg Config, bucket kv.Bucket, log *slog.Logger) (*Service, error) {
 	}
 	s.pulls = newPullBuffer(s.cfg)
 	for _, e := range cfg.Endpoints {
-		ep, err := newEndpoint(e.withDefaults())
+		ep, err := newEndpoint(cfg.Sockets, e.withDefaults())
 		if err != nil {
 			return nil, fmt.Errorf("notifications: endpoint %q: %w", e.Name, err)
 		}

@@ -113,7 +113,7 @@ func (c Config) lookUpHost(ctx context.Context, host string) ([]netip.Addr, erro
 	}
 	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
-	return c.machine().Lookup(ctx, host)
+	return c.machine().Lookup(ctx, c.Sockets, host)
 }
 
 // hasPrivateName reports whether host is a special-use name (RFC 6761, RFC 6762, RFC 8375), or has a suffix that is

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/p2p/reach"
 )
 
@@ -46,7 +47,7 @@ func (c Config) linkDial(ctx context.Context, network, addr string) (net.Conn, e
 	d := net.Dialer{Timeout: handshakeTimeout, ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error {
 		return c.mayReachText(address)
 	}}
-	return d.DialContext(ctx, network, addr)
+	return sockets.OrSystem(c.Sockets).Dial(ctx, d, network, addr)
 }
 
 // linkPacket opens a UDP socket that sends only to addresses allowed by mayReach.
@@ -95,7 +96,7 @@ func newLinkTransport(c Config, meter func(net.Conn) net.Conn) *linkTransport {
 	}
 	t := &linkTransport{c: c, direct: transport(), proxied: transport()}
 	t.direct.DialContext = metered(c.linkDial)
-	t.proxied.Proxy, t.proxied.DialContext = http.ProxyFromEnvironment, metered((&net.Dialer{Timeout: handshakeTimeout}).DialContext)
+	t.proxied.Proxy, t.proxied.DialContext = http.ProxyFromEnvironment, metered(sockets.DialFunc(c.Sockets, net.Dialer{Timeout: handshakeTimeout}))
 	return t
 }
 

@@ -3,11 +3,11 @@ package authorlog
 import (
 	"context"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/identity"
@@ -43,7 +43,7 @@ type Signer struct {
 	deps        SignerDeps
 	Restoration *Restoration
 	log         *slog.Logger
-	AppendMu    sync.Mutex // serializes appends to this node's log
+	AppendMu    iolock.Lock // serializes appends to this node's log
 	identity    atomic.Pointer[currentIdentity]
 	onKeyChange []func(ledger.Key) // callbacks that get each new signing key; guarded by AppendMu
 	quickChecks quickChecks

@@ -12,6 +12,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/evidence"
 	"github.com/dockchains/dockchain/ledger/policy"
@@ -36,6 +37,7 @@ type WitnessesDeps struct {
 	Catalog   *Catalog
 	Forks     *Forks
 	Syncer    *Syncer
+	Sockets   sockets.Stack // nil for the operating system's
 }
 
 // Witnesses requests cosignatures from the witnesses in the policy, and serves peers' requests to cosign.

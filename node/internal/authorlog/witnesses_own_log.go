@@ -1,12 +1,12 @@
 package authorlog
 
 import (
-	"sync"
+	"github.com/dockchains/dockchain/internal/iolock"
 )
 
 // OwnLog records whether this node is known to have all entries of its own log.
 type OwnLog struct {
-	Mu       sync.Mutex
+	Mu       iolock.Lock
 	Complete bool // peers and witnesses were asked, and the local copy of this node's log lacks no entries
 }
 

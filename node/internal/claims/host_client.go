@@ -53,13 +53,13 @@ func newHostClient(cfg Config, s Environment) *hostClient {
 		h.direct.DialContext = h.dialWith(net.Dialer{Control: h.dialControl})
 		h.proxied.DialContext = h.dialWith(net.Dialer{})
 	}
-	h.registries = upstream.New(upstream.Config{Transport: h, CertDirs: []string{}})
+	h.registries = upstream.New(upstream.Config{Transport: h, Sockets: s.Sockets, CertDirs: []string{}})
 	return h
 }
 
 func (h *hostClient) dialWith(d net.Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		return h.Machine.Dial(ctx, d, network, address)
+		return h.Machine.Dial(ctx, h.Sockets, d, network, address)
 	}
 }
 
@@ -92,7 +92,7 @@ func (h *hostClient) RoundTrip(req *http.Request) (*http.Response, error) {
 	if via, err := h.proxied.Proxy(req); err == nil && via == nil {
 		return h.direct.RoundTrip(req)
 	}
-	all, _ := h.Machine.Lookup(req.Context(), req.URL.Hostname()) // only the proxy may be able to resolve it
+	all, _ := h.Machine.Lookup(req.Context(), h.Sockets, req.URL.Hostname()) // only the proxy may be able to resolve it
 	for _, a := range all {
 		if err := h.checkAddr(a); err != nil {
 			return nil, err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/identity"
@@ -49,6 +50,7 @@ type Environment struct {
 	Machine    machine.Dir // resolves names, because a failed pull may wait for a check
 	// IsRegistry reports whether a host is a registry by the node's settings.
 	IsRegistry func(host string) bool
+	Sockets    sockets.Stack // nil for the operating system's
 }
 
 // ResolverDeps are the dependencies of [Resolver].

@@ -33,7 +33,7 @@ func (d *Server) listen() net.Listener {
 	if d.listener != nil {
 		return d.listener
 	}
-	ln, err := congestion.Listen(d.Listen)
+	ln, err := congestion.Listen(d.Sockets, d.Listen)
 	if err = d.explainListenError(err); err != nil && d.listenErr == nil {
 		d.log.Error("cannot listen for guests; will retry", "err", err)
 	}

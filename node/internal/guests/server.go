@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
@@ -34,6 +35,7 @@ type Environment struct {
 	Rate func() (bytes int64, paused bool)
 	// Observe records a pull event for the statistics.
 	Observe func(context.Context, views.RegistryEvent)
+	Sockets sockets.Stack // nil for the operating system's
 }
 
 // Server is the HTTP server for guests: a read-only registry and its web pages.

@@ -8,25 +8,27 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/dockchains/dockchain/internal/sockets"
 )
 
 // Lookup returns the addresses of host from /etc/hosts or the machine's name servers. Without a resolv.conf, it uses
-// the default resolver.
-func (d Dir) Lookup(ctx context.Context, host string) ([]netip.Addr, error) {
+// the stack's resolver.
+func (d Dir) Lookup(ctx context.Context, stack sockets.Stack, host string) ([]netip.Addr, error) {
 	conf, ok := d.resolvConf()
 	if !ok {
-		return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+		return sockets.OrSystem(stack).Lookup(ctx, host)
 	}
 	found, err := conf.lookup(ctx, host)
 	return found.addrs, err
 }
 
 // Dial connects to address with dialer, and resolves the host as Lookup does.
-func (d Dir) Dial(ctx context.Context, dialer net.Dialer, network, address string) (net.Conn, error) {
+func (d Dir) Dial(ctx context.Context, stack sockets.Stack, dialer net.Dialer, network, address string) (net.Conn, error) {
 	conf, ok := d.resolvConf()
 	host, port, err := net.SplitHostPort(address)
 	if !ok || err != nil {
-		return dialer.DialContext(ctx, network, address)
+		return sockets.OrSystem(stack).Dial(ctx, dialer, network, address)
 	}
 	if dialer.Timeout > 0 {
 		var cancel context.CancelFunc
@@ -39,7 +41,7 @@ func (d Dir) Dial(ctx context.Context, dialer net.Dialer, network, address strin
 	}
 	// A Dialer accepts no list of addresses. Repeating the successful query keeps its fallback between them (RFC 6555).
 	dialer.Resolver = found.resolver
-	return dialer.DialContext(ctx, network, net.JoinHostPort(found.name, port))
+	return sockets.OrSystem(stack).Dial(ctx, dialer, network, net.JoinHostPort(found.name, port))
 }
 
 func (d Dir) resolvConf() (_ resolvConf, ok bool) {

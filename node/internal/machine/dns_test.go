@@ -39,13 +39,13 @@ func TestDial(t *testing.T) {
 	_, port, _ := net.SplitHostPort(l.Addr().String())
 	d := withResolvConf(t, machinetest.NameServer(t, "hub.corp.example.")+"search other.example corp.example")
 	for _, host := range []string{"hub", "hub.corp.example", "localhost", "127.0.0.1"} {
-		c, err := d.Dial(t.Context(), net.Dialer{}, "tcp4", host+":"+port)
+		c, err := d.Dial(t.Context(), nil, net.Dialer{}, "tcp4", host+":"+port)
 		if err != nil {
 			t.Fatal(err)
 		}
 		_ = c.Close()
 	}
-	_, err = d.Dial(t.Context(), net.Dialer{}, "tcp", "missing:"+port)
+	_, err = d.Dial(t.Context(), nil, net.Dialer{}, "tcp", "missing:"+port)
 	if dns, ok := errors.AsType[*net.DNSError](err); !ok || !dns.IsNotFound || dns.Name != "missing" {
 		t.Errorf("an unknown host: %v", err)
 	}
@@ -59,12 +59,12 @@ func TestSilentNameServer(t *testing.T) {
 	}
 	defer silent.Close()
 	conf := "options timeout:1\nnameserver " + silent.LocalAddr().String() + "\n"
-	_, err = withResolvConf(t, conf).Lookup(t.Context(), "hub.example")
+	_, err = withResolvConf(t, conf).Lookup(t.Context(), nil, "hub.example")
 	if dns, ok := errors.AsType[*net.DNSError](err); !ok || !dns.IsTimeout {
 		t.Errorf("without another server: %v", err)
 	}
 	conf += machinetest.NameServer(t, "hub.example.")
-	if _, err := withResolvConf(t, conf).Lookup(t.Context(), "hub.example"); err != nil {
+	if _, err := withResolvConf(t, conf).Lookup(t.Context(), nil, "hub.example"); err != nil {
 		t.Errorf("with a second server: %v", err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 // buildAuthorFeatures builds the services for timestamps, encrypted documents and discussion threads.
 func (s *Services) buildAuthorFeatures(f *Features, deps Deps, log *slog.Logger) (err error) {
 	s.Stamper = timestamps.New(f.Timestamps, timestamps.Deps{
+		Sockets:   deps.Sockets,
 		Me:        deps.Me,
 		Store:     deps.Store,
 		Ledger:    deps.Ledger,

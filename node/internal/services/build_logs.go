@@ -124,6 +124,7 @@ func (s *Services) buildReplication(cfg Config, deps Deps) (err error) {
 		CopyFinder: s.CopyFinder,
 	}, s.Log)
 	s.Witnesses, err = authorlog.NewWitnesses(authorlog.WitnessesDeps{
+		Sockets:   deps.Sockets,
 		Me:        deps.Me,
 		Store:     deps.Store,
 		Ledger:    deps.Ledger,

@@ -8,6 +8,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/crypto"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/quota"
@@ -108,6 +109,7 @@ type Deps struct {
 	// LocalStatus returns the status that this node reports to the other nodes of its site. A site is a group of nodes
 	// that share a secret.
 	LocalStatus func(context.Context) mirror.MemberStatus
+	Sockets     sockets.Stack // nil for the operating system's
 }
 
 // Features configures the services that only a complete node has.

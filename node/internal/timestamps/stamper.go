@@ -17,6 +17,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -24,6 +25,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
@@ -117,6 +119,7 @@ type Deps struct {
 	Dates     *authorlog.Dates
 	Catalog   *authorlog.Catalog
 	Signer    *authorlog.Signer
+	Sockets   sockets.Stack // nil for the operating system's
 }
 
 // Stamper requests timestamps for this node's log and journal.
@@ -145,6 +148,8 @@ func New(cfg Config, deps Deps, log *slog.Logger) *Stamper {
 	d.client = &http.Client{
 		Timeout: cmp.Or(cfg.Patience, 20*time.Second),
 		Transport: &http.Transport{
+			DialContext:            sockets.DialFunc(deps.Sockets, net.Dialer{}),
+			ForceAttemptHTTP2:      true,
 			Proxy:                  http.ProxyFromEnvironment,
 			DisableKeepAlives:      true,
 			MaxResponseHeaderBytes: 64 << 10,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/internal/sockets"
 )
 
 // Config describes an endpoint. It has no defaults: they differ between callers.
@@ -27,6 +28,7 @@ type Config struct {
 	// Backoff is the mean delay after each of the first Threshold consecutive failures. See [Client.RetryDelay].
 	Backoff   time.Duration
 	Threshold int
+	Sockets   sockets.Stack // nil for the operating system's
 }
 
 // maxEndpoints limits the length of a list of endpoints.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/webhook"
 	"github.com/dockchains/dockchain/node/kv"
@@ -31,6 +32,8 @@ type Config struct {
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
 	Log *slog.Logger
+	// Sockets replaces the operating system's sockets in this module's tests. Default nil.
+	Sockets sockets.Stack
 }
 
 // Values of Endpoint.Format.

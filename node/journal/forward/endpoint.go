@@ -33,6 +33,7 @@ func (s *Service) newEndpoint(e Endpoint) (*endpoint, error) {
 		return nil, err
 	}
 	client, err := webhook.NewClient(webhook.Config{
+		Sockets:   s.cfg.Sockets,
 		URL:       target.String(),
 		Headers:   e.Headers,
 		Token:     e.Token,

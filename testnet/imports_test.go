@@ -61,7 +61,7 @@ var confined = []struct {
 	{"github.com/google/go-containerregistry", []string{"node/transport", "node/upstream", "internal/nameproof", "cmd/release", "testnet/internal", "testnet/bench"}, nil},
 	{"github.com/spf13/", []string{"cmd"}, nil},
 	{"github.com/vbauerster/mpb", []string{"cmd"}, nil},
-	{"github.com/blevesearch/", []string{"index"}, nil},
+	{"github.com/blevesearch/", []string{"index", "testnet/internal/sim"}, nil},
 	{"github.com/yuin/goldmark", []string{"node/markdown"}, nil},
 }
 

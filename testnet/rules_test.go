@@ -224,6 +224,8 @@ var groups = []struct {
 		{"internal/cache", 0, "a bounded LRU cache", ""},
 		{"internal/revision", 0, "numbers the changes in a node's behaviour that commands rely on", ""},
 		{"internal/retry", 0, "exponential backoff, and a sleep that a context can cancel", ""},
+		{"internal/sockets", 0, "where a node gets its sockets: the operating system, or a simulation", ""},
+		{"internal/iolock", 0, "a lock that may be held while waiting for the network", ""},
 		{"internal/congestion", 0, "chooses TCP's congestion control by the distance of the peer", ""},
 		{"internal/ports", 0, "tests listen addresses, and finds free ports for a second node", ""},
 		{"internal/tlsbatch", 0, "reads and writes several TLS records per system call", ""},
@@ -256,10 +258,13 @@ var groups = []struct {
 		{"testnet/herdsim", 6, "simulates the swarm's rules with thousands of nodes", `
 			p2p/swarm`},
 		{"testnet/harness", 6, "real nodes for tests, and hostile ones", `
-			ledger node node/api node/exchange node/image p2p p2p/swarm`},
+			ledger node node/api node/exchange node/image p2p p2p/swarm testnet/internal/sim`},
 		{"testnet/netns", 6, "small internets with NAT, DNS and web servers, in network namespaces", ""},
 		{"testnet/internal", 6, "images, stand-in registries, clients and assertions that scenarios share", `
-			ledger node node/api node/exchange p2p/swarm testnet/harness testnet/netns`},
+			ledger node node/api node/exchange p2p/swarm testnet/harness testnet/internal/sim testnet/internal/simnet
+			testnet/netns`},
+		{"testnet/internal/sim", 6, "runs a scenario in virtual time", "testnet/internal/simnet"},
+		{"testnet/internal/simnet", 6, "TCP in memory, with latency, bandwidth and partitions", ""},
 		{"internal/testenv", 0, "the environment of tests; below it throw-away Debian machines with two generations of clients", ""},
 		{"node/internal/nodetest", 3, "real stores and authors for unit tests", base},
 		{"node/internal/authorlog/authorlogtest", 3, "the logs of an offline node, for tests of other packages", `

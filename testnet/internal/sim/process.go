@@ -1,0 +1,66 @@
+package sim
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+// scenarioVariable is the environment variable with the name of the test that this process simulates.
+const scenarioVariable = "SCENARIO"
+
+// runProcess runs the test t again in a new process, and fails unless it passes there. If it fails, the files that it
+// left in os.TempDir stay.
+func runProcess(t *testing.T) {
+	t.Helper()
+	temp, err := os.MkdirTemp("", "scenario-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	out, err := output(t, "TMPDIR="+temp)
+	if err != nil || !strings.Contains(out, "--- PASS: "+t.Name()+" (") {
+		t.Errorf("the scenario did not pass: %v\n%s", err, out)
+		if os.Remove(temp) != nil {
+			t.Logf("its files are in %s", temp)
+		}
+		return
+	}
+	t.Log(out)
+	if err := os.RemoveAll(temp); err != nil {
+		t.Error(err)
+	}
+}
+
+// output runs the test t in a new process with more environment variables, and returns what it prints.
+func output(t *testing.T, env ...string) (string, error) {
+	binary, err := os.Executable()
+	if err != nil {
+		return "", err
+	}
+	cmd := exec.CommandContext(t.Context(), binary, testFlags(t)...)
+	// More threads would mostly wake each other. The user's own setting comes later, and wins.
+	cmd.Env = append([]string{"GOMAXPROCS=1"}, os.Environ()...)
+	cmd.Env = append(append(cmd.Env, env...), scenarioVariable+"="+t.Name())
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+// testFlags returns the flags with which this binary runs only t.
+func testFlags(t *testing.T) []string {
+	flags := []string{"-test.v", "-test.run=^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"}
+	flag.Visit(func(f *flag.Flag) {
+		if !strings.HasPrefix(f.Name, "test.") || f.Name == "test.short" || f.Name == "test.gocoverdir" {
+			flags = append(flags, "-"+f.Name+"="+f.Value.String())
+		}
+	})
+	if deadline, ok := t.Deadline(); ok {
+		// The scenario times out first, so that its goroutines are shown.
+		flags = append(flags, fmt.Sprint("-test.timeout=", max(time.Until(deadline)-10*time.Second, time.Second)))
+	}
+	return flags
+}

@@ -43,7 +43,7 @@ var (
 	ownFunction  = regexp.MustCompile(`^[\w-]+\.[\w.-]+/`) // the standard library has no domain
 )
 
-func (g goroutine) isWaiting() bool { return waitingState.MatchString(g.header()) }
+func (g goroutine) isWorking() bool { return !waitingState.MatchString(g.header()) }
 
 // line returns the innermost FILE:LINE of g outside the standard library, or else where g was started.
 func (g goroutine) line() (line string) {

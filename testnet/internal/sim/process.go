@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -43,9 +44,11 @@ func output(t *testing.T, env ...string) (string, error) {
 		return "", err
 	}
 	cmd := exec.CommandContext(t.Context(), binary, testFlags(t)...)
-	// More threads would mostly wake each other. The user's own setting comes later, and wins.
-	cmd.Env = append([]string{"GOMAXPROCS=1"}, os.Environ()...)
-	cmd.Env = append(append(cmd.Env, env...), scenarioVariable+"="+t.Name())
+	defaults := []string{
+		"GOMAXPROCS=1",                          // more threads would mostly wake each other
+		"GOLOG_LOG_LEVEL=error,tcp-tpt=error+1", // libp2p complains about each connection without socket options
+	}
+	cmd.Env = slices.Concat(defaults, os.Environ(), env, []string{scenarioVariable + "=" + t.Name()})
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }

@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"runtime/pprof"
 	"slices"
 	"sync/atomic"
+	"syscall"
 	"testing/synctest"
 	"time"
 
@@ -16,6 +18,7 @@ import (
 
 // A watchdog ends the process if virtual time cannot advance. That happens when no goroutine can run, and one of them
 // waits for something that synctest does not control: a mutex, a real socket, or a channel from outside the bubble.
+// It also happens when a goroutine loops without waiting.
 type watchdog struct {
 	heartbeats atomic.Int64
 	stop       context.CancelFunc
@@ -25,20 +28,41 @@ type watchdog struct {
 func startWatchdog() *watchdog {
 	ctx, stop := context.WithCancel(context.Background())
 	w := &watchdog{stop: stop}
-	go func() {
-		var before []goroutine
-		for retry.Sleep(ctx, time.Second) {
-			var now []goroutine
-			if w.heartbeats.Swap(0) == 0 { // stack traces are expensive
-				now = stallingGoroutines()
-			}
-			if len(now) > 0 && slices.Equal(now, before) {
-				exit("virtual time cannot advance", now)
-			}
-			before = now
-		}
-	}()
+	go w.watch(ctx)
 	return w
+}
+
+func (w *watchdog) watch(ctx context.Context) {
+	var before []goroutine
+	cpuAtHeartbeat := cpuTime()
+	for retry.Sleep(ctx, time.Second) {
+		if w.heartbeats.Swap(0) > 0 {
+			before, cpuAtHeartbeat = nil, cpuTime()
+			continue
+		}
+		now := slices.DeleteFunc(otherGoroutines(), goroutine.letsTimePass)
+		switch {
+		case len(now) > 0 && slices.Equal(now, before) && !slices.ContainsFunc(now, goroutine.isWorking):
+			exit("virtual time cannot advance", now)
+		case cpuTime()-cpuAtHeartbeat > maxSpin():
+			exit("a loop never lets virtual time advance", now)
+		}
+		before = now
+	}
+}
+
+// maxSpin returns how much CPU time may pass between two heartbeats.
+func maxSpin() time.Duration {
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		return 10 * time.Minute
+	}
+	return time.Minute
+}
+
+func cpuTime() time.Duration {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // the arguments are valid
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 // startHeartbeat shows the watchdog that virtual time advances. Call it inside the bubble.
@@ -50,15 +74,6 @@ func (w *watchdog) startHeartbeat() (stop func()) {
 		}
 	}()
 	return stop
-}
-
-// stallingGoroutines returns the goroutines that keep time from advancing, or nil if one of them is still working.
-func stallingGoroutines() []goroutine {
-	all := slices.DeleteFunc(otherGoroutines(), goroutine.letsTimePass)
-	if slices.ContainsFunc(all, func(g goroutine) bool { return !g.isWaiting() }) {
-		return nil
-	}
-	return all
 }
 
 func exitOnTimeout() {

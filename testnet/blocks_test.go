@@ -3,7 +3,6 @@ package main_test
 import (
 	"errors"
 	"io"
-	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -17,18 +16,19 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 const takenDown = "claim of <rights> by Example Ltd"
 
-func block(t *testing.T, n *testnet.Node, target, kind string) {
+func block(t testing.TB, n *testnet.Node, target, kind string) {
 	t.Helper()
 	if b, err := fixture.APIOf(n).Block(t.Context(), api.BlockRequest{Target: target, Reason: takenDown}); err != nil || b.Kind != kind {
 		t.Fatalf("blocking %s: %+v, %v", target, b, err)
 	}
 }
 
-func unblock(t *testing.T, n *testnet.Node, target string) {
+func unblock(t testing.TB, n *testnet.Node, target string) {
 	t.Helper()
 	if _, err := fixture.APIOf(n).Unblock(t.Context(), target); err != nil {
 		t.Fatal(err)
@@ -95,81 +95,83 @@ func TestBlockAppliesToEveryEndpoint(t *testing.T) {
 
 // A blocked image is not fetched by name, by link or at a peer's request.
 func TestBlockedIsNotFetched(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
-	alice, bob := net.Node(0), net.Node(1)
-	p := alice.Publish("app:1.0", fixture.TinyImage(4760))
-	bob.AwaitSearch("app", p.Digest)
-	for target, kind := range map[string]string{p.Magnet: "image", p.Digest: "image", p.Author + "/app:1.0": "image", p.Author + "/app": "repository", p.Author: "author"} {
-		block(t, bob, target, kind)
-		for _, asked := range []string{p.Magnet, testnet.BareMagnet(t, p.Magnet), p.Author + "/app:1.0", p.Author + "/app@" + p.Digest} {
-			if text := bob.Refuses(asked, "allowed"); !strings.Contains(text, takenDown) {
-				t.Errorf("%s is refused with %q", asked, text)
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
+		alice, bob := net.Node(0), net.Node(1)
+		p := alice.Publish("app:1.0", fixture.TinyImage(4760))
+		bob.AwaitSearch("app", p.Digest)
+		for target, kind := range map[string]string{p.Magnet: "image", p.Digest: "image", p.Author + "/app:1.0": "image", p.Author + "/app": "repository", p.Author: "author"} {
+			block(t, bob, target, kind)
+			for _, asked := range []string{p.Magnet, testnet.BareMagnet(t, p.Magnet), p.Author + "/app:1.0", p.Author + "/app@" + p.Digest} {
+				if text := bob.Refuses(asked, "allowed"); !strings.Contains(text, takenDown) {
+					t.Errorf("%s is refused with %q", asked, text)
+				}
+			}
+			fixture.WantRegistryResponse(t, bob, p.Author+"/app/manifests/1.0", 403, "Example Ltd")
+			unblock(t, bob, target)
+		}
+		if all, err := fixture.APIOf(bob).Blocks(t.Context()); len(all) != 0 || err != nil {
+			t.Errorf("blocks are left: %v, %v", all, err)
+		}
+		bob.Fetch(p.Magnet)
+		for _, req := range []api.BlockRequest{{Target: p.Digest}, {Target: p.Digest, Reason: "\x1b[2J"}, {Reason: "x"}, {Target: "nobody", Reason: "x"}, {Target: p.Author + "/app:2", Reason: "x"}} {
+			if _, err := fixture.APIOf(bob).Block(t.Context(), req); err == nil {
+				t.Errorf("%+v is taken", req)
 			}
 		}
-		fixture.WantRegistryResponse(t, bob, p.Author+"/app/manifests/1.0", 403, "Example Ltd")
-		unblock(t, bob, target)
-	}
-	if all, err := fixture.APIOf(bob).Blocks(t.Context()); len(all) != 0 || err != nil {
-		t.Errorf("blocks are left: %v, %v", all, err)
-	}
-	bob.Fetch(p.Magnet)
-	for _, req := range []api.BlockRequest{{Target: p.Digest}, {Target: p.Digest, Reason: "\x1b[2J"}, {Reason: "x"}, {Target: "nobody", Reason: "x"}, {Target: p.Author + "/app:2", Reason: "x"}} {
-		if _, err := fixture.APIOf(bob).Block(t.Context(), req); err == nil {
-			t.Errorf("%+v is taken", req)
-		}
-	}
+	})
 }
 
 // Blocks also apply to pushed images and to upstream images, including when LAN peers request them.
 func TestBlockWithoutRelease(t *testing.T) {
-	t.Parallel()
-	o := fixture.NewOrigin(t)
-	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
-	n, neighbour := net.Node(0), net.Node(1)
-	base := testnet.Blob{MediaType: "application/vnd.oci.image.layer.v1.tar", Data: fixture.TarLayer(t, 2<<20, "")}
-	bad := testnet.Image{Seed: 4770, Layers: []int64{3 << 20}, Blobs: []testnet.Blob{base}}.Lay(t)
-	o.Push(bad, "1")
-	o.Push(testnet.Image{Seed: 4771, Layers: []int64{5000}, Blobs: []testnet.Blob{base}}.Lay(t), "2")
-	repo, own, shared := o.Host+"/org/app", fixture.LayerOfSize(t, bad, 3<<20), fixture.LayerOfSize(t, bad, int64(len(base.Data)))
-	fixture.PullThrough(t, n, repo+":1")
-	fixture.PullThrough(t, n, repo+":2")
-	block(t, n, repo+":1", "image")
-	for _, path := range []string{"/manifests/1", "/manifests/" + bad.Root.Digest.String(), "/blobs/" + own.String()} {
-		fixture.WantRegistryResponse(t, n, repo+path, 403, "Example Ltd")
-	}
-	fixture.PullThrough(t, n, repo+":2")
-	fixture.PullThrough(t, neighbour, repo+":1")
-	if got := o.BytesSent(own); got < 2*(3<<20) {
-		t.Errorf("the registry sent %d bytes of the blocked layer, so the neighbour had some from the node", got)
-	}
-	block(t, n, repo, "repository")
-	fixture.WantRegistryResponse(t, n, repo+"/manifests/2", 403)
-	fixture.WantRegistryResponse(t, n, repo+"/blobs/"+shared.String(), 403)
+	sim.Run(t, func(t *sim.T) {
+		o := fixture.NewOrigin(t)
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
+		n, neighbour := net.Node(0), net.Node(1)
+		base := testnet.Blob{MediaType: "application/vnd.oci.image.layer.v1.tar", Data: fixture.TarLayer(t, 2<<20, "")}
+		bad := testnet.Image{Seed: 4770, Layers: []int64{3 << 20}, Blobs: []testnet.Blob{base}}.Lay(t)
+		o.Push(bad, "1")
+		o.Push(testnet.Image{Seed: 4771, Layers: []int64{5000}, Blobs: []testnet.Blob{base}}.Lay(t), "2")
+		repo, own, shared := o.Host+"/org/app", fixture.LayerOfSize(t, bad, 3<<20), fixture.LayerOfSize(t, bad, int64(len(base.Data)))
+		fixture.PullThrough(t, n, repo+":1")
+		fixture.PullThrough(t, n, repo+":2")
+		block(t, n, repo+":1", "image")
+		for _, path := range []string{"/manifests/1", "/manifests/" + bad.Root.Digest.String(), "/blobs/" + own.String()} {
+			fixture.WantRegistryResponse(t, n, repo+path, 403, "Example Ltd")
+		}
+		fixture.PullThrough(t, n, repo+":2")
+		fixture.PullThrough(t, neighbour, repo+":1")
+		if got := o.BytesSent(own); got < 2*(3<<20) {
+			t.Errorf("the registry sent %d bytes of the blocked layer, so the neighbour had some from the node", got)
+		}
+		block(t, n, repo, "repository")
+		fixture.WantRegistryResponse(t, n, repo+"/manifests/2", 403)
+		fixture.WantRegistryResponse(t, n, repo+"/blobs/"+shared.String(), 403)
 
-	first, err := random.Image(100, 2)
-	if err != nil {
-		t.Fatal(err)
-	}
-	layers, _ := first.Layers()
-	second, _ := random.Image(100, 1)
-	second, _ = mutate.AppendLayers(second, layers[0])
-	mine := fixture.RepoAt(t, n, "me/app").Repo
-	if err := errors.Join(remote.Write(mine.Tag("1"), first), remote.Write(mine.Tag("2"), second)); err != nil {
-		t.Fatal(err)
-	}
-	root, _ := first.Digest()
-	alone, _ := layers[1].Digest()
-	block(t, n, root.String(), "image")
-	fixture.WantRegistryResponse(t, n, "me/app/manifests/1", 403)
-	fixture.WantRegistryResponse(t, n, "me/app/blobs/"+alone.String(), 403)
-	fixture.PullThrough(t, n, "me/app:2")
+		first, err := random.Image(100, 2)
+		if err != nil {
+			t.Fatal(err)
+		}
+		layers, _ := first.Layers()
+		second, _ := random.Image(100, 1)
+		second, _ = mutate.AppendLayers(second, layers[0])
+		mine := fixture.RepoAt(t, n, "me/app").Repo
+		if err := errors.Join(remote.Write(mine.Tag("1"), first), remote.Write(mine.Tag("2"), second)); err != nil {
+			t.Fatal(err)
+		}
+		root, _ := first.Digest()
+		alone, _ := layers[1].Digest()
+		block(t, n, root.String(), "image")
+		fixture.WantRegistryResponse(t, n, "me/app/manifests/1", 403)
+		fixture.WantRegistryResponse(t, n, "me/app/blobs/"+alone.String(), 403)
+		fixture.PullThrough(t, n, "me/app:2")
+	})
 }
 
 // shakesHands reports whether a BitTorrent client at an address answers for a torrent.
-func shakesHands(t *testing.T, addr string, infohash [20]byte) bool {
+func shakesHands(t testing.TB, addr string, infohash [20]byte) bool {
 	t.Helper()
-	c, err := net.Dial("tcp", addr)
+	c, err := sim.Dial(t, addr)
 	if err != nil {
 		t.Fatal(err)
 	}

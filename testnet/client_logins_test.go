@@ -21,10 +21,11 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // newRelayingSite starts the members of a site that have no logins, and accept those of their clients.
-func newRelayingSite(t *testing.T, size int) []*testnet.Node {
+func newRelayingSite(t testing.TB, size int) []*testnet.Node {
 	secret := officeSecret(t)
 	nodes := site(testnet.New(t, size).Configure(func(_ int, cfg *node.Config) {
 		cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, AnswerWithin: testnet.Patience}
@@ -63,7 +64,8 @@ func (c mirrorClient) do(method, url string) (challenge string, body []byte, err
 		return "", nil, err
 	}
 	req.Header.Set("Authorization", c.authorization)
-	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
+	transport := sim.NewTransport(c.origin.T)
+	transport.TLSClientConfig = &tls.Config{RootCAs: roots}
 	defer transport.CloseIdleConnections()
 	res, err := transport.RoundTrip(req)
 	if err != nil {
@@ -126,94 +128,97 @@ func (c mirrorClient) wantRefused(paths ...string) {
 }
 
 func TestClientLoginsColdStart(t *testing.T) {
-	t.Parallel()
-	o, nodes := fixture.NewOrigin(t), newRelayingSite(t, 5)
-	l := testnet.Image{Seed: 640, Layers: []int64{4 << 20, 2 << 20, 1 << 20}}.Lay(t)
-	o.Push(l, "1")
-	tokens := o.RequireTokens()
-	var wg sync.WaitGroup
-	for _, n := range nodes {
-		wg.Go(func() {
-			mirrorClient{n, o, ""}.wantChallenge("manifests/1", o.Server.URL+"/token")
-			mirrorClient{n, o, "Bearer " + tokens.Issue()}.wantImage(l)
-		})
-	}
-	wg.Wait()
-	for d, size := range l.Blobs {
-		if sent := o.BytesSent(d); size >= 1<<20 && float64(sent) > 1.05*float64(size) {
-			t.Errorf("the registry sent %d bytes of a layer of %d", sent, size)
+	sim.Run(t, func(t *sim.T) {
+		o, nodes := fixture.NewOrigin(t), newRelayingSite(t, 5)
+		l := testnet.Image{Seed: 640, Layers: []int64{4 << 20, 2 << 20, 1 << 20}}.Lay(t)
+		o.Push(l, "1")
+		tokens := o.RequireTokens()
+		var wg sync.WaitGroup
+		for _, n := range nodes {
+			wg.Go(func() {
+				mirrorClient{n, o, ""}.wantChallenge("manifests/1", o.Server.URL+"/token")
+				mirrorClient{n, o, "Bearer " + tokens.Issue()}.wantImage(l)
+			})
 		}
-	}
-	pulls, err := nodes[0].Exchange().Pulls(t.Context(), exchange.PullsRequest{})
-	if err != nil || len(pulls) != 1 || pulls[0].State == exchange.PullFailed {
-		t.Errorf("pulls: %+v, %v", pulls, err)
-	}
-	mirrorClient{nodes[0], o, "Bearer anonymous"}.wantNothing(l)
+		wg.Wait()
+		for d, size := range l.Blobs {
+			if sent := o.BytesSent(d); size >= 1<<20 && float64(sent) > 1.05*float64(size) {
+				t.Errorf("the registry sent %d bytes of a layer of %d", sent, size)
+			}
+		}
+		pulls, err := nodes[0].Exchange().Pulls(t.Context(), exchange.PullsRequest{})
+		if err != nil || len(pulls) != 1 || pulls[0].State == exchange.PullFailed {
+			t.Errorf("pulls: %+v, %v", pulls, err)
+		}
+		mirrorClient{nodes[0], o, "Bearer anonymous"}.wantNothing(l)
+	})
 }
 
 func TestClientLoginsTokenExpires(t *testing.T) {
-	t.Parallel()
-	o, n := fixture.NewOrigin(t), newRelayingSite(t, 1)[0]
-	l := fixture.TinyImage(641).Lay(t)
-	o.Push(l, "1")
-	tokens := o.RequireTokens()
-	c := mirrorClient{n, o, "Bearer " + tokens.Issue()}
-	if _, _, err := c.do(http.MethodGet, c.url("manifests/1")); err != nil {
-		t.Fatal(err)
-	}
-	tokens.ExpireAll()
-	c.wantChallenge("blobs/"+fixture.LayerOfSize(t, l, 100).String(), `error="invalid_token"`)
-	c.authorization = "Bearer " + tokens.Issue()
-	c.wantImage(l)
-	o.GoOffline()
-	c.wantImage(l)
-	mirrorClient{n, o, "Bearer " + tokens.Issue()}.wantNothing(l)
+	sim.Run(t, func(t *sim.T) {
+		o, n := fixture.NewOrigin(t), newRelayingSite(t, 1)[0]
+		l := fixture.TinyImage(641).Lay(t)
+		o.Push(l, "1")
+		tokens := o.RequireTokens()
+		c := mirrorClient{n, o, "Bearer " + tokens.Issue()}
+		if _, _, err := c.do(http.MethodGet, c.url("manifests/1")); err != nil {
+			t.Fatal(err)
+		}
+		tokens.ExpireAll()
+		c.wantChallenge("blobs/"+fixture.LayerOfSize(t, l, 100).String(), `error="invalid_token"`)
+		c.authorization = "Bearer " + tokens.Issue()
+		c.wantImage(l)
+		o.GoOffline()
+		c.wantImage(l)
+		mirrorClient{n, o, "Bearer " + tokens.Issue()}.wantNothing(l)
+	})
 }
 
 func TestThreatPodWithoutLogin(t *testing.T) {
-	t.Parallel()
-	o, nodes := fixture.NewOrigin(t), newRelayingSite(t, 2)
-	l := testnet.Image{Seed: 642, Layers: []int64{1 << 20}}.Lay(t)
-	o.Push(l, "1")
-	o.RequireLogin()
-	alice := mirrorClient{nodes[0], o, basicLogin("alice", "right")}
-	bob := mirrorClient{nodes[0], o, basicLogin("bob", "right")}
-	alice.wantImage(l)
-	bob.wantImage(l)
-	othersGetNothing := func() {
-		t.Helper()
-		for _, n := range nodes {
-			mirrorClient{n, o, ""}.wantNothing(l)
-			mirrorClient{n, o, basicLogin("alice", "wrong")}.wantNothing(l)
-			if _, err := fixture.NewPuller(t, n).Try(o.Host + "/org/app@" + l.Root.Digest.String()); err == nil {
-				t.Errorf("the API of %s pulls the image", n)
+	sim.Run(t, func(t *sim.T) {
+		o, nodes := fixture.NewOrigin(t), newRelayingSite(t, 2)
+		l := testnet.Image{Seed: 642, Layers: []int64{1 << 20}}.Lay(t)
+		o.Push(l, "1")
+		o.RequireLogin()
+		alice := mirrorClient{nodes[0], o, basicLogin("alice", "right")}
+		bob := mirrorClient{nodes[0], o, basicLogin("bob", "right")}
+		alice.wantImage(l)
+		bob.wantImage(l)
+		othersGetNothing := func() {
+			t.Helper()
+			for _, n := range nodes {
+				mirrorClient{n, o, ""}.wantNothing(l)
+				mirrorClient{n, o, basicLogin("alice", "wrong")}.wantNothing(l)
+				if _, err := fixture.NewPuller(t, n).Try(o.Host + "/org/app@" + l.Root.Digest.String()); err == nil {
+					t.Errorf("the API of %s pulls the image", n)
+				}
 			}
 		}
-	}
-	othersGetNothing()
+		othersGetNothing()
 
-	o.Set(func() { o.Intercept = func(w http.ResponseWriter, r *http.Request) bool { return refuses(w, r, "") } })
-	bob.wantNothing(l)
-	o.GoOffline()
-	othersGetNothing()
-	bob.wantNothing(l)
-	mirrorClient{nodes[0], o, ""}.wantChallenge("manifests/1", "Basic")
-	alice.wantImage(l)
+		o.Set(func() { o.Intercept = func(w http.ResponseWriter, r *http.Request) bool { return refuses(w, r, "") } })
+		bob.wantNothing(l)
+		o.GoOffline()
+		othersGetNothing()
+		bob.wantNothing(l)
+		mirrorClient{nodes[0], o, ""}.wantChallenge("manifests/1", "Basic")
+		alice.wantImage(l)
 
-	nodes[0].Stop()
-	wantNoTrace(t, nodes[0], strings.TrimPrefix(alice.authorization, "Basic "))
-	nodes[0].Start()
-	othersGetNothing()
-	alice.wantNothing(l)
-	o.RequireLogin()
-	alice.wantImage(l)
-	if sent := o.BytesSent(fixture.LargestBlob(l)); sent > 1<<20+100 {
-		t.Errorf("the registry sent %d bytes of a cached layer", sent)
-	}
+		nodes[0].Stop()
+		wantNoTrace(t, nodes[0], strings.TrimPrefix(alice.authorization, "Basic "))
+		nodes[0].Start()
+		othersGetNothing()
+		alice.wantNothing(l)
+		o.RequireLogin()
+		alice.wantImage(l)
+		if sent := o.BytesSent(fixture.LargestBlob(l)); sent > 1<<20+100 {
+			t.Errorf("the registry sent %d bytes of a cached layer", sent)
+		}
+	})
 }
 
 // wantNoTrace checks that secret is neither in the log nor in the files of a stopped node.
-func wantNoTrace(t *testing.T, n *testnet.Node, secret string) {
+func wantNoTrace(t testing.TB, n *testnet.Node, secret string) {
 	t.Helper()
 	err := filepath.WalkDir(n.Home(), func(path string, e os.DirEntry, err error) error {
 		if err != nil || !e.Type().IsRegular() {
@@ -232,100 +237,103 @@ func wantNoTrace(t *testing.T, n *testnet.Node, secret string) {
 
 // Another registry claims to have a private image, but knows only its digests.
 func TestThreatManifestListsPrivateLayer(t *testing.T) {
-	t.Parallel()
-	o, nodes := fixture.NewOrigin(t), newRelayingSite(t, 3)
-	l := testnet.Image{Seed: 643, Layers: []int64{1 << 20}}.Lay(t)
-	layer, login := fixture.LargestBlob(l), basicLogin("alice", "right")
-	o.Push(l, "1")
-	o.RequireLogin()
-	mirrorClient{nodes[0], o, login}.wantImage(l)
-	mirrorClient{nodes[1], o, login}.wantImage(l)
-	testnet.Await(t, "the second node to evict the layer, but keep its permit", func() bool {
-		fixture.Collect(t, nodes[1], 1)
-		return !fixture.NewPuller(t, nodes[1]).Has(layer)
-	})
-
-	for _, isPrivate := range []bool{false, true} {
-		other := fixture.NewOrigin(t)
-		other.Send(http.MethodPut, "/v2/org/app/manifests/1", l.Root.MediaType, append(o.Read(l, l.Root.Digest), ' '))
-		other.Set(func() {
-			other.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
-				w.Header().Set("Docker-Content-Digest", l.Root.Digest.String())
-				if isPrivate && r.Header.Get("Authorization") == "" {
-					return refuses(w, r, "")
-				}
-				// It agrees to all access checks.
-				return !strings.HasSuffix(r.URL.Path, "/1") &&
-					(r.Method == http.MethodHead || r.Header.Get("Range") == "bytes=0-0")
-			}
+	sim.Run(t, func(t *sim.T) {
+		o, nodes := fixture.NewOrigin(t), newRelayingSite(t, 3)
+		l := testnet.Image{Seed: 643, Layers: []int64{1 << 20}}.Lay(t)
+		layer, login := fixture.LargestBlob(l), basicLogin("alice", "right")
+		o.Push(l, "1")
+		o.RequireLogin()
+		mirrorClient{nodes[0], o, login}.wantImage(l)
+		mirrorClient{nodes[1], o, login}.wantImage(l)
+		testnet.Await(t, "the second node to evict the layer, but keep its permit", func() bool {
+			fixture.Collect(t, nodes[1], 1)
+			return !fixture.NewPuller(t, nodes[1]).Has(layer)
 		})
-		for _, n := range nodes {
-			c := mirrorClient{n, other, basicLogin("mallory", "any")}
-			if _, _, err := c.do(http.MethodGet, c.url("manifests/1")); err != nil {
-				t.Fatal(err)
+
+		for _, isPrivate := range []bool{false, true} {
+			other := fixture.NewOrigin(t)
+			other.Send(http.MethodPut, "/v2/org/app/manifests/1", l.Root.MediaType, append(o.Read(l, l.Root.Digest), ' '))
+			other.Set(func() {
+				other.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
+					w.Header().Set("Docker-Content-Digest", l.Root.Digest.String())
+					if isPrivate && r.Header.Get("Authorization") == "" {
+						return refuses(w, r, "")
+					}
+					// It agrees to all access checks.
+					return !strings.HasSuffix(r.URL.Path, "/1") &&
+						(r.Method == http.MethodHead || r.Header.Get("Range") == "bytes=0-0")
+				}
+			})
+			for _, n := range nodes {
+				c := mirrorClient{n, other, basicLogin("mallory", "any")}
+				if _, _, err := c.do(http.MethodGet, c.url("manifests/1")); err != nil {
+					t.Fatal(err)
+				}
+				c.wantRefused("blobs/"+layer.String(), "manifests/2", "manifests/"+l.Root.Digest.String())
 			}
-			c.wantRefused("blobs/"+layer.String(), "manifests/2", "manifests/"+l.Root.Digest.String())
 		}
-	}
 
-	c := mirrorClient{nodes[0], o, ""}
-	_, _, _ = c.do(http.MethodPost, "http://NODE/v2/mine/blobs/uploads/?mount="+layer.String())
-	for _, name := range []string{"mine", "me/app", o.Host + "/org/other"} {
-		if _, _, err := c.do(http.MethodGet, "http://NODE/v2/"+name+"/blobs/"+layer.String()); err == nil {
-			t.Errorf("%s serves the layer", name)
+		c := mirrorClient{nodes[0], o, ""}
+		_, _, _ = c.do(http.MethodPost, "http://NODE/v2/mine/blobs/uploads/?mount="+layer.String())
+		for _, name := range []string{"mine", "me/app", o.Host + "/org/other"} {
+			if _, _, err := c.do(http.MethodGet, "http://NODE/v2/"+name+"/blobs/"+layer.String()); err == nil {
+				t.Errorf("%s serves the layer", name)
+			}
 		}
-	}
 
-	// A registry that really has the layer still works, and so does the private one.
-	honest := fixture.NewOrigin(t)
-	honest.Push(l, "1")
-	mirrorClient{nodes[0], honest, ""}.wantImage(l)
-	mirrorClient{nodes[2], o, login}.wantImage(l)
+		// A registry that really has the layer still works, and so does the private one.
+		honest := fixture.NewOrigin(t)
+		honest.Push(l, "1")
+		mirrorClient{nodes[0], honest, ""}.wantImage(l)
+		mirrorClient{nodes[2], o, login}.wantImage(l)
+	})
 }
 
 func TestClientLoginsReleaseListsPrivateLayer(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {
-		cfg.RegistryCA = filepath.Join(cfg.Home, "ca.crt")
-	}).Start().Connect().AwaitPeers(1)
-	o, l := fixture.NewOrigin(t), testnet.Image{Seed: 644, Layers: []int64{1 << 20}}.Lay(t)
-	o.Push(l, "1")
-	o.RequireLogin()
-	n := net.Node(0)
-	mirrorClient{n, o, basicLogin("alice", "right")}.wantImage(l)
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {
+			cfg.RegistryCA = filepath.Join(cfg.Home, "ca.crt")
+		}).Start().Connect().AwaitPeers(1)
+		o, l := fixture.NewOrigin(t), testnet.Image{Seed: 644, Layers: []int64{1 << 20}}.Lay(t)
+		o.Push(l, "1")
+		o.RequireLogin()
+		n := net.Node(0)
+		mirrorClient{n, o, basicLogin("alice", "right")}.wantImage(l)
 
-	offer := testnet.NewOffer(t, l, "app:1", func(_ digest.Digest, b []byte) []byte { return make([]byte, len(b)) })
-	author, hostile := testnet.NewAuthor(t), net.Hostile()
-	history := author.History()
-	history.Serve(hostile, history.Release(offer.Release))
-	offer.Serve(hostile)
-	hostile.Connect(n)
-	p, name := fixture.NewPuller(t, n), string(author.ID)+"/app"
-	p.Pull(name + ":1")
-	if c, err := n.Exchange().OpenContent(t.Context(), name, fixture.LargestBlob(l)); err == nil {
-		t.Errorf("an author who knows only its digest opens a private layer (close: %v)", c.Close())
-	}
+		offer := testnet.NewOffer(t, l, "app:1", func(_ digest.Digest, b []byte) []byte { return make([]byte, len(b)) })
+		author, hostile := testnet.NewAuthor(t), net.Hostile()
+		history := author.History()
+		history.Serve(hostile, history.Release(offer.Release))
+		offer.Serve(hostile)
+		hostile.Connect(n)
+		p, name := fixture.NewPuller(t, n), string(author.ID)+"/app"
+		p.Pull(name + ":1")
+		if c, err := n.Exchange().OpenContent(t.Context(), name, fixture.LargestBlob(l)); err == nil {
+			t.Errorf("an author who knows only its digest opens a private layer (close: %v)", c.Close())
+		}
 
-	net.Node(1).PublishLayout("app:1", l)
-	name = fixture.AuthorID(t, net.Node(1)) + "/app"
-	p.Pull(name + ":1")
-	p.WantAllBlobs(name, l)
+		net.Node(1).PublishLayout("app:1", l)
+		name = fixture.AuthorID(t, net.Node(1)) + "/app"
+		p.Pull(name + ":1")
+		p.WantAllBlobs(name, l)
+	})
 }
 
 // The rules read the signatures of a private image with the client's login.
 func TestClientLoginsSignatures(t *testing.T) {
-	t.Parallel()
-	o, n := fixture.NewOrigin(t), newRelayingSite(t, 1)[0]
-	signed := fixture.TinyImage(645).Lay(t)
-	o.Push(signed, "1")
-	o.Push(fixture.TinyImage(646).Lay(t), "unsigned")
-	signer := exchange.TrustRequest{Name: "ci", Keys: []string{o.Sign(signed)}}
-	if _, err := n.Exchange().Trust(t.Context(), signer); err != nil {
-		t.Fatal(err)
-	}
-	fixture.Trust(t, n, nil).Require(1, o.Host+"/org/app")
-	c := mirrorClient{n, o, "Bearer " + o.RequireTokens().Issue()}
-	c.wantImage(signed)
-	c.wantRefused("manifests/unsigned")
-	mirrorClient{n, o, ""}.wantChallenge("blobs/"+fixture.LargestBlob(signed).String(), "Bearer")
+	sim.Run(t, func(t *sim.T) {
+		o, n := fixture.NewOrigin(t), newRelayingSite(t, 1)[0]
+		signed := fixture.TinyImage(645).Lay(t)
+		o.Push(signed, "1")
+		o.Push(fixture.TinyImage(646).Lay(t), "unsigned")
+		signer := exchange.TrustRequest{Name: "ci", Keys: []string{o.Sign(signed)}}
+		if _, err := n.Exchange().Trust(t.Context(), signer); err != nil {
+			t.Fatal(err)
+		}
+		fixture.Trust(t, n, nil).Require(1, o.Host+"/org/app")
+		c := mirrorClient{n, o, "Bearer " + o.RequireTokens().Issue()}
+		c.wantImage(signed)
+		c.wantRefused("manifests/unsigned")
+		mirrorClient{n, o, ""}.wantChallenge("blobs/"+fixture.LargestBlob(signed).String(), "Bearer")
+	})
 }

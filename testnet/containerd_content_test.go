@@ -17,13 +17,14 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 const contentLayerSize = 4 << 20
 
 // A contentSite is a site whose first node has a content store. The test changes that store as containerd would.
 type contentSite struct {
-	t      *testing.T
+	t      testing.TB
 	dir    string // containerd's blobs/sha256
 	nodes  []*testnet.Node
 	origin *fixture.Origin
@@ -33,7 +34,7 @@ type contentSite struct {
 }
 
 // newContentSite starts the given number of members, and then as many neighbours that are not members.
-func newContentSite(t *testing.T, members, others int) *contentSite {
+func newContentSite(t testing.TB, members, others int) *contentSite {
 	root, secret := filepath.Join(t.TempDir(), "content"), officeSecret(t)
 	s := &contentSite{t: t, dir: filepath.Join(root, "blobs", "sha256"), origin: fixture.NewOrigin(t)}
 	s.image = testnet.Image{Seed: 650, Layers: []int64{contentLayerSize}}.Lay(t)
@@ -204,73 +205,77 @@ func TestContentStoreOwnCopyReturns(t *testing.T) {
 }
 
 func TestContentStoreEarlierImage(t *testing.T) {
-	t.Parallel()
-	s := newContentSite(t, 4, 0)
-	s.commit(s.image)
-	var wg sync.WaitGroup
-	for i := range 3 {
-		wg.Go(func() { s.pull(i + 1) })
-	}
-	wg.Wait()
-	s.pull(0)
-	s.wantCopies(0)
-	s.wantLinked(1)
+	sim.Run(t, func(t *sim.T) {
+		s := newContentSite(t, 4, 0)
+		s.commit(s.image)
+		var wg sync.WaitGroup
+		for i := range 3 {
+			wg.Go(func() { s.pull(i + 1) })
+		}
+		wg.Wait()
+		s.pull(0)
+		s.wantCopies(0)
+		s.wantLinked(1)
+	})
 }
 
 func TestContentStoreEarlierImageIsForMembers(t *testing.T) {
-	t.Parallel()
-	s := newContentSite(t, 1, 1)
-	s.commit(s.image)
-	s.pull(1)
-	s.wantCopies(1)
+	sim.Run(t, func(t *sim.T) {
+		s := newContentSite(t, 1, 1)
+		s.commit(s.image)
+		s.pull(1)
+		s.wantCopies(1)
+	})
 }
 
 func TestThreatEarlierImage(t *testing.T) {
-	t.Parallel()
-	s := newContentSite(t, 2, 1)
-	s.commit(s.image)
-	s.origin.RequireLogin()
+	sim.Run(t, func(t *sim.T) {
+		s := newContentSite(t, 2, 1)
+		s.commit(s.image)
+		s.origin.RequireLogin()
 
-	// This registry has the manifest, and invents the layer.
-	other, invented := fixture.NewOrigin(t), bytes.Repeat([]byte("x"), int(s.image.Blobs[s.layer]))
-	other.Send(http.MethodPut, "/v2/org/app/manifests/1", s.image.Root.MediaType,
-		append(s.origin.Read(s.image, s.image.Root.Digest), ' '))
-	other.Set(func() {
-		other.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
-			isBlob := strings.Contains(r.URL.Path, "/blobs/")
-			if isBlob {
-				http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(invented))
+		// This registry has the manifest, and invents the layer.
+		other, invented := fixture.NewOrigin(t), bytes.Repeat([]byte("x"), int(s.image.Blobs[s.layer]))
+		other.Send(http.MethodPut, "/v2/org/app/manifests/1", s.image.Root.MediaType,
+			append(s.origin.Read(s.image, s.image.Root.Digest), ' '))
+		other.Set(func() {
+			other.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
+				isBlob := strings.Contains(r.URL.Path, "/blobs/")
+				if isBlob {
+					http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(invented))
+				}
+				return isBlob
 			}
-			return isBlob
+		})
+		for _, n := range s.nodes {
+			c := mirrorClient{n, other, ""}
+			_, _, err := c.do(http.MethodGet, c.url("manifests/1"))
+			s.must(err)
+			_, _ = n.Exchange().Pin(t.Context(), exchange.PinRequest{Target: other.Host + "/org/app:1"}, nil)
+			_, _, _ = c.do(http.MethodPost, "http://NODE/v2/mine/blobs/uploads/?mount="+s.layer.String())
+			for _, url := range []string{c.url("blobs/" + s.layer.String()), "http://NODE/v2/mine/blobs/" + s.layer.String()} {
+				if _, _, err := c.do(http.MethodGet, url); err == nil || fixture.NewPuller(t, n).Has(s.layer) {
+					t.Errorf("%s got the layer through %s", n, url)
+				}
+			}
+			mirrorClient{n, s.origin, ""}.wantNothing(s.image)
 		}
+		mirrorClient{s.nodes[1], s.origin, basicLogin("alice", "right")}.wantImage(s.image)
 	})
-	for _, n := range s.nodes {
-		c := mirrorClient{n, other, ""}
-		_, _, err := c.do(http.MethodGet, c.url("manifests/1"))
-		s.must(err)
-		_, _ = n.Exchange().Pin(t.Context(), exchange.PinRequest{Target: other.Host + "/org/app:1"}, nil)
-		_, _, _ = c.do(http.MethodPost, "http://NODE/v2/mine/blobs/uploads/?mount="+s.layer.String())
-		for _, url := range []string{c.url("blobs/" + s.layer.String()), "http://NODE/v2/mine/blobs/" + s.layer.String()} {
-			if _, _, err := c.do(http.MethodGet, url); err == nil || fixture.NewPuller(t, n).Has(s.layer) {
-				t.Errorf("%s got the layer through %s", n, url)
-			}
-		}
-		mirrorClient{n, s.origin, ""}.wantNothing(s.image)
-	}
-	mirrorClient{s.nodes[1], s.origin, basicLogin("alice", "right")}.wantImage(s.image)
 }
 
 func TestContentStoreEarlierPrivateImage(t *testing.T) {
-	t.Parallel()
-	s := newContentSite(t, 2, 1)
-	s.commit(s.image)
-	s.origin.RequireLogin()
-	login := basicLogin("alice", "right")
-	for _, n := range []*testnet.Node{s.nodes[1], s.nodes[0]} {
-		mirrorClient{n, s.origin, login}.wantImage(s.image)
-		mirrorClient{n, s.origin, ""}.wantNothing(s.image)
-	}
-	s.wantCopies(0)
-	mirrorClient{s.nodes[2], s.origin, login}.wantImage(s.image)
-	s.wantCopies(1)
+	sim.Run(t, func(t *sim.T) {
+		s := newContentSite(t, 2, 1)
+		s.commit(s.image)
+		s.origin.RequireLogin()
+		login := basicLogin("alice", "right")
+		for _, n := range []*testnet.Node{s.nodes[1], s.nodes[0]} {
+			mirrorClient{n, s.origin, login}.wantImage(s.image)
+			mirrorClient{n, s.origin, ""}.wantNothing(s.image)
+		}
+		s.wantCopies(0)
+		mirrorClient{s.nodes[2], s.origin, login}.wantImage(s.image)
+		s.wantCopies(1)
+	})
 }

@@ -11,10 +11,11 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // layerFile is the file of the largest blob that a node has.
-func layerFile(t *testing.T, n *testnet.Node) (path string) {
+func layerFile(t testing.TB, n *testnet.Node) (path string) {
 	t.Helper()
 	all, err := filepath.Glob(filepath.Join(n.Home(), "blobs", "sha256", "*"))
 	if err != nil {
@@ -31,28 +32,29 @@ func layerFile(t *testing.T, n *testnet.Node) (path string) {
 
 // Fetching an image again downloads only its lost or corrupt parts.
 func TestDamagedLayerIsFetchedAgain(t *testing.T) {
-	t.Parallel()
-	nodes := testnet.New(t, 2).Start().Connect()
-	alice, bob := nodes.Node(0), nodes.Node(1)
-	image := alice.Publish("app:1", fixture.VersionedImage(t, 81, -1))
-	bob.Fetch(image.Magnet)
-	layer := layerFile(t, bob)
-	if err := errors.Join(os.Chmod(layer, 0o600), overwrite(layer, 4_000_000, 1000)); err != nil {
-		t.Fatal(err)
-	}
-	archive := "docker-archive:" + filepath.Join(t.TempDir(), "app.tar")
-	if _, err := bob.TryFetch(image.Magnet, archive); !errors.Is(err, exchange.ErrDamaged) {
-		t.Fatalf("a damaged image is exported with %v", err)
-	}
-	if got := bob.FetchTo(image.Magnet, archive); got.BytesFromPeers == 0 || got.BytesFromPeers > 2_000_000 {
-		t.Errorf("%d bytes came for 1000 damaged ones", got.BytesFromPeers)
-	}
-	if err := os.Remove(layer); err != nil {
-		t.Fatal(err)
-	}
-	if got := bob.FetchTo(image.Magnet, archive); got.BytesFromPeers < 8_000_000 {
-		t.Errorf("%d bytes came for a layer that was lost", got.BytesFromPeers)
-	}
+	sim.Run(t, func(t *sim.T) {
+		nodes := testnet.New(t, 2).Start().Connect()
+		alice, bob := nodes.Node(0), nodes.Node(1)
+		image := alice.Publish("app:1", fixture.VersionedImage(t, 81, -1))
+		bob.Fetch(image.Magnet)
+		layer := layerFile(t, bob)
+		if err := errors.Join(os.Chmod(layer, 0o600), overwrite(layer, 4_000_000, 1000)); err != nil {
+			t.Fatal(err)
+		}
+		archive := "docker-archive:" + filepath.Join(t.TempDir(), "app.tar")
+		if _, err := bob.TryFetch(image.Magnet, archive); !errors.Is(err, exchange.ErrDamaged) {
+			t.Fatalf("a damaged image is exported with %v", err)
+		}
+		if got := bob.FetchTo(image.Magnet, archive); got.BytesFromPeers == 0 || got.BytesFromPeers > 2_000_000 {
+			t.Errorf("%d bytes came for 1000 damaged ones", got.BytesFromPeers)
+		}
+		if err := os.Remove(layer); err != nil {
+			t.Fatal(err)
+		}
+		if got := bob.FetchTo(image.Magnet, archive); got.BytesFromPeers < 8_000_000 {
+			t.Errorf("%d bytes came for a layer that was lost", got.BytesFromPeers)
+		}
+	})
 }
 
 func overwrite(path string, at int64, n int) error {
@@ -70,22 +72,23 @@ func overwrite(path string, at int64, n int) error {
 // The intact blobs of a node's own damaged release are kept even if no peer has the rest. Publishing it again repairs
 // it.
 func TestRestOfOwnImageStays(t *testing.T) {
-	t.Parallel()
-	n := testnet.New(t, 1).Configure(func(_ int, c *node.Config) { c.Storage.Settle = time.Nanosecond }).Start().Node(0)
-	l := testnet.Image{Seed: 83, Layers: []int64{300_000, 100_000}}.Lay(t)
-	p := n.PublishLayout("app:1", l)
-	if err := os.Remove(layerFile(t, n)); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := n.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: p.Magnet, Timeout: time.Second}, nil); err == nil {
-		t.Fatal("a layer came that nobody has")
-	}
-	fixture.Collect(t, n, -1)
-	if got := layersOn(n, l); got != len(l.Blobs)-1 {
-		t.Errorf("%d files are left of %d, one of which was lost", got, len(l.Blobs))
-	}
-	n.PublishLayout("app:1", l)
-	if fixture.Collect(t, n, 0); layersOn(n, l) != len(l.Blobs) || !fixture.Holds(t, n, p) {
-		t.Error("published again, it is not here whole")
-	}
+	sim.Run(t, func(t *sim.T) {
+		n := testnet.New(t, 1).Configure(func(_ int, c *node.Config) { c.Storage.Settle = time.Nanosecond }).Start().Node(0)
+		l := testnet.Image{Seed: 83, Layers: []int64{300_000, 100_000}}.Lay(t)
+		p := n.PublishLayout("app:1", l)
+		if err := os.Remove(layerFile(t, n)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := n.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: p.Magnet, Timeout: time.Second}, nil); err == nil {
+			t.Fatal("a layer came that nobody has")
+		}
+		fixture.Collect(t, n, -1)
+		if got := layersOn(n, l); got != len(l.Blobs)-1 {
+			t.Errorf("%d files are left of %d, one of which was lost", got, len(l.Blobs))
+		}
+		n.PublishLayout("app:1", l)
+		if fixture.Collect(t, n, 0); layersOn(n, l) != len(l.Blobs) || !fixture.Holds(t, n, p) {
+			t.Error("published again, it is not here whole")
+		}
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // With a hundred spam entries for each honest one, all honest entries get through, and the spam is held to its peer's
@@ -57,118 +58,121 @@ func TestThreatLedgerSpam(t *testing.T) {
 
 // A peer that gossips forged entries is ignored from then on, while other peers are not.
 func TestForgersAreGraylisted(t *testing.T) {
-	t.Parallel()
-	l := newLine(t)
-	history := testnet.NewAuthor(t).History()
-	for _, tag := range []string{"1", "2", "3"} {
-		l.hostile.Gossip(brokenSignature(t, history.Release(testnet.Invent("app", tag))))
-	}
-	testnet.Await(t, "the forger to be graylisted", func() bool { return l.front.Host().Stats().Graylisted == 1 })
-	pub := l.behind.Publish("honest:1.0", testnet.Image{Seed: 710, Layers: []int64{10}})
-	l.front.AwaitSearch("honest", pub.Digest)
-	if !strings.Contains(metricsOf(t, l.front), "dockchain_gossip_graylisted 1") {
-		t.Error("the metrics do not tell of it")
-	}
+	sim.Run(t, func(t *sim.T) {
+		l := newLine(t)
+		history := testnet.NewAuthor(t).History()
+		for _, tag := range []string{"1", "2", "3"} {
+			l.hostile.Gossip(brokenSignature(t, history.Release(testnet.Invent("app", tag))))
+		}
+		testnet.Await(t, "the forger to be graylisted", func() bool { return l.front.Host().Stats().Graylisted == 1 })
+		pub := l.behind.Publish("honest:1.0", testnet.Image{Seed: 710, Layers: []int64{10}})
+		l.front.AwaitSearch("honest", pub.Digest)
+		if !strings.Contains(metricsOf(t, l.front), "dockchain_gossip_graylisted 1") {
+			t.Error("the metrics do not tell of it")
+		}
+	})
 }
 
 // A thousand fake identities that vouch for each other gain nothing, but a vouch from a known author admits a log.
 func TestVouchesOfThoseKnownHereCount(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 1).Start()
-	front := net.Node(0)
-	teller := net.Hostile().Connect(front)
-	ctx, cancel := testnet.Deadline(t)
-	defer cancel()
-	take := func(h *testnet.History, a *testnet.Author) error {
-		h.Serve(teller)
-		return front.Exchange().CatchUp(ctx, a.ID, teller.ID())
-	}
-	idler := testnet.Idler(t)
-	release := idler.History()
-	proved := release.Release(testnet.Invent("idle", "1"))
-	refused := func(after string) {
-		t.Helper()
-		if err := take(release, idler); err == nil || !strings.Contains(err.Error(), exchange.ErrOverQuota.Error()+": this author did 0 bits") {
-			t.Errorf("%s: %v", after, err)
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 1).Start()
+		front := net.Node(0)
+		teller := net.Hostile().Connect(front)
+		ctx, cancel := testnet.Deadline(t)
+		defer cancel()
+		take := func(h *testnet.History, a *testnet.Author) error {
+			h.Serve(teller)
+			return front.Exchange().CatchUp(ctx, a.ID, teller.ID())
 		}
-	}
-	refused("at first")
-	for range 3 {
-		sybil := testnet.NewAuthor(t)
-		vouching := sybil.History()
-		vouching.Vouch(idler.ID)
-		if err := take(vouching, sybil); err != nil {
+		idler := testnet.Idler(t)
+		release := idler.History()
+		proved := release.Release(testnet.Invent("idle", "1"))
+		refused := func(after string) {
+			t.Helper()
+			if err := take(release, idler); err == nil || !strings.Contains(err.Error(), exchange.ErrOverQuota.Error()+": this author did 0 bits") {
+				t.Errorf("%s: %v", after, err)
+			}
+		}
+		refused("at first")
+		for range 3 {
+			sybil := testnet.NewAuthor(t)
+			vouching := sybil.History()
+			vouching.Vouch(idler.ID)
+			if err := take(vouching, sybil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		refused("after vouches of strangers")
+		if _, err := front.Exchange().Log(ctx, exchange.LogRequest{Author: string(idler.ID)}); err == nil || !strings.Contains(err.Error(), "over quota") {
+			t.Errorf("a person is told %v", err)
+		}
+
+		friend := testnet.NewAuthor(t)
+		if err := front.Exchange().SetAlias(ctx, exchange.Alias{Name: "friend", Author: string(friend.ID)}); err != nil {
 			t.Fatal(err)
 		}
-	}
-	refused("after vouches of strangers")
-	if _, err := front.Exchange().Log(ctx, exchange.LogRequest{Author: string(idler.ID)}); err == nil || !strings.Contains(err.Error(), "over quota") {
-		t.Errorf("a person is told %v", err)
-	}
-
-	friend := testnet.NewAuthor(t)
-	if err := front.Exchange().SetAlias(ctx, exchange.Alias{Name: "friend", Author: string(friend.ID)}); err != nil {
-		t.Fatal(err)
-	}
-	vouching := friend.History()
-	vouching.Vouch(idler.ID)
-	if err := take(vouching, friend); err != nil {
-		t.Fatal(err)
-	}
-	if err := take(release, idler); err != nil {
-		t.Errorf("after a friend's vouch: %v", err)
-	}
-	front.AwaitSearch("idle", digestOf(t, proved))
+		vouching := friend.History()
+		vouching.Vouch(idler.ID)
+		if err := take(vouching, friend); err != nil {
+			t.Fatal(err)
+		}
+		if err := take(release, idler); err != nil {
+			t.Errorf("after a friend's vouch: %v", err)
+		}
+		front.AwaitSearch("idle", digestOf(t, proved))
+	})
 }
 
 // The total size of stored logs is limited. Authors with more proof of work displace those with less, but never an
 // author with a local alias.
 func TestAllLogsAreBounded(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
-		cfg.Quota.Total = quota.Total{Authors: 2, Bytes: 1 << 30}
-	}).Start()
-	front := net.Node(0)
-	teller := net.Hostile().Connect(front)
-	ctx, cancel := testnet.Deadline(t)
-	defer cancel()
-	take := func(repo string, a *testnet.Author) error {
-		h := a.History()
-		h.Release(testnet.Invent(repo, "1"))
-		h.Serve(teller)
-		return front.Exchange().CatchUp(ctx, a.ID, teller.ID())
-	}
-	finds := func(repo string) bool { return front.Finds(repo, testnet.Invent(repo, "1").Image.Digest.String()) }
-	named, other, late, worker := testnet.NewAuthor(t), testnet.NewAuthor(t), testnet.NewAuthor(t), testnet.NewWorker(t, quota.DefaultWorkBits+1)
-	if err := front.Exchange().SetAlias(ctx, exchange.Alias{Name: "named", Author: string(named.ID)}); err != nil {
-		t.Fatal(err)
-	}
-	for repo, a := range map[string]*testnet.Author{"named": named, "other": other} {
-		if err := take(repo, a); err != nil {
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
+			cfg.Quota.Total = quota.Total{Authors: 2, Bytes: 1 << 30}
+		}).Start()
+		front := net.Node(0)
+		teller := net.Hostile().Connect(front)
+		ctx, cancel := testnet.Deadline(t)
+		defer cancel()
+		take := func(repo string, a *testnet.Author) error {
+			h := a.History()
+			h.Release(testnet.Invent(repo, "1"))
+			h.Serve(teller)
+			return front.Exchange().CatchUp(ctx, a.ID, teller.ID())
+		}
+		finds := func(repo string) bool { return front.Finds(repo, testnet.Invent(repo, "1").Image.Digest.String()) }
+		named, other, late, worker := testnet.NewAuthor(t), testnet.NewAuthor(t), testnet.NewAuthor(t), testnet.NewWorker(t, quota.DefaultWorkBits+1)
+		if err := front.Exchange().SetAlias(ctx, exchange.Alias{Name: "named", Author: string(named.ID)}); err != nil {
 			t.Fatal(err)
 		}
-	}
-	if err := take("late", late); err == nil || !strings.Contains(err.Error(), "the logs of 2 authors") {
-		t.Errorf("a third log: %v", err)
-	}
-	if err := take("worker", worker); err != nil {
-		t.Errorf("one with more work: %v", err)
-	}
-	if !finds("named") || finds("other") || finds("late") || !finds("worker") {
-		t.Errorf("named %v, other %v, late %v, worker %v", finds("named"), finds("other"), finds("late"), finds("worker"))
-	}
-	got := front.Exchange().Limits()
-	if got.Authors != 2 || got.GivenUp != 1 || got.Refused["total_authors"] != 1 {
-		t.Errorf("%+v", got)
-	}
-	restarted := front.Restart()
-	if after := restarted.Exchange().Limits(); after.Authors != 2 || after.Bytes != got.Bytes {
-		t.Errorf("after a restart %+v, before %+v", after, got)
-	}
-	metrics := metricsOf(t, restarted)
-	for _, want := range []string{`dockchain_quota_limit{limit="total_authors"} 2`, fmt.Sprintf("dockchain_ledger_bytes %d", got.Bytes), "dockchain_ledger_others 2"} {
-		if !strings.Contains(metrics, want) {
-			t.Errorf("the metrics do not say %s", want)
+		for repo, a := range map[string]*testnet.Author{"named": named, "other": other} {
+			if err := take(repo, a); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
+		if err := take("late", late); err == nil || !strings.Contains(err.Error(), "the logs of 2 authors") {
+			t.Errorf("a third log: %v", err)
+		}
+		if err := take("worker", worker); err != nil {
+			t.Errorf("one with more work: %v", err)
+		}
+		if !finds("named") || finds("other") || finds("late") || !finds("worker") {
+			t.Errorf("named %v, other %v, late %v, worker %v", finds("named"), finds("other"), finds("late"), finds("worker"))
+		}
+		got := front.Exchange().Limits()
+		if got.Authors != 2 || got.GivenUp != 1 || got.Refused["total_authors"] != 1 {
+			t.Errorf("%+v", got)
+		}
+		restarted := front.Restart()
+		if after := restarted.Exchange().Limits(); after.Authors != 2 || after.Bytes != got.Bytes {
+			t.Errorf("after a restart %+v, before %+v", after, got)
+		}
+		metrics := metricsOf(t, restarted)
+		for _, want := range []string{`dockchain_quota_limit{limit="total_authors"} 2`, fmt.Sprintf("dockchain_ledger_bytes %d", got.Bytes), "dockchain_ledger_others 2"} {
+			if !strings.Contains(metrics, want) {
+				t.Errorf("the metrics do not say %s", want)
+			}
+		}
+	})
 }

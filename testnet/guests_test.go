@@ -21,6 +21,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // forGuests has a node wait for a proxy.
@@ -28,7 +29,7 @@ func forGuests(cfg *node.Config, show ...string) {
 	cfg.Guests = node.GuestsConfig{Name: fixture.GuestHost, Listen: "127.0.0.1:0", Show: show, Contact: "abuse@alice.example"}
 }
 
-func guestsOf(t *testing.T, n *testnet.Node) *api.GuestsStatus {
+func guestsOf(t testing.TB, n *testnet.Node) *api.GuestsStatus {
 	t.Helper()
 	s, err := fixture.APIOf(n).Status(t.Context())
 	if err != nil {
@@ -39,7 +40,7 @@ func guestsOf(t *testing.T, n *testnet.Node) *api.GuestsStatus {
 
 // proxyOf stands for the web server in front of a node.
 type proxyOf struct {
-	t *testing.T
+	t testing.TB
 	n *testnet.Node
 }
 
@@ -47,8 +48,8 @@ func (p proxyOf) RoundTrip(req *http.Request) (*http.Response, error) {
 	req = req.Clone(req.Context())
 	req.URL.Scheme = "http"
 	req.Header.Set("X-Forwarded-For", fixture.GuestAddress)
-	return (&http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, network, guestsOf(p.t, p.n).Listen)
+	return (&http.Transport{DisableKeepAlives: true, DialContext: func(context.Context, string, string) (net.Conn, error) {
+		return sim.Dial(p.t, guestsOf(p.t, p.n).Listen)
 	}}).RoundTrip(req)
 }
 
@@ -67,7 +68,7 @@ func (p proxyOf) image(repo, tag string, l *testnet.Layout, layer digest.Digest,
 	p.gets("/"+repo+":"+tag, status, words...)
 }
 
-func sized(t *testing.T, seed uint64) (*testnet.Layout, digest.Digest) {
+func sized(t testing.TB, seed uint64) (*testnet.Layout, digest.Digest) {
 	t.Helper()
 	l := testnet.Image{Seed: seed, Layers: []int64{5000}}.Lay(t)
 	return l, fixture.LayerOfSize(t, l, 5000)
@@ -225,7 +226,7 @@ func TestGuestsAreCounted(t *testing.T) {
 }
 
 // hasOnDisk reports whether a file below a directory has a text.
-func hasOnDisk(t *testing.T, dir, text string) (has bool) {
+func hasOnDisk(t testing.TB, dir, text string) (has bool) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		if err != nil || !e.Type().IsRegular() {

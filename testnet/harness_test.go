@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 func TestPublishSearchFetch(t *testing.T) {
@@ -23,36 +24,39 @@ func TestPublishSearchFetch(t *testing.T) {
 }
 
 func TestRestartKeepsIdentity(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 1).Start()
-	before := net.Node(0).ID()
-	if after := net.Node(0).Restart().ID(); after != before {
-		t.Errorf("the node was %s and is %s", before, after)
-	}
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 1).Start()
+		before := net.Node(0).ID()
+		if after := net.Node(0).Restart().ID(); after != before {
+			t.Errorf("the node was %s and is %s", before, after)
+		}
+	})
 }
 
 func TestCutAndHeal(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
-	a, b := net.Node(0), net.Node(1)
-	net.Cut(a, b)
-	testnet.Await(t, "the link to be cut", func() bool { return len(a.Members())+len(b.Members()) == 0 })
-	if err := a.Exchange().Connect(t.Context(), b.Addr()); err == nil {
-		t.Error("connected over a cut link")
-	}
-	net.Heal(a, b)
-	net.AwaitPeers(1)
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
+		a, b := net.Node(0), net.Node(1)
+		net.Cut(a, b)
+		testnet.Await(t, "the link to be cut", func() bool { return len(a.Members())+len(b.Members()) == 0 })
+		if err := a.Exchange().Connect(t.Context(), b.Addr()); err == nil {
+			t.Error("connected over a cut link")
+		}
+		net.Heal(a, b)
+		net.AwaitPeers(1)
+	})
 }
 
 func TestImagesAreDeterministic(t *testing.T) {
-	t.Parallel()
-	recipe := testnet.Image{Seed: 7, Layers: []int64{1000, 0}, Platforms: []string{"linux/amd64", "linux/arm64"}, Nested: true}
-	a, b := recipe.Lay(t), recipe.Lay(t)
-	if a.Root.Digest != b.Root.Digest {
-		t.Errorf("one recipe gave %s and %s", a.Root.Digest, b.Root.Digest)
-	}
-	recipe.Seed++
-	if c := recipe.Lay(t); c.Root.Digest == a.Root.Digest {
-		t.Error("two seeds gave the same image")
-	}
+	sim.Run(t, func(t *sim.T) {
+		recipe := testnet.Image{Seed: 7, Layers: []int64{1000, 0}, Platforms: []string{"linux/amd64", "linux/arm64"}, Nested: true}
+		a, b := recipe.Lay(t), recipe.Lay(t)
+		if a.Root.Digest != b.Root.Digest {
+			t.Errorf("one recipe gave %s and %s", a.Root.Digest, b.Root.Digest)
+		}
+		recipe.Seed++
+		if c := recipe.Lay(t); c.Root.Digest == a.Root.Digest {
+			t.Error("two seeds gave the same image")
+		}
+	})
 }

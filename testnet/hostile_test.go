@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/p2p/swarm"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // between is a victim, the publisher of an image, and a hostile peer in its
@@ -26,7 +27,7 @@ type between struct {
 	published         exchange.Published
 }
 
-func newBetween(t *testing.T, img testnet.Image) *between {
+func newBetween(t testing.TB, img testnet.Image) *between {
 	t.Helper()
 	net := testnet.New(t, 2).Start()
 	b := &between{Net: net, publisher: net.Node(0), victim: net.Node(1), hostile: net.Hostile(), layout: img.Lay(t)}
@@ -40,7 +41,7 @@ func newBetween(t *testing.T, img testnet.Image) *between {
 // fetchDespite fetches while only the hostile peer answers, waits until the
 // victim says what it did, lets the publisher come back, and wants the image
 // byte for byte.
-func (b *between) fetchDespite(t *testing.T, says string) exchange.Fetched {
+func (b *between) fetchDespite(t testing.TB, says string) exchange.Fetched {
 	t.Helper()
 	out := filepath.Join(t.TempDir(), "out")
 	wait := b.victim.FetchLater(testnet.BareMagnet(t, b.published.Magnet), "oci:"+out)
@@ -63,104 +64,110 @@ func (b *between) fetchDespite(t *testing.T, says string) exchange.Fetched {
 }
 
 func TestWrongBytesInPieces(t *testing.T) {
-	t.Parallel()
-	b := newBetween(t, testnet.Image{Seed: 10, Layers: []int64{2 << 20, 300 << 10}})
-	for ih, torrent := range b.publisher.Torrents("me/app:1.0") {
-		torrent.Files = testnet.Corrupted(torrent.Files)
-		b.hostile.Share(ih, torrent)
-	}
-	got := b.fetchDespite(t, "wrong piece")
-	if n := got.Sources[b.hostile.ID().String()]; n > 64<<10 {
-		t.Errorf("%d bytes of wrong pieces count as delivered", n)
-	}
-	if n := b.hostile.Sent(); n == 0 || n > swarm.PieceLength(0) {
-		t.Errorf("the hostile peer got rid of %d bytes, which are more than a piece, or none", n)
-	}
+	sim.Run(t, func(t *sim.T) {
+		b := newBetween(t, testnet.Image{Seed: 10, Layers: []int64{2 << 20, 300 << 10}})
+		for ih, torrent := range b.publisher.Torrents("me/app:1.0") {
+			torrent.Files = testnet.Corrupted(torrent.Files)
+			b.hostile.Share(ih, torrent)
+		}
+		got := b.fetchDespite(t, "wrong piece")
+		if n := got.Sources[b.hostile.ID().String()]; n > 64<<10 {
+			t.Errorf("%d bytes of wrong pieces count as delivered", n)
+		}
+		if n := b.hostile.Sent(); n == 0 || n > swarm.PieceLength(0) {
+			t.Errorf("the hostile peer got rid of %d bytes, which are more than a piece, or none", n)
+		}
+	})
 }
 
 func TestWrongSmallBlobs(t *testing.T) {
-	t.Parallel()
-	b := newBetween(t, testnet.Image{Seed: 11, Layers: []int64{20 << 10, 100}})
-	b.hostile.Mimic(b.publisher)
-	honest := b.publisher.Exchange().Operations()
-	b.hostile.Answer(exchange.OpBlob, func(req []byte) ([]byte, error) {
-		for _, op := range honest {
-			if op.Name == exchange.OpBlob {
-				right, err := op.Answer(t.Context(), b.hostile.ID(), req)
-				return bytes.Repeat([]byte("x"), len(right)), err
+	sim.Run(t, func(t *sim.T) {
+		b := newBetween(t, testnet.Image{Seed: 11, Layers: []int64{20 << 10, 100}})
+		b.hostile.Mimic(b.publisher)
+		honest := b.publisher.Exchange().Operations()
+		b.hostile.Answer(exchange.OpBlob, func(req []byte) ([]byte, error) {
+			for _, op := range honest {
+				if op.Name == exchange.OpBlob {
+					right, err := op.Answer(t.Context(), b.hostile.ID(), req)
+					return bytes.Repeat([]byte("x"), len(right)), err
+				}
 			}
-		}
-		return nil, errors.New("no such operation")
+			return nil, errors.New("no such operation")
+		})
+		b.fetchDespite(t, "wrong piece")
 	})
-	b.fetchDespite(t, "wrong piece")
 }
 
 // A seeder responds with the info dict of another torrent.
 func TestInfoDictOfAnotherTorrent(t *testing.T) {
-	t.Parallel()
-	b := newBetween(t, testnet.Image{Seed: 12, Layers: []int64{2 << 20}})
-	other := bytes.Repeat([]byte("other"), 1<<20)[:2<<20]
-	info, _, err := swarm.BuildLayer(t.Context(), digest.FromBytes(other).Encoded(), int64(len(other)), bytes.NewReader(other), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for ih := range b.publisher.Torrents("me/app:1.0") {
-		b.hostile.Share(ih, testnet.Torrent{Info: info, Files: []swarm.Source{{Size: int64(len(other)), Data: other}}})
-	}
-	out := filepath.Join(t.TempDir(), "out")
-	wait := b.victim.FetchLater(testnet.BareMagnet(t, b.published.Magnet), "oci:"+out)
-	testnet.Await(t, "the hostile peer to be asked", func() bool { return b.hostile.Asked("stream") > 0 })
-	b.Heal(b.publisher, b.victim)
-	if _, err := wait(); err != nil {
-		t.Fatal(err)
-	}
-	testnet.SameLayout(t, b.layout, out)
+	sim.Run(t, func(t *sim.T) {
+		b := newBetween(t, testnet.Image{Seed: 12, Layers: []int64{2 << 20}})
+		other := bytes.Repeat([]byte("other"), 1<<20)[:2<<20]
+		info, _, err := swarm.BuildLayer(t.Context(), digest.FromBytes(other).Encoded(), int64(len(other)), bytes.NewReader(other), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for ih := range b.publisher.Torrents("me/app:1.0") {
+			b.hostile.Share(ih, testnet.Torrent{Info: info, Files: []swarm.Source{{Size: int64(len(other)), Data: other}}})
+		}
+		out := filepath.Join(t.TempDir(), "out")
+		wait := b.victim.FetchLater(testnet.BareMagnet(t, b.published.Magnet), "oci:"+out)
+		testnet.Await(t, "the hostile peer to be asked", func() bool { return b.hostile.Asked("stream") > 0 })
+		b.Heal(b.publisher, b.victim)
+		if _, err := wait(); err != nil {
+			t.Fatal(err)
+		}
+		testnet.SameLayout(t, b.layout, out)
+	})
 }
 
 // A seeder responds with garbage to a request for the image's info dict.
 func TestWrongImageInfo(t *testing.T) {
-	t.Parallel()
-	b := newBetween(t, testnet.Image{Seed: 18, Layers: []int64{2 << 20}})
-	b.hostile.Mimic(b.publisher)
-	b.hostile.Answer(exchange.OpInfo, func([]byte) ([]byte, error) { return []byte("d6:lengthi1ee"), nil })
-	b.fetchDespite(t, "wrong piece")
+	sim.Run(t, func(t *sim.T) {
+		b := newBetween(t, testnet.Image{Seed: 18, Layers: []int64{2 << 20}})
+		b.hostile.Mimic(b.publisher)
+		b.hostile.Answer(exchange.OpInfo, func([]byte) ([]byte, error) { return []byte("d6:lengthi1ee"), nil })
+		b.fetchDespite(t, "wrong piece")
+	})
 }
 
 // An author signs an image torrent with wrong piece hashes. A node that has to compute the info dict itself rejects
 // the release.
 func TestWrongHashesInImageTorrent(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 1).Start()
-	victim, hostile := net.Node(0), net.Hostile()
-	offer := testnet.NewOffer(t, testnet.Image{Seed: 19, Layers: []int64{1 << 20}}.Lay(t), "app:1.0", nil).LieAboutImage()
-	history := testnet.NewAuthor(t).History()
-	history.Serve(hostile, history.Release(offer.Release))
-	offer.Serve(hostile)
-	hostile.Answer(exchange.OpInfo, func([]byte) ([]byte, error) { return nil, p2p.ErrNotFound })
-	hostile.Connect(victim)
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 1).Start()
+		victim, hostile := net.Node(0), net.Hostile()
+		offer := testnet.NewOffer(t, testnet.Image{Seed: 19, Layers: []int64{1 << 20}}.Lay(t), "app:1.0", nil).LieAboutImage()
+		history := testnet.NewAuthor(t).History()
+		history.Serve(hostile, history.Release(offer.Release))
+		offer.Serve(hostile)
+		hostile.Answer(exchange.OpInfo, func([]byte) ([]byte, error) { return nil, p2p.ErrNotFound })
+		hostile.Connect(victim)
 
-	if text := victim.Refuses(offer.Magnet(), ledger.RuleContent); !strings.Contains(text, "do not match the torrents") {
-		t.Errorf("the verdict says %q", text)
-	}
+		if text := victim.Refuses(offer.Magnet(), ledger.RuleContent); !strings.Contains(text, "do not match the torrents") {
+			t.Errorf("the verdict says %q", text)
+		}
+	})
 }
 
 // A node serves the info dict of an image torrent for as long as it stores the image.
 func TestImageInfoIsServed(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
-	pub := net.Node(0).Publish("app:1.0", testnet.Image{Seed: 20, Layers: []int64{1 << 20}})
-	ih := testnet.InfohashOf(t, pub.Magnet)
-	ask := func(ih string) ([]byte, error) {
-		return net.Node(1).Host().Request(t.Context(), net.Node(0).ID(), exchange.OpInfo, []byte(`{"infohash":"`+ih+`"}`))
-	}
-	if info, err := ask(ih.String()); err != nil || swarm.InfohashOf(info) != ih {
-		t.Errorf("the info dict: %d bytes, %v", len(info), err)
-	}
-	for _, other := range []string{strings.Repeat("ab", 20), "x", ""} {
-		if info, err := ask(other); err == nil {
-			t.Errorf("the info dict of %q: %d bytes", other, len(info))
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
+		pub := net.Node(0).Publish("app:1.0", testnet.Image{Seed: 20, Layers: []int64{1 << 20}})
+		ih := testnet.InfohashOf(t, pub.Magnet)
+		ask := func(ih string) ([]byte, error) {
+			return net.Node(1).Host().Request(t.Context(), net.Node(0).ID(), exchange.OpInfo, []byte(`{"infohash":"`+ih+`"}`))
 		}
-	}
+		if info, err := ask(ih.String()); err != nil || swarm.InfohashOf(info) != ih {
+			t.Errorf("the info dict: %d bytes, %v", len(info), err)
+		}
+		for _, other := range []string{strings.Repeat("ab", 20), "x", ""} {
+			if info, err := ask(other); err == nil {
+				t.Errorf("the info dict of %q: %d bytes", other, len(info))
+			}
+		}
+	})
 }
 
 // An author signs a torrent whose pieces all verify, but whose content does not match the digest in the manifest.

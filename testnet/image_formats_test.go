@@ -14,6 +14,7 @@ import (
 
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // TestShapes sends each shape of image from the node that publishes it through a
@@ -31,7 +32,7 @@ func TestShapes(t *testing.T) {
 
 // relay publishes on node 0, fetches on node 1, and fetches from that one alone
 // on node 2. Both exports are the image, byte for byte.
-func relay(t *testing.T, net *testnet.Net, name string, layout *testnet.Layout) {
+func relay(t testing.TB, net *testnet.Net, name string, layout *testnet.Layout) {
 	t.Helper()
 	pub := net.Node(0).PublishLayout(name, layout)
 	first := filepath.Join(t.TempDir(), "first")
@@ -50,7 +51,7 @@ func relay(t *testing.T, net *testnet.Net, name string, layout *testnet.Layout) 
 	}
 }
 
-func shapes(t *testing.T) map[string]testnet.Image {
+func shapes(t testing.TB) map[string]testnet.Image {
 	t.Helper()
 	many := testnet.Image{Seed: 407}
 	for i := range 200 {
@@ -79,7 +80,7 @@ func shapes(t *testing.T) map[string]testnet.Image {
 
 type entry struct{ name, content string }
 
-func tarOf(t *testing.T, entries ...entry) []byte {
+func tarOf(t testing.TB, entries ...entry) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	w := tar.NewWriter(&b)
@@ -97,7 +98,7 @@ func tarOf(t *testing.T, entries ...entry) []byte {
 	return b.Bytes()
 }
 
-func zstdLayer(t *testing.T, content []byte) testnet.Blob {
+func zstdLayer(t testing.TB, content []byte) testnet.Blob {
 	t.Helper()
 	w, err := zstd.NewWriter(nil)
 	if err != nil {
@@ -110,31 +111,32 @@ func zstdLayer(t *testing.T, content []byte) testnet.Blob {
 // TestZstdForDocker exports an image with a zstd layer as a tar for engines that
 // cannot read zstd: the layer is in it uncompressed too.
 func TestZstdForDocker(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
-	content := tarOf(t, entry{"etc/motd", "hello"})
-	pub := net.Node(0).Publish("zstd:1", testnet.Image{Seed: 420, Blobs: []testnet.Blob{zstdLayer(t, content)}})
-	out := filepath.Join(t.TempDir(), "out.tar")
-	net.Node(1).FetchTo(pub.Magnet, "docker-archive:"+out)
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
+		content := tarOf(t, entry{"etc/motd", "hello"})
+		pub := net.Node(0).Publish("zstd:1", testnet.Image{Seed: 420, Blobs: []testnet.Blob{zstdLayer(t, content)}})
+		out := filepath.Join(t.TempDir(), "out.tar")
+		net.Node(1).FetchTo(pub.Magnet, "docker-archive:"+out)
 
-	f, err := os.Open(out)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	want := "blobs/sha256/" + digest.FromBytes(content).Encoded()
-	for r := tar.NewReader(f); ; {
-		h, err := r.Next()
+		f, err := os.Open(out)
 		if err != nil {
-			t.Fatalf("looking for %s: %v", want, err)
+			t.Fatal(err)
 		}
-		if h.Name != want {
-			continue
+		defer f.Close()
+		want := "blobs/sha256/" + digest.FromBytes(content).Encoded()
+		for r := tar.NewReader(f); ; {
+			h, err := r.Next()
+			if err != nil {
+				t.Fatalf("looking for %s: %v", want, err)
+			}
+			if h.Name != want {
+				continue
+			}
+			b, err := io.ReadAll(r)
+			if err != nil || !bytes.Equal(b, content) {
+				t.Errorf("the layer in the tar is %d bytes (%v), want %d", len(b), err, len(content))
+			}
+			return
 		}
-		b, err := io.ReadAll(r)
-		if err != nil || !bytes.Equal(b, content) {
-			t.Errorf("the layer in the tar is %d bytes (%v), want %d", len(b), err, len(content))
-		}
-		return
-	}
+	})
 }

@@ -17,10 +17,11 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // journaling is a node whose journal two of three nodes witness.
-func journaling(t *testing.T) (author *testnet.Node, three []*testnet.Node) {
+func journaling(t testing.TB) (author *testnet.Node, three []*testnet.Node) {
 	t.Helper()
 	path := ""
 	net := testnet.New(t, 3).Configure(func(_ int, cfg *node.Config) { cfg.Policy = path }).Start()
@@ -38,7 +39,7 @@ func ran(from, to int) (out []runs.Event) {
 	return out
 }
 
-func write(t *testing.T, n *testnet.Node, from, to int) {
+func write(t testing.TB, n *testnet.Node, from, to int) {
 	t.Helper()
 	if err := n.Journal().Append(t.Context(), ran(from, to)); err != nil {
 		t.Fatal(err)
@@ -46,7 +47,7 @@ func write(t *testing.T, n *testnet.Node, from, to int) {
 }
 
 // awaitSeen waits until all three witnesses cosigned so many entries.
-func awaitSeen(t *testing.T, n *testnet.Node, size uint64) {
+func awaitSeen(t testing.TB, n *testnet.Node, size uint64) {
 	t.Helper()
 	testnet.AwaitNil(t, "the journal to be cosigned", func() error {
 		c, err := fixture.APIOf(n).VerifyJournal(t.Context())
@@ -60,39 +61,40 @@ func awaitSeen(t *testing.T, n *testnet.Node, size uint64) {
 // The witnesses of the author's log also cosign the journal, across key rotation and restarts, without affecting the
 // log.
 func TestJournalIsCosigned(t *testing.T) {
-	t.Parallel()
-	author, three := journaling(t)
-	write(t, author, 0, 10)
-	awaitSeen(t, author, 10)
-	if _, err := author.Exchange().RotateKeys(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	write(t, author, 10, 500)
-	awaitSeen(t, author, 500)
-	author.Restart()
-	join(author, three...)
-	write(t, author, 500, 600)
-	awaitSeen(t, author, 600)
-
-	res, err := fixture.APIOf(author).ProveJournal(t.Context(), 300)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := api.CheckJournalProof([]byte(res.Proof))
-	if err != nil || p.Name != "web-300" || len(p.Witnesses) == 0 {
-		t.Errorf("%+v, %v", p, err)
-	}
-	author.Publish("app:1", fixture.TinyImage(1100))
-	for _, w := range three {
-		log, err := w.Exchange().Log(t.Context(), exchange.LogRequest{Author: string(author.Exchange().Me.ID)})
-		if err == nil && log.Frozen != "" {
-			t.Errorf("%s froze the log: %s", w, log.Frozen)
+	sim.Run(t, func(t *sim.T) {
+		author, three := journaling(t)
+		write(t, author, 0, 10)
+		awaitSeen(t, author, 10)
+		if _, err := author.Exchange().RotateKeys(t.Context()); err != nil {
+			t.Fatal(err)
 		}
-	}
+		write(t, author, 10, 500)
+		awaitSeen(t, author, 500)
+		author.Restart()
+		join(author, three...)
+		write(t, author, 500, 600)
+		awaitSeen(t, author, 600)
+
+		res, err := fixture.APIOf(author).ProveJournal(t.Context(), 300)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, err := api.CheckJournalProof([]byte(res.Proof))
+		if err != nil || p.Name != "web-300" || len(p.Witnesses) == 0 {
+			t.Errorf("%+v, %v", p, err)
+		}
+		author.Publish("app:1", fixture.TinyImage(1100))
+		for _, w := range three {
+			log, err := w.Exchange().Log(t.Context(), exchange.LogRequest{Author: string(author.Exchange().Me.ID)})
+			if err == nil && log.Frozen != "" {
+				t.Errorf("%s froze the log: %s", w, log.Frozen)
+			}
+		}
+	})
 }
 
 // records are those of a journal's only file, as node/journal describes them.
-func records(t *testing.T, file string) (out [][]byte) {
+func records(t testing.TB, file string) (out [][]byte) {
 	t.Helper()
 	b, err := os.ReadFile(file)
 	if err != nil {
@@ -105,7 +107,7 @@ func records(t *testing.T, file string) (out [][]byte) {
 	return out
 }
 
-func keep(t *testing.T, file string, records [][]byte) {
+func keep(t testing.TB, file string, records [][]byte) {
 	t.Helper()
 	if err := os.WriteFile(file, bytes.Join(records, nil), 0o600); err != nil {
 		t.Fatal(err)
@@ -121,161 +123,164 @@ func rewritten(r []byte) []byte {
 
 // Verification detects any tampering with the journal's files.
 func TestJournalRewritten(t *testing.T) {
-	t.Parallel()
-	author, three := journaling(t)
-	write(t, author, 0, 300)
-	awaitSeen(t, author, 300)
-	author.Stop()
-	old := author.Backup()
-	author.Start()
-	join(author, three...)
-	write(t, author, 300, 1000)
-	awaitSeen(t, author, 1000)
-	author.Stop()
-	whole := author.Backup()
-	dirs, err := filepath.Glob(filepath.Join(author.Home(), "journal", "*"))
-	if err != nil || len(dirs) != 1 {
-		t.Fatal(dirs, err)
-	}
-	dir, file := dirs[0], filepath.Join(dirs[0], "0000000000000000.entries")
-	for _, c := range []struct {
-		name   string
-		tamper func(t *testing.T)
-		fault  string // of the journal itself
-		state  string // of each witness; "": none is asked
-	}{
-		{"untouched", func(*testing.T) {}, "", api.JournalSame},
-		{"one entry changed", func(t *testing.T) {
-			all := records(t, file)
-			all[700][40] ^= 1
-			keep(t, file, all)
-		}, "entry 700 is changed", api.JournalSame},
-		{"one entry changed with its hash", func(t *testing.T) {
-			all := records(t, file)
-			all[700] = rewritten(all[700])
-			keep(t, file, all)
-		}, "", api.JournalDifferent},
-		{"one entry removed", func(t *testing.T) {
-			all := records(t, file)
-			keep(t, file, append(all[:700], all[701:]...))
-		}, "", api.JournalAhead},
-		{"one entry removed, another written", func(t *testing.T) {
-			all := records(t, file)
-			keep(t, file, append(all[:700], append(all[701:], all[5])...))
-		}, "", api.JournalDifferent},
-		{"the end cut off", func(t *testing.T) { keep(t, file, records(t, file)[:900]) }, "", api.JournalAhead},
-		{"an old backup of the journal", func(t *testing.T) {
-			if err := os.RemoveAll(dir); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.CopyFS(dir, os.DirFS(filepath.Join(old, "journal", filepath.Base(dir)))); err != nil {
-				t.Fatal(err)
-			}
-		}, "", api.JournalAhead},
-		{"an old backup of everything", func(*testing.T) { author.Restore(old) }, "", api.JournalAhead},
-		{"an old backup, and more happened", func(t *testing.T) {
-			author.Restore(old).Start()
-			write(t, author, 2000, 3000)
-			author.Stop()
-		}, "", api.JournalDifferent},
-		{"the journal deleted", func(t *testing.T) {
-			if err := os.RemoveAll(dir); err != nil {
-				t.Fatal(err)
-			}
-		}, "", ""},
-	} {
-		author.Restore(whole)
-		c.tamper(t)
+	sim.Run(t, func(t *sim.T) {
+		author, three := journaling(t)
+		write(t, author, 0, 300)
+		awaitSeen(t, author, 300)
+		author.Stop()
+		old := author.Backup()
 		author.Start()
 		join(author, three...)
-		testnet.AwaitNil(t, c.name+": verify to tell", func() error {
-			got, err := fixture.APIOf(author).VerifyJournal(t.Context())
-			if err != nil {
-				return err
-			}
-			fault := ""
-			for _, f := range got.Faults {
-				fault += f.String()
-			}
-			bad := fault != c.fault || c.state == "" && (got.Before == nil || got.Before.Cosigned != 1000)
-			for _, w := range got.Witnesses {
-				bad = bad || w.State != c.state
-			}
-			if bad {
-				return fmt.Errorf("%+v", got)
-			}
-			return nil
-		})
+		write(t, author, 300, 1000)
+		awaitSeen(t, author, 1000)
 		author.Stop()
-	}
+		whole := author.Backup()
+		dirs, err := filepath.Glob(filepath.Join(author.Home(), "journal", "*"))
+		if err != nil || len(dirs) != 1 {
+			t.Fatal(dirs, err)
+		}
+		dir, file := dirs[0], filepath.Join(dirs[0], "0000000000000000.entries")
+		for _, c := range []struct {
+			name   string
+			tamper func(t testing.TB)
+			fault  string // of the journal itself
+			state  string // of each witness; "": none is asked
+		}{
+			{"untouched", func(testing.TB) {}, "", api.JournalSame},
+			{"one entry changed", func(t testing.TB) {
+				all := records(t, file)
+				all[700][40] ^= 1
+				keep(t, file, all)
+			}, "entry 700 is changed", api.JournalSame},
+			{"one entry changed with its hash", func(t testing.TB) {
+				all := records(t, file)
+				all[700] = rewritten(all[700])
+				keep(t, file, all)
+			}, "", api.JournalDifferent},
+			{"one entry removed", func(t testing.TB) {
+				all := records(t, file)
+				keep(t, file, append(all[:700], all[701:]...))
+			}, "", api.JournalAhead},
+			{"one entry removed, another written", func(t testing.TB) {
+				all := records(t, file)
+				keep(t, file, append(all[:700], append(all[701:], all[5])...))
+			}, "", api.JournalDifferent},
+			{"the end cut off", func(t testing.TB) { keep(t, file, records(t, file)[:900]) }, "", api.JournalAhead},
+			{"an old backup of the journal", func(t testing.TB) {
+				if err := os.RemoveAll(dir); err != nil {
+					t.Fatal(err)
+				}
+				if err := os.CopyFS(dir, os.DirFS(filepath.Join(old, "journal", filepath.Base(dir)))); err != nil {
+					t.Fatal(err)
+				}
+			}, "", api.JournalAhead},
+			{"an old backup of everything", func(testing.TB) { author.Restore(old) }, "", api.JournalAhead},
+			{"an old backup, and more happened", func(t testing.TB) {
+				author.Restore(old).Start()
+				write(t, author, 2000, 3000)
+				author.Stop()
+			}, "", api.JournalDifferent},
+			{"the journal deleted", func(t testing.TB) {
+				if err := os.RemoveAll(dir); err != nil {
+					t.Fatal(err)
+				}
+			}, "", ""},
+		} {
+			author.Restore(whole)
+			c.tamper(t)
+			author.Start()
+			join(author, three...)
+			testnet.AwaitNil(t, c.name+": verify to tell", func() error {
+				got, err := fixture.APIOf(author).VerifyJournal(t.Context())
+				if err != nil {
+					return err
+				}
+				fault := ""
+				for _, f := range got.Faults {
+					fault += f.String()
+				}
+				bad := fault != c.fault || c.state == "" && (got.Before == nil || got.Before.Cosigned != 1000)
+				for _, w := range got.Witnesses {
+					bad = bad || w.State != c.state
+				}
+				if bad {
+					return fmt.Errorf("%+v", got)
+				}
+				return nil
+			})
+			author.Stop()
+		}
+	})
 }
 
 // Witnesses remember a journal even if every trace on its machine is deleted. Both verification and the next journal
 // report it.
 func TestJournalDeletedWithItsNumber(t *testing.T) {
-	t.Parallel()
-	author, three := journaling(t)
-	author.Stop()
-	blank := author.Backup()
-	author.Start()
-	join(author, three...)
-	write(t, author, 0, 100)
-	awaitSeen(t, author, 100)
-	number := author.Journal().Number()
-	author.Stop()
-	author.Restore(blank).Start()
-	join(author, three...)
-	awaitLost := func(what string, entries uint64, noticed bool) {
-		testnet.AwaitNil(t, what, func() error {
-			got, err := fixture.APIOf(author).VerifyJournal(t.Context())
-			if err == nil && (got.Entries != entries || len(got.Lost) != 1 || got.Lost[0].Journal != number || got.Lost[0].Cosigned != 100 || got.Lost[0].Noticed.IsZero() == noticed) {
-				err = fmt.Errorf("%+v", got)
-			}
-			return err
-		})
-	}
-	awaitLost("the witnesses to name what is missing", 0, false)
-	write(t, author, 0, 10)
-	awaitLost("the journal to name what is missing", 11, true)
-	if !author.Log("missing here") {
-		t.Error("the log does not tell")
-	}
+	sim.Run(t, func(t *sim.T) {
+		author, three := journaling(t)
+		author.Stop()
+		blank := author.Backup()
+		author.Start()
+		join(author, three...)
+		write(t, author, 0, 100)
+		awaitSeen(t, author, 100)
+		number := author.Journal().Number()
+		author.Stop()
+		author.Restore(blank).Start()
+		join(author, three...)
+		awaitLost := func(what string, entries uint64, noticed bool) {
+			testnet.AwaitNil(t, what, func() error {
+				got, err := fixture.APIOf(author).VerifyJournal(t.Context())
+				if err == nil && (got.Entries != entries || len(got.Lost) != 1 || got.Lost[0].Journal != number || got.Lost[0].Cosigned != 100 || got.Lost[0].Noticed.IsZero() == noticed) {
+					err = fmt.Errorf("%+v", got)
+				}
+				return err
+			})
+		}
+		awaitLost("the witnesses to name what is missing", 0, false)
+		write(t, author, 0, 10)
+		awaitLost("the journal to name what is missing", 11, true)
+		if !author.Log("missing here") {
+			t.Error("the log does not tell")
+		}
+	})
 }
 
 // A restored host starts a new journal that records the old one and its cosigned size, including cosignatures after
 // the backup.
 func TestRestoredJournal(t *testing.T) {
-	t.Parallel()
-	author, three := journaling(t)
-	id := author.Publish("app:1", fixture.TinyImage(1101)).Author
-	fixture.AwaitSameLog(t, id, 2, three...)
-	write(t, author, 0, 100)
-	awaitSeen(t, author, 100)
-	number := author.Journal().Number()
-	author.Stop()
-	backup := author.Backup()
-	author.Start()
-	join(author, three...)
-	write(t, author, 100, 200)
-	awaitSeen(t, author, 200)
-	author.Stop()
+	sim.Run(t, func(t *sim.T) {
+		author, three := journaling(t)
+		id := author.Publish("app:1", fixture.TinyImage(1101)).Author
+		fixture.AwaitSameLog(t, id, 2, three...)
+		write(t, author, 0, 100)
+		awaitSeen(t, author, 100)
+		number := author.Journal().Number()
+		author.Stop()
+		backup := author.Backup()
+		author.Start()
+		join(author, three...)
+		write(t, author, 100, 200)
+		awaitSeen(t, author, 200)
+		author.Stop()
 
-	restoreTo(t, author, backup).Start()
-	join(author, three...)
-	write(t, author, 0, 10)
-	testnet.AwaitNil(t, "the new journal to name the old one", func() error {
-		got, err := fixture.APIOf(author).VerifyJournal(t.Context())
-		if err != nil {
-			return err
+		restoreTo(t, author, backup).Start()
+		join(author, three...)
+		write(t, author, 0, 10)
+		testnet.AwaitNil(t, "the new journal to name the old one", func() error {
+			got, err := fixture.APIOf(author).VerifyJournal(t.Context())
+			if err != nil {
+				return err
+			}
+			b := got.Before
+			if got.Journal == number || b == nil || b.Journal != number || b.Cosigned != 200 || !b.Restored || len(got.Lost) > 0 || got.CosignedBy != 3 || got.Cosigned != got.Entries {
+				return fmt.Errorf("%+v, before %+v", got, b)
+			}
+			return nil
+		})
+		page, err := fixture.APIOf(author).JournalEntries(t.Context(), api.JournalRequest{})
+		if err != nil || page.Entries[0].Action != "follows" || page.Entries[0].ID != fmt.Sprint(number) {
+			t.Errorf("%+v, %v", page, err)
 		}
-		b := got.Before
-		if got.Journal == number || b == nil || b.Journal != number || b.Cosigned != 200 || !b.Restored || len(got.Lost) > 0 || got.CosignedBy != 3 || got.Cosigned != got.Entries {
-			return fmt.Errorf("%+v, before %+v", got, b)
-		}
-		return nil
 	})
-	page, err := fixture.APIOf(author).JournalEntries(t.Context(), api.JournalRequest{})
-	if err != nil || page.Entries[0].Action != "follows" || page.Entries[0].ID != fmt.Sprint(number) {
-		t.Errorf("%+v, %v", page, err)
-	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // TestKeysChangeWhilePublishing rotates keys between and during releases. All nodes accept every release under the
@@ -71,47 +72,48 @@ func TestKeysChangeWhilePublishing(t *testing.T) {
 
 // Once a known image is revoked, no node accepts it or issues a new proof for it.
 func TestRevocationReachesEverybody(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 4).Start().Connect().AwaitPeers(3)
-	author := net.Node(0)
-	pub := author.Publish("weather:1.0", testnet.Image{Seed: 720, Layers: []int64{10 << 10}, Title: "Weather station"})
-	for _, nd := range net.Nodes()[1:] {
-		nd.AwaitSearch("weather station", pub.Digest)
-	}
-	if _, err := author.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: pub.Digest, Reason: "rain"}); err != nil {
-		t.Fatal(err)
-	}
-	name := pub.Author + "/weather:1.0"
-	for _, nd := range net.Nodes() {
-		testnet.AwaitNil(t, nd.String()+" to refuse it", func() error {
-			v, err := nd.Exchange().Verify(t.Context(), name, nil)
-			if err == nil && v.Verdict.Accepted {
-				err = errors.New("accepted")
-			}
-			return err
-		})
-		if p, err := nd.Exchange().ProveRelease(t.Context(), name); err == nil {
-			t.Errorf("%s proves %+v", nd, p)
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 4).Start().Connect().AwaitPeers(3)
+		author := net.Node(0)
+		pub := author.Publish("weather:1.0", testnet.Image{Seed: 720, Layers: []int64{10 << 10}, Title: "Weather station"})
+		for _, nd := range net.Nodes()[1:] {
+			nd.AwaitSearch("weather station", pub.Digest)
 		}
-		testnet.AwaitNil(t, nd.String()+" not to find it", func() error { return findsNone(t.Context(), nd, "weather station") })
-	}
-	author.Restart()
-	if err := findsNone(t.Context(), author, "weather station"); err != nil {
-		t.Errorf("after a restart: %v", err)
-	}
-	if _, err := author.Exchange().RebuildIndex(t.Context(), nil); err != nil {
-		t.Fatal(err)
-	}
-	if err := findsNone(t.Context(), author, "weather station"); err != nil {
-		t.Errorf("after a rebuild: %v", err)
-	}
-	for _, nd := range net.Nodes()[1:] {
-		nd.Connect(author)
-	}
-	again := author.Publish("weather:1.0", testnet.Image{Seed: 721, Layers: []int64{10 << 10}, Title: "Weather station"})
-	for _, nd := range net.Nodes() {
-		nd.AwaitSearch("weather station", again.Digest)
-	}
+		if _, err := author.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: pub.Digest, Reason: "rain"}); err != nil {
+			t.Fatal(err)
+		}
+		name := pub.Author + "/weather:1.0"
+		for _, nd := range net.Nodes() {
+			testnet.AwaitNil(t, nd.String()+" to refuse it", func() error {
+				v, err := nd.Exchange().Verify(t.Context(), name, nil)
+				if err == nil && v.Verdict.Accepted {
+					err = errors.New("accepted")
+				}
+				return err
+			})
+			if p, err := nd.Exchange().ProveRelease(t.Context(), name); err == nil {
+				t.Errorf("%s proves %+v", nd, p)
+			}
+			testnet.AwaitNil(t, nd.String()+" not to find it", func() error { return findsNone(t.Context(), nd, "weather station") })
+		}
+		author.Restart()
+		if err := findsNone(t.Context(), author, "weather station"); err != nil {
+			t.Errorf("after a restart: %v", err)
+		}
+		if _, err := author.Exchange().RebuildIndex(t.Context(), nil); err != nil {
+			t.Fatal(err)
+		}
+		if err := findsNone(t.Context(), author, "weather station"); err != nil {
+			t.Errorf("after a rebuild: %v", err)
+		}
+		for _, nd := range net.Nodes()[1:] {
+			nd.Connect(author)
+		}
+		again := author.Publish("weather:1.0", testnet.Image{Seed: 721, Layers: []int64{10 << 10}, Title: "Weather station"})
+		for _, nd := range net.Nodes() {
+			nd.AwaitSearch("weather station", again.Digest)
+		}
+	})
 }
 
 func findsNone(ctx context.Context, nd *testnet.Node, query string) error {

@@ -12,7 +12,7 @@ import (
 )
 
 // pushLayout pushes an image to the registry of a node.
-func pushLayout(t *testing.T, registry, repo, tag string, l *testnet.Layout) {
+func pushLayout(t testing.TB, registry, repo, tag string, l *testnet.Layout) {
 	t.Helper()
 	base := "http://" + registry + "/v2/" + repo
 	for d := range l.Blobs {
@@ -31,13 +31,13 @@ func pushLayout(t *testing.T, registry, repo, tag string, l *testnet.Layout) {
 	fixture.MustRequest(t, http.MethodPut, base+"/manifests/"+tag, l.Root.MediaType, root)
 }
 
-func deleteManifest(t *testing.T, registry, repo string, d digest.Digest) {
+func deleteManifest(t testing.TB, registry, repo string, d digest.Digest) {
 	t.Helper()
 	fixture.MustRequest(t, http.MethodDelete, "http://"+registry+"/v2/"+repo+"/manifests/"+d.String(), "", nil)
 }
 
 // pullLayout pulls all of an image through the registry of a node.
-func pullLayout(t *testing.T, registry, repo, tag string, l *testnet.Layout) {
+func pullLayout(t testing.TB, registry, repo, tag string, l *testnet.Layout) {
 	t.Helper()
 	base := "http://" + registry + "/v2/" + repo
 	if got := digest.FromBytes(fixture.MustRequest(t, http.MethodGet, base+"/manifests/"+tag, "", nil)); got != l.Root.Digest {

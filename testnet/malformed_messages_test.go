@@ -33,7 +33,7 @@ var spoken = []protocol.ID{
 }
 
 // stranger is a bare libp2p host: a peer that keeps no rule of ours at all.
-func stranger(t *testing.T, victim *testnet.Node) host.Host {
+func stranger(t testing.TB, victim *testnet.Node) host.Host {
 	t.Helper()
 	h, err := libp2p.New(
 		libp2p.ListenAddrStrings("/ip4/127.0.0.1/tcp/0"), libp2p.Transport(tcp.NewTCPTransport),
@@ -54,7 +54,7 @@ func stranger(t *testing.T, victim *testnet.Node) host.Host {
 }
 
 // garbage gives streams of bytes that no protocol of ours has in it.
-func garbage(t *testing.T) map[string][]byte {
+func garbage(t testing.TB) map[string][]byte {
 	t.Helper()
 	noise := make([]byte, 4096)
 	if _, err := rand.Read(noise); err != nil {
@@ -105,7 +105,7 @@ func TestGarbageFrames(t *testing.T) {
 }
 
 // throw opens a stream, writes, and reads what little comes back.
-func throw(t *testing.T, h host.Host, victim *testnet.Node, proto protocol.ID, name string, b []byte) {
+func throw(t testing.TB, h host.Host, victim *testnet.Node, proto protocol.ID, name string, b []byte) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()

@@ -14,14 +14,14 @@ import (
 // A company has a private network, acme, which is the first one of all its nodes. Alice founded it.
 type company struct {
 	*testnet.Net
-	t     *testing.T
+	t     testing.TB
 	alice *testnet.Node
 
 	mu     sync.Mutex
 	change map[int]func(*node.Config)
 }
 
-func newCompany(t *testing.T, change ...func(*node.Config)) *company {
+func newCompany(t testing.TB, change ...func(*node.Config)) *company {
 	t.Helper()
 	c := &company{Net: testnet.New(t, 1), t: t, change: map[int]func(*node.Config){}}
 	c.Configure(func(i int, cfg *node.Config) {
@@ -86,7 +86,7 @@ func (c *company) remove(name string) {
 	}
 }
 
-func smallImage(t *testing.T, seed uint64) *testnet.Layout {
+func smallImage(t testing.TB, seed uint64) *testnet.Layout {
 	t.Helper()
 	return testnet.Image{Seed: seed, Layers: []int64{100_000}}.Lay(t)
 }

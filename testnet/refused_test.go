@@ -9,10 +9,11 @@ import (
 
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // refusedAtOnce wants a target to be refused long before its fetch has no time left.
-func refusedAtOnce(t *testing.T, n *testnet.Node, what, target string, want error, says string) {
+func refusedAtOnce(t testing.TB, n *testnet.Node, what, target string, want error, says string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), testnet.Patience)
 	defer cancel()
@@ -25,53 +26,55 @@ func refusedAtOnce(t *testing.T, n *testnet.Node, what, target string, want erro
 // A revoked image is refused at once with the author's reason, however it is requested. This holds whether or not the
 // node stores the image or knows the author, and while the author is offline.
 func TestRevokedIsRefusedAtOnce(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
-	publisher, holder := net.Node(0), net.Node(1)
-	here := publisher.Publish("app:here", testnet.Image{Seed: 41, Layers: []int64{200 << 10}})
-	away := publisher.Publish("app:away", testnet.Image{Seed: 42, Layers: []int64{200 << 10}})
-	holder.Fetch(here.Magnet)
-	for _, p := range []exchange.Published{here, away} {
-		if _, err := publisher.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: p.Digest, Reason: "it has a hole"}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	refuse := func(n *testnet.Node, when string) {
-		t.Helper()
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
+		publisher, holder := net.Node(0), net.Node(1)
+		here := publisher.Publish("app:here", testnet.Image{Seed: 41, Layers: []int64{200 << 10}})
+		away := publisher.Publish("app:away", testnet.Image{Seed: 42, Layers: []int64{200 << 10}})
+		holder.Fetch(here.Magnet)
 		for _, p := range []exchange.Published{here, away} {
-			repo, tag, _ := strings.Cut(p.Ref, ":")
-			repo = p.Author + "/" + repo[strings.Index(repo, "/")+1:]
-			for what, target := range map[string]string{
-				"tag": repo + ":" + tag, "digest": repo + "@" + p.Digest, "link": p.Magnet, "link without an author": testnet.BareMagnet(t, p.Magnet),
-			} {
-				refusedAtOnce(t, n, when+", "+what+" of "+tag, target, exchange.ErrRejected, `saying "it has a hole"`)
+			if _, err := publisher.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: p.Digest, Reason: "it has a hole"}); err != nil {
+				t.Fatal(err)
 			}
 		}
-	}
-	testnet.AwaitNil(t, "the holder to hear of it", func() error {
-		v, err := holder.Exchange().Verify(t.Context(), away.Magnet, nil)
-		if err == nil && v.Verdict.Accepted {
-			err = errors.New("it is accepted")
+		refuse := func(n *testnet.Node, when string) {
+			t.Helper()
+			for _, p := range []exchange.Published{here, away} {
+				repo, tag, _ := strings.Cut(p.Ref, ":")
+				repo = p.Author + "/" + repo[strings.Index(repo, "/")+1:]
+				for what, target := range map[string]string{
+					"tag": repo + ":" + tag, "digest": repo + "@" + p.Digest, "link": p.Magnet, "link without an author": testnet.BareMagnet(t, p.Magnet),
+				} {
+					refusedAtOnce(t, n, when+", "+what+" of "+tag, target, exchange.ErrRejected, `saying "it has a hole"`)
+				}
+			}
 		}
-		return err
+		testnet.AwaitNil(t, "the holder to hear of it", func() error {
+			v, err := holder.Exchange().Verify(t.Context(), away.Magnet, nil)
+			if err == nil && v.Verdict.Accepted {
+				err = errors.New("it is accepted")
+			}
+			return err
+		})
+		refuse(holder, "knows the author")
+		name := strings.Replace(here.Digest, ":", "-", 1)
+		if _, err := holder.Exchange().TorrentFile(t.Context(), name); !errors.Is(err, exchange.ErrNotFound) || !strings.Contains(err.Error(), "it has a hole") {
+			t.Errorf("the web seed says %v", err)
+		}
+		refuse(net.Add(publisher), "new")
+		publisher.Stop()
+		refuse(holder, "author away")
 	})
-	refuse(holder, "knows the author")
-	name := strings.Replace(here.Digest, ":", "-", 1)
-	if _, err := holder.Exchange().TorrentFile(t.Context(), name); !errors.Is(err, exchange.ErrNotFound) || !strings.Contains(err.Error(), "it has a hole") {
-		t.Errorf("the web seed says %v", err)
-	}
-	refuse(net.Add(publisher), "new")
-	publisher.Stop()
-	refuse(holder, "author away")
 }
 
 // A digest that the author never released is refused at once.
 func TestWrongDigestIsRefusedAtOnce(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
-	p := net.Node(0).Publish("app:1", testnet.Image{Seed: 43, Layers: []int64{1000}})
-	const none = "@sha256:0000000000000000000000000000000000000000000000000000000000000000"
-	for _, n := range []*testnet.Node{net.Node(1), net.Add(net.Node(0))} {
-		refusedAtOnce(t, n, "digest", p.Author+"/app"+none, exchange.ErrNotFound, "has no image")
-	}
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
+		p := net.Node(0).Publish("app:1", testnet.Image{Seed: 43, Layers: []int64{1000}})
+		const none = "@sha256:0000000000000000000000000000000000000000000000000000000000000000"
+		for _, n := range []*testnet.Node{net.Node(1), net.Add(net.Node(0))} {
+			refusedAtOnce(t, n, "digest", p.Author+"/app"+none, exchange.ErrNotFound, "has no image")
+		}
+	})
 }

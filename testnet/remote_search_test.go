@@ -10,18 +10,19 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // indexedNet has a publisher of app:1 and app:2, an index node, and a laptop that keeps no stranger's log.
 type indexedNet struct {
 	*testnet.Net
-	t                    *testing.T
+	t                    testing.TB
 	alice, index, laptop *testnet.Node
 	app                  api.Published // app:2
 	noRemoteSearch       bool
 }
 
-func newIndexedNet(t *testing.T) *indexedNet {
+func newIndexedNet(t testing.TB) *indexedNet {
 	t.Helper()
 	n := &indexedNet{Net: testnet.New(t, 3), t: t}
 	n.Configure(func(i int, cfg *node.Config) {
@@ -72,138 +73,143 @@ func (n *indexedNet) replaceIndex() *testnet.Hostile {
 }
 
 func TestRemoteResultCanBeShownAndFetched(t *testing.T) {
-	t.Parallel()
-	n := newIndexedNet(t)
-	n.index.Fetch(n.app.Magnet)
-	n.alice.Stop()
-	n.laptop.PublishLayout("app:mine", smallImage(t, 6503))
+	sim.Run(t, func(t *sim.T) {
+		n := newIndexedNet(t)
+		n.index.Fetch(n.app.Magnet)
+		n.alice.Stop()
+		n.laptop.PublishLayout("app:mine", smallImage(t, 6503))
 
-	req := api.SearchRequest{Query: "app", Group: true}
-	found := n.awaitRemote(req, 2)
-	mine, hers := found[0], found[1]
-	if mine.Ref != "me/app:mine" || mine.Via != nil || hers.Digest != n.app.Digest || hers.OtherTags != 1 ||
-		!slices.Equal(hers.Via, []string{n.index.ID().String()}) {
-		t.Errorf("found %+v", found)
-	}
-	if last := n.awaitRemote(api.SearchRequest{Query: "app", Offset: 2}, 3); len(last) != 1 {
-		t.Errorf("last page: %+v", last)
-	}
-	if page := n.search(req); page.Total != 1 || page.Remote.State != api.RemoteAvailable {
-		t.Errorf("a plain search after a remote one: %+v", page)
-	}
-	c := clientOf(n.laptop)
-	for _, short := range []string{"app:2", hers.Author[:8] + "…" + hers.Author[len(hers.Author)-4:] + "/app:2"} {
-		if names, err := c.FullImages(t.Context(), short, false); err != nil || len(names) != 1 || names[0].Name != hers.Ref {
-			t.Errorf("%s expands to %+v, %v", short, names, err)
+		req := api.SearchRequest{Query: "app", Group: true}
+		found := n.awaitRemote(req, 2)
+		mine, hers := found[0], found[1]
+		if mine.Ref != "me/app:mine" || mine.Via != nil || hers.Digest != n.app.Digest || hers.OtherTags != 1 ||
+			!slices.Equal(hers.Via, []string{n.index.ID().String()}) {
+			t.Errorf("found %+v", found)
 		}
-	}
-	testnet.AwaitNil(t, "the result to be shown", func() error {
-		_, err := c.Show(t.Context(), hers.Ref)
-		return err
+		if last := n.awaitRemote(api.SearchRequest{Query: "app", Offset: 2}, 3); len(last) != 1 {
+			t.Errorf("last page: %+v", last)
+		}
+		if page := n.search(req); page.Total != 1 || page.Remote.State != api.RemoteAvailable {
+			t.Errorf("a plain search after a remote one: %+v", page)
+		}
+		c := clientOf(n.laptop)
+		for _, short := range []string{"app:2", hers.Author[:8] + "…" + hers.Author[len(hers.Author)-4:] + "/app:2"} {
+			if names, err := c.FullImages(t.Context(), short, false); err != nil || len(names) != 1 || names[0].Name != hers.Ref {
+				t.Errorf("%s expands to %+v, %v", short, names, err)
+			}
+		}
+		testnet.AwaitNil(t, "the result to be shown", func() error {
+			_, err := c.Show(t.Context(), hers.Ref)
+			return err
+		})
+		n.laptop.Fetch(hers.Ref)
 	})
-	n.laptop.Fetch(hers.Ref)
 }
 
 func TestRemoteSearchFindsSharedImages(t *testing.T) {
-	t.Parallel()
-	n, origin := newIndexedNet(t), fixture.NewOrigin(t)
-	origin.Push(smallImage(t, 6504), "1.0")
-	name := origin.Host + "/org/app"
-	fixture.Share(t, n.alice, api.ShareRequest{Name: name + ":1.0"})
-	origin.GoOffline()
+	sim.Run(t, func(t *sim.T) {
+		n, origin := newIndexedNet(t), fixture.NewOrigin(t)
+		origin.Push(smallImage(t, 6504), "1.0")
+		name := origin.Host + "/org/app"
+		fixture.Share(t, n.alice, api.ShareRequest{Name: name + ":1.0"})
+		origin.GoOffline()
 
-	f := n.awaitRemote(api.SearchRequest{Query: "org"}, 1)[0]
-	if f.Ref != name+":1.0" || f.Shared.People != 1 || len(f.Via) != 1 {
-		t.Errorf("found %+v", f)
-	}
-	n.awaitRemote(api.SearchRequest{Query: f.Digest}, 1)
-	n.awaitRemote(api.SearchRequest{Query: "org", Platform: "linux/riscv64"}, 0)
-	testnet.AwaitNil(t, "the result to be shown", func() error {
-		_, err := clientOf(n.laptop).Show(t.Context(), f.Ref)
-		return err
+		f := n.awaitRemote(api.SearchRequest{Query: "org"}, 1)[0]
+		if f.Ref != name+":1.0" || f.Shared.People != 1 || len(f.Via) != 1 {
+			t.Errorf("found %+v", f)
+		}
+		n.awaitRemote(api.SearchRequest{Query: f.Digest}, 1)
+		n.awaitRemote(api.SearchRequest{Query: "org", Platform: "linux/riscv64"}, 0)
+		testnet.AwaitNil(t, "the result to be shown", func() error {
+			_, err := clientOf(n.laptop).Show(t.Context(), f.Ref)
+			return err
+		})
+		n.laptop.Fetch(name + "@" + f.Digest)
 	})
-	n.laptop.Fetch(name + "@" + f.Digest)
 }
 
 // The only index node replays a revoked release. The search cannot notice that, but the fetch does.
 func TestThreatReplayedResultIsNotFetched(t *testing.T) {
-	t.Parallel()
-	n := newIndexedNet(t)
-	n.replaceIndex()
-	if _, err := clientOf(n.alice).Revoke(t.Context(), api.RevokeRequest{Target: "me/app:2"}); err != nil {
-		t.Fatal(err)
-	}
-	req := api.SearchRequest{Query: "app:2"}
-	n.laptop.Refuses(n.awaitRemote(req, 1)[0].Ref, ledger.RuleUnrevoked)
-	n.awaitRemote(req, 0)
+	sim.Run(t, func(t *sim.T) {
+		n := newIndexedNet(t)
+		n.replaceIndex()
+		if _, err := clientOf(n.alice).Revoke(t.Context(), api.RevokeRequest{Target: "me/app:2"}); err != nil {
+			t.Fatal(err)
+		}
+		req := api.SearchRequest{Query: "app:2"}
+		n.laptop.Refuses(n.awaitRemote(req, 1)[0].Ref, ledger.RuleUnrevoked)
+		n.awaitRemote(req, 0)
+	})
 }
 
 // The index node answers every query with app:2, and with a release by an author whom it made up without work.
 func TestThreatLyingIndexNodeSendsSpam(t *testing.T) {
-	t.Parallel()
-	n, idler := newIndexedNet(t), testnet.Idler(t)
-	madeUp := idler.History()
-	madeUp.Release(testnet.Invent("app", "1"))
-	prove := func(l *ledger.Ledger, author ledger.AuthorID, tag string) []byte {
-		entry, err := l.Tagged(author, "app", tag)
-		if err != nil {
+	sim.Run(t, func(t *sim.T) {
+		n, idler := newIndexedNet(t), testnet.Idler(t)
+		madeUp := idler.History()
+		madeUp.Release(testnet.Invent("app", "1"))
+		prove := func(l *ledger.Ledger, author ledger.AuthorID, tag string) []byte {
+			entry, err := l.Tagged(author, "app", tag)
+			if err != nil {
+				t.Fatal(err)
+			}
+			p, _, err := l.ProveCurrent(t.Context(), author, entry)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return p.Encode()
+		}
+		spam := fmt.Appendf(nil, `{"results":[{"proof":%s},{"proof":%s}]}`,
+			prove(n.alice.Exchange().Ledger, ledger.AuthorID(n.app.Author), "2"), prove(madeUp.Ledger, idler.ID, "1"))
+		n.replaceIndex().Answer("search", func([]byte) ([]byte, error) { return spam, nil })
+		for query, total := range map[string]int{"app": 1, "postgres": 0, "app:1": 0, "app platform:linux/s390x": 0} {
+			n.awaitRemote(api.SearchRequest{Query: query}, total)
+		}
+		block := api.BlockRequest{Target: n.app.Digest, Reason: "spam"}
+		if _, err := clientOf(n.laptop).Block(t.Context(), block); err != nil {
 			t.Fatal(err)
 		}
-		p, _, err := l.ProveCurrent(t.Context(), author, entry)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return p.Encode()
-	}
-	spam := fmt.Appendf(nil, `{"results":[{"proof":%s},{"proof":%s}]}`,
-		prove(n.alice.Exchange().Ledger, ledger.AuthorID(n.app.Author), "2"), prove(madeUp.Ledger, idler.ID, "1"))
-	n.replaceIndex().Answer("search", func([]byte) ([]byte, error) { return spam, nil })
-	for query, total := range map[string]int{"app": 1, "postgres": 0, "app:1": 0, "app platform:linux/s390x": 0} {
-		n.awaitRemote(api.SearchRequest{Query: query}, total)
-	}
-	block := api.BlockRequest{Target: n.app.Digest, Reason: "spam"}
-	if _, err := clientOf(n.laptop).Block(t.Context(), block); err != nil {
-		t.Fatal(err)
-	}
-	n.awaitRemote(api.SearchRequest{Query: "app"}, 0)
+		n.awaitRemote(api.SearchRequest{Query: "app"}, 0)
+	})
 }
 
 func TestThreatSearchDisclosesWords(t *testing.T) {
-	t.Parallel()
-	n := newIndexedNet(t)
-	spy, c := n.replaceIndex(), clientOf(n.laptop)
-	fixture.AddNetwork(t, c, api.NetworkRequest{Name: "acme"})
-	private, err := fixture.TryPublish(t, c.In("acme"), "me/payroll:1", smallImage(t, 6505))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := c.SetAlias(t.Context(), api.Alias{Name: "boss", Author: string(testnet.Idler(t).ID)}); err != nil {
-		t.Fatal(err)
-	}
-	wantState := func(req api.SearchRequest, want string) {
-		t.Helper()
-		if got := n.search(req).Remote; (got == nil) != (want == "") || got != nil && got.State != want {
-			t.Errorf("%+v: got %+v, want %q", req, got, want)
+	sim.Run(t, func(t *sim.T) {
+		n := newIndexedNet(t)
+		spy, c := n.replaceIndex(), clientOf(n.laptop)
+		fixture.AddNetwork(t, c, api.NetworkRequest{Name: "acme"})
+		private, err := fixture.TryPublish(t, c.In("acme"), "me/payroll:1", smallImage(t, 6505))
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	wantState(api.SearchRequest{Query: "app"}, api.RemoteAvailable)
-	for _, query := range []string{"acme/me/payroll", private.Digest, private.Magnet, "boss/app"} {
-		wantState(api.SearchRequest{Query: query, Remote: true}, api.RemoteWithheld)
-	}
-	wantState(api.SearchRequest{Query: "author:boss", Remote: true}, "")
-	wantState(api.SearchRequest{Signer: "trusted", Remote: true}, "")
-	wantState(api.SearchRequest{Local: true, Remote: true}, "")
-	req := api.SearchRequest{Query: "payroll", Remote: true}
-	if _, total, err := c.In("acme").Search(t.Context(), req); err != nil || total != 1 {
-		t.Errorf("in the private network: %d results, %v", total, err)
-	}
-	fixture.Get(t, "http://"+n.laptop.Addresses().Registry+"/v1/search?q=app&remote=true")
-	if asked := spy.Asked("search"); asked > 0 {
-		t.Errorf("the index node got %d queries", asked)
-	}
-	n.awaitRemote(api.SearchRequest{Query: "app"}, 2)
+		if err := c.SetAlias(t.Context(), api.Alias{Name: "boss", Author: string(testnet.Idler(t).ID)}); err != nil {
+			t.Fatal(err)
+		}
+		wantState := func(req api.SearchRequest, want string) {
+			t.Helper()
+			if got := n.search(req).Remote; (got == nil) != (want == "") || got != nil && got.State != want {
+				t.Errorf("%+v: got %+v, want %q", req, got, want)
+			}
+		}
+		wantState(api.SearchRequest{Query: "app"}, api.RemoteAvailable)
+		for _, query := range []string{"acme/me/payroll", private.Digest, private.Magnet, "boss/app"} {
+			wantState(api.SearchRequest{Query: query, Remote: true}, api.RemoteWithheld)
+		}
+		wantState(api.SearchRequest{Query: "author:boss", Remote: true}, "")
+		wantState(api.SearchRequest{Signer: "trusted", Remote: true}, "")
+		wantState(api.SearchRequest{Local: true, Remote: true}, "")
+		req := api.SearchRequest{Query: "payroll", Remote: true}
+		if _, total, err := c.In("acme").Search(t.Context(), req); err != nil || total != 1 {
+			t.Errorf("in the private network: %d results, %v", total, err)
+		}
+		fixture.Get(t, "http://"+n.laptop.Addresses().Registry+"/v1/search?q=app&remote=true")
+		if asked := spy.Asked("search"); asked > 0 {
+			t.Errorf("the index node got %d queries", asked)
+		}
+		n.awaitRemote(api.SearchRequest{Query: "app"}, 2)
 
-	n.noRemoteSearch = true
-	n.laptop.Restart()
-	wantState(req, api.RemoteOff)
+		n.noRemoteSearch = true
+		n.laptop.Restart()
+		wantState(req, api.RemoteOff)
+	})
 }

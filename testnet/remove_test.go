@@ -19,11 +19,12 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // remover removes images from a node, as commands do.
 type remover struct {
-	t *testing.T
+	t testing.TB
 	n *testnet.Node
 }
 
@@ -67,42 +68,43 @@ func (r remover) names() (names []string) {
 // Removing a fetched image deletes its unshared blobs and stops seeding it, also after a restart. An image that shares
 // a layer stays complete.
 func TestRemoveFetched(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
-	base := testnet.Image{Seed: 900, Layers: []int64{300_000}}
-	other := base
-	other.Layers = []int64{300_000, 200_000}
-	gone, kept := base.Lay(t), other.Lay(t)
-	one, two := net.Node(0).PublishLayout("one:1", gone), net.Node(0).PublishLayout("two:1", kept)
-	n, late := net.Node(1), net.Node(2)
-	n.Fetch(one.Magnet)
-	n.Fetch(two.Magnet)
-	r := remover{t, n}
-	got, err := r.try(one.Author+"/one:1", false)
-	if err != nil || got.Digest != one.Digest || got.Freed <= 0 || got.Freed > 100_000 {
-		t.Fatalf("removed %+v (%v)", got, err)
-	}
-	check := func(when string) {
-		t.Helper()
-		if fixture.Holds(t, n, one) || !fixture.Holds(t, n, two) || layersOn(n, kept) != len(kept.Blobs) || layersOn(n, gone) != 1 {
-			t.Errorf("%s: gives one %t, two %t; %d files of %d, and %d of what went", when, fixture.Holds(t, n, one), fixture.Holds(t, n, two), layersOn(n, kept), len(kept.Blobs), layersOn(n, gone))
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
+		base := testnet.Image{Seed: 900, Layers: []int64{300_000}}
+		other := base
+		other.Layers = []int64{300_000, 200_000}
+		gone, kept := base.Lay(t), other.Lay(t)
+		one, two := net.Node(0).PublishLayout("one:1", gone), net.Node(0).PublishLayout("two:1", kept)
+		n, late := net.Node(1), net.Node(2)
+		n.Fetch(one.Magnet)
+		n.Fetch(two.Magnet)
+		r := remover{t, n}
+		got, err := r.try(one.Author+"/one:1", false)
+		if err != nil || got.Digest != one.Digest || got.Freed <= 0 || got.Freed > 100_000 {
+			t.Fatalf("removed %+v (%v)", got, err)
 		}
-		if names := r.names(); len(names) != 1 || !strings.HasSuffix(names[0], "/two:1") {
-			t.Errorf("%s: the images are %q", when, names)
+		check := func(when string) {
+			t.Helper()
+			if fixture.Holds(t, n, one) || !fixture.Holds(t, n, two) || layersOn(n, kept) != len(kept.Blobs) || layersOn(n, gone) != 1 {
+				t.Errorf("%s: gives one %t, two %t; %d files of %d, and %d of what went", when, fixture.Holds(t, n, one), fixture.Holds(t, n, two), layersOn(n, kept), len(kept.Blobs), layersOn(n, gone))
+			}
+			if names := r.names(); len(names) != 1 || !strings.HasSuffix(names[0], "/two:1") {
+				t.Errorf("%s: the images are %q", when, names)
+			}
 		}
-	}
-	check("at once")
-	r.refuses(one.Digest, false, api.ErrNotFound)
-	net.Node(0).Stop()
-	n.Restart().Connect(late)
-	n.AwaitPeers(1)
-	check("after a restart")
-	if _, err := late.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: one.Magnet, Timeout: 2 * time.Second}, nil); err == nil {
-		t.Error("others still get it")
-	}
-	out := filepath.Join(t.TempDir(), "out")
-	late.FetchTo(two.Magnet, "oci:"+out)
-	testnet.SameLayout(t, kept, out)
+		check("at once")
+		r.refuses(one.Digest, false, api.ErrNotFound)
+		net.Node(0).Stop()
+		n.Restart().Connect(late)
+		n.AwaitPeers(1)
+		check("after a restart")
+		if _, err := late.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: one.Magnet, Timeout: 2 * time.Second}, nil); err == nil {
+			t.Error("others still get it")
+		}
+		out := filepath.Join(t.TempDir(), "out")
+		late.FetchTo(two.Magnet, "oci:"+out)
+		testnet.SameLayout(t, kept, out)
+	})
 }
 
 // As with docker rmi, removing a name only untags, and the image is deleted with the last name that the user
@@ -140,65 +142,67 @@ func TestRemoveNames(t *testing.T) {
 // Removing the user's own release needs confirmation. It is no longer seeded, even after a restart with its blobs
 // still present, until it is published again.
 func TestRemovePublished(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
-	n, r := net.Node(0), remover{t, net.Node(0)}
-	l := small(902, 100).Lay(t)
-	pushLayout(t, n.Addresses().Registry, "me/app", "pushed", l)
-	req := exchange.PublishRequest{Source: "blobs:" + l.Root.Digest.String(), As: "me/app:1"}
-	pub, err := n.Exchange().Publish(t.Context(), req, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r.refuses("me/app:1", false, api.ErrKept)
-	if !fixture.Holds(t, n, pub) {
-		t.Fatal("it went without a yes")
-	}
-	r.remove("me/app:1")
-	n.Restart()
-	if fixture.Holds(t, n, pub) || len(r.names()) != 0 || layersOn(n, l) != len(l.Blobs) {
-		t.Errorf("after a restart it is given: %t, the images are %q, %d files are here", fixture.Holds(t, n, pub), r.names(), layersOn(n, l))
-	}
-	if _, err := n.Exchange().Publish(t.Context(), req, nil); err != nil || !fixture.Holds(t, n, pub) {
-		t.Errorf("published again: %v", err)
-	}
-	if n.Restart(); !fixture.Holds(t, n, pub) {
-		t.Error("and then it went with a restart")
-	}
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
+		n, r := net.Node(0), remover{t, net.Node(0)}
+		l := small(902, 100).Lay(t)
+		pushLayout(t, n.Addresses().Registry, "me/app", "pushed", l)
+		req := exchange.PublishRequest{Source: "blobs:" + l.Root.Digest.String(), As: "me/app:1"}
+		pub, err := n.Exchange().Publish(t.Context(), req, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.refuses("me/app:1", false, api.ErrKept)
+		if !fixture.Holds(t, n, pub) {
+			t.Fatal("it went without a yes")
+		}
+		r.remove("me/app:1")
+		n.Restart()
+		if fixture.Holds(t, n, pub) || len(r.names()) != 0 || layersOn(n, l) != len(l.Blobs) {
+			t.Errorf("after a restart it is given: %t, the images are %q, %d files are here", fixture.Holds(t, n, pub), r.names(), layersOn(n, l))
+		}
+		if _, err := n.Exchange().Publish(t.Context(), req, nil); err != nil || !fixture.Holds(t, n, pub) {
+			t.Errorf("published again: %v", err)
+		}
+		if n.Restart(); !fixture.Holds(t, n, pub) {
+			t.Error("and then it went with a restart")
+		}
+	})
 }
 
 // A followed repository does not refetch a removed image, but does fetch the next release.
 func TestRemoveFollowed(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{CheckEvery: 100 * time.Millisecond})).Start().Connect().AwaitPeers(1)
-	first := net.Node(0).Publish("app:1", small(903, 100))
-	n, r := net.Node(1), remover{t, net.Node(1)}
-	pin(t, n, exchange.PinRequest{Target: first.Author + "/app", Follow: true})
-	r.refuses(first.Digest, false, api.ErrKept)
-	if got := r.remove(first.Digest); !strings.Contains(strings.Join(got.Notes, " "), "dockchain unpin "+first.Author+"/app") {
-		t.Errorf("it does not tell that it is followed: %+v", got)
-	}
-	second := net.Node(0).Publish("app:2", small(904, 100))
-	testnet.Await(t, "the next release, and its record", func() bool {
-		all, err := n.Exchange().Store.AllHeld()
-		if err != nil {
-			t.Fatal(err)
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{CheckEvery: 100 * time.Millisecond})).Start().Connect().AwaitPeers(1)
+		first := net.Node(0).Publish("app:1", small(903, 100))
+		n, r := net.Node(1), remover{t, net.Node(1)}
+		pin(t, n, exchange.PinRequest{Target: first.Author + "/app", Follow: true})
+		r.refuses(first.Digest, false, api.ErrKept)
+		if got := r.remove(first.Digest); !strings.Contains(strings.Join(got.Notes, " "), "dockchain unpin "+first.Author+"/app") {
+			t.Errorf("it does not tell that it is followed: %+v", got)
 		}
-		for _, held := range all {
-			if held.Root.Digest.String() == second.Digest {
-				return fixture.Holds(t, n, second)
+		second := net.Node(0).Publish("app:2", small(904, 100))
+		testnet.Await(t, "the next release, and its record", func() bool {
+			all, err := n.Exchange().Store.AllHeld()
+			if err != nil {
+				t.Fatal(err)
 			}
+			for _, held := range all {
+				if held.Root.Digest.String() == second.Digest {
+					return fixture.Holds(t, n, second)
+				}
+			}
+			return false
+		})
+		if fixture.Holds(t, n, first) {
+			t.Error("what was removed came back")
 		}
-		return false
+		r.remove(second.Digest)
+		pin(t, n, exchange.PinRequest{Target: first.Author + "/app", Follow: true})
+		if !fixture.Holds(t, n, second) {
+			t.Error("who asks for it anew does not get it")
+		}
 	})
-	if fixture.Holds(t, n, first) {
-		t.Error("what was removed came back")
-	}
-	r.remove(second.Digest)
-	pin(t, n, exchange.PinRequest{Target: first.Author + "/app", Follow: true})
-	if !fixture.Holds(t, n, second) {
-		t.Error("who asks for it anew does not get it")
-	}
 }
 
 // An upstream image is deleted with its last local tag, and the next pull goes to its registry.
@@ -242,7 +246,7 @@ func TestRemovePulled(t *testing.T) {
 }
 
 // platformsOf are the manifests of an index.
-func platformsOf(t *testing.T, l *testnet.Layout) (all []digest.Digest) {
+func platformsOf(t testing.TB, l *testnet.Layout) (all []digest.Digest) {
 	t.Helper()
 	var index ocispec.Index
 	b, err := os.ReadFile(l.Path(l.Root.Digest))
@@ -260,20 +264,21 @@ func platformsOf(t *testing.T, l *testnet.Layout) (all []digest.Digest) {
 
 // An image is not removed while it is being downloaded or served.
 func TestRemoveUnderWay(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Configure(fixture.SlowSeeder).Start().Connect().AwaitPeers(1)
-	pub := net.Node(0).Publish("app:1.0", testnet.Image{Seed: 906, Layers: []int64{5 << 20}})
-	n := net.Node(1)
-	list, _ := fixture.FetchQueueOf(t, n)
-	name := pub.Author + "/app:1.0"
-	r := remover{t, n}
-	f := list.Start(name)
-	list.Await(f.ID, "under way", begun)
-	r.refuses(name, true, api.ErrInUse)
-	list.AwaitState(f.ID, api.FetchDone)
-	if r.remove(name); fixture.Holds(t, n, pub) {
-		t.Error("it is here after its end")
-	}
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Configure(fixture.SlowSeeder).Start().Connect().AwaitPeers(1)
+		pub := net.Node(0).Publish("app:1.0", testnet.Image{Seed: 906, Layers: []int64{5 << 20}})
+		n := net.Node(1)
+		list, _ := fixture.FetchQueueOf(t, n)
+		name := pub.Author + "/app:1.0"
+		r := remover{t, n}
+		f := list.Start(name)
+		list.Await(f.ID, "under way", begun)
+		r.refuses(name, true, api.ErrInUse)
+		list.AwaitState(f.ID, api.FetchDone)
+		if r.remove(name); fixture.Holds(t, n, pub) {
+			t.Error("it is here after its end")
+		}
+	})
 }
 
 // An upstream image can be removed only after its pull has ended.

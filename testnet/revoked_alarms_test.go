@@ -16,9 +16,10 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
-func mustRevoke(t *testing.T, c *api.Client, target string) {
+func mustRevoke(t testing.TB, c *api.Client, target string) {
 	t.Helper()
 	if _, err := c.Revoke(t.Context(), api.RevokeRequest{Target: target}); err != nil {
 		t.Fatal(err)
@@ -29,103 +30,106 @@ func isRevokedNews(i api.NewsItem) bool { return i.Kind == api.NewsRevoked }
 
 // The first network's status reports a revoked image of another network until its container stops.
 func TestThreatRevokedImageKeepsRunning(t *testing.T) {
-	t.Parallel()
-	n := testnet.New(t, 1).Start().Node(0)
-	fixture.AddNetwork(t, clientOf(n), api.NetworkRequest{Name: "acme"})
-	old := smallImage(t, 6101)
-	publish := func(l *testnet.Layout) {
-		if _, err := fixture.TryPublish(t, clientOf(n).In("acme"), "me/db:1", l); err != nil {
+	sim.Run(t, func(t *sim.T) {
+		n := testnet.New(t, 1).Start().Node(0)
+		fixture.AddNetwork(t, clientOf(n), api.NetworkRequest{Name: "acme"})
+		old := smallImage(t, 6101)
+		publish := func(l *testnet.Layout) {
+			if _, err := fixture.TryPublish(t, clientOf(n).In("acme"), "me/db:1", l); err != nil {
+				t.Fatal(err)
+			}
+		}
+		publish(old)
+		record := func(action string) {
+			err := n.Journal().Append(t.Context(), []runs.Event{{
+				At: time.Now().UTC(), Kind: runs.Container, Action: action, ID: strings.Repeat("c", 64), Name: "db-1",
+				Image: n.Addresses().Registry + "/acme/me/db:1", Digest: old.Root.Digest.String(),
+			}})
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		hasAlarm := func() bool {
+			s, err := clientOf(n).Status(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			return s.News != nil && len(s.News.RevokedRunning) == 1 && s.News.RevokedRunning[0].Ref == "acme/me/db:1"
+		}
+		record(runs.Start)
+		mustRevoke(t, clientOf(n).In("acme"), "me/db:1")
+		publish(smallImage(t, 6102))
+		if err := clientOf(n).In("acme").MuteNews(t.Context(), "me/db", true); err != nil {
 			t.Fatal(err)
 		}
-	}
-	publish(old)
-	record := func(action string) {
-		err := n.Journal().Append(t.Context(), []runs.Event{{
-			At: time.Now().UTC(), Kind: runs.Container, Action: action, ID: strings.Repeat("c", 64), Name: "db-1",
-			Image: n.Addresses().Registry + "/acme/me/db:1", Digest: old.Root.Digest.String(),
-		}})
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	hasAlarm := func() bool {
-		s, err := clientOf(n).Status(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		return s.News != nil && len(s.News.RevokedRunning) == 1 && s.News.RevokedRunning[0].Ref == "acme/me/db:1"
-	}
-	record(runs.Start)
-	mustRevoke(t, clientOf(n).In("acme"), "me/db:1")
-	publish(smallImage(t, 6102))
-	if err := clientOf(n).In("acme").MuteNews(t.Context(), "me/db", true); err != nil {
-		t.Fatal(err)
-	}
-	n.Restart()
-	testnet.Await(t, "the alarm", hasAlarm)
-	record(runs.Die)
-	testnet.Await(t, "the alarm to end", func() bool { return !hasAlarm() })
+		n.Restart()
+		testnet.Await(t, "the alarm", hasAlarm)
+		record(runs.Die)
+		testnet.Await(t, "the alarm to end", func() bool { return !hasAlarm() })
+	})
 }
 
 // News of a fetched image outlasts its eviction, and ends when the user removes the image.
 func TestNewsOfEvictedImages(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{})).Start().Connect().AwaitPeers(1)
-	alice, bob := net.Node(0), net.Node(1)
-	fixture.SetAlias(t, bob, alice, "alice")
-	alice.Publish("removed:1", fixture.TinyImage(6103))
-	evicted := alice.Publish("evicted:1", fixture.TinyImage(6104))
-	bob.Fetch("alice/removed:1")
-	bob.Fetch("alice/evicted:1")
-	mustRevoke(t, clientOf(alice), "me/removed:1")
-	mustRevoke(t, clientOf(alice), "me/evicted:1")
-	testnet.Await(t, "news of both", func() bool { return len(fixture.NewsOf(t, bob).News) == 2 })
-	if _, err := clientOf(bob).Remove(t.Context(), api.RemoveRequest{Image: "alice/removed:1"}); err != nil {
-		t.Fatal(err)
-	}
-	testnet.Await(t, "the eviction", func() bool { return fixture.Collect(t, bob, 0).Images > 0 })
-	if got := fixture.NewsOf(t, bob.Restart()).News; len(got) != 1 || got[0].Digest != evicted.Digest {
-		t.Errorf("news = %+v, want that of alice/evicted:1", got)
-	}
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{})).Start().Connect().AwaitPeers(1)
+		alice, bob := net.Node(0), net.Node(1)
+		fixture.SetAlias(t, bob, alice, "alice")
+		alice.Publish("removed:1", fixture.TinyImage(6103))
+		evicted := alice.Publish("evicted:1", fixture.TinyImage(6104))
+		bob.Fetch("alice/removed:1")
+		bob.Fetch("alice/evicted:1")
+		mustRevoke(t, clientOf(alice), "me/removed:1")
+		mustRevoke(t, clientOf(alice), "me/evicted:1")
+		testnet.Await(t, "news of both", func() bool { return len(fixture.NewsOf(t, bob).News) == 2 })
+		if _, err := clientOf(bob).Remove(t.Context(), api.RemoveRequest{Image: "alice/removed:1"}); err != nil {
+			t.Fatal(err)
+		}
+		testnet.Await(t, "the eviction", func() bool { return fixture.Collect(t, bob, 0).Images > 0 })
+		if got := fixture.NewsOf(t, bob.Restart()).News; len(got) != 1 || got[0].Digest != evicted.Digest {
+			t.Errorf("news = %+v, want that of alice/evicted:1", got)
+		}
+	})
 }
 
 // A node that has one platform of a revoked image compares that platform with the fix.
 func TestDiffOfRevokedImage(t *testing.T) {
-	t.Parallel()
-	_, alice, bob := namedAuthors(t)
-	for _, tag := range []string{"1", "2"} {
-		var index v1.ImageIndex = empty.Index
-		for _, arch := range []string{"amd64", "arm64"} {
-			index = mutate.AppendManifests(index, mutate.IndexAddendum{
-				Add:        fixture.RandomImage(t),
-				Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: arch}},
-			})
+	sim.Run(t, func(t *sim.T) {
+		_, alice, bob := namedAuthors(t)
+		for _, tag := range []string{"1", "2"} {
+			var index v1.ImageIndex = empty.Index
+			for _, arch := range []string{"amd64", "arm64"} {
+				index = mutate.AppendManifests(index, mutate.IndexAddendum{
+					Add:        fixture.RandomImage(t),
+					Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: arch}},
+				})
+			}
+			dir, err := layout.Write(t.TempDir(), mutate.AppendManifests(empty.Index, mutate.IndexAddendum{Add: index}))
+			if err != nil {
+				t.Fatal(err)
+			}
+			req := api.PublishRequest{Source: "oci:" + string(dir), As: "me/app:" + tag}
+			if _, err := clientOf(alice).Publish(t.Context(), req, nil); err != nil {
+				t.Fatal(err)
+			}
 		}
-		dir, err := layout.Write(t.TempDir(), mutate.AppendManifests(empty.Index, mutate.IndexAddendum{Add: index}))
-		if err != nil {
+		if _, err := fixture.FetchPlatform(t, bob, "alice/app:1", "linux/arm64", ""); err != nil {
 			t.Fatal(err)
 		}
-		req := api.PublishRequest{Source: "oci:" + string(dir), As: "me/app:" + tag}
-		if _, err := clientOf(alice).Publish(t.Context(), req, nil); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if _, err := fixture.FetchPlatform(t, bob, "alice/app:1", "linux/arm64", ""); err != nil {
-		t.Fatal(err)
-	}
-	mustRevoke(t, clientOf(alice), "me/app:1")
-	fixture.AwaitNews(t, bob, "the revocation", isRevokedNews)
+		mustRevoke(t, clientOf(alice), "me/app:1")
+		fixture.AwaitNews(t, bob, "the revocation", isRevokedNews)
 
-	req := api.DiffRequest{From: "alice/app:1", To: "alice/app:2"}
-	d, err := clientOf(bob).Diff(t.Context(), req, nil)
-	if err != nil || d.Answer != api.Different || len(d.OnlyFrom) != 1 || d.OnlyFrom[0] != "linux/amd64" {
-		t.Errorf("Diff = %+v, %v; want differences, and linux/amd64 not compared", d, err)
-	}
-	req.Platform = "linux/amd64"
-	if _, err := clientOf(bob).Diff(t.Context(), req, nil); err == nil || !strings.Contains(err.Error(), "lacks files") {
-		t.Errorf("Diff of the missing platform: %v", err)
-	}
-	if status, _ := pull(t, bob, "alice/app:1"); status == http.StatusOK {
-		t.Error("the revoked image can be pulled after a comparison")
-	}
+		req := api.DiffRequest{From: "alice/app:1", To: "alice/app:2"}
+		d, err := clientOf(bob).Diff(t.Context(), req, nil)
+		if err != nil || d.Answer != api.Different || len(d.OnlyFrom) != 1 || d.OnlyFrom[0] != "linux/amd64" {
+			t.Errorf("Diff = %+v, %v; want differences, and linux/amd64 not compared", d, err)
+		}
+		req.Platform = "linux/amd64"
+		if _, err := clientOf(bob).Diff(t.Context(), req, nil); err == nil || !strings.Contains(err.Error(), "lacks files") {
+			t.Errorf("Diff of the missing platform: %v", err)
+		}
+		if status, _ := pull(t, bob, "alice/app:1"); status == http.StatusOK {
+			t.Error("the revoked image can be pulled after a comparison")
+		}
+	})
 }

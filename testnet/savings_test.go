@@ -11,21 +11,22 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // pullAsMirror reads an image as containerd does, whose mirror a node is, and gives its size.
-func pullAsMirror(t *testing.T, n *testnet.Node, host string, l *testnet.Layout) (size int64) {
+func pullAsMirror(t testing.TB, n *testnet.Node, host string, l *testnet.Layout) (size int64) {
 	t.Helper()
 	return pullFrom(t, n, "org/app", "?ns="+host, l)
 }
 
 // pullReleased reads an image by the name that its author gave it.
-func pullReleased(t *testing.T, n *testnet.Node, repo string, l *testnet.Layout) (size int64) {
+func pullReleased(t testing.TB, n *testnet.Node, repo string, l *testnet.Layout) (size int64) {
 	t.Helper()
 	return pullFrom(t, n, repo, "", l)
 }
 
-func pullFrom(t *testing.T, n *testnet.Node, repo, query string, l *testnet.Layout) (size int64) {
+func pullFrom(t testing.TB, n *testnet.Node, repo, query string, l *testnet.Layout) (size int64) {
 	t.Helper()
 	get := func(path string) {
 		res, err := http.Get("http://" + n.Addresses().Registry + "/v2/" + repo + "/" + path + query)
@@ -49,7 +50,7 @@ func pullFrom(t *testing.T, n *testnet.Node, repo, query string, l *testnet.Layo
 }
 
 // figuresOf are those of all nodes for a registry.
-func figuresOf(t *testing.T, registry string, nodes ...*testnet.Node) (sum exchange.PullFigures, err error) {
+func figuresOf(t testing.TB, registry string, nodes ...*testnet.Node) (sum exchange.PullFigures, err error) {
 	for _, n := range nodes {
 		list, err := n.Exchange().Savings(t.Context(), exchange.FiguresRequest{})
 		if err != nil || len(list) != 1 || list[0].Registry != registry {
@@ -63,50 +64,51 @@ func figuresOf(t *testing.T, registry string, nodes ...*testnet.Node) (sum excha
 // The statistics of LAN peers match the bytes that the registry sent, and count the rest of their clients' traffic as
 // saved.
 func TestSavings(t *testing.T) {
-	t.Parallel()
-	o := fixture.NewOrigin(t)
-	l := testnet.Image{Seed: 94, Layers: []int64{3 << 20, 70_000, 5000}}.Lay(t)
-	o.Push(l, "1.0")
-	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
-	nodes := []*testnet.Node{net.Node(0), net.Node(1), net.Node(2)}
-	var mu sync.Mutex
-	var got int64
-	pull := func(n *testnet.Node) {
-		size := pullAsMirror(t, n, o.Host, l)
-		mu.Lock()
-		defer mu.Unlock()
-		got += size
-	}
-	var wg sync.WaitGroup
-	for _, n := range nodes {
-		wg.Go(func() { pull(n) })
-	}
-	wg.Wait()
-	pull(nodes[0]) // it is there
-	same := func() error {
-		var sent int64
-		o.Set(func() {
-			for path, n := range o.Bytes {
-				if strings.Contains(path, "/blobs/") || strings.Contains(path, "/manifests/") {
-					sent += n
-				}
-			}
-		})
-		f, err := figuresOf(t, o.Host, nodes...)
-		if err == nil && (f.FromUpstream != sent || f.Saved != got-sent || f.Pulls != 4 || f.Asked < 1) {
-			err = fmt.Errorf("%+v, where the registry sent %d bytes and clients got %d", f, sent, got)
+	sim.Run(t, func(t *sim.T) {
+		o := fixture.NewOrigin(t)
+		l := testnet.Image{Seed: 94, Layers: []int64{3 << 20, 70_000, 5000}}.Lay(t)
+		o.Push(l, "1.0")
+		net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
+		nodes := []*testnet.Node{net.Node(0), net.Node(1), net.Node(2)}
+		var mu sync.Mutex
+		var got int64
+		pull := func(n *testnet.Node) {
+			size := pullAsMirror(t, n, o.Host, l)
+			mu.Lock()
+			defer mu.Unlock()
+			got += size
 		}
-		return err
-	}
-	testnet.AwaitNil(t, "the statistics to say what the registry does", same)
-	for _, n := range nodes {
-		n.Restart()
-	}
-	if err := same(); err != nil {
-		t.Errorf("after a restart: %v", err)
-	}
-	s, err := nodes[0].Exchange().Status(t.Context())
-	if err != nil || s.Today != nil && s.Today.Pulls != 2 { // nil: midnight went by
-		t.Errorf("today it is %+v, %v", s.Today, err)
-	}
+		var wg sync.WaitGroup
+		for _, n := range nodes {
+			wg.Go(func() { pull(n) })
+		}
+		wg.Wait()
+		pull(nodes[0]) // it is there
+		same := func() error {
+			var sent int64
+			o.Set(func() {
+				for path, n := range o.Bytes {
+					if strings.Contains(path, "/blobs/") || strings.Contains(path, "/manifests/") {
+						sent += n
+					}
+				}
+			})
+			f, err := figuresOf(t, o.Host, nodes...)
+			if err == nil && (f.FromUpstream != sent || f.Saved != got-sent || f.Pulls != 4 || f.Asked < 1) {
+				err = fmt.Errorf("%+v, where the registry sent %d bytes and clients got %d", f, sent, got)
+			}
+			return err
+		}
+		testnet.AwaitNil(t, "the statistics to say what the registry does", same)
+		for _, n := range nodes {
+			n.Restart()
+		}
+		if err := same(); err != nil {
+			t.Errorf("after a restart: %v", err)
+		}
+		s, err := nodes[0].Exchange().Status(t.Context())
+		if err != nil || s.Today != nil && s.Today.Pulls != 2 { // nil: midnight went by
+			t.Errorf("today it is %+v, %v", s.Today, err)
+		}
+	})
 }

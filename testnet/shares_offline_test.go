@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // A shared image can be pulled by digest entirely from peers while the registry is down, even if only one platform of
@@ -82,73 +83,75 @@ func TestPullSharedWhileAway(t *testing.T) {
 // While a registry is down, trusted authors' shares resolve its tags, if the user allows it and they agree. The node
 // reports who shared the tag.
 func TestOfflineTags(t *testing.T) {
-	t.Parallel()
-	o := fixture.NewOrigin(t)
-	one, two := testnet.Image{Seed: 361, Layers: []int64{2 << 20}}.Lay(t), testnet.Image{Seed: 362, Layers: []int64{2 << 20}}.Lay(t)
-	o.Push(one, "1.0")
-	net := fixture.DistantNodes(t, 6, fixture.TrustPeopleOffline)
-	alice, bob, carol, reader, doubter, alone := net.Node(0), net.Node(1), net.Node(2), net.Node(3), net.Node(4), net.Node(5)
-	name := o.Host + "/org/app:1.0"
-	fixture.Share(t, alice, exchange.ShareRequest{Name: name})
-	fixture.Share(t, bob, exchange.ShareRequest{Name: name})
-	o.Push(two, "1.0")
-	fixture.Share(t, carol, exchange.ShareRequest{Name: name})
-	for _, n := range []*testnet.Node{reader, doubter, alone} {
-		for _, of := range []*testnet.Node{alice, bob, carol} {
-			fixture.AwaitLogApplied(t, n, of)
+	sim.Run(t, func(t *sim.T) {
+		o := fixture.NewOrigin(t)
+		one, two := testnet.Image{Seed: 361, Layers: []int64{2 << 20}}.Lay(t), testnet.Image{Seed: 362, Layers: []int64{2 << 20}}.Lay(t)
+		o.Push(one, "1.0")
+		net := fixture.DistantNodes(t, 6, fixture.TrustPeopleOffline)
+		alice, bob, carol, reader, doubter, alone := net.Node(0), net.Node(1), net.Node(2), net.Node(3), net.Node(4), net.Node(5)
+		name := o.Host + "/org/app:1.0"
+		fixture.Share(t, alice, exchange.ShareRequest{Name: name})
+		fixture.Share(t, bob, exchange.ShareRequest{Name: name})
+		o.Push(two, "1.0")
+		fixture.Share(t, carol, exchange.ShareRequest{Name: name})
+		for _, n := range []*testnet.Node{reader, doubter, alone} {
+			for _, of := range []*testnet.Node{alice, bob, carol} {
+				fixture.AwaitLogApplied(t, n, of)
+			}
 		}
-	}
-	fixture.TrustAuthor(t, reader, alice, "alice")
-	fixture.TrustAuthor(t, reader, bob, "bob")
-	fixture.TrustAuthor(t, doubter, alice, "alice")
-	fixture.TrustAuthor(t, doubter, carol, "carol")
-	o.Server.Close()
+		fixture.TrustAuthor(t, reader, alice, "alice")
+		fixture.TrustAuthor(t, reader, bob, "bob")
+		fixture.TrustAuthor(t, doubter, alice, "alice")
+		fixture.TrustAuthor(t, doubter, carol, "carol")
+		o.Server.Close()
 
-	p := fixture.NewPuller(t, reader)
-	got := p.Pull(name)
-	if got.Root.Digest != one.Root.Digest || len(got.People) != 2 || !strings.Contains(got.Old(), "according to alice and bob") && !strings.Contains(got.Old(), "according to bob and alice") {
-		t.Errorf("all agree: %+v: %s", got, got.Old())
-	}
-	p.WantAllBlobs(o.Host+"/org/app", one)
-	if r := p.Record(name); !strings.Contains(r.Why, "whom you trust") {
-		t.Errorf("the list of pulls says %q", r.Why)
-	}
-	for n, part := range map[*testnet.Node]string{doubter: "(alice, 1 more, since", alone: "(2 people, since"} {
-		_, err := fixture.NewPuller(t, n).Try(name)
-		if !errors.Is(err, exchange.ErrUpstream) || !strings.Contains(err.Error(), part) || !strings.Contains(err.Error(), "@"+two.Root.Digest.String()) {
-			t.Errorf("%s: want %q: %v", n, part, err)
+		p := fixture.NewPuller(t, reader)
+		got := p.Pull(name)
+		if got.Root.Digest != one.Root.Digest || len(got.People) != 2 || !strings.Contains(got.Old(), "according to alice and bob") && !strings.Contains(got.Old(), "according to bob and alice") {
+			t.Errorf("all agree: %+v: %s", got, got.Old())
 		}
-	}
+		p.WantAllBlobs(o.Host+"/org/app", one)
+		if r := p.Record(name); !strings.Contains(r.Why, "whom you trust") {
+			t.Errorf("the list of pulls says %q", r.Why)
+		}
+		for n, part := range map[*testnet.Node]string{doubter: "(alice, 1 more, since", alone: "(2 people, since"} {
+			_, err := fixture.NewPuller(t, n).Try(name)
+			if !errors.Is(err, exchange.ErrUpstream) || !strings.Contains(err.Error(), part) || !strings.Contains(err.Error(), "@"+two.Root.Digest.String()) {
+				t.Errorf("%s: want %q: %v", n, part, err)
+			}
+		}
+	})
 }
 
 // A sharer that sends corrupt data or stays silent causes a delay, but never wrong content.
 func TestSharerWhoLies(t *testing.T) {
-	t.Parallel()
-	o := fixture.NewOrigin(t)
-	l := testnet.Image{Seed: 371, Layers: []int64{3 << 20, 200_000}}.Lay(t)
-	o.Push(l, "1.0")
-	net := fixture.DistantNodes(t, 3, func(cfg *node.Config) { cfg.Pull.SwarmPatience = time.Second })
-	liar, honest, reader := net.Node(0), net.Node(1), net.Node(2)
-	name := o.Host + "/org/app"
-	for _, n := range []*testnet.Node{liar, honest} {
-		fixture.Share(t, n, exchange.ShareRequest{Name: name + ":1.0"})
-		fixture.AwaitLogApplied(t, reader, n)
-	}
-	for d, size := range l.Blobs {
-		if size > 100_000 {
-			spoil(t, liar, d)
+	sim.Run(t, func(t *sim.T) {
+		o := fixture.NewOrigin(t)
+		l := testnet.Image{Seed: 371, Layers: []int64{3 << 20, 200_000}}.Lay(t)
+		o.Push(l, "1.0")
+		net := fixture.DistantNodes(t, 3, func(cfg *node.Config) { cfg.Pull.SwarmPatience = time.Second })
+		liar, honest, reader := net.Node(0), net.Node(1), net.Node(2)
+		name := o.Host + "/org/app"
+		for _, n := range []*testnet.Node{liar, honest} {
+			fixture.Share(t, n, exchange.ShareRequest{Name: name + ":1.0"})
+			fixture.AwaitLogApplied(t, reader, n)
 		}
-	}
-	silent := net.Hostile()
-	for _, op := range []string{exchange.OpBlob, exchange.OpLayer} {
-		silent.Answer(op, func([]byte) ([]byte, error) {
-			<-t.Context().Done()
-			return nil, t.Context().Err()
-		})
-	}
-	silent.Connect(reader)
-	o.Server.Close()
-	p := fixture.NewPuller(t, reader)
-	p.Pull(name + "@" + l.Root.Digest.String())
-	p.WantAllBlobs(name, l)
+		for d, size := range l.Blobs {
+			if size > 100_000 {
+				spoil(t, liar, d)
+			}
+		}
+		silent := net.Hostile()
+		for _, op := range []string{exchange.OpBlob, exchange.OpLayer} {
+			silent.Answer(op, func([]byte) ([]byte, error) {
+				<-t.Context().Done()
+				return nil, t.Context().Err()
+			})
+		}
+		silent.Connect(reader)
+		o.Server.Close()
+		p := fixture.NewPuller(t, reader)
+		p.Pull(name + "@" + l.Root.Digest.String())
+		p.WantAllBlobs(name, l)
+	})
 }

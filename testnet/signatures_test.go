@@ -3,7 +3,6 @@ package main_test
 import (
 	"io"
 	"log"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -15,12 +14,13 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // An image's upstream signatures are published with it, including those added later upstream or locally.
 func TestSignaturesArePublished(t *testing.T) {
 	t.Parallel()
-	s := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0)), registry.WithReferrersSupport(true)))
+	s := sim.NewServer(t, registry.New(registry.Logger(log.New(io.Discard, "", 0)), registry.WithReferrersSupport(true)))
 	t.Cleanup(s.Close)
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	a, b := net.Node(0), net.Node(1)

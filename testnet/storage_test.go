@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // small is an image of about so many kB that shares nothing with others.
@@ -32,128 +33,131 @@ func layersOn(n *testnet.Node, l *testnet.Layout) (here int) {
 // A node with a quota evicts the least recently used images, but never its pins or own releases. Evicted images can be
 // fetched again.
 func TestQuotaMakesRoom(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{Quota: 4_000_000})).Start().Connect().AwaitPeers(1)
-	from, n := net.Node(0), net.Node(1)
-	own := n.Publish("own:1", small(1, 900))
-	var pubs []exchange.Published
-	var layouts []*testnet.Layout
-	for i := range 5 {
-		layouts = append(layouts, small(uint64(10+i), 900).Lay(t))
-		pubs = append(pubs, from.PublishLayout(fmt.Sprintf("app:%d", i), layouts[i]))
-	}
-	pin(t, n, exchange.PinRequest{Target: pubs[0].Magnet})
-	for _, p := range pubs[1:] {
-		n.Fetch(p.Magnet)
-	}
-	if !fixture.Holds(t, n, own) || !fixture.Holds(t, n, pubs[0]) || !fixture.Holds(t, n, pubs[4]) {
-		t.Error("what was released here, pinned or fetched last is gone")
-	}
-	if fixture.Holds(t, n, pubs[1]) || layersOn(n, layouts[1]) != 0 {
-		t.Error("the image that was unused the longest is here")
-	}
-	status, err := n.Exchange().Status(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if s := status.Storage; s.Used > 4_000_000 || s.Evicted == 0 || s.Collected < 900_000 || s.Pinned != 1 {
-		t.Errorf("storage: %+v", s)
-	}
-	out := filepath.Join(t.TempDir(), "again")
-	n.FetchTo(pubs[1].Magnet, "oci:"+out)
-	testnet.SameLayout(t, layouts[1], out)
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{Quota: 4_000_000})).Start().Connect().AwaitPeers(1)
+		from, n := net.Node(0), net.Node(1)
+		own := n.Publish("own:1", small(1, 900))
+		var pubs []exchange.Published
+		var layouts []*testnet.Layout
+		for i := range 5 {
+			layouts = append(layouts, small(uint64(10+i), 900).Lay(t))
+			pubs = append(pubs, from.PublishLayout(fmt.Sprintf("app:%d", i), layouts[i]))
+		}
+		pin(t, n, exchange.PinRequest{Target: pubs[0].Magnet})
+		for _, p := range pubs[1:] {
+			n.Fetch(p.Magnet)
+		}
+		if !fixture.Holds(t, n, own) || !fixture.Holds(t, n, pubs[0]) || !fixture.Holds(t, n, pubs[4]) {
+			t.Error("what was released here, pinned or fetched last is gone")
+		}
+		if fixture.Holds(t, n, pubs[1]) || layersOn(n, layouts[1]) != 0 {
+			t.Error("the image that was unused the longest is here")
+		}
+		status, err := n.Exchange().Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s := status.Storage; s.Used > 4_000_000 || s.Evicted == 0 || s.Collected < 900_000 || s.Pinned != 1 {
+			t.Errorf("storage: %+v", s)
+		}
+		out := filepath.Join(t.TempDir(), "again")
+		n.FetchTo(pubs[1].Magnet, "oci:"+out)
+		testnet.SameLayout(t, layouts[1], out)
 
-	n.Restart()
-	if !fixture.Holds(t, n, own) || !fixture.Holds(t, n, pubs[0]) || !fixture.Holds(t, n, pubs[1]) {
-		t.Error("after a restart something is gone")
-	}
-	testnet.WholeBlobs(t, n.Home())
-	// When all that is left is to stay, there is no room for more.
-	n.Connect(from)
-	n.AwaitPeers(1)
-	for _, p := range pubs[1:3] {
-		pin(t, n, exchange.PinRequest{Target: p.Magnet})
-	}
-	if _, err := n.TryFetch(pubs[3].Magnet, ""); !errors.Is(err, exchange.ErrStorageQuota) {
-		t.Errorf("fetching what does not fit: %v", err)
-	}
-	if !fixture.Holds(t, n, own) || !fixture.Holds(t, n, pubs[0]) || !fixture.Holds(t, n, pubs[1]) || !fixture.Holds(t, n, pubs[2]) {
-		t.Error("something that is to stay is gone")
-	}
-	if err := n.Exchange().Unpin(t.Context(), pubs[0].Magnet); err != nil {
-		t.Fatal(err)
-	}
-	testnet.AwaitNil(t, "room to be made", func() error { // it is not tried again at once
-		_, err := n.TryFetch(pubs[3].Magnet, "")
-		return err
+		n.Restart()
+		if !fixture.Holds(t, n, own) || !fixture.Holds(t, n, pubs[0]) || !fixture.Holds(t, n, pubs[1]) {
+			t.Error("after a restart something is gone")
+		}
+		testnet.WholeBlobs(t, n.Home())
+		// When all that is left is to stay, there is no room for more.
+		n.Connect(from)
+		n.AwaitPeers(1)
+		for _, p := range pubs[1:3] {
+			pin(t, n, exchange.PinRequest{Target: p.Magnet})
+		}
+		if _, err := n.TryFetch(pubs[3].Magnet, ""); !errors.Is(err, exchange.ErrStorageQuota) {
+			t.Errorf("fetching what does not fit: %v", err)
+		}
+		if !fixture.Holds(t, n, own) || !fixture.Holds(t, n, pubs[0]) || !fixture.Holds(t, n, pubs[1]) || !fixture.Holds(t, n, pubs[2]) {
+			t.Error("something that is to stay is gone")
+		}
+		if err := n.Exchange().Unpin(t.Context(), pubs[0].Magnet); err != nil {
+			t.Fatal(err)
+		}
+		testnet.AwaitNil(t, "room to be made", func() error { // it is not tried again at once
+			_, err := n.TryFetch(pubs[3].Magnet, "")
+			return err
+		})
 	})
 }
 
 // Upstream images are evicted and refetched like any others, unless they are pinned.
 func TestThirdPartyImagesAreEvicted(t *testing.T) {
-	t.Parallel()
-	o := fixture.NewOrigin(t)
-	one, two := small(1, 300).Lay(t), small(2, 300).Lay(t)
-	o.Push(one, "1")
-	o.Push(two, "2")
-	net := testnet.New(t, 1).Configure(func(_ int, c *node.Config) { c.Storage.Settle = time.Nanosecond }).Start()
-	n := net.Node(0)
-	registry := n.Addresses().Registry
-	for tag, l := range map[string]*testnet.Layout{"1": one, "2": two} {
-		pullLayout(t, registry, o.Host+"/org/app", tag, l)
-	}
-	name := o.Host + "/org/app:2"
-	pin(t, n, exchange.PinRequest{Target: name})
-	if err := n.Exchange().Unpin(t.Context(), name); err != nil {
-		t.Error(err)
-	}
-	pin(t, n, exchange.PinRequest{Target: two.Root.Digest.String()})
-	if pins, err := n.Exchange().Pins(t.Context()); err != nil || len(pins.Pins) != 1 || !pins.Pins[0].Whole || pins.Pins[0].Size < 300_000 {
-		t.Errorf("pins %+v (%v)", pins, err)
-	}
-	if res := fixture.Collect(t, n, 0); res.Images != 1 || layersOn(n, one) != 0 || layersOn(n, two) != len(two.Blobs) {
-		t.Errorf("%d files of one, %d of the other, after %+v", layersOn(n, one), layersOn(n, two), res)
-	}
-	pullLayout(t, registry, o.Host+"/org/app", "1", one)
-	if got := layersOn(n, one); got != len(one.Blobs) {
-		t.Errorf("%d files came back of %d", got, len(one.Blobs))
-	}
+	sim.Run(t, func(t *sim.T) {
+		o := fixture.NewOrigin(t)
+		one, two := small(1, 300).Lay(t), small(2, 300).Lay(t)
+		o.Push(one, "1")
+		o.Push(two, "2")
+		net := testnet.New(t, 1).Configure(func(_ int, c *node.Config) { c.Storage.Settle = time.Nanosecond }).Start()
+		n := net.Node(0)
+		registry := n.Addresses().Registry
+		for tag, l := range map[string]*testnet.Layout{"1": one, "2": two} {
+			pullLayout(t, registry, o.Host+"/org/app", tag, l)
+		}
+		name := o.Host + "/org/app:2"
+		pin(t, n, exchange.PinRequest{Target: name})
+		if err := n.Exchange().Unpin(t.Context(), name); err != nil {
+			t.Error(err)
+		}
+		pin(t, n, exchange.PinRequest{Target: two.Root.Digest.String()})
+		if pins, err := n.Exchange().Pins(t.Context()); err != nil || len(pins.Pins) != 1 || !pins.Pins[0].Whole || pins.Pins[0].Size < 300_000 {
+			t.Errorf("pins %+v (%v)", pins, err)
+		}
+		if res := fixture.Collect(t, n, 0); res.Images != 1 || layersOn(n, one) != 0 || layersOn(n, two) != len(two.Blobs) {
+			t.Errorf("%d files of one, %d of the other, after %+v", layersOn(n, one), layersOn(n, two), res)
+		}
+		pullLayout(t, registry, o.Host+"/org/app", "1", one)
+		if got := layersOn(n, one); got != len(one.Blobs) {
+			t.Errorf("%d files came back of %d", got, len(one.Blobs))
+		}
+	})
 }
 
 // Untagged images are removed on request, except for pinned images and the node's own releases, which stay available
 // by digest.
 func TestUntaggedImagesGo(t *testing.T) {
-	t.Parallel()
-	n := testnet.New(t, 1).Start().Node(0)
-	registry := n.Addresses().Registry
-	images := map[string]*testnet.Layout{}
-	for i, name := range []string{"released", "pinned", "nobody's", "newest"} {
-		l := small(uint64(40+i), 100).Lay(t)
-		pushLayout(t, registry, "me/app", "1", l)
-		images[name] = l
-	}
-	source := exchange.PublishRequest{Source: "blobs:" + images["released"].Root.Digest.String(), As: "me/other:1"}
-	if _, err := n.Exchange().Publish(t.Context(), source, nil); err != nil {
-		t.Fatal(err)
-	}
-	pin(t, n, exchange.PinRequest{Target: images["pinned"].Root.Digest.String()})
-
-	grace := time.Duration(0)
-	res, err := n.Exchange().Collect(t.Context(), exchange.CollectRequest{Grace: &grace, Untagged: true}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var gone []string
-	for _, i := range res.Items {
-		if i.Kind == "manifest" {
-			gone = append(gone, i.Digest)
+	sim.Run(t, func(t *sim.T) {
+		n := testnet.New(t, 1).Start().Node(0)
+		registry := n.Addresses().Registry
+		images := map[string]*testnet.Layout{}
+		for i, name := range []string{"released", "pinned", "nobody's", "newest"} {
+			l := small(uint64(40+i), 100).Lay(t)
+			pushLayout(t, registry, "me/app", "1", l)
+			images[name] = l
 		}
-	}
-	if want := images["nobody's"]; len(gone) != 1 || gone[0] != want.Root.Digest.String() || layersOn(n, want) != 0 {
-		t.Errorf("%v went, want %s", gone, want.Root.Digest)
-	}
-	for _, name := range []string{"released", "pinned", "newest"} {
-		pullLayout(t, registry, "me/app", images[name].Root.Digest.String(), images[name])
-	}
-	pullLayout(t, registry, "me/app", "1", images["newest"])
+		source := exchange.PublishRequest{Source: "blobs:" + images["released"].Root.Digest.String(), As: "me/other:1"}
+		if _, err := n.Exchange().Publish(t.Context(), source, nil); err != nil {
+			t.Fatal(err)
+		}
+		pin(t, n, exchange.PinRequest{Target: images["pinned"].Root.Digest.String()})
+
+		grace := time.Duration(0)
+		res, err := n.Exchange().Collect(t.Context(), exchange.CollectRequest{Grace: &grace, Untagged: true}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var gone []string
+		for _, i := range res.Items {
+			if i.Kind == "manifest" {
+				gone = append(gone, i.Digest)
+			}
+		}
+		if want := images["nobody's"]; len(gone) != 1 || gone[0] != want.Root.Digest.String() || layersOn(n, want) != 0 {
+			t.Errorf("%v went, want %s", gone, want.Root.Digest)
+		}
+		for _, name := range []string{"released", "pinned", "newest"} {
+			pullLayout(t, registry, "me/app", images[name].Root.Digest.String(), images[name])
+		}
+		pullLayout(t, registry, "me/app", "1", images["newest"])
+	})
 }

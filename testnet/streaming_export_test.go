@@ -13,52 +13,54 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/p2p"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // An archive is written while its image downloads, and appears once it is complete.
 func TestFetchStreamsExport(t *testing.T) {
-	t.Parallel()
-	const size, dammed = 8 << 20, 6 << 20
-	b := newBetween(t, testnet.Image{Seed: 75, Layers: []int64{300 << 10, size}})
-	dam := testnet.NewDam(dammed)
-	t.Cleanup(dam.Open)
-	for ih, torrent := range b.publisher.Torrents("me/app:1.0") {
-		torrent.Files = dam.Before(torrent.Files)
-		b.hostile.Share(ih, torrent)
-	}
-	dir := t.TempDir()
-	out := filepath.Join(dir, "app.tar")
-	if err := os.WriteFile(out, []byte("older"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	wait := b.victim.FetchLater(b.published.Magnet, "docker-archive:"+out)
-	testnet.AwaitNil(t, "the beginning of the archive", func() error {
-		parts, err := filepath.Glob(out + ".*.part")
-		if err != nil || len(parts) != 1 {
-			return fmt.Errorf("%d files are being written (%v)", len(parts), err)
+	sim.Run(t, func(t *sim.T) {
+		const size, dammed = 8 << 20, 6 << 20
+		b := newBetween(t, testnet.Image{Seed: 75, Layers: []int64{300 << 10, size}})
+		dam := testnet.NewDam(dammed)
+		t.Cleanup(dam.Open)
+		for ih, torrent := range b.publisher.Torrents("me/app:1.0") {
+			torrent.Files = dam.Before(torrent.Files)
+			b.hostile.Share(ih, torrent)
 		}
-		if st, err := os.Stat(parts[0]); err != nil || st.Size() < 300<<10 {
-			return errors.New("the first layer is not in it")
+		dir := t.TempDir()
+		out := filepath.Join(dir, "app.tar")
+		if err := os.WriteFile(out, []byte("older"), 0o600); err != nil {
+			t.Fatal(err)
 		}
-		return nil
+		wait := b.victim.FetchLater(b.published.Magnet, "docker-archive:"+out)
+		testnet.AwaitNil(t, "the beginning of the archive", func() error {
+			parts, err := filepath.Glob(out + ".*.part")
+			if err != nil || len(parts) != 1 {
+				return fmt.Errorf("%d files are being written (%v)", len(parts), err)
+			}
+			if st, err := os.Stat(parts[0]); err != nil || st.Size() < 300<<10 {
+				return errors.New("the first layer is not in it")
+			}
+			return nil
+		})
+		if older, err := os.ReadFile(out); err != nil || string(older) != "older" {
+			t.Errorf("before the end there is %q (%v)", older, err)
+		}
+		dam.Open()
+		if _, err := wait(); err != nil {
+			t.Fatal(err)
+		}
+		again := filepath.Join(dir, "again.tar")
+		b.victim.FetchTo(b.published.Magnet, "docker-archive:"+again) // from what is here
+		want, err := os.ReadFile(again)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := os.ReadFile(out); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("%d bytes that were written meanwhile (%v) are other than %d written afterwards", len(got), err, len(want))
+		}
+		onlyFiles(t, dir, "again.tar", "app.tar")
 	})
-	if older, err := os.ReadFile(out); err != nil || string(older) != "older" {
-		t.Errorf("before the end there is %q (%v)", older, err)
-	}
-	dam.Open()
-	if _, err := wait(); err != nil {
-		t.Fatal(err)
-	}
-	again := filepath.Join(dir, "again.tar")
-	b.victim.FetchTo(b.published.Magnet, "docker-archive:"+again) // from what is here
-	want, err := os.ReadFile(again)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, err := os.ReadFile(out); err != nil || !bytes.Equal(got, want) {
-		t.Errorf("%d bytes that were written meanwhile (%v) are other than %d written afterwards", len(got), err, len(want))
-	}
-	onlyFiles(t, dir, "again.tar", "app.tar")
 }
 
 // Nothing is exported if the image is rejected at the end of its download.
@@ -95,7 +97,7 @@ func TestRejectedImageIsNotExported(t *testing.T) {
 	}
 }
 
-func onlyFiles(t *testing.T, dir string, want ...string) {
+func onlyFiles(t testing.TB, dir string, want ...string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil {

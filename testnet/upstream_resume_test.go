@@ -15,11 +15,12 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // leave pulls an image of one layer from a registry that falls silent in the middle of
 // it, and goes away when all that was sent is here.
-func leave(t *testing.T, o *fixture.Origin, n *testnet.Node, seed uint64) (l *testnet.Layout, layer digest.Digest, name string) {
+func leave(t testing.TB, o *fixture.Origin, n *testnet.Node, seed uint64) (l *testnet.Layout, layer digest.Digest, name string) {
 	t.Helper()
 	l = testnet.Image{Seed: seed, Layers: []int64{fixture.ResumeLayerSize}}.Lay(t)
 	o.Push(l, "1.0")
@@ -43,48 +44,51 @@ func leave(t *testing.T, o *fixture.Origin, n *testnet.Node, seed uint64) (l *te
 
 // A download that a node restart interrupted resumes at the same offset.
 func TestDownloadResumesAfterRestart(t *testing.T) {
-	t.Parallel()
-	o := fixture.NewOrigin(t)
-	n := testnet.New(t, 1).Start().Node(0)
-	l, layer, name := leave(t, o, n, 180)
-	n.Restart()
-	p := fixture.NewPuller(t, n)
-	p.Pull(name + ":1.0")
-	p.WantAllBlobs(name, l)
-	o.WantResumed(layer)
-	p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
-		return strings.Contains(r.Why, fmt.Sprintf("started before and continued at byte %d", fixture.ResumeOffset))
+	sim.Run(t, func(t *sim.T) {
+		o := fixture.NewOrigin(t)
+		n := testnet.New(t, 1).Start().Node(0)
+		l, layer, name := leave(t, o, n, 180)
+		n.Restart()
+		p := fixture.NewPuller(t, n)
+		p.Pull(name + ":1.0")
+		p.WantAllBlobs(name, l)
+		o.WantResumed(layer)
+		p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+			return strings.Contains(r.Why, fmt.Sprintf("started before and continued at byte %d", fixture.ResumeOffset))
+		})
 	})
 }
 
 // A download that all clients abandoned resumes at the same offset.
 func TestDownloadResumesAfterClientsLeft(t *testing.T) {
-	t.Parallel()
-	o := fixture.NewOrigin(t)
-	n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Linger = time.Millisecond }).Start().Node(0)
-	_, layer, name := leave(t, o, n, 181)
-	testnet.Await(t, "the transfer to be given up", func() (given bool) {
-		o.Set(func() { given = o.Disconnects > 0 })
-		return given
+	sim.Run(t, func(t *sim.T) {
+		o := fixture.NewOrigin(t)
+		n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Linger = time.Millisecond }).Start().Node(0)
+		_, layer, name := leave(t, o, n, 181)
+		testnet.Await(t, "the transfer to be given up", func() (given bool) {
+			o.Set(func() { given = o.Disconnects > 0 })
+			return given
+		})
+		fixture.NewPuller(t, n).Read(name, layer)
+		o.WantResumed(layer)
 	})
-	fixture.NewPuller(t, n).Read(name, layer)
-	o.WantResumed(layer)
 }
 
 // A corrupt partial download is fetched again from the start.
 func TestCorruptPartialDownloadRestarts(t *testing.T) {
-	t.Parallel()
-	o := fixture.NewOrigin(t)
-	n := testnet.New(t, 1).Start().Node(0)
-	_, layer, name := leave(t, o, n, 182)
-	n.Stop()
-	if err := os.WriteFile(filepath.Join(n.Home(), "staging", "fetch", "sha256-"+layer.Encoded()), bytes.Repeat([]byte("evil"), fixture.ResumeOffset/4), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	n.Start()
-	fixture.NewPuller(t, n).Read(name, layer)
-	if sent := o.BytesSent(layer); sent != fixture.ResumeOffset+(fixture.ResumeLayerSize-fixture.ResumeOffset)+fixture.ResumeLayerSize {
-		t.Errorf("the registry sent %d bytes", sent)
-	}
-	testnet.WholeBlobs(t, n.Home())
+	sim.Run(t, func(t *sim.T) {
+		o := fixture.NewOrigin(t)
+		n := testnet.New(t, 1).Start().Node(0)
+		_, layer, name := leave(t, o, n, 182)
+		n.Stop()
+		if err := os.WriteFile(filepath.Join(n.Home(), "staging", "fetch", "sha256-"+layer.Encoded()), bytes.Repeat([]byte("evil"), fixture.ResumeOffset/4), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		n.Start()
+		fixture.NewPuller(t, n).Read(name, layer)
+		if sent := o.BytesSent(layer); sent != fixture.ResumeOffset+(fixture.ResumeLayerSize-fixture.ResumeOffset)+fixture.ResumeLayerSize {
+			t.Errorf("the registry sent %d bytes", sent)
+		}
+		testnet.WholeBlobs(t, n.Home())
+	})
 }

@@ -12,40 +12,42 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // A slow stranger who released a registry's image does not hold up its pull, and the site still takes one copy.
 func TestSlowStranger(t *testing.T) {
-	t.Parallel()
-	const size = 12 << 20
-	o := fixture.NewOrigin(t)
-	l := testnet.Image{Seed: 95, Layers: []int64{size}}.Lay(t)
-	o.Push(l, "1.0")
-	o.Throttle(8 << 20)
-	nodes := site(testnet.New(t, 4).Configure(func(i int, cfg *node.Config) {
-		cfg.Site.AnswerWithin, cfg.Pull.SwarmBudget = testnet.Patience, time.Second // on a busy machine
-		if i == 0 {
-			cfg.Site.Off, cfg.UploadLimit = true, 500_000
+	sim.Run(t, func(t *sim.T) {
+		const size = 12 << 20
+		o := fixture.NewOrigin(t)
+		l := testnet.Image{Seed: 95, Layers: []int64{size}}.Lay(t)
+		o.Push(l, "1.0")
+		o.Throttle(8 << 20)
+		nodes := site(testnet.New(t, 4).Configure(func(i int, cfg *node.Config) {
+			cfg.Site.AnswerWithin, cfg.Pull.SwarmBudget = testnet.Patience, time.Second // on a busy machine
+			if i == 0 {
+				cfg.Site.Off, cfg.UploadLimit = true, 500_000
+			}
+		}))
+		pub, name := nodes.Node(0).PublishLayout("app:1.0", l), o.Host+"/org/app"
+		var pullers []fixture.Puller
+		for _, n := range nodes.Nodes()[1:] {
+			n.AwaitSearch("app", pub.Digest)
+			p := fixture.NewPuller(t, n)
+			p.Pull(name + ":1.0")
+			pullers = append(pullers, p)
 		}
-	}))
-	pub, name := nodes.Node(0).PublishLayout("app:1.0", l), o.Host+"/org/app"
-	var pullers []fixture.Puller
-	for _, n := range nodes.Nodes()[1:] {
-		n.AwaitSearch("app", pub.Digest)
-		p := fixture.NewPuller(t, n)
-		p.Pull(name + ":1.0")
-		pullers = append(pullers, p)
-	}
-	var wg sync.WaitGroup
-	for _, p := range pullers {
-		wg.Go(func() { p.WantAllBlobs(name, l) })
-	}
-	wg.Wait()
-	if n := o.BytesSent(fixture.LargestBlob(l)); n < size/2 || n > size {
-		t.Errorf("the registry sent %d bytes of a layer of %d", n, size)
-	}
-	pullers[0].AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
-		return strings.Contains(r.Why, "peers were too slow")
+		var wg sync.WaitGroup
+		for _, p := range pullers {
+			wg.Go(func() { p.WantAllBlobs(name, l) })
+		}
+		wg.Wait()
+		if n := o.BytesSent(fixture.LargestBlob(l)); n < size/2 || n > size {
+			t.Errorf("the registry sent %d bytes of a layer of %d", n, size)
+		}
+		pullers[0].AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+			return strings.Contains(r.Why, "peers were too slow")
+		})
 	})
 }
 

@@ -13,67 +13,70 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // A release vouches for a local image only if it has every platform of that image.
 func TestVerifyNeedsEveryPlatform(t *testing.T) {
-	t.Parallel()
-	n := testnet.New(t, 1).Start().Node(0)
-	lay := func(platforms ...string) *testnet.Layout {
-		return testnet.Image{Seed: 1, Layers: []int64{100}, Platforms: platforms}.Lay(t)
-	}
-	n.PublishLayout("app:1", lay("linux/amd64", "linux/arm64"))
-	for name, tt := range map[string]struct {
-		local *testnet.Layout
-		want  error
-	}{
-		"fewer platforms":      {lay("linux/amd64"), nil},
-		"an unsigned platform": {lay("linux/amd64", "linux/s390x"), api.ErrNotFound},
-		"a disguised platform": {markLastAsAttestation(t, lay("linux/amd64", "linux/s390x")), api.ErrNotFound},
-	} {
-		v, err := n.Exchange().VerifyImage(t.Context(), api.VerifyRequest{Target: "oci:" + tt.local.Dir}, nil)
-		if !errors.Is(err, tt.want) || v.Verdict.Accepted != (tt.want == nil) {
-			t.Errorf("%s: accepted = %t, error = %v; want error %v", name, v.Verdict.Accepted, err, tt.want)
+	sim.Run(t, func(t *sim.T) {
+		n := testnet.New(t, 1).Start().Node(0)
+		lay := func(platforms ...string) *testnet.Layout {
+			return testnet.Image{Seed: 1, Layers: []int64{100}, Platforms: platforms}.Lay(t)
 		}
-	}
+		n.PublishLayout("app:1", lay("linux/amd64", "linux/arm64"))
+		for name, tt := range map[string]struct {
+			local *testnet.Layout
+			want  error
+		}{
+			"fewer platforms":      {lay("linux/amd64"), nil},
+			"an unsigned platform": {lay("linux/amd64", "linux/s390x"), api.ErrNotFound},
+			"a disguised platform": {markLastAsAttestation(t, lay("linux/amd64", "linux/s390x")), api.ErrNotFound},
+		} {
+			v, err := n.Exchange().VerifyImage(t.Context(), api.VerifyRequest{Target: "oci:" + tt.local.Dir}, nil)
+			if !errors.Is(err, tt.want) || v.Verdict.Accepted != (tt.want == nil) {
+				t.Errorf("%s: accepted = %t, error = %v; want error %v", name, v.Verdict.Accepted, err, tt.want)
+			}
+		}
+	})
 }
 
 // A layout with the signed index and only some platforms gets the release's verdict, on a node that lacks the image.
 func TestVerifySavedPlatforms(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
-	alice, bob := net.Node(0), net.Node(1)
-	l := testnet.Image{Seed: 2, Layers: []int64{100}, Platforms: []string{"linux/amd64", "linux/arm64", "linux/s390x"}}.Lay(t)
-	pub := alice.PublishLayout("app:1", l)
-	bob.AwaitSearch("app", pub.Digest)
-	if _, err := bob.Exchange().Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{pub.Author}}); err != nil {
-		t.Fatal(err)
-	}
-	var index ocispec.Index
-	b, err := os.ReadFile(l.Path(l.Root.Digest))
-	if err := errors.Join(err, json.Unmarshal(b, &index)); err != nil {
-		t.Fatal(err)
-	}
-	accepted := func() bool {
-		v, err := bob.Exchange().Verify(t.Context(), "oci:"+l.Dir, nil)
-		if err != nil {
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
+		alice, bob := net.Node(0), net.Node(1)
+		l := testnet.Image{Seed: 2, Layers: []int64{100}, Platforms: []string{"linux/amd64", "linux/arm64", "linux/s390x"}}.Lay(t)
+		pub := alice.PublishLayout("app:1", l)
+		bob.AwaitSearch("app", pub.Digest)
+		if _, err := bob.Exchange().Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{pub.Author}}); err != nil {
 			t.Fatal(err)
 		}
-		return v.Verdict.Accepted
-	}
-	for _, m := range index.Manifests[1:] {
-		if err := os.Remove(l.Path(m.Digest)); err != nil || !accepted() {
-			t.Fatalf("not accepted without %s: %v", m.Platform.Architecture, err)
+		var index ocispec.Index
+		b, err := os.ReadFile(l.Path(l.Root.Digest))
+		if err := errors.Join(err, json.Unmarshal(b, &index)); err != nil {
+			t.Fatal(err)
 		}
-	}
-	if _, err := alice.Exchange().Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}); err != nil {
-		t.Fatal(err)
-	}
-	testnet.Await(t, "the layout to be rejected", func() bool { return !accepted() })
+		accepted := func() bool {
+			v, err := bob.Exchange().Verify(t.Context(), "oci:"+l.Dir, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return v.Verdict.Accepted
+		}
+		for _, m := range index.Manifests[1:] {
+			if err := os.Remove(l.Path(m.Digest)); err != nil || !accepted() {
+				t.Fatalf("not accepted without %s: %v", m.Platform.Architecture, err)
+			}
+		}
+		if _, err := alice.Exchange().Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}); err != nil {
+			t.Fatal(err)
+		}
+		testnet.Await(t, "the layout to be rejected", func() bool { return !accepted() })
+	})
 }
 
 // markLastAsAttestation gives the last platform of l the annotation of a BuildKit attestation.
-func markLastAsAttestation(t *testing.T, l *testnet.Layout) *testnet.Layout {
+func markLastAsAttestation(t testing.TB, l *testnet.Layout) *testnet.Layout {
 	t.Helper()
 	var index ocispec.Index
 	b, err := os.ReadFile(l.Path(l.Root.Digest))

@@ -51,3 +51,7 @@ type batchingConn struct {
 }
 
 func (c *batchingConn) Write(b []byte) (int, error) { return c.raw.Batch(c.SecureConn, b) }
+
+// Close sends no closing alert, because that can wait for the peer while yamux and libp2p hold their mutexes.
+// Truncation is still detected: yamux resets every stream that its sender has not ended.
+func (c *batchingConn) Close() error { return c.raw.Close() }

@@ -7,8 +7,11 @@ import (
 	"net"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/crypto"
+	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/sec"
 	"github.com/libp2p/go-libp2p/p2p/net/upgrader"
@@ -38,6 +41,15 @@ func (c *tallyConn) count() int {
 // tlsPair is the ends of a TLS connection over TCP, and what lies under the first.
 func tlsPair(t *testing.T) (from, to sec.SecureConn, below *tallyConn) {
 	t.Helper()
+	dialled, accepted := tcpPair(t)
+	below = &tallyConn{Conn: dialled}
+	from, to = secureEnds(t, below, accepted)
+	return from, to, below
+}
+
+// secureEnds runs the TLS handshake on both ends of a connection.
+func secureEnds(t *testing.T, dialled, accepted net.Conn) (from, to sec.SecureConn) {
+	t.Helper()
 	end := func() (*batchingTLS, peer.ID) {
 		key, _, err := crypto.GenerateEd25519Key(nil)
 		if err != nil {
@@ -55,22 +67,20 @@ func tlsPair(t *testing.T) (from, to sec.SecureConn, below *tallyConn) {
 	}
 	client, _ := end()
 	server, id := end()
-	dialled, accepted := tcpPair(t)
-	below = &tallyConn{Conn: dialled}
 	done := make(chan error, 1)
 	go func() {
 		var err error
 		to, err = server.SecureInbound(t.Context(), accepted, "")
 		done <- err
 	}()
-	from, err := client.SecureOutbound(t.Context(), below, id)
+	from, err := client.SecureOutbound(t.Context(), dialled, id)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := <-done; err != nil {
 		t.Fatal(err)
 	}
-	return from, to, below
+	return from, to
 }
 
 // Data arrives intact for any write size, and a yamux frame takes one socket write.
@@ -114,5 +124,34 @@ func TestRecordsGoTogether(t *testing.T) {
 	}
 	if !bytes.Equal(<-got, all.Bytes()) {
 		t.Error("other bytes arrived than were sent")
+	}
+}
+
+func TestCloseDoesNotWaitForThePeer(t *testing.T) {
+	t.Parallel()
+	for name, closeConn := range map[string]func(sec.SecureConn) error{
+		"idle": sec.SecureConn.Close,
+		"during a write": func(c sec.SecureConn) error {
+			go func() { _, _ = c.Write(make([]byte, 32<<10)) }()
+			synctest.Wait()
+			return c.Close()
+		},
+		"with an error code": func(c sec.SecureConn) error {
+			session, err := muxer{}.NewConn(c, false, nil)
+			if err != nil {
+				return err
+			}
+			synctest.Wait() // for the first ping to block
+			return session.CloseWithError(network.ConnGarbageCollected)
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			dialled, accepted := net.Pipe()
+			unread, _ := secureEnds(t, dialled, accepted)
+			start := time.Now()
+			if err := closeConn(unread); err != nil || time.Since(start) > 0 {
+				t.Errorf("%s: closing returned %v after %v", name, err, time.Since(start))
+			}
+		})
 	}
 }

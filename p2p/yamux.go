@@ -56,6 +56,10 @@ func (c *muxedConn) As(target any) bool {
 	return c.MuxedConn.As(target)
 }
 
+// CloseWithError implements network.MuxedConn. It drops the code, which no node reads. To send it, yamux would wait
+// under a mutex until the peer has read the current frame.
+func (c *muxedConn) CloseWithError(network.ConnErrorCode) error { return c.Close() }
+
 // A meteredConn counts the bytes that are read from it.
 type meteredConn struct {
 	net.Conn

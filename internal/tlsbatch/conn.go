@@ -6,6 +6,9 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
+
+	"github.com/dockchains/dockchain/internal/iolock"
 )
 
 const (
@@ -21,8 +24,11 @@ var recordBuffers = sync.Pool{New: func() any { return new([recordBufferSize]byt
 type Conn struct {
 	net.Conn
 
-	// mu guards out and n.
-	mu  sync.Mutex
+	batches atomic.Int32 // calls of Batch in progress
+	closing atomic.Bool
+
+	// mu guards out and n, and is held while they are written.
+	mu  iolock.Lock
 	out *[recordBufferSize]byte // TLS records collected for one write; nil while not batching
 	n   int
 
@@ -43,12 +49,27 @@ func (c *Conn) Batch(secure io.Writer, b []byte) (int, error) {
 	if len(b) <= maxRecordPayload {
 		return secure.Write(b)
 	}
+	c.batches.Add(1)
+	defer c.batches.Add(-1)
+	if c.closing.Load() {
+		return 0, net.ErrClosed
+	}
 	c.cork()
 	n, err := secure.Write(b)
 	if flushErr := c.uncork(); err == nil && flushErr != nil {
 		return 0, flushErr
 	}
 	return n, err
+}
+
+// CloseTLS closes secure, the TLS connection on top of c. It interrupts a Batch, as [crypto/tls.Conn.Close] interrupts
+// a Write. The closing alert would otherwise queue behind data that the peer may never read.
+func (c *Conn) CloseTLS(secure io.Closer) error {
+	c.closing.Store(true)
+	if c.batches.Load() > 0 {
+		return c.Close()
+	}
+	return secure.Close()
 }
 
 // Write buffers b while TLS records are being collected for a single write. At other times it writes b directly.

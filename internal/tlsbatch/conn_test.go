@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"testing"
+	"testing/synctest"
 )
 
 // fakeSocket records the sizes of writes.
@@ -30,6 +31,35 @@ func (f fakeTLS) Write(b []byte) (int, error) {
 		}
 	}
 	return len(b), nil
+}
+
+func (f fakeTLS) Close() error {
+	_, err := f.Write([]byte("alert"))
+	return err
+}
+
+func TestCloseTLSSendsTheAlert(t *testing.T) {
+	t.Parallel()
+	socket := &fakeSocket{}
+	c := New(socket)
+	if err := c.CloseTLS(fakeTLS{c}); err != nil || len(socket.writes) != 1 {
+		t.Errorf("wrote %v, %v; want one write", socket.writes, err)
+	}
+}
+
+func TestCloseTLSInterruptsABatch(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		unread, _ := net.Pipe()
+		c := New(unread)
+		go func() {
+			synctest.Wait()
+			_ = c.CloseTLS(fakeTLS{c})
+		}()
+		if _, err := c.Batch(fakeTLS{c}, make([]byte, Size)); !errors.Is(err, io.ErrClosedPipe) {
+			t.Errorf("Batch returned %v, want %v", err, io.ErrClosedPipe)
+		}
+	})
 }
 
 func TestBatch(t *testing.T) {

@@ -119,6 +119,8 @@ type batchingConn struct {
 
 func (c batchingConn) Write(b []byte) (int, error) { return c.records.Batch(c.Conn, b) }
 
+func (c batchingConn) Close() error { return c.records.CloseTLS(c.Conn) }
+
 var copyBuffers = sync.Pool{New: func() any { return new([2 * tlsbatch.Size]byte) }}
 
 // ReadFrom lets an HTTP server send files in whole batches. Its own buffer is too small for that.

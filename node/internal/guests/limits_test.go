@@ -159,7 +159,7 @@ func TestConnectionsOfOneAddress(t *testing.T) {
 	t.Parallel()
 	var all connTracker
 	open := func(from string) bool {
-		return all.admit(&trackedConn{TCPConn: &net.TCPConn{}, tracker: &all, from: subnetOf(netip.MustParseAddr(from)), idleSince: time.Now()}, false)
+		return all.admit(&trackedConn{Conn: &net.TCPConn{}, tracker: &all, from: subnetOf(netip.MustParseAddr(from)), idleSince: time.Now()}, false)
 	}
 	open("192.0.2.2")
 	for range 3 * maxConnsPerAddress {

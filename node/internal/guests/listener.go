@@ -99,7 +99,7 @@ func (l *limitListener) Accept() (net.Conn, error) {
 			return nil, err
 		}
 		from := c.RemoteAddr().(*net.TCPAddr).AddrPort().Addr()
-		one := &trackedConn{TCPConn: c.(*net.TCPConn), tracker: &l.server.conns, from: subnetOf(from), idleSince: time.Now()}
+		one := &trackedConn{Conn: c, tracker: &l.server.conns, from: subnetOf(from), idleSince: time.Now()}
 		if l.server.conns.admit(one, l.server.isProxy(from)) {
 			return one, nil
 		}
@@ -115,17 +115,28 @@ type connTracker struct {
 }
 
 type trackedConn struct {
-	*net.TCPConn
+	net.Conn
 	tracker   *connTracker
 	from      netip.Prefix
 	idleSince time.Time // when the connection became idle; guarded by tracker.mu
+}
+
+// ReadFrom lets the HTTP server use sendfile.
+func (c *trackedConn) ReadFrom(r io.Reader) (int64, error) { return io.Copy(c.Conn, r) }
+
+// CloseWrite lets the HTTP server end a response before a reset can discard it.
+func (c *trackedConn) CloseWrite() error {
+	if socket, ok := c.Conn.(*net.TCPConn); ok {
+		return socket.CloseWrite()
+	}
+	return errors.ErrUnsupported
 }
 
 func (c *trackedConn) Close() error {
 	c.tracker.mu.Lock()
 	delete(c.tracker.open, c)
 	c.tracker.mu.Unlock()
-	return c.TCPConn.Close()
+	return c.Conn.Close()
 }
 
 func (all *connTracker) admit(c *trackedConn, isProxy bool) bool {
@@ -153,7 +164,7 @@ func (all *connTracker) admit(c *trackedConn, isProxy bool) bool {
 			return false
 		}
 		delete(all.open, oldest)
-		_ = oldest.TCPConn.Close()
+		_ = oldest.Conn.Close()
 	}
 	if all.open == nil {
 		all.open = map[*trackedConn]bool{}

@@ -3,8 +3,8 @@ package images
 import (
 	"context"
 	"log/slog"
-	"sync"
 
+	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
@@ -38,7 +38,7 @@ type Publisher struct {
 	log  *slog.Logger
 	// referrersMu is held from reading an image's referrers until the image is released. This orders updates of
 	// referrer lists, and ensures that a concurrent referrer push sees the release.
-	referrersMu sync.Mutex
+	referrersMu iolock.Lock
 }
 
 // NewPublisher returns a Publisher.

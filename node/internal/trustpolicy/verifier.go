@@ -3,10 +3,10 @@ package trustpolicy
 import (
 	"context"
 	"log/slog"
-	"sync"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
@@ -68,7 +68,7 @@ type Verifier struct {
 	log  *slog.Logger
 
 	// ownerMu serializes lookups of namespace owners. While one lookup checks a claim, another would find no owner.
-	ownerMu sync.Mutex
+	ownerMu iolock.Lock
 }
 
 // NewVerifier returns a Verifier that uses deps.

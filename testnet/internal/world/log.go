@@ -1,0 +1,53 @@
+package world
+
+import (
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"strings"
+	"time"
+)
+
+// Logf adds an event to the schedule that a failed scenario prints, and to the nodes' log.
+func (w *World) Logf(format string, args ...any) {
+	if w.t.Context().Err() == nil {
+		fmt.Fprintf(io.MultiWriter(w.t.Output(), w.log), "%8s %s\n", w.elapsed(), fmt.Sprintf(format, args...))
+	}
+}
+
+// Logged returns the lines of the member's log that contain text.
+func (m *Member) Logged(text string) (lines []string) {
+	for _, line := range m.w.logLines(text) {
+		if strings.HasPrefix(line, m.name+"=") {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+// logger returns a logger whose lines start with NAME=SECONDS.
+func (w *World) logger(name string) *slog.Logger {
+	return slog.New(slog.NewTextHandler(w.log, &slog.HandlerOptions{
+		Level: slog.LevelDebug,
+		ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+			if a.Key == slog.TimeKey {
+				return slog.String(name, w.elapsed())
+			}
+			return a
+		},
+	}))
+}
+
+func (w *World) logLines(text string) (lines []string) {
+	all, err := os.ReadFile(w.log.Name())
+	w.must(err)
+	for line := range strings.Lines(string(all)) {
+		if strings.Contains(line, text) {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+func (w *World) elapsed() string { return fmt.Sprintf("%.3f", time.Since(w.began).Seconds()) }

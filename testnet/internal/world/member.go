@@ -1,0 +1,159 @@
+package world
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger/quota"
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/testnet/internal/simnet"
+)
+
+const (
+	peerPort       = 4747
+	peerAckTimeout = 12 * time.Second // package p2p sets this on real sockets
+)
+
+// A Member is a machine with a node, on a link of 1 Gbit/s.
+type Member struct {
+	Host   *simnet.Host
+	Config node.Config // changes apply at the next start
+	Node   *node.Node  // nil while it is stopped
+
+	w      *World
+	name   string
+	lan    int
+	cancel context.CancelFunc
+	done   chan error
+}
+
+func (w *World) addMember(lan int, settings []Setting) *Member {
+	w.t.Helper()
+	m := &Member{w: w, name: fmt.Sprint("m", len(w.members)), lan: lan}
+	ip := fmt.Sprintf("10.%d.%d.1", lan, len(w.members))
+	m.Host = w.t.Network.AddHost(ip, simnet.Link{Latency: 250 * time.Microsecond, Bandwidth: 125e6})
+	m.Host.SetAckTimeout(peerPort, peerAckTimeout)
+	m.Config = node.Config{
+		Sockets:    m.Host,
+		Home:       filepath.Join(w.dir, m.name),
+		Version:    "dev",
+		Registry:   "127.0.0.1:5000",
+		Peer:       []string{fmt.Sprintf("/ip4/%s/tcp/%d", ip, peerPort)},
+		BitTorrent: ip + ":4748",
+		PEX:        true,
+		WorkBits:   quota.DefaultWorkBits, // the minimum that peers accept
+		FindDocker: func() (engine.Place, error) { return engine.Place{}, errors.New("this machine has no Docker") },
+	}
+	m.Config.Upstream.CertDirs = []string{w.Registry.certDir()}
+	m.Config.Site.Name, m.Config.Site.SecretFile = fmt.Sprint("site", lan), w.secretFile(lan)
+	m.Config.Site.Machine = m.name
+	// Bootstrap addresses stand in for multicast. The first member also joins the sites into one network.
+	for i, other := range w.members {
+		if i == 0 || other.lan == lan {
+			m.Config.Bootstrap = append(m.Config.Bootstrap, other.Config.Peer...)
+			other.Config.Bootstrap = append(other.Config.Bootstrap, m.Config.Peer...)
+		}
+	}
+	for _, set := range settings {
+		set(&m.Config)
+	}
+	w.members = append(w.members, m)
+	m.Start()
+	return m
+}
+
+// String returns the machine's name: m0, m1 and so on.
+func (m *Member) String() string { return m.name }
+
+// Start starts a stopped node. As after a reboot, it has not met its site yet: see [Site.AwaitMembers].
+func (m *Member) Start() {
+	m.w.t.Helper()
+	n, err := node.New(m.Config, m.w.logger(m.name))
+	m.w.must(err)
+	m.w.Logf("%s starts as %s", m, n.Host().ID())
+	ctx, cancel := context.WithCancel(context.Background())
+	m.Node, m.cancel, m.done = n, cancel, make(chan error, 1)
+	go func() { m.done <- n.Run(ctx) }()
+}
+
+// Stop shuts the node down, as SIGTERM does.
+func (m *Member) Stop() {
+	m.w.Logf("%s stops", m)
+	m.shutDown()
+}
+
+func (m *Member) shutDown() {
+	if m.Node == nil {
+		return
+	}
+	m.cancel()
+	if err := <-m.done; err != nil && !errors.Is(err, context.Canceled) {
+		m.w.t.Errorf("running %s: %v", m, err)
+	}
+	if err := m.Node.Close(); err != nil {
+		m.w.t.Errorf("closing %s: %v", m, err)
+	}
+	m.Node = nil
+}
+
+// Kill ends the node as SIGKILL does: its connections break, and its files stay as they are at this moment.
+func (m *Member) Kill() {
+	m.w.t.Helper()
+	m.w.Logf("%s is killed", m)
+	thaw := m.Host.Freeze()
+	defer thaw()
+	time.Sleep(time.Nanosecond) // all other goroutines now wait, so no file changes
+	home, saved := m.Config.Home, m.Config.Home+".killed"
+	m.w.must(snapshot(home, saved))
+	m.Host.Reset()
+	m.shutDown()
+	m.Host.Reset()
+	m.w.must(errors.Join(os.RemoveAll(home), os.Rename(saved, home)))
+}
+
+// Restart stops the node, and starts it with the same data.
+func (m *Member) Restart() {
+	m.w.t.Helper()
+	m.Stop()
+	m.Start()
+}
+
+// LoseData stops the node, and deletes its data directory. Start then gives it a new identity at the same address.
+func (m *Member) LoseData() {
+	m.w.t.Helper()
+	m.w.Logf("%s stops and loses its data", m)
+	m.shutDown()
+	m.w.must(os.RemoveAll(m.Config.Home))
+}
+
+// Freeze stops the traffic of the node and its clients, until thaw is called. See [simnet.Host.Freeze].
+func (m *Member) Freeze() (thaw func()) { return m.w.fault(m.name+" is frozen", m.Host.Freeze()) }
+
+// API returns a client of the running node, for what people do with commands.
+func (m *Member) API() *api.Client {
+	c := api.NewLocalClient(m.Node.Handler())
+	m.w.t.Cleanup(func() { _ = c.Close() })
+	return c
+}
+
+// Has reports whether the running node stores all blobs of img.
+func (m *Member) Has(img *Image) bool {
+	for d := range img.Blobs {
+		if _, err := m.Node.Exchange().Blobs.Stat(d); err != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// Pull pulls an image with [Member.Containerd], and waits for the result.
+func (m *Member) Pull(name string) *Pull { return m.Containerd().Pull(name) }
+
+// StartPull is Pull in the background.
+func (m *Member) StartPull(name string) *Pull { return m.Containerd().StartPull(name) }

@@ -265,6 +265,9 @@ var groups = []struct {
 			testnet/netns`},
 		{"testnet/internal/sim", 6, "runs a scenario in virtual time", "testnet/internal/simnet"},
 		{"testnet/internal/simnet", 6, "TCP in memory, with latency, bandwidth and partitions", ""},
+		{"testnet/internal/world", 6, "simulated sites, a registry and clients, with their faults", `
+			ledger node node/api node/engine testnet/harness testnet/internal testnet/internal/sim
+			testnet/internal/simnet`},
 		{"internal/testenv", 0, "the environment of tests; below it throw-away Debian machines with two generations of clients", ""},
 		{"node/internal/nodetest", 3, "real stores and authors for unit tests", base},
 		{"node/internal/authorlog/authorlogtest", 3, "the logs of an offline node, for tests of other packages", `

@@ -16,7 +16,7 @@ func (n *Node) openRegistry() error {
 	cfg.Prefix = n.prefix()
 	cfg.Blobs = n.blobs
 	cfg.Bucket = n.store.Registry()
-	cfg.Exchange = n.exchange
+	cfg.Exchange = registryAdapter{n.exchange, n.services.Publisher}
 	cfg.Pulls = n.services.Pulls
 	cfg.Referrers = n.exchange
 	cfg.Observer = n.notify

@@ -90,6 +90,7 @@ func (n *Node) servicesDeps() services.Deps {
 	pushed := registry.NewKeeper(n.store.Registry(), n.blobs)
 	deps := services.Deps{
 		Sockets:         n.cfg.Sockets,
+		Node:            actionsAdapter{n},
 		Me:              &n.me,
 		Store:           n.store,
 		Blobs:           n.blobs,

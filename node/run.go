@@ -41,7 +41,7 @@ func (n *Node) tasks() []services.Task {
 		n.registry.Run,
 		n.forwarding.Run,
 		loop(n.secondaries.run),
-		loop(n.syncTrusted),
+		loop(n.services.Actions.People.SyncTrusted),
 		loop(n.saveHints),
 		loop(n.tally.Run),
 		loop(n.pruneJournal),

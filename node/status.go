@@ -10,40 +10,40 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-func (b backend) Status(ctx context.Context) (views.Status, error) {
-	s, err := b.node.services.StatusReader.Status(ctx)
-	s.Version, s.Network, s.Home, s.Addresses = b.node.cfg.Version, b.node.cfg.Network, b.node.cfg.Home, b.node.Addresses()
+func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (views.Status, error) {
+	s, err := r.Status(ctx)
+	s.Version, s.Network, s.Home, s.Addresses = n.cfg.Version, n.cfg.Network, n.cfg.Home, n.Addresses()
 	if err == nil {
-		s.Revoked, err = b.node.services.Collector.Revoked(ctx)
+		s.Revoked, err = n.services.Collector.Revoked(ctx)
 	}
 	if err == nil {
-		s.StoredImages, err = b.node.services.Collector.CountImages()
+		s.StoredImages, err = n.services.Collector.CountImages()
 	}
 	if err == nil {
-		s.MissingReleases, err = b.node.services.StatusReader.MissingReleases(ctx)
+		s.MissingReleases, err = r.MissingReleases(ctx)
 	}
-	if s.FurtherNetworks = b.node.secondaries.names(); b.node.members != nil {
-		private := b.node.networkStatus()
+	if s.FurtherNetworks = n.secondaries.names(); n.members != nil {
+		private := n.networkStatus()
 		s.Private = &private
 	}
-	s.Timestamps, s.MissingKeys = b.node.services.Stamper.Status(), b.node.services.Sealer.Problems()
-	s.RateLimits, s.Proxy = b.node.rateLimits(), upstream.Proxy()
+	s.Timestamps, s.MissingKeys = n.services.Stamper.Status(), n.services.Sealer.Problems()
+	s.RateLimits, s.Proxy = n.rateLimits(), upstream.Proxy()
 	if err == nil {
-		s.News, err = b.node.newsCounts(ctx)
+		s.News, err = n.newsCounts(ctx)
 	}
 	if err == nil {
-		s.Talk, err = b.node.services.Talk.Unread()
+		s.Talk, err = n.services.Talk.Unread()
 	}
-	s.ChangedNames, s.Guests = b.node.services.Names.Changed(), b.node.services.Guests.Status()
-	s.JournalEndpoints = b.node.journalEndpoints()
-	s.JournalCopiedTo, s.JournalCopies = b.node.services.StatusReader.JournalCopies(b.node.journal.Size())
+	s.ChangedNames, s.Guests = n.services.Names.Changed(), n.services.Guests.Status()
+	s.JournalEndpoints = n.journalEndpoints()
+	s.JournalCopiedTo, s.JournalCopies = r.JournalCopies(n.journal.Size())
 	if s.Storage != nil {
-		s.Storage.Fault = b.node.diskFault()
+		s.Storage.Fault = n.diskFault()
 	}
-	if b.node.host != nil {
-		s.Joined = string(b.node.host.CameBy())
-		s.Saved = b.node.swarm.Stats().Saved() + b.node.registry.Saved()
-		s.Found = b.node.services.Updater.ReusedBytes.Load()
+	if n.host != nil {
+		s.Joined = string(n.host.CameBy())
+		s.Saved = n.swarm.Stats().Saved() + n.registry.Saved()
+		s.Found = n.services.Updater.ReusedBytes.Load()
 	}
 	return s, err
 }

@@ -173,9 +173,6 @@ func TestCopiesAtOnce(t *testing.T) {
 			return err
 		})
 		a.Stop() // as `dockchain author recover --alone` says
-		if err := os.Remove(filepath.Join(a.Home(), "peer.key")); err != nil {
-			t.Fatal(err)
-		}
 		join(hub, a.Start())
 		fixture.AwaitSameLog(t, author, end, hub, a, b)
 		awaitRefused(t, b, 977, ledger.ErrBadSignature)

@@ -80,7 +80,7 @@ func (x *Exchange) ProposeKeys(ctx context.Context, req KeyChange) (Said, error)
 // RecoverKeys replaces the author's keys after a compromise, and invalidates the log entries that req selects. Those
 // among them that protect users, such as revocations, are signed again so that they stay in effect.
 func (x *Exchange) RecoverKeys(ctx context.Context, req RecoverRequest) (Recovered, error) {
-	return x.services().Signer.RecoverKeys(ctx, req)
+	return x.services().Actions.Keys.RecoverKeys(ctx, req)
 }
 
 // NobodyElse records the user's confirmation, after restoring a backup, that no other node has a copy of the author's
@@ -102,9 +102,9 @@ func (x *Exchange) Revoke(ctx context.Context, req RevokeRequest) (Revoked, erro
 }
 
 // RotateKeys replaces the author's signing keys with new ones, so that existing copies of the data directory can no
-// longer sign.
+// longer sign. If such a copy is running, the node also gets a new peer ID at its next start.
 func (x *Exchange) RotateKeys(ctx context.Context) (AuthorStatus, error) {
-	return x.services().Signer.RotateKeys(ctx)
+	return x.services().Actions.Keys.RotateKeys(ctx)
 }
 
 // Transfer gives a repository to another author, who has to accept it.

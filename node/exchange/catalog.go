@@ -56,10 +56,10 @@ func (x *Exchange) Released(ctx context.Context, ref string) (bool, error) {
 
 // RemoveAlias removes a local name for an author.
 func (x *Exchange) RemoveAlias(ctx context.Context, name string) error {
-	return x.services().Syncer.RemoveAlias(ctx, name)
+	return x.services().Actions.People.RemoveAlias(ctx, name)
 }
 
 // SetAlias gives an author a local name.
 func (x *Exchange) SetAlias(ctx context.Context, a Alias) error {
-	return x.services().SetAlias(ctx, a)
+	return x.services().Actions.People.SetAlias(ctx, a)
 }

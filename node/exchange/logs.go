@@ -40,21 +40,22 @@ func About(e *ledger.Entry) string { return authorlog.DescribeEntry(e) }
 // ExportLog writes the log of the author name to the local directory dir as C2SP tiles, or updates an earlier export
 // in dir.
 func (x *Exchange) ExportLog(ctx context.Context, name, dir string) (ExportedLog, error) {
-	return x.services().Reader.ExportLog(ctx, name, dir)
+	return x.services().Actions.Logs.ExportLog(ctx, name, dir)
 }
 
-// Log returns entries of an author's log. All come from one consistent version of the log.
+// Log returns entries of an author's log. All come from one consistent version of the log. It first fetches the log
+// if the node has left it out.
 func (x *Exchange) Log(ctx context.Context, req LogRequest) (Log, error) {
-	return x.services().Reader.Log(ctx, req)
+	return x.services().Actions.Logs.Log(ctx, req)
 }
 
 // LogEntry reads one entry of an author's log.
 func (x *Exchange) LogEntry(ctx context.Context, name string, index uint64) (LogEntry, error) {
-	return x.services().Reader.LogEntry(ctx, name, index)
+	return x.services().Actions.Logs.LogEntry(ctx, name, index)
 }
 
 // ProveRelease returns a proof of a release that anyone can verify. For a tag, it proves that the release is the
 // latest. For a magnet link or a digest, it proves that the release is in the log.
 func (x *Exchange) ProveRelease(ctx context.Context, text string) (LedgerProof, error) {
-	return x.services().Reader.ProveRelease(ctx, text)
+	return x.services().Actions.Logs.ProveRelease(ctx, text)
 }

@@ -22,9 +22,9 @@ type (
 const EngineTransport = images.EngineTransport
 
 // Publish imports an image, derives its torrents, releases it in this node's log
-// and announces it.
+// and announces it. If its name was deleted in the node's registry, the name becomes visible again.
 func (x *Exchange) Publish(ctx context.Context, req PublishRequest, report func(Progress)) (Published, error) {
-	return x.services().Publisher.Publish(ctx, req, report)
+	return x.services().Actions.Images.Publish(ctx, req, report)
 }
 
 // PublishReferrers publishes the referrers of subject that were pushed to name, a repository of this node's author. It

@@ -9,10 +9,11 @@ import (
 // Search returns a page of matching images from the local index, and the total number of matches. It never waits for
 // the network.
 func (x *Exchange) Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
-	return x.services().Images.Search(ctx, req)
+	page, err := x.services().Actions.Images.SearchPage(ctx, req)
+	return page.Results, page.Total, err
 }
 
-// Show returns the details of the image that text names, using only local data.
+// Show returns the details of the image that text names. It fetches the author's log if the node has left it out.
 func (x *Exchange) Show(ctx context.Context, text string) (authorlog.Shown, error) {
-	return x.services().Images.Show(ctx, text)
+	return x.services().Actions.Images.Show(ctx, text)
 }

@@ -34,7 +34,7 @@ func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 // ProveSignatures returns a proof of an image's release, if it has one, and of all its known signatures. An image of
 // another registry must be named by digest, or by a tag that was pulled through this node.
 func (x *Exchange) ProveSignatures(ctx context.Context, text string) (LedgerProof, error) {
-	return x.services().Prover.ProveSignatures(ctx, text)
+	return x.services().Actions.Logs.ProveSignatures(ctx, text)
 }
 
 // ProvedImage returns the descriptor of the released image in a signature proof.

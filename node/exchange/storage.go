@@ -48,7 +48,7 @@ func (x *Exchange) Collect(ctx context.Context, req CollectRequest, report func(
 
 // Pin protects an image from garbage collection, and fetches the image if it is not local.
 func (x *Exchange) Pin(ctx context.Context, req PinRequest, report func(Progress)) (Pin, error) {
-	return x.services().Pinner.Pin(ctx, req, report)
+	return x.services().Actions.Images.Pin(ctx, req, report)
 }
 
 // Pins lists the pins, the oldest first.

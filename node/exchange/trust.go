@@ -17,7 +17,7 @@ type (
 
 // Trusted returns the trusted people and the signature rules.
 func (x *Exchange) Trusted(ctx context.Context) (TrustStatus, error) {
-	return x.services().Approver.Trusted(ctx)
+	return x.services().Actions.People.Trusted(ctx)
 }
 
 // TrustText returns the contents of the trust file.
@@ -25,9 +25,9 @@ func (x *Exchange) TrustText(ctx context.Context) ([]byte, error) {
 	return x.services().Approver.PolicyText(ctx)
 }
 
-// Trust adds keys to a trusted person.
+// Trust adds keys to a trusted person. In a node, the person's name also becomes an alias of their author ID.
 func (x *Exchange) Trust(ctx context.Context, req TrustRequest) (TrustStatus, error) {
-	return x.services().Approver.Trust(ctx, req)
+	return x.services().Actions.People.Trust(ctx, req)
 }
 
 // Distrust removes a trusted person, or only the given keys.

@@ -30,14 +30,6 @@ func (s *Services) ListPeers(ctx context.Context) ([]peers.PeerStatus, error) {
 	return list, err
 }
 
-// SetAlias gives an author a local name, unless that conflicts with the trust policy.
-func (s *Services) SetAlias(ctx context.Context, a authorlog.Alias) error {
-	if err := s.Approver.CheckAlias(a.Name, ledger.AuthorID(a.Author)); err != nil {
-		return err
-	}
-	return s.Syncer.SetAlias(ctx, a)
-}
-
 // AppendProposal signs a proposed log entry that needs several signatures, and appends it. If the entry is an
 // attestation it notifies the Sharer, because the entry may share an image that must now be seeded.
 func (s *Services) AppendProposal(ctx context.Context, proposal string) (authorlog.Appended, error) {

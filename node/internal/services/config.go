@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/actions"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/clock"
@@ -74,6 +75,7 @@ type Deps struct {
 	Clock      clock.Source
 	Witness    *witness.Witness
 	Runs       trustpolicy.Journal
+	Node       actions.Node
 
 	// Net and the other fields in this group are nil if the node is offline.
 	Net         peers.Network

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/actions"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
@@ -100,6 +101,8 @@ type Services struct {
 	Prover       *views.Prover
 	Copier       *journalcopies.Copier
 
+	Actions Actions
+
 	// Stamper and the services below it are optional. They are nil if Config.Features is nil.
 	Stamper  *timestamps.Stamper
 	Sealer   *sealing.Sealer
@@ -114,6 +117,9 @@ type Services struct {
 // New constructs the services. It starts no goroutines, and the network does not call them yet. Call
 // [Services.Restore] next.
 func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
+	if deps.Node == nil {
+		deps.Node = actions.Standalone{}
+	}
 	s := &Services{Config: cfg, Deps: deps, Log: log.With("component", "exchange")}
 	for _, build := range []func(Config, Deps) error{
 		s.buildTransport,
@@ -140,14 +146,14 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
 		}
 	}
 	s.subscribe()
-	if cfg.Features == nil {
-		return s, nil
-	}
-	for _, build := range []func(*Features, Deps, *slog.Logger) error{s.buildAuthorFeatures, s.buildImageFeatures} {
-		if err := build(cfg.Features, deps, log); err != nil {
-			return nil, errors.Join(err, s.Close())
+	if cfg.Features != nil {
+		for _, build := range []func(*Features, Deps, *slog.Logger) error{s.buildAuthorFeatures, s.buildImageFeatures} {
+			if err := build(cfg.Features, deps, log); err != nil {
+				return nil, errors.Join(err, s.Close())
+			}
 		}
 	}
+	s.buildActions(deps, log)
 	return s, nil
 }
 

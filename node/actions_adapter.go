@@ -1,0 +1,48 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/imageio"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// actionsAdapter implements actions.Node.
+type actionsAdapter struct{ *Node }
+
+func (n actionsAdapter) Undelete(name string, d digest.Digest) error {
+	return n.registry.Released(name, d)
+}
+
+func (n actionsAdapter) CheckAlias(ctx context.Context, a authorlog.Alias) error {
+	if name := typed.Word(a.Name); n.secondaries.find(name) != nil || name != "" && name == n.prefix() {
+		return fmt.Errorf("%w: %s is one of this node's networks; choose another name", errdefs.ErrBadRequest, name)
+	}
+	if n.services.Names.HasNoRegistry(a.Name) {
+		return nil
+	}
+	return n.registry.MayName(ctx, a)
+}
+
+func (n actionsAdapter) SharesPeerID() bool { return n.host != nil && len(n.host.Copies()) > 0 }
+
+func (n actionsAdapter) ResetPeerID() error {
+	if err := os.Remove(n.cfg.peerKey()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("the keys were changed, but copies of this node keep its peer id: %w", err)
+	}
+	return nil
+}
+
+func (actionsAdapter) ExportLog(
+	ctx context.Context, logs *authorlog.Reader, name, dir string,
+) (authorlog.ExportedLog, error) {
+	return imageio.ExportLog(ctx, logs, name, dir)
+}

@@ -47,7 +47,7 @@ var groups = []struct {
 			~images ~journalcopies ~lazypull ~leakcheck ~linkhints ~listeners ~machine ~members ~metrics ~mirror ~multinet ~news
 			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
-			node/chunks node/journal ~access ~authorlog ~claims ~contentstore ~guests ~imagediff ~images ~journalcopies ~lazypull
+			node/chunks node/journal ~access ~actions ~authorlog ~claims ~contentstore ~guests ~imagediff ~images ~journalcopies ~lazypull
 			~members ~mirror ~news ~pull ~remotesearch ~retention ~scrub ~sealing ~talk ~timestamps ~trustpolicy ~views`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
 			node/journal p2p/swarm ~authorlog ~images ~journalcopies ~mirror ~pull ~retention ~services
@@ -70,6 +70,8 @@ var groups = []struct {
 			~lazypull ~members ~mirror ~multinet ~news ~peers ~retention ~sealing ~talk ~transfers ~trustpolicy
 			~views`},
 		{"node/web", 4, "the page: three files that use only `/api/v1`", ""},
+		{"node/internal/actions", 3, "requests with steps in several services, for the Go API and the HTTP API", base + `
+			~authorlog ~claims ~guests ~imagediff ~images ~remotesearch ~retention ~talk ~trustpolicy ~views`},
 		{"node/internal/views", 3, "queries that combine several services: search, status, statistics", base + `
 			node/journal ~authorlog ~claims ~images ~journalcopies ~members ~mirror ~news ~retention ~talk
 			~remotesearch ~trustpolicy`},

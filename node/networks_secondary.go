@@ -13,6 +13,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/listeners"
 	"github.com/dockchains/dockchain/node/internal/members"
@@ -57,7 +58,7 @@ func secondaryNames(home string) ([]string, error) {
 type secondaries struct {
 	primary *Node
 	// changeMu is held while a network is added, opened or left.
-	changeMu sync.Mutex
+	changeMu iolock.Lock
 
 	mu     sync.RWMutex
 	all    map[string]*secondaryNode
@@ -173,7 +174,7 @@ func (f *secondaries) config(name string) (c Config, err error) {
 		c.News.From = news.FromLocal
 	}
 	if f.primary.host != nil {
-		c.Peer, err = listeners.SecondaryAddrs(c.Home, c.Peer, f.takenPorts())
+		c.Peer, err = listeners.SecondaryAddrs(c.Sockets, c.Home, c.Peer, f.takenPorts())
 	}
 	return c, err
 }

@@ -20,6 +20,7 @@ func (n *Node) openRegistry() error {
 	cfg.Pulls = n.services.Pulls
 	cfg.Referrers = n.exchange
 	cfg.Observer = n.notify
+	cfg.Sockets = n.cfg.Sockets
 	cfg.IsOwn = n.isRegistry
 	cfg.Now = n.cfg.Now
 	cfg.Log = n.log

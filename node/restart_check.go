@@ -37,7 +37,7 @@ func (n *Node) CheckRestart(ctx context.Context, next Config) (err error) {
 	}
 	n.protectSecrets()
 	return errors.Join(
-		ports.Check(trial.boundListeners(), n.heldListeners()),
+		ports.Check(n.cfg.Sockets, trial.boundListeners(), n.heldListeners()),
 		n.checkGroupSocket(next.GroupSocket),
 		next.CheckFiles(),
 		datadir.CheckComplete(next.Home),

@@ -1,12 +1,15 @@
 package p2p
 
 import (
+	"context"
 	"net"
 	"path/filepath"
 	"slices"
 
 	ma "github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
+
+	"github.com/dockchains/dockchain/internal/sockets"
 )
 
 // Hints returns up to n (at least 1) of this node's most widely reachable addresses. It prefers public addresses that
@@ -15,7 +18,7 @@ import (
 func (h *Host) Hints(n int) []string {
 	all := h.addrs()
 	open := slices.DeleteFunc(filterAddrs(all, func(a ma.Multiaddr) bool { return !isRelayed(a) }), h.isUnreachable)
-	direct := mostReachable(open, outboundAddr(), bridgeAddrs())
+	direct := mostReachable(open, outboundAddr(h.cfg.Sockets), sockets.SystemOnly(h.cfg.Sockets, bridgeAddrs)())
 	if relayed := filterAddrs(all, isRelayed); len(relayed) > 0 && !slices.ContainsFunc(direct, isPublic) {
 		direct = append(direct[:min(len(direct), n-1)], relayed[0])
 	}
@@ -71,8 +74,9 @@ func mostReachable(addrs []ma.Multiaddr, out net.IP, bridges []net.IP) []ma.Mult
 }
 
 // outboundAddr returns the source IP of the default route, or nil if there is no route. It sends no packet.
-func outboundAddr() net.IP {
-	c, err := net.Dial("udp4", "198.51.100.1:9") // reserved for documentation (RFC 5737)
+func outboundAddr(stack sockets.Stack) net.IP {
+	const internet = "198.51.100.1:9" // reserved for documentation (RFC 5737)
+	c, err := sockets.OrSystem(stack).Dial(context.Background(), net.Dialer{}, "udp4", internet)
 	if err != nil {
 		return nil
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/peer"
-	"github.com/libp2p/go-libp2p/p2p/transport/tcp"
 	ma "github.com/multiformats/go-multiaddr"
 
 	"github.com/dockchains/dockchain/p2p/mdns"
@@ -93,7 +92,8 @@ func (h *Host) checkLANCopy(ctx context.Context, info peer.AddrInfo) {
 // queryLANInstance asks a LAN node that seems to run with this node's key to prove it, by signing nonce and its
 // per-process ID. It tries the addresses one at a time, because some, such as loopback, lead to this node itself.
 func (h *Host) queryLANInstance(ctx context.Context, info peer.AddrInfo, nonce challenge) ([]observation, error) {
-	asker, err := libp2p.New(libp2p.NoListenAddrs, libp2p.DisableRelay(), libp2p.DisableMetrics(), libp2p.Transport(tcp.NewTCPTransport))
+	tcp := newTCPTransport(h.cfg.Sockets, func() bool { return false }, nil)
+	asker, err := libp2p.New(libp2p.NoListenAddrs, libp2p.DisableRelay(), libp2p.DisableMetrics(), libp2p.Transport(tcp))
 	if err != nil {
 		return nil, err
 	}

@@ -151,7 +151,7 @@ func (h *Host) dialJoinAddrs(ctx context.Context) (round joinRound) {
 	var found []ma.Multiaddr
 	fromDNS := map[string]bool{}
 	for _, p := range h.joinState.addrs {
-		addrs, err := resolve(ctx, p)
+		addrs, err := resolve(ctx, dnsResolver(h.cfg.Sockets), p)
 		if err != nil {
 			h.log.Debug("cannot resolve a bootstrap address", "addr", p, "err", err)
 		}
@@ -194,7 +194,7 @@ func (h *Host) dialJoinAddrs(ctx context.Context) (round joinRound) {
 }
 
 // resolve recursively resolves the DNS names in a.
-func resolve(ctx context.Context, a ma.Multiaddr) ([]ma.Multiaddr, error) {
+func resolve(ctx context.Context, dns *madns.Resolver, a ma.Multiaddr) ([]ma.Multiaddr, error) {
 	all := []ma.Multiaddr{a}
 	for range maxDNSDepth {
 		if !slices.ContainsFunc(all, madns.Matches) {
@@ -203,7 +203,7 @@ func resolve(ctx context.Context, a ma.Multiaddr) ([]ma.Multiaddr, error) {
 		var next []ma.Multiaddr
 		var errs []error
 		for _, a := range all {
-			to, err := madns.DefaultResolver.Resolve(ctx, a)
+			to, err := dns.Resolve(ctx, a)
 			next, errs = append(next, to...), append(errs, err)
 			if len(next) > maxNamed {
 				break

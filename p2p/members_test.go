@@ -64,6 +64,8 @@ func TestOnlyMembersGetIn(t *testing.T) {
 
 			if err := host(c.member("another", "c")).Connect(t.Context(), alice.Addrs()[0]); err == nil {
 				t.Error("a node with another secret got in")
+			} else if strings.Contains(listen, "/tcp/") && !strings.Contains(err.Error(), ErrNotMember.Error()) {
+				t.Errorf("a node with another secret got %q, want %q", err, ErrNotMember)
 			}
 			open := host(nil)
 			_ = open.Connect(t.Context(), alice.Addrs()[0]) // over QUIC it believes so for a while

@@ -8,6 +8,7 @@ import (
 	"github.com/libp2p/go-netroute"
 
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/p2p/lan"
 )
 
@@ -18,6 +19,7 @@ const (
 
 // A routeCache remembers, for each IP, whether this machine has a route to it other than the route to the internet.
 type routeCache struct {
+	stack   sockets.Stack
 	results *cache.LRU[netip.Addr, cachedRoute]
 }
 
@@ -26,11 +28,14 @@ type cachedRoute struct {
 	at    time.Time
 }
 
-func newRouteCache() *routeCache {
-	return &routeCache{cache.New[netip.Addr, cachedRoute](maxCachedRoutes)}
+func newRouteCache(stack sockets.Stack) *routeCache {
+	return &routeCache{stack, cache.New[netip.Addr, cachedRoute](maxCachedRoutes)}
 }
 
 func (c *routeCache) has(ip netip.Addr) bool {
+	if c.stack != nil {
+		return true // only the operating system's routes are known; see hasLocalRoute
+	}
 	r, ok := c.results.Get(ip)
 	if !ok || time.Since(r.at) > routeTTL {
 		r = cachedRoute{local: hasLocalRoute(ip), at: time.Now()}

@@ -118,7 +118,7 @@ func (o *runOptions) newNodeOnFreePorts(ctx context.Context, g *global, log *slo
 		}
 		tried := moves
 		moves = policy.plan(ctx, o.node, g.file, nil)
-		if slices.Equal(moves, tried) && ports.Check(listenersOf(cfg), nil) != nil {
+		if slices.Equal(moves, tried) && ports.Check(nil, listenersOf(cfg), nil) != nil {
 			return nil, err
 		}
 	}

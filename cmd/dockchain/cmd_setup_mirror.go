@@ -46,7 +46,7 @@ func (o *setupOptions) provideMirror(ctx context.Context, g *global, p *setup.Pl
 
 // enableMirror saves addr as the setting mirror. If the node of home is running, it is restarted.
 func (g *global) enableMirror(ctx context.Context, addr, home string, running bool) error {
-	if err := ports.Check([]ports.Listener{{Setting: "mirror", Addr: addr}}, nil); err != nil {
+	if err := ports.Check(nil, []ports.Listener{{Setting: "mirror", Addr: addr}}, nil); err != nil {
 		return err
 	}
 	pairs := []string{"mirror=" + addr}

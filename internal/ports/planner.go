@@ -50,7 +50,7 @@ func (p Planner) Plan(ctx context.Context) (moves Moves) {
 	return moves
 }
 
-func (p Planner) inUse(l Listener) bool { return errors.Is(l.try(p.Held), syscall.EADDRINUSE) }
+func (p Planner) inUse(l Listener) bool { return errors.Is(l.try(nil, p.Held), syscall.EADDRINUSE) }
 
 // isFree reports whether all listeners that m moves can have its new port.
 func (p Planner) isFree(m Move) bool {

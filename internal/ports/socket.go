@@ -15,6 +15,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/dockchains/dockchain/internal/sockets"
 )
 
 // ServedMirror is the mirror's default address on a node that serves other machines.
@@ -101,7 +103,7 @@ func (l Listener) overlaps(other Listener) bool {
 }
 
 // try binds and releases l. If the caller's own listeners, held, occupy the port, it tests only the host.
-func (l Listener) try(held []Listener) error {
+func (l Listener) try(stack sockets.Stack, held []Listener) error {
 	s, err := l.socket()
 	if err != nil || s.network == "" {
 		return err
@@ -111,9 +113,9 @@ func (l Listener) try(held []Listener) error {
 	}
 	var bound io.Closer
 	if s.isUDP() {
-		bound, err = net.ListenPacket(s.network, s.addr())
+		bound, err = sockets.OrSystem(stack).ListenPacket(s.network, s.addr())
 	} else {
-		bound, err = net.Listen(s.network, s.addr())
+		bound, err = sockets.OrSystem(stack).Listen(net.ListenConfig{}, s.network, s.addr())
 	}
 	if err == nil {
 		return bound.Close()
@@ -126,12 +128,12 @@ func (l Listener) try(held []Listener) error {
 }
 
 // Check returns an error for each listener that could not be bound once those in held are closed.
-func Check(listeners, held []Listener) error {
+func Check(stack sockets.Stack, listeners, held []Listener) error {
 	var errs []error
 	for i, l := range listeners {
 		if j := slices.IndexFunc(listeners[:i], l.overlaps); j >= 0 {
 			errs = append(errs, fmt.Errorf("%s and %s both listen on port %d", listeners[j].Setting, l.Setting, l.port()))
-		} else if err := l.try(held); err != nil {
+		} else if err := l.try(stack, held); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", l.Setting, err))
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/klauspost/compress/flate"
 
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/p2p/press"
 )
 
@@ -123,6 +124,7 @@ func endGzip(b []byte, sum uint32, n int64) []byte {
 
 // encoder holds the content codings, compression statistics, and the measured link speeds of clients.
 type encoder struct {
+	stack   sockets.Stack
 	codings []*coding
 	saved   atomic.Int64 // bytes saved by compression
 	active  atomic.Int32 // number of responses that hold or asked for a compression buffer
@@ -130,8 +132,8 @@ type encoder struct {
 	links *cache.LRU[netip.Addr, linkSpeed]
 }
 
-func newEncoder(codings []*coding) *encoder {
-	return &encoder{codings: codings, links: cache.New[netip.Addr, linkSpeed](maxHosts)}
+func newEncoder(stack sockets.Stack, codings []*coding) *encoder {
+	return &encoder{stack: stack, codings: codings, links: cache.New[netip.Addr, linkSpeed](maxHosts)}
 }
 
 // linkSpeed records whether a client's link was too fast for compression during the last response.
@@ -158,7 +160,7 @@ func (e *encoder) selectCoding(req *http.Request, f *os.File, size int64, now ti
 		}
 	}
 	c := codingOf(e.codings, req.Header.Values("Accept-Encoding"))
-	if c == nil || size < minEncodedSize || isLocalAddr(clientOf(req)) {
+	if c == nil || size < minEncodedSize || e.isLocalAddr(clientOf(req)) {
 		return nil
 	}
 	if link, known := e.linkTo(clientOf(req), now); known && link.fast {
@@ -201,11 +203,11 @@ func clientOf(req *http.Request) netip.Addr {
 }
 
 // isLocalAddr reports whether a belongs to this machine. It returns true when in doubt.
-func isLocalAddr(a netip.Addr) bool {
+func (e *encoder) isLocalAddr(a netip.Addr) bool {
 	if !a.IsValid() || a.IsLoopback() {
 		return true
 	}
-	all, err := net.InterfaceAddrs()
+	all, err := e.stack.InterfaceAddrs()
 	return err != nil || slices.ContainsFunc(all, func(other net.Addr) bool {
 		p, err := netip.ParsePrefix(other.String())
 		return err == nil && p.Addr().Unmap() == a

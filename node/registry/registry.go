@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
@@ -98,6 +99,8 @@ type Config struct {
 	First time.Duration
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
+	// Sockets replaces the operating system's sockets in this module's tests. Default nil.
+	Sockets sockets.Stack
 }
 
 func (c Config) withDefaults() Config {
@@ -177,7 +180,7 @@ func New(cfg Config) (*Registry, error) {
 		intact:       cache.New[repoManifest, time.Time](maxIntact),
 		slowHosts:    newSlowHosts(),
 		failedHeads:  newFailedHeads(),
-		encoder:      newEncoder(codings),
+		encoder:      newEncoder(sockets.OrSystem(cfg.Sockets), codings),
 	}, nil
 }
 

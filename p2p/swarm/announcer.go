@@ -15,6 +15,8 @@ import (
 	"github.com/anacrolix/torrent"
 	"github.com/anacrolix/torrent/tracker"
 	trackerhttp "github.com/anacrolix/torrent/tracker/http"
+
+	"github.com/dockchains/dockchain/internal/sockets"
 )
 
 const (
@@ -134,8 +136,12 @@ func (s *Swarm) announceToTracker(ctx context.Context, announceURL string, linke
 	ctx, cancel := context.WithTimeout(ctx, tracker.DefaultTrackerAnnounceTimeout)
 	defer cancel()
 	opts := tracker.NewClientOpts{
-		Http:    trackerhttp.NewClientOpts{Proxy: http.ProxyFromEnvironment},
-		Slogger: librarySlog(s.log),
+		Http: trackerhttp.NewClientOpts{
+			Proxy:       http.ProxyFromEnvironment,
+			DialContext: sockets.DialFunc(s.cfg.Sockets, net.Dialer{}),
+		},
+		ListenPacket: sockets.OrSystem(s.cfg.Sockets).ListenPacket,
+		Slogger:      librarySlog(s.log),
 	}
 	if u, err := url.Parse(announceURL); linked && err == nil {
 		opts.ListenPacket = s.cfg.linkPacket

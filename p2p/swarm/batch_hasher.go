@@ -31,6 +31,7 @@ const (
 // from their write buffers.
 type batchHasher struct {
 	outstanding atomic.Int64 // bytes requested from peers whose responses have not started
+	suspended   atomic.Int32 // calls of suspendBatching that have not resumed
 
 	mu      sync.Mutex
 	waiting []*hashJob
@@ -90,9 +91,17 @@ func (h *batchHasher) add(a *hashJob) {
 		h.timer.Reset(timeout)
 	}
 	h.mu.Unlock()
-	if n >= lanes.Width || alone || a.urgent() {
+	if n >= lanes.Width || alone || h.suspended.Load() > 0 || a.urgent() {
 		h.flush()
 	}
+}
+
+// suspendBatching hashes pieces without delay until resume is called. Call it before closing a torrent: the library
+// then waits for that torrent's pending hashes, under locks that stop all other transfers.
+func (h *batchHasher) suspendBatching() (resume func()) {
+	h.suspended.Add(1)
+	h.flush()
+	return func() { h.suspended.Add(-1) }
 }
 
 // flush hashes all queued pieces in the background.

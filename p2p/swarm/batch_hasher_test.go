@@ -48,6 +48,12 @@ func TestHashingWaits(t *testing.T) {
 		urgent = true
 		within("urgent", arrive(), 0, 0)
 		urgent = false
+		queued := arrive()
+		resume := h.suspendBatching()
+		within("before a torrent closes", queued, 0, 0)
+		within("while a torrent closes", arrive(), 0, 0)
+		resume()
+		within("after a torrent has closed", arrive(), minBatchWait, minBatchWait)
 		for range 12 {
 			time.Sleep(idleGap / 2)
 			arrive()

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/internal/sockets"
 )
 
 const (
@@ -41,7 +42,7 @@ type mainline struct {
 }
 
 func newMainline(s *Swarm) (*mainline, error) {
-	pc, err := net.ListenPacket("udp", s.cfg.DHTListen)
+	pc, err := sockets.OrSystem(s.cfg.Sockets).ListenPacket("udp", s.cfg.DHTListen)
 	if err != nil {
 		return nil, err
 	}

@@ -233,6 +233,12 @@ func beginsWithBlock(b []byte) bool {
 }
 
 func (m *meteredConn) Close() error {
+	m.release()
+	return m.Conn.Close()
+}
+
+// release removes m from its limiter.
+func (m *meteredConn) release() {
 	m.once.Do(func() {
 		close(m.closed)
 		m.l.counts[m.class].conns.Add(-1)
@@ -240,10 +246,9 @@ func (m *meteredConn) Close() error {
 		delete(m.l.open, m)
 		m.l.mu.Unlock()
 	})
-	return m.Conn.Close()
 }
 
-// closeAll ends every connection.
+// closeAll ends every connection, without waiting for the network.
 func (l *limiter) closeAll() {
 	l.mu.Lock()
 	conns := make([]*meteredConn, 0, len(l.open))
@@ -252,7 +257,8 @@ func (l *limiter) closeAll() {
 	}
 	l.mu.Unlock()
 	for _, m := range conns {
-		_ = m.Close()
+		m.release()
+		go m.Conn.Close() // the reset of a stream queues behind data that its peer has not read
 	}
 }
 

@@ -168,6 +168,30 @@ func traffic(t *testing.T, l Limits, perClass int) (up, down [NumClasses]int64) 
 	return up, down
 }
 
+// slowToClose is a connection whose peer does not read.
+type slowToClose struct {
+	endless
+	closed chan struct{}
+}
+
+func (c slowToClose) Close() error {
+	c.closed <- struct{}{}
+	return nil
+}
+
+func TestPausingWaitsForNoPeer(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, c := &Swarm{limiter: newLimiter(Limits{})}, slowToClose{closed: make(chan struct{})}
+		s.meter(c, true)
+		s.SetPaused(true)
+		if n := len(s.limiter.open); n != 0 {
+			t.Errorf("%d connections are open", n)
+		}
+		<-c.closed
+	})
+}
+
 func near100(t *testing.T, what string, got, want int64) {
 	t.Helper()
 	if got < want*95/100 || got > want*105/100 {

@@ -52,7 +52,7 @@ func (c Config) linkDial(ctx context.Context, network, addr string) (net.Conn, e
 
 // linkPacket opens a UDP socket that sends only to addresses allowed by mayReach.
 func (c Config) linkPacket(network, addr string) (net.PacketConn, error) {
-	pc, err := net.ListenPacket(network, addr)
+	pc, err := sockets.OrSystem(c.Sockets).ListenPacket(network, addr)
 	if err != nil {
 		return nil, err
 	}
@@ -79,24 +79,22 @@ type linkTransport struct {
 }
 
 func newLinkTransport(c Config, meter func(net.Conn) net.Conn) *linkTransport {
-	metered := func(dial func(ctx context.Context, network, addr string) (net.Conn, error)) func(context.Context, string, string) (net.Conn, error) {
-		return func(ctx context.Context, network, addr string) (net.Conn, error) {
-			conn, err := dial(ctx, network, addr)
-			if err != nil {
-				return nil, err
-			}
-			return meter(conn), nil
-		}
-	}
-	transport := func() *http.Transport {
+	transport := func(dial func(ctx context.Context, network, addr string) (net.Conn, error)) *http.Transport {
 		return &http.Transport{
+			DialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
+				conn, err := dial(ctx, network, addr)
+				if err != nil {
+					return nil, err
+				}
+				return meter(conn), nil
+			},
 			MaxIdleConnsPerHost: 2, IdleConnTimeout: 30 * time.Second, TLSHandshakeTimeout: handshakeTimeout,
 			ResponseHeaderTimeout: c.Stall, MaxResponseHeaderBytes: 64 << 10, DisableCompression: true,
 		}
 	}
-	t := &linkTransport{c: c, direct: transport(), proxied: transport()}
-	t.direct.DialContext = metered(c.linkDial)
-	t.proxied.Proxy, t.proxied.DialContext = http.ProxyFromEnvironment, metered(sockets.DialFunc(c.Sockets, net.Dialer{Timeout: handshakeTimeout}))
+	dialProxy := sockets.DialFunc(c.Sockets, net.Dialer{Timeout: handshakeTimeout})
+	t := &linkTransport{c: c, direct: transport(c.linkDial), proxied: transport(dialProxy)}
+	t.proxied.Proxy = http.ProxyFromEnvironment
 	return t
 }
 

@@ -64,15 +64,15 @@ func (d *fallbackConn) conn() net.Conn {
 // Write implements net.Conn.
 func (d *fallbackConn) Write(b []byte) (int, error) {
 	d.mu.Lock()
+	c := d.c
 	if d.handshake == nil || d.closed || len(d.handshake) == handshakeSize {
-		c := d.c
 		d.mu.Unlock()
 		return c.Write(b)
 	}
-	defer d.mu.Unlock()
 	d.handshake = append(d.handshake, b[:min(len(b), handshakeSize-len(d.handshake))]...)
 	d.written.Broadcast()
-	_, _ = d.c.Write(b) // Read detects a failure and redials
+	d.mu.Unlock()
+	_, _ = c.Write(b) // Read detects a failure and redials
 	return len(b), nil
 }
 

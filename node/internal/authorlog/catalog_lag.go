@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -25,7 +26,7 @@ type unindexedRange struct {
 
 // indexPass is the state of a run that brings the index up to date with the ledger. Only one runs at a time.
 type indexPass struct {
-	runMu sync.Mutex // held while the index catches up, so that only one pass runs at a time
+	runMu iolock.Lock // held while the index catches up, so that only one pass runs at a time
 
 	mu   sync.Mutex
 	logs []unindexedRange

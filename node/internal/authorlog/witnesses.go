@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -53,7 +54,7 @@ type Witnesses struct {
 // NewWitnesses returns a client for the witnesses in the validator's policy, and lets them read this node's log.
 func NewWitnesses(deps WitnessesDeps, log *slog.Logger) (*Witnesses, error) {
 	set := newWitnessSet()
-	if err := set.configure(deps.Validator.Rule.Policy, deps.Net); err != nil {
+	if err := set.configure(deps.Validator.Rule.Policy, deps.Net, deps.Sockets); err != nil {
 		return nil, err
 	}
 	for _, p := range set.peers {
@@ -104,7 +105,7 @@ func newWitnessSet() *WitnessSet {
 }
 
 // configure creates a client for each witness in p that has a URL. p may be nil.
-func (w *WitnessSet) configure(p *policy.Policy, net peers.Network) error {
+func (w *WitnessSet) configure(p *policy.Policy, net peers.Network, stack sockets.Stack) error {
 	if p == nil || net == nil {
 		return nil
 	}
@@ -112,7 +113,7 @@ func (w *WitnessSet) configure(p *policy.Policy, net peers.Network) error {
 		if member.URL == "" {
 			continue
 		}
-		t, err := transportTo(member.URL, net)
+		t, err := transportTo(member.URL, net, stack)
 		if err != nil {
 			return fmt.Errorf("reading the address of witness %s: %w", member.Name, err)
 		}
@@ -124,7 +125,7 @@ func (w *WitnessSet) configure(p *policy.Policy, net peers.Network) error {
 	return nil
 }
 
-func transportTo(address string, net peers.Network) (witness.Transport, error) {
+func transportTo(address string, net peers.Network, stack sockets.Stack) (witness.Transport, error) {
 	if id, ok := strings.CutPrefix(address, PeerScheme); ok {
 		p, err := peer.Decode(id)
 		return peerWitness{net, p}, err
@@ -133,7 +134,7 @@ func transportTo(address string, net peers.Network) (witness.Transport, error) {
 	if err == nil && prefix.Scheme != "http" && prefix.Scheme != "https" {
 		err = fmt.Errorf("%w: %q: use https: or %s", errdefs.ErrBadRequest, address, PeerScheme)
 	}
-	return witness.HTTP{Prefix: prefix}, err
+	return witness.HTTP{Prefix: prefix, Client: &http.Client{Transport: sockets.DefaultTransport(stack)}}, err
 }
 
 // peerWitness is a witness.Transport that sends p2p requests.

@@ -105,7 +105,7 @@ func (witnesses *Witnesses) probeAll(ctx context.Context, p *policy.Policy, answ
 }
 
 func (witnesses *Witnesses) probe(ctx context.Context, w policy.Witness, checkpoint []byte) (answer, why string) {
-	t, err := transportTo(w.URL, witnesses.deps.Net)
+	t, err := transportTo(w.URL, witnesses.deps.Net, witnesses.deps.Sockets)
 	if err != nil {
 		return AnswerNone, err.Error()
 	}

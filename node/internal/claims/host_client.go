@@ -44,14 +44,17 @@ type hostClient struct {
 func newHostClient(cfg Config, s Environment) *hostClient {
 	h := &hostClient{Environment: s}
 	h.proxied = &http.Transport{
-		Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{RootCAs: cfg.Roots}, DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10,
+		DialContext:            h.dialWith(net.Dialer{}),
+		Proxy:                  http.ProxyFromEnvironment,
+		TLSClientConfig:        &tls.Config{RootCAs: cfg.Roots},
+		DisableKeepAlives:      true,
+		MaxResponseHeaderBytes: 64 << 10,
 	}
 	h.direct = h.proxied.Clone()
 	if h.direct.Proxy, h.direct.DialContext = nil, cfg.Dial; cfg.Dial != nil {
 		h.proxied.Proxy = nil
 	} else {
 		h.direct.DialContext = h.dialWith(net.Dialer{Control: h.dialControl})
-		h.proxied.DialContext = h.dialWith(net.Dialer{})
 	}
 	h.registries = upstream.New(upstream.Config{Transport: h, Sockets: s.Sockets, CertDirs: []string{}})
 	return h

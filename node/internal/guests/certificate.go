@@ -19,6 +19,7 @@ import (
 	"golang.org/x/crypto/acme/autocert"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/internal/sockets"
 )
 
 // certSource provides the guest server's TLS certificate.
@@ -126,7 +127,7 @@ func (a *acmeCerts) getCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate
 func (a *acmeCerts) RoundTrip(req *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancel(a.ctx)
 	context.AfterFunc(req.Context(), cancel)
-	res, err := http.DefaultTransport.RoundTrip(req.WithContext(ctx))
+	res, err := sockets.DefaultTransport(a.server.Sockets).RoundTrip(req.WithContext(ctx))
 	if err != nil {
 		return nil, err
 	}

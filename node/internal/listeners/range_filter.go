@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -26,8 +27,8 @@ type RangeFilter struct {
 }
 
 // NewRangeFilter returns a RangeFilter that admits clients whose IP address is in ranges.
-func NewRangeFilter(ranges Ranges, log *slog.Logger) *RangeFilter {
-	return &RangeFilter{ranges: ranges, containers: containerNetworks, log: log}
+func NewRangeFilter(stack sockets.Stack, ranges Ranges, log *slog.Logger) *RangeFilter {
+	return &RangeFilter{ranges: ranges, containers: sockets.SystemOnly(stack, containerNetworks), log: log}
 }
 
 // Guard returns a handler that rejects web browsers and clients whose IP address is not allowed. It passes other

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/sockets"
 )
 
 const (
@@ -41,11 +42,11 @@ func SecondaryPort(home string) (int, error) {
 // SecondaryAddrs returns the listen addresses for the additional network whose data directory is home. The parameter
 // first holds the main network's multiaddrs; the result differs only in the port. The initial call picks a free port
 // that is not in taken, and saves it because invitations contain it.
-func SecondaryAddrs(home string, first []string, taken []int) ([]string, error) {
+func SecondaryAddrs(stack sockets.Stack, home string, first []string, taken []int) ([]string, error) {
 	port, err := SecondaryPort(home)
 	if errors.Is(err, fs.ErrNotExist) {
 		anyPort := slices.ContainsFunc(first, func(addr string) bool { return WithPort(addr, 0) == addr })
-		if port, err = freePort(anyPort, taken); err == nil {
+		if port, err = freePort(sockets.OrSystem(stack), anyPort, taken); err == nil {
 			err = durable.Write(filepath.Join(home, portFile), fmt.Appendln(nil, port), 0o600)
 		}
 	}
@@ -72,25 +73,29 @@ func WithPort(multiaddr string, port int) string {
 // freePort returns a port that is free for TCP and UDP and is not in taken. It tries random ports if anyPort is set,
 // and consecutive ones otherwise. It avoids the ephemeral range, where an outgoing connection might occupy the port
 // when the node restarts.
-func freePort(anyPort bool, taken []int) (port int, err error) {
+func freePort(stack sockets.Stack, anyPort bool, taken []int) (port int, err error) {
 	for next := firstSecondaryPort; next < firstSecondaryPort+maxPortAttempts; next++ {
 		if port = next; anyPort {
 			port = 10_000 + rand.N(20_000)
 		}
-		if err = tryPort(port); err == nil && !slices.Contains(taken, port) {
+		if err = tryPort(stack, port); err == nil && !slices.Contains(taken, port) {
 			return port, nil
 		}
 	}
 	return 0, fmt.Errorf("finding a free port: %w", err)
 }
 
-func tryPort(port int) error {
-	tcp, err := net.ListenTCP("tcp", &net.TCPAddr{Port: port})
+func tryPort(stack sockets.Stack, port int) error {
+	addr := ":" + strconv.Itoa(port)
+	tcp, err := stack.Listen(net.ListenConfig{}, "tcp", addr)
 	if err != nil {
 		return err
 	}
 	defer tcp.Close()
-	udp, err := net.ListenUDP("udp", &net.UDPAddr{Port: port})
+	udp, err := stack.ListenPacket("udp", addr)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return nil
+	}
 	if err != nil {
 		return err
 	}

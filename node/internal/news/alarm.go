@@ -4,16 +4,16 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // alarmCache caches the result of [News.RevokedRunning]. The longer the result took to compute, the longer it is
 // cached.
 type alarmCache struct {
-	mu      sync.Mutex
+	mu      iolock.Lock
 	items   []Item
 	expires time.Time
 }

@@ -3,10 +3,11 @@ package news
 import (
 	"context"
 	"log/slog"
-	"sync"
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/iolock"
 )
 
 // DockerImage is an image in the local Docker Engine.
@@ -27,7 +28,7 @@ type dockerCache struct {
 	list func(context.Context) ([]DockerImage, error) // lists Docker's images; nil without Docker
 	log  *slog.Logger
 
-	mu      sync.Mutex
+	mu      iolock.Lock
 	last    []DockerImage
 	expires time.Time // when the cached image list must be refreshed
 }

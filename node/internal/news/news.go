@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/journal/forward"
@@ -78,7 +79,7 @@ type News struct {
 	tags      *tagCache
 	endpoints []*endpoint
 
-	scanMu  sync.Mutex // serializes scans and guards the fields below
+	scanMu  iolock.Lock // serializes scans and guards the fields below
 	found   map[images.Repo]finding
 	expires time.Time // when the cached notifications may be recomputed
 	scanned bool

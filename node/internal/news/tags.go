@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -32,7 +33,7 @@ type tagCache struct {
 	mu      sync.Mutex
 	results *cache.LRU[string, tagResult] // the last lookup of each tag, keyed by HOST/REPO:TAG
 	budget  queryBudget
-	queryMu sync.Mutex // serializes registry lookups
+	queryMu iolock.Lock // serializes registry lookups
 }
 
 // tagResult is a cached tag lookup. digest is "" if no lookup has succeeded.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -145,7 +146,7 @@ type LoadsDeps struct {
 type Loads struct {
 	deps       LoadsDeps
 	log        *slog.Logger
-	dispatchMu sync.Mutex // held while choosing the next image to load into Docker
+	dispatchMu iolock.Lock // held while choosing the next image to load into Docker
 
 	mu             sync.Mutex
 	records        map[string]loadRecord // Docker load state of each followed repository or tag

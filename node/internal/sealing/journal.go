@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -33,7 +34,7 @@ const trusteeCheckInterval = time.Minute
 // ownJournal caches the master secret that encrypts copies of this node's journal, and the log entry that lists who
 // can decrypt them.
 type ownJournal struct {
-	mu      sync.Mutex
+	mu      iolock.Lock
 	checked time.Time
 	seal    seal
 	secret  []byte

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/attachments"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
@@ -42,7 +43,7 @@ type Sealer struct {
 	files *attachments.Store
 	wake  chan struct{}
 
-	keyMu   sync.Mutex // serializes the creation of the reader's key
+	keyMu   iolock.Lock // serializes the creation of the reader's key
 	journal ownJournal
 }
 

@@ -22,6 +22,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/attachments"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -50,14 +51,14 @@ type Talk struct {
 	public, private        *attachments.Store
 	wakeSync, wakeDelivery chan struct{} // trigger a thread update and a delivery of private messages
 	flags                  flagStore
-	writeMu                sync.Mutex // makes checking the posting limits and appending a message atomic
+	writeMu                iolock.Lock // makes checking the posting limits and appending a message atomic
 
 	eventsMu sync.Mutex
 	events   []logEvent // log changes not yet applied to the cached threads
 	changed  chan struct{}
 	version  uint64
 
-	mu       sync.Mutex
+	mu       iolock.Lock
 	boards   *boardCache
 	circle   []ledger.AuthorID
 	inbox    *inbox                   // cached questions from untrusted authors; nil if stale

@@ -24,8 +24,9 @@ func NewStall(parent context.Context, after time.Duration, cause error) (*Stall,
 	defer s.mu.Unlock()
 	s.timer = time.AfterFunc(after, func() {
 		s.mu.Lock()
-		defer s.mu.Unlock()
-		if s.paused != nil && s.paused() {
+		paused := s.paused
+		s.mu.Unlock()
+		if paused != nil && paused() { // may ask peers
 			if ctx.Err() == nil {
 				s.timer.Reset(after)
 			}

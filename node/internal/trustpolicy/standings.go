@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
@@ -64,8 +65,8 @@ type Rater struct {
 	announced map[string]bool // which DHT records for the user's ratings are published; used only by runDiscovery
 	followed  watchedAuthors
 	ratings   *authorlog.EntryCache[*rating]
-	reportMu  sync.Mutex // serializes publishReports
-	scoreMu   sync.Mutex // serializes Rescore
+	reportMu  iolock.Lock // serializes publishReports
+	scoreMu   iolock.Lock // serializes Rescore
 	byAuthor  map[ledger.AuthorID]*statements
 	scores    atomic.Pointer[scoreTable]
 }

@@ -12,6 +12,7 @@ import (
 
 // moveLibrariesIn replaces what libraries made at the start of the process by values that belong to the bubble.
 func moveLibrariesIn(host sockets.Stack) (stop func()) {
+	hideMachine()
 	transport := &http.Transport{DialContext: sockets.DialFunc(host, net.Dialer{})}
 	http.DefaultTransport, remote.DefaultTransport = transport, transport
 	bleve.Config.SetAnalysisQueueSize(1)

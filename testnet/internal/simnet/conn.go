@@ -12,8 +12,8 @@ import (
 const (
 	maxSegment = 64 << 10
 	sendBuffer = 256 << 10
-	// A write of up to smallWrite bytes may overfill the send buffer. yamux holds a mutex while TLS writes its closing
-	// alert, and virtual time stands still while anybody waits for a mutex.
+	// A write of up to smallWrite bytes may overfill the send buffer. crypto/tls holds a mutex while it writes its
+	// closing alert, and virtual time stands still while anybody waits for a mutex.
 	smallWrite = 64
 )
 

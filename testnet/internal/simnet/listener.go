@@ -1,6 +1,7 @@
 package simnet
 
 import (
+	"errors"
 	"net"
 	"sync"
 	"syscall"
@@ -25,6 +26,11 @@ func (h *Host) Listen(_ net.ListenConfig, network, address string) (net.Listener
 	l := &listener{host: h, at: at, changed: sync.NewCond(&h.net.mu)}
 	h.listeners[at] = l
 	return l, nil
+}
+
+// ListenPacket implements sockets.Stack. The network has no UDP.
+func (h *Host) ListenPacket(network, _ string) (net.PacketConn, error) {
+	return nil, &net.OpError{Op: "listen", Net: network, Err: errors.ErrUnsupported}
 }
 
 type listener struct {

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -173,6 +175,46 @@ func TestCollectWhileOthersStore(t *testing.T) {
 	if n := checkStore(t, s); n != 0 {
 		t.Errorf("%d blobs are left", n)
 	}
+}
+
+// Files that were written while the clock was ahead expire like others. In the bubble, all file times are decades ahead.
+func TestCollectFilesFromTheFuture(t *testing.T) {
+	t.Parallel()
+	earlier := newStore(t)
+	put(t, earlier, 1, 100)
+	left, resumed := digest.FromString("left"), digest.FromString("resumed")
+	for _, path := range []string{earlier.Partial(left), earlier.Partial(resumed), filepath.Join(earlier.uploadDir(), "a")} {
+		if err := os.WriteFile(path, []byte("x"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	synctest.Test(t, func(t *testing.T) {
+		s, err := Open(earlier.dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, uploadsErr := s.Uploads(UploadLimits{})
+		release, err := s.Reserve(t.Context(), []Want{{resumed, 100}})
+		if err := errors.Join(uploadsErr, err); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		release()
+		for _, step := range []struct {
+			grace time.Duration
+			want  int
+		}{{time.Hour, 0}, {30 * time.Second, 3}, {0, 1}} {
+			time.Sleep(time.Second)
+			before := time.Now().Add(-step.grace)
+			gone := len(collected(t, s, before, false))
+			err := errors.Join(
+				s.CollectPartials(before, false, func(digest.Digest, int64) { gone++ }),
+				s.CollectUploads(before, false, func(string, int64) { gone++ }))
+			if err != nil || gone != step.want {
+				t.Errorf("with a grace period of %s, %d files went, want %d: %v", step.grace, gone, step.want, err)
+			}
+		}
+	})
 }
 
 func TestCollectPartials(t *testing.T) {

@@ -205,6 +205,7 @@ func (s *Store) unreserve(wants []Want) {
 				s.partialSizes = map[digest.Digest]int64{}
 			}
 			s.partialSizes[w.Digest] = onDisk(info)
+			stamp(s.Partial(w.Digest))
 		}
 	}
 }

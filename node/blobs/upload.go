@@ -101,7 +101,7 @@ func (s *Store) Uploads(limits UploadLimits) (*Uploads, error) {
 		}
 		up := u.newUpload(entry.Name())
 		up.size.Store(info.Size())
-		up.lastWrite.Store(info.ModTime().UnixNano())
+		up.lastWrite.Store(s.modTime(info).UnixNano())
 		u.bytes.Add(info.Size())
 		u.open[entry.Name()] = up
 	}

@@ -55,7 +55,7 @@ const lookupTimeout = 10 * time.Second
 // it returns a RejectedError. It searches for a magnet link until ctx ends, but fails at once for a name that is not
 // in its author's complete log.
 func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, error) {
-	if _, err := f.deps.Ledger.Head(t.Author); err == nil || t.Magnet == nil || t.Author == "" {
+	if f.knowsAuthor(t.Author) || t.Magnet == nil || t.Author == "" {
 		f.deps.Syncer.RequireTarget(ctx, t) // otherwise the link's holders have the log
 	}
 	c, refused, err := f.findLocal(ctx, t)
@@ -72,7 +72,7 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 		return f.findRenewed(ctx, t, refused)
 	}
 	if t.Magnet != nil && f.deps.Net != nil {
-		return f.findAmongPeers(ctx, t, refused)
+		return f.findAmongPeers(ctx, t, refused, func() bool { return false })
 	}
 	if refused != nil && (f.deps.Net == nil || authorlog.LacksWitnesses(refused.Verdict)) {
 		return nil, refused // there is no one left to ask
@@ -80,6 +80,7 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 	if f.deps.Net == nil {
 		return nil, f.deps.Catalog.NotFoundError(t)
 	}
+	hadLog := f.knowsAuthor(t.Author)
 	whole, err := f.deps.Syncer.Refresh(ctx, t.Author)
 	if err != nil {
 		return nil, err
@@ -98,9 +99,19 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 	case whole:
 		return nil, f.deps.Catalog.NotFoundError(t)
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, lookupTimeout, errdefs.ErrTimeout)
+	lookup, cancel := context.WithTimeoutCause(ctx, lookupTimeout, errdefs.ErrTimeout)
 	defer cancel()
-	return f.findAmongPeers(ctx, t, refused)
+	logArrived := func() bool { return !hadLog && f.knowsAuthor(t.Author) }
+	c, err = f.findAmongPeers(lookup, t, refused, logArrived)
+	if errors.Is(err, errdefs.ErrTimeout) && ctx.Err() == nil && logArrived() {
+		return f.Find(ctx, t) // the log shows whether t exists
+	}
+	return c, err
+}
+
+func (f *Fetcher) knowsAuthor(author ledger.AuthorID) bool {
+	_, err := f.deps.Ledger.Head(author)
+	return err == nil
 }
 
 // findLocal returns a valid release of t from the local logs. If all releases of t are invalid, refused says why. If
@@ -198,8 +209,9 @@ func (f *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *ledger.Pr
 
 // findAmongPeers asks peers for t until one answers with a valid release. refused is why a locally known release of t
 // was rejected, or nil. If only invalid releases turn up, the latest rejection is returned as the error.
+// giveUp can end a search that has found nothing, after each round.
 func (f *Fetcher) findAmongPeers(
-	ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError,
+	ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError, giveUp func() bool,
 ) (*Candidate, error) {
 	whole := ctx
 	ctx, cancel := context.WithCancel(ctx)
@@ -253,7 +265,10 @@ func (f *Fetcher) findAmongPeers(
 	f.deps.Peers.EachPeer(ctx, key, func(p peer.ID) { take(f.queryPeer(ctx, t, p)) }, func() bool {
 		mu.Lock()
 		defer mu.Unlock()
-		return others.Load() == 0 && refused != nil &&
+		if refused == nil {
+			return giveUp()
+		}
+		return others.Load() == 0 &&
 			(authorlog.LacksWitnesses(refused.Verdict) || f.isFinal(t, refused)) // witnesses were asked too
 	})
 	cancel()
@@ -267,7 +282,7 @@ func (f *Fetcher) findAmongPeers(
 		return f.findRenewed(whole, t, refused)
 	case refused != nil:
 		return nil, refused
-	case errors.Is(context.Cause(ctx), context.Canceled):
+	case errors.Is(context.Cause(whole), context.Canceled):
 		return nil, context.Canceled
 	default:
 		return nil, errdefs.ErrTimeout

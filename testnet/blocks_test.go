@@ -37,60 +37,61 @@ func unblock(t testing.TB, n *testnet.Node, target string) {
 
 // No endpoint serves a blocked image, except for layers shared with another image. This also holds after a restore.
 func TestBlockAppliesToEveryEndpoint(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
-		if i == 0 {
-			forGuests(cfg)
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
+			if i == 0 {
+				forGuests(cfg)
+			}
+		}).Start().Connect().AwaitPeers(1)
+		alice, bob := net.Node(0), net.Node(1)
+		base := testnet.Blob{MediaType: "application/vnd.oci.image.layer.v1.tar", Data: fixture.TarLayer(t, 9000, "")}
+		bad := testnet.Image{Seed: 4750, Layers: []int64{2 << 20}, Blobs: []testnet.Blob{base}}.Lay(t)
+		good := testnet.Image{Seed: 4751, Layers: []int64{5000}, Blobs: []testnet.Blob{base}}.Lay(t)
+		own, shared := fixture.LayerOfSize(t, bad, 2<<20), fixture.LayerOfSize(t, bad, int64(len(base.Data)))
+		p := alice.PublishLayout("app:1.0", bad)
+		alice.PublishLayout("copy:1.0", bad)
+		other := alice.PublishLayout("app:1.1", good)
+		torrents := alice.Torrents(p.Magnet)
+		webSeed := "http://" + alice.Addresses().API + "/webseed/sha256-" + bad.Root.Digest.Encoded() + "/blobs/sha256/" + own.Encoded()
+		fixture.WantResponse(t, http.DefaultClient, webSeed, 200)
+		client := func() bool { return shakesHands(t, alice.Addresses().BitTorrent, testnet.InfohashOf(t, p.Magnet)) }
+		if !client() {
+			t.Fatal("a BitTorrent client is not answered before the block")
 		}
-	}).Start().Connect().AwaitPeers(1)
-	alice, bob := net.Node(0), net.Node(1)
-	base := testnet.Blob{MediaType: "application/vnd.oci.image.layer.v1.tar", Data: fixture.TarLayer(t, 9000, "")}
-	bad := testnet.Image{Seed: 4750, Layers: []int64{2 << 20}, Blobs: []testnet.Blob{base}}.Lay(t)
-	good := testnet.Image{Seed: 4751, Layers: []int64{5000}, Blobs: []testnet.Blob{base}}.Lay(t)
-	own, shared := fixture.LayerOfSize(t, bad, 2<<20), fixture.LayerOfSize(t, bad, int64(len(base.Data)))
-	p := alice.PublishLayout("app:1.0", bad)
-	alice.PublishLayout("copy:1.0", bad)
-	other := alice.PublishLayout("app:1.1", good)
-	torrents := alice.Torrents(p.Magnet)
-	webSeed := "http://" + alice.Addresses().API + "/webseed/sha256-" + bad.Root.Digest.Encoded() + "/blobs/sha256/" + own.Encoded()
-	fixture.WantResponse(t, http.DefaultClient, webSeed, 200)
-	client := func() bool { return shakesHands(t, alice.Addresses().BitTorrent, testnet.InfohashOf(t, p.Magnet)) }
-	if !client() {
-		t.Fatal("a BitTorrent client is not answered before the block")
-	}
 
-	block(t, alice, "me/app:1.0", "image")
-	door := proxyOf{t, alice}
-	door.image("app", "1.0", bad, own, 451, "Example Ltd", "!<rights>")
-	door.image("copy", "1.0", bad, own, 451)
-	door.gets("/v2/app/blobs/"+shared.String(), 200)
-	door.gets("/v2/app/tags/list", 200, `["1.1"]`)
-	fixture.WantRegistryResponse(t, alice, "me/app/manifests/1.0", 403, "has blocked me/app:1.0")
-	fixture.WantRegistryResponse(t, alice, "me/app/blobs/"+own.String(), 404)
-	fixture.WantResponse(t, http.DefaultClient, webSeed, 404)
-	if client() {
-		t.Error("a BitTorrent client is answered")
-	}
-	still := alice.Torrents(other.Magnet)
-	for infohash := range torrents {
-		if _, _, ok := alice.Exchange().ResolveTorrent(infohash); ok && still[infohash].Info == nil {
-			t.Errorf("peers get the torrent %s", infohash)
+		block(t, alice, "me/app:1.0", "image")
+		door := proxyOf{t, alice}
+		door.image("app", "1.0", bad, own, 451, "Example Ltd", "!<rights>")
+		door.image("copy", "1.0", bad, own, 451)
+		door.gets("/v2/app/blobs/"+shared.String(), 200)
+		door.gets("/v2/app/tags/list", 200, `["1.1"]`)
+		fixture.WantRegistryResponse(t, alice, "me/app/manifests/1.0", 403, "has blocked me/app:1.0")
+		fixture.WantRegistryResponse(t, alice, "me/app/blobs/"+own.String(), 404)
+		fixture.WantResponse(t, http.DefaultClient, webSeed, 404)
+		if client() {
+			t.Error("a BitTorrent client is answered")
 		}
-	}
-	if _, err := fixture.APIOf(bob).Fetch(t.Context(), api.FetchRequest{Target: p.Magnet, Timeout: time.Second}, nil); err == nil {
-		t.Error("a peer fetches it")
-	}
-	bob.Fetch(other.Magnet)
-	if _, err := fixture.APIOf(alice).Publish(t.Context(), api.PublishRequest{Source: "oci:" + bad.Dir, As: "me/again:1"}, nil); !errors.Is(err, api.ErrRejected) {
-		t.Errorf("it is published again: %v", err)
-	}
+		still := alice.Torrents(other.Magnet)
+		for infohash := range torrents {
+			if _, _, ok := alice.Exchange().ResolveTorrent(infohash); ok && still[infohash].Info == nil {
+				t.Errorf("peers get the torrent %s", infohash)
+			}
+		}
+		if _, err := fixture.APIOf(bob).Fetch(t.Context(), api.FetchRequest{Target: p.Magnet}, nil); err == nil {
+			t.Error("a peer fetches it")
+		}
+		bob.Fetch(other.Magnet)
+		if _, err := fixture.APIOf(alice).Publish(t.Context(), api.PublishRequest{Source: "oci:" + bad.Dir, As: "me/again:1"}, nil); !errors.Is(err, api.ErrRejected) {
+			t.Errorf("it is published again: %v", err)
+		}
 
-	alice = alice.Restore(alice.Backup())
-	door.n = alice
-	door.gets("/v2/app/manifests/1.0", 451)
-	unblock(t, alice, "me/app:1.0")
-	door.image("app", "1.0", bad, own, 200)
-	testnet.Await(t, "the image to be seeded again", client)
+		alice = alice.Restore(alice.Backup())
+		door.n = alice
+		door.gets("/v2/app/manifests/1.0", 451)
+		unblock(t, alice, "me/app:1.0")
+		door.image("app", "1.0", bad, own, 200)
+		testnet.Await(t, "the image to be seeded again", client)
+	})
 }
 
 // A blocked image is not fetched by name, by link or at a peer's request.

@@ -12,10 +12,13 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
 
 // A verified domain names an author's images for as long as both the claim and its proof exist.
+//
+// It runs in real time, because it checks what commands print, and they are processes.
 func TestDomainNamesImages(t *testing.T) {
 	t.Parallel()
 	l := fixture.NewClaimLab(t)
@@ -43,6 +46,13 @@ func TestDomainNamesImages(t *testing.T) {
 	l.WantOutput("author show alice.example", names, pub.Author)
 	l.WantOutput("pin --follow alice.example/app", "alice.example/app")
 	l.WantFetch("alice.example/app:1", pub.Digest)
+
+	// A backup includes the claim and its check results.
+	dir := t.TempDir()
+	restored := tool.Client{T: t, Path: fixture.Program(t), Env: []string{"DOCKCHAIN_HOME=" + testnet.Home(t), "DOCKCHAIN_PASSPHRASE=correct horse battery staple"}}
+	restored.Must("backup", dir+"/backup", "--home", l.Bob.Home())
+	restored.Must("restore", dir+"/backup")
+	fixture.WantWords(t, "search in restored data", restored.Must("search", "app"), "alice.example/app:1")
 
 	l.Web.Handle("alice.example"+fixture.WellKnown, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	l.AdvanceClock(29*fixture.Day, "away")
@@ -74,6 +84,8 @@ func TestDomainNamesImages(t *testing.T) {
 }
 
 // The next owner of a domain gets neither the name nor the trust, until the user says so.
+//
+// It runs in real time, because it checks what commands print, and they are processes.
 func TestThreatSoldDomain(t *testing.T) {
 	t.Parallel()
 	l := fixture.NewClaimLab(t)
@@ -106,6 +118,8 @@ func TestThreatSoldDomain(t *testing.T) {
 }
 
 // An attacker gains nothing by claiming a famous domain, a look-alike of a friend's, or the domain of a registry.
+//
+// It runs in real time, because it checks what commands print, and they are processes.
 func TestThreatBorrowedName(t *testing.T) {
 	t.Parallel()
 	l := fixture.NewClaimLab(t)
@@ -140,42 +154,38 @@ func TestThreatBorrowedName(t *testing.T) {
 	}
 }
 
-// A claim is an ordinary log entry: it can be proposed and voided, and a backup includes it with its check results.
+// A claim is an ordinary log entry: it can be proposed and voided.
 func TestClaimIsAnEntry(t *testing.T) {
-	t.Parallel()
-	l := fixture.NewClaimLab(t)
-	ctx, alice := t.Context(), fixture.APIOf(l.Alice)
-	pub := l.Alice.Publish("app:1", fixture.TinyImage(4506))
-	l.Web.Put("alice.example"+fixture.WellKnown, pub.Author)
-	proposed, err := alice.Claim(ctx, api.ClaimRequest{Name: "alice.example", Way: api.Way{Propose: true}})
-	if all, _ := alice.Claims(ctx); err != nil || len(all) > 0 {
-		t.Fatalf("after a proposal alice claims %+v, %v", all, err)
-	}
-	said, err := alice.AppendProposal(ctx, proposed.Proposal)
-	if err != nil {
-		t.Fatal(err)
-	}
-	l.AwaitApplied(said)
-	l.AdvanceClock(time.Hour, "named")
+	sim.Run(t, func(t *sim.T) {
+		l := fixture.NewClaimLab(t)
+		ctx, alice := t.Context(), fixture.APIOf(l.Alice)
+		pub := l.Alice.Publish("app:1", fixture.TinyImage(4506))
+		l.Web.Put("alice.example"+fixture.WellKnown, pub.Author)
+		proposed, err := alice.Claim(ctx, api.ClaimRequest{Name: "alice.example", Way: api.Way{Propose: true}})
+		if all, _ := alice.Claims(ctx); err != nil || len(all) > 0 {
+			t.Fatalf("after a proposal alice claims %+v, %v", all, err)
+		}
+		said, err := alice.AppendProposal(ctx, proposed.Proposal)
+		if err != nil {
+			t.Fatal(err)
+		}
+		l.AwaitApplied(said)
+		l.AdvanceClock(time.Hour, "named")
+		l.WantSearchName("app", "alice.example/app:1")
 
-	dir := t.TempDir()
-	restored := tool.Client{T: t, Path: fixture.Program(t), Env: []string{"DOCKCHAIN_HOME=" + testnet.Home(t), "DOCKCHAIN_PASSPHRASE=correct horse battery staple"}}
-	restored.Must("backup", dir+"/backup", "--home", l.Bob.Home())
-	restored.Must("restore", dir+"/backup")
-	fixture.WantWords(t, "search in restored data", restored.Must("search", "app"), "alice.example/app:1")
-
-	if _, err := alice.RecoverKeys(ctx, api.RecoverRequest{VoidFrom: &said.Entry}); err != nil {
-		t.Fatal(err)
-	}
-	testnet.Await(t, "the claim to be void", func() bool { return l.Bob.Search("app")[0].Ref == pub.Author+"/app:1" })
-	if again := l.Claim(l.Alice, "alice.example"); again.Existed {
-		t.Errorf("the claim is %+v", again)
-	}
-	if _, err := alice.RetireAuthor(ctx); err != nil {
-		t.Fatal(err)
-	}
-	l.WantSearchName("app", "alice.example/app:1")
-	if _, err := alice.Claim(ctx, api.ClaimRequest{Name: "other.example"}); !errors.Is(err, ledger.ErrRetired) {
-		t.Errorf("a retired author claims: %v", err)
-	}
+		if _, err := alice.RecoverKeys(ctx, api.RecoverRequest{VoidFrom: &said.Entry}); err != nil {
+			t.Fatal(err)
+		}
+		testnet.Await(t, "the claim to be void", func() bool { return l.Bob.Search("app")[0].Ref == pub.Author+"/app:1" })
+		if again := l.Claim(l.Alice, "alice.example"); again.Existed {
+			t.Errorf("the claim is %+v", again)
+		}
+		if _, err := alice.RetireAuthor(ctx); err != nil {
+			t.Fatal(err)
+		}
+		l.WantSearchName("app", "alice.example/app:1")
+		if _, err := alice.Claim(ctx, api.ClaimRequest{Name: "other.example"}); !errors.Is(err, ledger.ErrRetired) {
+			t.Errorf("a retired author claims: %v", err)
+		}
+	})
 }

@@ -28,7 +28,7 @@ import (
 func newRelayingSite(t testing.TB, size int) []*testnet.Node {
 	secret := officeSecret(t)
 	nodes := site(testnet.New(t, size).Configure(func(_ int, cfg *node.Config) {
-		cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, AnswerWithin: testnet.Patience}
+		cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret}
 		cfg.RegistryCA = filepath.Join(cfg.Home, "ca.crt")
 	})).Nodes()
 	for _, n := range nodes {

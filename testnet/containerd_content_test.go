@@ -43,10 +43,10 @@ func newContentSite(t testing.TB, members, others int) *contentSite {
 	s.nodes = site(testnet.New(t, members+others).Configure(func(i int, cfg *node.Config) {
 		cfg.RegistryCA = filepath.Join(cfg.Home, "ca.crt")
 		if i < members {
-			cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, AnswerWithin: testnet.Patience}
+			cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret}
 		}
 		if i == 0 {
-			cfg.Storage.ContainerdContent, cfg.Storage.Settle = root, 100*time.Millisecond
+			cfg.Storage.ContainerdContent = root
 		}
 	})).Nodes()
 	for _, n := range s.nodes[:members] {
@@ -72,7 +72,8 @@ func (s *contentSite) pull(i int)                  { mirrorClient{s.nodes[i], s.
 func (s *contentSite) commit(l *testnet.Layout) {
 	for d := range l.Blobs {
 		tmp := s.dir + ".ingest"
-		s.must(os.MkdirAll(s.dir, 0o755), os.WriteFile(tmp, s.origin.Read(l, d), 0o644), os.Rename(tmp, s.path(d)))
+		s.must(os.MkdirAll(s.dir, 0o755), os.WriteFile(tmp, s.origin.Read(l, d), 0o644))
+		s.must(os.Chtimes(tmp, time.Time{}, time.Now()), os.Rename(tmp, s.path(d))) // the kernel knows only real time
 	}
 }
 
@@ -108,46 +109,47 @@ func (s *contentSite) wantLinked(layers int) {
 }
 
 func TestContentStoreServesDroppedLayer(t *testing.T) {
-	t.Parallel()
-	s := newContentSite(t, 2, 0)
-	s.pullAndDrop(s.image)
-	s.pull(1)
-	s.nodes[1].Stop()
-	s.nodes[0].Stop()
-	s.nodes[0].Start()
-	_, err := s.nodes[0].Exchange().Collect(t.Context(), exchange.CollectRequest{Grace: new(time.Duration)}, nil)
-	s.must(err)
-	s.origin.GoOffline()
-	s.pull(0)
-	s.wantCopies(1)
-	s.wantLinked(1)
+	sim.Run(t, func(t *sim.T) {
+		s := newContentSite(t, 2, 0)
+		s.pullAndDrop(s.image)
+		s.pull(1)
+		s.nodes[1].Stop()
+		s.nodes[0].Stop()
+		s.nodes[0].Start()
+		fixture.Collect(t, s.nodes[0], -1)
+		s.origin.GoOffline()
+		s.pull(0)
+		s.wantCopies(1)
+		s.wantLinked(1)
 
-	var backup bytes.Buffer
-	s.must(s.nodes[0].Node.Backup(t.Context(), &backup, true))
-	if !bytes.Contains(backup.Bytes(), s.origin.Read(s.image, s.layer)) {
-		t.Error("the backup lacks the layer")
-	}
-	fixture.Collect(t, s.nodes[0], 1<<20)
-	s.wantLinked(1)
+		var backup bytes.Buffer
+		s.must(s.nodes[0].Node.Backup(t.Context(), &backup, true))
+		if !bytes.Contains(backup.Bytes(), s.origin.Read(s.image, s.layer)) {
+			t.Error("the backup lacks the layer")
+		}
+		fixture.Collect(t, s.nodes[0], 1<<20)
+		s.wantLinked(1)
+	})
 }
 
 func TestContentStoreImageRemoved(t *testing.T) {
-	t.Parallel()
-	s := newContentSite(t, 2, 0)
-	s.pullAndDrop(s.image)
-	running := fixture.NewPuller(t, s.nodes[0]).Open(s.origin.Host+"/org/app", s.layer)
-	s.removeImages()
-	if got, err := digest.FromReader(running); got != s.layer {
-		t.Errorf("the running transfer ends with %s, %v", got, err)
-	}
-	s.wantLinked(0)
-	list, err := fixture.APIOf(s.nodes[0]).Images(t.Context(), exchange.ImagesRequest{})
-	if err != nil || len(list.Images) != 1 || list.Images[0].Size >= contentLayerSize {
-		t.Errorf("images: %+v, %v", list, err)
-	}
-	s.pull(1)
-	s.pull(0)
-	s.wantCopies(2)
+	sim.Run(t, func(t *sim.T) {
+		s := newContentSite(t, 2, 0)
+		s.pullAndDrop(s.image)
+		running := fixture.NewPuller(t, s.nodes[0]).Open(s.origin.Host+"/org/app", s.layer)
+		s.removeImages()
+		if got, err := digest.FromReader(running); got != s.layer {
+			t.Errorf("the running transfer ends with %s, %v", got, err)
+		}
+		s.wantLinked(0)
+		list, err := fixture.APIOf(s.nodes[0]).Images(t.Context(), exchange.ImagesRequest{})
+		if err != nil || len(list.Images) != 1 || list.Images[0].Size >= contentLayerSize {
+			t.Errorf("images: %+v, %v", list, err)
+		}
+		s.pull(1)
+		s.pull(0)
+		s.wantCopies(2)
+	})
 }
 
 func TestContentStoreOwnCopyReturns(t *testing.T) {
@@ -190,16 +192,17 @@ func TestContentStoreOwnCopyReturns(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := newContentSite(t, 1, 0)
-			s.pullAndDrop(s.image)
-			if act(s); !s.has(s.layer) {
-				t.Fatal("the node has no copy")
-			}
-			s.pullAndDrop(testnet.Image{Seed: 651, Layers: []int64{1 << 20}}.Lay(t))
-			if !s.has(s.layer) {
-				t.Error("the node has dropped its copy again")
-			}
+			sim.Run(t, func(t *sim.T) {
+				s := newContentSite(t, 1, 0)
+				s.pullAndDrop(s.image)
+				if act(s); !s.has(s.layer) {
+					t.Fatal("the node has no copy")
+				}
+				s.pullAndDrop(testnet.Image{Seed: 651, Layers: []int64{1 << 20}}.Lay(t))
+				if !s.has(s.layer) {
+					t.Error("the node has dropped its copy again")
+				}
+			})
 		})
 	}
 }

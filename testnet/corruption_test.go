@@ -5,9 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -73,13 +71,13 @@ func overwrite(path string, at int64, n int) error {
 // it.
 func TestRestOfOwnImageStays(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		n := testnet.New(t, 1).Configure(func(_ int, c *node.Config) { c.Storage.Settle = time.Nanosecond }).Start().Node(0)
+		n := testnet.New(t, 1).Start().Node(0)
 		l := testnet.Image{Seed: 83, Layers: []int64{300_000, 100_000}}.Lay(t)
 		p := n.PublishLayout("app:1", l)
 		if err := os.Remove(layerFile(t, n)); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := n.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: p.Magnet, Timeout: time.Second}, nil); err == nil {
+		if _, err := n.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: p.Magnet}, nil); err == nil {
 			t.Fatal("a layer came that nobody has")
 		}
 		fixture.Collect(t, n, -1)

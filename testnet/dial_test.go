@@ -10,6 +10,7 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // The harness retries a handshake that times out, before or during TLS.
@@ -17,24 +18,25 @@ func TestSlowHandshakeIsMadeAgain(t *testing.T) {
 	t.Parallel()
 	for name, answered := range map[string]int64{"silent": 0, "in TLS": 64} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			nodes := testnet.New(t, 2).Start()
-			a, b := nodes.Node(0), nodes.Node(1)
-			a.ConnectAddr(stallingOnce(t, b, answered))
-			b.AwaitPeer(a.ID())
+			sim.Run(t, func(t *sim.T) {
+				nodes := testnet.New(t, 2).Start()
+				a, b := nodes.Node(0), nodes.Node(1)
+				a.ConnectAddr(stallingOnce(t, b, answered))
+				b.AwaitPeer(a.ID())
+			})
 		})
 	}
 }
 
 // stallingOnce gives another address of a node, where the first caller gets only so many bytes of its answers.
-func stallingOnce(t *testing.T, n *testnet.Node, answered int64) string {
+func stallingOnce(t testing.TB, n *testnet.Node, answered int64) string {
 	t.Helper()
 	listens, _ := ma.SplitLast(ma.StringCast(n.Addr()))
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	_, address, err := manet.DialArgs(listens)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = l.Close() })
+	l := sim.Listen(t)
 	go func() {
 		for first := true; ; first = false {
 			caller, err := l.Accept()
@@ -42,7 +44,7 @@ func stallingOnce(t *testing.T, n *testnet.Node, answered int64) string {
 				return
 			}
 			defer caller.Close()
-			called, err := manet.Dial(listens)
+			called, err := sim.Dial(t, address)
 			if err != nil {
 				return
 			}

@@ -55,19 +55,20 @@ func TestSilentAuthorIsRestored(t *testing.T) {
 
 // A node that lost its database can sign again if its log was empty and no peer has it.
 func TestSilentAuthorLosesItsDatabase(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
-	author, other := net.Node(0), net.Node(1)
-	id := author.Exchange().Me.ID
-	author.Stop()
-	if err := os.RemoveAll(filepath.Join(author.Home(), "db")); err != nil {
-		t.Fatal(err)
-	}
-	author.Start()
-	join(author, other)
-	if again := author.Exchange().Me; again.ID != id || !again.Again {
-		t.Fatalf("the author is %+v", again)
-	}
-	signs(t, author, "1", 1320)
-	fixture.AwaitSameLog(t, string(id), 2, author, other)
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
+		author, other := net.Node(0), net.Node(1)
+		id := author.Exchange().Me.ID
+		author.Stop()
+		if err := os.RemoveAll(filepath.Join(author.Home(), "db")); err != nil {
+			t.Fatal(err)
+		}
+		author.Start()
+		join(author, other)
+		if again := author.Exchange().Me; again.ID != id || !again.Again {
+			t.Fatalf("the author is %+v", again)
+		}
+		signs(t, author, "1", 1320)
+		fixture.AwaitSameLog(t, string(id), 2, author, other)
+	})
 }

@@ -15,45 +15,46 @@ import (
 // With a hundred spam entries for each honest one, all honest entries get through, and the spam is held to its peer's
 // limits.
 func TestThreatLedgerSpam(t *testing.T) {
-	t.Parallel()
-	const honest, authors, each = 8, 16, 50 // 800 entries of the flood
-	const burst, begun = 100, 4
-	net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {
-		cfg.Quota.PeerEntries = quota.Rate{PerSecond: 0.001, Burst: burst}
-		cfg.Quota.PeerAuthors = quota.Rate{PerSecond: 0.001, Burst: begun}
-	}).Start().Connect().AwaitPeers(1)
-	front, friend := net.Node(0), net.Node(1)
-	first := friend.Publish("first:1.0", testnet.Image{Seed: 699, Layers: []int64{10}})
-	front.AwaitSearch("first", first.Digest)
-	flood := net.Hostile()
-	net.CutPeer(friend, flood.ID())
-	flood.Connect(front)
-	var junk [][]byte
-	for range authors {
-		history := testnet.NewAuthor(t).History()
-		history.Serve(flood)
-		for i := range each {
-			junk = append(junk, history.Release(testnet.Invent("junk", fmt.Sprint(i))).Encode())
+	sim.Run(t, func(t *sim.T) {
+		const honest, authors, each = 8, 16, 50 // 800 entries of the flood
+		const burst, begun = 100, 4
+		net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {
+			cfg.Quota.PeerEntries = quota.Rate{PerSecond: 0.001, Burst: burst}
+			cfg.Quota.PeerAuthors = quota.Rate{PerSecond: 0.001, Burst: begun}
+		}).Start().Connect().AwaitPeers(1)
+		front, friend := net.Node(0), net.Node(1)
+		first := friend.Publish("first:1.0", testnet.Image{Seed: 699, Layers: []int64{10}})
+		front.AwaitSearch("first", first.Digest)
+		flood := net.Hostile()
+		net.CutPeer(friend, flood.ID())
+		flood.Connect(front)
+		var junk [][]byte
+		for range authors {
+			history := testnet.NewAuthor(t).History()
+			history.Serve(flood)
+			for i := range each {
+				junk = append(junk, history.Release(testnet.Invent("junk", fmt.Sprint(i))).Encode())
+			}
 		}
-	}
-	for i := range honest {
-		for _, b := range junk[i*len(junk)/honest : (i+1)*len(junk)/honest] {
-			flood.Gossip(b)
+		for i := range honest {
+			for _, b := range junk[i*len(junk)/honest : (i+1)*len(junk)/honest] {
+				flood.Gossip(b)
+			}
+			pub := friend.Publish(fmt.Sprintf("honest%d:1.0", i), testnet.Image{Seed: uint64(700 + i), Layers: []int64{10}})
+			front.AwaitSearch(fmt.Sprintf("honest%d", i), pub.Digest)
 		}
-		pub := friend.Publish(fmt.Sprintf("honest%d:1.0", i), testnet.Image{Seed: uint64(700 + i), Layers: []int64{10}})
-		front.AwaitSearch(fmt.Sprintf("honest%d", i), pub.Digest)
-	}
-	testnet.Await(t, "the flood to be refused", func() bool {
-		return front.Exchange().QuotaStats().Refused[quota.PeerEntries] > 0
+		testnet.Await(t, "the flood to be refused", func() bool {
+			return front.Exchange().QuotaStats().Refused[quota.PeerEntries] > 0
+		})
+		s := front.Exchange().QuotaStats()
+		// Each of the two peers has its limits: the friend may pass some of the flood on.
+		if s.Heard.Entries > 2*burst || s.Begun > 2*begun {
+			t.Errorf("%d entries were heard and %d logs asked for, two peers may have %d and %d of them", s.Heard.Entries, s.Begun, burst, begun)
+		}
+		if n := front.Exchange().Limits().Authors; n > 2*begun {
+			t.Errorf("%d logs are kept", n)
+		}
 	})
-	s := front.Exchange().QuotaStats()
-	// Each of the two peers has its limits: the friend may pass some of the flood on.
-	if s.Heard.Entries > 2*burst || s.Begun > 2*begun {
-		t.Errorf("%d entries were heard and %d logs asked for, two peers may have %d and %d of them", s.Heard.Entries, s.Begun, burst, begun)
-	}
-	if n := front.Exchange().Limits().Authors; n > 2*begun {
-		t.Errorf("%d logs are kept", n)
-	}
 }
 
 // A peer that gossips forged entries is ignored from then on, while other peers are not.

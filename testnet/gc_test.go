@@ -2,9 +2,7 @@ package main_test
 
 import (
 	"testing"
-	"time"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -14,7 +12,7 @@ import (
 // Images deleted from a node's registry are garbage collected, but published ones stay until they are revoked.
 func TestCollectWhatWasDeleted(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		net := testnet.New(t, 1).Configure(func(_ int, c *node.Config) { c.Storage.Settle = time.Nanosecond }).Start()
+		net := testnet.New(t, 1).Start()
 		n := net.Node(0)
 		pushed, published := small(1, 100).Lay(t), small(2, 100).Lay(t)
 		for tag, l := range map[string]*testnet.Layout{"1": pushed, "2": published} {

@@ -256,7 +256,7 @@ func TestEntriesOfAMegabyte(t *testing.T) {
 		ctx, cancel := testnet.Deadline(t)
 		defer cancel()
 		_, err := l.front.Exchange().Fetch(ctx, exchange.FetchRequest{
-			Target: "magnet:?xt=urn:btih:" + release.Infohash, Timeout: testnet.Short,
+			Target: "magnet:?xt=urn:btih:" + release.Infohash,
 		}, nil)
 		if !errors.Is(err, exchange.ErrTimeout) {
 			t.Errorf("fetching what only a huge answer names: %v, want %v", err, exchange.ErrTimeout)

@@ -76,153 +76,155 @@ func sized(t testing.TB, seed uint64) (*testnet.Layout, digest.Digest) {
 
 // Guests get only local images that the owner exposes, and cannot make the node send requests.
 func TestThreatGuestReachesFurther(t *testing.T) {
-	t.Parallel()
-	public, private, unshown := fixture.NewOrigin(t), fixture.NewOrigin(t), fixture.NewOrigin(t)
-	net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
-		if i == 0 {
-			loggedIn(cfg)
-			forGuests(cfg, "bob/a*", public.Host+"/org/app", private.Host+"/*", "docker.io/library/*")
+	sim.Run(t, func(t *sim.T) {
+		public, private, unshown := fixture.NewOrigin(t), fixture.NewOrigin(t), fixture.NewOrigin(t)
+		net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
+			if i == 0 {
+				loggedIn(cfg)
+				forGuests(cfg, "bob/a*", public.Host+"/org/app", private.Host+"/*", "docker.io/library/*")
+			}
+		}).Start().Connect().AwaitPeers(1)
+		alice, bob := net.Node(0), net.Node(1)
+		door := proxyOf{t, alice}
+
+		app, appLayer := sized(t, 4701)
+		alice.PublishLayout("app:1.0", app)
+		door.image("app", "1.0", app, appLayer, 200)
+		door.image("me/app", "1.0", app, appLayer, 200)
+
+		var bobs [3]*testnet.Layout
+		var bobsLayers [3]digest.Digest
+		for i, ref := range []string{"app:1", "app:2", "tool:1"} {
+			bobs[i], bobsLayers[i] = sized(t, 4710+uint64(i))
+			p := bob.PublishLayout(ref, bobs[i])
+			if err := fixture.APIOf(alice).SetAlias(t.Context(), api.Alias{Name: "bob", Author: p.Author}); err != nil {
+				t.Fatal(err)
+			}
+			if alice.AwaitSearch(ref[:3], p.Digest); i != 1 {
+				alice.Fetch("bob/" + ref)
+			}
 		}
-	}).Start().Connect().AwaitPeers(1)
-	alice, bob := net.Node(0), net.Node(1)
-	door := proxyOf{t, alice}
+		door.image("bob/app", "1", bobs[0], bobsLayers[0], 200)
+		door.image("bob/app", "2", bobs[1], bobsLayers[1], 404)  // it is not on this disk
+		door.image("bob/tool", "1", bobs[2], bobsLayers[2], 404) // it is not shown
+		door.gets("/bob/app", 200, `content="noindex"`, `href="mailto:abuse@alice.example"`, "Report this image")
+		door.gets("/app", 200, "!noindex", "dockchain fetch 'magnet:", "!x.dc", "!127.0.0.1", "linux/amd64")
 
-	app, appLayer := sized(t, 4701)
-	alice.PublishLayout("app:1.0", app)
-	door.image("app", "1.0", app, appLayer, 200)
-	door.image("me/app", "1.0", app, appLayer, 200)
+		hidden := []digest.Digest{bobsLayers[0], bobsLayers[2]}
+		for i, o := range []*fixture.Origin{public, private, unshown} {
+			l, layer := sized(t, 4720+uint64(i))
+			later, laterLayer := sized(t, 4730+uint64(i))
+			o.Push(l, "1")
+			if o.Push(later, "2"); o == private {
+				o.RequireLogin()
+			}
+			fixture.PullThrough(t, alice, o.Host+"/org/app:1")
+			hidden = append(hidden, layer)
+			if o == public {
+				testnet.Await(t, "the image to be known as public", func() bool {
+					res, err := (&http.Client{Transport: door}).Head("https://" + fixture.GuestHost + "/v2/" + o.Host + "/org/app/manifests/1")
+					return err == nil && res.Body.Close() == nil && res.StatusCode == 200
+				})
+				door.image(o.Host+"/org/app", "1", l, layer, 200)
+			}
+			defer func(asked int) {
+				if now := o.Count("GET", "/v2/org/app/manifests/2") + o.Count("HEAD", "/v2/org/app/manifests/2") + o.Count("GET", o.BlobPath(laterLayer)); now != asked {
+					t.Errorf("registry %d was asked %d times for a guest", i, now-asked)
+				}
+			}(o.Count("HEAD", "/v2/org/app/manifests/2"))
+			if door.image(o.Host+"/org/app", "2", later, laterLayer, 404); o != public {
+				door.image(o.Host+"/org/app", "1", l, layer, 404)
+			}
+		}
+		door.gets("/v2/docker.io/library/x/manifests/latest", 404)
 
-	var bobs [3]*testnet.Layout
-	var bobsLayers [3]digest.Digest
-	for i, ref := range []string{"app:1", "app:2", "tool:1"} {
-		bobs[i], bobsLayers[i] = sized(t, 4710+uint64(i))
-		p := bob.PublishLayout(ref, bobs[i])
-		if err := fixture.APIOf(alice).SetAlias(t.Context(), api.Alias{Name: "bob", Author: p.Author}); err != nil {
+		draft, err := random.Image(100, 1)
+		if err == nil {
+			err = remote.Write(fixture.RepoAt(t, alice, "me/app").Repo.Tag("draft"), draft)
+		}
+		m, merr := draft.Manifest()
+		if err != nil || merr != nil {
+			t.Fatal(err, merr)
+		}
+		door.gets("/v2/app/manifests/draft", 404)
+		for _, d := range append(hidden, digest.Digest(m.Layers[0].Digest.String())) {
+			door.gets("/v2/app/blobs/"+d.String(), 404) // a digest alone opens nothing
+		}
+		door.gets("/v2/app/tags/list", 200, `"tags":["1.0"]`)
+		door.gets("/v2/bob/app/tags/list", 200, `"tags":["1"]`)
+		door.gets("/v2/_catalog", 200, `["`+public.Host+`/org/app","app","bob/app"]`)
+		door.gets("/v2/_catalog?n=1&last=app", 200, `["bob/app"]`)
+		door.gets("/?q=BOB", 200, `href="/bob/app"`, `!href="/app"`, "!tool")
+		if shown, err := fixture.APIOf(alice).Show(t.Context(), "bob/app:2"); err != nil || shown.Local {
+			t.Errorf("a guest made the node fetch an image: %v", err)
+		}
+
+		if _, err := fixture.APIOf(alice).Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1.0", Reason: "broken"}); err != nil {
 			t.Fatal(err)
 		}
-		if alice.AwaitSearch(ref[:3], p.Digest); i != 1 {
-			alice.Fetch("bob/" + ref)
-		}
-	}
-	door.image("bob/app", "1", bobs[0], bobsLayers[0], 200)
-	door.image("bob/app", "2", bobs[1], bobsLayers[1], 404)  // it is not on this disk
-	door.image("bob/tool", "1", bobs[2], bobsLayers[2], 404) // it is not shown
-	door.gets("/bob/app", 200, `content="noindex"`, `href="mailto:abuse@alice.example"`, "Report this image")
-	door.gets("/app", 200, "!noindex", "dockchain fetch 'magnet:", "!x.dc", "!127.0.0.1", "linux/amd64")
-
-	hidden := []digest.Digest{bobsLayers[0], bobsLayers[2]}
-	for i, o := range []*fixture.Origin{public, private, unshown} {
-		l, layer := sized(t, 4720+uint64(i))
-		later, laterLayer := sized(t, 4730+uint64(i))
-		o.Push(l, "1")
-		if o.Push(later, "2"); o == private {
-			o.RequireLogin()
-		}
-		fixture.PullThrough(t, alice, o.Host+"/org/app:1")
-		hidden = append(hidden, layer)
-		if o == public {
-			testnet.Await(t, "the image to be known as public", func() bool {
-				res, err := (&http.Client{Transport: door}).Head("https://" + fixture.GuestHost + "/v2/" + o.Host + "/org/app/manifests/1")
-				return err == nil && res.Body.Close() == nil && res.StatusCode == 200
-			})
-			door.image(o.Host+"/org/app", "1", l, layer, 200)
-		}
-		defer func(asked int) {
-			if now := o.Count("GET", "/v2/org/app/manifests/2") + o.Count("HEAD", "/v2/org/app/manifests/2") + o.Count("GET", o.BlobPath(laterLayer)); now != asked {
-				t.Errorf("registry %d was asked %d times for a guest", i, now-asked)
-			}
-		}(o.Count("HEAD", "/v2/org/app/manifests/2"))
-		if door.image(o.Host+"/org/app", "2", later, laterLayer, 404); o != public {
-			door.image(o.Host+"/org/app", "1", l, layer, 404)
-		}
-	}
-	door.gets("/v2/docker.io/library/x/manifests/latest", 404)
-
-	draft, err := random.Image(100, 1)
-	if err == nil {
-		err = remote.Write(fixture.RepoAt(t, alice, "me/app").Repo.Tag("draft"), draft)
-	}
-	m, merr := draft.Manifest()
-	if err != nil || merr != nil {
-		t.Fatal(err, merr)
-	}
-	door.gets("/v2/app/manifests/draft", 404)
-	for _, d := range append(hidden, digest.Digest(m.Layers[0].Digest.String())) {
-		door.gets("/v2/app/blobs/"+d.String(), 404) // a digest alone opens nothing
-	}
-	door.gets("/v2/app/tags/list", 200, `"tags":["1.0"]`)
-	door.gets("/v2/bob/app/tags/list", 200, `"tags":["1"]`)
-	door.gets("/v2/_catalog", 200, `["`+public.Host+`/org/app","app","bob/app"]`)
-	door.gets("/v2/_catalog?n=1&last=app", 200, `["bob/app"]`)
-	door.gets("/?q=BOB", 200, `href="/bob/app"`, `!href="/app"`, "!tool")
-	if shown, err := fixture.APIOf(alice).Show(t.Context(), "bob/app:2"); err != nil || shown.Local {
-		t.Errorf("a guest made the node fetch an image: %v", err)
-	}
-
-	if _, err := fixture.APIOf(alice).Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1.0", Reason: "broken"}); err != nil {
-		t.Fatal(err)
-	}
-	door.image("app", "1.0", app, appLayer, 404)
-	door.gets("/v2/app/tags/list", 404)
-	door.gets("/", 200, `!href="/app"`)
+		door.image("app", "1.0", app, appLayer, 404)
+		door.gets("/v2/app/tags/list", 404)
+		door.gets("/", 200, `!href="/app"`)
+	})
 }
 
 // A guest can pull an image with its platforms and signatures. The pull is counted, but the address is not stored.
 func TestGuestsAreCounted(t *testing.T) {
-	t.Parallel()
-	alice := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { forGuests(cfg) }).Start().Node(0)
-	door, c, mine := proxyOf{t, alice}, fixture.APIOf(alice), fixture.RepoAt(t, alice, "me/app")
-	index, err := random.Index(1000, 1, 2)
-	if err == nil {
-		err = remote.WriteIndex(mine.Repo.Tag("1.0"), index)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	sbom, _ := mine.Attach(index).Digest()
-	root, _ := index.Digest()
-	p, err := c.Publish(t.Context(), api.PublishRequest{Source: "blobs:" + root.String(), As: "me/app:1.0", Readme: "# Hello\n\nread **this**"}, nil)
-	if want := (api.ForGuests{Image: fixture.GuestHost + "/app:1.0", Page: "https://" + fixture.GuestHost + "/app"}); err != nil || *p.Guests != want {
-		t.Fatalf("%+v, %v", p.Guests, err)
-	}
-	repo, err := name.NewRepository(fixture.GuestHost + "/app")
-	if err != nil {
-		t.Fatal(err)
-	}
-	all, _ := index.IndexManifest()
-	door.gets("/v2/app/manifests/1.0", 200)
-	for _, m := range all.Manifests {
-		door.gets("/v2/app/manifests/"+m.Digest.String(), 200)
-	}
-	list, err := remote.Referrers(repo.Digest(p.Digest), remote.WithTransport(door))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, err := list.IndexManifest(); err != nil || len(got.Manifests) != 1 || got.Manifests[0].Digest != sbom {
-		t.Errorf("what refers to the image: %+v, %v", got, err)
-	}
-	door.gets("/v2/app/manifests/"+sbom.String(), 200)
-	door.gets("/v2/app/tags/list", 200, `["1.0"]`)
-	door.gets("/app", 200, "<strong>this</strong>", p.Author, `property="og:title"`, "!pulls")
+	sim.Run(t, func(t *sim.T) {
+		alice := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { forGuests(cfg) }).Start().Node(0)
+		door, c, mine := proxyOf{t, alice}, fixture.APIOf(alice), fixture.RepoAt(t, alice, "me/app")
+		index, err := random.Index(1000, 1, 2)
+		if err == nil {
+			err = remote.WriteIndex(mine.Repo.Tag("1.0"), index)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		sbom, _ := mine.Attach(index).Digest()
+		root, _ := index.Digest()
+		p, err := c.Publish(t.Context(), api.PublishRequest{Source: "blobs:" + root.String(), As: "me/app:1.0", Readme: "# Hello\n\nread **this**"}, nil)
+		if want := (api.ForGuests{Image: fixture.GuestHost + "/app:1.0", Page: "https://" + fixture.GuestHost + "/app"}); err != nil || *p.Guests != want {
+			t.Fatalf("%+v, %v", p.Guests, err)
+		}
+		repo, err := name.NewRepository(fixture.GuestHost + "/app")
+		if err != nil {
+			t.Fatal(err)
+		}
+		all, _ := index.IndexManifest()
+		door.gets("/v2/app/manifests/1.0", 200)
+		for _, m := range all.Manifests {
+			door.gets("/v2/app/manifests/"+m.Digest.String(), 200)
+		}
+		list, err := remote.Referrers(repo.Digest(p.Digest), remote.WithTransport(door))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := list.IndexManifest(); err != nil || len(got.Manifests) != 1 || got.Manifests[0].Digest != sbom {
+			t.Errorf("what refers to the image: %+v, %v", got, err)
+		}
+		door.gets("/v2/app/manifests/"+sbom.String(), 200)
+		door.gets("/v2/app/tags/list", 200, `["1.0"]`)
+		door.gets("/app", 200, "<strong>this</strong>", p.Author, `property="og:title"`, "!pulls")
 
-	alice.Restart()
-	c = fixture.APIOf(alice)
-	stats, err := c.Repository(t.Context(), "me/app")
-	if g := guestsOf(t, alice); err != nil || g.Pulls != 1 || g.Bytes == 0 || g.Limit != 10e9 || stats.Pulls != 1 ||
-		!slices.ContainsFunc(stats.ByTag, func(s api.StatsTag) bool { return s.Tag == "1.0" && s.Pulls == 1 }) ||
-		!slices.ContainsFunc(stats.ByActor, func(s api.StatsActor) bool { return s.Name == "guests" && s.Pulls == 1 }) {
-		t.Errorf("one pull is %+v, and %+v, %v", g, stats, err)
-	}
+		alice.Restart()
+		c = fixture.APIOf(alice)
+		stats, err := c.Repository(t.Context(), "me/app")
+		if g := guestsOf(t, alice); err != nil || g.Pulls != 1 || g.Bytes == 0 || g.Limit != 10e9 || stats.Pulls != 1 ||
+			!slices.ContainsFunc(stats.ByTag, func(s api.StatsTag) bool { return s.Tag == "1.0" && s.Pulls == 1 }) ||
+			!slices.ContainsFunc(stats.ByActor, func(s api.StatsActor) bool { return s.Name == "guests" && s.Pulls == 1 }) {
+			t.Errorf("one pull is %+v, and %+v, %v", g, stats, err)
+		}
 
-	limits, err := c.SetLimits(t.Context(), api.LimitsRequest{Change: node.BandwidthChange{Classes: map[string]node.Rates{"guests": {Upload: 2e6}}}, Pause: true})
-	if last := limits.Classes[len(limits.Classes)-1]; err != nil || last.Name != "guests" || last.Upload != 2e6 {
-		t.Errorf("the limits are %+v, %v", limits, err)
-	}
-	door.gets("/v2/app/blobs/"+p.Digest, 503, "paused")
-	alice.Stop()
-	if alice.Log(fixture.GuestAddress) || hasOnDisk(t, alice.Home(), fixture.GuestAddress) {
-		t.Error("the address of a guest was written")
-	}
+		limits, err := c.SetLimits(t.Context(), api.LimitsRequest{Change: node.BandwidthChange{Classes: map[string]node.Rates{"guests": {Upload: 2e6}}}, Pause: true})
+		if last := limits.Classes[len(limits.Classes)-1]; err != nil || last.Name != "guests" || last.Upload != 2e6 {
+			t.Errorf("the limits are %+v, %v", limits, err)
+		}
+		door.gets("/v2/app/blobs/"+p.Digest, 503, "paused")
+		alice.Stop()
+		if alice.Log(fixture.GuestAddress) || hasOnDisk(t, alice.Home(), fixture.GuestAddress) {
+			t.Error("the address of a guest was written")
+		}
+	})
 }
 
 // hasOnDisk reports whether a file below a directory has a text.
@@ -248,12 +250,13 @@ func hasOnDisk(t testing.TB, dir, text string) (has bool) {
 }
 
 func TestGuestLacksALayer(t *testing.T) {
-	t.Parallel()
-	alice := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { forGuests(cfg) }).Start().Node(0)
-	l, layer := sized(t, 4740)
-	alice.PublishLayout("app:1.0", l)
-	if err := os.Remove(filepath.Join(alice.Home(), "blobs", "sha256", layer.Encoded())); err != nil {
-		t.Fatal(err)
-	}
-	proxyOf{t, alice}.gets("/v2/app/blobs/"+layer.String(), 404, "a file was removed", "dockchain fetch 'magnet:", "!"+alice.Home())
+	sim.Run(t, func(t *sim.T) {
+		alice := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { forGuests(cfg) }).Start().Node(0)
+		l, layer := sized(t, 4740)
+		alice.PublishLayout("app:1.0", l)
+		if err := os.Remove(filepath.Join(alice.Home(), "blobs", "sha256", layer.Encoded())); err != nil {
+			t.Fatal(err)
+		}
+		proxyOf{t, alice}.gets("/v2/app/blobs/"+layer.String(), 404, "a file was removed", "dockchain fetch 'magnet:", "!"+alice.Home())
+	})
 }

@@ -4,10 +4,13 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
+// The main job runs on real sockets, to cover what the simulation replaces: the kernel's TCP and socket options.
 func TestPublishSearchFetch(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
@@ -21,6 +24,19 @@ func TestPublishSearchFetch(t *testing.T) {
 	if got.Digest != pub.Digest || got.BytesFromPeers < 3<<20 {
 		t.Errorf("fetched %+v", got)
 	}
+}
+
+// A client pulls through its node what only a neighbour has. This runs on real sockets too, to cover sendfile.
+func TestPullFromNeighbour(t *testing.T) {
+	t.Parallel()
+	o, l := fixture.NewOrigin(t), testnet.Image{Seed: 2, Layers: []int64{3 << 20, 70 << 10}}.Lay(t)
+	o.Push(l, "1")
+	net := site(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {
+		cfg.Site.AnswerWithin, cfg.Pull.Patience = testnet.Patience, testnet.Patience // for a busy machine
+	}))
+	pullLayout(t, net.Node(0).Addresses().Registry, o.Host+"/org/app", "1", l)
+	o.GoOffline()
+	pullLayout(t, net.Node(1).Addresses().Registry, o.Host+"/org/app", l.Root.Digest.String(), l)
 }
 
 func TestRestartKeepsIdentity(t *testing.T) {

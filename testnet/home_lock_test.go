@@ -8,6 +8,8 @@ import (
 )
 
 // A second node on the same data directory reports that it is locked.
+//
+// It runs in real time, because the lock is between processes.
 func TestLockedHome(t *testing.T) {
 	bin, home := fixture.Program(t), testnet.Home(t)
 	testnet.Run(t, bin, home)

@@ -175,41 +175,42 @@ func TestRightPiecesOfAWrongBlob(t *testing.T) {
 	t.Parallel()
 	for name, size := range map[string]int64{"by torrent": 1 << 20, "directly": 10 << 10} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			net := testnet.New(t, 1).Start()
-			victim, hostile := net.Node(0), net.Hostile()
-			layout := testnet.Image{Seed: 13, Layers: []int64{size}}.Lay(t)
-			offer := testnet.NewOffer(t, layout, "trojan:1.0", func(_ digest.Digest, b []byte) []byte {
-				return bytes.ToUpper(bytes.Repeat([]byte("evil"), len(b)/4+1))[:len(b)]
-			})
-			author := testnet.NewAuthor(t)
-			history := author.History()
-			history.Serve(hostile, history.Release(offer.Release))
-			offer.Serve(hostile)
-			hostile.Connect(victim)
+			sim.Run(t, func(t *sim.T) {
+				net := testnet.New(t, 1).Start()
+				victim, hostile := net.Node(0), net.Hostile()
+				layout := testnet.Image{Seed: 13, Layers: []int64{size}}.Lay(t)
+				offer := testnet.NewOffer(t, layout, "trojan:1.0", func(_ digest.Digest, b []byte) []byte {
+					return bytes.ToUpper(bytes.Repeat([]byte("evil"), len(b)/4+1))[:len(b)]
+				})
+				author := testnet.NewAuthor(t)
+				history := author.History()
+				history.Serve(hostile, history.Release(offer.Release))
+				offer.Serve(hostile)
+				hostile.Connect(victim)
 
-			if size > 64<<10 {
-				if text := victim.Refuses(offer.Magnet(), ledger.RuleContent); !strings.Contains(text, "digest") && !strings.Contains(text, "sha256") {
-					t.Errorf("the verdict says %q", text)
-				}
-			} else {
-				ctx, cancel := testnet.Deadline(t)
-				defer cancel()
-				if _, err := victim.Exchange().Fetch(ctx, exchange.FetchRequest{Target: offer.Magnet(), Timeout: testnet.Short}, nil); err == nil {
-					t.Error("accepted a blob that is not what its manifest names")
-				}
-			}
-			testnet.WholeBlobs(t, victim.Home())
-			for d := range layout.Blobs {
-				if layout.Blobs[d] == size {
-					if _, err := victim.Exchange().Blobs.Stat(d); err == nil {
-						t.Errorf("the wrong bytes are kept as %s", d)
+				if size > 64<<10 {
+					if text := victim.Refuses(offer.Magnet(), ledger.RuleContent); !strings.Contains(text, "digest") && !strings.Contains(text, "sha256") {
+						t.Errorf("the verdict says %q", text)
+					}
+				} else {
+					ctx, cancel := testnet.Deadline(t)
+					defer cancel()
+					if _, err := victim.Exchange().Fetch(ctx, exchange.FetchRequest{Target: offer.Magnet()}, nil); err == nil {
+						t.Error("accepted a blob that is not what its manifest names")
 					}
 				}
-			}
-			if s, err := victim.Exchange().Status(t.Context()); err != nil || s.Images != 0 {
-				t.Errorf("the victim holds %d images (%v)", s.Images, err)
-			}
+				testnet.WholeBlobs(t, victim.Home())
+				for d := range layout.Blobs {
+					if layout.Blobs[d] == size {
+						if _, err := victim.Exchange().Blobs.Stat(d); err == nil {
+							t.Errorf("the wrong bytes are kept as %s", d)
+						}
+					}
+				}
+				if s, err := victim.Exchange().Status(t.Context()); err != nil || s.Images != 0 {
+					t.Errorf("the victim holds %d images (%v)", s.Images, err)
+				}
+			})
 		})
 	}
 }

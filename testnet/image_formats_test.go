@@ -20,14 +20,13 @@ import (
 // TestShapes sends each shape of image from the node that publishes it through a
 // second node to a third one, which exports it.
 func TestShapes(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
-	for name, img := range shapes(t) {
-		t.Run(name, func(t *testing.T) {
-			layout := img.Lay(t)
-			relay(t, net, "shape/"+name+":1", layout)
-		})
-	}
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
+		for name, img := range shapes(t) {
+			t.Log(name)
+			relay(t, net, "shape/"+name+":1", img.Lay(t))
+		}
+	})
 }
 
 // relay publishes on node 0, fetches on node 1, and fetches from that one alone

@@ -41,6 +41,7 @@ func ran(from, to int) (out []runs.Event) {
 
 func write(t testing.TB, n *testnet.Node, from, to int) {
 	t.Helper()
+	time.Sleep(time.Millisecond) // journals are merged by time
 	if err := n.Journal().Append(t.Context(), ran(from, to)); err != nil {
 		t.Fatal(err)
 	}

@@ -15,59 +15,60 @@ import (
 // TestKeysChangeWhilePublishing rotates keys between and during releases. All nodes accept every release under the
 // original author id, also after a restart.
 func TestKeysChangeWhilePublishing(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
-	author := net.Node(0)
-	before, err := author.Exchange().Author(t.Context(), exchange.SelfAuthor)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var wg sync.WaitGroup
-	for i := range 3 {
-		layout := testnet.Image{Seed: uint64(700 + i), Layers: []int64{10 << 10}}.Lay(t)
-		wg.Go(func() { author.PublishLayout(fmt.Sprintf("app:%d", i), layout) })
-		wg.Go(func() {
-			if _, err := author.Exchange().RotateKeys(t.Context()); err != nil {
-				t.Errorf("rotating: %v", err)
-			}
-		})
-	}
-	wg.Wait()
-	author.Restart()
-	for _, other := range net.Nodes()[1:] {
-		other.Connect(author)
-	}
-	author.Publish("app:after", testnet.Image{Seed: 710, Layers: []int64{10 << 10}})
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
+		author := net.Node(0)
+		before, err := author.Exchange().Author(t.Context(), exchange.SelfAuthor)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var wg sync.WaitGroup
+		for i := range 3 {
+			layout := testnet.Image{Seed: uint64(700 + i), Layers: []int64{10 << 10}}.Lay(t)
+			wg.Go(func() { author.PublishLayout(fmt.Sprintf("app:%d", i), layout) })
+			wg.Go(func() {
+				if _, err := author.Exchange().RotateKeys(t.Context()); err != nil {
+					t.Errorf("rotating: %v", err)
+				}
+			})
+		}
+		wg.Wait()
+		author.Restart()
+		for _, other := range net.Nodes()[1:] {
+			other.Connect(author)
+		}
+		author.Publish("app:after", testnet.Image{Seed: 710, Layers: []int64{10 << 10}})
 
-	want, err := author.Exchange().Log(t.Context(), exchange.LogRequest{Author: exchange.SelfAuthor})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if want.Size != 11 || want.Author != before.Author { // inception, 4 releases, 3 rotations of 2 entries
-		t.Errorf("%d entries of %s, want 11 of %s", want.Size, want.Author, before.Author)
-	}
-	for _, nd := range net.Nodes() {
-		testnet.AwaitNil(t, nd.String()+" to have the log", func() error {
-			got, err := nd.Exchange().Log(t.Context(), exchange.LogRequest{Author: before.Author})
-			if err == nil && got.Root != want.Root {
-				err = fmt.Errorf("it has %d entries of %d", got.Size, want.Size)
-			}
-			return err
-		})
-		for _, tag := range []string{"0", "1", "2", "after"} {
-			testnet.AwaitNil(t, nd.String()+" to accept app:"+tag, func() error {
-				v, err := nd.Exchange().Verify(t.Context(), before.Author+"/app:"+tag, nil)
-				if err == nil && !v.Verdict.Accepted {
-					err = fmt.Errorf("%+v", v.Verdict)
+		want, err := author.Exchange().Log(t.Context(), exchange.LogRequest{Author: exchange.SelfAuthor})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if want.Size != 11 || want.Author != before.Author { // inception, 4 releases, 3 rotations of 2 entries
+			t.Errorf("%d entries of %s, want 11 of %s", want.Size, want.Author, before.Author)
+		}
+		for _, nd := range net.Nodes() {
+			testnet.AwaitNil(t, nd.String()+" to have the log", func() error {
+				got, err := nd.Exchange().Log(t.Context(), exchange.LogRequest{Author: before.Author})
+				if err == nil && got.Root != want.Root {
+					err = fmt.Errorf("it has %d entries of %d", got.Size, want.Size)
 				}
 				return err
 			})
+			for _, tag := range []string{"0", "1", "2", "after"} {
+				testnet.AwaitNil(t, nd.String()+" to accept app:"+tag, func() error {
+					v, err := nd.Exchange().Verify(t.Context(), before.Author+"/app:"+tag, nil)
+					if err == nil && !v.Verdict.Accepted {
+						err = fmt.Errorf("%+v", v.Verdict)
+					}
+					return err
+				})
+			}
 		}
-	}
-	after, err := author.Exchange().Author(t.Context(), exchange.SelfAuthor)
-	if err != nil || !after.CanSign || after.Keys[0] == before.Keys[0] {
-		t.Errorf("after rotations: %+v, %v", after, err)
-	}
+		after, err := author.Exchange().Author(t.Context(), exchange.SelfAuthor)
+		if err != nil || !after.CanSign || after.Keys[0] == before.Keys[0] {
+			t.Errorf("after rotations: %+v, %v", after, err)
+		}
+	})
 }
 
 // Once a known image is revoked, no node accepts it or issues a new proof for it.

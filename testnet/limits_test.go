@@ -47,11 +47,10 @@ func TestPausedNode(t *testing.T) {
 		}
 		begun := make(chan struct{})
 		ended := make(chan error, 1)
-		const timeout = 10 * time.Second // peers have to find each other again within it
 		out := filepath.Join(t.TempDir(), "out")
 		go func() {
 			told := false
-			_, err := c.Fetch(ctx, exchange.FetchRequest{Target: pub.Magnet, Export: "oci:" + out, Timeout: timeout}, func(p exchange.Progress) {
+			_, err := c.Fetch(ctx, exchange.FetchRequest{Target: pub.Magnet, Export: "oci:" + out}, func(p exchange.Progress) {
 				if p.Step == "fetch" && p.Total == 8<<20 && p.Done > 0 && !told {
 					told = true
 					close(begun)
@@ -65,11 +64,10 @@ func TestPausedNode(t *testing.T) {
 			t.Fatalf("the fetch ended before it was paused: %v", err)
 		}
 		set(api.LimitsRequest{Pause: true})
-		paused := time.Now()
-		if _, err := c.Fetch(ctx, exchange.FetchRequest{Target: other.Magnet, Timeout: testnet.Patience}, nil); !errors.Is(err, api.ErrPaused) {
+		if _, err := c.Fetch(ctx, exchange.FetchRequest{Target: other.Magnet}, nil); !errors.Is(err, api.ErrPaused) {
 			t.Errorf("a fetch while paused: %v", err)
 		}
-		testnet.Await(t, "longer than the fetch may be without progress", func() bool { return time.Since(paused) > timeout*5/4 })
+		time.Sleep(75 * time.Second) // longer than the fetch may be without progress
 		a, err := c.Activity(ctx)
 		if err != nil || !a.Limits.Paused || len(a.Transfers) != 1 || a.Limits.Connections != 0 {
 			t.Errorf("activity %+v, %v", a, err)

@@ -7,19 +7,21 @@ import (
 	"encoding/binary"
 	"io"
 	mrand "math/rand/v2"
+	"net"
 	"testing"
 	"time"
 
 	"github.com/libp2p/go-libp2p"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 	"github.com/libp2p/go-libp2p/core/host"
-	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/protocol"
 	"github.com/libp2p/go-libp2p/p2p/security/noise"
 	"github.com/libp2p/go-libp2p/p2p/transport/tcp"
+	ma "github.com/multiformats/go-multiaddr"
 
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // Protocols of the network, and those that carry its gossip.
@@ -32,11 +34,19 @@ var spoken = []protocol.ID{
 	"/ipfs/ping/1.0.0",
 }
 
+// simDialer dials from the scenario's own machine.
+type simDialer struct{ t *sim.T }
+
+func (d simDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	return d.t.Host.Dial(ctx, net.Dialer{}, network, address)
+}
+
 // stranger is a bare libp2p host: a peer that keeps no rule of ours at all.
-func stranger(t testing.TB, victim *testnet.Node) host.Host {
+func stranger(t *sim.T, victim *testnet.Node) host.Host {
 	t.Helper()
+	dialer := func(ma.Multiaddr) (tcp.ContextDialer, error) { return simDialer{t}, nil }
 	h, err := libp2p.New(
-		libp2p.ListenAddrStrings("/ip4/127.0.0.1/tcp/0"), libp2p.Transport(tcp.NewTCPTransport),
+		libp2p.NoListenAddrs, libp2p.Transport(tcp.NewTCPTransport, tcp.WithDialerForAddr(dialer)),
 		libp2p.Security(noise.ID, noise.New), libp2p.DisableRelay(), libp2p.DisableMetrics(),
 	)
 	if err != nil {
@@ -47,9 +57,9 @@ func stranger(t testing.TB, victim *testnet.Node) host.Host {
 	if err != nil {
 		t.Fatal(err)
 	}
-	testnet.Dial(t, "a stranger", func(ctx context.Context) error {
-		return h.Connect(network.WithForceDirectDial(ctx, "no backoff"), *info)
-	})
+	if err := h.Connect(t.Context(), *info); err != nil {
+		t.Fatal(err)
+	}
 	return h
 }
 
@@ -85,23 +95,24 @@ func garbage(t testing.TB) map[string][]byte {
 // TestGarbageFrames sends garbage to every protocol on many streams at once. The node keeps working and its heap stays
 // bounded.
 func TestGarbageFrames(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
-	victim := net.Node(0)
-	for name, b := range garbage(t) {
-		h := stranger(t, victim)
-		for _, proto := range spoken {
-			throw(t, h, victim, proto, name, b)
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
+		victim := net.Node(0)
+		for name, b := range garbage(t) {
+			h := stranger(t, victim)
+			for _, proto := range spoken {
+				throw(t, h, victim, proto, name, b)
+			}
 		}
-	}
-	testnet.Await(t, "garbage to be noticed", func() bool { return victim.Host().Stats().RequestsBroken > 0 })
+		testnet.Await(t, "garbage to be noticed", func() bool { return victim.Host().Stats().RequestsBroken > 0 })
 
-	layout := testnet.Image{Seed: 600, Layers: []int64{1 << 20}}.Lay(t)
-	pub := victim.PublishLayout("app:1.0", layout)
-	for _, n := range net.Nodes()[1:] {
-		n.AwaitSearch("app", pub.Digest)
-		n.Fetch(testnet.BareMagnet(t, pub.Magnet))
-	}
+		layout := testnet.Image{Seed: 600, Layers: []int64{1 << 20}}.Lay(t)
+		pub := victim.PublishLayout("app:1.0", layout)
+		for _, n := range net.Nodes()[1:] {
+			n.AwaitSearch("app", pub.Digest)
+			n.Fetch(testnet.BareMagnet(t, pub.Magnet))
+		}
+	})
 }
 
 // throw opens a stream, writes, and reads what little comes back.
@@ -127,34 +138,35 @@ func throw(t testing.TB, h host.Host, victim *testnet.Node, proto protocol.ID, n
 
 // An oversized message from a bare gossipsub peer reaches no node, and honest gossip still works.
 func TestGossipOfAMegabyte(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
-	front, behind := net.Node(0), net.Node(1)
-	h := stranger(t, front)
-	net.CutPeer(behind, h.ID())
-	ps, err := pubsub.NewGossipSub(t.Context(), h, pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign),
-		pubsub.WithNoAuthor(), pubsub.WithMaxMessageSize(16<<20), pubsub.WithFloodPublish(true))
-	if err != nil {
-		t.Fatal(err)
-	}
-	topic, err := ps.Join("/dockchain/public/ledger/1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	testnet.Await(t, "gossip to run", func() bool { return len(topic.ListPeers()) > 0 })
-	src := mrand.NewChaCha8([32]byte{1})
-	for range 20 {
-		b := make([]byte, 1<<20)
-		if _, err := src.Read(b); err != nil {
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
+		front, behind := net.Node(0), net.Node(1)
+		h := stranger(t, front)
+		net.CutPeer(behind, h.ID())
+		ps, err := pubsub.NewGossipSub(t.Context(), h, pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign),
+			pubsub.WithNoAuthor(), pubsub.WithMaxMessageSize(16<<20), pubsub.WithFloodPublish(true))
+		if err != nil {
 			t.Fatal(err)
 		}
-		if err := topic.Publish(t.Context(), b); err != nil {
+		topic, err := ps.Join("/dockchain/public/ledger/1")
+		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	pub := front.Publish("app:1.0", testnet.Image{Seed: 601, Layers: []int64{10}})
-	behind.AwaitSearch("app", pub.Digest)
-	if s := front.Host().Stats(); s.GossipAccepted > 0 {
-		t.Errorf("messages of a megabyte were accepted: %+v", s)
-	}
+		testnet.Await(t, "gossip to run", func() bool { return len(topic.ListPeers()) > 0 })
+		src := mrand.NewChaCha8([32]byte{1})
+		for range 20 {
+			b := make([]byte, 1<<20)
+			if _, err := src.Read(b); err != nil {
+				t.Fatal(err)
+			}
+			if err := topic.Publish(t.Context(), b); err != nil {
+				t.Fatal(err)
+			}
+		}
+		pub := front.Publish("app:1.0", testnet.Image{Seed: 601, Layers: []int64{10}})
+		behind.AwaitSearch("app", pub.Digest)
+		if s := front.Host().Stats(); s.GossipAccepted > 0 {
+			t.Errorf("messages of a megabyte were accepted: %+v", s)
+		}
+	})
 }

@@ -32,7 +32,9 @@ func TestTwentyNodes(t *testing.T) {
 		for _, nd := range net.Nodes()[1:] {
 			nd.AwaitSearch("weather station", pub.Digest)
 		}
-		t.Logf("all nodes found it within %s", time.Since(published).Round(time.Millisecond))
+		if took := time.Since(published); took > 5*time.Second {
+			t.Errorf("the last node found it after %s", took)
+		}
 
 		late := net.Add(net.Node(n - 1))
 		out := filepath.Join(t.TempDir(), "out")
@@ -134,7 +136,7 @@ func TestNewsAfterACut(t *testing.T) {
 	})
 }
 
-// Fetching an unknown magnet link fails within the timeout, with and without peers.
+// Fetching an unknown magnet link fails after a minute, with and without peers.
 func TestLinkToNothing(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net := testnet.New(t, 3).Start()
@@ -143,8 +145,8 @@ func TestLinkToNothing(t *testing.T) {
 		sum := sha1.Sum([]byte("nothing"))
 		link := "magnet:?xt=urn:btih:" + hex.EncodeToString(sum[:])
 		for _, n := range []*testnet.Node{net.Node(0), net.Node(2)} {
-			ctx, cancel := context.WithTimeout(t.Context(), testnet.Patience)
-			_, err := n.Exchange().Fetch(ctx, exchange.FetchRequest{Target: link, Timeout: 2 * time.Second}, nil)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute+5*time.Second)
+			_, err := n.Exchange().Fetch(ctx, exchange.FetchRequest{Target: link}, nil)
 			if !errors.Is(err, exchange.ErrTimeout) || ctx.Err() != nil {
 				t.Errorf("%s, with %d peers: %v, want %v", n, len(n.Members()), err, exchange.ErrTimeout)
 			}
@@ -153,7 +155,7 @@ func TestLinkToNothing(t *testing.T) {
 	})
 }
 
-// Fetching a known release that nobody seeds fails within the timeout.
+// Fetching a known release that nobody seeds fails after a minute.
 func TestNobodyHasIt(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
@@ -161,9 +163,9 @@ func TestNobodyHasIt(t *testing.T) {
 		pub := publisher.Publish("app:1", testnet.Image{Seed: 306, Layers: []int64{1 << 20}})
 		other.AwaitSearch("app", pub.Digest)
 		publisher.Stop()
-		ctx, cancel := context.WithTimeout(t.Context(), testnet.Patience)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute+5*time.Second)
 		defer cancel()
-		_, err := other.Exchange().Fetch(ctx, exchange.FetchRequest{Target: pub.Magnet, Timeout: 6 * time.Second}, nil)
+		_, err := other.Exchange().Fetch(ctx, exchange.FetchRequest{Target: pub.Magnet}, nil)
 		if !errors.Is(err, exchange.ErrTimeout) || ctx.Err() != nil {
 			t.Errorf("%v, want %v", err, exchange.ErrTimeout)
 		}
@@ -171,6 +173,8 @@ func TestNobodyHasIt(t *testing.T) {
 }
 
 // If a seeder hangs during a fetch, the missing bytes come from another.
+//
+// It runs in real time, because it pauses a process, whose kernel still accepts connections and data.
 func TestHangingHolder(t *testing.T) {
 	t.Parallel()
 	bin := fixture.Program(t)
@@ -180,7 +184,7 @@ func TestHangingHolder(t *testing.T) {
 	pub := publisher.PublishLayout("app:1.0", layout)
 
 	holder := testnet.Run(t, bin, testnet.Home(t), "--bootstrap", publisher.Addr())
-	if _, err := holder.Fetch(t.Context(), exchange.FetchRequest{Target: pub.Magnet}, nil); err != nil {
+	if _, err := holder.Fetch(t.Context(), exchange.FetchRequest{Target: pub.Magnet, Timeout: testnet.Patience}, nil); err != nil {
 		t.Fatal(err)
 	}
 	net.Cut(publisher, fetcher)

@@ -41,7 +41,6 @@ func newTold(t testing.TB) *told {
 		}
 		e.all = append(e.all, string(b))
 	}))
-	t.Cleanup(e.Close)
 	return e
 }
 
@@ -59,8 +58,8 @@ func TestNewsReachesEndpoints(t *testing.T) {
 		net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
 			if i == 1 {
 				cfg.News.Endpoints = []node.JournalEndpoint{
-					{Name: "phone", URL: plain.URL, Format: "text", Backoff: time.Millisecond},
-					{Name: "siem", URL: events.URL, Backoff: time.Millisecond},
+					{Name: "phone", URL: plain.URL, Format: "text"},
+					{Name: "siem", URL: events.URL},
 				}
 			}
 		}).Start().Connect().AwaitPeers(1)

@@ -21,7 +21,7 @@ func TestSiteFollowsTag(t *testing.T) {
 		o, secret := fixture.NewOrigin(t), officeSecret(t)
 		var ahead atomic.Int64
 		net := testnet.New(t, 3).Configure(func(_ int, cfg *node.Config) {
-			cfg.Site.Name, cfg.Site.SecretFile, cfg.Site.AnswerWithin = "office", secret, testnet.Patience
+			cfg.Site.Name, cfg.Site.SecretFile = "office", secret
 			cfg.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 		}).Start().Connect().AwaitPeers(2)
 		name := o.Host + "/org/app:1"
@@ -71,10 +71,9 @@ func TestSiteFollowsTag(t *testing.T) {
 		round(15*time.Minute, func(f api.Followed) bool { return strings.Contains(f.Error, "rate limit") })
 		net.Node(2).Restart().Connect(net.Node(0))
 		ahead.Add(int64(45 * time.Minute))
-		began := time.Now()
-		testnet.Await(t, "time in which they could ask", func() bool { return time.Since(began) > 1500*time.Millisecond })
+		time.Sleep(time.Minute) // time in which they could ask
 		if limited.Load() != 1 {
-			t.Errorf("a registry that wants 50 minutes of rest was asked %d times in 45", limited.Load())
+			t.Errorf("a registry that wants 50 minutes of rest was asked %d times in 46", limited.Load())
 		}
 		o.Set(func() { o.Intercept = nil })
 		round(6*time.Minute, isSecond)

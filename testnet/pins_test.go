@@ -16,12 +16,14 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
+// holderCheckInterval is the default of Storage.CheckEvery.
+const holderCheckInterval = 10 * time.Minute
+
 // pin pins an image on a node.
 func pin(t testing.TB, n *testnet.Node, req exchange.PinRequest) exchange.Pin {
 	t.Helper()
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
-	req.Timeout = testnet.Patience
 	p, err := n.Exchange().Pin(ctx, req, nil)
 	if err != nil {
 		t.Fatalf("pinning %s on %s: %v", req.Target, n, err)
@@ -31,37 +33,38 @@ func pin(t testing.TB, n *testnet.Node, req exchange.PinRequest) exchange.Pin {
 
 // A node that pinned an image keeps seeding it after the publisher has left and all others have evicted it.
 func TestPinKeepsAnImageAvailable(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 3).Configure(fixture.WithStorage(node.Storage{})).Start().Connect().AwaitPeers(2)
-	layout := testnet.Image{Seed: 1, Layers: []int64{300_000, 100_000}}.Lay(t)
-	pub := net.Node(0).PublishLayout("app:1", layout)
-	keeper, other := net.Node(1), net.Node(2)
-	p := pin(t, keeper, exchange.PinRequest{Target: pub.Magnet})
-	if !p.Whole || p.Digest != pub.Digest {
-		t.Errorf("pinned %+v", p)
-	}
-	other.Fetch(pub.Magnet)
-	for _, n := range net.Nodes()[1:] {
-		fixture.Collect(t, n, 0)
-	}
-	if !fixture.Holds(t, keeper, pub) || fixture.Holds(t, other, pub) {
-		t.Errorf("the keeper holds it: %t, the other: %t", fixture.Holds(t, keeper, pub), fixture.Holds(t, other, pub))
-	}
-	net.Node(0).Stop()
-	keeper.Restart().Connect(other)
-	keeper.AwaitPeers(1)
-	late := net.Add(keeper)
-	late.AwaitPeers(1)
-	out := filepath.Join(t.TempDir(), "out")
-	late.FetchTo(pub.Magnet, "oci:"+out)
-	testnet.SameLayout(t, layout, out)
-	pins, err := keeper.Exchange().Pins(t.Context())
-	if err != nil || len(pins.Pins) != 1 || !pins.Pins[0].Whole {
-		t.Errorf("pins %+v (%v)", pins, err)
-	}
-	testnet.Await(t, "the holders to be counted", func() bool {
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
+		layout := testnet.Image{Seed: 1, Layers: []int64{300_000, 100_000}}.Lay(t)
+		pub := net.Node(0).PublishLayout("app:1", layout)
+		keeper, other := net.Node(1), net.Node(2)
+		p := pin(t, keeper, exchange.PinRequest{Target: pub.Magnet})
+		if !p.Whole || p.Digest != pub.Digest {
+			t.Errorf("pinned %+v", p)
+		}
+		other.Fetch(pub.Magnet)
+		for _, n := range net.Nodes()[1:] {
+			fixture.Collect(t, n, 0)
+		}
+		if !fixture.Holds(t, keeper, pub) || fixture.Holds(t, other, pub) {
+			t.Errorf("the keeper holds it: %t, the other: %t", fixture.Holds(t, keeper, pub), fixture.Holds(t, other, pub))
+		}
+		net.Node(0).Stop()
+		keeper.Restart().Connect(other)
+		keeper.AwaitPeers(1)
+		late := net.Add(keeper)
+		late.AwaitPeers(1)
+		out := filepath.Join(t.TempDir(), "out")
+		late.FetchTo(pub.Magnet, "oci:"+out)
+		testnet.SameLayout(t, layout, out)
 		pins, err := keeper.Exchange().Pins(t.Context())
-		return err == nil && pins.Pins[0].Holders != nil
+		if err != nil || len(pins.Pins) != 1 || !pins.Pins[0].Whole {
+			t.Errorf("pins %+v (%v)", pins, err)
+		}
+		testnet.Await(t, "the holders to be counted", func() bool {
+			pins, err := keeper.Exchange().Pins(t.Context())
+			return err == nil && pins.Pins[0].Holders != nil
+		})
 	})
 }
 
@@ -70,7 +73,7 @@ func TestPinKeepsAnImageAvailable(t *testing.T) {
 func TestHoldersComeBack(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net := testnet.New(t, 4).Configure(func(i int, c *node.Config) {
-			c.Storage = node.Storage{CheckEvery: 500 * time.Millisecond, Settle: time.Nanosecond}
+			c.Storage.CheckEvery = 30 * time.Second // four rounds of the default cost seconds of CPU
 			switch i {
 			case 1, 2:
 				c.Storage.KeepSeeders = 3
@@ -131,7 +134,7 @@ func TestHoldersComeBack(t *testing.T) {
 // Following a repository pins its newest release, under any tag, and unpins the previous one.
 func TestFollowNewestRelease(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{})).Start().Connect().AwaitPeers(1)
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		from, n := net.Node(0), net.Node(1)
 		first := from.Publish("app:1", small(1, 100))
 		name := first.Author + "/app"

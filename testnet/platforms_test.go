@@ -3,9 +3,7 @@ package main_test
 import (
 	"path/filepath"
 	"testing"
-	"time"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -16,7 +14,7 @@ import (
 // Other platforms are fetched on demand.
 func TestFetchOnePlatform(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{})).Start().Connect().AwaitPeers(1)
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		layout := fixture.MultiPlatformImage(900).Lay(t)
 		pub := net.Node(0).PublishLayout("app:1.0", layout)
 		n := net.Node(1)
@@ -83,7 +81,7 @@ func TestHeadDoesNotFetchLayer(t *testing.T) {
 // Following one platform fetches that platform of each release. A pin without a platform fetches all.
 func TestPinOnePlatform(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{CheckEvery: 500 * time.Millisecond})).Start().Connect().AwaitPeers(1)
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		first, second := fixture.MultiPlatformImage(904).Lay(t), fixture.MultiPlatformImage(905).Lay(t)
 		pub := net.Node(0).PublishLayout("app:1.0", first)
 		n := net.Node(1)

@@ -28,6 +28,7 @@ func (b *buffer) String() string {
 	return b.b.String()
 }
 
+// The playground is a program for people, so it runs on real sockets.
 func TestPlayground(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())

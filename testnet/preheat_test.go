@@ -20,7 +20,7 @@ func newPreheatLab(t testing.TB, machines int, change func(i int, cfg *node.Conf
 	t.Helper()
 	o, secret := fixture.NewOrigin(t), officeSecret(t)
 	net := site(testnet.New(t, machines).Configure(func(i int, cfg *node.Config) {
-		cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, Machine: fmt.Sprint("machine-", i), AnswerWithin: testnet.Patience}
+		cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, Machine: fmt.Sprint("machine-", i)}
 		if change != nil {
 			change(i, cfg)
 		}

@@ -183,20 +183,21 @@ func TestThreatPrivateImageLeavesByAMirror(t *testing.T) {
 
 // A secondary network still reaches its members if another program has taken its port.
 func TestSecondaryPortIsTaken(t *testing.T) {
-	t.Parallel()
-	c := newCompany(t)
-	image := smallImage(t, 4617)
-	c.alice.PublishLayout("app:1", image)
-	bob := c.add(nil)
-	joined := fixture.AddNetwork(t, clientOf(bob), api.NetworkRequest{Invitation: c.invite(api.InviteRequest{Name: "bob"})})
-	bob.Stop()
-	l, err := net.Listen("tcp", "127.0.0.1:"+strings.Split(joined.Listens[0], "/")[4])
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	pullLayout(t, bob.Start().Addresses().Registry, "acme/alice/app", "1", image)
-	if !bob.Log("a network's port is taken") {
-		t.Error("there is no warning")
-	}
+	sim.Run(t, func(t *sim.T) {
+		c := newCompany(t)
+		image := smallImage(t, 4617)
+		c.alice.PublishLayout("app:1", image)
+		bob := c.add(nil)
+		joined := fixture.AddNetwork(t, clientOf(bob), api.NetworkRequest{Invitation: c.invite(api.InviteRequest{Name: "bob"})})
+		bob.Stop()
+		l, err := t.Host.Listen(net.ListenConfig{}, "tcp", "127.0.0.1:"+strings.Split(joined.Listens[0], "/")[4])
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+		pullLayout(t, bob.Start().Addresses().Registry, "acme/alice/app", "1", image)
+		if !bob.Log("a network's port is taken") {
+			t.Error("there is no warning")
+		}
+	})
 }

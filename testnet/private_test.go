@@ -85,7 +85,7 @@ func TestPrivateRemovalWhileImagesFlow(t *testing.T) {
 		pub := c.alice.Publish("app:1", testnet.Image{Seed: 4604, Layers: []int64{16 << 20}})
 		ofCarol := carol.FetchLater(pub.Magnet, "")
 		remove := sync.OnceFunc(func() { c.remove("bob") })
-		_, err := clientOf(bob).Fetch(t.Context(), api.FetchRequest{Target: pub.Magnet, Timeout: 4 * time.Second}, func(p exchange.Progress) {
+		_, err := clientOf(bob).Fetch(t.Context(), api.FetchRequest{Target: pub.Magnet}, func(p exchange.Progress) {
 			if p.Done > 200_000 {
 				remove()
 			}
@@ -170,42 +170,43 @@ func TestPrivateReadOnlyAndExpiry(t *testing.T) {
 
 // A rejected invitation writes nothing to an empty data directory.
 func TestPrivateRefusedInvitations(t *testing.T) {
-	t.Parallel()
-	c := newCompany(t)
-	good, removed := c.invite(api.InviteRequest{Name: "bob"}), c.invite(api.InviteRequest{Name: "carol"})
-	c.remove("carol")
-	for name, test := range map[string]struct {
-		change func(*node.Config)
-		want   error
-		text   string
-	}{
-		"cut":        {func(cfg *node.Config) { cfg.Invitation = good[:len(good)-20] }, api.ErrBadInvitation, "its end is missing"},
-		"removed":    {func(cfg *node.Config) { cfg.Invitation = removed }, api.ErrNotMember, "carol was removed from acme"},
-		"bittorrent": {func(cfg *node.Config) { cfg.BitTorrent = "127.0.0.1:0" }, node.ErrClosedDoor, "--bittorrent"},
-		"mainline":   {func(cfg *node.Config) { cfg.MainlineDHT = true }, node.ErrClosedDoor, "--mainline-dht"},
-		"tracker":    {func(cfg *node.Config) { cfg.Trackers = []string{"http://127.0.0.1:1/announce"} }, node.ErrClosedDoor, "--tracker"},
-		"guests":     {func(cfg *node.Config) { cfg.Guests.Name = "images.example.org" }, node.ErrClosedDoor, "--guests"},
-		"web seed":   {func(cfg *node.Config) { cfg.WebSeeds = []string{"http://127.0.0.1:1/"} }, node.ErrClosedDoor, "--web-seed"},
-		"discovery":  {func(cfg *node.Config) { cfg.LocalDiscovery = true }, node.ErrClosedDoor, "--local-discovery"},
-	} {
-		cfg := node.Loopback(testnet.Home(t))
-		cfg.BitTorrent, cfg.Invitation = "", good
-		test.change(&cfg)
-		n, err := node.New(cfg, slog.New(slog.DiscardHandler))
-		if err == nil {
-			_ = n.Close()
+	sim.Run(t, func(t *sim.T) {
+		c := newCompany(t)
+		good, removed := c.invite(api.InviteRequest{Name: "bob"}), c.invite(api.InviteRequest{Name: "carol"})
+		c.remove("carol")
+		for name, test := range map[string]struct {
+			change func(*node.Config)
+			want   error
+			text   string
+		}{
+			"cut":        {func(cfg *node.Config) { cfg.Invitation = good[:len(good)-20] }, api.ErrBadInvitation, "its end is missing"},
+			"removed":    {func(cfg *node.Config) { cfg.Invitation = removed }, api.ErrNotMember, "carol was removed from acme"},
+			"bittorrent": {func(cfg *node.Config) { cfg.BitTorrent = "127.0.0.1:0" }, node.ErrClosedDoor, "--bittorrent"},
+			"mainline":   {func(cfg *node.Config) { cfg.MainlineDHT = true }, node.ErrClosedDoor, "--mainline-dht"},
+			"tracker":    {func(cfg *node.Config) { cfg.Trackers = []string{"http://127.0.0.1:1/announce"} }, node.ErrClosedDoor, "--tracker"},
+			"guests":     {func(cfg *node.Config) { cfg.Guests.Name = "images.example.org" }, node.ErrClosedDoor, "--guests"},
+			"web seed":   {func(cfg *node.Config) { cfg.WebSeeds = []string{"http://127.0.0.1:1/"} }, node.ErrClosedDoor, "--web-seed"},
+			"discovery":  {func(cfg *node.Config) { cfg.LocalDiscovery = true }, node.ErrClosedDoor, "--local-discovery"},
+		} {
+			cfg := node.Loopback(testnet.Home(t))
+			cfg.Sockets, cfg.BitTorrent, cfg.Invitation = t.Host, "", good
+			test.change(&cfg)
+			n, err := node.New(cfg, slog.New(slog.DiscardHandler))
+			if err == nil {
+				_ = n.Close()
+			}
+			fixture.WantRefusal(t, name, err, test.want, test.text)
+			if _, err := os.Stat(cfg.Home); err == nil {
+				t.Errorf("%s: the data directory was made", name)
+			}
 		}
-		fixture.WantRefusal(t, name, err, test.want, test.text)
-		if _, err := os.Stat(cfg.Home); err == nil {
-			t.Errorf("%s: the data directory was made", name)
-		}
-	}
-	_, err := clientOf(c.alice).Invite(t.Context(), "acme", api.InviteRequest{Name: "bob"})
-	fixture.WantRefusal(t, "a second bob", err, api.ErrMemberExists, "bob")
-	_, err = clientOf(c.alice).RemoveMember(t.Context(), "acme", api.RemoveMemberRequest{Name: "alice"})
-	fixture.WantRefusal(t, "removing the founder", err, api.ErrBadRequest, "founded")
-	_, err = clientOf(c.alice).RemoveMember(t.Context(), "acme", api.RemoveMemberRequest{Name: "carol"})
-	fixture.WantRefusal(t, "removing twice", err, api.ErrNoMember, "carol")
+		_, err := clientOf(c.alice).Invite(t.Context(), "acme", api.InviteRequest{Name: "bob"})
+		fixture.WantRefusal(t, "a second bob", err, api.ErrMemberExists, "bob")
+		_, err = clientOf(c.alice).RemoveMember(t.Context(), "acme", api.RemoveMemberRequest{Name: "alice"})
+		fixture.WantRefusal(t, "removing the founder", err, api.ErrBadRequest, "founded")
+		_, err = clientOf(c.alice).RemoveMember(t.Context(), "acme", api.RemoveMemberRequest{Name: "carol"})
+		fixture.WantRefusal(t, "removing twice", err, api.ErrNoMember, "carol")
+	})
 }
 
 // A backup includes the network's secret and key. Earlier releases refuse the data format, so it is never opened as a

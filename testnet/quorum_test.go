@@ -234,7 +234,7 @@ func TestUnwitnessedLinkIsRefusedSoon(t *testing.T) {
 		pub := author.Publish("app:1.0", testnet.Image{Seed: 5, Layers: []int64{100}})
 		refused := make(chan error, 1)
 		go func() {
-			_, err := reader.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: pub.Magnet, Timeout: 24 * time.Hour}, nil)
+			_, err := reader.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: pub.Magnet}, nil)
 			refused <- err
 		}()
 		select {
@@ -242,7 +242,7 @@ func TestUnwitnessedLinkIsRefusedSoon(t *testing.T) {
 			if got := testnet.Accused(t, err, ledger.RuleWitnessed); !strings.Contains(got, "0 of 1 witnesses cosigned the log at size 2, which is not enough") {
 				t.Errorf("refused with %q", got)
 			}
-		case <-time.After(testnet.Patience):
+		case <-time.After(30 * time.Second):
 			t.Fatal("no answer")
 		}
 	})

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
@@ -38,9 +38,7 @@ func TestReadmeTravels(t *testing.T) {
 		bob.Fetch(p.Magnet)
 		alice.Stop()
 		bob.Restart()
-		if _, err := bob.Exchange().Collect(t.Context(), exchange.CollectRequest{Grace: new(time.Duration)}, nil); err != nil {
-			t.Fatal(err)
-		}
+		fixture.Collect(t, bob, -1)
 		reads(bob, "who has it, after a restart and a collection,")
 		carol.Connect(bob)
 		carol.Fetch(p.Magnet)

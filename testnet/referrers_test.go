@@ -4,12 +4,10 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-containerregistry/pkg/v1/random"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -113,7 +111,7 @@ func TestReferrersTravel(t *testing.T) {
 // The referrers of an unknown author's image cannot be listed.
 func TestReferrersOfStrangers(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Patience = time.Second }).Start().Node(0)
+		n := testnet.New(t, 1).Start().Node(0)
 		stranger := testnet.NewAuthor(t)
 		url := "http://" + n.Addresses().Registry + "/v2/" + string(stranger.ID) + "/app/referrers/sha256:" + strings.Repeat("0", 64)
 		res, err := http.Get(url)

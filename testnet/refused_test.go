@@ -15,9 +15,9 @@ import (
 // refusedAtOnce wants a target to be refused long before its fetch has no time left.
 func refusedAtOnce(t testing.TB, n *testnet.Node, what, target string, want error, says string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), testnet.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
-	_, err := n.Exchange().Fetch(ctx, exchange.FetchRequest{Target: target, Timeout: 24 * time.Hour}, nil)
+	_, err := n.Exchange().Fetch(ctx, exchange.FetchRequest{Target: target}, nil)
 	if !errors.Is(err, want) || errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), says) {
 		t.Errorf("%s, %s: %v, want %v with %q", n, what, err, want, says)
 	}
@@ -67,7 +67,7 @@ func TestRevokedIsRefusedAtOnce(t *testing.T) {
 	})
 }
 
-// A digest that the author never released is refused at once.
+// A digest that the author never released is refused at once, also by a new node that gets the log only meanwhile.
 func TestWrongDigestIsRefusedAtOnce(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)

@@ -21,6 +21,8 @@ import (
 
 // Pushes and pulls at a node's own registry are counted and delivered to a temporarily unreachable endpoint, even if
 // the node is killed.
+//
+// It runs in real time, because it kills a process.
 func TestOwnRegistryCountsAndNotifies(t *testing.T) {
 	t.Parallel()
 	type event struct {

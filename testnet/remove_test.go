@@ -31,6 +31,7 @@ type remover struct {
 func (r remover) try(image string, yes bool) (api.RemovedImage, error) {
 	r.t.Helper()
 	_, c := fixture.FetchQueueOf(r.t, r.n)
+	time.Sleep(time.Millisecond) // a file that was used at this very instant counts as in use
 	return c.Remove(r.t.Context(), api.RemoveRequest{Image: image, Yes: yes})
 }
 
@@ -98,7 +99,7 @@ func TestRemoveFetched(t *testing.T) {
 		n.Restart().Connect(late)
 		n.AwaitPeers(1)
 		check("after a restart")
-		if _, err := late.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: one.Magnet, Timeout: 2 * time.Second}, nil); err == nil {
+		if _, err := late.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: one.Magnet}, nil); err == nil {
 			t.Error("others still get it")
 		}
 		out := filepath.Join(t.TempDir(), "out")
@@ -110,33 +111,34 @@ func TestRemoveFetched(t *testing.T) {
 // As with docker rmi, removing a name only untags, and the image is deleted with the last name that the user
 // requested. The author's other tags do not keep it.
 func TestRemoveNames(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
-	l := small(901, 100).Lay(t)
-	var pub exchange.Published
-	for _, tag := range []string{"1", "1.0", "1.0.3"} {
-		pub = net.Node(0).PublishLayout("app:"+tag, l)
-	}
-	n, name := net.Node(1), pub.Author+"/app:"
-	r := remover{t, n}
-	n.Fetch(name + "1.0")
-	if got := r.names(); !slices.Equal(got, []string{name + "1.0"}) {
-		t.Errorf("it is called %q", got)
-	}
-	n.Fetch(name + "1")
-	got := r.remove(name + "1.0")
-	if !slices.Equal(got.Left, []string{name + "1"}) || got.Freed != 0 || !fixture.Holds(t, n, pub) {
-		t.Errorf("one name went: %+v", got)
-	}
-	r.refuses(name+"1.0", true, api.ErrNotFound)
-	if got := r.remove(name + "1"); len(got.Left) > 0 || got.Freed < 100_000 || fixture.Holds(t, n, pub) {
-		t.Errorf("the last name went: %+v", got)
-	}
-	n.Fetch(name + "1")
-	n.Fetch(name + "1.0")
-	if got := r.remove(pub.Digest[:20]); len(got.Left) > 0 || fixture.Holds(t, n, pub) {
-		t.Errorf("by its digest it goes whole: %+v", got)
-	}
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
+		l := small(901, 100).Lay(t)
+		var pub exchange.Published
+		for _, tag := range []string{"1", "1.0", "1.0.3"} {
+			pub = net.Node(0).PublishLayout("app:"+tag, l)
+		}
+		n, name := net.Node(1), pub.Author+"/app:"
+		r := remover{t, n}
+		n.Fetch(name + "1.0")
+		if got := r.names(); !slices.Equal(got, []string{name + "1.0"}) {
+			t.Errorf("it is called %q", got)
+		}
+		n.Fetch(name + "1")
+		got := r.remove(name + "1.0")
+		if !slices.Equal(got.Left, []string{name + "1"}) || got.Freed != 0 || !fixture.Holds(t, n, pub) {
+			t.Errorf("one name went: %+v", got)
+		}
+		r.refuses(name+"1.0", true, api.ErrNotFound)
+		if got := r.remove(name + "1"); len(got.Left) > 0 || got.Freed < 100_000 || fixture.Holds(t, n, pub) {
+			t.Errorf("the last name went: %+v", got)
+		}
+		n.Fetch(name + "1")
+		n.Fetch(name + "1.0")
+		if got := r.remove(pub.Digest[:20]); len(got.Left) > 0 || fixture.Holds(t, n, pub) {
+			t.Errorf("by its digest it goes whole: %+v", got)
+		}
+	})
 }
 
 // Removing the user's own release needs confirmation. It is no longer seeded, even after a restart with its blobs
@@ -173,7 +175,7 @@ func TestRemovePublished(t *testing.T) {
 // A followed repository does not refetch a removed image, but does fetch the next release.
 func TestRemoveFollowed(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{CheckEvery: 100 * time.Millisecond})).Start().Connect().AwaitPeers(1)
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		first := net.Node(0).Publish("app:1", small(903, 100))
 		n, r := net.Node(1), remover{t, net.Node(1)}
 		pin(t, n, exchange.PinRequest{Target: first.Author + "/app", Follow: true})
@@ -181,6 +183,7 @@ func TestRemoveFollowed(t *testing.T) {
 		if got := r.remove(first.Digest); !strings.Contains(strings.Join(got.Notes, " "), "dockchain unpin "+first.Author+"/app") {
 			t.Errorf("it does not tell that it is followed: %+v", got)
 		}
+		time.Sleep(holderCheckInterval)
 		second := net.Node(0).Publish("app:2", small(904, 100))
 		testnet.Await(t, "the next release, and its record", func() bool {
 			all, err := n.Exchange().Store.AllHeld()
@@ -207,42 +210,43 @@ func TestRemoveFollowed(t *testing.T) {
 
 // An upstream image is deleted with its last local tag, and the next pull goes to its registry.
 func TestRemovePulled(t *testing.T) {
-	t.Parallel()
-	o := fixture.NewOrigin(t)
-	l := testnet.Image{Seed: 905, Layers: []int64{200_000}, Platforms: []string{"linux/amd64", "linux/arm64"}}.Lay(t)
-	o.PushAll(l, "1.0")
-	o.PushAll(l, "latest")
-	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Fresh = time.Hour }).Start()
-	p, r, name := fixture.NewPuller(t, net.Node(0)), remover{t, net.Node(0)}, o.Host+"/org/app"
-	platform := platformsOf(t, l)[0]
-	pull := func(tag string) {
-		t.Helper()
-		p.Pull(name + ":" + tag)
-		for _, d := range []digest.Digest{l.Root.Digest, platform, fixture.LayerOfSize(t, l, 200_000)} {
-			if _, err := io.Copy(io.Discard, p.Open(name, d)); err != nil {
-				t.Fatal(err)
+	sim.Run(t, func(t *sim.T) {
+		o := fixture.NewOrigin(t)
+		l := testnet.Image{Seed: 905, Layers: []int64{200_000}, Platforms: []string{"linux/amd64", "linux/arm64"}}.Lay(t)
+		o.PushAll(l, "1.0")
+		o.PushAll(l, "latest")
+		net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Fresh = time.Hour }).Start()
+		p, r, name := fixture.NewPuller(t, net.Node(0)), remover{t, net.Node(0)}, o.Host+"/org/app"
+		platform := platformsOf(t, l)[0]
+		pull := func(tag string) {
+			t.Helper()
+			p.Pull(name + ":" + tag)
+			for _, d := range []digest.Digest{l.Root.Digest, platform, fixture.LayerOfSize(t, l, 200_000)} {
+				if _, err := io.Copy(io.Discard, p.Open(name, d)); err != nil {
+					t.Fatal(err)
+				}
 			}
 		}
-	}
-	pull("1.0")
-	pull("latest")
-	asked := func() int {
-		return o.Count("HEAD", "/v2/org/app/manifests/1.0") + o.Count("GET", "/v2/org/app/manifests/1.0")
-	}
-	before := asked()
-	if got := r.remove(name + ":1.0"); !slices.Equal(got.Left, []string{name + ":latest"}) || got.Freed != 0 {
-		t.Errorf("one tag went: %+v", got)
-	}
-	if got := r.remove(name); len(got.Left) > 0 || got.Freed < 200_000 || layersOn(p.Node, l) != 0 { // latest
-		t.Errorf("the last tag went: %+v, and %d files are here", got, layersOn(p.Node, l))
-	}
-	r.refuses(name, true, api.ErrNotFound)
-	if pull("1.0"); asked() == before {
-		t.Error("the registry was not asked again")
-	}
-	if _, err := r.try(platform.String(), true); !errors.Is(err, api.ErrNotFound) || !strings.Contains(err.Error(), "part of "+name+":1.0") {
-		t.Errorf("removing one platform of an index: %v", err)
-	}
+		pull("1.0")
+		pull("latest")
+		asked := func() int {
+			return o.Count("HEAD", "/v2/org/app/manifests/1.0") + o.Count("GET", "/v2/org/app/manifests/1.0")
+		}
+		before := asked()
+		if got := r.remove(name + ":1.0"); !slices.Equal(got.Left, []string{name + ":latest"}) || got.Freed != 0 {
+			t.Errorf("one tag went: %+v", got)
+		}
+		if got := r.remove(name); len(got.Left) > 0 || got.Freed < 200_000 || layersOn(p.Node, l) != 0 { // latest
+			t.Errorf("the last tag went: %+v, and %d files are here", got, layersOn(p.Node, l))
+		}
+		r.refuses(name, true, api.ErrNotFound)
+		if pull("1.0"); asked() == before {
+			t.Error("the registry was not asked again")
+		}
+		if _, err := r.try(platform.String(), true); !errors.Is(err, api.ErrNotFound) || !strings.Contains(err.Error(), "part of "+name+":1.0") {
+			t.Errorf("removing one platform of an index: %v", err)
+		}
+	})
 }
 
 // platformsOf are the manifests of an index.
@@ -283,27 +287,28 @@ func TestRemoveUnderWay(t *testing.T) {
 
 // An upstream image can be removed only after its pull has ended.
 func TestRemoveWhilePulled(t *testing.T) {
-	t.Parallel()
-	o := fixture.NewOrigin(t)
-	l := testnet.Image{Seed: 907, Layers: []int64{1 << 20}}.Lay(t)
-	o.Push(l, "1.0")
-	net := testnet.New(t, 1).Start()
-	p, r, name := fixture.NewPuller(t, net.Node(0)), remover{t, net.Node(0)}, o.Host+"/org/app:1.0"
-	p.Pull(name)
-	o.Throttle(500_000)
-	c := p.Open(o.Host+"/org/app", fixture.LayerOfSize(t, l, 1<<20))
-	if _, err := io.ReadFull(c, make([]byte, 1)); err != nil {
-		t.Fatal(err)
-	}
-	r.refuses(name, true, api.ErrInUse)
-	if _, err := io.Copy(io.Discard, c); err != nil {
-		t.Fatal(err)
-	}
-	testnet.AwaitNil(t, "the image to go", func() error {
-		_, err := r.try(name, false)
-		return err
+	sim.Run(t, func(t *sim.T) {
+		o := fixture.NewOrigin(t)
+		l := testnet.Image{Seed: 907, Layers: []int64{1 << 20}}.Lay(t)
+		o.Push(l, "1.0")
+		net := testnet.New(t, 1).Start()
+		p, r, name := fixture.NewPuller(t, net.Node(0)), remover{t, net.Node(0)}, o.Host+"/org/app:1.0"
+		p.Pull(name)
+		o.Throttle(500_000)
+		c := p.Open(o.Host+"/org/app", fixture.LayerOfSize(t, l, 1<<20))
+		if _, err := io.ReadFull(c, make([]byte, 1)); err != nil {
+			t.Fatal(err)
+		}
+		r.refuses(name, true, api.ErrInUse)
+		if _, err := io.Copy(io.Discard, c); err != nil {
+			t.Fatal(err)
+		}
+		testnet.AwaitNil(t, "the image to go", func() error {
+			_, err := r.try(name, false)
+			return err
+		})
+		if layersOn(p.Node, l) != 0 {
+			t.Errorf("%d files are left", layersOn(p.Node, l))
+		}
 	})
-	if layersOn(p.Node, l) != 0 {
-		t.Errorf("%d files are left", layersOn(p.Node, l))
-	}
 }

@@ -151,45 +151,46 @@ func TestRestoredBesideOriginal(t *testing.T) {
 	t.Parallel()
 	for i, stays := range []string{"original", "restored"} {
 		t.Run(stays, func(t *testing.T) {
-			t.Parallel()
-			seed := 1020 + 10*uint64(i)
-			net := testnet.New(t, 2)
-			original, back := net.Node(0).Start(), net.Node(1)
-			original.Publish("app:1", fixture.TinyImage(seed))
-			original.Stop()
-			backup := original.Backup()
-			restoreTo(t, back, backup).Start()
-			join(back, original.Start())
-			awaitRefused(t, back, seed+1, exchange.ErrCopied)
-			signs(t, original, "2", seed+2)
-			for _, n := range net.Nodes() {
-				s, err := n.Exchange().Status(t.Context())
-				if err != nil || len(s.Copies) != 1 || s.Copies[0].Signs != (n == back) || (s.Restored != "") != (n == back) {
-					t.Errorf("status of %s: restored %q, copies %+v, %v", n, s.Restored, s.Copies, err)
+			sim.Run(t, func(t *sim.T) {
+				seed := 1020 + 10*uint64(i)
+				net := testnet.New(t, 2)
+				original, back := net.Node(0).Start(), net.Node(1)
+				original.Publish("app:1", fixture.TinyImage(seed))
+				original.Stop()
+				backup := original.Backup()
+				restoreTo(t, back, backup).Start()
+				join(back, original.Start())
+				awaitRefused(t, back, seed+1, exchange.ErrCopied)
+				signs(t, original, "2", seed+2)
+				for _, n := range net.Nodes() {
+					s, err := n.Exchange().Status(t.Context())
+					if err != nil || len(s.Copies) != 1 || s.Copies[0].Signs != (n == back) || (s.Restored != "") != (n == back) {
+						t.Errorf("status of %s: restored %q, copies %+v, %v", n, s.Restored, s.Copies, err)
+					}
 				}
-			}
-			one, other := original, back
-			if stays == "restored" {
-				one, other = back, original
-			}
-			if got, err := one.Exchange().RotateKeys(t.Context()); err != nil || !got.CanSign {
-				t.Fatalf("changing keys: %+v, %v", got, err)
-			}
-			signs(t, one, "3", seed+3)
-			awaitRefused(t, other, seed+7, exchange.ErrReplaced) // and not for want of peers to ask
-			if other == back {                                   // even on the user's word
-				if _, err := other.Exchange().NobodyElse(t.Context()); err != nil {
-					t.Error(err)
+				one, other := original, back
+				if stays == "restored" {
+					one, other = back, original
 				}
-			}
-			awaitRefused(t, other, seed+4, ledger.ErrBadSignature)
-			if s, err := other.Exchange().Status(t.Context()); err != nil || !s.Replaced {
-				t.Errorf("it does not say that its keys were replaced: %+v, %v", s, err)
-			}
-			other.Restart()
-			join(one, other)
-			awaitRefused(t, other, seed+5, ledger.ErrBadSignature)
-			signs(t, one, "4", seed+6)
+				if got, err := one.Exchange().RotateKeys(t.Context()); err != nil || !got.CanSign {
+					t.Fatalf("changing keys: %+v, %v", got, err)
+				}
+				signs(t, one, "3", seed+3)
+				awaitRefused(t, other, seed+7, exchange.ErrReplaced) // and not for want of peers to ask
+				if other == back {                                   // even on the user's word
+					if _, err := other.Exchange().NobodyElse(t.Context()); err != nil {
+						t.Error(err)
+					}
+				}
+				awaitRefused(t, other, seed+4, ledger.ErrBadSignature)
+				if s, err := other.Exchange().Status(t.Context()); err != nil || !s.Replaced {
+					t.Errorf("it does not say that its keys were replaced: %+v, %v", s, err)
+				}
+				other.Restart()
+				join(one, other)
+				awaitRefused(t, other, seed+5, ledger.ErrBadSignature)
+				signs(t, one, "4", seed+6)
+			})
 		})
 	}
 }

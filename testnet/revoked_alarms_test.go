@@ -11,7 +11,6 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/layout"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation/runs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -72,7 +71,7 @@ func TestThreatRevokedImageKeepsRunning(t *testing.T) {
 // News of a fetched image outlasts its eviction, and ends when the user removes the image.
 func TestNewsOfEvictedImages(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{})).Start().Connect().AwaitPeers(1)
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		alice, bob := net.Node(0), net.Node(1)
 		fixture.SetAlias(t, bob, alice, "alice")
 		alice.Publish("removed:1", fixture.TinyImage(6103))
@@ -85,7 +84,9 @@ func TestNewsOfEvictedImages(t *testing.T) {
 		if _, err := clientOf(bob).Remove(t.Context(), api.RemoveRequest{Image: "alice/removed:1"}); err != nil {
 			t.Fatal(err)
 		}
-		testnet.Await(t, "the eviction", func() bool { return fixture.Collect(t, bob, 0).Images > 0 })
+		if got := fixture.Collect(t, bob, 0); got.Images == 0 {
+			t.Fatalf("nothing was evicted: %+v", got)
+		}
 		if got := fixture.NewsOf(t, bob.Restart()).News; len(got) != 1 || got[0].Digest != evicted.Digest {
 			t.Errorf("news = %+v, want that of alice/evicted:1", got)
 		}

@@ -6,11 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -116,7 +114,7 @@ func TestThreatDamagedBlobSentToPeer(t *testing.T) {
 		l := testnet.Image{Seed: 87, Layers: []int64{2 << 20}}.Lay(t)
 		image, layer := alice.PublishLayout("app:1", l), fixture.LargestBlob(l)
 		damageBlob(t, alice, layer)
-		req := exchange.FetchRequest{Target: image.Magnet, Timeout: 3 * time.Second}
+		req := exchange.FetchRequest{Target: image.Magnet}
 		if _, err := bob.Exchange().Fetch(t.Context(), req, nil); err == nil {
 			t.Fatal("bob accepts a damaged layer")
 		}
@@ -127,7 +125,7 @@ func TestThreatDamagedBlobSentToPeer(t *testing.T) {
 // Damage to the files that list an image's layers must not let the collector delete those layers.
 func TestCollectorKeepsLayersOfDamagedImage(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		n := testnet.New(t, 1).Configure(func(_ int, c *node.Config) { c.Storage.Settle = time.Nanosecond }).Start().Node(0)
+		n := testnet.New(t, 1).Start().Node(0)
 		l := testnet.Image{Seed: 88, Layers: []int64{90_000}}.Lay(t)
 		n.PublishLayout("app:1", l)
 		layer, store := fixture.LargestBlob(l), fixture.Services(n.Exchange()).Blobs

@@ -7,11 +7,9 @@ import (
 	"runtime"
 	"strings"
 	"testing"
-	"time"
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -38,44 +36,45 @@ func TestPullSharedWhileAway(t *testing.T) {
 		}},
 	} {
 		t.Run(away.name, func(t *testing.T) {
-			t.Parallel()
-			o := fixture.NewOrigin(t)
-			l := testnet.Image{Seed: 351, Layers: []int64{3 << 20, 200_000, 5000}, Platforms: []string{"linux/" + runtime.GOARCH, "linux/riscv64"}}.Lay(t)
-			o.PushAll(l, "1.0")
-			net := fixture.DistantNodes(t, 2, func(cfg *node.Config) { cfg.Upstream.Stall = 5 * time.Second })
-			a, b, name := net.Node(0), net.Node(1), o.Host+"/org/app"
-			fixture.Share(t, a, exchange.ShareRequest{Name: name + ":1.0"})
-			fixture.AwaitLogApplied(t, b, a)
-			away.make(o)
+			sim.Run(t, func(t *sim.T) {
+				o := fixture.NewOrigin(t)
+				l := testnet.Image{Seed: 351, Layers: []int64{3 << 20, 200_000, 5000}, Platforms: []string{"linux/" + runtime.GOARCH, "linux/riscv64"}}.Lay(t)
+				o.PushAll(l, "1.0")
+				net := fixture.DistantNodes(t, 2)
+				a, b, name := net.Node(0), net.Node(1), o.Host+"/org/app"
+				fixture.Share(t, a, exchange.ShareRequest{Name: name + ":1.0"})
+				fixture.AwaitLogApplied(t, b, a)
+				away.make(o)
 
-			p, pinned := fixture.NewPuller(t, b), name+"@"+l.Root.Digest.String()
-			if got, err := p.Request(exchange.PullRequest{Target: pinned, Client: "test", Wholly: true}); err != nil || got.Root.Digest != l.Root.Digest {
-				t.Fatalf("pulled %+v, %v", got, err)
-			}
-			var index ocispec.Index
-			if err := json.Unmarshal(o.Read(l, l.Root.Digest), &index); err != nil {
-				t.Fatal(err)
-			}
-			for _, m := range index.Manifests {
-				of := name + "@" + m.Digest.String()
-				if m.Platform.Architecture != runtime.GOARCH {
-					if _, err := p.Try(of); err == nil || !strings.Contains(err.Error(), "nobody who shares") {
-						t.Errorf("a platform that nobody shares: %v", err)
-					}
-					continue
+				p, pinned := fixture.NewPuller(t, b), name+"@"+l.Root.Digest.String()
+				if got, err := p.Request(exchange.PullRequest{Target: pinned, Client: "test", Wholly: true}); err != nil || got.Root.Digest != l.Root.Digest {
+					t.Fatalf("pulled %+v, %v", got, err)
 				}
-				p.Pull(of)
-				var one ocispec.Manifest
-				if err := json.Unmarshal(o.Read(l, m.Digest), &one); err != nil {
+				var index ocispec.Index
+				if err := json.Unmarshal(o.Read(l, l.Root.Digest), &index); err != nil {
 					t.Fatal(err)
 				}
-				for _, d := range append(one.Layers, one.Config) {
-					p.WantBytes(p.Open(name, d.Digest), l.Path(d.Digest), 0, d.Size)
+				for _, m := range index.Manifests {
+					of := name + "@" + m.Digest.String()
+					if m.Platform.Architecture != runtime.GOARCH {
+						if _, err := p.Try(of); err == nil || !strings.Contains(err.Error(), "nobody who shares") {
+							t.Errorf("a platform that nobody shares: %v", err)
+						}
+						continue
+					}
+					p.Pull(of)
+					var one ocispec.Manifest
+					if err := json.Unmarshal(o.Read(l, m.Digest), &one); err != nil {
+						t.Fatal(err)
+					}
+					for _, d := range append(one.Layers, one.Config) {
+						p.WantBytes(p.Open(name, d.Digest), l.Path(d.Digest), 0, d.Size)
+					}
 				}
-			}
-			if r := p.Record(pinned); r.FromPeers < 3<<20 || r.FromUpstream > 0 {
-				t.Errorf("the list says %+v", r)
-			}
+				if r := p.Record(pinned); r.FromPeers < 3<<20 || r.FromUpstream > 0 {
+					t.Errorf("the list says %+v", r)
+				}
+			})
 		})
 	}
 }
@@ -129,7 +128,7 @@ func TestSharerWhoLies(t *testing.T) {
 		o := fixture.NewOrigin(t)
 		l := testnet.Image{Seed: 371, Layers: []int64{3 << 20, 200_000}}.Lay(t)
 		o.Push(l, "1.0")
-		net := fixture.DistantNodes(t, 3, func(cfg *node.Config) { cfg.Pull.SwarmPatience = time.Second })
+		net := fixture.DistantNodes(t, 3)
 		liar, honest, reader := net.Node(0), net.Node(1), net.Node(2)
 		name := o.Host + "/org/app"
 		for _, n := range []*testnet.Node{liar, honest} {

@@ -37,7 +37,6 @@ func TestSharesUseDonatedSpace(t *testing.T) {
 			cfg.Site.Off = true
 			if i == 3 {
 				cfg.Storage.ShareRoom, cfg.Storage.Quota = room, 16<<20
-				cfg.Storage.CheckEvery, cfg.Storage.Settle = 300*time.Millisecond, time.Millisecond
 			}
 		})
 		alice, bob, stranger, lender := net.Node(0), net.Node(1), net.Node(2), net.Node(3)
@@ -66,6 +65,7 @@ func TestSharesUseDonatedSpace(t *testing.T) {
 		lender.Restart().Connect(alice)
 		lender.Connect(bob)
 		lender.Connect(stranger)
+		time.Sleep(holderCheckInterval)
 		testnet.AwaitNil(t, "the room to be filled", func() error {
 			got := spareImages(t, lender)
 			if len(got) != 2 {
@@ -85,6 +85,7 @@ func TestSharesUseDonatedSpace(t *testing.T) {
 		// The user's own images come before them.
 		mine := testnet.Image{Seed: 391, Layers: []int64{10 << 20}}.Lay(t)
 		pub := bob.PublishLayout("big:1", mine)
+		fixture.Settle(t)
 		lender.Fetch(pub.Magnet)
 		if got := spareImages(t, lender); len(got) > 1 {
 			t.Errorf("beside what the user fetched it still has %v", got)

@@ -104,7 +104,7 @@ func TestSharePlatforms(t *testing.T) {
 		ctx, cancel := testnet.Deadline(t)
 		defer cancel()
 		dir := t.TempDir()
-		arm, err := b.Exchange().Fetch(ctx, exchange.FetchRequest{Target: name + "@" + got.Digest, Platform: "linux/arm64", Export: "oci:" + dir, Timeout: testnet.Patience}, nil)
+		arm, err := b.Exchange().Fetch(ctx, exchange.FetchRequest{Target: name + "@" + got.Digest, Platform: "linux/arm64", Export: "oci:" + dir}, nil)
 		if err != nil || arm.Digest == got.Digest {
 			t.Fatalf("fetched one platform: %+v, %v", arm, err)
 		}
@@ -121,7 +121,7 @@ func TestShareFollowed(t *testing.T) {
 		o := fixture.NewOrigin(t)
 		one, two := testnet.Image{Seed: 321, Layers: []int64{2 << 20}}.Lay(t), testnet.Image{Seed: 322, Layers: []int64{2 << 20}}.Lay(t)
 		o.Push(one, "1.0")
-		net := fixture.DistantNodes(t, 2, func(cfg *node.Config) { cfg.Pull.Follow = 100 * time.Millisecond })
+		net := fixture.DistantNodes(t, 2, func(cfg *node.Config) { cfg.Pull.Follow = time.Minute }) // six hours cost seconds of CPU
 		a, b, name := net.Node(0), net.Node(1), o.Host+"/org/app:1.0"
 		first := fixture.Share(t, a, exchange.ShareRequest{Name: name, Follow: true})
 		o.Push(two, "1.0")

@@ -27,9 +27,7 @@ func TestSiteColdStart(t *testing.T) {
 		o := fixture.NewOrigin(t)
 		l := testnet.Image{Seed: 90, Layers: []int64{4 << 20, 2 << 20, 70_000, 5000}}.Lay(t)
 		o.Push(l, "1.0")
-		nodes := site(testnet.New(t, 8).Configure(func(_ int, cfg *node.Config) {
-			cfg.Site.AnswerWithin = testnet.Patience // sixteen clients and a race detector keep a small machine busy
-		}))
+		nodes := site(testnet.New(t, 8))
 		name := o.Host + "/org/app"
 		var wg sync.WaitGroup
 		for i := range 16 { // two clients at each node

@@ -11,7 +11,6 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -59,7 +58,7 @@ func TestSiteWrongBytes(t *testing.T) {
 		o := fixture.NewOrigin(t)
 		l := testnet.Image{Seed: 92, Layers: []int64{3 << 20}}.Lay(t)
 		o.Push(l, "1.0")
-		nodes := site(testnet.New(t, 5).Configure(func(_ int, cfg *node.Config) { cfg.Site.AnswerWithin = testnet.Patience })) // on a busy machine
+		nodes := site(testnet.New(t, 5))
 		name, d := o.Host+"/org/app", fixture.LargestBlob(l)
 		liar := fixture.NewPuller(t, nodes.Node(0))
 		liar.Pull(name + ":1.0")

@@ -49,7 +49,7 @@ func newTeam(t testing.TB, users ...string) *team {
 		m.users[user] = nil
 	}
 	net := site(testnet.New(t, len(users)).Configure(func(i int, cfg *node.Config) {
-		cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, AnswerWithin: testnet.Patience}
+		cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret}
 		cfg.Now = func() time.Time { return time.Now().Add(time.Duration(m.ahead[i].Load())) }
 		if users[i] != "" {
 			cfg.Upstream.Credentials = func(string) (user, password string) { return users[i], "right" }

@@ -101,9 +101,7 @@ func TestRegistryAwayForLong(t *testing.T) {
 		before := testnet.Image{Seed: 96, Layers: []int64{4000}}.Lay(t)
 		after := testnet.Image{Seed: 97, Layers: []int64{4000}}.Lay(t)
 		o.Push(before, "1.0")
-		net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
-			cfg.Pull.Fresh, cfg.Pull.Away, cfg.Pull.AwayMost = -1, time.Millisecond, 8*time.Millisecond
-		}).Start()
+		net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Fresh = -1 }).Start()
 		p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app:1.0"
 		p.Pull(name)
 		asked := 0
@@ -113,16 +111,16 @@ func TestRegistryAwayForLong(t *testing.T) {
 				panic(http.ErrAbortHandler) // the connection breaks
 			}
 		})
-		testnet.AwaitNil(t, "the registry to be asked after the longest pause, several times", func() (err error) {
+		for range 120 { // ten minutes, in which the pause grows to 30 seconds
 			if got := p.Pull(name); got.Stale.IsZero() || got.Root.Digest != before.Root.Digest {
 				t.Errorf("while it is away: %+v", got)
 			}
-			o.Set(func() {
-				if asked < 20 {
-					err = fmt.Errorf("it was asked %d times", asked)
-				}
-			})
-			return err
+			time.Sleep(5 * time.Second)
+		}
+		o.Set(func() {
+			if asked < 20 {
+				t.Errorf("it was asked %d times", asked)
+			}
 		})
 		o.Set(func() { o.Intercept = nil })
 		o.Push(after, "1.0")

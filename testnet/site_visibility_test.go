@@ -64,6 +64,7 @@ func TestSiteServesOnlyPublicImages(t *testing.T) {
 		a.Node.Restart().Connect(b.Node)
 		has("after a restart", images[1])
 		now := time.Duration(0)
+		fixture.Settle(t)
 		if _, err := a.Node.Exchange().Collect(t.Context(), exchange.CollectRequest{Grace: &now}, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -151,7 +152,7 @@ func TestStrangersHearNothingOfPulls(t *testing.T) {
 func TestServingCountsAsUse(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		o := fixture.NewOrigin(t)
-		net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.Storage.Settle = time.Nanosecond }).Start().Connect().AwaitPeers(1)
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		a, b, name := fixture.NewPuller(t, net.Node(0)), fixture.NewPuller(t, net.Node(1)), o.Host+"/org/app"
 		wanted, idle := testnet.Image{Seed: 101, Layers: []int64{2 << 20}}.Lay(t), testnet.Image{Seed: 102, Layers: []int64{2 << 20}}.Lay(t)
 		for tag, l := range map[string]*testnet.Layout{"wanted": wanted, "idle": idle} {
@@ -165,6 +166,7 @@ func TestServingCountsAsUse(t *testing.T) {
 		b.Pull(name + "@" + wanted.Root.Digest.String())
 		b.WantAllBlobs(name, wanted)
 		now, to := time.Duration(0), int64(3<<20)
+		fixture.Settle(t)
 		res, err := a.Node.Exchange().Collect(t.Context(), exchange.CollectRequest{Grace: &now, To: &to}, nil)
 		if err != nil {
 			t.Fatal(err)

@@ -34,7 +34,11 @@ func layersOn(n *testnet.Node, l *testnet.Layout) (here int) {
 // fetched again.
 func TestQuotaMakesRoom(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{Quota: 4_000_000})).Start().Connect().AwaitPeers(1)
+		net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
+			if i == 1 {
+				cfg.Storage.Quota = 4_000_000
+			}
+		}).Start().Connect().AwaitPeers(1)
 		from, n := net.Node(0), net.Node(1)
 		own := n.Publish("own:1", small(1, 900))
 		var pubs []exchange.Published
@@ -46,6 +50,7 @@ func TestQuotaMakesRoom(t *testing.T) {
 		pin(t, n, exchange.PinRequest{Target: pubs[0].Magnet})
 		for _, p := range pubs[1:] {
 			n.Fetch(p.Magnet)
+			fixture.Settle(t)
 		}
 		if !fixture.Holds(t, n, own) || !fixture.Holds(t, n, pubs[0]) || !fixture.Holds(t, n, pubs[4]) {
 			t.Error("what was released here, pinned or fetched last is gone")
@@ -75,6 +80,7 @@ func TestQuotaMakesRoom(t *testing.T) {
 		for _, p := range pubs[1:3] {
 			pin(t, n, exchange.PinRequest{Target: p.Magnet})
 		}
+		fixture.Settle(t)
 		if _, err := n.TryFetch(pubs[3].Magnet, ""); !errors.Is(err, exchange.ErrStorageQuota) {
 			t.Errorf("fetching what does not fit: %v", err)
 		}
@@ -98,7 +104,7 @@ func TestThirdPartyImagesAreEvicted(t *testing.T) {
 		one, two := small(1, 300).Lay(t), small(2, 300).Lay(t)
 		o.Push(one, "1")
 		o.Push(two, "2")
-		net := testnet.New(t, 1).Configure(func(_ int, c *node.Config) { c.Storage.Settle = time.Nanosecond }).Start()
+		net := testnet.New(t, 1).Start()
 		n := net.Node(0)
 		registry := n.Addresses().Registry
 		for tag, l := range map[string]*testnet.Layout{"1": one, "2": two} {
@@ -141,6 +147,7 @@ func TestUntaggedImagesGo(t *testing.T) {
 		}
 		pin(t, n, exchange.PinRequest{Target: images["pinned"].Root.Digest.String()})
 
+		fixture.Settle(t)
 		grace := time.Duration(0)
 		res, err := n.Exchange().Collect(t.Context(), exchange.CollectRequest{Grace: &grace, Untagged: true}, nil)
 		if err != nil {

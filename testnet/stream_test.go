@@ -8,11 +8,9 @@ import (
 	"io"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -154,9 +152,7 @@ func TestStalledStream(t *testing.T) {
 			torrent.Files = dam.Before(torrent.Files)
 			b.hostile.Share(ih, torrent)
 		}
-		b.victim.Stop()
-		b.Configure(func(i int, cfg *node.Config) { cfg.Pull.Patience = 2 * time.Second })
-		b.victim.Start()
+		b.victim.Restart()
 		b.Cut(b.publisher, b.victim)
 		b.hostile.Connect(b.victim)
 		p, name := fixture.NewPuller(t, b.victim), b.published.Author+"/app"

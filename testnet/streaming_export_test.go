@@ -67,32 +67,32 @@ func TestFetchStreamsExport(t *testing.T) {
 func TestRejectedImageIsNotExported(t *testing.T) {
 	t.Parallel()
 	evil := func(_ digest.Digest, b []byte) []byte { return bytes.Repeat([]byte("evil"), len(b)/4+1)[:len(b)] }
-	for name, offer := range map[string]*testnet.Offer{
-		"a wrong layer":         testnet.NewOffer(t, testnet.Image{Seed: 76, Layers: []int64{1 << 20}}.Lay(t), "app:1.0", evil),
-		"a wrong image torrent": testnet.NewOffer(t, testnet.Image{Seed: 77, Layers: []int64{1 << 20}}.Lay(t), "app:1.0", nil).LieAboutImage(),
+	for name, forge := range map[string]func(testing.TB, *testnet.Layout) *testnet.Offer{
+		"a wrong layer": func(t testing.TB, l *testnet.Layout) *testnet.Offer {
+			return testnet.NewOffer(t, l, "app:1.0", evil)
+		},
+		"a wrong image torrent": func(t testing.TB, l *testnet.Layout) *testnet.Offer {
+			return testnet.NewOffer(t, l, "app:1.0", nil).LieAboutImage()
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			net := testnet.New(t, 1).Start()
-			victim, hostile := net.Node(0), net.Hostile()
-			history := testnet.NewAuthor(t).History()
-			history.Serve(hostile, history.Release(offer.Release))
-			offer.Serve(hostile)
-			hostile.Answer(exchange.OpInfo, func([]byte) ([]byte, error) { return nil, p2p.ErrNotFound })
-			hostile.Connect(victim)
+			sim.Run(t, func(t *sim.T) {
+				net := testnet.New(t, 1).Start()
+				victim, hostile := net.Node(0), net.Hostile()
+				offer := forge(t, testnet.Image{Seed: 76, Layers: []int64{1 << 20}}.Lay(t))
+				history := testnet.NewAuthor(t).History()
+				history.Serve(hostile, history.Release(offer.Release))
+				offer.Serve(hostile)
+				hostile.Answer(exchange.OpInfo, func([]byte) ([]byte, error) { return nil, p2p.ErrNotFound })
+				hostile.Connect(victim)
 
-			dir := t.TempDir()
-			testnet.AwaitNil(t, "the image to be refused", func() error {
+				dir := t.TempDir()
 				got, err := victim.TryFetch(offer.Magnet(), "docker-archive:"+filepath.Join(dir, "app.tar"))
-				if err == nil {
-					t.Fatalf("fetched %+v", got)
-				}
 				if !errors.Is(err, exchange.ErrRejected) {
-					return err
+					t.Fatalf("fetched %+v, %v", got, err)
 				}
-				return nil
+				onlyFiles(t, dir)
 			})
-			onlyFiles(t, dir)
 		})
 	}
 }

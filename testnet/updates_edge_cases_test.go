@@ -2,8 +2,8 @@ package main_test
 
 import (
 	"path/filepath"
-	"sync"
 	"testing"
+	"time"
 
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -13,34 +13,32 @@ import (
 
 // If the old layer is garbage collected during a delta update, the update only downloads more.
 func TestCollectWhileUpdating(t *testing.T) {
-	t.Parallel()
-	nodes := testnet.New(t, 2).Start().Connect()
-	alice, bob := nodes.Node(0), nodes.Node(1)
-	for i := range 4 {
-		layout := fixture.VersionedImage(t, 77, i).Lay(t)
-		pub := alice.PublishLayout("app:1", layout)
-		out := filepath.Join(t.TempDir(), "out")
-		wait := bob.FetchLater(pub.Magnet, "oci:"+out)
-		done := make(chan struct{})
-		var collecting sync.WaitGroup
-		collecting.Go(func() {
-			for {
-				select {
-				case <-done:
-					return
-				default:
-					fixture.Collect(t, bob, 0)
+	sim.Run(t, func(t *sim.T) {
+		nodes := testnet.New(t, 2).Start().Connect()
+		alice, bob := nodes.Node(0), nodes.Node(1)
+		var duration time.Duration // of an undisturbed update
+		for i := range 6 {
+			layout := fixture.VersionedImage(t, 77, i).Lay(t)
+			pub := alice.PublishLayout("app:1", layout)
+			fixture.Settle(t)
+			out, began := filepath.Join(t.TempDir(), "out"), time.Now()
+			wait := bob.FetchLater(pub.Magnet, "oci:"+out)
+			if i > 1 { // each update is disturbed a little later
+				time.Sleep(duration * time.Duration(i-1) / 5)
+				all := exchange.CollectRequest{Grace: new(time.Duration), To: new(int64)}
+				if got, err := bob.Exchange().Collect(t.Context(), all, nil); err != nil || got.Images == 0 {
+					t.Errorf("during update %d, collected %+v, %v", i, got, err)
 				}
 			}
-		})
-		_, err := wait()
-		close(done)
-		collecting.Wait()
-		if err != nil {
-			t.Fatalf("update %d: %v", i, err)
+			if _, err := wait(); err != nil {
+				t.Fatalf("update %d: %v", i, err)
+			}
+			if i == 1 {
+				duration = time.Since(began)
+			}
+			testnet.SameLayout(t, layout, out)
 		}
-		testnet.SameLayout(t, layout, out)
-	}
+	})
 }
 
 // An update of a followed repository downloads only the changes.

@@ -98,23 +98,8 @@ func TestPublishTellsWhatAnUpdateCosts(t *testing.T) {
 		}
 		bob.Fetch(first.Magnet)
 
-		// On a busy machine the estimate times out, and chunking continues in the background. Each attempt needs a new
-		// repository, because an image that is already the newest release has no cost.
-		var (
-			second  exchange.Published
-			repo    string
-			attempt int
-		)
-		testnet.AwaitNil(t, "an estimate", func() error {
-			attempt++
-			repo = fmt.Sprint("app", attempt)
-			alice.PublishLayout(repo+":1", v1)
-			if second = alice.PublishLayout(repo+":2", v2); second.ToUpdate == 0 {
-				return errors.New("ToUpdate is 0")
-			}
-			return nil
-		})
-		if again := alice.PublishLayout(repo+":latest", v2); again.ToUpdate != 0 {
+		second := alice.PublishLayout("app:2", v2)
+		if again := alice.PublishLayout("app:latest", v2); again.ToUpdate != 0 {
 			t.Errorf("another tag for the last release is said to cost %d bytes", again.ToUpdate)
 		}
 		got := bob.Fetch(second.Magnet)
@@ -137,7 +122,7 @@ func TestUpdateResumes(t *testing.T) {
 		second := alice.Publish("app:1", fixture.VersionedImage(t, 75, changed...)).Magnet
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		_, err := bob.Exchange().Fetch(ctx, exchange.FetchRequest{Target: second, Timeout: testnet.Patience}, func(p exchange.Progress) {
+		_, err := bob.Exchange().Fetch(ctx, exchange.FetchRequest{Target: second}, func(p exchange.Progress) {
 			if p.Total > 1<<20 && p.Done > 0 { // the first piece verified
 				cancel()
 			}

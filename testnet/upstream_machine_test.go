@@ -16,6 +16,8 @@ import (
 
 // The machine's hosts.toml applies to every kind of registry name, even if it lists the node itself. A name that the
 // node does not accept gets a status after which containerd asks the next host.
+//
+// It runs in real time, because the machine's resolver uses UDP, which is not simulated.
 func TestMachineMirrors(t *testing.T) {
 	t.Parallel()
 	o, machine := fixture.NewOrigin(t), t.TempDir()

@@ -82,7 +82,7 @@ func TestRegistryFallsSilent(t *testing.T) {
 		o.Push(l, "1.0")
 		layer := fixture.LayerOfSize(t, l, size)
 		o.Set(func() { o.Hold[o.BlobPath(layer)] = 1 << 20 })
-		net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Patience = testnet.Patience / 20 }).Start()
+		net := testnet.New(t, 1).Start()
 		p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
 		p.Pull(name + ":1.0")
 		p.WantAllBlobs(name, l)

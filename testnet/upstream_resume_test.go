@@ -7,11 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -63,7 +61,7 @@ func TestDownloadResumesAfterRestart(t *testing.T) {
 func TestDownloadResumesAfterClientsLeft(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		o := fixture.NewOrigin(t)
-		n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Linger = time.Millisecond }).Start().Node(0)
+		n := testnet.New(t, 1).Start().Node(0)
 		_, layer, name := leave(t, o, n, 181)
 		testnet.Await(t, "the transfer to be given up", func() (given bool) {
 			o.Set(func() { given = o.Disconnects > 0 })

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -24,7 +23,6 @@ func TestSlowStranger(t *testing.T) {
 		o.Push(l, "1.0")
 		o.Throttle(8 << 20)
 		nodes := site(testnet.New(t, 4).Configure(func(i int, cfg *node.Config) {
-			cfg.Site.AnswerWithin, cfg.Pull.SwarmBudget = testnet.Patience, time.Second // on a busy machine
 			if i == 0 {
 				cfg.Site.Off, cfg.UploadLimit = true, 500_000
 			}
@@ -57,29 +55,30 @@ func TestSlowNeighbourIsTheLastResort(t *testing.T) {
 	faults := map[string]http.Handler{"fails": testnet.Status(http.StatusBadGateway), "hangs": testnet.Silence}
 	for fault, handler := range faults {
 		t.Run(fault, func(t *testing.T) {
-			t.Parallel()
-			const size = 4 << 20
-			o := fixture.NewOrigin(t)
-			l := testnet.Image{Seed: 96, Layers: []int64{size}}.Lay(t)
-			o.Push(l, "1.0")
-			nodes := site(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 800_000 }))
-			name, layer := o.Host+"/org/app", o.BlobPath(fixture.LargestBlob(l))
-			holder, p := fixture.NewPuller(t, nodes.Node(0)), fixture.NewPuller(t, nodes.Node(1))
-			holder.Pull(name + ":1.0")
-			holder.WantAllBlobs(name, l)
-			o.Set(func() { // the registry wins the comparison, but does not send the rest
-				o.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
-					isRest := r.URL.Path == layer && strings.HasSuffix(r.Header.Get("Range"), fmt.Sprint(size-1))
-					if isRest {
-						handler.ServeHTTP(w, r)
+			sim.Run(t, func(t *sim.T) {
+				const size = 4 << 20
+				o := fixture.NewOrigin(t)
+				l := testnet.Image{Seed: 96, Layers: []int64{size}}.Lay(t)
+				o.Push(l, "1.0")
+				nodes := site(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 800_000 }))
+				name, layer := o.Host+"/org/app", o.BlobPath(fixture.LargestBlob(l))
+				holder, p := fixture.NewPuller(t, nodes.Node(0)), fixture.NewPuller(t, nodes.Node(1))
+				holder.Pull(name + ":1.0")
+				holder.WantAllBlobs(name, l)
+				o.Set(func() { // the registry wins the comparison, but does not send the rest
+					o.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
+						isRest := r.URL.Path == layer && strings.HasSuffix(r.Header.Get("Range"), fmt.Sprint(size-1))
+						if isRest {
+							handler.ServeHTTP(w, r)
+						}
+						return isRest
 					}
-					return isRest
-				}
-			})
-			p.Pull(name + ":1.0")
-			p.WantAllBlobs(name, l)
-			p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
-				return strings.Contains(r.Why, "the registry failed")
+				})
+				p.Pull(name + ":1.0")
+				p.WantAllBlobs(name, l)
+				p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+					return strings.Contains(r.Why, "the registry failed")
+				})
 			})
 		})
 	}

@@ -106,9 +106,7 @@ func TestThirdPartyLayersFromTheSwarm(t *testing.T) {
 		const size = 6 << 20
 		l := testnet.Image{Seed: 81, Layers: []int64{size, 4000}}.Lay(t)
 		o.Push(l, "1.0")
-		net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {
-			cfg.Pull.SwarmBudget = 20 * time.Second // as slow as a machine may be
-		}).Start().Connect().AwaitPeers(1)
+		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		pub := net.Node(0).PublishLayout("app:1.0", l)
 		net.Node(1).AwaitSearch("app", pub.Digest)
 		p, name := fixture.NewPuller(t, net.Node(1)), o.Host+"/org/app"
@@ -140,11 +138,9 @@ func TestRegistryGoesOnWhereTheSwarmStops(t *testing.T) {
 			torrent.Files = dam.Before(torrent.Files)
 			b.hostile.Share(ih, torrent)
 		}
-		b.victim.Stop()
-		b.Configure(func(_ int, cfg *node.Config) {
-			cfg.Pull.SwarmBudget = 20 * time.Second
-		})
-		b.victim.Start()
+		// With the default head start, the registry would replace the peer as too slow before it counts as stalled.
+		b.Configure(func(_ int, cfg *node.Config) { cfg.Pull.SwarmBudget = 20 * time.Second })
+		b.victim.Restart()
 		b.Cut(b.publisher, b.victim)
 		b.hostile.Connect(b.victim)
 		p, name := fixture.NewPuller(t, b.victim), o.Host+"/org/app"
@@ -233,7 +229,7 @@ func TestPeerMakesUpATorrentOfALayer(t *testing.T) {
 		l := testnet.Image{Seed: 85, Layers: []int64{size}}.Lay(t)
 		o.Push(l, "1.0")
 		layer := fixture.LayerOfSize(t, l, size)
-		net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.SwarmBudget = 5 * time.Second }).Start()
+		net := testnet.New(t, 1).Start()
 		hostile := net.Hostile()
 		offer := testnet.NewOffer(t, l, "trojan:1.0", func(_ digest.Digest, b []byte) []byte {
 			return bytes.Repeat([]byte("evil"), len(b)/4+1)[:len(b)]
@@ -312,7 +308,9 @@ func TestSwarmGoesOnWhereTheRegistryFails(t *testing.T) {
 				return r.URL.Path == o.BlobPath(layer)
 			}
 		})
-		net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.Pull.SwarmBudget = 1 }).Start().Connect().AwaitPeers(1)
+		net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {
+			cfg.Pull.SwarmBudget = 1 // the first search finds nobody
+		}).Start().Connect().AwaitPeers(1)
 		net.Node(0).PublishLayout("app:1.0", l)
 		p, name := fixture.NewPuller(t, net.Node(1)), o.Host+"/org/app"
 		p.Pull(name + ":1.0")

@@ -82,6 +82,14 @@ func Sockets(t testing.TB) sockets.Stack {
 	return nil
 }
 
+// InRealTime returns d in a test in real time. In virtual time it returns 0, which selects a setting's default.
+func InRealTime(t testing.TB, d time.Duration) time.Duration {
+	if _, ok := t.(*T); ok {
+		return 0
+	}
+	return d
+}
+
 // Listen listens on a free loopback port of the test's own machine, until the test ends.
 func Listen(t testing.TB) net.Listener {
 	t.Helper()

@@ -122,11 +122,11 @@ func openAs(dir string, memTable int64, log *slog.Logger, l schema) (_ *Store, e
 	if err := s.disk.releaseForOpen(); err != nil { // on some file systems, even reading needs free space
 		return nil, fmt.Errorf("opening records: %w", err)
 	}
-	if err := checkRecords(dir, l.newest()); err != nil {
-		return nil, err
-	}
-	if unflushed, _ := s.disk.unflushed(); unflushed > 0 { // after a crash, checkRecords has loaded a memtable
-		releaseMemtables()
+	// After a crash, Badger cannot open read-only, and the attempt would leak its goroutines and caches.
+	if _, logs := s.disk.unflushed(); logs == 0 {
+		if err := checkRecords(dir, l.newest()); err != nil {
+			return nil, err
+		}
 	}
 	if err := s.lock.writePID(); err != nil {
 		return nil, err

@@ -67,11 +67,14 @@ func (c Client) StartPull(name string) *Pull {
 }
 
 // PullBlob asks the repository of the named image for one blob, without a manifest before it.
-func (c Client) PullBlob(name string, d digest.Digest) *Pull {
+func (c Client) PullBlob(name string, d digest.Digest) *Pull { return c.StartPullBlob(name, d).Wait() }
+
+// StartPullBlob is PullBlob in the background.
+func (c Client) StartPullBlob(name string, d digest.Digest) *Pull {
 	repo, _ := splitName(name)
 	return c.start(repo+"@"+d.String(), func(ctx context.Context, s *session) error {
 		return s.blob(ctx, d, int64(len(c.machine.w.blob(d))))
-	}).Wait()
+	})
 }
 
 func (c Client) start(name string, download func(context.Context, *session) error) *Pull {
@@ -80,7 +83,7 @@ func (c Client) start(name string, download func(context.Context, *session) erro
 	p := &Pull{
 		Began:  time.Now(),
 		t:      w.t,
-		what:   fmt.Sprintf("%s pulls %.70s", c, withoutHost(name)),
+		what:   fmt.Sprintf("%s pulls %s", c, shortName(name)),
 		cancel: cancel,
 		done:   make(chan struct{}),
 	}

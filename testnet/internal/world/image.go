@@ -1,6 +1,7 @@
 package world
 
 import (
+	"fmt"
 	"os"
 	"strings"
 
@@ -61,6 +62,14 @@ func (w *World) blob(d digest.Digest) []byte {
 	v, _ := w.blobs.Load(d)
 	b, _ := v.([]byte)
 	return b
+}
+
+// shortName abbreviates an image's name for the log.
+func shortName(name string) string {
+	if repo, d, ok := strings.Cut(name, "@"); ok {
+		name = fmt.Sprintf("%s@%.15s", repo, d)
+	}
+	return withoutHost(name)
 }
 
 // splitName splits an image's name before its tag or digest.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"time"
 )
@@ -12,7 +13,7 @@ import (
 // Logf adds an event to the schedule that a failed scenario prints, and to the nodes' log.
 func (w *World) Logf(format string, args ...any) {
 	if w.t.Context().Err() == nil {
-		fmt.Fprintf(io.MultiWriter(w.t.Output(), w.log), "%8s %s\n", w.elapsed(), fmt.Sprintf(format, args...))
+		fmt.Fprintf(io.MultiWriter(w.t.Output(), w.log), "%8s %s\n", w.timestamp(), fmt.Sprintf(format, args...))
 	}
 }
 
@@ -26,13 +27,23 @@ func (m *Member) Logged(text string) (lines []string) {
 	return lines
 }
 
+// LoggedBetween is Logged for a period.
+func (m *Member) LoggedBetween(from, to time.Time, text string) []string {
+	return slices.DeleteFunc(m.Logged(text), func(line string) bool {
+		seconds, _, _ := strings.Cut(strings.TrimPrefix(line, m.name+"="), " ")
+		elapsed, err := time.ParseDuration(seconds + "s")
+		at := m.w.began.Add(elapsed)
+		return err != nil || from.Sub(at) > time.Millisecond || at.Sub(to) > time.Millisecond // the log rounds
+	})
+}
+
 // logger returns a logger whose lines start with NAME=SECONDS.
 func (w *World) logger(name string) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w.log, &slog.HandlerOptions{
 		Level: slog.LevelDebug,
 		ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 			if a.Key == slog.TimeKey {
-				return slog.String(name, w.elapsed())
+				return slog.String(name, w.timestamp())
 			}
 			return a
 		},
@@ -50,4 +61,7 @@ func (w *World) logLines(text string) (lines []string) {
 	return lines
 }
 
-func (w *World) elapsed() string { return fmt.Sprintf("%.3f", time.Since(w.began).Seconds()) }
+// Elapsed returns the time from the world's start until at. The log shows it in seconds.
+func (w *World) Elapsed(at time.Time) time.Duration { return at.Sub(w.began) }
+
+func (w *World) timestamp() string { return fmt.Sprintf("%.3f", time.Since(w.began).Seconds()) }

@@ -1,0 +1,77 @@
+package robustness
+
+import (
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"testing/synctest"
+	"time"
+
+	"github.com/dockchains/dockchain/testnet/internal/world"
+)
+
+// A sample is the state of the disks and the registry's counters at one moment.
+type sample struct {
+	at     time.Time
+	stored map[*world.Member][]*world.Image // complete images
+	used   map[*world.Member]int64          // bytes that count against the quota, with reservations
+	copies map[*world.Image]float64         // sent so far, of the image's own layer
+}
+
+// takeSample adds a sample to the history, and checks the disks.
+func (r *run) takeSample() {
+	time.Sleep(time.Millisecond) // orders faults, samples and pulls
+	synctest.Wait()
+	s := sample{time.Now(), map[*world.Member][]*world.Image{}, map[*world.Member]int64{}, map[*world.Image]float64{}}
+	for _, img := range r.images {
+		s.copies[img] = r.w.Registry.Copies(ownLayer(img))
+	}
+	for _, m := range r.site {
+		if m.Node == nil {
+			s.stored[m] = r.samples[len(r.samples)-1].stored[m]
+			continue
+		}
+		files, bytes := r.listFiles(m, "blobs", "staging")
+		lacks := func(img *world.Image) bool { return !hasAll(files, img) }
+		s.stored[m] = slices.DeleteFunc(slices.Clone(r.images), func(img *world.Image) bool { return lacks(img) || !m.Has(img) })
+		s.used[m] = m.Node.Exchange().Blobs.Usage().Used()
+		r.check(bytes <= quota, violation{rule: quotaHolds}, "%s stores %d bytes, with a quota of %d", m, bytes, quota)
+		for _, img := range r.kept[m] {
+			r.check(!lacks(img), violation{rule: keptImagesStay}, "%s has lost %s", m, img.Name)
+		}
+		r.kept[m] = slices.DeleteFunc(r.kept[m], lacks)
+	}
+	r.samples = append(r.samples, s)
+}
+
+// listFiles returns the names and the total size of the files below some folders of m's data directory.
+func (r *run) listFiles(m *world.Member, folders ...string) (names []string, bytes int64) {
+	for _, folder := range folders {
+		r.must(filepath.Walk(filepath.Join(m.Config.Home, folder), func(_ string, info fs.FileInfo, err error) error {
+			if err == nil && !info.IsDir() {
+				names, bytes = append(names, info.Name()), bytes+info.Size()
+			}
+			return err
+		}))
+	}
+	return names, bytes
+}
+
+func hasAll(files []string, img *world.Image) bool {
+	for d := range img.Blobs {
+		if !slices.Contains(files, d.Encoded()) {
+			return false
+		}
+	}
+	return true
+}
+
+// checkEviction makes sure that the other rules were tested on caches that evict.
+func (r *run) checkEviction() {
+	evicted := slices.ContainsFunc(r.pulls, func(p *pull) bool {
+		end := p.period().to.Add(2 * time.Second)
+		rest := period{end, time.Now()}
+		return r.held(p.member, p.image, period{end, end}) && !r.held(p.member, p.image, rest) && !r.had(p.member, wiped, period{p.Began, rest.to})
+	})
+	r.check(evicted, violation{rule: evictionRuns}, "no member has evicted an image")
+}

@@ -1,0 +1,110 @@
+package robustness
+
+import (
+	"slices"
+	"time"
+
+	"github.com/dockchains/dockchain/testnet/internal/world"
+)
+
+// A kind is a set of kinds of faults.
+type kind uint
+
+const (
+	failing kind = 1 << iota
+	limiting
+	silent
+	delaying
+	throttled
+	frozen
+	stopped
+	killed
+	wiped
+	partitioned
+
+	outage     = failing | limiting | silent
+	ofRegistry = outage | delaying | throttled
+	down       = stopped | killed | wiped
+	ofMembers  = down | frozen | partitioned
+)
+
+type fault struct {
+	period
+	kind     kind
+	members  []*world.Member // none for faults of the registry
+	lastStep int
+	undo     func() // nil once the fault is over
+}
+
+func (f *fault) end() {
+	f.undo()
+	f.to, f.undo = time.Now(), nil
+}
+
+func (r *run) activeFaults() []*fault {
+	return slices.DeleteFunc(slices.Clone(r.faults), func(f *fault) bool { return f.undo == nil })
+}
+
+// changeFaults ends the faults that are due, and may start one. The registry and each member have one at a time.
+func (r *run) changeFaults() {
+	var active kind
+	healthy := slices.Clone(r.site)
+	for _, f := range r.activeFaults() {
+		if r.step > f.lastStep {
+			f.end()
+			continue
+		}
+		active |= f.kind
+		healthy = slices.DeleteFunc(healthy, func(m *world.Member) bool { return slices.Contains(f.members, m) })
+	}
+	f := &fault{period: period{from: time.Now()}, lastStep: r.step + pick(r, 1, 5, 15, 40)}
+	switch {
+	case r.step < steps/10: // the caches fill
+		return
+	case active&ofRegistry == 0 && r.oneIn(14):
+		r.breakRegistry(f)
+	case len(healthy) > 1 && r.oneIn(18):
+		r.dice.Shuffle(len(healthy), func(i, j int) { healthy[i], healthy[j] = healthy[j], healthy[i] })
+		r.breakMembers(f, healthy)
+	default:
+		return
+	}
+	r.faults = append(r.faults, f)
+}
+
+func (r *run) breakRegistry(f *fault) {
+	switch f.kind = pick(r, failing, failing, limiting, silent, silent, delaying, throttled, throttled); f.kind {
+	case failing:
+		f.undo = r.w.Registry.Fail(pick(r, 500, 502, 503))
+	case limiting:
+		f.undo = r.w.Registry.Fail(429)
+	case silent:
+		f.undo = r.w.Registry.Silence()
+	case delaying:
+		f.undo = r.w.Registry.Delay(500 * time.Millisecond)
+	case throttled:
+		f.undo = r.w.Registry.Throttle(50_000)
+	}
+}
+
+func (r *run) breakMembers(f *fault, healthy world.Site) {
+	m := healthy[0]
+	f.kind, f.members, f.undo = pick(r, frozen, stopped, killed, wiped, partitioned), healthy[:1], m.Start
+	if f.kind == wiped && m == r.author {
+		f.kind = killed
+	}
+	switch f.kind {
+	case frozen:
+		f.undo = m.Freeze()
+	case stopped:
+		m.Stop()
+	case killed:
+		m.Kill()
+	case wiped:
+		m.LoseData()
+		delete(r.kept, m)
+	case partitioned:
+		f.members = healthy[:1+r.dice.IntN(len(healthy)/2)]
+		f.undo = r.w.Partition(f.members...)
+	}
+}

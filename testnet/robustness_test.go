@@ -1,0 +1,100 @@
+package main_test
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/robustness"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+	"github.com/dockchains/dockchain/testnet/internal/world"
+)
+
+var robustnessSeeds = flag.String("seeds", "0,1,7", "seeds of TestRobustness, such as 7 or 1-200,305")
+
+func TestRobustness(t *testing.T) {
+	t.Parallel()
+	for part := range strings.SplitSeq(*robustnessSeeds, ",") {
+		from, to, _ := strings.Cut(part, "-")
+		first, err1 := strconv.ParseUint(from, 10, 32)
+		last, err2 := strconv.ParseUint(cmp.Or(to, from), 10, 32)
+		if err1 != nil || err2 != nil || last < first {
+			t.Fatalf("-seeds: %q is not a number or a range such as 1-200", part)
+		}
+		for seed := first; seed <= last; seed++ {
+			t.Run(fmt.Sprint(seed), func(t *testing.T) {
+				sim.Run(t, func(t *sim.T) { robustness.Run(t, seed) })
+			})
+		}
+	}
+}
+
+// While the registry is silent, a node that has just started uses the members that it meets later.
+func TestPullFindsLateMember(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(2)
+		app := w.Registry.Push("org/app:1.0", 100_000)
+		site[0].Pull(app.Name).WantImage(app)
+		w.Registry.Silence()
+		time.AfterFunc(2*time.Second, w.Partition(site[1]))
+		site[1].Restart()
+		p := site[1].Pull(app.Name)
+		robustness.Check(t, "pull-misses-late-member", p, p.Got(app) && p.Took < 30*time.Second)
+	})
+}
+
+// If the registry fails, the node asks slow and skipped members again.
+func TestPullAsksPausedMemberAgain(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(2)
+		app := w.Registry.Push("org/app:1.0", 100_000)
+		site[0].Pull(app.Name).WantImage(app)
+		w.Registry.Fail(http.StatusServiceUnavailable)
+		thaw := site[0].Freeze()
+		early := site[1].StartPull(app.Name)
+		time.Sleep(2 * time.Second)
+		early.HangUp()
+		thaw()
+		p := site[1].Pull(app.Name)
+		robustness.Check(t, "paused-member-is-shunned", p, p.Got(app))
+	})
+}
+
+// A node that stops does not blame its clients.
+func TestStoppingNodeIsUnavailable(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		m := w.Site(1)[0]
+		app := w.Registry.Push("org/app:1.0", 100_000)
+		m.Skopeo().HangUpAfter(1).Pull(app.Name)
+		w.Registry.Silence()
+		p := m.Skopeo().StartPullBlob(app.Name, fixture.LargestBlob(app.Layout))
+		time.Sleep(time.Second)
+		m.Stop()
+		robustness.Check(t, "stopping-node-answers-400", p, p.Status() == http.StatusServiceUnavailable)
+	})
+}
+
+// In an outage, members get the layers that a node cached just before a crash.
+func TestCrashKeepsLayersShared(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(2)
+		app := w.Registry.Push("org/app:1.0", 100_000)
+		site[0].Pull(app.Name).WantImage(app)
+		w.Registry.Fail(http.StatusServiceUnavailable)
+		site[0].Kill()
+		site[0].Start()
+		site.AwaitMembers()
+		p := site[1].Pull(app.Name)
+		robustness.Check(t, "crash-unshares-layers", p, p.Got(app))
+	})
+}

@@ -17,6 +17,8 @@ import (
 	"github.com/anacrolix/torrent/metainfo"
 	pp "github.com/anacrolix/torrent/peer_protocol"
 	"golang.org/x/time/rate"
+
+	"github.com/dockchains/dockchain/internal/sockets"
 )
 
 // A stranger is a BitTorrent client that knows nothing of ours: anacrolix's library as
@@ -25,6 +27,8 @@ type stranger struct {
 	addr string
 	cl   *torrent.Client
 	file string
+
+	sockets sockets.Stack // reaches the client; nil for the operating system
 }
 
 func (st stranger) sent() int64 {
@@ -66,17 +70,23 @@ func newStranger(t testing.TB, bl blob, limit int, change ...func(*torrent.Clien
 		t.Fatal(err)
 	}
 	await(t, "the stranger to have everything", tor.Complete().Bool)
-	return stranger{cl.ListenAddrs()[0].String(), cl, file}
+	if cfg.DisableTCP {
+		l := newMemoryListener()
+		t.Cleanup(func() { cl.Close(); _ = l.Close() }) // an open client would retry Accept
+		cl.AddListener(l)
+		return stranger{l.Addr().String(), cl, file, l}
+	}
+	return stranger{cl.ListenAddrs()[0].String(), cl, file, nil}
 }
 
 // plainHerd has nodes, which know each other, fetch from a stranger at once.
-func plainHerd(t testing.TB, bl blob, st stranger, n, limit int, change func(i int, job *Job)) (took time.Duration, wasted int64) {
+func (tn *town) plainHerd(bl blob, st stranger, n, limit int, change func(i int, job *Job)) (took time.Duration, wasted int64) {
+	t := tn.t
 	t.Helper()
-	tn := newTown(t)
 	nodes := make([]*resident, n)
 	names := []string{}
 	for i := range nodes {
-		nodes[i] = tn.node(fmt.Sprint("node", i), func(c *Config) { c.Limits.Upload = int64(limit) })
+		nodes[i] = tn.node(fmt.Sprint("node", i), func(c *Config) { c.Limits.Upload, c.Sockets = int64(limit), st.sockets })
 		names = append(names, nodes[i].name)
 	}
 	began := time.Now()
@@ -103,6 +113,19 @@ func plainHerd(t testing.TB, bl blob, st stranger, n, limit int, change func(i i
 		wasted += node.Stats().Wasted
 	}
 	return took, wasted
+}
+
+// Nodes that fetch from one standard seeder trade pieces, so the seeder sends little more than one copy.
+func TestPlainHerd(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, tn *town) {
+		const size = 24 << 20
+		bl := newBlob(t, 96, size)
+		st := newStranger(t, bl, 4<<20, func(c *torrent.ClientConfig) { c.DisableTCP = true })
+		tn.plainHerd(bl, st, 4, 0, nil)
+		if sent := st.sent(); sent > size*3/2 {
+			t.Errorf("the client sent %d bytes of %d to four nodes", sent, size)
+		}
+	})
 }
 
 // Peers that advertise extShares but send nothing or corrupt data do not stall a fetch.
@@ -163,7 +186,7 @@ func BenchmarkPlainHerd(b *testing.B) {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			for b.Loop() {
 				st := newStranger(b, bl, int(limit))
-				took, wasted := plainHerd(b, bl, st, n, int(limit), nil)
+				took, wasted := newTown(b).plainHerd(bl, st, n, int(limit), nil)
 				b.ReportMetric(took.Seconds()*limit/size, "ratio")
 				b.ReportMetric(float64(st.sent())/size, "copies")
 				b.ReportMetric(100*float64(wasted)/size/float64(n), "%waste")

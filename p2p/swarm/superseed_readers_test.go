@@ -88,7 +88,7 @@ func BenchmarkHerdReaders(b *testing.B) {
 			st := newStranger(b, bl, int(limit))
 			readers := make([]reader, 8)
 			began := time.Now()
-			took, _ := plainHerd(b, bl, st, 8, int(limit), func(i int, job *Job) { readers[i].follow(job) })
+			took, _ := newTown(b).plainHerd(bl, st, 8, int(limit), func(i int, job *Job) { readers[i].follow(job) })
 			first := time.Duration(0)
 			for i := range readers {
 				first = max(first, time.Unix(0, readers[i].first.Load()).Sub(began))

@@ -352,27 +352,30 @@ func FuzzIntroduction(f *testing.F) {
 // A peer that leaves one chunk unanswered does not hold the fetch up while others
 // send: it is cut off long before it counts as silent.
 func TestNoPieceWaitsForOne(t *testing.T) {
-	t.Parallel()
-	tn := newTown(t)
-	bob, alice := tn.node("bob", func(c *Config) { c.Stall = 2 * patience }), tn.node("alice")
-	bl := newBlob(t, 93, 24<<20)
-	alice.shelf.put(bl.info, bl.source())
-	stop := make(chan struct{})
-	t.Cleanup(func() { close(stop) })
-	lazy := &impostor{blob: bl}
-	lazy.piece = func(index, begin, length int) []byte {
-		if lazy.requests.Load() > 2 {
-			<-stop
+	inVirtualTime(t, func(t *testing.T, tn *town) {
+		bob, alice := tn.node("bob"), tn.node("alice", func(c *Config) { c.Limits.Upload = 8 << 20 })
+		bl := newBlob(t, 93, 8<<20)
+		alice.shelf.put(bl.info, bl.source())
+		stop := make(chan struct{})
+		t.Cleanup(func() { close(stop) })
+		lazy := &impostor{blob: bl}
+		lazy.piece = func(index, begin, length int) []byte {
+			if lazy.requests.Load() > 2 {
+				<-stop
+			}
+			return lazy.truth(index, begin, length)
 		}
-		return lazy.truth(index, begin, length)
-	}
-	tn.settle("lazy", lazy.accept)
-	job := bl.job(t, "lazy", "alice")
-	if _, err := bob.Fetch(within(t, patience), job); err != nil {
-		t.Fatal(err)
-	}
-	bl.check(t, job.Partial)
-	if bob.seen.count("lazy", Timeout) != 0 {
-		t.Error("who was slow counts as silent")
-	}
+		tn.settle("lazy", lazy.accept)
+		job := bl.job(t, "lazy", "alice")
+		if _, err := bob.Fetch(within(t, defaultStall/4), job); err != nil {
+			t.Fatal(err)
+		}
+		bl.check(t, job.Partial)
+		if lazy.requests.Load() <= 2 {
+			t.Error("no request was left unanswered")
+		}
+		if bob.seen.count("lazy", Timeout) != 0 {
+			t.Error("who was slow counts as silent")
+		}
+	})
 }

@@ -31,6 +31,7 @@ type town struct {
 	nodes map[string]func(from string, c net.Conn)
 	folk  map[string]*resident
 	far   bool // they are on different networks, by the addresses that streams tell
+	pair  func(context.Context) (near, far net.Conn, err error)
 }
 
 func (tn *town) residents() map[string]*resident {
@@ -40,7 +41,7 @@ func (tn *town) residents() map[string]*resident {
 }
 
 func newTown(t testing.TB) *town {
-	return &town{t: t, nodes: map[string]func(string, net.Conn){}, folk: map[string]*resident{}}
+	return &town{t: t, pair: tcpPair, nodes: map[string]func(string, net.Conn){}, folk: map[string]*resident{}}
 }
 
 // settle makes somebody reachable who is no swarm.
@@ -57,7 +58,7 @@ func (tn *town) dial(ctx context.Context, from, to string) (net.Conn, error) {
 	if accept == nil {
 		return nil, fmt.Errorf("no route to %s", to)
 	}
-	near, far, err := tcpPair(ctx)
+	near, far, err := tn.pair(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -117,55 +117,55 @@ func TestLimitsCountWhatIsPacked(t *testing.T) {
 
 // Nodes without extCompressed neither receive nor send compressed blocks.
 func TestCompressionWithOlderNodes(t *testing.T) {
-	t.Parallel()
-	tn := newTown(t)
-	tn.far = true
-	bob, carol := tn.node("bob"), tn.node("carol")
-	bl := blobOf(t, textBytes(33, 4<<20))
-	old := &impostor{blob: bl}
-	tn.settle("old", old.accept)
-	job := bl.job(t, "old")
-	if res, err := bob.Fetch(within(t, patience), job); err != nil || res.Saved != 0 {
-		t.Fatalf("saved %d, %v", res.Saved, err)
-	}
-	bl.check(t, job.Partial)
+	inVirtualTime(t, func(t *testing.T, tn *town) {
+		tn.far = true
+		bob, carol := tn.node("bob"), tn.node("carol")
+		bl := blobOf(t, textBytes(33, 4<<20))
+		old := &impostor{blob: bl}
+		tn.settle("old", old.accept)
+		job := bl.job(t, "old")
+		if res, err := bob.Fetch(within(t, patience), job); err != nil || res.Saved != 0 {
+			t.Fatalf("saved %d, %v", res.Saved, err)
+		}
+		bl.check(t, job.Partial)
 
-	c, err := tn.dial(t.Context(), "old", "bob")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	hello := append([]byte(protocolHeader), 0, 0, 0, 0, 0, 0x10, 0, 4)
-	hello = append(append(hello, bl.ih[:]...), "-XX0000-impostorpeer"...)
-	ask := binary.BigEndian.AppendUint32(frame(2), 13)
-	ask = append(append(ask, frameRequest), 0, 0, 0, 0, 0, 0, 0, 0, 0, 4, 0, 0)
-	if err := writePreamble(c, bl.ih, false); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := c.Write(append(hello, ask...)); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := io.ReadFull(c, make([]byte, handshakeSize)); err != nil {
-		t.Fatal(err)
-	}
-	for kind := byte(0); kind != framePiece; {
-		var head [5]byte
-		if _, err := io.ReadFull(c, head[:]); err != nil {
+		c, err := tn.dial(t.Context(), "old", "bob")
+		if err != nil {
 			t.Fatal(err)
 		}
-		b := make([]byte, binary.BigEndian.Uint32(head[:])-1)
-		if _, err := io.ReadFull(c, b); err != nil {
+		defer c.Close()
+		hello := append([]byte(protocolHeader), 0, 0, 0, 0, 0, 0x10, 0, 4)
+		hello = append(append(hello, bl.ih[:]...), "-XX0000-impostorpeer"...)
+		ask := binary.BigEndian.AppendUint32(frame(2), 13)
+		ask = append(append(ask, frameRequest), 0, 0, 0, 0, 0, 0, 0, 0, 0, 4, 0, 0)
+		if err := writePreamble(c, bl.ih, false); err != nil {
 			t.Fatal(err)
 		}
-		if kind = head[4]; kind == framePiece && !bytes.Equal(b[8:], bl.data[:256<<10]) {
-			t.Error("the block is another one")
+		if _, err := c.Write(append(hello, ask...)); err != nil {
+			t.Fatal(err)
 		}
-	}
+		if _, err := io.ReadFull(c, make([]byte, handshakeSize)); err != nil {
+			t.Fatal(err)
+		}
+		for kind := byte(0); kind != framePiece; {
+			var head [5]byte
+			if _, err := io.ReadFull(c, head[:]); err != nil {
+				t.Fatal(err)
+			}
+			b := make([]byte, binary.BigEndian.Uint32(head[:])-1)
+			if _, err := io.ReadFull(c, b); err != nil {
+				t.Fatal(err)
+			}
+			if kind = head[4]; kind == framePiece && !bytes.Equal(b[8:], bl.data[:256<<10]) {
+				t.Error("the block is another one")
+			}
+		}
 
-	job = bl.job(t, "bob")
-	if res, err := carol.Fetch(within(t, patience), job); err != nil || res.Saved == 0 {
-		t.Errorf("saved %d by those who know it, %v", res.Saved, err)
-	}
+		job = bl.job(t, "bob")
+		if res, err := carol.Fetch(within(t, patience), job); err != nil || res.Saved == 0 {
+			t.Errorf("saved %d by those who know it, %v", res.Saved, err)
+		}
+	})
 }
 
 // packedPayload is what a packed message says.

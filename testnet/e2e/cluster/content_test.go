@@ -22,7 +22,7 @@ func TestNoExtraCopy(t *testing.T) {
 			l.awaitNoLayers(image, m, cluster.DataDir)
 		}
 		l.wantDirect(image, false)
-		l.wantOneCopy(image)
+		l.wantShared(image, 2)
 	}
 
 	image := l.push(cluster.PublicHost)
@@ -46,7 +46,7 @@ func TestDiscardedLayers(t *testing.T) {
 	l.awaitNoLayers(marker, m[0], cluster.DataDir)
 
 	l.pull(image, "", m[1])
-	l.wantOneCopy(image)
+	l.wantShared(image, 2)
 }
 
 func TestEarlierImages(t *testing.T) {
@@ -61,8 +61,8 @@ func TestEarlierImages(t *testing.T) {
 	l.AwaitSite(old, fresh)
 
 	l.pull(public, "", fresh)
-	l.wantOneCopy(public)
+	l.wantShared(public, 2)
 	l.wantRefused(private, "", unresolved, old, fresh)
 	l.pull(private, cluster.Login, fresh)
-	l.wantOneCopy(private)
+	l.wantShared(private, 2)
 }

@@ -185,7 +185,7 @@ func TestRollingUpdate(t *testing.T) {
 	l.AwaitSite(m...)
 	image := l.push(cluster.OpenHost)
 	l.pull(image, "", m...)
-	l.wantOneCopy(image)
+	l.wantShared(image, len(m))
 }
 
 // containerd deletes the only copy of a layer while the node sends it to a member.

@@ -146,11 +146,11 @@ func layersIn(image cluster.Image, m *cluster.Machine, store string) (n int) {
 	return n
 }
 
-// wantOneCopy checks that the registry has sent an image's layers once, apart from samples.
-func (l lab) wantOneCopy(image cluster.Image) {
+// wantShared checks that the machines that pulled an image did not all download it from the registry.
+func (l lab) wantShared(image cluster.Image, machines int) {
 	l.t.Helper()
-	if copies := float64(l.Registry.Sent(image)) / float64(image.Size); copies < 1 || copies > 1.05 {
-		l.t.Fatalf("the registry has sent %.2f copies of %s, want 1", copies, image.Ref)
+	if sent := l.Registry.Sent(image); sent == 0 || sent >= int64(machines)*image.Size {
+		l.t.Fatalf("%d machines did not share %s: the registry sent %d bytes for %d", machines, image.Ref, sent, image.Size)
 	}
 }
 

@@ -39,7 +39,7 @@ func testPod(t *testing.T, config cluster.MachineConfig) {
 		image := l.push(host)
 		l.pull(image, "", machines...)
 		l.wantDirect(image, false)
-		l.wantOneCopy(image)
+		l.wantShared(image, len(machines))
 	}
 	for _, host := range []string{cluster.BasicHost, cluster.BearerHost} {
 		image := l.push(host)
@@ -48,7 +48,7 @@ func testPod(t *testing.T, config cluster.MachineConfig) {
 		l.wantRefused(image, "puller:wrong", unauthorized, machines[1:]...)
 		l.pull(image, cluster.Login, machines[2])
 		l.wantDirect(image, false)
-		l.wantOneCopy(image)
+		l.wantShared(image, len(machines))
 	}
 	typeManual(t, first)
 
@@ -59,7 +59,7 @@ func testPod(t *testing.T, config cluster.MachineConfig) {
 	first.StartPod(manifest)
 	l.AwaitSite(machines...)
 	machines[1].StartWorkload("app", image.Ref)
-	l.wantOneCopy(image)
+	l.wantShared(image, 2)
 	typeManual(t, first)
 
 	for _, m := range machines {

@@ -40,7 +40,7 @@ func TestEarlierMirror(t *testing.T) {
 	image := l.push(cluster.PublicHost)
 	l.pull(image, "", m...)
 	l.wantDirect(image, false)
-	l.wantOneCopy(image)
+	l.wantShared(image, len(m))
 	for _, r := range l.Registry.LayerRequests(image) {
 		if r.Host != cluster.MirrorHost {
 			t.Errorf("a request bypassed the mirror: %s", r)

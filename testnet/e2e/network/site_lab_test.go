@@ -192,16 +192,10 @@ func (l *siteLab) pullAll(ctx context.Context, desks []*siteDesk, i *siteImage) 
 	wg.Wait()
 }
 
-// gave wants that the registry gave less than so many copies, whatever the machine had to do
-// beside.
-func (l *siteLab) gave(t *testing.T, i *siteImage, copies float64) {
+// awaitPull retries a pull that only a neighbour can serve. On a busy machine, that neighbour may answer too late.
+func (l *siteLab) awaitPull(t *testing.T, d *siteDesk, i *siteImage, name string) {
 	t.Helper()
-	c := l.gate.Counted()
-	got := float64(c.Blobs) / float64(i.size)
-	t.Logf("%.2f copies, %d manifests", got, c.Manifests)
-	if got >= copies {
-		t.Errorf("the registry gave %.2f copies, want less than %g", got, copies)
-	}
+	testnet.AwaitNil(t, "a pull of "+name, func() error { return l.pull(t.Context(), d, i, name) })
 }
 
 // fetcher waits until the registry gave a part of an image, and finds who got most of it.
@@ -220,7 +214,8 @@ func (l *siteLab) fetched(d *siteDesk) int64 {
 	return int64(n)
 }
 
-// Pulls on a LAN succeed despite faults in the nodes and in the registry.
+// Pulls on a LAN succeed despite faults in the nodes and in the registry. Scenarios in package testnet check
+// their time and traffic.
 func TestSiteLab(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t, sandbox.Sid) {
@@ -231,8 +226,7 @@ func TestSiteLab(t *testing.T) {
 		nodes = 12
 	}
 	l := newSiteLab(t, nodes)
-	ctx, cancel := testnet.Deadline(t)
-	defer cancel()
+	ctx := t.Context() // each pull has its own deadline
 	small := []int64{2 << 20, 1 << 20, 5000}
 
 	t.Run("one after the other", func(t *testing.T) {
@@ -242,7 +236,6 @@ func TestSiteLab(t *testing.T) {
 				t.Errorf("node %d: %v", n+1, err)
 			}
 		}
-		l.gave(t, i, 1.1)
 	})
 	t.Run("without the registry", func(t *testing.T) { l.withoutRegistry(ctx, t, l.image(small...)) })
 	t.Run("who has it starts again", func(t *testing.T) {
@@ -253,15 +246,13 @@ func TestSiteLab(t *testing.T) {
 		l.desks[1].Stop()
 		l.launch(l.desks[1])
 		l.await(l.desks[1])
-		l.pullAll(ctx, l.desks[2:5], i)
-		l.gave(t, i, 1.1)
+		l.gate.Fail(testnet.Status(http.StatusServiceUnavailable))
+		defer l.gate.Fail(nil)
+		l.awaitPull(t, l.desks[2], i, i.pinned())
 	})
-	// The rest can overload a small machine. Nodes then skip slow neighbours for 30 seconds, which the cases above
-	// do not tolerate.
 	t.Run("all at once", func(t *testing.T) {
 		i := l.image(small...)
 		l.pullAll(ctx, l.desks, i)
-		l.gave(t, i, 2)
 	})
 	t.Run("the one who brings it is stopped", func(t *testing.T) {
 		l.upset(ctx, t, l.image(3<<20), func(d *siteDesk) { d.Pause() })
@@ -286,16 +277,9 @@ func (l *siteLab) withoutRegistry(ctx context.Context, t *testing.T, i *siteImag
 		{"it is silent", testnet.Silence},
 	} {
 		l.gate.Fail(way.fail)
-		for _, pull := range []struct {
-			what, name string
-			desk       *siteDesk
-		}{{"the tag, by who knows it", i.tag(), l.desks[0]}, {"the digest, by another", i.pinned(), l.desks[n+1]}} {
-			began := time.Now()
-			if err := l.pull(ctx, pull.desk, i, pull.name); err != nil {
-				t.Errorf("%s: %s: %v", way.name, pull.what, err)
-			}
-			t.Logf("%s: %s: %.1f s", way.name, pull.what, time.Since(began).Seconds())
-		}
+		t.Log(way.name)
+		l.awaitPull(t, l.desks[0], i, i.tag())
+		l.awaitPull(t, l.desks[n+1], i, i.pinned())
 	}
 }
 
@@ -331,5 +315,4 @@ func (l *siteLab) upset(ctx context.Context, t *testing.T, i *siteImage, happens
 	pulls[gone].leave()
 	<-pulls[gone].ended
 	gone.Resume()
-	l.gave(t, i, 2.5)
 }

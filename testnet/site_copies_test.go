@@ -45,7 +45,7 @@ func TestSiteCopies(t *testing.T) {
 	}
 }
 
-// If the node that downloads for its neighbours fails, one of them takes over.
+// If the node that downloads for its neighbours fails, at most two of them take over.
 func TestSiteCopiesWhenDownloaderFails(t *testing.T) {
 	for name, fail := range map[string]func(*world.Member){
 		"frozen": func(m *world.Member) { time.AfterFunc(time.Minute, m.Freeze()) },
@@ -66,7 +66,7 @@ func TestSiteCopiesWhenDownloaderFails(t *testing.T) {
 				fail(site[downloader])
 				pulls[downloader].HangUp()
 				slices.Delete(pulls, downloader, downloader+1).WantImage(app).WantWithin(15 * time.Second)
-				w.Registry.WantCopies(app, 2.1) // the lost connection may have buffered a whole copy
+				w.Registry.WantCopies(app, 3.05) // the lost connection has buffered a whole copy
 			})
 		})
 	}

@@ -29,6 +29,7 @@ import (
 // example.com, by a proxy that leads nowhere else.
 type guarded struct {
 	*fixture.Origin
+	T     *testing.T
 	n     *testnet.Node
 	env   []string     // of clients
 	asked atomic.Int64 // how often a client went to the registry
@@ -36,7 +37,7 @@ type guarded struct {
 }
 
 func newGuarded(t *testing.T) *guarded {
-	g := &guarded{Origin: fixture.NewOrigin(t)}
+	g := &guarded{Origin: fixture.NewOrigin(t), T: t}
 	l, many := fixture.UnpackableImage(t), testnet.Image{Seed: 71, Layers: []int64{1000}, Platforms: []string{"linux/amd64", "linux/arm64"}}.Lay(t)
 	g.Push(l, "1")
 	var index ocispec.Index

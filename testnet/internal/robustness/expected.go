@@ -56,6 +56,9 @@ func (v violation) holderHadPaused() bool {
 
 // Nodes save once a minute which layers are public. A node that relays logins needs that for its own clients too.
 func (v violation) holderCrashedAfterPull() bool {
+	if relaysLogins(v.member) && slices.Contains(v.holders, v.member) {
+		v.holder = v.member // it asks the registry about its own copy, whoever else has one
+	}
 	if v.holder == nil || v.rule == outageWorks && v.holder == v.member && !relaysLogins(v.member) {
 		return false
 	}

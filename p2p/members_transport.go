@@ -73,7 +73,7 @@ func (t *membersTransport) prove(ctx context.Context, c sec.SecureConn, isClient
 		err = ctx.Err()
 	}
 	if err != nil {
-		_ = inner.Close() // with the closing alert, by which the client tells a refusal from a broken connection
+		_ = inner.Close() // sends the closing alert, which distinguishes a refusal from a broken connection
 		return nil, err
 	}
 	return c, nil

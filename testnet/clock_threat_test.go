@@ -61,7 +61,7 @@ func TestThreatClockOfNodes(t *testing.T) {
 		}
 		publishAll("before:1", 100)
 		stepped.Store(true)
-		teller.Gossip(old.Encode()) // is heard before what is published from now on
+		teller.Gossip(old.Encode()) // arrives before later releases
 		publishAll("after:1", 200)
 		for i, n := range net.Nodes() {
 			if i == 0 { // it comes back with its clock put right

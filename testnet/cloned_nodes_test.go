@@ -108,7 +108,7 @@ func TestLostDatabaseForksNothing(t *testing.T) {
 		}
 		b.Start()
 		early := make(chan error, 1)
-		go func() { early <- publishing(t, b, "3", 992) }() // before any peer is there
+		go func() { early <- publishing(t, b, "3", 992) }() // before any peer connects
 		b.Connect(hub)
 		if err := <-early; err != nil && !errors.Is(err, exchange.ErrBehind) {
 			t.Errorf("publishing without peers: %v", err)

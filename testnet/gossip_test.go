@@ -69,7 +69,7 @@ func TestBrokenSignature(t *testing.T) {
 		release := testnet.Invent("forged", "1")
 		broken := brokenSignature(t, history.Release(release))
 
-		// Asked for, it is refused, and the verdict says what is wrong.
+		// A fetch is refused, and the verdict gives the reason.
 		l.hostile.Answer(exchange.OpReleases, func([]byte) ([]byte, error) { return testnet.EncodeReleases(broken), nil })
 		text := l.front.Refuses("magnet:?xt=urn:btih:"+release.Infohash, ledger.RuleSigned)
 		if !strings.Contains(text, "signature") {
@@ -145,7 +145,7 @@ func TestForkedLog(t *testing.T) {
 		for _, n := range []*testnet.Node{l.front, l.behind} {
 			n.AwaitSearch("app", testnet.Invent("app", "2").Image.Digest.String())
 		}
-		// The same author's other history, as short as what is known and longer.
+		// A fork of the author's log, both at the known size and longer.
 		second.Serve(l.hostile, forked)
 		l.hostile.Gossip(forked.Encode())
 		for _, n := range []*testnet.Node{l.front, l.behind} { // the one behind hears of the proof alone

@@ -85,12 +85,12 @@ func TestThreatGuestReachesFurther(t *testing.T) {
 			}
 		}).Start().Connect().AwaitPeers(1)
 		alice, bob := net.Node(0), net.Node(1)
-		door := proxyOf{t, alice}
+		guest := proxyOf{t, alice}
 
 		app, appLayer := sized(t, 4701)
 		alice.PublishLayout("app:1.0", app)
-		door.image("app", "1.0", app, appLayer, 200)
-		door.image("me/app", "1.0", app, appLayer, 200)
+		guest.image("app", "1.0", app, appLayer, 200)
+		guest.image("me/app", "1.0", app, appLayer, 200)
 
 		var bobs [3]*testnet.Layout
 		var bobsLayers [3]digest.Digest
@@ -104,11 +104,11 @@ func TestThreatGuestReachesFurther(t *testing.T) {
 				alice.Fetch("bob/" + ref)
 			}
 		}
-		door.image("bob/app", "1", bobs[0], bobsLayers[0], 200)
-		door.image("bob/app", "2", bobs[1], bobsLayers[1], 404)  // it is not on this disk
-		door.image("bob/tool", "1", bobs[2], bobsLayers[2], 404) // it is not shown
-		door.gets("/bob/app", 200, `content="noindex"`, `href="mailto:abuse@alice.example"`, "Report this image")
-		door.gets("/app", 200, "!noindex", "dockchain fetch 'magnet:", "!x.dc", "!127.0.0.1", "linux/amd64")
+		guest.image("bob/app", "1", bobs[0], bobsLayers[0], 200)
+		guest.image("bob/app", "2", bobs[1], bobsLayers[1], 404)  // not stored locally
+		guest.image("bob/tool", "1", bobs[2], bobsLayers[2], 404) // hidden from guests
+		guest.gets("/bob/app", 200, `content="noindex"`, `href="mailto:abuse@alice.example"`, "Report this image")
+		guest.gets("/app", 200, "!noindex", "dockchain fetch 'magnet:", "!x.dc", "!127.0.0.1", "linux/amd64")
 
 		hidden := []digest.Digest{bobsLayers[0], bobsLayers[2]}
 		for i, o := range []*fixture.Origin{public, private, unshown} {
@@ -122,21 +122,21 @@ func TestThreatGuestReachesFurther(t *testing.T) {
 			hidden = append(hidden, layer)
 			if o == public {
 				testnet.Await(t, "the image to be known as public", func() bool {
-					res, err := (&http.Client{Transport: door}).Head("https://" + fixture.GuestHost + "/v2/" + o.Host + "/org/app/manifests/1")
+					res, err := (&http.Client{Transport: guest}).Head("https://" + fixture.GuestHost + "/v2/" + o.Host + "/org/app/manifests/1")
 					return err == nil && res.Body.Close() == nil && res.StatusCode == 200
 				})
-				door.image(o.Host+"/org/app", "1", l, layer, 200)
+				guest.image(o.Host+"/org/app", "1", l, layer, 200)
 			}
 			defer func(asked int) {
 				if now := o.Count("GET", "/v2/org/app/manifests/2") + o.Count("HEAD", "/v2/org/app/manifests/2") + o.Count("GET", o.BlobPath(laterLayer)); now != asked {
 					t.Errorf("registry %d was asked %d times for a guest", i, now-asked)
 				}
 			}(o.Count("HEAD", "/v2/org/app/manifests/2"))
-			if door.image(o.Host+"/org/app", "2", later, laterLayer, 404); o != public {
-				door.image(o.Host+"/org/app", "1", l, layer, 404)
+			if guest.image(o.Host+"/org/app", "2", later, laterLayer, 404); o != public {
+				guest.image(o.Host+"/org/app", "1", l, layer, 404)
 			}
 		}
-		door.gets("/v2/docker.io/library/x/manifests/latest", 404)
+		guest.gets("/v2/docker.io/library/x/manifests/latest", 404)
 
 		draft, err := random.Image(100, 1)
 		if err == nil {
@@ -146,15 +146,15 @@ func TestThreatGuestReachesFurther(t *testing.T) {
 		if err != nil || merr != nil {
 			t.Fatal(err, merr)
 		}
-		door.gets("/v2/app/manifests/draft", 404)
+		guest.gets("/v2/app/manifests/draft", 404)
 		for _, d := range append(hidden, digest.Digest(m.Layers[0].Digest.String())) {
-			door.gets("/v2/app/blobs/"+d.String(), 404) // a digest alone opens nothing
+			guest.gets("/v2/app/blobs/"+d.String(), 404) // a digest alone opens nothing
 		}
-		door.gets("/v2/app/tags/list", 200, `"tags":["1.0"]`)
-		door.gets("/v2/bob/app/tags/list", 200, `"tags":["1"]`)
-		door.gets("/v2/_catalog", 200, `["`+public.Host+`/org/app","app","bob/app"]`)
-		door.gets("/v2/_catalog?n=1&last=app", 200, `["bob/app"]`)
-		door.gets("/?q=BOB", 200, `href="/bob/app"`, `!href="/app"`, "!tool")
+		guest.gets("/v2/app/tags/list", 200, `"tags":["1.0"]`)
+		guest.gets("/v2/bob/app/tags/list", 200, `"tags":["1"]`)
+		guest.gets("/v2/_catalog", 200, `["`+public.Host+`/org/app","app","bob/app"]`)
+		guest.gets("/v2/_catalog?n=1&last=app", 200, `["bob/app"]`)
+		guest.gets("/?q=BOB", 200, `href="/bob/app"`, `!href="/app"`, "!tool")
 		if shown, err := fixture.APIOf(alice).Show(t.Context(), "bob/app:2"); err != nil || shown.Local {
 			t.Errorf("a guest made the node fetch an image: %v", err)
 		}
@@ -162,9 +162,9 @@ func TestThreatGuestReachesFurther(t *testing.T) {
 		if _, err := fixture.APIOf(alice).Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1.0", Reason: "broken"}); err != nil {
 			t.Fatal(err)
 		}
-		door.image("app", "1.0", app, appLayer, 404)
-		door.gets("/v2/app/tags/list", 404)
-		door.gets("/", 200, `!href="/app"`)
+		guest.image("app", "1.0", app, appLayer, 404)
+		guest.gets("/v2/app/tags/list", 404)
+		guest.gets("/", 200, `!href="/app"`)
 	})
 }
 
@@ -172,7 +172,7 @@ func TestThreatGuestReachesFurther(t *testing.T) {
 func TestGuestsAreCounted(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		alice := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { forGuests(cfg) }).Start().Node(0)
-		door, c, mine := proxyOf{t, alice}, fixture.APIOf(alice), fixture.RepoAt(t, alice, "me/app")
+		guest, c, mine := proxyOf{t, alice}, fixture.APIOf(alice), fixture.RepoAt(t, alice, "me/app")
 		index, err := random.Index(1000, 1, 2)
 		if err == nil {
 			err = remote.WriteIndex(mine.Repo.Tag("1.0"), index)
@@ -191,20 +191,20 @@ func TestGuestsAreCounted(t *testing.T) {
 			t.Fatal(err)
 		}
 		all, _ := index.IndexManifest()
-		door.gets("/v2/app/manifests/1.0", 200)
+		guest.gets("/v2/app/manifests/1.0", 200)
 		for _, m := range all.Manifests {
-			door.gets("/v2/app/manifests/"+m.Digest.String(), 200)
+			guest.gets("/v2/app/manifests/"+m.Digest.String(), 200)
 		}
-		list, err := remote.Referrers(repo.Digest(p.Digest), remote.WithTransport(door))
+		list, err := remote.Referrers(repo.Digest(p.Digest), remote.WithTransport(guest))
 		if err != nil {
 			t.Fatal(err)
 		}
 		if got, err := list.IndexManifest(); err != nil || len(got.Manifests) != 1 || got.Manifests[0].Digest != sbom {
 			t.Errorf("what refers to the image: %+v, %v", got, err)
 		}
-		door.gets("/v2/app/manifests/"+sbom.String(), 200)
-		door.gets("/v2/app/tags/list", 200, `["1.0"]`)
-		door.gets("/app", 200, "<strong>this</strong>", p.Author, `property="og:title"`, "!pulls")
+		guest.gets("/v2/app/manifests/"+sbom.String(), 200)
+		guest.gets("/v2/app/tags/list", 200, `["1.0"]`)
+		guest.gets("/app", 200, "<strong>this</strong>", p.Author, `property="og:title"`, "!pulls")
 
 		alice.Restart()
 		c = fixture.APIOf(alice)
@@ -219,7 +219,7 @@ func TestGuestsAreCounted(t *testing.T) {
 		if last := limits.Classes[len(limits.Classes)-1]; err != nil || last.Name != "guests" || last.Upload != 2e6 {
 			t.Errorf("the limits are %+v, %v", limits, err)
 		}
-		door.gets("/v2/app/blobs/"+p.Digest, 503, "paused")
+		guest.gets("/v2/app/blobs/"+p.Digest, 503, "paused")
 		alice.Stop()
 		if alice.Log(fixture.GuestAddress) || hasOnDisk(t, alice.Home(), fixture.GuestAddress) {
 			t.Error("the address of a guest was written")

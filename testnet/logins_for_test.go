@@ -132,7 +132,7 @@ func TestGuestsAfterItBecamePrivate(t *testing.T) {
 					return login(w, r)
 				}
 			})
-			n.Restart() // it asks again what is open
+			n.Restart() // rechecks which repositories are public
 			if got, digest := pull(); digest == secret.Root.Digest.String() {
 				t.Errorf("the registry said %d to a stranger: bob gets %d, and the private image", first, got)
 			}

@@ -125,7 +125,7 @@ func TestHoldersComeBack(t *testing.T) {
 			}
 		}
 		testnet.Await(t, "what was lost to come back", func() bool { return layersOn(keepers[1], layout) == len(layout.Blobs) })
-		// The lender needs its room.
+		// The node reclaims its donated space.
 		fixture.Collect(t, lender, 0)
 		testnet.Await(t, "the lender to be asked again", func() bool { return fixture.Holds(t, lender, pub) })
 	})

@@ -83,7 +83,7 @@ func TestSavings(t *testing.T) {
 			wg.Go(func() { pull(n) })
 		}
 		wg.Wait()
-		pull(nodes[0]) // it is there
+		pull(nodes[0]) // cache hit
 		same := func() error {
 			var sent int64
 			o.Set(func() {

@@ -210,7 +210,7 @@ func TestSiteHeedsRefusals(t *testing.T) {
 			m.says(user, func(w http.ResponseWriter, r *http.Request) bool {
 				return refuses(w, r, map[string]string{"bob": "/v2/", "carol": "/blobs/"}[user])
 			})
-			m.ahead[i+1].Store(int64(time.Minute)) // the registry is asked anew
+			m.ahead[i+1].Store(int64(time.Minute)) // forces a new request to the registry
 			if err := m.gets(i+1, l); err == nil {
 				t.Errorf("%s gets what the registry refuses", user)
 			}

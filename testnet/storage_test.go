@@ -74,7 +74,7 @@ func TestQuotaMakesRoom(t *testing.T) {
 			t.Error("after a restart something is gone")
 		}
 		testnet.WholeBlobs(t, n.Home())
-		// When all that is left is to stay, there is no room for more.
+		// If nothing can be evicted, new images do not fit.
 		n.Connect(from)
 		n.AwaitPeers(1)
 		for _, p := range pubs[1:3] {
@@ -90,7 +90,7 @@ func TestQuotaMakesRoom(t *testing.T) {
 		if err := n.Exchange().Unpin(t.Context(), pubs[0].Magnet); err != nil {
 			t.Fatal(err)
 		}
-		testnet.AwaitNil(t, "room to be made", func() error { // it is not tried again at once
+		testnet.AwaitNil(t, "eviction", func() error { // eviction is retried after a delay
 			_, err := n.TryFetch(pubs[3].Magnet, "")
 			return err
 		})

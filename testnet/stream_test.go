@@ -30,8 +30,7 @@ func TestPullIsStreamed(t *testing.T) {
 		}
 		name := b.published.Author + "/app"
 		p := fixture.NewPuller(t, b.victim)
-		// The layers wait for somebody to read one, so that its beginning is among what is
-		// asked for first.
+		// The download waits for the first read, so that the start of that layer is requested first.
 		got, err := p.Request(exchange.PullRequest{Target: name + ":1.0", Client: "test", Peek: true})
 		if err != nil {
 			t.Fatal(err)

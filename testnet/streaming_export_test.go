@@ -51,7 +51,7 @@ func TestFetchStreamsExport(t *testing.T) {
 			t.Fatal(err)
 		}
 		again := filepath.Join(dir, "again.tar")
-		b.victim.FetchTo(b.published.Magnet, "docker-archive:"+again) // from what is here
+		b.victim.FetchTo(b.published.Magnet, "docker-archive:"+again) // from local blobs
 		want, err := os.ReadFile(again)
 		if err != nil {
 			t.Fatal(err)

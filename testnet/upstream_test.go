@@ -81,7 +81,7 @@ func TestThirdPartyImage(t *testing.T) {
 			t.Errorf("the manifest was read %d times", n)
 		}
 
-		// The registry is gone: what is here is given, and the answer says how old it is.
+		// The registry is down: the node serves the cached image, and reports its age.
 		net.Node(0).Restart()
 		o.Server.Close()
 		got := p.Pull(name + ":1.0")

@@ -26,9 +26,9 @@ func expectedFailures() []expectedFailure {
 		{"crash-unshares-layers", []rule{outageWorks, oneCopy}, violation.holderCrashedAfterPull},
 		{"one-429-blocks-a-minute", []rule{pullWorks, currentTag}, violation.followsRateLimit},
 		{"old-error-after-outage", []rule{pullWorks}, violation.followsOutage},
-		{"full-node-ignores-members", []rule{outageWorks, oneCopy}, violation.hadNoRoomForLayers},
+		{"full-node-ignores-members", []rule{outageWorks, oneCopy}, violation.lackedSpaceForLayers},
 		{"full-node-refuses-pull", []rule{pullWorks, outageWorks, releaseWorks}, violation.blamesQuota},
-		{"full-node-serves-old-tag", []rule{currentTag}, violation.hadNoRoomForManifest},
+		{"full-node-serves-old-tag", []rule{currentTag}, violation.lackedSpaceForManifest},
 		{"running-pull-is-evicted", []rule{pullWorks, outageWorks}, violation.lostItsManifest},
 		{"eviction-forgets-tag", []rule{outageWorks, noRollback}, violation.answerWasEvicted},
 		{"restart-forgets-deleted-tag", []rule{noRollback}, violation.restartedAfterDeletion},
@@ -57,7 +57,7 @@ func (v violation) holderHadPaused() bool {
 // Nodes save once a minute which layers are public. A node that relays logins needs that for its own clients too.
 func (v violation) holderCrashedAfterPull() bool {
 	if relaysLogins(v.member) && slices.Contains(v.holders, v.member) {
-		v.holder = v.member // it asks the registry about its own copy, whoever else has one
+		v.holder = v.member // the node revalidates its own copy, even if other members have one
 	}
 	if v.holder == nil || v.rule == outageWorks && v.holder == v.member && !relaysLogins(v.member) {
 		return false
@@ -82,7 +82,7 @@ func (v violation) followsOutage() bool {
 }
 
 // Each request that is passed on explains one copy.
-func (v violation) hadNoRoomForLayers() bool {
+func (v violation) lackedSpaceForLayers() bool {
 	const message = "passing on a blob without saving it"
 	if v.burst == nil {
 		return len(v.member.LoggedBetween(v.Began, v.period().to, message)) > 0
@@ -96,7 +96,7 @@ func (v violation) hadNoRoomForLayers() bool {
 
 func (v violation) blamesQuota() bool { return v.failedWith("quota") }
 
-func (v violation) hadNoRoomForManifest() bool {
+func (v violation) lackedSpaceForManifest() bool {
 	const manifestSize = 1000
 	isFull := func(s sample) bool { return s.used[v.member] > quota-manifestSize }
 	return v.Warning != "" && slices.ContainsFunc(v.samplesAround(v.period()), isFull)

@@ -20,7 +20,7 @@ const (
 	noHang         rule = "no-hang"         // every pull ends
 	oneCopy        rule = "one-copy"        // the registry sends about one copy, and none of what a member has
 	quotaHolds     rule = "quota-holds"     // blobs and unfinished downloads fit into the quota
-	evictionRuns   rule = "eviction-runs"   // old images make room
+	evictionRuns   rule = "eviction-runs"   // a full cache evicts old images
 	keptImagesStay rule = "kept-images"     // pinned and published images stay
 	releaseWorks   rule = "release-works"   // a release can be pulled while its author is reachable
 	revokedRefused rule = "revoked-refused" // a revoked release is refused

@@ -44,14 +44,14 @@ func output(t *testing.T, env ...string) (string, error) {
 		return "", err
 	}
 	cmd := exec.CommandContext(t.Context(), binary, testFlags(t)...)
-	defaults := []string{
-		"GOMAXPROCS=1",                          // more threads would mostly wake each other
-		"GOLOG_LOG_LEVEL=error,tcp-tpt=error+1", // libp2p complains about each connection without socket options
-	}
+	defaults := []string{"GOMAXPROCS=1"} // more threads would mostly wake each other
 	cmd.Env = slices.Concat(defaults, os.Environ(), env, []string{scenarioVariable + "=" + t.Name()})
 	out, err := cmd.CombinedOutput()
-	return string(out), err
+	return keepAliveError.ReplaceAllString(string(out), ""), err
 }
+
+// keepAliveError matches the line that libp2p logs for each simulated connection, which has no socket options.
+var keepAliveError = regexp.MustCompile(`(?m)^ts=.*can't set TCP keepalives.*\n`)
 
 // testFlags returns the flags with which this binary runs only t.
 func testFlags(t *testing.T) []string {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/robustness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
@@ -45,7 +46,7 @@ func TestSiteCopies(t *testing.T) {
 	}
 }
 
-// If the node that downloads for its neighbours fails, at most two of them take over.
+// If the node that downloads for its neighbours fails, one of them takes over.
 func TestSiteCopiesWhenDownloaderFails(t *testing.T) {
 	for name, fail := range map[string]func(*world.Member){
 		"frozen": func(m *world.Member) { time.AfterFunc(time.Minute, m.Freeze()) },
@@ -66,7 +67,11 @@ func TestSiteCopiesWhenDownloaderFails(t *testing.T) {
 				fail(site[downloader])
 				pulls[downloader].HangUp()
 				slices.Delete(pulls, downloader, downloader+1).WantImage(app).WantWithin(15 * time.Second)
-				w.Registry.WantCopies(app, 3.05) // the lost connection has buffered a whole copy
+				copies := 2.1 // the lost connection may have buffered a whole copy
+				if name == "frozen" && robustness.IsExpected("frozen-downloader-costs-extra-copy") {
+					copies = 3.05
+				}
+				w.Registry.WantCopies(app, copies)
 			})
 		})
 	}

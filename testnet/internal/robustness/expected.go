@@ -14,7 +14,7 @@ import (
 // An expectedFailure is a known fault of the node. Delete its row when you fix it.
 type expectedFailure struct {
 	name     string
-	rules    []rule // none: only a scenario shows it, with [Check]
+	rules    []rule // none: only a scenario shows it, with [Check] or [IsExpected]
 	explains func(v violation) bool
 }
 
@@ -22,6 +22,7 @@ func expectedFailures() []expectedFailure {
 	return []expectedFailure{
 		{name: "stopping-node-answers-400"},
 		{name: "pull-misses-late-member"},
+		{name: "frozen-downloader-costs-extra-copy"},
 		{"paused-member-is-shunned", []rule{outageWorks}, violation.holderHadPaused},
 		{"crash-unshares-layers", []rule{outageWorks, oneCopy}, violation.holderCrashedAfterPull},
 		{"one-429-blocks-a-minute", []rule{pullWorks, currentTag}, violation.followsRateLimit},
@@ -35,11 +36,16 @@ func expectedFailures() []expectedFailure {
 	}
 }
 
+// IsExpected reports whether name is an expected failure. Use it for a fault that shows only in some runs.
+func IsExpected(name string) bool {
+	return slices.ContainsFunc(expectedFailures(), func(e expectedFailure) bool { return e.name == name })
+}
+
 // Check judges the pull of a scenario that shows a known fault. ok says whether the node did right. It must be false
 // while the fault is an expected failure, and true afterwards.
 func Check(t testing.TB, name string, p *world.Pull, ok bool) {
 	t.Helper()
-	switch expected := slices.ContainsFunc(expectedFailures(), func(e expectedFailure) bool { return e.name == name }); {
+	switch expected := IsExpected(name); {
 	case expected && ok:
 		t.Errorf("%s is fixed: delete it from the expected failures", name)
 	case expected:

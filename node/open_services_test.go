@@ -4,6 +4,8 @@ import (
 	"log/slog"
 	"reflect"
 	"testing"
+
+	"github.com/dockchains/dockchain/internal/sockets"
 )
 
 // A service that is built before one of its dependencies, or whose Deps gained a field, would get nil.
@@ -11,6 +13,7 @@ func TestServicesGetAllDependencies(t *testing.T) {
 	t.Parallel()
 	cfg := Config{Home: t.TempDir(), Network: "test", Peer: []string{"/ip4/127.0.0.1/tcp/0"}}
 	cfg.RegistryCA = cfg.Home + "/ca.crt"
+	cfg.Sockets = sockets.OrSystem(nil)
 	n, err := New(cfg, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)

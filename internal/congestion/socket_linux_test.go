@@ -26,7 +26,7 @@ func onSockets(t *testing.T, f func(listening, accepted uintptr)) {
 	check(err)
 	defer server.Close()
 
-	listening, err := l.(syscall.Conn).SyscallConn()
+	listening, err := l.(listener).Listener.(syscall.Conn).SyscallConn()
 	check(err)
 	accepted, err := server.(*net.TCPConn).SyscallConn()
 	check(err)

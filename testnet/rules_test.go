@@ -19,7 +19,7 @@ func (r rule) allowed() []string {
 // base is what every service may import.
 const base = `
 	index ledger node/blobs node/image node/kv node/people node/store node/upstream p2p/swarm/metainfo
-	reputation reputation/runs typed ~clock ~errdefs ~identity ~peers ~transfers `
+	reputation reputation/runs typed ~access ~clock ~errdefs ~identity ~peers ~transfers `
 
 // rules are the rows of all groups.
 var rules = func() (all []rule) {
@@ -47,7 +47,7 @@ var groups = []struct {
 			~images ~journalcopies ~lazypull ~leakcheck ~linkhints ~listeners ~machine ~members ~metrics ~mirror ~multinet ~news
 			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
-			node/chunks node/journal ~access ~actions ~authorlog ~claims ~contentstore ~guests ~imagediff ~images ~journalcopies ~lazypull
+			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~guests ~imagediff ~images ~journalcopies ~lazypull
 			~members ~mirror ~news ~pull ~remotesearch ~retention ~scrub ~sealing ~talk ~timestamps ~trustpolicy ~views`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
 			node/journal p2p/swarm ~authorlog ~images ~journalcopies ~mirror ~pull ~retention ~services
@@ -93,13 +93,13 @@ var groups = []struct {
 		{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", base + `
 			node/chunks p2p/press p2p/swarm ~authorlog ~contentstore ~docfetch ~remotesearch`},
 		{"node/internal/mirror", 3, "the pull-through cache for other registries: tags, neighbours, sites, signatures, sharing", base + `
-			p2p/swarm ~access ~authorlog ~contentstore ~docfetch ~images ~login`},
-		{"node/internal/access", 2, "lets a registry decide which clients may read its cached private images", `
-			node/kv node/upstream ~login`},
+			p2p/swarm ~authorlog ~contentstore ~docfetch ~images ~login`},
+		{"node/internal/access", 2, "who may read a blob: origins, requesters and the one check", `
+			node/blobs node/image node/kv node/upstream ~login`},
 		{"node/internal/lazypull", 3, "early starts: which layers are mounted, and the pieces that containers wait for", base + `
 			~authorlog ~images ~login ~pull`},
 		{"node/internal/transfers", 3, "downloads that clients share; the lists of fetches and pulls; saved traffic", `
-			node/blobs node/image node/kv node/store node/upstream p2p/swarm ~clock ~errdefs`},
+			node/blobs node/image node/kv node/store node/upstream p2p/swarm ~access ~clock ~errdefs`},
 		{"node/internal/docfetch", 3, "requests a small document from its holders, and verifies its digest", `
 			reputation ~errdefs`},
 		{"node/upstream", 1, "requests manifests and blobs from other registries, in ranges", `

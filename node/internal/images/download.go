@@ -177,6 +177,9 @@ func (d *download) fetchBlob(ctx context.Context, b image.TorrentBlob) error {
 		partial.MarkComplete()
 		return nil
 	}
+	if err := d.fetcher.deps.Transfers.ClaimForRelease(b.Digest); err != nil {
+		return errdefs.SpaceError(err)
+	}
 	switch {
 	case b.Size == 0:
 		err = d.fetcher.deps.Blobs.Put(ctx, b.Digest, 0, bytes.NewReader(nil))
@@ -190,6 +193,7 @@ func (d *download) fetchBlob(ctx context.Context, b image.TorrentBlob) error {
 		d.seen[b.Digest] = true
 		d.mu.Unlock()
 		partial.MarkComplete()
+		err = d.fetcher.deps.Transfers.Origins.ForgetPartial(b.Digest)
 	}
 	return err
 }

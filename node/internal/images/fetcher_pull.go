@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -164,7 +166,7 @@ func (f *Fetcher) localDocument(ctx context.Context, t authorlog.Target) (image.
 	if t.Magnet != nil || t.Ref.Digest == "" {
 		return image.Descriptor{}, false
 	}
-	file, err := f.OpenReleased(ctx, authorlog.RepoName(t), t.Ref.Digest, true)
+	file, err := f.OpenReleased(ctx, access.As(access.Local), authorlog.RepoName(t), t.Ref.Digest, true)
 	if err != nil {
 		return image.Descriptor{}, false
 	}
@@ -209,7 +211,7 @@ func (f *Fetcher) recordPullSource(o *transfers.TrackedPull, name string, d dige
 // manifest a client requested from the repository name. The first read of a missing blob starts its download, unless
 // peek is set, which means that the client only inspects the blob.
 func (f *Fetcher) OpenReleased(
-	ctx context.Context, name string, d digest.Digest, peek bool,
+	ctx context.Context, who access.Requester, name string, d digest.Digest, peek bool,
 ) (transfers.Content, error) {
 	s, seen := f.previews.find(name, d)
 	if seen && !peek {
@@ -247,7 +249,11 @@ func (f *Fetcher) OpenReleased(
 		leave()
 		return nil, e.Err
 	}
-	c := f.deps.Transfers.OpenPartial(ctx, d, e.Value.blobs[d].Size, e.Done, func() error { return e.Err }, leave)
+	check := transfers.ReadCheck{
+		Arriving: func(o access.Origin) bool { return access.Decide(who, "", o) == access.Allow },
+		Stored:   func() (*os.File, error) { return f.deps.Blobs.Open(d) },
+	}
+	c := f.deps.Transfers.OpenPartial(ctx, d, e.Value.blobs[d].Size, check, e.Done, func() error { return e.Err }, leave)
 	if !peek {
 		c.OnFirstRead(func() { e.Value.prioritize(d) })
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -135,7 +136,11 @@ func (h *StreamingExport) Arrive(d digest.Digest) (io.ReadCloser, error) {
 	case h.wants <- d:
 	default: // the channel is full, so the blob is downloaded in normal order
 	}
-	c := h.transfers.OpenPartial(h.ctx, d, b.Size, h.fetchDone, func() error { return h.fetchErr }, func() {})
+	check := transfers.ReadCheck{
+		Arriving: func(o access.Origin) bool { return access.Decide(access.As(access.Local), "", o) == access.Allow },
+		Stored:   func() (*os.File, error) { return h.Open(d) },
+	}
+	c := h.transfers.OpenPartial(h.ctx, d, b.Size, check, h.fetchDone, func() error { return h.fetchErr }, func() {})
 	c.DisablePriority()
 	return c, nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -121,6 +122,9 @@ func (l *layerDownload) downloadOnce(ctx context.Context) error {
 		return errdefs.SpaceError(err)
 	}
 	defer unreserve()
+	if err := x.deps.Transfers.Origins.AddToPartial(l.desc.Digest, access.Origin{}); err != nil {
+		return err
+	}
 	x.announceArrival(l.desc)
 	l.lan.want = x.deps.Site.Want(l.desc, x.checkVisibility(l.ref), l.partial)
 	defer l.lan.want.End()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -172,7 +173,7 @@ func (p *Puller) OpenArrival(ctx context.Context, d image.Descriptor) (io.ReadCl
 		return yieldingReader{f, p.deps.Transfers}, nil
 	}
 	leave()
-	c := p.deps.Transfers.OpenPartial(ctx, d.Digest, d.Size, task.Done, func() error { return task.Err }, func() {})
+	c := p.deps.Transfers.OpenPartial(ctx, d.Digest, d.Size, p.ownRead(d.Digest), task.Done, func() error { return task.Err }, func() {})
 	c.DisablePriority()
 	return yieldingReader{c, p.deps.Transfers}, nil
 }
@@ -192,4 +193,12 @@ func (r yieldingReader) Read(b []byte) (int, error) {
 		time.Sleep(transferTime(int64(n), yieldRate))
 	}
 	return n, err
+}
+
+// ownRead lets the node read blob d for itself.
+func (p *Puller) ownRead(d digest.Digest) transfers.ReadCheck {
+	return transfers.ReadCheck{
+		Arriving: func(access.Origin) bool { return true },
+		Stored:   func() (*os.File, error) { return p.deps.Layers.Open(d) },
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -91,7 +92,7 @@ func (p *Puller) isKnownMissing(ctx context.Context, t authorlog.Target) (bool, 
 // readIndex returns the manifests listed in root, an index that an author published in repository name. peek means
 // that the client is not pulling those manifests yet.
 func (p *Puller) readIndex(ctx context.Context, name string, root image.Descriptor, peek bool) ([]image.Descriptor, error) {
-	c, err := p.deps.Fetcher.OpenReleased(ctx, name, root.Digest, peek)
+	c, err := p.deps.Fetcher.OpenReleased(ctx, access.As(access.Local), name, root.Digest, peek)
 	if err != nil {
 		return nil, err
 	}

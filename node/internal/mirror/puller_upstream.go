@@ -212,7 +212,7 @@ func (p *Puller) openBlob(ctx context.Context, ref upstream.Ref, want image.Desc
 	}
 	return &fallbackReader{
 		ctx:             ctx,
-		Content:         p.deps.Transfers.OpenPartial(ctx, d, want.Size, e.Done, func() error { return e.Err }, leave),
+		Content:         p.deps.Transfers.OpenPartial(ctx, d, want.Size, p.ownRead(d), e.Done, func() error { return e.Err }, leave),
 		openPassthrough: func(off int64) *passthroughReader { return p.openPassthrough(ctx, ref, want, off, o) },
 	}, nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
@@ -31,7 +32,7 @@ type ReleasedSignaturesDeps struct {
 	}
 	Fetcher interface {
 		PullReleased(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error)
-		OpenReleased(ctx context.Context, name string, d digest.Digest, peek bool) (transfers.Content, error)
+		OpenReleased(ctx context.Context, who access.Requester, name string, d digest.Digest, peek bool) (transfers.Content, error)
 	}
 }
 
@@ -103,7 +104,7 @@ func (s *ReleasedSignatures) download(
 	if _, err := s.deps.Fetcher.PullReleased(ctx, req); err != nil {
 		return nil, err
 	}
-	content, err := s.deps.Fetcher.OpenReleased(ctx, repository, blob, false)
+	content, err := s.deps.Fetcher.OpenReleased(ctx, access.As(access.Local), repository, blob, false)
 	if err != nil {
 		return nil, err
 	}

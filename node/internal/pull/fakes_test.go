@@ -9,6 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
@@ -164,7 +165,7 @@ func (s *fakeSources) PullUpstream(ctx context.Context, req transfers.PullReques
 }
 
 func (s *fakeSources) OpenReleased(
-	_ context.Context, repo string, d digest.Digest, peek bool,
+	_ context.Context, _ access.Requester, repo string, d digest.Digest, peek bool,
 ) (transfers.Content, error) {
 	s.opened = Blob{Name: repo, Digest: d, Peek: peek}
 	return nil, s.deliver("release", repo, nil)

@@ -21,6 +21,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -78,7 +79,7 @@ func (s *Service) Open(ctx context.Context, blob Blob, opts Options) (transfers.
 	if err != nil {
 		return nil, err
 	}
-	return s.deps.Releases.OpenReleased(ctx, repo, blob.Digest, blob.Peek)
+	return s.deps.Releases.OpenReleased(ctx, access.As(access.Local), repo, blob.Digest, blob.Peek)
 }
 
 // Fetch downloads and verifies an image, and loads or exports it if req says so.

@@ -6,6 +6,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
@@ -69,7 +70,7 @@ type Rules interface {
 // Releases is the source of images that authors have signed. See [images.Fetcher].
 type Releases interface {
 	PullReleased(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error)
-	OpenReleased(ctx context.Context, repo string, d digest.Digest, peek bool) (transfers.Content, error)
+	OpenReleased(ctx context.Context, who access.Requester, repo string, d digest.Digest, peek bool) (transfers.Content, error)
 	CheckDestination(ctx context.Context, req images.FetchRequest) error
 	FetchReleased(ctx context.Context, req images.FetchRequest,
 		check images.Approve, report func(transfers.Progress)) (images.Fetched, error)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -215,7 +216,7 @@ func (s *Services) buildTrustPolicy(cfg Config, deps Deps) error {
 		IsThirdParty: s.Puller.IsThirdParty,
 		OpenUpstream: s.Puller.OpenUpstream,
 		OpenReleased: func(ctx context.Context, name string, d digest.Digest) (transfers.Content, error) {
-			return s.Fetcher.OpenReleased(ctx, name, d, false)
+			return s.Fetcher.OpenReleased(ctx, access.As(access.Local), name, d, false)
 		},
 		ReleasedSignatures: mirror.NewReleasedSignatures(mirror.ReleasedSignaturesDeps{
 			Catalog: s.Catalog,

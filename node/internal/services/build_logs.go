@@ -19,9 +19,10 @@ func (s *Services) buildTransport(cfg Config, deps Deps) (err error) {
 		Net:        deps.Net,
 	}, s.Log)
 	s.Transfers, err = transfers.New(cfg.Pull, transfers.Deps{
-		Store: deps.Store,
-		Blobs: deps.Blobs,
-		Clock: deps.Clock,
+		Store:     deps.Store,
+		Blobs:     deps.Blobs,
+		Clock:     deps.Clock,
+		IsPrivate: deps.Members != nil,
 	}, s.Log)
 	return err
 }

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"sync"
+	"sync/atomic"
 
 	"github.com/opencontainers/go-digest"
 
@@ -62,32 +64,36 @@ type partialReader struct {
 	ctx         context.Context
 	transfers   *Transfers
 	blob        *PartialBlob
+	check       ReadCheck
 	done        <-chan struct{} // closed when the download ends
 	err         func() error    // the download's error; valid after done
 	release     func()
-	prioritize  bool   // ask the swarm for the pieces at the read offset first
-	onFirstRead func() // starts the download on demand; nil if it runs anyway
+	prioritize  bool        // ask the swarm for the pieces at the read offset first
+	onFirstRead func()      // starts the download on demand; nil if it runs anyway
+	withheld    atomic.Bool // the arriving bytes are not for this reader
 	readState
 }
 
 // readState is the open file and the position of a partialReader.
 type readState struct {
-	f       *os.File // the blob's open file; nil until the first bytes arrive
-	attempt int      // the download attempt that f belongs to
-	off     int64
-	read    bool // the reader has returned bytes of the blob
+	f        *os.File // the blob's open file; nil until the first bytes arrive
+	isStored bool     // f is the complete blob, and the reader may see it
+	attempt  int      // the download attempt that f belongs to
+	off      int64
+	read     bool // the reader has returned bytes of the blob
 }
 
 // OpenPartial returns a reader for blob d while another goroutine downloads it. done closes when that download ends,
 // and err then returns its error. Close calls leave.
 func (t *Transfers) OpenPartial(
-	ctx context.Context, d digest.Digest, size int64, done <-chan struct{}, err func() error, leave func(),
+	ctx context.Context, d digest.Digest, size int64, check ReadCheck,
+	done <-chan struct{}, err func() error, leave func(),
 ) *partialReader {
 	a := t.PartialBlobs.Acquire(d, size)
 	if have, serr := t.deps.Blobs.Stat(d); serr == nil && have == size {
 		a.MarkComplete()
 	}
-	c := &partialReader{ctx: ctx, transfers: t, blob: a, done: done, err: err, release: leave, prioritize: true}
+	c := &partialReader{ctx: ctx, transfers: t, blob: a, check: check, done: done, err: err, release: leave, prioritize: true}
 	a.setReaderOffset(c, 0)
 	return c
 }
@@ -135,7 +141,7 @@ func (c *partialReader) Seek(offset int64, whence int) (int64, error) {
 // verification. Otherwise it returns 0. A growing value shows that the download is progressing although reads block.
 func (c *partialReader) Unseen() int64 {
 	readable, _, _ := c.blob.State()
-	if written, _, _ := c.blob.Written(); written > readable {
+	if written, _, _ := c.blob.Written(); written > readable || c.withheld.Load() {
 		return written
 	}
 	return 0
@@ -162,6 +168,9 @@ func (c *partialReader) Read(b []byte) (int, error) {
 		return 0, fmt.Errorf("reading %s at byte %d: %w", c.blob.digest, c.off, err)
 	}
 	n, err := c.f.ReadAt(b[:min(int64(len(b)), readable-c.off)], c.off)
+	if !c.isStillReadable() {
+		return c.Read(b) // another writer has come in between
+	}
 	if n > 0 {
 		err = nil // the next Read reports the error
 		c.read = true
@@ -207,11 +216,13 @@ func (c *partialReader) await(ctx context.Context) (int64, error) {
 			c.attempt = attempt
 		}
 		if readable > c.off {
-			err := c.open()
+			ok, err := c.open(readable == c.blob.size)
 			if _, now, _ := c.blob.State(); now != c.attempt {
 				continue // the download restarted, so the file may have changed
 			}
-			return readable, err
+			if ok || err != nil {
+				return readable, err
+			}
 		}
 		select {
 		case <-changed:
@@ -220,7 +231,7 @@ func (c *partialReader) await(ctx context.Context) (int64, error) {
 		case <-c.ctx.Done():
 			return 0, context.Cause(c.ctx)
 		case <-c.done:
-			if readable, attempt, _ := c.blob.State(); attempt == c.attempt && readable > c.off {
+			if now, attempt, _ := c.blob.State(); attempt == c.attempt && now > readable {
 				continue
 			}
 			if err := c.err(); err != nil {
@@ -239,23 +250,37 @@ func (c *partialReader) closeFile() error {
 		return nil
 	}
 	err := c.f.Close()
-	c.f = nil
+	c.f, c.isStored = nil, false
 	return err
 }
 
-// open opens the complete blob or else its partial file. The open file stays valid when it is renamed into the store.
-func (c *partialReader) open() (err error) {
-	if c.f != nil {
-		return nil
+// open opens the stored blob if it is complete, and else its partial file. ok is false if the reader must wait.
+func (c *partialReader) open(isComplete bool) (ok bool, err error) {
+	if isComplete && !c.isStored {
+		_ = c.closeFile() // read-only
+		c.f, err = c.check.Stored()
+		c.isStored = err == nil
 	}
-	for range 2 { // the file may be renamed between the two opens
-		if c.f, err = c.transfers.deps.Blobs.Open(c.blob.digest); err == nil {
-			return nil
-		}
-		if c.f, err = os.Open(c.transfers.deps.Blobs.Partial(c.blob.digest)); err == nil {
-			return nil
-		}
-		c.f = nil
+	if isComplete {
+		return c.isStored, err
 	}
-	return err
+	ok = c.transfers.MayRead(c.blob.digest, c.check)
+	if c.withheld.Store(!ok); !ok || c.f != nil {
+		return ok, nil
+	}
+	c.f, err = os.Open(c.transfers.deps.Blobs.Partial(c.blob.digest))
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil // it is being moved into the store
+	}
+	return err == nil, err
+}
+
+// isStillReadable repeats the checks of await after a read.
+func (c *partialReader) isStillReadable() bool {
+	if c.isStored {
+		return true
+	}
+	ok := c.transfers.MayRead(c.blob.digest, c.check)
+	_, attempt, _ := c.blob.State()
+	return ok && attempt == c.attempt
 }

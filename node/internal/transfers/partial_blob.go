@@ -1,6 +1,7 @@
 package transfers
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/opencontainers/go-digest"
@@ -40,28 +41,31 @@ type attempts struct {
 // PartialBlobs is the reference-counted set of blobs that are being downloaded or awaited.
 type PartialBlobs struct {
 	mu   sync.Mutex
-	live map[digest.Digest]*PartialBlob
+	live map[digest.Digest][]*PartialBlob // one for each size that a manifest claims
 }
 
 // Acquire returns the PartialBlob for d, creating it if needed. The caller must call Release.
 func (bs *PartialBlobs) Acquire(d digest.Digest, size int64) *PartialBlob {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
-	b := bs.live[d]
-	if b == nil {
-		if bs.live == nil {
-			bs.live = map[digest.Digest]*PartialBlob{}
+	for _, b := range bs.live[d] {
+		if b.size == size {
+			b.refs++
+			return b
 		}
-		b = &PartialBlob{
-			digest:  d,
-			size:    size,
-			changed: make(chan struct{}),
-			grown:   make(chan struct{}),
-			readers: map[*partialReader]int64{},
-		}
-		bs.live[d] = b
 	}
-	b.refs++
+	if bs.live == nil {
+		bs.live = map[digest.Digest][]*PartialBlob{}
+	}
+	b := &PartialBlob{
+		digest:  d,
+		size:    size,
+		refs:    1,
+		changed: make(chan struct{}),
+		grown:   make(chan struct{}),
+		readers: map[*partialReader]int64{},
+	}
+	bs.live[d] = append(bs.live[d], b)
 	return b
 }
 
@@ -69,8 +73,27 @@ func (bs *PartialBlobs) Acquire(d digest.Digest, size int64) *PartialBlob {
 func (bs *PartialBlobs) Release(b *PartialBlob) {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
-	if b.refs--; b.refs == 0 && bs.live[b.digest] == b {
-		delete(bs.live, b.digest)
+	b.refs--
+	bs.remove(b.digest, func(b *PartialBlob) bool { return b.refs == 0 })
+}
+
+// remove deletes the entries of d that match. The caller holds mu.
+func (bs *PartialBlobs) remove(d digest.Digest, match func(*PartialBlob) bool) {
+	if rest := slices.DeleteFunc(bs.live[d], match); len(rest) > 0 {
+		bs.live[d] = rest
+	} else {
+		delete(bs.live, d)
+	}
+}
+
+// restart calls [PartialBlob.Restart] for the unfinished entries of d.
+func (bs *PartialBlobs) restart(d digest.Digest) {
+	bs.mu.Lock()
+	defer bs.mu.Unlock()
+	for _, b := range bs.live[d] {
+		if !b.IsComplete() {
+			b.Restart()
+		}
 	}
 }
 
@@ -79,11 +102,14 @@ func (bs *PartialBlobs) Release(b *PartialBlob) {
 func (bs *PartialBlobs) ForgetComplete(d digest.Digest) {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
-	if b := bs.live[d]; b != nil {
-		if readable, _, _ := b.State(); readable == b.size {
-			delete(bs.live, d)
-		}
-	}
+	bs.remove(d, (*PartialBlob).IsComplete)
+}
+
+// IsComplete reports whether the blob has reached the store.
+func (b *PartialBlob) IsComplete() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.complete
 }
 
 // State returns the number of readable bytes, the current download attempt, and a channel that closes at the next

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -15,6 +16,8 @@ type Deps struct {
 	Store *store.Store
 	Blobs *blobs.Store
 	Clock clock.Source
+	// IsPrivate says whether the node's network is private.
+	IsPrivate bool
 }
 
 // Transfers tracks the downloads in flight, their priorities, and the history of pulls.
@@ -27,12 +30,17 @@ type Transfers struct {
 	Priority     Priority
 	ReadPriority ReadPriority
 	PartialBlobs PartialBlobs
+	Origins      *access.Origins
 	PullList     *PullList
 	Savings      *Savings
 }
 
 // New returns a Transfers with the saved list of pulls.
 func New(cfg PullConfig, deps Deps, log *slog.Logger) (*Transfers, error) {
+	origins, err := access.LoadOrigins(deps.Store.Upstream(), deps.IsPrivate)
+	if err != nil {
+		return nil, err
+	}
 	savings := NewSavings(deps.Store.Upstream(), deps.Clock.Now, log)
 	savings.safeNow = deps.Clock.SafeNow
 	x := &Transfers{
@@ -40,6 +48,7 @@ func New(cfg PullConfig, deps Deps, log *slog.Logger) (*Transfers, error) {
 		log:        log,
 		PullConfig: cfg.Filled(),
 		PullList:   newPullList(deps.Clock.Now, savings),
+		Origins:    origins,
 		Savings:    savings,
 	}
 	x.PullList.imageHasBlob = x.imageHasBlob

@@ -1,0 +1,99 @@
+package access
+
+import (
+	"slices"
+	"strings"
+)
+
+// An Origin says how this node came by a blob's bytes. The zero Origin allows nobody to read them.
+type Origin struct {
+	Source Source
+	Scope  Scope
+	// Repository is a canonical HOST/REPO, or the name of a pushed repository. It is "" for a release.
+	Repository string
+}
+
+// A Source is the kind of sender from which bytes came.
+type Source int
+
+// The sources. Those of downloads, from FromOldVersion on, are in the order of growing trust.
+const (
+	FromPush       Source = iota + 1
+	FromRelease           // a valid release of this network, or one that is being fetched
+	FromContainerd        // containerd's content store, which has anybody's layers
+	FromOldVersion        // the cache or a member of a version without origins, whose marks may be false
+	FromRedirect          // a repository that passed on private bytes of another host or a private network
+	FromNeighbour         // a nearby node that is not a member, so its word does not count
+	FromSwarm             // peers that seed a release with the same blob
+	FromMember            // a member, which has the bytes from the repository or from another member
+	FromRegistry          // the repository itself, or its configured mirror
+)
+
+// A Scope says what it took to get the bytes from their source.
+type Scope int
+
+// The scopes, from the narrowest to the widest.
+const (
+	ClientLogin Scope = iota + 1 // the credentials of one of this node's clients
+	NodeLogin                    // this node's login, client certificate or configured header
+	Intranet                     // no credentials, but the registry or its mirror has a private address
+	Network                      // membership in this private network
+	Public                       // nothing
+)
+
+// NeedsLogin reports whether the bytes may have come with credentials.
+func (o Origin) NeedsLogin() bool { return o.Scope <= NodeLogin }
+
+// IsConfirmed reports whether o's repository is known to have the bytes.
+func (o Origin) IsConfirmed() bool { return o.Source >= FromMember }
+
+func (o Origin) isOnHostOf(repository string) bool {
+	return repository != "" && hostOf(o.Repository) == hostOf(repository)
+}
+
+func hostOf(repository string) string {
+	host, _, _ := strings.Cut(repository, "/")
+	return host
+}
+
+// Mix returns the origin of a file that has some bytes from a and some from b.
+func Mix(a, b Origin) Origin {
+	if b.Scope < a.Scope {
+		a, b = b, a
+	}
+	switch {
+	case a == b:
+		return a
+	case min(a.Source, b.Source) < FromOldVersion, b.NeedsLogin() && a.Repository != b.Repository:
+		return Origin{}
+	case a.NeedsLogin() && !b.NeedsLogin():
+		return a
+	case b.Scope == Intranet && !a.isOnHostOf(b.Repository):
+		a.Source = min(a.Source, FromNeighbour) // neither registry is known to have it all
+	}
+	a.Source = min(a.Source, b.Source)
+	return a
+}
+
+var (
+	sourceNames = []string{"none", "push", "release", "containerd", "old", "redirect", "neighbour", "swarm", "member", "registry"}
+	scopeNames  = []string{"none", "client-login", "node-login", "intranet", "network", "public"}
+)
+
+// String returns the form in which origins are stored and sent: "registry public quay.io/org/app".
+func (o Origin) String() string {
+	return sourceNames[o.Source] + " " + scopeNames[o.Scope] + " " + o.Repository
+}
+
+// ParseOrigin is the inverse of [Origin.String]. Text that it does not understand becomes the zero Origin.
+func ParseOrigin(text string) Origin {
+	words := strings.Split(text, " ")
+	if len(words) != 3 || strings.Contains(text, "\n") {
+		return Origin{}
+	}
+	source, scope := slices.Index(sourceNames, words[0]), slices.Index(scopeNames, words[1])
+	if source <= 0 || scope <= 0 {
+		return Origin{}
+	}
+	return Origin{Source(source), Scope(scope), words[2]}
+}

@@ -1,0 +1,223 @@
+package access
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+// Keys in the bucket store.Upstream:
+//
+//	origins/sha256:…   the origins of a cached blob, one on each line
+//	partial/sha256:…   the origin of the bytes in its partial file
+const (
+	originsKey = "origins/"
+	partialKey = "partial/"
+)
+
+const (
+	// maxOrigins limits the origins of one blob. Beyond it, the oldest of the narrowest must be proven again.
+	maxOrigins = 256
+	// originsPerTransaction keeps a transaction below the store's limit, even with the longest names.
+	originsPerTransaction = 500
+)
+
+// Origins stores the origins of cached blobs and of partial files. Pushes and releases have their own records, and
+// their owners turn those into origins. It is safe for concurrent use.
+type Origins struct {
+	records kv.Bucket
+	network Scope
+
+	mu      sync.RWMutex
+	stored  map[digest.Digest][]Origin // the slices are never changed in place
+	partial map[digest.Digest]Origin
+}
+
+// LoadOrigins reads the origins in records. isPrivate says whether the node's network is private.
+func LoadOrigins(records kv.Bucket, isPrivate bool) (*Origins, error) {
+	s := &Origins{
+		records: records,
+		network: Public,
+		stored:  map[digest.Digest][]Origin{},
+		partial: map[digest.Digest]Origin{},
+	}
+	if isPrivate {
+		s.network = Network
+	}
+	err := records.View(func(tx kv.Txn) error {
+		for d, b := range tx.Each(originsKey, "") {
+			for line := range strings.SplitSeq(string(b), "\n") {
+				s.stored[digest.Digest(d)] = append(s.stored[digest.Digest(d)], ParseOrigin(line))
+			}
+		}
+		for d, b := range tx.Each(partialKey, "") {
+			s.partial[digest.Digest(d)] = ParseOrigin(string(b))
+		}
+		return tx.Err()
+	})
+	if err != nil {
+		return nil, fmt.Errorf("reading the origins of cached blobs: %w", err)
+	}
+	return s, nil
+}
+
+// Release returns the origin of this network's releases.
+func (s *Origins) Release() Origin { return Origin{Source: FromRelease, Scope: s.network} }
+
+// Of returns the origins of the cached blob d. The caller must not modify them.
+func (s *Origins) Of(d digest.Digest) []Origin {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.stored[d]
+}
+
+// Lookup is [Origins.Of] for a [Gate].
+func (s *Origins) Lookup(_ context.Context, _ string, d digest.Digest) []Origin { return s.Of(d) }
+
+// All returns the origins of all cached blobs.
+func (s *Origins) All() map[digest.Digest][]Origin {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return maps.Clone(s.stored)
+}
+
+// Add records an origin of blob d, whose digest has been verified. After an error, it counts until the node stops.
+func (s *Origins) Add(d digest.Digest, o Origin) error {
+	if !s.insert(d, o) {
+		return nil
+	}
+	return s.save(d)
+}
+
+// insert adds o in memory, and reports whether it is new.
+func (s *Origins) insert(d digest.Digest, o Origin) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if o.Source < FromOldVersion || slices.Contains(s.stored[d], o) {
+		return false
+	}
+	all := append([]Origin{o}, s.stored[d]...)
+	slices.SortStableFunc(all, func(a, b Origin) int {
+		return cmp.Or(cmp.Compare(b.Scope, a.Scope), cmp.Compare(b.Source, a.Source))
+	})
+	s.stored[d] = all[:min(len(all), maxOrigins)]
+	return true
+}
+
+// OfPartial returns the origin of the bytes in d's partial file. ok is false if none is recorded.
+func (s *Origins) OfPartial(d digest.Digest) (o Origin, ok bool) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	o, ok = s.partial[d]
+	return o, ok
+}
+
+// AddToPartial must succeed before bytes from o are written to d's partial file.
+func (s *Origins) AddToPartial(d digest.Digest, o Origin) error {
+	s.mu.Lock()
+	was, ok := s.partial[d]
+	if ok {
+		o = Mix(was, o)
+	}
+	s.partial[d] = o
+	s.mu.Unlock()
+	if o == was || !isResumable(o) && !isResumable(was) {
+		return nil
+	}
+	return s.save(d)
+}
+
+// isResumable reports whether the origin of a partial file must outlast a restart. A release verifies each piece
+// again.
+func isResumable(o Origin) bool { return o.Source >= FromOldVersion }
+
+// ForgetPartial forgets the origin of d's partial file. Nobody may be able to read its bytes any more.
+func (s *Origins) ForgetPartial(d digest.Digest) error {
+	s.mu.Lock()
+	was := s.partial[d]
+	delete(s.partial, d)
+	s.mu.Unlock()
+	if !isResumable(was) {
+		return nil
+	}
+	return s.save(d)
+}
+
+// CommitPartial makes the origin of d's partial file an origin of the blob, whose digest has been verified.
+func (s *Origins) CommitPartial(d digest.Digest) error {
+	o, _ := s.OfPartial(d)
+	s.insert(d, o)
+	return s.ForgetPartial(d)
+}
+
+// Prune forgets each blob for which whileGone calls forget. whileGone must do that only if the blob has no file, and
+// keep downloads of it from starting meanwhile.
+func (s *Origins) Prune(whileGone func(d digest.Digest, forget func())) error {
+	s.mu.RLock()
+	all := slices.AppendSeq(slices.Collect(maps.Keys(s.stored)), maps.Keys(s.partial))
+	s.mu.RUnlock()
+	var gone []digest.Digest
+	for _, d := range all {
+		whileGone(d, func() {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			delete(s.stored, d)
+			delete(s.partial, d)
+			gone = append(gone, d)
+		})
+	}
+	return s.save(gone...)
+}
+
+// save writes the current state of the given blobs. It reads that state inside the transaction, so that the last
+// writer saves the newest.
+func (s *Origins) save(all ...digest.Digest) error {
+	for len(all) > 0 {
+		done := 0
+		err := s.records.Update(func(tx kv.Txn) error {
+			done = 0
+			for n := 0; done < len(all) && n < originsPerTransaction; done++ {
+				n += 1 + len(s.Of(all[done]))
+				if err := s.write(tx, all[done]); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return fmt.Errorf("saving the origins of %s: %w", all[0], err)
+		}
+		all = all[done:]
+	}
+	return nil
+}
+
+func (s *Origins) write(tx kv.Txn, d digest.Digest) error {
+	stored := s.Of(d)
+	partial, _ := s.OfPartial(d)
+	var lines []string
+	for _, o := range stored {
+		lines = append(lines, o.String())
+	}
+	return errors.Join(
+		setIf(tx, len(lines) > 0, originsKey+d.String(), strings.Join(lines, "\n")),
+		setIf(tx, isResumable(partial), partialKey+d.String(), partial.String()),
+	)
+}
+
+// setIf sets key if exists is true, and deletes it otherwise.
+func setIf(tx kv.Txn, exists bool, key, value string) error {
+	if exists {
+		return tx.Set(key, []byte(value))
+	}
+	return tx.Delete(key)
+}

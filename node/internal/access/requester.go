@@ -1,0 +1,45 @@
+package access
+
+import "github.com/dockchains/dockchain/node/internal/login"
+
+// A Role is the kind of a [Requester].
+type Role int
+
+// The roles.
+const (
+	Stranger  Role = iota // a peer or BitTorrent client that can connect; a private network admits only its own nodes
+	Guest                 // a visitor of the guest listener, or the audience of a shared image
+	Served                // a machine without a node, in a range of the setting Serve
+	Neighbour             // a node on the local network
+	Member                // a node with the site's secret
+	User                  // a client of the local registry that may not use the node's logins
+	Local                 // a client that may use the node's logins, or the node itself
+)
+
+// A Requester is somebody who asks for a blob. The zero value is a stranger.
+type Requester struct {
+	Role Role
+	// Login is set for a Local client that can answer a registry's challenge, or has done so.
+	Login login.Client
+	// Approved means that the registry lets this requester's login read the requested blob in the requested repository.
+	Approved bool
+	// SameMachine is set for a Neighbour on this machine, which can reach the same intranet.
+	SameMachine bool
+}
+
+// As returns a requester that has only a role.
+func As(role Role) Requester { return Requester{Role: role} }
+
+// WithApproval returns r with Approved set.
+func (r Requester) WithApproval() Requester {
+	r.Approved = true
+	return r
+}
+
+// Identity returns the credentials that requests to registries may carry on r's behalf.
+func (r Requester) Identity() login.Identity {
+	if r.Role != Local {
+		return login.Identity{}
+	}
+	return login.Identity{Node: true, Client: r.Login}
+}

@@ -1,0 +1,42 @@
+package login
+
+import "sync/atomic"
+
+// An Identity selects the credentials that requests to a registry may carry. The zero value allows none.
+type Identity struct {
+	Node   bool   // the node's logins, client certificates and configured headers
+	Client Client // replaces the node's logins for its repository, if it has credentials; needs Node
+}
+
+// Key is equal for identities that send the same credentials. It does not reveal them.
+func (id Identity) Key() string {
+	if !id.Node {
+		return "anonymous"
+	}
+	return "node" + id.Client.ID()
+}
+
+// Sent is a set of facts about the credentials that a successful request really carried, at any step of a redirect. A
+// token counts as a credential if one was needed to obtain it.
+type Sent uint32
+
+// The facts in a Sent.
+const (
+	SentNode      Sent = 1 << iota // credentials of the node
+	SentClient                     // credentials of a client
+	SentToMirror                   // they went to one of the machine's mirrors
+	SentElsewhere                  // they went to another host, after a redirect, or the content is a private network's
+)
+
+// A Trace collects what requests have sent. It is safe for concurrent use. A nil Trace collects nothing.
+type Trace struct{ sent atomic.Uint32 }
+
+// Add records what one request has sent.
+func (t *Trace) Add(s Sent) {
+	if t != nil {
+		t.sent.Or(uint32(s))
+	}
+}
+
+// Sent returns the union of all that was added.
+func (t *Trace) Sent() Sent { return Sent(t.sent.Load()) }

@@ -40,9 +40,6 @@ type FetcherDeps struct {
 	Seeder     *Seeder
 	Updater    *Updater
 	Documents  *Documents
-
-	// NeedsProof means that stored blobs may be private, so that listing one in a release is not enough to read it.
-	NeedsProof bool
 }
 
 // A Fetcher finds signed releases, downloads their images and verifies them against what the author signed.

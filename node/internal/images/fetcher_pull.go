@@ -263,7 +263,7 @@ func (f *Fetcher) OpenReleased(
 // checkAuthorHas returns an error if blob d is stored, and the unverified image s does not show that its author has
 // the same bytes. The proof is the blob's infohash, which cannot be computed from its digest.
 func (f *Fetcher) checkAuthorHas(ctx context.Context, s *preview, d digest.Digest) error {
-	if !f.deps.NeedsProof {
+	if f.deps.Seeder.isPublic(d) {
 		return nil
 	}
 	size, err := f.deps.Blobs.Stat(d)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
@@ -33,6 +34,7 @@ type SeederDeps struct {
 	Store     *store.Store
 	Blobs     *blobs.Store
 	Layers    *contentstore.Overlay // Blobs, and the cached layers that only containerd stores; may be nil
+	Origins   *access.Origins
 	Ledger    *ledger.Ledger
 	Clock     clock.Source
 	Net       peers.Network // the peer-to-peer network; nil if the node is offline

@@ -7,8 +7,22 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
+
+// Origins is an [access.Lookup]. It returns an origin if blob d belongs to a local image that has a valid release.
+func (s *Seeder) Origins(ctx context.Context, _ string, d digest.Digest) []access.Origin {
+	if !s.MayServeBlob(ctx, d) {
+		return nil
+	}
+	return []access.Origin{s.deps.Origins.Release()}
+}
+
+// isPublic reports whether the mirror got blob d from a source that gives it to anybody.
+func (s *Seeder) isPublic(d digest.Digest) bool {
+	return access.Decide(access.As(access.Guest), "", s.deps.Origins.Of(d)...) == access.Allow
+}
 
 // OpenBlob opens a blob for serving. It returns ErrNotFound unless the blob belongs to a valid release.
 func (s *Seeder) OpenBlob(d digest.Digest) (*os.File, error) {

@@ -7,106 +7,10 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
-
-// buildImages builds the services that seed, fetch and publish signed images.
-func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
-	s.Seeder, err = images.NewSeeder(images.SeederConfig{Links: cfg.Links, CacheDir: cfg.CacheDir}, images.SeederDeps{
-		Me:        deps.Me,
-		Store:     deps.Store,
-		Blobs:     deps.Blobs,
-		Layers:    s.Layers,
-		Ledger:    deps.Ledger,
-		Clock:     deps.Clock,
-		Net:       deps.Net,
-		Swarm:     deps.Swarm,
-		Pause:     deps.Pause,
-		Validator: s.Validator,
-		Catalog:   s.Catalog,
-		LeakCheck: deps.LeakCheck,
-	}, s.Log)
-	if err != nil {
-		return err
-	}
-	s.Updater = images.NewUpdater(cfg.CacheDir, images.UpdaterDeps{
-		Store:      deps.Store,
-		Blobs:      deps.Blobs,
-		Ledger:     deps.Ledger,
-		Reputation: deps.Reputation,
-		Net:        deps.Net,
-		Pause:      deps.Pause,
-		Seeder:     s.Seeder,
-	}, s.Log)
-	s.Documents = images.NewDocuments(images.DocumentsDeps{
-		Me:        deps.Me,
-		Store:     deps.Store,
-		Blobs:     deps.Blobs,
-		Net:       deps.Net,
-		Pause:     deps.Pause,
-		Peers:     s.Peers,
-		Validator: s.Validator,
-		Catalog:   s.Catalog,
-		Signer:    s.Signer,
-		Seeder:    s.Seeder,
-	}, s.Log)
-	s.Fetcher = images.NewFetcher(images.FetcherDeps{
-		Me:         deps.Me,
-		Store:      deps.Store,
-		Blobs:      deps.Blobs,
-		Ledger:     deps.Ledger,
-		Reputation: deps.Reputation,
-		Net:        deps.Net,
-		Swarm:      deps.Swarm,
-		Pause:      deps.Pause,
-		Engine:     deps.Engine,
-		Exporters:  deps.Exporters,
-		Peers:      s.Peers,
-		Transfers:  s.Transfers,
-		Validator:  s.Validator,
-		Blocks:     s.Validator.Blocks,
-		Catalog:    s.Catalog,
-		Quotas:     s.Quotas,
-		Forks:      s.Forks,
-		Syncer:     s.Syncer,
-		Remote:     s.IndexClient,
-		Witnesses:  s.Witnesses,
-		Seeder:     s.Seeder,
-		Updater:    s.Updater,
-		Documents:  s.Documents,
-
-		NeedsProof: s.Access != nil,
-	}, s.Log)
-	s.ContentsReader = images.NewContentsReader(images.ContentsReaderDeps{
-		Blobs:   deps.Blobs,
-		Ledger:  deps.Ledger,
-		Net:     deps.Net,
-		Peers:   s.Peers,
-		Catalog: s.Catalog,
-		Syncer:  s.Syncer,
-		Seeder:  s.Seeder,
-		Fetcher: s.Fetcher,
-	}, s.Log)
-	s.Publisher = images.NewPublisher(images.PublisherDeps{
-		Me:        deps.Me,
-		Store:     deps.Store,
-		Blobs:     deps.Blobs,
-		Ledger:    deps.Ledger,
-		Clock:     deps.Clock,
-		Pushed:    deps.Pushed,
-		Importers: deps.Importers,
-		Blocks:    s.Validator.Blocks,
-		Catalog:   s.Catalog,
-		Signer:    s.Signer,
-		Seeder:    s.Seeder,
-		Updater:   s.Updater,
-		Documents: s.Documents,
-	}, s.Log)
-	return nil
-}
 
 // buildMirror builds the pull-through cache for other registries.
 func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {

@@ -47,6 +47,9 @@ func (r *Registry) putManifest(x *requestState) error {
 	if p.adopted, err = r.adopt(x, doc); err != nil {
 		return err
 	}
+	if err := r.checkLimits(p); err != nil {
+		return err
+	}
 	defer r.Blobs.Lease()() // protects the blobs until the repository references them
 	if err := r.touchReferences(doc); err != nil {
 		return err

@@ -25,122 +25,145 @@ type GrantsDeps struct {
 	Seeder *images.Seeder
 }
 
-// Grants controls access to cached upstream blobs. It records which images were pulled from each upstream repository.
-// A client may read a blob through a repository only if one of those images contains it and the blocklist allows it.
+// Grants is an in-memory index of the blobs that each upstream repository's pulled manifests and indexes list. It does
+// not decide who may read them.
 type Grants struct {
 	deps GrantsDeps
 	log  *slog.Logger
 
-	mu    sync.Mutex
-	names map[string]map[digest.Digest]grant
-	size  int
+	mu    sync.Mutex // never held during I/O, or while waiting for a repoIndex
+	names map[string]*repoIndex
+	size  int // the sum of their counted sizes
 }
 
-// A grant records that clients may read a blob through an upstream repository.
-type grant struct {
-	desc   image.Descriptor
-	direct bool // the blob was pulled itself, or a pulled manifest or index lists it
+// maxGrants limits the entries in memory. Above it, repositories are dropped, and loaded again on their next use.
+const maxGrants = 400_000
+
+// NewGrants returns a Grants. It loads a repository's pulled images on first use.
+func NewGrants(deps GrantsDeps, log *slog.Logger) *Grants {
+	return &Grants{deps: deps, log: log, names: map[string]*repoIndex{}}
 }
 
-// NewGrants returns a Grants, which controls access to blobs cached from other registries. It loads a repository's
-// list of pulled images on first use.
-func NewGrants(deps GrantsDeps, log *slog.Logger) *Grants { return &Grants{deps: deps, log: log} }
-
-// Granted returns the descriptor of a blob, if an image that was pulled as name (HOST/REPO) contains it.
+// Granted returns the descriptor of a blob, if an image that was pulled as name (HOST/REPO) contains it. That includes
+// the blobs of a stored manifest that a pulled index only lists.
 func (g *Grants) Granted(name string, d digest.Digest) (image.Descriptor, bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	want, ok := g.forName(name)[d]
-	return want.desc, ok
+	r := g.lock(name)
+	defer g.unlock(name, r)
+	p, ok := r.parts[d]
+	return p.Descriptor(), ok
 }
 
 // isDirect reports whether d was itself pulled under name, or is listed directly in a manifest or index that was.
 func (g *Grants) isDirect(name string, d digest.Digest) bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.forName(name)[d].direct
+	r := g.lock(name)
+	defer g.unlock(name, r)
+	return r.pulled[d] != nil || len(r.parents[d]) > 0
 }
 
-// maxGrants limits the cached records of which blob clients may read through which repository. Above it, the cache is
-// cleared and rebuilt from stored manifests.
-const maxGrants = 200_000
-
-// Invalidate clears the cache of which blobs clients may read through each repository, so that it is reloaded from the
-// store.
+// Invalidate clears the index. Call it after deleting the record of a pulled image.
 func (g *Grants) Invalidate() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.names, g.size = nil, 0
+	g.names, g.size = map[string]*repoIndex{}, 0
 }
 
-// add records that image root was pulled from repository name, and lets clients read the blobs that its stored
-// manifests list.
+// add records that the manifest or index root was pulled from repository name, and indexes its blobs. It refuses a new
+// image that exceeds the limits of publishing, with an error that wraps [image.ErrTooLarge].
 func (g *Grants) add(name string, root image.Descriptor) error {
 	g.deps.Seeder.Touch(root.Digest)
+	hasBlob(g.deps.Blobs, root) // protects it from a running garbage collection
+	p := images.PartOf(root)
+	if known, err := g.admit(name, p); known || err != nil {
+		return err
+	}
 	if err := g.recordImage(name, root); err != nil {
 		return err
 	}
+	// Invalidate may have replaced the index meanwhile. Any later one loads the new record by itself.
+	r := g.lock(name)
+	defer g.unlock(name, r)
+	return g.load(name, r)
+}
+
+// admit reports whether p is already recorded as pulled. If it is not, admit checks that it may be.
+func (g *Grants) admit(name string, p images.Part) (known bool, err error) {
+	r := g.lock(name)
+	defer g.unlock(name, r)
+	if _, err := r.outline(p); err != nil {
+		return false, err
+	}
+	doc := r.pulled[p.Digest]
+	if doc == nil {
+		return false, r.checkLimits(p)
+	}
+	if doc.refusal == nil && (image.IsIndex(p.MediaType) || r.hasConflicts || doc.Part != p) {
+		r.addParts(p) // more of an index's manifests may be stored by now
+	}
+	return true, doc.refusal
+}
+
+// lock returns the index of repository name, loaded and locked.
+func (g *Grants) lock(name string) *repoIndex {
+	g.mu.Lock()
+	r := g.names[name]
+	if r == nil {
+		r = newRepoIndex(g.readDocument)
+		g.names[name] = r
+	}
+	g.mu.Unlock()
+
+	r.mu.Lock()
+	r.linkUnread()
+	if r.loadedSize == 0 {
+		if err := g.load(name, r); err != nil {
+			g.log.Warn("cannot read the list of cached images", "err", err)
+		} else {
+			r.loadedSize = r.size
+		}
+	}
+	return r
+}
+
+// unlock unlocks r, and enforces maxGrants. A repository that alone exceeds the limit stays until it has doubled, so
+// that it is not loaded for every request.
+func (g *Grants) unlock(name string, r *repoIndex) {
+	defer r.mu.Unlock()
+	if r.size == r.countedSize {
+		return
+	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.walk(g.forName(name), root, 0)
+	if g.names[name] != r {
+		return
+	}
+	g.size += r.size - r.countedSize
+	r.countedSize = r.size
+	if r.size > max(maxGrants, 2*r.loadedSize) {
+		g.drop(name)
+	}
+	for other := range g.names {
+		if g.size <= maxGrants {
+			break
+		}
+		if other != name {
+			g.drop(other)
+		}
+	}
 }
 
-// forName returns the blobs that clients may read through the repository name, loading the list if necessary. The
-// caller holds mu.
-func (g *Grants) forName(name string) map[digest.Digest]grant {
-	if g.names == nil || g.size > maxGrants {
-		g.names, g.size = map[string]map[digest.Digest]grant{}, 0
-	}
-	m, known := g.names[name]
-	if !known {
-		m = map[digest.Digest]grant{}
-		g.names[name] = m
-		for _, root := range g.imagesOf(name) {
-			if err := g.walk(m, root, 0); err != nil {
-				g.log.Debug("cannot read a cached image", "digest", root.Digest, "err", err)
-			}
-		}
-	}
-	return m
+// drop removes a repository's index. The caller holds g.mu.
+func (g *Grants) drop(name string) {
+	g.size -= g.names[name].countedSize
+	delete(g.names, name)
 }
 
-// walk adds blob d to m, the blobs that clients may read. If d is a stored manifest or index, walk also adds the blobs
-// that it lists, recursively. depth is the nesting level of d, 0 for the pulled image itself.
-func (g *Grants) walk(m map[digest.Digest]grant, d image.Descriptor, depth int) error {
-	if _, known := m[d.Digest]; !known {
-		g.size++
+// load updates r from the stored records of repository name. The caller holds r.mu.
+func (g *Grants) load(name string, r *repoIndex) error {
+	roots, err := g.readImages(name)
+	if err == nil {
+		r.setPulled(roots)
 	}
-	m[d.Digest] = grant{desc: d, direct: depth <= 1 || m[d.Digest].direct}
-	if !image.IsManifest(d.MediaType) && !image.IsIndex(d.MediaType) || depth > image.MaxDepth || !hasBlob(g.deps.Blobs, d) {
-		return nil
-	}
-	b, err := g.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
-	if err != nil && !hasBlob(g.deps.Blobs, d) {
-		return nil // the blob was damaged; opening it downloads it again
-	}
-	if err != nil {
-		return err
-	}
-	doc, err := image.Parse(d.MediaType, b)
-	if err != nil {
-		return err
-	}
-	below := append([]image.Descriptor{}, doc.Manifests...)
-	if doc.Config != nil {
-		below = append(below, *doc.Config)
-	}
-	for _, l := range doc.Layers {
-		if !image.IsForeign(l.MediaType) {
-			below = append(below, l)
-		}
-	}
-	for _, c := range below {
-		c = image.Descriptor{MediaType: c.MediaType, Digest: c.Digest, Size: c.Size}
-		if err := g.walk(m, c, depth+1); err != nil {
-			return err
-		}
-	}
-	return nil
+	return err
 }
 
 // recordImage records in the store that an image was pulled under name.
@@ -158,9 +181,16 @@ func (g *Grants) recordImage(name string, root image.Descriptor) error {
 }
 
 // imagesOf returns the images that were pulled under a name, newest first.
-func (g *Grants) imagesOf(name string) (roots []image.Descriptor) {
+func (g *Grants) imagesOf(name string) []image.Descriptor {
+	r := g.lock(name)
+	defer g.unlock(name, r)
+	return slices.Clone(r.roots)
+}
+
+// readImages is like imagesOf, but reads the store.
+func (g *Grants) readImages(name string) (roots []image.Descriptor, err error) {
 	var records []TagRecord
-	err := g.deps.Store.Upstream().View(func(tx kv.Txn) error {
+	err = g.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for _, b := range tx.Each(ImageKey+name+"@", "") {
 			if a, err := DecodeTagRecord(b); err == nil {
 				records = append(records, a)
@@ -168,14 +198,11 @@ func (g *Grants) imagesOf(name string) (roots []image.Descriptor) {
 		}
 		return tx.Err()
 	})
-	if err != nil {
-		g.log.Warn("cannot read the list of cached images", "err", err)
-	}
 	slices.SortStableFunc(records, func(a, b TagRecord) int { return b.Checked.Compare(a.Checked) })
 	for _, r := range records {
 		roots = append(roots, r.Root)
 	}
-	return roots
+	return roots, err
 }
 
 // hasBlob reports whether a blob is stored with the expected size, and marks it as used.

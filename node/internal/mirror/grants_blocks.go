@@ -8,7 +8,6 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -23,25 +22,21 @@ func (g *Grants) BlockOf(name string, d digest.Digest) *authorlog.Block {
 	if b := cmp.Or(blocks.OfUpstream(name), blocks.Of(d.String())); b != nil {
 		return b
 	}
-	if b := blocks.OfBlob(d); b != nil && b.Kind == authorlog.BlockedImage && !g.isInUnblockedImage(name, d, 0) {
+	if b := blocks.OfBlob(d); b != nil && b.Kind == authorlog.BlockedImage && !g.isInUnblockedImage(name, d) {
 		return b
 	}
 	return nil
 }
 
 // isInUnblockedImage reports whether blob d belongs to an image that was pulled from repository name and is not on the
-// blocklist. depth is the recursion level, initially 0.
-func (g *Grants) isInUnblockedImage(name string, d digest.Digest, depth int) bool {
-	parents := g.IndexesWith(name, d)
-	for _, m := range g.ManifestsWith(name, d) {
-		parents = append(parents, m.Digest)
-	}
-	return depth <= image.MaxDepth && slices.ContainsFunc(parents, func(in digest.Digest) bool {
-		if g.deps.Blocks.Of(in.String()) != nil {
-			return false
-		}
-		b := g.deps.Blocks.OfBlob(in)
-		return b == nil || b.Kind != authorlog.BlockedImage || g.isInUnblockedImage(name, in, depth+1)
+// blocklist.
+func (g *Grants) isInUnblockedImage(name string, d digest.Digest) bool {
+	r := g.lock(name)
+	defer g.unlock(name, r)
+	isUnblocked := func(in *pulledDocument) bool { return g.deps.Blocks.Of(in.Digest.String()) == nil }
+	return slices.ContainsFunc(r.ancestors(d, isUnblocked), func(in *pulledDocument) bool {
+		b := g.deps.Blocks.OfBlob(in.Digest)
+		return b == nil || b.Kind != authorlog.BlockedImage
 	})
 }
 

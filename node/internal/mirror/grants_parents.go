@@ -10,7 +10,7 @@ import (
 
 // IndexesWith returns the indexes that were pulled as name (HOST/REPO) and list manifest d.
 func (g *Grants) IndexesWith(name string, d digest.Digest) (all []digest.Digest) {
-	for _, root := range g.pulledWith(name, func(doc *image.Document) bool { return containsDigest(doc.Manifests, d) }) {
+	for _, root := range g.pulledWith(name, d, image.IsIndex) {
 		all = append(all, root.Digest)
 	}
 	return all
@@ -18,7 +18,7 @@ func (g *Grants) IndexesWith(name string, d digest.Digest) (all []digest.Digest)
 
 // ManifestsWith returns the manifests that were pulled as name (HOST/REPO) and have d as their config or a layer.
 func (g *Grants) ManifestsWith(name string, d digest.Digest) []image.Descriptor {
-	return g.pulledWith(name, func(doc *image.Document) bool { return containsBlob(doc, d) })
+	return g.pulledWith(name, d, image.IsManifest)
 }
 
 func containsBlob(doc *image.Document, d digest.Digest) bool {
@@ -29,11 +29,13 @@ func containsDigest(all []image.Descriptor, d digest.Digest) bool {
 	return slices.ContainsFunc(all, func(one image.Descriptor) bool { return one.Digest == d })
 }
 
-// pulledWith returns the images pulled from repository name for whose top manifest or index holds returns true.
-func (g *Grants) pulledWith(name string, holds func(*image.Document) bool) (all []image.Descriptor) {
-	for _, root := range g.imagesOf(name) {
-		if doc, ok := g.storedDocument(root); ok && holds(doc) {
-			all = append(all, root)
+// pulledWith returns the documents of one kind that were pulled from repository name and list d, newest first.
+func (g *Grants) pulledWith(name string, d digest.Digest, isKind func(mediaType string) bool) (all []image.Descriptor) {
+	r := g.lock(name)
+	defer g.unlock(name, r)
+	for _, parent := range slices.Backward(r.parents[d]) {
+		if isKind(parent.MediaType) {
+			all = append(all, parent.Descriptor())
 		}
 	}
 	return all
@@ -41,13 +43,22 @@ func (g *Grants) pulledWith(name string, holds func(*image.Document) bool) (all 
 
 // storedDocument returns a manifest or an index, if it is stored and valid.
 func (g *Grants) storedDocument(d image.Descriptor) (*image.Document, bool) {
-	if !hasBlob(g.deps.Blobs, d) {
-		return nil, false
-	}
-	b, err := g.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
-	if err != nil {
+	b, err := g.readDocument(d)
+	if b == nil || err != nil {
 		return nil, false
 	}
 	doc, err := image.Parse(d.MediaType, b)
 	return doc, err == nil
+}
+
+// readDocument returns the bytes of a manifest or index, or nil if it is missing or damaged.
+func (g *Grants) readDocument(d image.Descriptor) ([]byte, error) {
+	if d.Size > image.MaxManifest || !hasBlob(g.deps.Blobs, d) {
+		return nil, nil
+	}
+	b, err := g.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
+	if err != nil && !hasBlob(g.deps.Blobs, d) {
+		return nil, nil // quarantined; opening it downloads it again
+	}
+	return b, err
 }

@@ -14,6 +14,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
 const grantsRepo = "registry.example/org/app"
@@ -200,4 +201,21 @@ func TestGrantsBoundUnknownNames(t *testing.T) {
 	if len(f.names) > most {
 		t.Errorf("%d repositories in memory, want at most %d", len(f.names), most)
 	}
+}
+
+// Every index lists all those below it, so the number of paths doubles with each.
+func TestGrantsBlockImageWithManyPaths(t *testing.T) {
+	f := newGrantsFixture(t)
+	all, parts := f.chain(1), []digest.Digest{f.blob(1).Digest}
+	for i := range 50 {
+		all, parts = append(all, f.index(all...)), append(parts, all[i].Digest)
+	}
+	f.must(f.pull(all...))
+	block := authorlog.Block{Kind: authorlog.BlockedImage, ID: all[len(all)-1].Digest.String()}
+	f.must(f.deps.Blocks.Put(authorlog.BlockRecord{Block: block, Parts: parts}))
+	if f.BlockOf(grantsRepo, parts[0]) == nil {
+		t.Error("the config of a blocked image is served")
+	}
+	f.must(f.pull(f.index(all[1])))
+	f.must(f.checkBlocked(grantsRepo, parts[0]))
 }

@@ -27,7 +27,7 @@ func checkLines(t *testing.T, file string, current []string) {
 	}
 }
 
-func readFile(t *testing.T, file string) []byte {
+func readFile(t testing.TB, file string) []byte {
 	t.Helper()
 	b, err := os.ReadFile(file)
 	if err != nil {

@@ -19,6 +19,7 @@ type Client struct {
 	machine     *Member
 	node        *Member // nil: it uses only the registry
 	program     string
+	listener    string // its address, unless it is the registry's
 	fallback    bool
 	user        string
 	ranges      int64
@@ -38,6 +39,14 @@ func (m *Member) Containerd() Client { return Client{machine: m, node: m, progra
 // Skopeo returns a client that pulls localhost:5000/NAME. It pings /v2/, gets the manifest by name, and downloads six
 // blobs at a time.
 func (m *Member) Skopeo() Client { return Client{machine: m, node: m, program: skopeo} }
+
+// Guest returns a client of the node's listener for [Guests].
+func (m *Member) Guest() Client {
+	return Client{machine: m, node: m, program: skopeo, listener: guestAddress}
+}
+
+// OnMirror uses the mirror's listener of the machine's own node, which needs [Serve].
+func (c Client) OnMirror() Client { c.listener = "127.0.0.1:5005"; return c }
 
 // WithFallback repeats at the registry each request that the node refuses, as containerd does by default.
 func (c Client) WithFallback() Client { c.fallback = true; return c }
@@ -119,6 +128,8 @@ func (c Client) String() string {
 		text += " without a node"
 	case c.node != c.machine:
 		text += " through " + c.node.name
+	case c.listener != "":
+		text += " at " + c.listener
 	case c.fallback:
 		text += " with fallback"
 	}

@@ -1,11 +1,17 @@
 package world
 
 import (
+	"archive/tar"
+	"bytes"
+	"crypto/rand"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 
 	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -16,6 +22,8 @@ type Image struct {
 	*testnet.Layout
 	// Name is HOST/REPO:TAG or AUTHOR/REPO:TAG, for clients and commands. The tag may have moved since.
 	Name string
+
+	infohashes []string // of its torrents, computed on first use
 }
 
 // ByDigest returns the image's name with its digest in place of the tag.
@@ -35,11 +43,32 @@ func (i *Image) Size() (total int64) {
 // Publish releases a new image as REPO:TAG of the member's author.
 func (m *Member) Publish(name string, layerSizes ...int64) *Image {
 	m.w.t.Helper()
-	l := m.w.build(testnet.Image{Layers: layerSizes})
+	return m.PublishImage(name, m.w.build(testnet.Image{Layers: layerSizes}))
+}
+
+// PublishImage is Publish for an existing image.
+func (m *Member) PublishImage(name string, l *testnet.Layout) *Image {
+	m.w.t.Helper()
 	p, err := m.API().Publish(m.w.t.Context(), api.PublishRequest{Source: "oci:" + l.Dir, As: "me/" + name}, nil)
 	m.w.must(err)
 	m.w.Logf("%s publishes %s as %.15s", m, name, l.Root.Digest)
 	return &Image{Layout: l, Name: p.Author + "/" + name}
+}
+
+// TarSize is about the size of an image of [World.BuildTar]. Smaller layers have no deltas.
+const TarSize = 1 << 20
+
+// BuildTar makes an image that is in no registry yet. Its layer is a tar, as deltas need. That lacks the trailer of
+// zeros, so samples work as for a compressed layer.
+func (w *World) BuildTar() *Image {
+	w.t.Helper()
+	var layer bytes.Buffer
+	archive := tar.NewWriter(&layer)
+	w.must(archive.WriteHeader(&tar.Header{Name: "data", Size: TarSize}))
+	_, err := io.CopyN(archive, rand.Reader, TarSize)
+	w.must(errors.Join(err, archive.Flush()))
+	blob := testnet.Blob{MediaType: ocispec.MediaTypeImageLayer, Data: layer.Bytes()}
+	return &Image{Layout: w.build(testnet.Image{Blobs: []testnet.Blob{blob}})}
 }
 
 // build makes an image, and remembers its bytes. Without a seed, it gets one that no other image has.
@@ -48,13 +77,18 @@ func (w *World) build(spec testnet.Image) *testnet.Layout {
 	if w.images++; spec.Seed == 0 {
 		spec.Seed = w.images << 32
 	}
-	l := spec.Lay(w.t)
+	return w.Load(spec.Lay(w.t)).Layout
+}
+
+// Load remembers the bytes of an image, so that registries and clients can use it.
+func (w *World) Load(l *testnet.Layout) *Image {
+	w.t.Helper()
 	for d := range l.Blobs {
 		b, err := os.ReadFile(l.Path(d))
 		w.must(err)
 		w.blobs.Store(d, b)
 	}
-	return l
+	return &Image{Layout: l}
 }
 
 // blob returns the bytes of a blob, or nil if the world did not build it.
@@ -69,7 +103,7 @@ func shortName(name string) string {
 	if repo, d, ok := strings.Cut(name, "@"); ok {
 		name = fmt.Sprintf("%s@%.15s", repo, d)
 	}
-	return withoutHost(name)
+	return strings.TrimPrefix(name, RegistryName+"/")
 }
 
 // splitName splits an image's name before its tag or digest.

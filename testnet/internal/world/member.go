@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"github.com/dockchains/dockchain/ledger/quota"
@@ -16,6 +17,7 @@ import (
 )
 
 const (
+	guestAddress   = "127.0.0.1:8080"
 	peerPort       = 4747
 	peerAckTimeout = 12 * time.Second // package p2p sets this on real sockets
 )
@@ -26,11 +28,12 @@ type Member struct {
 	Config node.Config // changes apply at the next start
 	Node   *node.Node  // nil while it is stopped
 
-	w      *World
-	name   string
-	lan    int
-	cancel context.CancelFunc
-	done   chan error
+	w         *World
+	name      string
+	lan       int
+	cancel    context.CancelFunc
+	done      chan error
+	loggedOut atomic.Bool
 }
 
 func (w *World) addMember(lan int, settings []Setting) *Member {
@@ -68,13 +71,35 @@ func (w *World) addMember(lan int, settings []Setting) *Member {
 	return m
 }
 
+// Machine adds a machine that has only clients. See [Client.Through].
+func (w *World) Machine() *Member {
+	w.machines++
+	host := w.t.Network.AddHost(fmt.Sprint("10.254.0.", w.machines), simnet.Link{Latency: 250 * time.Microsecond})
+	return &Member{Host: host, w: w, name: fmt.Sprint("runner", w.machines)}
+}
+
+// LogOut removes the node's [Login], as "docker logout" does.
+func (m *Member) LogOut() {
+	m.w.Logf("%s logs out", m)
+	m.loggedOut.Store(true)
+}
+
 // String returns the machine's name: m0, m1 and so on.
 func (m *Member) String() string { return m.name }
 
 // Start starts a stopped node. As after a reboot, it has not met its site yet: see [Site.AwaitMembers].
 func (m *Member) Start() {
 	m.w.t.Helper()
-	n, err := node.New(m.Config, m.w.logger(m.name))
+	cfg := m.Config
+	if login := cfg.Upstream.Credentials; login != nil {
+		cfg.Upstream.Credentials = func(host string) (string, string) {
+			if m.loggedOut.Load() {
+				return "", ""
+			}
+			return login(host)
+		}
+	}
+	n, err := node.New(cfg, m.w.logger(m.name))
 	m.w.must(err)
 	m.w.Logf("%s starts as %s", m, n.Host().ID())
 	ctx, cancel := context.WithCancel(context.Background())

@@ -57,6 +57,14 @@ func (p *Pull) Status() int {
 	return 0
 }
 
+// Challenge returns the WWW-Authenticate header with which the pull failed, or "".
+func (p *Pull) Challenge() string {
+	if refusal, ok := errors.AsType[*statusError](p.Wait().Err); ok {
+		return refusal.challenge
+	}
+	return ""
+}
+
 // String describes a finished pull.
 func (p *Pull) String() string {
 	took := p.Took.Round(time.Millisecond)

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"crypto/tls"
 	"encoding/pem"
 	"log/slog"
 	"maps"
@@ -20,23 +21,28 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/simnet"
 )
 
-// RegistryName is the registry's DNS name. The certificate of httptest is valid for it.
-const RegistryName = "registry.example.com"
+// RegistryName is the DNS name of the first registry, which has a public address.
+const RegistryName = "registry" + domain
 
-// A Registry serves HTTPS at a public address, 10 ms away. Its methods take names with or without its host.
+// domain ends the names for which the certificate of httptest is valid.
+const domain = ".example.com"
+
+// A Registry serves HTTPS, 10 ms away. Its methods take names with or without its host.
 type Registry struct {
+	Name string
 	Host *simnet.Host
 
 	w           *World
 	server      *http.Server
 	certificate []byte // PEM
 
-	mu       sync.Mutex
-	repos    map[string]*repository
-	tokens   map[string]token
-	faults   []*Interceptor
-	sent     map[digest.Digest]int64
-	requests []string
+	mu         sync.Mutex
+	repos      map[string]*repository
+	tokens     map[string]token
+	faults     []*Interceptor
+	sent       map[digest.Digest]int64
+	requests   []string
+	needsToken bool // also for public repositories
 }
 
 type repository struct {
@@ -48,9 +54,11 @@ type repository struct {
 
 func registryLink() simnet.Link { return simnet.Link{Latency: 10 * time.Millisecond, Bandwidth: 125e6} }
 
-func newRegistry(w *World) *Registry {
+// AddRegistry starts an empty registry. Its name must end in .example.com.
+func (w *World) AddRegistry(name, ip string) *Registry {
 	r := &Registry{
-		Host:   w.t.Network.AddHost("203.0.113.1", registryLink(), RegistryName),
+		Name:   name,
+		Host:   w.t.Network.AddHost(ip, registryLink(), name),
 		w:      w,
 		repos:  map[string]*repository{},
 		tokens: map[string]token{},
@@ -60,14 +68,15 @@ func newRegistry(w *World) *Registry {
 	w.must(err)
 	r.server = &http.Server{
 		Handler:  http.HandlerFunc(r.serve),
-		ErrorLog: slog.NewLogLogger(w.logger("registry").Handler(), slog.LevelDebug),
+		ErrorLog: slog.NewLogLogger(w.logger(strings.TrimSuffix(name, domain)).Handler(), slog.LevelDebug),
 	}
-	s := &httptest.Server{Listener: l, Config: r.server}
+	s := &httptest.Server{Listener: l, Config: r.server, TLS: &tls.Config{ClientAuth: tls.RequestClientCert}}
 	s.StartTLS()
 	r.certificate = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})
-	dir := filepath.Join(r.certDir(), RegistryName)
+	dir := filepath.Join(r.certDir(), name)
 	w.must(os.MkdirAll(dir, 0o700))
 	w.must(os.WriteFile(filepath.Join(dir, "ca.crt"), r.certificate, 0o600))
+	w.registries = append(w.registries, r)
 	return r
 }
 
@@ -90,7 +99,7 @@ func (r *Registry) Tag(name string, img *Image) *Image {
 		repo.tags[tag] = img.Root.Digest
 		maps.Copy(repo.blobs, img.Blobs)
 	})
-	return &Image{Layout: img.Layout, Name: RegistryName + "/" + withoutHost(name)}
+	return &Image{Layout: img.Layout, Name: r.Name + "/" + withoutHost(name)}
 }
 
 // DeleteTag deletes REPO:TAG. Its image stays available by digest.
@@ -116,7 +125,15 @@ func (r *Registry) update(name string, f func(repo *repository, tag string)) {
 	f(r.repos[repo], tag)
 }
 
-func withoutHost(name string) string { return strings.TrimPrefix(name, RegistryName+"/") }
+// hostOf returns the registry in an image's name, or "".
+func hostOf(name string) string {
+	if host, _, _ := strings.Cut(name, "/"); strings.HasSuffix(host, domain) {
+		return host
+	}
+	return ""
+}
+
+func withoutHost(name string) string { return strings.TrimPrefix(name, hostOf(name)+"/") }
 
 // BytesSent returns how many bytes of img the registry has written to its connections.
 func (r *Registry) BytesSent(img *Image) (total int64) {

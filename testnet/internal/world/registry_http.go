@@ -66,7 +66,8 @@ func (r *Registry) handlerFor(req *http.Request) http.HandlerFunc {
 		return r.serveToken
 	case req.URL.Path == "/v2/" && valid:
 		return jsonHandler(struct{}{})
-	case req.URL.Path == "/v2/", repo.private && !(valid && slices.Contains(repo.users, token.user)):
+	case req.URL.Path == "/v2/", r.needsToken && !valid,
+		repo.private && !(valid && slices.Contains(repo.users, token.user)):
 		return errorHandler(http.StatusUnauthorized)
 	case kind == "tags" && repo.tags != nil:
 		return jsonHandler(map[string]any{"name": name, "tags": slices.Sorted(maps.Keys(repo.tags))})
@@ -137,7 +138,7 @@ func writeError(w http.ResponseWriter, req *http.Request, status int) {
 	switch status {
 	case http.StatusUnauthorized:
 		code = "UNAUTHORIZED"
-		challenge := fmt.Sprintf(`Bearer realm="https://%s/token",service=%[1]q`, RegistryName)
+		challenge := fmt.Sprintf(`Bearer realm="https://%s/token",service=%[1]q`, req.Host)
 		if repo != "" {
 			challenge += fmt.Sprintf(`,scope="repository:%s:pull"`, repo)
 		}

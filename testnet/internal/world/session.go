@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -24,6 +25,7 @@ import (
 type session struct {
 	Client
 	pull      *Pull
+	registry  string
 	ref       string // the tag or digest
 	http      *http.Client
 	endpoints []endpoint // in the order of asking
@@ -41,21 +43,24 @@ func newSession(c Client, p *Pull, name string) *session {
 		DialContext:     sockets.DialFunc(c.machine.Host, net.Dialer{}),
 		TLSClientConfig: &tls.Config{RootCAs: roots},
 	}}}
+	s.registry = cmp.Or(hostOf(name), RegistryName)
 	if c.node != nil {
 		e := endpoint{server: "http://127.0.0.1:5000", repo: repo}
 		if c.node != c.machine {
 			e.server = fmt.Sprintf("http://%s:5000", c.node.Host.IP())
+		} else if c.listener != "" {
+			e.server = "http://" + c.listener
 		} else if ca, err := os.ReadFile(c.node.Config.RegistryCA); err == nil {
 			roots.AppendCertsFromPEM(ca)
 			e.server = "https://127.0.0.1:5000"
 		}
 		if c.program == containerd && repo != withoutHost(repo) {
-			e.repo, e.query = withoutHost(repo), "?ns="+RegistryName
+			e.repo, e.query = withoutHost(repo), "?ns="+s.registry
 		}
 		s.endpoints = append(s.endpoints, e)
 	}
 	if c.node == nil || c.fallback {
-		s.endpoints = append(s.endpoints, endpoint{server: "https://" + RegistryName, repo: withoutHost(repo)})
+		s.endpoints = append(s.endpoints, endpoint{server: "https://" + s.registry, repo: withoutHost(repo)})
 	}
 	return s
 }
@@ -101,7 +106,7 @@ func (s *session) newToken(ctx context.Context) (string, error) {
 	if s.user != "" {
 		login.SetBasicAuth(s.user, password)
 	}
-	res, err := s.send(ctx, http.MethodGet, "https://"+RegistryName+"/token", login.Header)
+	res, err := s.send(ctx, http.MethodGet, "https://"+s.registry+"/token", login.Header)
 	if err != nil {
 		return "", err
 	}

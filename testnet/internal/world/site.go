@@ -23,15 +23,33 @@ func Quota(bytes int64) Setting { return func(cfg *node.Config) { cfg.Storage.Qu
 // Zone sets the availability zone.
 func Zone(name string) Setting { return func(cfg *node.Config) { cfg.Site.Zone = name } }
 
-// Login gives the node a user's login at the registry.
-func Login(user string) Setting {
+// Login gives the node a user's login at the given registries, or else at all.
+func Login(user string, at ...*Registry) Setting {
 	return func(cfg *node.Config) {
-		cfg.Upstream.Credentials = func(string) (string, string) { return user, password }
+		cfg.Upstream.Credentials = func(host string) (string, string) {
+			if len(at) > 0 && !slices.ContainsFunc(at, func(r *Registry) bool { return r.Name == host }) {
+				return "", ""
+			}
+			return user, password
+		}
 	}
 }
 
 // ClientLogins lets clients pull with their own logins, over TLS.
 func ClientLogins(cfg *node.Config) { cfg.RegistryCA = cfg.Home + ".crt" }
+
+// Serve lets all machines in 10.0.0.0/8 pull through the node. It also starts the mirror's listener.
+func Serve(cfg *node.Config) { cfg.Serve = []string{"10.0.0.0/8"} }
+
+// Guests shows guests the node's releases, and what it has cached of these registries.
+func Guests(show ...*Registry) Setting {
+	return func(cfg *node.Config) {
+		cfg.Guests = node.GuestsConfig{Name: guestAddress, Listen: guestAddress, Contact: "abuse@example.com", Pulls: -1}
+		for _, r := range show {
+			cfg.Guests.Show = append(cfg.Guests.Show, r.Name+"/*")
+		}
+	}
+}
 
 // NoSecret makes the node a mere neighbour on the site's local network.
 func NoSecret(cfg *node.Config) { cfg.Site.Name, cfg.Site.SecretFile = "", "" }

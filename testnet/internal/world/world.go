@@ -29,15 +29,17 @@ import (
 type World struct {
 	Registry *Registry
 
-	t       *sim.T
-	dir     string
-	began   time.Time
-	log     *os.File
-	members Site
-	lans    int
-	images  uint64
-	blobs   sync.Map // the bytes of all images, by digest
-	pulls   sync.WaitGroup
+	t          *sim.T
+	dir        string
+	began      time.Time
+	log        *os.File
+	members    Site
+	registries []*Registry
+	machines   int
+	lans       int
+	images     uint64
+	blobs      sync.Map // the bytes of all images, by digest
+	pulls      sync.WaitGroup
 }
 
 // New returns a world with an empty registry. It ends with the scenario.
@@ -49,7 +51,7 @@ func New(t *sim.T) *World {
 	w.must(err)
 	w.log, err = os.Create(filepath.Join(w.dir, "nodes.log"))
 	w.must(err)
-	w.Registry = newRegistry(w)
+	w.Registry = w.AddRegistry(RegistryName, "203.0.113.1")
 	t.Cleanup(w.close)
 	return w
 }
@@ -61,7 +63,9 @@ func (w *World) close() {
 		m.shutDown()
 		w.must(os.RemoveAll(m.Config.Home))
 	}
-	w.must(w.Registry.server.Close())
+	for _, r := range w.registries {
+		w.must(r.server.Close())
+	}
 	for _, line := range w.logLines("panic") {
 		w.t.Errorf("a node logged: %s", line)
 	}

@@ -1,0 +1,89 @@
+package main_test
+
+// The table of docs/privacy.md. One node, the holder, gets an image in each way, and every requester asks for each.
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dockchains/dockchain/internal/testenv"
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+	"github.com/dockchains/dockchain/testnet/internal/world"
+)
+
+// The cells of the table, besides n/a.
+const (
+	always     = "yes"   // gets the image from the holder, also in an outage
+	afterCheck = "check" // the same, once the registry has agreed
+	never      = "-"     // gets no byte, under any name
+)
+
+// A wayIn is a row of the table.
+type wayIn struct {
+	cells string // in the order of waysOut
+	name  string
+	enter func(*accessLab) *world.Image
+}
+
+var waysIn = []wayIn{
+	// local, login, user, mount, served, guest, share, neighbour, member, member with login, stranger
+	{"yes yes   yes -   yes   yes   yes yes yes yes   -  ", "a public registry", inPublic},
+	{"yes yes   yes -   yes   yes   yes yes yes yes   -  ", "the same, logged in", inPublicWithLogin},
+	{"yes yes   yes -   check check yes yes yes yes   -  ", "a neighbour", inFromNeighbour},
+	{"yes yes   yes -   -     -     yes -   yes yes   -  ", "a private address", inIntranet},
+	{"yes yes   yes -   yes   yes   yes -   yes yes   -  ", "the same, opened by you", inServedIntranet},
+	{"yes yes   -   -   -     -     -   -   -   check -  ", "the node's login", inNodeLogin},
+	{"yes yes   -   -   -     -     -   -   -   check -  ", "the same, via a member", inFromMember},
+	{"-   check -   -   -     -     -   -   -   check -  ", "a client's login", inClientLogin},
+	{"-   check -   -   -     -     -   -   -   check -  ", "containerd's store", inContainerd},
+	{"yes yes   yes yes -     -     -   -   -   -     -  ", "a push", inPush},
+	{"yes yes   yes -   yes   yes   n/a yes yes yes   yes", "a public release", inRelease},
+	{"yes yes   yes -   -     -     -   -   -   -     -  ", "a private network", inPrivateRelease},
+}
+
+var waysOut = []string{
+	"local", "local with login", "user", "mount", "served", "guest", "share",
+	"neighbour", "member", "member with login", "stranger",
+}
+
+func (in wayIn) cell(out string) string { return strings.Fields(in.cells)[slices.Index(waysOut, out)] }
+
+func TestAccessTable(t *testing.T) {
+	t.Parallel()
+	for setup, tt := range map[holderSetup]struct{ atFirst, afterRestart registryState }{
+		defaultHolder:  {registriesUp, registriesDown},
+		relayingHolder: {registriesDown, registriesUp},
+		privateHolder:  {registriesUp, registriesDown},
+	} {
+		t.Run(string(setup), func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				l := newAccessLab(t, setup)
+				l.inStates("at first", tt.atFirst, l.askAll)
+				l.holder.Restart()
+				l.inStates("after a restart", tt.afterRestart, l.askAll)
+				l.restartWith(func(cfg *node.Config) { cfg.RegistryCA, cfg.LoginsFor = "", "none" })
+				l.inStates("with --logins-for none", tt.atFirst, func() { l.askClient("user", l.holder.Skopeo()) })
+				l.shareAll() // last, because it makes images public
+			})
+		})
+	}
+}
+
+func TestAccessTableIsInManual(t *testing.T) {
+	t.Parallel()
+	want := fmt.Sprintf("| came from | %s |\n|---|%s\n", strings.Join(waysOut, " | "), strings.Repeat("---|", len(waysOut)))
+	for _, in := range waysIn {
+		want += fmt.Sprintf("| %s | %s |\n", in.name, strings.Join(strings.Fields(in.cells), " | "))
+	}
+	page, err := os.ReadFile(testenv.ModulePath("docs", "privacy.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(page), "\n\n"+want+"\n") {
+		t.Errorf("docs/privacy.md lacks this table:\n%s", want)
+	}
+}

@@ -3,9 +3,11 @@ package imageio
 import (
 	"context"
 	"errors"
+	"os"
+
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -97,13 +99,15 @@ func OpenEngine(ctx context.Context) (e *engine.Engine, err error) {
 	return e, err
 }
 
-// openForExport is like OpenEngine, but takes the blobs that Docker lacks from store or from the image's registry.
-func openForExport(ctx context.Context, store *blobs.Store, registries *upstream.Client) (*engine.Engine, error) {
+// openForExport is like OpenEngine, but takes the blobs that Docker lacks from local or from the image's registry.
+func openForExport(
+	ctx context.Context, local func(digest.Digest) (*os.File, error), registries *upstream.Client,
+) (*engine.Engine, error) {
 	e, err := OpenEngine(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return e.WithFallback(transport.Fallback{Local: store.Open, Registries: registries}), nil
+	return e.WithFallback(transport.Fallback{Local: local, Registries: registries}), nil
 }
 
 // classifiedError adds an errdefs sentinel to an error without changing its message.

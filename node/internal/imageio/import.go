@@ -45,29 +45,31 @@ func (im importer) fromLayout(
 	ctx context.Context, ref string, req images.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, dir, name := resolvePath(ctx, ref)
-	root, err := transport.ReadLayout(ctx, dir, name, im.blobs, report)
+	dst := images.NewImportStore(im.blobs, req)
+	root, err := transport.ReadLayout(ctx, dir, name, dst, report)
 	if err != nil {
 		return root, err
 	}
-	return root, attachLayout(ctx, dir, root, im.blobs, req)
+	return root, attachLayout(ctx, dir, root, dst, req)
 }
 
 func (im importer) fromOCIArchive(
 	ctx context.Context, ref string, req images.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, path, name := resolvePath(ctx, ref)
-	root, err := transport.ReadArchive(ctx, path, name, im.blobs, report)
+	dst := images.NewImportStore(im.blobs, req)
+	root, err := transport.ReadArchive(ctx, path, name, dst, report)
 	if err != nil {
 		return root, err
 	}
-	return root, attachLayout(ctx, path, root, im.blobs, req)
+	return root, attachLayout(ctx, path, root, dst, req)
 }
 
 func (im importer) fromDockerArchive(
-	ctx context.Context, ref string, _ images.PublishRequest, report progressFunc,
+	ctx context.Context, ref string, req images.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, path, name := resolvePath(ctx, ref)
-	return transport.ReadArchive(ctx, path, name, im.blobs, report)
+	return transport.ReadArchive(ctx, path, name, images.NewImportStore(im.blobs, req), report)
 }
 
 func (im importer) fromBlobs(
@@ -80,7 +82,7 @@ func (im importer) fromRegistry(
 	ctx context.Context, ref string, req images.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	opts := transport.RegistryOptions{Insecure: req.Insecure, Upstream: im.registries, Attach: registryAttachFunc(req)}
-	return transport.ReadRegistry(ctx, ref, opts, im.blobs, report)
+	return transport.ReadRegistry(ctx, ref, opts, images.NewImportStore(im.blobs, req), report)
 }
 
 func (im importer) fromEngine(
@@ -90,12 +92,16 @@ func (im importer) fromEngine(
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	e, err := openForExport(ctx, im.blobs, im.registries)
+	dst := images.NewImportStore(im.blobs, req)
+	e, err := openForExport(ctx, dst.Borrow, im.registries)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
 	defer e.Close()
-	root, err := e.ImportFor(ctx, ref, platform, im.blobs, report)
+	root, err := e.ImportFor(ctx, ref, platform, dst, report)
+	if err == nil {
+		err = dst.CheckBorrowed(ctx, root)
+	}
 	if errors.Is(err, engine.ErrNoSuchImage) {
 		err = fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
 	}
@@ -127,7 +133,7 @@ func registryAttachFunc(req images.PublishRequest) *transport.Attach {
 
 // attachLayout imports the attachments of root from the layout at path, if req wants them.
 func attachLayout(
-	ctx context.Context, path string, root image.Descriptor, b *blobs.Store, req images.PublishRequest,
+	ctx context.Context, path string, root image.Descriptor, b transport.Blobs, req images.PublishRequest,
 ) error {
 	if attach := attachFunc(req); attach != nil {
 		return transport.AttachLayout(ctx, path, root, b, attach)

@@ -80,7 +80,7 @@ func (r Reader) fromRegistry(
 }
 
 func (r Reader) fromEngine(ctx context.Context, ref string, report progressFunc) (trustpolicy.Image, error) {
-	e, err := openForExport(ctx, r.blobs, r.registries)
+	e, err := openForExport(ctx, r.blobs.Open, r.registries)
 	if err != nil {
 		return trustpolicy.Image{}, err
 	}
@@ -119,7 +119,7 @@ func engineResult(img engine.Image, p transport.Passed, err error) trustpolicy.I
 
 // ReadEngine hashes every image in the Docker Engine, and calls found for each.
 func (r Reader) ReadEngine(ctx context.Context, report func(done, total int64), found func(trustpolicy.Image)) error {
-	e, err := openForExport(ctx, r.blobs, r.registries)
+	e, err := openForExport(ctx, r.blobs.Open, r.registries)
 	if err != nil {
 		return err
 	}

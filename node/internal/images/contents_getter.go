@@ -25,7 +25,7 @@ const (
 // A documentGetter reads the manifests and configs of one image from disk or from peers. It keeps fetched ones only in
 // memory.
 type documentGetter struct {
-	seeder   *Seeder
+	stored   image.Getter
 	peers    *peers.Peers
 	net      peers.Network // the peer-to-peer network; nil if the node is offline
 	ih       metainfo.Infohash
@@ -40,7 +40,7 @@ func (d *documentGetter) get(ctx context.Context, want image.Descriptor) ([]byte
 	if b, err := d.fetched.Get(ctx, want); err == nil {
 		return b, nil
 	}
-	if b, err := d.seeder.ReadBlob(want.Digest, image.MaxManifest); err == nil {
+	if b, err := d.stored(ctx, want); err == nil {
 		return b, nil
 	}
 	if want.Size > d.budget {

@@ -88,14 +88,16 @@ type Layer struct {
 
 // Read describes the contents of an image in the local catalog. It fetches missing manifests and configs from peers.
 func (r *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Contents, error) {
-	root, ih, err := r.find(ctx, req.Target)
+	release, err := r.find(ctx, req.Target)
 	if err != nil {
 		return Contents{}, err
 	}
-	docs := &documentGetter{
-		seeder: r.deps.Seeder, peers: r.deps.Peers, net: r.deps.Net,
-		ih: ih, budget: MaxContentsBytes,
+	ih, err := infohashOf(release)
+	if err != nil {
+		return Contents{}, err
 	}
+	root := image.Descriptor{MediaType: release.Image.MediaType, Digest: release.Image.Digest, Size: release.Image.Size}
+	docs := r.documentsOf(release, ih)
 	out := Contents{}
 	if image.IsIndex(root.MediaType) {
 		if out.Platforms, err = docs.platforms(ctx, root); err != nil {
@@ -107,6 +109,12 @@ func (r *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Content
 		return out, err
 	}
 	return out, r.describe(ctx, &out, m, docs)
+}
+
+// documentsOf returns a getter of the manifests and configs of release, whose infohash is ih.
+func (r *ContentsReader) documentsOf(release *ledger.Release, ih metainfo.Infohash) *documentGetter {
+	stored := r.deps.Seeder.documentsBehind(r.deps.Seeder.gateOf(release))
+	return &documentGetter{stored: stored, peers: r.deps.Peers, net: r.deps.Net, ih: ih, budget: MaxContentsBytes}
 }
 
 // choosePlatform returns the manifest of image root for platform. An empty platform means this machine's platform, or
@@ -158,54 +166,45 @@ func (r *ContentsReader) describe(ctx context.Context, out *Contents, m image.De
 	return nil
 }
 
-// find looks up the root descriptor and infohash of target in the local logs. target names a release, or is the magnet
-// link of a shared upstream image.
-func (r *ContentsReader) find(
-	ctx context.Context, target string,
-) (root image.Descriptor, ih metainfo.Infohash, err error) {
+// find looks up target in the local logs. target names a release, or is the magnet link of a shared upstream image.
+func (r *ContentsReader) find(ctx context.Context, target string) (*ledger.Release, error) {
 	t, err := r.deps.Catalog.MovedTarget(target)
 	if err != nil {
-		return root, ih, err
+		return nil, err
 	}
 	records, err := r.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
-		return root, ih, err
+		return nil, err
 	}
 	if len(records) > 0 {
-		root, err = r.releaseRoot(ctx, records[0])
-		if err == nil {
-			ih, err = metainfo.ParseInfohash(records[0].Infohash)
-		}
-		return root, ih, err
+		return r.releaseOf(ctx, records[0])
 	}
 	if t.Magnet != nil {
 		sharers, _, err := r.deps.Catalog.Shares.Of(t.Infohash())
 		if err != nil {
-			return root, ih, err
+			return nil, err
 		}
 		if len(sharers) > 0 {
-			d := sharers[0].Image
-			return image.Descriptor{MediaType: d.MediaType, Digest: d.Digest, Size: d.Size}, t.Magnet.Infohash, nil
+			return &sharers[0].Release, nil
 		}
 	}
-	return root, ih, r.deps.Catalog.NotFoundError(t)
+	return nil, r.deps.Catalog.NotFoundError(t)
 }
 
-// releaseRoot returns the root descriptor of a release. It reads the log, because rec lacks the descriptor's size.
-func (r *ContentsReader) releaseRoot(ctx context.Context, rec index.Record) (image.Descriptor, error) {
+// releaseOf reads the release that rec summarizes from the log.
+func (r *ContentsReader) releaseOf(ctx context.Context, rec index.Record) (*ledger.Release, error) {
 	p, err := r.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
 	if err != nil {
-		return image.Descriptor{}, err
+		return nil, err
 	}
 	e, _, err := p.Verify()
 	if err != nil {
-		return image.Descriptor{}, err
+		return nil, err
 	}
 	if e.Release == nil {
-		return image.Descriptor{}, fmt.Errorf("entry %d of %s is not a release", rec.Index, rec.Author)
+		return nil, fmt.Errorf("entry %d of %s is not a release", rec.Index, rec.Author)
 	}
-	desc := e.Release.Image
-	return image.Descriptor{MediaType: desc.MediaType, Digest: desc.Digest, Size: desc.Size}, nil
+	return e.Release, nil
 }
 
 // Discover queries peers for an unknown image, such as a pasted magnet link. It syncs the author's log, which adds the
@@ -225,7 +224,7 @@ func (r *ContentsReader) Discover(ctx context.Context, target string) error {
 		return t.WrapNotFound(err)
 	}
 	for ctx.Err() == nil {
-		if _, _, err := r.find(ctx, target); !errdefs.IsNotFound(err) {
+		if _, err := r.find(ctx, target); !errdefs.IsNotFound(err) {
 			return err
 		}
 		hedge := peers.Hedge{Candidates: slices.Values(r.deps.Net.Connected()), Delay: peers.HedgeDelay}
@@ -233,7 +232,7 @@ func (r *ContentsReader) Discover(ctx context.Context, target string) error {
 			if err := r.deps.Syncer.CatchUpOnDemand(ctx, c.Author, p); err != nil {
 				r.log.Debug("cannot sync the log of an image's author", "peer", p, "err", err)
 			}
-			_, _, err := r.find(ctx, target)
+			_, err := r.find(ctx, target)
 			return struct{}{}, err
 		})
 		if err == nil {

@@ -212,6 +212,7 @@ func (d *download) fetchDocuments(ctx context.Context, c *Candidate, m image.Tor
 	for _, b := range m.Blobs {
 		listed[b.Digest] = b
 	}
+	stored := d.fetcher.deps.Seeder.documentsBehind(d.fetcher.deps.Seeder.ReleaseGate(m.Blobs))
 	get := func(ctx context.Context, want image.Descriptor) ([]byte, error) {
 		b, ok := listed[want.Digest]
 		if !ok {
@@ -220,7 +221,7 @@ func (d *download) fetchDocuments(ctx context.Context, c *Candidate, m image.Tor
 		if err := d.fetchBlob(ctx, b); err != nil {
 			return nil, &fetchError{want.Digest, err}
 		}
-		return d.fetcher.deps.Seeder.ReadDocument(ctx, want)
+		return stored(ctx, want)
 	}
 	img, err := image.Walk(ctx, RootOf(m), get)
 	var fetching *fetchError

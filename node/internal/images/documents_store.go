@@ -111,7 +111,9 @@ func (r *Documents) load(kind *DocumentKind, author ledger.AuthorID, image, docu
 		}
 		return r.restore(kind, author, image, document)
 	}
-	b, err := r.deps.Seeder.ReadBlob(document, kind.limit)
+	// Only save writes the record, and only with the document's bytes in hand.
+	saved := r.deps.Seeder.gateTo(func(_ context.Context, d digest.Digest) bool { return string(d) == string(noted) })
+	b, err := r.deps.Seeder.readVerified(openFor(context.Background(), saved, stranger), document, kind.limit)
 	return b, ignoreMissing(err)
 }
 

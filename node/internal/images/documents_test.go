@@ -29,6 +29,7 @@ func newTestSeeder(t testing.TB, l *authorlogtest.Logs) *Seeder {
 		Me:        l.Me,
 		Store:     l.Store,
 		Blobs:     l.Blobs,
+		Origins:   l.Transfers.Origins,
 		Ledger:    l.Ledger,
 		Validator: l.Validator,
 		Catalog:   l.Catalog,

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -92,7 +93,8 @@ func (d *download) fetchTorrentMap(ctx context.Context, c *Candidate) (image.Tor
 		return image.TorrentMap{}, "", err
 	}
 	m, err := d.fetcher.deps.Seeder.ReadMap(want.Digest)
-	if err == nil && (m.Infohash != c.Release.Infohash || m.Image.Digest != c.Release.Image.Digest || m.Size != c.Release.Size) {
+	matches := m.Infohash == c.Release.Infohash && m.Image.Digest == c.Release.Image.Digest && m.Size == c.Release.Size
+	if err == nil && !matches || errors.Is(err, image.ErrBadManifest) { // the parser's error may quote a private blob
 		err = errors.New("it does not describe the released image")
 	}
 	if err != nil {
@@ -177,7 +179,7 @@ func (d *download) fetchBlob(ctx context.Context, b image.TorrentBlob) error {
 		partial.MarkComplete()
 		return nil
 	}
-	if err := d.fetcher.deps.Transfers.ClaimForRelease(b.Digest); err != nil {
+	if err := d.fetcher.claimPartial(b.Digest); err != nil {
 		return errdefs.SpaceError(err)
 	}
 	switch {
@@ -196,6 +198,17 @@ func (d *download) fetchBlob(ctx context.Context, b image.TorrentBlob) error {
 		err = d.fetcher.deps.Transfers.Origins.ForgetPartial(b.Digest)
 	}
 	return err
+}
+
+// claimPartial prepares the partial file of blob d for a release. It deletes private bytes, because the author chooses
+// the hashes with which they would be compared, and sees what matched.
+func (f *Fetcher) claimPartial(d digest.Digest) error {
+	if o, ok := f.deps.Transfers.Origins.OfPartial(d); ok && o.Scope < access.Network {
+		if err := f.deps.Blobs.DropPartial(d); err != nil {
+			return err
+		}
+	}
+	return f.deps.Transfers.ClaimForRelease(d)
 }
 
 // countLocal reports a blob that was already on disk as complete, and adds it to the statistics once.

@@ -22,11 +22,16 @@ const hedgeRate = 16 << 10
 
 // fetchDirect downloads a small blob with a single request, trying peers until one has it or ctx ends.
 func (d *download) fetchDirect(ctx context.Context, want digest.Digest, size int64) error {
+	return d.fetchDirectUnless(ctx, want, size, func() bool { return d.hasBlob(want, size) })
+}
+
+// fetchDirectUnless downloads a small blob, even a stored one, unless isHere returns true first.
+func (d *download) fetchDirectUnless(ctx context.Context, want digest.Digest, size int64, isHere func() bool) error {
 	hedge, release := d.holders.Hedge(d.holders.All, peers.HedgeDelay+time.Duration(size)*time.Second/hedgeRate)
 	defer release()
 	externalDone := d.external.done
 	var last error
-	for !d.hasBlob(want, size) {
+	for !isHere() {
 		doc, err := peers.First(ctx, hedge, func(ctx context.Context, p peer.ID) (docfetch.Document, error) {
 			return d.requestBlob(ctx, p, want, size)
 		})

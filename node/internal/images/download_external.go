@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -177,7 +178,7 @@ func (d *download) fetchImageTorrent(
 		Infohash: d.ih, Name: image.LayoutName(root), Size: c.Release.Size,
 		Partial: d.partialPath(), Public: true, MorePeers: more, LeastRate: minRate,
 		Addrs: link.Peers, Trackers: link.Trackers, WebSeeds: link.WebSeeds,
-		Check: func(info []byte) error { return d.prefill(ctx, info) },
+		Check: func(info []byte) error { return d.prefill(ctx, d.fetcher.deps.Seeder.gateOf(c.Release), info) },
 		Progress: func(p swarm.Progress) {
 			report(transfers.Progress{
 				Step:  "fetch",
@@ -201,8 +202,8 @@ func (d *download) fetchImageTorrent(
 }
 
 // prefill checks that the torrent info dictionary info describes an OCI image layout. It then copies the blobs that
-// are already stored into the file to which that torrent is downloaded.
-func (d *download) prefill(ctx context.Context, info []byte) error {
+// gate opens into the file to which that torrent is downloaded. Peers can request pieces of that file.
+func (d *download) prefill(ctx context.Context, gate *access.Gate, info []byte) error {
 	files, err := layoutFiles(info)
 	if err != nil {
 		return err
@@ -213,14 +214,14 @@ func (d *download) prefill(ctx context.Context, info []byte) error {
 	}
 	for _, file := range files {
 		if err == nil {
-			err = d.copyLocal(ctx, f, file)
+			err = copyLocal(ctx, gate, f, file)
 		}
 	}
 	return errors.Join(err, f.Close())
 }
 
-func (d *download) copyLocal(ctx context.Context, to *os.File, file layoutFile) error {
-	b, err := d.fetcher.deps.Blobs.Open(file.digest)
+func copyLocal(ctx context.Context, gate *access.Gate, to *os.File, file layoutFile) error {
+	b, err := gate.Open(ctx, stranger, "", file.digest)
 	if err != nil {
 		return nil // not local, so it will be downloaded
 	}
@@ -277,8 +278,9 @@ func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, r
 		return err
 	}
 	defer f.Close()
+	store := newImportStore(d.fetcher.deps.Blobs, d.fetcher.deps.Seeder)
 	for _, file := range files {
-		err := d.fetcher.deps.Blobs.Put(ctx, file.digest, file.Size, io.NewSectionReader(f, file.Offset, file.Size))
+		err := store.Put(ctx, file.digest, file.Size, io.NewSectionReader(f, file.Offset, file.Size))
 		if errors.Is(err, blobs.ErrDigestMismatch) {
 			return d.fetcher.rejectContent(ctx, c, "", err)
 		}
@@ -287,7 +289,7 @@ func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, r
 		}
 		report(transfers.Progress{Step: "verify", Item: file.digest.String(), Done: file.Size, Total: file.Size})
 	}
-	if err := d.deriveMap(ctx, c, res.Info); err != nil {
+	if err := d.deriveMap(ctx, c, res.Info, store.document); err != nil {
 		return err
 	}
 	d.mu.Lock()
@@ -300,8 +302,8 @@ func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, r
 
 // deriveMap computes the list of the image's blobs and their torrents from the stored blobs, checks it against release
 // c, and stores it. info is the info dictionary of the whole image's torrent.
-func (d *download) deriveMap(ctx context.Context, c *Candidate, info []byte) error {
-	img, err := image.Walk(ctx, c.root(), d.fetcher.deps.Seeder.ReadDocument)
+func (d *download) deriveMap(ctx context.Context, c *Candidate, info []byte, get image.Getter) error {
+	img, err := image.Walk(ctx, c.root(), get)
 	if err != nil {
 		return d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))
 	}

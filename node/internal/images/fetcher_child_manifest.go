@@ -54,7 +54,7 @@ func (f *Fetcher) platformOf(
 	if err != nil {
 		return t, "", false
 	}
-	d, err := pick(ctx, c.root(), f.deps.Seeder.ReadDocument)
+	d, err := pick(ctx, c.root(), f.deps.Seeder.documentsBehind(s.gate))
 	return in, s.platforms[i].platforms[0], err == nil && d == t.Ref.Digest
 }
 
@@ -175,7 +175,7 @@ func (f *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m image.To
 	ctx, cancel := context.WithTimeout(ctx, torrentMapTimeout)
 	defer cancel()
 	from := &documentGetter{
-		seeder: f.deps.Seeder, peers: f.deps.Peers, net: f.deps.Net,
+		stored: f.deps.Seeder.documentsBehind(f.deps.Seeder.released), peers: f.deps.Peers, net: f.deps.Net,
 		ih: ih, budget: image.MaxManifest,
 	}
 	b, err := from.get(ctx, image.Descriptor{Digest: r.Torrents.Digest, Size: r.Torrents.Size})

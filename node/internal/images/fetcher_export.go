@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -34,10 +36,19 @@ func (f *Fetcher) newStreamingExport(
 	if !req.Load && !strings.HasPrefix(req.Export, "docker-archive:") && !strings.HasPrefix(req.Export, "oci-archive:") {
 		return nil
 	}
-	return NewStreamingExport(ctx, f.deps.Blobs, f.deps.Transfers,
+	sourceOf := func(m image.TorrentMap) Source { return f.exportSource(ctx, c, m) }
+	return NewStreamingExport(ctx, sourceOf, f.deps.Transfers,
 		func(ctx context.Context, root image.Descriptor, src Source) (ExportResult, error) {
 			return f.deliver(ctx, req, c, root, src, report)
 		})
+}
+
+// exportSource returns the stored blobs that an export of c may contain. fetchParentIndex must have accepted c.
+func (f *Fetcher) exportSource(ctx context.Context, c *Candidate, m image.TorrentMap) Source {
+	proven := f.deps.Seeder.ReleaseGate(m.Blobs)
+	return openFor(ctx, f.deps.Seeder.gateTo(func(ctx context.Context, d digest.Digest) bool {
+		return c.Share != nil && c.Share.Index != nil && c.Share.Index.Digest == d || proven.Allows(ctx, self, "", d)
+	}), self)
 }
 
 // exportHooks returns hooks that start h once the manifests and configs are downloaded. It returns nil if h is nil.

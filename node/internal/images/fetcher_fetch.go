@@ -105,7 +105,7 @@ func (f *Fetcher) FetchTarget(
 	}
 	handed, begun, err := got.export.Commit()
 	if !begun {
-		handed, err = f.deliver(ctx, req, c, RootOf(got.local.Map), f.deps.Blobs, report)
+		handed, err = f.deliver(ctx, req, c, RootOf(got.local.Map), f.exportSource(ctx, c, got.local.Map), report)
 	}
 	if err = errdefs.DamageError(err); errors.Is(err, errdefs.ErrDamaged) {
 		MarkSuspect(f.deps.Seeder, got.local.Map.Blobs...)
@@ -276,7 +276,7 @@ func (f *Fetcher) verifyContent(
 	ctx context.Context, c *Candidate, m image.TorrentMap, hashed *ImageHashing, mapDigest digest.Digest,
 	report func(transfers.Progress),
 ) (*LocalImage, error) {
-	img, err := image.Walk(ctx, c.root(), f.deps.Seeder.ReadDocument)
+	img, err := image.Walk(ctx, c.root(), f.deps.Seeder.documentsBehind(f.deps.Seeder.ReleaseGate(m.Blobs)))
 	if err != nil {
 		return nil, f.rejectContent(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 
 	"github.com/opencontainers/go-digest"
 
@@ -166,7 +165,7 @@ func (f *Fetcher) localDocument(ctx context.Context, t authorlog.Target) (image.
 	if t.Magnet != nil || t.Ref.Digest == "" {
 		return image.Descriptor{}, false
 	}
-	file, err := f.OpenReleased(ctx, access.As(access.Local), authorlog.RepoName(t), t.Ref.Digest, true)
+	file, err := f.OpenReleased(ctx, self, authorlog.RepoName(t), t.Ref.Digest, true)
 	if err != nil {
 		return image.Descriptor{}, false
 	}
@@ -220,26 +219,24 @@ func (f *Fetcher) OpenReleased(
 	if !peek {
 		f.deps.Transfers.PullList.BeginRead(ctx, name, d)
 	}
-	if f.deps.Seeder.MayServeBlob(ctx, d) {
+	if c, err := openFor(ctx, f.deps.Seeder.released, who).content(d); !errors.Is(err, errdefs.ErrNotFound) {
 		for _, ih := range f.deps.Seeder.Inventory.WithBlob(d) {
 			f.deps.Seeder.UseLocal(ih)
 		}
-		if c, err := f.deps.Transfers.OpenComplete(d); err == nil || !errors.Is(err, errdefs.ErrNotFound) {
-			return c, err
-		}
+		return c, err
 	}
-	if !seen {
+	if !seen || access.Decide(who, "", f.deps.Transfers.Origins.Release()) != access.Allow {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
 	t, release := s.release()
 	if b := release.blockOf(f.deps.Blocks); b != nil { // it may have been blocked since the preview
 		return nil, b.Refusal(t.Text)
 	}
-	if err := f.checkAuthorHas(ctx, s, d); err != nil {
-		return nil, err
-	}
 	if _, ok := s.documents[d]; ok {
-		return f.openDocument(ctx, s, d)
+		return f.openDocument(ctx, who, s, d)
+	}
+	if f.deps.Seeder.isWithheld(ctx, s.gate, who, d) {
+		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
 	e, leave, err := f.joinDelivery(s, d)
 	if err != nil {
@@ -251,7 +248,10 @@ func (f *Fetcher) OpenReleased(
 	}
 	check := transfers.ReadCheck{
 		Arriving: func(o access.Origin) bool { return access.Decide(who, "", o) == access.Allow },
-		Stored:   func() (*os.File, error) { return f.deps.Blobs.Open(d) },
+		Stored: func() (*os.File, error) {
+			file, err := s.gate.Open(ctx, who, "", d)
+			return file, notFoundError(d, err)
+		},
 	}
 	c := f.deps.Transfers.OpenPartial(ctx, d, e.Value.blobs[d].Size, check, e.Done, func() error { return e.Err }, leave)
 	if !peek {
@@ -260,26 +260,11 @@ func (f *Fetcher) OpenReleased(
 	return c, nil
 }
 
-// checkAuthorHas returns an error if blob d is stored, and the unverified image s does not show that its author has
-// the same bytes. The proof is the blob's infohash, which cannot be computed from its digest.
-func (f *Fetcher) checkAuthorHas(ctx context.Context, s *preview, d digest.Digest) error {
-	if f.deps.Seeder.isPublic(d) {
-		return nil
-	}
-	size, err := f.deps.Blobs.Stat(d)
-	if err != nil {
-		return nil //nolint:nilerr // peers will have to send the blob
-	}
-	infohash, err := f.deps.Seeder.layerTorrent(ctx, d, size)
-	if err == nil && !slices.Contains(s.torrents.Blobs, image.TorrentBlob{Digest: d, Size: size, Infohash: infohash}) {
-		return fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
-	}
-	return err
-}
-
 // openDocument opens the manifest or config d of image s, if the image's release is still valid. It downloads d again
 // if it was evicted.
-func (f *Fetcher) openDocument(ctx context.Context, s *preview, d digest.Digest) (transfers.Content, error) {
+func (f *Fetcher) openDocument(
+	ctx context.Context, who access.Requester, s *preview, d digest.Digest,
+) (transfers.Content, error) {
 	t, c := s.release()
 	ih, err := infohashOf(c.Release)
 	if err != nil {
@@ -293,5 +278,5 @@ func (f *Fetcher) openDocument(ctx context.Context, s *preview, d digest.Digest)
 			return nil, err
 		}
 	}
-	return f.deps.Transfers.OpenComplete(d)
+	return openFor(ctx, s.gate, who).content(d)
 }

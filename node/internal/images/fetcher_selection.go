@@ -59,11 +59,12 @@ func (f *Fetcher) selectPlatform(
 	if pick == nil {
 		return nil, nil
 	}
-	d, err := pick(ctx, c.root(), f.deps.Seeder.ReadDocument)
+	get := f.deps.Seeder.documentsBehind(f.deps.Seeder.ReleaseGate(m.Blobs))
+	d, err := pick(ctx, c.root(), get)
 	if err != nil {
 		return nil, err
 	}
-	all, err := platformManifests(ctx, c.root(), f.deps.Seeder.ReadDocument)
+	all, err := platformManifests(ctx, c.root(), get)
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +83,7 @@ func (f *Fetcher) selectLocal(
 	if hold, ok := f.deps.Seeder.Inventory.Get(ih); pick == nil || !ok || hold.Map.Image.Digest != c.Release.Image.Digest {
 		return nil, false
 	}
-	d, err := pick(ctx, c.root(), f.deps.Seeder.ReadDocument)
+	d, err := pick(ctx, c.root(), f.deps.Seeder.documentsBehind(f.deps.Seeder.gateOf(c.Release)))
 	if err != nil {
 		return nil, false
 	}

@@ -46,7 +46,12 @@ func (f *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report fun
 	if index.Size > peers.MaxDirectBlob {
 		return refuse(fmt.Errorf("%d bytes is too large for an index", index.Size))
 	}
-	if size, err := f.deps.Blobs.Use(index.Digest); err != nil || size != index.Size {
+	// The index has no infohash, so only a download shows that another author has it.
+	isHere := func() bool {
+		size, err := f.deps.Blobs.Use(index.Digest)
+		return err == nil && size == index.Size && (c.Author == f.deps.Me.ID || f.deps.Seeder.IsPublic(ctx, index.Digest))
+	}
+	if !isHere() {
 		if f.deps.Net == nil {
 			return errdefs.ErrOffline
 		}
@@ -56,7 +61,7 @@ func (f *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report fun
 		}
 		d := f.newDownload(ctx, ih, report)
 		defer d.close()
-		if err := d.fetchDirect(ctx, index.Digest, index.Size); err != nil {
+		if err := d.fetchDirectUnless(ctx, index.Digest, index.Size, isHere); err != nil {
 			return fmt.Errorf("fetching the tag's index: %w", err)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -154,7 +155,9 @@ type Previewed struct {
 func (f *Fetcher) Previewed(ctx context.Context, name string, manifest digest.Digest) (Previewed, bool) {
 	if s, ok := f.previews.find(name, manifest); ok {
 		_, c := s.release()
-		return Previewed{c.Author, c.Release, s.torrents.Blobs, c.holders}, c.Share == nil
+		isWithheld := func(b image.TorrentBlob) bool { return f.deps.Seeder.isWithheld(ctx, s.gate, self, b.Digest) }
+		ok = c.Share == nil && !slices.ContainsFunc(s.torrents.Blobs, isWithheld)
+		return Previewed{c.Author, c.Release, s.torrents.Blobs, c.holders}, ok
 	}
 	for _, ih := range f.deps.Seeder.Inventory.WithBlob(manifest) {
 		hold, ok := f.deps.Seeder.Inventory.Get(ih)

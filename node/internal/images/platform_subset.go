@@ -138,7 +138,10 @@ func (s *Seeder) registerPlatform(
 			s.UseLocal(ih)
 			return old, nil
 		}
-		manifests = append(manifests, old.Subset.manifests...)
+		// The infohash of a partial image is unverified. Another map may add unproven blobs to the same manifests.
+		if old.Record.Map == mapDigest {
+			manifests = append(manifests, old.Subset.manifests...)
+		}
 	}
 	rec := store.Held{Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: s.deps.Clock.Now().UTC()}
 	hold := subsetOf(rec, m, all, manifests)

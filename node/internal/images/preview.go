@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -28,6 +29,7 @@ const (
 type preview struct {
 	key       string
 	torrents  image.TorrentMap
+	gate      *access.Gate            // opens the stored blobs that the author is known to have
 	documents map[digest.Digest]int64 // indexes, manifests and configs, with their sizes
 	platforms []platformManifest
 
@@ -244,7 +246,9 @@ func (f *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candid
 	if err != nil {
 		return nil, err
 	}
-	img, err := image.Walk(ctx, c.root(), f.deps.Seeder.ReadDocument)
+	gate := f.deps.Seeder.ReleaseGate(m.Blobs)
+	get := f.deps.Seeder.documentsBehind(gate)
+	img, err := image.Walk(ctx, c.root(), get)
 	if err != nil {
 		return nil, err
 	}
@@ -252,7 +256,7 @@ func (f *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candid
 		return nil, ErrMapMismatch
 	}
 	s := &preview{
-		key: c.Release.Infohash + "/" + string(c.Author), target: t, candidate: c, torrents: m,
+		key: c.Release.Infohash + "/" + string(c.Author), target: t, candidate: c, torrents: m, gate: gate,
 		documents: map[digest.Digest]int64{}, names: map[string]bool{},
 	}
 	for _, b := range img.Blobs {
@@ -264,6 +268,6 @@ func (f *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candid
 		}
 		s.documents[b.Digest] = b.Size
 	}
-	s.platforms, err = platformManifests(ctx, c.root(), f.deps.Seeder.ReadDocument)
+	s.platforms, err = platformManifests(ctx, c.root(), get)
 	return s, err
 }

@@ -54,6 +54,8 @@ type Seeder struct {
 	Links         Links // the addresses to put in magnet links
 	Inventory     *Inventory
 	AnnounceQueue chan *LocalImage // fetched images to be announced
+	released      *access.Gate     // opens the blobs of valid releases
+	reusable      *access.Gate     // opens the layers from which downloads may copy chunks
 	hashes        hashCache
 	accessTimes   accessTimes
 	dhtRecords    dhtRecordKeys
@@ -89,6 +91,7 @@ func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, er
 		AnnounceQueue: make(chan *LocalImage, maxAnnounceQueue),
 		hashes:        hashCache{maxBytes: maxHashCacheBytes},
 	}
+	x.released, x.reusable = x.gateTo(x.MayServeBlob), x.gateTo(x.isReusable)
 	if cfg.CacheDir != "" {
 		x.tars.dir = filepath.Join(cfg.CacheDir, "tars")
 	}

@@ -20,10 +20,11 @@ func (s *Seeder) HandleBlob(ctx context.Context, _ peer.ID, req []byte) ([]byte,
 	if err := q.Digest.Validate(); err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if !s.MayServeBlob(ctx, q.Digest) {
+	b, err := s.readVerified(openFor(ctx, s.released, stranger), q.Digest, peers.MaxDirectBlob)
+	if errdefs.IsNotFound(err) {
 		return nil, errdefs.ErrNotFound
 	}
-	return s.ReadBlob(q.Digest, peers.MaxDirectBlob)
+	return b, err
 }
 
 // HandleInfo serves the info dictionary of a local image's torrent to a peer.
@@ -54,15 +55,15 @@ func (s *Seeder) ResolveTorrent(ih metainfo.Infohash) (info []byte, files []meta
 		return nil, nil, false
 	}
 	ctx := context.Background()
-	if d, isLayer := s.Inventory.LayerBlob(ih); isLayer && s.MayServeBlob(ctx, d) {
+	if d, isLayer := s.Inventory.LayerBlob(ih); isLayer && s.released.Allows(ctx, stranger, "", d) {
 		size, err := s.deps.Blobs.Stat(d)
 		if err != nil {
 			return nil, nil, false
 		}
-		return t.Info, []metainfo.Source{s.blobSource(nil, d, size)}, true
+		return t.Info, []metainfo.Source{blobSource(openFor(ctx, s.released, stranger), nil, d, size)}, true
 	}
 	if hold, isImage := s.Inventory.Complete(ih); isImage && s.deps.Validator.MayServe(ctx, ih) {
-		return t.Info, s.ImageSources(hold.Map), true
+		return t.Info, s.seededSources(hold.Map), true
 	}
 	return nil, nil, false
 }

@@ -16,9 +16,14 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// ReadBlob reads a blob of at most limit bytes into memory, and verifies its digest to detect disk corruption.
+// ReadBlob reads a blob of at most limit bytes into memory, and verifies its digest to detect disk corruption. It
+// does not check who may read the blob.
 func (s *Seeder) ReadBlob(d digest.Digest, limit int64) ([]byte, error) {
-	f, err := s.deps.Blobs.Open(d)
+	return s.readVerified(s.deps.Blobs.Open, d, limit)
+}
+
+func (s *Seeder) readVerified(open opener, d digest.Digest, limit int64) ([]byte, error) {
+	f, err := open(d)
 	if err != nil {
 		return nil, err
 	}
@@ -43,9 +48,9 @@ func (s *Seeder) ReadDocument(_ context.Context, d image.Descriptor) ([]byte, er
 }
 
 // blobSource describes blob d as a file inside a torrent, at the given path.
-func (s *Seeder) blobSource(path []string, d digest.Digest, size int64) metainfo.Source {
+func blobSource(open opener, path []string, d digest.Digest, size int64) metainfo.Source {
 	return metainfo.Source{Path: path, Size: size, Open: func() (io.ReaderAt, io.Closer, error) {
-		f, err := s.deps.Blobs.Open(d)
+		f, err := open(d)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -53,24 +58,37 @@ func (s *Seeder) blobSource(path []string, d digest.Digest, size int64) metainfo
 	}}
 }
 
-// ImageSources returns the files of the image torrent that m describes, in order.
+// ImageSources returns the files of the image torrent that m describes, in order, for hashing.
 func (s *Seeder) ImageSources(m image.TorrentMap) []metainfo.Source {
+	return s.LayoutSources(imageOf(m))
+}
+
+// seededSources returns the files of the image torrent that m describes, for peers.
+func (s *Seeder) seededSources(m image.TorrentMap) []metainfo.Source {
+	return layoutSources(openFor(context.Background(), s.released, stranger), imageOf(m))
+}
+
+func imageOf(m image.TorrentMap) *image.Image {
 	img := &image.Image{Root: RootOf(m)}
 	for _, b := range m.Blobs {
 		img.Blobs = append(img.Blobs, image.Blob{Descriptor: image.Descriptor{Digest: b.Digest, Size: b.Size}})
 	}
-	return s.LayoutSources(img)
+	return img
 }
 
-// LayoutSources returns the files of img's torrent, which form an OCI layout.
+// LayoutSources returns the files of img's torrent, which form an OCI layout, for hashing.
 func (s *Seeder) LayoutSources(img *image.Image) []metainfo.Source {
+	return layoutSources(s.deps.Blobs.Open, img)
+}
+
+func layoutSources(open opener, img *image.Image) []metainfo.Source {
 	var files []metainfo.Source
 	for _, f := range image.LayoutFiles(img) {
 		if f.Digest == "" {
 			files = append(files, metainfo.Source{Path: f.Path, Size: f.Size, Data: f.Data})
 			continue
 		}
-		files = append(files, s.blobSource(f.Path, f.Digest, f.Size))
+		files = append(files, blobSource(open, f.Path, f.Digest, f.Size))
 	}
 	return files
 }
@@ -82,7 +100,7 @@ func RootOf(m image.TorrentMap) image.Descriptor {
 
 // CountForeignLayers counts the non-distributable layers of a local image. Nodes never store these.
 func (s *Seeder) CountForeignLayers(ctx context.Context, m image.TorrentMap) (int, error) {
-	img, err := image.Walk(ctx, RootOf(m), s.ReadDocument)
+	img, err := image.Walk(ctx, RootOf(m), s.documentsBehind(s.ReleaseGate(m.Blobs)))
 	if err != nil {
 		return 0, err
 	}
@@ -234,7 +252,7 @@ func (s *Seeder) seed(ctx context.Context, hold *LocalImage) error {
 	if err != nil {
 		return err
 	}
-	return s.deps.Swarm.Seed(ctx, t.Info, s.ImageSources(hold.Map))
+	return s.deps.Swarm.Seed(ctx, t.Info, s.seededSources(hold.Map))
 }
 
 // PutBytes stores a small document and returns its digest.

@@ -49,18 +49,14 @@ func (s *Seeder) OpenLayout(ctx context.Context, name, path string) (LayoutFile,
 	if err != nil {
 		return LayoutFile{}, err
 	}
-	img := &image.Image{Root: RootOf(hold.Map)}
-	for _, b := range hold.Map.Blobs {
-		img.Blobs = append(img.Blobs, image.Blob{Descriptor: image.Descriptor{Digest: b.Digest, Size: b.Size}})
-	}
-	for _, f := range image.LayoutFiles(img) {
+	for _, f := range image.LayoutFiles(imageOf(hold.Map)) {
 		if strings.Join(f.Path, "/") != path {
 			continue
 		}
 		if f.Digest == "" {
 			return LayoutFile{ReadSeekCloser: memoryFile{bytes.NewReader(f.Data)}}, nil
 		}
-		blob, err := s.deps.Blobs.Open(f.Digest)
+		blob, err := s.released.Open(ctx, stranger, "", f.Digest)
 		if err != nil {
 			return LayoutFile{}, fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
 		}

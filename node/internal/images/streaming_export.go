@@ -9,7 +9,6 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -24,7 +23,8 @@ var ErrExportAborted = errors.New("the fetch ended before the image was accepted
 //
 // It implements [Source] and transport.Arriving.
 type StreamingExport struct {
-	store     *blobs.Store
+	sourceOf  func(image.TorrentMap) Source
+	stored    Source // set by Start
 	transfers *transfers.Transfers
 
 	ctx       context.Context
@@ -55,13 +55,14 @@ type exportOutcome struct {
 	err  error
 }
 
-// NewStreamingExport returns an export that has not started. [StreamingExport.Start] calls begin to write the image.
+// NewStreamingExport returns an export that has not started. [StreamingExport.Start] calls begin to write the image,
+// and sourceOf for its stored blobs.
 func NewStreamingExport(
-	ctx context.Context, store *blobs.Store, t *transfers.Transfers,
+	ctx context.Context, sourceOf func(image.TorrentMap) Source, t *transfers.Transfers,
 	begin func(ctx context.Context, root image.Descriptor, src Source) (ExportResult, error),
 ) *StreamingExport {
 	h := &StreamingExport{
-		store: store, transfers: t, wants: make(chan digest.Digest, 64), export: begin,
+		sourceOf: sourceOf, transfers: t, wants: make(chan digest.Digest, 64), export: begin,
 		fetchDone: make(chan struct{}), exportVerdict: exportVerdict{accepted: make(chan struct{})},
 		exportOutcome: exportOutcome{done: make(chan struct{})},
 	}
@@ -78,7 +79,7 @@ func (h *StreamingExport) Start(m image.TorrentMap) {
 	for _, b := range m.Blobs {
 		h.blobs[b.Digest] = b
 	}
-	h.started = true
+	h.stored, h.started = h.sourceOf(m), true
 	go func() {
 		defer close(h.done)
 		h.out, h.err = h.export(h.ctx, RootOf(m), h)
@@ -121,10 +122,10 @@ func (h *StreamingExport) Commit() (out ExportResult, ok bool, err error) {
 }
 
 // Open opens a completely downloaded blob.
-func (h *StreamingExport) Open(d digest.Digest) (*os.File, error) { return h.store.Open(d) }
+func (h *StreamingExport) Open(d digest.Digest) (*os.File, error) { return h.stored.Open(d) }
 
 // Stat returns the size of a completely downloaded blob.
-func (h *StreamingExport) Stat(d digest.Digest) (int64, error) { return h.store.Stat(d) }
+func (h *StreamingExport) Stat(d digest.Digest) (int64, error) { return h.stored.Stat(d) }
 
 // Arrive opens a blob of the image, to be read while it arrives.
 func (h *StreamingExport) Arrive(d digest.Digest) (io.ReadCloser, error) {
@@ -137,7 +138,7 @@ func (h *StreamingExport) Arrive(d digest.Digest) (io.ReadCloser, error) {
 	default: // the channel is full, so the blob is downloaded in normal order
 	}
 	check := transfers.ReadCheck{
-		Arriving: func(o access.Origin) bool { return access.Decide(access.As(access.Local), "", o) == access.Allow },
+		Arriving: func(o access.Origin) bool { return access.Decide(self, "", o) == access.Allow },
 		Stored:   func() (*os.File, error) { return h.Open(d) },
 	}
 	c := h.transfers.OpenPartial(h.ctx, d, b.Size, check, h.fetchDone, func() error { return h.fetchErr }, func() {})

@@ -33,7 +33,7 @@ func (u *Updater) HandleChunks(ctx context.Context, _ peer.ID, req []byte) ([]by
 	if err := image.CheckDigest(q.Digest); err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if !u.deps.Seeder.MayServeBlob(ctx, q.Digest) {
+	if !u.deps.Seeder.released.Allows(ctx, stranger, "", q.Digest) {
 		return nil, errdefs.ErrNotFound
 	}
 	l, err := u.chunkList(ctx, q.Digest)

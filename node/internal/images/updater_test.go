@@ -19,6 +19,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -80,6 +81,7 @@ func newTestUpdater(t *testing.T, here []byte, say func() ([]byte, error)) (*Upd
 	if err := l.Blobs.Put(t.Context(), of, int64(len(here)), bytes.NewReader(here)); err != nil {
 		t.Fatal(err)
 	}
+	addOrigin(t, x.deps.Seeder, of, access.Public)
 	if _, err := x.chunkList(t.Context(), of); err != nil && !errors.Is(err, errCompressed) {
 		t.Fatal(err)
 	}

@@ -1,0 +1,177 @@
+package images
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"sync"
+
+	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+)
+
+// An ImportStore is the blob store as one import sees it. A source that lists the digest of a stored private blob must
+// still supply the bytes. It implements transport.Blobs.
+type ImportStore struct {
+	store  *blobs.Store
+	seeder *Seeder // nil outside a Publisher, where no blob counts as public
+
+	mu       sync.Mutex
+	supplied map[digest.Digest]bool
+	borrowed map[digest.Digest]bool
+}
+
+// NewImportStore returns the store into which an [Importer] copies the image of req.
+func NewImportStore(store *blobs.Store, req PublishRequest) *ImportStore {
+	return newImportStore(store, req.seeder)
+}
+
+func newImportStore(store *blobs.Store, seeder *Seeder) *ImportStore {
+	return &ImportStore{
+		store:    store,
+		seeder:   seeder,
+		supplied: map[digest.Digest]bool{},
+		borrowed: map[digest.Digest]bool{},
+	}
+}
+
+// Put is [blobs.Store.Put], but skips r only if the stored blob is public.
+func (s *ImportStore) Put(ctx context.Context, d digest.Digest, size int64, r io.Reader) error {
+	source := &watchedReader{r: r}
+	if err := s.store.Put(ctx, d, size, source); err != nil {
+		return err
+	}
+	if !source.wasRead && !s.has(s.supplied, d) && !s.isPublic(ctx, d) {
+		if err := s.verify(ctx, d, r); err != nil {
+			return fmt.Errorf("storing blob %s: %w", d, err)
+		}
+	}
+	s.add(s.supplied, d)
+	return nil
+}
+
+// verify returns an error unless r has the content of the stored blob d.
+func (s *ImportStore) verify(ctx context.Context, d digest.Digest, r io.Reader) error {
+	size, err := s.store.Stat(d)
+	if err != nil {
+		return err
+	}
+	got, err := d.Algorithm().FromReader(io.LimitReader(contextReader{ctx, r}, size+1))
+	if err == nil && got != d {
+		return fmt.Errorf("%w: got %s", blobs.ErrDigestMismatch, got)
+	}
+	return err
+}
+
+// Ingest is [blobs.Store.Ingest].
+func (s *ImportStore) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) (digest.Digest, int64, error) {
+	d, size, err := s.store.Ingest(ctx, alg, r)
+	if err == nil {
+		s.add(s.supplied, d)
+	}
+	return d, size, err
+}
+
+// Open opens a blob that this import has stored.
+func (s *ImportStore) Open(d digest.Digest) (*os.File, error) {
+	if !s.has(s.supplied, d) {
+		return nil, fmt.Errorf("%s: %w", d, access.ErrWithheld)
+	}
+	return s.store.Open(d)
+}
+
+// Stat is [blobs.Store.Stat]. An import uses it to compute the space that it needs.
+func (s *ImportStore) Stat(d digest.Digest) (int64, error) { return s.store.Stat(d) }
+
+// Fits is [blobs.Store.Fits].
+func (s *ImportStore) Fits(ctx context.Context, n int64) error { return s.store.Fits(ctx, n) }
+
+// Borrow opens a stored blob that Docker left out of its archive. The importer must call [ImportStore.CheckBorrowed].
+func (s *ImportStore) Borrow(d digest.Digest) (*os.File, error) {
+	f, err := s.store.Open(d)
+	if err == nil {
+		s.add(s.borrowed, d)
+	}
+	return f, err
+}
+
+// CheckBorrowed returns an error if a private layer that was borrowed for image root is not the one that Docker has.
+// Docker skips the download of a layer whose diff ID it knows, whatever digest the manifest lists for it.
+func (s *ImportStore) CheckBorrowed(ctx context.Context, root image.Descriptor) error {
+	img, err := image.Walk(ctx, root, s.document)
+	if err != nil {
+		return err
+	}
+	for _, b := range img.Blobs {
+		if err == nil && b.Role == image.RoleManifest {
+			err = s.checkLayers(ctx, b.Descriptor)
+		}
+	}
+	return err
+}
+
+func (s *ImportStore) checkLayers(ctx context.Context, manifest image.Descriptor) error {
+	b, err := s.document(ctx, manifest)
+	if err != nil {
+		return err
+	}
+	doc, err := image.Parse(manifest.MediaType, b)
+	if err != nil {
+		return err
+	}
+	var config struct{ RootFS ocispec.RootFS }
+	if b, err := s.document(ctx, *doc.Config); err == nil {
+		_ = json.Unmarshal(b, &config) // without diff IDs, no layer matches
+	}
+	for i, l := range doc.Layers {
+		if !s.has(s.borrowed, l.Digest) || s.isPublic(ctx, l.Digest) {
+			continue
+		}
+		if ids := config.RootFS.DiffIDs; i >= len(ids) || s.seeder == nil || !s.seeder.HasDiffID(ctx, l.Digest, ids[i]) {
+			return fmt.Errorf("%w: layer %s differs from the one in Docker", image.ErrBadManifest, l.Digest)
+		}
+	}
+	return nil
+}
+
+func (s *ImportStore) document(_ context.Context, d image.Descriptor) ([]byte, error) {
+	f, err := s.Open(d.Digest)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return io.ReadAll(io.LimitReader(f, image.MaxManifest))
+}
+
+func (s *ImportStore) isPublic(ctx context.Context, d digest.Digest) bool {
+	return s.seeder != nil && s.seeder.IsPublic(ctx, d)
+}
+
+func (s *ImportStore) add(set map[digest.Digest]bool, d digest.Digest) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	set[d] = true
+}
+
+func (s *ImportStore) has(set map[digest.Digest]bool, d digest.Digest) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return set[d]
+}
+
+// watchedReader records whether Read was called.
+type watchedReader struct {
+	r       io.Reader
+	wasRead bool
+}
+
+func (w *watchedReader) Read(b []byte) (int, error) {
+	w.wasRead = true
+	return w.r.Read(b)
+}

@@ -1,0 +1,98 @@
+package images
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+// stranger is the requester for peers, BitTorrent clients and users of web seeds. self is this node.
+var stranger, self = access.As(access.Stranger), access.As(access.Local)
+
+// Origins is an [access.Lookup]. It returns an origin if blob d belongs to a local image that has a valid release.
+func (s *Seeder) Origins(ctx context.Context, _ string, d digest.Digest) []access.Origin {
+	return s.releaseOriginIf(s.MayServeBlob(ctx, d))
+}
+
+func (s *Seeder) releaseOriginIf(ok bool) []access.Origin {
+	if !ok {
+		return nil
+	}
+	return []access.Origin{s.deps.Origins.Release()}
+}
+
+// gateTo returns a gate that treats the blobs for which isReleased returns true as parts of a release.
+func (s *Seeder) gateTo(isReleased func(context.Context, digest.Digest) bool) *access.Gate {
+	return access.NewGate(s.deps.Blobs, func(ctx context.Context, _ string, d digest.Digest) []access.Origin {
+		return s.releaseOriginIf(isReleased(ctx, d))
+	})
+}
+
+// IsPublic reports whether every node of this network can get blob d: from a valid release or a public registry.
+func (s *Seeder) IsPublic(ctx context.Context, d digest.Digest) bool {
+	return access.Decide(access.As(access.Guest), "", s.deps.Origins.Of(d)...) == access.Allow || s.MayServeBlob(ctx, d)
+}
+
+// isReusable reports whether chunks of layer d may be copied into a download. Peers see which chunks that saves, and
+// may request them, so d must not be private.
+func (s *Seeder) isReusable(ctx context.Context, d digest.Digest) bool {
+	return len(s.Inventory.WithBlob(d)) > 0 || s.IsPublic(ctx, d)
+}
+
+// OpenBlob opens a blob for serving. It returns ErrNotFound unless the blob belongs to a valid release.
+func (s *Seeder) OpenBlob(d digest.Digest) (*os.File, error) {
+	if err := d.Validate(); err != nil {
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	f, err := openFor(context.Background(), s.released, stranger)(d)
+	if err != nil {
+		return nil, notFoundError(d, err)
+	}
+	s.deps.Blobs.CheckLater(d)
+	return f, nil
+}
+
+// notFoundError returns the same ErrNotFound for a missing blob and a withheld one. It leaves other errors unchanged.
+func notFoundError(d digest.Digest, err error) error {
+	if errdefs.IsNotFound(err) {
+		return fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
+	}
+	return err
+}
+
+// An opener opens stored blobs. It implements [Source].
+type opener func(digest.Digest) (*os.File, error)
+
+// openFor returns an opener of the blobs that gate lets who read.
+func openFor(ctx context.Context, gate *access.Gate, who access.Requester) opener {
+	return func(d digest.Digest) (*os.File, error) { return gate.Open(ctx, who, "", d) }
+}
+
+func (open opener) Open(d digest.Digest) (*os.File, error) { return open(d) }
+
+func (open opener) Stat(d digest.Digest) (int64, error) {
+	c, err := open.content(d)
+	if err != nil {
+		return 0, err
+	}
+	return c.Size(), c.Close()
+}
+
+func (open opener) content(d digest.Digest) (transfers.Content, error) {
+	f, err := open(d)
+	if err != nil {
+		return nil, notFoundError(d, err)
+	}
+	info, err := f.Stat()
+	if err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return transfers.FileContent(f, info.Size()), nil
+}

@@ -1,0 +1,67 @@
+package images
+
+import (
+	"bytes"
+	"context"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// Anyone can sign a release that lists the digest of a private blob. So a release opens a stored blob only if the blob
+// is public, or if the author has shown that they have its bytes. The proof is the blob's infohash in the torrent map,
+// which cannot be computed from the digest.
+
+// ReleaseGate returns a gate to the stored blobs of an unverified release, whose torrent map has the blobs listed.
+func (s *Seeder) ReleaseGate(listed []image.TorrentBlob) *access.Gate {
+	byDigest := make(map[digest.Digest]image.TorrentBlob, len(listed))
+	for _, b := range listed {
+		byDigest[b.Digest] = b
+	}
+	return s.gateTo(func(ctx context.Context, d digest.Digest) bool {
+		b, ok := byDigest[d]
+		return s.IsPublic(ctx, d) || ok && s.matchesStored(ctx, b)
+	})
+}
+
+// gateOf is [Seeder.ReleaseGate] for a release whose torrent map may be missing.
+func (s *Seeder) gateOf(r *ledger.Release) *access.Gate {
+	m, _ := s.ReadMap(r.Torrents.Digest) // without it, only public blobs open
+	return s.ReleaseGate(m.Blobs)
+}
+
+// matchesStored reports whether b has the size and infohash of the stored blob with its digest.
+func (s *Seeder) matchesStored(ctx context.Context, b image.TorrentBlob) bool {
+	if size, err := s.deps.Blobs.Stat(b.Digest); err != nil || size != b.Size {
+		return false
+	}
+	if b.Size > peers.MaxDirectLayer {
+		infohash, _ := s.layerTorrent(ctx, b.Digest, b.Size) // it counts even if it cannot be saved
+		return infohash != "" && infohash == b.Infohash
+	}
+	// Hashing a small blob costs less than saving its torrent.
+	content, err := s.ReadBlob(b.Digest, b.Size)
+	if err != nil || b.Size == 0 {
+		return err == nil
+	}
+	_, infohash, err := metainfo.BuildLayer(ctx, b.Digest.Encoded(), b.Size, bytes.NewReader(content), nil)
+	return err == nil && infohash.String() == b.Infohash
+}
+
+// isWithheld reports whether blob d is stored, but gate does not let who read it.
+func (s *Seeder) isWithheld(ctx context.Context, gate *access.Gate, who access.Requester, d digest.Digest) bool {
+	isStored := func() bool { _, err := s.deps.Blobs.Stat(d); return err == nil }
+	return isStored() && !gate.Allows(ctx, who, "", d) && isStored() // the proof quarantines a damaged blob
+}
+
+// documentsBehind returns a getter of the manifests and configs that gate lets this node read.
+func (s *Seeder) documentsBehind(gate *access.Gate) image.Getter {
+	return func(ctx context.Context, d image.Descriptor) ([]byte, error) {
+		return s.readVerified(openFor(ctx, gate, self), d.Digest, image.MaxManifest)
+	}
+}

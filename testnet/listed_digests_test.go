@@ -1,0 +1,44 @@
+package main_test
+
+import (
+	"bytes"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/exchange"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+)
+
+// publish does not take a private layer from the store just because its source lists the digest.
+func TestPublishNeedsListedLayer(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		n, o := testnet.New(t, 1).Start().Node(0), fixture.NewOrigin(t)
+		l, layer := sized(t, 8201)
+		pushWithout(t, o, l, layer, n)
+		if err := os.WriteFile(l.Path(layer), make([]byte, l.Blobs[layer]), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for _, source := range []string{"oci:" + l.Dir, "docker://" + o.Host + "/org/app:1"} {
+			_, err := n.Exchange().Publish(t.Context(), exchange.PublishRequest{Source: source, As: "me/app:1"}, nil)
+			if err == nil || !strings.Contains(err.Error(), layer.String()) {
+				t.Errorf("%s: got %v, want an error about the layer", source, err)
+			}
+		}
+	})
+}
+
+// pushWithout pushes l to o as org/app:1, except for layer, which only n stores.
+func pushWithout(t testing.TB, o *fixture.Origin, l *testnet.Layout, layer digest.Digest, n *testnet.Node) {
+	t.Helper()
+	o.Push(l, "1")
+	o.Send(http.MethodDelete, o.BlobPath(layer), "", nil)
+	if err := n.Exchange().Blobs.Put(t.Context(), layer, l.Blobs[layer], bytes.NewReader(o.Read(l, layer))); err != nil {
+		t.Fatal(err)
+	}
+}

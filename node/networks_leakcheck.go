@@ -35,7 +35,7 @@ func (n *Node) trackLayers() error {
 // anyway.
 func (n *Node) checkPrivateLayers(ctx context.Context, root digest.Digest, allowed string) error {
 	dir, _ := n.layerList()
-	c := leakcheck.Checker{Dir: dir, Target: n.leakcheckNetwork(), Registries: n.upstream}
+	c := leakcheck.Checker{Dir: dir, Target: n.leakcheckNetwork()}
 	for _, other := range n.first().secondaries.opened() {
 		if other != n {
 			c.Others = append(c.Others, other.leakcheckNetwork())
@@ -50,6 +50,7 @@ func (n *Node) leakcheckNetwork() leakcheck.Network {
 		Name:       name,
 		Private:    n.private != nil,
 		Blobs:      n.blobs,
+		Layers:     n.services.Seeder,
 		EachImage:  n.eachImage,
 		EachPushed: n.eachPushed,
 	}

@@ -14,14 +14,14 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/retention"
-	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Registries reports who can pull from a registry. [upstream.Client] implements it.
-type Registries interface {
-	IsInner(context.Context, upstream.Ref) bool
-	HasLogin(upstream.Ref) bool
-	IsOpen(context.Context, upstream.Ref) (bool, error)
+// Layers describes the stored layers of a network.
+type Layers interface {
+	// IsPublic reports whether every node of the network can get the layer, judging by its origins.
+	IsPublic(ctx context.Context, layer digest.Digest) bool
+	// HasDiffID reports whether the layer unpacks to a tar with the digest diffID.
+	HasDiffID(ctx context.Context, layer, diffID digest.Digest) bool
 }
 
 // An ImageWalker iterates over a set of images, calling a function for each.
@@ -32,6 +32,7 @@ type Network struct {
 	Name       string // the private network's name; "" for an open network
 	Private    bool
 	Blobs      *blobs.Store
+	Layers     Layers
 	EachImage  ImageWalker // iterates over the network's releases and other registries' images
 	EachPushed ImageWalker
 }
@@ -41,9 +42,8 @@ type Checker struct {
 	// Dir contains the layer lists of all private networks, also of those that the node has left.
 	Dir string
 	// Target is the network in which the image would be published. Others are the node's remaining networks.
-	Target     Network
-	Others     []Network
-	Registries Registries
+	Target Network
+	Others []Network
 }
 
 // A leak is a layer of a private network that publishing an image would expose.
@@ -63,7 +63,7 @@ func (c Checker) Check(ctx context.Context, root digest.Digest, allowed string) 
 	if leaks, err = withoutAllowed(leaks, allowed); len(leaks) == 0 {
 		return err
 	}
-	available, err := c.availableLayers(ctx)
+	available, err := c.availableLayers(ctx, leaks)
 	if err != nil {
 		return err
 	}
@@ -104,37 +104,39 @@ func (c Checker) privateLayers(root digest.Digest) (leaks []leak, _ error) {
 	return slices.DeleteFunc(leaks, func(l leak) bool { return len(l.networks) == 0 }), nil
 }
 
-// availableLayers returns the digests and diff IDs of the layers that members of the network c.Target can already
+// availableLayers returns those digests and diff IDs of leaks that members of the network c.Target can already
 // download: from releases in that network or an open one, or from public registries.
-func (c Checker) availableLayers(ctx context.Context) (map[digest.Digest]bool, error) {
-	available := map[digest.Digest]bool{}
+func (c Checker) availableLayers(ctx context.Context, leaks []leak) (map[digest.Digest]bool, error) {
+	wanted, available := map[digest.Digest]bool{}, map[digest.Digest]bool{}
+	for _, l := range leaks {
+		wanted[l.Digest], wanted[l.DiffID] = true, true
+	}
 	open := slices.DeleteFunc(slices.Clone(c.Others), func(n Network) bool { return n.Private })
 	for _, n := range append(open, c.Target) {
+		// Manifests and configs only say where to look: they may list any digest.
+		listed := map[members.Layer]bool{}
 		err := n.EachImage(ctx, func(img retention.ImageHere) {
-			ref, err := upstream.ParseRef(img.Ref)
-			if img.Magnet == "" && (err != nil || !c.isPublicImage(ctx, ref, img.Digest)) {
-				return
-			}
 			for _, l := range members.LayersOf(digest.Digest(img.Digest), n.Blobs.Path) {
-				available[l.Digest], available[l.DiffID] = true, true
+				if wanted[l.Digest] || wanted[l.DiffID] {
+					listed[l] = true
+				}
 			}
 		})
 		if err != nil {
 			return nil, err
 		}
+		for l := range listed {
+			if !n.Layers.IsPublic(ctx, l.Digest) {
+				continue
+			}
+			available[l.Digest] = true
+			needsDiffID := slices.ContainsFunc(leaks, func(x leak) bool {
+				return !available[x.Digest] && !available[x.DiffID] && (x.DiffID == l.DiffID || x.Digest == l.DiffID)
+			})
+			if needsDiffID && n.Layers.HasDiffID(ctx, l.Digest, l.DiffID) {
+				available[l.DiffID] = true
+			}
+		}
 	}
 	return available, nil
-}
-
-// isPublicImage reports whether anyone on the internet can pull the image with the digest root from ref's repository.
-func (c Checker) isPublicImage(ctx context.Context, ref upstream.Ref, root string) bool {
-	if c.Registries.IsInner(ctx, ref) {
-		return false
-	}
-	if !c.Registries.HasLogin(ref) {
-		return true
-	}
-	ref.Tag, ref.Digest = "", digest.Digest(root)
-	open, err := c.Registries.IsOpen(ctx, ref)
-	return open && err == nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"strings"
 	"testing"
@@ -14,17 +13,18 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/retention"
-	"github.com/dockchains/dockchain/node/upstream"
 )
 
-type fakeRegistries struct {
-	inner, login, open bool
-	err                error
+// publicLayer is the only public layer, and its unpacked content.
+type publicLayer struct{ content, unpacked string }
+
+func (l publicLayer) IsPublic(_ context.Context, d digest.Digest) bool {
+	return d == digest.FromString(l.content)
 }
 
-func (r fakeRegistries) IsInner(context.Context, upstream.Ref) bool         { return r.inner }
-func (r fakeRegistries) HasLogin(upstream.Ref) bool                         { return r.login }
-func (r fakeRegistries) IsOpen(context.Context, upstream.Ref) (bool, error) { return r.open, r.err }
+func (l publicLayer) HasDiffID(_ context.Context, _, diffID digest.Digest) bool {
+	return diffID == digest.FromString(l.unpacked)
+}
 
 func openBlobs(t *testing.T) *blobs.Store {
 	t.Helper()
@@ -35,10 +35,16 @@ func openBlobs(t *testing.T) *blobs.Store {
 	return store
 }
 
-// putManifest stores a manifest whose only layer has the given content.
-func putManifest(t *testing.T, store *blobs.Store, layer string) digest.Digest {
+// putManifest stores a manifest whose only layer has the given content, and is said to unpack to unpacked.
+func putManifest(t *testing.T, store *blobs.Store, layer, unpacked string) digest.Digest {
 	t.Helper()
-	doc := fmt.Sprintf(`{"layers":[{"digest":%q,"size":%d}]}`, digest.FromString(layer), len(layer))
+	config := put(t, store, fmt.Sprintf(`{"rootfs":{"diff_ids":[%q]}}`, digest.FromString(unpacked)))
+	return put(t, store, fmt.Sprintf(`{"config":{"digest":%q},"layers":[{"digest":%q,"size":%d}]}`,
+		config, digest.FromString(layer), len(layer)))
+}
+
+func put(t *testing.T, store *blobs.Store, doc string) digest.Digest {
+	t.Helper()
 	d, _, err := store.Ingest(t.Context(), digest.SHA256, strings.NewReader(doc))
 	if err != nil {
 		t.Fatal(err)
@@ -50,41 +56,34 @@ func putManifest(t *testing.T, store *blobs.Store, layer string) digest.Digest {
 func TestCheck(t *testing.T) {
 	t.Parallel()
 	dir, private := t.TempDir(), openBlobs(t)
-	putManifest(t, private, "old")
+	putManifest(t, private, "old", "old")
 	if err := Track(dir, "acme", private, slog.New(slog.DiscardHandler)); err != nil {
 		t.Fatal(err)
 	}
-	putManifest(t, private, "new")
+	putManifest(t, private, "new", "new")
 
-	released := &retention.ImageHere{Magnet: "magnet:"}
-	pulled := &retention.ImageHere{Ref: "registry.example/org/app:1"}
 	refused := errdefs.ErrFromPrivate
 	for _, tt := range []struct {
 		name, layer string
-		alsoIn      *retention.ImageHere
-		registries  fakeRegistries
+		listed      string // the layer of another image, whose config gives it the same diff ID
+		public      publicLayer
 		want        error
 	}{
-		{"unrelated layer", "other", nil, fakeRegistries{}, nil},
-		{"stored before tracking", "old", nil, fakeRegistries{}, refused},
-		{"stored while tracking", "new", nil, fakeRegistries{}, refused},
-		{"already released", "new", released, fakeRegistries{}, nil},
-		{"public registry", "new", pulled, fakeRegistries{}, nil},
-		{"internal registry", "new", pulled, fakeRegistries{inner: true}, refused},
-		{"login required", "new", pulled, fakeRegistries{login: true}, refused},
-		{"login optional", "new", pulled, fakeRegistries{login: true, open: true}, nil},
-		{"registry error", "new", pulled, fakeRegistries{login: true, open: true, err: io.EOF}, refused},
+		{"unrelated layer", "other", "", publicLayer{}, nil},
+		{"stored before tracking", "old", "", publicLayer{}, refused},
+		{"stored while tracking", "new", "", publicLayer{}, refused},
+		{"public", "new", "new", publicLayer{"new", "new"}, nil},
+		{"only listed", "new", "new", publicLayer{}, refused},
+		{"public in another compression", "new", "packed", publicLayer{"packed", "new"}, nil},
+		{"private in another compression", "new", "packed", publicLayer{"", "new"}, refused},
+		{"false diff ID", "new", "packed", publicLayer{"packed", "other"}, refused},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			c := Checker{Dir: dir, Target: Network{Blobs: openBlobs(t)}, Registries: tt.registries}
-			root := putManifest(t, c.Target.Blobs, tt.layer)
+			c := Checker{Dir: dir, Target: Network{Blobs: openBlobs(t), Layers: tt.public}}
+			root := putManifest(t, c.Target.Blobs, tt.layer, tt.layer)
 			c.Target.EachImage = func(_ context.Context, f func(retention.ImageHere)) error {
-				if tt.alsoIn != nil {
-					img := *tt.alsoIn
-					img.Digest = root.String()
-					f(img)
-				}
+				f(retention.ImageHere{Magnet: "magnet:", Digest: putManifest(t, c.Target.Blobs, tt.listed, tt.layer).String()})
 				return nil
 			}
 			if err := c.Check(t.Context(), root, ""); !errors.Is(err, tt.want) {

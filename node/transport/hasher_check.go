@@ -34,15 +34,29 @@ func (h *Hasher) Check(ctx context.Context, root image.Descriptor) (Passed, erro
 		return Passed{}, err
 	}
 	p := Passed{Root: root}
-	return p, h.check(ctx, root, &p, 1)
+	return p, h.check(ctx, root, &p, 1, map[checkedDocument]bool{})
 }
 
-func (h *Hasher) check(ctx context.Context, d image.Descriptor, p *Passed, depth int) error {
+// checkedDocument includes the depth, because a deep visit may stop before the layers.
+type checkedDocument struct {
+	digest    digest.Digest
+	mediaType string
+	depth     int
+}
+
+func (h *Hasher) check(
+	ctx context.Context, d image.Descriptor, p *Passed, depth int, seen map[checkedDocument]bool,
+) error {
 	// Clients choose by platform, so an annotation cannot exempt a manifest that has a real one.
 	cannotRun := isAttestation(d) && d.Platform != nil && d.Platform.OS == "unknown"
 	if depth > image.MaxDepth || cannotRun || !image.IsIndex(d.MediaType) && !image.IsManifest(d.MediaType) {
 		return nil
 	}
+	key := checkedDocument{d.Digest, d.MediaType, depth}
+	if seen[key] {
+		return nil
+	}
+	seen[key] = true
 	b, err := Documents(h)(ctx, d)
 	if err != nil {
 		return err
@@ -52,7 +66,7 @@ func (h *Hasher) check(ctx context.Context, d image.Descriptor, p *Passed, depth
 		return err
 	}
 	for _, m := range doc.Manifests {
-		if err := h.check(ctx, m, p, depth+1); err != nil {
+		if err := h.check(ctx, m, p, depth+1, seen); err != nil {
 			return err
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/listeners"
 	"github.com/dockchains/dockchain/node/registry"
 	"github.com/dockchains/dockchain/node/web"
 )
@@ -18,6 +17,7 @@ func (n *Node) openRegistry() error {
 	cfg.Bucket = n.store.Registry()
 	cfg.Exchange = registryAdapter{n.exchange, n.services.Publisher}
 	cfg.Pulls = n.services.Pulls
+	cfg.Requesters = requesterAdapter{n.services.Puller, n}
 	cfg.Referrers = n.exchange
 	cfg.Observer = n.notify
 	cfg.Sockets = n.cfg.Sockets
@@ -25,11 +25,7 @@ func (n *Node) openRegistry() error {
 	cfg.Now = n.cfg.Now
 	cfg.Log = n.log
 	if n.primary == nil {
-		cfg.Starter = n.services.Starter
 		cfg.Further = func(name string) (http.Handler, error) { return n.secondaries.registry(name) }
-	}
-	if n.cfg.RegistryCA != "" && n.services.Access != nil {
-		cfg.Challenger = n.services.Access
 	}
 	if cfg.Uploads.Now == nil {
 		cfg.Uploads.Now = n.safeNow
@@ -39,7 +35,7 @@ func (n *Node) openRegistry() error {
 		return err
 	}
 	if logins != nil {
-		cfg.Guests = listeners.Guests{LoginPolicy: logins, Admit: n.services.Puller.AdmitGuest}
+		cfg.Guests = logins
 	}
 	if n.registry, err = registry.New(cfg); err != nil {
 		return fmt.Errorf("opening the registry: %w", err)

@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/guests"
@@ -66,7 +67,8 @@ func (n *Node) servicesConfig() (cfg services.Config, err error) {
 		TrustFile: n.cfg.trustFile(),
 		CacheDir:  n.cfg.chunksDir(),
 
-		CheckAccess:    n.cfg.RegistryCA != "" || n.cfg.Storage.ContainerdContent != "",
+		WasStrict:      n.cfg.RegistryCA != "" || n.cfg.Storage.ContainerdContent != "",
+		ServesOthers:   len(n.cfg.Serve) > 0 || len(n.cfg.Guests.Show) > 0,
 		FullIndex:      n.cfg.FullIndex,
 		NoRemoteSearch: n.cfg.NoRemoteSearch,
 	}
@@ -122,9 +124,9 @@ func (n *Node) servicesDeps() services.Deps {
 	if n.online {
 		deps.Net = networkAdapter{n.host, n}
 		deps.Swarm = n.swarm
-		deps.SiteNetwork = neighbourAdapter{n}
+		deps.SiteNetwork, deps.IsHere = neighbourAdapter{n}, neighbourAdapter{n}.IsHere
 		deps.Copies = copiesAdapter{n.host}
-		deps.Upstream = n.upstream
+		deps.Upstream, deps.Registries = n.upstream, access.RegistriesOf(n.upstream)
 		deps.Pause = n.swarm.Paused
 		deps.MemberHost = n.host
 		deps.InviteAddresses = func() []string { return n.host.Hints(members.MaxAddresses) }

@@ -93,7 +93,7 @@ func TestSiteWithholdsBlobsOfOtherRegistries(t *testing.T) {
 		if got, err := a.Try(other.Host + "/org/app@" + secret.Root.Digest.String()); err == nil {
 			t.Errorf("another registry has it: %v", got)
 		}
-		if fixture.Services(a.Node.Exchange()).Site.IsShared(secret.Root.Digest) {
+		if fixture.Services(net.Node(1).Exchange()).Site.NeighbourHas(t.Context(), secret.Root.Digest) {
 			t.Error("neighbours get an image behind a login because another registry was asked for it")
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/exchange/internal/compat"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/services"
@@ -114,6 +115,7 @@ func (c *Config) split() (services.Config, services.Deps) {
 		Net:           c.Net,
 		Swarm:         c.Swarm,
 		Upstream:      c.Upstream,
+		Registries:    compat.Registries(c.Upstream),
 		Importers:     c.Importers,
 		Exporters:     c.Exporters,
 		Engine:        c.Engine,

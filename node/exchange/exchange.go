@@ -11,6 +11,8 @@ import (
 	"log/slog"
 	"sync/atomic"
 
+	"github.com/libp2p/go-libp2p/core/peer"
+
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/exchange/internal/compat"
 	"github.com/dockchains/dockchain/node/internal/services"
@@ -51,6 +53,9 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (*Exchange, error) {
 func (x *Exchange) build(out Outside, log *slog.Logger) error {
 	cfg, deps := x.split()
 	deps.Copies, deps.SiteNetwork, deps.Runs = out.Copies, out.Around, x.runs
+	if around, ok := out.Around.(interface{ IsHere(peer.ID) bool }); ok {
+		deps.IsHere = around.IsHere
+	}
 	s, err := services.New(cfg, deps, log)
 	if err == nil {
 		x.current.Store(s)

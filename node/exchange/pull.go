@@ -7,6 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -44,7 +45,7 @@ type (
 // OpenContent opens blob d. The blob must belong to an image pulled from the repository name, such as "alice/app", or
 // to a local image with a valid release. Reads fail once ctx is done.
 func (x *Exchange) OpenContent(ctx context.Context, name string, d digest.Digest) (transfers.Content, error) {
-	return x.services().Pulls.Open(ctx, pull.Blob{Name: name, Digest: d}, pull.Options{})
+	return x.services().Pulls.Open(ctx, pull.Blob{Name: name, Digest: d}, pull.Options{Requester: access.As(access.Local)})
 }
 
 // Whole returns the file behind c, at its current offset, so that it can be sent without copying. It returns nil if
@@ -54,7 +55,7 @@ func Whole(c Content) *os.File { return transfers.CompleteFile(c) }
 // Pull resolves an image name, and checks the release's validity and the user's trust rules. It returns as soon as the
 // manifests and configs are local, without waiting for layers.
 func (x *Exchange) Pull(ctx context.Context, req PullRequest) (Pulled, error) {
-	return x.services().Pulls.Pull(ctx, req, pull.Options{Interactive: true})
+	return x.services().Pulls.Pull(ctx, req, pull.Options{Requester: access.As(access.Local), Interactive: true})
 }
 
 // Pulls lists what clients pulled, the newest first.
@@ -64,7 +65,7 @@ func (x *Exchange) Pulls(ctx context.Context, req PullsRequest) ([]PullRecord, e
 
 // Referrers lists the OCI referrers of a digest in a repository, apart from the ones pushed to the local registry.
 func (x *Exchange) Referrers(ctx context.Context, req ReferrersRequest) ([]image.Descriptor, error) {
-	return x.services().Puller.Referrers(ctx, req)
+	return x.services().Puller.Referrers(ctx, access.As(access.Local), req)
 }
 
 // Transfers lists the running fetches, oldest first.

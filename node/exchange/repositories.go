@@ -5,6 +5,8 @@ import (
 	"net/url"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/access"
 )
 
 // Tags lists up to limit tags of the repository name (AUTHOR/REPO) in byte order, starting after the tag after ("" for
@@ -28,5 +30,5 @@ func (x *Exchange) Repositories(_ context.Context, after string, limit int) ([]s
 func (x *Exchange) UpstreamTags(
 	ctx context.Context, name string, query url.Values,
 ) (tags []string, next url.Values, err error) {
-	return x.services().Tags.List(ctx, name, query)
+	return x.services().Puller.ListTags(ctx, access.As(access.Local), name, query)
 }

@@ -144,7 +144,7 @@ func (r *Registry) findBlob(x *requestState, d digest.Digest) (io.ReadSeeker, fu
 			if _, err := r.Blobs.Use(d); err != nil { // keeps the blob until the client pushes its manifest
 				return nil, nil, err
 			}
-			f, err := r.Blobs.Open(d)
+			f, err := r.openPushed(x, d)
 			if err != nil {
 				return nil, nil, err
 			}
@@ -154,7 +154,7 @@ func (r *Registry) findBlob(x *requestState, d digest.Digest) (io.ReadSeeker, fu
 			return nil, nil, noBlob(d.String())
 		}
 	}
-	c, err := r.openPulled(x.req.Context(), repo.name, d)
+	c, err := r.openPulled(x, d)
 	switch {
 	case errors.Is(err, errdefs.ErrNotFound), errors.Is(err, blobs.ErrNotFound):
 		return nil, nil, noBlob(d.String())
@@ -167,4 +167,9 @@ func (r *Registry) findBlob(x *requestState, d digest.Digest) (io.ReadSeeker, fu
 		return f, c.Close, nil
 	}
 	return c, c.Close, nil
+}
+
+// openPushed opens a blob or manifest that was pushed to x's repository.
+func (r *Registry) openPushed(x *requestState, d digest.Digest) (*os.File, error) {
+	return r.pushed.Open(x.req.Context(), x.who, x.repo.name, d)
 }

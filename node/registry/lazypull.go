@@ -22,10 +22,11 @@ func (r *Registry) prepareLazyPull(x *requestState, manifest image.Descriptor) e
 	client, ok := lazypull.ClientOf(x.req.UserAgent())
 	from, err := netip.ParseAddrPort(x.req.RemoteAddr)
 	isHere := err == nil && from.Addr().Unmap().IsLoopback()
-	if r.Starter == nil || !ok || client != lazypull.Containerd && (x.req.Method != http.MethodGet || !isHere) {
+	if !ok || client != lazypull.Containerd && (x.req.Method != http.MethodGet || !isHere) {
 		return nil
 	}
-	if err := r.Starter.Prepare(lazypull.WithClient(x.req.Context(), client), x.repo.name, manifest); err != nil {
+	ctx := lazypull.WithClient(x.req.Context(), client)
+	if err := r.Requesters.Prepare(ctx, x.who, x.repo.name, manifest); err != nil {
 		return fmt.Errorf("pulling %s: %w", x.repo.name, err)
 	}
 	return nil

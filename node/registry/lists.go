@@ -129,7 +129,7 @@ func (r *Registry) listUpstream(x *requestState) error {
 	query := x.req.URL.Query()
 	ns := query.Get("ns")
 	query.Del("ns")
-	tags, next, err := r.lists.UpstreamTags(x.req.Context(), x.repo.name, query)
+	tags, next, err := r.Requesters.ListTags(x.req.Context(), x.who, x.repo.name, query)
 	if errors.Is(err, errdefs.ErrNotFound) {
 		return newError(http.StatusNotFound, "NAME_UNKNOWN", err.Error())
 	}

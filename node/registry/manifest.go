@@ -68,6 +68,7 @@ func etagMatches(req *http.Request, d digest.Digest) bool {
 // An opener opens a manifest's content.
 type opener func() (io.ReadCloser, error)
 
+// opener opens a manifest for the registry's own use.
 func (r *Registry) opener(d digest.Digest) opener {
 	return func() (io.ReadCloser, error) { return r.Blobs.Open(d) }
 }
@@ -85,7 +86,7 @@ func (r *Registry) findManifest(x *requestState, ref reference) (manifestInfo, o
 			if err == nil && x.req.Method == http.MethodHead && r.needsPush(x, m) {
 				err = noManifest(ref.String())
 			}
-			return m, r.opener(m.digest), err
+			return m, func() (io.ReadCloser, error) { return r.openPushed(x, m.digest) }, err
 		}
 		if gone || repo.owner == ownLocal {
 			return manifestInfo{}, nil, r.unknownManifest(repo, ref)
@@ -96,7 +97,7 @@ func (r *Registry) findManifest(x *requestState, ref reference) (manifestInfo, o
 		return manifestInfo{}, nil, err
 	}
 	r.countServed(x, true)
-	return m, func() (io.ReadCloser, error) { return r.openPulled(x.req.Context(), repo.name, m.digest) }, nil
+	return m, func() (io.ReadCloser, error) { return r.openPulled(x, m.digest) }, nil
 }
 
 func (r *Registry) unknownManifest(repo repository, ref reference) error {
@@ -132,7 +133,7 @@ func (r *Registry) pull(x *requestState, ref reference) (manifestInfo, error) {
 		From:   x.req.RemoteAddr,
 		Peek:   x.req.Method != http.MethodGet,
 		Wholly: !x.isMirrorClient(),
-	}, pull.Options{Interactive: true})
+	}, pull.Options{Requester: x.who, Interactive: true})
 	if err != nil {
 		err = fmt.Errorf("pulling %s: %w", target, err)
 		r.failedHeads.record(x.req, err, r.Now())
@@ -155,7 +156,7 @@ func (r *Registry) releasedLocally(x *requestState, target string, ref reference
 	if here || err != nil || ref.tag != "" {
 		return here, err
 	}
-	c, err := r.openPulled(x.req.Context(), x.repo.name, ref.digest) // the digest may be a child of a released index
+	c, err := r.openPulled(x, ref.digest) // the digest may be a child of a released index
 	if err != nil {
 		return false, nil //nolint:nilerr // not part of any local release
 	}

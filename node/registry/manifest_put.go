@@ -104,7 +104,7 @@ func (r *Registry) adopt(x *requestState, doc *image.Document) (map[digest.Diges
 		if ok || gone {
 			continue
 		}
-		c, err := r.openPulled(x.req.Context(), x.repo.name, d.Digest)
+		c, err := r.openPulled(x, d.Digest)
 		if err != nil {
 			continue // not part of a release
 		}

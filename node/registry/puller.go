@@ -15,9 +15,9 @@ type puller interface {
 	Open(ctx context.Context, blob pull.Blob, opts pull.Options) (transfers.Content, error)
 }
 
-// openPulled opens a blob of an image that was pulled by name.
-func (r *Registry) openPulled(ctx context.Context, name string, d digest.Digest) (transfers.Content, error) {
-	return r.Pulls.Open(ctx, pull.Blob{Name: name, Digest: d}, pull.Options{})
+// openPulled opens a blob of an image that was pulled from x's repository.
+func (r *Registry) openPulled(x *requestState, d digest.Digest) (transfers.Content, error) {
+	return r.Pulls.Open(x.req.Context(), pull.Blob{Name: x.repo.name, Digest: d}, pull.Options{Requester: x.who})
 }
 
 // exchangePuller pulls through an Exchange, for programs that run a Registry without a node.

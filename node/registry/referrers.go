@@ -101,7 +101,7 @@ func (r *Registry) otherReferrers(x *requestState, subject digest.Digest, filter
 		return nil, noManifest("the referrers of " + subject.String())
 	}
 	x.w.clearDeadlines()
-	list, err := r.Referrers.Referrers(x.req.Context(), mirror.ReferrersRequest{
+	list, err := r.Requesters.Referrers(x.req.Context(), x.who, mirror.ReferrersRequest{
 		Name: x.repo.name, Subject: subject, ArtifactType: filter, Client: x.req.UserAgent(), Peek: x.req.Method != http.MethodGet,
 	})
 	switch {

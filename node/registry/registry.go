@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -51,8 +52,9 @@ type Observer interface {
 // images.
 type Guests interface {
 	IsGuest(req *http.Request) bool
-	// AdmitGuest returns an error unless reference, a tag or digest of HOST/REPO, is public. For tag and referrer
-	// lists, reference is "". The request must be served with the returned context.
+	// AdmitGuest returns an error if a guest may not ask for reference, a tag or digest of HOST/REPO. For tag and
+	// referrer lists, reference is "". The request must be served with the returned context. A node checks each blob
+	// itself; other programs must check here that the image is public.
 	AdmitGuest(ctx context.Context, name, reference string) (context.Context, error)
 }
 
@@ -63,12 +65,15 @@ type Config struct {
 	Exchange Exchange
 	// Pulls is the node's pull service. Other programs leave it nil, and pulls then go through Exchange.
 	Pulls puller
+	// Requesters takes over from Challenger, Starter and the upstream lists, which cannot know who asks. Other programs
+	// leave it nil.
+	Requesters requesterService
 	// Referrers supplies released and upstream referrers. If it is nil, only pushed referrers are listed.
 	Referrers Referrers
 	Observer  Observer // may be nil
 	// Guests decides which clients may not use this node's registry logins. If it is nil, all clients may.
 	Guests Guests
-	// Challenger lets clients use their own logins for upstream registries. Other programs leave it nil.
+	// Challenger supplies the WWW-Authenticate header for a failed request. It may be nil.
 	Challenger challenger
 	// Starter enables lazy pulls for podman on this machine. It may be nil.
 	Starter Starter
@@ -107,6 +112,9 @@ func (c Config) withDefaults() Config {
 	if c.Pulls == nil {
 		c.Pulls = exchangePuller{c.Exchange}
 	}
+	if c.Requesters == nil {
+		c.Requesters = configService{c}
+	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
@@ -140,6 +148,7 @@ type Registry struct {
 	Config
 	log          *slog.Logger
 	repositories *repoStore
+	pushed       *access.Gate
 	lists        Lists // lists published and upstream images; if nil, only pushed ones are listed
 	counter      Counter
 	uploads      *blobs.Uploads
@@ -166,12 +175,14 @@ func New(cfg Config) (*Registry, error) {
 	}
 	lists, _ := cfg.Exchange.(Lists)
 	counter, _ := cfg.Exchange.(Counter)
+	repositories := newRepoStore(cfg.Bucket, cfg.Now)
 	return &Registry{
 		Config:       cfg,
 		lists:        lists,
 		counter:      counter,
 		log:          cfg.Log.With("component", "registry"),
-		repositories: newRepoStore(cfg.Bucket, cfg.Now),
+		repositories: repositories,
+		pushed:       access.NewGate(cfg.Blobs, repositories.origins),
 		uploads:      uploads,
 		requests:     make(chan struct{}, cfg.Requests),
 		documents:    semaphore.NewWeighted(cfg.Manifests),

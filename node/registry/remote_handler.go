@@ -3,6 +3,8 @@ package registry
 import (
 	"net/http"
 	"slices"
+
+	"github.com/dockchains/dockchain/node/internal/access"
 )
 
 // remoteEndpoints lists the handlers available to other machines, by endpoint and method. They may also GET /v2/,
@@ -66,7 +68,7 @@ func (s *remoteHandler) handle(x *requestState) (err error) {
 		x.ns, x.host = "", "" // keep the 403 instead of the mirror fallback's 404
 		return newError(http.StatusForbidden, "DENIED", "other machines can only pull from this node")
 	}
-	x.last = last
+	x.who, x.last = access.As(access.Served), last
 	if x.repo, err = s.repositoryOf(x, verb, name); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -178,7 +180,9 @@ func (s *repoStore) ensureRepo(tx kv.Txn, name string, known bool) error {
 
 // mount adds blob d to the repository name without an upload, provided that the repository from has it. An empty from
 // means any repository. It returns the source repository, or "" if none has the blob, and the blob's size in bytes.
-func (s *repoStore) mount(name, from string, d digest.Digest) (source string, size int64, err error) {
+func (s *repoStore) mount(
+	who access.Requester, name, from string, d digest.Digest,
+) (source string, size int64, err error) {
 	err = s.writes.update(func(tx kv.Txn) error {
 		source, size = "", 0
 		var ok bool
@@ -186,7 +190,7 @@ func (s *repoStore) mount(name, from string, d digest.Digest) (source string, si
 			if size, ok, err = linkOf(tx, candidate, d); err != nil {
 				return err
 			}
-			if ok {
+			if ok && access.Decide(who, candidate, pushOrigin(candidate)) == access.Allow {
 				source = candidate
 				return s.addLink(tx, name, d, size)
 			}
@@ -282,4 +286,20 @@ func (s *repoStore) referrers(name string, subject digest.Digest, last string, n
 		return tx.Err()
 	})
 	return all, more, err
+}
+
+// origins is the [access.Lookup] for pushed blobs and manifests.
+func (s *repoStore) origins(_ context.Context, name string, d digest.Digest) []access.Origin {
+	_, ok, _, err := s.linked(name, d)
+	if !ok {
+		_, ok, _, err = s.manifest(name, reference{digest: d})
+	}
+	if !ok || err != nil {
+		return nil
+	}
+	return []access.Origin{pushOrigin(name)}
+}
+
+func pushOrigin(name string) access.Origin {
+	return access.Origin{Source: access.FromPush, Repository: name}
 }

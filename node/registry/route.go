@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -14,6 +15,7 @@ import (
 type requestState struct {
 	w    *stallWriter
 	req  *http.Request
+	who  access.Requester
 	repo repository
 	last string // the last part of the path: a reference, digest or upload id
 	host string // the registry that this listener mirrors, or ""
@@ -150,22 +152,15 @@ func (r *Registry) route(x *requestState) (err error) {
 	if !x.repo.writable() && !slices.Contains([]string{http.MethodGet, http.MethodHead}, x.req.Method) {
 		return r.denied(x)
 	}
-	if err := r.admit(x, verb); err != nil {
-		return err
+	if x.who = r.requesterOf(x); x.who.Role == access.User && x.repo.owner == ownUpstream {
+		if err := admit(x, verb, r.Guests); err != nil {
+			return err
+		}
 	}
-	r.acceptClientLogin(x)
 	return do(r, x)
 }
 
-// admit returns an error if a client that may not use this node's registry credentials requests non-public content
-// from an upstream registry. All other requests pass. verb is the endpoint in the URL path, such as "manifests".
-func (r *Registry) admit(x *requestState, verb string) error {
-	if x.repo.owner != ownUpstream || r.Guests == nil || !r.Guests.IsGuest(x.req) {
-		return nil
-	}
-	return admit(x, verb, r.Guests)
-}
-
+// admit asks guests whether x may name its upstream repository. verb is the endpoint, such as "manifests".
 func admit(x *requestState, verb string, guests Guests) error {
 	reference := x.last
 	if verb != "manifests" && verb != "blobs" {

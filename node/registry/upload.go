@@ -73,7 +73,7 @@ func (r *Registry) mount(x *requestState, text, from string) (bool, error) {
 	if r.isDamaged(x, d) {
 		return false, nil
 	}
-	source, size, err := r.repositories.mount(x.repo.name, from, d)
+	source, size, err := r.repositories.mount(x.who, x.repo.name, from, d)
 	if source == "" || err != nil {
 		return false, err
 	}

@@ -11,6 +11,12 @@ import (
 	"github.com/dockchains/dockchain/node/internal/login"
 )
 
+// As returns a view of c whose requests carry only the credentials of id, and add to trace what they really sent.
+// trace may be nil. The view shares c's connections and limits, and needs no closing.
+func (c *Client) As(id login.Identity, trace *login.Trace) *Client {
+	return &Client{clientState: c.clientState, identity: id, trace: trace}
+}
+
 // CheckManifest returns the digest of ref's manifest, if the registry lets the caller read it. It downloads the
 // manifest only if a HEAD request is inconclusive.
 func (c *Client) CheckManifest(ctx context.Context, ref Ref) (digest.Digest, error) {
@@ -68,10 +74,35 @@ func (c *Client) askAs(
 	return res, err
 }
 
-// sendAuthorized sends req with the credentials of v's client, or else with the node's.
-func (v *request) sendAuthorized(req *http.Request, send login.Send) (*http.Response, error) {
+// sendAuthorized sends req with the credentials of v's client, or else with the node's, and records them in v.sent.
+// isOwn says whether req goes to v's endpoint, rather than to another host after a redirect.
+func (v *request) sendAuthorized(req *http.Request, isOwn bool, send login.Send) (*http.Response, error) {
 	if v.client != nil {
+		v.sent |= login.SentClient
 		return v.keys.DoAs(*v.client, req, v.scope, send)
 	}
-	return v.keys.Do(req, v.scope, send)
+	res, loggedIn, err := v.keys.Do(req, v.scope, send)
+	if loggedIn || isOwn && v.hasFixedCredentials(v.to) {
+		v.sent |= login.SentNode
+		if !isOwn {
+			v.sent |= login.SentElsewhere
+		} else if v.to.optional {
+			v.sent |= login.SentToMirror
+		}
+	}
+	return res, err
+}
+
+// hasFixedCredentials reports whether requests to p carry a client certificate or a header from hosts.toml.
+func (s *hostClient) hasFixedCredentials(p endpoint) bool {
+	return !s.c.anonymous && (len(s.direct.TLSClientConfig.Certificates) > 0 || len(p.settings().Header) > 0)
+}
+
+func (v *request) learnChallenge() {
+	ctx, cancel := context.WithTimeout(v.ctx, dialTimeout)
+	defer cancel()
+	scheme := v.schemes()[0]
+	if req, err := http.NewRequestWithContext(ctx, v.method, v.url(scheme).String(), nil); err == nil {
+		v.keys.LearnChallenge(req, v.scope, func(r *http.Request) (*http.Response, error) { return v.roundTrip(scheme, r) })
+	}
 }

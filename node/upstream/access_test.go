@@ -31,8 +31,8 @@ func TestClientLoginReachesOnlyItsRepository(t *testing.T) {
 		http.Redirect(w, r, "http://"+other.Host+"/storage", http.StatusFound)
 	})
 	c := onMachine(t, map[string]string{defaultHosts: "[host.'http://" + other.Host + "']"})
-	ctx := login.WithClient(t.Context(), login.NewClient(ref.Repository(), secret))
-	if _, err := c.CheckManifest(ctx, ref); err != nil {
+	ctx, id := t.Context(), login.Identity{Node: true, Client: login.NewClient(ref.Repository(), secret)}
+	if _, err := c.As(id, nil).CheckManifest(ctx, ref); err != nil {
 		t.Fatal(err)
 	}
 
@@ -43,16 +43,16 @@ func TestClientLoginReachesOnlyItsRepository(t *testing.T) {
 		}
 	}
 	wantDenied(c.CheckManifest(t.Context(), ref))
-	wantDenied(c.CheckManifest(Anonymously(ctx), ref))
-	wantDenied(c.CheckManifest(ctx, other))
-	wantDenied(c.CheckManifest(ctx, Ref{Host: ref.Host, Repo: "another"}))
+	wantDenied(c.As(id, nil).CheckManifest(Anonymously(ctx), ref))
+	wantDenied(c.As(id, nil).CheckManifest(ctx, other))
+	wantDenied(c.As(id, nil).CheckManifest(ctx, Ref{Host: ref.Host, Repo: "another"}))
 	if got := c.Challenge(ref); got != challenge {
 		t.Errorf("challenge %q, want %q", got, challenge)
 	}
 
 	c = newClient(t, Config{Instead: map[string]string{ref.Host: other.Host}})
 	wantDenied(c.CheckManifest(t.Context(), ref))
-	wantDenied(c.CheckManifest(ctx, ref))
+	wantDenied(c.As(id, nil).CheckManifest(ctx, ref))
 	if got := c.Challenge(ref); got != "" {
 		t.Errorf("the mirror's challenge is relayed: %s", got)
 	}

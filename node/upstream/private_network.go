@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+
+	"github.com/dockchains/dockchain/node/internal/login"
 )
 
 // PrivateHeader is set on every response from the registry of a private dockchain network. It marks the content as
@@ -26,6 +28,7 @@ func (c *Client) checkPrivateHeader(ref Ref, res *http.Response, err error) (*ht
 	}
 	c.private.Store(privateKey(ref), true)
 	if !c.anonymous {
+		c.trace.Add(login.SentNode | login.SentElsewhere)
 		return res, nil
 	}
 	discard(res)

@@ -37,6 +37,7 @@ type request struct {
 	limitKey limitKey
 	// byDigest is set for content-addressed requests, whose responses can be verified regardless of their source.
 	byDigest bool
+	sent     login.Sent
 }
 
 // doAt sends call for a repository to endpoint p. It authenticates, follows redirects, and converts error statuses to
@@ -61,10 +62,14 @@ func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall
 	if err == nil {
 		err = errorFromResponse(res)
 	}
+	if errors.Is(err, ErrRateLimited) && c.identity.Client.Repository() != "" && !p.optional {
+		v.learnChallenge() // the client's own login may have a higher limit
+	}
 	if err != nil {
 		discard(res)
 		return nil, unreachable(ctx, fmt.Errorf("asking %s: %w", v.host, v.withCertHint(v.tokenError(err))))
 	}
+	c.trace.Add(v.sent)
 	return res, nil
 }
 
@@ -217,7 +222,7 @@ func (v *request) send(scheme string) (*http.Response, error) {
 		if v.c.cfg.UserAgent != "" {
 			req.Header.Set("User-Agent", v.c.cfg.UserAgent)
 		}
-		res, err := v.sendAuthorized(req, timed)
+		res, err := v.sendAuthorized(req, login.SameOrigin(u, v.url(scheme)), timed)
 		if err != nil {
 			return nil, err
 		}

@@ -88,7 +88,7 @@ func (a apiCall) byDigest() bool { return a.kind != "referrers" && strings.Conta
 func (c *Client) do(
 	ctx context.Context, method string, ref Ref, kind, what string, header http.Header,
 ) (*http.Response, error) {
-	if ctx.Value(anonymousKey{}) != nil && !c.anonymous {
+	if (!c.identity.Node || ctx.Value(anonymousKey{}) != nil) && !c.anonymous {
 		c = c.anonymousClient()
 	}
 	r, err := c.routeOf(ref)
@@ -102,7 +102,7 @@ func (c *Client) do(
 // askRoute returns the first successful response of r's endpoints. If all fail, it returns the server's error, because
 // only the server knows whether an image is missing or private.
 func (c *Client) askRoute(ctx context.Context, r route, ref Ref, call apiCall) (*http.Response, error) {
-	if client := login.ClientFrom(ctx); client.IsFor(ref.Repository()) && !c.anonymous {
+	if client := c.identity.Client; client.IsFor(ref.Repository()) && !c.anonymous {
 		return c.askAs(ctx, client, r, ref, call)
 	}
 	var healthy, silent []endpoint

@@ -75,7 +75,7 @@ func (c *Client) IsOpen(ctx context.Context, ref Ref) (bool, error) {
 }
 
 // HasLogin reports whether requests for ref may be authenticated: by a login, a client certificate or a header from
-// hosts.toml. If not, anything that the registry serves is available anonymously.
+// hosts.toml. The target of a redirect may have a login of its own.
 func (c *Client) HasLogin(ref Ref) bool {
 	r, err := c.routeOf(ref)
 	if err != nil || c.IsPrivate(ref) {
@@ -84,8 +84,7 @@ func (c *Client) HasLogin(ref Ref) bool {
 	return slices.ContainsFunc(r.reachable(ref), func(p endpoint) bool {
 		s := c.hostClient(p)
 		logins, err := s.keys.Logins(&url.URL{Scheme: "https", Host: p.host, Path: p.path(ref.path(), "manifests", "")})
-		return len(logins) > 0 || err != nil || len(s.direct.TLSClientConfig.Certificates) > 0 ||
-			len(p.settings().Header) > 0
+		return len(logins) > 0 || err != nil || s.hasFixedCredentials(p)
 	})
 }
 

@@ -16,7 +16,7 @@ const (
 	maxSessionApprovals = 512
 )
 
-// approvals remembers what registries have let each login read. The zero login.Client stands for the node itself.
+// approvals remembers what registries have let each login read.
 type approvals struct {
 	loginValid time.Duration
 
@@ -36,11 +36,13 @@ func newApprovals(loginValid time.Duration) *approvals {
 	return &approvals{loginValid: loginValid, sessions: cache.New[sessionKey, session](maxSessions)}
 }
 
-func keyOf(c login.Client, ref upstream.Ref) sessionKey { return sessionKey{c.ID(), ref.Repository()} }
+func keyOf(c login.Identity, ref upstream.Ref) sessionKey {
+	return sessionKey{c.Key(), ref.Repository()}
+}
 
 func referenceOf(ref upstream.Ref) string { return ref.Tag + ref.Digest.String() }
 
-func (as *approvals) add(c login.Client, ref upstream.Ref, a Approval) {
+func (as *approvals) add(c login.Identity, ref upstream.Ref, a Approval) {
 	key := keyOf(c, ref)
 	as.mu.Lock()
 	defer as.mu.Unlock()
@@ -55,9 +57,9 @@ func (as *approvals) add(c login.Client, ref upstream.Ref, a Approval) {
 
 // find returns c's last approval for ref, and reports whether it still counts during an outage. The approval is zero
 // if there is none, or if c's token has expired.
-func (as *approvals) find(c login.Client, ref upstream.Ref, now time.Time) (_ Approval, outlastsOutage bool) {
+func (as *approvals) find(c login.Identity, ref upstream.Ref, now time.Time) (_ Approval, outlastsOutage bool) {
 	s, ok := as.sessions.Get(keyOf(c, ref))
-	if !ok || c.HasToken() && !now.Before(c.TokenExpiry(s.firstUse)) {
+	if !ok || c.Client.HasToken() && !now.Before(c.Client.TokenExpiry(s.firstUse)) {
 		return Approval{}, false
 	}
 	a, ok := s.byReference.Get(referenceOf(ref))
@@ -65,7 +67,7 @@ func (as *approvals) find(c login.Client, ref upstream.Ref, now time.Time) (_ Ap
 }
 
 // remove forgets c's approval for ref, and for the digest that it resolved to.
-func (as *approvals) remove(c login.Client, ref upstream.Ref) {
+func (as *approvals) remove(c login.Identity, ref upstream.Ref) {
 	if s, ok := as.sessions.Get(keyOf(c, ref)); ok {
 		a, _ := s.byReference.Peek(referenceOf(ref))
 		s.byReference.Delete(referenceOf(ref))
@@ -74,4 +76,4 @@ func (as *approvals) remove(c login.Client, ref upstream.Ref) {
 }
 
 // removeAll forgets c's approvals for ref's repository.
-func (as *approvals) removeAll(c login.Client, ref upstream.Ref) { as.sessions.Delete(keyOf(c, ref)) }
+func (as *approvals) removeAll(c login.Identity, ref upstream.Ref) { as.sessions.Delete(keyOf(c, ref)) }

@@ -1,19 +1,3 @@
-// Package access lets a registry decide which clients of a node may read its private images, even if they are cached.
-//
-// The node relays the registry's challenge, and passes the client's answer back to that registry:
-//
-//	client                       node                         registry
-//	HEAD manifests/1.0        →  HEAD, with no login       →  401, WWW-Authenticate
-//	                          ←  401, WWW-Authenticate
-//	HEAD, with Authorization  →  HEAD, with Authorization  →  200
-//	GET blobs/sha256:…        →  GET one byte of it        →  206
-//	                          ←  the blob, from any source
-//
-// A repository that needed a client's login becomes restricted. From then on, the registry is asked about every
-// manifest and blob of it, for every caller. While the registry is down, a login may read only what the registry has
-// recently let the same login read.
-//
-// Only the names of restricted repositories are stored. Credentials live as long as their requests and downloads.
 package access
 
 import (
@@ -42,14 +26,6 @@ const (
 	maxRecent = 1024
 )
 
-// Registries asks registries with the credentials of the [login.Client] in the context, or else with the node's. It is
-// implemented by [upstream.Client].
-type Registries interface {
-	CheckManifest(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
-	CheckBlob(ctx context.Context, ref upstream.Ref) error
-	Challenge(ref upstream.Ref) string
-}
-
 // A Kind says what a caller wants to do with a reference.
 type Kind int
 
@@ -71,7 +47,7 @@ type Approval struct {
 
 // Deps are the dependencies of a [Checker].
 type Deps struct {
-	Registries Registries
+	Registries Registries // nil if the node is offline
 	Restricted *Repositories
 	Now        func() time.Time
 }
@@ -94,44 +70,54 @@ func NewChecker(loginValid time.Duration, deps Deps) *Checker {
 	}
 }
 
-// Check returns an error of package upstream unless the caller may read ref. Serve the request with the returned
-// context. It has the client's credentials only if the repository is restricted, so that nothing that needs them is
-// cached as public.
-func (c *Checker) Check(ctx context.Context, ref upstream.Ref, kind Kind) (context.Context, Approval, error) {
-	hasLogin := login.ClientFrom(ctx).IsFor(ref.Repository())
+// Check returns an error of package upstream if ref's repository is restricted, and who may not read ref. Serve the
+// request for the returned requester, which is Approved if the registry had to agree.
+func (c *Checker) Check(ctx context.Context, who Requester, ref upstream.Ref, kind Kind) (Requester, Approval, error) {
+	who.Approved = false
+	hasLogin := who.Login.IsFor(ref.Repository())
 	if !c.deps.Restricted.Has(ref) {
 		if !hasLogin {
-			return ctx, Approval{}, nil
+			return who, Approval{}, nil
 		}
-		if _, err := c.ask(upstream.Anonymously(ctx), ref, kind); err == nil {
-			return login.WithClient(ctx, login.Client{}), Approval{}, nil
+		// A rate limit or an outage does not show that the repository is private. Origins protect it if it is.
+		if _, err := c.ask(upstream.Promptly(ctx), login.Identity{}, ref, kind); !isPrivate(err) {
+			return who, Approval{}, nil
 		}
 	}
-	approve := c.approveNode
+	approve := c.approveWithoutLogin
 	if hasLogin {
-		approve = c.approveClient
+		approve = c.Approve
 	}
-	a, err := approve(ctx, ref, kind)
+	a, err := approve(ctx, who, ref, kind)
 	if err == nil {
 		err = c.deps.Restricted.add(ref)
 	}
-	return ctx, a, err
+	who.Approved = err == nil
+	return who, a, err
 }
 
-func (c *Checker) approveClient(ctx context.Context, ref upstream.Ref, kind Kind) (Approval, error) {
-	return c.approve(ctx, login.ClientFrom(ctx), ref, kind, false)
+// isPrivate reports whether err is how registries answer an anonymous request for a private image.
+func isPrivate(err error) bool {
+	return errors.Is(err, upstream.ErrDenied) || errors.Is(err, upstream.ErrNotFound)
 }
 
-// approveNode checks the node's own access, for a caller without credentials. A client that can log in is told to,
+// Approve asks the registry whether who may read ref. While the registry is down, an earlier approval counts.
+func (c *Checker) Approve(ctx context.Context, who Requester, ref upstream.Ref, kind Kind) (Approval, error) {
+	return c.approve(ctx, who.Identity(), ref, kind, false)
+}
+
+// approveWithoutLogin is Approve for a requester that has sent no credentials. A client that can log in is told to,
 // whatever the reason for a failure: its login may be valid even during an outage.
-func (c *Checker) approveNode(ctx context.Context, ref upstream.Ref, kind Kind) (Approval, error) {
+func (c *Checker) approveWithoutLogin(
+	ctx context.Context, who Requester, ref upstream.Ref, kind Kind,
+) (Approval, error) {
 	needsLogin := fmt.Errorf("%w: %s requires a login", upstream.ErrDenied, ref.Repository())
-	canLogIn := c.Challenge(ctx, needsLogin) != ""
+	canLogIn := c.Challenge(who, needsLogin) != ""
 	if at, _ := c.refused.Get(ref.Repository()); canLogIn && c.isWithin(at, reuseTTL) {
 		return Approval{}, needsLogin
 	}
-	a, err := c.approve(ctx, login.Client{}, ref, kind, canLogIn)
-	if upstream.IsAccessDenied(err) {
+	a, err := c.approve(ctx, who.Identity(), ref, kind, canLogIn)
+	if upstream.IsAccessDenied(err) && who.Role == Local {
 		c.refused.Set(ref.Repository(), c.deps.Now())
 	}
 	if err != nil && canLogIn {
@@ -140,12 +126,12 @@ func (c *Checker) approveNode(ctx context.Context, ref upstream.Ref, kind Kind) 
 	return a, err
 }
 
-// approve asks the registry whether client may read ref, and falls back to an earlier approval if the registry is
+// approve asks the registry whether id may read ref, and falls back to an earlier approval if the registry is
 // down. hasFallback means that the caller would rather get an error than wait for a slow registry.
 func (c *Checker) approve(
-	ctx context.Context, client login.Client, ref upstream.Ref, kind Kind, hasFallback bool,
+	ctx context.Context, id login.Identity, ref upstream.Ref, kind Kind, hasFallback bool,
 ) (Approval, error) {
-	last, outlastsOutage := c.approvals.find(client, ref, c.deps.Now())
+	last, outlastsOutage := c.approvals.find(id, ref, c.deps.Now())
 	if kind != Resolve && c.isWithin(last.Time, reuseTTL) {
 		return last, nil
 	}
@@ -153,20 +139,20 @@ func (c *Checker) approve(
 	if hasFallback || outlastsOutage {
 		ask = c.askPromptly
 	}
-	d, err := ask(ctx, ref, kind)
+	d, err := ask(ctx, id, ref, kind)
 	switch {
 	case err == nil:
 		a := Approval{Digest: d, Time: c.deps.Now()}
-		c.approvals.add(client, ref, a)
+		c.approvals.add(id, ref, a)
 		c.silent.Delete(ref.Host)
 		return a, nil
 	case upstream.IsAccessDenied(err):
-		c.approvals.removeAll(client, ref)
+		c.approvals.removeAll(id, ref)
 	case errors.Is(err, upstream.ErrNotFound):
-		c.approvals.remove(client, ref)
+		c.approvals.remove(id, ref)
 	case ctx.Err() == nil:
 		// Look again: the token may have expired during the wait, or another request may have been refused.
-		if last, ok := c.approvals.find(client, ref, c.deps.Now()); ok {
+		if last, ok := c.approvals.find(id, ref, c.deps.Now()); ok {
 			last.Stale = true
 			return last, nil
 		}
@@ -174,22 +160,27 @@ func (c *Checker) approve(
 	return Approval{}, err
 }
 
-func (c *Checker) ask(ctx context.Context, ref upstream.Ref, kind Kind) (digest.Digest, error) {
-	if kind == ReadBlob {
-		return ref.Digest, c.deps.Registries.CheckBlob(ctx, ref)
+func (c *Checker) ask(ctx context.Context, id login.Identity, ref upstream.Ref, kind Kind) (digest.Digest, error) {
+	switch {
+	case c.deps.Registries == nil:
+		return "", fmt.Errorf("%w: the node is offline", upstream.ErrUnreachable)
+	case kind == ReadBlob:
+		return ref.Digest, c.deps.Registries.As(id, nil).CheckBlob(ctx, ref)
 	}
-	return c.deps.Registries.CheckManifest(ctx, ref)
+	return c.deps.Registries.As(id, nil).CheckManifest(ctx, ref)
 }
 
 // askPromptly is ask with a timeout, and without retries.
-func (c *Checker) askPromptly(ctx context.Context, ref upstream.Ref, kind Kind) (digest.Digest, error) {
+func (c *Checker) askPromptly(
+	ctx context.Context, id login.Identity, ref upstream.Ref, kind Kind,
+) (digest.Digest, error) {
 	timeout := answerTimeout
 	if at, _ := c.silent.Get(ref.Host); c.isWithin(at, outageTTL) {
 		timeout = recoveryTimeout
 	}
 	asking, cancel := context.WithTimeout(upstream.Promptly(ctx), timeout)
 	defer cancel()
-	d, err := c.ask(asking, ref, kind)
+	d, err := c.ask(asking, id, ref, kind)
 	if timeout == answerTimeout && asking.Err() != nil && ctx.Err() == nil {
 		c.silent.Set(ref.Host, c.deps.Now())
 	}
@@ -200,16 +191,17 @@ func (c *Checker) isWithin(t time.Time, ttl time.Duration) bool {
 	return c.deps.Now().Sub(t).Abs() < ttl
 }
 
-// Challenge returns the WWW-Authenticate header with which to answer the [login.Client] in ctx, whose request failed
-// with err. It returns "" if logging in would not help.
-func (c *Checker) Challenge(ctx context.Context, err error) string {
+// Challenge returns the WWW-Authenticate header with which to answer who, whose request failed with err. It
+// returns "" if logging in would not help.
+func (c *Checker) Challenge(who Requester, err error) string {
 	denied := upstream.IsAccessDenied(err)
-	if !denied && !errors.Is(err, upstream.ErrNotFound) { // some registries hide private images behind 404
+	// Some registries hide private images behind 404, and logins have higher rate limits.
+	if !denied && !errors.Is(err, upstream.ErrNotFound) && !errors.Is(err, upstream.ErrRateLimited) {
 		return ""
 	}
-	client := login.ClientFrom(ctx)
+	client := who.Login
 	ref, err := upstream.ParseRef(client.Repository())
-	if err != nil {
+	if err != nil || c.deps.Registries == nil {
 		return ""
 	}
 	switch challenge := c.deps.Registries.Challenge(ref); {

@@ -29,7 +29,13 @@ var (
 )
 
 // fakeRegistry gives the same answer to everybody.
-type fakeRegistry struct{ answer error }
+type fakeRegistry struct {
+	Registries
+	Registry
+	answer error
+}
+
+func (r *fakeRegistry) As(login.Identity, *login.Trace) Registry { return r }
 
 func (r *fakeRegistry) CheckManifest(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
 	return manifest, r.CheckBlob(ctx, ref)
@@ -58,8 +64,8 @@ func newChecker(t *testing.T, r Registries) *Checker {
 	return NewChecker(time.Hour, Deps{Registries: r, Restricted: load(t, new(kv.Mem), true), Now: time.Now})
 }
 
-func as(t *testing.T, authorization string) context.Context {
-	return login.WithClient(t.Context(), login.NewClient(byTag.Repository(), authorization))
+func as(authorization string) Requester {
+	return Requester{Role: Local, Login: login.NewClient(byTag.Repository(), authorization)}
 }
 
 func TestCheck(t *testing.T) {
@@ -135,7 +141,7 @@ func TestCheck(t *testing.T) {
 					if s.digest != "" {
 						ref.Tag, ref.Digest = "", s.digest
 					}
-					if _, _, err := c.Check(as(t, s.login), ref, s.kind); !errors.Is(err, s.want) {
+					if _, _, err := c.Check(t.Context(), as(s.login), ref, s.kind); !errors.Is(err, s.want) {
 						t.Errorf("step %d: got %v, want %v", i, err, s.want)
 					}
 				}
@@ -146,10 +152,12 @@ func TestCheck(t *testing.T) {
 
 func TestLoginDoesNotRestrictPublicRepository(t *testing.T) {
 	t.Parallel()
-	c := newChecker(t, new(fakeRegistry))
-	ctx, _, err := c.Check(as(t, alice), byTag, Resolve)
-	if err != nil || c.deps.Restricted.Has(byTag) || login.ClientFrom(ctx).IsFor(byTag.Repository()) {
-		t.Errorf("error %v, restricted %v, client %v", err, c.deps.Restricted.All(), login.ClientFrom(ctx))
+	for _, answer := range []error{nil, upstream.ErrRateLimited, upstream.ErrUnreachable} {
+		c := newChecker(t, &fakeRegistry{answer: answer})
+		who, _, err := c.Check(t.Context(), as(alice).WithApproval(), byTag, Resolve)
+		if err != nil || c.deps.Restricted.Has(byTag) || who.Approved {
+			t.Errorf("%v: error %v, restricted %v, approved %t", answer, err, c.deps.Restricted.All(), who.Approved)
+		}
 	}
 }
 
@@ -157,19 +165,21 @@ func TestChallenge(t *testing.T) {
 	t.Parallel()
 	c := newChecker(t, new(fakeRegistry))
 	for name, tt := range map[string]struct {
-		ctx  context.Context
+		who  Requester
 		err  error
 		want string
 	}{
-		"plain HTTP":     {t.Context(), upstream.ErrDenied, ""},
-		"no login":       {as(t, ""), upstream.ErrDenied, challenge},
-		"hidden image":   {as(t, ""), upstream.ErrNotFound, challenge},
-		"outage":         {as(t, ""), upstream.ErrUnreachable, ""},
-		"wrong password": {as(t, alice), upstream.ErrDenied, ""},
-		"expired token":  {as(t, "Bearer x"), upstream.ErrDenied, challenge + `,error="invalid_token"`},
-		"missing image":  {as(t, "Bearer x"), upstream.ErrNotFound, ""},
+		"plain HTTP":     {As(Local), upstream.ErrDenied, ""},
+		"limited":        {as(""), upstream.ErrRateLimited, challenge},
+		"limited login":  {as(alice), upstream.ErrRateLimited, ""},
+		"no login":       {as(""), upstream.ErrDenied, challenge},
+		"hidden image":   {as(""), upstream.ErrNotFound, challenge},
+		"outage":         {as(""), upstream.ErrUnreachable, ""},
+		"wrong password": {as(alice), upstream.ErrDenied, ""},
+		"expired token":  {as("Bearer x"), upstream.ErrDenied, challenge + `,error="invalid_token"`},
+		"missing image":  {as("Bearer x"), upstream.ErrNotFound, ""},
 	} {
-		if got := c.Challenge(tt.ctx, tt.err); got != tt.want {
+		if got := c.Challenge(tt.who, tt.err); got != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}
 	}

@@ -47,6 +47,9 @@ func (o Origin) NeedsLogin() bool { return o.Scope <= NodeLogin }
 // IsConfirmed reports whether o's repository is known to have the bytes.
 func (o Origin) IsConfirmed() bool { return o.Source >= FromMember }
 
+// Host returns the registry of o's repository.
+func (o Origin) Host() string { return hostOf(o.Repository) }
+
 func (o Origin) isOnHostOf(repository string) bool {
 	return repository != "" && hostOf(o.Repository) == hostOf(repository)
 }

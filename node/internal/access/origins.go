@@ -175,7 +175,10 @@ func (s *Origins) Prune(whileGone func(d digest.Digest, forget func())) error {
 			gone = append(gone, d)
 		})
 	}
-	return s.save(gone...)
+	if len(gone) == 0 {
+		return nil
+	}
+	return errors.Join(s.save(gone...), s.pruneLoginMarks())
 }
 
 // save writes the current state of the given blobs. It reads that state inside the transaction, so that the last
@@ -211,6 +214,7 @@ func (s *Origins) write(tx kv.Txn, d digest.Digest) error {
 	return errors.Join(
 		setIf(tx, len(lines) > 0, originsKey+d.String(), strings.Join(lines, "\n")),
 		setIf(tx, isResumable(partial), partialKey+d.String(), partial.String()),
+		writeMarks(tx, d, stored),
 	)
 }
 

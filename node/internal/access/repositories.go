@@ -18,7 +18,7 @@ const restrictedKey = "restricted/"
 const maxRepositories = 10_000
 
 // Repositories is the set of restricted repositories: those that were read with a client's login. It is safe for
-// concurrent use. A nil *Repositories is empty.
+// concurrent use.
 type Repositories struct {
 	records kv.Bucket
 
@@ -35,7 +35,7 @@ func LoadRepositories(records kv.Bucket, isCached func(kv.Txn, upstream.Ref) boo
 		for _, name := range slices.Collect(kv.Keys(tx, restrictedKey, "")) {
 			if ref, err := upstream.ParseRef(name); err == nil && isCached(tx, ref) {
 				r.insert(ref)
-			} else {
+			} else if restrictedKey+name != restrictedSentinel {
 				unused = append(unused, name)
 			}
 		}
@@ -52,9 +52,6 @@ func LoadRepositories(records kv.Bucket, isCached func(kv.Txn, upstream.Ref) boo
 
 // Has reports whether ref's repository is restricted, under any spelling of its name.
 func (r *Repositories) Has(ref upstream.Ref) bool {
-	if r == nil {
-		return false
-	}
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.canonical[ref.Repository()]
@@ -62,9 +59,6 @@ func (r *Repositories) Has(ref upstream.Ref) bool {
 
 // All returns the restricted repositories, once for each spelling. The caller must not modify the slice.
 func (r *Repositories) All() []upstream.Ref {
-	if r == nil {
-		return nil
-	}
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.names

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
@@ -157,13 +158,13 @@ func (c *Comparer) openRelease(ctx context.Context, t authorlog.Target) (openIma
 // peek resolves target without downloading its layers.
 func (c *Comparer) peek(ctx context.Context, target string) (transfers.Pulled, error) {
 	req := transfers.PullRequest{Target: target, Peek: true}
-	return c.deps.Pulls.Pull(ctx, req, pull.Options{SkipRules: pull.InspectOnly})
+	return c.deps.Pulls.Pull(ctx, req, pull.Options{Requester: access.As(access.Local), SkipRules: pull.InspectOnly})
 }
 
 // openBlob opens a blob of the repository AUTHOR-ID/REPO or HOST/REPO.
 func (c *Comparer) openBlob(ctx context.Context, name string, d digest.Digest) (io.ReadCloser, error) {
 	blob := pull.Blob{Name: name, Digest: d, Resolved: true}
-	return c.deps.Pulls.Open(ctx, blob, pull.Options{SkipRules: pull.InspectOnly})
+	return c.deps.Pulls.Open(ctx, blob, pull.Options{Requester: access.As(access.Local), SkipRules: pull.InspectOnly})
 }
 
 // findLocal looks up the release t in the author logs on this node, and reports whether it exists. The result's root

@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/mirror"
@@ -108,7 +109,8 @@ func (c *Comparer) provenanceInReferrers(ctx context.Context, img openImage, use
 	}
 	list, err := []image.Descriptor(nil), errdefs.ErrNotFound
 	if useNetwork {
-		list, err = c.deps.Puller.Referrers(ctx, mirror.ReferrersRequest{Name: img.name, Subject: img.root.Digest, Peek: true})
+		req := mirror.ReferrersRequest{Name: img.name, Subject: img.root.Digest, Peek: true}
+		list, err = c.deps.Puller.Referrers(ctx, access.As(access.Local), req)
 		img.open = c.openReferrers(img)
 	}
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/login"
 )
 
 // containerd requests an image's manifest from the registry, and then asks its snapshotter for each layer that it
@@ -35,9 +35,9 @@ type recentPull struct {
 }
 
 // rememberPull records the image with the manifest or index root.
-func (s *Starter) rememberPull(ctx context.Context, name string, root image.Descriptor) error {
+func (s *Starter) rememberPull(ctx context.Context, who access.Requester, name string, root image.Descriptor) error {
 	for _, manifest := range s.nativeManifests(ctx, root) {
-		if p, ok := s.planFor(ctx, name, manifest); ok {
+		if p, ok := s.planFor(ctx, who, name, manifest); ok {
 			if err := s.addPull(ctx, p); err != nil {
 				return err
 			}
@@ -140,7 +140,7 @@ func (s *Starter) MountChain(ctx context.Context, req ChainRequest) (Mount, erro
 	defer unlock()
 	if !pull.tried {
 		p := pull.clone()
-		_, err := s.mount(login.WithClient(ctx, p.login), p, p.layers[from:])
+		_, err := s.mount(ctx, p, p.layers[from:])
 		if pull.tried, pull.declined = true, err != nil; pull.declined {
 			s.decline(p, err)
 		}
@@ -165,14 +165,14 @@ func (s *Starter) findPull(chain string) (*recentPull, int) {
 	return nil, -1
 }
 
-// withLogin adds the credentials of an image's latest pull to ctx. They are never saved.
-func (s *Starter) withLogin(ctx context.Context, name string, manifest digest.Digest) context.Context {
+// requesterOf returns who pulled an image last. That is never saved, so after a restart it is the node.
+func (s *Starter) requesterOf(name string, manifest digest.Digest) access.Requester {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, p := range s.pulls {
 		if p.name == name && p.manifest == manifest {
-			return login.WithClient(ctx, p.login)
+			return p.who
 		}
 	}
-	return ctx
+	return access.As(access.Local)
 }

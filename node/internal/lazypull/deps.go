@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/images"
@@ -75,7 +76,7 @@ type seeder interface {
 	ReadBlob(d digest.Digest, limit int64) ([]byte, error)
 	ReadDocument(context.Context, image.Descriptor) ([]byte, error)
 	PutBytes(context.Context, []byte) (digest.Digest, error)
-	MayServeBlob(context.Context, digest.Digest) bool
+	Origins(ctx context.Context, repository string, d digest.Digest) []access.Origin
 	KnownLayer(digest.Digest) (store.Torrent, error)
 }
 
@@ -106,18 +107,19 @@ type fetcher interface {
 // An approver evaluates the user's trust policy.
 type approver interface {
 	AuthorSuffices(name string, author ledger.AuthorID) bool
-	CheckPull(target string) (_ transfers.Approver, hasRule bool)
+	CheckPull(who access.Requester, target string) (_ transfers.Approver, hasRule bool)
 	Trusts(ledger.AuthorID) bool
 }
 
 // An upstreamCache downloads the layers of other registries, and knows the members of the site.
 type upstreamCache interface {
-	CacheBlob(ctx context.Context, name string, d digest.Digest) error
+	BeforePieces(d digest.Digest, isReleased bool) error
+	CacheBlob(ctx context.Context, who access.Requester, name string, d digest.Digest) error
 	Arrivals() <-chan image.Descriptor
 	OpenArrival(context.Context, image.Descriptor) (io.ReadCloser, error)
 
-	MembersWith(ctx context.Context, name string, layers []digest.Digest) ([]peer.ID, error)
+	MembersWith(ctx context.Context, who access.Requester, name string, layers []digest.Digest) ([]peer.ID, error)
 	MayServeMember(peer.ID, digest.Digest) bool
-	MayRelay(ctx context.Context, member peer.ID, manifest, layer digest.Digest) bool
+	MayRelay(member peer.ID, manifest, layer digest.Digest) bool
 	BanMember(peer.ID)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/internal/layerindex"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
@@ -135,9 +136,11 @@ func (s fakeSeeder) PutBytes(ctx context.Context, b []byte) (digest.Digest, erro
 	return d, s.n.blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b))
 }
 
-func (s fakeSeeder) MayServeBlob(_ context.Context, d digest.Digest) bool {
-	_, err := s.n.blobs.Stat(d)
-	return err == nil && !s.n.f.thirdParty
+func (s fakeSeeder) Origins(_ context.Context, _ string, d digest.Digest) []access.Origin {
+	if _, err := s.n.blobs.Stat(d); err != nil || s.n.f.thirdParty {
+		return nil
+	}
+	return []access.Origin{{Source: access.FromRelease, Scope: access.Public}}
 }
 
 func (s fakeSeeder) KnownLayer(digest.Digest) (store.Torrent, error) {
@@ -183,7 +186,7 @@ func (s fakeSeeder) TarFrom(ctx context.Context, d digest.Digest, _ int64, _ io.
 	return s.TarOf(ctx, d)
 }
 
-func (fakeCatalog) CheckPull(name string) (transfers.Approver, bool) {
+func (fakeCatalog) CheckPull(_ access.Requester, name string) (transfers.Approver, bool) {
 	return nil, strings.HasSuffix(name, "/signed")
 }
 
@@ -193,12 +196,12 @@ type fakeUpstream struct {
 	fetcher fakeFetcher
 }
 
-func (u fakeUpstream) CacheBlob(ctx context.Context, _ string, _ digest.Digest) error {
+func (u fakeUpstream) CacheBlob(ctx context.Context, _ access.Requester, _ string, _ digest.Digest) error {
 	_, err := u.fetcher.Fetch(ctx, images.FetchRequest{}, pull.Options{})
 	return err
 }
 
-func (u fakeUpstream) MembersWith(context.Context, string, []digest.Digest) (all []peer.ID, _ error) {
+func (u fakeUpstream) MembersWith(context.Context, access.Requester, string, []digest.Digest) (all []peer.ID, _ error) {
 	for _, n := range u.others() {
 		if n.holder && !n.banned.Load() {
 			all = append(all, n.id)
@@ -213,7 +216,9 @@ func (fakeUpstream) OpenArrival(context.Context, image.Descriptor) (io.ReadClose
 
 func (fakeUpstream) Arrivals() <-chan image.Descriptor            { return nil }
 func (u fakeUpstream) MayServeMember(peer.ID, digest.Digest) bool { return !u.f.strangers }
-func (fakeUpstream) MayRelay(context.Context, peer.ID, digest.Digest, digest.Digest) bool {
+func (fakeUpstream) MayRelay(peer.ID, digest.Digest, digest.Digest) bool {
 	return false
 }
 func (u fakeUpstream) BanMember(id peer.ID) { u.Ban(id.String()) }
+
+func (fakeUpstream) BeforePieces(digest.Digest, bool) error { return nil }

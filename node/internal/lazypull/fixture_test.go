@@ -22,6 +22,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -236,7 +237,7 @@ func (n *testNode) pull(name string) error {
 		},
 	})
 	defer synctest.Wait()
-	return n.starter.Prepare(WithClient(n.f.t.Context(), n.f.client), name, n.put(image.MediaTypeDockerManifest, manifest))
+	return n.starter.Prepare(WithClient(n.f.t.Context(), n.f.client), access.As(access.Local), name, n.put(image.MediaTypeDockerManifest, manifest))
 }
 
 // startEarly pulls alice/app, and checks that its layer is mounted.

@@ -171,7 +171,7 @@ func (s *Starter) refreshHolders(c *pendingLayer) {
 		if blob := []digest.Digest{c.blob()}; c.claim == nil {
 			found, _ = s.findHolders(s.ctx, c.infohash, c.manifest, blob, 1)
 		} else {
-			found, _ = s.deps.Upstream.MembersWith(s.withLogin(s.ctx, c.repo, c.manifest), c.repo, blob) // the read retries
+			found, _ = s.deps.Upstream.MembersWith(s.ctx, s.requesterOf(c.repo, c.manifest), c.repo, blob) // the read retries
 		}
 		c.addHolders(found)
 		s.downloader.connectHolders(c)
@@ -225,6 +225,9 @@ func (s *Starter) writePiece(c *pendingLayer, piece int, b []byte) error {
 	defer s.writeMu.RUnlock()
 	if _, err := s.deps.Blobs.Stat(c.digest); err == nil {
 		return nil
+	}
+	if err := s.deps.Upstream.BeforePieces(c.digest, c.claim == nil); err != nil {
+		return errdefs.SpaceError(err)
 	}
 	f, err := os.OpenFile(s.deps.Blobs.Partial(c.digest), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -103,7 +104,8 @@ type serverStream struct {
 // mayServe reports whether a stored blob belongs to a valid release, or is cached and the peer may download it.
 func (ss *serverStream) mayServe(d digest.Digest) bool {
 	s := ss.starter
-	return s.deps.Seeder.MayServeBlob(s.ctx, d) || s.cfg.Site && s.deps.Upstream.MayServeMember(ss.to, d)
+	return access.Decide(access.As(access.Stranger), "", s.deps.Seeder.Origins(s.ctx, "", d)...) == access.Allow ||
+		s.cfg.Site && s.deps.Upstream.MayServeMember(ss.to, d)
 }
 
 // reply returns the response to a peer's request q.

@@ -11,9 +11,9 @@ import (
 	"github.com/opencontainers/image-spec/identity"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/pull"
 )
 
@@ -26,7 +26,7 @@ type mountPlan struct {
 	layers           []*layer // base layer first
 
 	client    Client
-	login     login.Client
+	who       access.Requester
 	requested time.Time
 	// Whose word is enough for the content of a layer, until its digest can be verified.
 	trustsAuthor, trustsSite bool
@@ -52,13 +52,13 @@ func (p mountPlan) clone() *mountPlan {
 }
 
 // planFor reads an image's manifest and config. It returns false if they describe no runnable image.
-func (s *Starter) planFor(ctx context.Context, name string, manifest image.Descriptor) (*mountPlan, bool) {
+func (s *Starter) planFor(ctx context.Context, who access.Requester, name string, manifest image.Descriptor) (*mountPlan, bool) {
 	p := &mountPlan{
 		name:      name,
 		ref:       name,
 		manifest:  manifest.Digest,
 		client:    clientFrom(ctx),
-		login:     login.ClientFrom(ctx),
+		who:       who,
 		requested: time.Now(),
 	}
 	origin := layer{Manifest: manifest.Digest, Repo: name, Image: name}
@@ -86,7 +86,7 @@ func (s *Starter) planFor(ctx context.Context, name string, manifest image.Descr
 }
 
 func (s *Starter) hasRule(name string) bool {
-	_, ok := s.deps.Approver.CheckPull(name)
+	_, ok := s.deps.Approver.CheckPull(access.As(access.Local), name)
 	return ok
 }
 
@@ -137,7 +137,7 @@ func (s *Starter) readConfig(ctx context.Context, p *mountPlan, d image.Descript
 	if b, err := s.deps.Seeder.ReadDocument(ctx, d); err == nil || !p.isUpstream() {
 		return b, err
 	}
-	c, err := s.deps.Pulls.Open(ctx, pull.Blob{Name: p.name, Digest: d.Digest}, pull.Options{})
+	c, err := s.deps.Pulls.Open(ctx, pull.Blob{Name: p.name, Digest: d.Digest}, pull.Options{Requester: p.who})
 	if err != nil {
 		return nil, err
 	}

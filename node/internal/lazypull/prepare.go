@@ -13,6 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -36,7 +37,7 @@ var errPrepareTimeout = errors.New("it took too long to prepare")
 // image, so that containers can start before the download ends. If that is not possible, podman pulls normally and
 // Fetches reports why. Prepare returns an error only to keep the client from reusing a layer that is mounted for another
 // image and not yet verified.
-func (s *Starter) Prepare(ctx context.Context, name string, manifest image.Descriptor) error {
+func (s *Starter) Prepare(ctx context.Context, who access.Requester, name string, manifest image.Descriptor) error {
 	isContainerd := clientFrom(ctx) == Containerd
 	s.mu.Lock()
 	idle := len(s.layers) == 0 && (!s.service.isRunning() || isContainerd && !s.service.snapshotter)
@@ -45,12 +46,12 @@ func (s *Starter) Prepare(ctx context.Context, name string, manifest image.Descr
 	case idle:
 		return nil
 	case isContainerd:
-		return s.rememberPull(ctx, name, manifest)
+		return s.rememberPull(ctx, who, name, manifest)
 	case !image.IsManifest(manifest.MediaType) || s.deps.IsThirdParty(name):
 		return nil
 	}
 	defer s.deps.Blobs.Lease()()
-	p, ok := s.planFor(ctx, name, manifest)
+	p, ok := s.planFor(ctx, who, name, manifest)
 	if !ok {
 		return nil
 	}

@@ -66,7 +66,7 @@ func (s *Starter) relayPiece(to peer.ID, layer digest.Digest, piece int) ([]byte
 		}
 	}
 	s.mu.Unlock()
-	if c == nil || c.claim != nil && !s.deps.Upstream.MayRelay(s.ctx, to, c.manifest, layer) {
+	if c == nil || c.claim != nil && !s.deps.Upstream.MayRelay(to, c.manifest, layer) {
 		return nil, errdefs.ErrNotFound
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, responseTimeout/2)

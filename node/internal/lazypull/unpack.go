@@ -72,6 +72,9 @@ func (s *Starter) inflate(ctx context.Context, m Mount) error {
 	if err != nil {
 		return err
 	}
+	if err := s.deps.Upstream.BeforePieces(digest.Digest(m.Digest), false); err != nil {
+		return &os.PathError{Op: "claim", Path: m.Digest, Err: err} // not the layer's fault
+	}
 	out, err := os.OpenFile(s.deps.Blobs.Partial(digest.Digest(m.Digest)), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err

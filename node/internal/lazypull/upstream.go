@@ -34,7 +34,7 @@ func (s *Starter) applyClaims(ctx context.Context, p *mountPlan, layers []*layer
 	if !p.trustsSite {
 		return nil, sources{}, errors.New("your rules need its signatures, which count only for the whole image")
 	}
-	members, err := s.deps.Upstream.MembersWith(ctx, p.name, blobsOf(layers))
+	members, err := s.deps.Upstream.MembersWith(ctx, p.who, p.name, blobsOf(layers))
 	if err != nil {
 		return nil, sources{}, err
 	}
@@ -156,10 +156,10 @@ func (s *Starter) indexArrival(d image.Descriptor) error {
 // token may soon expire.
 func (s *Starter) cacheLayers(ctx context.Context, st *lazyFetch) error {
 	s.awaitQuiet(ctx, st.pending[0].blob())
-	ctx = s.withLogin(ctx, st.upstream, st.state.Manifest)
+	who := s.requesterOf(st.upstream, st.state.Manifest)
 	var g errgroup.Group
 	for _, c := range st.pending {
-		g.Go(func() error { return s.deps.Upstream.CacheBlob(ctx, st.upstream, c.blob()) })
+		g.Go(func() error { return s.deps.Upstream.CacheBlob(ctx, who, st.upstream, c.blob()) })
 	}
 	return g.Wait()
 }

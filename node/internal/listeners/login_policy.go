@@ -42,19 +42,8 @@ func (p *LoginPolicy) IsGuest(req *http.Request) bool {
 	return !api.IsLoader(req.Context()) && (p.denyAll || !slices.Contains(p.allowed, api.UserOf(req.Context())))
 }
 
-// An AdmitFunc checks that an upstream image needs no login. It returns the context for a pull by a client that may
-// not use this node's registry credentials.
-type AdmitFunc func(ctx context.Context, name, reference string) (context.Context, error)
-
-// Guests restricts the registry clients that may not use this node's logins to images that need no login. It
-// implements registry.Guests.
-type Guests struct {
-	*LoginPolicy
-	Admit AdmitFunc
-}
-
-// AdmitGuest checks, by calling g.Admit, that an image can be pulled without this node's registry credentials. It
-// returns the context for the pull.
-func (g Guests) AdmitGuest(ctx context.Context, name, reference string) (context.Context, error) {
-	return g.Admit(ctx, name, reference)
+// AdmitGuest admits every request: local users may name any registry, and package access checks each blob. With
+// IsGuest, it implements registry.Guests.
+func (*LoginPolicy) AdmitGuest(ctx context.Context, _, _ string) (context.Context, error) {
+	return ctx, nil
 }

@@ -91,9 +91,10 @@ type Authorizer struct {
 	challenges *cache.LRU[string, string] // the registry's last challenge, by scope
 }
 
-// loginKey identifies credentials that the token server of an origin has rejected.
+// loginKey identifies credentials that a token server has rejected for one scope. Some answer 401 to a valid login
+// that lacks only that repository.
 type loginKey struct {
-	origin
+	tokenKey
 	Secret
 }
 
@@ -145,6 +146,7 @@ type token struct {
 	header     string
 	expires    time.Time
 	challenges []challenge // the challenges that the token answered
+	secret     Secret      // what obtained the token; zero for an anonymous one
 	logins     []Secret    // the credentials available when the token was obtained
 }
 
@@ -153,33 +155,36 @@ type Send func(*http.Request) (*http.Response, error)
 
 // Do sends req, which must have no body, and retries with credentials if the server responds with a challenge. If it
 // cannot answer the challenge, it returns that response. Token requests also go through send, so send can restrict
-// their destination.
-func (k *Authorizer) Do(req *http.Request, scope string, send Send) (*http.Response, error) {
+// their destination. loggedIn says whether the accepted request carried a login, or a token that was obtained with one.
+func (k *Authorizer) Do(req *http.Request, scope string, send Send) (_ *http.Response, loggedIn bool, _ error) {
 	u := tokenKey{originOf(req.URL), scope}
-	sent := k.cachedToken(u)
+	sent := k.cachedToken(u, req.URL)
 	res, err := send(withAuthorization(req, sent.header))
 	if err != nil || res.StatusCode < http.StatusBadRequest {
-		return res, err
+		return res, sent.secret != Secret{}, err
 	}
 	logins, lookupErr := k.Logins(req.URL)
 	if !shouldTryNextLogin(res.StatusCode, sent, logins) {
-		return res, nil
+		return res, false, nil
 	}
 	offered, err := challengesOf(req, res, send)
 	if err != nil {
 		discard(res)
-		return nil, err
+		return nil, false, err
 	}
-	if len(offered) == 0 {
-		offered = sent.challenges // a registry may reject an expired password without a new challenge
+	k.recordChallenges(u, offered, sent.header != "")
+	// A registry may reject an expired password without a new challenge, or a token with only a Basic one.
+	for _, old := range sent.challenges {
+		if !slices.ContainsFunc(offered, func(c challenge) bool { return c.scheme == old.scheme }) {
+			offered = append(offered, old)
+		}
 	}
-	k.recordChallenges(u, offered)
-	res, err = k.logIn(req, u, sent, offered, logins, res, send)
+	res, loggedIn, err = k.logIn(req, u, sent, offered, logins, res, send)
 	if err == nil && res.StatusCode == http.StatusUnauthorized && lookupErr != nil {
 		discard(res)
-		return nil, fmt.Errorf("%w: %w", ErrDenied, lookupErr)
+		return nil, false, fmt.Errorf("%w: %w", ErrDenied, lookupErr)
 	}
-	return res, err
+	return res, loggedIn, err
 }
 
 // shouldTryNextLogin reports whether other credentials might change a response with the given status code. Registries
@@ -202,16 +207,16 @@ func shouldTryNextLogin(code int, sent token, logins []Secret) bool {
 // returns the first rejection.
 func (k *Authorizer) logIn(
 	req *http.Request, u tokenKey, sent token, offered []challenge, logins []Secret, res *http.Response, send Send,
-) (*http.Response, error) {
+) (_ *http.Response, loggedIn bool, _ error) {
 	var first error
 	tried := []string{"", sent.header}
 	asks := res.StatusCode == http.StatusUnauthorized
-	fail := func(err error) (*http.Response, error) {
+	fail := func(err error) (*http.Response, bool, error) {
 		if !asks {
-			return res, nil // the registry's response is more informative than err
+			return res, false, nil // the registry's response is more informative than err
 		}
 		discard(res)
-		return nil, err
+		return nil, false, err
 	}
 	for _, secret := range append(slices.Clip(logins), Secret{}) {
 		t, err := k.authorizeUnlessRefused(req, u, offered, secret, send)
@@ -233,9 +238,9 @@ func (k *Authorizer) logIn(
 		}
 		if next.StatusCode != http.StatusUnauthorized && next.StatusCode != http.StatusForbidden {
 			discard(res)
-			t.challenges, t.logins = offered, logins
+			t.challenges, t.secret, t.logins = offered, secret, logins
 			k.tokens.Set(u, t)
-			return next, nil
+			return next, secret != Secret{}, nil
 		}
 		if len(tried) == 2 {
 			res, next = next, res
@@ -246,7 +251,7 @@ func (k *Authorizer) logIn(
 	if first != nil {
 		return fail(first)
 	}
-	return res, nil
+	return res, false, nil
 }
 
 // discard drains up to 4 KiB of the response body and closes it, so that the connection can be reused.
@@ -265,11 +270,20 @@ func withAuthorization(req *http.Request, header string) *http.Request {
 	return req
 }
 
-func (k *Authorizer) cachedToken(u tokenKey) token {
-	if t, ok := k.tokens.Get(u); ok && k.cfg.Now().Before(t.expires) {
-		return t
+// cachedToken returns the token for a request to target, unless it has expired or its user has logged out.
+func (k *Authorizer) cachedToken(u tokenKey, target *url.URL) token {
+	t, ok := k.tokens.Get(u)
+	if !ok || !k.cfg.Now().Before(t.expires) {
+		return token{}
 	}
-	return token{}
+	if t.secret != (Secret{}) {
+		// Credential helpers may issue a new password each time.
+		logins, err := k.Logins(target)
+		if err == nil && !slices.ContainsFunc(logins, func(s Secret) bool { return s.User == t.secret.User }) {
+			return token{}
+		}
+	}
+	return t
 }
 
 // maxTokens limits the entries in each cache of tokens or credentials.
@@ -319,9 +333,9 @@ func (s Secret) basic() string {
 }
 
 // authorizeUnlessRefused returns the Authorization header that answers a registry's challenges with secret. It fails
-// at once if the token server rejected secret within the last refusalTTL.
+// at once if the token server rejected secret for this scope within the last refusalTTL.
 func (k *Authorizer) authorizeUnlessRefused(req *http.Request, u tokenKey, offered []challenge, secret Secret, send Send) (token, error) {
-	l := loginKey{u.origin, secret}
+	l := loginKey{u, secret}
 	if before, ok := k.refused.Get(l); ok && k.cfg.Now().Before(before.until) {
 		return token{}, before.err
 	}
@@ -348,7 +362,7 @@ func (k *Authorizer) authorize(req *http.Request, u tokenKey, offered []challeng
 	}
 	for _, c := range offered {
 		if c.scheme == "basic" && secret.basic() != "" {
-			return token{header: secret.basic(), expires: k.cfg.Now().Add(time.Minute)}, nil // short, to notice a logout
+			return token{header: secret.basic(), expires: k.cfg.Now().Add(time.Minute)}, nil // short, to notice a new password
 		}
 	}
 	return token{}, err

@@ -65,7 +65,7 @@ func (w *world) do(t *testing.T, k *Authorizer, url string) (int, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	res, err := k.Do(req, "repository:org/app:pull", w.RoundTrip)
+	res, _, err := k.Do(req, "repository:org/app:pull", w.RoundTrip)
 	if err != nil {
 		return 0, err
 	}

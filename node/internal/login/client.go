@@ -1,7 +1,6 @@
 package login
 
 import (
-	"context"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
@@ -27,20 +26,6 @@ func NewClient(repository, authorization string) Client {
 	if authorization != "" {
 		c.authorization = func() string { return authorization }
 	}
-	return c
-}
-
-type clientKey struct{}
-
-// WithClient returns a context whose requests for c's repository use c's credentials, if it has any, instead of the
-// node's.
-func WithClient(ctx context.Context, c Client) context.Context {
-	return context.WithValue(ctx, clientKey{}, c)
-}
-
-// ClientFrom returns the client that [WithClient] stored in ctx, or the zero Client.
-func ClientFrom(ctx context.Context) Client {
-	c, _ := ctx.Value(clientKey{}).(Client)
 	return c
 }
 

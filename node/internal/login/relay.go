@@ -15,7 +15,7 @@ func (k *Authorizer) DoAs(c Client, req *http.Request, scope string, send Send) 
 	}
 	res, err := send(withAuthorization(req, c.authorization()))
 	if err == nil {
-		k.recordChallenges(tokenKey{to, scope}, parseChallenges(res.Header.Values("WWW-Authenticate")))
+		k.recordChallenges(tokenKey{to, scope}, parseChallenges(res.Header.Values("WWW-Authenticate")), true)
 	}
 	return res, err
 }
@@ -27,10 +27,21 @@ func (k *Authorizer) Challenge(scope string) string {
 	return header
 }
 
+// LearnChallenge makes sure that [Authorizer.Challenge] knows the registry's challenge, if it has one. A rate limit may
+// come before any. req is a request for scope, and is not sent.
+func (k *Authorizer) LearnChallenge(req *http.Request, scope string, send Send) {
+	if k.Challenge(scope) == "" {
+		offered, _ := challengesOf(req, &http.Response{}, send) // without one, the client gets the limit's error
+		k.recordChallenges(tokenKey{originOf(req.URL), scope}, offered, false)
+	}
+}
+
 // recordChallenges saves the best of the offered challenges for [Authorizer.Challenge]. It ignores the targets of
-// redirects, which must not choose where a client sends its password.
-func (k *Authorizer) recordChallenges(u tokenKey, offered []challenge) {
-	if header := formatChallenge(offered); header != "" && k.isPrimary(u.origin) {
+// redirects, which must not choose where a client sends its password. It also ignores Basic in a rejection of
+// credentials: Harbor answers so although its usual scheme is Bearer.
+func (k *Authorizer) recordChallenges(u tokenKey, offered []challenge, isRejection bool) {
+	header := formatChallenge(offered)
+	if header != "" && k.isPrimary(u.origin) && (!isRejection || strings.HasPrefix(header, "Bearer ")) {
 		k.challenges.Set(u.scope, header)
 	}
 }

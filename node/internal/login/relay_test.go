@@ -28,7 +28,7 @@ func TestOnlyTheRegistrySeesClients(t *testing.T) {
 			t.Errorf("%s: credentials sent: %t, challenge relayed: %t, error: %v", url, sent, relayed, err)
 		}
 	}
-	if text := fmt.Sprintf("%#v %v", client, WithClient(t.Context(), client)); strings.Contains(text, "secret") {
+	if text := fmt.Sprintf("%#v %v", client, Identity{Client: client}); strings.Contains(text, "secret") {
 		t.Errorf("printing reveals the credentials: %s", text)
 	}
 }

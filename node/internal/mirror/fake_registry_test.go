@@ -16,6 +16,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -130,7 +131,7 @@ func newFinder(t *testing.T, fresh time.Duration) *SignatureFinder {
 	c := upstream.New(upstream.Config{})
 	r := newFixture(t)
 	r.Transfers.PullConfig.Fresh = fresh
-	x := NewSignatureFinder(SignatureFinderDeps{Store: r.Store, Transfers: r.Transfers, Registry: c}, nodetest.DiscardLogger)
+	x := NewSignatureFinder(SignatureFinderDeps{Store: r.Store, Transfers: r.Transfers, Registries: access.RegistriesOf(c)}, nodetest.DiscardLogger)
 	t.Cleanup(func() {
 		x.Stop()
 		_ = c.Close() // it has idle connections only

@@ -1,12 +1,16 @@
 package mirror
 
 import (
+	"context"
 	"testing"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/kv"
 )
 
 // fixture holds the services of an offline node.
@@ -47,25 +51,23 @@ func newFixture(t testing.TB) fixture {
 		Seeder:    seeder,
 		Grants:    grants,
 	}, log)
-	if err == nil {
-		err = site.LoadShared()
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	puller := NewPuller(PullerDeps{
-		Me:        l.Me,
-		Store:     l.Store,
-		Blobs:     l.Blobs,
-		Layers:    layers,
-		Ledger:    l.Ledger,
-		Index:     l.Index,
-		Peers:     l.Peers,
-		Transfers: l.Transfers,
-		Catalog:   l.Catalog,
-		Seeder:    seeder,
-		Grants:    grants,
-		Site:      site,
+		Me:         l.Me,
+		Store:      l.Store,
+		Blobs:      l.Blobs,
+		Layers:     layers,
+		Ledger:     l.Ledger,
+		Index:      l.Index,
+		Peers:      l.Peers,
+		Transfers:  l.Transfers,
+		Catalog:    l.Catalog,
+		Seeder:     seeder,
+		Grants:     grants,
+		Site:       site,
+		Restricted: new(access.Repositories),
 	}, log)
 	return fixture{l, puller, NewSharer(SharerDeps{
 		Me:        l.Me,
@@ -80,4 +82,27 @@ func newFixture(t testing.TB) fixture {
 		Grants:    grants,
 		Puller:    puller,
 	}, log)}
+}
+
+var (
+	local        = access.As(access.Local)
+	publicOrigin = access.Origin{Source: access.FromRegistry, Scope: access.Public, Repository: "registry.example/app"}
+)
+
+// termsWith returns the terms of a download that has permit, which is nil for a public blob.
+func termsWith(permit *permitOffer) terms {
+	t := terms{
+		expected:   publicOrigin,
+		authorize:  func(context.Context, bool, neighbourScope) (*permitOffer, bool) { return permit, true },
+		takeSample: func(context.Context) (*sample, error) { return nil, errNoSample },
+	}
+	if permit != nil {
+		t.expected = permit.origin
+	}
+	return t
+}
+
+func newTransfers() *transfers.Transfers {
+	origins, _ := access.LoadOrigins(new(kv.Mem), false) // memory does not fail
+	return &transfers.Transfers{Origins: origins}
 }

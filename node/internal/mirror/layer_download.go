@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -48,6 +50,7 @@ func (p *Puller) UpstreamStats() UpstreamStats {
 // and gets the rest from neighbours or the registry.
 type layerDownload struct {
 	puller       *Puller
+	who          access.Requester
 	ref          upstream.Ref // the blob's registry, repository and digest
 	desc         image.Descriptor
 	pull         *transfers.TrackedPull // the pull that started the download; nil if untracked
@@ -99,6 +102,7 @@ func (l *layerDownload) run(ctx context.Context) (err error) {
 	if err := l.downloadOnce(ctx); err != nil {
 		return err
 	}
+	x.proveLater(l.who, l.ref, l.desc)
 	x.holdIfReleased(ctx, name, l.desc.Digest)
 	return nil
 }
@@ -122,21 +126,56 @@ func (l *layerDownload) downloadOnce(ctx context.Context) error {
 		return errdefs.SpaceError(err)
 	}
 	defer unreserve()
-	if err := x.deps.Transfers.Origins.AddToPartial(l.desc.Digest, access.Origin{}); err != nil {
+	if err := l.claimPartial(ctx); err != nil {
 		return err
 	}
 	x.announceArrival(l.desc)
-	l.lan.want = x.deps.Site.Want(l.desc, x.checkVisibility(l.ref), l.partial)
+	l.lan.want = x.deps.Site.Want(l.desc, x.termsFor(l.who, l.ref, l.desc), l.partial)
 	defer l.lan.want.End()
 	stall, ctx := transfers.NewStall(ctx, x.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
 	if err := l.download(ctx, stall); err != nil {
-		l.lan.want.Fail()
 		return transfers.StallError(ctx, errdefs.SpaceError(err))
 	}
-	x.markProven(l.ref)
+	if err := x.origins.CommitPartial(l.desc.Digest); err != nil {
+		x.log.Warn("cannot save where a blob came from; it will need a proof after a restart", "err", err)
+	}
 	l.partial.MarkComplete()
 	return nil
+}
+
+// claimPartial deletes the partial file, unless its bytes are ones that the requester may read.
+func (l *layerDownload) claimPartial(ctx context.Context) error {
+	x, d := l.puller, l.desc.Digest
+	if l.partial.IsComplete() { // it has been evicted since
+		l.partial.Restart()
+	}
+	path := x.deps.Blobs.Partial(d)
+	if info, err := os.Stat(path); err == nil && info.Size() > 0 {
+		o, ok := x.origins.OfPartial(d)
+		if !ok && l.who.Role == access.Local && len(x.deps.Restricted.All()) == 0 {
+			return l.addOrigin(access.Origin{Source: access.FromOldVersion, Scope: access.NodeLogin, Repository: l.ref.Repository()})
+		}
+		isUsable := o.Source != access.FromRelease && (!o.NeedsLogin() || o.Repository == l.ref.Repository())
+		if isUsable && x.readCheck(ctx, l.who, l.ref, l.desc).Arriving(o) {
+			return nil
+		}
+	}
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("removing partial download: %w", err)
+	}
+	return x.deps.Transfers.ResetPartial(d)
+}
+
+// addOrigin must succeed before bytes from o are written.
+func (l *layerDownload) addOrigin(o access.Origin) error {
+	return l.puller.origins.AddToPartial(l.desc.Digest, o)
+}
+
+// isHeldUp reports whether l waits for a download of the same digest from another registry, although its own answers.
+func (l *layerDownload) isHeldUp() bool {
+	w := l.puller.deps.Site.findWant(l.desc.Digest)
+	return w != nil && w.terms.expected.Host() != hostOf(l.ref) && !l.puller.isUnreachable(l.ref)
 }
 
 func (l *sourceReason) setReason(why string) {
@@ -155,7 +194,10 @@ func (l *sourceReason) setReason(why string) {
 // download's idle timeout.
 func (l *layerDownload) download(ctx context.Context, stall *transfers.Stall) error {
 	if l.desc.Size == 0 {
-		return l.puller.deps.Blobs.Put(ctx, l.desc.Digest, 0, bytes.NewReader(nil))
+		if err := l.puller.deps.Blobs.Put(ctx, l.desc.Digest, 0, bytes.NewReader(nil)); err != nil {
+			return err
+		}
+		return l.addOrigin(access.Origin{Source: access.FromRegistry, Scope: access.Public}) // everybody knows it
 	}
 	have, err := l.fromFastest(ctx, stall, l.puller.isUnreachable(l.ref))
 	if isUpstreamError(err) && ctx.Err() == nil {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -236,7 +237,7 @@ func (l *layerDownload) fillOnce(
 		stall.Progressed()
 		last = time.Now()
 	}
-	params := rangeCopy{gap: gap, from: s.from, tee: tee, neighbour: s.neighbour, onProgress: onProgress}
+	params := rangeCopy{gap: gap, from: s.from, tee: tee, neighbour: s.neighbour, origin: s.origin, onProgress: onProgress}
 	done, err = l.copyRange(f, s.ReadCloser, params)
 	if p, ok := s.ReadCloser.(*NeighbourReader); ok && tee != nil && tee.n == l.desc.Size && tee.compare() == nil {
 		p.verified = true
@@ -284,12 +285,16 @@ type rangeCopy struct {
 	gap        swarm.Extent
 	from       int64 // offset in the blob at which the response starts; may precede the missing range
 	tee        *sequentialWriter
+	origin     access.Origin
 	neighbour  peer.ID // the sender; "" for the registry
 	onProgress func()  // called whenever data arrives
 }
 
 // copyRange writes body to f, and returns how many bytes of the missing range p.gap it filled.
 func (l *layerDownload) copyRange(f *os.File, body io.Reader, p rangeCopy) (done int64, err error) {
+	if err := l.addOrigin(p.origin); err != nil {
+		return 0, err
+	}
 	buf := make([]byte, min(l.readSize(), l.desc.Size))
 	for at := p.from; at < p.gap.To; {
 		n, rerr := body.Read(buf)

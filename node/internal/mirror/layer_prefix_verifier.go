@@ -114,7 +114,7 @@ func (p *prefixVerifier) poll(ctx context.Context) error {
 func (p *prefixVerifier) verifyRange(ctx context.Context, from, to int64) error {
 	ctx, cancel := context.WithTimeout(ctx, prefixTimeout)
 	defer cancel()
-	body, err := p.l.puller.requestBlob(ctx, p.l.ref, p.l.desc.Digest, from, to)
+	body, _, err := p.l.puller.requestBlob(ctx, p.l.who, p.l.ref, p.l.desc.Digest, from, to)
 	if err != nil {
 		return err
 	}

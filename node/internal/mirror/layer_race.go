@@ -79,9 +79,9 @@ func (l *layerDownload) race(
 	defer cancel()
 	defer l.transfer.StartPhase(transfers.PhaseRegistry)()
 	began := time.Now()
-	if body, err := l.puller.requestBlob(ctx, l.ref, l.desc.Digest, gap.From, gap.To); err == nil {
+	if body, origin, err := l.puller.requestBlob(ctx, l.who, l.ref, l.desc.Digest, gap.From, gap.To); err == nil {
 		// A failure shows as a low rate.
-		n, _ = l.copyRange(f, body, rangeCopy{gap: gap, from: gap.From, tee: tee, onProgress: stall.Progressed})
+		n, _ = l.copyRange(f, body, rangeCopy{gap: gap, from: gap.From, tee: tee, origin: origin, onProgress: stall.Progressed})
 		_ = body.Close() // read-only
 	}
 	if rate := bytesPerSecond(n, time.Since(began)); rate > toBeat {

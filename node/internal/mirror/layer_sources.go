@@ -112,11 +112,11 @@ func (l *layerDownload) openTrial(ctx context.Context) (*blobStream, error) {
 	if s := l.openNeighbour(ctx, 0); s != nil {
 		return s, nil
 	}
-	body, err := l.puller.awaitBlob(ctx, l.ref, l.desc, 0, l.desc.Size)
+	body, origin, err := l.puller.awaitBlob(ctx, l.who, l.ref, l.desc, 0, l.desc.Size)
 	if err != nil {
 		return nil, err
 	}
-	return &blobStream{ReadCloser: timedBody{body, l.transfer.StartPhase(transfers.PhaseRegistry)}}, nil
+	return &blobStream{ReadCloser: timedBody{body, l.transfer.StartPhase(transfers.PhaseRegistry)}, origin: origin}, nil
 }
 
 // timedBody is a response body that, when closed, stops the timer that measures the download for the pull's
@@ -180,7 +180,7 @@ func (l *layerDownload) openNeighbour(ctx context.Context, at int64) *blobStream
 		p.minRate = l.minRate(p)
 	}
 	l.lan.latest = p
-	return &blobStream{ReadCloser: p, neighbour: p.Peer, from: at}
+	return &blobStream{ReadCloser: p, neighbour: p.Peer, origin: p.Origin, from: at}
 }
 
 // openRegistry requests the byte range [from, to) from the registry, and waits for the first byte. If that takes long
@@ -188,7 +188,7 @@ func (l *layerDownload) openNeighbour(ctx context.Context, at int64) *blobStream
 func (l *layerDownload) openRegistry(ctx context.Context, from, to int64) (*blobStream, error) {
 	if !l.registryFailed {
 		var stop func()
-		ctx, stop = l.puller.untilOtherSource(ctx, l.ref, l.desc)
+		ctx, stop = l.puller.untilOtherSource(ctx, l.who, l.ref, l.desc)
 		defer stop()
 	}
 	sent := time.Now()
@@ -199,14 +199,14 @@ func (l *layerDownload) openRegistry(ctx context.Context, from, to int64) (*blob
 			sent = time.Now()
 		}
 	}
-	body, err := l.puller.awaitBlob(upstream.WithQueue(ctx, queued), l.ref, l.desc, from, to)
+	body, origin, err := l.puller.awaitBlob(upstream.WithQueue(ctx, queued), l.who, l.ref, l.desc, from, to)
 	if err != nil {
 		return nil, wrapTimeout(ctx, err)
 	}
 	if waited := time.Since(sent); waited > l.puller.deps.Transfers.PullConfig.Soon {
 		l.setReason(fmt.Sprintf("the registry needed %s for the first byte", units.Duration(waited)))
 	}
-	return &blobStream{ReadCloser: body, from: from}, nil
+	return &blobStream{ReadCloser: body, origin: origin, from: from}, nil
 }
 
 // withoutRegistry continues a layer download after the registry failed with err. It tries nearby nodes that were
@@ -218,7 +218,7 @@ func (l *layerDownload) withoutRegistry(
 	l.setReason("the registry failed: " + err.Error())
 	l.registryFailed = true
 	switch {
-	case l.puller.neighboursStore(ctx, l.ref, l.desc):
+	case l.puller.neighboursStore(ctx, l.who, l.ref, l.desc):
 		if len(have) > 0 { // neighbours send only in order
 			if err := l.restart(true); err != nil {
 				return nil, err

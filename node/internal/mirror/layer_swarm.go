@@ -79,6 +79,9 @@ func (l *layerDownload) fromSwarm(
 		l.setReason(ErrNoHolders.Error())
 		return nil, err
 	}
+	if err := l.addOrigin(x.swarmOrigin(l.ref)); err != nil {
+		return nil, err
+	}
 	grown := transfers.OnAdvance(stall.Progressed)
 	job := swarm.Job{
 		Infohash: found.Infohash, Info: found.Info, Name: l.desc.Digest.Encoded(), Size: l.desc.Size,

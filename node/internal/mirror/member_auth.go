@@ -75,7 +75,7 @@ func (s *Site) handshakeWithRetry(ctx context.Context, p peer.ID) {
 func (s *Site) Disconnected(p peer.ID) {
 	if s.deps.SiteNetwork != nil {
 		s.members.remove(p, s.deps.SiteNetwork.Card)
-		s.private.removePeer(p)
+		s.permits.removePeer(p)
 	}
 }
 

@@ -132,7 +132,6 @@ type one struct {
 
 func (o one) ID() peer.ID            { return o.id }
 func (o one) IsNear(p peer.ID) bool  { return o.c.near[p] }
-func (o one) IsHere(peer.ID) bool    { return false }
 func (o one) IsNamed(p peer.ID) bool { return o.c.named[p] }
 func (o one) Connected() (all []peer.ID) {
 	o.c.mu.Lock()
@@ -213,6 +212,7 @@ func (c *crowd) add(t *testing.T, id peer.ID, name, secret string) *Site {
 	}
 	o := one{c: c, id: id}
 	d := SiteDeps{Ledger: ledger.New(ledger.NewMem(), "public"), Net: o}
+	d.Transfers = newTransfers()
 	s, err := NewSite(cfg, d, nodetest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)

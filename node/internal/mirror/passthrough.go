@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -27,21 +29,53 @@ func isLocalError(err error) bool {
 // fallbackReader reads a blob while it is downloaded into the store. If the download fails because of a local error,
 // the reader streams the rest directly from the registry.
 type fallbackReader struct {
+	mu sync.Mutex // guards changes of Content against Unseen
 	transfers.Content
 	ctx             context.Context
 	openPassthrough func(off int64) *passthroughReader // opens the blob at the registry; nil once it has been used
+	isHeldUp        func() bool                        // reports whether a download from another registry has the partial file; nil after the first byte
 }
+
+// heldUpTimeout is how long a client waits for bytes while another registry's download has the partial file.
+const heldUpTimeout = 2 * time.Second
 
 // Await waits until something can be read.
 func (k *fallbackReader) Await(ctx context.Context) error {
-	if c, ok := k.Content.(interface{ Await(context.Context) error }); ok {
-		return c.Await(ctx)
+	c, ok := k.Content.(interface{ Await(context.Context) error })
+	for ok {
+		waiting, cancel := context.WithTimeout(ctx, heldUpTimeout)
+		err := c.Await(waiting)
+		isLate := err != nil && waiting.Err() != nil
+		if cancel(); ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if !isLate {
+			k.isHeldUp = nil
+			return err
+		}
+		if k.isHeldUp != nil && k.isHeldUp() {
+			off, err := k.Seek(0, io.SeekCurrent)
+			k.passOn(off)
+			return err
+		}
 	}
 	return nil
 }
 
+// passOn continues from offset off with the registry alone.
+func (k *fallbackReader) passOn(off int64) *passthroughReader {
+	rest := k.openPassthrough(off)
+	_ = k.Content.Close() // read-only
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.Content, k.openPassthrough, k.isHeldUp = rest, nil, nil
+	return rest
+}
+
 // Unseen returns the number of downloaded bytes that are withheld from the client until they are verified.
 func (k *fallbackReader) Unseen() int64 {
+	k.mu.Lock()
+	defer k.mu.Unlock()
 	if c, ok := k.Content.(interface{ Unseen() int64 }); ok {
 		return c.Unseen()
 	}
@@ -52,7 +86,10 @@ func (k *fallbackReader) Unseen() int64 {
 // the registry without being stored, it reads and discards the rest of the blob.
 func (k *fallbackReader) Skip() (int64, error) {
 	if c, ok := k.Content.(interface{ Skip() (int64, error) }); ok {
-		return c.Skip()
+		if n, err := c.Skip(); !errors.Is(err, access.ErrWithheld) {
+			return n, err
+		}
+		k.passOn(0)
 	}
 	return io.Copy(io.Discard, k.Content)
 }
@@ -66,13 +103,9 @@ func (k *fallbackReader) Read(b []byte) (int, error) {
 	if serr != nil {
 		return 0, err
 	}
-	rest := k.openPassthrough(off)
-	k.openPassthrough = nil
-	if cerr := k.Content.Close(); cerr != nil {
-		rest.puller.log.Debug("cannot close a blob", "digest", rest.desc.Digest, "err", cerr)
+	if rest := k.passOn(off); !errors.Is(err, access.ErrWithheld) {
+		rest.puller.log.Warn("passing on a blob without saving it", "digest", rest.desc.Digest, "from", off, "err", err)
 	}
-	rest.puller.log.Warn("passing on a blob without saving it", "digest", rest.desc.Digest, "from", off, "err", err)
-	k.Content = rest
 	return k.Content.Read(b)
 }
 
@@ -80,6 +113,7 @@ func (k *fallbackReader) Read(b []byte) (int, error) {
 type passthroughReader struct {
 	ctx    context.Context
 	puller *Puller
+	who    access.Requester
 	ref    upstream.Ref // the blob's registry, repository and digest
 	desc   image.Descriptor
 	off    int64
@@ -90,12 +124,13 @@ type passthroughReader struct {
 	r          *bufio.Reader // buffers body
 	bodyOffset int64         // blob offset of the next byte in r
 
-	hash   hash.Hash // hash of the blob's prefix read so far
-	hashed int64     // number of bytes hashed
+	hash   hash.Hash      // hash of the blob's prefix read so far
+	origin *access.Origin // of all responses so far; nil before the first
+	hashed int64          // number of bytes hashed
 }
 
-func (p *Puller) openPassthrough(ctx context.Context, ref upstream.Ref, want image.Descriptor, off int64, pull *transfers.TrackedPull) *passthroughReader {
-	return &passthroughReader{ctx: ctx, puller: p, ref: ref, desc: want, off: off, pull: pull, hash: want.Digest.Algorithm().Hash()}
+func (p *Puller) openPassthrough(ctx context.Context, who access.Requester, ref upstream.Ref, want image.Descriptor, off int64, pull *transfers.TrackedPull) *passthroughReader {
+	return &passthroughReader{ctx: ctx, puller: p, who: who, ref: ref, desc: want, off: off, pull: pull, hash: want.Digest.Algorithm().Hash()}
 }
 
 func (u *passthroughReader) Size() int64 { return u.desc.Size }
@@ -138,7 +173,7 @@ func (u *passthroughReader) Read(b []byte) (int, error) {
 		}
 		_ = u.Close() // the next try sends a new request
 		if tries >= upstreamTries || u.ctx.Err() != nil || isPermanent(err) {
-			return 0, errdefs.UpstreamError(err)
+			return 0, explainDenial(u.who, u.ref.Name(), errdefs.UpstreamError(err))
 		}
 		if !retry.Sleep(u.ctx, time.Duration(tries)*200*time.Millisecond) {
 			return 0, context.Cause(u.ctx)
@@ -156,10 +191,15 @@ func (u *passthroughReader) readOnce(b []byte) (int, error) {
 	if u.body == nil {
 		list := u.puller.deps.Transfers.PullList
 		queued := func() func() { return list.StartPhase(u.pull, transfers.PhaseQueue) }
-		body, err := u.puller.requestBlob(upstream.WithQueue(u.ctx, queued), u.ref, u.desc.Digest, u.off, u.desc.Size)
+		ctx := upstream.WithQueue(u.ctx, queued)
+		body, origin, err := u.puller.requestBlob(ctx, u.who, u.ref, u.desc.Digest, u.off, u.desc.Size)
 		if err != nil {
 			return 0, err
 		}
+		if u.origin != nil {
+			origin = access.Mix(*u.origin, origin)
+		}
+		u.origin = &origin
 		u.onBodyDone = list.StartPhase(u.pull, transfers.PhaseRegistry)
 		u.body, u.r, u.bodyOffset = body, bufio.NewReaderSize(body, 64<<10), u.off
 	}
@@ -175,6 +215,9 @@ func (u *passthroughReader) account(b []byte) (int, error) {
 		u.hashed = u.off + n
 		if u.hashed == u.desc.Size && fmt.Sprintf("%x", u.hash.Sum(nil)) != u.desc.Digest.Encoded() {
 			return 0, fmt.Errorf("%w: %w", errdefs.ErrUpstream, swarm.ErrWrongContent)
+		}
+		if u.hashed == u.desc.Size && u.puller.hasLayer(u.desc) {
+			u.puller.addOrigin(u.desc.Digest, *u.origin) // the download proves the stored copy
 		}
 	}
 	u.off += n

@@ -10,6 +10,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -18,8 +20,8 @@ import (
 // with a shared secret.
 //
 // A member that wants a layer uses its own login to request the layer's manifest and one byte of the layer. If the
-// registry serves both, the member has a permit. It sends the permit and the manifest to each member that it asks.
-// These then serve it the manifest's blobs, if they got them from the same registry.
+// registry serves both, the member has a permit. It sends the permit to each member that it asks. These then
+// serve it that one blob, if they got it from the same registry. Without the byte, it must be from the same repository.
 //
 // While the registry is unreachable, a permit stays valid for [Config.LoginValid], unless a refusal has withdrawn it.
 // Permits are stored in the bucket store.Upstream:
@@ -38,8 +40,6 @@ const (
 	maxPermitRequests = 3
 	// maxPermits limits the cached results of checking that this node's registry login can read a layer.
 	maxPermits = 10_000
-	// visibilityWait is how long a pull waits to learn whether an image is public.
-	visibilityWait = time.Second
 )
 
 // LoginValid returns cfg.LoginValid, or its default.
@@ -51,35 +51,56 @@ type permit struct {
 	at   time.Time
 }
 
-// loginVisibility returns the Visibility that decides whether nearby nodes may be asked for blobs of ref, a repository
-// for which this node has a login. Unless the image turns out to be public, the node first confirms its access with
-// the registry. The result is a permit for the members of its site.
-func (p *Puller) loginVisibility(ref upstream.Ref) *Visibility {
-	o := NewVisibility()
-	o.host = hostOf(ref)
-	o.authorize = func(ctx context.Context, q blobAccess) (*permitOffer, bool) {
-		if len(p.deps.Site.membersIn(q.scope)) == 0 {
-			return nil, o.MayQuery()
-		}
-		soon := visibilityWait
-		if q.upstreamDown = q.upstreamDown || p.isUnreachable(ref); q.upstreamDown {
-			soon = 0
-		}
-		if to := o.wait(ctx, soon); to == AudiencePublic || to == AudienceIntranet {
-			return nil, true
-		}
-		offer := p.offerPermit(ctx, ref, q)
-		return offer, offer != nil || o.MayQuery() && !p.isWithdrawn(ref, q.blob.Digest)
-	}
-	return o
+// blobAccess describes the blob for which a permit is needed.
+type blobAccess struct {
+	blob         image.Descriptor
+	isDocument   bool
+	upstreamDown bool // the registry is known to be unreachable
 }
 
-// needsLogin reports whether this node must confirm its registry access before it requests ref's blobs from other
-// nodes of its site, a group with a shared secret. That is so if it has both a login for the registry and a site
-// secret. Restricted repositories have their own checks.
-func (p *Puller) needsLogin(ref upstream.Ref) bool {
-	u, ok := p.deps.Upstream.(visibilityUpstream)
-	return ok && p.deps.Site.HasSecret() && !p.deps.Restricted.Has(ref) && u.HasLogin(ref)
+// termsFor returns the terms on which neighbours are asked for a blob of ref's repository on behalf of who.
+func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Descriptor) terms {
+	ref.Tag, ref.Digest = "", blob.Digest
+	t := terms{
+		expected:   access.Origin{Source: access.FromRegistry, Scope: access.Public, Repository: ref.Repository()},
+		takeSample: func(ctx context.Context) (*sample, error) { return p.takeSample(ctx, who, ref, blob) },
+	}
+	if isDocument(blob) && who.Identity().Node && p.isKnownPrivate(ref) || !isDocument(blob) && p.expectsLogin(who, ref, blob.Digest) {
+		t.expected = loginOrigin(who, ref)
+	}
+	t.authorize = func(ctx context.Context, upstreamDown bool, scope neighbourScope) (offer *permitOffer, ok bool) {
+		q := blobAccess{blob, isDocument(blob), upstreamDown || p.isUnreachable(ref)}
+		switch {
+		case p.deps.Registries == nil || p.deps.Registries.IsPrivate(ref):
+			return nil, false
+		case len(p.deps.Site.membersIn(scope)) == 0:
+			return nil, !t.expected.NeedsLogin()
+		case who.Login.IsFor(ref.Repository()) || who.Approved:
+			offer = p.approvalPermit(ctx, who, ref, q)
+		case p.usesNodePermits(who, ref) && (t.expected.NeedsLogin() || q.upstreamDown):
+			offer = p.offerPermit(ctx, ref, q)
+		}
+		return offer, offer != nil || !t.expected.NeedsLogin() || !q.isDocument
+	}
+	return t
+}
+
+// approvalPermit returns a permit for the layer or config in q, or nil unless the registry approves who's login.
+func (p *Puller) approvalPermit(ctx context.Context, who access.Requester, ref upstream.Ref, q blobAccess) *permitOffer {
+	if q.isDocument || !p.hasCredentials(who, ref) {
+		return nil
+	}
+	if _, err := p.deps.Access.Approve(ctx, who, ref, access.ReadBlob); err != nil {
+		p.log.Debug("no permit for a blob behind a login", "ref", ref, "err", err)
+		return nil
+	}
+	return &permitOffer{permitMessage{Name: ref.Name(), Digest: ref.Digest, Blob: true}, loginOrigin(who, ref), time.Now()}
+}
+
+// usesNodePermits reports whether members serve ref's blobs to who on the strength of this node's own login. Restricted
+// repositories have their own checks.
+func (p *Puller) usesNodePermits(who access.Requester, ref upstream.Ref) bool {
+	return p.deps.Site.HasSecret() && isNode(who, ref) && !p.deps.Restricted.Has(ref) && p.hasLogin(ref)
 }
 
 // offerPermit returns a permit for the blob in q, or nil unless the registry lets this node read it.
@@ -88,8 +109,9 @@ func (p *Puller) offerPermit(ctx context.Context, ref upstream.Ref, q blobAccess
 		return nil // checking access costs as much as downloading the manifest
 	}
 	got, err := p.permitFor(ctx, ref, q)
+	isApproved := false
 	if err == nil && !q.upstreamDown {
-		err = p.checkLayerAccess(ctx, ref, q.blob, got)
+		isApproved, err = p.checkLayerAccess(ctx, ref, q.blob, got)
 	}
 	if err == nil && p.isWithdrawn(ref, q.blob.Digest) {
 		err = errNoPermit
@@ -98,11 +120,14 @@ func (p *Puller) offerPermit(ctx context.Context, ref upstream.Ref, q blobAccess
 		p.log.Debug("no permit for an image behind a login", "ref", ref, "digest", q.blob.Digest, "err", err)
 		return nil
 	}
-	shown := permitMessage{Name: ref.Name(), Digest: got.root, Age: p.permitAge(got).Milliseconds()}
-	if doc, err := p.deps.Seeder.ReadBlob(got.root, maxPermitDocument); err == nil { // otherwise members may have their own copy
-		shown.Document = doc
+	shown := permitMessage{
+		Name:   ref.Name(),
+		Digest: q.blob.Digest,
+		Age:    p.permitAge(got).Milliseconds(),
+		Blob:   true,
+		Listed: !isApproved,
 	}
-	return &permitOffer{shown, time.Now()}
+	return &permitOffer{shown, loginOrigin(access.As(access.Local), ref), time.Now()}
 }
 
 var errNoPermit = errors.New("the registry has not recently granted this node access to the image")
@@ -183,30 +208,31 @@ func (p *Puller) permitAge(a permit) time.Duration {
 func (p *Puller) checkDocumentAccess(ctx context.Context, ref upstream.Ref) error {
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), permitTimeout)
 	defer cancel()
-	d, err := p.deps.Upstream.Head(ctx, ref)
+	registry := p.deps.Registries.As(login.Identity{Node: true}, nil)
+	d, err := registry.Head(ctx, ref)
 	if err == nil && d == "" { // HEAD was inconclusive, which may hide a refusal
-		_, _, err = p.deps.Upstream.Manifest(ctx, ref)
+		_, _, err = registry.Manifest(ctx, ref)
 	}
 	return err
 }
 
 // checkLayerAccess requests one byte to check that the registry serves the layer blob to this node. a records when the
 // registry granted access to the layer's manifest; a success is reused for calls with the same record.
-func (p *Puller) checkLayerAccess(ctx context.Context, ref upstream.Ref, blob image.Descriptor, a permit) error {
+func (p *Puller) checkLayerAccess(ctx context.Context, ref upstream.Ref, blob image.Descriptor, a permit) (isApproved bool, _ error) {
 	key := ref.Name() + "@" + a.root.String() + " " + blob.Digest.String() + " " + a.at.String()
 	if _, known := p.probedLayers.Get(key); known && !p.isWithdrawn(ref, blob.Digest) || blob.Size == 0 {
-		return nil
+		return known, nil
 	}
 	asking, cancel := context.WithTimeout(ctx, byteProbeTimeout)
 	defer cancel()
-	body, err := p.requestBlob(asking, ref, blob.Digest, 0, 1)
+	body, _, err := p.requestBlob(asking, access.As(access.Local), ref, blob.Digest, 0, 1)
 	if isRefusal(err) {
-		return err
+		return false, err
 	}
 	if err != nil {
-		return context.Cause(ctx) // the registry served the manifest, so assume that it is just busy
+		return false, context.Cause(ctx) // the registry served the manifest, so assume that it is just busy
 	}
 	_ = body.Close() // only access mattered
 	p.probedLayers.Set(key, struct{}{})
-	return nil
+	return true, nil
 }

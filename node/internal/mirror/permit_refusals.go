@@ -1,9 +1,7 @@
 package mirror
 
 import (
-	"context"
 	"errors"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -32,19 +30,6 @@ func refusalPrefix(ref upstream.Ref) string { return refusalKey + ref.Repository
 
 func setRefusal(tx kv.Txn, ref upstream.Ref, what string, at time.Time) error {
 	return tx.Set(refusalPrefix(ref)+what, []byte(at.UTC().Format(time.RFC3339Nano)))
-}
-
-// requestBlob requests a range of a blob from its registry, and records whether this node's login may have it.
-func (p *Puller) requestBlob(
-	ctx context.Context, ref upstream.Ref, d digest.Digest, from, to int64,
-) (io.ReadCloser, error) {
-	body, err := p.deps.Upstream.Blob(ctx, ref, d, from, to)
-	if p.needsLogin(ref) {
-		if err := p.recordBlobAccess(ref, d, err); err != nil {
-			p.log.Warn("cannot save the result of a registry access check", "ref", ref, "err", err)
-		}
-	}
-	return body, err
 }
 
 // recordBlobAccess records whether ref's registry lets this node read blob d. answer is the result of the request: a

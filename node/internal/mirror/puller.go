@@ -34,7 +34,7 @@ type PullerDeps struct {
 	Net          peers.Network // the peer-to-peer network; nil if the node is offline
 	Swarm        images.Swarm  // transfers images between peers; nil if the node is offline
 	Pause        peers.Pause
-	Upstream     Upstream // client for third-party registries; nil if they are not used
+	Registries   access.Registries // client for third-party registries; nil if they are not used
 	Peers        *peers.Peers
 	Transfers    *transfers.Transfers
 	Catalog      *authorlog.Catalog
@@ -43,29 +43,34 @@ type PullerDeps struct {
 	Grants       *Grants
 	Site         *Site
 	HolderFinder *HolderFinder
-	Access       *access.Checker // nil if every client may read everything in the cache
+	Access       *access.Checker
 	Restricted   *access.Repositories
+	ServesOthers bool // guests or machines without a node pull from the cache
 }
 
 // A Puller is the pull-through cache for other registries. It takes layers from peers where it can, and downloads
 // each only once however many clients ask.
 type Puller struct {
-	deps             PullerDeps
-	tags             *Tags
-	log              *slog.Logger
-	layers           *transfers.Tasks[*layerDownload]
-	registryRates    *cache.LRU[string, rateSample] // measured speed by registry, if it did not beat a nearby node
-	slowSwarms       transfers.Cooldown             // repositories whose peers were slower than the registry
-	stalledHosts     transfers.Cooldown             // registries that stayed silent while peers served a manifest
-	available        availabilityCache
-	heads            headCache
-	probes           visibilityProbes
-	upstreamStats    upstreamStats
-	visibilityChecks *transfers.Tasks[*Visibility] // running checks of whether an image is public
-	probedLayers     *cache.LRU[string, struct{}]  // private layers that the registry let this node read
-	proven           *cache.LRU[string, struct{}]  // HOST/REPO@DIGEST of blobs that the repository has
-	blobPermits      *cache.LRU[digest.Digest, blobPermit]
-	arrivals         chan image.Descriptor
+	deps          PullerDeps
+	tags          *Tags
+	log           *slog.Logger
+	layers        *transfers.Tasks[*layerDownload]
+	registryRates *cache.LRU[string, rateSample] // measured speed by registry, if it did not beat a nearby node
+	slowSwarms    transfers.Cooldown             // repositories whose peers were slower than the registry
+	stalledHosts  transfers.Cooldown             // registries that stayed silent while peers served a manifest
+	available     availabilityCache
+	heads         headCache
+	upstreamStats upstreamStats
+	probedLayers  *cache.LRU[string, struct{}] // private layers that the registry let this node read
+	arrivals      chan image.Descriptor
+	documentLocks transfers.KeyedMutex
+
+	gate             *access.Gate
+	origins          *access.Origins
+	proofs           *transfers.Tasks[any]
+	failedProofs     *cache.LRU[string, time.Time] // by blob and identity
+	refusedAnonymous *cache.LRU[string, time.Time] // by repository
+	mirrorLogins     *cache.LRU[string, bool]      // registries whose mirror takes credentials
 }
 
 // NewPuller returns a Puller. Call [Puller.Stop] to end its background downloads.
@@ -74,26 +79,26 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		deps:             deps,
 		log:              log,
 		layers:           transfers.NewTasks[*layerDownload](maxLayers, deps.Transfers.PullConfig.Linger),
-		visibilityChecks: transfers.NewTasks[*Visibility](maxVisibilityChecks, visibilityCheckTimeout),
 		available:        availabilityCache{at: cache.New[digest.Digest, time.Time](maxAvailableImages)},
-		probes:           visibilityProbes{lastProbe: cache.New[string, time.Time](maxVisibilityProbes)},
 		registryRates:    cache.New[string, rateSample](maxRegistryRates),
 		probedLayers:     cache.New[string, struct{}](maxPermits),
-		proven:           cache.New[string, struct{}](maxProven),
-		blobPermits:      cache.New[digest.Digest, blobPermit](maxPermits),
+		gate:             access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup, deps.Seeder.Origins),
+		origins:          deps.Transfers.Origins,
+		proofs:           transfers.NewTasks[any](maxProofs, proofLinger),
+		failedProofs:     cache.New[string, time.Time](maxHints),
+		refusedAnonymous: cache.New[string, time.Time](maxHints),
+		mirrorLogins:     cache.New[string, bool](maxHints),
 		arrivals:         make(chan image.Descriptor, maxArrivals),
 	}
 	p.tags = newTags(TagsDeps{
-		Blobs:      deps.Blobs,
-		Clock:      deps.Clock,
-		Net:        deps.Net,
-		Transfers:  deps.Transfers,
-		Catalog:    deps.Catalog,
-		Site:       deps.Site,
-		Documents:  p,
-		Registries: deps.Upstream,
-		Records:    deps.Store.Upstream(),
-		Restricted: deps.Restricted,
+		Blobs:     deps.Blobs,
+		Clock:     deps.Clock,
+		Net:       deps.Net,
+		Transfers: deps.Transfers,
+		Catalog:   deps.Catalog,
+		Site:      deps.Site,
+		Source:    p,
+		Records:   deps.Store.Upstream(),
 	}, log)
 	return p
 }
@@ -101,8 +106,8 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 // Tags returns the Puller's tag resolver.
 func (p *Puller) Tags() *Tags { return p.tags }
 
-// Stop cancels all downloads, and all background checks of whether an image is public.
+// Stop cancels all downloads and proofs.
 func (p *Puller) Stop() {
-	p.visibilityChecks.StopAll()
+	p.proofs.StopAll()
 	p.layers.StopAll()
 }

@@ -2,14 +2,14 @@ package mirror
 
 import (
 	"context"
-	"time"
+	"fmt"
+	"strings"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -27,46 +27,56 @@ func IsCached(tx kv.Txn, ref upstream.Ref) bool {
 
 // CheckAccess returns an error if the repository name is restricted, and its registry does not let the caller read
 // blob d. [Puller.OpenUpstream] checks the same.
-func (p *Puller) CheckAccess(ctx context.Context, name string, d digest.Digest) error {
+func (p *Puller) CheckAccess(ctx context.Context, who access.Requester, name string, d digest.Digest) error {
 	ref, err := upstream.ParseRef(name + "@" + d.String())
 	if err != nil || !p.deps.Restricted.Has(ref) {
 		return nil //nolint:nilerr // OpenUpstream reports an invalid name
 	}
 	want, _ := p.deps.Grants.Granted(name, d)
-	_, _, err = p.checkAccess(ctx, ref, accessKind(want))
+	_, _, err = p.checkAccess(ctx, who, ref, accessKind(want))
 	return err
 }
 
 func accessKind(d image.Descriptor) access.Kind {
-	if image.IsManifest(d.MediaType) || image.IsIndex(d.MediaType) {
+	if isDocument(d) {
 		return access.ReadManifest
 	}
 	return access.ReadBlob
 }
 
-// checkAccess calls [access.Checker.Check], if this node checks its clients' access.
+// checkAccess calls [access.Checker.Check].
 func (p *Puller) checkAccess(
-	ctx context.Context, ref upstream.Ref, kind access.Kind,
-) (context.Context, access.Approval, error) {
-	if p.deps.Access == nil {
-		return ctx, access.Approval{}, nil
-	}
-	ctx, approval, err := p.deps.Access.Check(ctx, ref, kind)
+	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind,
+) (access.Requester, access.Approval, error) {
+	who, approval, err := p.deps.Access.Check(ctx, who, ref, kind)
 	if err != nil {
-		return ctx, approval, wrapTimeout(ctx, errdefs.UpstreamError(err))
+		err = wrapTimeout(ctx, errdefs.UpstreamError(err))
 	}
-	return ctx, approval, nil
+	return who, approval, err
 }
 
-// isChallenged reports whether the client whose request failed with err will be asked to log in and try again.
-func (p *Puller) isChallenged(ctx context.Context, err error) bool {
-	return p.deps.Access != nil && p.deps.Access.Challenge(ctx, err) != ""
+// challenge returns the header that asks who, whose request failed with err, to log in and try again, or "".
+func (p *Puller) challenge(who access.Requester, err error) string {
+	return p.deps.Access.Challenge(who, err)
+}
+
+// explainDenial says why the node's logins did not help who.
+func explainDenial(who access.Requester, name string, err error) error {
+	if who.Role == access.Local || !upstream.IsAccessDenied(err) {
+		return err
+	}
+	why := "this node gives other machines only images that need none"
+	if who.Role == access.User {
+		why = "you may not use the logins of this node (its owner sets --logins-for)"
+	}
+	host, _, _ := strings.Cut(name, "/")
+	return fmt.Errorf("%w: %s requires a login for %s, and %s", errdefs.ErrUpstreamDenied, host, name, why)
 }
 
 // pullApprovedTag returns the image to which the registry has resolved the tag ref for this caller. It bypasses
 // [Tags.Resolve], whose queries and results all callers share.
-func (p *Puller) pullApprovedTag(ctx context.Context, ref upstream.Ref, a access.Approval) (transfers.Pulled, error) {
-	root, err := p.Document(ctx, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: a.Digest})
+func (p *Puller) pullApprovedTag(ctx context.Context, who access.Requester, ref upstream.Ref, a access.Approval) (transfers.Pulled, error) {
+	root, err := p.Document(ctx, who, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: a.Digest})
 	if err != nil {
 		return transfers.Pulled{}, err
 	}
@@ -76,42 +86,5 @@ func (p *Puller) pullApprovedTag(ctx context.Context, ref upstream.Ref, a access
 	}
 	p.tags.markReachable(ref)
 	p.tags.recordSuccess(ref)
-	return transfers.Pulled{Root: root}, p.tags.save(ref, TagRecord{Root: root, Checked: a.Time.UTC()})
-}
-
-// A blobPermit records that members may send this node a blob which they got from the registry host.
-type blobPermit struct {
-	host  string
-	until time.Time
-}
-
-// restrictedVisibility returns the Visibility of a restricted repository. Members get a permit for each blob that the
-// registry lets the client read. A permit for the manifest would cover too much: its author can list any digest.
-func (p *Puller) restrictedVisibility(ref upstream.Ref) *Visibility {
-	o := KnownVisibility(AudienceAuthenticated)
-	o.host = hostOf(ref)
-	o.authorize = func(ctx context.Context, q blobAccess) (*permitOffer, bool) {
-		blob := upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: q.blob.Digest}
-		if q.isDocument || len(p.deps.Site.membersIn(q.scope)) == 0 {
-			return nil, false
-		}
-		if _, _, err := p.checkAccess(ctx, blob, access.ReadBlob); err != nil {
-			p.log.Debug("no permit for a blob behind a login", "ref", blob, "err", err)
-			return nil, false
-		}
-		now := time.Now()
-		until := now.Add(permitOfferTTL + p.deps.Site.cfg.AnswerWithin + peerPermitTTL)
-		p.blobPermits.Set(blob.Digest, blobPermit{o.host, until})
-		return &permitOffer{permitMessage{Name: ref.Name(), Digest: blob.Digest, Blob: true}, now}, true
-	}
-	return p.withGuards(o, ref)
-}
-
-// withCheckedLogin removes the client's credentials from ctx unless ref's repository is restricted. Downloads from
-// other repositories may be shared with anybody.
-func (p *Puller) withCheckedLogin(ctx context.Context, ref upstream.Ref) context.Context {
-	if p.deps.Restricted.Has(ref) {
-		return ctx
-	}
-	return login.WithClient(ctx, login.Client{})
+	return transfers.Pulled{Root: root}, p.tags.save(who, ref, TagRecord{Root: root, Checked: a.Time.UTC()})
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -49,18 +50,18 @@ func (a *availabilityCache) add(d digest.Digest, now time.Time) { a.at.Set(d, no
 //
 // For an index, it checks the image for this machine's platform. For clients on other platforms, this at least shows
 // that the registry serves blobs.
-func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfers.Pulled) error {
+func (p *Puller) ensureBlobs(ctx context.Context, who access.Requester, ref upstream.Ref, got transfers.Pulled) error {
 	unreachable := !got.Stale.IsZero() || p.isUnreachable(ref)
-	err := p.checkBlobs(ctx, ref, got.Root, unreachable)
+	err := p.checkBlobs(ctx, who, ref, got.Root, unreachable)
 	if err != nil && unreachable && ctx.Err() == nil && p.tags.mayBeSlow(ref) {
-		return p.checkBlobs(ctx, ref, got.Root, false) // no other source has the image
+		return p.checkBlobs(ctx, who, ref, got.Root, false) // no other source has the image
 	}
 	return err
 }
 
 // checkBlobs checks that the blobs of the image at root can be obtained. unreachable means that the registry is down,
 // so this node or its peers must have them.
-func (p *Puller) checkBlobs(ctx context.Context, ref upstream.Ref, root image.Descriptor, unreachable bool) error {
+func (p *Puller) checkBlobs(ctx context.Context, who access.Requester, ref upstream.Ref, root image.Descriptor, unreachable bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if unreachable {
@@ -68,7 +69,9 @@ func (p *Puller) checkBlobs(ctx context.Context, ref upstream.Ref, root image.De
 		defer cancel()
 	}
 	name := ref.Name()
-	get := func(ctx context.Context, d image.Descriptor) ([]byte, error) { return p.readUpstream(ctx, name, d) }
+	get := func(ctx context.Context, d image.Descriptor) ([]byte, error) {
+		return p.readUpstream(ctx, who, name, d)
+	}
 	if image.IsIndex(root.MediaType) {
 		sub, err := image.Select(ctx, root, ocispec.Platform{OS: "linux", Architecture: runtime.GOARCH}, get)
 		if errors.Is(err, image.ErrNoPlatform) {
@@ -83,7 +86,7 @@ func (p *Puller) checkBlobs(ctx context.Context, ref upstream.Ref, root image.De
 		return nil
 	}
 	shared := len(p.publicImagesWith(name, root.Digest)) > 0
-	if unreachable && !shared && !p.HasBlob(root) && !p.neighboursHave(ctx, ref, root, allNeighbours) {
+	if unreachable && !shared && !p.HasBlob(root) && !p.neighboursHave(ctx, who, ref, root, allNeighbours) {
 		return fmt.Errorf("%w: %s is not here", errdefs.ErrUpstream, root.Digest)
 	}
 	before := p.upstreamStats.bytes.Load()
@@ -102,7 +105,7 @@ func (p *Puller) checkBlobs(ctx context.Context, ref upstream.Ref, root image.De
 	g.SetLimit(maxProbes)
 	if !p.HasBlob(*doc.Config) {
 		g.Go(func() error {
-			if unreachable && !shared && !p.neighboursHave(ctx, ref, *doc.Config, allNeighbours) {
+			if unreachable && !shared && !p.neighboursHave(ctx, who, ref, *doc.Config, allNeighbours) {
 				return fmt.Errorf("%w: %s is not here", errdefs.ErrUpstream, doc.Config.Digest)
 			}
 			_, err := get(ctx, *doc.Config) // the client needs the config next anyway
@@ -112,7 +115,7 @@ func (p *Puller) checkBlobs(ctx context.Context, ref upstream.Ref, root image.De
 	asked := 0
 	for _, l := range doc.Layers {
 		if !image.IsForeign(l.MediaType) && !p.hasLayer(l) && (unreachable || asked == 0) {
-			g.Go(func() error { return p.probeLayer(ctx, name, l, unreachable) })
+			g.Go(func() error { return p.probeLayer(ctx, who, name, l, unreachable) })
 			asked++ // a registry serves all layers or none; neighbours may have only some
 		}
 	}
@@ -129,11 +132,11 @@ func (p *Puller) checkBlobs(ctx context.Context, ref upstream.Ref, root image.De
 
 // readUpstream returns the content of a small upstream blob, such as a manifest or config. It returns nil for blobs
 // larger than image.MaxManifest.
-func (p *Puller) readUpstream(ctx context.Context, name string, d image.Descriptor) ([]byte, error) {
+func (p *Puller) readUpstream(ctx context.Context, who access.Requester, name string, d image.Descriptor) ([]byte, error) {
 	if d.Size > image.MaxManifest {
 		return nil, nil // some images have very large configs
 	}
-	c, err := p.OpenUpstream(ctx, name, d.Digest)
+	c, err := p.OpenUpstream(ctx, who, name, d.Digest)
 	if err != nil {
 		return nil, err
 	}
@@ -143,42 +146,42 @@ func (p *Puller) readUpstream(ctx context.Context, name string, d image.Descript
 
 // neighboursHave reports whether a nearby node has blob d of image ref, or is downloading it. scope says whether slow
 // and unresponsive nodes are asked too.
-func (p *Puller) neighboursHave(ctx context.Context, ref upstream.Ref, d image.Descriptor, scope neighbourScope) bool {
-	return p.probeNeighbours(ctx, ref, d, scope, blobComplete, blobDownloading)
+func (p *Puller) neighboursHave(ctx context.Context, who access.Requester, ref upstream.Ref, d image.Descriptor, scope neighbourScope) bool {
+	return p.probeNeighbours(ctx, who, ref, d, scope, blobComplete, blobDownloading)
 }
 
 // neighboursStore reports whether any neighbour, even a slow one, can send blob d of image ref without the registry.
-func (p *Puller) neighboursStore(ctx context.Context, ref upstream.Ref, d image.Descriptor) bool {
-	return p.probeNeighbours(ctx, ref, d, allNeighbours, blobComplete)
+func (p *Puller) neighboursStore(ctx context.Context, who access.Requester, ref upstream.Ref, d image.Descriptor) bool {
+	return p.probeNeighbours(ctx, who, ref, d, allNeighbours, blobComplete)
 }
 
 func (p *Puller) probeNeighbours(
-	ctx context.Context, ref upstream.Ref, d image.Descriptor, scope neighbourScope, states ...string,
+	ctx context.Context, who access.Requester, ref upstream.Ref, d image.Descriptor, scope neighbourScope, states ...string,
 ) bool {
-	isDocument := image.IsManifest(d.MediaType) || image.IsIndex(d.MediaType)
-	permit, ok := p.checkVisibility(ref).mayQueryBlob(ctx, blobAccess{blob: d, isDocument: isDocument, scope: scope})
-	q := sourceQuery{digest: d.Digest, isDocument: isDocument, states: states, permit: permit}
+	terms := p.termsFor(who, ref, d)
+	permit, ok := terms.authorize(ctx, false, scope)
+	q := sourceQuery{digest: d.Digest, isDocument: isDocument(d), states: states, permit: permit}
 	return ok && p.deps.Site.hasSource(ctx, q, scope)
 }
 
 // probeLayer checks that a layer can be obtained. It asks responsive nearby nodes, then requests one byte from the
 // registry, and finally asks slow nearby nodes and BitTorrent peers. unreachable means that the registry is known to
 // be down, so it is skipped.
-func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor, unreachable bool) error {
+func (p *Puller) probeLayer(ctx context.Context, who access.Requester, name string, l image.Descriptor, unreachable bool) error {
 	ref, err := upstream.ParseRef(name + "@" + l.Digest.String())
 	if err != nil {
 		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	err = upstream.ErrUnreachable
 	if !unreachable {
-		if p.neighboursHave(ctx, ref, l, healthyNeighbours) {
+		if p.neighboursHave(ctx, who, ref, l, healthyNeighbours) {
 			return nil
 		}
-		if err = p.probeRegistry(ctx, ref, l); err == nil || errors.Is(err, errRegistrySilent) {
+		if err = p.probeRegistry(ctx, who, ref, l); err == nil || errors.Is(err, errRegistrySilent) {
 			return nil
 		}
 	}
-	if p.neighboursHave(ctx, ref, l, allNeighbours) || p.swarmHas(ctx, name, l, p.searchBudget(unreachable)) {
+	if p.neighboursHave(ctx, who, ref, l, allNeighbours) || p.swarmHas(ctx, name, l, p.searchBudget(unreachable)) {
 		return nil
 	}
 	if ctx.Err() != nil {
@@ -189,11 +192,11 @@ func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor
 
 // probeRegistry checks that ref's registry serves layer l, by requesting one byte. It returns errRegistrySilent if the
 // registry takes long to respond and another node has l.
-func (p *Puller) probeRegistry(ctx context.Context, ref upstream.Ref, l image.Descriptor) error {
-	ctx, stop := p.untilOtherSource(ctx, ref, l)
+func (p *Puller) probeRegistry(ctx context.Context, who access.Requester, ref upstream.Ref, l image.Descriptor) error {
+	ctx, stop := p.untilOtherSource(ctx, who, ref, l)
 	defer stop()
 	next := p.resumeOffset(l)
-	body, err := p.requestBlob(ctx, ref, l.Digest, next, next+1)
+	body, _, err := p.requestBlob(ctx, who, ref, l.Digest, next, next+1)
 	if err != nil {
 		return wrapTimeout(ctx, err)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -20,51 +21,47 @@ const maxChildDownloads = 32
 //
 // This is needed for clients with a content store. They skip manifests that they already have, and request only the
 // index and the layers.
-func (p *Puller) DiscoverBlob(ctx context.Context, name string, d digest.Digest) {
-	p.discoverBlob(ctx, name, d, func(digest.Digest) bool { return true })
-}
-
-// discoverBlob finds the platform manifest that references blob d, records it as pulled, and returns its digest. Of
-// the indexes pulled from repository name, it examines only those for which search returns true.
-func (p *Puller) discoverBlob(
-	ctx context.Context, name string, d digest.Digest, search func(index digest.Digest) bool,
-) (manifest digest.Digest, ok bool) {
+func (p *Puller) DiscoverBlob(ctx context.Context, who access.Requester, name string, d digest.Digest) {
 	grants := p.deps.Grants
 	if grants.isDirect(name, d) {
-		return "", false
+		return
 	}
 	ref, err := upstream.ParseRef(name + "@" + d.String())
 	if err != nil {
-		return "", false
+		return
 	}
 	downloads := maxChildDownloads
-	for _, child := range grants.unblockedChildren(name, search) {
-		if !p.HasBlob(child) && p.deps.Upstream != nil && downloads > 0 {
-			downloads--
-			ref.Digest = child.Digest
-			if _, err := p.Document(ctx, ref); err != nil && !errors.Is(err, errdefs.ErrNotFound) {
+	for _, child := range grants.unblockedChildren(name) {
+		if doc, ok := grants.storedDocument(child); ok && !containsBlob(doc, d) {
+			continue
+		}
+		if ref.Digest = child.Digest; !p.HasBlob(child) || !p.mayRead(ctx, who, ref, child.Digest) {
+			if downloads--; downloads < 0 {
+				continue
+			}
+			if _, err := p.Document(ctx, who, ref); err != nil {
 				p.log.Debug("cannot download a manifest of an index", "ref", ref, "err", err)
-				downloads = 0 // the others would fail too, but some may be stored
+				if !errors.Is(err, errdefs.ErrNotFound) {
+					downloads = 0 // the others would fail too, but some may be stored
+				}
+				continue
 			}
 		}
 		if doc, ok := grants.storedDocument(child); ok && containsBlob(doc, d) {
 			if err := grants.add(name, child); err != nil {
 				p.log.Warn("cannot record a manifest of an index", "digest", child.Digest, "err", err)
-				return "", false
 			}
-			return child.Digest, true
+			return
 		}
 	}
-	return "", false
 }
 
 // unblockedChildren returns the platform manifests listed in the indexes pulled from repository name. It skips
-// anything on the blocklist, and indexes for which search returns false. Manifests for this machine's architecture
-// come first.
-func (g *Grants) unblockedChildren(name string, search func(index digest.Digest) bool) []image.Descriptor {
+// anything on the blocklist. Manifests for this machine's architecture come first.
+func (g *Grants) unblockedChildren(name string) []image.Descriptor {
 	var native, others []image.Descriptor
 	for _, root := range g.imagesOf(name) {
-		if !image.IsIndex(root.MediaType) || g.BlockOf(name, root.Digest) != nil || !search(root.Digest) {
+		if !image.IsIndex(root.MediaType) || g.BlockOf(name, root.Digest) != nil {
 			continue
 		}
 		index, ok := g.storedDocument(root)

@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -51,18 +51,18 @@ func (p *Puller) isUnreachable(ref upstream.Ref) bool {
 // fetchDocumentHedged requests a manifest or index from the registry. If the registry is slow or fails, it also
 // queries the seeders of public images that contain it. The first success wins, which is safe because the digest is
 // verified.
-func (p *Puller) fetchDocumentHedged(ctx context.Context, ref upstream.Ref) (d image.Descriptor, b []byte, err error) {
+func (p *Puller) fetchDocumentHedged(
+	ctx context.Context, who access.Requester, ref upstream.Ref,
+) (fetchedDocument, error) {
 	var images []metainfo.Infohash
-	if ref.Digest != "" && p.deps.Net != nil {
+	if p.deps.Net != nil {
 		images = p.publicImagesWith(ref.Name(), ref.Digest)
 	}
 	if len(images) == 0 {
-		d, b, err = p.deps.Upstream.Manifest(ctx, ref)
-		return d, b, p.fromUpstream(ref, b, err)
+		return p.requestDocument(ctx, who, ref)
 	}
 	type answer struct {
-		d         image.Descriptor
-		b         []byte
+		fetchedDocument
 		err       error
 		byHolders bool
 	}
@@ -70,8 +70,8 @@ func (p *Puller) fetchDocumentHedged(ctx context.Context, ref upstream.Ref) (d i
 	defer cancel()
 	answers := make(chan answer, 2)
 	go func() {
-		d, b, err := p.deps.Upstream.Manifest(ctx, ref)
-		answers <- answer{d: d, b: b, err: err}
+		doc, err := p.requestDocument(ctx, who, ref)
+		answers <- answer{doc, err, false}
 	}()
 	soon := time.NewTimer(hedgeDelay)
 	defer soon.Stop()
@@ -84,13 +84,11 @@ func (p *Puller) fetchDocumentHedged(ctx context.Context, ref upstream.Ref) (d i
 		case a := <-answers:
 			waiting--
 			switch {
-			case a.err == nil && !a.byHolders:
-				return a.d, a.b, p.fromUpstream(ref, a.b, nil)
 			case a.err == nil:
-				if refused == nil || upstream.IsAway(refused) {
+				if a.byHolders && (refused == nil || upstream.IsAway(refused)) {
 					p.stalledHosts.Set(ref.Host, time.Now().Add(registryCooldown))
 				}
-				return a.d, a.b, nil
+				return a.fetchedDocument, nil
 			case !a.byHolders:
 				refused = a.err
 			}
@@ -101,15 +99,20 @@ func (p *Puller) fetchDocumentHedged(ctx context.Context, ref upstream.Ref) (d i
 			waiting++
 			go func() {
 				b, err := p.fromHolders(ctx, ref.Name(), ref.Digest, images)
-				a := answer{b: b, err: err, byHolders: true}
+				doc := fetchedDocument{data: b, origin: p.swarmOrigin(ref)}
 				if err == nil {
-					a.d, a.err = describeDocument(ref.Digest, b)
+					doc.Descriptor, err = describeDocument(ref.Digest, b)
 				}
-				answers <- a
+				answers <- answer{doc, err, true}
 			}()
 		}
 	}
-	return d, nil, fmt.Errorf("%w; and nobody who shares or released it can send it now", errdefs.UpstreamError(refused))
+	return fetchedDocument{}, fmt.Errorf("%w; and nobody who shares or released it can send it now", refused)
+}
+
+// swarmOrigin returns the origin of bytes that seeders send for a pull from ref's repository.
+func (p *Puller) swarmOrigin(ref upstream.Ref) access.Origin {
+	return access.Origin{Source: access.FromSwarm, Scope: p.origins.Release().Scope, Repository: ref.Repository()}
 }
 
 func describeDocument(d digest.Digest, b []byte) (image.Descriptor, error) {
@@ -120,25 +123,14 @@ func describeDocument(d digest.Digest, b []byte) (image.Descriptor, error) {
 	return image.Descriptor{MediaType: doc.MediaType, Digest: d, Size: int64(len(b))}, nil
 }
 
-// fromUpstream does the bookkeeping after a manifest request for ref returned b and err. It records whether the
-// registry granted access, updates the download statistics, and returns err marked as a registry error.
-func (p *Puller) fromUpstream(ref upstream.Ref, b []byte, err error) error {
-	if ref.Digest != "" && p.needsLogin(ref) {
-		p.recordAccess(ref, err)
-	}
-	if err != nil {
-		return errdefs.UpstreamError(err)
-	}
-	p.upstreamStats.bytes.Add(int64(len(b)))
-	p.deps.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Upstream: int64(len(b))})
-	return nil
-}
-
 // fromHolders downloads a small blob from the seeders of the given images and stores it. It is the fallback when the
 // registry fails.
 func (l *layerDownload) fromHolders(ctx context.Context, images []metainfo.Infohash) error {
 	b, err := l.puller.fromHolders(ctx, l.ref.Name(), l.desc.Digest, images)
 	if err != nil {
+		return err
+	}
+	if err := l.addOrigin(l.puller.swarmOrigin(l.ref)); err != nil {
 		return err
 	}
 	return l.puller.deps.Blobs.Put(ctx, l.desc.Digest, l.desc.Size, bytes.NewReader(b))

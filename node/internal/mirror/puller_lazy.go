@@ -35,14 +35,14 @@ const (
 )
 
 // MembersWith returns some members that have the last of the layers of repository name, and sends them the permits for
-// all layers. It fails unless the registry lets the client in ctx read each layer.
-func (p *Puller) MembersWith(ctx context.Context, name string, layers []digest.Digest) ([]peer.ID, error) {
+// all layers. It fails unless the registry lets who read each layer.
+func (p *Puller) MembersWith(ctx context.Context, who access.Requester, name string, layers []digest.Digest) ([]peer.ID, error) {
 	permits := make([]*permitOffer, len(layers))
 	var g errgroup.Group
 	g.SetLimit(holderBatch)
 	for i, d := range layers {
 		g.Go(func() (err error) {
-			permits[i], err = p.authorizeLayer(ctx, name, d)
+			permits[i], err = p.authorizeLayer(ctx, who, name, d)
 			return err
 		})
 	}
@@ -53,7 +53,7 @@ func (p *Puller) MembersWith(ctx context.Context, name string, layers []digest.D
 }
 
 // authorizeLayer makes the checks that precede a download from neighbours. The permit is nil for a public layer.
-func (p *Puller) authorizeLayer(ctx context.Context, name string, d digest.Digest) (*permitOffer, error) {
+func (p *Puller) authorizeLayer(ctx context.Context, who access.Requester, name string, d digest.Digest) (*permitOffer, error) {
 	if err := p.deps.Grants.checkBlocked(name, d); err != nil {
 		return nil, err
 	}
@@ -61,12 +61,13 @@ func (p *Puller) authorizeLayer(ctx context.Context, name string, d digest.Diges
 	if err != nil {
 		return nil, err
 	}
-	if ctx, _, err = p.checkAccess(ctx, ref, access.ReadBlob); err != nil {
+	if who, _, err = p.checkAccess(ctx, who, ref, access.ReadBlob); err != nil {
 		return nil, err
 	}
-	if want, ok := p.deps.Grants.Granted(name, d); ok && p.mayUseCache(ctx, ref, want) {
-		q := blobAccess{blob: want, upstreamDown: p.isUnreachable(ref), scope: allNeighbours}
-		if permit, ok := p.checkVisibility(ref).mayQueryBlob(ctx, q); ok {
+	if want, ok := p.deps.Grants.Granted(name, d); ok && (!p.hasLayer(want) || p.mayRead(ctx, who, ref, d)) {
+		// Pieces come without an origin, so no other permit may be able to open the layer.
+		permit, ok := p.termsFor(who, ref, want).authorize(ctx, false, allNeighbours)
+		if ok && !p.deps.Site.permits.hasSentOther(d, permit) {
 			return permit, nil
 		}
 	}
@@ -106,25 +107,26 @@ func (p *Puller) MayServeMember(member peer.ID, d digest.Digest) bool {
 	if !p.deps.Site.IsMember(member) {
 		return false
 	}
-	_, ok := p.deps.Site.canServe(d, member)
+	_, ok := p.deps.Site.canServe(peerRequest{peer: member, digest: d})
 	return ok
 }
 
 // MayRelay reports whether member may get parts of a manifest's layer that this node does not have yet.
-func (p *Puller) MayRelay(ctx context.Context, member peer.ID, manifest, layer digest.Digest) bool {
-	if p.deps.Site.IsShared(manifest) { // the image needs no login
+func (p *Puller) MayRelay(member peer.ID, manifest, layer digest.Digest) bool {
+	isOpen := access.Decide(access.As(access.Member), "", p.origins.Of(manifest)...) == access.Allow
+	if isOpen && !p.deps.Site.permits.hasEverSent(layer) { // members have sent the pieces without a permit
 		return p.MayServeMember(member, manifest)
 	}
 	w := p.deps.Site.findWant(layer)
-	return w != nil && p.deps.Site.IsMember(member) && w.mayServe(ctx, member)
+	return w != nil && p.deps.Site.IsMember(member) && w.mayServe(peerRequest{peer: member, digest: layer})
 }
 
 // BanMember stops asking a member for anything.
 func (p *Puller) BanMember(member peer.ID) { p.deps.Site.health.markCorrupt(member, liarBan) }
 
 // CacheBlob downloads blob d of an image that was pulled under name, and returns once the node has its own copy.
-func (p *Puller) CacheBlob(ctx context.Context, name string, d digest.Digest) error {
-	c, err := p.OpenUpstream(ctx, name, d)
+func (p *Puller) CacheBlob(ctx context.Context, who access.Requester, name string, d digest.Digest) error {
+	c, err := p.OpenUpstream(ctx, who, name, d)
 	if err != nil {
 		return err
 	}
@@ -201,4 +203,13 @@ func (p *Puller) ownRead(d digest.Digest) transfers.ReadCheck {
 		Arriving: func(access.Origin) bool { return true },
 		Stored:   func() (*os.File, error) { return p.deps.Layers.Open(d) },
 	}
+}
+
+// BeforePieces must succeed before an early start writes to the partial file of d. Downloads of the same digest would
+// otherwise pass those bytes on. isReleased means that d is a blob of a release, and not the tar of a cached layer.
+func (p *Puller) BeforePieces(d digest.Digest, isReleased bool) error {
+	if isReleased {
+		return p.origins.AddToPartial(d, p.origins.Release())
+	}
+	return p.origins.AddToPartial(d, access.Origin{})
 }

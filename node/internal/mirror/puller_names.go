@@ -9,6 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
@@ -23,11 +24,11 @@ const digestLookupTimeout = 20 * time.Second
 func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, digestLookupTimeout, fmt.Errorf("%w: the registry does not answer", errdefs.ErrUpstream))
 	defer cancel()
-	if ref.Digest != "" || p.deps.Upstream == nil {
-		got, err := p.pullUpstream(ctx, transfers.PullRequest{Target: ref.String()})
+	if ref.Digest != "" || p.deps.Registries == nil {
+		got, err := p.pullUpstream(ctx, access.As(access.Local), transfers.PullRequest{Target: ref.String()})
 		return got.Root.Digest, wrapTimeout(ctx, err)
 	}
-	root, err := p.tags.ResolveUpstream(ctx, ref)
+	root, err := p.tags.ResolveUpstream(ctx, access.As(access.Local), ref)
 	if err == nil {
 		return root.Digest, p.deps.Grants.add(ref.Name(), root)
 	}

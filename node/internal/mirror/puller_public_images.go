@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -33,7 +35,7 @@ func (p *Puller) PublicImages(wanted func(repository string) bool) (all []Public
 				name, repository, tags = of, "", nil
 				if ref, err := upstream.ParseRef(name); err == nil && wanted(ref.Repository()) {
 					repository = ref.Repository()
-					tags = tagsByDigest(tx, repository)
+					tags = p.publicTags(tx, ref)
 				}
 			}
 			if repository == "" {
@@ -43,9 +45,12 @@ func (p *Puller) PublicImages(wanted func(repository string) bool) (all []Public
 			if err != nil {
 				return err
 			}
-			a, err := decodePulled(b)
-			if err != nil || !p.pulled().isPublic(a) {
+			a, err := DecodeTagRecord(b)
+			if err != nil || !p.gate.Allows(context.Background(), access.As(access.Guest), repository, a.Root.Digest) {
 				continue
+			}
+			if ref, _ := upstream.ParseRef(name); !p.isOpenIn(ref, a.Root.Digest) && tags[a.Root.Digest] == nil {
+				continue // a private repository may have a copy of a public image
 			}
 			for _, img := range append(tags[a.Root.Digest], PublicImage{}) {
 				img.Repository, img.Name, img.Root = repository, name, a.Root
@@ -60,10 +65,10 @@ func (p *Puller) PublicImages(wanted func(repository string) bool) (all []Public
 	return slices.CompactFunc(all, func(a, b PublicImage) bool { return a.Tag != "" && a.Tag == b.Tag && a.Repository == b.Repository }), err
 }
 
-func tagsByDigest(tx kv.Txn, repository string) map[digest.Digest][]PublicImage {
+func (p *Puller) publicTags(tx kv.Txn, ref upstream.Ref) map[digest.Digest][]PublicImage {
 	tags := map[digest.Digest][]PublicImage{}
-	for tag, b := range tx.Each(TagKey+repository+":", "") {
-		if a, err := DecodeTagRecord(b); err == nil {
+	for tag, b := range tx.Each(TagKey+ref.Repository()+":", "") {
+		if a, err := DecodeTagRecord(b); err == nil && p.tags.isOpen(ref, a) {
 			tags[a.Root.Digest] = append(tags[a.Root.Digest], PublicImage{Tag: tag, Checked: a.Checked})
 		}
 	}

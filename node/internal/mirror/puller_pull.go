@@ -3,14 +3,14 @@ package mirror
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // PullUpstream resolves a name in another registry, such as "quay.io/org/app:1.0", and records the pull.
 // [Puller.OpenUpstream] then reads the image's blobs.
-func (p *Puller) PullUpstream(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error) {
+func (p *Puller) PullUpstream(ctx context.Context, who access.Requester, req transfers.PullRequest) (transfers.Pulled, error) {
 	ref, err := upstream.ParseRef(req.Target)
 	name := ref.Name()
 	if err != nil {
@@ -18,22 +18,23 @@ func (p *Puller) PullUpstream(ctx context.Context, req transfers.PullRequest) (t
 	}
 	// A challenge is not a failed pull, so a client that can answer one is listed only once the result is known.
 	var o *transfers.TrackedPull
-	canLogIn := login.ClientFrom(ctx).Repository() != ""
+	canLogIn := who.Login.Repository() != ""
 	if !canLogIn {
 		o = p.deps.Fetcher.TrackPull(req, name)
 	}
 	endPhase := p.deps.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
-	got, err := p.pullUpstream(ctx, req)
+	got, err := p.pullUpstream(ctx, who, req)
 	if err == nil {
-		err = p.checkResolved(ctx, req, ref, got)
+		err = p.checkResolved(ctx, who, req, ref, got)
 	}
 	endPhase()
-	if canLogIn && !p.isChallenged(ctx, err) {
+	err = explainDenial(who, name, err)
+	if canLogIn && p.challenge(who, err) == "" {
 		o = p.deps.Fetcher.TrackPull(req, name)
 	}
 	if err == nil {
 		if !req.Peek {
-			p.probeVisibility(name, p.localBlobsOf(got.Root)...)
+			p.proveLater(who, ref, got.Root)
 		}
 		o = p.deps.Transfers.PullList.RestartIfChanged(o, req, name, got)
 	}
@@ -41,15 +42,11 @@ func (p *Puller) PullUpstream(ctx context.Context, req transfers.PullRequest) (t
 	return got, err
 }
 
-// checkResolved returns an error if a pull must be refused now that ref has resolved to the image in got. It checks
-// that clients who may not use this node's registry logins get only public images, and applies the blocklist and the
-// trust rules. If req asks for it, it also checks that the blobs are available.
+// checkResolved returns an error if a pull must be refused now that ref has resolved to the image in got. It
+// applies the blocklist and the trust rules. If req asks for it, it also checks that the blobs are available.
 func (p *Puller) checkResolved(
-	ctx context.Context, req transfers.PullRequest, ref upstream.Ref, got transfers.Pulled,
+	ctx context.Context, who access.Requester, req transfers.PullRequest, ref upstream.Ref, got transfers.Pulled,
 ) error {
-	if err := p.checkPublicOnly(ctx, ref.Name(), got.Root.Digest); err != nil {
-		return err
-	}
 	if err := p.deps.Grants.checkBlocked(ref.Name(), got.Root.Digest); err != nil {
 		return err
 	}
@@ -57,7 +54,7 @@ func (p *Puller) checkResolved(
 		return err
 	}
 	if req.Wholly && !req.Peek {
-		return p.ensureBlobs(ctx, ref, got)
+		return p.ensureBlobs(ctx, who, ref, got)
 	}
 	return nil
 }

@@ -1,11 +1,6 @@
 package mirror
 
-import (
-	"context"
-
-	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/upstream"
-)
+import "github.com/dockchains/dockchain/node/upstream"
 
 // Besides tags (see [Tags]), the bucket store.Upstream holds these records:
 //
@@ -22,16 +17,4 @@ const (
 // CachedTag returns the last known result of resolving ref's tag.
 func (p *Puller) CachedTag(ref upstream.Ref) (TagRecord, bool) {
 	return p.tags.Cached(ref)
-}
-
-// Document returns the descriptor of a manifest or index, downloading it unless it is already stored.
-func (p *Puller) Document(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
-	if ref.Digest != "" && p.isProven(ctx, ref) {
-		if b, err := p.deps.Seeder.ReadBlob(ref.Digest, image.MaxManifest); err == nil {
-			if doc, err := image.Parse("", b); err == nil {
-				return image.Descriptor{MediaType: doc.MediaType, Digest: ref.Digest, Size: int64(len(b))}, nil
-			}
-		}
-	}
-	return p.fetchDocument(ctx, ref)
 }

@@ -25,11 +25,6 @@ type ReferrersRequest struct {
 	Peek         bool   // only list the referrers; the client is not pulling them yet
 }
 
-// referrersLister is an [Upstream] that lists referrers.
-type referrersLister interface {
-	Referrers(ctx context.Context, ref upstream.Ref, artifactType string) ([]image.Descriptor, error)
-}
-
 // Referrers lists the OCI referrers of a digest, such as signatures and SBOMs, except those pushed to the local
 // registry. For an image of another registry, it queries that registry. For a dockchain author's image, it reads the
 // index of referrers that the author published as a separate release (see package images). That release is verified
@@ -37,12 +32,12 @@ type referrersLister interface {
 //
 // If no source is available it returns errdefs.ErrNotFound, so that clients fall back to the tag schema. If the
 // author's log is stored and has no such release, the list is empty.
-func (p *Puller) Referrers(ctx context.Context, req ReferrersRequest) ([]image.Descriptor, error) {
+func (p *Puller) Referrers(ctx context.Context, who access.Requester, req ReferrersRequest) ([]image.Descriptor, error) {
 	if p.IsThirdParty(req.Name) {
-		return p.upstreamReferrers(ctx, req)
+		return p.upstreamReferrers(ctx, who, req)
 	}
 	for overtaken := 0; ; overtaken++ {
-		list, err := p.releasedReferrers(ctx, req)
+		list, err := p.releasedReferrers(ctx, who, req)
 		if overtaken == errdefs.MaxSupersededRetries || !errdefs.IsSuperseded(err) {
 			return list, err
 		}
@@ -51,7 +46,7 @@ func (p *Puller) Referrers(ctx context.Context, req ReferrersRequest) ([]image.D
 
 // releasedReferrers returns the OCI referrers of req.Subject, such as signatures, from the list that the image's
 // author has published.
-func (p *Puller) releasedReferrers(ctx context.Context, req ReferrersRequest) ([]image.Descriptor, error) {
+func (p *Puller) releasedReferrers(ctx context.Context, who access.Requester, req ReferrersRequest) ([]image.Descriptor, error) {
 	target := req.Name + ":" + image.ReferrersTag(req.Subject)
 	t, err := p.deps.Catalog.ParseTarget(target)
 	if err != nil {
@@ -73,7 +68,7 @@ func (p *Puller) releasedReferrers(ctx context.Context, req ReferrersRequest) ([
 	case err != nil || !image.IsIndex(got.Root.MediaType):
 		return nil, err
 	}
-	list, err := p.readIndex(ctx, authorlog.RepoName(t), got.Root, req.Peek)
+	list, err := p.readIndex(ctx, who, authorlog.RepoName(t), got.Root, req.Peek)
 	if err != nil {
 		return nil, fmt.Errorf("reading the referrers of %s: %w", req.Subject, err)
 	}
@@ -91,8 +86,8 @@ func (p *Puller) isKnownMissing(ctx context.Context, t authorlog.Target) (bool, 
 
 // readIndex returns the manifests listed in root, an index that an author published in repository name. peek means
 // that the client is not pulling those manifests yet.
-func (p *Puller) readIndex(ctx context.Context, name string, root image.Descriptor, peek bool) ([]image.Descriptor, error) {
-	c, err := p.deps.Fetcher.OpenReleased(ctx, access.As(access.Local), name, root.Digest, peek)
+func (p *Puller) readIndex(ctx context.Context, who access.Requester, name string, root image.Descriptor, peek bool) ([]image.Descriptor, error) {
+	c, err := p.deps.Fetcher.OpenReleased(ctx, who, name, root.Digest, peek)
 	if err != nil {
 		return nil, err
 	}
@@ -120,18 +115,17 @@ func filterByArtifactType(list []image.Descriptor, artifactType string) (out []i
 	return out
 }
 
-func (p *Puller) upstreamReferrers(ctx context.Context, req ReferrersRequest) ([]image.Descriptor, error) {
+func (p *Puller) upstreamReferrers(ctx context.Context, who access.Requester, req ReferrersRequest) ([]image.Descriptor, error) {
 	ref, err := upstream.ParseRef(req.Name + "@" + req.Subject.String())
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	registries, ok := p.deps.Upstream.(referrersLister)
-	if !ok {
+	if p.deps.Registries == nil {
 		return nil, fmt.Errorf("%w: this node asks no other registries", errdefs.ErrNotFound)
 	}
 	ctx, cancel := context.WithTimeout(ctx, p.deps.Transfers.PullConfig.Patience)
 	defer cancel()
-	list, err := registries.Referrers(ctx, ref, req.ArtifactType)
+	list, err := p.deps.Registries.As(who.Identity(), nil).Referrers(ctx, ref, req.ArtifactType)
 	if err != nil {
 		return nil, errdefs.UpstreamError(err)
 	}

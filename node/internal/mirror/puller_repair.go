@@ -9,6 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -21,7 +22,7 @@ func (p *Puller) Refetch(ctx context.Context, d digest.Digest) error {
 			return nil
 		}
 		var c transfers.Content
-		if c, err = p.OpenUpstream(transfers.WithBackground(ctx), name, d); err == nil {
+		if c, err = p.OpenUpstream(transfers.WithBackground(ctx), access.As(access.Local), name, d); err == nil {
 			_, err = io.Copy(io.Discard, c)
 			err = errors.Join(err, c.Close())
 		}

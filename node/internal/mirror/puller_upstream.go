@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 
 	"github.com/opencontainers/go-digest"
@@ -13,7 +14,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -38,23 +38,23 @@ func (p *Puller) IsThirdParty(name string) bool {
 
 // pullUpstream resolves an upstream reference to its root manifest or index. The other blobs are downloaded when they
 // are opened.
-func (p *Puller) pullUpstream(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error) {
+func (p *Puller) pullUpstream(ctx context.Context, who access.Requester, req transfers.PullRequest) (transfers.Pulled, error) {
 	ref, err := upstream.ParseRef(req.Target)
 	if err != nil {
 		return transfers.Pulled{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	if p.deps.Upstream == nil {
+	if p.deps.Registries == nil {
 		return transfers.Pulled{}, errdefs.ErrOffline
 	}
 	if err := p.deps.Grants.checkBlocked(ref.Name(), ref.Digest); err != nil {
 		return transfers.Pulled{}, err
 	}
-	ctx, approval, err := p.checkAccess(ctx, ref, access.Resolve)
+	who, approval, err := p.checkAccess(ctx, who, ref, access.Resolve)
 	if err != nil {
 		return transfers.Pulled{}, err
 	}
 	if ref.Digest != "" {
-		got, err := p.pullByDigest(ctx, ref)
+		got, err := p.pullByDigest(ctx, who, ref)
 		if was, ok := p.heads.find(req, ref); ok && err == nil {
 			got = was.got // keeps the HEAD's stale mark visible in the pull list
 		}
@@ -62,15 +62,15 @@ func (p *Puller) pullUpstream(ctx context.Context, req transfers.PullRequest) (t
 	}
 	isRestricted := approval.Digest != ""
 	if !req.Peek && !isRestricted {
-		if got, ok := p.heads.take(req, ref); ok {
+		if got, ok := p.heads.take(req, ref); ok && p.mayRead(ctx, who, ref, got.Root.Digest) {
 			return got, nil
 		}
 	}
 	var got transfers.Pulled
 	if isRestricted {
-		got, err = p.pullApprovedTag(ctx, ref, approval)
+		got, err = p.pullApprovedTag(ctx, who, ref, approval)
 	} else {
-		got, err = p.tags.Resolve(ctx, ref)
+		got, err = p.tags.Resolve(ctx, who, ref)
 	}
 	if err != nil {
 		return transfers.Pulled{}, err
@@ -78,32 +78,17 @@ func (p *Puller) pullUpstream(ctx context.Context, req transfers.PullRequest) (t
 	if !got.Stale.IsZero() {
 		p.upstreamStats.stale.Add(1)
 	}
+	if err := p.deps.Grants.add(ref.Name(), got.Root); err != nil {
+		return transfers.Pulled{}, err
+	}
 	if req.Peek {
 		p.heads.add(req, ref, got)
 	}
-	return got, p.deps.Grants.add(ref.Name(), got.Root)
+	return got, nil
 }
 
-func (p *Puller) pullByDigest(ctx context.Context, ref upstream.Ref) (transfers.Pulled, error) {
-	c, err := p.OpenUpstream(ctx, ref.Name(), ref.Digest)
-	if err == nil {
-		defer c.Close()
-		var b []byte
-		if c.Size() <= image.MaxManifest {
-			b, err = io.ReadAll(c)
-			if err == nil && ref.Digest.Algorithm().FromBytes(b) != ref.Digest {
-				err = errdefs.ErrDamaged // storing it again replaces the file
-			}
-		}
-		if err == nil {
-			doc, perr := image.Parse("", b)
-			if perr != nil {
-				return transfers.Pulled{}, fmt.Errorf("%w: %s is not a manifest", errdefs.ErrNotFound, ref.Digest)
-			}
-			return transfers.Pulled{Root: image.Descriptor{MediaType: doc.MediaType, Digest: ref.Digest, Size: int64(len(b))}}, nil
-		}
-	}
-	root, err := p.fetchDocument(ctx, ref)
+func (p *Puller) pullByDigest(ctx context.Context, who access.Requester, ref upstream.Ref) (transfers.Pulled, error) {
+	root, err := p.Document(ctx, who, ref)
 	if err != nil {
 		return transfers.Pulled{}, err
 	}
@@ -120,7 +105,7 @@ func (p *Puller) hasLayer(d image.Descriptor) bool {
 }
 
 // OpenUpstream opens blob d of an image that was pulled under name. It starts a download if the blob is missing.
-func (p *Puller) OpenUpstream(ctx context.Context, name string, d digest.Digest) (transfers.Content, error) {
+func (p *Puller) OpenUpstream(ctx context.Context, who access.Requester, name string, d digest.Digest) (transfers.Content, error) {
 	if err := p.deps.Grants.checkBlocked(name, d); err != nil {
 		return nil, err
 	}
@@ -133,73 +118,73 @@ func (p *Puller) OpenUpstream(ctx context.Context, name string, d digest.Digest)
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	kind := accessKind(want)
-	if ctx, _, err = p.checkAccess(ctx, ref, kind); err != nil {
+	if who, _, err = p.checkAccess(ctx, who, ref, kind); err != nil {
 		return nil, err
 	}
 	if kind == access.ReadManifest {
-		return p.openDocument(ctx, ref, want)
+		return p.openDocument(ctx, who, ref, want)
 	}
-	return p.openBlob(ctx, ref, want)
+	return p.openBlob(ctx, who, ref, want)
 }
 
 // openDocument opens the manifest or index want of ref's repository, after downloading it if necessary.
-func (p *Puller) openDocument(ctx context.Context, ref upstream.Ref, want image.Descriptor) (transfers.Content, error) {
-	if p.HasBlob(want) && p.isProven(ctx, ref) {
-		p.probeVisibility(ref.Name(), want)
-		return p.deps.Transfers.OpenComplete(want.Digest)
-	}
-	if p.deps.Upstream == nil {
-		return nil, errdefs.ErrOffline
-	}
-	got, err := p.fetchDocument(ctx, ref)
-	if err != nil {
-		return nil, err
-	}
-	if got.Size != want.Size {
-		return nil, fmt.Errorf("%w: %s has %d bytes, not %d", errdefs.ErrUpstream, want.Digest, got.Size, want.Size)
+func (p *Puller) openDocument(
+	ctx context.Context, who access.Requester, ref upstream.Ref, want image.Descriptor,
+) (transfers.Content, error) {
+	if !p.HasBlob(want) || !p.mayRead(ctx, who, ref, want.Digest) {
+		got, err := p.Document(ctx, who, ref)
+		if err != nil {
+			return nil, err
+		}
+		if got.Size != want.Size {
+			return nil, fmt.Errorf("%w: %s has %d bytes, not %d", errdefs.ErrUpstream, want.Digest, got.Size, want.Size)
+		}
+		who = p.approveStored(ctx, who, ref, access.ReadManifest)
 	}
 	if err := p.deps.Grants.add(ref.Name(), want); err != nil {
 		return nil, err
 	}
-	return p.deps.Transfers.OpenComplete(want.Digest)
+	f, err := p.gate.Open(ctx, who, ref.Repository(), want.Digest)
+	if err != nil {
+		return nil, err
+	}
+	return transfers.FileContent(f, want.Size), nil
 }
 
 // openBlob opens the layer or config want of ref's repository. It starts a download if the blob is missing.
-func (p *Puller) openBlob(ctx context.Context, ref upstream.Ref, want image.Descriptor) (transfers.Content, error) {
+func (p *Puller) openBlob(
+	ctx context.Context, who access.Requester, ref upstream.Ref, want image.Descriptor,
+) (transfers.Content, error) {
 	var o *transfers.TrackedPull
-	name, d, background := ref.Name(), want.Digest, transfers.IsBackground(ctx)
+	background := transfers.IsBackground(ctx)
 	if !background {
-		o = p.deps.Transfers.PullList.BeginRead(ctx, name, d)
+		o = p.deps.Transfers.PullList.BeginRead(ctx, ref.Name(), want.Digest)
 	}
-	if !p.mayUseCache(ctx, ref, want) {
-		return p.openPassthrough(ctx, ref, want, 0, o), nil
-	}
-	if p.hasLayer(want) {
-		switch f, err := p.deps.Layers.Open(d); {
+	passOn := func(off int64) *passthroughReader { return p.openPassthrough(ctx, who, ref, want, off, o) }
+	if isStored := p.hasLayer(want); isStored || p.isInContainerd(want) {
+		switch f, err := p.openStored(ctx, who, ref, want); {
 		case err == nil:
 			p.deps.Transfers.PullList.AddDiskBytes(o, want)
-			p.probeVisibility(name, want)
 			return transfers.FileContent(f, want.Size), nil
+		case isStored && errors.Is(err, access.ErrWithheld):
+			return passOn(0), nil
 		case !errdefs.IsNotFound(err): // containerd may have just deleted it
 			return nil, err
 		}
 	}
-	if p.deps.Upstream == nil {
+	if p.deps.Registries == nil {
 		return nil, errdefs.ErrOffline
 	}
 	// Each login has its own task. They take turns at one file, so the next continues if a login expires.
-	client := login.ClientFrom(ctx)
-	e, leave, err := p.layers.Join(ref.String()+client.ID(),
+	e, leave, err := p.layers.Join(ref.String()+who.Identity().Key(),
 		func() *layerDownload {
-			l := &layerDownload{puller: p, ref: ref, desc: want, pull: o}
+			l := &layerDownload{puller: p, who: who, ref: ref, desc: want, pull: o}
 			l.background.Store(background)
 			return l
 		},
-		func(ctx context.Context, e *transfers.Task[*layerDownload]) error {
-			return e.Value.run(login.WithClient(ctx, client))
-		})
+		func(ctx context.Context, e *transfers.Task[*layerDownload]) error { return e.Value.run(ctx) })
 	if errors.Is(err, transfers.ErrBusy) {
-		return p.openPassthrough(ctx, ref, want, 0, o), nil
+		return passOn(0), nil
 	}
 	if err != nil {
 		return nil, err
@@ -210,9 +195,33 @@ func (p *Puller) openBlob(ctx context.Context, ref upstream.Ref, want image.Desc
 	if e.Value.pull != o {
 		p.deps.Transfers.PullList.JoinTransfer(o, e.Value.pull)
 	}
-	return &fallbackReader{
-		ctx:             ctx,
-		Content:         p.deps.Transfers.OpenPartial(ctx, d, want.Size, p.ownRead(d), e.Done, func() error { return e.Err }, leave),
-		openPassthrough: func(off int64) *passthroughReader { return p.openPassthrough(ctx, ref, want, off, o) },
-	}, nil
+	check := p.readCheck(ctx, who, ref, want)
+	c := p.deps.Transfers.OpenPartial(ctx, want.Digest, want.Size, check, e.Done, func() error { return e.Err }, leave)
+	return &fallbackReader{ctx: ctx, Content: c, openPassthrough: passOn, isHeldUp: e.Value.isHeldUp}, nil
+}
+
+func (p *Puller) isInContainerd(blob image.Descriptor) bool {
+	_, ok := p.deps.Layers.Committed(blob.Digest)
+	return ok && blob.Size >= minSampledSize
+}
+
+// readCheck returns the check for who's reads of a blob that is downloading.
+func (p *Puller) readCheck(
+	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
+) transfers.ReadCheck {
+	var last access.Origin
+	var ok bool
+	return transfers.ReadCheck{
+		Arriving: func(o access.Origin) bool {
+			if o != last {
+				who = p.approve(ctx, who, ref, access.ReadBlob, o)
+				// Another registry could spoil the pull of a private image with wrong bytes.
+				isForeign := o.Source == access.FromRegistry && o.Host() != hostOf(ref) &&
+					p.expectsLogin(who, ref, blob.Digest)
+				last, ok = o, !isForeign && access.Decide(who, ref.Repository(), o) == access.Allow
+			}
+			return ok
+		},
+		Stored: func() (*os.File, error) { return p.openStored(ctx, who, ref, blob) },
+	}
 }

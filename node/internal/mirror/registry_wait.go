@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -51,23 +52,23 @@ func (p *Puller) searchInterval(ref upstream.Ref) time.Duration {
 
 // awaitBlob requests the range [from, to) of blob d from ref's registry, and waits for the first byte.
 func (p *Puller) awaitBlob(
-	ctx context.Context, ref upstream.Ref, d image.Descriptor, from, to int64,
-) (io.ReadCloser, error) {
-	body, err := p.requestBlob(ctx, ref, d.Digest, from, to)
+	ctx context.Context, who access.Requester, ref upstream.Ref, d image.Descriptor, from, to int64,
+) (io.ReadCloser, access.Origin, error) {
+	body, origin, err := p.requestBlob(ctx, who, ref, d.Digest, from, to)
 	if err != nil {
-		return nil, err
+		return nil, origin, err
 	}
 	r := bufio.NewReader(body)
 	if _, err := r.Peek(1); err != nil {
-		return nil, errors.Join(err, body.Close())
+		return nil, origin, errors.Join(err, body.Close())
 	}
-	return readCloser{r, body}, nil
+	return readCloser{r, body}, origin, nil
 }
 
 // untilOtherSource returns a context for a request of blob d from ref's registry. Until stop is called, it is canceled
 // with errRegistrySilent if registries send nothing while another node has d. The caller must cancel ctx eventually.
 func (p *Puller) untilOtherSource(
-	ctx context.Context, ref upstream.Ref, d image.Descriptor,
+	ctx context.Context, who access.Requester, ref upstream.Ref, d image.Descriptor,
 ) (_ context.Context, stop func()) {
 	received := p.upstreamStats.bytes.Load()
 	return cancelWhen(ctx, errRegistrySilent, p.searchInterval(ref), func(ctx context.Context) bool {
@@ -75,7 +76,7 @@ func (p *Puller) untilOtherSource(
 		if received = p.upstreamStats.bytes.Load(); received > before && !p.isUnreachable(ref) {
 			return false // the request may be queued behind other downloads
 		}
-		return p.neighboursStore(ctx, ref, d) || p.swarmHas(ctx, ref.Name(), d, fallbackBudget)
+		return p.neighboursStore(ctx, who, ref, d) || p.swarmHas(ctx, ref.Name(), d, fallbackBudget)
 	})
 }
 

@@ -126,7 +126,7 @@ func (r *rollout) addMember(t *testing.T, id peer.ID, cfg Config) {
 		SiteNetwork: h,
 		Blobs:       store,
 		Layers:      contentstore.NewOverlay("", store, nil, nil),
-		Transfers:   &transfers.Transfers{},
+		Transfers:   newTransfers(),
 		Grants:      &Grants{},
 		Ledger:      ledger.New(ledger.NewMem(), "test"),
 	}, nodetest.DiscardLogger)
@@ -191,8 +191,9 @@ func (r *rollout) pull(h *simHost, data []byte) error {
 	deps, blob := h.site.deps, image.Descriptor{Digest: digest.FromBytes(data), Size: int64(len(data))}
 	partial := deps.Transfers.PartialBlobs.Acquire(blob.Digest, blob.Size)
 	defer deps.Transfers.PartialBlobs.Release(partial)
-	want := h.site.Want(blob, KnownVisibility(AudiencePublic), partial)
+	want := h.site.Want(blob, termsWith(nil), partial)
 	defer want.End()
+	_ = deps.Transfers.Origins.AddToPartial(blob.Digest, publicOrigin)
 	f, err := os.Create(deps.Blobs.Partial(blob.Digest))
 	if err != nil {
 		return err
@@ -215,6 +216,7 @@ func (r *rollout) pull(h *simHost, data []byte) error {
 	if err := errors.Join(w.err, deps.Blobs.Adopt(h.ctx, blob.Digest, blob.Size)); err != nil {
 		return err
 	}
+	_ = deps.Transfers.Origins.CommitPartial(blob.Digest)
 	partial.MarkComplete()
 	want.OnVerified()
 	return nil

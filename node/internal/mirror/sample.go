@@ -14,14 +14,13 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
-	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// containerd's store has layers that never passed through this node, so the node does not know their registry. A permit
-// is not enough for these: anybody can list a digest at a registry of their own. A member must show a sample, which
-// only a registry with the same bytes can supply:
+// A member whom no origin allows a layer, such as one in containerd's store, must show a sample. Only a registry with
+// the same bytes can supply that:
 //
 //	seek  {"digest":"sha256:…","at":0}
 //	      {"state":"no","at":-1}        only with a sample; earlier versions ignore "at" here
@@ -31,6 +30,9 @@ import (
 const (
 	// needsSample is the seekResponse.Offset of a blob that is served only against a sample.
 	needsSample = -1
+	// probeBytes is the size of each of a sample's two ranges. Blobs below minSampledSize are downloaded instead.
+	probeBytes     = 32 << 10
+	minSampledSize = contentstore.MinSize
 	// sampleTimeout limits the registry requests for one sample.
 	sampleTimeout = 5 * time.Second
 	// tarTrailerSize is the number of zero bytes that end a tar archive.
@@ -42,6 +44,7 @@ const (
 type sample struct {
 	Offset int64         `json:"at"`
 	Sum    digest.Digest `json:"sum"`
+	origin access.Origin // what it proves
 }
 
 // matches reports whether s was taken from layer. An uncompressed layer never matches, because it has no checksum.
@@ -55,76 +58,79 @@ func (s sample) matches(layer io.ReaderAt, size int64) bool {
 	return !bytes.HasSuffix(b, make([]byte, tarTrailerSize)) && digest.FromBytes(b) == s.Sum
 }
 
-// takeSample requests a sample of layer from ref's repository, with the caller's login. It returns nil on failure.
-func (p *Puller) takeSample(ctx context.Context, ref upstream.Ref, layer image.Descriptor) *sample {
-	if layer.Size < contentstore.MinSize || p.isUnreachable(ref) {
-		return nil
+// takeSample requests a sample of layer from ref's repository on behalf of who.
+func (p *Puller) takeSample(ctx context.Context, who access.Requester, ref upstream.Ref, layer image.Descriptor) (*sample, error) {
+	if layer.Size < minSampledSize {
+		return nil, errNoSample
+	}
+	if p.isUnreachable(ref) {
+		return nil, upstream.ErrUnreachable
 	}
 	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
 	last := layer.Size - probeBytes
 	random, b := rand.Int64N(last), make([]byte, 2*probeBytes)
+	var origins [2]access.Origin
 	g, ctx := errgroup.WithContext(ctx)
 	for i, off := range []int64{random, last} {
 		g.Go(func() error {
-			body, err := p.requestBlob(ctx, ref, layer.Digest, off, off+probeBytes)
+			body, origin, err := p.requestBlob(ctx, who, ref, layer.Digest, off, off+probeBytes)
 			if err != nil {
 				return err
 			}
 			defer body.Close()
 			n, err := io.ReadFull(body, b[i*probeBytes:][:probeBytes])
-			p.upstreamStats.bytes.Add(int64(n))
-			p.deps.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Upstream: int64(n)})
+			p.countUpstream(ref, int64(n))
+			origins[i] = origin
 			return err
 		})
 	}
 	if err := g.Wait(); err != nil {
-		p.log.Debug("cannot get a sample of a layer from its registry", "ref", ref, "digest", layer.Digest, "err", err)
-		return nil
+		return nil, err
 	}
-	return &sample{Offset: random, Sum: digest.FromBytes(b)}
+	return &sample{Offset: random, Sum: digest.FromBytes(b), origin: access.Mix(origins[0], origins[1])}, nil
 }
 
-// linkIfProven adds layer to the cache if containerd has it, and ref's registry serves the same bytes to the caller.
-func (p *Puller) linkIfProven(ctx context.Context, ref upstream.Ref, layer image.Descriptor) bool {
-	f, size, ok := p.deps.Layers.OpenUnknown(layer.Digest)
-	if !ok {
-		return false
+// openForSample opens a layer of this node or of containerd, if a sample can prove it.
+func openForSample(layers *contentstore.Overlay, d digest.Digest) (f *os.File, size int64, ok bool) {
+	if f, size, ok = layers.OpenUnknown(d); !ok {
+		var err error
+		if size, err = layers.Stat(d); err == nil {
+			f, err = layers.Open(d)
+		}
+		if err != nil {
+			return nil, 0, false
+		}
 	}
-	defer f.Close()
-	if size != layer.Size || p.belongsToOthers(ref) {
-		return false
-	}
-	if s := p.takeSample(ctx, ref, layer); s == nil || !s.matches(f, size) {
-		return false
-	}
-	if err := p.deps.Layers.Link(layer.Digest, size); err != nil {
-		p.log.Warn("cannot use a layer that containerd has", "err", err)
-		return false
-	}
-	p.recordProof(ref)
-	return true
-}
-
-// openUnknown opens a layer of unknown origin in containerd's store, if p could get it with a sample.
-func (s *Site) openUnknown(d digest.Digest, p peer.ID) (f *os.File, size int64, ok bool) {
-	if !s.deps.Layers.IsEnabled() || !s.HasSecret() || !s.IsMember(p) || s.deps.Grants.isOnlyInBlocked(d) {
+	var end [tarTrailerSize]byte
+	if _, _ = f.ReadAt(end[:], size-tarTrailerSize); size < minSampledSize || end == [tarTrailerSize]byte{} {
+		_ = f.Close() // read-only
 		return nil, 0, false
 	}
-	return s.deps.Layers.OpenUnknown(d)
+	return f, size, true
 }
 
-// sampledSource returns the layer of unknown origin that q requests, or nil unless q has a matching sample.
-func (s *Site) sampledSource(to peer.ID, q downloadRequest) *uploadSource {
-	if q.Sample == nil {
-		return nil
+// openUnproven opens q's layer, if its sender could get it with a sample.
+func (s *Site) openUnproven(q peerRequest) (f *os.File, size int64, ok bool) {
+	who := access.As(access.Neighbour)
+	if s.HasSecret() && s.IsMember(q.peer) {
+		who.Role = access.Member
 	}
-	f, size, ok := s.openUnknown(q.Digest, to)
+	// The same holds for any other origin that does not allow q.
+	if access.Decide(who, "", access.Origin{Source: access.FromContainerd}) != access.Prove || s.deps.Grants.isOnlyInBlocked(q.digest) {
+		return nil, 0, false
+	}
+	return openForSample(s.deps.Layers, q.digest)
+}
+
+// sampledSource returns q's layer, or nil unless the sample matches.
+func (s *Site) sampledSource(q peerRequest, shown sample) *uploadSource {
+	f, size, ok := s.openUnproven(q)
 	if !ok {
 		return nil
 	}
-	src := &uploadSource{s: s, digest: q.Digest, size: size, f: f}
-	if !q.Sample.matches(f, size) {
+	src := &uploadSource{s: s, peerRequest: q, size: size, f: f, isStored: true}
+	if !shown.matches(f, size) {
 		src.close()
 		return nil
 	}
@@ -141,11 +147,12 @@ type sampling struct {
 // sampledHolders returns the members that serve the blob against a sample, if the registry supplies one.
 func (w *Want) sampledHolders(ctx context.Context) []peer.ID {
 	s := &w.sampling
-	if len(s.holders) == 0 || w.partial == nil || w.visibility.takeSample == nil || w.slowHolders >= maxSlowHolders {
+	if len(s.holders) == 0 || w.partial == nil || w.slowHolders >= maxSlowHolders {
 		return nil
 	}
 	if !s.tried {
-		s.tried, s.sample = true, w.visibility.takeSample(ctx, w.blob)
+		s.tried = true
+		s.sample, _ = w.terms.takeSample(ctx) // without it, the registry sends the layer or the error
 	}
 	if s.sample == nil {
 		return nil

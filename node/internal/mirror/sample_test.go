@@ -16,7 +16,7 @@ func TestSampleMatches(t *testing.T) {
 	layer := make([]byte, size)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(layer)
 	of := func(b []byte) sample {
-		return sample{at, digest.FromBytes(slices.Concat(b[at:at+probeBytes], b[size-probeBytes:]))}
+		return sample{Offset: at, Sum: digest.FromBytes(slices.Concat(b[at:at+probeBytes], b[size-probeBytes:]))}
 	}
 	cleared := func(from, to int) []byte {
 		b := slices.Clone(layer)
@@ -34,8 +34,8 @@ func TestSampleMatches(t *testing.T) {
 		"other checksum":  {of(cleared(size-8, size)), layer, false},
 		"uncompressed":    {of(tar), tar, false},
 		"truncated":       {of(layer), layer[:size-1], false},
-		"negative offset": {sample{-1, of(layer).Sum}, layer, false},
-		"beyond the end":  {sample{math.MaxInt64, of(layer).Sum}, layer, false},
+		"negative offset": {sample{Offset: -1, Sum: of(layer).Sum}, layer, false},
+		"beyond the end":  {sample{Offset: math.MaxInt64, Sum: of(layer).Sum}, layer, false},
 		"empty":           {sample{}, layer, false},
 	} {
 		if got := tt.sample.matches(bytes.NewReader(tt.layer), size); got != tt.want {

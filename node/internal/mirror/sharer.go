@@ -1,11 +1,11 @@
 package mirror
 
 import (
-	"context"
 	"log/slog"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
@@ -14,27 +14,26 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
-	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // SharerDeps are the dependencies of [Sharer].
 type SharerDeps struct {
-	Me        *identity.Author
-	Store     *store.Store
-	Blobs     *blobs.Store
-	Layers    *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
-	Ledger    *ledger.Ledger
-	Clock     clock.Source
-	Net       peers.Network // the peer-to-peer network; nil if the node is offline
-	Upstream  Upstream      // client for third-party registries; nil if they are not used
-	Transfers *transfers.Transfers
-	Catalog   *authorlog.Catalog
-	Signer    *authorlog.Signer
-	Seeder    *images.Seeder
-	Fetcher   *images.Fetcher
-	Publisher *images.Publisher
-	Grants    *Grants
-	Puller    *Puller
+	Me         *identity.Author
+	Store      *store.Store
+	Blobs      *blobs.Store
+	Layers     *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
+	Ledger     *ledger.Ledger
+	Clock      clock.Source
+	Net        peers.Network     // the peer-to-peer network; nil if the node is offline
+	Registries access.Registries // client for third-party registries; nil if they are not used
+	Transfers  *transfers.Transfers
+	Catalog    *authorlog.Catalog
+	Signer     *authorlog.Signer
+	Seeder     *images.Seeder
+	Fetcher    *images.Fetcher
+	Publisher  *images.Publisher
+	Grants     *Grants
+	Puller     *Puller
 }
 
 // A Sharer makes chosen images of other registries available to everyone: it downloads them, records their tags in
@@ -48,9 +47,4 @@ type Sharer struct {
 // NewSharer returns a Sharer.
 func NewSharer(deps SharerDeps, log *slog.Logger) *Sharer {
 	return &Sharer{deps: deps, log: log}
-}
-
-// visibilitySource is a registry client that can check whether an image is available without a login.
-type visibilitySource interface {
-	IsOpen(ctx context.Context, ref upstream.Ref) (bool, error)
 }

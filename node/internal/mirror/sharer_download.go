@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -22,6 +23,7 @@ const maxParallelLayers = 4
 // imageDownload downloads an upstream image through the Puller, from the same sources as a client's pull.
 type imageDownload struct {
 	sharer *Sharer
+	who    access.Requester
 	ref    upstream.Ref
 	report func(transfers.Progress)
 }
@@ -30,7 +32,7 @@ type imageDownload struct {
 // It is used as an image.Getter.
 func (b *imageDownload) read(ctx context.Context, d image.Descriptor) ([]byte, error) {
 	_ = b.sharer.deps.Blobs.Check(ctx, d.Digest) // the caller verifies the result
-	c, err := b.sharer.deps.Puller.OpenUpstream(ctx, b.ref.Name(), d.Digest)
+	c, err := b.sharer.deps.Puller.OpenUpstream(ctx, b.who, b.ref.Name(), d.Digest)
 	if err != nil {
 		return nil, err
 	}
@@ -68,11 +70,11 @@ func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, on
 	if err := b.sharer.deps.Layers.Restore(ctx, d.Digest); err != nil {
 		return err
 	}
-	if b.sharer.deps.Puller.HasBlob(d) {
+	if b.sharer.deps.Puller.HasBlob(d) && b.sharer.deps.Puller.mayRead(ctx, b.who, b.ref, d.Digest) {
 		onProgress(d.Size)
 		return nil
 	}
-	c, err := b.sharer.deps.Puller.OpenUpstream(ctx, b.ref.Name(), d.Digest)
+	c, err := b.sharer.deps.Puller.OpenUpstream(ctx, b.who, b.ref.Name(), d.Digest)
 	if err != nil {
 		return fmt.Errorf("%s: %w", d.Digest, err)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
@@ -93,10 +94,10 @@ func (s *Sharer) FetchShared(
 // messages. registryUp reports whether the registry is available.
 func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []authorlog.Sharer, more int) (root digest.Digest, registryUp bool, err error) {
 	if ref.Digest != "" {
-		return ref.Digest, s.deps.Upstream != nil, nil
+		return ref.Digest, s.deps.Registries != nil, nil
 	}
 	why := errdefs.ErrOffline
-	if s.deps.Upstream != nil {
+	if s.deps.Registries != nil {
 		asking, cancel := context.WithTimeoutCause(ctx, sharedTagTimeout, fmt.Errorf("%w: it does not answer", errdefs.ErrUpstream))
 		root, why = s.deps.Puller.DigestOf(asking, ref)
 		cancel()
@@ -224,14 +225,14 @@ func (s *Sharer) FetchUpstream(
 	at := ref
 	at.Tag, at.Digest = "", d
 	peek := transfers.PullRequest{Target: at.String(), Client: transfers.SelfClient, Peek: true}
-	if _, err := s.deps.Puller.PullUpstream(ctx, peek); err != nil {
+	if _, err := s.deps.Puller.PullUpstream(ctx, access.As(access.Local), peek); err != nil {
 		return got, err
 	}
-	root, err := s.deps.Puller.Document(ctx, at)
+	root, err := s.deps.Puller.Document(ctx, access.As(access.Local), at)
 	if err != nil {
 		return got, err
 	}
-	b := imageDownload{sharer: s, ref: ref, report: report}
+	b := imageDownload{sharer: s, who: access.As(access.Local), ref: ref, report: report}
 	t, err := b.selectImage(ctx, root, ShareRequest{Platform: req.Platform})
 	if err != nil {
 		return got, err

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -70,11 +71,11 @@ func (s *Sharer) pollLocked(ctx context.Context, e shareEntry) error {
 	if err != nil {
 		return err
 	}
-	if s.deps.Upstream == nil {
+	if s.deps.Registries == nil {
 		return errdefs.ErrOffline
 	}
 	asking, cancel := context.WithTimeoutCause(ctx, s.deps.Transfers.PullConfig.Patience, errdefs.ErrUpstream)
-	d, err := s.deps.Upstream.Head(asking, ref)
+	d, _, err := s.deps.Puller.head(asking, access.As(access.Local), ref)
 	cancel()
 	if err != nil {
 		return errdefs.UpstreamError(err)

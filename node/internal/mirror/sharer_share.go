@@ -11,6 +11,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -91,7 +92,7 @@ func (s *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequest, 
 	if err := s.deps.Grants.checkBlocked(ref.Name(), root.Digest); err != nil {
 		return Shared{}, err
 	}
-	b := imageDownload{sharer: s, ref: ref, report: report}
+	b := imageDownload{sharer: s, who: access.As(access.Guest), ref: ref, report: report}
 	t, err := b.selectImage(ctx, root, req)
 	if err != nil {
 		return Shared{}, err
@@ -102,9 +103,7 @@ func (s *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequest, 
 	if err := image.CheckLayers(ctx, t.img.Root, s.deps.Seeder.ReadDocument); err != nil {
 		return Shared{}, err
 	}
-	u, ok := s.deps.Upstream.(visibilityUpstream)
-	isWorldwide := ok && !u.IsInner(ctx, ref) // layers from a public registry cannot leak
-	if !isWorldwide {
+	if s.deps.Registries.IsInner(ctx, ref) { // layers from a public registry cannot leak
 		if err := s.deps.Seeder.CheckLeak(ctx, t.img.Root.Digest, req.FromPrivate, req.PrivateLayers); err != nil {
 			return Shared{}, err
 		}
@@ -139,18 +138,13 @@ func (s *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root image.Des
 		return root, err
 	}
 	ref.Tag = ""
-	registry, ok := s.deps.Upstream.(visibilitySource)
-	if !ok {
-		return root, errdefs.ErrOffline
-	}
-	open, err := registry.IsOpen(ctx, ref)
-	if err != nil {
+	switch _, err := s.deps.Puller.checkOpen(ctx, ref); {
+	case upstream.IsAccessDenied(err):
+		return root, errdefs.ErrNotOpen
+	case err != nil:
 		return root, fmt.Errorf("cannot check whether the image is public: %w", errdefs.UpstreamError(err))
 	}
-	if !open {
-		return root, errdefs.ErrNotOpen
-	}
-	return s.deps.Puller.Document(ctx, ref)
+	return s.deps.Puller.Document(ctx, access.As(access.Guest), ref)
 }
 
 // updateRecord saves e as the record of its tag. If the image has changed, the previous image stays seeded for

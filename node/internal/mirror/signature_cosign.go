@@ -8,8 +8,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger/cosign"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -29,7 +29,7 @@ const (
 // CosignSignatures returns the signatures that a registry has for image d, in both of cosign's formats. repository is
 // the normalized name, such as quay.io/org/app. A cached result is used while it is fresh or the registry is
 // unreachable. An error means that the returned list may be incomplete.
-func (s *SignatureFinder) CosignSignatures(ctx context.Context, repository string, d digest.Digest) ([]cosign.Signature, error) {
+func (s *SignatureFinder) CosignSignatures(ctx context.Context, who access.Requester, repository string, d digest.Digest) ([]cosign.Signature, error) {
 	ref, err := upstream.ParseRef(repository + "@" + d.String())
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
@@ -39,7 +39,7 @@ func (s *SignatureFinder) CosignSignatures(ctx context.Context, repository strin
 	if age := now.Sub(last.Checked); age >= 0 && (age < s.pullConfig.Fresh || age < signatureTTL && len(last.ByManifest) > 0) {
 		return last.all(), nil
 	}
-	found, err := s.searchSignatures(ctx, ref, last)
+	found, err := s.searchSignatures(ctx, who, ref, last)
 	if err == nil {
 		return found.all(), nil
 	}
@@ -62,7 +62,7 @@ func (s *SignatureFinder) CosignSignatures(ctx context.Context, repository strin
 
 // CachedSignatures returns the signatures that the registry had when it was last asked.
 func (s *SignatureFinder) CachedSignatures(
-	_ context.Context, repository string, d digest.Digest,
+	_ context.Context, _ access.Requester, repository string, d digest.Digest,
 ) ([]cosign.Signature, error) {
 	ref, err := upstream.ParseRef(repository + "@" + d.String())
 	if err != nil {
@@ -74,19 +74,17 @@ func (s *SignatureFinder) CachedSignatures(
 // searchSignatures queries the registry for signatures. Concurrent callers share one search. If the registry stalls,
 // it returns the signatures found so far, with an error. last holds the cached signatures, which need not be
 // downloaded again.
-func (s *SignatureFinder) searchSignatures(ctx context.Context, ref upstream.Ref, last signatureRecord) (signatureRecord, error) {
-	registry := s.deps.Registry
-	if registry == nil {
+func (s *SignatureFinder) searchSignatures(ctx context.Context, who access.Requester, ref upstream.Ref, last signatureRecord) (signatureRecord, error) {
+	if s.deps.Registries == nil {
 		return newSignatureRecord(), errdefs.ErrOffline
 	}
 	if s.cooldown.Active(ref.Host, time.Now()) {
 		return newSignatureRecord(), fmt.Errorf("%w: %s did not answer a moment ago", errdefs.ErrUpstream, ref.Host)
 	}
-	client := login.ClientFrom(ctx)
-	task, leave, err := s.searches.Join(ref.String()+client.ID(),
-		func() *signatureSearch { return newSignatureSearch(s, registry, ref, last) },
+	task, leave, err := s.searches.Join(ref.String()+who.Identity().Key(),
+		func() *signatureSearch { return newSignatureSearch(s, who, ref, last) },
 		func(ctx context.Context, t *transfers.Task[*signatureSearch]) error {
-			return t.Value.run(login.WithClient(ctx, client))
+			return t.Value.run(ctx)
 		})
 	if err != nil {
 		return newSignatureRecord(), err

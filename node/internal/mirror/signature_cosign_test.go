@@ -91,7 +91,7 @@ func TestCosignSignatures(t *testing.T) {
 	repository := r.host + "/org/app"
 	img := r.put("1.0", r.manifest("", nil, r.blob(ocispec.MediaTypeImageLayer, []byte("layer"), nil)))
 	x := newFinder(t, time.Hour)
-	if all, err := x.CosignSignatures(t.Context(), repository, img.Digest); err != nil || len(all) != 0 {
+	if all, err := x.CosignSignatures(t.Context(), local, repository, img.Digest); err != nil || len(all) != 0 {
 		t.Fatalf("without any: %v, %v", all, err)
 	}
 
@@ -101,7 +101,7 @@ func TestCosignSignatures(t *testing.T) {
 	r.referrers = []image.Descriptor{carol.bundle(r, img)}
 	x = newFinder(t, time.Hour)
 	for range 2 {
-		all, err := x.CosignSignatures(t.Context(), repository, img.Digest)
+		all, err := x.CosignSignatures(t.Context(), local, repository, img.Digest)
 		if err != nil || len(all) != 4 {
 			t.Fatalf("%d signatures, %v", len(all), err)
 		}
@@ -138,12 +138,12 @@ func TestCosignSignaturesAmongStrangers(t *testing.T) {
 	}
 	r.referrers = append(r.referrers, alice.bundle(r, img))
 	x := newFinder(t, -1)
-	all, err := x.CosignSignatures(t.Context(), repository, img.Digest)
+	all, err := x.CosignSignatures(t.Context(), local, repository, img.Digest)
 	if n := alice.by(all, repository, img.Digest); n != 1 || err != nil {
 		t.Fatalf("%d signatures count of %d, %v", n, len(all), err)
 	}
 	last := "/" + r.referrers[1000].Digest.String()
-	if _, err := x.CosignSignatures(t.Context(), repository, img.Digest); err != nil || r.times(last) != 1 {
+	if _, err := x.CosignSignatures(t.Context(), local, repository, img.Digest); err != nil || r.times(last) != 1 {
 		t.Errorf("what was read before is asked for again: %d times, %v", r.times(last), err)
 	}
 }
@@ -157,14 +157,14 @@ func TestCosignSignaturesOfSilentRegistry(t *testing.T) {
 	img := r.put("1.0", r.manifest("", nil, r.blob(ocispec.MediaTypeImageLayer, []byte("layer"), nil)))
 	r.put(image.ReferrersTag(img.Digest)+".sig", r.manifest("", nil, alice.simple(r, repository, img.Digest)))
 	x := newFinder(t, -1)
-	if _, err := x.CosignSignatures(t.Context(), repository, img.Digest); err != nil {
+	if _, err := x.CosignSignatures(t.Context(), local, repository, img.Digest); err != nil {
 		t.Fatal(err)
 	}
 	silent := make(chan struct{})
 	defer close(silent)
 	r.setSilent(silent)
 	for range 3 {
-		all, err := x.CosignSignatures(t.Context(), repository, img.Digest)
+		all, err := x.CosignSignatures(t.Context(), local, repository, img.Digest)
 		if n := alice.by(all, repository, img.Digest); n != 1 || err != nil {
 			t.Fatalf("%d signatures count, %v", n, err)
 		}
@@ -172,7 +172,7 @@ func TestCosignSignaturesOfSilentRegistry(t *testing.T) {
 	if n := r.times(".sig"); n > 3 {
 		t.Errorf("it is asked %d times", n)
 	}
-	if _, err := x.CosignSignatures(t.Context(), repository, digest.FromString("another")); !errors.Is(err, errdefs.ErrUpstream) {
+	if _, err := x.CosignSignatures(t.Context(), local, repository, digest.FromString("another")); !errors.Is(err, errdefs.ErrUpstream) {
 		t.Errorf("of an image that it was never asked about: %v", err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
@@ -22,11 +23,11 @@ type Neighbours interface {
 
 // SignatureFinderDeps are the dependencies of [SignatureFinder].
 type SignatureFinderDeps struct {
-	Store     *store.Store
-	Clock     clock.Source
-	Registry  Registry // client for third-party registries; nil if they are not used
-	Transfers *transfers.Transfers
-	Site      Neighbours
+	Store      *store.Store
+	Clock      clock.Source
+	Registries access.Registries // client for third-party registries; nil if they are not used
+	Transfers  *transfers.Transfers
+	Site       Neighbours
 }
 
 // A SignatureFinder finds and caches the signatures of images in other registries.

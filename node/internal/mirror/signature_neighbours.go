@@ -12,7 +12,6 @@ import (
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -28,25 +27,6 @@ type signaturesRequest struct {
 
 type signaturesResponse struct {
 	Signatures []cosign.Signature `json:"signatures"`
-}
-
-// signatureVisibility is a Registry that can check whether an image is available without a login.
-type signatureVisibility interface {
-	HasLogin(ref upstream.Ref) bool
-	IsOpen(ctx context.Context, ref upstream.Ref) (bool, error)
-}
-
-// isPublic reports whether the image ref is available without a login, so that its signatures may be disclosed.
-func isPublic(ctx context.Context, r Registry, ref upstream.Ref) bool {
-	u, ok := r.(signatureVisibility)
-	if !ok || login.ClientFrom(ctx).IsFor(ref.Repository()) {
-		return false
-	}
-	if !u.HasLogin(ref) {
-		return true
-	}
-	open, err := u.IsOpen(ctx, ref)
-	return open && err == nil
 }
 
 // queryNeighbours adds the signatures that nearby nodes have for ref to found, as a fallback for an unreachable

@@ -51,7 +51,7 @@ func NewReleasedSignatures(deps ReleasedSignaturesDeps) *ReleasedSignatures {
 // CosignSignatures returns the unverified signatures of image d in repository, AUTHOR-ID/REPO, and downloads those
 // that are missing. An error means that there may be more.
 func (s *ReleasedSignatures) CosignSignatures(
-	ctx context.Context, repository string, d digest.Digest,
+	ctx context.Context, _ access.Requester, repository string, d digest.Digest,
 ) ([]cosign.Signature, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, releasedSignatureTimeout, errdefs.ErrTimeout)
 	defer cancel()
@@ -61,7 +61,7 @@ func (s *ReleasedSignatures) CosignSignatures(
 // CachedSignatures returns the unverified cosign signatures of an image that are already stored on this node. It
 // downloads nothing.
 func (s *ReleasedSignatures) CachedSignatures(
-	ctx context.Context, repository string, d digest.Digest,
+	ctx context.Context, _ access.Requester, repository string, d digest.Digest,
 ) ([]cosign.Signature, error) {
 	return s.find(ctx, repository, d, false)
 }

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,17 +16,11 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/upstream"
 )
-
-// Registry is the registry client that a SignatureFinder uses.
-type Registry interface {
-	Head(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
-	Manifest(ctx context.Context, ref upstream.Ref) (image.Descriptor, []byte, error)
-	ReferrerPages(ctx context.Context, ref upstream.Ref, artifactType string) iter.Seq2[[]image.Descriptor, error]
-	Document(ctx context.Context, ref upstream.Ref, d digest.Digest, max int64) ([]byte, error)
-}
 
 // maxSignatureBytes limits the total size of one image's signature data, in bytes.
 const maxSignatureBytes = 32 << 20
@@ -40,7 +34,8 @@ var errSignaturesTooLarge = fmt.Errorf("%w: the signatures of an image have more
 //	GET /v2/org/app/manifests/sha256-…        the fallback tag, for registries without that API
 type signatureSearch struct {
 	finder   *SignatureFinder
-	registry Registry
+	registry access.Registry
+	trace    login.Trace
 	ref      upstream.Ref // the repository and digest of the signed image
 	last     signatureRecord
 
@@ -53,8 +48,9 @@ type signatureSearch struct {
 	err   error // the first error
 }
 
-func newSignatureSearch(x *SignatureFinder, registry Registry, ref upstream.Ref, last signatureRecord) *signatureSearch {
-	s := &signatureSearch{finder: x, registry: registry, ref: ref, last: last, slots: make(chan struct{}, maxDocuments), found: newSignatureRecord()}
+func newSignatureSearch(x *SignatureFinder, who access.Requester, ref upstream.Ref, last signatureRecord) *signatureSearch {
+	s := &signatureSearch{finder: x, ref: ref, last: last, slots: make(chan struct{}, maxDocuments), found: newSignatureRecord()}
+	s.registry = x.deps.Registries.As(who.Identity(), &s.trace)
 	s.touch()
 	return s
 }
@@ -84,17 +80,14 @@ func (s *signatureSearch) run(ctx context.Context) error {
 		cancel(fmt.Errorf("%w: it does not answer", upstream.ErrUnreachable))
 	}()
 	at := s.finder.deps.Clock.Now().UTC()
-	open := make(chan bool, 1)
-	go func() { open <- isPublic(ctx, s.registry, s.ref) }()
 	s.wg.Go(func() { s.readLegacyTag(ctx) })
 	s.wg.Go(func() { s.readReferrers(ctx) })
 	s.wg.Go(func() { s.readReferrersTag(ctx) })
 	s.wg.Wait()
-	is := <-open
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.err == nil {
-		s.found.Checked, s.found.Public = at, is
+		s.found.Checked, s.found.Public = at, s.isPublic()
 		s.finder.cooldown.Set(s.ref.Host, time.Time{})
 	}
 	s.finder.mergeRecord(s.ref, s.last, s.found)
@@ -301,4 +294,13 @@ func signaturesIn(l image.Descriptor, b []byte) ([]cosign.Signature, error) {
 // search.
 func isMissing(err error) bool {
 	return errors.Is(err, upstream.ErrNotFound) || errors.Is(err, image.ErrBadManifest) || errors.Is(err, image.ErrTooLarge)
+}
+
+// isPublic reports whether neighbours may have the signatures: the repository serves the image without credentials, and
+// no other login than the node's own for that registry has read them.
+func (s *signatureSearch) isPublic() bool {
+	return s.trace.Sent()&(login.SentClient|login.SentElsewhere) == 0 &&
+		slices.ContainsFunc(s.finder.deps.Transfers.Origins.Of(s.ref.Digest), func(o access.Origin) bool {
+			return !o.NeedsLogin() && (s.trace.Sent() == 0 || o.Repository == s.ref.Repository())
+		})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -36,9 +37,6 @@ type SiteNetwork interface {
 	OpenStream(ctx context.Context, p peer.ID) (net.Conn, error)
 }
 
-// sameHostChecker is an optional interface of SiteNetwork that reports whether a peer runs on this machine.
-type sameHostChecker interface{ IsHere(p peer.ID) bool }
-
 // SiteDeps are the dependencies of [Site].
 type SiteDeps struct {
 	Store       *store.Store
@@ -51,6 +49,8 @@ type SiteDeps struct {
 	Transfers   *transfers.Transfers
 	Seeder      *images.Seeder
 	Grants      *Grants
+	// IsHere reports whether a connected peer runs on this machine. If it is nil, none does.
+	IsHere func(peer.ID) bool
 	// LocalStatus returns the status that this node reports to the other nodes of its site. A site is a group of nodes
 	// that share a secret. It may be nil.
 	LocalStatus func(context.Context) MemberStatus
@@ -63,8 +63,8 @@ type Site struct {
 	cfg  Config
 	log  *slog.Logger
 
-	shared  sharedBlobs
-	private privateBlobs
+	gate    *access.Gate
+	permits *permitTable
 	health  *peerHealth
 	members *memberSet
 	dials   transfers.KeyedMutex // by peer
@@ -75,16 +75,23 @@ type Site struct {
 	surveying transfers.KeyedMutex // by key
 
 	mu      sync.Mutex
+	served  map[digest.Digest]bool // the blobs sent since the last drainServed
 	wants   map[digest.Digest]*Want
 	uploads map[digest.Digest]map[peer.ID]int // number of open upload streams, by blob and peer
 }
 
 // NewSite returns a Site. It reads the site secret, but contacts no peer.
 func NewSite(cfg Config, deps SiteDeps, log *slog.Logger) (_ *Site, err error) {
+	if deps.IsHere == nil {
+		deps.IsHere = func(peer.ID) bool { return false }
+	}
 	s := &Site{
 		deps:    deps,
 		cfg:     cfg.normalized(),
 		log:     log,
+		gate:    access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup),
+		permits: newPermitTable(),
+		served:  map[digest.Digest]bool{},
 		health:  newPeerHealth(),
 		queues:  newTrackerQueues(),
 		surveys: cache.New[digest.Digest, cachedSurvey](maxSurveys),
@@ -121,14 +128,6 @@ func (s *Site) isEnabled() bool {
 // while the exchange with neighbours is disabled.
 func (s *Site) IsNeighbour(p peer.ID) bool {
 	return s.isEnabled() && (s.deps.SiteNetwork.IsNear(p) || s.IsMember(p))
-}
-
-// isOnIntranet reports whether p is assumed to have access to the same intranet registries as this node. That holds
-// for peers that share this node's site secret, and for peers on this machine. Other peers on the local network may be
-// visitors.
-func (s *Site) isOnIntranet(p peer.ID) bool {
-	local, ok := s.deps.SiteNetwork.(sameHostChecker)
-	return s.IsMember(p) || ok && local.IsHere(p)
 }
 
 // A neighbourScope selects neighbours by their recent behaviour. No scope includes those that sent corrupt data.

@@ -31,9 +31,9 @@ func TestSenderChecksBlobUnlessConfirmed(t *testing.T) {
 			if err := sender.deps.Blobs.Put(t.Context(), v.blob.Digest, v.blob.Size, bytes.NewReader(v.data)); err != nil {
 				t.Fatal(err)
 			}
-			sender.Want(v.blob, KnownVisibility(AudiencePublic), nil).End()
+			_ = sender.deps.Transfers.Origins.Add(v.blob.Digest, publicOrigin)
 
-			w := downloader.Want(v.blob, KnownVisibility(AudiencePublic), nil)
+			w := downloader.Want(v.blob, termsWith(nil), nil)
 			p, _, err := w.openFrom(t.Context(), v.ids()[0], 0, false)
 			if p == nil {
 				t.Fatalf("the blob was not served: %v", err)

@@ -56,11 +56,11 @@ type villager struct {
 	v    *village
 	site *Site
 
-	idle       bool // it takes no part in the rollout
-	visibility *Visibility
-	ops        []peers.Operation
-	cards      sync.Map     // the peers whose addresses it has
-	uploaded   atomic.Int64 // bytes
+	idle     bool // it takes no part in the rollout
+	terms    terms
+	ops      []peers.Operation
+	cards    sync.Map     // the peers whose addresses it has
+	uploaded atomic.Int64 // bytes
 
 	away context.Context // over when it is gone
 	kill context.CancelFunc
@@ -92,14 +92,14 @@ func newVillage(t *testing.T, seed uint64, n, size int) *village {
 		if err != nil {
 			t.Fatal(err)
 		}
-		m := &villager{id: peer.ID(fmt.Sprintf("\x00\x07peer%03d", i)), v: v, visibility: KnownVisibility(AudiencePublic)}
+		m := &villager{id: peer.ID(fmt.Sprintf("\x00\x07peer%03d", i)), v: v, terms: termsWith(nil)}
 		m.away, m.kill = context.WithCancel(t.Context())
 		m.stopped = make(chan struct{})
 		m.stop = sync.OnceFunc(func() { close(m.stopped) })
 		log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})).With("me", m.id)
 		m.site, err = NewSite(Config{}, SiteDeps{
 			Net: m, SiteNetwork: m, Blobs: store, Layers: contentstore.NewOverlay("", store, nil, nil),
-			Transfers: &transfers.Transfers{}, Grants: &Grants{}, Ledger: ledger.New(ledger.NewMem(), "test"),
+			Transfers: newTransfers(), Grants: &Grants{}, Ledger: ledger.New(ledger.NewMem(), "test"),
 		}, log)
 		if err != nil {
 			t.Fatal(err)
@@ -116,7 +116,6 @@ func (v *village) some(d time.Duration) { time.Sleep(time.Duration(v.rand(int(d)
 func (m *villager) ID() peer.ID           { return m.id }
 func (m *villager) IsNear(peer.ID) bool   { return !m.v.sparse }
 func (m *villager) IsNamed(peer.ID) bool  { return false }
-func (m *villager) IsHere(peer.ID) bool   { return true }
 func (m *villager) Favour(peer.ID)        {}
 func (m *villager) Card(p peer.ID) []byte { return []byte(p) }
 
@@ -245,11 +244,14 @@ func (m *villager) isGone() bool {
 func (m *villager) pull() error {
 	part := m.site.deps.Transfers.PartialBlobs.Acquire(m.v.blob.Digest, m.v.blob.Size)
 	defer m.site.deps.Transfers.PartialBlobs.Release(part)
-	want := m.site.Want(m.v.blob, m.visibility, part)
+	want := m.site.Want(m.v.blob, m.terms, part)
 	defer want.End()
+	origins := m.site.deps.Transfers.Origins
+	_ = origins.AddToPartial(m.v.blob.Digest, m.terms.expected)
 	for tries := 0; ; tries++ {
 		err := m.fill(want, part)
 		if err == nil {
+			_ = origins.CommitPartial(m.v.blob.Digest)
 			part.MarkComplete()
 			want.OnVerified()
 			return nil

@@ -2,11 +2,14 @@ package mirror
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"net"
 	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -14,6 +17,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
@@ -94,11 +98,14 @@ func (s *Site) serveBlob(ctx context.Context, to peer.ID, c net.Conn, q download
 func (src *uploadSource) stream(ctx context.Context, c net.Conn, off int64) error {
 	for told := false; ; told = true {
 		here, err := src.await(ctx, off)
+		if err != nil && !told {
+			return errors.Join(err, writeDownloadResponse(c, downloadResponse{}))
+		}
 		if err != nil {
 			return err
 		}
 		if !told {
-			if err := writeDownloadResponse(c, downloadResponse{Size: src.size, Origin: src.origin()}); err != nil {
+			if err := writeDownloadResponse(c, downloadResponse{Size: src.size, Via: src.via(), Origin: src.said}); err != nil {
 				return err
 			}
 		}
@@ -165,14 +172,15 @@ func (s *Site) hasSlotFor(p peer.ID, downloaders map[peer.ID]int) bool {
 // findSource returns the stored or partly downloaded blob that peer to requests in q. If this node cannot serve it,
 // findSource returns nil, possibly with other peers for the requester to try.
 func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*uploadSource, []peer.ID) {
+	asked := peerRequest{to, q.Digest, q.Repository}
+	if q.Sample != nil {
+		return s.sampledSource(asked, *q.Sample), nil
+	}
 	w := s.findWant(q.Digest) // before the store, so that a download that ends now is seen in one of them
-	if size, ok := s.canServe(q.Digest, to); ok {
-		return &uploadSource{s: s, digest: q.Digest, size: size}, nil
+	if size, ok := s.canServe(asked); ok {
+		return &uploadSource{s: s, peerRequest: asked, size: size}, nil
 	}
-	if src := s.sampledSource(to, q); src != nil {
-		return src, nil
-	}
-	if w == nil || !w.mayServe(ctx, to) {
+	if w == nil || !w.mayServe(asked) || w.partial != nil && q.From >= w.blob.Size {
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, w.site.idleTimeout())
@@ -185,15 +193,14 @@ func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*
 		w.mu.Unlock()
 		switch {
 		case ended:
-			w.isServable()
-			if size, ok := s.canServe(q.Digest, to); ok {
-				return &uploadSource{s: s, digest: q.Digest, size: size}, nil
+			if size, ok := s.canServe(asked); ok {
+				return &uploadSource{s: s, peerRequest: asked, size: size}, nil
 			}
 			return nil, nil
 		case state == blobAbsent && !relays && from != "":
 			return nil, []peer.ID{from}
 		case !isSearching && w.partial != nil:
-			return &uploadSource{s: s, digest: q.Digest, size: w.blob.Size, want: w}, nil
+			return &uploadSource{s: s, peerRequest: asked, size: w.blob.Size, want: w}, nil
 		}
 		select {
 		case <-changed:
@@ -205,8 +212,10 @@ func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*
 
 // An uploadSource is a blob being sent to a neighbour. The blob is either stored or still downloading.
 type uploadSource struct {
+	peerRequest
 	s          *Site
-	digest     digest.Digest
+	said       string // the origin in the response, if the request asks for it
+	isStored   bool   // f is the complete blob
 	size       int64
 	want       *Want // the blob's running download; nil if the blob is complete
 	generation int   // number of the download attempt whose file is being sent; each has its own file
@@ -215,12 +224,12 @@ type uploadSource struct {
 	lastSend   time.Time // when data was last sent
 }
 
-// origin returns the ID of the peer whose unverified data this node is relaying, or "".
-func (src *uploadSource) origin() string {
+// via returns the ID of the peer whose unverified data this node is relaying, or "".
+func (src *uploadSource) via() string {
 	if src.want == nil {
 		return ""
 	}
-	if p := src.want.relayOrigin(); p != "" {
+	if p := src.want.relayedPeer(); p != "" {
 		return p.String()
 	}
 	return ""
@@ -231,7 +240,7 @@ var errStopped = errors.New("the relayed download has stopped")
 // await waits until more than off bytes are available or the blob is complete, and returns the available length.
 func (src *uploadSource) await(ctx context.Context, off int64) (int64, error) {
 	if src.want == nil {
-		return src.size, src.open(src.s.deps.Layers.Open)
+		return src.size, src.openStored(ctx)
 	}
 	for {
 		here, generation, changed := src.want.partial.Written()
@@ -243,18 +252,27 @@ func (src *uploadSource) await(ctx context.Context, off int64) (int64, error) {
 		}
 		switch {
 		case src.f != nil && generation != src.generation:
-			if src.want.partial.WasFull(src.generation) { // the data was corrupt; let the downloader detect that
+			if ok, _ := src.openPartial(); ok && src.want.partial.WasFull(src.generation) { // the data was corrupt; let the downloader detect that
 				return src.size, nil
 			}
 			return 0, errStopped
-		case here > off || here == src.size:
+		case src.want.partial.IsComplete():
 			src.generation = generation
-			return here, src.open(src.openPartial)
+			return src.size, src.openStored(ctx)
+		case here > off:
+			src.generation = generation
+			ok, err := src.openPartial()
+			if _, now, _ := src.want.partial.Written(); now != generation {
+				return 0, errStopped
+			}
+			if ok || err != nil {
+				return here, err
+			}
 		}
 		src.want.mu.Lock()
 		ended, other := src.want.ended, src.want.changed
 		src.want.mu.Unlock()
-		if ended {
+		if ended && !src.want.partial.IsComplete() {
 			return 0, errStopped
 		}
 		select {
@@ -266,20 +284,43 @@ func (src *uploadSource) await(ctx context.Context, off int64) (int64, error) {
 	}
 }
 
-func (src *uploadSource) open(open func(digest.Digest) (*os.File, error)) (err error) {
-	if src.f == nil {
-		src.f, err = open(src.digest)
+// accepts reports whether bytes from o may be sent. All must have the origin that the response has named.
+func (src *uploadSource) accepts(o access.Origin) bool {
+	if !src.s.allows(src.peerRequest, o) {
+		return false
 	}
+	if src.repository == "" || !src.s.IsMember(src.peer) {
+		return true
+	}
+	src.said = cmp.Or(src.said, atMember(o).String())
+	return src.said == atMember(o).String()
+}
+
+func (src *uploadSource) openStored(ctx context.Context) (err error) {
+	if src.isStored {
+		return nil
+	}
+	if !src.accepts(src.s.bestOrigin(src.peerRequest)) && !slices.ContainsFunc(src.s.deps.Transfers.Origins.Of(src.digest), src.accepts) {
+		return errStopped
+	}
+	src.close()
+	src.f, err = src.s.openStored(ctx, src.peerRequest)
+	src.isStored = err == nil
 	return err
 }
 
-// openPartial opens the partial file of d, or the stored blob if the download has finished.
-func (src *uploadSource) openPartial(d digest.Digest) (*os.File, error) {
-	f, err := os.Open(src.s.deps.Blobs.Partial(d))
-	if err != nil {
-		return src.s.deps.Layers.Open(d)
+// openPartial opens the partial file. ok is false while that is being moved into the store.
+func (src *uploadSource) openPartial() (ok bool, err error) {
+	o, ok := src.s.deps.Transfers.Origins.OfPartial(src.digest)
+	if ok && !src.accepts(o) {
+		return false, errStopped
 	}
-	return f, nil
+	if ok && src.f == nil {
+		if src.f, err = os.Open(src.s.deps.Blobs.Partial(src.digest)); errors.Is(err, fs.ErrNotExist) {
+			return false, nil
+		}
+	}
+	return ok, err
 }
 
 func (src *uploadSource) close() {

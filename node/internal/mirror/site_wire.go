@@ -66,20 +66,24 @@ type downloadRequest struct {
 	Redirected bool `json:"sent"`
 	// Sample is set if the holder has asked for one.
 	Sample *sample `json:"sample,omitempty"`
+	// Repository is the canonical HOST/REPO for which a member wants the blob. It asks for the blob's origin.
+	Repository string `json:"repository,omitempty"`
 }
 
 // downloadResponse is the line that precedes a blob's bytes on a stream. Size is the size of the whole blob, or 0 if
 // the responder cannot serve it.
 type downloadResponse struct {
 	Size      int64    `json:"size"`
-	Origin    string   `json:"by"`  // source peer of relayed bytes; "" if verified or from the registry
-	Redirects []string `json:"ask"` // other peers to try
+	Via       string   `json:"by"`               // source peer of relayed bytes; "" if verified or from the registry
+	Redirects []string `json:"ask"`              // other peers to try
+	Origin    string   `json:"origin,omitempty"` // an access.Origin, if the request has a repository
 }
 
 // downloadHeader is a parsed and validated downloadResponse.
 type downloadHeader struct {
 	size      int64
-	origin    peer.ID
+	via       peer.ID
+	said      string // the origin, as text
 	redirects []peer.ID
 }
 
@@ -133,7 +137,7 @@ func decodeDownloadResponse(line []byte) (downloadHeader, error) {
 	if a.Size < 0 || len(a.Redirects) > maxDownloaders {
 		return downloadHeader{}, fmt.Errorf("%w: invalid download response", errdefs.ErrMalformed)
 	}
-	t := downloadHeader{size: a.Size}
+	t := downloadHeader{size: a.Size, said: a.Origin}
 	for _, s := range a.Redirects {
 		p, err := peer.Decode(s)
 		if err != nil {
@@ -141,12 +145,12 @@ func decodeDownloadResponse(line []byte) (downloadHeader, error) {
 		}
 		t.redirects = append(t.redirects, p)
 	}
-	if a.Origin != "" {
-		p, err := peer.Decode(a.Origin)
+	if a.Via != "" {
+		p, err := peer.Decode(a.Via)
 		if err != nil {
 			return downloadHeader{}, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 		}
-		t.origin = p
+		t.via = p
 	}
 	return t, nil
 }

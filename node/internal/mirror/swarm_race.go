@@ -9,6 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/internal/access"
 )
 
 const (
@@ -29,6 +30,7 @@ const (
 // A blobStream is an open download of a blob.
 type blobStream struct {
 	io.ReadCloser
+	origin    access.Origin
 	neighbour peer.ID // the sender; "" for the registry
 	from      int64   // blob offset of the first byte
 	buffered  int64   // leading bytes that have arrived already

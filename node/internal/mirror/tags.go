@@ -20,16 +20,15 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Registries is a registry client that resolves tags to digests.
-type Registries interface {
-	Head(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
-}
-
-// Documents downloads the manifests and indexes that tags resolve to.
-type Documents interface {
-	// Document downloads and stores a manifest or index: from any source for a digest, and from the registry for a
-	// tag.
-	Document(ctx context.Context, ref upstream.Ref) (image.Descriptor, error)
+// A tagSource asks registries on behalf of a requester, and knows what that requester may read. [Puller] implements it.
+type tagSource interface {
+	Document(ctx context.Context, who access.Requester, ref upstream.Ref) (image.Descriptor, error)
+	head(ctx context.Context, who access.Requester, ref upstream.Ref) (d digest.Digest, isOpen bool, err error)
+	mayRead(ctx context.Context, who access.Requester, ref upstream.Ref, d digest.Digest) bool
+	isOpenIn(ref upstream.Ref, d digest.Digest) bool
+	isKnownPrivate(ref upstream.Ref) bool
+	hasLogin(ref upstream.Ref) bool
+	challenge(who access.Requester, err error) string
 }
 
 // TrustedTagLookup resolves a tag (HOST/REPO:TAG) without its registry, from the digests that trusted authors signed
@@ -42,24 +41,21 @@ type TrustedTagLookup func(tag string) (agreed *TagRecord, said string)
 type Members interface {
 	HasNeighbours() bool
 	IsMember(p peer.ID) bool
-	Members() []peer.ID                    // returns the reachable nodes that share the site secret
-	ShareWithMembers(all ...digest.Digest) // lets nodes that share the site secret download these blobs
+	Members() []peer.ID // returns the reachable nodes that share the site secret
 	// MembersWithTag returns the members that are worth asking for their cached result of a tag.
 	MembersWithTag(ctx context.Context, tag string) []peer.ID
 }
 
 // TagsDeps are the dependencies of [Tags].
 type TagsDeps struct {
-	Records    kv.Bucket
-	Blobs      *blobs.Store
-	Clock      clock.Source
-	Net        peers.Network // the peer-to-peer network; nil if the node is offline
-	Registries Registries    // client for third-party registries; nil if they are not used
-	Transfers  *transfers.Transfers
-	Catalog    *authorlog.Catalog
-	Documents  Documents
-	Site       Members
-	Restricted *access.Repositories
+	Records   kv.Bucket
+	Blobs     *blobs.Store
+	Clock     clock.Source
+	Net       peers.Network // the peer-to-peer network; nil if the node is offline
+	Transfers *transfers.Transfers
+	Catalog   *authorlog.Catalog
+	Source    tagSource
+	Site      Members
 }
 
 // Tags resolves the tags of other registries to digests. When a registry is slow or unreachable, it falls back to the
@@ -108,16 +104,19 @@ type refusals struct {
 }
 
 // set records that the registry denied access to tag ref at the given time. The zero time clears the record.
-func (r *refusals) set(ref upstream.Ref, at time.Time) {
+func (r *refusals) set(who access.Requester, ref upstream.Ref, at time.Time) {
 	if at.IsZero() {
-		r.at.Delete(canonicalTag(ref))
+		r.at.Delete(queryKey(who, ref))
 		return
 	}
-	r.at.Set(canonicalTag(ref), at)
+	r.at.Set(queryKey(who, ref), at)
 }
 
 // find returns when the registry last denied access to tag ref, or the zero time.
-func (r *refusals) find(ref upstream.Ref) time.Time {
-	at, _ := r.at.Get(canonicalTag(ref))
+func (r *refusals) find(who access.Requester, ref upstream.Ref) time.Time {
+	at, _ := r.at.Get(queryKey(who, ref))
+	if node, _ := r.at.Get(queryKey(access.As(access.Local), ref)); node.After(at) {
+		return node // the cached tags are the node's
+	}
 	return at
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -27,6 +28,8 @@ type TagRecord struct {
 	Checked time.Time        `json:"checked"`
 	// FromMember is the ID of the peer that resolved the tag for this node, or "" if this node queried the registry.
 	FromMember string `json:"whose,omitempty"`
+	// Anonymous means that resolving the tag took no credentials.
+	Anonymous bool `json:"anonymous,omitempty"`
 	// By lists the trusted authors who supplied the record, if it is not from the registry. Such records are never
 	// stored, because the authors may revoke their statements.
 	By []string `json:"-"`
@@ -65,9 +68,28 @@ func (ts *Tags) Cached(ref upstream.Ref) (a TagRecord, ok bool) {
 	return a, err == nil
 }
 
-func (ts *Tags) save(ref upstream.Ref, a TagRecord) error {
+// isNode reports whether requests for who carry the node's own credentials.
+func isNode(who access.Requester, ref upstream.Ref) bool {
+	return who.Identity().Node && !who.Login.IsFor(ref.Repository())
+}
+
+// isOpen reports whether those who may not use the node's logins may know a, the record of a tag in ref's repository.
+func (ts *Tags) isOpen(ref upstream.Ref, a TagRecord) bool {
+	return a.Anonymous || a.FromMember != "" || ts.deps.Source.isOpenIn(ref, a.Root.Digest)
+}
+
+// cachedFor returns the cached record of ref, if who may know it.
+func (ts *Tags) cachedFor(who access.Requester, ref upstream.Ref) (TagRecord, bool) {
+	if a, ok := ts.Cached(ref); ok && (who.Identity().Node || ts.isOpen(ref, a)) {
+		return a, true
+	}
+	return TagRecord{}, false
+}
+
+func (ts *Tags) save(who access.Requester, ref upstream.Ref, a TagRecord) error {
+	isNodeLogin := a.FromMember == "" && isNode(who, ref) && ts.deps.Source.hasLogin(ref)
 	err := ts.deps.Records.Update(func(tx kv.Txn) error {
-		if a.FromMember == "" && ts.needsLogin(ref) {
+		if isNodeLogin {
 			if err := setPermit(tx, ref, permit{a.Root.Digest, a.Checked}); err != nil {
 				return err
 			}
@@ -96,13 +118,6 @@ func (ts *Tags) recordRefusal(ref upstream.Ref, isGone bool) error {
 		}
 		return errors.Join(tx.Delete(TagKey+canonicalTag(ref)), tx.Delete(TagKey+ref.String()))
 	})
-}
-
-// needsLogin reports whether ref must be assumed to need a login, which is so whenever this node has credentials for
-// its registry.
-func (ts *Tags) needsLogin(ref upstream.Ref) bool {
-	r, ok := ts.deps.Registries.(visibilityRegistry)
-	return ok && r.HasLogin(ref)
 }
 
 // PutRecord stores a under prefix+key. If that would exceed max records under prefix, it deletes the oldest.

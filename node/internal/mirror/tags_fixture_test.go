@@ -15,6 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -63,12 +64,6 @@ func (r *registry) Head(ctx context.Context, _ upstream.Ref) (digest.Digest, err
 	return digest.FromString(means), nil
 }
 
-func (r *registry) HasLogin(upstream.Ref) bool { return r.closed }
-
-func (r *registry) IsOpen(context.Context, upstream.Ref) (bool, error) { return !r.closed, nil }
-
-var _ visibilityRegistry = (*upstream.Client)(nil) // or members would tell each other nothing
-
 // says nothing, as when the machine stopped; after some time the rest of a question fails.
 func silent(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
@@ -111,9 +106,10 @@ func (n *directNet) Request(ctx context.Context, to peer.ID, _ string, req []byt
 // node is one of a site, or merely near.
 type node struct {
 	*Tags
-	net     *directNet
-	hangs   bool
-	strange bool
+	registry *registry
+	net      *directNet
+	hangs    bool
+	strange  bool
 }
 
 func (n *node) HasNeighbours() bool { return len(n.net.all) > 1 }
@@ -134,11 +130,22 @@ func (n *node) Members() (out []peer.ID) {
 
 func (n *node) MembersWithTag(context.Context, string) []peer.ID { return n.Members() }
 
-func (n *node) ShareWithMembers(...digest.Digest) {}
+func (n *node) head(ctx context.Context, _ access.Requester, ref upstream.Ref) (digest.Digest, bool, error) {
+	d, err := n.registry.Head(ctx, ref)
+	return d, !n.registry.closed, err
+}
+
+func (*node) mayRead(context.Context, access.Requester, upstream.Ref, digest.Digest) bool {
+	return true
+}
+func (n *node) isOpenIn(upstream.Ref, digest.Digest) bool { return !n.registry.closed }
+func (n *node) isKnownPrivate(upstream.Ref) bool          { return n.registry.closed }
+func (n *node) hasLogin(upstream.Ref) bool                { return n.registry.closed }
+func (*node) challenge(access.Requester, error) string    { return "" }
 
 // Document gives the manifest that a tag means, which is its text.
-func (n *node) Document(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
-	r := n.deps.Registries.(*registry)
+func (n *node) Document(ctx context.Context, _ access.Requester, ref upstream.Ref) (image.Descriptor, error) {
+	r := n.registry
 	if ref.Digest == "" {
 		d, err := r.Head(ctx, ref)
 		if err != nil {
@@ -175,15 +182,14 @@ func world(t testing.TB, n int, r *registry) []*node {
 		if err != nil {
 			t.Fatal(err)
 		}
-		x := &node{net: &directNet{id: peer.ID(fmt.Sprintf("node %d", i)), all: all}}
+		x := &node{registry: r, net: &directNet{id: peer.ID(fmt.Sprintf("node %d", i)), all: all}}
 		x.Tags = newTags(TagsDeps{
-			Net:        x.net,
-			Blobs:      b,
-			Transfers:  &transfers.Transfers{PullConfig: transfers.PullConfig{}.Filled()},
-			Site:       x,
-			Documents:  x,
-			Registries: r,
-			Records:    &kv.Mem{},
+			Net:       x.net,
+			Blobs:     b,
+			Transfers: &transfers.Transfers{PullConfig: transfers.PullConfig{}.Filled()},
+			Site:      x,
+			Source:    x,
+			Records:   &kv.Mem{},
 		}, nodetest.DiscardLogger)
 		x.Trusted = func(string) (*TagRecord, string) { return nil, "" }
 		all[x.net.id] = x

@@ -4,22 +4,29 @@ import (
 	"context"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // Leader returns the peer that queries ref's registry on behalf of this node's whole site, or "" if this node should
 // query it. A site is a group of nodes that share a secret.
-func (ts *Tags) Leader(ctx context.Context, ref upstream.Ref) peer.ID {
+func (ts *Tags) Leader(_ context.Context, ref upstream.Ref) peer.ID {
 	members := ts.rankedMembers(hostOf(ref))
-	if len(members) < 2 || members[0] == ts.deps.Net.ID() || !ts.mayQueryMembers(ctx, ref) {
+	if len(members) < 2 || members[0] == ts.deps.Net.ID() || !ts.mayQueryMembers(ref) {
 		return ""
 	}
 	return members[0]
 }
 
-// MayDisclose reports whether this node may reveal the digest of tag ref to peer p. The peer must share this node's
-// site secret, and the repository must be public.
-func (ts *Tags) MayDisclose(ctx context.Context, p peer.ID, ref upstream.Ref) bool {
-	return ts.deps.Site.IsMember(p) && ts.isPublic(ctx, ref)
+// MayDisclose reports whether this node answers peer p's questions about tag ref. It asks the registry for p only
+// without credentials.
+func (ts *Tags) MayDisclose(p peer.ID, ref upstream.Ref) bool {
+	return ts.deps.Site.IsMember(p) && !ts.deps.Source.isKnownPrivate(ref)
+}
+
+// Head resolves ref as [upstream.Client.Head] does, on behalf of who. isOpen means that it took no credentials.
+func (ts *Tags) Head(ctx context.Context, who access.Requester, ref upstream.Ref) (d digest.Digest, isOpen bool, err error) {
+	return ts.deps.Source.head(ctx, who, ref)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -21,46 +22,16 @@ const (
 	memberShortTimeout = 300 * time.Millisecond
 	// delegatedQueryTimeout is how long this node waits for the registry when it resolves a tag at a peer's request.
 	delegatedQueryTimeout = 200 * time.Millisecond
-	// cachedVisibilityTimeout is the timeout for checking whether a repository is public. It is deliberately so short
-	// that only a cached answer arrives in time.
-	cachedVisibilityTimeout = 100 * time.Millisecond
 	// memberCooldown is how long a peer is not asked to resolve tags after such a request to it timed out.
 	memberCooldown = 30 * time.Second
 )
 
-// visibilityRegistry is a registry client that can check whether an image is available without a login.
-type visibilityRegistry interface {
-	HasLogin(ref upstream.Ref) bool
-	IsOpen(ctx context.Context, ref upstream.Ref) (bool, error)
-}
+// forMember is the requester for members' questions about tags. They come without a permit, so they get what a user
+// without the node's logins does.
+func forMember() access.Requester { return access.As(access.User) }
 
-// isPublic reports whether ref's repository needs no login. Only then may its tags be revealed to the nodes that share
-// this node's site secret.
-func (ts *Tags) isPublic(ctx context.Context, ref upstream.Ref) bool {
-	r, ok := ts.deps.Registries.(visibilityRegistry)
-	if !ok || ts.deps.Restricted.Has(ref) {
-		return false
-	}
-	if !r.HasLogin(ref) {
-		return true
-	}
-	open, err := r.IsOpen(ctx, ref)
-	return open && err == nil
-}
-
-// mayQueryMembers reports whether the other nodes of this node's site may be asked to resolve tag ref. A site is a
-// group of nodes that share a secret. It is false if the repository is known to be private. If that is unknown, as
-// during a registry outage, asking is safe because nodes reveal only public tags.
-func (ts *Tags) mayQueryMembers(ctx context.Context, ref upstream.Ref) bool {
-	r, ok := ts.deps.Registries.(visibilityRegistry)
-	if !ok || !r.HasLogin(ref) {
-		return ok
-	}
-	ctx, cancel := context.WithTimeout(ctx, cachedVisibilityTimeout)
-	defer cancel()
-	open, err := r.IsOpen(ctx, ref)
-	return open || err != nil && !errors.Is(err, upstream.ErrNotFound)
-}
+// mayQueryMembers reports whether members are worth asking for tag ref. They reveal only public tags.
+func (ts *Tags) mayQueryMembers(ref upstream.Ref) bool { return !ts.deps.Source.isKnownPrivate(ref) }
 
 // rankedMembers returns this node and the responsive nodes of its site, sorted by a hash so that every node computes
 // the same order. A site is a group of nodes that share a secret. The first node queries the registry host for all of
@@ -87,7 +58,7 @@ func (ts *Tags) queryMembers(ctx context.Context, ref upstream.Ref, known bool) 
 		timeout = memberShortTimeout
 	}
 	ranked := ts.rankedMembers(hostOf(ref))
-	if len(ranked) < 2 || !ts.mayQueryMembers(ctx, ref) {
+	if len(ranked) < 2 || !ts.mayQueryMembers(ref) {
 		return nil
 	}
 	surveying, cancel := context.WithTimeout(ctx, timeout)
@@ -159,18 +130,17 @@ func (ts *Tags) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte
 	}
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
-	if !ts.deps.Site.IsMember(from) || !ts.isPublic(ctx, ref) {
+	if !ts.MayDisclose(from, ref) {
 		return nil, errdefs.ErrNotFound
 	}
-	if _, fresh := ts.fresh(ref); refresh && !fresh {
+	if _, fresh := ts.fresh(forMember(), ref); refresh && !fresh {
 		ts.queryForMember(ctx, ref)
 	}
-	last, ok := ts.Cached(ref)
+	last, ok := ts.cachedFor(forMember(), ref)
 	age := ts.deps.Clock.Now().Sub(last.Checked)
-	if !ok || age < 0 || !ts.hasDocument(last.Root) {
+	if !ok || age < 0 || !ts.hasDocument(forMember(), ref, last.Root) {
 		return peers.Encode(tagResponse{}), nil
 	}
-	ts.deps.Site.ShareWithMembers(last.Root.Digest)
 	root := image.Descriptor{MediaType: last.Root.MediaType, Digest: last.Root.Digest, Size: last.Root.Size}
 	return peers.Encode(tagResponse{Root: &root, Age: age.Milliseconds()}), nil
 }
@@ -181,7 +151,7 @@ func (ts *Tags) queryForMember(ctx context.Context, ref upstream.Ref) {
 	if _, isAway := ts.unreachable.touch(ref); isAway {
 		return
 	}
-	q, leave, err := ts.startQuery(ref)
+	q, leave, err := ts.startQuery(forMember(), ref)
 	if err != nil {
 		return
 	}

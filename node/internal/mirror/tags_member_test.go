@@ -113,7 +113,7 @@ func TestMemberWithoutRegistryAccess(t *testing.T) {
 			able, cut = cut, able
 		}
 		able.pull(t, app, "one")
-		cut.deps.Registries = &registry{fails: silent, means: "nothing"}
+		cut.registry = &registry{fails: silent, means: "nothing"}
 		cut.pull(t, app, "one")
 		time.Sleep(time.Minute)
 		r.set(func(r *registry) { r.means = "two" })

@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -19,6 +20,7 @@ import (
 // tagQuery is one registry request for a tag. It is shared by all callers that arrive before it is sent. Later callers
 // need a new query, because the tag may have moved meanwhile.
 type tagQuery struct {
+	who  access.Requester
 	ref  upstream.Ref
 	prev *queryTask // the preceding query for the same tag, if it was still running
 	sent chan struct{}
@@ -32,6 +34,13 @@ type tagQuery struct {
 	busy       chan struct{} // closed when the registry is queried with retries instead of failing fast
 	noFallback atomic.Bool   // no earlier digest of the tag was available when the query was sent
 	root       image.Descriptor
+	isOpen     bool        // the answer took no credentials
+	isLimited  atomic.Bool // the registry has answered with its rate limit
+}
+
+// queryKey is equal for the requests that may share an answer.
+func queryKey(who access.Requester, ref upstream.Ref) string {
+	return canonicalTag(ref) + " " + strconv.Itoa(int(who.Role)) + who.Login.ID()
 }
 
 type queryTask = transfers.Task[*tagQuery]
@@ -55,25 +64,22 @@ type querySlot struct {
 
 // startQuery starts a registry query for a tag, or joins one that has not been sent yet. The query continues after all
 // callers have called leave.
-func (ts *Tags) startQuery(ref upstream.Ref) (q *queryTask, leave func(), err error) {
-	if ts.deps.Registries == nil {
-		return nil, nil, errdefs.ErrOffline
-	}
+func (ts *Tags) startQuery(who access.Requester, ref upstream.Ref) (q *queryTask, leave func(), err error) {
 	ts.queue.mu.Lock()
 	defer ts.queue.mu.Unlock()
-	now := ts.queue.byTag[canonicalTag(ref)]
+	now := ts.queue.byTag[queryKey(who, ref)]
 	if now == nil || now.sent {
 		before := now
 		ts.queue.n++
-		now = &querySlot{key: canonicalTag(ref) + " " + strconv.FormatUint(ts.queue.n, 10)}
-		q := &tagQuery{ref: ref, busy: make(chan struct{}), sent: make(chan struct{})}
+		now = &querySlot{key: queryKey(who, ref) + " " + strconv.FormatUint(ts.queue.n, 10)}
+		q := &tagQuery{who: who, ref: ref, busy: make(chan struct{}), sent: make(chan struct{})}
 		if before != nil {
 			q.prev = before.task
 		}
 		now.task, leave, err = ts.queries.Join(now.key, func() *tagQuery { return q },
 			func(ctx context.Context, t *queryTask) error { return ts.runQuery(ctx, now, t.Value) })
 		if err == nil {
-			ts.queue.add(canonicalTag(ref), now)
+			ts.queue.add(queryKey(who, ref), now)
 		}
 		return now.task, leave, err
 	}
@@ -121,11 +127,11 @@ func (s *queryQueue) remove(name string, t *querySlot) {
 }
 
 func (ts *Tags) runQuery(ctx context.Context, t *querySlot, q *tagQuery) (err error) {
-	defer ts.queue.remove(canonicalTag(q.ref), t)
+	defer ts.queue.remove(queryKey(q.who, q.ref), t)
 	ts.coalesce(ctx, q)
 	ts.queue.markSent(t)
-	q.last, q.hasLast = ts.Cached(q.ref)
-	q.hasLast = q.hasLast && ts.hasDocument(q.last.Root)
+	q.last, q.hasLast = ts.cachedFor(q.who, q.ref)
+	q.hasLast = q.hasLast && ts.hasDocument(q.who, q.ref, q.last.Root)
 	q.at = time.Now()
 	switch {
 	case q.prev != nil:
@@ -134,7 +140,7 @@ func (ts *Tags) runQuery(ctx context.Context, t *querySlot, q *tagQuery) (err er
 		q.byTag = t.task
 	}
 	close(q.sent)
-	silent := time.AfterFunc(ts.pullConfig.Patience, func() { ts.markUnreachable(q.ref, q.at, nil) })
+	silent := time.AfterFunc(ts.pullConfig.Patience, func() { ts.markUnreachable(q.who, q.ref, q.at, nil) })
 	defer silent.Stop()
 	q.failFast = q.hasLast || len(ts.deps.Site.Members()) > 0 || ts.hasTrustedRecord(q.ref)
 	q.noFallback.Store(!q.failFast && q.last.Root.Digest == "")
@@ -143,6 +149,7 @@ func (ts *Tags) runQuery(ctx context.Context, t *querySlot, q *tagQuery) (err er
 	}
 	if !q.failFast || isBusy(ctx, err) {
 		q.failFast = false
+		q.isLimited.Store(errors.Is(err, upstream.ErrRateLimited))
 		close(q.busy)
 		err = ts.queryOnce(ctx, t, q)
 	}
@@ -189,16 +196,17 @@ func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery) (err e
 			cancel()
 		}
 	}
-	q.root, err = ts.deps.Documents.Document(ctx, ref)
+	q.root, err = ts.deps.Source.Document(ctx, q.who, ref)
 	return err
 }
 
-func (ts *Tags) head(ctx context.Context, q *tagQuery) (digest.Digest, error) {
+func (ts *Tags) head(ctx context.Context, q *tagQuery) (d digest.Digest, err error) {
 	if q.failFast {
-		silent := time.AfterFunc(ts.unreachable.timeout(q.ref, ts.pullConfig.Soon), func() { ts.markUnreachable(q.ref, q.at, nil) })
+		silent := time.AfterFunc(ts.unreachable.timeout(q.ref, ts.pullConfig.Soon), func() { ts.markUnreachable(q.who, q.ref, q.at, nil) })
 		defer silent.Stop()
 	}
-	return ts.deps.Registries.Head(ctx, q.ref)
+	d, q.isOpen, err = ts.deps.Source.head(ctx, q.who, q.ref)
+	return d, err
 }
 
 // recordResult updates the tag cache and the registry's health from the result of a query.
@@ -210,21 +218,25 @@ func (ts *Tags) recordResult(ctx context.Context, t *querySlot, q *tagQuery, err
 		if ts.queue.markAnswered(t) {
 			return nil
 		}
-		ts.refusals.set(q.ref, time.Time{})
-		return ts.save(q.ref, TagRecord{Root: q.root, Checked: ts.deps.Clock.Now().UTC()})
+		ts.refusals.set(q.who, q.ref, time.Time{})
+		return ts.save(q.who, q.ref, TagRecord{Root: q.root, Checked: ts.deps.Clock.Now().UTC(), Anonymous: q.isOpen})
 	case isTagRefusal(err):
 		ts.markReachable(q.ref)
 		ts.recordSuccess(q.ref)
 		if ts.queue.markAnswered(t) {
 			return err
 		}
-		ts.refusals.set(q.ref, ts.deps.Clock.Now())
-		if isGone := errors.Is(err, upstream.ErrNotFound); isGone || ts.needsLogin(q.ref) {
+		ts.refusals.set(q.who, q.ref, ts.deps.Clock.Now())
+		// What others are refused, the node's login may still get.
+		hasLogin := ts.deps.Source.hasLogin(q.ref)
+		concernsNode := isNode(q.who, q.ref) || !hasLogin && q.last.Root.Digest != ""
+		if isGone := errors.Is(err, upstream.ErrNotFound); concernsNode && (isGone || hasLogin) {
 			err = errors.Join(err, ts.recordRefusal(q.ref, isGone))
 		}
+	case errors.Is(err, errdefs.ErrOffline):
 	case errors.Is(ctx.Err(), context.Canceled): // all callers left, or the node is stopping
 	case upstream.IsAway(err):
-		ts.markUnreachable(q.ref, q.at, err)
+		ts.markUnreachable(q.who, q.ref, q.at, err)
 	default:
 		ts.markReachable(q.ref)
 		ts.recordFailure(q.ref)

@@ -10,6 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -39,28 +40,29 @@ type recentResponse struct {
 // is stored. Among nodes that share a site secret, one queries the registry for all. A rate limit results in an
 // [upstream.RateError].
 func (ts *Tags) Recent(ctx context.Context, ref upstream.Ref, age time.Duration) (TagRecord, error) {
-	if last, ok := ts.cachedWithin(ref, age); ok {
+	who := access.As(access.Local)
+	if last, ok := ts.cachedWithin(who, ref, age); ok {
 		return last, nil
 	}
 	if p := ts.Leader(ctx, ref); p != "" && age > 0 {
-		a, err := ts.recentFromMember(ctx, p, ref, age)
-		if err == nil || errors.Is(err, upstream.ErrRateLimited) {
+		a, err := ts.recentFromMember(ctx, who, p, ref, age)
+		if err == nil || errors.Is(err, upstream.ErrRateLimited) && !ts.deps.Source.hasLogin(ref) {
 			return a, err
 		}
 		ts.log.Debug("a site member cannot resolve a tag", "peer", p, "ref", ref, "err", err)
 	}
-	return ts.recentFromRegistry(ctx, ref, age)
+	return ts.recentFromRegistry(ctx, who, ref, age)
 }
 
-func (ts *Tags) cachedWithin(ref upstream.Ref, age time.Duration) (TagRecord, bool) {
-	last, ok := ts.Cached(ref)
+func (ts *Tags) cachedWithin(who access.Requester, ref upstream.Ref, age time.Duration) (TagRecord, bool) {
+	last, ok := ts.cachedFor(who, ref)
 	since := ts.deps.Clock.Now().Sub(last.Checked)
-	return last, ok && since >= 0 && since < age && ts.hasDocument(last.Root)
+	return last, ok && since >= 0 && since < age && ts.hasDocument(who, ref, last.Root)
 }
 
 // recentFromRegistry queries the registry unless the cached record is younger than age. Concurrent callers share the
 // result.
-func (ts *Tags) recentFromRegistry(ctx context.Context, ref upstream.Ref, age time.Duration) (TagRecord, error) {
+func (ts *Tags) recentFromRegistry(ctx context.Context, who access.Requester, ref upstream.Ref, age time.Duration) (TagRecord, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, recentTimeout, fmt.Errorf("%w: %s does not answer", errdefs.ErrUpstream, ref.Host))
 	defer cancel()
 	unlock, err := ts.recent.Lock(ctx, canonicalTag(ref))
@@ -68,14 +70,14 @@ func (ts *Tags) recentFromRegistry(ctx context.Context, ref upstream.Ref, age ti
 		return TagRecord{}, err
 	}
 	defer unlock()
-	if last, ok := ts.cachedWithin(ref, age); ok {
+	if last, ok := ts.cachedWithin(who, ref, age); ok {
 		return last, nil
 	}
-	root, err := ts.ResolveUpstream(ctx, ref)
+	root, err := ts.ResolveUpstream(ctx, who, ref)
 	return TagRecord{Root: root, Checked: ts.deps.Clock.Now().UTC()}, err
 }
 
-func (ts *Tags) recentFromMember(ctx context.Context, p peer.ID, ref upstream.Ref, age time.Duration) (TagRecord, error) {
+func (ts *Tags) recentFromMember(ctx context.Context, who access.Requester, p peer.ID, ref upstream.Ref, age time.Duration) (TagRecord, error) {
 	asking, cancel := context.WithTimeout(ctx, recentTimeout+memberTimeout)
 	defer cancel()
 	b, err := ts.deps.Net.Request(asking, p, peers.OpRecent, peers.Encode(recentRequest{canonicalTag(ref), age.Milliseconds()}))
@@ -93,10 +95,10 @@ func (ts *Tags) recentFromMember(ctx context.Context, p peer.ID, ref upstream.Re
 	if last, ok := ts.Cached(ref); ok && last.Checked.After(a.Checked) && !last.Checked.After(ts.deps.Clock.Now()) {
 		return last, nil // a local pull has a newer result
 	}
-	if a.Root, err = ts.fetchDocument(ctx, ref, a); err != nil {
+	if a.Root, err = ts.fetchDocument(ctx, who, ref, a); err != nil {
 		return a, err
 	}
-	return a, ts.save(ref, a)
+	return a, ts.save(who, ref, a)
 }
 
 func decodeRecentResponse(b []byte) (a recentResponse, err error) {
@@ -132,17 +134,16 @@ func (ts *Tags) HandleRecent(ctx context.Context, from peer.ID, req []byte) ([]b
 	if err != nil {
 		return nil, err
 	}
-	if !ts.MayDisclose(ctx, from, ref) {
+	if !ts.MayDisclose(from, ref) {
 		return nil, errdefs.ErrNotFound
 	}
-	a, err := ts.recentFromRegistry(ctx, ref, age)
+	a, err := ts.recentFromRegistry(ctx, forMember(), ref, age)
 	if limit, ok := errors.AsType[*upstream.RateError](err); ok && !limit.Busy {
 		return peers.Encode(recentResponse{RetryAfter: max(1, limit.Until.Sub(ts.deps.Clock.Now()).Milliseconds())}), nil
 	}
 	if err != nil {
 		return nil, errdefs.ErrNotFound // the member may be able to reach the registry itself
 	}
-	ts.deps.Site.ShareWithMembers(a.Root.Digest)
 	root := image.Descriptor{MediaType: a.Root.MediaType, Digest: a.Root.Digest, Size: a.Root.Size}
 	return peers.Encode(recentResponse{Root: &root, Age: max(0, ts.deps.Clock.Now().Sub(a.Checked).Milliseconds())}), nil
 }

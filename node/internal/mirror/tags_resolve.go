@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -14,19 +16,19 @@ import (
 
 // Resolve resolves a tag with its registry. If the registry is unavailable, it returns the newest known result, marked
 // as stale.
-func (ts *Tags) Resolve(ctx context.Context, ref upstream.Ref) (transfers.Pulled, error) {
-	got, err := ts.resolve(ctx, ref)
+func (ts *Tags) Resolve(ctx context.Context, who access.Requester, ref upstream.Ref) (transfers.Pulled, error) {
+	got, err := ts.resolve(ctx, who, ref)
 	return got, ts.withSharersHint(ctx, ref, err)
 }
 
-func (ts *Tags) resolve(ctx context.Context, ref upstream.Ref) (transfers.Pulled, error) {
-	if last, ok := ts.fresh(ref); ok {
+func (ts *Tags) resolve(ctx context.Context, who access.Requester, ref upstream.Ref) (transfers.Pulled, error) {
+	if last, ok := ts.fresh(who, ref); ok {
 		return transfers.Pulled{Root: last.Root}, nil
 	}
 	gone, isAway := ts.unreachable.touch(ref)
-	q, leave, err := ts.startQuery(ref)
+	q, leave, err := ts.startQuery(who, ref)
 	if err != nil {
-		if old, ok := ts.resolveStale(ctx, ref); ok && errors.Is(err, transfers.ErrBusy) {
+		if old, ok := ts.resolveStale(ctx, who, ref); ok && errors.Is(err, transfers.ErrBusy) {
 			return old, nil
 		}
 		return transfers.Pulled{}, err
@@ -37,8 +39,12 @@ func (ts *Tags) resolve(ctx context.Context, ref upstream.Ref) (transfers.Pulled
 		timeout = recoveryTimeout
 	}
 	if !ts.awaitResponse(ctx, q, timeout) {
+		// A client's own login may get the current answer. Without one, it returns with an anonymous token.
+		if err := upstream.ErrRateLimited; q.Value.isLimited.Load() && strings.HasPrefix(ts.deps.Source.challenge(who, err), "Bearer ") {
+			return transfers.Pulled{}, errdefs.UpstreamError(err)
+		}
 		if !q.Value.noFallback.Load() {
-			if old, ok := ts.resolveStale(ctx, ref); ok && !isDefinitive(q) {
+			if old, ok := ts.resolveStale(ctx, who, ref); ok && !isDefinitive(q) {
 				return old, nil
 			}
 		}
@@ -51,11 +57,11 @@ func (ts *Tags) resolve(ctx context.Context, ref upstream.Ref) (transfers.Pulled
 }
 
 // ResolveUpstream resolves a tag with its registry, and never falls back to a stale result.
-func (ts *Tags) ResolveUpstream(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
-	if last, ok := ts.fresh(ref); ok {
+func (ts *Tags) ResolveUpstream(ctx context.Context, who access.Requester, ref upstream.Ref) (image.Descriptor, error) {
+	if last, ok := ts.fresh(who, ref); ok {
 		return last.Root, nil
 	}
-	q, leave, err := ts.startQuery(ref)
+	q, leave, err := ts.startQuery(who, ref)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
@@ -105,24 +111,24 @@ func isRefusal(err error) bool {
 
 // fresh returns the cached record for ref, if this node got it from the registry within the configured
 // PullConfig.Fresh.
-func (ts *Tags) fresh(ref upstream.Ref) (TagRecord, bool) {
-	last, ok := ts.Cached(ref)
+func (ts *Tags) fresh(who access.Requester, ref upstream.Ref) (TagRecord, bool) {
+	last, ok := ts.cachedFor(who, ref)
 	age := ts.deps.Clock.Now().Sub(last.Checked)
-	return last, ok && last.FromMember == "" && age >= 0 && age < ts.pullConfig.Fresh && ts.hasDocument(last.Root)
+	return last, ok && last.FromMember == "" && age >= 0 && age < ts.pullConfig.Fresh && ts.hasDocument(who, ref, last.Root)
 }
 
-// hasDocument reports whether the manifest or index d is stored.
-func (ts *Tags) hasDocument(d image.Descriptor) bool {
+// hasDocument reports whether the manifest or index d is stored, and who may read it.
+func (ts *Tags) hasDocument(who access.Requester, ref upstream.Ref, d image.Descriptor) bool {
 	size, err := ts.deps.Blobs.Use(d.Digest)
-	return err == nil && size == d.Size
+	return err == nil && size == d.Size && ts.deps.Source.mayRead(context.Background(), who, ref, d.Digest)
 }
 
 // resolveStale returns the last known digest of tag ref, for use when its registry is unavailable. It takes the newest
 // result from the local cache, nodes that share this node's site secret and, if enabled, trusted authors. It ignores
 // results from before the registry last denied access to the tag.
-func (ts *Tags) resolveStale(ctx context.Context, ref upstream.Ref) (transfers.Pulled, bool) {
-	last, known := ts.Cached(ref)
-	all := ts.queryMembers(ctx, ref, known && ts.hasDocument(last.Root))
+func (ts *Tags) resolveStale(ctx context.Context, who access.Requester, ref upstream.Ref) (transfers.Pulled, bool) {
+	last, known := ts.cachedFor(who, ref)
+	all := ts.queryMembers(ctx, ref, known && ts.hasDocument(who, ref, last.Root))
 	if known {
 		all = append(all, last)
 	}
@@ -131,18 +137,18 @@ func (ts *Tags) resolveStale(ctx context.Context, ref upstream.Ref) (transfers.P
 		all = append(all, *agreed)
 	}
 	slices.SortStableFunc(all, func(a, b TagRecord) int { return b.Checked.Compare(a.Checked) })
-	refused := ts.refusals.find(ref)
+	refused := ts.refusals.find(who, ref)
 	for _, a := range all {
 		if a.Checked.Before(refused) {
 			break
 		}
-		root, err := ts.fetchDocument(ctx, ref, a)
+		root, err := ts.fetchDocument(ctx, who, ref, a)
 		if err != nil {
 			ts.log.Debug("cannot get the manifest of a stale tag", "ref", ref, "digest", a.Root.Digest, "err", err)
 			continue
 		}
 		if a.Root = root; a.FromMember != "" && (!known || last.Checked.Before(a.Checked)) {
-			if err := ts.save(ref, a); err != nil {
+			if err := ts.save(who, ref, a); err != nil {
 				ts.log.Warn("cannot cache a tag", "ref", ref, "err", err)
 			}
 		}
@@ -162,16 +168,16 @@ const (
 
 // fetchDocument ensures that the manifest of record a is stored, and returns its descriptor. If the record came from
 // another node, only its digest is trusted.
-func (ts *Tags) fetchDocument(ctx context.Context, ref upstream.Ref, a TagRecord) (image.Descriptor, error) {
+func (ts *Tags) fetchDocument(ctx context.Context, who access.Requester, ref upstream.Ref, a TagRecord) (image.Descriptor, error) {
 	timeout := neighbourDocumentTimeout
 	switch {
 	case len(a.By) > 0:
 		timeout = sharedDocumentTimeout
-	case a.FromMember == "" && ts.hasDocument(a.Root):
+	case a.FromMember == "" && ts.hasDocument(who, ref, a.Root):
 		return a.Root, nil
 	}
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), timeout)
 	defer cancel()
 	ref.Tag, ref.Digest = "", a.Root.Digest
-	return ts.deps.Documents.Document(ctx, ref)
+	return ts.deps.Source.Document(ctx, who, ref)
 }

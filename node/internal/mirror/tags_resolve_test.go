@@ -42,7 +42,7 @@ func play(t *testing.T, n int, story func(t *testing.T, r *registry, nodes []*no
 func (n *node) pull(t *testing.T, ref upstream.Ref, want string) (transfers.Pulled, time.Duration) {
 	t.Helper()
 	began := time.Now()
-	got, err := n.Resolve(t.Context(), ref)
+	got, err := n.Resolve(t.Context(), local, ref)
 	if err != nil || got.Root.Digest != digest.FromString(want) {
 		t.Fatalf("%s means %v, %v; want %q", ref, got, err, want)
 	}
@@ -53,7 +53,7 @@ func (n *node) pull(t *testing.T, ref upstream.Ref, want string) (transfers.Pull
 func (n *node) fails(t *testing.T, ref upstream.Ref, want error) time.Duration {
 	t.Helper()
 	began := time.Now()
-	if got, err := n.Resolve(t.Context(), ref); !errors.Is(err, want) {
+	if got, err := n.Resolve(t.Context(), local, ref); !errors.Is(err, want) {
 		t.Fatalf("%s means %v, %v; want %v", ref, got, err, want)
 	}
 	return time.Since(began)
@@ -242,7 +242,7 @@ func TestTrustedAuthorFallback(t *testing.T) {
 		if got, _ := x.pull(t, app, "one"); got.Said != said {
 			t.Errorf("where they differ: %+v", got)
 		}
-		if _, err := x.Resolve(t.Context(), other); err == nil || !strings.Contains(err.Error(), said) {
+		if _, err := x.Resolve(t.Context(), local, other); err == nil || !strings.Contains(err.Error(), said) {
 			t.Errorf("where nobody knows: %v", err)
 		}
 		time.Sleep(time.Minute)

@@ -74,12 +74,12 @@ func (s *Site) queryRelay(ctx context.Context, tracker peer.ID, e queueEntry, q 
 
 // handleRelay responds to a neighbour that found this node in a queue. Unlike [Site.HandleSeek], it takes no part in
 // elections, and offers blobs that are arriving from other neighbours.
-func (s *Site) handleRelay(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+func (s *Site) handleRelay(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, err := decodeMessage[relayRequest](req)
 	if err != nil {
 		return nil, err
 	}
-	return peers.Encode(s.blobState(ctx, from, q.Digest, func(w *Want) seekResponse {
+	return peers.Encode(s.blobState(from, q.Digest, func(w *Want) seekResponse {
 		return seekResponse{State: w.relayState(q)}
 	})), nil
 }

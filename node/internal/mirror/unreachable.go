@@ -9,6 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -45,7 +46,8 @@ type unreachableHosts struct {
 
 // outage is the state of one unreachable registry.
 type outage struct {
-	ref         upstream.Ref // the tag requested to test whether the registry is back
+	who         access.Requester // on whose behalf ref is requested; without a client's login
+	ref         upstream.Ref     // the tag requested to test whether the registry is back
 	since       time.Time
 	err         error     // the last error; nil if the registry has only been slow
 	lastFailure time.Time // when a request to the registry last failed
@@ -128,7 +130,7 @@ func (s *unreachableHosts) timeout(ref upstream.Ref, base time.Duration) time.Du
 
 // markUnreachable records that a request sent at the given time got no response, and starts probing the registry. A
 // nil err means that the registry may just be slow. It does nothing if the registry has responded since then.
-func (ts *Tags) markUnreachable(ref upstream.Ref, sentAt time.Time, err error) {
+func (ts *Tags) markUnreachable(who access.Requester, ref upstream.Ref, sentAt time.Time, err error) {
 	s, host, now := &ts.unreachable, hostOf(ref), time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -141,7 +143,7 @@ func (ts *Tags) markUnreachable(ref upstream.Ref, sentAt time.Time, err error) {
 			return
 		}
 		ctx, stop := context.WithCancel(s.ctx)
-		a = &outage{ref: ref, since: now, lastWanted: now, stop: stop}
+		a = &outage{who: access.As(who.Role), ref: ref, since: now, lastWanted: now, stop: stop}
 		if f := s.failing[host]; f != nil {
 			a.since, a.staleServed = f.since, f.staleServed
 		}
@@ -200,15 +202,15 @@ func (ts *Tags) probeUntilReachable(ctx context.Context, a *outage) {
 	pause := backoff.Min
 	for turn := 1; retry.Sleep(ctx, pause) && ts.unreachable.isWanted(a); turn++ {
 		if turn%roundsPerOwnProbe == 0 || ts.shouldProbe(ctx, a) {
-			ts.probe(ctx, a.ref)
+			ts.probe(ctx, a)
 		}
 		pause = backoff.Next(pause)
 	}
 }
 
-// probe queries the registry for ref and waits a limited time for the answer.
-func (ts *Tags) probe(ctx context.Context, ref upstream.Ref) {
-	q, leave, err := ts.startQuery(ref)
+// probe queries the registry of a, and waits a limited time for the answer.
+func (ts *Tags) probe(ctx context.Context, a *outage) {
+	q, leave, err := ts.startQuery(a.who, a.ref)
 	if err != nil {
 		return
 	}

@@ -11,16 +11,17 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 // A Want represents a missing blob that this node is trying to download. It coordinates with neighbours that want the
 // same blob, so that only one of them uses the registry.
 type Want struct {
-	site       *Site
-	blob       image.Descriptor       // the blob to download; its Size is 0 if unknown
-	visibility *Visibility            // decides to whom the blob may be served
-	partial    *transfers.PartialBlob // the bytes downloaded so far; nil for manifests, which are kept in memory
+	site    *Site
+	blob    image.Descriptor // the blob to download; its Size is 0 if unknown
+	terms   terms
+	partial *transfers.PartialBlob // the bytes downloaded so far; nil for manifests, which are kept in memory
 
 	failures     int                      // peers in a row that stalled; only the download goroutine uses these fields
 	slowHolders  int                      // neighbours with the whole blob that were slower than the registry
@@ -36,9 +37,19 @@ type Want struct {
 	mu sync.Mutex
 	wantStatus
 	ticket      ticket           // identifies the running OpenFromNeighbour, which alone writes it
-	origin      peer.ID          // the peer that a relaying node named as the source of its unverified bytes
+	via         peer.ID          // the peer that a relaying node named as the source of its unverified bytes
 	failedPeers map[peer.ID]bool // neighbours that offered the blob but did not deliver
 	changed     chan struct{}    // closed and replaced on each status change
+}
+
+// terms say on whose behalf a download asks neighbours.
+type terms struct {
+	// expected is the origin that the blob will probably get. Until bytes arrive, it selects who may wait for them.
+	expected access.Origin
+	// authorize reports whether neighbours may be asked, and returns the permit for members, if any.
+	authorize func(ctx context.Context, upstreamDown bool, scope neighbourScope) (*permitOffer, bool)
+	// takeSample requests a sample of the blob from its registry.
+	takeSample func(context.Context) (*sample, error)
 }
 
 // wantStatus is the state of one blob download, as reported to nearby nodes.
@@ -47,7 +58,6 @@ type wantStatus struct {
 	from       peer.ID // the neighbour that is sending the blob
 	queued     bool    // this node looks for a source through trackers, and stays out of elections
 	ended      bool
-	failed     bool   // the download failed, so if the blob is stored, it came from somewhere else
 	offset     int64  // bytes already downloaded when this node began asking neighbours
 	leader     seeker // the peer that should download the blob from the registry, if not this node
 	zoneLeader seeker // the same among the members of this node's zone
@@ -60,10 +70,10 @@ type seeker struct {
 	offset int64
 }
 
-// Want registers that this node is downloading blob, until [Want.End] is called. open decides which neighbours may
-// receive the blob. part, if not nil, tracks the bytes downloaded so far, which are relayed to those nodes.
-func (s *Site) Want(blob image.Descriptor, open *Visibility, part *transfers.PartialBlob) *Want {
-	w := &Want{site: s, blob: blob, visibility: open, partial: part, wantStatus: wantStatus{state: blobAbsent}, changed: make(chan struct{})}
+// Want registers that this node is downloading blob, until [Want.End] is called. part, if not nil,
+// tracks the bytes downloaded so far, which are relayed to neighbours.
+func (s *Site) Want(blob image.Descriptor, t terms, part *transfers.PartialBlob) *Want {
+	w := &Want{site: s, blob: blob, terms: t, partial: part, wantStatus: wantStatus{state: blobAbsent}, changed: make(chan struct{})}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.wants[blob.Digest] == nil {
@@ -72,60 +82,23 @@ func (s *Site) Want(blob image.Descriptor, open *Visibility, part *transfers.Par
 	return w
 }
 
-// End marks the download of the blob as finished. A stored blob is offered to nearby nodes only once the node knows
-// whether it needs a login. Until then w stays registered, so that those nodes wait instead of going to the registry.
+// End marks the download of the blob as finished. After a success, call it once the blob and its origin are stored.
 func (w *Want) End() {
 	w.update(func() { w.ended = true })
-	forget := func() {
-		w.site.mu.Lock()
-		defer w.site.mu.Unlock()
-		if w.site.wants[w.blob.Digest] == w {
-			delete(w.site.wants, w.blob.Digest)
-		}
-	}
-	if !w.succeeded() {
-		forget()
-		return
-	}
-	w.visibility.whenKnown(func(to Audience) {
-		w.onStored(to)
-		forget()
-	})
-}
-
-// Fail marks the download as failed. Call it before End.
-func (w *Want) Fail() { w.update(func() { w.failed = true }) }
-
-// succeeded reports whether the download ended without failure and the blob is stored.
-func (w *Want) succeeded() bool {
-	w.mu.Lock()
-	came := w.ended && !w.failed
-	w.mu.Unlock()
-	_, err := w.site.deps.Blobs.Stat(w.blob.Digest)
-	return came && err == nil
-}
-
-// onStored offers the newly stored blob to the given audience: those who could also get it from its registry.
-func (w *Want) onStored(to Audience) {
-	w.site.shareAs(to, w.blob.Digest)
-	if to == AudienceAuthenticated {
-		w.site.markPrivate(w.visibility.host, w.blob.Digest)
+	w.site.mu.Lock()
+	defer w.site.mu.Unlock()
+	if w.site.wants[w.blob.Digest] == w {
+		delete(w.site.wants, w.blob.Digest)
 	}
 }
 
-// mayServe reports whether the running download may be relayed to neighbour p.
-func (w *Want) mayServe(ctx context.Context, p peer.ID) bool {
-	return w.site.hasPermit(p, w.blob.Digest, w.visibility.host) || w.visibility.allows(ctx, w.site.cfg.AnswerWithin/2, w.site.isOnIntranet(p))
-}
-
-// isServable reports whether the blob can be served from the store because its download has succeeded. If so, it
-// records which peers may download the blob from this node.
-func (w *Want) isServable() bool {
-	if !w.succeeded() {
-		return false
+// mayServe reports whether q's sender may wait for the running download. Each upload checks the bytes themselves.
+func (w *Want) mayServe(q peerRequest) bool {
+	o, ok := w.site.deps.Transfers.Origins.OfPartial(w.blob.Digest)
+	if !ok || w.partial == nil {
+		o = w.terms.expected
 	}
-	w.onStored(w.visibility.current()) // the caller has already waited for the visibility check
-	return true
+	return w.site.allows(q, o)
 }
 
 func (s *Site) findWant(d digest.Digest) *Want {
@@ -153,7 +126,7 @@ func (w *Want) beginSeek(at int64) {
 func (w *Want) setSource(p, by peer.ID) {
 	w.update(func() {
 		w.state, w.queued = blobAbsent, false
-		w.from, w.origin, w.importing = p, cmp.Or(by, p), w.isRemote(p)
+		w.from, w.via, w.importing = p, cmp.Or(by, p), w.isRemote(p)
 	})
 }
 

@@ -9,8 +9,8 @@ import (
 
 // contribution describes how a neighbour sent part of a blob, for assigning blame if the blob is corrupt.
 type contribution struct {
-	origin peer.ID  // the peer whose unverified data the sender relays; "" if the sender names none
-	conn   net.Conn // the latest connection over which the peer sent the blob
+	via  peer.ID  // the peer whose unverified data the sender relays; "" if the sender names none
+	conn net.Conn // the latest connection over which the peer sent the blob
 }
 
 // plaintextConn is a connection that can switch to unencrypted transfer. See "Plain streams" in package p2p.
@@ -30,14 +30,14 @@ func (w *Want) recordSource(p *NeighbourReader) {
 	if w.sources == nil {
 		w.sources = map[peer.ID]contribution{}
 	}
-	w.sources[p.Peer] = contribution{origin: p.origin, conn: p.conn}
+	w.sources[p.Peer] = contribution{via: p.via, conn: p.conn}
 }
 
-// relayOrigin returns the peer from which the unverified data originates, or "".
-func (w *Want) relayOrigin() peer.ID {
+// relayedPeer returns the peer from which the unverified data originates, or "".
+func (w *Want) relayedPeer() peer.ID {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.origin
+	return w.via
 }
 
 // OnReceived resets the count of consecutive stalled peers. Call it when a nearby node sends part of the blob.
@@ -61,12 +61,12 @@ func (w *Want) OnCorrupt() {
 			continue // plaintext may have been altered in transit; the retry is encrypted
 		}
 		switch {
-		case len(w.sources) == 1 && g.origin == "" || health.isSuspect(p):
+		case len(w.sources) == 1 && g.via == "" || health.isSuspect(p):
 			health.markCorrupt(p, corruptCooldown)
 			w.corruptPeers = append(w.corruptPeers, p)
-		case g.origin != "":
+		case g.via != "":
 			health.markSuspect(p)
-			health.markCorrupt(g.origin, accusedCooldown)
+			health.markCorrupt(g.via, accusedCooldown)
 		default:
 			health.markSuspect(p)
 			health.markCorrupt(p, accusedCooldown)
@@ -78,7 +78,7 @@ func (w *Want) OnCorrupt() {
 // resetSources forgets which neighbours sent data for the blob.
 func (w *Want) resetSources() {
 	w.sources = nil
-	w.update(func() { w.origin = "" })
+	w.update(func() { w.via = "" })
 }
 
 // SkipNeighbours makes the rest of the download bypass neighbours.
@@ -94,7 +94,7 @@ func (w *Want) AskAll() {
 // candidates returns the neighbours to query for the blob.
 func (w *Want) candidates() []peer.ID {
 	all := w.site.neighbours(w.scope)
-	if w.visibility.current() == AudienceAuthenticated {
+	if w.terms.expected.NeedsLogin() {
 		all = w.site.membersIn(w.scope)
 	}
 	w.mu.Lock()

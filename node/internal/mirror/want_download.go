@@ -12,6 +12,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
@@ -39,13 +40,14 @@ var errNeighbourStalled = errors.New("a neighbour sends nothing")
 // NeighbourReader streams a blob from a neighbour, starting at some offset. The data is untrusted until the whole
 // blob's digest has been verified.
 type NeighbourReader struct {
-	Peer peer.ID
-	Size int64 // size of the whole blob
+	Peer   peer.ID
+	Size   int64 // size of the whole blob
+	Origin access.Origin
 
 	isComplete bool    // Peer has the whole blob
 	minRate    float64 // bytes per second; Read returns errNeighbourSlow if Peer lags behind it; 0 for no limit
 
-	origin    peer.ID // the node whose unverified data Peer says it is relaying; "" if Peer vouches for the data
+	via       peer.ID // the node whose unverified data Peer says it is relaying; "" if Peer vouches for the data
 	want      *Want
 	conn      net.Conn
 	r         *bufio.Reader
@@ -123,7 +125,7 @@ func (w *Want) tryPeers(ctx context.Context, from []peer.ID, at int64, relay boo
 		}
 		switch {
 		case part != nil:
-			w.setSource(part.Peer, part.origin)
+			w.setSource(part.Peer, part.via)
 			w.recordSource(part)
 			return openResult{part: part}
 		case isTimeout(err):
@@ -169,6 +171,18 @@ func (w *Want) openFrom(ctx context.Context, p peer.ID, at int64, sent bool) (pa
 	w.site.sendPermit(ctx, p, w.permit)
 	ctx, cancel := context.WithTimeoutCause(ctx, w.site.idleTimeout(), errNeighbourStalled)
 	defer cancel()
+	q := downloadRequest{Digest: w.blob.Digest, From: at, Redirected: sent, Sample: w.sampling.sampleFor(p)}
+	if w.site.IsMember(p) {
+		q.Repository = w.terms.expected.Repository
+		if part, redirects, err = w.openStream(ctx, p, q); err == nil || ctx.Err() != nil {
+			return part, redirects, err
+		}
+		q.Repository = "" // earlier versions close the stream
+	}
+	return w.openStream(ctx, p, q)
+}
+
+func (w *Want) openStream(ctx context.Context, p peer.ID, q downloadRequest) (*NeighbourReader, []peer.ID, error) {
 	c, err := w.site.deps.SiteNetwork.OpenStream(ctx, p)
 	if err != nil {
 		return nil, nil, errors.Join(err, context.Cause(ctx))
@@ -178,20 +192,20 @@ func (w *Want) openFrom(ctx context.Context, p peer.ID, at int64, sent bool) (pa
 	if w.site.health.isVerified(p) {
 		trustConn(c)
 	}
-	q := downloadRequest{Digest: w.blob.Digest, From: at, Redirected: sent, Sample: w.sampling.sampleFor(p)}
 	got, err := w.request(c, r, q)
 	if !attend() {
 		err = context.Cause(ctx)
 	}
-	if err == nil && got.size != 0 {
+	if origin, ok := w.originFrom(p, q, got.said); ok && err == nil && got.size != 0 {
 		return &NeighbourReader{
 			Peer:      p,
 			Size:      got.size,
-			origin:    got.origin,
+			Origin:    origin,
+			via:       got.via,
 			want:      w,
 			conn:      c,
 			r:         r,
-			remaining: got.size - at,
+			remaining: got.size - q.From,
 			rateMeter: rateMeter{due: minProgressBytes, sampleTime: time.Now()},
 		}, nil, nil
 	}
@@ -263,7 +277,7 @@ func (p *NeighbourReader) Read(b []byte) (int, error) {
 func (p *NeighbourReader) readTimeout() (time.Duration, error) {
 	site := p.want.site
 	idle := site.idleTimeout() - p.waited
-	if p.origin != "" {
+	if p.via != "" {
 		idle += relayGrace
 	}
 	if p.minRate > 0 {

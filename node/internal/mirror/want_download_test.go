@@ -26,7 +26,7 @@ func wantFromHolder(t *testing.T, size int, rate float64, pauses ...time.Duratio
 	})
 	t.Cleanup(func() { time.Sleep(time.Minute) }) // the sender ends
 	site := v.all[v.ids()[1]].site
-	return site.Want(v.blob, KnownVisibility(AudiencePublic), nil)
+	return site.Want(v.blob, termsWith(nil), nil)
 }
 
 func TestHolderLagsBehindMinRate(t *testing.T) {

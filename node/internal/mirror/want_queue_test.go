@@ -12,7 +12,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -67,7 +67,7 @@ func (m *villager) hold() {
 	if err := m.site.deps.Blobs.Put(v.t.Context(), v.blob.Digest, v.blob.Size, bytes.NewReader(v.data)); err != nil {
 		v.t.Fatal(err)
 	}
-	m.site.Share(v.blob.Digest)
+	_ = m.site.deps.Transfers.Origins.Add(v.blob.Digest, publicOrigin)
 	m.idle = true
 }
 
@@ -173,7 +173,7 @@ func TestLatecomerBypassesASlowRelay(t *testing.T) {
 		defer time.Sleep(time.Minute) // the senders end
 		for _, m := range all[1:3] {  // neither reads
 			partial := m.site.deps.Transfers.PartialBlobs.Acquire(v.blob.Digest, v.blob.Size)
-			want := m.site.Want(v.blob, m.visibility, partial)
+			want := m.site.Want(v.blob, m.terms, partial)
 			if part := want.OpenFromNeighbour(t.Context(), 0); part == nil || part.Peer != all[0].id || want.failures > 0 {
 				t.Errorf("%s did not go straight to the holder", m.id)
 			}
@@ -196,7 +196,7 @@ func TestLayerInContainerdIsFound(t *testing.T) {
 		holder.site.deps.Layers = contentstore.NewOverlay(root, holder.site.deps.Blobs, emptyBucket{}, nodetest.DiscardLogger)
 		sum := digest.FromBytes(slices.Concat(v.data[:probeBytes], v.data[len(v.data)-probeBytes:]))
 		for _, m := range v.all {
-			m.visibility.takeSample = func(context.Context, image.Descriptor) *sample { return &sample{Sum: sum} }
+			m.terms.takeSample = func(context.Context) (*sample, error) { return &sample{Sum: sum, origin: publicOrigin}, nil }
 		}
 		v.pull(3*time.Second, startSpreads[seed])
 		v.copies(0)
@@ -227,16 +227,13 @@ func TestPrivateLayerNeedsAPermitInQueues(t *testing.T) {
 		permit := permitMessage{Name: "registry.example/app", Digest: v.blob.Digest, Blob: true}
 		outsider := v.ranked(v.blobKey())[0] // a member without a login, and the first tracker
 		for _, m := range v.all {
-			m.visibility = KnownVisibility(AudienceAuthenticated)
-			m.visibility.host = "registry.example"
-			m.visibility.authorize = func(context.Context, blobAccess) (*permitOffer, bool) {
-				return &permitOffer{permit, time.Now()}, true
-			}
+			origin := access.Origin{Source: access.FromRegistry, Scope: access.NodeLogin, Repository: permit.Name}
+			m.terms = termsWith(&permitOffer{permit, origin, time.Now()})
 		}
 		outsider.idle = true
 		go func() {
 			time.Sleep(100 * time.Millisecond)
-			want := outsider.site.Want(v.blob, KnownVisibility(AudienceUnknown), nil)
+			want := outsider.site.Want(v.blob, termsWith(nil), nil)
 			defer want.End()
 			if part := want.OpenFromNeighbour(t.Context(), 0); part != nil {
 				t.Errorf("%s sends the layer without a permit", part.Peer)

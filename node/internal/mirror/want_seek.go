@@ -74,7 +74,7 @@ func (w *Want) authorize(ctx context.Context) (ok bool) {
 	if len(w.candidates()) == 0 || w.failures >= maxNeighbourFailures || ctx.Err() != nil {
 		return false
 	}
-	w.permit, ok = w.visibility.mayQueryBlob(ctx, blobAccess{w.blob, w.partial == nil, w.upstreamDown, w.scope})
+	w.permit, ok = w.terms.authorize(ctx, w.upstreamDown, w.scope)
 	return ok
 }
 
@@ -180,31 +180,30 @@ func (s *Site) queryState(ctx context.Context, p peer.ID, permit *permitOffer, o
 }
 
 // HandleSeek responds to a neighbour with this node's state for a blob: stored, downloading, seeking or absent.
-func (s *Site) HandleSeek(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+func (s *Site) HandleSeek(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, err := decodeSeekRequest(req)
 	if err != nil {
 		return nil, err
 	}
-	return peers.Encode(s.blobState(ctx, from, q.Digest, func(w *Want) seekResponse {
+	return peers.Encode(s.blobState(from, q.Digest, func(w *Want) seekResponse {
 		return w.onPeerSeek(from, q.Offset)
 	})), nil
 }
 
 // blobState returns the state of blob d as far as p may know it. ofWant supplies the state of a running download.
-func (s *Site) blobState(ctx context.Context, p peer.ID, d digest.Digest, ofWant func(*Want) seekResponse) seekResponse {
+func (s *Site) blobState(p peer.ID, d digest.Digest, ofWant func(*Want) seekResponse) seekResponse {
 	a := seekResponse{State: blobAbsent}
 	if !s.IsNeighbour(p) {
 		return a
 	}
 	s.health.markResponsive(p)
 	w := s.findWant(d) // before the store, so that a download that ends now is seen in one of them
-	if _, ok := s.canServe(d, p); ok {
+	q := peerRequest{peer: p, digest: d}
+	if _, ok := s.canServe(q); ok {
 		a.State = blobComplete
-	} else if w != nil && w.mayServe(ctx, p) {
-		if a = ofWant(w); w.isServable() {
-			a = seekResponse{State: blobComplete}
-		}
-	} else if f, _, ok := s.openUnknown(d, p); ok {
+	} else if w != nil && w.mayServe(q) {
+		a = ofWant(w)
+	} else if f, _, ok := s.openUnproven(q); ok {
 		_ = f.Close() // read-only
 		a.Offset = needsSample
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/images"
@@ -72,14 +73,14 @@ type requester interface {
 
 // A tagResolver looks up tags in other registries.
 type tagResolver interface {
-	Head(context.Context, upstream.Ref) (digest.Digest, error)
+	Head(context.Context, access.Requester, upstream.Ref) (d digest.Digest, isOpen bool, err error)
 }
 
 // A site is a group of nodes that share a secret. It decides which of them queries a registry for a tag, and who may
 // learn the result.
 type site interface {
 	Leader(context.Context, upstream.Ref) peer.ID
-	MayDisclose(context.Context, peer.ID, upstream.Ref) bool
+	MayDisclose(peer.ID, upstream.Ref) bool
 }
 
 // A catalog reads releases from the local copies of authors' logs.

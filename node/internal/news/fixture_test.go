@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
@@ -326,9 +327,9 @@ type fakeRegistry struct {
 	err    error
 }
 
-func (r *fakeRegistry) Head(context.Context, upstream.Ref) (digest.Digest, error) {
+func (r *fakeRegistry) Head(context.Context, access.Requester, upstream.Ref) (digest.Digest, bool, error) {
 	r.record(time.Now())
-	return r.digest, r.err
+	return r.digest, r.digest != "", r.err
 }
 
 // A fakeSite forwards requests to its leader, if it has one. Its only other member is the peer "member".
@@ -344,7 +345,7 @@ func (s *fakeSite) Leader(context.Context, upstream.Ref) peer.ID {
 	return "leader"
 }
 
-func (s *fakeSite) MayDisclose(_ context.Context, p peer.ID, _ upstream.Ref) bool {
+func (s *fakeSite) MayDisclose(p peer.ID, _ upstream.Ref) bool {
 	return p == "member"
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/iolock"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -147,13 +148,13 @@ func (n *News) currentDigest(repo images.Repo, tag string) digest.Digest {
 }
 
 // head resolves ref with a HEAD request, subject to the daily budget and queryTimeout.
-func (n *News) head(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
+func (n *News) head(ctx context.Context, who access.Requester, ref upstream.Ref) (d digest.Digest, isOpen bool, err error) {
 	if n.deps.Upstream == nil || !n.spendBudget(ref.Host) {
-		return "", errBudgetSpent
+		return "", false, errBudgetSpent
 	}
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), queryTimeout)
 	defer cancel()
-	return n.deps.Upstream.Head(ctx, ref)
+	return n.deps.Upstream.Head(ctx, who, ref)
 }
 
 // errBudgetSpent means that today's request budget for a registry is used up.

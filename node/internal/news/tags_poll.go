@@ -13,6 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -130,19 +131,28 @@ func (n *News) queryTag(ctx context.Context, ref upstream.Ref) (digest.Digest, e
 		}
 		n.log.Debug("cannot resolve a tag through a site member", "peer", p, "err", err)
 	}
-	return n.queryRegistry(ctx, ref)
+	return n.queryRegistry(ctx, access.As(access.Local), ref)
 }
 
 // queryRegistry resolves ref in its registry. It reuses a recent result, such as one fetched for another site member.
-func (n *News) queryRegistry(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
+func (n *News) queryRegistry(ctx context.Context, who access.Requester, ref upstream.Ref) (digest.Digest, error) {
 	n.tags.queryMu.Lock()
 	defer n.tags.queryMu.Unlock()
-	if a, ok := n.cachedTag(ref.String()); ok && n.deps.Clock.Now().Sub(a.at).Abs() < n.cfg.Every*3/4 {
+	own, forMembers := ref.String(), "without a login: "+ref.String()
+	key := own
+	if who.Role != access.Local {
+		key = forMembers
+	}
+	if a, ok := n.cachedTag(key); ok && n.deps.Clock.Now().Sub(a.at).Abs() < n.cfg.Every*3/4 {
 		return a.digest, nil
 	}
-	d, err := n.head(ctx, ref)
-	if !errors.Is(err, errBudgetSpent) {
-		n.recordTag(ref.String(), d)
+	d, isOpen, err := n.head(ctx, who, ref)
+	switch {
+	case isOpen:
+		n.recordTag(own, d)
+		n.recordTag(forMembers, d)
+	case !errors.Is(err, errBudgetSpent):
+		n.recordTag(key, d)
 	}
 	return d, err
 }
@@ -174,10 +184,13 @@ func (n *News) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte,
 	if err != nil || ref.Tag == "" {
 		return nil, fmt.Errorf("%w: the request names no valid tag", errdefs.ErrMalformed)
 	}
-	if n.cfg.From != FromAll || !n.deps.Site.MayDisclose(ctx, from, ref) {
+	if n.cfg.From != FromAll || !n.deps.Site.MayDisclose(from, ref) {
 		return nil, errdefs.ErrNotFound
 	}
-	d, err := n.queryRegistry(ctx, ref)
+	d, err := n.queryRegistry(ctx, access.As(access.Member), ref)
+	if d == "" && err == nil { // the member's own login may get an answer
+		return nil, errdefs.ErrNotFound
+	}
 	if err != nil {
 		n.log.Debug("cannot resolve a tag in its registry", "ref", ref, "err", err)
 	}

@@ -113,9 +113,13 @@ func (b *fakeBlocks) OfBlob(d digest.Digest) *authorlog.Block {
 // fakeRules answers every check with err.
 type fakeRules struct{ err error }
 
-func (r *fakeRules) Approve(context.Context, image.Descriptor) error        { return r.err }
-func (r *fakeRules) CheckPull(string) (transfers.Approver, bool)            { return r, r.err != nil }
-func (r *fakeRules) CheckOpen(context.Context, string, digest.Digest) error { return r.err }
+func (r *fakeRules) Approve(context.Context, image.Descriptor) error { return r.err }
+func (r *fakeRules) CheckPull(access.Requester, string) (transfers.Approver, bool) {
+	return r, r.err != nil
+}
+func (r *fakeRules) CheckOpen(context.Context, access.Requester, string, digest.Digest) error {
+	return r.err
+}
 
 func (r *fakeRules) CheckRelease(string) images.Approve {
 	return func(context.Context, ledger.AuthorID, string, digest.Digest, ...digest.Digest) (*ledger.Reason, error) {
@@ -160,7 +164,7 @@ func (s *fakeSources) PullReleased(ctx context.Context, req transfers.PullReques
 	return transfers.Pulled{}, s.deliver("release", req.Target, req.Approve(ctx, image.Descriptor{}))
 }
 
-func (s *fakeSources) PullUpstream(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error) {
+func (s *fakeSources) PullUpstream(ctx context.Context, _ access.Requester, req transfers.PullRequest) (transfers.Pulled, error) {
 	return transfers.Pulled{}, s.deliver("registry", req.Target, req.Approve(ctx, image.Descriptor{}))
 }
 
@@ -171,11 +175,13 @@ func (s *fakeSources) OpenReleased(
 	return nil, s.deliver("release", repo, nil)
 }
 
-func (s *fakeSources) DiscoverBlob(context.Context, string, digest.Digest) {}
+func (s *fakeSources) DiscoverBlob(context.Context, access.Requester, string, digest.Digest) {}
 
-func (*fakeSources) CheckAccess(context.Context, string, digest.Digest) error { return nil }
+func (*fakeSources) CheckAccess(context.Context, access.Requester, string, digest.Digest) error {
+	return nil
+}
 
-func (s *fakeSources) OpenUpstream(_ context.Context, name string, _ digest.Digest) (transfers.Content, error) {
+func (s *fakeSources) OpenUpstream(_ context.Context, _ access.Requester, name string, _ digest.Digest) (transfers.Content, error) {
 	return nil, s.deliver("registry", name, nil)
 }
 

@@ -3,6 +3,7 @@ package pull
 import (
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -11,6 +12,8 @@ import (
 // Options control one pull or fetch. The zero value applies the user's trust rules, and does not look up which author
 // owns a domain in the image name.
 type Options struct {
+	// Requester is who asks, for Pull and Open. Fetches are always the node's own.
+	Requester access.Requester
 	// Interactive marks a request that a user waits for. An unknown domain in the name is looked up at once, and a
 	// fetch fails before the download if the image could not be loaded afterwards.
 	Interactive bool

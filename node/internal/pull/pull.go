@@ -21,7 +21,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -40,11 +39,11 @@ func (s *Service) pull(ctx context.Context, req transfers.PullRequest, opts Opti
 	if b := s.blockOfName(req.Target); b != nil {
 		return transfers.Pulled{}, b.Refusal(req.Target)
 	}
-	if check, ok := s.rules(opts).CheckPull(req.Target); ok {
+	if check, ok := s.rules(opts).CheckPull(opts.Requester, req.Target); ok {
 		req.Approver = check
 	}
 	if s.deps.Mirror.IsThirdParty(req.Target) {
-		return s.deps.Mirror.PullUpstream(ctx, req)
+		return s.deps.Mirror.PullUpstream(ctx, opts.Requester, req)
 	}
 	return s.deps.Releases.PullReleased(ctx, req)
 }
@@ -63,23 +62,23 @@ func (s *Service) Open(ctx context.Context, blob Blob, opts Options) (transfers.
 	}
 	thirdParty := s.deps.Mirror.IsThirdParty(blob.Name)
 	if thirdParty {
-		s.deps.Mirror.DiscoverBlob(ctx, blob.Name, blob.Digest) // the rules need the blob's manifest
+		s.deps.Mirror.DiscoverBlob(ctx, opts.Requester, blob.Name, blob.Digest) // the rules need the blob's manifest
 		// The rules may need the client's login too, to read signatures.
-		if err := s.deps.Mirror.CheckAccess(ctx, blob.Name, blob.Digest); err != nil {
+		if err := s.deps.Mirror.CheckAccess(ctx, opts.Requester, blob.Name, blob.Digest); err != nil {
 			return nil, err
 		}
 	}
-	if err := s.rules(opts).CheckOpen(ctx, blob.Name, blob.Digest); err != nil {
+	if err := s.rules(opts).CheckOpen(ctx, opts.Requester, blob.Name, blob.Digest); err != nil {
 		return nil, err
 	}
 	if thirdParty {
-		return s.deps.Mirror.OpenUpstream(ctx, blob.Name, blob.Digest)
+		return s.deps.Mirror.OpenUpstream(ctx, opts.Requester, blob.Name, blob.Digest)
 	}
 	repo, err := s.repository(blob)
 	if err != nil {
 		return nil, err
 	}
-	return s.deps.Releases.OpenReleased(ctx, access.As(access.Local), repo, blob.Digest, blob.Peek)
+	return s.deps.Releases.OpenReleased(ctx, opts.Requester, repo, blob.Digest, blob.Peek)
 }
 
 // Fetch downloads and verifies an image, and loads or exports it if req says so.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
@@ -35,6 +36,6 @@ func (s *Service) rules(opts Options) Rules {
 // noRules accepts every image.
 type noRules struct{}
 
-func (noRules) CheckPull(string) (transfers.Approver, bool)            { return nil, false }
-func (noRules) CheckOpen(context.Context, string, digest.Digest) error { return nil }
-func (noRules) CheckRelease(string) images.Approve                     { return images.ApproveAll }
+func (noRules) CheckPull(access.Requester, string) (transfers.Approver, bool)            { return nil, false }
+func (noRules) CheckOpen(context.Context, access.Requester, string, digest.Digest) error { return nil }
+func (noRules) CheckRelease(string) images.Approve                                       { return images.ApproveAll }

@@ -62,8 +62,8 @@ type Blocks interface {
 
 // Rules is the user's trust policy. It is implemented by trustpolicy.Approver.
 type Rules interface {
-	CheckPull(target string) (check transfers.Approver, ok bool)
-	CheckOpen(ctx context.Context, name string, d digest.Digest) error
+	CheckPull(who access.Requester, target string) (check transfers.Approver, ok bool)
+	CheckOpen(ctx context.Context, who access.Requester, name string, d digest.Digest) error
 	CheckRelease(target string) images.Approve
 }
 
@@ -79,10 +79,10 @@ type Releases interface {
 // A Mirror serves the manifests and blobs of other registries' images as a client requests them. See [mirror.Puller].
 type Mirror interface {
 	IsThirdParty(name string) bool
-	PullUpstream(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error)
-	CheckAccess(ctx context.Context, name string, d digest.Digest) error
-	DiscoverBlob(ctx context.Context, name string, d digest.Digest)
-	OpenUpstream(ctx context.Context, name string, d digest.Digest) (transfers.Content, error)
+	PullUpstream(ctx context.Context, who access.Requester, req transfers.PullRequest) (transfers.Pulled, error)
+	CheckAccess(ctx context.Context, who access.Requester, name string, d digest.Digest) error
+	DiscoverBlob(ctx context.Context, who access.Requester, name string, d digest.Digest)
+	OpenUpstream(ctx context.Context, who access.Requester, name string, d digest.Digest) (transfers.Content, error)
 }
 
 // Shares downloads whole images that come from other registries. See [mirror.Sharer].

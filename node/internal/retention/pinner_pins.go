@@ -13,6 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
@@ -246,7 +247,8 @@ func (pn *Pinner) pinUpstream(ctx context.Context, rec pinRecord, req PinRequest
 		return rec, fmt.Errorf("%w: %s was not pulled", errdefs.ErrNotFound, req.Target)
 	}
 	peek := transfers.PullRequest{Target: req.Target, Client: transfers.SelfClient, Peek: true}
-	got, err := pn.deps.Pulls.Pull(ctx, peek, pull.Options{SkipRules: pull.StoreOnly})
+	opts := pull.Options{Requester: access.As(access.Local), SkipRules: pull.StoreOnly}
+	got, err := pn.deps.Pulls.Pull(ctx, peek, opts)
 	if err != nil {
 		return rec, err
 	}

@@ -57,7 +57,7 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		Clock:        deps.Clock,
 		Pause:        deps.Pause,
 		Net:          deps.Net,
-		Upstream:     deps.Upstream,
+		Upstream:     s.Tags,
 		Site:         s.Tags,
 		Catalog:      s.Catalog,
 		Names:        s.Catalog,

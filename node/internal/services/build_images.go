@@ -2,7 +2,6 @@ package services
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/opencontainers/go-digest"
 
@@ -32,13 +31,11 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Transfers:   s.Transfers,
 		Seeder:      s.Seeder,
 		Grants:      s.Grants,
+		IsHere:      deps.IsHere,
 		LocalStatus: deps.LocalStatus,
 	}, s.Log)
 	if err != nil {
 		return err
-	}
-	if err := s.Site.LoadShared(); err != nil {
-		return fmt.Errorf("reading what neighbours may have: %w", err)
 	}
 	s.HolderFinder = mirror.NewHolderFinder(mirror.HolderFinderDeps{
 		Index:     deps.Index,
@@ -60,7 +57,8 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Net:          deps.Net,
 		Swarm:        deps.Swarm,
 		Pause:        deps.Pause,
-		Upstream:     deps.Upstream,
+		Registries:   deps.Registries,
+		ServesOthers: cfg.ServesOthers,
 		Peers:        s.Peers,
 		Transfers:    s.Transfers,
 		Catalog:      s.Catalog,
@@ -72,32 +70,34 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Access:       s.Access,
 		Restricted:   s.Restricted,
 	}, s.Log)
+	if err := s.Puller.Migrate(cfg.WasStrict); err != nil { // a full disk must not stop the node
+		s.Log.Warn("cannot convert the cache of an earlier version; the next start tries again", "err", err)
+	}
 	s.Tags = s.Puller.Tags()
 	s.Sharer = mirror.NewSharer(mirror.SharerDeps{
-		Me:        deps.Me,
-		Store:     deps.Store,
-		Blobs:     deps.Blobs,
-		Layers:    s.Layers,
-		Ledger:    deps.Ledger,
-		Clock:     deps.Clock,
-		Net:       deps.Net,
-		Upstream:  deps.Upstream,
-		Transfers: s.Transfers,
-		Catalog:   s.Catalog,
-		Signer:    s.Signer,
-		Seeder:    s.Seeder,
-		Fetcher:   s.Fetcher,
-		Publisher: s.Publisher,
-		Grants:    s.Grants,
-		Puller:    s.Puller,
+		Me:         deps.Me,
+		Store:      deps.Store,
+		Blobs:      deps.Blobs,
+		Layers:     s.Layers,
+		Ledger:     deps.Ledger,
+		Clock:      deps.Clock,
+		Net:        deps.Net,
+		Registries: deps.Registries,
+		Transfers:  s.Transfers,
+		Catalog:    s.Catalog,
+		Signer:     s.Signer,
+		Seeder:     s.Seeder,
+		Fetcher:    s.Fetcher,
+		Publisher:  s.Publisher,
+		Grants:     s.Grants,
+		Puller:     s.Puller,
 	}, s.Log)
-	registry, _ := deps.Upstream.(mirror.Registry) // without it, registries are not searched for signatures
 	s.SignatureFinder = mirror.NewSignatureFinder(mirror.SignatureFinderDeps{
-		Store:     deps.Store,
-		Clock:     deps.Clock,
-		Registry:  registry,
-		Transfers: s.Transfers,
-		Site:      s.Site,
+		Store:      deps.Store,
+		Clock:      deps.Clock,
+		Registries: deps.Registries,
+		Transfers:  s.Transfers,
+		Site:       s.Site,
 	}, s.Log)
 	return nil
 }
@@ -119,8 +119,10 @@ func (s *Services) buildTrustPolicy(cfg Config, deps Deps) error {
 		Signatures:   s.SignatureFinder,
 		IsThirdParty: s.Puller.IsThirdParty,
 		OpenUpstream: s.Puller.OpenUpstream,
-		OpenReleased: func(ctx context.Context, name string, d digest.Digest) (transfers.Content, error) {
-			return s.Fetcher.OpenReleased(ctx, access.As(access.Local), name, d, false)
+		OpenReleased: func(
+			ctx context.Context, who access.Requester, name string, d digest.Digest,
+		) (transfers.Content, error) {
+			return s.Fetcher.OpenReleased(ctx, who, name, d, false)
 		},
 		ReleasedSignatures: mirror.NewReleasedSignatures(mirror.ReleasedSignaturesDeps{
 			Catalog: s.Catalog,

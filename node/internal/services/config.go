@@ -3,9 +3,9 @@ package services
 import (
 	"context"
 
-	"github.com/opencontainers/go-digest"
-
 	"github.com/libp2p/go-libp2p/core/crypto"
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/sockets"
@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/actions"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/claims"
@@ -50,8 +51,10 @@ type Config struct {
 	JournalCopies journalcopies.Config
 	// LogBudget is the disk space for strangers' logs, in bytes. Zero means no budget.
 	LogBudget int64
-	// CheckAccess means that the node may hold private blobs which only some of its clients may read.
-	CheckAccess bool
+	// WasStrict means that with these settings, versions without origins checked even local clients.
+	WasStrict bool
+	// ServesOthers means that guests or machines without a node pull from the cache.
+	ServesOthers bool
 	// FullIndex makes this node answer other nodes' searches.
 	FullIndex bool
 	// NoRemoteSearch keeps this node from sending searches to index nodes.
@@ -81,8 +84,10 @@ type Deps struct {
 	Net         peers.Network
 	Swarm       images.Swarm
 	SiteNetwork mirror.SiteNetwork
+	IsHere      func(peer.ID) bool // reports whether a peer runs on this machine; may be nil
 	Copies      identity.Copies
-	Upstream    mirror.Upstream
+	Upstream    mirror.Upstream   // for the node's own questions
+	Registries  access.Registries // the same client, for the cache
 	Pause       peers.Pause
 
 	// Members, MemberHost and InviteAddresses are nil unless the network is private.

@@ -34,7 +34,6 @@ func (s *Services) Run(ctx context.Context, tasks ...Task) error {
 	s.stopRequests()
 	err := g.Wait()
 	s.Transfers.Flush()
-	s.Site.SaveShared()
 	return err
 }
 

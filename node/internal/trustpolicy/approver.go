@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/identity"
@@ -38,10 +39,10 @@ type ThirdPartyImages interface {
 type Signatures interface {
 	// CosignSignatures returns the signatures of image d in the repository name. An error means that the result is
 	// unknown.
-	CosignSignatures(ctx context.Context, name string, d digest.Digest) ([]cosign.Signature, error)
+	CosignSignatures(ctx context.Context, who access.Requester, name string, d digest.Digest) ([]cosign.Signature, error)
 	// CachedSignatures returns the locally stored cosign signatures of image d in the repository name. It does not use
 	// the network.
-	CachedSignatures(ctx context.Context, name string, d digest.Digest) ([]cosign.Signature, error)
+	CachedSignatures(ctx context.Context, who access.Requester, name string, d digest.Digest) ([]cosign.Signature, error)
 }
 
 // ApproverDeps are the dependencies of [Approver].
@@ -64,7 +65,9 @@ type ApproverDeps struct {
 	IsThirdParty func(name string) bool
 	// OpenUpstream and OpenReleased open blob d of an image in the repository name, HOST/REPO or AUTHOR-ID/REPO,
 	// without applying the rules.
-	OpenUpstream, OpenReleased func(ctx context.Context, name string, d digest.Digest) (transfers.Content, error)
+	OpenUpstream, OpenReleased func(
+		ctx context.Context, who access.Requester, name string, d digest.Digest,
+	) (transfers.Content, error)
 }
 
 // An Approver decides whether the user's rules allow an image. Without a policy file it allows every image.

@@ -81,7 +81,7 @@ func (ap *Approver) isRunnableBlob(ctx context.Context, u Use, blob image.Descri
 	if u.Outside != "" {
 		open, name = ap.deps.OpenUpstream, u.Outside
 	}
-	content, err := open(ctx, name, blob.Digest)
+	content, err := open(ctx, u.requester(), name, blob.Digest)
 	if err != nil {
 		return false, fmt.Errorf("opening attached blob %s: %w", blob.Digest, err)
 	}

@@ -9,12 +9,15 @@ import (
 
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/ledger/openpgp"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/people"
 )
 
 // A signatureLookup selects how cosign signatures are found: Signatures.CosignSignatures may use the network, and
 // Signatures.CachedSignatures does not.
-type signatureLookup func(Signatures, context.Context, string, digest.Digest) ([]cosign.Signature, error)
+type signatureLookup func(
+	Signatures, context.Context, access.Requester, string, digest.Digest,
+) ([]cosign.Signature, error)
 
 // cosignSignatures returns the cosign signatures by signers on the image u. If a lookup fails, it returns the error
 // together with the signatures that it did find.
@@ -35,7 +38,7 @@ func (ap *Approver) cosignSignatures(
 	}
 	for _, repository := range u.Repositories {
 		for _, d := range u.digests() {
-			found, lookupErr := lookup(source, ctx, repository, d)
+			found, lookupErr := lookup(source, ctx, u.requester(), repository, d)
 			if lookupErr != nil {
 				err = lookupErr
 			}

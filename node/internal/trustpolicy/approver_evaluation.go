@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -27,7 +28,16 @@ type Use struct {
 	// such names.
 	Domains []string
 
-	role string // the signer role, such as "qa", required by the rule being evaluated
+	role   string            // the signer role, such as "qa", required by the rule being evaluated
+	client *access.Requester // who pulls the image; nil for the node's own commands
+}
+
+// requester returns on whose behalf the rules read signatures and attachments.
+func (u Use) requester() access.Requester {
+	if u.client == nil {
+		return access.As(access.Local)
+	}
+	return *u.client
 }
 
 // repositories returns a Use with the canonical repository names of target. own is true for the user's own images, to

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
@@ -19,11 +20,12 @@ import (
 // CheckPull returns an Approver that applies the user's signature rules to a pull of target. The downloader calls it
 // before fetching any layer. ok is false if no rule applies. It is also false if target is invalid; the downloader
 // reports that error.
-func (ap *Approver) CheckPull(target string) (check transfers.Approver, ok bool) {
+func (ap *Approver) CheckPull(who access.Requester, target string) (check transfers.Approver, ok bool) {
 	u, own, err := ap.repositories(target)
 	if err != nil || own || !ap.hasRuleFor(u) {
 		return nil, false
 	}
+	u.client = &who
 	return &pullApprover{ap, target, u}, true
 }
 
@@ -87,11 +89,12 @@ func (ap *Approver) checkSigned(ctx context.Context, target string, u Use, d dig
 
 // CheckOpen returns an error if the user's signature rules forbid serving blob d from the repository name. A manifest
 // is checked as an image, because some clients request manifests as blobs.
-func (ap *Approver) CheckOpen(ctx context.Context, name string, d digest.Digest) error {
+func (ap *Approver) CheckOpen(ctx context.Context, who access.Requester, name string, d digest.Digest) error {
 	u, own, err := ap.repositories(name + "@" + d.String())
 	if err != nil || own || !ap.hasRuleFor(u) {
 		return nil //nolint:nilerr // the source reports an invalid name
 	}
+	u.client = &who
 	root, ok := ap.document(u, d)
 	if !ok {
 		return ap.checkBlob(ctx, name, u, d)

@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -123,7 +124,7 @@ func (vf *Verifier) releaseConfigs(ctx context.Context, rec index.Record, wanted
 	defer cancel()
 	name := string(rec.Author) + "/" + rec.Repo
 	req := transfers.PullRequest{Target: name + "@" + rec.Digest.String(), Peek: true}
-	opts := pull.Options{SkipRules: pull.InspectOnly}
+	opts := pull.Options{Requester: access.As(access.Local), SkipRules: pull.InspectOnly}
 	if _, err := vf.deps.Pulls.Pull(ctx, req, opts); err != nil {
 		return nil, err
 	}

@@ -1,0 +1,167 @@
+package access
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+// Versions without origins keep marks, which are keys without values:
+//
+//	open/sha256:…         any neighbour gets the blob
+//	inner/sha256:…        only members do
+//	login/HOST sha256:…   members with a permit for HOST do
+//
+// They inferred these marks, so old ones may be false. This version still writes them, for a downgrade.
+const (
+	publicMark   = "open/"
+	intranetMark = "inner/"
+	loginMark    = "login/"
+)
+
+// Those versions delete these keys as invalid. So a missing one shows that such a version has used the cache.
+const (
+	restrictedSentinel = restrictedKey + "-"
+	publicSentinel     = publicMark + "-"
+)
+
+// writeMarks makes the marks of blob d say no more than its origins do.
+func writeMarks(tx kv.Txn, d digest.Digest, origins []Origin) error {
+	isPublic, isForMembers := Decide(As(Guest), "", origins...) == Allow, false
+	var errs []error
+	for _, o := range origins {
+		isForMembers = isForMembers || !o.NeedsLogin() && o.Scope != Network
+		if o.NeedsLogin() && o.IsConfirmed() {
+			errs = append(errs, tx.Set(loginMark+hostOf(o.Repository)+" "+d.String(), nil))
+		}
+	}
+	return errors.Join(append(errs,
+		setIf(tx, isPublic, publicMark+d.String(), ""),
+		setIf(tx, isForMembers && !isPublic, intranetMark+d.String(), ""),
+	)...)
+}
+
+// pruneLoginMarks deletes some of the login marks whose blobs have no origin any more.
+func (s *Origins) pruneLoginMarks() error {
+	return s.records.Update(func(tx kv.Txn) error {
+		var errs []error
+		for _, key := range slices.Collect(kv.Keys(tx, loginMark, "")) {
+			if _, d, _ := strings.Cut(key, " "); len(errs) < originsPerTransaction && s.Of(digest.Digest(d)) == nil {
+				errs = append(errs, tx.Delete(loginMark+key))
+			}
+		}
+		return errors.Join(append(errs, tx.Err())...)
+	})
+}
+
+// An OldRepository describes a cached repository for [Origins.Migrate].
+type OldRepository struct {
+	Name       string          // canonical HOST/REPO
+	Blobs      []digest.Digest // the stored blobs that its manifests list
+	Restricted bool
+	HadLogin   bool // there is a sign that the node has or had a login for its registry
+}
+
+// NeedsMigration reports whether a version without origins may have used the cache since the last migration.
+func (s *Origins) NeedsMigration() bool {
+	return s.records.View(func(tx kv.Txn) error {
+		_, first := tx.Get(restrictedSentinel)
+		_, second := tx.Get(publicSentinel)
+		return errors.Join(first, second)
+	}) != nil
+}
+
+// Migrate gives local clients what the earlier version gave them, and everybody else no more than is certain.
+// wasStrict says whether that version demanded a mark even for local clients. After an error in writing, the result
+// counts until the node stops.
+func (s *Origins) Migrate(all []OldRepository, wasStrict bool) error {
+	old := oldCache{wasStrict: wasStrict}
+	if err := s.records.View(old.readMarks); err != nil {
+		return fmt.Errorf("reading the marks of an earlier version: %w", err)
+	}
+	listedBy := map[digest.Digest][]OldRepository{}
+	for _, r := range all {
+		old.wasStrict = old.wasStrict || r.Restricted
+		for _, d := range r.Blobs {
+			listedBy[d] = append(listedBy[d], r)
+		}
+	}
+	changed := maps.Clone(old.shared)
+	for d, repositories := range listedBy {
+		known := s.Of(d)
+		for _, r := range repositories {
+			if Decide(Requester{Role: Local, Approved: r.Restricted}, r.Name, known...) == Allow {
+				continue
+			}
+			o := old.originOf(d, r, repositories)
+			if len(known) > 0 { // the blob is known to be private, whatever the earlier version made of it
+				o.Scope = min(o.Scope, NodeLogin)
+			}
+			if s.insert(d, o) {
+				changed[d] = true
+			}
+		}
+	}
+	if err := s.save(slices.Collect(maps.Keys(changed))...); err != nil {
+		return err
+	}
+	return s.records.Update(func(tx kv.Txn) error {
+		return errors.Join(tx.Set(restrictedSentinel, nil), tx.Set(publicSentinel, nil))
+	})
+}
+
+// oldCache holds the marks of an earlier version.
+type oldCache struct {
+	wasStrict bool
+	shared    map[digest.Digest]bool
+	logins    map[string]bool // by "HOST DIGEST"
+}
+
+func (c *oldCache) readMarks(tx kv.Txn) error {
+	c.shared, c.logins = map[digest.Digest]bool{}, map[string]bool{}
+	for _, mark := range []string{publicMark, intranetMark} {
+		for d := range kv.Keys(tx, mark, "") {
+			c.shared[digest.Digest(d)] = true
+		}
+	}
+	for key := range kv.Keys(tx, loginMark, "") {
+		c.logins[key] = true
+	}
+	return tx.Err()
+}
+
+// originOf returns the origin that blob d gets for repository r, which is one of those that list it.
+func (c *oldCache) originOf(d digest.Digest, r OldRepository, listedBy []OldRepository) Origin {
+	o := Origin{Source: FromOldVersion, Scope: NodeLogin, Repository: r.Name}
+	if r.Restricted {
+		o.Scope = ClientLogin
+	}
+	var onSameHost int
+	var anyRestricted, anyLogin bool
+	for _, other := range listedBy {
+		anyRestricted, anyLogin = anyRestricted || other.Restricted, anyLogin || other.HadLogin
+		if o.isOnHostOf(other.Name) {
+			onSameHost++
+		}
+	}
+	switch {
+	case c.shared[d] && !anyLogin && !r.Restricted:
+		o.Scope = Intranet
+	case c.shared[d]:
+	case anyRestricted && !r.Restricted:
+		return Origin{}
+	case c.logins[hostOf(r.Name)+" "+d.String()]:
+		if onSameHost == 1 { // the mark does not name the repository
+			o.Source = FromRegistry
+		}
+	case c.wasStrict && len(listedBy) > 1, c.wasStrict && !r.HadLogin:
+		return Origin{}
+	}
+	return o
+}

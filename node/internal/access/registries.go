@@ -1,0 +1,62 @@
+package access
+
+import (
+	"context"
+	"io"
+	"iter"
+	"net/url"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// Registries is the node's client for other registries. It sends no request without naming whose credentials to use.
+type Registries interface {
+	// As returns a client that may send the credentials of id, and adds to trace what it really sent. trace may be nil.
+	As(id login.Identity, trace *login.Trace) Registry
+	// The other methods are those of [upstream.Client].
+	HasLogin(ref upstream.Ref) bool
+	IsInner(ctx context.Context, ref upstream.Ref) bool
+	IsPrivate(ref upstream.Ref) bool
+	Challenge(ref upstream.Ref) string
+}
+
+// A Registry sends requests with one identity. Its methods are those of [upstream.Client].
+type Registry interface {
+	Head(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
+	Manifest(ctx context.Context, ref upstream.Ref) (image.Descriptor, []byte, error)
+	Blob(ctx context.Context, ref upstream.Ref, d digest.Digest, from, to int64) (io.ReadCloser, error)
+	Document(ctx context.Context, ref upstream.Ref, d digest.Digest, limit int64) ([]byte, error)
+	CheckManifest(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
+	CheckBlob(ctx context.Context, ref upstream.Ref) error
+	Tags(ctx context.Context, ref upstream.Ref, query url.Values) (tags []string, next url.Values, err error)
+	Referrers(ctx context.Context, ref upstream.Ref, artifactType string) ([]image.Descriptor, error)
+	ReferrerPages(ctx context.Context, ref upstream.Ref, artifactType string) iter.Seq2[[]image.Descriptor, error]
+}
+
+// RegistriesOf returns c as Registries.
+func RegistriesOf(c *upstream.Client) Registries { return client{c} }
+
+type client struct{ *upstream.Client }
+
+func (c client) As(id login.Identity, trace *login.Trace) Registry { return c.Client.As(id, trace) }
+
+// OriginOf returns the origin of bytes that ref's repository has returned for requests which carried sent.
+func OriginOf(ctx context.Context, r Registries, ref upstream.Ref, sent login.Sent) Origin {
+	o := Origin{Source: FromRegistry, Scope: Public, Repository: ref.Repository()}
+	if sent&login.SentElsewhere != 0 {
+		o.Source = FromRedirect
+	}
+	switch {
+	case sent&login.SentClient != 0:
+		o.Scope = ClientLogin
+	case sent != 0:
+		o.Scope = NodeLogin
+	case r.IsInner(context.WithoutCancel(ctx), ref): // a canceled lookup would look like a public address
+		o.Scope = Intranet
+	}
+	return o
+}

@@ -1,0 +1,206 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// In this file, ref names a blob by its digest and by the repository through which it is requested.
+
+const (
+	// maxProofs limits the proofs that run at once, and proofLinger how long one continues without a waiting client.
+	maxProofs   = 256
+	proofLinger = time.Minute
+	// commitWait is how long a proof waits for a download that has stored its blob, but not yet its origin.
+	commitWait = time.Second
+)
+
+var (
+	errNoSample      = errors.New("only a whole download can prove this blob")
+	errProofMismatch = errors.New("the registry's data differs from the stored blob")
+)
+
+// mayRead reports whether who may read the stored blob d through ref's repository without any proof.
+func (p *Puller) mayRead(ctx context.Context, who access.Requester, ref upstream.Ref, d digest.Digest) bool {
+	return p.gate.Allows(ctx, who, ref.Repository(), d)
+}
+
+// openStored opens a layer or config that this node or containerd has, after a proof if the gate asks for one.
+func (p *Puller) openStored(
+	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
+) (*os.File, error) {
+	if !p.hasLayer(blob) || p.gate.Decide(ctx, who, ref.Repository(), blob.Digest) == access.Prove {
+		who = p.proveLayer(ctx, who, ref, blob)
+	}
+	return p.gate.Open(ctx, who, ref.Repository(), blob.Digest)
+}
+
+// proveLayer tries the quick proofs for a layer or config, the cheapest first. It returns who, perhaps approved.
+func (p *Puller) proveLayer(
+	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
+) access.Requester {
+	p.awaitCommit(ctx, blob.Digest)
+	isProven := func() bool { return p.hasLayer(blob) && p.mayRead(ctx, who, ref, blob.Digest) }
+	if who = p.approveStored(ctx, who, ref, access.ReadBlob); isProven() {
+		return who
+	}
+	err := upstream.ErrUnreachable
+	if !p.isUnreachable(ref) {
+		err = p.shareProof(ctx, who, ref, func(ctx context.Context) error { return p.proveBySample(ctx, who, ref, blob) })
+	}
+	if err != nil {
+		p.log.Debug("a registry does not prove a stored blob", "ref", ref, "err", err)
+	}
+	if err != nil && !isRefusal(err) && p.hasLayer(blob) {
+		p.addOrigin(blob.Digest, p.deps.Site.originAtMembers(ctx, blob, p.termsFor(who, ref, blob)))
+	}
+	return p.approveStored(ctx, who, ref, access.ReadBlob)
+}
+
+func (p *Puller) awaitCommit(ctx context.Context, d digest.Digest) {
+	ctx, cancel := context.WithTimeout(ctx, commitWait)
+	defer cancel()
+	if unlock, err := p.deps.Transfers.BlobLock.Lock(ctx, d.String()); err == nil {
+		unlock()
+	}
+}
+
+// shareProof runs prove once for all who wait with the same credentials.
+func (p *Puller) shareProof(
+	ctx context.Context, who access.Requester, ref upstream.Ref, prove func(context.Context) error,
+) error {
+	task, leave, err := p.startProof(ref.String()+who.Identity().Key(), prove)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	select {
+	case <-task.Done:
+		return task.Err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+func (p *Puller) startProof(key string, prove func(context.Context) error) (*transfers.Task[any], func(), error) {
+	return p.proofs.Join(key, func() any { return nil },
+		func(ctx context.Context, _ *transfers.Task[any]) error { return prove(ctx) })
+}
+
+// approve asks ref's registry to approve who, if that would let who read a blob with these origins.
+func (p *Puller) approve(
+	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind, origins ...access.Origin,
+) access.Requester {
+	if access.Decide(who, ref.Repository(), origins...) == access.Prove &&
+		access.Decide(who.WithApproval(), ref.Repository(), origins...) == access.Allow && p.hasCredentials(who, ref) {
+		_, err := p.deps.Access.Approve(ctx, who, ref, kind)
+		who.Approved = err == nil
+	}
+	return who
+}
+
+// approveStored is approve for a stored blob. An approval of the node's own login is saved, for outages.
+func (p *Puller) approveStored(
+	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind,
+) access.Requester {
+	origins := p.origins.Of(ref.Digest)
+	now := p.approve(ctx, who, ref, kind, origins...)
+	if o := loginOrigin(who, ref); now.Approved && !who.Approved && o.Scope == access.NodeLogin {
+		p.addOrigin(ref.Digest, o)
+	}
+	return now
+}
+
+// loginOrigin returns the origin of bytes that ref's repository sends for who's credentials.
+func loginOrigin(who access.Requester, ref upstream.Ref) access.Origin {
+	o := access.Origin{Source: access.FromRegistry, Scope: access.NodeLogin, Repository: ref.Repository()}
+	if who.Login.IsFor(o.Repository) {
+		o.Scope = access.ClientLogin
+	}
+	return o
+}
+
+// proveBySample compares a sample from ref's registry with the layer or config that this node or containerd has.
+func (p *Puller) proveBySample(
+	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
+) error {
+	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
+	defer cancel()
+	if blob.Size < minSampledSize {
+		return p.proveByDownload(ctx, who, ref, blob)
+	}
+	f, size, ok := openForSample(p.deps.Layers, blob.Digest)
+	if !ok {
+		return errNoSample
+	}
+	defer f.Close()
+	s, err := p.takeSample(ctx, who, ref, blob)
+	if err != nil {
+		return err
+	}
+	if size != blob.Size || !s.matches(f, size) {
+		return errProofMismatch
+	}
+	if !p.hasLayer(blob) {
+		err = p.deps.Layers.Link(blob.Digest, size)
+	}
+	p.addOrigin(blob.Digest, s.origin)
+	return err
+}
+
+// proveByDownload reads all of a stored layer or config from ref's registry, which adds an origin.
+func (p *Puller) proveByDownload(
+	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
+) error {
+	r := p.openPassthrough(ctx, who, ref, blob, 0, nil)
+	_, err := io.Copy(io.Discard, r)
+	return errors.Join(err, r.Close())
+}
+
+// confirmDocument tries the proofs for a stored manifest or index that need no download, because registries count
+// those. It returns who, perhaps approved, and whether it may read the document now.
+func (p *Puller) confirmDocument(ctx context.Context, who access.Requester, ref upstream.Ref) (access.Requester, bool) {
+	if p.mayRead(ctx, who, ref, ref.Digest) {
+		return who, true
+	}
+	if p.isUnreachable(ref) {
+		return who, false
+	}
+	if who = p.approveStored(ctx, who, ref, access.ReadManifest); !who.Approved {
+		_ = p.confirmOpen(ctx, ref) // the download that follows reports the error
+	}
+	return who, p.mayRead(ctx, who, ref, ref.Digest)
+}
+
+// confirmOpen makes a stored manifest or index public if its repository offers it without credentials. That word counts
+// only from a repository that has sent the document, or from Docker Hub, whose users cannot make up answers.
+func (p *Puller) confirmOpen(ctx context.Context, ref upstream.Ref) error {
+	hasSent := func(o access.Origin) bool { return o.IsConfirmed() && o.Repository == ref.Repository() }
+	if hostOf(ref) != "docker.io" && !slices.ContainsFunc(p.origins.Of(ref.Digest), hasSent) {
+		return errNoSample
+	}
+	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), sampleTimeout)
+	defer cancel()
+	_, err := p.checkOpen(ctx, ref)
+	if err == nil {
+		p.addOrigin(ref.Digest, access.OriginOf(ctx, p.deps.Registries, ref, 0))
+	}
+	return err
+}
+
+func (p *Puller) addOrigin(d digest.Digest, o access.Origin) {
+	if err := p.origins.Add(d, o); err != nil {
+		p.log.Warn("cannot save where a blob came from; it will need a proof after a restart", "err", err)
+	}
+}

@@ -1,0 +1,195 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// Neighbours and guests cannot make the node ask a registry, and in an outage nobody can. So the node proves stored
+// blobs ahead of their requests.
+
+const (
+	// proofRetry is the least time between two background proofs of a blob that its registry has answered.
+	proofRetry = time.Hour
+	// upkeepInterval is how often Run looks for work, and proofPause its pause between two images.
+	upkeepInterval = time.Minute
+	proofPause     = 100 * time.Millisecond
+	// pruneInterval is how often the origins of deleted blobs are forgotten.
+	pruneInterval = time.Hour
+)
+
+// Run does periodic upkeep until ctx ends. It proves the blobs that came from earlier versions or mere neighbours, and
+// deletes expired records.
+func (p *Puller) Run(ctx context.Context) {
+	var pruned time.Time
+	// The first round assumes a neighbour, because none has connected yet.
+	for audience := p.audience(true); ctx.Err() == nil; audience = p.audience(p.deps.Site.hasMereNeighbours()) {
+		p.proveHearsay(ctx, audience)
+		if !retry.Sleep(ctx, upkeepInterval) {
+			return
+		}
+		p.prunePermits()
+		if time.Since(pruned) >= pruneInterval {
+			pruned = time.Now()
+			p.pruneOrigins()
+		}
+	}
+}
+
+// audience returns the least trusted requester that may ask this node for public images.
+func (p *Puller) audience(hasMereNeighbours bool) access.Requester {
+	switch {
+	case p.deps.ServesOthers:
+		return access.As(access.Guest)
+	case hasMereNeighbours:
+		return access.Requester{Role: access.Neighbour, SameMachine: true}
+	}
+	return access.As(access.User) // gets what a member without a permit does
+}
+
+// proveHearsay proves the images with blobs that may be public, but are withheld from audience.
+func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) {
+	repositories := map[string]bool{}
+	for _, origins := range p.origins.All() {
+		for _, o := range origins {
+			isHearsay := o.Source == access.FromOldVersion || o.Source == access.FromNeighbour
+			if isHearsay && access.Decide(audience, o.Repository, origins...) != access.Allow {
+				repositories[o.Repository] = true
+			}
+		}
+	}
+	if len(repositories) == 0 {
+		return
+	}
+	all, _ := p.pulledImages() // the next round tries again
+	for _, a := range all {
+		ref, err := upstream.ParseRef(a.name)
+		if err != nil || !repositories[ref.Repository()] || p.isKnownPrivate(ref) {
+			continue
+		}
+		if err := p.proveAll(ctx, audience, ref, a.Root); err != nil && !isRefusal(err) {
+			delete(repositories, ref.Repository())
+		}
+		if !retry.Sleep(ctx, proofPause) {
+			return
+		}
+	}
+}
+
+// proveLater starts proofs for a blob that who has pulled, and for the stored layers that it lists. Clients skip the
+// layers that they have, and may need them in an outage.
+func (p *Puller) proveLater(who access.Requester, ref upstream.Ref, blob image.Descriptor) {
+	ref.Tag, ref.Digest = "", blob.Digest
+	if p.deps.Registries == nil || p.deps.Restricted.Has(ref) {
+		return
+	}
+	_, leave, err := p.startProof(ref.String(), func(ctx context.Context) error {
+		if isDocument(blob) || p.isInOpenImage(ctx, ref) {
+			_ = p.proveAll(ctx, p.audience(p.deps.Site.hasMereNeighbours()), ref, blob) // the next pull tries again
+		}
+		if who.Role == access.Local && !who.Login.IsFor(ref.Repository()) && !p.isOpenIn(ref, blob.Digest) {
+			_ = p.proveAll(ctx, who, ref, blob)
+		}
+		return nil
+	})
+	if err == nil {
+		leave()
+	}
+}
+
+func (p *Puller) isInOpenImage(ctx context.Context, ref upstream.Ref) bool {
+	return slices.ContainsFunc(p.deps.Grants.ManifestsWith(ref.Name(), ref.Digest), func(m image.Descriptor) bool {
+		return p.mayRead(ctx, access.As(access.User), ref, m.Digest)
+	})
+}
+
+// proveAll proves root for who, and then the stored layers and config that it lists.
+func (p *Puller) proveAll(ctx context.Context, who access.Requester, ref upstream.Ref, root image.Descriptor) error {
+	if err := p.proveOnce(ctx, who, ref, root); err != nil || !image.IsManifest(root.MediaType) {
+		return err
+	}
+	for _, blob := range p.listedBy(root) {
+		if err := p.proveOnce(ctx, who, ref, blob); err != nil && !isRefusal(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// proveOnce gives a stored blob an origin that allows who, unless it has one, or the registry has lately refused.
+func (p *Puller) proveOnce(ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor) error {
+	isProven := func() bool { return access.Decide(who, ref.Repository(), p.origins.Of(blob.Digest)...) == access.Allow }
+	if isProven() {
+		return nil
+	}
+	if size, err := p.deps.Layers.Stat(blob.Digest); err != nil || size != blob.Size {
+		return nil //nolint:nilerr // a download records its own origin
+	}
+	ref.Digest = blob.Digest
+	key, now := ref.String()+who.Identity().Key(), p.deps.Clock.Now()
+	if at, ok := p.failedProofs.Get(key); ok && now.Sub(at).Abs() < proofRetry ||
+		!who.Identity().Node && p.isKnownPrivate(ref) {
+		return upstream.ErrDenied
+	}
+	if p.isUnreachable(ref) {
+		return upstream.ErrUnreachable
+	}
+	p.awaitCommit(ctx, blob.Digest)
+	if p.approveStored(ctx, who, ref, accessKind(blob)); isProven() {
+		return nil
+	}
+	err := p.proveWithRegistry(ctx, who, ref, blob)
+	if !isProven() && (err == nil || isRefusal(err) || errors.Is(err, errProofMismatch)) {
+		p.failedProofs.Set(key, now)
+		return upstream.ErrDenied
+	}
+	return err
+}
+
+func (p *Puller) proveWithRegistry(
+	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
+) error {
+	if isDocument(blob) {
+		if err := p.confirmOpen(ctx, ref); !errors.Is(err, errNoSample) {
+			return err
+		}
+		doc, err := p.requestDocument(upstream.Promptly(ctx), who, ref)
+		p.addOrigin(blob.Digest, doc.origin)
+		return err
+	}
+	err := p.shareProof(ctx, who, ref, func(ctx context.Context) error { return p.proveBySample(ctx, who, ref, blob) })
+	if errors.Is(err, errNoSample) {
+		return p.proveByDownload(ctx, who, ref, blob)
+	}
+	return err
+}
+
+// pruneOrigins forgets the origins of blobs that have no file any more.
+func (p *Puller) pruneOrigins() {
+	err := p.origins.Prune(func(d digest.Digest, forget func()) {
+		unlock, ok := p.deps.Transfers.BlobLock.TryLock(d.String())
+		if !ok {
+			return
+		}
+		defer unlock()
+		_, partialErr := os.Stat(p.deps.Blobs.Partial(d))
+		if _, err := p.deps.Layers.Stat(d); errdefs.IsNotFound(err) && errors.Is(partialErr, fs.ErrNotExist) {
+			forget()
+		}
+	})
+	if err != nil {
+		p.log.Warn("cannot forget the origins of deleted blobs", "err", err)
+	}
+}

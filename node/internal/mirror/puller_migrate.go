@@ -1,0 +1,91 @@
+package mirror
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// Migrate gives origins to the blobs that a version without origins has cached. See [access.Origins.Migrate].
+func (p *Puller) Migrate(wasStrict bool) error {
+	if p.deps.Registries == nil || !p.origins.NeedsMigration() { // offline, the node's logins are unknown
+		return nil
+	}
+	images, err := p.pulledImages()
+	if err != nil {
+		return err
+	}
+	hadLogin, err := p.hostsWithOldLogins()
+	if err != nil {
+		return err
+	}
+	roots := map[upstream.Ref][]image.Descriptor{}
+	for _, a := range images {
+		if ref, err := upstream.ParseRef(a.name); err == nil {
+			ref.Host, ref.Repo, _ = strings.Cut(ref.Repository(), "/")
+			roots[ref] = append(roots[ref], a.Root)
+		}
+	}
+	var all []access.OldRepository
+	for ref := range roots {
+		all = append(all, access.OldRepository{
+			Name:       ref.Repository(),
+			Blobs:      p.storedBelow(roots[ref]),
+			Restricted: p.deps.Restricted.Has(ref),
+			HadLogin:   hadLogin[ref.Host] || p.deps.Registries.HasLogin(ref),
+		})
+	}
+	err = p.origins.Migrate(all, wasStrict)
+	const recordsPerTransaction = 500
+	for some := range slices.Chunk(images, recordsPerTransaction) {
+		if err == nil {
+			err = p.rewrite(some...) // drops their marks, which a downgrade would believe
+		}
+	}
+	return err
+}
+
+// hostsWithOldLogins returns the registries of records that earlier versions wrote only if the node had a login.
+func (p *Puller) hostsWithOldLogins() (map[string]bool, error) {
+	hosts := map[string]bool{}
+	add := func(key string) {
+		name, _, _ := strings.Cut(key, "@")
+		if ref, err := upstream.ParseRef(name); err == nil && !p.deps.Restricted.Has(ref) {
+			hosts[hostOf(ref)] = true
+		}
+	}
+	return hosts, p.deps.Store.Upstream().View(func(tx kv.Txn) error {
+		for key := range kv.Keys(tx, permitKey, "") {
+			add(key)
+		}
+		for key, b := range tx.Each(ImageKey, "") {
+			if bytes.Contains(b, []byte(`"open":false`)) {
+				add(key)
+			}
+		}
+		return tx.Err()
+	})
+}
+
+// storedBelow returns the stored blobs among roots and all that they list.
+func (p *Puller) storedBelow(roots []image.Descriptor) (stored []digest.Digest) {
+	seen := map[digest.Digest]bool{}
+	for next := slices.Clone(roots); len(next) > 0; next = next[1:] {
+		d := next[0]
+		if seen[d.Digest] {
+			continue
+		}
+		seen[d.Digest] = true
+		if _, err := p.deps.Layers.Stat(d.Digest); err == nil {
+			stored, next = append(stored, d.Digest), append(next, p.listedBy(d)...)
+		}
+	}
+	return stored
+}

@@ -1,0 +1,209 @@
+package mirror
+
+import (
+	"context"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+const (
+	// privateTTL is how long a repository that refused an anonymous request is asked only with credentials, on behalf
+	// of those who have some.
+	privateTTL = time.Hour
+	// openCheckWait is how long a pull waits to learn whether a manifest is public.
+	openCheckWait = time.Second
+	// maxHints limits each cache of what registries answered.
+	maxHints = 10_000
+)
+
+// hasCredentials reports whether requests to ref's registry on behalf of who may carry credentials.
+func (p *Puller) hasCredentials(who access.Requester, ref upstream.Ref) bool {
+	return who.Login.IsFor(ref.Repository()) || who.Identity().Node && p.hasLogin(ref)
+}
+
+func (p *Puller) hasLogin(ref upstream.Ref) bool {
+	return p.deps.Registries != nil && p.deps.Registries.HasLogin(ref)
+}
+
+// identities returns the identities with which to ask ref's registry on behalf of who, in turn. A client's login comes
+// last, because what it fetches is shared least.
+func (p *Puller) identities(who access.Requester, ref upstream.Ref) []login.Identity {
+	if who.Login.IsFor(ref.Repository()) && !p.deps.Restricted.Has(ref) {
+		return []login.Identity{{Node: true}, who.Identity()}
+	}
+	return []login.Identity{who.Identity()}
+}
+
+// ask calls send with each identity, until ref's registry neither refuses nor limits it. It returns what the successful
+// request has sent.
+func (p *Puller) ask(
+	ctx context.Context, ids []login.Identity, ref upstream.Ref, send func(context.Context, access.Registry) error,
+) (sent login.Sent, err error) {
+	if p.deps.Registries == nil {
+		return 0, errdefs.ErrOffline
+	}
+	for i, id := range ids {
+		ctx := ctx
+		if i < len(ids)-1 {
+			ctx = upstream.Promptly(ctx)
+		}
+		var trace login.Trace
+		err = send(ctx, p.deps.Registries.As(id, &trace))
+		if sent = trace.Sent(); sent&login.SentToMirror != 0 {
+			p.mirrorLogins.Set(hostOf(ref), true)
+		}
+		if !id.Node && upstream.IsAccessDenied(err) {
+			p.refusedAnonymous.Set(ref.Repository(), p.deps.Clock.Now())
+		}
+		if !isPermanent(err) {
+			break
+		}
+	}
+	return sent, err
+}
+
+// isKnownPrivate reports whether ref's repository is expected to refuse anonymous requests. It only saves requests.
+func (p *Puller) isKnownPrivate(ref upstream.Ref) bool {
+	at, ok := p.refusedAnonymous.Get(ref.Repository())
+	return ok && p.deps.Clock.Now().Sub(at).Abs() < privateTTL || p.deps.Restricted.Has(ref)
+}
+
+// isOpenIn reports whether ref's repository has served blob d without credentials, as far as this node knows.
+func (p *Puller) isOpenIn(ref upstream.Ref, d digest.Digest) bool {
+	return slices.ContainsFunc(p.origins.Of(d), func(o access.Origin) bool {
+		return !o.NeedsLogin() && o.Repository == ref.Repository()
+	})
+}
+
+// expectsLogin reports whether who's download of the layer or config d will probably need credentials. It goes by the
+// manifests that list d, so it only chooses whom to ask first.
+func (p *Puller) expectsLogin(who access.Requester, ref upstream.Ref, d digest.Digest) bool {
+	if !who.Identity().Node {
+		return false
+	}
+	isOpen, isRedirected := false, false
+	for _, m := range p.deps.Grants.ManifestsWith(ref.Name(), d) {
+		isOpen = isOpen || p.isOpenIn(ref, m.Digest)
+		for _, o := range p.origins.Of(m.Digest) {
+			isRedirected = isRedirected || o.Source == access.FromRedirect && o.Repository == ref.Repository()
+		}
+	}
+	if !p.hasCredentials(who, ref) {
+		return isRedirected && !isOpen
+	}
+	mirrorNeedsLogin, _ := p.mirrorLogins.Get(hostOf(ref))
+	return !isOpen || mirrorNeedsLogin || p.isKnownPrivate(ref)
+}
+
+// requestBlob requests a range of blob d from ref's registry on behalf of who. The layers of a public image are
+// requested without credentials, so that neighbours may have them. Registries count only manifests against that.
+func (p *Puller) requestBlob(
+	ctx context.Context, who access.Requester, ref upstream.Ref, d digest.Digest, from, to int64,
+) (body io.ReadCloser, origin access.Origin, err error) {
+	ids := p.identities(who, ref)
+	if who.Identity().Node && p.hasLogin(ref) && !p.expectsLogin(who, ref, d) {
+		ids = slices.Insert(ids, 0, login.Identity{})
+	}
+	sent, err := p.ask(ctx, ids, ref, func(ctx context.Context, r access.Registry) (err error) {
+		body, err = r.Blob(ctx, ref, d, from, to)
+		return err
+	})
+	if p.usesNodePermits(who, ref) {
+		if err := p.recordBlobAccess(ref, d, err); err != nil {
+			p.log.Warn("cannot save the result of a registry access check", "ref", ref, "err", err)
+		}
+	}
+	if err != nil {
+		return nil, origin, err
+	}
+	return body, access.OriginOf(ctx, p.deps.Registries, ref, sent), nil
+}
+
+// A fetchedDocument is a verified manifest or index that is not stored yet.
+type fetchedDocument struct {
+	image.Descriptor
+	data   []byte
+	origin access.Origin
+}
+
+// requestDocument downloads a manifest or index from ref's registry on behalf of who.
+func (p *Puller) requestDocument(
+	ctx context.Context, who access.Requester, ref upstream.Ref,
+) (doc fetchedDocument, err error) {
+	sent, err := p.ask(ctx, p.identities(who, ref), ref, func(ctx context.Context, r access.Registry) (err error) {
+		doc.Descriptor, doc.data, err = r.Manifest(ctx, ref)
+		return err
+	})
+	if ref.Digest != "" && p.usesNodePermits(who, ref) {
+		p.recordAccess(ref, err)
+	}
+	if err != nil {
+		return doc, errdefs.UpstreamError(err)
+	}
+	p.countUpstream(ref, doc.Size)
+	doc.origin = access.OriginOf(ctx, p.deps.Registries, ref, sent)
+	return doc, nil
+}
+
+// countUpstream counts n bytes from ref's registry that are not part of a layer's download.
+func (p *Puller) countUpstream(ref upstream.Ref, n int64) {
+	p.upstreamStats.bytes.Add(n)
+	p.deps.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Upstream: n})
+}
+
+// head resolves ref as [upstream.Client.Head] does, on behalf of who. isOpen means that it took no credentials.
+func (p *Puller) head(
+	ctx context.Context, who access.Requester, ref upstream.Ref,
+) (d digest.Digest, isOpen bool, err error) {
+	sent, err := p.ask(ctx, p.identities(who, ref), ref, func(ctx context.Context, r access.Registry) (err error) {
+		d, err = r.Head(ctx, ref)
+		return err
+	})
+	return d, d != "" && sent == 0, err
+}
+
+// checkOpen returns the digest of the manifest that ref's registry offers without credentials.
+func (p *Puller) checkOpen(ctx context.Context, ref upstream.Ref) (d digest.Digest, err error) {
+	_, err = p.ask(ctx, []login.Identity{{}}, ref, func(ctx context.Context, r access.Registry) (err error) {
+		d, err = r.CheckManifest(ctx, ref)
+		return err
+	})
+	if err == nil {
+		p.refusedAnonymous.Delete(ref.Repository())
+	}
+	return d, err
+}
+
+// startOpenCheck runs checkOpen beside who's download of a manifest, if that may use credentials. result waits at most
+// openCheckWait, and returns "" unless the manifest is public. The caller must cancel ctx eventually.
+func (p *Puller) startOpenCheck(
+	ctx context.Context, who access.Requester, ref upstream.Ref,
+) (result func() digest.Digest) {
+	if !p.hasCredentials(who, ref) || p.isKnownPrivate(ref) {
+		return func() digest.Digest { return "" }
+	}
+	var d digest.Digest
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		d, _ = p.checkOpen(upstream.Promptly(ctx), ref)
+	}()
+	return func() digest.Digest {
+		select {
+		case <-done:
+			return d
+		case <-time.After(openCheckWait):
+			return ""
+		}
+	}
+}

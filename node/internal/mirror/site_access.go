@@ -1,0 +1,148 @@
+package mirror
+
+import (
+	"context"
+	"os"
+	"slices"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+)
+
+// A peerRequest is a neighbour's request for a blob.
+type peerRequest struct {
+	peer       peer.ID
+	digest     digest.Digest
+	repository string // if set, only permits for this repository count
+}
+
+// requesterOf returns the requester and repository with which q may read a blob that has these origins.
+func (s *Site) requesterOf(q peerRequest, origins ...access.Origin) (who access.Requester, repository string, ok bool) {
+	allows := func() bool { return access.Decide(who, repository, origins...) == access.Allow }
+	if !s.IsMember(q.peer) {
+		who = access.Requester{Role: access.Neighbour, SameMachine: s.deps.IsHere(q.peer)}
+		return who, "", allows()
+	}
+	if who = access.As(access.Member); allows() {
+		return who, "", true
+	}
+	for _, permit := range s.permits.of(q.peer, q.digest) {
+		who.Approved, repository = permit.isApproved, permit.repository
+		if (q.repository == "" || q.repository == repository) && allows() {
+			return who, repository, true
+		}
+	}
+	return access.Requester{}, "", false
+}
+
+func (s *Site) allows(q peerRequest, origins ...access.Origin) bool {
+	_, _, ok := s.requesterOf(q, origins...)
+	return ok
+}
+
+// canServe reports whether q's blob is stored and allowed, and returns its size. It marks the blob as used, so that it
+// is not collected before the download.
+func (s *Site) canServe(q peerRequest) (size int64, ok bool) {
+	if !s.allows(q, s.deps.Transfers.Origins.Of(q.digest)...) || s.deps.Grants.isOnlyInBlocked(q.digest) {
+		return 0, false
+	}
+	size, err := s.deps.Layers.Use(q.digest)
+	return size, err == nil
+}
+
+// openStored opens q's blob.
+func (s *Site) openStored(ctx context.Context, q peerRequest) (*os.File, error) {
+	who, repository, _ := s.requesterOf(q, s.deps.Transfers.Origins.Of(q.digest)...)
+	return s.gate.Open(ctx, who, repository, q.digest)
+}
+
+// bestOrigin returns the origin of the stored blob that allows q, and is worth most to its sender.
+func (s *Site) bestOrigin(q peerRequest) (best access.Origin) {
+	bestRank := -1
+	for _, o := range s.deps.Transfers.Origins.Of(q.digest) { // the widest come first
+		rank := 0
+		if access.Decide(access.As(access.Served), q.repository, o) == access.Allow {
+			if rank++; o.Repository == q.repository {
+				rank++
+			}
+		}
+		if rank > bestRank && s.allows(q, o) {
+			best, bestRank = o, rank
+		}
+	}
+	return best
+}
+
+// atMember returns what origin o of this node becomes at a member that gets the bytes from here.
+func atMember(o access.Origin) access.Origin {
+	o.Source = min(o.Source, access.FromMember)
+	return o
+}
+
+// originFrom returns the origin of the bytes with which p answers q. said is the origin that p names, or "". ok is
+// false if p sends them because of a permit that this download does not have.
+func (w *Want) originFrom(p peer.ID, q downloadRequest, said string) (o access.Origin, ok bool) {
+	o = access.Origin{Source: access.FromNeighbour, Scope: access.Intranet, Repository: w.terms.expected.Repository}
+	isOld, theirs := q.Repository == "", access.ParseOrigin(said)
+	switch {
+	case !w.site.IsMember(p):
+		if !w.site.deps.IsHere(p) {
+			o.Scope = access.Public
+		}
+		return o, true
+	case isOld && w.site.permits.hasSentOther(q.Digest, w.permit):
+		return o, false
+	case q.Sample != nil:
+		return atMember(q.Sample.origin), true
+	case !theirs.NeedsLogin() && theirs.Source >= access.FromOldVersion:
+		return atMember(theirs), true
+	case w.permit != nil && isOld && w.permit.message.Listed: // it does not compare the repository
+		o.Source, o.Scope = access.FromOldVersion, w.permit.origin.Scope
+		return o, true
+	case w.permit != nil:
+		return atMember(w.permit.origin), true
+	}
+	o.Source = access.FromOldVersion
+	return o, isOld
+}
+
+// originAtMembers returns the origin that a stored blob would get if a member sent it now, or the zero Origin.
+func (s *Site) originAtMembers(ctx context.Context, blob image.Descriptor, t terms) access.Origin {
+	w := &Want{site: s, blob: blob, terms: t, scope: allNeighbours}
+	if !w.authorize(ctx) {
+		return access.Origin{}
+	}
+	for _, p := range s.membersWith(ctx, blob.Digest, []*permitOffer{w.permit}) {
+		if part, _, _ := w.openFrom(ctx, p, blob.Size, false); part != nil { // an empty range
+			_ = part.Close()
+			if part.via == "" && part.Origin.Source != access.FromNeighbour {
+				return part.Origin
+			}
+		}
+	}
+	return access.Origin{}
+}
+
+// hasMereNeighbours reports whether a neighbour is not a member.
+func (s *Site) hasMereNeighbours() bool {
+	return slices.ContainsFunc(s.neighbours(healthyNeighbours), func(p peer.ID) bool { return !s.IsMember(p) })
+}
+
+// recordServed records that a neighbour is downloading blob d.
+func (s *Site) recordServed(d digest.Digest) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.served[d] = true
+}
+
+// drainServed returns the blobs served to neighbours since the previous call.
+func (s *Site) drainServed() map[digest.Digest]bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	served := s.served
+	s.served = map[digest.Digest]bool{}
+	return served
+}

@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/opencontainers/go-digest"
@@ -34,7 +33,7 @@ func (r *Registry) refuseBlocked(repo repository, d digest.Digest) error {
 		return nil
 	}
 	b := blocks.BlockOf(repo.name, d)
-	if part := blocks.BlockOfPart(d); b == nil && part != nil && !r.inUnblockedImage(blocks, repo.name, d, 0) {
+	if part := blocks.BlockOfPart(d); b == nil && part != nil && !r.inUnblockedImage(blocks, repo.name, d) {
 		b = part
 	}
 	if b == nil {
@@ -44,8 +43,8 @@ func (r *Registry) refuseBlocked(repo repository, d digest.Digest) error {
 }
 
 // inUnblockedImage reports whether blob d is part of an image that was pushed to the named repository and is not on
-// the user's blocklist. depth counts recursive calls; pass 0.
-func (r *Registry) inUnblockedImage(blocks blockChecker, name string, d digest.Digest, depth int) bool {
+// the user's blocklist.
+func (r *Registry) inUnblockedImage(blocks blockChecker, name string, d digest.Digest) bool {
 	var all []digest.Digest
 	err := r.Bucket.View(func(tx kv.Txn) error {
 		for key := range kv.Keys(tx, manifestKey(name, ""), "") {
@@ -53,35 +52,48 @@ func (r *Registry) inUnblockedImage(blocks blockChecker, name string, d digest.D
 		}
 		return tx.Err()
 	})
-	if err != nil || depth > image.MaxDepth {
+	if err != nil {
 		return false
 	}
+	// Search downwards from the manifests that belong to no blocked image.
+	var next []digest.Digest
+	unvisited := map[digest.Digest]bool{}
 	for _, in := range all {
-		if blocks.BlockOf(name, in) == nil && r.referencesBlob(in, d) && (blocks.BlockOfPart(in) == nil || r.inUnblockedImage(blocks, name, in, depth+1)) {
-			return true
+		switch {
+		case blocks.BlockOf(name, in) != nil:
+		case blocks.BlockOfPart(in) == nil:
+			next = append(next, in)
+		default:
+			unvisited[in] = true
+		}
+	}
+	for ; len(next) > 0; next = next[1:] {
+		for _, below := range r.storedReferences(next[0]) {
+			if below.Digest == d {
+				return true
+			}
+			if unvisited[below.Digest] {
+				delete(unvisited, below.Digest)
+				next = append(next, below.Digest)
+			}
 		}
 	}
 	return false
 }
 
-// referencesBlob reports whether a stored manifest or index references blob d.
-func (r *Registry) referencesBlob(document, d digest.Digest) bool {
+// storedReferences returns the blobs that a stored manifest or index references.
+func (r *Registry) storedReferences(document digest.Digest) []image.Descriptor {
 	size, err := r.Blobs.Stat(document)
 	if err != nil || size > image.MaxManifest {
-		return false
+		return nil
 	}
 	b, err := readDocument(manifestInfo{manifestRecord{Size: size}, document}, r.opener(document))
 	if err != nil {
-		return false
+		return nil
 	}
 	doc, err := image.Parse("", b)
 	if err != nil {
-		return false
+		return nil
 	}
-	for _, below := range append(append(doc.Layers, doc.Manifests...), *cmp.Or(doc.Config, &image.Descriptor{})) {
-		if below.Digest == d {
-			return true
-		}
-	}
-	return false
+	return references(doc)
 }

@@ -15,7 +15,7 @@ func (k *Authorizer) DoAs(c Client, req *http.Request, scope string, send Send) 
 	}
 	res, err := send(withAuthorization(req, c.authorization()))
 	if err == nil {
-		k.recordChallenges(tokenKey{to, scope}, parseChallenges(res.Header.Values("WWW-Authenticate")), true)
+		k.recordChallenges(tokenKey{to, scope}, parseChallenges(res.Header.Values("WWW-Authenticate")), c.HasToken() || k.Challenge(scope) != "")
 	}
 	return res, err
 }

@@ -44,7 +44,13 @@
 // zones, the members that want it elect one importer, as they would for the registry. The importer answers "coming"
 // within its zone, and relays there without a redirect.
 //
-// Layers that containerd had before the node came go only to members that show a sample from the registry (sample.go).
+// Package access decides who gets a blob. Between members, a request also names its repository, and the response the
+// origin of the bytes. Earlier versions close such a stream, and are asked again without:
+//
+//	{"digest":"sha256:…","from":0,"sent":false,"repository":"quay.io/org/app"}
+//	{"size":3145728,"by":"","ask":null,"origin":"member public quay.io/org/app"}
+//
+// For a private blob, a member first sends a permit (permit.go), or shows a sample from its registry (sample.go).
 //
 // Every downloader verifies the blob's digest. A node that relays unverified bytes names their source, so that corrupt
 // data is blamed on the source and not on honest relays.

@@ -21,7 +21,7 @@ func (p *Puller) Document(ctx context.Context, who access.Requester, ref upstrea
 			return d, nil
 		}
 		// Requests share a download. The key has the repository, so that a slow registry holds up no other.
-		key := ref.String() + who.Identity().Key()
+		key := ref.String()
 		unlock, ok := p.documentLocks.TryLock(key)
 		if !ok {
 			var err error

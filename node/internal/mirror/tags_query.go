@@ -50,16 +50,17 @@ const coalesceWindow = 100 * time.Millisecond
 
 // queryQueue tracks the newest query for each tag.
 type queryQueue struct {
-	mu    sync.Mutex
-	n     uint64 // number of queries started
-	byTag map[string]*querySlot
+	mu     sync.Mutex
+	n      uint64 // number of queries started
+	byTag  map[string]*querySlot
+	unsent map[string]*querySlot // by queryKey
 }
 
 type querySlot struct {
-	key            string // identifies this tag lookup among the background tasks in Tags.queries
-	task           *queryTask
-	next           *querySlot
-	sent, answered bool
+	key      string // identifies this tag lookup among the background tasks in Tags.queries
+	task     *queryTask
+	next     *querySlot
+	answered bool
 }
 
 // startQuery starts a registry query for a tag, or joins one that has not been sent yet. The query continues after all
@@ -67,9 +68,9 @@ type querySlot struct {
 func (ts *Tags) startQuery(who access.Requester, ref upstream.Ref) (q *queryTask, leave func(), err error) {
 	ts.queue.mu.Lock()
 	defer ts.queue.mu.Unlock()
-	now := ts.queue.byTag[queryKey(who, ref)]
-	if now == nil || now.sent {
-		before := now
+	now := ts.queue.unsent[queryKey(who, ref)]
+	if now == nil {
+		before := ts.queue.byTag[canonicalTag(ref)]
 		ts.queue.n++
 		now = &querySlot{key: queryKey(who, ref) + " " + strconv.FormatUint(ts.queue.n, 10)}
 		q := &tagQuery{who: who, ref: ref, busy: make(chan struct{}), sent: make(chan struct{})}
@@ -79,7 +80,7 @@ func (ts *Tags) startQuery(who access.Requester, ref upstream.Ref) (q *queryTask
 		now.task, leave, err = ts.queries.Join(now.key, func() *tagQuery { return q },
 			func(ctx context.Context, t *queryTask) error { return ts.runQuery(ctx, now, t.Value) })
 		if err == nil {
-			ts.queue.add(queryKey(who, ref), now)
+			ts.queue.add(canonicalTag(ref), queryKey(who, ref), now)
 		}
 		return now.task, leave, err
 	}
@@ -87,22 +88,22 @@ func (ts *Tags) startQuery(who access.Requester, ref upstream.Ref) (q *queryTask
 }
 
 // add makes t the newest query for the named tag. The caller holds mu.
-func (s *queryQueue) add(name string, t *querySlot) {
+func (s *queryQueue) add(name, key string, t *querySlot) {
 	if s.byTag == nil {
-		s.byTag = map[string]*querySlot{}
+		s.byTag, s.unsent = map[string]*querySlot{}, map[string]*querySlot{}
 	}
 	if before := s.byTag[name]; before != nil {
 		before.next = t
 	}
-	s.byTag[name] = t
+	s.byTag[name], s.unsent[key] = t, t
 }
 
-// markSent records that tag query t was sent to the registry, so that later callers start a new query instead of
+// markSent records that the query with this key was sent to the registry, so that later callers start a new query instead of
 // sharing its result.
-func (s *queryQueue) markSent(t *querySlot) {
+func (s *queryQueue) markSent(key string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	t.sent = true
+	delete(s.unsent, key)
 }
 
 // markAnswered records that the registry answered tag query t. It reports whether a newer query for the tag was
@@ -127,9 +128,9 @@ func (s *queryQueue) remove(name string, t *querySlot) {
 }
 
 func (ts *Tags) runQuery(ctx context.Context, t *querySlot, q *tagQuery) (err error) {
-	defer ts.queue.remove(queryKey(q.who, q.ref), t)
+	defer ts.queue.remove(canonicalTag(q.ref), t)
 	ts.coalesce(ctx, q)
-	ts.queue.markSent(t)
+	ts.queue.markSent(queryKey(q.who, q.ref))
 	q.last, q.hasLast = ts.cachedFor(q.who, q.ref)
 	q.hasLast = q.hasLast && ts.hasDocument(q.who, q.ref, q.last.Root)
 	q.at = time.Now()
@@ -162,7 +163,7 @@ func (ts *Tags) coalesce(ctx context.Context, q *tagQuery) {
 	if q.prev == nil {
 		return
 	}
-	<-q.prev.Value.sent // brief: q exists only because prev was marked as sent
+	<-q.prev.Value.sent // brief: prev waits at most as long for its own predecessor
 	others := time.NewTimer(coalesceWindow - time.Since(q.prev.Value.at))
 	defer others.Stop()
 	select {
@@ -223,13 +224,13 @@ func (ts *Tags) recordResult(ctx context.Context, t *querySlot, q *tagQuery, err
 	case isTagRefusal(err):
 		ts.markReachable(q.ref)
 		ts.recordSuccess(q.ref)
-		if ts.queue.markAnswered(t) {
-			return err
-		}
-		ts.refusals.set(q.who, q.ref, ts.deps.Clock.Now())
 		// What others are refused, the node's login may still get.
 		hasLogin := ts.deps.Source.hasLogin(q.ref)
 		concernsNode := isNode(q.who, q.ref) || !hasLogin && q.last.Root.Digest != ""
+		if concernsNode && ts.queue.markAnswered(t) {
+			return err
+		}
+		ts.refusals.set(q.who, q.ref, ts.deps.Clock.Now())
 		if isGone := errors.Is(err, upstream.ErrNotFound); concernsNode && (isGone || hasLogin) {
 			err = errors.Join(err, ts.recordRefusal(q.ref, isGone))
 		}

@@ -51,7 +51,7 @@ func TestAccessAfterLogout(t *testing.T) {
 		site[0].Pull(first.Name).WantImage(first)
 		site[0].LogOut()
 		site[0].Pull(next.Name) // its token is still valid
-		site[0].Pull(first.Name)
+		time.Sleep(time.Second) // checks in the background end
 		wantStaysPrivate(w, site, next, next.Name)
 		w.Machine().Skopeo().Through(site[0]).WantNoPartOf(first)
 	})

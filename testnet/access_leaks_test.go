@@ -3,6 +3,7 @@ package main_test
 // Private images stay private while logins, repositories and downloads change. TestAccessTable has the steady state.
 
 import (
+	"bytes"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/x509"
@@ -11,10 +12,13 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node"
@@ -46,12 +50,12 @@ func wantStaysPrivate(w *world.World, site world.Site, img *world.Image, name st
 func TestAccessAfterLogout(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		w := world.New(t)
-		site := w.Site(1, world.Serve, world.Login("ann"))
+		site := w.Site(1, world.NoSecret, world.Serve, world.Login("ann"))
 		first, next := w.Registry.PushPrivate("pay/api:1", "ann"), w.Registry.PushPrivate("pay/api:2", "ann")
 		site[0].Pull(first.Name).WantImage(first)
+		time.Sleep(time.Second) // checks in the background end
 		site[0].LogOut()
 		site[0].Pull(next.Name) // its token is still valid
-		time.Sleep(time.Second) // checks in the background end
 		wantStaysPrivate(w, site, next, next.Name)
 		w.Machine().Skopeo().Through(site[0]).WantNoPartOf(first)
 	})
@@ -116,7 +120,7 @@ func TestAccessOfWaitingRequests(t *testing.T) {
 				time.Sleep(500 * time.Millisecond)
 				began := time.Now()
 				arrive(m, private)
-				if took := time.Since(began); took > 4*time.Second {
+				if took := time.Since(began); took > 5*time.Second { // its config and its layer may each wait for two seconds
 					t.Errorf("the slow registry delayed the rightful transfer by %v", took)
 				}
 				for _, p := range waiting {
@@ -204,6 +208,64 @@ func TestAccessOfOtherTeamsMember(t *testing.T) {
 			repair()
 			time.Sleep(time.Minute)
 		}
+	})
+}
+
+// A registry claims to have every blob, sends zeros for it, and may list it with a wrong size.
+func TestAccessThroughLyingRegistry(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		liar := w.AddRegistry("liar.example.com", "203.0.113.2")
+		site := w.Site(1, world.Serve, world.ClientLogins, world.Login("ann"))
+		member := site.Add(world.Login("eve"))
+		private := w.Registry.PushPrivate("pay/api:1", "ann")
+		site[0].Pull(private.Name).WantImage(private)
+		liar.Intercept("has every blob", func(res http.ResponseWriter, req *http.Request) bool {
+			d := digest.Digest(path.Base(req.URL.Path))
+			size, ok := private.Blobs[d]
+			if ok {
+				res.Header().Set("Docker-Content-Digest", d.String())
+				http.ServeContent(res, req, "", time.Time{}, bytes.NewReader(make([]byte, size)))
+			}
+			return ok
+		})
+		served := w.Machine().Skopeo().Through(site[0])
+		liar.MakePrivate("eve/list", "eve")
+		for _, listings := range [][]string{
+			liar.List("org/list", private),
+			liar.List("eve/list", private),
+			liar.ListWithSize("org/empty", private, 0),
+			liar.ListWithSize("org/short", private, 100),
+			liar.ListWithSize("org/long", private, 2*world.TarSize),
+		} {
+			for _, c := range []world.Client{site[0].Containerd().As("eve"), member.Skopeo(), served} {
+				c.WantNoPartOf(private, listings...)
+			}
+		}
+		wantStaysPrivate(w, site, private, liar.Name+"/org/list:manifest")
+	})
+}
+
+func TestAccessOfPeersToArrivingLayer(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(1, world.Login("ann"))
+		peers := world.Site{site.Add(world.NoSecret), site.Add(), site.Add(world.Login("eve"))}
+		private := w.Registry.PushPrivate("pay/api:1", "ann")
+		listings := w.Registry.List("org/list", private)
+		w.Registry.Throttle(world.TarSize / 30)
+		pull := site[0].StartPull(private.Name)
+		time.Sleep(10 * time.Second)
+		for _, m := range peers {
+			m.Skopeo().WantNoPartOf(private, listings...)
+			if found := m.ProbePeer(site[0], private); len(found) > 0 {
+				t.Errorf("%s got the layer by %q", m, found)
+			}
+		}
+		if n := pull.Received(); n < world.TarSize/10 || n > world.TarSize {
+			t.Errorf("the layer was not arriving: the client has %d bytes", n)
+		}
+		pull.WantImage(private)
 	})
 }
 

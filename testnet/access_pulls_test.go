@@ -3,6 +3,7 @@ package main_test
 // Rightful pulls work, with registries that behave like the real ones.
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -136,6 +137,41 @@ func TestAccessAfterBasicChallenge(t *testing.T) {
 				t.Errorf("the node relays %q", p.Challenge())
 			}
 			pod.As("ann").Pull(app.Name).WantImage(app)
+		}
+	})
+}
+
+// Artifactory hides private images behind 404. That answer to a served machine must not delete the node's cached tag.
+func TestAccessAfterOthersWereRefused(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		m := w.Site(1, world.Serve, world.Login("ann"))[0]
+		app := w.Registry.PushPrivate("pay/api:1", "ann")
+		m.Pull(app.Name).WantImage(app)
+		end := w.Registry.Refuse("anonymous clients", http.StatusNotFound, func(req *http.Request) bool {
+			return strings.Contains(req.URL.Path, "/pay/") && w.Registry.UserOf(req) == ""
+		})
+		w.Machine().Skopeo().Through(m).WantNoPartOf(app)
+		end()
+		w.Registry.Fail(http.StatusServiceUnavailable)
+		m.Pull(app.Name).WantImage(app).WantWarning()
+	})
+}
+
+// A registry shows a manifest to everybody, but fails anonymous requests for its layers with an unusual status.
+func TestAccessWhenAnonymousLayersFail(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		w.Registry.RequireTokens()
+		m := w.Site(1, world.Login("ann"))[0]
+		for _, status := range []int{400, 403, 412, 500} {
+			app := w.Registry.Push(fmt.Sprintf("org/app%d:1", status), 1000)
+			end := w.Registry.Refuse("anonymous downloads", status, func(req *http.Request) bool {
+				hasToken := req.Header.Get("Authorization") != ""
+				return strings.Contains(req.URL.Path, "/blobs/") && hasToken && w.Registry.UserOf(req) == ""
+			})
+			m.Pull(app.Name).WantImage(app)
+			end()
 		}
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -30,6 +31,31 @@ func TestPublishNeedsListedLayer(t *testing.T) {
 				t.Errorf("%s: got %v, want an error about the layer", source, err)
 			}
 		}
+	})
+}
+
+// Guests do not get a private layer that a public manifest lists, and its tag is incomplete for them.
+func TestGuestsLackListedLayer(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		o := fixture.NewOrigin(t)
+		name := o.Host + "/org/app"
+		n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { forGuests(cfg, name) }).Start().Node(0)
+		l, layer := sized(t, 8202)
+		pushWithout(t, o, l, layer, n)
+		puller, guest := fixture.NewPuller(t, n), proxyOf{t, n}
+		puller.Pull(name + ":1")
+		for d := range l.Blobs {
+			if d != layer {
+				puller.Read(name, d)
+			}
+		}
+		root := "https://" + fixture.GuestHost + "/v2/" + name + "/manifests/" + l.Root.Digest.String()
+		testnet.Await(t, "the manifest to be known as public", func() bool {
+			res, err := (&http.Client{Transport: guest}).Head(root)
+			return err == nil && res.Body.Close() == nil && res.StatusCode == http.StatusOK
+		})
+		guest.gets("/v2/"+name+"/blobs/"+layer.String(), http.StatusNotFound)
+		guest.gets("/v2/"+name+"/manifests/1", http.StatusNotFound)
 	})
 }
 

@@ -19,8 +19,8 @@ type Images interface {
 	List(ctx context.Context, words []string, after string, n int) ([]Image, error)
 	// Repository returns the named repository, or errHidden if guests may not see it.
 	Repository(ctx context.Context, name string) (Repository, error)
-	// Open opens a blob of an image that a Repository returned.
-	Open(d digest.Digest) (*os.File, error)
+	// Open opens a blob of an image that a Repository returned, if its origins let guests read it.
+	Open(ctx context.Context, img Image, d digest.Digest) (*os.File, error)
 	// About returns the README and signers for an image's page.
 	About(img Image) (About, error)
 }

@@ -1,6 +1,7 @@
 package guests
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -11,14 +12,17 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-type blobOpener interface {
-	Open(d digest.Digest) (*os.File, error)
+type blobOpener func(digest.Digest) (*os.File, error)
+
+// blobsOf returns an opener of those blobs of img that guests may read.
+func blobsOf(ctx context.Context, from Images, img Image) blobOpener {
+	return func(d digest.Digest) (*os.File, error) { return from.Open(ctx, img, d) }
 }
 
 // loadSmall reads a manifest or config and verifies its digest, because not all clients verify a manifest requested by
 // tag.
 func loadSmall(from blobOpener, d digest.Digest) ([]byte, error) {
-	f, err := from.Open(d)
+	f, err := from(d)
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +69,7 @@ func childDescriptors(doc *image.Document) []image.Descriptor {
 // maxPlatforms limits how many manifests of a multi-platform image are examined.
 const maxPlatforms = 64
 
-// completeManifests returns up to n manifests of an image whose blobs are all stored. It skips attestations.
+// completeManifests returns up to n manifests of an image whose blobs all open. It skips attestations.
 func completeManifests(from blobOpener, root image.Descriptor, n int) (whole []*image.Document) {
 	for next, looked := []image.Descriptor{root}, 0; len(next) > 0 && len(whole) < n && looked <= maxPlatforms; next, looked = next[1:], looked+1 {
 		doc, _, err := loadDocument(from, next[0].Digest)
@@ -81,6 +85,6 @@ func completeManifests(from blobOpener, root image.Descriptor, n int) (whole []*
 }
 
 func hasBlob(from blobOpener, d digest.Digest) bool {
-	f, err := from.Open(d)
+	f, err := from(d)
 	return err == nil && f.Close() == nil
 }

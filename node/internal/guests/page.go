@@ -3,6 +3,7 @@ package guests
 import (
 	"bytes"
 	"cmp"
+	"context"
 	_ "embed" // for the templates and the style sheet
 	"encoding/json"
 	"html/template"
@@ -114,7 +115,7 @@ func (d *Server) handleImagePage(q *request) error {
 	if err != nil {
 		return err
 	}
-	p, err := d.describe(img, digest.Digest(q.lastSegment).Validate() != nil)
+	p, err := d.describe(q.Context(), img, digest.Digest(q.lastSegment).Validate() != nil)
 	if err != nil {
 		return err
 	}
@@ -124,7 +125,7 @@ func (d *Server) handleImagePage(q *request) error {
 	return d.render(q, http.StatusOK, "image", p)
 }
 
-func (d *Server) describe(img Image, byTag bool) (page, error) {
+func (d *Server) describe(ctx context.Context, img Image, byTag bool) (page, error) {
 	about, err := d.images.About(img)
 	if err != nil {
 		return page{}, err
@@ -139,9 +140,10 @@ func (d *Server) describe(img Image, byTag bool) (page, error) {
 	} else {
 		p.Tag = "" // the tag may now point to another image
 	}
-	for i, m := range completeManifests(d.images, img.Root, maxPlatforms) {
+	stored := blobsOf(ctx, d.images, img)
+	for i, m := range completeManifests(stored, img.Root, maxPlatforms) {
 		var config ocispec.Image
-		if b, err := loadSmall(d.images, m.Config.Digest); err == nil && json.Unmarshal(b, &config) == nil && config.OS != "" {
+		if b, err := loadSmall(stored, m.Config.Digest); err == nil && json.Unmarshal(b, &config) == nil && config.OS != "" {
 			p.Platforms = append(p.Platforms, oneLine(image.FormatPlatform(config.Platform), 40))
 		}
 		if i > 0 {

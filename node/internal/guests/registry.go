@@ -56,7 +56,7 @@ func (d *Server) handleManifest(q *request) error {
 	if err != nil {
 		return err
 	}
-	doc, b, err := loadDocument(d.images, file)
+	doc, b, err := loadDocument(blobsOf(q.Context(), d.images, img), file)
 	if err != nil {
 		return missingBlobError(q, img, err)
 	}
@@ -107,7 +107,7 @@ func (d *Server) handleBlob(q *request) error {
 	if err != nil {
 		return err
 	}
-	f, err := d.images.Open(file)
+	f, err := d.images.Open(q.Context(), img, file)
 	if err != nil {
 		return missingBlobError(q, img, err)
 	}
@@ -148,7 +148,7 @@ func (d *Server) handleReferrers(q *request) error {
 	list := []image.Descriptor{}
 	img, err := repo.ByTag(q.Context(), image.ReferrersTag(subject))
 	if err == nil {
-		doc, _, err := loadDocument(d.images, img.Root.Digest)
+		doc, _, err := loadDocument(blobsOf(q.Context(), d.images, img), img.Root.Digest)
 		if err != nil {
 			return missingBlobError(q, img, err)
 		}

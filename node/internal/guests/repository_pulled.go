@@ -80,6 +80,7 @@ func (s *VisibleImages) listPulled(ctx context.Context, p pattern, words []strin
 
 func (p *pulledRepo) listFiles() map[digest.Digest][]mirror.PublicImage {
 	files := map[digest.Digest][]mirror.PublicImage{}
+	stored := blobsOf(context.Background(), p.VisibleImages, Image{Name: p.name}) // all requests share the result
 	for _, img := range p.images {
 		seen := map[digest.Digest]bool{}
 		for next := []image.Descriptor{img.Root}; len(next) > 0; next = next[1:] {
@@ -89,7 +90,7 @@ func (p *pulledRepo) listFiles() map[digest.Digest][]mirror.PublicImage {
 			}
 			seen[d.Digest], files[d.Digest] = true, append(files[d.Digest], img)
 			if image.IsManifest(d.MediaType) || image.IsIndex(d.MediaType) {
-				if doc, _, err := loadDocument(p, d.Digest); err == nil {
+				if doc, _, err := loadDocument(stored, d.Digest); err == nil {
 					next = append(next, childDescriptors(doc)...)
 				}
 			}
@@ -108,14 +109,14 @@ func (p *pulledRepo) visibleImage(img mirror.PublicImage, file digest.Digest) (I
 }
 
 // ByTag returns the cached upstream image with the given tag. A tag whose digest is known but whose layers are not
-// stored is treated as missing.
-func (p *pulledRepo) ByTag(_ context.Context, tag string) (Image, error) {
+// stored, or not for guests, is treated as missing.
+func (p *pulledRepo) ByTag(ctx context.Context, tag string) (Image, error) {
 	i := slices.IndexFunc(p.images, func(img mirror.PublicImage) bool { return img.Tag == tag })
 	if i < 0 {
 		return Image{}, errHidden
 	}
 	img, err := p.visibleImage(p.images[i], "")
-	if err == nil && len(completeManifests(p, img.Root, 1)) == 0 {
+	if err == nil && len(completeManifests(blobsOf(ctx, p.VisibleImages, img), img.Root, 1)) == 0 {
 		return Image{}, errHidden
 	}
 	return img, err

@@ -58,7 +58,7 @@ func newOneImage(t testing.TB, size int) *oneImage {
 func (o *oneImage) List(context.Context, []string, string, int) ([]Image, error) {
 	return []Image{o.img}, nil
 }
-func (o *oneImage) Open(d digest.Digest) (*os.File, error) {
+func (o *oneImage) Open(_ context.Context, _ Image, d digest.Digest) (*os.File, error) {
 	return os.Open(filepath.Join(o.dir, d.Encoded()))
 }
 func (o *oneImage) About(Image) (About, error)                   { return About{}, nil }
@@ -72,8 +72,8 @@ func (o *oneImage) Repository(_ context.Context, name string) (Repository, error
 	return o, nil
 }
 
-func (o *oneImage) ByBlob(_ context.Context, d digest.Digest) (Image, error) {
-	if !hasBlob(o, d) {
+func (o *oneImage) ByBlob(ctx context.Context, d digest.Digest) (Image, error) {
+	if !hasBlob(blobsOf(ctx, o, o.img), d) {
 		return Image{}, errHidden
 	}
 	return o.img, nil

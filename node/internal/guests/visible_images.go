@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/identity"
@@ -25,18 +25,19 @@ import (
 
 // Deps are the dependencies of [VisibleImages].
 type Deps struct {
-	Me        *identity.Author
-	Store     *store.Store
-	Blobs     *blobs.Store
-	Ledger    *ledger.Ledger
-	Clock     clock.Source
-	Validator *authorlog.Validator
-	Blocks    *authorlog.Blocks
-	Catalog   *authorlog.Catalog
-	Seeder    *images.Seeder
-	Documents *images.Documents
-	Grants    *mirror.Grants
-	Puller    *mirror.Puller
+	Me         *identity.Author
+	Store      *store.Store
+	Gate       *access.Gate
+	CheckLater func(digest.Digest) // schedules a check of a blob for disk corruption
+	Ledger     *ledger.Ledger
+	Clock      clock.Source
+	Validator  *authorlog.Validator
+	Blocks     *authorlog.Blocks
+	Catalog    *authorlog.Catalog
+	Seeder     *images.Seeder
+	Documents  *images.Documents
+	Grants     *mirror.Grants
+	Puller     *mirror.Puller
 }
 
 // VisibleImages implements [Images] with the local images that the node's owner exposes to guests.
@@ -113,10 +114,17 @@ func matchesAllWords(words []string, name, about string) bool {
 	return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(name, w) && !strings.Contains(about, w) })
 }
 
-// Open opens the local blob d for serving to a guest.
-func (s *VisibleImages) Open(d digest.Digest) (*os.File, error) {
-	s.deps.Blobs.CheckLater(d)
-	return s.deps.Blobs.Open(d)
+// Open opens the local blob d of img for serving to a guest.
+func (s *VisibleImages) Open(ctx context.Context, img Image, d digest.Digest) (*os.File, error) {
+	repository := ""
+	if img.Author == "" {
+		repository = img.Name
+	}
+	f, err := s.deps.Gate.Open(ctx, access.As(access.Guest), repository, d)
+	if err == nil {
+		s.deps.CheckLater(d)
+	}
+	return f, err
 }
 
 // maxSigners limits the signers shown on an image's page.

@@ -3,6 +3,7 @@ package services
 import (
 	"log/slog"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/guests"
 	"github.com/dockchains/dockchain/node/internal/imagediff"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
@@ -78,18 +79,19 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		return err
 	}
 	s.Guests, err = guests.New(f.Guests, *f.GuestsEnv, guests.Deps{
-		Me:        deps.Me,
-		Store:     deps.Store,
-		Blobs:     deps.Blobs,
-		Ledger:    deps.Ledger,
-		Clock:     deps.Clock,
-		Validator: s.Validator,
-		Blocks:    s.Validator.Blocks,
-		Catalog:   s.Catalog,
-		Seeder:    s.Seeder,
-		Documents: s.Documents,
-		Grants:    s.Grants,
-		Puller:    s.Puller,
+		Me:         deps.Me,
+		Store:      deps.Store,
+		Gate:       access.NewGate(deps.Blobs, s.Transfers.Origins.Lookup, s.Seeder.Origins),
+		CheckLater: deps.Blobs.CheckLater,
+		Ledger:     deps.Ledger,
+		Clock:      deps.Clock,
+		Validator:  s.Validator,
+		Blocks:     s.Validator.Blocks,
+		Catalog:    s.Catalog,
+		Seeder:     s.Seeder,
+		Documents:  s.Documents,
+		Grants:     s.Grants,
+		Puller:     s.Puller,
 	}, log)
 	return err
 }

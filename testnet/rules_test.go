@@ -170,7 +170,7 @@ var groups = []struct {
 			ledger node/blobs node/image node/store p2p/swarm/metainfo typed ~authorlog ~errdefs ~retention ~talk
 			~trustpolicy`},
 		{"node/internal/leakcheck", 4, "keeps layers of private networks from being published", `
-			node/blobs node/upstream ~errdefs ~members ~retention`},
+			node/blobs ~errdefs ~members ~retention`},
 	}},
 	{"Network", []rule{
 		{"p2p", 0, "libp2p host, DHT, gossip, direct protocol; moves opaque bytes", `

@@ -17,10 +17,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// A socketException lets a file or directory bypass sockets.Stack, in the ways that match the pattern.
-type socketException struct{ path, pattern, reason string }
+// An exception lets a file or directory bypass a guard, in the ways that match the pattern.
+type exception struct{ path, pattern, reason string }
 
-var socketExceptions = []socketException{
+var socketExceptions = []exception{
 	{"internal/sockets", `.`, "the operating system's stack"},
 	{"node/api/serve.go", `ListenUnix`, "a socket file with permissions, on the operating system's stack"},
 	{"node/api/client.go", `DialContext`, "the commands' client"},
@@ -80,7 +80,7 @@ func TestSocketsComeFromTheStack(t *testing.T) {
 	for _, files := range parseNodePackages(t, fset) {
 		found = append(found, findBypasses(fset, files)...)
 	}
-	for _, problem := range checkBypasses(found, socketExceptions) {
+	for _, problem := range checkBypasses(found, socketExceptions, "sockets.Stack") {
 		t.Error(problem)
 	}
 }
@@ -130,7 +130,8 @@ func TestSocketExceptionsAreExact(t *testing.T) {
 	t.Parallel()
 	got := checkBypasses(
 		[]bypass{{"a/a.go", 1, "net.Dial"}, {"a/a.go", 2, "net.Listen"}, {"ab/a.go", 3, "net.Dial"}},
-		[]socketException{{"a", "Dial", "needed"}, {"b", "Dial", "stale"}},
+		[]exception{{"a", "Dial", "needed"}, {"b", "Dial", "stale"}},
+		"sockets.Stack",
 	)
 	want := []string{
 		"a/a.go:2: net.Listen bypasses sockets.Stack",
@@ -142,7 +143,7 @@ func TestSocketExceptionsAreExact(t *testing.T) {
 	}
 }
 
-// A bypass is a direct use of the operating system's network.
+// A bypass is a direct use of the operating system's network, or of a blob.
 type bypass struct {
 	file string
 	line int
@@ -150,14 +151,14 @@ type bypass struct {
 }
 
 // checkBypasses describes each bypass without an exception, and each exception without a bypass.
-func checkBypasses(found []bypass, exceptions []socketException) (problems []string) {
+func checkBypasses(found []bypass, exceptions []exception, guard string) (problems []string) {
 	used := map[int]bool{}
 	for _, b := range found {
-		i := slices.IndexFunc(exceptions, func(e socketException) bool {
+		i := slices.IndexFunc(exceptions, func(e exception) bool {
 			return within(b.file, e.path) && regexp.MustCompile(e.pattern).MatchString(b.what)
 		})
 		if used[i] = true; i < 0 {
-			problems = append(problems, fmt.Sprintf("%s:%d: %s bypasses sockets.Stack", b.file, b.line, b.what))
+			problems = append(problems, fmt.Sprintf("%s:%d: %s bypasses %s", b.file, b.line, b.what, guard))
 		}
 	}
 	for i, e := range exceptions {

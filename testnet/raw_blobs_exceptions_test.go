@@ -1,0 +1,56 @@
+package main_test
+
+// rawBlobExceptions lists the functions that may use blobs without an access.Gate.
+var rawBlobExceptions = []exception{
+	// The store, and the wrappers whose callers are checked in turn.
+	{"node/blobs", `.`, "the store itself"},
+	{"node/internal/access", `^Open:`, "the gate itself"},
+	{"node/registry/manifest.go", `^opener:`, "wraps the store"},
+	{"node/internal/contentstore", `^Open:`, "wraps the store"},
+	{"node/internal/transfers/content.go", `^OpenComplete:`, "wraps the store"},
+	{"node/internal/images/seeder_torrents.go", `^(ReadBlob|ReadDocument|ImageSources|LayoutSources):`, "wrap the store"},
+	{"node/internal/images/seeder_tars.go", `.`, "unpacks layers, and caches their file indexes"},
+	{"node/internal/images/layer_indexes.go", `^(IndexOf|indexLayer):`, "compute file indexes"},
+
+	// They read from a source that their caller chooses.
+	{"node/transport", `^(openBlob|Documents|stored):`, "read an export's gate or an import's own blobs"},
+	{"node/internal/images/streaming_export.go", `^(Open|Arrive):`, "read the release's gate"},
+	{"node/internal/images/import_store.go", `^(Open|document|Borrow):`, "read what the source supplied or Docker has"},
+
+	// They work for the node's owner.
+	{"node/backup", `^addBlob:`, "copies the data directory"},
+	{"node/internal/imagediff", `^openLocalBlob:`, "reads an image that was just imported"},
+	{"node/internal/imageio", `^(storedRoot|fromEngine|ReadEngine):`, "import and hash images"},
+	{"node/internal/images", `^(Publish|selectPlatform|attachedTo|readSignatureManifest):`, "read what is published"},
+	{"node/internal/images", `^(buildReferrersIndex|lastReferrersIndex|backUpOwn):`, "read the author's own documents"},
+	{"node/internal/mirror", `^(share|FetchUpstream):`, "have just downloaded each blob for their requester"},
+
+	// They send no content to anybody.
+	{"node/internal/retention", `.`, "finds the blobs to keep, and their sizes"},
+	{"node/registry", `^(addReferences|childrenOf|describeManifest):`, "list what was pushed"},
+	{"node/registry", `^(storedReferences|hasLostContent|checkLimits):`, "check pushed images"},
+	{"node/internal/leakcheck", `.`, "lists layers"},
+	{"node/internal/trustpolicy", `^(document|storedDocument|localDocument|hashContent):`, "verify images"},
+	{"node/internal/transfers", `^document:`, "attributes reads to pulls"},
+	{"node/internal/images", `^(DeriveTorrents|layerTorrent|NewImageHashing|deriveMap):`, "compute torrents"},
+	{"node/internal/images", `^(matchesStored|HasDiffID|CheckIndexContains|isUncompressed):`, "test a blob"},
+	{"node/internal/images", `^(ReadMap|HasPlatform|readSubset|ExportLocal):`, "list an image's blobs"},
+	{"node/internal/images", `^(fetchTorrent|partialPath|Fill):`, "write downloads"},
+	{"node/internal/mirror", `^(readDocument|listedBy|holdIfReleased|HandlePermit):`, "list an image's blobs"},
+	{"node/internal/mirror", `^(claimPartial|fromRegistry|fromSwarm|restart|resumeOffset):`, "write downloads"},
+	{"node/internal/mirror", `^pruneOrigins:`, "looks for partial files"},
+	{"node/internal/mirror", `^openForSample:`, "compares a blob with the registry's"},
+	{"node/internal/mirror", `^(OpenArrival|ownRead):`, "read layers to index them"},
+	{"node/internal/lazypull", `^(readManifest|readConfig|resume):`, "plan mounts"},
+	{"node/internal/lazypull", `^(writePiece|inflate|downloaded|verifyPieces):`, "write and verify downloads"},
+
+	// They serve others, after a check that a Gate's Open cannot make.
+	{"node/internal/transfers/content.go", `^open:`, "checks the partial file's origin for each read"},
+	{"node/internal/mirror/site_upload.go", `^openPartial:`, "checks the partial file's origin"},
+	{"node/internal/mirror", `^storedDocument:`, "returns only a descriptor, once confirmDocument allows it"},
+	{"node/internal/images", `^chunkList:`, "fills a cache; HandleChunks asks the gate"},
+	{"node/internal/lazypull", `^metadataOf:`, "fills a cache; the piece server asks the gate"},
+	{"node/internal/lazypull/unpack.go", `^open:`, "opens the cached seek points, and the layer through the gate"},
+	{"node/internal/lazypull", `^readPiece:`, "returns only bytes that match the signed piece hashes"},
+	{"node/internal/lazypull", `^MountSource:`, "gives paths to the mount service, which runs as root"},
+}

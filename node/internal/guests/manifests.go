@@ -71,12 +71,17 @@ const maxPlatforms = 64
 
 // completeManifests returns up to n manifests of an image whose blobs all open. It skips attestations.
 func completeManifests(from blobOpener, root image.Descriptor, n int) (whole []*image.Document) {
+	seen := map[digest.Digest]bool{}
 	for next, looked := []image.Descriptor{root}, 0; len(next) > 0 && len(whole) < n && looked <= maxPlatforms; next, looked = next[1:], looked+1 {
 		doc, _, err := loadDocument(from, next[0].Digest)
 		switch {
 		case err != nil, next[0].Platform != nil && next[0].Platform.OS == "unknown":
 		case doc.Config == nil:
-			next = append(next, doc.Manifests...)
+			for _, m := range doc.Manifests {
+				if !seen[m.Digest] {
+					seen[m.Digest], next = true, append(next, m)
+				}
+			}
 		case !slices.ContainsFunc(childDescriptors(doc), func(d image.Descriptor) bool { return !hasBlob(from, d.Digest) }):
 			whole = append(whole, doc)
 		}

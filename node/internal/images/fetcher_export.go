@@ -47,7 +47,7 @@ func (f *Fetcher) newStreamingExport(
 func (f *Fetcher) exportSource(ctx context.Context, c *Candidate, m image.TorrentMap) Source {
 	proven := f.deps.Seeder.ReleaseGate(m.Blobs)
 	return openFor(ctx, f.deps.Seeder.gateTo(func(ctx context.Context, d digest.Digest) bool {
-		return c.Share != nil && c.Share.Index != nil && c.Share.Index.Digest == d || proven.Allows(ctx, self, "", d)
+		return c.hasParentIndex(d) || proven.Allows(ctx, self, "", d)
 	}), self)
 }
 
@@ -83,11 +83,27 @@ func (f *Fetcher) deliver(
 }
 
 // ExportLocal loads a stored image that has no signed release into Docker, or exports it to a file, as req specifies.
+// The caller has downloaded its blobs. Foreign layers are never downloaded, so private ones are left out.
 func ExportLocal(
 	ctx context.Context, x *Fetcher, req FetchRequest, c NamedImage, root image.Descriptor,
 	report func(transfers.Progress),
 ) (ExportResult, error) {
-	return x.deliver(ctx, req, &Candidate{NamedImage: c}, root, x.deps.Blobs, report)
+	img, err := image.Walk(ctx, root, x.deps.Seeder.ReadDocument)
+	if err != nil {
+		return ExportResult{}, err
+	}
+	downloaded := map[digest.Digest]bool{}
+	for _, b := range img.Blobs {
+		downloaded[b.Digest] = true
+	}
+	gate := x.deps.Seeder.gateTo(func(ctx context.Context, d digest.Digest) bool {
+		return downloaded[d] || c.hasParentIndex(d) || x.deps.Seeder.IsPublic(ctx, d)
+	})
+	return x.deliver(ctx, req, &Candidate{NamedImage: c}, root, openFor(ctx, gate, self), report)
+}
+
+func (c NamedImage) hasParentIndex(d digest.Digest) bool {
+	return c.Share != nil && c.Share.Index != nil && c.Share.Index.Digest == d
 }
 
 func (f *Fetcher) load(

@@ -234,10 +234,20 @@ func (p *Publisher) importImage(
 	root, err := imp(ctx, name, req, func(item string, done, total int64) {
 		report(transfers.Progress{Step: "import", Item: item, Done: done, Total: total})
 	})
-	if err != nil || req.Platform == "" {
-		return root, err
+	named := root.Digest
+	if err == nil && req.Platform != "" {
+		root, err = p.selectPlatform(ctx, root, req.Platform)
 	}
-	parsed, err := image.ParsePlatform(req.Platform)
+	if err == nil && transport == storedTransport {
+		err = p.checkStored(ctx, named, root)
+	}
+	return root, err
+}
+
+func (p *Publisher) selectPlatform(
+	ctx context.Context, root image.Descriptor, platform string,
+) (image.Descriptor, error) {
+	parsed, err := image.ParsePlatform(platform)
 	if err != nil {
 		return root, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}

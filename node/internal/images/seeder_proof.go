@@ -3,6 +3,8 @@ package images
 import (
 	"bytes"
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/opencontainers/go-digest"
 
@@ -10,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -33,6 +36,47 @@ func (s *Seeder) ReleaseGate(listed []image.TorrentBlob) *access.Gate {
 func (s *Seeder) gateOf(r *ledger.Release) *access.Gate {
 	m, _ := s.ReadMap(r.Torrents.Digest) // without it, only public blobs open
 	return s.ReleaseGate(m.Blobs)
+}
+
+// gateOfAny returns a gate to the stored blobs that any of the releases proves.
+func (s *Seeder) gateOfAny(releases []*ledger.Release) *access.Gate {
+	gates := []*access.Gate{s.gateTo(s.IsPublic)}
+	for _, r := range releases {
+		gates = append(gates, s.gateOf(r))
+	}
+	return s.gateTo(func(ctx context.Context, d digest.Digest) bool {
+		return slices.ContainsFunc(gates, func(g *access.Gate) bool { return g.Allows(ctx, self, "", d) })
+	})
+}
+
+// releasesOf returns one release of image root for each torrent map that the local logs have for it.
+func (s *Seeder) releasesOf(root digest.Digest) ([]*ledger.Release, error) {
+	places, err := s.deps.Store.ReleasesOfDigest(root)
+	if err != nil {
+		return nil, err
+	}
+	byMap := map[digest.Digest]*ledger.Release{}
+	for _, at := range places {
+		e, _, err := s.deps.Catalog.EntryAt(store.EntryAt(at))
+		if err != nil {
+			return nil, err
+		}
+		if e.Release != nil {
+			byMap[e.Release.Torrents.Digest] = e.Release
+		}
+	}
+	return slices.Collect(maps.Values(byMap)), nil
+}
+
+// ReadReleased reads the stored blob d, of at most limit bytes, if it is public or a release of image root proves it.
+func (s *Seeder) ReadReleased(ctx context.Context, root, d digest.Digest, limit int64) (_ []byte, err error) {
+	var releases []*ledger.Release
+	if !s.IsPublic(ctx, d) {
+		if releases, err = s.releasesOf(root); err != nil {
+			return nil, err
+		}
+	}
+	return s.readVerified(openFor(ctx, s.gateOfAny(releases), self), d, limit)
 }
 
 // matchesStored reports whether b has the size and infohash of the stored blob with its digest.

@@ -2,6 +2,7 @@ package images
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -264,5 +265,48 @@ func TestFillSkipsPrivateLayer(t *testing.T) {
 	must(t, err)
 	if n, _ := x.Fill(t.Context(), wanted(next)); n > 0 {
 		t.Errorf("copied %d private bytes", n)
+	}
+}
+
+func TestPublishOfCachedManifestNeedsItsBlobs(t *testing.T) {
+	t.Parallel()
+	n := newListingNode(t)
+	stored := func(context.Context, string, PublishRequest, func(string, int64, int64)) (image.Descriptor, error) {
+		return n.manifest, nil
+	}
+	p := &Publisher{deps: PublisherDeps{Seeder: n.seeder, Importers: map[string]Importer{storedTransport: stored}}}
+	for _, d := range []image.Descriptor{n.manifest, n.config, n.layer} {
+		addOrigin(t, n.seeder, d.Digest, access.NodeLogin)
+		_, err := p.importImage(t.Context(), PublishRequest{Source: "blobs:" + n.manifest.Digest.String()}, nil)
+		if (err == nil) != (d.Digest == n.layer.Digest) {
+			t.Errorf("after the download of the %s: %v", d.MediaType, err)
+		}
+	}
+}
+
+func TestLocalExportOmitsForeignLayer(t *testing.T) {
+	t.Parallel()
+	n := newListingNode(t)
+	n.layer.MediaType = "application/vnd.docker.image.rootfs.foreign.diff.tar.gzip"
+	root, config := n.putManifest(n.layer, n.layer.Digest)
+	n.deps.Exporters = map[string]Exporter{
+		"oci": func(_ context.Context, _ image.Descriptor, src Source, _, _, _ string, _ func(string, int64, int64)) error {
+			if _, err := src.Stat(n.layer.Digest); err == nil {
+				t.Error("the private layer is exported")
+			}
+			_, err := src.Stat(config.Digest)
+			return err
+		},
+	}
+	c, _ := n.release("")
+	_, err := ExportLocal(t.Context(), n.Fetcher, FetchRequest{Export: "oci:dir"}, c.NamedImage, root, nil)
+	must(t, err)
+}
+
+func TestReadReleasedWithholdsPrivateBlob(t *testing.T) {
+	t.Parallel()
+	n := newListingNode(t)
+	if _, err := n.seeder.ReadReleased(t.Context(), n.manifest.Digest, n.config.Digest, 1<<10); !errdefs.IsNotFound(err) {
+		t.Errorf("got %v, want not found", err)
 	}
 }

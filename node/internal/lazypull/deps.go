@@ -77,6 +77,7 @@ type seeder interface {
 	ReadDocument(context.Context, image.Descriptor) ([]byte, error)
 	PutBytes(context.Context, []byte) (digest.Digest, error)
 	Origins(ctx context.Context, repository string, d digest.Digest) []access.Origin
+	ReleaseGate([]image.TorrentBlob) *access.Gate
 	KnownLayer(digest.Digest) (store.Torrent, error)
 }
 
@@ -86,7 +87,6 @@ type indexer interface {
 	IsGzip(digest.Digest) bool
 	TarOf(context.Context, digest.Digest) (*images.Tar, error)
 	TarFrom(ctx context.Context, layer digest.Digest, size int64, r io.Reader) (*images.Tar, error)
-	OpenLayer(digest.Digest) (*os.File, error)
 	TarFile(digest.Digest) string
 	PruneTars()
 }
@@ -120,6 +120,7 @@ type upstreamCache interface {
 
 	MembersWith(ctx context.Context, who access.Requester, name string, layers []digest.Digest) ([]peer.ID, error)
 	MayServeMember(peer.ID, digest.Digest) bool
+	OpenForMember(context.Context, peer.ID, digest.Digest) (*os.File, error)
 	MayRelay(member peer.ID, manifest, layer digest.Digest) bool
 	BanMember(peer.ID)
 }

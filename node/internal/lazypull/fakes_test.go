@@ -180,7 +180,12 @@ func (fakeFetcher) Open(context.Context, pull.Blob, pull.Options) (transfers.Con
 	return nil, errdefs.ErrNotFound
 }
 
-func (s fakeSeeder) OpenLayer(d digest.Digest) (*os.File, error) { return s.n.blobs.Open(d) }
+func (s fakeSeeder) ReleaseGate([]image.TorrentBlob) *access.Gate {
+	if s.n.f.unproven {
+		return access.NewGate(s.n.blobs)
+	}
+	return access.NewGate(s.n.blobs, s.Origins)
+}
 
 func (s fakeSeeder) TarFrom(ctx context.Context, d digest.Digest, _ int64, _ io.Reader) (*images.Tar, error) {
 	return s.TarOf(ctx, d)
@@ -222,3 +227,7 @@ func (fakeUpstream) MayRelay(peer.ID, digest.Digest, digest.Digest) bool {
 func (u fakeUpstream) BanMember(id peer.ID) { u.Ban(id.String()) }
 
 func (fakeUpstream) BeforePieces(digest.Digest, bool) error { return nil }
+
+func (u fakeUpstream) OpenForMember(_ context.Context, member peer.ID, d digest.Digest) (*os.File, error) {
+	return fakeNetwork{u.f, member}.node(u.self.String()).blobs.Open(d)
+}

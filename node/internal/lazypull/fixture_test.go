@@ -84,6 +84,7 @@ type fixture struct {
 	size        int64 // as stated in the release
 	holders     int
 	unsigned    bool // the author signed no index
+	unproven    bool // the release does not show that its author has the stored layer
 	aliases     []string
 	trusted     bool
 	needsOthers bool // the user's rules need further signatures

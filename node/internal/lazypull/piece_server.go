@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -71,7 +72,7 @@ func (s *Starter) ServeStream(to peer.ID, c net.Conn) {
 	}
 	r, asked := bufio.NewReader(c), make([]byte, requestSize)
 	var out []byte
-	ss := &serverStream{starter: s, to: to}
+	ss := &serverStream{starter: s, to: to, released: access.NewGate(s.deps.Blobs, s.deps.Seeder.Origins)}
 	defer ss.tar.close()
 	for c.SetDeadline(time.Now().Add(serveIdleTimeout)) == nil {
 		if _, err := io.ReadFull(r, asked); err != nil {
@@ -95,17 +96,28 @@ func (s *Starter) ServeStream(to peer.ID, c net.Conn) {
 
 // A serverStream is the serving end of a stream on which a peer requests pieces of layers.
 type serverStream struct {
-	starter *Starter
-	to      peer.ID
-	buffer  []byte
-	tar     tarPieceReader
+	starter  *Starter
+	to       peer.ID
+	released *access.Gate
+	buffer   []byte
+	tar      tarPieceReader
 }
 
 // mayServe reports whether a stored blob belongs to a valid release, or is cached and the peer may download it.
 func (ss *serverStream) mayServe(d digest.Digest) bool {
 	s := ss.starter
-	return access.Decide(access.As(access.Stranger), "", s.deps.Seeder.Origins(s.ctx, "", d)...) == access.Allow ||
+	return ss.released.Allows(s.ctx, access.As(access.Stranger), "", d) ||
 		s.cfg.Site && s.deps.Upstream.MayServeMember(ss.to, d)
+}
+
+// open opens a stored blob for the peer.
+func (ss *serverStream) open(d digest.Digest) (*os.File, error) {
+	s := ss.starter
+	f, err := ss.released.Open(s.ctx, access.As(access.Stranger), "", d)
+	if errdefs.IsNotFound(err) && s.cfg.Site {
+		return s.deps.Upstream.OpenForMember(s.ctx, ss.to, d)
+	}
+	return f, err
 }
 
 // reply returns the response to a peer's request q.
@@ -150,7 +162,7 @@ func (ss *serverStream) reply(q request) ([]byte, error) {
 		t, err := s.deps.Seeder.KnownLayer(q.digest)
 		return t.Info, err
 	case isPiece && isGzip:
-		return ss.tar.piece(s, q.digest, int(q.piece))
+		return ss.tar.piece(ss, q.digest, int(q.piece))
 	case isPiece:
 		return ss.piece(q, size)
 	}
@@ -163,7 +175,7 @@ func (ss *serverStream) piece(q request, size int64) ([]byte, error) {
 	if off >= size {
 		return nil, errdefs.ErrNotFound
 	}
-	f, err := ss.starter.deps.Blobs.Open(q.digest)
+	f, err := ss.open(q.digest)
 	if err != nil {
 		return nil, err
 	}

@@ -108,6 +108,9 @@ func (s *Starter) mount(ctx context.Context, p *mountPlan, layers []*layer) (_ [
 		return nil, err
 	}
 	missing, err := s.verifyLocal(ctx, layers)
+	if err == nil && !p.isUpstream() {
+		err = s.checkProven(ctx, p, layers)
+	}
 	if err != nil {
 		return nil, err
 	}

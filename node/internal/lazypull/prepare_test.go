@@ -3,6 +3,7 @@ package lazypull
 import (
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -134,6 +135,22 @@ func TestReleasedLayer(t *testing.T) {
 			n.restart()
 			if got := n.status().State; got != tt.want {
 				t.Errorf("state = %q, want %q", got, tt.want)
+			}
+		})
+	}
+}
+
+// A file index does not cover the files' contents, so it does not show that the author has the layer.
+func TestUnprovenLayerIsNotMounted(t *testing.T) {
+	t.Parallel()
+	for _, unproven := range []bool{false, true} {
+		runCase(t, strconv.FormatBool(unproven), func(t *testing.T, f *fixture) {
+			f.unproven = unproven
+			n := f.start()
+			n.put("", f.layer.blob)
+			must(t, n.pull("alice/app"))
+			if got := n.status(); (got.State == "") != unproven {
+				t.Errorf("layer = %+v", got)
 			}
 		})
 	}

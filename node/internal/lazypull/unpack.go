@@ -99,7 +99,8 @@ func (r *tarPieceReader) close() {
 	*r = tarPieceReader{}
 }
 
-func (r *tarPieceReader) open(s *Starter, layer digest.Digest) error {
+func (r *tarPieceReader) open(ss *serverStream, layer digest.Digest) error {
+	s := ss.starter
 	r.close()
 	made, err := s.server.metadataOf(s.ctx, layer)
 	if err != nil {
@@ -109,7 +110,7 @@ func (r *tarPieceReader) open(s *Starter, layer digest.Digest) error {
 		s.server.dropMetadata(layer) // the cache file was deleted
 		return err
 	}
-	if r.file, err = s.deps.Indexer.OpenLayer(layer); err != nil {
+	if r.file, err = ss.open(layer); err != nil {
 		return err
 	}
 	if r.layout, err = metainfo.Parse(made.info); err == nil {
@@ -118,9 +119,9 @@ func (r *tarPieceReader) open(s *Starter, layer digest.Digest) error {
 	return err
 }
 
-func (r *tarPieceReader) piece(s *Starter, layer digest.Digest, piece int) ([]byte, error) {
+func (r *tarPieceReader) piece(ss *serverStream, layer digest.Digest, piece int) ([]byte, error) {
 	if r.layer != layer {
-		if err := r.open(s, layer); err != nil {
+		if err := r.open(ss, layer); err != nil {
 			return nil, err
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -46,6 +47,22 @@ func (s *Starter) verifyLocal(ctx context.Context, all []*layer) (missing []*lay
 		}
 	}
 	return missing, nil
+}
+
+// checkProven returns an error unless the release of p may use those of its layers that are already stored. The others
+// need no check, because each read is verified against the author's piece hashes.
+func (s *Starter) checkProven(ctx context.Context, p *mountPlan, layers []*layer) error {
+	signed := slices.Clone(p.Blobs)
+	for _, l := range layers { // a tar may outlast its gzip file
+		signed = append(signed, image.TorrentBlob{Digest: l.digest(), Size: l.Size, Infohash: l.Pieces})
+	}
+	gate := s.deps.Seeder.ReleaseGate(signed)
+	for _, l := range layers {
+		if l.Whole && !gate.Allows(ctx, p.who, "", l.blob()) && !gate.Allows(ctx, p.who, "", l.digest()) {
+			return errPieceMismatch
+		}
+	}
+	return nil
 }
 
 func (l *layer) isSame(as *layer) bool { return l.Index == as.Index && l.Packed == as.Packed }

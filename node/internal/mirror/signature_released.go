@@ -28,7 +28,7 @@ type ReleasedSignaturesDeps struct {
 		Resolve(ctx context.Context, author ledger.AuthorID, repo, tag string) (index.Record, error)
 	}
 	Blobs interface {
-		ReadBlob(d digest.Digest, limit int64) ([]byte, error)
+		ReadReleased(ctx context.Context, root, d digest.Digest, limit int64) ([]byte, error)
 	}
 	Fetcher interface {
 		PullReleased(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error)
@@ -80,7 +80,7 @@ func (s *ReleasedSignatures) find(
 			return w.found, err
 		}
 		w.get = func(blob digest.Digest, limit int64) ([]byte, error) {
-			b, err := s.deps.Blobs.ReadBlob(blob, limit)
+			b, err := s.deps.Blobs.ReadReleased(ctx, rec.Digest, blob, limit)
 			if err != nil && download {
 				return s.download(ctx, repository, rec.Digest, blob, limit)
 			}

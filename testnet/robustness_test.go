@@ -94,7 +94,6 @@ func TestCrashKeepsLayersShared(t *testing.T) {
 		site[0].Kill()
 		site[0].Start()
 		site.AwaitMembers()
-		p := site[1].Pull(app.Name)
-		robustness.Check(t, "crash-unshares-layers", p, p.Got(app))
+		site[1].Pull(app.Name).WantImage(app)
 	})
 }

@@ -79,8 +79,8 @@ func Mix(a, b Origin) Origin {
 }
 
 var (
-	sourceNames = []string{"none", "push", "release", "containerd", "old", "redirect", "neighbour", "swarm", "member", "registry"}
-	scopeNames  = []string{"none", "client-login", "node-login", "intranet", "network", "public"}
+	sourceNames = strings.Fields("none push release containerd old redirect neighbour swarm member registry")
+	scopeNames  = strings.Fields("none client-login node-login intranet network public")
 )
 
 // String returns the form in which origins are stored and sent: "registry public quay.io/org/app".

@@ -40,6 +40,7 @@ type Origins struct {
 	mu      sync.RWMutex
 	stored  map[digest.Digest][]Origin // the slices are never changed in place
 	partial map[digest.Digest]Origin
+	unsaved map[digest.Digest]bool // the saved origin of these partial files may be too wide
 }
 
 // LoadOrigins reads the origins in records. isPrivate says whether the node's network is private.
@@ -49,6 +50,7 @@ func LoadOrigins(records kv.Bucket, isPrivate bool) (*Origins, error) {
 		network: Public,
 		stored:  map[digest.Digest][]Origin{},
 		partial: map[digest.Digest]Origin{},
+		unsaved: map[digest.Digest]bool{},
 	}
 	if isPrivate {
 		s.network = Network
@@ -129,11 +131,22 @@ func (s *Origins) AddToPartial(d digest.Digest, o Origin) error {
 		o = Mix(was, o)
 	}
 	s.partial[d] = o
+	mustSave := s.unsaved[d] || o != was && (isResumable(o) || isResumable(was))
 	s.mu.Unlock()
-	if o == was || !isResumable(o) && !isResumable(was) {
+	if !mustSave {
 		return nil
 	}
-	return s.save(d)
+	return s.savePartial(d)
+}
+
+func (s *Origins) savePartial(d digest.Digest) error {
+	err := s.save(d)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.unsaved[d] = true; err == nil {
+		delete(s.unsaved, d)
+	}
+	return err
 }
 
 // isResumable reports whether the origin of a partial file must outlast a restart. A release verifies each piece
@@ -149,7 +162,7 @@ func (s *Origins) ForgetPartial(d digest.Digest) error {
 	if !isResumable(was) {
 		return nil
 	}
-	return s.save(d)
+	return s.savePartial(d)
 }
 
 // CommitPartial makes the origin of d's partial file an origin of the blob, whose digest has been verified.

@@ -15,7 +15,8 @@ func (k *Authorizer) DoAs(c Client, req *http.Request, scope string, send Send) 
 	}
 	res, err := send(withAuthorization(req, c.authorization()))
 	if err == nil {
-		k.recordChallenges(tokenKey{to, scope}, parseChallenges(res.Header.Values("WWW-Authenticate")), c.HasToken() || k.Challenge(scope) != "")
+		offered := parseChallenges(res.Header.Values("WWW-Authenticate"))
+		k.recordChallenges(tokenKey{to, scope}, offered, c.HasToken() || k.Challenge(scope) != "")
 	}
 	return res, err
 }

@@ -154,7 +154,8 @@ func (l *layerDownload) claimPartial(ctx context.Context) error {
 	if info, err := os.Stat(path); err == nil && info.Size() > 0 {
 		o, ok := x.origins.OfPartial(d)
 		if !ok && l.who.Role == access.Local && len(x.deps.Restricted.All()) == 0 {
-			return l.addOrigin(access.Origin{Source: access.FromOldVersion, Scope: access.NodeLogin, Repository: l.ref.Repository()})
+			o = access.Origin{Source: access.FromOldVersion, Scope: access.NodeLogin, Repository: l.ref.Repository()}
+			return l.addOrigin(o)
 		}
 		isUsable := o.Source != access.FromRelease && (!o.NeedsLogin() || o.Repository == l.ref.Repository())
 		if isUsable && x.readCheck(ctx, l.who, l.ref, l.desc).Arriving(o) {

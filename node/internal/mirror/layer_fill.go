@@ -46,20 +46,16 @@ func (l *layerDownload) fromRegistry(ctx context.Context, have []swarm.Extent, s
 	if err == nil {
 		err = l.fillAll(ctx, f, missing, tee, stall)
 	}
+	var got digest.Digest
 	if tee != nil {
-		err = errors.Join(err, tee.ahead.End())
+		got, err = tee.digester.Digest(), errors.Join(err, tee.ahead.End())
+	} else if err == nil {
+		got, err = l.desc.Digest.Algorithm().FromReader(io.NewSectionReader(f, 0, l.desc.Size))
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	if len(have) == 0 {
-		if err = tee.compare(); err == nil { // on a mismatch, keep the file: clients have read part of it
-			err = l.puller.deps.Blobs.AdoptHashed(l.desc.Digest, l.desc.Size, l.desc.Digest)
-		}
-	} else {
-		err = l.puller.deps.Blobs.Adopt(ctx, l.desc.Digest, l.desc.Size)
-	}
-	if err == nil {
+	if err = l.adopt(got); err == nil {
 		l.lan.want.OnVerified()
 		l.clearUnverified()
 	}
@@ -86,11 +82,14 @@ func (o *sequentialWriter) Write(b []byte) (int, error) {
 	return o.digester.Hash().Write(b)
 }
 
-func (o *sequentialWriter) compare() error {
-	if got := o.digester.Digest(); got != o.l.desc.Digest {
-		return fmt.Errorf("%w: %s, not %s", blobs.ErrDigestMismatch, got, o.l.desc.Digest)
+// adopt stores the partial file, whose digest is got. On a mismatch it keeps the file, because clients have read part
+// of it. The store alone would accept any file if somebody has pushed the blob meanwhile, and that blob would then get
+// this download's origin.
+func (l *layerDownload) adopt(got digest.Digest) error {
+	if got != l.desc.Digest {
+		return fmt.Errorf("%w: %s, not %s", blobs.ErrDigestMismatch, got, l.desc.Digest)
 	}
-	return nil
+	return l.puller.deps.Blobs.AdoptHashed(l.desc.Digest, l.desc.Size, got)
 }
 
 // fillAll downloads the layer's missing ranges into f. If tee is not nil, the download is sequential, and waiting
@@ -239,7 +238,8 @@ func (l *layerDownload) fillOnce(
 	}
 	params := rangeCopy{gap: gap, from: s.from, tee: tee, neighbour: s.neighbour, origin: s.origin, onProgress: onProgress}
 	done, err = l.copyRange(f, s.ReadCloser, params)
-	if p, ok := s.ReadCloser.(*NeighbourReader); ok && tee != nil && tee.n == l.desc.Size && tee.compare() == nil {
+	if p, ok := s.ReadCloser.(*NeighbourReader); ok && tee != nil && tee.n == l.desc.Size &&
+		tee.digester.Digest() == l.desc.Digest {
 		p.verified = true
 		l.partial.SetVerified(l.desc.Size) // clients need not wait for the fsync
 	}

@@ -81,7 +81,8 @@ func (l *layerDownload) race(
 	began := time.Now()
 	if body, origin, err := l.puller.requestBlob(ctx, l.who, l.ref, l.desc.Digest, gap.From, gap.To); err == nil {
 		// A failure shows as a low rate.
-		n, _ = l.copyRange(f, body, rangeCopy{gap: gap, from: gap.From, tee: tee, origin: origin, onProgress: stall.Progressed})
+		params := rangeCopy{gap: gap, from: gap.From, tee: tee, origin: origin, onProgress: stall.Progressed}
+		n, _ = l.copyRange(f, body, params)
 		_ = body.Close() // read-only
 	}
 	if rate := bytesPerSecond(n, time.Since(began)); rate > toBeat {

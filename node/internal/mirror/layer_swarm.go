@@ -100,7 +100,7 @@ func (l *layerDownload) fromSwarm(
 	if err != nil {
 		return l.onSwarmFailure(found.Infohash, res, err), err
 	}
-	if err := x.deps.Blobs.AdoptHashed(l.desc.Digest, l.desc.Size, res.Digest); err != nil {
+	if err := l.adopt(res.Digest); err != nil {
 		return nil, err
 	}
 	if !x.deps.Seeder.MayServeBlob(ctx, l.desc.Digest) {

@@ -33,7 +33,7 @@ type fallbackReader struct {
 	transfers.Content
 	ctx             context.Context
 	openPassthrough func(off int64) *passthroughReader // opens the blob at the registry; nil once it has been used
-	isHeldUp        func() bool                        // reports whether a download from another registry has the partial file; nil after the first byte
+	isHeldUp        func() bool                        // see layerDownload.isHeldUp; nil after the first byte
 }
 
 // heldUpTimeout is how long a client waits for bytes while another registry's download has the partial file.
@@ -95,6 +95,9 @@ func (k *fallbackReader) Skip() (int64, error) {
 }
 
 func (k *fallbackReader) Read(b []byte) (int, error) {
+	if k.isHeldUp != nil {
+		_ = k.Await(k.ctx) // Read returns the same error
+	}
 	n, err := k.Content.Read(b)
 	if n > 0 || k.openPassthrough == nil || k.ctx.Err() != nil || !isLocalError(err) || errors.Is(err, io.EOF) {
 		return n, err
@@ -129,8 +132,11 @@ type passthroughReader struct {
 	hashed int64          // number of bytes hashed
 }
 
-func (p *Puller) openPassthrough(ctx context.Context, who access.Requester, ref upstream.Ref, want image.Descriptor, off int64, pull *transfers.TrackedPull) *passthroughReader {
-	return &passthroughReader{ctx: ctx, puller: p, who: who, ref: ref, desc: want, off: off, pull: pull, hash: want.Digest.Algorithm().Hash()}
+func (p *Puller) openPassthrough(
+	ctx context.Context, who access.Requester, ref upstream.Ref, want image.Descriptor, off int64, pull *transfers.TrackedPull,
+) *passthroughReader {
+	h := want.Digest.Algorithm().Hash()
+	return &passthroughReader{ctx: ctx, puller: p, who: who, ref: ref, desc: want, off: off, pull: pull, hash: h}
 }
 
 func (u *passthroughReader) Size() int64 { return u.desc.Size }

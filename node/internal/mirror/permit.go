@@ -65,7 +65,8 @@ func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Des
 		expected:   access.Origin{Source: access.FromRegistry, Scope: access.Public, Repository: ref.Repository()},
 		takeSample: func(ctx context.Context) (*sample, error) { return p.takeSample(ctx, who, ref, blob) },
 	}
-	if isDocument(blob) && who.Identity().Node && p.isKnownPrivate(ref) || !isDocument(blob) && p.expectsLogin(who, ref, blob.Digest) {
+	if isDocument(blob) && who.Identity().Node && p.isKnownPrivate(ref) ||
+		!isDocument(blob) && p.expectsLogin(who, ref, blob.Digest) {
 		t.expected = loginOrigin(who, ref)
 	}
 	t.authorize = func(ctx context.Context, upstreamDown bool, scope neighbourScope) (offer *permitOffer, ok bool) {
@@ -86,7 +87,9 @@ func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Des
 }
 
 // approvalPermit returns a permit for the layer or config in q, or nil unless the registry approves who's login.
-func (p *Puller) approvalPermit(ctx context.Context, who access.Requester, ref upstream.Ref, q blobAccess) *permitOffer {
+func (p *Puller) approvalPermit(
+	ctx context.Context, who access.Requester, ref upstream.Ref, q blobAccess,
+) *permitOffer {
 	if q.isDocument || !p.hasCredentials(who, ref) {
 		return nil
 	}
@@ -218,7 +221,9 @@ func (p *Puller) checkDocumentAccess(ctx context.Context, ref upstream.Ref) erro
 
 // checkLayerAccess requests one byte to check that the registry serves the layer blob to this node. a records when the
 // registry granted access to the layer's manifest; a success is reused for calls with the same record.
-func (p *Puller) checkLayerAccess(ctx context.Context, ref upstream.Ref, blob image.Descriptor, a permit) (isApproved bool, _ error) {
+func (p *Puller) checkLayerAccess(
+	ctx context.Context, ref upstream.Ref, blob image.Descriptor, a permit,
+) (isApproved bool, _ error) {
 	key := ref.Name() + "@" + a.root.String() + " " + blob.Digest.String() + " " + a.at.String()
 	if _, known := p.probedLayers.Get(key); known && !p.isWithdrawn(ref, blob.Digest) || blob.Size == 0 {
 		return known, nil

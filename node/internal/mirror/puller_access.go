@@ -75,7 +75,9 @@ func explainDenial(who access.Requester, name string, err error) error {
 
 // pullApprovedTag returns the image to which the registry has resolved the tag ref for this caller. It bypasses
 // [Tags.Resolve], whose queries and results all callers share.
-func (p *Puller) pullApprovedTag(ctx context.Context, who access.Requester, ref upstream.Ref, a access.Approval) (transfers.Pulled, error) {
+func (p *Puller) pullApprovedTag(
+	ctx context.Context, who access.Requester, ref upstream.Ref, a access.Approval,
+) (transfers.Pulled, error) {
 	root, err := p.Document(ctx, who, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: a.Digest})
 	if err != nil {
 		return transfers.Pulled{}, err

@@ -61,7 +61,9 @@ func (p *Puller) ensureBlobs(ctx context.Context, who access.Requester, ref upst
 
 // checkBlobs checks that the blobs of the image at root can be obtained. unreachable means that the registry is down,
 // so this node or its peers must have them.
-func (p *Puller) checkBlobs(ctx context.Context, who access.Requester, ref upstream.Ref, root image.Descriptor, unreachable bool) error {
+func (p *Puller) checkBlobs(
+	ctx context.Context, who access.Requester, ref upstream.Ref, root image.Descriptor, unreachable bool,
+) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if unreachable {
@@ -132,7 +134,9 @@ func (p *Puller) checkBlobs(ctx context.Context, who access.Requester, ref upstr
 
 // readUpstream returns the content of a small upstream blob, such as a manifest or config. It returns nil for blobs
 // larger than image.MaxManifest.
-func (p *Puller) readUpstream(ctx context.Context, who access.Requester, name string, d image.Descriptor) ([]byte, error) {
+func (p *Puller) readUpstream(
+	ctx context.Context, who access.Requester, name string, d image.Descriptor,
+) ([]byte, error) {
 	if d.Size > image.MaxManifest {
 		return nil, nil // some images have very large configs
 	}
@@ -146,7 +150,9 @@ func (p *Puller) readUpstream(ctx context.Context, who access.Requester, name st
 
 // neighboursHave reports whether a nearby node has blob d of image ref, or is downloading it. scope says whether slow
 // and unresponsive nodes are asked too.
-func (p *Puller) neighboursHave(ctx context.Context, who access.Requester, ref upstream.Ref, d image.Descriptor, scope neighbourScope) bool {
+func (p *Puller) neighboursHave(
+	ctx context.Context, who access.Requester, ref upstream.Ref, d image.Descriptor, scope neighbourScope,
+) bool {
 	return p.probeNeighbours(ctx, who, ref, d, scope, blobComplete, blobDownloading)
 }
 
@@ -167,7 +173,9 @@ func (p *Puller) probeNeighbours(
 // probeLayer checks that a layer can be obtained. It asks responsive nearby nodes, then requests one byte from the
 // registry, and finally asks slow nearby nodes and BitTorrent peers. unreachable means that the registry is known to
 // be down, so it is skipped.
-func (p *Puller) probeLayer(ctx context.Context, who access.Requester, name string, l image.Descriptor, unreachable bool) error {
+func (p *Puller) probeLayer(
+	ctx context.Context, who access.Requester, name string, l image.Descriptor, unreachable bool,
+) error {
 	ref, err := upstream.ParseRef(name + "@" + l.Digest.String())
 	if err != nil {
 		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)

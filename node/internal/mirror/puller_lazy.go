@@ -36,7 +36,9 @@ const (
 
 // MembersWith returns some members that have the last of the layers of repository name, and sends them the permits for
 // all layers. It fails unless the registry lets who read each layer.
-func (p *Puller) MembersWith(ctx context.Context, who access.Requester, name string, layers []digest.Digest) ([]peer.ID, error) {
+func (p *Puller) MembersWith(
+	ctx context.Context, who access.Requester, name string, layers []digest.Digest,
+) ([]peer.ID, error) {
 	permits := make([]*permitOffer, len(layers))
 	var g errgroup.Group
 	g.SetLimit(holderBatch)
@@ -53,7 +55,9 @@ func (p *Puller) MembersWith(ctx context.Context, who access.Requester, name str
 }
 
 // authorizeLayer makes the checks that precede a download from neighbours. The permit is nil for a public layer.
-func (p *Puller) authorizeLayer(ctx context.Context, who access.Requester, name string, d digest.Digest) (*permitOffer, error) {
+func (p *Puller) authorizeLayer(
+	ctx context.Context, who access.Requester, name string, d digest.Digest,
+) (*permitOffer, error) {
 	if err := p.deps.Grants.checkBlocked(name, d); err != nil {
 		return nil, err
 	}
@@ -175,7 +179,8 @@ func (p *Puller) OpenArrival(ctx context.Context, d image.Descriptor) (io.ReadCl
 		return yieldingReader{f, p.deps.Transfers}, nil
 	}
 	leave()
-	c := p.deps.Transfers.OpenPartial(ctx, d.Digest, d.Size, p.ownRead(d.Digest), task.Done, func() error { return task.Err }, func() {})
+	result := func() error { return task.Err }
+	c := p.deps.Transfers.OpenPartial(ctx, d.Digest, d.Size, p.ownRead(d.Digest), task.Done, result, func() {})
 	c.DisablePriority()
 	return yieldingReader{c, p.deps.Transfers}, nil
 }

@@ -10,7 +10,9 @@ import (
 
 // PullUpstream resolves a name in another registry, such as "quay.io/org/app:1.0", and records the pull.
 // [Puller.OpenUpstream] then reads the image's blobs.
-func (p *Puller) PullUpstream(ctx context.Context, who access.Requester, req transfers.PullRequest) (transfers.Pulled, error) {
+func (p *Puller) PullUpstream(
+	ctx context.Context, who access.Requester, req transfers.PullRequest,
+) (transfers.Pulled, error) {
 	ref, err := upstream.ParseRef(req.Target)
 	name := ref.Name()
 	if err != nil {
@@ -33,6 +35,7 @@ func (p *Puller) PullUpstream(ctx context.Context, who access.Requester, req tra
 		o = p.deps.Fetcher.TrackPull(req, name)
 	}
 	if err == nil {
+		p.deps.Transfers.NoteDocument(got.Root.Digest)
 		if !req.Peek {
 			p.proveLater(who, ref, got.Root)
 		}

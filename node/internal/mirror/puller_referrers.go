@@ -32,7 +32,9 @@ type ReferrersRequest struct {
 //
 // If no source is available it returns errdefs.ErrNotFound, so that clients fall back to the tag schema. If the
 // author's log is stored and has no such release, the list is empty.
-func (p *Puller) Referrers(ctx context.Context, who access.Requester, req ReferrersRequest) ([]image.Descriptor, error) {
+func (p *Puller) Referrers(
+	ctx context.Context, who access.Requester, req ReferrersRequest,
+) ([]image.Descriptor, error) {
 	if p.IsThirdParty(req.Name) {
 		return p.upstreamReferrers(ctx, who, req)
 	}
@@ -46,7 +48,9 @@ func (p *Puller) Referrers(ctx context.Context, who access.Requester, req Referr
 
 // releasedReferrers returns the OCI referrers of req.Subject, such as signatures, from the list that the image's
 // author has published.
-func (p *Puller) releasedReferrers(ctx context.Context, who access.Requester, req ReferrersRequest) ([]image.Descriptor, error) {
+func (p *Puller) releasedReferrers(
+	ctx context.Context, who access.Requester, req ReferrersRequest,
+) ([]image.Descriptor, error) {
 	target := req.Name + ":" + image.ReferrersTag(req.Subject)
 	t, err := p.deps.Catalog.ParseTarget(target)
 	if err != nil {
@@ -86,7 +90,9 @@ func (p *Puller) isKnownMissing(ctx context.Context, t authorlog.Target) (bool, 
 
 // readIndex returns the manifests listed in root, an index that an author published in repository name. peek means
 // that the client is not pulling those manifests yet.
-func (p *Puller) readIndex(ctx context.Context, who access.Requester, name string, root image.Descriptor, peek bool) ([]image.Descriptor, error) {
+func (p *Puller) readIndex(
+	ctx context.Context, who access.Requester, name string, root image.Descriptor, peek bool,
+) ([]image.Descriptor, error) {
 	c, err := p.deps.Fetcher.OpenReleased(ctx, who, name, root.Digest, peek)
 	if err != nil {
 		return nil, err
@@ -115,7 +121,9 @@ func filterByArtifactType(list []image.Descriptor, artifactType string) (out []i
 	return out
 }
 
-func (p *Puller) upstreamReferrers(ctx context.Context, who access.Requester, req ReferrersRequest) ([]image.Descriptor, error) {
+func (p *Puller) upstreamReferrers(
+	ctx context.Context, who access.Requester, req ReferrersRequest,
+) ([]image.Descriptor, error) {
 	ref, err := upstream.ParseRef(req.Name + "@" + req.Subject.String())
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)

@@ -38,7 +38,9 @@ func (p *Puller) IsThirdParty(name string) bool {
 
 // pullUpstream resolves an upstream reference to its root manifest or index. The other blobs are downloaded when they
 // are opened.
-func (p *Puller) pullUpstream(ctx context.Context, who access.Requester, req transfers.PullRequest) (transfers.Pulled, error) {
+func (p *Puller) pullUpstream(
+	ctx context.Context, who access.Requester, req transfers.PullRequest,
+) (transfers.Pulled, error) {
 	ref, err := upstream.ParseRef(req.Target)
 	if err != nil {
 		return transfers.Pulled{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
@@ -105,7 +107,9 @@ func (p *Puller) hasLayer(d image.Descriptor) bool {
 }
 
 // OpenUpstream opens blob d of an image that was pulled under name. It starts a download if the blob is missing.
-func (p *Puller) OpenUpstream(ctx context.Context, who access.Requester, name string, d digest.Digest) (transfers.Content, error) {
+func (p *Puller) OpenUpstream(
+	ctx context.Context, who access.Requester, name string, d digest.Digest,
+) (transfers.Content, error) {
 	if err := p.deps.Grants.checkBlocked(name, d); err != nil {
 		return nil, err
 	}

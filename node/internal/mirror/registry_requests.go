@@ -150,6 +150,9 @@ func (p *Puller) requestDocument(
 	if err != nil {
 		return doc, errdefs.UpstreamError(err)
 	}
+	if sent == 0 {
+		p.refusedAnonymous.Delete(ref.Repository())
+	}
 	p.countUpstream(ref, doc.Size)
 	doc.origin = access.OriginOf(ctx, p.deps.Registries, ref, sent)
 	return doc, nil
@@ -169,7 +172,10 @@ func (p *Puller) head(
 		d, err = r.Head(ctx, ref)
 		return err
 	})
-	return d, d != "" && sent == 0, err
+	if isOpen = d != "" && sent == 0; isOpen {
+		p.refusedAnonymous.Delete(ref.Repository())
+	}
+	return d, isOpen, err
 }
 
 // checkOpen returns the digest of the manifest that ref's registry offers without credentials.

@@ -59,7 +59,9 @@ func (s sample) matches(layer io.ReaderAt, size int64) bool {
 }
 
 // takeSample requests a sample of layer from ref's repository on behalf of who.
-func (p *Puller) takeSample(ctx context.Context, who access.Requester, ref upstream.Ref, layer image.Descriptor) (*sample, error) {
+func (p *Puller) takeSample(
+	ctx context.Context, who access.Requester, ref upstream.Ref, layer image.Descriptor,
+) (*sample, error) {
 	if layer.Size < minSampledSize {
 		return nil, errNoSample
 	}
@@ -117,7 +119,8 @@ func (s *Site) openUnproven(q peerRequest) (f *os.File, size int64, ok bool) {
 		who.Role = access.Member
 	}
 	// The same holds for any other origin that does not allow q.
-	if access.Decide(who, "", access.Origin{Source: access.FromContainerd}) != access.Prove || s.deps.Grants.isOnlyInBlocked(q.digest) {
+	if access.Decide(who, "", access.Origin{Source: access.FromContainerd}) != access.Prove ||
+		s.deps.Grants.isOnlyInBlocked(q.digest) {
 		return nil, 0, false
 	}
 	return openForSample(s.deps.Layers, q.digest)

@@ -29,7 +29,9 @@ const (
 // CosignSignatures returns the signatures that a registry has for image d, in both of cosign's formats. repository is
 // the normalized name, such as quay.io/org/app. A cached result is used while it is fresh or the registry is
 // unreachable. An error means that the returned list may be incomplete.
-func (s *SignatureFinder) CosignSignatures(ctx context.Context, who access.Requester, repository string, d digest.Digest) ([]cosign.Signature, error) {
+func (s *SignatureFinder) CosignSignatures(
+	ctx context.Context, who access.Requester, repository string, d digest.Digest,
+) ([]cosign.Signature, error) {
 	ref, err := upstream.ParseRef(repository + "@" + d.String())
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
@@ -74,7 +76,9 @@ func (s *SignatureFinder) CachedSignatures(
 // searchSignatures queries the registry for signatures. Concurrent callers share one search. If the registry stalls,
 // it returns the signatures found so far, with an error. last holds the cached signatures, which need not be
 // downloaded again.
-func (s *SignatureFinder) searchSignatures(ctx context.Context, who access.Requester, ref upstream.Ref, last signatureRecord) (signatureRecord, error) {
+func (s *SignatureFinder) searchSignatures(
+	ctx context.Context, who access.Requester, ref upstream.Ref, last signatureRecord,
+) (signatureRecord, error) {
 	if s.deps.Registries == nil {
 		return newSignatureRecord(), errdefs.ErrOffline
 	}

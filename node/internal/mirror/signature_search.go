@@ -48,7 +48,9 @@ type signatureSearch struct {
 	err   error // the first error
 }
 
-func newSignatureSearch(x *SignatureFinder, who access.Requester, ref upstream.Ref, last signatureRecord) *signatureSearch {
+func newSignatureSearch(
+	x *SignatureFinder, who access.Requester, ref upstream.Ref, last signatureRecord,
+) *signatureSearch {
 	s := &signatureSearch{finder: x, ref: ref, last: last, slots: make(chan struct{}, maxDocuments), found: newSignatureRecord()}
 	s.registry = x.deps.Registries.As(who.Identity(), &s.trace)
 	s.touch()

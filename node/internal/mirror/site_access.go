@@ -89,7 +89,7 @@ func (w *Want) originFrom(p peer.ID, q downloadRequest, said string) (o access.O
 	isOld, theirs := q.Repository == "", access.ParseOrigin(said)
 	switch {
 	case !w.site.IsMember(p):
-		if !w.site.deps.IsHere(p) {
+		if !w.site.deps.IsHere(p) && !w.site.HasSecret() { // during the handshake, it may count this node as a member
 			o.Scope = access.Public
 		}
 		return o, true

@@ -105,7 +105,8 @@ func (src *uploadSource) stream(ctx context.Context, c net.Conn, off int64) erro
 			return err
 		}
 		if !told {
-			if err := writeDownloadResponse(c, downloadResponse{Size: src.size, Via: src.via(), Origin: src.said}); err != nil {
+			header := downloadResponse{Size: src.size, Via: src.via(), Origin: src.said}
+			if err := writeDownloadResponse(c, header); err != nil {
 				return err
 			}
 		}
@@ -252,8 +253,8 @@ func (src *uploadSource) await(ctx context.Context, off int64) (int64, error) {
 		}
 		switch {
 		case src.f != nil && generation != src.generation:
-			if ok, _ := src.openPartial(); ok && src.want.partial.WasFull(src.generation) { // the data was corrupt; let the downloader detect that
-				return src.size, nil
+			if ok, _ := src.openPartial(); ok && src.want.partial.WasFull(src.generation) {
+				return src.size, nil // the data was corrupt; let the downloader detect that
 			}
 			return 0, errStopped
 		case src.want.partial.IsComplete():
@@ -300,7 +301,8 @@ func (src *uploadSource) openStored(ctx context.Context) (err error) {
 	if src.isStored {
 		return nil
 	}
-	if !src.accepts(src.s.bestOrigin(src.peerRequest)) && !slices.ContainsFunc(src.s.deps.Transfers.Origins.Of(src.digest), src.accepts) {
+	if !src.accepts(src.s.bestOrigin(src.peerRequest)) &&
+		!slices.ContainsFunc(src.s.deps.Transfers.Origins.Of(src.digest), src.accepts) {
 		return errStopped
 	}
 	src.close()

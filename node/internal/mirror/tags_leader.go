@@ -27,6 +27,8 @@ func (ts *Tags) MayDisclose(p peer.ID, ref upstream.Ref) bool {
 }
 
 // Head resolves ref as [upstream.Client.Head] does, on behalf of who. isOpen means that it took no credentials.
-func (ts *Tags) Head(ctx context.Context, who access.Requester, ref upstream.Ref) (d digest.Digest, isOpen bool, err error) {
+func (ts *Tags) Head(
+	ctx context.Context, who access.Requester, ref upstream.Ref,
+) (d digest.Digest, isOpen bool, err error) {
 	return ts.deps.Source.head(ctx, who, ref)
 }

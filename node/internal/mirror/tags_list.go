@@ -12,7 +12,9 @@ import (
 
 // ListTags returns a page of the tags of an upstream repository (HOST/REPO), and the query for the next page, which is
 // empty after the last.
-func (p *Puller) ListTags(ctx context.Context, who access.Requester, name string, query url.Values) (tags []string, next url.Values, err error) {
+func (p *Puller) ListTags(
+	ctx context.Context, who access.Requester, name string, query url.Values,
+) (tags []string, next url.Values, err error) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)

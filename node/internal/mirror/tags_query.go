@@ -98,7 +98,7 @@ func (s *queryQueue) add(name, key string, t *querySlot) {
 	s.byTag[name], s.unsent[key] = t, t
 }
 
-// markSent records that the query with this key was sent to the registry, so that later callers start a new query instead of
+// markSent records that the query with this key was sent, so that later callers start a new query instead of
 // sharing its result.
 func (s *queryQueue) markSent(key string) {
 	s.mu.Lock()
@@ -203,7 +203,8 @@ func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery) (err e
 
 func (ts *Tags) head(ctx context.Context, q *tagQuery) (d digest.Digest, err error) {
 	if q.failFast {
-		silent := time.AfterFunc(ts.unreachable.timeout(q.ref, ts.pullConfig.Soon), func() { ts.markUnreachable(q.who, q.ref, q.at, nil) })
+		timeout := ts.unreachable.timeout(q.ref, ts.pullConfig.Soon)
+		silent := time.AfterFunc(timeout, func() { ts.markUnreachable(q.who, q.ref, q.at, nil) })
 		defer silent.Stop()
 	}
 	d, q.isOpen, err = ts.deps.Source.head(ctx, q.who, q.ref)

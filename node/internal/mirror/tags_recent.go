@@ -62,7 +62,9 @@ func (ts *Tags) cachedWithin(who access.Requester, ref upstream.Ref, age time.Du
 
 // recentFromRegistry queries the registry unless the cached record is younger than age. Concurrent callers share the
 // result.
-func (ts *Tags) recentFromRegistry(ctx context.Context, who access.Requester, ref upstream.Ref, age time.Duration) (TagRecord, error) {
+func (ts *Tags) recentFromRegistry(
+	ctx context.Context, who access.Requester, ref upstream.Ref, age time.Duration,
+) (TagRecord, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, recentTimeout, fmt.Errorf("%w: %s does not answer", errdefs.ErrUpstream, ref.Host))
 	defer cancel()
 	unlock, err := ts.recent.Lock(ctx, canonicalTag(ref))
@@ -77,7 +79,9 @@ func (ts *Tags) recentFromRegistry(ctx context.Context, who access.Requester, re
 	return TagRecord{Root: root, Checked: ts.deps.Clock.Now().UTC()}, err
 }
 
-func (ts *Tags) recentFromMember(ctx context.Context, who access.Requester, p peer.ID, ref upstream.Ref, age time.Duration) (TagRecord, error) {
+func (ts *Tags) recentFromMember(
+	ctx context.Context, who access.Requester, p peer.ID, ref upstream.Ref, age time.Duration,
+) (TagRecord, error) {
 	asking, cancel := context.WithTimeout(ctx, recentTimeout+memberTimeout)
 	defer cancel()
 	b, err := ts.deps.Net.Request(asking, p, peers.OpRecent, peers.Encode(recentRequest{canonicalTag(ref), age.Milliseconds()}))

@@ -40,8 +40,9 @@ func (ts *Tags) resolve(ctx context.Context, who access.Requester, ref upstream.
 	}
 	if !ts.awaitResponse(ctx, q, timeout) {
 		// A client's own login may get the current answer. Without one, it returns with an anonymous token.
-		if err := upstream.ErrRateLimited; q.Value.isLimited.Load() && strings.HasPrefix(ts.deps.Source.challenge(who, err), "Bearer ") {
-			return transfers.Pulled{}, errdefs.UpstreamError(err)
+		limit := upstream.ErrRateLimited
+		if q.Value.isLimited.Load() && strings.HasPrefix(ts.deps.Source.challenge(who, limit), "Bearer ") {
+			return transfers.Pulled{}, errdefs.UpstreamError(limit)
 		}
 		if !q.Value.noFallback.Load() {
 			if old, ok := ts.resolveStale(ctx, who, ref); ok && !isDefinitive(q) {
@@ -168,7 +169,9 @@ const (
 
 // fetchDocument ensures that the manifest of record a is stored, and returns its descriptor. If the record came from
 // another node, only its digest is trusted.
-func (ts *Tags) fetchDocument(ctx context.Context, who access.Requester, ref upstream.Ref, a TagRecord) (image.Descriptor, error) {
+func (ts *Tags) fetchDocument(
+	ctx context.Context, who access.Requester, ref upstream.Ref, a TagRecord,
+) (image.Descriptor, error) {
 	timeout := neighbourDocumentTimeout
 	switch {
 	case len(a.By) > 0:

@@ -73,7 +73,8 @@ type seeker struct {
 // Want registers that this node is downloading blob, until [Want.End] is called. part, if not nil,
 // tracks the bytes downloaded so far, which are relayed to neighbours.
 func (s *Site) Want(blob image.Descriptor, t terms, part *transfers.PartialBlob) *Want {
-	w := &Want{site: s, blob: blob, terms: t, partial: part, wantStatus: wantStatus{state: blobAbsent}, changed: make(chan struct{})}
+	w := &Want{site: s, blob: blob, terms: t, partial: part, changed: make(chan struct{})}
+	w.state = blobAbsent
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.wants[blob.Digest] == nil {

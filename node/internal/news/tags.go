@@ -148,7 +148,9 @@ func (n *News) currentDigest(repo images.Repo, tag string) digest.Digest {
 }
 
 // head resolves ref with a HEAD request, subject to the daily budget and queryTimeout.
-func (n *News) head(ctx context.Context, who access.Requester, ref upstream.Ref) (d digest.Digest, isOpen bool, err error) {
+func (n *News) head(
+	ctx context.Context, who access.Requester, ref upstream.Ref,
+) (d digest.Digest, isOpen bool, err error) {
 	if n.deps.Upstream == nil || !n.spendBudget(ref.Host) {
 		return "", false, errBudgetSpent
 	}

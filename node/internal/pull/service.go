@@ -70,7 +70,9 @@ type Rules interface {
 // Releases is the source of images that authors have signed. See [images.Fetcher].
 type Releases interface {
 	PullReleased(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error)
-	OpenReleased(ctx context.Context, who access.Requester, repo string, d digest.Digest, peek bool) (transfers.Content, error)
+	OpenReleased(
+		ctx context.Context, who access.Requester, repo string, d digest.Digest, peek bool,
+	) (transfers.Content, error)
 	CheckDestination(ctx context.Context, req images.FetchRequest) error
 	FetchReleased(ctx context.Context, req images.FetchRequest,
 		check images.Approve, report func(transfers.Progress)) (images.Fetched, error)

@@ -93,7 +93,16 @@ func (t *Transfers) OpenPartial(
 	if have, serr := t.deps.Blobs.Stat(d); serr == nil && have == size {
 		a.MarkComplete()
 	}
-	c := &partialReader{ctx: ctx, transfers: t, blob: a, check: check, done: done, err: err, release: leave, prioritize: true}
+	c := &partialReader{
+		ctx:        ctx,
+		transfers:  t,
+		blob:       a,
+		check:      check,
+		done:       done,
+		err:        err,
+		release:    leave,
+		prioritize: true,
+	}
 	a.setReaderOffset(c, 0)
 	return c
 }

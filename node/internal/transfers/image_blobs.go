@@ -1,16 +1,60 @@
 package transfers
 
 import (
+	"hash/crc32"
 	"io"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // maxScannedDocuments limits the manifests that imageHasBlob reads, because it runs with the PullList locked.
-const maxScannedDocuments = 32
+const (
+	// maxScannedDocuments limits the manifests that imageHasBlob looks at, because it runs with the PullList locked.
+	maxScannedDocuments = 32
+	// maxListings limits the cached listings. One has at most 80 kB.
+	maxListings = 512
+)
+
+// A listing is what a manifest or index lists. It serves only statistics, so checksums stand in for the digests.
+type listing struct {
+	parts     []uint32        // sorted
+	manifests []digest.Digest // at most maxScannedDocuments
+}
+
+func checksum(d digest.Digest) uint32 { return crc32.ChecksumIEEE([]byte(d)) }
+
+// listingOf returns the listing of the stored document d. It parses each document once.
+func (t *Transfers) listingOf(d digest.Digest) (listing, bool) {
+	l, ok := t.listings.Get(d)
+	if ok {
+		return l, true
+	}
+	doc, err := t.document(d)
+	if errdefs.IsNotFound(err) {
+		return l, false
+	}
+	if err == nil {
+		for i, part := range slices.Concat(doc.Manifests, doc.Layers) {
+			if l.parts = append(l.parts, checksum(part.Digest)); i < min(len(doc.Manifests), maxScannedDocuments) {
+				l.manifests = append(l.manifests, part.Digest)
+			}
+		}
+		if doc.Config != nil {
+			l.parts = append(l.parts, checksum(doc.Config.Digest))
+		}
+		slices.Sort(l.parts)
+	}
+	t.listings.Set(d, l)
+	return l, true
+}
+
+// NoteDocument reads a manifest or index that a client is about to get, so that the list of pulls need not do so while
+// it is locked.
+func (t *Transfers) NoteDocument(d digest.Digest) { t.listingOf(d) }
 
 // imageHasBlob reports whether the local manifests of image root refer to the blob part. It returns true if root
 // itself is not stored.
@@ -19,20 +63,15 @@ func (t *Transfers) imageHasBlob(root, part digest.Digest) bool {
 		return true
 	}
 	below := []digest.Digest{root}
-	for i := 0; i < len(below) && i < maxScannedDocuments; i++ {
-		doc, err := t.document(below[i])
-		if err != nil {
-			if i == 0 {
-				return true
-			}
-			continue
-		}
-		is := func(d image.Descriptor) bool { return d.Digest == part }
-		if slices.ContainsFunc(doc.Manifests, is) || slices.ContainsFunc(doc.Layers, is) || doc.Config != nil && is(*doc.Config) {
+	for i := 0; i < len(below); i++ {
+		l, isStored := t.listingOf(below[i])
+		if _, found := slices.BinarySearch(l.parts, checksum(part)); found || i == 0 && !isStored {
 			return true
 		}
-		for _, m := range doc.Manifests[:min(len(doc.Manifests), maxScannedDocuments)] {
-			below = append(below, m.Digest)
+		for _, m := range l.manifests {
+			if len(below) < maxScannedDocuments && !slices.Contains(below, m) {
+				below = append(below, m)
+			}
 		}
 	}
 	return false

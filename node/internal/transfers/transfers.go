@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"log/slog"
 
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/clock"
@@ -24,6 +27,7 @@ type Deps struct {
 type Transfers struct {
 	deps         Deps
 	log          *slog.Logger
+	listings     *cache.LRU[digest.Digest, listing]
 	PullConfig   PullConfig // the settings for pulls, with defaults applied
 	BlobLock     KeyedMutex // one download of a digest at a time
 	Fetches      TransferList
@@ -46,6 +50,7 @@ func New(cfg PullConfig, deps Deps, log *slog.Logger) (*Transfers, error) {
 	x := &Transfers{
 		deps:       deps,
 		log:        log,
+		listings:   cache.New[digest.Digest, listing](maxListings),
 		PullConfig: cfg.Filled(),
 		PullList:   newPullList(deps.Clock.Now, savings),
 		Origins:    origins,

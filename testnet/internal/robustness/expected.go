@@ -24,7 +24,6 @@ func expectedFailures() []expectedFailure {
 		{name: "pull-misses-late-member"},
 		{name: "frozen-downloader-costs-extra-copy"},
 		{"paused-member-is-shunned", []rule{outageWorks}, violation.holderHadPaused},
-		{"crash-unshares-layers", []rule{outageWorks, oneCopy}, violation.holderCrashedAfterPull},
 		{"one-429-blocks-a-minute", []rule{pullWorks, currentTag}, violation.followsRateLimit},
 		{"old-error-after-outage", []rule{pullWorks}, violation.followsOutage},
 		{"full-node-ignores-members", []rule{outageWorks, oneCopy}, violation.lackedSpaceForLayers},
@@ -58,22 +57,6 @@ func Check(t testing.TB, name string, p *world.Pull, ok bool) {
 func (v violation) holderHadPaused() bool {
 	return !v.byDigest && v.holder != v.member && (v.Digest != v.image.Root.Digest || v.Err == nil) &&
 		!v.connected(v.holder, v.member, v.period().andBefore(skipTime))
-}
-
-// Nodes save once a minute which layers are public. A node that relays logins needs that for its own clients too.
-func (v violation) holderCrashedAfterPull() bool {
-	if relaysLogins(v.member) && slices.Contains(v.holders, v.member) {
-		v.holder = v.member // the node revalidates its own copy, even if other members have one
-	}
-	if v.holder == nil || v.rule == outageWorks && v.holder == v.member && !relaysLogins(v.member) {
-		return false
-	}
-	return slices.ContainsFunc(v.faults, func(f *fault) bool {
-		return f.kind == killed && f.members[0] == v.holder && f.from.Before(v.period().to) &&
-			slices.ContainsFunc(v.pulls, func(p *pull) bool {
-				return p.member == v.holder && p.image == v.image && p.period().overlaps(period{f.from.Add(-time.Minute), f.from})
-			})
-	})
 }
 
 func (v violation) followsRateLimit() bool {

@@ -89,7 +89,9 @@ func (c foreignClient) Manifest(ctx context.Context, ref upstream.Ref) (image.De
 	return u.Manifest(ctx, ref)
 }
 
-func (c foreignClient) Blob(ctx context.Context, ref upstream.Ref, d digest.Digest, from, to int64) (io.ReadCloser, error) {
+func (c foreignClient) Blob(
+	ctx context.Context, ref upstream.Ref, d digest.Digest, from, to int64,
+) (io.ReadCloser, error) {
 	ctx, u, err := begin[mirror.Upstream](ctx, c, ref)
 	if err != nil {
 		return nil, err
@@ -140,6 +142,8 @@ func (c foreignClient) Referrers(ctx context.Context, ref upstream.Ref, kind str
 	return u.Referrers(ctx, ref, kind)
 }
 
-func (c foreignClient) ReferrerPages(ctx context.Context, ref upstream.Ref, kind string) iter.Seq2[[]image.Descriptor, error] {
+func (c foreignClient) ReferrerPages(
+	ctx context.Context, ref upstream.Ref, kind string,
+) iter.Seq2[[]image.Descriptor, error] {
 	return func(yield func([]image.Descriptor, error) bool) { yield(c.Referrers(ctx, ref, kind)) }
 }

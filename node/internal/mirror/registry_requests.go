@@ -65,7 +65,8 @@ func (p *Puller) ask(
 		if !id.Node && upstream.IsAccessDenied(err) {
 			p.refusedAnonymous.Set(ref.Repository(), p.deps.Clock.Now())
 		}
-		if !isPermanent(err) {
+		// Registries and their proxies turn anonymous requests down with all sorts of statuses.
+		if err == nil || upstream.IsAway(err) || id.Node && !isPermanent(err) {
 			break
 		}
 	}

@@ -43,14 +43,14 @@ var groups = []struct {
 		{"node", 5, "Config, New, Run, Close: wiring only", `
 			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/journal node/kv
 			node/notify node/registry node/store node/upstream node/web p2p p2p/swarm p2p/swarm/metainfo
-			reputation typed ~authorkeys ~authorlog ~claims ~clock ~datadir ~errdefs ~guests ~identity ~imageio
+			node/image reputation typed ~access ~authorkeys ~authorlog ~claims ~clock ~datadir ~errdefs ~guests ~identity ~imageio
 			~images ~journalcopies ~lazypull ~leakcheck ~linkhints ~listeners ~machine ~members ~metrics ~mirror ~multinet ~news
 			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
 			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~guests ~imagediff ~images ~journalcopies ~lazypull
 			~members ~mirror ~news ~pull ~remotesearch ~retention ~scrub ~sealing ~talk ~timestamps ~trustpolicy ~views`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
-			node/journal p2p/swarm ~authorlog ~images ~journalcopies ~mirror ~pull ~retention ~services
+			node/journal p2p/swarm ~authorlog ~images ~journalcopies ~login ~mirror ~pull ~retention ~services
 			~trustpolicy ~views`},
 		{"internal/loader", 5, "has Docker pull the images that a node follows; can run apart from the node", `
 			node/api node/engine`},
@@ -62,7 +62,7 @@ var groups = []struct {
 	}},
 	{"Serving clients", []rule{
 		{"node/registry", 4, "OCI `/v2`: pushes, pulls, pushed repositories", `
-			node/blobs node/image node/kv node/upstream p2p/press ~authorlog ~errdefs ~images ~lazypull ~login ~mirror ~pull
+			node/blobs node/image node/kv node/upstream p2p/press ~access ~authorlog ~errdefs ~images ~lazypull ~login ~mirror ~pull
 			~retention ~transfers ~views`},
 		{"node/api", 4, "JSON `/api/v1`: handlers, guards, Go client", `
 			ledger node/bandwidth node/image node/journal node/markdown node/people p2p/swarm/metainfo

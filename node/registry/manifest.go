@@ -11,6 +11,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -174,8 +175,10 @@ func (r *Registry) sendDocument(x *requestState, m manifestInfo, open opener) er
 	}
 	defer r.documents.Release(m.Size)
 	b, err := readDocument(m, open)
+	if err != nil && errors.Is(r.Blobs.Check(x.req.Context(), m.digest), blobs.ErrDigestMismatch) && !x.repo.writable() {
+		b, err = readDocument(m, open) // the check has quarantined the file, so this downloads it again
+	}
 	if err != nil {
-		_ = r.Blobs.Check(x.req.Context(), m.digest) // quarantines a damaged file, so the next request recovers
 		return err
 	}
 	if err := refuseEncrypted(x, m.MediaType, b); err != nil {

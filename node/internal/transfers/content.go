@@ -43,22 +43,6 @@ func CompleteFile(c Content) *os.File {
 	return nil
 }
 
-// OpenComplete opens a blob of the store.
-func (t *Transfers) OpenComplete(d digest.Digest) (Content, error) {
-	f, err := t.deps.Blobs.Open(d)
-	if errdefs.IsNotFound(err) {
-		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
-	}
-	if err != nil {
-		return nil, err
-	}
-	st, err := f.Stat()
-	if err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	return &fileContent{f, st.Size()}, nil
-}
-
 // partialReader is the Content of a blob that is still downloading.
 type partialReader struct {
 	ctx         context.Context

@@ -134,11 +134,11 @@ func (l *accessLab) pull(img *world.Image) *world.Image {
 }
 
 // pullVia lets a peer pull img first, so that the holder gets it from there.
-func (l *accessLab) pullVia(m *world.Member, r *world.Registry, img *world.Image, settings ...world.Setting) *world.Image {
+func (l *accessLab) pullVia(m *world.Member, r *world.Registry, img *world.Image, with ...world.Setting) *world.Image {
 	l.withPeer(m, func() {
 		m.Pull(img.Name).WantImage(img)
 		r.WantCopies(l.pull(img), 1.5)
-	}, settings...)
+	}, with...)
 	return img
 }
 

@@ -170,7 +170,7 @@ func (l *versionLab) wantOneCopy(i versionImage) {
 // withNeighbour runs a new node without login or secret. It has the old program, which checks less.
 func (l *versionLab) withNeighbour(holder *versionMachine, f func(*versionMachine)) {
 	l.t.Helper()
-	n := l.machine()
+	n := &versionMachine{lab: l, place: l.at, home: testnet.Home(l.t)}
 	n.setLogins("{}")
 	n.start(l.old, "--bootstrap", holder.place.Inside.String())
 	defer n.Stop()
@@ -198,7 +198,8 @@ type versionMachine struct {
 	home  string
 }
 
-// machine adds a machine whose user is logged in at the private registry.
+// machine adds a machine whose user is logged in at the private registry. Call it before any node starts: a new port
+// can change the MAC address of the router's bridge.
 func (l *versionLab) machine() *versionMachine {
 	m := &versionMachine{lab: l, place: l.mustPlace(l.at.Neighbour()), home: testnet.Home(l.t)}
 	m.logIn()

@@ -120,7 +120,7 @@ func TestAccessOfWaitingRequests(t *testing.T) {
 				time.Sleep(500 * time.Millisecond)
 				began := time.Now()
 				arrive(m, private)
-				if took := time.Since(began); took > 5*time.Second { // its config and its layer may each wait for two seconds
+				if took := time.Since(began); took > 5*time.Second { // config and layer may each wait 2 s
 					t.Errorf("the slow registry delayed the rightful transfer by %v", took)
 				}
 				for _, p := range waiting {
@@ -167,7 +167,7 @@ func TestAccessToInterruptedDownload(t *testing.T) {
 				other.Refuse("the layer's first MiB", http.StatusNotFound, func(req *http.Request) bool {
 					var from int
 					_, _ = fmt.Sscanf(req.Header.Get("Range"), "bytes=%d-", &from) // 0 without a range
-					return req.Method == http.MethodGet && strings.HasSuffix(req.URL.Path, layer.String()) && from < 1<<20
+					return req.Method == http.MethodGet && path.Base(req.URL.Path) == layer.String() && from < 1<<20
 				})
 				served := w.Machine().Skopeo().Through(m)
 				if p := served.Pull(listing.Name); p.Received() > private.Size()-private.Blobs[layer] {
@@ -282,7 +282,8 @@ func TestAccessWithHeaderOrCertificate(t *testing.T) {
 				w, machine := world.New(t), t.TempDir()
 				dir := filepath.Join(machine, "certs.d", world.RegistryName)
 				for file, b := range files(t) {
-					if err := errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, file), b, 0o600)); err != nil {
+					err := errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, file), b, 0o600))
+					if err != nil {
 						t.Fatal(err)
 					}
 				}

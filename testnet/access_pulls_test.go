@@ -72,7 +72,8 @@ func TestAccessBeyondAnonymousLimit(t *testing.T) {
 				}
 				app := w.Registry.Push("library/postgres:17", 2<<20)
 				w.Registry.Refuse("anonymous pulls", http.StatusTooManyRequests, func(req *http.Request) bool {
-					counts := strings.Contains(req.URL.Path, "/manifests/") && (tt.limitsHead || req.Method == http.MethodGet)
+					counts := strings.Contains(req.URL.Path, "/manifests/") &&
+						(tt.limitsHead || req.Method == http.MethodGet)
 					return counts && req.Header.Get("Authorization") != "" && w.Registry.UserOf(req) == ""
 				})
 				pod := func(i int) *world.Pull { return site[i].Containerd().As("ann").StartPull(app.Name) }

@@ -75,7 +75,8 @@ func TestAccessTable(t *testing.T) {
 
 func TestAccessTableIsInManual(t *testing.T) {
 	t.Parallel()
-	want := fmt.Sprintf("| came from | %s |\n|---|%s\n", strings.Join(waysOut, " | "), strings.Repeat("---|", len(waysOut)))
+	want := fmt.Sprintf("| came from | %s |\n|---|%s\n", strings.Join(waysOut, " | "),
+		strings.Repeat("---|", len(waysOut)))
 	for _, in := range waysIn {
 		want += fmt.Sprintf("| %s | %s |\n", in.name, strings.Join(strings.Fields(in.cells), " | "))
 	}

@@ -52,7 +52,9 @@ func (l *accessLab) askAll() {
 		l.askShare()
 		l.askPeer("neighbour", l.neighbour, "")
 		l.askPeer("member with login", l.member, "bob")
-		l.askPeer("member", l.member, "")
+		if l.setup == defaultHolder || testenv.Nightly() { // eve's client also asks without a login first
+			l.askPeer("member", l.member, "")
+		}
 		l.askPeer("member", l.member, "eve")
 	}
 	if l.setup == relayingHolder {
@@ -80,7 +82,8 @@ func (l *accessLab) askClient(out string, c world.Client) {
 
 func (l *accessLab) checkCell(h heldImage, out string, c world.Client) {
 	if out == "guest" { // guests name the node's releases without their author
-		h.Image = &world.Image{Layout: h.Layout, Name: strings.TrimPrefix(h.Name, string(l.holder.Node.Exchange().Me.ID)+"/")}
+		author := string(l.holder.Node.Exchange().Me.ID)
+		h.Image = &world.Image{Layout: h.Layout, Name: strings.TrimPrefix(h.Name, author+"/")}
 	}
 	switch cell := h.cell(out); {
 	case cell == never:
@@ -187,7 +190,8 @@ func (l *accessLab) askStranger() {
 
 func (l *accessLab) connectStranger() {
 	testnet.Await(l.t, "the stranger to connect", func() bool {
-		return l.stranger.Node.Host().Connect(l.t.Context(), l.holder.Node.Host().Addrs()[0]) == nil || l.setup == privateHolder
+		err := l.stranger.Node.Host().Connect(l.t.Context(), l.holder.Node.Host().Addrs()[0])
+		return err == nil || l.setup == privateHolder
 	})
 }
 
@@ -213,7 +217,8 @@ func (l *accessLab) askShare() {
 		if h.cell("share") == never {
 			names = append(names, h.Name)
 		}
-		l.wantNone(h, "share", l.holder, slices.DeleteFunc(names, func(name string) bool { return l.share(name) != nil }))
+		shared := slices.DeleteFunc(names, func(name string) bool { return l.share(name) != nil })
+		l.wantNone(h, "share", l.holder, shared)
 	}
 }
 

@@ -41,10 +41,14 @@ func TestReleasedPublicMarks(t *testing.T) {
 		w.Registry.MakePrivate(cache.Pinned.Repo, cache.NodeLogin.User) // so its mark is false
 		w.Registry.MakePrivate(cache.NodeLogin.Repo, cache.NodeLogin.User)
 		w.Registry.MakePrivate(cache.ClientLogin.Repo, cache.ClientLogin.User)
-		instead := func(cfg *node.Config) { cfg.Upstream.Instead = map[string]string{cache.Registry: world.RegistryName} }
+		instead := func(cfg *node.Config) {
+			cfg.Upstream.Instead = map[string]string{cache.Registry: world.RegistryName}
+		}
 
 		repair := w.Registry.Fail(http.StatusServiceUnavailable)
-		site := w.Site(1, instead, world.Serve, world.Login(cache.NodeLogin.User), func(cfg *node.Config) { cfg.Home = home })
+		site := w.Site(1, instead, world.Serve, world.Login(cache.NodeLogin.User), func(cfg *node.Config) {
+			cfg.Home = home
+		})
 		local, served := site[0].Skopeo(), w.Machine().Skopeo().Through(site[0])
 		others := []world.Client{served, site.Add(instead, world.NoSecret).Skopeo(), site.Add(instead).Skopeo()}
 		check := func() {

@@ -79,7 +79,8 @@ func (m *Member) getsHandshake(holder *Member, img *Image) bool {
 		m.w.must(err)
 		c, err := m.Host.Dial(m.w.t.Context(), net.Dialer{}, "tcp", holder.Config.BitTorrent)
 		m.w.must(err)
-		if bytes.Contains(ask(c, fmt.Sprintf("\x13BitTorrent protocol%s%s%20s", make([]byte, 8), infohash, m)), infohash) {
+		handshake := fmt.Sprintf("\x13BitTorrent protocol%s%s%20s", make([]byte, 8), infohash, m)
+		if bytes.Contains(ask(c, handshake), infohash) {
 			return true
 		}
 	}

@@ -24,7 +24,8 @@ func (m *Member) Push(name string, img *Image) *Image {
 			m.send(http.MethodPost, localRegistry+repo+"/blobs/uploads/?digest="+d.String(), "", m.w.blob(d))
 		}
 	}
-	if status, answer := m.putManifest(name, img.Root.MediaType, m.w.blob(img.Root.Digest)); status != http.StatusCreated {
+	status, answer := m.putManifest(name, img.Root.MediaType, m.w.blob(img.Root.Digest))
+	if status != http.StatusCreated {
 		m.w.t.Fatalf("pushing %s: status %d: %s", name, status, answer)
 	}
 	return &Image{Layout: img.Layout, Name: name}

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/guests"
 	"github.com/dockchains/dockchain/node/internal/imageio"
+	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/linkhints"
 	"github.com/dockchains/dockchain/node/internal/machine"
 	"github.com/dockchains/dockchain/node/internal/members"
@@ -104,7 +105,7 @@ func (n *Node) servicesDeps() services.Deps {
 		Runs:            n.tally,
 		Members:         n.members,
 		InviteAddresses: func() []string { return linkhints.Load(n.cfg.linksFile()).Nodes },
-		Importers:       imageio.Importers(n.blobs, n.upstream),
+		Importers:       imageio.Importers(n.blobs, n.upstream, func() *images.Seeder { return n.services.Seeder }),
 		Exporters:       imageio.Exporters(),
 		Engine:          imageio.Engine{},
 		EngineNames:     imageio.Engine{}.Names,

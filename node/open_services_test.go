@@ -27,7 +27,7 @@ func TestServicesGetAllDependencies(t *testing.T) {
 		}
 		checked++
 		for dep, v := range v.FieldByName("deps").Fields() {
-			if v.IsZero() && !privateOnly[dep.Name] {
+			if v.IsZero() && v.Kind() != reflect.Bool && !privateOnly[dep.Name] {
 				t.Errorf("%s has no %s", service.Name, dep.Name)
 			}
 		}

@@ -133,6 +133,22 @@ func retryAfter(s string, now time.Time) time.Duration {
 	return min(max(wait, time.Second), maxWait)
 }
 
+// limitsOf returns the limits of requests with these logins. Those without credentials share theirs, on whoever's behalf
+// they are sent.
+func (v *request) limitsOf(logins []login.Secret) *rateLimits {
+	if len(logins) > 0 || v.hasFixedCredentials(v.to) {
+		return &v.limits
+	}
+	v.c.limitsMu.Lock()
+	defer v.c.limitsMu.Unlock()
+	l, ok := v.c.anonymousLimits.Get(v.host)
+	if !ok {
+		l = &rateLimits{byKey: cache.New[limitKey, rateLimit](maxLimits)}
+		v.c.anonymousLimits.Set(v.host, l)
+	}
+	return l
+}
+
 // awaitRateLimit waits for the request's rate limit to end. It returns a RateError if the limit lasts beyond deadline.
 func (v *request) awaitRateLimit(deadline time.Time) error {
 	s := v.hostClient
@@ -140,10 +156,15 @@ func (v *request) awaitRateLimit(deadline time.Time) error {
 		now := s.c.cfg.Now()
 		x, ok := s.limits.find(v.limitKey, now)
 		if !ok {
+			x, ok = v.limitsOf(nil).find(v.limitKey, now)
+		}
+		if !ok {
 			return nil
 		}
 		if logins, _ := s.keys.Logins(v.url(v.schemes()[0])); !slices.Equal(logins, x.logins) {
-			s.limits.clear(v.limitKey)
+			if len(x.logins) > 0 {
+				s.limits.clear(v.limitKey)
+			}
 			return nil
 		}
 		if x.Until.After(deadline) {

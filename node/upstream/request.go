@@ -111,7 +111,7 @@ func (v *request) doWithRetry() (*http.Response, error) {
 					v.c.rateLimited.Add(1)
 				}
 				logins, _ := v.keys.Logins(v.url(v.schemes()[0]))
-				v.limits.record(v.limitKey, rateLimit{x, logins})
+				v.limitsOf(logins).record(v.limitKey, rateLimit{x, logins})
 				discard(res)
 				continue
 			}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/opencontainers/go-digest"
@@ -100,7 +101,7 @@ func startCache(t *testing.T, dir string, want registryCache, online, useLogins 
 	}
 	c.node = start(t, filepath.Join(dir, want.Home), func(cfg *node.Config) {
 		cfg.Site.Name, cfg.Site.SecretFile = "office", secret
-		cfg.Upstream.Transport = fakeRegistry{t: t, dir: dir, cache: want, online: online}
+		cfg.Upstream.Transport = fakeRegistry{t: t, dir: dir, cache: want, online: online, proven: new(sync.Map)}
 		cfg.Upstream.Credentials = func(string) (string, string) { return want.NodeLogin.User, want.NodeLogin.User }
 		if useLogins {
 			cfg.RegistryCA = ca
@@ -172,12 +173,14 @@ func (c cacheClient) get(path, user string) (status int, body []byte) {
 	return res.StatusCode, body
 }
 
-// fakeRegistry answers for the registry that the images came from. It fails the test if a blob is downloaded again.
+// fakeRegistry answers for the registry that the images came from. It fails the test if a blob is downloaded again,
+// except once without a login, which proves that a small blob is public.
 type fakeRegistry struct {
 	t      *testing.T
 	dir    string // the release's unpacked data
 	cache  registryCache
 	online bool
+	proven *sync.Map // by digest
 }
 
 func (f fakeRegistry) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -206,7 +209,9 @@ func (f fakeRegistry) serve(w http.ResponseWriter, r *http.Request) {
 		case d == i.Digest:
 			w.Header().Set("Content-Type", ocispec.MediaTypeImageManifest)
 		case r.Method == http.MethodGet && r.Header.Get("Range") != "bytes=0-0": // one byte is an access check
-			f.t.Errorf("the node downloads %s again", r.URL)
+			if _, again := f.proven.LoadOrStore(d, true); again || user != "" {
+				f.t.Errorf("the node downloads %s again", r.URL)
+			}
 		}
 		w.Header().Set("Docker-Content-Digest", d.String())
 		http.ServeFile(w, r, filepath.Join(f.dir, f.cache.Registry, d.Encoded()))

@@ -46,7 +46,7 @@ func allows(o Origin, who Requester, repository string) bool {
 	case Member:
 		return !o.NeedsLogin() || approved || o.IsConfirmed() && sameRepository
 	case User:
-		return !o.NeedsLogin()
+		return !o.NeedsLogin() || o.Source == FromOldMark && sameRepository
 	case Local:
 		return !o.NeedsLogin() || approved || sameRepository && (o.Scope == NodeLogin || who.Approved)
 	}

@@ -32,6 +32,7 @@ func TestDecide(t *testing.T) {
 		"registry node-login":   "---- -PPP -PPP ---- ---- PAPP -PPP -APP PAAP -AAP",
 		"redirect node-login":   "---- -PPP -PPP ---- ---- PPPP -PPP -APP PPPP -APP",
 		"old node-login":        "---- -PPP -PPP ---- ---- PPPP -PPP -APP PPPP -APP",
+		"old-mark node-login":   "---- -PPP -PPP ---- ---- PPPP -APP -APP PPPP -APP",
 		"registry client-login": "---- -PPP -PPP ---- ---- PAPP -PPP -PPP PAAP -AAP",
 		"old client-login":      "---- -PPP -PPP ---- ---- PPPP -PPP -PPP PPPP -APP",
 	} {
@@ -54,6 +55,9 @@ func TestMixOpensNothing(t *testing.T) {
 	var all []Origin
 	for source := FromRelease; source <= FromRegistry; source++ {
 		for scope := ClientLogin; scope <= Public; scope++ {
+			if source == FromOldMark { // no download has it
+				continue
+			}
 			if scope != Network || source == FromSwarm || source == FromRelease {
 				all = append(all, Origin{source, scope, app}, Origin{source, scope, elsewhere})
 			}

@@ -100,8 +100,8 @@ func (s *Origins) Migrate(all []OldRepository, wasStrict bool) error {
 				continue
 			}
 			o := old.originOf(d, r, repositories)
-			if len(known) > 0 { // the blob is known to be private, whatever the earlier version made of it
-				o.Scope = min(o.Scope, NodeLogin)
+			if len(known) > 0 && old.shared[d] { // the blob is known to be private, whatever the earlier version made of it
+				o.Source, o.Scope = FromOldVersion, min(o.Scope, NodeLogin)
 			}
 			if s.insert(d, o) {
 				changed[d] = true
@@ -114,6 +114,22 @@ func (s *Origins) Migrate(all []OldRepository, wasStrict bool) error {
 	return s.records.Update(func(tx kv.Txn) error {
 		return errors.Join(tx.Set(restrictedSentinel, nil), tx.Set(publicSentinel, nil))
 	})
+}
+
+// DropOldMarks stops believing the old marks of repositories that have been asked for proofs.
+func (s *Origins) DropOldMarks(repositories ...string) error {
+	var changed []digest.Digest
+	s.mu.Lock()
+	for d, origins := range s.stored {
+		for i, o := range origins {
+			if o.Source == FromOldMark && slices.Contains(repositories, o.Repository) {
+				s.stored[d], changed = slices.Clone(s.stored[d]), append(changed, d)
+				s.stored[d][i].Source = FromOldVersion
+			}
+		}
+	}
+	s.mu.Unlock()
+	return s.save(changed...)
 }
 
 // oldCache holds the marks of an earlier version.
@@ -153,6 +169,8 @@ func (c *oldCache) originOf(d digest.Digest, r OldRepository, listedBy []OldRepo
 	switch {
 	case c.shared[d] && !anyLogin && !r.Restricted:
 		o.Scope = Intranet
+	case c.shared[d] && !r.Restricted:
+		o.Source = FromOldMark
 	case c.shared[d]:
 	case anyRestricted && !r.Restricted:
 		return Origin{}

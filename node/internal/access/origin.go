@@ -22,6 +22,7 @@ const (
 	FromRelease           // a valid release of this network, or one that is being fetched
 	FromContainerd        // containerd's content store, which has anybody's layers
 	FromOldVersion        // the cache or a member of a version without origins, whose marks may be false
+	FromOldMark           // the same cache, which marked it as public although the node had a login
 	FromRedirect          // a repository that passed on private bytes of another host or a private network
 	FromNeighbour         // a nearby node that is not a member, so its word does not count
 	FromSwarm             // peers that seed a release with the same blob
@@ -79,7 +80,7 @@ func Mix(a, b Origin) Origin {
 }
 
 var (
-	sourceNames = strings.Fields("none push release containerd old redirect neighbour swarm member registry")
+	sourceNames = strings.Fields("none push release containerd old old-mark redirect neighbour swarm member registry")
 	scopeNames  = strings.Fields("none client-login node-login intranet network public")
 )
 

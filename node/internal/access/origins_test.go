@@ -83,7 +83,7 @@ func TestMigrate(t *testing.T) {
 		want, wantKeys string
 	}{
 		{"public", publicMark, true, []OldRepository{plain}, "[old intranet " + app + "]", "inner/origins/"},
-		{"perhaps false", publicMark, false, []OldRepository{withLogin}, "[old node-login " + app + "]", "origins/"},
+		{"perhaps false", publicMark, false, []OldRepository{withLogin}, "[old-mark node-login " + app + "]", "origins/"},
 		{"not listed", publicMark, false, nil, "[]", ""},
 		{"unmarked", "", false, []OldRepository{plain}, "[old node-login " + app + "]", "origins/"},
 		{"unmarked and strict", "", true, []OldRepository{plain}, "[]", ""},
@@ -110,5 +110,15 @@ func TestMigrate(t *testing.T) {
 				must(t, records.Update(func(tx kv.Txn) error { return tx.Delete(restrictedSentinel) }))
 			}
 		})
+	}
+}
+
+func TestRefusedOldMarkIsForLoginsOnly(t *testing.T) {
+	t.Parallel()
+	records := new(kv.Mem)
+	s := loadOrigins(t, records)
+	must(t, s.Add(layer, Origin{FromOldMark, NodeLogin, app}), s.DropOldMarks(app))
+	if got := loadOrigins(t, records).Of(layer); Decide(As(User), app, got...) == Allow || Decide(As(Local), app, got...) != Allow {
+		t.Errorf("origins: %v", got)
 	}
 }

@@ -24,8 +24,10 @@ type progressFunc = func(item string, done, total int64)
 
 // Importers returns the importers into store, keyed by skopeo's transport names. They reach registries with the same
 // logins, mirrors and limits as pulls through this node.
-func Importers(store *blobs.Store, registries *upstream.Client) map[string]images.Importer {
-	im := importer{store, registries}
+func Importers(
+	store *blobs.Store, registries *upstream.Client, seeder func() *images.Seeder,
+) map[string]images.Importer {
+	im := importer{store, registries, seeder}
 	return map[string]images.Importer{
 		"oci":                  im.fromLayout,
 		"oci-archive":          im.fromOCIArchive,
@@ -39,13 +41,14 @@ func Importers(store *blobs.Store, registries *upstream.Client) map[string]image
 type importer struct {
 	blobs      *blobs.Store
 	registries *upstream.Client
+	seeder     func() *images.Seeder // knows which stored blobs are public; it is built later
 }
 
 func (im importer) fromLayout(
 	ctx context.Context, ref string, req images.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, dir, name := resolvePath(ctx, ref)
-	dst := images.NewImportStore(im.blobs, req)
+	dst := images.NewImportStore(im.blobs, im.seeder())
 	root, err := transport.ReadLayout(ctx, dir, name, dst, report)
 	if err != nil {
 		return root, err
@@ -57,7 +60,7 @@ func (im importer) fromOCIArchive(
 	ctx context.Context, ref string, req images.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, path, name := resolvePath(ctx, ref)
-	dst := images.NewImportStore(im.blobs, req)
+	dst := images.NewImportStore(im.blobs, im.seeder())
 	root, err := transport.ReadArchive(ctx, path, name, dst, report)
 	if err != nil {
 		return root, err
@@ -69,7 +72,7 @@ func (im importer) fromDockerArchive(
 	ctx context.Context, ref string, req images.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, path, name := resolvePath(ctx, ref)
-	return transport.ReadArchive(ctx, path, name, images.NewImportStore(im.blobs, req), report)
+	return transport.ReadArchive(ctx, path, name, images.NewImportStore(im.blobs, im.seeder()), report)
 }
 
 func (im importer) fromBlobs(
@@ -82,7 +85,7 @@ func (im importer) fromRegistry(
 	ctx context.Context, ref string, req images.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	opts := transport.RegistryOptions{Insecure: req.Insecure, Upstream: im.registries, Attach: registryAttachFunc(req)}
-	return transport.ReadRegistry(ctx, ref, opts, images.NewImportStore(im.blobs, req), report)
+	return transport.ReadRegistry(ctx, ref, opts, images.NewImportStore(im.blobs, im.seeder()), report)
 }
 
 func (im importer) fromEngine(
@@ -92,7 +95,7 @@ func (im importer) fromEngine(
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	dst := images.NewImportStore(im.blobs, req)
+	dst := images.NewImportStore(im.blobs, im.seeder())
 	e, err := openForExport(ctx, dst.Borrow, im.registries)
 	if err != nil {
 		return image.Descriptor{}, err

@@ -278,7 +278,7 @@ func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, r
 		return err
 	}
 	defer f.Close()
-	store := newImportStore(d.fetcher.deps.Blobs, d.fetcher.deps.Seeder)
+	store := NewImportStore(d.fetcher.deps.Blobs, d.fetcher.deps.Seeder)
 	for _, file := range files {
 		err := store.Put(ctx, file.digest, file.Size, io.NewSectionReader(f, file.Offset, file.Size))
 		if errors.Is(err, blobs.ErrDigestMismatch) {

@@ -20,19 +20,15 @@ import (
 // still supply the bytes. It implements transport.Blobs.
 type ImportStore struct {
 	store  *blobs.Store
-	seeder *Seeder // nil outside a Publisher, where no blob counts as public
+	seeder *Seeder
 
 	mu       sync.Mutex
 	supplied map[digest.Digest]bool
 	borrowed map[digest.Digest]bool
 }
 
-// NewImportStore returns the store into which an [Importer] copies the image of req.
-func NewImportStore(store *blobs.Store, req PublishRequest) *ImportStore {
-	return newImportStore(store, req.seeder)
-}
-
-func newImportStore(store *blobs.Store, seeder *Seeder) *ImportStore {
+// NewImportStore returns the store into which an [Importer] copies one image.
+func NewImportStore(store *blobs.Store, seeder *Seeder) *ImportStore {
 	return &ImportStore{
 		store:    store,
 		seeder:   seeder,
@@ -133,7 +129,7 @@ func (s *ImportStore) checkLayers(ctx context.Context, manifest image.Descriptor
 		if !s.has(s.borrowed, l.Digest) || s.isPublic(ctx, l.Digest) {
 			continue
 		}
-		if ids := config.RootFS.DiffIDs; i >= len(ids) || s.seeder == nil || !s.seeder.HasDiffID(ctx, l.Digest, ids[i]) {
+		if ids := config.RootFS.DiffIDs; i >= len(ids) || !s.seeder.HasDiffID(ctx, l.Digest, ids[i]) {
 			return fmt.Errorf("%w: layer %s differs from the one in Docker", image.ErrBadManifest, l.Digest)
 		}
 	}
@@ -150,7 +146,7 @@ func (s *ImportStore) document(_ context.Context, d image.Descriptor) ([]byte, e
 }
 
 func (s *ImportStore) isPublic(ctx context.Context, d digest.Digest) bool {
-	return s.seeder != nil && s.seeder.IsPublic(ctx, d)
+	return s.seeder.IsPublic(ctx, d)
 }
 
 func (s *ImportStore) add(set map[digest.Digest]bool, d digest.Digest) {

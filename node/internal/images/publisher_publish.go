@@ -230,7 +230,7 @@ func (p *Publisher) importImage(
 	if !ok {
 		return image.Descriptor{}, fmt.Errorf("%w: unknown transport %q", errdefs.ErrBadRequest, transport)
 	}
-	req.Platform, req.seeder = typed.Word(req.Platform), p.deps.Seeder
+	req.Platform = typed.Word(req.Platform)
 	root, err := imp(ctx, name, req, func(item string, done, total int64) {
 		report(transfers.Progress{Step: "import", Item: item, Done: done, Total: total})
 	})

@@ -39,8 +39,6 @@ type PublishRequest struct {
 	// Attach is called by an Importer for each manifest that has referrers in the source, after storing their blobs.
 	Attach func(subject digest.Digest, a Attached) `json:"-"`
 	authorlog.Way
-
-	seeder *Seeder // set for an Importer; see NewImportStore
 }
 
 // Published is the result of a publish.

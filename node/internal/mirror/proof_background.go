@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 	"time"
@@ -61,12 +62,18 @@ func (p *Puller) audience(hasMereNeighbours bool) access.Requester {
 
 // proveHearsay proves the images with blobs that may be public, but are withheld from audience.
 func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) {
-	repositories := map[string]bool{}
+	repositories := map[string]access.Requester{} // for whom to prove each
 	for _, origins := range p.origins.All() {
 		for _, o := range origins {
-			isHearsay := o.Source == access.FromOldVersion || o.Source == access.FromNeighbour
-			if isHearsay && access.Decide(audience, o.Repository, origins...) != access.Allow {
-				repositories[o.Repository] = true
+			who, isKnown := repositories[o.Repository]
+			if o.Source == access.FromOldMark {
+				who = p.audience(true) // users get it already, but the mark may be false
+			} else if !isKnown {
+				who = audience
+			}
+			isHearsay := o.Source <= access.FromOldMark || o.Source == access.FromNeighbour
+			if isHearsay && access.Decide(who, o.Repository, origins...) != access.Allow {
+				repositories[o.Repository] = who
 			}
 		}
 	}
@@ -76,15 +83,19 @@ func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) {
 	all, _ := p.pulledImages() // the next round tries again
 	for _, a := range all {
 		ref, err := upstream.ParseRef(a.name)
-		if err != nil || !repositories[ref.Repository()] || p.isKnownPrivate(ref) {
+		who, ok := repositories[ref.Repository()]
+		if err != nil || !ok || p.isKnownPrivate(ref) {
 			continue
 		}
-		if err := p.proveAll(ctx, audience, ref, a.Root); err != nil && !isRefusal(err) {
+		if err := p.proveAll(ctx, who, ref, a.Root); err != nil && !isRefusal(err) {
 			delete(repositories, ref.Repository())
 		}
 		if !retry.Sleep(ctx, proofPause) {
 			return
 		}
+	}
+	if err := p.origins.DropOldMarks(slices.Collect(maps.Keys(repositories))...); err != nil { // they have answered
+		p.log.Warn("cannot save which images of an earlier version are private", "err", err)
 	}
 }
 

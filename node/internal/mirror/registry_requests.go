@@ -82,7 +82,7 @@ func (p *Puller) isKnownPrivate(ref upstream.Ref) bool {
 // isOpenIn reports whether ref's repository has served blob d without credentials, as far as this node knows.
 func (p *Puller) isOpenIn(ref upstream.Ref, d digest.Digest) bool {
 	return slices.ContainsFunc(p.origins.Of(d), func(o access.Origin) bool {
-		return !o.NeedsLogin() && o.Repository == ref.Repository()
+		return (!o.NeedsLogin() || o.Source == access.FromOldMark) && o.Repository == ref.Repository()
 	})
 }
 

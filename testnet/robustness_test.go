@@ -79,7 +79,7 @@ func TestStoppingNodeIsUnavailable(t *testing.T) {
 		p := m.Skopeo().StartPullBlob(app.Name, fixture.LargestBlob(app.Layout))
 		time.Sleep(time.Second)
 		m.Stop()
-		robustness.Check(t, "stopping-node-answers-400", p, p.Status() == http.StatusServiceUnavailable)
+		p.WantStatus(http.StatusServiceUnavailable)
 	})
 }
 

@@ -52,7 +52,9 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 		defer r.Blobs.Sending(d, x.client.Machine())()
 	}
 	if err := r.sendBlob(x, c, size, idle); err != nil {
-		r.rangeReaders.recordAbort(who, r.Now())
+		if client.Err() == nil { // hanging up is normal: containerd ends each part of a layer so
+			r.rangeReaders.recordAbort(who, r.Now())
+		}
 		if x.req.Context().Err() == nil {
 			r.log.Warn("sending a blob was cut off", "digest", d, "name", x.repo.name, "err", err)
 		}

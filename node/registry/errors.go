@@ -116,9 +116,12 @@ func (r *Registry) writeError(x *requestState, err error) {
 	}
 	if e == nil {
 		e = newError(http.StatusInternalServerError, "UNKNOWN", "the node could not answer; its log says why")
-		if errors.Is(err, errClient) || errors.Is(err, context.Canceled) {
+		switch {
+		case errors.Is(err, context.Canceled): // a client that has left does not see this
+			e = newError(http.StatusServiceUnavailable, "UNAVAILABLE", "the node is stopping")
+		case errors.Is(err, errClient):
 			e = badUpload("the request ended early")
-		} else {
+		default:
 			r.log.Error("request failed", "method", x.req.Method, "path", x.req.URL.Path, "err", err)
 		}
 	}

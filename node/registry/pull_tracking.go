@@ -30,6 +30,11 @@ func (x *requestState) finishRead(err error) {
 	whole := err == nil
 	if x.w.status == http.StatusOK || x.w.status == http.StatusPartialContent {
 		whole = whole && x.sent >= x.contentLength()
+		var from int64
+		if x.w.status == http.StatusPartialContent {
+			from = rangeStart(x.req.Header.Get("Range"), x.size)
+		}
+		x.client.SetRange(from, min(from+x.sent, x.size), min(from+x.contentLength(), x.size))
 	}
 	x.client.Finish(whole, err)
 }

@@ -237,7 +237,7 @@ func (l *layerDownload) fillOnce(
 		last = time.Now()
 	}
 	params := rangeCopy{gap: gap, from: s.from, tee: tee, neighbour: s.neighbour, origin: s.origin, onProgress: onProgress}
-	done, err = l.copyRange(f, s.ReadCloser, params)
+	done, err = l.copyRange(ctx, f, s.ReadCloser, params)
 	if p, ok := s.ReadCloser.(*NeighbourReader); ok && tee != nil && tee.n == l.desc.Size &&
 		tee.digester.Digest() == l.desc.Digest {
 		p.verified = true
@@ -291,12 +291,15 @@ type rangeCopy struct {
 }
 
 // copyRange writes body to f, and returns how many bytes of the missing range p.gap it filled.
-func (l *layerDownload) copyRange(f *os.File, body io.Reader, p rangeCopy) (done int64, err error) {
+func (l *layerDownload) copyRange(ctx context.Context, f *os.File, body io.Reader, p rangeCopy) (done int64, err error) {
 	if err := l.addOrigin(p.origin); err != nil {
 		return 0, err
 	}
 	buf := make([]byte, min(l.readSize(), l.desc.Size))
 	for at := p.from; at < p.gap.To; {
+		if ctx.Err() != nil { // a neighbour's stream does not end with ctx
+			return done, context.Cause(ctx)
+		}
 		n, rerr := body.Read(buf)
 		if n > 0 {
 			p.onProgress()

@@ -82,7 +82,7 @@ func (l *layerDownload) race(
 	if body, origin, err := l.puller.requestBlob(ctx, l.who, l.ref, l.desc.Digest, gap.From, gap.To); err == nil {
 		// A failure shows as a low rate.
 		params := rangeCopy{gap: gap, from: gap.From, tee: tee, origin: origin, onProgress: stall.Progressed}
-		n, _ = l.copyRange(f, body, params)
+		n, _ = l.copyRange(ctx, f, body, params)
 		_ = body.Close() // read-only
 	}
 	if rate := bytesPerSecond(n, time.Since(began)); rate > toBeat {

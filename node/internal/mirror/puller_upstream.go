@@ -168,7 +168,7 @@ func (p *Puller) openBlob(
 	if isStored := p.hasLayer(want); isStored || p.isInContainerd(want) {
 		switch f, err := p.openStored(ctx, who, ref, want); {
 		case err == nil:
-			p.deps.Transfers.PullList.AddDiskBytes(o, want)
+			p.deps.Transfers.PullList.AddDiskBytes(ctx, o, want)
 			return transfers.FileContent(f, want.Size), nil
 		case isStored && errors.Is(err, access.ErrWithheld):
 			return passOn(0), nil

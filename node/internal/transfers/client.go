@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
 // Client represents a registry client during one HTTP request.
@@ -15,8 +17,10 @@ type Client struct {
 	// Reads is set if the request downloads a layer or config, rather than only checking that it exists.
 	Reads bool
 
-	id       clientID
-	onFinish func(whole bool, err error) // reports the request's outcome to its pull; nil if it reads no pull's blob
+	id           clientID
+	sent, unsent swarm.Extent // the two parts of the requested range
+	fromDisk     bool
+	onFinish     func(whole bool, err error) // reports the request's outcome to its pull; nil if it reads no pull's blob
 }
 
 // clientID identifies a registry client across connections, by user agent and IP address.
@@ -40,6 +44,11 @@ func WithClient(ctx context.Context, agent, from string) (context.Context, *Clie
 
 // Machine returns the client's address without the port.
 func (c *Client) Machine() string { return c.id.machine }
+
+// SetRange records that the response was for the bytes [from, to), and has sent those before reached.
+func (c *Client) SetRange(from, reached, to int64) {
+	c.sent, c.unsent = swarm.Extent{From: from, To: reached}, swarm.Extent{From: reached, To: to}
+}
 
 // Finish records the end of the request: whether the client received everything, and any error. err may be nil if the
 // client disconnected.
@@ -67,7 +76,7 @@ func (p *PullList) BeginRead(ctx context.Context, repo string, d digest.Digest) 
 	if c.Reads && c.onFinish == nil && !o.restored {
 		p.Update(o, func(o *TrackedPull) { o.beginRead(d) })
 		c.onFinish = func(whole bool, err error) {
-			p.Update(o, func(o *TrackedPull) { o.endRead(d, whole, err, p.now()) })
+			p.Update(o, func(o *TrackedPull) { o.endRead(c, d, whole, err, p.now()) })
 		}
 	}
 	return o
@@ -118,22 +127,34 @@ func (o *TrackedPull) belongsTo(who clientID) bool {
 
 // clientProgress tracks the blob reads of a pull's client.
 type clientProgress struct {
-	tracked    bool                        // this node's registry server reports whether each blob read completed
-	requests   int                         // reads in progress
-	incomplete map[digest.Digest]bool      // blobs that the client received only in part
+	tracked    bool                   // this node's registry server reports whether each blob read completed
+	requests   int                    // reads in progress
+	incomplete map[digest.Digest]bool // blobs that the client received only in part
+	blobs      map[digest.Digest]*blobProgress
 	readEnds   map[digest.Digest]time.Time // when each blob's last read ended; zero during a read
+}
+
+// blobProgress combines a client's requests for one blob.
+type blobProgress struct {
+	sent          rangeSet
+	abandoned     rangeSet // what responses had left to send when the client hung up
+	wasDownloaded bool     // its download has counted the bytes
 }
 
 func (o *TrackedPull) beginRead(d digest.Digest) {
 	if o.progress.readEnds == nil {
 		o.progress.readEnds = map[digest.Digest]time.Time{}
+		o.progress.blobs = map[digest.Digest]*blobProgress{}
+	}
+	if o.progress.blobs[d] == nil {
+		o.progress.blobs[d] = &blobProgress{}
 	}
 	o.progress.readEnds[d] = time.Time{}
 	o.progress.tracked, o.wantsContent = true, true
 	o.progress.requests++
 }
 
-func (o *TrackedPull) endRead(d digest.Digest, whole bool, err error, now time.Time) {
+func (o *TrackedPull) endRead(c *Client, d digest.Digest, whole bool, err error, now time.Time) {
 	if err != nil && !errors.Is(err, context.Canceled) {
 		o.hasError = true
 		o.AddReason(err.Error())
@@ -144,7 +165,14 @@ func (o *TrackedPull) endRead(d digest.Digest, whole bool, err error, now time.T
 	if err != nil {
 		delete(r.readEnds, d)
 	}
-	if whole {
+	b := r.blobs[d]
+	b.wasDownloaded = b.wasDownloaded || !c.fromDisk
+	if added := b.sent.add(c.sent); !b.wasDownloaded {
+		o.FromDisk += added
+	}
+	b.abandoned.add(c.unsent)
+	// containerd asks for open ranges, and hangs up where its next part begins.
+	if whole || err == nil && len(b.abandoned) > 0 && b.sent.covers(b.abandoned) {
 		delete(r.incomplete, d)
 		return
 	}

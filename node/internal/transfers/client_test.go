@@ -215,3 +215,30 @@ func TestPickByBlobChecksEachImageOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestPullInOpenRanges(t *testing.T) {
+	t.Parallel()
+	const size = 100
+	for name, tt := range map[string]struct {
+		parts [][2]int64 // where each response began and ended
+		state string
+		bytes int64
+	}{
+		"in order":       {[][2]int64{{0, 45}, {40, 90}, {80, size}}, PullDone, size},
+		"last first":     {[][2]int64{{80, size}, {0, 45}, {40, 90}}, PullDone, size},
+		"a part missing": {[][2]int64{{80, size}, {0, 45}}, PullFailed, 65},
+		"only the end":   {[][2]int64{{80, size}}, PullDone, 20},
+	} {
+		c, p := newList()
+		o := p.pulls("10.0.0.1:1", "1", "a")
+		for _, part := range tt.parts {
+			client, _ := p.opens(t, "10.0.0.1:1", "layer")
+			p.AddDiskBytes(context.WithValue(t.Context(), clientKey{}, client), o, image.Descriptor{Size: size})
+			client.SetRange(part[0], part[1], size)
+			client.Finish(part[1] == size, nil)
+		}
+		if r := o.record(c.now()); r.State != tt.state || r.FromDisk != tt.bytes {
+			t.Errorf("%s: %s with %d bytes, want %s with %d", name, r.State, r.FromDisk, tt.state, tt.bytes)
+		}
+	}
+}

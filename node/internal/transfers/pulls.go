@@ -278,8 +278,13 @@ func (o *TrackedPull) isOpen(now time.Time) bool {
 	return o.Active > 0 || o.progress.requests > 0 || now.Sub(o.last) <= samePullWindow
 }
 
-// AddDiskBytes counts blob d as served from the local disk for pull o.
-func (p *PullList) AddDiskBytes(o *TrackedPull, d image.Descriptor) {
+// AddDiskBytes counts blob d as served from the local disk for pull o. For a registry client in ctx, only the bytes that
+// its request sends will count, and each only once.
+func (p *PullList) AddDiskBytes(ctx context.Context, o *TrackedPull, d image.Descriptor) {
+	if c, _ := ctx.Value(clientKey{}).(*Client); c != nil && c.onFinish != nil {
+		c.fromDisk = true
+		return
+	}
 	p.Update(o, func(o *TrackedPull) { o.FromDisk += d.Size })
 }
 

@@ -20,7 +20,6 @@ type expectedFailure struct {
 
 func expectedFailures() []expectedFailure {
 	return []expectedFailure{
-		{name: "stopping-node-answers-400"},
 		{name: "pull-misses-late-member"},
 		{name: "frozen-downloader-costs-extra-copy"},
 		{"paused-member-is-shunned", []rule{outageWorks}, violation.holderHadPaused},

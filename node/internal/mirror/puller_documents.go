@@ -21,8 +21,7 @@ func (p *Puller) Document(ctx context.Context, who access.Requester, ref upstrea
 			return d, nil
 		}
 		// Requests share a download. The key has the repository, so that a slow registry holds up no other.
-		// A client's login does not wait for the node's rate limit.
-		key := ref.String() + who.Login.ID()
+		key := ref.String()
 		unlock, ok := p.documentLocks.TryLock(key)
 		if !ok {
 			var err error

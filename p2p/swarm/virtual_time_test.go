@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"net"
+	"runtime"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -12,9 +13,10 @@ import (
 	"github.com/dockchains/dockchain/internal/sockets"
 )
 
-// inVirtualTime runs a parallel test in a synctest bubble, with swarms that connect in memory.
+// inVirtualTime runs a test in a synctest bubble, with swarms that connect in memory. Call it from a test
+// that is not parallel. It uses one thread, because the race detector can crash while several run a bubble's timers.
 func inVirtualTime(t *testing.T, test func(*testing.T, *town)) {
-	t.Parallel()
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	synctest.Test(t, func(t *testing.T) {
 		t.Cleanup(func() { time.Sleep(patience) }) // the torrent library ends some goroutines only on a timer
 		tn := newTown(t)

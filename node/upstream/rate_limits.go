@@ -133,8 +133,7 @@ func retryAfter(s string, now time.Time) time.Duration {
 	return min(max(wait, time.Second), maxWait)
 }
 
-// limitsOf returns the limits of requests with these logins. Those without credentials share theirs, on whoever's behalf
-// they are sent.
+// limitsOf returns the limits of requests with these logins. All anonymous requests to a host share one set.
 func (v *request) limitsOf(logins []login.Secret) *rateLimits {
 	if len(logins) > 0 || v.hasFixedCredentials(v.to) {
 		return &v.limits

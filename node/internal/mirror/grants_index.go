@@ -20,7 +20,7 @@ type repoIndex struct {
 	unread  []*pulledDocument                   // pulled, but missing from the disk
 	parents map[digest.Digest][]*pulledDocument // the pulled documents that list each blob, oldest first
 	parsed  map[images.Part]parsedDocument
-	// parts keeps the blobs of an image whose record made room for a newer one, because its pull may still be running.
+	// parts keeps the blobs of an image whose record was evicted, because its pull may still be running.
 	parts map[digest.Digest]images.Part
 	// hasConflicts is set if documents disagree on a blob's size or media type. The latest pull then decides.
 	hasConflicts bool

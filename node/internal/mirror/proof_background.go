@@ -99,7 +99,7 @@ func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) {
 	}
 }
 
-// proveLater starts proofs for a blob that who has pulled, and for the stored layers that it lists. Clients skip the
+// proveLater starts proofs for a pulled blob, and for the stored layers that it lists. Clients skip the
 // layers that they have, and may need them in an outage.
 func (p *Puller) proveLater(who access.Requester, ref upstream.Ref, blob image.Descriptor) {
 	ref.Tag, ref.Digest = "", blob.Digest

@@ -16,7 +16,7 @@ import (
 type ReadCheck struct {
 	// Arriving reports whether the reader may see a partial file with this origin. If not, the reader waits.
 	Arriving func(access.Origin) bool
-	// Stored opens the blob once it is complete, whoever stored it. Its error ends the read.
+	// Stored opens the blob once any writer has completed it. Its error ends the read.
 	Stored func() (*os.File, error)
 }
 

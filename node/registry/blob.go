@@ -38,9 +38,13 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 	}
 	x.trackRead(size)
 	x.w.clearDeadlines()
+	from, to := responseRange(x.req, d, size)
+	if arriving, ok := c.(rangeExpecter); ok {
+		arriving.ExpectRange(from, to)
+	}
 	who := newReaderKey(x.req.RemoteAddr, x.repo.name, d)
 	if _, whole := c.(*os.File); !whole && !isSizeProbe(x.req, c) {
-		if err := r.rangeReaders.begin(client, who, c, rangeStart(x.req.Header.Get("Range"), size), r.Now(), idle); err != nil {
+		if err := r.rangeReaders.begin(client, who, c, from, r.Now(), idle); err != nil {
 			return err
 		}
 	}

@@ -6,8 +6,6 @@ import (
 	"io"
 	"net"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -49,25 +47,6 @@ func isArrivingUnverified(ctx context.Context, c io.ReadSeeker) bool {
 	ctx, cancel := context.WithTimeout(ctx, headerTimeout)
 	defer cancel()
 	return errors.Is(u.Await(ctx), context.DeadlineExceeded) && u.Unseen() > 0
-}
-
-// rangeStart returns the first offset in a Range header, or 0 if it is malformed. http.ServeContent does the
-// validation. size is the blob's length in bytes, which a suffix range such as "-500" counts back from.
-func rangeStart(header string, size int64) int64 {
-	first, _, _ := strings.Cut(strings.TrimPrefix(header, "bytes="), ",")
-	from, to, _ := strings.Cut(strings.TrimSpace(first), "-")
-	if from == "" {
-		last, err := strconv.ParseInt(to, 10, 64)
-		if err != nil {
-			return 0
-		}
-		return max(size-last, 0)
-	}
-	n, err := strconv.ParseInt(from, 10, 64)
-	if err != nil {
-		return 0
-	}
-	return n
 }
 
 // rangeReaders tracks clients that download a blob with concurrent range requests, so that failures are reported in a

@@ -32,7 +32,7 @@ func (x *requestState) finishRead(err error) {
 		whole = whole && x.sent >= x.contentLength()
 		var from int64
 		if x.w.status == http.StatusPartialContent {
-			from = rangeStart(x.req.Header.Get("Range"), x.size)
+			from, _ = firstRange(x.req.Header.Get("Range"), x.size)
 		}
 		x.client.SetRange(from, min(from+x.sent, x.size), min(from+x.contentLength(), x.size))
 	}

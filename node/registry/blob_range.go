@@ -1,0 +1,71 @@
+package registry
+
+import (
+	"net/http"
+	"net/textproto"
+	"strconv"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+)
+
+// rangeExpecter is a downloading blob that fetches first what its client waits for.
+type rangeExpecter interface {
+	// ExpectRange announces, before the first read, that the bytes [from, to) will be read.
+	ExpectRange(from, to int64)
+}
+
+// responseRange returns the bytes [from, to) of blob d that http.ServeContent sends in response to req. Of several
+// ranges it returns the first, and without a valid one the whole blob. A HEAD needs one byte, which shows that the blob
+// is available.
+func responseRange(req *http.Request, d digest.Digest, size int64) (from, to int64) {
+	if req.Method == http.MethodHead {
+		return 0, min(1, size)
+	}
+	if tag := req.Header.Get("If-Range"); tag != "" && !strings.HasPrefix(tag, strconv.Quote(d.String())) {
+		return 0, size
+	}
+	return firstRange(req.Header.Get("Range"), size)
+}
+
+// firstRange returns the first range of a Range header that overlaps a blob of size bytes. It returns the whole blob if
+// there is none, if the header is malformed, or if the ranges add up to more than the blob.
+func firstRange(header string, size int64) (from, to int64) {
+	specs, ok := strings.CutPrefix(header, "bytes=")
+	if !ok {
+		return 0, size
+	}
+	from, to = 0, size
+	var total int64
+	for spec := range strings.SplitSeq(specs, ",") {
+		if textproto.TrimString(spec) == "" {
+			continue
+		}
+		start, end, ok := rangeBounds(spec, size)
+		if !ok || end-start > size-total {
+			return 0, size
+		}
+		if total == 0 && start < end {
+			from, to = start, end
+		}
+		total += end - start
+	}
+	return from, to
+}
+
+// rangeBounds returns the part of a blob that a range such as "0-499", "500-" or "-500" covers. It may be empty.
+func rangeBounds(spec string, size int64) (from, to int64, ok bool) {
+	first, last, ok := strings.Cut(spec, "-")
+	first, last = textproto.TrimString(first), textproto.TrimString(last)
+	start, startErr := strconv.ParseInt(first, 10, 64)
+	end, endErr := strconv.ParseInt(last, 10, 64)
+	switch {
+	case first == "":
+		return size - min(end, size), size, endErr == nil && end >= 0
+	case !ok || startErr != nil:
+		return 0, 0, false
+	case last == "" || start >= size:
+		return min(start, size), size, true
+	}
+	return start, min(end, size-1) + 1, endErr == nil && start <= end
+}

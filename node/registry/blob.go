@@ -52,6 +52,7 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("Vary", "Accept-Encoding")
 	setDigest(h, d)
+	setOllamaBlobLocation(x)
 	if _, stored := c.(*os.File); stored && x.client.Reads {
 		defer r.Blobs.Sending(d, x.client.Machine())()
 	}

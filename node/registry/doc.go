@@ -12,6 +12,7 @@
 //	me/app, <this node's author id>/app   this node's author: pushed images, then releases
 //	alice/app, bafkrei…/app               another author, by alias or id: read-only, verified
 //	quay.io/org/app, localhost:5001/app   a third-party registry: read-only
+//	_library/llama3.2                     short for registry.ollama.ai/library/llama3.2
 //	app, team/app                         a plain local repository
 //
 // Pushed images are kept in the blob store and served locally. They are not announced until they are published. With

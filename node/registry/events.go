@@ -45,13 +45,7 @@ func contentURL(x *requestState, e event) string {
 	if e.digest == "" || e.action == views.ActionDelete || x.req.Host == "" {
 		return ""
 	}
-	u := url.URL{Scheme: x.req.URL.Scheme, Host: x.req.Host}
-	if u.Scheme == "" {
-		u.Scheme = "http"
-		if x.req.TLS != nil {
-			u.Scheme = "https"
-		}
-	}
+	u := baseURL(x.req)
 	name, kind := x.repo.name, "blobs"
 	if x.host != "" || x.ns != "" {
 		_, name, _, _ = parsePath(x.req.URL.Path)

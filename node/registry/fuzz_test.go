@@ -65,7 +65,7 @@ func FuzzRequest(f *testing.F) {
 func FuzzParse(f *testing.F) {
 	for _, s := range []string{
 		"/v2/a/b/manifests/1", "/v2/blobs/uploads/blobs/uploads/", "0-1023", "bytes 0-1/2", "sha256:" + strings.Repeat("a", 64), "n=5&last=x",
-		"me/app", "quay.io:443/a", "99999999999999999999-1", "1.0", "sha512", "1048576 1795737600",
+		"me/app", "_library/a", "quay.io:443/a", "99999999999999999999-1", "1.0", "sha512", "1048576 1795737600",
 	} {
 		f.Add(s)
 	}

@@ -47,8 +47,8 @@ func (r repository) writable() bool {
 
 // parseRepository validates a repository name and determines its owner.
 func (r *Registry) parseRepository(name string) (repository, error) {
-	repo := repository{name: r.withoutPrefix(name), requested: name}
-	if name = repo.name; len(repo.requested) > maxName {
+	repo := repository{name: expandOllamaName(r.withoutPrefix(name)), requested: name}
+	if name = repo.name; max(len(name), len(repo.requested)) > maxName {
 		return repo, badName("a name has at most 255 bytes")
 	}
 	first, rest, several := strings.Cut(name, "/")

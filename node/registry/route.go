@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -183,7 +184,7 @@ func notAllowed(w http.ResponseWriter, e endpoint) *Error {
 
 // denied returns the error for a write to a read-only repository.
 func (r *Registry) denied(x *requestState) *Error {
-	first, _, _ := strings.Cut(r.withoutPrefix(x.repo.requested), "/")
+	first, _, _ := strings.Cut(expandOllamaName(r.withoutPrefix(x.repo.requested)), "/")
 	why := r.describeAlias(x.req.Context(), first) + ": push to me/NAME, and publish it with dockchain publish me/NAME"
 	if x.repo.owner == ownUpstream {
 		why = first + " is another registry: push there; this one only reads from it"
@@ -234,6 +235,18 @@ func (r *Registry) repositoryOf(x *requestState, verb, name string) (repository,
 	}
 	name = host + "/" + name
 	return repository{name: name, requested: name, owner: ownUpstream}, nil
+}
+
+// baseURL returns the scheme and host that the client used. Behind a trusted proxy, the listener has put them into req.
+func baseURL(req *http.Request) url.URL {
+	u := url.URL{Scheme: req.URL.Scheme, Host: req.Host}
+	if u.Scheme == "" {
+		u.Scheme = "http"
+		if req.TLS != nil {
+			u.Scheme = "https"
+		}
+	}
+	return u
 }
 
 // errClient marks errors caused by a client that stopped sending or receiving.

@@ -55,6 +55,9 @@ func (r *Registry) mount(x *requestState, text, from string) (bool, error) {
 	}
 	if from != "" {
 		repo, err := r.parseRepository(from)
+		if err != nil && isOllama(x.req) {
+			return false, nil // it names the base model, which may have capitals
+		}
 		if err != nil {
 			return false, err
 		}
@@ -264,7 +267,7 @@ func parseAlgorithm(s string) (digest.Algorithm, error) {
 // as clients expect.
 func writeUploadStatus(x *requestState, id string, size int64) {
 	h := x.w.Header()
-	h.Set("Location", "/v2/"+x.repo.requested+"/blobs/uploads/"+id)
+	h.Set("Location", uploadLocation(x.req, "/v2/"+x.repo.requested+"/blobs/uploads/"+id))
 	h.Set("Range", "0-"+strconv.FormatInt(max(size-1, 0), 10))
 	h.Set("Docker-Upload-UUID", id)
 	h.Set("Content-Length", "0")

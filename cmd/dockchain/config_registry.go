@@ -27,8 +27,8 @@ type upstreamConfig struct {
 	Instead        map[string]string `toml:"instead" value:"{}" about:"mirrors to use instead, such as { \"docker.io\" = \"hub.example/proxy\" }"`
 	MachineDir     string            `toml:"machine_dir" example:"/run/machine" about:"in a pod: folder with the machine's resolv.conf, ca.crt and certs.d"`
 	Login          *bool             `toml:"login" value:"true" about:"use the credentials of docker login or podman login"`
-	PerHost        int               `toml:"per_host" value:"6" about:"concurrent downloads per registry"`
-	Transfers      int               `toml:"transfers" value:"24" about:"concurrent downloads in total"`
+	PerHost        int               `toml:"per_host" value:"32" about:"maximum download connections per registry"`
+	Transfers      int               `toml:"transfers" value:"64" about:"maximum download connections in total"`
 	BytesPerSecond int64             `toml:"bytes_per_second" value:"0" about:"total download rate limit; 0 for none"`
 	Stall          fileDuration      `toml:"stall" value:"30s" about:"idle timeout for a registry; if unset, the first byte may take 5m"`
 	Fresh          fileDuration      `toml:"fresh" value:"0s" about:"how long a tag lookup is cached; 0 checks on every pull"`

@@ -28,7 +28,7 @@ func TestRegistryTopic(t *testing.T) {
 	if err := c.applyRegistry(&n); err != nil {
 		t.Fatal(err)
 	}
-	if n.Door.Uploads.Sessions != 1024 || n.Door.Requests != 1024 || n.Pull.Patience != 30*time.Second || n.Upstream.InAll != 24 || !n.UpstreamLogin {
+	if n.Door.Uploads.Sessions != 1024 || n.Door.Requests != 1024 || n.Pull.Patience != 30*time.Second || n.Upstream.InAll != 64 || !n.UpstreamLogin {
 		t.Errorf("%+v, %+v, %+v", n.Door, n.Pull, n.Upstream)
 	}
 }

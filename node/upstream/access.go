@@ -37,7 +37,7 @@ func (c *Client) CheckManifest(ctx context.Context, ref Ref) (digest.Digest, err
 // CheckBlob returns nil if the registry lets the caller read the blob ref.Digest. It requests one byte, and does not
 // wait for a download slot.
 func (c *Client) CheckBlob(ctx context.Context, ref Ref) error {
-	res, err := c.requestBlob(ctx, ref, ref.Digest, 0, 1)
+	res, err := c.requestBlob(ctx, ref, ref.Digest, 0, 1, nil)
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (v *request) sendAuthorized(req *http.Request, isOwn bool, send login.Send)
 
 // hasFixedCredentials reports whether requests to p carry a client certificate or a header from hosts.toml.
 func (s *hostClient) hasFixedCredentials(p endpoint) bool {
-	return !s.c.anonymous && (len(s.direct.TLSClientConfig.Certificates) > 0 || len(p.settings().Header) > 0)
+	return !s.c.anonymous && (len(s.direct.shared.TLSClientConfig.Certificates) > 0 || len(p.settings().Header) > 0)
 }
 
 func (v *request) learnChallenge() {

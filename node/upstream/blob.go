@@ -9,13 +9,31 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 )
 
+// drainTimeout limits the wait for the end of a response whose content has been read.
+const drainTimeout = 100 * time.Millisecond
+
 // Blob opens the range [from, to) of a blob. If reading fails, the caller can request the rest. The reader occupies a
 // download slot until it is closed.
 func (c *Client) Blob(ctx context.Context, ref Ref, d digest.Digest, from, to int64) (io.ReadCloser, error) {
+	release, err := c.acquireSlots(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+	res, err := c.requestBlob(ctx, ref, d, from, to, nil)
+	if err != nil {
+		release()
+		return nil, err
+	}
+	return c.openBody(ctx, res, from, to, release)
+}
+
+// acquireSlots waits until Config.PerHost and Config.InAll allow another download. Callers get their turns in order.
+func (c *Client) acquireSlots(ctx context.Context, ref Ref) (release func(), err error) {
 	r, err := c.routeOf(ref)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
@@ -28,14 +46,21 @@ func (c *Client) Blob(ctx context.Context, ref Ref, d digest.Digest, from, to in
 		<-s.transfers
 		return nil, err
 	}
-	leave := func() { <-c.slots; <-s.transfers }
-	res, err := c.requestBlob(ctx, ref, d, from, to)
-	if err != nil {
-		leave()
-		return nil, err
-	}
+	return sync.OnceFunc(func() { <-c.slots; <-s.transfers }), nil
+}
+
+// openBody returns the range [from, to) from res. It calls release if it fails, or when the body is closed.
+func (c *Client) openBody(
+	ctx context.Context, res *http.Response, from, to int64, release func(),
+) (io.ReadCloser, error) {
 	c.transfers.Add(1)
-	b := &blobBody{ctx: ctx, c: c, ReadCloser: res.Body, left: to - from, release: sync.OnceFunc(leave)}
+	b := &blobBody{
+		ReadCloser: releasingBody{res.Body, release},
+		ctx:        ctx,
+		c:          c,
+		left:       to - from,
+		isChunked:  len(res.TransferEncoding) > 0,
+	}
 	if err := b.seekTo(res, from); err != nil {
 		return nil, errors.Join(err, b.Close())
 	}
@@ -43,17 +68,26 @@ func (c *Client) Blob(ctx context.Context, ref Ref, d digest.Digest, from, to in
 }
 
 // requestBlob requests a range of a blob, or the whole blob if the registry rejects range requests.
-func (c *Client) requestBlob(ctx context.Context, ref Ref, d digest.Digest, from, to int64) (*http.Response, error) {
-	part := http.Header{"Range": {fmt.Sprintf("bytes=%d-%d", from, to-1)}}
-	res, err := c.do(ctx, http.MethodGet, ref, "blobs", d.String(), part)
+// ranged may be nil.
+func (c *Client) requestBlob(
+	ctx context.Context, ref Ref, d digest.Digest, from, to int64, ranged *rangeCall,
+) (*http.Response, error) {
+	call := apiCall{method: http.MethodGet, kind: "blobs", what: d.String(), ranged: ranged}
+	call.header = rangeHeader(from, to)
+	res, err := c.doCall(ctx, ref, call)
 	var statusErr *statusError
 	if errors.As(err, &statusErr) {
 		switch statusErr.code {
 		case http.StatusBadRequest, http.StatusRequestedRangeNotSatisfiable, http.StatusNotImplemented:
-			return c.do(ctx, http.MethodGet, ref, "blobs", d.String(), http.Header{})
+			call.header = http.Header{}
+			return c.doCall(ctx, ref, call)
 		}
 	}
 	return res, err
+}
+
+func rangeHeader(from, to int64) http.Header {
+	return http.Header{"Range": {fmt.Sprintf("bytes=%d-%d", from, to-1)}}
 }
 
 func acquireSlot(ctx context.Context, slots chan struct{}) error {
@@ -74,10 +108,10 @@ func acquireSlot(ctx context.Context, slots chan struct{}) error {
 // blobBody reads a range of a blob from a response, applying the bandwidth limit.
 type blobBody struct {
 	io.ReadCloser
-	ctx     context.Context
-	c       *Client
-	left    int64
-	release func()
+	ctx       context.Context
+	c         *Client
+	left      int64
+	isChunked bool
 }
 
 // seekTo checks that the response starts at offset from, or discards bytes up to that offset.
@@ -120,13 +154,17 @@ func (b *blobBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	b.left -= int64(n)
 	b.c.bytes.Add(uint64(n))
+	if err == nil && b.left == 0 && b.isChunked {
+		b.drain()
+	}
 	if err == io.EOF && b.left > 0 {
 		err = io.ErrUnexpectedEOF
 	}
 	return n, err
 }
 
-func (b *blobBody) Close() error {
-	defer b.release()
-	return b.ReadCloser.Close()
+// drain reads the end of a chunked response, so that its connection can be reused. A failure costs only that.
+func (b *blobBody) drain() {
+	defer time.AfterFunc(drainTimeout, func() { _ = b.Close() }).Stop()
+	_, _ = b.ReadCloser.Read(make([]byte, 1))
 }

@@ -14,7 +14,8 @@ func Promptly(ctx context.Context) context.Context {
 	return context.WithValue(ctx, failFastKey{}, true)
 }
 
-func isFailFast(ctx context.Context) bool { return ctx.Value(failFastKey{}) != nil }
+// IsPrompt reports whether ctx comes from [Promptly].
+func IsPrompt(ctx context.Context) bool { return ctx.Value(failFastKey{}) != nil }
 
 // IsAway reports whether err means that the registry did not respond at all, because connecting failed or the request
 // timed out. An error response does not count.

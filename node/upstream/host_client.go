@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/machine"
 )
@@ -30,9 +29,9 @@ type hostClient struct {
 	host        string // host[:port] of the API
 	allowHTTP   bool   // scheme detection may fall back to plain HTTP
 	dialTimeout time.Duration
-	// direct is the transport for the registry itself. redirected is for the hosts that it redirects to, and insecure
+	// direct is the pool for the registry itself. redirected is for the hosts that it redirects to, and insecure
 	// for those of them whose TLS certificates need not be verified.
-	direct, redirected, insecure *http.Transport
+	direct, redirected, insecure *connPool
 	certErr                      error // error from loading the certificate files
 	transfers                    chan struct{}
 	keys                         *login.Authorizer
@@ -55,7 +54,6 @@ func newHostClient(c *Client, scheme, host string, settings machine.Host) *hostC
 		allowHTTP:   insecure || settings.TryTLS,
 		dialTimeout: cmp.Or(settings.DialTimeout, dialTimeout),
 		transfers:   make(chan struct{}, c.cfg.PerHost),
-		limits:      rateLimits{byKey: cache.New[limitKey, rateLimit](maxLimits)},
 	}
 	s.keys = c.credentials(host, scheme == "http" || settings.TryTLS)
 	own, others, err := tlsConfigs(c.cfg.CertDirs, host, settings.TLS)
@@ -71,33 +69,19 @@ func newHostClient(c *Client, scheme, host string, settings machine.Host) *hostC
 		allowed:  allowed[host],
 		distance: c.distance,
 	}
-	s.direct = s.transport(s.dialRegistry, own)
-	s.redirected = s.transport(s.dialTarget, others)
-	s.insecure = s.transport(s.dialTarget, &tls.Config{InsecureSkipVerify: true})
+	handshakeTimeout := dialTimeout
 	if s.allowHTTP {
-		s.direct.TLSHandshakeTimeout = 3 * time.Second // a plain HTTP server may never answer the handshake
+		handshakeTimeout = 3 * time.Second // a plain HTTP server may never answer the handshake
 	}
+	s.direct = s.newPool(s.dialRegistry, own, handshakeTimeout)
+	s.redirected = s.newPool(s.dialTarget, others, dialTimeout)
+	s.insecure = s.newPool(s.dialTarget, &tls.Config{InsecureSkipVerify: true}, dialTimeout)
 	return s
 }
 
 func (s *hostClient) close() {
-	for _, t := range []*http.Transport{s.direct, s.redirected, s.insecure} {
-		t.CloseIdleConnections()
-	}
-}
-
-func (s *hostClient) transport(dial dialFunc, certs *tls.Config) *http.Transport {
-	return &http.Transport{
-		Proxy:                  s.c.proxy,
-		TLSClientConfig:        certs,
-		ForceAttemptHTTP2:      true,
-		MaxIdleConnsPerHost:    s.c.cfg.PerHost,
-		IdleConnTimeout:        30 * time.Second,
-		TLSHandshakeTimeout:    dialTimeout,
-		HTTP2:                  &http.HTTP2Config{SendPingTimeout: pingInterval},
-		DisableCompression:     true, // blobs must arrive byte for byte
-		MaxResponseHeaderBytes: 64 << 10,
-		DialContext:            dial,
+	for _, p := range []*connPool{s.direct, s.redirected, s.insecure} {
+		p.closeIdle()
 	}
 }
 

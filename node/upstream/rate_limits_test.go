@@ -116,7 +116,6 @@ func TestShortLimitIsWaitedOut(t *testing.T) {
 		"Docker Hub's":        {429, "X-Retry-After", func(now time.Time) string { return strconv.FormatInt(now.Unix()+5, 10) }, 5 * time.Second, 0},
 		"a server that is up": {503, "Retry-After", func(time.Time) string { return "2" }, 2 * time.Second, 0},
 		"a long one":          {429, "Retry-After", func(time.Time) string { return "60" }, 0, time.Minute},
-		"nothing said":        {429, "X-Other", func(time.Time) string { return "" }, 0, time.Minute},
 		"not understood":      {429, "Retry-After", func(time.Time) string { return "soon" }, 0, time.Minute},
 		"for ever":            {429, "Retry-After", func(time.Time) string { return "99999999" }, 0, maxWait},
 	} {
@@ -178,4 +177,56 @@ func TestNewLoginEndsALimit(t *testing.T) {
 	if _, _, err := c.Manifest(t.Context(), ref); err != nil {
 		t.Errorf("logged in: %v", err)
 	}
+}
+
+func TestBackoffWithoutRetryAfter(t *testing.T) {
+	t.Parallel()
+	var isOver atomic.Bool
+	ref := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if isOver.Load() || strings.Contains(r.URL.Path, "/free/") {
+			giveManifest(w)
+			return
+		}
+		w.WriteHeader(http.StatusTooManyRequests)
+	})
+	clock := newClock()
+	c := newClient(t, Config{Now: clock.Now})
+	pause := func(repo string) time.Duration {
+		_, _, err := c.Manifest(t.Context(), Ref{Host: ref.Host, Repo: repo, Tag: "1"})
+		if limit, ok := errors.AsType[*RateError](err); ok {
+			return limit.Until.Sub(clock.Now())
+		} else if err != nil {
+			t.Error(err)
+		}
+		return 0
+	}
+	want := func(repo string, seconds int) {
+		t.Helper()
+		if got, least := pause(repo), time.Duration(seconds)*time.Second; got < least || got > least*5/4 {
+			t.Errorf("%s pauses for %v, want %v and jitter", repo, got, least)
+		}
+	}
+	for _, seconds := range []int{1, 2, 4, 8, 16, 32, 48, 48} {
+		var wg sync.WaitGroup
+		for range 8 {
+			wg.Go(func() { want("a", seconds) })
+		}
+		wg.Wait()
+		clock.pass(t.Context(), pause("a"))
+	}
+	want("a", 48)
+	before := c.Stats().RateLimited
+	for range 20 {
+		want("b", 1)
+		want("free", 0)
+	}
+	if n := c.Stats().RateLimited - before; n != 1+probeBurst {
+		t.Errorf("%d requests were sent during one pause", n)
+	}
+	isOver.Store(true)
+	want("a", 0)
+	isOver.Store(false)
+	want("a", 1)
+	clock.pass(t.Context(), time.Hour)
+	want("a", 1)
 }

@@ -24,6 +24,9 @@ const (
 	maxTries = 3
 )
 
+// errInvalidURL omits the URL, which may have a signature.
+var errInvalidURL = errors.New("invalid URL or redirect location")
+
 // request is one logical registry request, including its retries and redirects.
 type request struct {
 	*hostClient
@@ -38,6 +41,8 @@ type request struct {
 	// byDigest is set for content-addressed requests, whose responses can be verified regardless of their source.
 	byDigest bool
 	sent     login.Sent
+	ranged   *rangeCall      // nil except in BlobRange
+	storage  *storageAddress // if set, it is asked instead of the registry
 }
 
 // doAt sends call for a repository to endpoint p. It authenticates, follows redirects, and converts error statuses to
@@ -57,6 +62,7 @@ func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall
 		client:     call.client,
 		limitKey:   limitKey{call.method + " " + call.kind, p.prefix + repo},
 		byDigest:   call.byDigest(),
+		ranged:     call.ranged,
 	}
 	res, err := v.doWithRetry()
 	if err == nil {
@@ -88,35 +94,29 @@ func unreachable(ctx context.Context, err error) error {
 // doWithRetry sends the request, waiting out short rate limits and retrying transient errors, unless the context comes
 // from Promptly.
 func (v *request) doWithRetry() (*http.Response, error) {
-	if v.client != nil {
+	if v.client != nil && v.ranged == nil {
 		return v.trySchemes() // a client's login has its own rate limits, and the client retries
 	}
 	deadline := v.c.cfg.Now().Add(maxInlineWait)
-	if isFailFast(v.ctx) {
+	if IsPrompt(v.ctx) {
 		deadline = v.c.cfg.Now()
 	}
 	for tries := 1; ; tries++ {
-		if err := v.awaitRateLimit(deadline); err != nil {
+		if err := v.awaitRateLimit(deadline, tries == 1); err != nil {
 			return nil, err
 		}
+		sentAt := v.c.cfg.Now()
 		res, err := v.trySchemes()
 		said := res
 		var te *login.TokenError
 		if errors.As(err, &te) {
 			said = te.Response
 		}
-		if said != nil {
-			if x, is := parseRateLimit(said, v.c.cfg.Now()); is {
-				if !x.Busy {
-					v.c.rateLimited.Add(1)
-				}
-				logins, _ := v.keys.Logins(v.url(v.schemes()[0]))
-				v.limitsOf(logins).record(v.limitKey, rateLimit{x, logins})
-				discard(res)
-				continue
-			}
+		if said != nil && v.updateLimits(said, sentAt) {
+			discard(res)
+			continue
 		}
-		if tries >= maxTries || isFailFast(v.ctx) || !v.isRetryable(said, err) {
+		if tries >= maxTries || IsPrompt(v.ctx) || !v.isRetryable(said, err) {
 			return res, err
 		}
 		discard(res)
@@ -129,7 +129,7 @@ func (v *request) doWithRetry() (*http.Response, error) {
 // isRetryable reports whether a manifest GET failed transiently. Blob requests are not retried here, because callers
 // resume them at the last offset.
 func (v *request) isRetryable(res *http.Response, err error) bool {
-	if v.method != http.MethodGet || !strings.HasSuffix(v.limitKey.kind, "manifests") || v.ctx.Err() != nil {
+	if v.method != http.MethodGet || !v.isForManifest() || v.ctx.Err() != nil {
 		return false
 	}
 	if res == nil {
@@ -137,6 +137,8 @@ func (v *request) isRetryable(res *http.Response, err error) bool {
 	}
 	return res.StatusCode >= http.StatusInternalServerError && res.StatusCode != http.StatusNotImplemented
 }
+
+func (v *request) isForManifest() bool { return strings.HasSuffix(v.limitKey.kind, "manifests") }
 
 func isDial(err error) bool {
 	var oe *net.OpError
@@ -173,6 +175,9 @@ func (s *hostClient) setScheme(scheme string) {
 // trySchemes sends the request with the preferred scheme, and falls back to the other if the server does not seem to
 // support the first.
 func (v *request) trySchemes() (*http.Response, error) {
+	if v.storage != nil {
+		return v.send(v.storage.scheme)
+	}
 	schemes := v.schemes()
 	res, err := v.send(schemes[0])
 	if len(schemes) == 1 || !v.isWrongScheme(schemes[0], res, err) {
@@ -211,12 +216,15 @@ func (v *request) isWrongScheme(scheme string, res *http.Response, err error) bo
 // send sends the request and follows redirects. Each host receives only its own credentials.
 func (v *request) send(scheme string) (*http.Response, error) {
 	u := v.url(scheme)
+	if v.storage != nil {
+		u = v.storage.url
+	}
 	untimed := func(req *http.Request) (*http.Response, error) { return v.roundTrip(scheme, req) }
 	timed := func(req *http.Request) (*http.Response, error) { return v.timeouts().roundTrip(req, untimed) }
-	for range maxRedirects {
+	for redirects := range maxRedirects {
 		req, err := http.NewRequestWithContext(v.ctx, v.method, u.String(), nil)
 		if err != nil {
-			return nil, err
+			return nil, errInvalidURL
 		}
 		req.Header = v.header.Clone()
 		if v.c.cfg.UserAgent != "" {
@@ -229,12 +237,18 @@ func (v *request) send(scheme string) (*http.Response, error) {
 		switch res.StatusCode {
 		case http.StatusMovedPermanently, http.StatusFound, http.StatusSeeOther, http.StatusTemporaryRedirect, http.StatusPermanentRedirect:
 		default:
+			if v.ranged != nil {
+				v.ranged.target = nil
+				if redirects > 0 {
+					v.ranged.target = &storageAddress{url: u, scheme: scheme, request: *v}
+				}
+			}
 			return res, nil
 		}
 		next, err := u.Parse(res.Header.Get("Location"))
 		discard(res)
 		if err != nil {
-			return nil, fmt.Errorf("invalid redirect location: %w", err)
+			return nil, errInvalidURL
 		}
 		if login.Upgrade(next, u) {
 			next.Scheme, next.Host = u.Scheme, u.Host
@@ -246,14 +260,17 @@ func (v *request) send(scheme string) (*http.Response, error) {
 
 func (v *request) roundTrip(scheme string, req *http.Request) (*http.Response, error) {
 	v.c.requests.Add(1)
-	u := req.URL
+	u, kind := req.URL, smallBody
+	if v.ranged != nil {
+		kind = v.ranged.kind
+	}
 	// Content requested by digest is verified, so it may come from a storage backend without TLS.
 	clear := u.Scheme == "http" && (scheme == "http" || v.byDigest && req.Header.Get("Authorization") == "")
 	switch {
 	case v.c.cfg.Transport != nil:
 		return v.c.cfg.Transport.RoundTrip(req)
 	case login.SameOrigin(u, v.url(scheme)):
-		return sendOver(v.direct, v.withEndpointHeader(req))
+		return v.direct.send(v.withEndpointHeader(req), kind)
 	case u.User != nil:
 		return nil, fmt.Errorf("%w: it redirects to a URL with credentials", ErrDenied)
 	case u.Scheme != "https" && !clear:
@@ -267,9 +284,9 @@ func (v *request) roundTrip(scheme string, req *http.Request) (*http.Response, e
 	}
 	// Host names are checked when they are dialled. A proxy resolves them itself, and has its own rules.
 	if v.c.isInsecure(u.Host) {
-		return sendOver(v.insecure, req)
+		return v.insecure.send(req, kind)
 	}
-	return sendOver(v.redirected, req)
+	return v.redirected.send(req, kind)
 }
 
 func (v *request) timeouts() timeouts {

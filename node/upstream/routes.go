@@ -79,6 +79,7 @@ type apiCall struct {
 	method, kind, what string
 	header             http.Header
 	client             *login.Client // whose credentials to send; nil for the node's
+	ranged             *rangeCall    // nil except in BlobRange
 }
 
 // byDigest reports whether the response can be verified regardless of its source.
@@ -88,14 +89,24 @@ func (a apiCall) byDigest() bool { return a.kind != "referrers" && strings.Conta
 func (c *Client) do(
 	ctx context.Context, method string, ref Ref, kind, what string, header http.Header,
 ) (*http.Response, error) {
+	return c.doCall(ctx, ref, apiCall{method: method, kind: kind, what: what, header: header})
+}
+
+// sender returns c, or its anonymous variant if the request may carry no credentials.
+func (c *Client) sender(ctx context.Context) *Client {
 	if (!c.identity.Node || ctx.Value(anonymousKey{}) != nil) && !c.anonymous {
-		c = c.anonymousClient()
+		return c.anonymousClient()
 	}
+	return c
+}
+
+func (c *Client) doCall(ctx context.Context, ref Ref, call apiCall) (*http.Response, error) {
+	c = c.sender(ctx)
 	r, err := c.routeOf(ref)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
-	res, err := c.askRoute(ctx, r, ref, apiCall{method: method, kind: kind, what: what, header: header})
+	res, err := c.askRoute(ctx, r, ref, call)
 	return c.checkPrivateHeader(ref, res, err)
 }
 

@@ -22,6 +22,7 @@ type Registries interface {
 	IsInner(ctx context.Context, ref upstream.Ref) bool
 	IsPrivate(ref upstream.Ref) bool
 	Challenge(ref upstream.Ref) string
+	MaxConnections() int
 }
 
 // A Registry sends requests with one identity. Its methods are those of [upstream.Client].
@@ -29,6 +30,7 @@ type Registry interface {
 	Head(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
 	Manifest(ctx context.Context, ref upstream.Ref) (image.Descriptor, []byte, error)
 	Blob(ctx context.Context, ref upstream.Ref, d digest.Digest, from, to int64) (io.ReadCloser, error)
+	BlobRange(ctx context.Context, d *upstream.Download, from, to int64) (body io.ReadCloser, isWhole bool, err error)
 	Document(ctx context.Context, ref upstream.Ref, d digest.Digest, limit int64) ([]byte, error)
 	CheckManifest(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
 	CheckBlob(ctx context.Context, ref upstream.Ref) error

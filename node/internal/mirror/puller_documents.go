@@ -14,7 +14,16 @@ import (
 
 // Document returns the descriptor of a manifest or index that who may read. It downloads the document unless it is
 // stored with an origin that allows who.
-func (p *Puller) Document(ctx context.Context, who access.Requester, ref upstream.Ref) (image.Descriptor, error) {
+func (p *Puller) Document(ctx context.Context, who access.Requester, ref upstream.Ref) (d image.Descriptor, err error) {
+	err = p.retryLimited(ctx, who, func() error {
+		d, err = p.documentOnce(ctx, who, ref)
+		return err
+	})
+	return d, err
+}
+
+// documentOnce is one attempt of Document. Other requests and members wait for it, so it must not wait for a backoff.
+func (p *Puller) documentOnce(ctx context.Context, who access.Requester, ref upstream.Ref) (image.Descriptor, error) {
 	if ref.Digest != "" {
 		ref.Tag = ""
 		if d, ok := p.storedDocument(ctx, who, ref); ok {

@@ -2,12 +2,15 @@ package mirror
 
 import (
 	"context"
+	"errors"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -22,6 +25,8 @@ const (
 	privateTTL = time.Hour
 	// openCheckWait is how long a pull waits to learn whether a manifest is public.
 	openCheckWait = time.Second
+	// maxLimitWait is how long a request waits for rate limits to end.
+	maxLimitWait = 10 * time.Second
 	// maxHints limits each cache of what registries answered.
 	maxHints = 10_000
 )
@@ -73,6 +78,22 @@ func (p *Puller) ask(
 	return sent, err
 }
 
+// retryLimited calls try, which requests a manifest, and repeats it after rate limits that end within maxLimitWait. A
+// client that can get its own token does not wait, because its login may have a higher limit.
+func (p *Puller) retryLimited(ctx context.Context, who access.Requester, try func() error) error {
+	for began := time.Now(); ; {
+		err := try()
+		limit, ok := errors.AsType[*upstream.RateError](err)
+		if !ok || upstream.IsPrompt(ctx) || strings.HasPrefix(p.challenge(who, err), "Bearer ") {
+			return err
+		}
+		wait := max(limit.Until.Sub(p.deps.Clock.Now()), time.Second)
+		if wait > maxLimitWait-time.Since(began) || !retry.Sleep(ctx, wait) {
+			return err
+		}
+	}
+}
+
 // isKnownPrivate reports whether ref's repository is expected to refuse anonymous requests. It only saves requests.
 func (p *Puller) isKnownPrivate(ref upstream.Ref) bool {
 	at, ok := p.refusedAnonymous.Get(ref.Repository())
@@ -106,24 +127,35 @@ func (p *Puller) expectsLogin(who access.Requester, ref upstream.Ref, d digest.D
 	return !isOpen || mirrorNeedsLogin || p.isKnownPrivate(ref)
 }
 
-// requestBlob requests a range of blob d from ref's registry on behalf of who. The layers of a public image are
-// requested without credentials, so that neighbours may have them. Registries count only manifests against that.
-func (p *Puller) requestBlob(
-	ctx context.Context, who access.Requester, ref upstream.Ref, d digest.Digest, from, to int64,
-) (body io.ReadCloser, origin access.Origin, err error) {
+// blobIdentities is like identities, for blob d. The layers of a public image are requested without credentials, so
+// that neighbours may have them. Registries count only manifests against that.
+func (p *Puller) blobIdentities(who access.Requester, ref upstream.Ref, d digest.Digest) []login.Identity {
 	ids := p.identities(who, ref)
 	if who.Identity().Node && p.hasLogin(ref) && !p.expectsLogin(who, ref, d) {
 		ids = slices.Insert(ids, 0, login.Identity{})
 	}
+	return ids
+}
+
+// noteBlobAnswer records the registry's answer to who's request for blob d, if it concerns the node's own access.
+func (p *Puller) noteBlobAnswer(who access.Requester, ref upstream.Ref, d digest.Digest, answer error) {
+	if p.usesNodePermits(who, ref) {
+		if err := p.recordBlobAccess(ref, d, answer); err != nil {
+			p.log.Warn("cannot save the result of a registry access check", "ref", ref, "err", err)
+		}
+	}
+}
+
+// requestBlob requests a range of blob d from ref's registry on behalf of who.
+func (p *Puller) requestBlob(
+	ctx context.Context, who access.Requester, ref upstream.Ref, d digest.Digest, from, to int64,
+) (body io.ReadCloser, origin access.Origin, err error) {
+	ids := p.blobIdentities(who, ref, d)
 	sent, err := p.ask(ctx, ids, ref, func(ctx context.Context, r access.Registry) (err error) {
 		body, err = r.Blob(ctx, ref, d, from, to)
 		return err
 	})
-	if p.usesNodePermits(who, ref) {
-		if err := p.recordBlobAccess(ref, d, err); err != nil {
-			p.log.Warn("cannot save the result of a registry access check", "ref", ref, "err", err)
-		}
-	}
+	p.noteBlobAnswer(who, ref, d, err)
 	if err != nil {
 		return nil, origin, err
 	}
@@ -169,8 +201,12 @@ func (p *Puller) countUpstream(ref upstream.Ref, n int64) {
 func (p *Puller) head(
 	ctx context.Context, who access.Requester, ref upstream.Ref,
 ) (d digest.Digest, isOpen bool, err error) {
-	sent, err := p.ask(ctx, p.identities(who, ref), ref, func(ctx context.Context, r access.Registry) (err error) {
-		d, err = r.Head(ctx, ref)
+	var sent login.Sent
+	err = p.retryLimited(ctx, who, func() error {
+		sent, err = p.ask(ctx, p.identities(who, ref), ref, func(ctx context.Context, r access.Registry) (err error) {
+			d, err = r.Head(ctx, ref)
+			return err
+		})
 		return err
 	})
 	if isOpen = d != "" && sent == 0; isOpen {

@@ -58,6 +58,9 @@ func (c foreignClient) IsPrivate(ref upstream.Ref) bool {
 
 func (foreignClient) Challenge(upstream.Ref) string { return "" }
 
+// MaxConnections returns 1, because an unknown client may download a blob from its start for each range.
+func (foreignClient) MaxConnections() int { return 1 }
+
 // begin returns the client as a T, if it is one and may be used for c's identity, and the context for one request.
 func begin[T any](ctx context.Context, c foreignClient, ref upstream.Ref) (context.Context, T, error) {
 	u, ok := c.client.(T)
@@ -97,6 +100,13 @@ func (c foreignClient) Blob(
 		return nil, err
 	}
 	return u.Blob(ctx, ref, d, from, to)
+}
+
+func (c foreignClient) BlobRange(
+	ctx context.Context, d *upstream.Download, from, to int64,
+) (body io.ReadCloser, isWhole bool, err error) {
+	body, err = c.Blob(ctx, d.Ref, d.Ref.Digest, from, to)
+	return body, false, err
 }
 
 func (c foreignClient) CheckManifest(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {

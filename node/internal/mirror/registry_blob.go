@@ -1,0 +1,86 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync"
+	"sync/atomic"
+
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// A registryBlob requests the ranges of one download from a registry. It is safe for concurrent use.
+type registryBlob struct {
+	puller   *Puller
+	who      access.Requester
+	download upstream.Download
+
+	lastWorked atomic.Bool // the last request succeeded
+
+	mu         sync.Mutex
+	ids        []login.Identity // the identity that worked, and those that come after it; nil if none is known
+	isIntranet bool             // a range came from a private address, so the saved storage address may be one too
+}
+
+// newRegistryBlob prepares who's download of the blob ref.Digest, which has size bytes.
+func (p *Puller) newRegistryBlob(who access.Requester, ref upstream.Ref, size int64) *registryBlob {
+	return &registryBlob{puller: p, who: who, download: upstream.Download{Ref: ref, Size: size}}
+}
+
+// open requests the range [from, to). If the registry ignores or rejects ranges, isWhole is true and body is the entire
+// blob.
+func (b *registryBlob) open(
+	ctx context.Context, from, to int64,
+) (body io.ReadCloser, origin access.Origin, isWhole bool, err error) {
+	p, ref := b.puller, b.download.Ref
+	sent, err := b.ask(ctx, func(ctx context.Context, r access.Registry) (err error) {
+		body, isWhole, err = r.BlobRange(ctx, &b.download, from, to)
+		return err
+	})
+	if worked := b.lastWorked.Swap(err == nil); !worked || err != nil { // it may write to disk
+		p.noteBlobAnswer(b.who, ref, ref.Digest, err)
+	}
+	if err != nil {
+		return nil, origin, false, err
+	}
+	origin = access.OriginOf(ctx, p.deps.Registries, ref, sent)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.isIntranet = b.isIntranet || origin.Scope == access.Intranet; b.isIntranet && origin.Scope == access.Public {
+		origin.Scope = access.Intranet
+	}
+	return body, origin, isWhole, nil
+}
+
+// ask is like [Puller.ask], but keeps to the identity that worked until it is refused, or limited for long. Otherwise
+// one failure among many ranges would bring in a login, and make a public layer private.
+func (b *registryBlob) ask(ctx context.Context, send func(context.Context, access.Registry) error) (login.Sent, error) {
+	p, ref := b.puller, b.download.Ref
+	b.mu.Lock()
+	ids := b.ids
+	b.mu.Unlock()
+	if ids == nil {
+		ids = p.blobIdentities(b.who, ref, ref.Digest)
+	} else {
+		sent, err := p.ask(ctx, ids[:1], ref, send)
+		limit, isLimited := errors.AsType[*upstream.RateError](err)
+		isOver := isRefusal(err) || isLimited && limit.Until.Sub(p.deps.Clock.Now()) > maxLimitWait
+		if ids = ids[1:]; !isOver || len(ids) == 0 {
+			return sent, err
+		}
+	}
+	tried := 0
+	sent, err := p.ask(ctx, ids, ref, func(ctx context.Context, r access.Registry) error {
+		tried++
+		return send(ctx, r)
+	})
+	if err == nil {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.ids = ids[tried-1:]
+	}
+	return sent, err
+}

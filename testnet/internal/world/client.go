@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 
@@ -24,6 +25,7 @@ type Client struct {
 	user        string
 	ranges      int64
 	hangUpAfter int64
+	verifyAtEnd bool
 }
 
 // The User-Agent headers of the clients.
@@ -67,6 +69,9 @@ func (c Client) InRanges(n int64) Client { c.ranges = n; return c }
 // HangUpAfter ends the pull with [ErrHungUp] once it has received this many bytes.
 func (c Client) HangUpAfter(bytes int64) Client { c.hangUpAfter = bytes; return c }
 
+// VerifyAtEnd reads on after wrong bytes, as real clients do. [ErrWrongBytes] then means that a whole blob was wrong.
+func (c Client) VerifyAtEnd() Client { c.verifyAtEnd = true; return c }
+
 // Pull pulls an image, and waits for the result. The name is like [Image.Name] or [Image.ByDigest].
 func (c Client) Pull(name string) *Pull { return c.StartPull(name).Wait() }
 
@@ -84,6 +89,20 @@ func (c Client) StartPullBlob(name string, d digest.Digest) *Pull {
 	return c.start(repo+"@"+d.String(), func(ctx context.Context, s *session) error {
 		return s.blob(ctx, d, int64(len(c.machine.w.blob(d))))
 	})
+}
+
+// PullRange gets the manifest of the named image, and then the bytes of one blob from offset up to end.
+func (c Client) PullRange(name string, d digest.Digest, offset, end int64) *Pull {
+	return c.start(name, func(ctx context.Context, s *session) error {
+		if _, err := s.manifest(ctx, s.ref); err != nil {
+			return err
+		}
+		res, err := s.request(ctx, http.MethodGet, "blobs/"+d.String(), fmt.Sprintf("bytes=%d-%d", offset, end-1))
+		if err != nil {
+			return err
+		}
+		return s.readPart(res, d, offset, end)
+	}).Wait()
 }
 
 func (c Client) start(name string, download func(context.Context, *session) error) *Pull {

@@ -133,17 +133,20 @@ func (s *session) readPart(res *http.Response, d digest.Digest, offset, end int6
 	if res.StatusCode == http.StatusOK && offset > 0 { // the server ignores the range
 		offset = 0
 	}
+	var mismatch error
 	for offset < end {
 		n, err := res.Body.Read(buf)
 		if !bytes.HasPrefix(want[offset:], buf[:n]) {
-			return fmt.Errorf("reading %.15s at %d: %w", d, offset, ErrWrongBytes)
+			if mismatch = fmt.Errorf("reading %.15s at %d: %w", d, offset, ErrWrongBytes); !s.verifyAtEnd {
+				return mismatch
+			}
 		}
 		s.count(n)
 		if offset += int64(n); err != nil && offset < end {
 			return fmt.Errorf("reading %.15s at %d: %w", d, offset, err)
 		}
 	}
-	return nil
+	return mismatch
 }
 
 func (s *session) count(n int) {

@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node"
@@ -36,11 +39,15 @@ type Member struct {
 	loggedOut atomic.Bool
 }
 
+func memberLink(bytesPerSecond float64) simnet.Link {
+	return simnet.Link{Latency: 250 * time.Microsecond, Bandwidth: bytesPerSecond}
+}
+
 func (w *World) addMember(lan int, settings []Setting) *Member {
 	w.t.Helper()
 	m := &Member{w: w, name: fmt.Sprint("m", len(w.members)), lan: lan}
 	ip := fmt.Sprintf("10.%d.%d.1", lan, len(w.members))
-	m.Host = w.t.Network.AddHost(ip, simnet.Link{Latency: 250 * time.Microsecond, Bandwidth: 125e6})
+	m.Host = w.t.Network.AddHost(ip, memberLink(125e6))
 	m.Host.SetAckTimeout(peerPort, peerAckTimeout)
 	m.Config = node.Config{
 		Sockets:    m.Host,
@@ -159,6 +166,26 @@ func (m *Member) LoseData() {
 
 // Freeze stops the traffic of the node and its clients, until thaw is called. See [simnet.Host.Freeze].
 func (m *Member) Freeze() (thaw func()) { return m.w.fault(m.name+" is frozen", m.Host.Freeze()) }
+
+// LimitLink sets the bandwidth that all connections of the machine share.
+func (m *Member) LimitLink(bytesPerSecond float64) {
+	m.w.Logf("%s has a link of %.0f bytes a second", m, bytesPerSecond)
+	m.Host.SetLink(memberLink(bytesPerSecond))
+}
+
+// Corrupt changes a byte in every 64 KiB of a stored blob. The file keeps its size and time.
+func (m *Member) Corrupt(d digest.Digest) {
+	m.w.t.Helper()
+	m.w.Logf("%s has a corrupt copy of %.15s", m, d)
+	path := filepath.Join(m.Config.Home, "blobs", d.Algorithm().String(), d.Encoded())
+	info, err := os.Stat(path)
+	m.w.must(err)
+	b := slices.Clone(m.w.blob(d))
+	for i := 0; i < len(b); i += 64 << 10 {
+		b[i]++
+	}
+	m.w.must(errors.Join(os.Chmod(path, 0o600), os.WriteFile(path, b, 0), os.Chtimes(path, time.Time{}, info.ModTime())))
+}
 
 // API returns a client of the running node, for what people do with commands.
 func (m *Member) API() *api.Client {

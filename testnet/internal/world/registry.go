@@ -43,6 +43,12 @@ type Registry struct {
 	sent       map[digest.Digest]int64
 	requests   []string
 	needsToken bool // also for public repositories
+
+	http2           bool
+	addressLifetime time.Duration            // 0: the registry sends blobs itself
+	addresses       map[string]signedAddress // by signature
+	downloads       map[digest.Digest]Downloads
+	downloadLimit   int // for each blob; 0 is unlimited
 }
 
 type repository struct {
@@ -58,11 +64,14 @@ func registryLink() simnet.Link { return simnet.Link{Latency: 10 * time.Millisec
 func (w *World) AddRegistry(name, ip string) *Registry {
 	r := &Registry{
 		Name:   name,
-		Host:   w.t.Network.AddHost(ip, registryLink(), name),
+		Host:   w.t.Network.AddHost(ip, registryLink(), name, storagePrefix+name),
 		w:      w,
 		repos:  map[string]*repository{},
 		tokens: map[string]token{},
 		sent:   map[digest.Digest]int64{},
+
+		addresses: map[string]signedAddress{},
+		downloads: map[digest.Digest]Downloads{},
 	}
 	l, err := r.Host.Listen(net.ListenConfig{}, "tcp", ":443")
 	w.must(err)
@@ -71,6 +80,7 @@ func (w *World) AddRegistry(name, ip string) *Registry {
 		ErrorLog: slog.NewLogLogger(w.logger(strings.TrimSuffix(name, domain)).Handler(), slog.LevelDebug),
 	}
 	s := &httptest.Server{Listener: l, Config: r.server, TLS: &tls.Config{ClientAuth: tls.RequestClientCert}}
+	s.TLS.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return r.withProtocols(s.TLS), nil }
 	s.StartTLS()
 	r.certificate = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})
 	dir := filepath.Join(r.certDir(), name)

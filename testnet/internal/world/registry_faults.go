@@ -74,3 +74,11 @@ func (r *Registry) Throttle(bytesPerSecond float64) (undo func()) {
 	what := fmt.Sprintf("the registry sends %.0f bytes a second on each connection", bytesPerSecond)
 	return r.w.fault(what, func() { r.Host.SetLink(registryLink()) })
 }
+
+// LimitLink sets the bandwidth that all connections share. It replaces the link of the registry's Host.
+func (r *Registry) LimitLink(bytesPerSecond float64) {
+	r.w.Logf("the registry has a link of %.0f bytes a second", bytesPerSecond)
+	link := registryLink()
+	link.Bandwidth = bytesPerSecond
+	r.Host.SetLink(link)
+}

@@ -62,6 +62,8 @@ func (r *Registry) handlerFor(req *http.Request) http.HandlerFunc {
 	d := cmp.Or(repo.tags[ref], digest.Digest(ref))
 	_, exists := repo.blobs[d]
 	switch {
+	case req.Host == storagePrefix+r.Name:
+		return r.storageHandler(req)
 	case req.URL.Path == "/token":
 		return r.serveToken
 	case req.URL.Path == "/v2/" && valid:
@@ -71,8 +73,10 @@ func (r *Registry) handlerFor(req *http.Request) http.HandlerFunc {
 		return errorHandler(http.StatusUnauthorized)
 	case kind == "tags" && repo.tags != nil:
 		return jsonHandler(map[string]any{"name": name, "tags": slices.Sorted(maps.Keys(repo.tags))})
+	case kind == "blobs" && exists && r.addressLifetime > 0 && req.Method == http.MethodGet:
+		return r.redirectHandler(d)
 	case kind == "blobs" && exists:
-		return r.blobHandler(d, "application/octet-stream")
+		return r.downloadHandler(d)
 	case kind == "manifests" && exists:
 		if doc, err := parseManifest(r.w.blob(d)); err == nil && doc.MediaType != "" {
 			return r.blobHandler(d, doc.MediaType)

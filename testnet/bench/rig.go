@@ -131,6 +131,9 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("slow peers: %w", err))
 		}
 	}
+	if err := r.downloads(ctx, plan, s); err != nil {
+		return nil, cause(ctx, err)
+	}
 	if needs(plan, "page") {
 		if err := r.page(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("the page: %w", err))

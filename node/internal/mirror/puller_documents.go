@@ -3,6 +3,7 @@ package mirror
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 
 	"github.com/dockchains/dockchain/node/image"
@@ -123,6 +124,14 @@ func (p *Puller) fetchByDigest(
 	})
 	doc, err := p.fetchDocumentHedged(waiting, who, ref)
 	stop()
+	if errors.Is(err, upstream.ErrRateLimited) {
+		// Release the members that wait for this node, and ask with a Want that they cannot see. Otherwise this node
+		// could elect one of them, and each would wait for the other.
+		hidden := p.deps.Site.Want(want.blob, want.terms, nil)
+		hidden.End()
+		want.End()
+		want = hidden
+	}
 	if err != nil && !isRefusal(err) && (found || askAll(ctx, upstream.IsAway(err))) {
 		return near, nil
 	}

@@ -72,6 +72,8 @@ type Tags struct {
 	recent      transfers.KeyedMutex // serializes calls that refresh the same tag's cached digest
 	refusals    refusals
 	unreachable unreachableHosts
+
+	limitedHosts transfers.Cooldown // registries that have resolved no tag since a recent 429
 }
 
 // maxQueries limits concurrent tag queries to registries.

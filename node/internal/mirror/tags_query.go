@@ -48,6 +48,9 @@ type queryTask = transfers.Task[*tagQuery]
 // coalesceWindow is the minimum time between two queries for a tag while the first is in flight.
 const coalesceWindow = 100 * time.Millisecond
 
+// limitedTTL is how long after a 429 pulls wait less for a registry before they use a tag's last known digest.
+const limitedTTL = time.Minute
+
 // queryQueue tracks the newest query for each tag.
 type queryQueue struct {
 	mu     sync.Mutex
@@ -151,6 +154,9 @@ func (ts *Tags) runQuery(ctx context.Context, t *querySlot, q *tagQuery) (err er
 	if !q.failFast || isBusy(ctx, err) {
 		q.failFast = false
 		q.isLimited.Store(errors.Is(err, upstream.ErrRateLimited))
+		if q.isLimited.Load() {
+			ts.limitedHosts.Set(hostOf(q.ref), time.Now().Add(limitedTTL))
+		}
 		close(q.busy)
 		err = ts.queryOnce(ctx, t, q)
 	}
@@ -215,6 +221,7 @@ func (ts *Tags) head(ctx context.Context, q *tagQuery) (d digest.Digest, err err
 func (ts *Tags) recordResult(ctx context.Context, t *querySlot, q *tagQuery, err error) error {
 	switch {
 	case err == nil:
+		ts.limitedHosts.Set(hostOf(q.ref), time.Time{})
 		ts.markReachable(q.ref)
 		ts.recordSuccess(q.ref)
 		if ts.queue.markAnswered(t) {

@@ -37,6 +37,8 @@ func (ts *Tags) resolve(ctx context.Context, who access.Requester, ref upstream.
 	timeout := ts.unreachable.timeout(ref, ts.pullConfig.Soon)
 	if isAway {
 		timeout = recoveryTimeout
+	} else if ts.limitedHosts.Active(hostOf(ref), time.Now()) {
+		timeout = ts.pullConfig.Soon / 2
 	}
 	if !ts.awaitResponse(ctx, q, timeout) {
 		// A client's own login may get the current answer. Without one, it returns with an anonymous token.

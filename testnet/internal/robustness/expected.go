@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/world"
@@ -23,7 +22,6 @@ func expectedFailures() []expectedFailure {
 		{name: "pull-misses-late-member"},
 		{name: "frozen-downloader-costs-extra-copy"},
 		{"paused-member-is-shunned", []rule{outageWorks}, violation.holderHadPaused},
-		{"one-429-blocks-a-minute", []rule{pullWorks, currentTag}, violation.followsRateLimit},
 		{"old-error-after-outage", []rule{pullWorks}, violation.followsOutage},
 		{"full-node-ignores-members", []rule{outageWorks, oneCopy}, violation.lackedSpaceForLayers},
 		{"full-node-refuses-pull", []rule{pullWorks, outageWorks, releaseWorks}, violation.blamesQuota},
@@ -56,11 +54,6 @@ func Check(t testing.TB, name string, p *world.Pull, ok bool) {
 func (v violation) holderHadPaused() bool {
 	return !v.byDigest && v.holder != v.member && (v.Digest != v.image.Root.Digest || v.Err == nil) &&
 		!v.connected(v.holder, v.member, v.period().andBefore(skipTime))
-}
-
-func (v violation) followsRateLimit() bool {
-	return v.had(nil, limiting, v.period().andBefore(time.Minute)) &&
-		(v.Status() == http.StatusTooManyRequests || v.Warning != "" || v.failedWith("looking for its"))
 }
 
 // After an outage, the node waits only 0.3 s for the registry, and pulls by digest do not ask it at all.

@@ -25,7 +25,8 @@ func (r *rig) downloads(ctx context.Context, plan []plannedRow, s series) error 
 		{"download/memory", (*downloadLab).memory},
 	} {
 		for round := 0; round < r.rounds && needs(plan, row.name); round++ {
-			if err := withFakeTB(ctx, func(t testing.TB) { row.measure(r.openDownloadLab(t, row.name, s)) }); err != nil {
+			err := withFakeTB(ctx, func(t testing.TB) { row.measure(r.openDownloadLab(t, row.name, s)) })
+			if err != nil {
 				return fmt.Errorf("%s: %w", row.name, err)
 			}
 		}

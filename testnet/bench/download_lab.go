@@ -48,7 +48,8 @@ func (r *rig) openDownloadLab(t testing.TB, row string, s series) *downloadLab {
 	t.Cleanup(l.registry.server.Close)
 
 	l.client = l.registry.server.Client()
-	l.client.Transport.(*nethttp.Transport).DialContext = func(ctx context.Context, network, to string) (net.Conn, error) {
+	transport := l.client.Transport.(*nethttp.Transport)
+	transport.DialContext = func(ctx context.Context, network, to string) (net.Conn, error) {
 		if strings.HasSuffix(to, ":443") {
 			to = listener.Addr().String()
 		}

@@ -130,7 +130,7 @@ func (r *Registry) pull(x *requestState, ref reference) (manifestInfo, error) {
 	x.w.clearDeadlines()
 	got, err := r.Pulls.Pull(x.req.Context(), transfers.PullRequest{
 		Target: target,
-		Client: x.req.UserAgent(),
+		Client: pullAgent(x.req),
 		From:   x.req.RemoteAddr,
 		Peek:   x.req.Method != http.MethodGet,
 		Wholly: !x.isMirrorClient(),

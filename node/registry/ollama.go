@@ -19,14 +19,26 @@ func expandOllamaName(name string) string {
 	return name
 }
 
-// isOllama reports whether req comes from Ollama. Its range requests have Go's default user agent, and need no help.
-func isOllama(req *http.Request) bool { return strings.HasPrefix(req.UserAgent(), "ollama") }
+// ollamaQuery marks Ollama's range requests, which have Go's default user agent.
+const ollamaQuery = "client=ollama"
+
+func isOllama(req *http.Request) bool {
+	return strings.HasPrefix(req.UserAgent(), "ollama") || req.URL.RawQuery == ollamaQuery
+}
+
+// pullAgent returns the user agent by which req is matched to its pull. Ollama uses three in one pull.
+func pullAgent(req *http.Request) string {
+	if isOllama(req) {
+		return "ollama"
+	}
+	return req.UserAgent()
+}
 
 // setOllamaBlobLocation points Ollama back to the blob that it requested. It takes the address for its range requests
 // from Location, even in a 200 response (server/download.go).
 func setOllamaBlobLocation(x *requestState) {
 	if isOllama(x.req) {
-		x.w.Header().Set("Location", x.req.URL.RequestURI())
+		x.w.Header().Set("Location", x.req.URL.EscapedPath()+"?"+ollamaQuery)
 	}
 }
 

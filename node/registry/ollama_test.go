@@ -41,10 +41,26 @@ func TestOllamaBlobLocation(t *testing.T) {
 	d := f.pushBlob("team/model", []byte("weights"))
 	for _, name := range []string{"team/model", "_library/model"} {
 		path := "/v2/" + name + "/blobs/" + d.String()
-		for agent, want := range map[string]string{ollamaAgent: path, "containerd/2.1.0": ""} {
+		for agent, want := range map[string]string{ollamaAgent: path + "?client=ollama", "containerd/2.1.0": ""} {
 			if got := f.want(f.do("GET", path, nil, "User-Agent", agent), 200).location(); got != want {
 				t.Errorf("%s: Location = %q, want %q", agent, got, want)
 			}
+		}
+	}
+}
+
+func TestPullAgent(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ agent, query, want string }{
+		{ollamaAgent, "", "ollama"},
+		{"ollama-transfer/1.0", "", "ollama"},
+		{"Go-http-client/1.1", "client=ollama", "ollama"},
+		{"Go-http-client/1.1", "", "Go-http-client/1.1"},
+	} {
+		req := httptest.NewRequest("GET", "/?"+tt.query, nil)
+		req.Header.Set("User-Agent", tt.agent)
+		if got := pullAgent(req); got != tt.want {
+			t.Errorf("%+v: pullAgent = %q", tt, got)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 // newRequestState returns the state for a new request, with a context that identifies the client for pull tracking.
 // host is the upstream registry that the listener mirrors, and ns is the one in the ?ns= parameter. Either may be "".
 func (r *Registry) newRequestState(w http.ResponseWriter, req *http.Request, host, ns string) *requestState {
-	ctx, client := transfers.WithClient(req.Context(), req.UserAgent(), req.RemoteAddr)
+	ctx, client := transfers.WithClient(req.Context(), pullAgent(req), req.RemoteAddr)
 	return &requestState{w: newStallWriter(w, r.Stall), req: req.WithContext(ctx), client: client, host: host, ns: ns}
 }
 

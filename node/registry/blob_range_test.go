@@ -73,7 +73,8 @@ func TestRangeIsAnnouncedBeforeFirstRead(t *testing.T) {
 
 // firstRange agrees with http.ServeContent.
 func FuzzFirstRange(f *testing.F) {
-	for _, s := range []string{"5", "-", "--5", "-0", "-500", " 1 - 2 ,", "200-x,5-6", "1-,2-", "1-9223372036854775807"} {
+	seeds := []string{"5", "-", "--5", "-0", "-500", " 1 - 2 ,", "200-x,5-6", "1-,2-", "1-9223372036854775807"}
+	for _, s := range seeds {
 		f.Add("bytes=" + s)
 	}
 	const size = 100

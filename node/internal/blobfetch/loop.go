@@ -1,0 +1,316 @@
+package blobfetch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+)
+
+// A download is a running Job. Only the goroutine of [Run] uses it.
+type download struct {
+	state
+	job    Job
+	policy *Policy
+
+	events     chan event
+	found      chan []Source
+	stopSearch context.CancelFunc
+	endQueued  func()        // nil unless the download is queued
+	pacedUntil time.Duration // no data is accepted before then
+
+	digester digest.Digester
+	hashed   int64
+	senders  []*source // all that may have bytes in the store
+	evidence []evidence
+	suspects map[string]bool // by name
+}
+
+// Run downloads job.Range into job.Store. If that is the whole blob, success means that its digest has matched.
+func Run(ctx context.Context, job Job, policy Policy) error {
+	d := newDownload(job, &policy)
+	defer d.close()
+	ticker := time.NewTicker(policy.Tick)
+	defer ticker.Stop()
+	ready := make(chan struct{})
+	close(ready)
+
+	last := time.Now()
+	tick := func() { // sources are not to blame if this process was paused, or waited for its disk
+		now := time.Now()
+		d.advance(min(now.Sub(last), 4*policy.Tick))
+		last = now
+	}
+	for mustPlan := true; ; {
+		if done, err := d.verify(); done || err != nil {
+			return err
+		}
+		if mustPlan && d.missing() > 0 {
+			if err := d.plan(ctx); err != nil {
+				return err
+			}
+		}
+		var hashing chan struct{}
+		if d.hashed < d.firstMissing() || d.missing() == 0 {
+			hashing = ready
+		}
+
+		var err error
+		select {
+		case e := <-d.events:
+			tick()
+			running := len(d.transfers)
+			err = d.handle(e)
+			mustPlan = e.data == nil || len(d.transfers) < running
+		case peers := <-d.found:
+			tick()
+			mustPlan, err = true, d.addPeers(peers)
+		case <-hashing:
+			mustPlan, err = false, d.hashStored()
+		case <-ticker.C:
+			tick()
+			mustPlan = true
+		case <-job.Store.Wake():
+			mustPlan = true
+		case <-job.Share.wake:
+			mustPlan = true
+		case <-ctx.Done():
+			err = context.Cause(ctx)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// plan carries out the policy's decisions until it has none.
+func (d *download) plan(ctx context.Context) error {
+	d.setDemand(d.job.Store.Demand())
+	if d.window > 0 {
+		d.horizon = min(d.Readers[0].From, d.hashed) + d.window
+	}
+	for _, t := range slices.Clone(d.transfers) {
+		if err := d.accept(t); err != nil {
+			return err
+		}
+	}
+	for d.missing() > 0 && ctx.Err() == nil {
+		d.grant = d.job.Share.update(d.policy.usage(&d.state))
+		a := d.policy.next(&d.state)
+		if a.do == wait {
+			break
+		}
+		if err := d.apply(ctx, a); err != nil {
+			return err
+		}
+	}
+	d.setQueued(d.usesRegistry() && len(d.transfers) == 0 && (d.grant.connections == 0 || d.now < d.registry.retryAt))
+	return nil
+}
+
+func (d *download) apply(ctx context.Context, a action) error {
+	switch t := a.transfer; a.do {
+	case start:
+		d.start(ctx, a)
+	case trim:
+		t.claim = a.claim
+	case cancel:
+		d.stop(t)
+	case replace:
+		d.stop(t)
+		d.registry.timeouts = max(d.registry.timeouts, t.timeouts+1)
+	case timeOut:
+		d.fail(t, ErrStalled)
+	case find:
+		d.find(ctx, a.search)
+	case winTrial, loseTrial:
+		d.endTrial(a)
+	case giveUp:
+		return d.registry.err
+	}
+	return nil
+}
+
+// handle processes the event of a transfer.
+func (d *download) handle(e event) error {
+	t, src := e.transfer, e.transfer.source
+	switch {
+	case e.err != nil:
+		d.fail(t, e.err)
+		return nil
+	case e.data == nil:
+		d.onResponse(t, e.stream)
+		return nil
+	}
+	n := int64(len(e.data))
+	t.held, t.silence = e.data, 0
+	t.received, src.received = t.received+n, src.received+n
+	t.speed.add(n, 0)
+	src.speed.add(n, 0)
+	if src != d.registry.source {
+		d.peerSpeed.receive(n, d.policy)
+	} else if t.purpose == fill {
+		if d.registry.lastData = d.now; d.search.running == LastResort {
+			d.cancelSearch()
+		}
+	}
+	return d.accept(t)
+}
+
+func (d *download) onResponse(t *transfer, s Stream) {
+	if !s.Range.Contains(t.claim.From) {
+		d.fail(t, errors.New("it sent the wrong range"))
+		return
+	}
+	if took := d.now - t.began; t.source.received == 0 || took < t.source.latency {
+		t.source.latency = took
+	}
+	t.isOpen, t.silence, t.stream, t.beforeWrite = true, 0, s.Range, s.BeforeWrite
+	if t.source == d.registry.source {
+		d.registry.isAnswering, d.registry.noRanges = true, d.registry.noRanges || s.IgnoresRanges
+	}
+	if s.IgnoresRanges && t.purpose == fill {
+		d.stopIf(func(other *transfer) bool { return other != t && other.source == t.source })
+		t.claim = Range{d.firstMissing(), d.want.To}
+	}
+	t.resume(d.readSize(t))
+}
+
+// accept stores the data that t holds, if the store has space and the download need not yield. t then reads on, or
+// ends with its claim.
+func (d *download) accept(t *transfer) error {
+	data := t.held
+	got := t.stream.head(int64(len(data)))
+	if data == nil || min(got.To, d.want.To) > d.horizon || d.MaxRate > 0 && d.now < d.pacedUntil {
+		return nil
+	}
+	if d.MaxRate > 0 {
+		d.pacedUntil = max(d.pacedUntil, d.now-d.policy.Tick) + timeFor(got.Len(), float64(d.MaxRate))
+	}
+	t.held, t.stream.From, t.claim.From = nil, got.To, max(t.claim.From, got.To)
+	if t.claim.Len() > 0 && t.stream.Len() > 0 {
+		t.resume(d.readSize(t)) // into its other buffer
+	}
+	if agrees, err := d.store(t, data, got); err != nil {
+		return err
+	} else if !agrees {
+		return d.onMismatch()
+	}
+	switch {
+	case t.claim.Len() > 0 && t.stream.Len() == 0:
+		d.fail(t, io.ErrUnexpectedEOF)
+	case t.claim.Len() > 0:
+	case t.purpose == trial:
+		d.endTrial(d.policy.judgeTrial(&d.state, t))
+	default:
+		if t.claim = d.policy.extension(&d.state, t); t.claim.Len() > 0 {
+			t.resume(d.readSize(t))
+		} else {
+			d.stop(t)
+		}
+	}
+	return nil
+}
+
+// fail ends t, and decides whether its source is asked again.
+func (d *download) fail(t *transfer, err error) {
+	d.stop(t)
+	switch src, before := t.source, d.registry; {
+	case src != d.registry.source:
+		failure, ok := errors.AsType[*SourceError](err)
+		if errors.Is(err, ErrStalled) {
+			src.Report(Frozen)
+		} else if src.info.Kind == Holder && t.stored > 0 && !(ok && failure.Permanent) {
+			return // a relay is not asked again without a search, because it may now depend on this node
+		}
+		d.dropPeer(src)
+	case t.purpose == trial:
+		t.received = 0
+		d.endTrial(action{do: loseTrial, transfer: t})
+	case t.purpose != fill && !d.usesRegistry():
+		d.registry.retryAt = d.now + d.policy.KeepAlive
+	case t.stored > 0:
+		d.job.Note(fmt.Sprintf("the registry stopped at byte %d and was asked for the rest", t.claim.From))
+	default:
+		switch d.registry = d.policy.afterFailure(&d.state, t, err); {
+		case d.registry.err != nil:
+			d.stopIf(func(other *transfer) bool { return other.source == src })
+			d.job.Note("the registry failed: " + err.Error())
+		case d.registry.noRanges != before.noRanges:
+			const format = "the registry does not continue from byte %d, so it was asked for all of it"
+			d.job.Note(fmt.Sprintf(format, t.claim.From))
+		case d.registry.ceilingUntil != before.ceilingUntil:
+			d.job.Share.backOff()
+		}
+	}
+}
+
+// endTrial drops the peers if the registry has won.
+func (d *download) endTrial(a action) {
+	t := a.transfer
+	if a.do == loseTrial {
+		d.stop(t)
+		d.job.Share.recordTrial(d.trialRate(t))
+		d.trialPause = max(2*d.trialPause, d.policy.TrialPause)
+		d.nextTrial = d.now + d.trialPause
+		return
+	}
+	if t.purpose = fill; t.claim.Len() == 0 {
+		d.stop(t)
+	}
+	for _, peer := range slices.Clone(d.peers) {
+		peer.Report(Slow)
+		d.dropPeer(peer)
+	}
+}
+
+// addPeers processes the result of a search.
+func (d *download) addPeers(found []Source) error {
+	f, what := &d.search, d.search.running
+	d.stopSearch()
+	f.running = 0
+	for _, s := range found {
+		src := &source{Source: s, info: s.Info()}
+		isKnown := slices.ContainsFunc(d.peers, func(other *source) bool { return other.info.Name == src.info.Name })
+		if isKnown || len(d.peers) >= d.policy.MaxHolders {
+			s.Close()
+			continue
+		}
+		d.peers = append(d.peers, src)
+	}
+	switch what {
+	case MoreHolders:
+		f.moreHolders++
+		return nil
+	case FirstChoice:
+		f.isElected, d.registry.lastData = len(found) == 0 || d.peers[0].info.Kind == Swarm, d.now
+	case LastResort:
+		f.lastResort = d.now + 1
+		if len(found) > 0 {
+			f.rescues, d.nextTrial = f.rescues+1, d.now+d.policy.Memory
+			d.job.Note("the registry failed")
+		}
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	d.stopAll()
+	f.fruitless, f.isExhausted, f.moreHolders, f.peersSince = f.fruitless+1, false, 0, d.now
+	d.peerSpeed = peerMeter{}
+	return d.isolate()
+}
+
+// dropPeer stops using a peer. After the last one, the download searches again or turns to the registry.
+func (d *download) dropPeer(peer *source) {
+	d.closePeer(peer)
+	if len(d.peers) == 0 {
+		d.cancelSearch()
+		d.stopIf(func(t *transfer) bool { return t.purpose == trial })
+		d.search.isElected = d.search.isElected || !d.policy.prefersPeers(&d.state)
+		d.registry.lastData, d.registry.retryAt = d.now, 0
+	}
+}

@@ -1,0 +1,165 @@
+package blobfetch
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestRegistryConnections(t *testing.T) {
+	for name, tc := range map[string]struct {
+		size, perHost int
+		registry      *fake
+		within        time.Duration
+		connections   int64
+	}{
+		"each connection is limited": {64 * mb, 32, &fake{rate: 2 * mb, latency: 30 * ms}, 4 * time.Second, 16},
+		"far away":                   {64 * mb, 32, &fake{rate: 2 * mb, latency: 200 * ms}, 6 * time.Second, 16},
+		"the link is limited":        {40 * mb, 32, &fake{rate: 4 * mb, shared: true, latency: 30 * ms}, 10200 * ms, 4},
+		"per_host":                   {24 * mb, 3, &fake{rate: 2 * mb, latency: 30 * ms}, 4800 * ms, 3},
+		"429 beyond three":           {24 * mb, 32, &fake{rate: 2 * mb, latency: 30 * ms, maxOpen: 3}, 6 * time.Second, 4},
+		"no ranges":                  {24 * mb, 32, &fake{rate: 2 * mb, ignoresRanges: true}, 12100 * ms, 1},
+		"small blob":                 {8 * mb, 32, &fake{rate: 2 * mb}, 4100 * ms, 1},
+	} {
+		inVirtualTime(t, name, func(t *testing.T) {
+			l := newLab(t, tc.size, tc.registry)
+			l.pool = NewPool(l.policy, tc.perHost)
+			l.mustRun(tc.within)
+			l.wantCopies(1)
+			if n := tc.registry.mostOpen.Load(); n > tc.connections {
+				t.Errorf("%d connections, want at most %d", n, tc.connections)
+			}
+		})
+	}
+}
+
+func TestPeers(t *testing.T) {
+	holder := func(rate float64, pauses ...time.Duration) *fake {
+		return &fake{kind: Holder, rate: rate * mb, latency: ms, pauses: pauses}
+	}
+	pauses := func(n int) []time.Duration { return slices.Repeat([]time.Duration{300 * ms}, n) }
+	frozen := func() *fake { return &fake{kind: Holder, rate: 5 * mb, stalls: true, faultAt: mb} }
+	for name, tc := range map[string]struct {
+		size     int
+		registry float64 // MB/s in all
+		peers    []*fake
+		within   time.Duration
+		copies   float64
+	}{
+		"four holders":        {60, 50, []*fake{holder(5), holder(5), holder(5), holder(5)}, 3400 * ms, 0},
+		"unequal holders":     {48, 50, []*fake{holder(1), holder(3), holder(8)}, 4500 * ms, 0},
+		"one holder crawls":   {32, 50, []*fake{holder(0.02), holder(8)}, 4500 * ms, 0},
+		"one holder freezes":  {32, 50, []*fake{frozen(), holder(8)}, 4500 * ms, 0},
+		"slow holder":         {20, 10, []*fake{holder(1)}, 2600 * ms, 1},
+		"very slow holder":    {20, 10, []*fake{holder(0.05)}, 2600 * ms, 1},
+		"registry is as slow": {20, 1.5, []*fake{holder(1)}, 20100 * ms, 0.06},
+		"small blob":          {2, 50, []*fake{holder(1)}, 2100 * ms, 0},
+		"a pause":             {4, 50, []*fake{holder(50, 0, 1500*ms)}, 1700 * ms, 0},
+		"several pauses":      {4, 50, []*fake{holder(50, pauses(5)...)}, 1700 * ms, 0},
+		"endless pauses":      {4, 50, []*fake{holder(50, pauses(99)...)}, 2600 * ms, 1},
+		"relay":               {6, 50, []*fake{{kind: Relay, rate: mb}}, 6100 * ms, 0},
+		"slow relay":          {6, 50, []*fake{{kind: Relay, rate: 0.2 * mb}}, 3400 * ms, 1},
+		"fast swarm":          {60, 1, []*fake{{kind: Swarm, rate: 20 * mb}}, 3100 * ms, 0.04},
+		"slow swarm":          {20, 10, []*fake{{kind: Swarm, rate: 5 * mb}}, 2300 * ms, 1},
+		"swarm sends nothing": {20, 10, []*fake{{kind: Swarm, stalls: true}}, 2300 * ms, 1},
+	} {
+		inVirtualTime(t, name, func(t *testing.T) {
+			l := newLab(t, tc.size*mb, &fake{rate: tc.registry * mb, shared: true, latency: 10 * ms}, tc.peers...)
+			l.mustRun(tc.within)
+			l.wantCopies(tc.copies)
+		})
+	}
+}
+
+func TestReadersComeFirst(t *testing.T) {
+	const size = 48 * mb
+	var eighths []Range
+	for i := range int64(8) {
+		eighths = append(eighths, Range{i * size / 8, (i + 1) * size / 8})
+	}
+	last := []Range{{size - mb, size}}
+	for name, tc := range map[string]struct {
+		readers  []Range
+		registry *fake
+		peers    []*fake
+		within   time.Duration
+		copies   float64
+	}{
+		"the last megabyte":      {last, &fake{rate: 2 * mb, shared: true}, nil, 510 * ms, 1},
+		"the same beside a peer": {last, &fake{rate: 2 * mb}, []*fake{{kind: Holder, rate: 5 * mb}}, 800 * ms, 0.03},
+		"eight ranges":           {eighths, &fake{rate: mb, latency: 30 * ms}, nil, 6 * time.Second, 1},
+	} {
+		inVirtualTime(t, name, func(t *testing.T) {
+			l := newLab(t, size, tc.registry, tc.peers...)
+			l.demand.Readers = tc.readers
+			l.mustRun(25 * time.Second)
+			l.wantCopies(tc.copies)
+			if l.served == 0 || l.served > tc.within {
+				t.Errorf("the readers were served after %s, want %s", l.served, tc.within)
+			}
+		})
+	}
+}
+
+func TestSmallPullPassesLargeOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		large, small := newLab(t, 32*mb, &fake{rate: mb}), newLab(t, 100_000, &fake{rate: mb})
+		large.pool = NewPool(large.policy, 1)
+		small.pool = large.pool
+		time.AfterFunc(5*time.Second, func() { small.mustRun(200 * ms) })
+		large.mustRun(33 * time.Second)
+	})
+}
+
+func TestOnlyTheLiarIsBlamed(t *testing.T) {
+	for liar := range 3 {
+		inVirtualTime(t, fmt.Sprint(liar), func(t *testing.T) {
+			var peers []*fake
+			for i := range 3 {
+				peers = append(peers, &fake{kind: Holder, rate: 5 * mb, lies: i == liar})
+			}
+			l := newLab(t, 12*mb, &fake{rate: mb}, peers...)
+			l.mustRun(7 * time.Second)
+			l.wantCopies(0)
+			for i, f := range peers {
+				if f.was(Corrupt) != f.lies || f.was(Suspect) {
+					t.Errorf("peer %d: verdicts %v", i, f.verdicts)
+				}
+			}
+		})
+	}
+}
+
+func TestSavedRangesAreNotRequested(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLab(t, 16*mb, &fake{rate: 4 * mb})
+		copy(l.file, l.data)
+		l.progress.Have = Set{{0, mb}, {3 * mb, 10 * mb}}
+		l.mustRun(2 * time.Second)
+		l.wantCopies(0.5)
+	})
+}
+
+func TestDivide(t *testing.T) {
+	layer := func(pull string) usage { return usage{pull: pull, needed: 1, useful: 16} }
+	preheat := usage{pull: "preheat", background: true, needed: 1, useful: 16}
+	for name, tc := range map[string]struct {
+		all              []usage
+		limit, hardLimit int
+		want             []int
+	}{
+		"pulls share equally":       {[]usage{layer("a"), layer("a"), layer("b")}, 8, 32, []int{2, 2, 4}},
+		"readers exceed the limit":  {[]usage{{needed: 8, useful: 16}, layer("b")}, 2, 32, []int{8, 1}},
+		"but not the hard limit":    {[]usage{{needed: 8, useful: 16}, layer("b")}, 2, 4, []int{3, 1}},
+		"the least served is first": {[]usage{{needed: 1, received: 1}, layer("b")}, 2, 1, []int{0, 1}},
+		"background keeps one":      {[]usage{preheat, layer("a")}, 8, 32, []int{1, 8}},
+		"unless none is left":       {[]usage{preheat, layer("a")}, 8, 4, []int{0, 4}},
+		"background alone":          {[]usage{preheat, {pull: "from peers"}}, 8, 32, []int{8, 0}},
+	} {
+		if got := divide(tc.all, tc.limit, tc.hardLimit); !slices.Equal(got, tc.want) {
+			t.Errorf("%s: got %v, want %v", name, got, tc.want)
+		}
+	}
+}

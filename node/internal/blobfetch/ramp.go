@@ -1,0 +1,58 @@
+package blobfetch
+
+import (
+	"math"
+	"time"
+)
+
+// A ramp finds the number of connections beyond which a registry gets no faster. It measures all downloads together,
+// because on a full link one of them gains only what the others lose.
+type ramp struct {
+	limit  int
+	scales bool          // doubling has helped
+	pause  time.Duration // until the next doubling
+	now    sample
+
+	// These are set while a doubling is on test.
+	before      sample
+	limitBefore int
+}
+
+// A sample is a measurement of a registry's throughput.
+type sample struct {
+	meter
+	busy time.Duration // summed over the connections
+}
+
+func (s sample) connections() float64 { return float64(s.busy) / float64(s.time) }
+
+// after returns r after a time d in which streaming connections delivered n bytes. useful is how many the downloads
+// could keep busy.
+func (r ramp) after(p *Policy, d time.Duration, n int64, streaming, useful int) ramp {
+	r.pause = max(r.pause-d, 0)
+	if streaming == 0 {
+		return r
+	}
+	r.now = sample{meter{r.now.bytes + n, r.now.time + d}, r.now.busy + d*time.Duration(streaming)}
+	s := r.now
+	if s.time < p.RampStep || s.time < p.MaxRampStep && s.bytes < 2*p.MinClaim*int64(streaming) {
+		return r
+	}
+	r.now = sample{}
+	if r.limitBefore > 0 {
+		added, gained := s.connections()/r.before.connections()-1, s.rate()/r.before.rate()-1
+		switch {
+		case added < 0.5: // the new connections have not answered yet
+			return r
+		case gained < p.MinGain*added:
+			return ramp{limit: r.limitBefore, scales: r.scales, pause: p.RampPause}
+		}
+		r.scales, r.limitBefore = true, 0
+	}
+	inUse := max(r.limit, int(math.Round(s.connections())))
+	if r.pause == 0 && inUse < min(useful, p.MaxConnections) && s.connections() > 0.6*float64(r.limit) &&
+		s.rate() >= p.MinConnectionRate*s.connections() {
+		r.before, r.limitBefore, r.limit = s, r.limit, min(2*inUse, p.MaxConnections)
+	}
+	return r
+}

@@ -36,7 +36,7 @@ func TestPullsGoBeforePreheats(t *testing.T) {
 		layer := fixture.LargestBlob(ahead)
 		testnet.Await(t, "a preheat to begin", func() bool { return o.BytesSent(layer) > 0 })
 		time.Sleep(2 * time.Second) // time in which all of it could come
-		if n := m[1].PartialSize(layer); m[1].Has(layer) || n == 0 || n > 16<<20 {
+		if n := o.BytesSent(layer); m[1].Has(layer) || n == 0 || n > 16<<20 {
 			t.Errorf("while a client takes an image, %d bytes of another one came; all of it: %v", n, m[1].Has(layer))
 		}
 		if _, err := io.Copy(io.Discard, res.Body); err != nil {

@@ -25,7 +25,7 @@ const (
 	FromOldMark           // the same cache, which marked it as public although the node had a login
 	FromRedirect          // a repository that passed on private bytes of another host or a private network
 	FromNeighbour         // a nearby node that is not a member, so its word does not count
-	FromSwarm             // peers that seed a release with the same blob
+	FromSwarm             // peers that seed a release with the same blob, or several repositories together
 	FromMember            // a member, which has the bytes from the repository or from another member
 	FromRegistry          // the repository itself, or its configured mirror
 )
@@ -71,9 +71,12 @@ func Mix(a, b Origin) Origin {
 	case min(a.Source, b.Source) < FromOldVersion, b.NeedsLogin() && a.Repository != b.Repository:
 		return Origin{}
 	case a.NeedsLogin() && !b.NeedsLogin():
-		return a
+		b.Source = a.Source
 	case b.Scope == Intranet && !a.isOnHostOf(b.Repository):
 		a.Source = min(a.Source, FromNeighbour) // neither registry is known to have it all
+	}
+	if a.Repository != b.Repository {
+		a.Source = min(a.Source, FromSwarm) // a repository is confirmed only if it has supplied every byte
 	}
 	a.Source = min(a.Source, b.Source)
 	return a

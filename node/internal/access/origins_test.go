@@ -45,11 +45,21 @@ func marksOf(t *testing.T, records kv.Bucket) (all string) {
 	return all
 }
 
+func TestRepositoryMustSupplyEveryByte(t *testing.T) {
+	t.Parallel()
+	for _, o := range []Origin{private, {FromRegistry, Public, private.Repository}} {
+		if got := Mix(Mix(public, o), o); got.IsConfirmed() || got.Scope != o.Scope {
+			t.Errorf("parts from %v and %v have the origin %v", public, o, got)
+		}
+	}
+}
+
 func TestOriginsAddUpAndLast(t *testing.T) {
 	t.Parallel()
 	records := new(kv.Mem)
 	s := loadOrigins(t, records)
-	must(t, s.AddToPartial(layer, public), s.AddToPartial(layer, private), s.AddToPartial(layer, public))
+	open := Origin{FromRegistry, Public, private.Repository}
+	must(t, s.AddToPartial(layer, open), s.AddToPartial(layer, private), s.AddToPartial(layer, open))
 	must(t, loadOrigins(t, records).CommitPartial(layer))
 	if got := marksOf(t, records); got != "login/team.example origins/" {
 		t.Errorf("a blob with private bytes has the keys %q", got)

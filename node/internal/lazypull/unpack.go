@@ -83,7 +83,7 @@ func (s *Starter) inflate(ctx context.Context, m Mount) error {
 	if err == nil && n != m.Size {
 		err = blobs.ErrSizeMismatch
 	}
-	return errors.Join(err, out.Close())
+	return errors.Join(err, out.Truncate(m.Size), out.Close()) // a download of the same digest leaves a longer file
 }
 
 // A tarPieceReader reads pieces of the tar in a gzip file.

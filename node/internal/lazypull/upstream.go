@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -179,7 +180,7 @@ func (s *Starter) downloaded(c *pendingLayer) (int64, time.Time) {
 		return size, time.Now()
 	}
 	if info, err := os.Stat(s.deps.Blobs.Partial(c.blob())); err == nil {
-		return info.Size(), info.ModTime()
+		return blobfetch.Saved(s.deps.Blobs.Partial(c.blob()), c.blobSize()).Len(), info.ModTime()
 	}
 	return 0, time.Time{}
 }

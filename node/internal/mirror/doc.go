@@ -17,6 +17,9 @@
 //	{"size":3145728,"by":"","ask":null}   the bytes follow
 //	{"size":0,"by":"","ask":["12D3K…"]}   redirect to these peers
 //
+// With several holders, a request also has "to", the end of its range. Earlier versions close such a stream, and are
+// asked again without.
+//
 // If the digest matches, the downloader may send the byte "+" as a receipt. The sender then skips its own check.
 //
 // A node serves a blob to at most four downloaders at a time. It redirects others to those four, which relay what they
@@ -52,8 +55,8 @@
 //
 // For a private blob, a member first sends a permit (permit.go), or shows a sample from its registry (sample.go).
 //
-// Every downloader verifies the blob's digest. A node that relays unverified bytes names their source, so that corrupt
-// data is blamed on the source and not on honest relays.
+// Every downloader verifies the blob's digest. A node that relays unverified bytes names their source, so that it is not
+// banned for them at once.
 //
 // [HolderFinder] finds the peers that have a blob of a released or shared image, and downloads small blobs from them.
 // Its queries reveal what the user pulls, so it is used only for public images.
@@ -88,8 +91,8 @@
 // resolve tags while a registry is unreachable, provided that all trusted authors agree and the record is newer than
 // the cached result.
 //
-// [Puller] downloads upstream images. It takes layers from peers as long as they keep up with the registry, and merges
-// concurrent downloads of a blob.
+// [Puller] downloads upstream images. It merges concurrent downloads of a blob, and gives package blobfetch the
+// registry, the neighbours and the swarm as sources (source_*.go).
 //
 // [Sharer] makes an upstream image public at the user's request: it downloads the image, records the tag's digest on
 // that day in the author's log (ledger.Share), and seeds it. No other pulled image becomes public. Sharer also

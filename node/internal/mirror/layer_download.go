@@ -7,29 +7,28 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"strings"
-	"sync"
 	"sync/atomic"
 
-	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/node/upstream"
-	"github.com/dockchains/dockchain/p2p/swarm"
-	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/node/kv"
 )
 
 const (
 	// maxLayers limits concurrent downloads of upstream blobs.
 	maxLayers = 128
-	// upstreamTries limits consecutive registry requests that fail without delivering a byte.
-	upstreamTries = 4
+	// backgroundRate limits a background download while clients pull, and mountedRate that of a mounted layer while
+	// containers wait for reads. They are in bytes per second, and high enough for a relay not to count as stalled.
+	backgroundRate, mountedRate = 1280 << 10, 512 << 10
+	// unverifiedKey is the key prefix with which earlier releases marked partial files that have neighbours' bytes.
+	unverifiedKey = "unproven/"
 )
 
 // upstreamStats holds the live counters for UpstreamStats.
@@ -46,58 +45,37 @@ func (p *Puller) UpstreamStats() UpstreamStats {
 	return UpstreamStats{Bytes: p.upstreamStats.bytes.Load(), Stale: p.upstreamStats.stale.Load()}
 }
 
-// layerDownload is a running download of an upstream blob. It uses the swarm while that keeps up with the registry,
-// and gets the rest from neighbours or the registry.
+// A layerDownload downloads an upstream blob into the store, for all clients with the same credentials. Its request is
+// that of the first.
 type layerDownload struct {
-	puller       *Puller
-	who          access.Requester
-	ref          upstream.Ref // the blob's registry, repository and digest
-	desc         image.Descriptor
-	pull         *transfers.TrackedPull // the pull that started the download; nil if untracked
-	partial      *transfers.PartialBlob
-	resumedBytes int64 // bytes kept from an interrupted download
-
+	blobRequest
+	partial  *transfers.PartialBlob
+	transfer *transfers.PullTransfer // reports progress to the list of pulls
+	why      notes
 	// background is set while no client waits for the blob. The download then yields to client pulls.
 	background atomic.Bool
-
-	swarmBytes     atomic.Int64 // verified bytes of the running swarm download
-	winner         *raceWinner  // an open stream that proved faster than BitTorrent; nil once in use
-	throttled      bool         // the download has yielded to containers, so its rate says nothing about the source
-	registryFailed bool         // the registry failed or was silent, so slow sources are acceptable
-
-	lan         neighbourState
-	badTorrents []metainfo.Infohash     // torrents whose content did not match the digest
-	transfer    *transfers.PullTransfer // reports progress to the list of pulls
-	sourceReason
 }
 
-// neighbourState tracks what nearby nodes contributed to a layer download.
-type neighbourState struct {
-	want       *Want
-	sources    []peer.ID        // neighbours that sent part of the layer
-	unverified bool             // the partial file has unverified bytes from neighbours
-	latest     *NeighbourReader // the most recently opened download from a nearby node
-}
-
-// sourceReason collects the user-facing explanation of why a download used the sources it did.
-type sourceReason struct {
-	mu  sync.Mutex
-	why string
+// beginTransfer starts the statistics of a download.
+func (q blobRequest) beginTransfer(isForClient bool) *transfers.PullTransfer {
+	list := q.puller.deps.Transfers.PullList
+	if isForClient {
+		return list.BeginTransfer(q.ref.Name(), q.pull)
+	}
+	return list.UntrackedTransfer(q.ref.Name())
 }
 
 func (l *layerDownload) run(ctx context.Context) (err error) {
 	x := l.puller
 	name := l.ref.Name()
-	if l.transfer = x.deps.Transfers.PullList.UntrackedTransfer(name); !l.background.Load() {
-		l.transfer = x.deps.Transfers.PullList.BeginTransfer(name, l.pull)
-	}
+	l.transfer = l.beginTransfer(!l.background.Load())
 	defer func() {
 		failed := err
-		if ctx.Err() == nil && isLocalError(err) { // clients still get the blob by pass-through
-			l.setReason("not kept: " + err.Error())
+		if ctx.Err() == nil && isLocalError(err) { // clients still get the blob through memory
+			l.why.add("not kept: " + err.Error())
 			failed = nil
 		}
-		l.transfer.End(l.reason(), failed)
+		l.transfer.End(l.why.String(), failed)
 	}()
 	if err := l.downloadOnce(ctx); err != nil {
 		return err
@@ -130,12 +108,10 @@ func (l *layerDownload) downloadOnce(ctx context.Context) error {
 		return err
 	}
 	x.announceArrival(l.desc)
-	l.lan.want = x.deps.Site.Want(l.desc, x.termsFor(l.who, l.ref, l.desc), l.partial)
-	defer l.lan.want.End()
-	stall, ctx := transfers.NewStall(ctx, x.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
-	defer stall.Cancel(nil)
-	if err := l.download(ctx, stall); err != nil {
-		return transfers.StallError(ctx, errdefs.SpaceError(err))
+	want := x.deps.Site.Want(l.desc, x.termsFor(l.who, l.ref, l.desc), l.partial)
+	defer want.End()
+	if err := l.download(ctx, want); err != nil {
+		return errdefs.SpaceError(err)
 	}
 	if err := x.origins.CommitPartial(l.desc.Digest); err != nil {
 		x.log.Warn("cannot save where a blob came from; it will need a proof after a restart", "err", err)
@@ -179,51 +155,66 @@ func (l *layerDownload) isHeldUp() bool {
 	return w != nil && w.terms.expected.Host() != hostOf(l.ref) && !l.puller.isUnreachable(l.ref)
 }
 
-func (l *sourceReason) setReason(why string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	switch {
-	case strings.Contains(l.why, why):
-		return
-	case l.why != "":
-		why = l.why + "; " + why
-	}
-	l.why = why
-}
-
-// download fetches the blob over BitTorrent, from nearby nodes or from the registry, and stores it. stall is the
-// download's idle timeout.
-func (l *layerDownload) download(ctx context.Context, stall *transfers.Stall) error {
+// download fills the partial file, and moves it into the store.
+func (l *layerDownload) download(ctx context.Context, want *Want) error {
 	if l.desc.Size == 0 {
 		if err := l.puller.deps.Blobs.Put(ctx, l.desc.Digest, 0, bytes.NewReader(nil)); err != nil {
 			return err
 		}
 		return l.addOrigin(access.Origin{Source: access.FromRegistry, Scope: access.Public}) // everybody knows it
 	}
-	have, err := l.fromFastest(ctx, stall, l.puller.isUnreachable(l.ref))
-	if isUpstreamError(err) && ctx.Err() == nil {
-		have, err = l.withoutRegistry(ctx, stall, have, err)
+	file, saved, err := l.openPartial()
+	if err != nil {
+		return err
 	}
-	for tries := 1; (len(have) > 0 || l.resumedBytes > 0 || len(l.lan.sources) > 0) && errors.Is(err, blobs.ErrDigestMismatch); tries++ {
-		// A peer sent corrupt data, or the resumed data was damaged on disk. Download the blob again.
-		l.setReason("earlier data was wrong and is fetched again")
-		l.lan.want.OnCorrupt()
-		if aerr := l.restart(len(l.lan.sources) > 0 && (tries > 1 || l.resumedBytes == 0)); aerr != nil {
-			return aerr
-		}
-		l.clearUnverified()
-		if tries >= maxCorruptAttempts {
-			l.lan.want.SkipNeighbours()
-		}
-		have, l.resumedBytes = nil, 0
-		if err = l.fromRegistry(ctx, nil, stall); errors.Is(err, errRegistrySilent) {
-			have, err = l.withoutRegistry(ctx, stall, nil, err)
-		}
+	if len(saved.Have) > 0 {
+		l.why.add(fmt.Sprintf("it had been started before and continued at byte %d", saved.Have.End(0)))
 	}
-	if errors.Is(err, blobs.ErrDigestMismatch) {
-		err = fmt.Errorf("%w: %w: %w", errdefs.ErrUpstream, swarm.ErrWrongContent, errors.Join(err, l.restart(false)))
+	hooks := sourceHooks{addOrigin: l.addOrigin, note: l.why.add, stats: l.transfer}
+	sources := &blobSources{
+		blobRequest: l.blobRequest,
+		sourceHooks: hooks,
+		neighbours:  &neighbourFinder{sourceHooks: hooks, want: want},
+		swarm:       &swarmFinder{blobRequest: l.blobRequest, sourceHooks: hooks, want: want},
 	}
-	return err
+	job := blobfetch.Job{Range: blobfetch.Range{To: l.desc.Size}, Store: layerStore{file, l}, Saved: saved}
+	if err := sources.run(ctx, job); err != nil {
+		_ = file.Close() // at worst, a later download resumes earlier
+		return err
+	}
+	return file.Commit()
+}
+
+// openPartial opens the partial file. The mark of an earlier release becomes part of the file.
+func (l *layerDownload) openPartial() (*transfers.PartialStore, blobfetch.Progress, error) {
+	records, key := l.puller.deps.Store.Upstream(), unverifiedKey+l.desc.Digest.String()
+	err := records.View(func(tx kv.Txn) error {
+		_, err := tx.Get(key)
+		return err
+	})
+	isMarked := !errors.Is(err, kv.ErrNotFound)
+	file, saved, err := l.partial.OpenStore(l.puller.deps.Blobs, isMarked)
+	if err == nil && isMarked {
+		_ = records.Update(func(tx kv.Txn) error { return tx.Delete(key) }) // a mark that stays only delays readers
+	}
+	return file, saved, err
+}
+
+// A layerStore adds the download's priority to its store.
+type layerStore struct {
+	*transfers.PartialStore
+	download *layerDownload
+}
+
+func (s layerStore) Demand() blobfetch.Demand {
+	d, l, deps := s.PartialStore.Demand(), s.download, &s.download.puller.deps
+	d.Background, d.IsRelayed = l.background.Load(), deps.Site.isUploading(l.desc.Digest)
+	if deps.Transfers.ReadPriority.MustYield(l.desc.Digest) {
+		d.MaxRate = mountedRate
+	} else if d.Background && deps.Transfers.PullList.HasActiveClients() {
+		d.MaxRate = backgroundRate
+	}
+	return d
 }
 
 // isUpstreamError reports whether err was caused by a registry rather than by this node.
@@ -275,10 +266,4 @@ func (p *Puller) isComplete(img *image.Image) bool {
 		}
 	}
 	return true
-}
-
-func (l *sourceReason) reason() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.why
 }

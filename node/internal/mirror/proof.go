@@ -163,7 +163,7 @@ func (p *Puller) proveBySample(
 func (p *Puller) proveByDownload(
 	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
 ) error {
-	r := p.openPassthrough(ctx, who, ref, blob, 0, nil)
+	r := &blobReader{blobRequest: blobRequest{puller: p, who: who, ref: ref, desc: blob}, ctx: ctx}
 	_, err := io.Copy(io.Discard, r)
 	return errors.Join(err, r.Close())
 }

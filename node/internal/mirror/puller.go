@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/cache"
@@ -13,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/identity"
@@ -55,9 +57,10 @@ type Puller struct {
 	tags          *Tags
 	log           *slog.Logger
 	layers        *transfers.Tasks[*layerDownload]
-	registryRates *cache.LRU[string, rateSample] // measured speed by registry, if it did not beat a nearby node
-	slowSwarms    transfers.Cooldown             // repositories whose peers were slower than the registry
-	stalledHosts  transfers.Cooldown             // registries that stayed silent while peers served a manifest
+	connections   *blobfetch.Pool
+	windows       *semaphore.Weighted // the bytes of windowBudget
+	slowSwarms    transfers.Cooldown  // repositories whose peers were slower than the registry
+	stalledHosts  transfers.Cooldown  // registries that stayed silent while peers served a manifest
 	available     availabilityCache
 	heads         headCache
 	upstreamStats upstreamStats
@@ -75,12 +78,17 @@ type Puller struct {
 
 // NewPuller returns a Puller. Call [Puller.Stop] to end its background downloads.
 func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
+	perRegistry := 1
+	if deps.Registries != nil {
+		perRegistry = deps.Registries.MaxConnections()
+	}
 	p := &Puller{
 		deps:             deps,
 		log:              log,
 		layers:           transfers.NewTasks[*layerDownload](maxLayers, deps.Transfers.PullConfig.Linger),
 		available:        availabilityCache{at: cache.New[digest.Digest, time.Time](maxAvailableImages)},
-		registryRates:    cache.New[string, rateSample](maxRegistryRates),
+		connections:      blobfetch.NewPool(blobfetch.DefaultPolicy(), perRegistry),
+		windows:          semaphore.NewWeighted(windowBudget),
 		probedLayers:     cache.New[string, struct{}](maxPermits),
 		gate:             access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup, deps.Seeder.Origins),
 		origins:          deps.Transfers.Origins,

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"runtime"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -213,9 +213,5 @@ func (p *Puller) probeRegistry(ctx context.Context, who access.Requester, ref up
 
 // resumeOffset returns the offset at which a download of layer l would resume.
 func (p *Puller) resumeOffset(l image.Descriptor) int64 {
-	info, err := os.Stat(p.deps.Blobs.Partial(l.Digest))
-	if err != nil || info.Size() >= l.Size {
-		return 0
-	}
-	return info.Size()
+	return min(blobfetch.Saved(p.deps.Blobs.Partial(l.Digest), l.Size).End(0), max(l.Size-1, 0))
 }

@@ -149,6 +149,9 @@ func (p *Puller) documentFromNeighbours(ctx context.Context, ref upstream.Ref, w
 	return fetchedDocument{d, b, origin}, true
 }
 
+// maxCorruptAttempts is how many neighbours may fail to send a manifest or index before the registry is asked.
+const maxCorruptAttempts = 3
+
 // readDocument downloads and verifies a small blob. It returns nil if no neighbour delivers it.
 func (w *Want) readDocument(ctx context.Context) ([]byte, access.Origin) {
 	for range maxCorruptAttempts {
@@ -159,12 +162,13 @@ func (w *Want) readDocument(ctx context.Context) ([]byte, access.Origin) {
 		b, err := io.ReadAll(io.LimitReader(part, image.MaxManifest+1))
 		_ = part.Close() // read-only
 		if err == nil && int64(len(b)) == part.Size && w.blob.Digest.Algorithm().FromBytes(b) == w.blob.Digest {
-			w.OnReceived()
-			w.OnVerified()
+			part.markVerified()
 			return b, part.Origin
 		}
 		if err == nil {
-			w.OnCorrupt()
+			part.markCorrupt()
+		} else {
+			part.markBroken(err)
 		}
 	}
 	return nil, access.Origin{}

@@ -1,7 +1,6 @@
 package mirror
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -121,17 +120,4 @@ func describeDocument(d digest.Digest, b []byte) (image.Descriptor, error) {
 		return image.Descriptor{}, err
 	}
 	return image.Descriptor{MediaType: doc.MediaType, Digest: d, Size: int64(len(b))}, nil
-}
-
-// fromHolders downloads a small blob from the seeders of the given images and stores it. It is the fallback when the
-// registry fails.
-func (l *layerDownload) fromHolders(ctx context.Context, images []metainfo.Infohash) error {
-	b, err := l.puller.fromHolders(ctx, l.ref.Name(), l.desc.Digest, images)
-	if err != nil {
-		return err
-	}
-	if err := l.addOrigin(l.puller.swarmOrigin(l.ref)); err != nil {
-		return err
-	}
-	return l.puller.deps.Blobs.Put(ctx, l.desc.Digest, l.desc.Size, bytes.NewReader(b))
 }

@@ -197,7 +197,7 @@ type yieldingReader struct {
 func (r yieldingReader) Read(b []byte) (int, error) {
 	n, err := r.ReadCloser.Read(b)
 	if r.transfers.PullList.HasActiveClients() {
-		time.Sleep(transferTime(int64(n), yieldRate))
+		time.Sleep(time.Duration(n) * time.Second / yieldRate)
 	}
 	return n, err
 }

@@ -164,14 +164,14 @@ func (p *Puller) openBlob(
 	if !background {
 		o = p.deps.Transfers.PullList.BeginRead(ctx, ref.Name(), want.Digest)
 	}
-	passOn := func(off int64) *passthroughReader { return p.openPassthrough(ctx, who, ref, want, off, o) }
+	r := &blobReader{blobRequest: blobRequest{puller: p, who: who, ref: ref, desc: want, pull: o}, ctx: ctx}
 	if isStored := p.hasLayer(want); isStored || p.isInContainerd(want) {
 		switch f, err := p.openStored(ctx, who, ref, want); {
 		case err == nil:
 			p.deps.Transfers.PullList.AddDiskBytes(ctx, o, want)
 			return transfers.FileContent(f, want.Size), nil
 		case isStored && errors.Is(err, access.ErrWithheld):
-			return passOn(0), nil
+			return r, nil
 		case !errdefs.IsNotFound(err): // containerd may have just deleted it
 			return nil, err
 		}
@@ -182,13 +182,13 @@ func (p *Puller) openBlob(
 	// Each login has its own task. They take turns at one file, so the next continues if a login expires.
 	e, leave, err := p.layers.Join(ref.String()+who.Identity().Key(),
 		func() *layerDownload {
-			l := &layerDownload{puller: p, who: who, ref: ref, desc: want, pull: o}
+			l := &layerDownload{blobRequest: r.blobRequest}
 			l.background.Store(background)
 			return l
 		},
 		func(ctx context.Context, e *transfers.Task[*layerDownload]) error { return e.Value.run(ctx) })
 	if errors.Is(err, transfers.ErrBusy) {
-		return passOn(0), nil
+		return r, nil
 	}
 	if err != nil {
 		return nil, err
@@ -200,8 +200,10 @@ func (p *Puller) openBlob(
 		p.deps.Transfers.PullList.JoinTransfer(o, e.Value.pull)
 	}
 	check := p.readCheck(ctx, who, ref, want)
-	c := p.deps.Transfers.OpenPartial(ctx, want.Digest, want.Size, check, e.Done, func() error { return e.Err }, leave)
-	return &fallbackReader{ctx: ctx, Content: c, openPassthrough: passOn, isHeldUp: e.Value.isHeldUp}, nil
+	result := func() error { return e.Err }
+	r.shared = p.deps.Transfers.OpenPartial(ctx, want.Digest, want.Size, check, e.Done, result, leave)
+	r.isHeldUp = e.Value.isHeldUp
+	return r, nil
 }
 
 func (p *Puller) isInContainerd(blob image.Descriptor) bool {

@@ -1,11 +1,8 @@
 package mirror
 
 import (
-	"bufio"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"sync"
 	"time"
 
@@ -48,21 +45,6 @@ func (p *Puller) searchInterval(ref upstream.Ref) time.Duration {
 		return hedgeDelay
 	}
 	return p.deps.Transfers.PullConfig.Patience / 3
-}
-
-// awaitBlob requests the range [from, to) of blob d from ref's registry, and waits for the first byte.
-func (p *Puller) awaitBlob(
-	ctx context.Context, who access.Requester, ref upstream.Ref, d image.Descriptor, from, to int64,
-) (io.ReadCloser, access.Origin, error) {
-	body, origin, err := p.requestBlob(ctx, who, ref, d.Digest, from, to)
-	if err != nil {
-		return nil, origin, err
-	}
-	r := bufio.NewReader(body)
-	if _, err := r.Peek(1); err != nil {
-		return nil, origin, errors.Join(err, body.Close())
-	}
-	return readCloser{r, body}, origin, nil
 }
 
 // untilOtherSource returns a context for a request of blob d from ref's registry. Until stop is called, it is canceled

@@ -4,13 +4,10 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"maps"
 	mrand "math/rand/v2"
-	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -25,10 +22,8 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
-	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 var rolloutMembers = flag.Int("members", 10, "size of the site in TestSimulatedRollout")
@@ -186,55 +181,12 @@ func (r *rollout) run(t *testing.T) map[string]float64 {
 	}
 }
 
-// pull downloads a blob as [Puller] does: from a neighbour if the Site finds one, and else from the registry.
+// pull downloads a blob with the real scheduler.
 func (r *rollout) pull(h *simHost, data []byte) error {
-	deps, blob := h.site.deps, image.Descriptor{Digest: digest.FromBytes(data), Size: int64(len(data))}
-	partial := deps.Transfers.PartialBlobs.Acquire(blob.Digest, blob.Size)
-	defer deps.Transfers.PartialBlobs.Release(partial)
-	want := h.site.Want(blob, termsWith(nil), partial)
-	defer want.End()
-	_ = deps.Transfers.Origins.AddToPartial(blob.Digest, publicOrigin)
-	f, err := os.Create(deps.Blobs.Partial(blob.Digest))
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	w := &blobWriter{file: f, want: want, partial: partial}
-	for w.size < blob.Size && w.err == nil && h.ctx.Err() == nil {
-		if body := want.OpenFromNeighbour(h.ctx, w.size); body != nil {
-			_, _ = io.Copy(w, body) // the next round resumes
-			_ = body.Close()
-			continue
+	return download(h.ctx, h.site, termsWith(nil), data, func(ctx context.Context, n int) int {
+		if n = min(n, registryChunk); retry.Sleep(ctx, registryChunkTime) {
+			r.fromRegistry.Add(int64(n))
 		}
-		for chunk := range slices.Chunk(data[w.size:], registryChunk) {
-			if retry.Sleep(h.ctx, registryChunkTime) {
-				n, _ := w.Write(chunk)
-				r.fromRegistry.Add(int64(n))
-			}
-		}
-	}
-	if err := errors.Join(w.err, deps.Blobs.Adopt(h.ctx, blob.Digest, blob.Size)); err != nil {
-		return err
-	}
-	_ = deps.Transfers.Origins.CommitPartial(blob.Digest)
-	partial.MarkComplete()
-	want.OnVerified()
-	return nil
-}
-
-// A blobWriter appends to a partial blob, and makes the bytes available for relaying.
-type blobWriter struct {
-	file    *os.File
-	want    *Want
-	partial *transfers.PartialBlob
-	size    int64
-	err     error
-}
-
-func (w *blobWriter) Write(b []byte) (n int, _ error) {
-	n, w.err = w.file.Write(b)
-	w.size += int64(n)
-	w.want.OnReceived()
-	w.partial.SetWritten(w.size)
-	return n, w.err
+		return n
+	})
 }

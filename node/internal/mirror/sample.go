@@ -140,7 +140,7 @@ func (s *Site) sampledSource(q peerRequest, shown sample) *uploadSource {
 	return src
 }
 
-// sampling is a download's state with members that ask for a sample. Only the download goroutine uses it.
+// sampling is a download's state with members that ask for a sample.
 type sampling struct {
 	holders []peer.ID // those that asked in the last round
 	tried   bool
@@ -150,7 +150,7 @@ type sampling struct {
 // sampledHolders returns the members that serve the blob against a sample, if the registry supplies one.
 func (w *Want) sampledHolders(ctx context.Context) []peer.ID {
 	s := &w.sampling
-	if len(s.holders) == 0 || w.partial == nil || w.slowHolders >= maxSlowHolders {
+	if len(s.holders) == 0 || w.blob.Size == 0 || w.slowHolders.Load() >= maxSlowHolders {
 		return nil
 	}
 	if !s.tried {

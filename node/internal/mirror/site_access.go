@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/blobfetch"
 )
 
 // A peerRequest is a neighbour's request for a blob.
@@ -111,12 +112,13 @@ func (w *Want) originFrom(p peer.ID, q downloadRequest, said string) (o access.O
 
 // originAtMembers returns the origin that a stored blob would get if a member sent it now, or the zero Origin.
 func (s *Site) originAtMembers(ctx context.Context, blob image.Descriptor, t terms) access.Origin {
-	w := &Want{site: s, blob: blob, terms: t, scope: allNeighbours}
+	w, empty := s.newWant(blob, t, nil), blobfetch.Range{From: blob.Size, To: blob.Size}
+	w.AskAll()
 	if !w.authorize(ctx) {
 		return access.Origin{}
 	}
 	for _, p := range s.membersWith(ctx, blob.Digest, []*permitOffer{w.permit}) {
-		if part, _, _ := w.openFrom(ctx, p, blob.Size, false); part != nil { // an empty range
+		if part, _, _ := w.openFrom(ctx, p, empty, false); part != nil {
 			_ = part.Close()
 			if part.via == "" && part.Origin.Source != access.FromNeighbour {
 				return part.Origin

@@ -16,9 +16,6 @@ const (
 	// corruptCooldown is how long a neighbour is skipped after it sent corrupt data. There is no further penalty,
 	// because the neighbour may have been deceived itself.
 	corruptCooldown = time.Hour
-	// accusedCooldown is how long a neighbour is skipped if a relay named it as the source of corrupt data, or if it
-	// sent only part of a corrupt blob. It is short to limit the effect of false accusations.
-	accusedCooldown = 10 * time.Minute
 	// unsupportedCooldown is how long a nearby node is skipped after it sent an invalid response when asked whether it
 	// has a blob. It also applies to the choice of trackers, after a node refused to be one.
 	unsupportedCooldown = 10 * time.Minute

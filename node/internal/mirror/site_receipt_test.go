@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/blobfetch"
 )
 
 type checkRecorder struct {
@@ -34,7 +35,7 @@ func TestSenderChecksBlobUnlessConfirmed(t *testing.T) {
 			_ = sender.deps.Transfers.Origins.Add(v.blob.Digest, publicOrigin)
 
 			w := downloader.Want(v.blob, termsWith(nil), nil)
-			p, _, err := w.openFrom(t.Context(), v.ids()[0], 0, false)
+			p, _, err := w.openFrom(t.Context(), v.ids()[0], blobfetch.Range{To: v.blob.Size}, false)
 			if p == nil {
 				t.Fatalf("the blob was not served: %v", err)
 			}

@@ -1,15 +1,12 @@
 package mirror
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"math/rand/v2"
 	"net"
-	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -26,7 +23,6 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 // village is some neighbours on one machine, without a network, and a registry.
@@ -44,7 +40,7 @@ type village struct {
 
 	mu     sync.Mutex
 	copied int       // bytes that the registry gave
-	asked  int       // how often
+	asked  int       // by how many nodes
 	brings *villager // the last who asked
 }
 
@@ -199,36 +195,6 @@ func (s stopping) Write(b []byte) (int, error) {
 	}
 }
 
-// registry gives the blob from a byte on, at a rate of 1 MB/s.
-func (v *village) registry(m *villager, at int64) io.ReadCloser {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.asked++
-	v.brings = m
-	v.t.Logf("%s: %s asks the registry from byte %d", time.Now(), m.id, at)
-	return &fromRegistry{v: v, m: m, r: bytes.NewReader(v.data[at:])}
-}
-
-type fromRegistry struct {
-	v *village
-	m *villager
-	r *bytes.Reader
-}
-
-func (f *fromRegistry) Read(b []byte) (int, error) {
-	n, err := f.r.Read(b[:min(len(b), 32<<10)])
-	time.Sleep(f.v.readDelay + time.Duration(n)*time.Microsecond)
-	f.v.mu.Lock()
-	defer f.v.mu.Unlock()
-	f.v.copied += n
-	if f.v.onRead != nil {
-		f.v.onRead(f.m)
-	}
-	return n, err
-}
-
-func (f *fromRegistry) Close() error { return nil }
-
 func (m *villager) isGone() bool {
 	select {
 	case <-m.stopped:
@@ -240,63 +206,34 @@ func (m *villager) isGone() bool {
 	}
 }
 
-// pull brings the blob as [Puller] does.
+// pull downloads the blob with the real scheduler. The registry sends 1 MB/s.
 func (m *villager) pull() error {
-	part := m.site.deps.Transfers.PartialBlobs.Acquire(m.v.blob.Digest, m.v.blob.Size)
-	defer m.site.deps.Transfers.PartialBlobs.Release(part)
-	want := m.site.Want(m.v.blob, m.terms, part)
-	defer want.End()
-	origins := m.site.deps.Transfers.Origins
-	_ = origins.AddToPartial(m.v.blob.Digest, m.terms.expected)
-	for tries := 0; ; tries++ {
-		err := m.fill(want, part)
-		if err == nil {
-			_ = origins.CommitPartial(m.v.blob.Digest)
-			part.MarkComplete()
-			want.OnVerified()
-			return nil
+	v := m.v
+	ctx, cancel := context.WithCancel(m.away)
+	defer cancel()
+	go func() {
+		select {
+		case <-m.stopped:
+			cancel()
+		case <-ctx.Done():
 		}
-		if !errors.Is(err, blobs.ErrDigestMismatch) || tries > 6 {
-			return err
+	}()
+	countNode := sync.OnceFunc(func() {
+		v.mu.Lock()
+		defer v.mu.Unlock()
+		v.asked, v.brings = v.asked+1, m
+	})
+	return download(ctx, m.site, m.terms, v.data, func(_ context.Context, n int) int {
+		countNode()
+		n = min(n, 32<<10)
+		time.Sleep(v.readDelay + time.Duration(n)*time.Microsecond)
+		v.mu.Lock()
+		defer v.mu.Unlock()
+		if v.copied += n; v.onRead != nil {
+			v.onRead(m)
 		}
-		want.OnCorrupt()
-		part.Restart()
-	}
-}
-
-func (m *villager) fill(want *Want, part *transfers.PartialBlob) error {
-	f, err := os.Create(m.site.deps.Blobs.Partial(m.v.blob.Digest))
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	for at := int64(0); at < m.v.blob.Size; {
-		body := io.ReadCloser(nil)
-		if p := want.OpenFromNeighbour(m.away, at); p != nil {
-			body = p
-		} else {
-			body = m.v.registry(m, at)
-		}
-		for buf := make([]byte, 64<<10); at < m.v.blob.Size; {
-			if m.isGone() {
-				_ = body.Close()
-				return errGone
-			}
-			n, err := body.Read(buf)
-			if _, werr := f.WriteAt(buf[:n], at); werr != nil {
-				return werr
-			}
-			if at += int64(n); n > 0 {
-				want.OnReceived()
-				part.SetWritten(at)
-			}
-			if err != nil {
-				break
-			}
-		}
-		_ = body.Close()
-	}
-	return m.site.deps.Blobs.Adopt(m.away, m.v.blob.Digest, m.v.blob.Size)
+		return n
+	})
 }
 
 // all pull, each a little later than another, and all of the good ones get it.
@@ -329,7 +266,7 @@ func (v *village) pull(within time.Duration, spread time.Duration) {
 func (v *village) copies(most int) {
 	v.t.Helper()
 	if v.copied > len(v.data)*most/100 {
-		v.t.Errorf("the registry gave %d bytes of %d, asked %d times", v.copied, len(v.data), v.asked)
+		v.t.Errorf("the registry gave %d bytes of %d", v.copied, len(v.data))
 	}
 }
 

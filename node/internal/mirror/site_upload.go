@@ -28,6 +28,8 @@ const (
 	uploadIdleTimeout = 30 * time.Second
 	// sendChunkSize is the maximum number of bytes per write when a blob is uploaded to a nearby node.
 	sendChunkSize = 1 << 20
+	// copyBufferSize is the most that an upload without sendfile copies at a time.
+	copyBufferSize = 256 << 10
 	// minSendSize is how many bytes of a running download are batched before they are relayed. Smaller amounts wait
 	// until flushDelay after the previous send, because small packets would constantly wake every node in the relay
 	// chain.
@@ -64,7 +66,7 @@ func (s *Site) ServeStream(ctx context.Context, to peer.ID, c net.Conn) {
 	}()
 	stored, err := s.serveBlob(ctx, to, c, q)
 	defer func() {
-		if stored && !confirmed.Load() {
+		if stored && q.To == 0 && !confirmed.Load() {
 			s.deps.Blobs.CheckLater(q.Digest)
 		}
 	}()
@@ -91,12 +93,12 @@ func (s *Site) serveBlob(ctx context.Context, to peer.ID, c net.Conn, q download
 	}
 	defer leave()
 	s.recordServed(q.Digest)
-	return src.want == nil, src.stream(ctx, c, q.From)
+	return src.want == nil, src.stream(ctx, c, q.From, min(cmp.Or(q.To, src.size), src.size))
 }
 
-// stream writes the response line to c, and then the blob from offset off as it becomes available.
-func (src *uploadSource) stream(ctx context.Context, c net.Conn, off int64) error {
-	for told := false; ; told = true {
+// stream writes the response line to c, and then the bytes [off, end) as they become available.
+func (src *uploadSource) stream(ctx context.Context, c net.Conn, off, end int64) error {
+	for told := false; !told || off < end; told = true {
 		here, err := src.await(ctx, off)
 		if err != nil && !told {
 			return errors.Join(err, writeDownloadResponse(c, downloadResponse{}))
@@ -110,14 +112,12 @@ func (src *uploadSource) stream(ctx context.Context, c net.Conn, off int64) erro
 				return err
 			}
 		}
-		if off >= src.size {
-			return nil
-		}
-		if err := src.send(c, off, here); err != nil {
+		if err := src.send(c, off, min(here, end)); err != nil {
 			return err
 		}
 		off = here
 	}
+	return nil
 }
 
 func writeDownloadResponse(c net.Conn, a downloadResponse) error {
@@ -155,6 +155,13 @@ func (s *Site) acquireUploadSlot(d digest.Digest, p peer.ID) (leave func(), othe
 			delete(s.uploads, d)
 		}
 	}, nil
+}
+
+// isUploading reports whether a neighbour is downloading blob d from this node.
+func (s *Site) isUploading(d digest.Digest) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.uploads[d]) > 0
 }
 
 // hasSlotFor reports whether p may join the downloaders of a blob. Other zones cannot take all slots, so that a member

@@ -62,6 +62,8 @@ func decodeSeekResponse(b []byte) (seekResponse, error) {
 type downloadRequest struct {
 	Digest digest.Digest `json:"digest"`
 	From   int64         `json:"from"`
+	// To is the end of the range, or 0 for the end of the blob.
+	To int64 `json:"to,omitempty"`
 	// Redirected is set if a tracker or another neighbour sent the downloader to this node.
 	Redirected bool `json:"sent"`
 	// Sample is set if the holder has asked for one.
@@ -123,7 +125,7 @@ func decodeDownloadRequest(line []byte) (downloadRequest, error) {
 	if err := peers.DecodeStrict(line, &q); err != nil {
 		return q, err
 	}
-	if err := image.CheckDigest(q.Digest); err != nil || q.From < 0 {
+	if err := image.CheckDigest(q.Digest); err != nil || q.From < 0 || q.To != 0 && q.To <= q.From {
 		return q, fmt.Errorf("%w: invalid download request", errdefs.ErrMalformed)
 	}
 	return q, nil

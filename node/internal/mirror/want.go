@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -21,15 +22,20 @@ type Want struct {
 	site    *Site
 	blob    image.Descriptor // the blob to download; its Size is 0 if unknown
 	terms   terms
-	partial *transfers.PartialBlob // the bytes downloaded so far; nil for manifests, which are kept in memory
+	partial *transfers.PartialBlob // the bytes downloaded so far; nil if they are kept in memory
 
-	failures     int                      // peers in a row that stalled; only the download goroutine uses these fields
-	slowHolders  int                      // neighbours with the whole blob that were slower than the registry
-	scope        neighbourScope           // whether slow and unresponsive nodes are asked for the blob too
-	upstreamDown bool                     // the registry is unreachable
-	corruptPeers []peer.ID                // peers that definitely sent corrupt data
-	misled       []peer.ID                // peers that redirected this node to a sender of corrupt data
-	sources      map[peer.ID]contribution // peers that sent parts of the blob since the download (re)started
+	// These are for a blob that is passed on instead of stored.
+	accepts     func(access.Origin) bool // reports whether the client may read bytes from an origin
+	membersOnly bool                     // the client gets the bytes before they are verified
+
+	failures    atomic.Int32 // peers in a row that stalled
+	slowHolders atomic.Int32 // neighbours with the whole blob that were slower than the registry
+
+	// These change only while no transfer from a neighbour runs.
+	scope        neighbourScope // whether slow and unresponsive nodes are asked for the blob too
+	upstreamDown bool           // the registry is unreachable
+	corruptPeers []peer.ID      // peers that definitely sent corrupt data
+	misled       []peer.ID      // peers that redirected this node to a sender of corrupt data
 	sampling     sampling
 	permit       *permitOffer // sent to each member before it is asked; nil for public blobs
 	hasSearched  bool         // neighbours have been asked before
@@ -73,13 +79,19 @@ type seeker struct {
 // Want registers that this node is downloading blob, until [Want.End] is called. part, if not nil,
 // tracks the bytes downloaded so far, which are relayed to neighbours.
 func (s *Site) Want(blob image.Descriptor, t terms, part *transfers.PartialBlob) *Want {
-	w := &Want{site: s, blob: blob, terms: t, partial: part, changed: make(chan struct{})}
-	w.state = blobAbsent
+	w := s.newWant(blob, t, part)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.wants[blob.Digest] == nil {
 		s.wants[blob.Digest] = w
 	}
+	return w
+}
+
+// newWant returns a Want of which neighbours learn nothing.
+func (s *Site) newWant(blob image.Descriptor, t terms, part *transfers.PartialBlob) *Want {
+	w := &Want{site: s, blob: blob, terms: t, partial: part, changed: make(chan struct{})}
+	w.state, w.accepts = blobAbsent, func(access.Origin) bool { return true }
 	return w
 }
 
@@ -141,14 +153,6 @@ func (w *Want) claimDownload() (first peer.ID) {
 		}
 	})
 	return first
-}
-
-// Withdraw undoes [Want.OpenFromNeighbour] when the caller has used none of the downloaded data. This node stops
-// telling nearby nodes that it is downloading the blob, and forgets which of them failed to send it.
-func (w *Want) Withdraw() {
-	w.failures, w.hasSearched = 0, false
-	w.resetSources()
-	w.update(func() { w.wantStatus, w.failedPeers = wantStatus{state: blobAbsent}, nil })
 }
 
 // onPeerSeek answers peer p, which wants the same blob and already has at bytes of it, with this node's download

@@ -1,17 +1,14 @@
 package mirror
 
 import (
+	"context"
 	"net"
 	"slices"
 
 	"github.com/libp2p/go-libp2p/core/peer"
-)
 
-// contribution describes how a neighbour sent part of a blob, for assigning blame if the blob is corrupt.
-type contribution struct {
-	via  peer.ID  // the peer whose unverified data the sender relays; "" if the sender names none
-	conn net.Conn // the latest connection over which the peer sent the blob
-}
+	"github.com/dockchains/dockchain/node/internal/blobfetch"
+)
 
 // plaintextConn is a connection that can switch to unencrypted transfer. See "Plain streams" in package p2p.
 type plaintextConn interface {
@@ -25,14 +22,6 @@ func trustConn(c net.Conn) {
 	}
 }
 
-// recordSource records the neighbour behind p as a sender of the blob.
-func (w *Want) recordSource(p *NeighbourReader) {
-	if w.sources == nil {
-		w.sources = map[peer.ID]contribution{}
-	}
-	w.sources[p.Peer] = contribution{via: p.via, conn: p.conn}
-}
-
 // relayedPeer returns the peer from which the unverified data originates, or "".
 func (w *Want) relayedPeer() peer.ID {
 	w.mu.Lock()
@@ -40,61 +29,51 @@ func (w *Want) relayedPeer() peer.ID {
 	return w.via
 }
 
-// OnReceived resets the count of consecutive stalled peers. Call it when a nearby node sends part of the blob.
-func (w *Want) OnReceived() { w.failures = 0 }
+// setVia records the peer from which the unverified data originates.
+func (w *Want) setVia(p peer.ID) { w.update(func() { w.via = p }) }
 
-// OnVerified records that the data from neighbours proved valid, and marks its senders as verified.
-func (w *Want) OnVerified() {
-	for p := range w.sources {
-		w.site.health.markVerified(p)
-	}
-	w.resetSources()
+// markVerified records that the neighbour's data has matched the digest.
+func (p *NeighbourReader) markVerified() {
+	p.verified = true
+	p.want.site.health.markVerified(p.Peer)
 }
 
-// OnCorrupt penalizes the nearby nodes that sent a blob which failed verification. A sole sender that named no other
-// source is avoided for a long time. A node that only forwarded the data, or was one of several senders, may be
-// innocent. It gets that penalty only the second time.
-func (w *Want) OnCorrupt() {
-	health := w.site.health
-	for p, g := range w.sources {
-		if d, ok := g.conn.(plaintextConn); ok && d.Doubt() {
-			continue // plaintext may have been altered in transit; the retry is encrypted
-		}
-		switch {
-		case len(w.sources) == 1 && g.via == "" || health.isSuspect(p):
-			health.markCorrupt(p, corruptCooldown)
-			w.corruptPeers = append(w.corruptPeers, p)
-		case g.via != "":
-			health.markSuspect(p)
-			health.markCorrupt(g.via, accusedCooldown)
-		default:
-			health.markSuspect(p)
-			health.markCorrupt(p, accusedCooldown)
+// markCorrupt records that the neighbour has sent wrong bytes, and avoids it for a long time. A relay may have been
+// deceived itself, so it gets that penalty only the second time. The source that it names is avoided for this blob
+// alone, because the relay may have had several.
+func (p *NeighbourReader) markCorrupt() {
+	w, health := p.want, p.want.site.health
+	if d, ok := p.conn.(plaintextConn); ok && d.Doubt() {
+		return // plaintext may have been altered in transit; the retry is encrypted
+	}
+	if p.via != "" && !health.isSuspect(p.Peer) {
+		health.markSuspect(p.Peer)
+		w.markFailed([]peer.ID{p.via})
+		return
+	}
+	health.markCorrupt(p.Peer, corruptCooldown)
+	w.corruptPeers = append(w.corruptPeers, p.Peer)
+	if p.remaining.To < p.Size { // a holder checks its disk only after a request for the end of a blob
+		end := blobfetch.Range{From: p.Size, To: p.Size}
+		if empty, _, _ := w.openFrom(context.Background(), p.Peer, end, false); empty != nil {
+			_ = empty.Close() // read-only
 		}
 	}
-	w.resetSources()
 }
-
-// resetSources forgets which neighbours sent data for the blob.
-func (w *Want) resetSources() {
-	w.sources = nil
-	w.update(func() { w.via = "" })
-}
-
-// SkipNeighbours makes the rest of the download bypass neighbours.
-func (w *Want) SkipNeighbours() { w.failures = maxNeighbourFailures }
 
 // AskAll makes later requests for the blob include nearby nodes that were slow or unresponsive. Call it when the
 // registry cannot deliver the blob.
 func (w *Want) AskAll() {
-	w.scope, w.failures, w.slowHolders = allNeighbours, 0, 0
+	w.scope = allNeighbours
+	w.failures.Store(0)
+	w.slowHolders.Store(0)
 	w.update(func() { w.failedPeers = nil })
 }
 
 // candidates returns the neighbours to query for the blob.
 func (w *Want) candidates() []peer.ID {
 	all := w.site.neighbours(w.scope)
-	if w.terms.expected.NeedsLogin() {
+	if w.terms.expected.NeedsLogin() || w.membersOnly {
 		all = w.site.membersIn(w.scope)
 	}
 	w.mu.Lock()

@@ -56,7 +56,7 @@ func (w *Want) openFromQueues(ctx context.Context, trackers []referral, name que
 
 func (w *Want) sourceQuery(at int64) sourceQuery {
 	q := sourceQuery{digest: w.blob.Digest, offset: at, states: []string{blobDownloading, blobSeeking}, permit: w.permit}
-	if w.slowHolders < maxSlowHolders {
+	if w.slowHolders.Load() < maxSlowHolders {
 		q.states = append(q.states, blobComplete)
 	}
 	return q

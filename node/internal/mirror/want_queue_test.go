@@ -174,7 +174,7 @@ func TestLatecomerBypassesASlowRelay(t *testing.T) {
 		for _, m := range all[1:3] {  // neither reads
 			partial := m.site.deps.Transfers.PartialBlobs.Acquire(v.blob.Digest, v.blob.Size)
 			want := m.site.Want(v.blob, m.terms, partial)
-			if part := want.OpenFromNeighbour(t.Context(), 0); part == nil || part.Peer != all[0].id || want.failures > 0 {
+			if part := want.OpenFromNeighbour(t.Context(), 0); part == nil || part.Peer != all[0].id || want.failures.Load() > 0 {
 				t.Errorf("%s did not go straight to the holder", m.id)
 			}
 		}

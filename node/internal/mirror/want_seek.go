@@ -31,6 +31,18 @@ const (
 func (w *Want) OpenFromNeighbour(ctx context.Context, at int64) *NeighbourReader {
 	w.update(func() { w.ticket = 1 + rand.N[ticket](math.MaxUint32) })
 	defer w.update(func() { w.ticket = 0 })
+	if at == 0 {
+		w.setVia("")
+	}
+	part := w.elect(ctx, at)
+	if part != nil {
+		w.setSource(part.Peer, part.via)
+	}
+	return part
+}
+
+// elect asks trackers and neighbours until one sends the blob, or this node is chosen to use the registry.
+func (w *Want) elect(ctx context.Context, at int64) *NeighbourReader {
 	for range maxRounds {
 		trackers := w.beginRound(at)
 		if !w.authorize(ctx) {
@@ -71,7 +83,7 @@ func (w *Want) beginRound(at int64) []referral {
 
 // authorize reports whether neighbours may and should be asked for the blob, and renews the permit for them.
 func (w *Want) authorize(ctx context.Context) (ok bool) {
-	if len(w.candidates()) == 0 || w.failures >= maxNeighbourFailures || ctx.Err() != nil {
+	if len(w.candidates()) == 0 || w.failures.Load() >= maxNeighbourFailures || ctx.Err() != nil {
 		return false
 	}
 	w.permit, ok = w.terms.authorize(ctx, w.upstreamDown, w.scope)
@@ -142,7 +154,7 @@ func (w *Want) collect(answers <-chan seekResult, n int) (from []peer.ID, isComp
 	for range n {
 		switch a := <-answers; a.State {
 		case blobComplete:
-			if w.slowHolders < maxSlowHolders {
+			if w.slowHolders.Load() < maxSlowHolders {
 				return []peer.ID{a.peer}, true
 			}
 		case blobDownloading:

@@ -9,7 +9,7 @@ import (
 
 // isRemote reports whether p counts as outside this node's zone. Manifests ignore zones, because they are too small to
 // be worth an election.
-func (w *Want) isRemote(p peer.ID) bool { return w.partial != nil && w.site.members.zones.isRemote(p) }
+func (w *Want) isRemote(p peer.ID) bool { return w.blob.Size > 0 && w.site.members.zones.isRemote(p) }
 
 // splitByZone separates the peers in this node's zone from the others, keeping their order. If this node has no zone,
 // all peers are local.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
@@ -64,7 +65,8 @@ type readState struct {
 	isStored bool     // f is the complete blob, and the reader may see it
 	attempt  int      // the download attempt that f belongs to
 	off      int64
-	read     bool // the reader has returned bytes of the blob
+	expected blobfetch.Range // see ExpectRange
+	read     bool            // the reader has returned bytes of the blob
 }
 
 // OpenPartial returns a reader for blob d while another goroutine downloads it. done closes when that download ends,
@@ -87,7 +89,7 @@ func (t *Transfers) OpenPartial(
 		release:    leave,
 		prioritize: true,
 	}
-	a.setReaderOffset(c, 0)
+	a.setWanted(c, blobfetch.Range{})
 	return c
 }
 
@@ -96,6 +98,9 @@ func (c *partialReader) DisablePriority() {
 	c.prioritize = false
 	c.blob.removeReader(c)
 }
+
+// ExpectRange says that only the bytes [from, to) will be read, so that they can be downloaded first.
+func (c *partialReader) ExpectRange(from, to int64) { c.expected = blobfetch.Range{From: from, To: to} }
 
 // OnFirstRead registers begin, which starts the download, to be called when a read first waits for data.
 func (c *partialReader) OnFirstRead(begin func()) { c.onFirstRead = sync.OnceFunc(begin) }
@@ -134,7 +139,8 @@ func (c *partialReader) Seek(offset int64, whence int) (int64, error) {
 // verification. Otherwise it returns 0. A growing value shows that the download is progressing although reads block.
 func (c *partialReader) Unseen() int64 {
 	readable, _, _ := c.blob.State()
-	if written, _, _ := c.blob.Written(); written > readable || c.withheld.Load() {
+	written, _, _ := c.blob.Written()
+	if written = max(written, c.blob.stored().Have.Len()); written > readable || c.withheld.Load() {
 		return written
 	}
 	return 0
@@ -152,9 +158,6 @@ func (c *partialReader) Read(b []byte) (int, error) {
 	}
 	if len(b) == 0 {
 		return 0, nil
-	}
-	if c.prioritize {
-		c.blob.setReaderOffset(c, c.off)
 	}
 	readable, err := c.await(c.ctx)
 	if err != nil {
@@ -179,9 +182,6 @@ func (c *partialReader) Skip() (int64, error) {
 	if c.off >= c.blob.size {
 		return 0, io.EOF
 	}
-	if c.prioritize {
-		c.blob.setReaderOffset(c, c.off)
-	}
 	readable, err := c.await(c.ctx)
 	if err != nil {
 		return 0, fmt.Errorf("waiting for %s at byte %d: %w", c.blob.digest, c.off, err)
@@ -197,8 +197,16 @@ func (c *partialReader) await(ctx context.Context) (int64, error) {
 	if c.onFirstRead != nil {
 		c.onFirstRead()
 	}
+	wanted := blobfetch.Range{From: c.off, To: c.blob.size}
+	isPart := c.expected.Contains(c.off) && c.expected.Len() < c.blob.size
+	if isPart {
+		wanted.To = c.expected.To
+	}
+	if c.prioritize {
+		c.blob.setWanted(c, wanted)
+	}
 	for {
-		readable, attempt, changed := c.blob.State()
+		readable, attempt, changed := c.blob.readableFrom(c.off, isPart)
 		if attempt != c.attempt {
 			if c.read && !c.blob.canResume(c.attempt) {
 				return 0, swarm.ErrWrongContent
@@ -209,7 +217,7 @@ func (c *partialReader) await(ctx context.Context) (int64, error) {
 			c.attempt = attempt
 		}
 		if readable > c.off {
-			ok, err := c.open(readable == c.blob.size)
+			ok, err := c.open(c.blob.IsComplete())
 			if _, now, _ := c.blob.State(); now != c.attempt {
 				continue // the download restarted, so the file may have changed
 			}
@@ -224,7 +232,7 @@ func (c *partialReader) await(ctx context.Context) (int64, error) {
 		case <-c.ctx.Done():
 			return 0, context.Cause(c.ctx)
 		case <-c.done:
-			if now, attempt, _ := c.blob.State(); attempt == c.attempt && now > readable {
+			if now, attempt, _ := c.blob.readableFrom(c.off, isPart); attempt == c.attempt && now > readable {
 				continue
 			}
 			if err := c.err(); err != nil {

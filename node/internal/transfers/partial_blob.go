@@ -5,11 +5,9 @@ import (
 	"sync"
 
 	"github.com/opencontainers/go-digest"
-)
 
-// withheldTail is how many bytes at the end of a blob stay unreadable until the whole digest matches. A streaming
-// client therefore never receives a complete but wrong blob.
-const withheldTail = 64 << 10
+	"github.com/dockchains/dockchain/node/internal/blobfetch"
+)
 
 // A PartialBlob shares the progress of a blob's download with concurrent readers. It tracks two offsets. Registry
 // clients may read the bytes that are verified or came from the upstream registry. Neighbouring nodes verify the blob
@@ -20,15 +18,17 @@ type PartialBlob struct {
 	refs   int // reference count; guarded by PartialBlobs.mu
 
 	mu       sync.Mutex
-	readable int64 // bytes from the start that may be read
-	written  int64 // bytes from the start that are in the file, verified or not
-	complete bool  // the blob is in the store
+	readable int64              // bytes from the start that may be read
+	written  int64              // bytes from the start that are in the file, verified or not
+	complete bool               // the blob is in the store
+	ranges   blobfetch.Progress // all bytes of a download through a PartialStore
 	attempts
 	changed chan struct{} // closed and replaced when verification advances, or the download restarts or completes
 	grown   chan struct{} // like changed, but also for unverified bytes, which need not wake registry clients
 
-	readers map[*partialReader]int64 // offsets at which readers want data to be downloaded first
-	last    Progress                 // the download's latest progress
+	readers   map[*partialReader]blobfetch.Range // what each reader still wants; empty before its first read
+	newReader chan struct{}                      // receives a value when a reader wants a new range
+	last      Progress                           // the download's latest progress
 }
 
 // attempts tracks the restarts of a blob's download after it received wrong data.
@@ -58,12 +58,13 @@ func (bs *PartialBlobs) Acquire(d digest.Digest, size int64) *PartialBlob {
 		bs.live = map[digest.Digest][]*PartialBlob{}
 	}
 	b := &PartialBlob{
-		digest:  d,
-		size:    size,
-		refs:    1,
-		changed: make(chan struct{}),
-		grown:   make(chan struct{}),
-		readers: map[*partialReader]int64{},
+		digest:    d,
+		size:      size,
+		refs:      1,
+		changed:   make(chan struct{}),
+		grown:     make(chan struct{}),
+		readers:   map[*partialReader]blobfetch.Range{},
+		newReader: make(chan struct{}, 1),
 	}
 	bs.live[d] = append(bs.live[d], b)
 	return b
@@ -134,11 +135,17 @@ func (b *PartialBlob) Progress() (p Progress, ok bool) {
 	return b.last, b.last.Step != ""
 }
 
-// setReaderOffset records the offset that reader c needs next.
-func (b *PartialBlob) setReaderOffset(c *partialReader, off int64) {
+// setWanted records the range that reader c needs next.
+func (b *PartialBlob) setWanted(c *partialReader, r blobfetch.Range) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.readers[c] = off
+	if b.readers[c].To != r.To {
+		select {
+		case b.newReader <- struct{}{}:
+		default:
+		}
+	}
+	b.readers[c] = r
 }
 
 func (b *PartialBlob) removeReader(c *partialReader) {
@@ -147,25 +154,25 @@ func (b *PartialBlob) removeReader(c *partialReader) {
 	delete(b.readers, c)
 }
 
-// IsAwaited reports whether the next byte that any reader needs is in the range [from, from+n).
-func (b *PartialBlob) IsAwaited(from, n int64) bool {
+// readableFrom is State for a reader at offset off. isPart means that it wants only a part of the blob, so that the
+// tail need not be withheld from it.
+func (b *PartialBlob) readableFrom(off int64, isPart bool) (readable int64, attempt int, changed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, at := range b.readers {
-		if at >= from && at < from+n {
-			return true
-		}
+	end := b.ranges.Trusted.End(off)
+	if !isPart {
+		end = min(end, b.size-blobfetch.WithheldTail)
 	}
-	return false
+	return max(b.readable, end), b.attempt, b.changed
 }
 
 // ReadOffset returns the lowest offset of any reader. ok is false if there are no readers.
 func (b *PartialBlob) ReadOffset() (off int64, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, at := range b.readers {
-		if !ok || at < off {
-			off, ok = at, true
+	for _, r := range b.readers {
+		if !ok || r.From < off {
+			off, ok = r.From, true
 		}
 	}
 	return off, ok
@@ -183,11 +190,11 @@ func (b *PartialBlob) notifyGrown() {
 }
 
 // SetVerified records that the blob is verified up to the given byte offset, and lets readers read that far. The
-// blob's last withheldTail bytes stay unreadable until the whole digest matches.
+// blob's last bytes stay unreadable until the whole digest matches.
 func (b *PartialBlob) SetVerified(verified int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	readable := max(b.readable, min(verified, b.size-withheldTail))
+	readable := max(b.readable, min(verified, b.size-blobfetch.WithheldTail))
 	if verified > b.written || readable > b.readable {
 		b.written, b.readable = max(b.written, verified), readable
 		b.notify()
@@ -202,14 +209,26 @@ func (b *PartialBlob) MarkComplete() {
 	b.notify()
 }
 
-// SetWritten records that the first n bytes are in the file, though perhaps not verified.
-func (b *PartialBlob) SetWritten(n int64) {
+func (b *PartialBlob) stored() blobfetch.Progress {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if n > b.written {
-		b.written = n
+	return b.ranges
+}
+
+// setStored records which bytes are in the file, and which of them registry clients may read.
+func (b *PartialBlob) setStored(p blobfetch.Progress) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.complete { // somebody has pushed the blob
+		return
+	}
+	if p.Trusted.Len() > b.ranges.Trusted.Len() {
+		b.notify()
+	} else if p.Have.End(0) > b.written {
 		b.notifyGrown()
 	}
+	b.ranges, b.written = p, p.Have.End(0)
+	b.readable = max(min(p.Trusted.End(0), b.size-blobfetch.WithheldTail), 0)
 }
 
 // Written returns the number of leading bytes in the file, the current download attempt, and a channel that closes at
@@ -224,10 +243,7 @@ func (b *PartialBlob) Written() (written int64, attempt int, changed <-chan stru
 // fail.
 func (b *PartialBlob) Restart() { b.restart(false) }
 
-// Rewind starts a new download attempt because the data after the readable bytes was wrong. The new file must begin
-// with the readable bytes, so that readers can continue.
-func (b *PartialBlob) Rewind() { b.restart(true) }
-
+// restart starts a new attempt. If readable is set, the new file has the readable bytes, so readers can continue.
 func (b *PartialBlob) restart(readable bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -238,7 +254,7 @@ func (b *PartialBlob) restart(readable bool) {
 	if !readable {
 		b.lastRestart, b.readable = b.attempt, 0
 	}
-	b.complete, b.written = false, b.readable
+	b.complete, b.written, b.ranges = false, b.readable, blobfetch.Progress{}
 	b.notify()
 }
 

@@ -1,0 +1,121 @@
+package main_test
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+	"github.com/dockchains/dockchain/testnet/internal/world"
+)
+
+// A node without room verifies a layer of up to 32 MiB in memory, and streams a larger one.
+const (
+	bufferedLayer = 4 << 20
+	streamedLayer = 36 << 20
+)
+
+// A fullNodeCase has a member with a layer of this size, and one without room for it.
+type fullNodeCase struct {
+	size             int64
+	noSecret, outage bool
+}
+
+func (c fullNodeCase) start(t *sim.T) (w *world.World, app *world.Image, holder, full *world.Member) {
+	var settings []world.Setting
+	if c.noSecret {
+		settings = append(settings, world.NoSecret)
+	}
+	w = world.New(t)
+	app = w.Registry.Push("org/app:1.0", c.size)
+	site := w.Site(1, settings...)
+	site.Pull(app.Name).WantImage(app)
+	full = site.Add(append(settings, world.Quota(1<<20))...)
+	if c.outage {
+		w.Registry.Fail(503)
+	}
+	return w, app, site[0], full
+}
+
+func TestDownloadOnFullNode(t *testing.T) {
+	for name, c := range map[string]fullNodeCase{
+		"large":                          {size: streamedLayer},
+		"large in outage":                {size: streamedLayer, outage: true},
+		"small":                          {size: bufferedLayer},
+		"small in outage":                {size: bufferedLayer, outage: true},
+		"small without secret":           {size: bufferedLayer, noSecret: true},
+		"small without secret in outage": {size: bufferedLayer, noSecret: true, outage: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				w, app, _, full := c.start(t)
+				full.Pull(app.ByDigest()).WantImage(app)
+				w.Registry.WantCopies(app, 1.05)
+				if full.Has(app) {
+					t.Error("the node stores more than its quota")
+				}
+			})
+		})
+	}
+}
+
+// The client sees no byte of the corrupt copy. It gets the image if the registry is up.
+func TestDownloadOnFullNodeWithCorruptHolder(t *testing.T) {
+	for name, c := range map[string]fullNodeCase{
+		"small":                          {size: bufferedLayer},
+		"small without secret":           {size: bufferedLayer, noSecret: true},
+		"large without secret":           {size: streamedLayer, noSecret: true},
+		"large without secret in outage": {size: streamedLayer, noSecret: true, outage: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				_, app, holder, full := c.start(t)
+				holder.Corrupt(fixture.LargestBlob(app.Layout))
+				if p := full.Pull(app.ByDigest()); !c.outage {
+					p.WantImage(app)
+				} else if p.Err == nil || errors.Is(p.Err, world.ErrWrongBytes) || errors.Is(p.Err, world.ErrTimeout) {
+					t.Errorf("%s; want a failure without wrong bytes", p)
+				}
+			})
+		})
+	}
+}
+
+// A member's corrupt layer never reaches the client as a range or up to its end. The next try works.
+func TestDownloadOnFullNodeHoldsBackTheEnd(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		_, app, holder, full := fullNodeCase{size: streamedLayer}.start(t)
+		layer := fixture.LargestBlob(app.Layout)
+		holder.Corrupt(layer)
+		full.Containerd().PullRange(app.Name, layer, 0, 1<<20).WantImage(app)
+		full.Containerd().PullRange(app.Name, layer, streamedLayer-1<<20, streamedLayer).WantImage(app)
+		p := full.Containerd().VerifyAtEnd().Pull(app.Name)
+		if errors.Is(p.Err, world.ErrWrongBytes) || errors.Is(p.Err, world.ErrTimeout) {
+			t.Errorf("%s; want the image, or a response that breaks off", p)
+		}
+		full.Pull(app.Name).WantImage(app)
+	})
+}
+
+func TestDownloadOnFullNodeNeedsLogin(t *testing.T) {
+	for name, size := range map[string]int64{"small": bufferedLayer, "large": streamedLayer} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				w := world.New(t)
+				app, public := w.Registry.Push("org/app:1.0", size), w.Registry.Push("org/public:1.0", 1000)
+				w.Registry.MakePrivate(app.Name, "alice")
+				site := w.Site(1, world.ClientLogins)
+				site[0].Containerd().As("alice").Pull(app.Name).WantImage(app)
+				client := site.Add(world.ClientLogins, world.Quota(1<<20)).Containerd()
+				client.As("alice").Pull(app.Name).WantImage(app)
+				w.Registry.WantCopies(app, 1.05)
+
+				client.WantNoPartOf(app)
+				client.WantNoPartOf(app, public.Name)
+				w.Registry.Fail(503)
+				client.WantNoPartOf(app)
+				client.WantNoPartOf(app, public.Name)
+			})
+		})
+	}
+}

@@ -1,0 +1,159 @@
+package main_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+	"github.com/dockchains/dockchain/testnet/internal/world"
+)
+
+// startHolders starts a site whose n members have the images, on links of streamRate. The registry's link is then no
+// faster than theirs.
+func startHolders(w *world.World, n int, images ...*world.Image) world.Site {
+	site := w.Site(n)
+	for _, m := range site {
+		for _, img := range images {
+			m.Pull(img.Name).WantImage(img)
+		}
+	}
+	for _, m := range site {
+		m.LimitLink(streamRate)
+	}
+	w.Registry.LimitLink(streamRate)
+	return site
+}
+
+// watchUpload returns a check of how many copies of img a member sends from now on.
+func watchUpload(t *sim.T, m *world.Member, img *world.Image, least, most float64) (check func()) {
+	before := m.Host.BytesSent()
+	return func() {
+		t.Helper()
+		if got := float64(m.Host.BytesSent()-before) / float64(img.Size()); got < least || got > most {
+			t.Errorf("%s sent %.2f copies of %s, want %.2f to %.2f", m, got, img.Name, least, most)
+		}
+	}
+}
+
+func TestDownloadFromFourHolders(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		app := w.Registry.Push("org/app:1.0", largeLayer)
+		site := startHolders(w, 4, app)
+		site.Add().Pull(app.Name).WantImage(app).WantWithin(oneStream * 35 / 100)
+		w.Registry.WantCopies(app, 1.05)
+	})
+}
+
+func TestDownloadFromUnequalHolders(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		app := w.Registry.Push("org/app:1.0", largeLayer)
+		site := startHolders(w, 3, app)
+		for i, speed := range []float64{1, 2, 4} {
+			site[i].LimitLink(speed * streamRate)
+			defer watchUpload(t, site[i], app, speed/7-0.1, speed/7+0.1)()
+		}
+		site.Add().Pull(app.Name).WantImage(app).WantWithin(oneStream / 7 * 14 / 10)
+		w.Registry.WantCopies(app, 1.05)
+	})
+}
+
+func TestDownloadPrefersOwnZone(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		app := w.Registry.Push("org/app:1.0", largeLayer)
+		site := w.Site(2, world.Zone("east"))
+		remote := site.Add(world.Zone("west"))
+		m := site.Add(world.Zone("east"))
+		site[:3].Pull(app.Name).WantImage(app)
+		for _, holder := range site[:3] {
+			holder.LimitLink(8 * streamRate)
+		}
+		w.Registry.LimitLink(streamRate)
+		defer watchUpload(t, remote, app, 0, 0.02)()
+		m.Pull(app.Name).WantImage(app).WantWithin(oneStream / 16 * 14 / 10)
+	})
+}
+
+// The two other holders take over the ranges, so the pull takes about as long as with these alone.
+func TestDownloadLeavesFailingHolder(t *testing.T) {
+	for name, fault := range map[string]func(*sim.T, *world.Member){
+		"frozen": func(t *sim.T, m *world.Member) { t.Cleanup(m.Freeze()) },
+		"slow":   func(_ *sim.T, m *world.Member) { m.LimitLink(streamRate / 50) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				w := world.New(t)
+				app := w.Registry.Push("org/app:1.0", largeLayer)
+				site := startHolders(w, 3, app)
+				p := site.Add().StartPull(app.Name)
+				time.Sleep(3 * time.Second)
+				fault(t, site[0])
+				p.WantImage(app).WantWithin(oneStream * 6 / 10)
+				w.Registry.WantCopies(app, 1.05)
+			})
+		})
+	}
+}
+
+func TestDownloadAddsRegistryToSlowHolders(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		app := w.Registry.Push("org/app:1.0", largeLayer)
+		site := startHolders(w, 2, app)
+		w.Registry.LimitLink(40 * streamRate)
+		site.Add().Pull(app.Name).WantImage(app).WantWithin(oneStream / 6)
+	})
+}
+
+// One link carries a copy in a quarter of oneStream. So members must relay while they download: waiting for a
+// complete copy would take twice that.
+func TestDownloadOnColdSite(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w, app := throttledWorld(t)
+		site := w.Site(5)
+		for _, m := range site {
+			m.LimitLink(4 * streamRate)
+		}
+		site.Pull(app.Name).WantImage(app).WantWithin(oneStream / 2)
+		w.Registry.WantCopies(app, 1.05)
+	})
+}
+
+func TestDownloadOnColdSiteWithFastLinks(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w, app := throttledWorld(t)
+		w.Site(5).Pull(app.Name).WantImage(app).WantWithin(oneStream / 4)
+		w.Registry.WantCopies(app, 1.05)
+	})
+}
+
+// The client sees no wrong byte. The next download uses all holders but the one that lied.
+func TestDownloadBlamesOnlyTheLiar(t *testing.T) {
+	for _, registry := range []string{"up", "down"} {
+		t.Run("registry "+registry, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				w := world.New(t)
+				app, next := w.Registry.Push("org/app:1.0", 16<<20), w.Registry.Push("org/next:1.0", 16<<20)
+				site := startHolders(w, 4, app, next)
+				liar, honest := site[0], site[1:]
+				m := site.Add()
+				if registry == "down" {
+					w.Registry.Fail(503)
+				}
+				liar.Corrupt(fixture.LargestBlob(app.Layout))
+				wantLies := watchUpload(t, liar, app, 0.01, 2)
+				m.Pull(app.Name).WantImage(app)
+				wantLies()
+
+				defer watchUpload(t, liar, next, 0, 0.01)()
+				for _, holder := range honest {
+					defer watchUpload(t, holder, next, 0.15, 0.55)()
+				}
+				m.Pull(next.Name).WantImage(next)
+			})
+		})
+	}
+}

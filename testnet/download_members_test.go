@@ -108,16 +108,17 @@ func TestDownloadAddsRegistryToSlowHolders(t *testing.T) {
 	})
 }
 
-// One link carries a copy in a quarter of oneStream. So members must relay while they download: waiting for a
-// complete copy would take twice that.
+// The registry sends one copy in a quarter of oneStream, and a member four. So members must relay while they download:
+// waiting for a complete copy would take twice that.
 func TestDownloadOnColdSite(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		w, app := throttledWorld(t)
 		site := w.Site(5)
 		for _, m := range site {
-			m.LimitLink(4 * streamRate)
+			m.LimitLink(16 * streamRate)
 		}
-		site.Pull(app.Name).WantImage(app).WantWithin(oneStream / 2)
+		w.Registry.LimitLink(4 * streamRate)
+		site.Pull(app.Name).WantImage(app).WantWithin(oneStream * 3 / 8)
 		w.Registry.WantCopies(app, 1.05)
 	})
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
-	"github.com/dockchains/dockchain/testnet/internal/robustness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
@@ -67,11 +66,7 @@ func TestSiteCopiesWhenDownloaderFails(t *testing.T) {
 				fail(site[downloader])
 				pulls[downloader].HangUp()
 				slices.Delete(pulls, downloader, downloader+1).WantImage(app).WantWithin(15 * time.Second)
-				copies := 2.1 // the lost connection may have buffered a whole copy
-				if name == "frozen" && robustness.IsExpected("frozen-downloader-costs-extra-copy") {
-					copies = 3.05
-				}
-				w.Registry.WantCopies(app, copies)
+				w.Registry.WantCopies(app, 2.1) // the lost connection may have buffered a whole copy
 			})
 		})
 	}

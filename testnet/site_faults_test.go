@@ -144,7 +144,7 @@ func TestSiteFetcherLeaves(t *testing.T) {
 func TestSiteSlowNeighbour(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		o := fixture.NewOrigin(t)
-		l := testnet.Image{Seed: 94, Layers: []int64{16 << 20}}.Lay(t)
+		l := testnet.Image{Seed: 94, Layers: []int64{8 << 20}}.Lay(t) // takes one request, which stays slow
 		o.Push(l, "1.0")
 		nodes, name, d := site(testnet.New(t, 2)), o.Host+"/org/app", fixture.LargestBlob(l)
 		first, second := fixture.NewPuller(t, nodes.Node(0)), fixture.NewPuller(t, nodes.Node(1))

@@ -3,6 +3,7 @@ package main_test
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -43,8 +44,10 @@ func TestSlowStranger(t *testing.T) {
 		if n := o.BytesSent(fixture.LargestBlob(l)); n < size/2 || n > size {
 			t.Errorf("the registry sent %d bytes of a layer of %d", n, size)
 		}
-		pullers[0].AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
-			return strings.Contains(r.Why, "peers were too slow")
+		testnet.Await(t, "the node that downloaded to say why", func() bool {
+			return slices.ContainsFunc(pullers, func(p fixture.Puller) bool {
+				return strings.Contains(p.Record(name+":1.0").Why, "peers were too slow")
+			})
 		})
 	})
 }

@@ -233,7 +233,8 @@ func (d *download) fail(t *transfer, err error) {
 		d.endTrial(action{do: loseTrial, transfer: t})
 	case t.purpose != fill && !d.usesRegistry():
 		d.registry.retryAt = d.now + d.policy.KeepAlive
-	case t.stored > 0:
+	case t.stored > 0: // if all connections break, one request finds out why
+		d.registry.isAnswering, d.registry.retryAt = d.streaming() > 0, max(d.registry.retryAt, d.now+d.policy.Tick)
 		d.job.Note(fmt.Sprintf("the registry stopped at byte %d and was asked for the rest", t.claim.From))
 	default:
 		switch d.registry = d.policy.afterFailure(&d.state, t, err); {

@@ -104,7 +104,9 @@ func (p *Policy) slowLimit(s *state) (SlowLimit, meter) {
 	case kind == Swarm:
 		return p.Swarms, s.peers[0].speed // strangers' pauses are not excused
 	case kind == Relay:
-		limit = p.Relays
+		if limit = p.Relays; p.splits(s) {
+			limit.After *= 2 // its first claim comes over one connection
+		}
 	case s.size < p.MinRatedSize:
 		limit.Lag = p.Relays.After
 	}

@@ -65,7 +65,7 @@ func (p *Policy) delaying(s *state, need Range) *transfer {
 	for _, t := range s.fills(s.registry.source) {
 		distance := need.From - t.claim.From
 		if t.claim.Contains(need.From) && distance > p.MinClaim && p.isMeasured(t.speed) &&
-			timeFor(distance, t.speed.rate()) > 2*p.ClaimTime+4*t.source.latency {
+			timeFor(distance, t.speed.rate()) > p.MaxReaderWait+4*t.source.latency {
 			return t
 		}
 	}

@@ -21,6 +21,8 @@ type Policy struct {
 	MinClaim                int64
 	// The registry's claims lie between these sizes until its rate is known.
 	MinFirstClaim, MaxFirstClaim int64
+	// A transfer that takes longer than MaxReaderWait to reach a reader is cut there. That wastes its bytes in flight.
+	MaxReaderWait time.Duration
 	// LongClaimsAfter is when the rest of a blob is divided for good, if requests must be few.
 	LongClaimsAfter time.Duration
 
@@ -95,6 +97,7 @@ func DefaultPolicy() Policy {
 		MinClaim:        128 << 10,
 		MinFirstClaim:   2 << 20,
 		MaxFirstClaim:   16 << 20,
+		MaxReaderWait:   3 * time.Second,
 		LongClaimsAfter: 10 * time.Second,
 
 		FirstConnections:  2,

@@ -2,6 +2,7 @@ package robustness
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -21,8 +22,7 @@ const (
 // A burst is the pulls of one tag between two samples at which none of them ran.
 type burst struct {
 	period
-	pulls  []*pull
-	excess float64 // copies that the registry need not have sent
+	pulls []*pull
 }
 
 // ownLayer returns the part of img that no other image has.
@@ -56,7 +56,8 @@ func (r *run) bursts(t *tag) (all []*burst) {
 	return all
 }
 
-// checkBurst allows one copy for each group of connected members that lacks the image.
+// checkBurst allows one copy for each group of connected members that lacks the image. A member without space has
+// nothing to share, so each of its requests may cost a copy until another member holds the image.
 func (r *run) checkBurst(b *burst) {
 	if r.had(nil, outage, b.period) {
 		return
@@ -66,16 +67,24 @@ func (r *run) checkBurst(b *burst) {
 	sources := slices.Clone(holders)
 	for _, p := range b.pulls {
 		reaches := func(m *world.Member) bool { return r.connected(m, p.member, b.andBefore(skipTime)) }
-		if !slices.ContainsFunc(sources, reaches) {
+		passedOn := p.requestsPassedOn()
+		if passedOn > 0 && !slices.ContainsFunc(holders, reaches) {
+			allowed += float64(passedOn)
+		} else if !slices.ContainsFunc(sources, reaches) {
 			allowed++
 		}
-		if p.Got(img) {
+		if p.Got(img) && passedOn == 0 {
 			sources = append(sources, p.member)
 		}
 	}
 	samples := r.samplesAround(b.period)
 	sent := samples[len(samples)-1].copies[img] - samples[0].copies[img]
-	b.excess = sent - allowed
-	r.check(b.excess <= 0, violation{rule: oneCopy, pull: b.pulls[0], holders: holders, burst: b},
+	r.check(sent <= allowed, violation{rule: oneCopy, pull: b.pulls[0], holders: holders, burst: b},
 		"the registry sent %.2f copies for %d pulls, want at most %.2f; holders: %v", sent, len(b.pulls), allowed, holders)
+}
+
+// requestsPassedOn returns how often p's node had no space for the image's own layer.
+func (p *pull) requestsPassedOn() int {
+	lines := p.member.LoggedBetween(p.Began, p.period().to, "passing on a blob without saving it")
+	return strings.Count(strings.Join(lines, ""), fixture.LargestBlob(p.image.Layout).String())
 }

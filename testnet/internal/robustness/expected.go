@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
 
@@ -20,10 +19,8 @@ type expectedFailure struct {
 func expectedFailures() []expectedFailure {
 	return []expectedFailure{
 		{name: "pull-misses-late-member"},
-		{name: "frozen-downloader-costs-extra-copy"},
 		{"paused-member-is-shunned", []rule{outageWorks}, violation.holderHadPaused},
 		{"old-error-after-outage", []rule{pullWorks}, violation.followsOutage},
-		{"full-node-ignores-members", []rule{outageWorks, oneCopy}, violation.lackedSpaceForLayers},
 		{"full-node-refuses-pull", []rule{pullWorks, outageWorks, releaseWorks}, violation.blamesQuota},
 		{"full-node-serves-old-tag", []rule{currentTag}, violation.lackedSpaceForManifest},
 		{"running-pull-is-evicted", []rule{pullWorks, outageWorks}, violation.lostItsManifest},
@@ -60,19 +57,6 @@ func (v violation) holderHadPaused() bool {
 func (v violation) followsOutage() bool {
 	return v.Status() == http.StatusBadGateway && (v.byDigest || v.had(nil, delaying, v.period())) &&
 		v.had(v.member, outage|frozen, v.period().andBefore(skipTime))
-}
-
-// Each request that is passed on explains one copy.
-func (v violation) lackedSpaceForLayers() bool {
-	const message = "passing on a blob without saving it"
-	if v.burst == nil {
-		return len(v.member.LoggedBetween(v.Began, v.period().to, message)) > 0
-	}
-	passedOn, layer := 0, fixture.LargestBlob(v.image.Layout)
-	for _, p := range v.burst.pulls {
-		passedOn += strings.Count(strings.Join(p.member.LoggedBetween(p.Began, p.period().to, message), ""), layer.String())
-	}
-	return v.burst.excess <= float64(passedOn)
 }
 
 func (v violation) blamesQuota() bool { return v.failedWith("quota") }

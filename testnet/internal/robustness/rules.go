@@ -36,7 +36,6 @@ type violation struct {
 	holders []*world.Member // outageWorks, oneCopy: the members that could have served the pull
 	holder  *world.Member   // the one of them that is being explained
 	earlier *pull           // noRollback: the pull with the newer answer
-	burst   *burst          // oneCopy
 }
 
 // check fails the test with v, unless ok is true or v is an expected failure.

@@ -31,6 +31,7 @@ type Download struct {
 
 	mu       sync.Mutex
 	address  *storageAddress // may be nil
+	renewed  chan struct{}   // closed once the request that replaces an expired address has ended; may be nil
 	unusable int             // see maxUnusable
 }
 
@@ -90,7 +91,11 @@ func (d *Download) nextKind() bodyKind {
 // requestRange asks the saved storage address, and then the registry.
 func (c *Client) requestRange(ctx context.Context, call *rangeCall, from, to int64) (*http.Response, error) {
 	identity := login.Identity{Node: !c.anonymous, Client: c.identity.Client}.Key()
-	if a := call.addressFor(identity); a != nil {
+	for range 2 {
+		a := call.addressFor(ctx, identity)
+		if a == nil {
+			break
+		}
 		v := a.request
 		v.ctx, v.header, v.ranged, v.storage = ctx, rangeHeader(from, to), call, a
 		res, err := v.doWithRetry()
@@ -104,7 +109,11 @@ func (c *Client) requestRange(ctx context.Context, call *rangeCall, from, to int
 		if errors.Is(err, ErrRateLimited) {
 			return nil, err
 		}
-		call.forget(a, err == nil)
+		renewed := make(chan struct{})
+		if call.forget(a, err == nil, renewed) {
+			defer close(renewed)
+			break
+		}
 	}
 	res, err := c.requestBlob(ctx, call.Ref, call.Ref.Digest, from, to, call)
 	if err == nil && call.target != nil && hasRange(res, from, to) {
@@ -121,7 +130,17 @@ func hasRange(res *http.Response, from, to int64) bool {
 		(res.ContentLength < 0 || res.ContentLength >= to-from)
 }
 
-func (d *Download) addressFor(identity string) *storageAddress {
+// addressFor returns the saved address, or nil. It waits while another request renews it.
+func (d *Download) addressFor(ctx context.Context, identity string) *storageAddress {
+	d.mu.Lock()
+	renewed := d.renewed
+	d.mu.Unlock()
+	if renewed != nil {
+		select {
+		case <-renewed:
+		case <-ctx.Done():
+		}
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.address == nil || d.address.identity != identity {
@@ -138,19 +157,21 @@ func (d *Download) save(a *storageAddress) {
 	}
 }
 
-// forget stops using a. wasRejected means that it answered, but not with the range.
-func (d *Download) forget(a *storageAddress, wasRejected bool) {
+// forget stops using a. wasRejected means that it answered, but not with the range. It reports whether it was
+// the first to do so. The caller then closes renewed, unless that is nil, once it has asked the registry.
+func (d *Download) forget(a *storageAddress, wasRejected bool, renewed chan struct{}) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if a == nil || d.address != a {
-		return
+		return false
 	}
 	d.address = nil
 	if a.wasReused.Load() {
-		d.unusable = 0
+		d.unusable, d.renewed = 0, renewed
 	} else if wasRejected {
 		d.unusable++
 	}
+	return true
 }
 
 // A storageBody forgets its storage address if it breaks off. The registry may know a better one.
@@ -163,7 +184,7 @@ type storageBody struct {
 func (b storageBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if err != nil && err != io.EOF && b.ctx.Err() == nil {
-		b.call.forget(b.call.target, false)
+		b.call.forget(b.call.target, false, nil)
 	}
 	return n, err
 }

@@ -34,15 +34,15 @@ type download struct {
 func Run(ctx context.Context, job Job, policy Policy) error {
 	d := newDownload(job, &policy)
 	defer d.close()
-	ticker := time.NewTicker(policy.Tick)
-	defer ticker.Stop()
+	timer := time.NewTimer(policy.Tick)
+	defer timer.Stop()
 	ready := make(chan struct{})
 	close(ready)
 
 	last := time.Now()
 	tick := func() { // sources are not to blame if this process was paused, or waited for its disk
 		now := time.Now()
-		d.advance(min(now.Sub(last), 4*policy.Tick))
+		d.advance(min(now.Sub(last), policy.SlowTick))
 		last = now
 	}
 	for mustPlan := true; ; {
@@ -53,6 +53,7 @@ func Run(ctx context.Context, job Job, policy Policy) error {
 			if err := d.plan(ctx); err != nil {
 				return err
 			}
+			timer.Reset(policy.interval(&d.state))
 		}
 		var hashing chan struct{}
 		if d.hashed < d.firstMissing() || d.missing() == 0 {
@@ -65,18 +66,20 @@ func Run(ctx context.Context, job Job, policy Policy) error {
 			tick()
 			running := len(d.transfers)
 			err = d.handle(e)
-			mustPlan = e.data == nil || len(d.transfers) < running
+			mustPlan = e.data == nil || len(d.transfers) < running || d.missing() == 0
 		case peers := <-d.found:
 			tick()
 			mustPlan, err = true, d.addPeers(peers)
 		case <-hashing:
-			mustPlan, err = false, d.hashStored()
-		case <-ticker.C:
+			mustPlan, err = d.missing() == 0, d.hashStored() // a mismatch needs a new plan
+		case <-timer.C:
 			tick()
 			mustPlan = true
 		case <-job.Store.Wake():
+			tick()
 			mustPlan = true
 		case <-job.Share.wake:
+			tick()
 			mustPlan = true
 		case <-ctx.Done():
 			err = context.Cause(ctx)

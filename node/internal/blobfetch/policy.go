@@ -43,6 +43,14 @@ func (p *Policy) next(s *state) action {
 	return action{}
 }
 
+// interval returns how long to wait for an event before asking again.
+func (p *Policy) interval(s *state) time.Duration {
+	if len(s.peers) == 1 && len(s.transfers) == 1 && s.MaxRate == 0 && s.now-s.search.peersSince > 2*p.SlowTick {
+		return p.SlowTick
+	}
+	return p.Tick
+}
+
 // endTransfers ends those that are silent, and all but one while the download yields.
 func (p *Policy) endTransfers(s *state) action {
 	for _, t := range s.transfers {

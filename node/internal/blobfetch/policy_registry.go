@@ -126,15 +126,27 @@ func (p *Policy) usage(s *state) usage {
 		u.needed = running + 1
 	}
 	u.needed = max(u.needed, len(needs))
-	if u.useful = u.needed; p.splits(s) && len(gaps) > 0 && gaps[0].From < s.horizon {
+	switch u.useful = u.needed; {
+	case !p.splits(s), p.holdsUpRelays(s):
+	case len(gaps) > 0 && gaps[0].From < s.horizon:
 		u.useful = max(u.needed, p.MaxConnections)
-	} else if p.splits(s) {
+	default:
 		u.useful = max(u.needed, running+1)
 	}
 	if s.now < r.ceilingUntil {
 		u.needed, u.useful = min(u.needed, r.ceiling), min(u.useful, r.ceiling)
 	}
 	return u
+}
+
+// holdsUpRelays reports whether another connection might slow down a long first claim, for which relays wait.
+func (p *Policy) holdsUpRelays(s *state) bool {
+	fills := s.fills(s.registry.source)
+	if !s.IsRelayed || s.grant.scales || len(fills) == 0 {
+		return false
+	}
+	speed := s.registry.speed
+	return !p.isMeasured(speed) || timeFor(fills[0].claim.Len(), speed.rate()) > p.claimTime(s, s.registry.source)*3/2
 }
 
 // afterFailure returns the registry's health after its transfer t ended with err, and without a new byte.

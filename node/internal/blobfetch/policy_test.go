@@ -58,7 +58,7 @@ func TestPeers(t *testing.T) {
 		"small blob":          {2, 50, []*fake{holder(1)}, 2100 * ms, 0},
 		"a pause":             {4, 50, []*fake{holder(50, 0, 1500*ms)}, 1700 * ms, 0},
 		"several pauses":      {4, 50, []*fake{holder(50, pauses(5)...)}, 1700 * ms, 0},
-		"endless pauses":      {4, 50, []*fake{holder(50, pauses(99)...)}, 2600 * ms, 1},
+		"endless pauses":      {4, 50, []*fake{holder(50, pauses(99)...)}, 3000 * ms, 1},
 		"relay":               {6, 50, []*fake{{kind: Relay, rate: mb}}, 6100 * ms, 0},
 		"slow relay":          {6, 50, []*fake{{kind: Relay, rate: 0.2 * mb}}, 3400 * ms, 1},
 		"fast swarm":          {60, 1, []*fake{{kind: Swarm, rate: 20 * mb}}, 3100 * ms, 0.04},

@@ -9,13 +9,14 @@ import (
 // because on a full link one of them gains only what the others lose.
 type ramp struct {
 	limit  int
-	scales bool          // doubling has helped
+	scales bool          // doubling has helped fully, and never failed since
 	pause  time.Duration // until the next doubling
 	now    sample
 
 	// These are set while a doubling is on test.
 	before      sample
 	limitBefore int
+	samples     int
 }
 
 // A sample is a measurement of a registry's throughput.
@@ -44,10 +45,16 @@ func (r ramp) after(p *Policy, d time.Duration, n int64, streaming, useful int) 
 		switch {
 		case added < 0.5: // the new connections have not answered yet
 			return r
-		case gained < p.MinGain*added:
-			return ramp{limit: r.limitBefore, scales: r.scales, pause: p.RampPause}
+		case gained >= p.FullGain*added:
+			r = ramp{limit: r.limit, scales: true}
+		case r.samples+1 < p.RampSamples: // TCP may still be speeding up
+			r.samples++
+			return r
+		case gained >= p.MinGain*added:
+			return ramp{limit: r.limit, scales: r.scales, pause: p.RampPause}
+		default:
+			return ramp{limit: r.limitBefore, pause: p.RampPause}
 		}
-		r.scales, r.limitBefore = true, 0
 	}
 	inUse := max(r.limit, int(math.Round(s.connections())))
 	if r.pause == 0 && inUse < min(useful, p.MaxConnections) && s.connections() > 0.6*float64(r.limit) &&

@@ -7,7 +7,8 @@ import (
 
 // Policy holds all thresholds. Sizes are in bytes, and rates in bytes per second. Its methods change nothing.
 type Policy struct {
-	Tick time.Duration // how often the policy is asked if nothing happens
+	// Tick is how often the policy is asked if nothing happens, and SlowTick the same once a download is steady.
+	Tick, SlowTick time.Duration
 	// A rate counts once it covers SampleTime or SampleSize.
 	SampleTime time.Duration
 	SampleSize int64
@@ -27,9 +28,11 @@ type Policy struct {
 	LongClaimsAfter time.Duration
 
 	// A registry gets FirstConnections for all its downloads. They double, up to MaxConnections, while each new one
-	// adds at least MinGain of an old one's rate. Readers get connections beyond that.
+	// adds FullGain of an old one's rate within RampSamples measurements. With less, it may only have taken bandwidth
+	// from other machines. It stays if it adds MinGain, but no more follow. Readers get connections beyond that.
 	FirstConnections, MaxConnections int
-	MinGain                          float64
+	FullGain, MinGain                float64
+	RampSamples                      int
 	MinConnectionRate                float64       // below it, more connections would make relays look stalled
 	RampStep, MaxRampStep            time.Duration // how long one measurement takes
 	RampPause                        time.Duration // how long no connection is added after one that did not help
@@ -87,6 +90,7 @@ func DefaultPolicy() Policy {
 	const ms = time.Millisecond
 	return Policy{
 		Tick:       50 * ms,
+		SlowTick:   500 * ms,
 		SampleTime: 200 * ms,
 		SampleSize: 1 << 20,
 
@@ -102,6 +106,8 @@ func DefaultPolicy() Policy {
 
 		FirstConnections:  2,
 		MaxConnections:    16,
+		FullGain:          0.8,
+		RampSamples:       3,
 		MinGain:           0.4,
 		MinConnectionRate: 128 << 10,
 		RampStep:          250 * ms,

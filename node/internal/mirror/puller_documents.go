@@ -127,10 +127,8 @@ func (p *Puller) fetchByDigest(
 	if errors.Is(err, upstream.ErrRateLimited) {
 		// Release the members that wait for this node, and ask with a Want that they cannot see. Otherwise this node
 		// could elect one of them, and each would wait for the other.
-		hidden := p.deps.Site.Want(want.blob, want.terms, nil)
-		hidden.End()
 		want.End()
-		want = hidden
+		want = p.deps.Site.newWant(want.blob, want.terms, nil)
 	}
 	if err != nil && !isRefusal(err) && (found || askAll(ctx, upstream.IsAway(err))) {
 		return near, nil

@@ -281,7 +281,7 @@ func (o *TrackedPull) isOpen(now time.Time) bool {
 // AddDiskBytes counts blob d as served from the local disk for pull o. For a registry client in ctx, only the bytes that
 // its request sends will count, and each only once.
 func (p *PullList) AddDiskBytes(ctx context.Context, o *TrackedPull, d image.Descriptor) {
-	if c, _ := ctx.Value(clientKey{}).(*Client); c != nil && c.onFinish != nil {
+	if c, _ := ctx.Value(clientKey{}).(*Client); c != nil && (c.onFinish != nil || !c.Reads) {
 		c.fromDisk = true
 		return
 	}

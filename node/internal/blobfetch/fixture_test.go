@@ -135,6 +135,7 @@ type lab struct {
 	file     []byte
 	progress Progress
 	demand   Demand
+	onWrite  func()
 	began    time.Time
 	served   time.Duration // when the readers had all they wanted, if that was before the digest matched
 }
@@ -210,6 +211,9 @@ func (l *lab) Write(b []byte, off int64, now Progress) error {
 		l.t.Errorf("byte %d is written twice", off)
 	}
 	copy(l.file[off:], b)
+	if l.onWrite != nil {
+		l.onWrite()
+	}
 	for _, r := range l.progress.Trusted.Missing(now.Trusted...) {
 		if !l.registry.lies && !bytes.Equal(l.file[r.From:r.To], l.data[r.From:r.To]) {
 			l.t.Errorf("readers see a peer's wrong bytes in %v", r)

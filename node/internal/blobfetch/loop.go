@@ -40,9 +40,9 @@ func Run(ctx context.Context, job Job, policy Policy) error {
 	close(ready)
 
 	last := time.Now()
-	tick := func() { // sources are not to blame if this process was paused, or waited for its disk
+	tick := func() {
 		now := time.Now()
-		d.advance(min(now.Sub(last), policy.SlowTick))
+		d.elapse(now.Sub(last))
 		last = now
 	}
 	for mustPlan := true; ; {
@@ -87,6 +87,15 @@ func Run(ctx context.Context, job Job, policy Policy) error {
 		if err != nil {
 			return err
 		}
+	}
+}
+
+// elapse lets time pass. If this process was paused, or waited for its disk, the sources are not to blame. But its
+// relays may have elected another node, so it searches again.
+func (d *download) elapse(took time.Duration) {
+	d.advance(min(took, d.policy.SlowTick))
+	if took > 2*d.policy.Frozen && d.usesRegistry() && d.policy.prefersPeers(&d.state) {
+		d.search.isElected = false
 	}
 }
 

@@ -88,8 +88,8 @@ func (p *Policy) comparePeers(s *state) action {
 		limit.Rate = min(limit.Rate, s.grant.trialRate/limit.Margin)
 	}
 	isAlmostDone := s.peers[0].info.Kind == Relay && s.missing() < p.MaxConfirm
-	if speed.rate() >= limit.Rate || speed.time < max(limit.After, timeFor(speed.bytes, limit.Rate)+limit.Lag) ||
-		isAlmostDone {
+	isEarly := s.now-s.search.peersSince < limit.After || speed.time < min(limit.After, meterSpan/2)
+	if isEarly || isAlmostDone || speed.time <= timeFor(speed.bytes, limit.Rate)+limit.Lag {
 		return action{}
 	}
 	size := min(max(limit.TrialSize, bytesIn(p.ClaimTime, speed.rate())), p.ShortRead)

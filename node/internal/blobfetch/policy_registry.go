@@ -118,7 +118,7 @@ func (p *Policy) usage(s *state) usage {
 	if !s.usesRegistry() {
 		return u
 	}
-	if u.needed, u.useful = 1, 1; !r.isAnswering || r.noRanges || s.MaxRate > 0 {
+	if u.needed, u.useful, u.isRelayed = 1, 1, s.IsRelayed; !r.isAnswering || r.noRanges || s.MaxRate > 0 {
 		return u
 	}
 	needs, gaps, running := p.needs(s), s.gaps(), len(s.fills(r.source))
@@ -146,7 +146,7 @@ func (p *Policy) holdsUpRelays(s *state) bool {
 		return false
 	}
 	speed := s.registry.speed
-	return !p.isMeasured(speed) || timeFor(fills[0].claim.Len(), speed.rate()) > p.claimTime(s, s.registry.source)*3/2
+	return speed.time < p.SampleTime || timeFor(fills[0].claim.Len(), speed.rate()) > p.claimTime(s, s.registry.source)*3/2
 }
 
 // afterFailure returns the registry's health after its transfer t ended with err, and without a new byte.

@@ -3,6 +3,7 @@ package blobfetch
 import (
 	"fmt"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -130,6 +131,32 @@ func TestOnlyTheLiarIsBlamed(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestPausedDownloaderSearchesAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLab(t, 8*mb, &fake{rate: mb})
+		l.onWrite = sync.OnceFunc(func() {
+			time.Sleep(20 * time.Second)
+			l.peers = []*fake{{lab: l, kind: Holder, rate: 50 * mb}}
+		})
+		l.mustRun(21 * time.Second)
+		l.wantCopies(0.02)
+	})
+}
+
+// Other nodes download the other layers over the same link, and their relays must not look slow.
+func TestRelayedDownloadLeavesAFullLinkAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLab(t, 20*mb, &fake{rate: mb, shared: true})
+		l.demand.IsRelayed = true
+		l.onWrite = func() {
+			if ahead := l.progress.Have.Len() - l.progress.Have.End(0); ahead > 2*mb || l.registry.open.Load() > 2 {
+				t.Fatalf("%d bytes cannot be relayed yet; %d connections", ahead, l.registry.open.Load())
+			}
+		}
+		l.mustRun(20100 * ms)
+	})
 }
 
 func TestSavedRangesAreNotRequested(t *testing.T) {

@@ -38,6 +38,7 @@ type Share struct {
 type usage struct {
 	pull       string
 	background bool
+	isRelayed  bool
 	needed     int // connections without which a reader would wait
 	useful     int // connections that it could keep busy
 	streaming  int // connections that are delivering
@@ -99,8 +100,7 @@ func (s *Share) update(u usage) grant {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
 	l, policy, now := s.link, &s.pool.policy, time.Now()
-	total := l.total()
-	l.ramp = l.ramp.after(policy, now.Sub(l.used), u.received-s.usage.received, total.streaming, total.useful)
+	l.ramp = l.ramp.after(policy, now.Sub(l.used), u.received-s.usage.received, l.total())
 	u.pull = s.usage.pull
 	s.usage, l.used = u, now
 
@@ -118,6 +118,7 @@ func (s *Share) update(u usage) grant {
 func (l *link) total() (sum usage) {
 	for _, s := range l.shares {
 		sum.streaming, sum.useful = sum.streaming+s.usage.streaming, sum.useful+s.usage.useful
+		sum.isRelayed = sum.isRelayed || s.usage.isRelayed
 	}
 	return sum
 }
@@ -127,7 +128,8 @@ func (s *Share) backOff() {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
 	l := s.link
-	l.ramp = ramp{limit: min(l.ramp.limit, max(l.total().streaming, 1)), pause: s.pool.policy.RampPause}
+	limit := min(l.ramp.limit, max(l.total().streaming, 1))
+	l.ramp = ramp{limit: limit, proven: l.ramp.proven, pause: s.pool.policy.RampPause}
 }
 
 // recordTrial records the registry's rate in a trial that it lost.

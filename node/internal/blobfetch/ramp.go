@@ -9,6 +9,7 @@ import (
 // because on a full link one of them gains only what the others lose.
 type ramp struct {
 	limit  int
+	proven int           // the highest limit that has helped fully
 	scales bool          // doubling has helped fully, and never failed since
 	pause  time.Duration // until the next doubling
 	now    sample
@@ -27,9 +28,12 @@ type sample struct {
 
 func (s sample) connections() float64 { return float64(s.busy) / float64(s.time) }
 
-// after returns r after a time d in which streaming connections delivered n bytes. useful is how many the downloads
-// could keep busy.
-func (r ramp) after(p *Policy, d time.Duration, n int64, streaming, useful int) ramp {
+// after returns r after a time d in which the downloads received n bytes. total is their usage during that time.
+func (r ramp) after(p *Policy, d time.Duration, n int64, total usage) ramp {
+	streaming := total.streaming
+	if total.isRelayed && r.limitBefore == 0 {
+		r.limit = max(min(r.limit, r.proven), 1) // other nodes are probably downloading the other layers
+	}
 	r.pause = max(r.pause-d, 0)
 	if streaming == 0 {
 		return r
@@ -46,18 +50,18 @@ func (r ramp) after(p *Policy, d time.Duration, n int64, streaming, useful int) 
 		case added < 0.5: // the new connections have not answered yet
 			return r
 		case gained >= p.FullGain*added:
-			r = ramp{limit: r.limit, scales: true}
+			r = ramp{limit: r.limit, proven: r.limit, scales: true}
 		case r.samples+1 < p.RampSamples: // TCP may still be speeding up
 			r.samples++
 			return r
 		case gained >= p.MinGain*added:
-			return ramp{limit: r.limit, scales: r.scales, pause: p.RampPause}
+			return ramp{limit: r.limit, proven: r.proven, scales: r.scales, pause: p.RampPause}
 		default:
-			return ramp{limit: r.limitBefore, pause: p.RampPause}
+			return ramp{limit: r.limitBefore, proven: r.proven, pause: p.RampPause}
 		}
 	}
 	inUse := max(r.limit, int(math.Round(s.connections())))
-	if r.pause == 0 && inUse < min(useful, p.MaxConnections) && s.connections() > 0.6*float64(r.limit) &&
+	if r.pause == 0 && inUse < min(total.useful, p.MaxConnections) && s.connections() > 0.6*float64(r.limit) &&
 		s.rate() >= p.MinConnectionRate*s.connections() {
 		r.before, r.limitBefore, r.limit = s, r.limit, min(2*inUse, p.MaxConnections)
 	}

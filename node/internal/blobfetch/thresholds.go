@@ -29,7 +29,8 @@ type Policy struct {
 
 	// A registry gets FirstConnections for all its downloads. They double, up to MaxConnections, while each new one
 	// adds FullGain of an old one's rate within RampSamples measurements. With less, it may only have taken bandwidth
-	// from other machines. It stays if it adds MinGain, but no more follow. Readers get connections beyond that.
+	// from other machines. It stays if it adds MinGain and nothing is relayed, but no more follow. Readers get
+	// connections beyond that.
 	FirstConnections, MaxConnections int
 	FullGain, MinGain                float64
 	RampSamples                      int

@@ -3,6 +3,7 @@ package main_test
 import (
 	"bytes"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -88,5 +89,29 @@ func TestCorruptPartialDownloadRestarts(t *testing.T) {
 			t.Errorf("the registry sent %d bytes", sent)
 		}
 		testnet.WholeBlobs(t, n.Home())
+	})
+}
+
+// If the registry fails, the seeders of a release send only the rest of an interrupted download.
+func TestSwarmFinishesDownload(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		o, nodes := fixture.NewOrigin(t), site(testnet.New(t, 2))
+		n := nodes.Node(0)
+		l, layer, name := leave(t, o, n, 183)
+		n.AwaitSearch("app", nodes.Node(1).PublishLayout("app:1.0", l).Digest)
+		o.Set(func() {
+			o.Intercept = func(w http.ResponseWriter, _ *http.Request) bool {
+				w.WriteHeader(http.StatusBadGateway)
+				return true
+			}
+		})
+		p := fixture.NewPuller(t, n)
+		p.Read(name, layer)
+		p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+			return r.FromPeers == fixture.ResumeLayerSize-fixture.ResumeOffset
+		})
+		if left, err := os.ReadDir(filepath.Join(n.Home(), "staging", "fetch")); err != nil || len(left) > 0 {
+			t.Errorf("partial files: %v, %v", left, err)
+		}
 	})
 }

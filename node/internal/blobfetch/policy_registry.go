@@ -163,7 +163,7 @@ func (p *Policy) afterFailure(s *state, t *transfer, err error) registry {
 	r.fewRequests = r.fewRequests || isLimited
 	if others := s.streaming(); others > 0 { // it may only refuse more connections
 		r.ceiling, r.ceilingUntil = others, s.now+p.RampPause
-		r.retryAt = s.now + min(failure.RetryAfter, p.MaxRetryWait)
+		r.retryAt = s.now + min(max(failure.RetryAfter, p.RetryStep), p.MaxRetryWait)
 		return r
 	}
 	if t.round != r.round {

@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"errors"
+	"os"
 	"strings"
 	"testing"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -30,5 +32,25 @@ func TestWrongBytesDoNotAdoptAStoredBlob(t *testing.T) {
 	want := f.Puller.deps.Site.Want(blob, termsWith(nil), l.partial)
 	if err := l.download(t.Context(), want); !errors.Is(err, blobs.ErrDigestMismatch) {
 		t.Errorf("a file of zeros: got %v, want %v", err, blobs.ErrDigestMismatch)
+	}
+}
+
+// Neighbours' bytes in the partial file of an earlier release are kept, and stay hidden from clients.
+func TestPartialFileOfEarlierRelease(t *testing.T) {
+	t.Parallel()
+	f, blob := newFixture(t), image.Descriptor{Digest: digest.FromString("layer"), Size: 1 << 20}
+	mark := func(tx kv.Txn) error { return tx.Set(unverifiedKey+blob.Digest.String(), nil) }
+	err := errors.Join(f.Store.Upstream().Update(mark), os.WriteFile(f.Blobs.Partial(blob.Digest), make([]byte, 9), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := &layerDownload{blobRequest: blobRequest{puller: f.Puller, desc: blob}}
+	l.partial = f.Transfers.PartialBlobs.Acquire(blob.Digest, blob.Size)
+	for range 2 { // the second time without the mark
+		file, saved, err := l.openPartial()
+		if err != nil || saved.Have.End(0) != 9 || len(saved.Trusted) > 0 {
+			t.Fatalf("got %v, %v", saved, err)
+		}
+		_ = file.Close()
 	}
 }

@@ -60,6 +60,10 @@ func Run(ctx context.Context, job Job, policy Policy) error {
 			hashing = ready
 		}
 
+		silence := d.peerSpeed.silence
+		tick()
+		d.peerSpeed.silence = silence // a slow disk must not make the peers look slow
+
 		var err error
 		select {
 		case e := <-d.events:

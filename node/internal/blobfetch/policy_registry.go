@@ -35,7 +35,9 @@ func (p *Policy) assignRegistry(s *state) action {
 	}
 	for _, t := range fills {
 		// Ending a response early wastes the bytes in flight, and gains nothing if the link is the limit.
-		if a := p.shorten(s, t, r.source); a.do != wait && (s.grant.scales || t.speed.rate() < r.speed.rate()/3) {
+		isLate := t.speed.time >= p.ClaimTime && timeFor(t.claim.Len(), t.speed.rate()) > p.MaxReaderWait
+		couldGain := s.grant.scales || t.speed.rate() < r.speed.rate()/3
+		if a := p.shorten(s, t, r.source); a.do != wait && isLate && couldGain {
 			return a
 		}
 	}

@@ -22,7 +22,7 @@ type Policy struct {
 	MinClaim                int64
 	// The registry's claims lie between these sizes until its rate is known.
 	MinFirstClaim, MaxFirstClaim int64
-	// A transfer that takes longer than MaxReaderWait to reach a reader is cut there. That wastes its bytes in flight.
+	// A transfer that takes longer than MaxReaderWait to reach a reader, or its end, may be cut.
 	MaxReaderWait time.Duration
 	// LongClaimsAfter is when the rest of a blob is divided for good, if requests must be few.
 	LongClaimsAfter time.Duration

@@ -161,9 +161,9 @@ func TestRelayedDownloadLeavesAFullLinkAlone(t *testing.T) {
 
 func TestSlowDiskDoesNotMakeHolderSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLab(t, 16*mb, &fake{rate: 50 * mb}, &fake{kind: Holder, rate: 50 * mb})
+		l := newLab(t, 8*mb, &fake{rate: 50 * mb}, &fake{kind: Holder, rate: 50 * mb})
 		l.onWrite = func() { time.Sleep(150 * ms) }
-		l.mustRun(11 * time.Second)
+		l.mustRun(6 * time.Second)
 		l.wantCopies(0)
 	})
 }

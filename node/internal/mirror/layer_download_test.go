@@ -28,7 +28,8 @@ func TestWrongBytesDoNotAdoptAStoredBlob(t *testing.T) {
 	r, client := newRegistry(t), upstream.New(upstream.Config{})
 	defer client.Close()
 	r.blobs[blob.Digest.String()] = make([]byte, blob.Size)
-	f.Puller.deps.Registries, l.ref = access.RegistriesOf(client), upstream.Ref{Host: r.host, Repo: "org/app", Digest: blob.Digest}
+	f.Puller.deps.Registries = access.RegistriesOf(client)
+	l.ref = upstream.Ref{Host: r.host, Repo: "org/app", Digest: blob.Digest}
 	want := f.Puller.deps.Site.Want(blob, termsWith(nil), l.partial)
 	if err := l.download(t.Context(), want); !errors.Is(err, blobs.ErrDigestMismatch) {
 		t.Errorf("a file of zeros: got %v, want %v", err, blobs.ErrDigestMismatch)

@@ -53,7 +53,8 @@ type Policy struct {
 	RetryStep time.Duration
 	// A rate limit is waited out for MaxRetryWait, or for MaxResumeWait once the registry has sent a part.
 	MaxRetryWait, MaxResumeWait time.Duration
-	// After MaxMismatches, peers are only the last resort. After GiveUpMismatches, the download fails.
+	// After MaxMismatches, peers are only the last resort, so each node takes its own copy. One liar can cause two:
+	// through a relay, and directly. After GiveUpMismatches, the download fails.
 	MaxMismatches, GiveUpMismatches int
 
 	// These say when peers are slow. A blob below MinRatedSize says little about a holder, which is then given as much
@@ -128,8 +129,8 @@ func DefaultPolicy() Policy {
 		RetryStep:        200 * ms,
 		MaxRetryWait:     10 * time.Second,
 		MaxResumeWait:    2 * time.Minute,
-		MaxMismatches:    4,
-		GiveUpMismatches: 16,
+		MaxMismatches:    8,
+		GiveUpMismatches: 24,
 
 		Holders: SlowLimit{Rate: 4 << 20, Lag: 333 * ms, Margin: 2, TrialSize: 256 << 10},
 		// A relay's source usually fills the site's internet link, and more requests would only slow it down.

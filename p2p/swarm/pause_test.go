@@ -228,6 +228,7 @@ func TestBudgetOfConnections(t *testing.T) {
 		t.Cleanup(func() { _ = c.Close() })
 	}
 	await(t, "two to be refused", func() bool { return alice.Stats().Refused == 2 })
+	await(t, "the others to be counted", func() bool { return alice.limiter.conns() >= 4 })
 	if n := alice.limiter.conns(); n != 4 {
 		t.Errorf("%d connections", n)
 	}

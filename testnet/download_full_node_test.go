@@ -9,13 +9,13 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
 
-// A node without room verifies a layer of up to 32 MiB in memory, and streams a larger one.
+// A node without space verifies a layer of up to 32 MiB in memory, and streams a larger one.
 const (
 	bufferedLayer = 4 << 20
 	streamedLayer = 36 << 20
 )
 
-// A fullNodeCase has a member with a layer of this size, and one without room for it.
+// A fullNodeCase has a member with a layer of this size, and one without space for it.
 type fullNodeCase struct {
 	size             int64
 	noSecret, outage bool

@@ -1,0 +1,151 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// HasBlob reports whether a blob is stored with the expected size, and marks it as used.
+func (p *Puller) HasBlob(d image.Descriptor) bool { return hasBlob(p.deps.Blobs, d) }
+
+// hasLayer is like HasBlob, but also finds the cached layers that only containerd stores.
+func (p *Puller) hasLayer(d image.Descriptor) bool {
+	size, err := p.deps.Layers.Use(d.Digest)
+	return err == nil && size == d.Size
+}
+
+// OpenUpstream opens blob d of an image that was pulled under name. It starts a download if the blob is missing.
+func (p *Puller) OpenUpstream(
+	ctx context.Context, who access.Requester, name string, d digest.Digest,
+) (transfers.Content, error) {
+	if err := p.deps.Grants.checkBlocked(name, d); err != nil {
+		return nil, err
+	}
+	want, ok := p.deps.Grants.Granted(name, d)
+	if !ok {
+		return nil, fmt.Errorf("%w: %s was not pulled as part of %s", errdefs.ErrNotFound, d, name)
+	}
+	ref, err := upstream.ParseRef(name + "@" + d.String())
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	kind := accessKind(want)
+	if who, _, err = p.checkAccess(ctx, who, ref, kind); err != nil {
+		return nil, err
+	}
+	if kind == access.ReadManifest {
+		return p.openDocument(ctx, who, ref, want)
+	}
+	return p.openBlob(ctx, who, ref, want)
+}
+
+// openDocument opens the manifest or index want of ref's repository, after downloading it if necessary.
+func (p *Puller) openDocument(
+	ctx context.Context, who access.Requester, ref upstream.Ref, want image.Descriptor,
+) (transfers.Content, error) {
+	if !p.HasBlob(want) || !p.mayRead(ctx, who, ref, want.Digest) {
+		got, err := p.Document(ctx, who, ref)
+		if err != nil {
+			return nil, err
+		}
+		if got.Size != want.Size {
+			return nil, fmt.Errorf("%w: %s has %d bytes, not %d", errdefs.ErrUpstream, want.Digest, got.Size, want.Size)
+		}
+		who = p.approveStored(ctx, who, ref, access.ReadManifest)
+	}
+	if err := p.deps.Grants.add(ref.Name(), want); err != nil {
+		return nil, err
+	}
+	f, err := p.gate.Open(ctx, who, ref.Repository(), want.Digest)
+	if err != nil {
+		return nil, err
+	}
+	return transfers.FileContent(f, want.Size), nil
+}
+
+// openBlob opens the layer or config want of ref's repository. It starts a download if the blob is missing.
+func (p *Puller) openBlob(
+	ctx context.Context, who access.Requester, ref upstream.Ref, want image.Descriptor,
+) (transfers.Content, error) {
+	var o *transfers.TrackedPull
+	background := transfers.IsBackground(ctx)
+	if !background {
+		o = p.deps.Transfers.PullList.BeginRead(ctx, ref.Name(), want.Digest)
+	}
+	r := &blobReader{blobRequest: blobRequest{puller: p, who: who, ref: ref, desc: want, pull: o}, ctx: ctx}
+	if isStored := p.hasLayer(want); isStored || p.isInContainerd(want) {
+		switch f, err := p.openStored(ctx, who, ref, want); {
+		case err == nil:
+			p.deps.Transfers.PullList.AddDiskBytes(ctx, o, want)
+			return transfers.FileContent(f, want.Size), nil
+		case isStored && errors.Is(err, access.ErrWithheld):
+			return r, nil
+		case !errdefs.IsNotFound(err): // containerd may have just deleted it
+			return nil, err
+		}
+	}
+	if p.deps.Registries == nil {
+		return nil, errdefs.ErrOffline
+	}
+	// Each login has its own task. They take turns at one file, so the next continues if a login expires.
+	e, leave, err := p.layers.Join(ref.String()+who.Identity().Key(),
+		func() *layerDownload {
+			l := &layerDownload{blobRequest: r.blobRequest}
+			l.background.Store(background)
+			return l
+		},
+		func(ctx context.Context, e *transfers.Task[*layerDownload]) error { return e.Value.run(ctx) })
+	if errors.Is(err, transfers.ErrBusy) {
+		return r, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if !background {
+		e.Value.background.Store(false)
+	}
+	if e.Value.pull != o {
+		p.deps.Transfers.PullList.JoinTransfer(o, e.Value.pull)
+	}
+	check := p.readCheck(ctx, who, ref, want)
+	result := func() error { return e.Err }
+	r.shared = p.deps.Transfers.OpenPartial(ctx, want.Digest, want.Size, check, e.Done, result, leave)
+	r.isHeldUp = e.Value.isHeldUp
+	return r, nil
+}
+
+func (p *Puller) isInContainerd(blob image.Descriptor) bool {
+	_, ok := p.deps.Layers.Committed(blob.Digest)
+	return ok && blob.Size >= minSampledSize
+}
+
+// readCheck returns the check for who's reads of a blob that is downloading.
+func (p *Puller) readCheck(
+	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
+) transfers.ReadCheck {
+	var last access.Origin
+	var ok bool
+	return transfers.ReadCheck{
+		Arriving: func(o access.Origin) bool {
+			if o != last {
+				who = p.approve(ctx, who, ref, access.ReadBlob, o)
+				// Another registry could spoil the pull of a private image with wrong bytes.
+				isForeign := o.Source == access.FromRegistry && o.Host() != hostOf(ref) &&
+					p.expectsLogin(who, ref, blob.Digest)
+				last, ok = o, !isForeign && access.Decide(who, ref.Repository(), o) == access.Allow
+			}
+			return ok
+		},
+		Stored: func() (*os.File, error) { return p.openStored(ctx, who, ref, blob) },
+	}
+}

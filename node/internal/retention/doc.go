@@ -11,6 +11,7 @@
 // The services save their state in the bucket store.Storage:
 //
 //	pin/sha256:…      pinRecord
+//	pinnames/sha256:… pinNames
 //	follow/bafk…/app  followRecord
 //	followtag/HOST/…  followRecord for a tag of another registry
 //	platforms/KEY     the platforms of a pin or follow, unless it has all

@@ -48,7 +48,7 @@ func parseFollowedTag(name string) (key string, err error) {
 	if ref.Digest != "" {
 		return "", fmt.Errorf("%w: to follow a tag, give its name without a digest", errdefs.ErrBadRequest)
 	}
-	return ref.Repository() + ":" + cmp.Or(ref.Tag, image.DefaultTag), nil
+	return canonicalName(ref), nil
 }
 
 // pinFollowedTag starts tracking key, a tag in another registry, and pins the image to which it points now. It fails

@@ -126,6 +126,7 @@ func (pn *Pinner) findPin(ctx context.Context, req PinRequest, report func(trans
 		if wanted != nil {
 			return rec, errOnlyAuthors
 		}
+		rec.names = rec.names.with(req.Target)
 		return pn.pinThirdParty(ctx, rec, req, report)
 	}
 	t, err := pn.deps.Catalog.ParseTarget(req.Target)

@@ -31,6 +31,7 @@ type pinRecord struct {
 	Follows  string          `json:"follows,omitempty"` // the followed repository or tag that created this pin
 
 	platforms platforms
+	names     pinNames
 }
 
 func decodePin(b []byte) (p pinRecord, err error) {
@@ -62,6 +63,7 @@ type pinList struct {
 
 	mu      sync.Mutex
 	byRoot  map[digest.Digest]pinRecord
+	named   map[string]int          // how many pins have each of the pinNames
 	follows map[string]followRecord // followed names, keyed by AUTHOR-ID/REPO[:TAG] or HOST/REPO:TAG
 	Changed chan struct{}           // wakes the loop that downloads and replicates pinned images
 }
@@ -119,7 +121,7 @@ func (s *PinState) IsPinned(root digest.Digest) bool {
 func OpenPinState(cfg StorageConfig, records kv.Bucket) (*PinState, error) {
 	state := &PinState{Cfg: cfg.withDefaults(), counts: cache.New[metainfo.Infohash, holderCount](maxCounts)}
 	p := &state.Pins
-	p.Changed = make(chan struct{}, 1)
+	p.Changed, p.named = make(chan struct{}, 1), map[string]int{}
 	p.byRoot, p.follows = map[digest.Digest]pinRecord{}, map[string]followRecord{}
 	err := records.View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(pinKey, "") {
@@ -127,8 +129,8 @@ func OpenPinState(cfg StorageConfig, records kv.Bucket) (*PinState, error) {
 			if err != nil {
 				return fmt.Errorf("%s%s: %w", pinKey, key, err)
 			}
-			rec.platforms = readPlatforms(tx, pinKey+key)
-			p.byRoot[rec.Digest] = rec
+			rec.platforms, rec.names = readPlatforms(tx, pinKey+key), readPinNames(tx, rec)
+			p.set(rec)
 		}
 		for _, prefix := range []string{followKey, followTagKey} {
 			for key, b := range tx.Each(prefix, "") {
@@ -154,7 +156,7 @@ func (pn *Pinner) putPin(rec pinRecord) (pinRecord, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if old, known := p.byRoot[rec.Digest]; known {
-		rec.Added = old.Added
+		rec.Added, rec.names = old.Added, old.names.with(rec.names...)
 		if rec.platforms != nil && old.platforms == nil {
 			rec.Size = old.Size // all platforms stay pinned
 		}
@@ -167,12 +169,12 @@ func (pn *Pinner) putPin(rec pinRecord) (pinRecord, error) {
 	}
 	err := pn.deps.Records.Update(func(tx kv.Txn) error {
 		key := pinKey + rec.Digest.String()
-		return errors.Join(tx.Set(key, peers.Encode(rec)), rec.platforms.write(tx, key))
+		return errors.Join(tx.Set(key, peers.Encode(rec)), rec.platforms.write(tx, key), rec.names.write(tx, rec.Digest))
 	})
 	if err != nil {
 		return rec, fmt.Errorf("saving the pin: %w", errdefs.SpaceError(err))
 	}
-	p.byRoot[rec.Digest] = rec
+	p.set(rec)
 	return rec, nil
 }
 
@@ -183,12 +185,12 @@ func (pn *Pinner) dropPin(root digest.Digest) error {
 	rec := p.byRoot[root]
 	err := kv.MakeRoom(pn.deps.Records, func(tx kv.Txn) error {
 		key := pinKey + root.String()
-		return errors.Join(tx.Delete(key), platforms(nil).write(tx, key))
+		return errors.Join(tx.Delete(key), platforms(nil).write(tx, key), pinNames(nil).write(tx, root))
 	})
 	if err != nil {
 		return fmt.Errorf("removing the pin: %w", errdefs.SpaceError(err))
 	}
-	delete(p.byRoot, root)
+	p.remove(root)
 	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil && pn.deps.Swarm != nil {
 		pn.deps.Swarm.Keep(ih, false)
 	}

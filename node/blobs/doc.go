@@ -21,7 +21,7 @@
 // call it. Storing a blob again replaces a damaged file.
 //
 // [Store.Collect] garbage-collects blobs. Its caller decides which are referenced, and the store protects those in use
-// ([Store.Use], [Store.Lease]). [Limits] bounds the total size of all files.
+// ([Store.Use], [Lease]). [Limits] bounds the total size of all files.
 //
 // Only sha256 and sha512 digests in lower-case hex are accepted. Anything else returns [ErrBadDigest] before it can
 // become a path (CVE-2024-3727).

@@ -123,25 +123,36 @@ func (s *Store) Reserve(ctx context.Context, wants []Want) (release func(), err 
 	}, nil
 }
 
-// withReclaim calls try. If that fails for lack of space, it evicts content and retries once.
+// maxReclaims limits the evictions for one write. Other writers may take the space that it has freed.
+const maxReclaims = 4
+
+// withReclaim calls try. While that fails for lack of space, it evicts content and retries. Writers take turns, so
+// that none evicts for a shortfall that another has just resolved.
 func (s *Store) withReclaim(ctx context.Context, try func() error) error {
-	err := try()
 	var full *fullError
-	if !errors.As(err, &full) {
+	if err := try(); !errors.As(err, &full) {
 		return err
 	}
-	s.mu.Lock()
-	room := s.reclaim
-	s.mu.Unlock()
-	if room != nil {
-		room(ctx, full.shortfall)
-		err = try()
+	select {
+	case s.reclaiming <- struct{}{}:
+		defer func() { <-s.reclaiming }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
 	}
-	if errors.As(err, &full) {
-		s.recordRefusal(full.shortfall)
-		return full.err
+	for n, before := 0, int64(-1); ; n++ {
+		if err := try(); !errors.As(err, &full) {
+			return err
+		}
+		s.mu.Lock()
+		reclaim, stored := s.reclaim, s.bytes
+		s.mu.Unlock()
+		if reclaim == nil || stored == before || n == maxReclaims {
+			s.recordRefusal(full.shortfall)
+			return full.err
+		}
+		before = stored
+		reclaim(ctx, full.shortfall)
 	}
-	return err
 }
 
 // fullError is a space or quota error with the number of bytes missing.

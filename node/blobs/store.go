@@ -28,6 +28,8 @@ type Store struct {
 	staging string // directory of unfinished downloads and uploads
 	files   fileSystem
 	hashes  Hashes
+
+	reclaiming chan struct{} // semaphore: one writer evicts at a time
 	usage
 }
 
@@ -46,6 +48,8 @@ func storeAt(dir string, fsys fileSystem) *Store {
 		hashes:   digestsOnly{},
 		monitor:  noMonitor{},
 		verified: cache.New[digest.Digest, verification](maxVerified),
+
+		reclaiming: make(chan struct{}, 1),
 	}
 }
 

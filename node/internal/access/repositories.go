@@ -75,7 +75,9 @@ func (r *Repositories) add(ref upstream.Ref) error {
 	if len(r.names) >= maxRepositories {
 		return fmt.Errorf("this node already caches %d private repositories", maxRepositories)
 	}
-	if err := r.records.Update(func(tx kv.Txn) error { return tx.Set(restrictedKey+ref.Name(), nil) }); err != nil {
+	// These few small records may use the database's reserve, so that private images can be pulled on a full disk.
+	err := kv.MakeRoom(r.records, func(tx kv.Txn) error { return tx.Set(restrictedKey+ref.Name(), nil) })
+	if err != nil {
 		return fmt.Errorf("saving that %s needs a login: %w", ref, err)
 	}
 	r.insert(ref)

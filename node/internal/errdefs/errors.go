@@ -222,6 +222,11 @@ func DamageError(err error) error {
 	return err
 }
 
+// IsFull reports whether err means that the disk or the storage quota is used up.
+func IsFull(err error) bool {
+	return errors.Is(SpaceError(err), ErrNoSpace) || errors.Is(err, ErrStorageQuota)
+}
+
 // SpaceError wraps a disk-full error in ErrNoSpace, and returns other errors unchanged.
 func SpaceError(err error) error {
 	if err != nil && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) ||

@@ -56,6 +56,7 @@ type Seeder struct {
 	AnnounceQueue chan *LocalImage // fetched images to be announced
 	released      *access.Gate     // opens the blobs of valid releases
 	reusable      *access.Gate     // opens the layers from which downloads may copy chunks
+	overflow      *overflow
 	hashes        hashCache
 	accessTimes   accessTimes
 	dhtRecords    dhtRecordKeys
@@ -89,6 +90,7 @@ func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, er
 		Links:         cfg.Links,
 		Inventory:     NewInventory(),
 		AnnounceQueue: make(chan *LocalImage, maxAnnounceQueue),
+		overflow:      newOverflow(maxOverflowBytes),
 		hashes:        hashCache{maxBytes: maxHashCacheBytes},
 	}
 	x.released, x.reusable = x.gateTo(x.MayServeBlob), x.gateTo(x.isReusable)

@@ -90,6 +90,10 @@ func (open opener) content(d digest.Digest) (transfers.Content, error) {
 	if err != nil {
 		return nil, notFoundError(d, err)
 	}
+	return contentOf(f)
+}
+
+func contentOf(f *os.File) (transfers.Content, error) {
 	info, err := f.Stat()
 	if err != nil {
 		return nil, errors.Join(err, f.Close())

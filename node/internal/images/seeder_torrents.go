@@ -17,13 +17,13 @@ import (
 )
 
 // ReadBlob reads a blob of at most limit bytes into memory, and verifies its digest to detect disk corruption. It
-// does not check who may read the blob.
+// also finds blobs in the overflow, and does not check who may read them.
 func (s *Seeder) ReadBlob(d digest.Digest, limit int64) ([]byte, error) {
 	return s.readVerified(s.deps.Blobs.Open, d, limit)
 }
 
 func (s *Seeder) readVerified(open opener, d digest.Digest, limit int64) ([]byte, error) {
-	f, err := open(d)
+	f, err := s.overflow.open(open, d)
 	if err != nil {
 		return nil, err
 	}

@@ -53,12 +53,16 @@ func (g *Grants) storedDocument(d image.Descriptor) (*image.Document, bool) {
 
 // readDocument returns the bytes of a manifest or index, or nil if it is missing or damaged.
 func (g *Grants) readDocument(d image.Descriptor) ([]byte, error) {
-	if d.Size > image.MaxManifest || !hasBlob(g.deps.Blobs, d) {
+	isHere := func() bool { // indexing is not a use
+		size, err := g.deps.Blobs.Stat(d.Digest)
+		return err == nil && size == d.Size
+	}
+	if d.Size > image.MaxManifest || !g.deps.Seeder.InOverflow(d.Digest) && !isHere() {
 		return nil, nil
 	}
 	b, err := g.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
-	if err != nil && !hasBlob(g.deps.Blobs, d) {
-		return nil, nil // quarantined; opening it downloads it again
+	if int64(len(b)) != d.Size && !isHere() {
+		return nil, nil // quarantined or dropped; opening it downloads it again
 	}
 	return b, err
 }

@@ -261,7 +261,7 @@ func covers(img *image.Image, d digest.Digest) bool {
 
 func (p *Puller) isComplete(img *image.Image) bool {
 	for _, b := range img.Blobs {
-		if !p.HasBlob(b.Descriptor) {
+		if !p.isStored(b.Descriptor) {
 			return false
 		}
 	}

@@ -195,6 +195,9 @@ func (p *Puller) pruneOrigins() {
 			return
 		}
 		defer unlock()
+		if p.deps.Seeder.InOverflow(d) {
+			return
+		}
 		_, partialErr := os.Stat(p.deps.Blobs.Partial(d))
 		if _, err := p.deps.Layers.Stat(d); errdefs.IsNotFound(err) && errors.Is(partialErr, fs.ErrNotExist) {
 			forget()

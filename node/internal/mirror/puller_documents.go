@@ -1,7 +1,6 @@
 package mirror
 
 import (
-	"bytes"
 	"context"
 
 	"github.com/dockchains/dockchain/node/image"
@@ -11,7 +10,7 @@ import (
 )
 
 // Document returns the descriptor of a manifest or index that who may read. It downloads the document unless it is
-// stored with an origin that allows who.
+// stored with an origin that allows who. It does not fail for lack of space: see [images.Seeder.PutDocument].
 func (p *Puller) Document(ctx context.Context, who access.Requester, ref upstream.Ref) (d image.Descriptor, err error) {
 	err = p.retryLimited(ctx, who, func() error {
 		d, err = p.documentOnce(ctx, who, ref)
@@ -103,9 +102,13 @@ func (p *Puller) downloadDocument(
 
 func (p *Puller) storeDocument(ctx context.Context, doc fetchedDocument) error {
 	p.addOrigin(doc.Digest, doc.origin) // first, so that no request finds the document without it
-	err := p.deps.Blobs.Put(ctx, doc.Digest, doc.Size, bytes.NewReader(doc.data))
+	err := p.deps.Seeder.PutDocument(ctx, doc.Digest, doc.data)
 	p.addOrigin(doc.Digest, doc.origin) // it may have been pruned in between
-	return errdefs.SpaceError(err)
+	if errdefs.IsFull(err) {
+		p.log.Warn("passing on a blob without saving it", "digest", doc.Digest, "err", err)
+		return nil
+	}
+	return err
 }
 
 func isDocument(d image.Descriptor) bool {

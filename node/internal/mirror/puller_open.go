@@ -15,10 +15,19 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// HasBlob reports whether a blob is stored with the expected size, and marks it as used.
-func (p *Puller) HasBlob(d image.Descriptor) bool { return hasBlob(p.deps.Blobs, d) }
+// HasBlob reports whether a blob can be served without a download, and marks it as used. On a full node, a manifest or
+// index may be only in memory.
+func (p *Puller) HasBlob(d image.Descriptor) bool {
+	if isDocument(d) {
+		return p.deps.Seeder.HasDocument(d)
+	}
+	return p.isStored(d)
+}
 
-// hasLayer is like HasBlob, but also finds the cached layers that only containerd stores.
+// isStored reports whether a blob is on the disk with the expected size, and marks it as used.
+func (p *Puller) isStored(d image.Descriptor) bool { return hasBlob(p.deps.Blobs, d) }
+
+// hasLayer is like isStored, but also finds the cached layers that only containerd stores.
 func (p *Puller) hasLayer(d image.Descriptor) bool {
 	size, err := p.deps.Layers.Use(d.Digest)
 	return err == nil && size == d.Size
@@ -66,11 +75,8 @@ func (p *Puller) openDocument(
 	if err := p.deps.Grants.add(ref.Name(), want); err != nil {
 		return nil, err
 	}
-	f, err := p.gate.Open(ctx, who, ref.Repository(), want.Digest)
-	if err != nil {
-		return nil, err
-	}
-	return transfers.FileContent(f, want.Size), nil
+	_ = p.deps.Seeder.FlushDocument(ctx, want.Digest) // there may be space by now
+	return p.deps.Seeder.OpenDocument(ctx, p.gate, who, ref.Repository(), want.Digest)
 }
 
 // openBlob opens the layer or config want of ref's repository. It starts a download if the blob is missing.

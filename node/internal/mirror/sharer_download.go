@@ -70,7 +70,7 @@ func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, on
 	if err := b.sharer.deps.Layers.Restore(ctx, d.Digest); err != nil {
 		return err
 	}
-	if b.sharer.deps.Puller.HasBlob(d) && b.sharer.deps.Puller.mayRead(ctx, b.who, b.ref, d.Digest) {
+	if b.sharer.deps.Puller.isStored(d) && b.sharer.deps.Puller.mayRead(ctx, b.who, b.ref, d.Digest) {
 		onProgress(d.Size)
 		return nil
 	}
@@ -85,7 +85,7 @@ func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, on
 	if err := b.sharer.deps.Layers.Restore(ctx, d.Digest); err != nil { // c may be containerd's file
 		return err
 	}
-	if b.sharer.deps.Puller.HasBlob(d) {
+	if b.sharer.deps.Puller.isStored(d) {
 		return nil
 	}
 	// The usual cause is a lack of space, which Reserve describes.

@@ -266,7 +266,10 @@ func (s *Sharer) FetchUpstream(
 			got.BytesFromDisk += blob.Size
 		}
 	}
-	if err := b.downloadAll(ctx, img); err != nil {
+	if err = b.downloadAll(ctx, img); err == nil {
+		err = s.deps.Seeder.FlushDocument(ctx, root.Digest)
+	}
+	if err != nil {
 		return got, fmt.Errorf("fetching %s: %w", ref, errdefs.SpaceError(err))
 	}
 	if rest := got.Size - got.BytesFromDisk; rest > 0 {
@@ -289,7 +292,7 @@ func (s *Sharer) FetchUpstream(
 // checkLocal verifies the stored blobs of an image and quarantines damaged ones.
 func (s *Sharer) checkLocal(ctx context.Context, img *image.Image) error {
 	for _, blob := range img.Blobs {
-		if err := s.deps.Blobs.CheckCached(ctx, blob.Digest, nil); err != nil && s.deps.Puller.HasBlob(blob.Descriptor) {
+		if err := s.deps.Blobs.CheckCached(ctx, blob.Digest, nil); err != nil && s.deps.Puller.isStored(blob.Descriptor) {
 			return err
 		}
 	}

@@ -15,10 +15,11 @@ import (
 // Only these peers are trusted to resolve tags. They exchange blobs with this node even from outside the local
 // network.
 type memberSet struct {
-	site    string // name of the group of nodes that share this node's secret; "" if it has no secret
-	since   time.Time
-	key     siteKey
-	pending chan peer.ID // peers yet to be asked to prove that they know the site's secret
+	site      string // name of the group of nodes that share this node's secret; "" if it has no secret
+	since     time.Time
+	key       siteKey
+	pending   chan peer.ID // peers yet to be asked to prove that they know the site's secret
+	newcomers chan peer.ID // members yet to be asked for their machine names
 	// emptied is signalled when the last peer that knows the site's shared secret disconnects.
 	emptied chan struct{}
 	zones   *zoneTable
@@ -37,6 +38,8 @@ type memberSet struct {
 // known addresses.
 type memberHistory struct {
 	peerRecord []byte
+	joined     time.Time // when the peer first proved that it is a member
+	leaving    bool      // it has announced its shutdown
 	left       time.Time // when the peer disconnected; zero while it is connected
 }
 
@@ -51,6 +54,7 @@ func newMemberSet(cfg Config, network string) (_ *memberSet, err error) {
 		site:       cfg.Name,
 		since:      time.Now(),
 		pending:    make(chan peer.ID, 1024),
+		newcomers:  make(chan peer.ID, 1024),
 		emptied:    make(chan struct{}, 1),
 		zones:      newZoneTable(),
 		connected:  map[peer.ID]bool{},
@@ -78,7 +82,15 @@ func (m *memberSet) add(p peer.ID) {
 	delete(m.mismatched, p)
 	m.connected[p] = true
 	m.zones.add(p)
-	m.known.Set(p, memberHistory{})
+	was, known := m.known.Peek(p)
+	if !known {
+		was.joined = time.Now()
+		select {
+		case m.newcomers <- p:
+		default: // the next report on the site learns its name
+		}
+	}
+	m.known.Set(p, memberHistory{joined: was.joined})
 }
 
 // remove marks p as disconnected, and saves the peer record that the callback returns for redialling.
@@ -91,7 +103,9 @@ func (m *memberSet) remove(p peer.ID, peerRecord func(peer.ID) []byte) {
 	}
 	delete(m.connected, p)
 	m.zones.remove(p)
-	m.known.Set(p, memberHistory{peerRecord(p), time.Now()})
+	was, _ := m.known.Peek(p)
+	was.peerRecord, was.left = peerRecord(p), time.Now()
+	m.known.Set(p, was)
 	if len(m.connected) == 0 {
 		select {
 		case m.emptied <- struct{}{}:

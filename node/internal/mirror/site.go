@@ -107,6 +107,7 @@ func (s *Site) Operations() []peers.Operation {
 	return []peers.Operation{
 		{Name: peers.OpSite, MaxAnswer: MaxProofResponse, Answer: s.HandleProof},
 		{Name: peers.OpZone, MaxAnswer: MaxZoneResponse, Answer: s.HandleZone},
+		{Name: peers.OpLeave, MaxAnswer: MaxProofResponse, Answer: s.handleLeave},
 		{Name: peers.OpView, MaxAnswer: MaxViewResponse, Answer: s.HandleView},
 		{Name: peers.OpPermit, MaxAnswer: MaxPermitResponse, Answer: s.HandlePermit},
 		{Name: peers.OpSeek, MaxAnswer: MaxSiteResponse, Answer: s.HandleSeek},

@@ -168,6 +168,7 @@ func (s *Site) queryMembers(ctx context.Context, q viewRequest) (responses []vie
 	defer cancel()
 	var mu sync.Mutex
 	var wg sync.WaitGroup
+	var failed []peer.ID
 	for _, p := range s.members.expected(time.Now().Add(-absentMemberTTL)) {
 		wg.Go(func() {
 			a, err := s.queryView(ctx, p, q)
@@ -175,13 +176,16 @@ func (s *Site) queryMembers(ctx context.Context, q viewRequest) (responses []vie
 			defer mu.Unlock()
 			if err != nil {
 				s.log.Debug("a member does not answer", "peer", p, "err", err)
-				silent = append(silent, Member{p.String(), s.members.nameOf(p)})
+				failed = append(failed, p)
 				return
 			}
 			responses = append(responses, a)
 		})
 	}
 	wg.Wait()
+	for _, p := range slices.DeleteFunc(failed, s.members.isReplaced) {
+		silent = append(silent, Member{p.String(), s.members.nameOf(p)})
+	}
 	slices.SortFunc(silent, func(a, b Member) int { return cmp.Compare(a.Peer, b.Peer) })
 	return responses, silent, nil
 }

@@ -36,6 +36,7 @@ import (
 //	keep      {"infohash":"2f72…","author":"bafk…"}     → {"new":true}: the peer stores the image, or will
 //	site      {"proof":"q83v…","site":"office"}         → {"proof":"3q2+…"}: both know the site's secret
 //	zone      {"zone":"eu-west-1a"}                     → {"zone":"eu-west-1b"}: two site members' zones
+//	leave     {}                                        → {}: a site member is shutting down
 //	view      {"of":"pulls","limit":20}                 → {"name":"ci-3","pulls":[…]}: a site member's activity
 //	recent    {"ref":"quay.io/org/app:1","age":810000}  → {"root":DESCRIPTOR,"age":40}: a tag cached within age ms
 //	permit    {"name":"quay.io/org/app","digest":"sha256:…","age":40}
@@ -72,6 +73,7 @@ const (
 	OpSeek      = "seek"    // looks for a blob within the site
 	OpSite      = "site"    // proves that sender and receiver know the same site secret
 	OpZone      = "zone"    // exchanges the availability zones of two site members
+	OpLeave     = "leave"   // announces that a site member is shutting down
 	OpPermit    = "permit"  // states that a registry lets a site member pull a manifest
 	OpPreheat   = "preheat" // asks a site member to prefetch an image
 	OpSigned    = "signed"

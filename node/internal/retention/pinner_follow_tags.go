@@ -5,17 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"strings"
 	"time"
-
-	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/mirror"
-	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -60,10 +56,12 @@ func (pn *Pinner) pinFollowedTag(
 	if err != nil {
 		return pinRecord{}, err
 	}
-	wanted, err := parsePlatforms(cmp.Or(req.Platform, "linux/"+runtime.GOARCH))
+	wanted, err := parsePlatforms(cmp.Or(req.Platform, ownPlatform))
 	if err != nil {
 		return pinRecord{}, err
 	}
+	ctx, report, stop := withStallTimeout(ctx, req.Timeout, report)
+	defer stop()
 	now, err := mirror.TagRecord{}, error(errdefs.ErrOffline)
 	if !req.NoFetch {
 		now, err = pn.deps.Tags.Recent(ctx, ref, 0)
@@ -84,7 +82,7 @@ func (pn *Pinner) pinFollowedTag(
 	defer pn.deps.Blobs.Lease()()
 	rec, err := pn.fetchTag(ctx, ref, now.Root, wanted, req.NoFetch, report)
 	if err != nil {
-		return rec, err
+		return rec, cmp.Or(context.Cause(ctx), err)
 	}
 	if err := pn.follow(key, wanted); err != nil {
 		return rec, err
@@ -103,71 +101,8 @@ func (pn *Pinner) fetchTag(
 	report func(transfers.Progress),
 ) (pinRecord, error) {
 	rec := pinRecord{Digest: root.Digest, Name: ref.String(), Added: pn.deps.Clock.Now().UTC().Truncate(time.Second)}
-	if image.IsIndex(root.MediaType) {
-		rec.platforms = wanted
-	}
-	if err := pn.restoreLayers(ctx, root.Digest); err != nil {
-		return rec, err
-	}
-	for _, platform := range rec.platforms.each() {
-		if noFetch {
-			break
-		}
-		opts := pull.Options{SkipRules: pull.StoreOnly, Progress: report}
-		if err := pn.deps.Pulls.Download(ctx, ref, root.Digest, platform, opts); err != nil {
-			return rec, err
-		}
-	}
-	var whole bool
-	if rec.Size, whole = pn.measure(ctx, rec); !whole {
-		return rec, fmt.Errorf("%w: %s is incomplete here", errdefs.ErrNotFound, ref)
-	}
-	return rec, nil
-}
-
-// measure returns the size of the pinned platforms of an unreleased image, and whether all their blobs are stored.
-func (pn *Pinner) measure(ctx context.Context, rec pinRecord) (size int64, whole bool) {
-	whole = true
-	seen := map[digest.Digest]bool{}
-	for _, platform := range rec.platforms.each() {
-		root, err := rec.Digest, error(nil)
-		if platform != "" {
-			root, err = manifestFor(ctx, pn.deps.Seeder, rec.Digest, platform)
-		}
-		if err == nil {
-			err = pn.WalkBlobs(root, func(d digest.Digest, n int64) {
-				if _, err := pn.deps.Blobs.Stat(d); err != nil {
-					whole = false
-				}
-				if !seen[d] {
-					seen[d], size = true, size+n
-				}
-			})
-		}
-		whole = whole && err == nil
-	}
-	return size, whole
-}
-
-// manifestFor returns the digest of image root's manifest for platform, using only stored blobs.
-func manifestFor(ctx context.Context, seeder blobReader, root digest.Digest, platform string) (digest.Digest, error) {
-	read := func(_ context.Context, d image.Descriptor) ([]byte, error) {
-		return seeder.ReadBlob(d.Digest, image.MaxManifest)
-	}
-	b, err := read(ctx, image.Descriptor{Digest: root})
-	if err != nil {
-		return "", err
-	}
-	doc, err := image.Parse("", b)
-	if err != nil || !image.IsIndex(doc.MediaType) {
-		return root, err
-	}
-	p, err := image.ParsePlatform(platform)
-	if err != nil {
-		return "", err
-	}
-	m, err := image.Select(ctx, image.Descriptor{MediaType: doc.MediaType, Digest: root, Size: int64(len(b))}, p, read)
-	return m.Digest, err
+	rec.platforms = wanted
+	return pn.completePin(ctx, ref, rec, noFetch, report)
 }
 
 // pollTags periodically asks other registries for the current image of each followed tag and pins it, until ctx is
@@ -227,10 +162,7 @@ func (pn *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, 
 		return now.Checked, nil
 	}
 	if f.Digest == now.Root.Digest {
-		rec, pinned := pn.deps.PinState.Pins.pin(f.Digest)
-		if _, whole := pn.measure(ctx, rec); whole || !pinned { // do not restore an image that the user removed
-			return now.Checked, nil
-		}
+		return now.Checked, nil // MaintainPin fetches lost files
 	}
 	defer pn.deps.Blobs.Lease()()
 	rec, err := pn.fetchTag(ctx, ref, now.Root, f.platforms, false, nil)

@@ -85,3 +85,36 @@ func (p *pinList) remove(root digest.Digest) {
 	}
 	delete(p.byRoot, root)
 }
+
+// addName records that the user pinned p as ref.
+func (p *pinRecord) addName(ref upstream.Ref) {
+	p.Name, p.names = canonicalName(ref), p.names.with(ref.String())
+}
+
+// tags returns the names that are not digests.
+func (n pinNames) tags() pinNames {
+	return slices.DeleteFunc(slices.Clone(n), func(name string) bool { return strings.Contains(name, "@") })
+}
+
+// unpinAs removes the pin rec, which matches target. If target is a tag of another registry, the image stays pinned
+// for its other names and for a followed tag that points to it.
+func (pn *Pinner) unpinAs(rec pinRecord, target string) error {
+	tag := pinNames{}.with(pn.normalizeName(target)).tags()
+	if len(tag) == 0 || !slices.Contains(rec.names, tag[0]) {
+		return pn.dropPin(rec.Digest)
+	}
+	rest := slices.DeleteFunc(slices.Clone(rec.names), func(name string) bool { return name == tag[0] })
+	if len(rest) > 0 {
+		return pn.updatePin(rec.Digest, func(p *pinRecord) {
+			if p.names = rest; p.Author == "" {
+				p.Name = rest[0]
+			}
+		})
+	}
+	for key, f := range pn.deps.PinState.Pins.allFollowed() {
+		if f.Digest == rec.Digest && isThirdPartyKey(key) {
+			return pn.updatePin(rec.Digest, func(p *pinRecord) { p.names, p.Name, p.Follows = nil, key, key })
+		}
+	}
+	return pn.dropPin(rec.Digest)
+}

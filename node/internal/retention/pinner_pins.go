@@ -13,14 +13,12 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -39,8 +37,8 @@ type PinRequest struct {
 	Load    bool          `json:"load,omitempty"`
 	NoFetch bool          `json:"no_fetch,omitempty"` // pins the image only if all of it is on this node
 	Timeout time.Duration `json:"timeout,omitempty"`  // as in a FetchRequest
-	// Platform pins only this platform of an author's image, as os/arch[/variant]. The default is all platforms. Pins
-	// for several platforms accumulate.
+	// Platform pins only this platform, as os/arch[/variant]. The default is all platforms of an author's image, and the
+	// node's platform of another registry's. Pins for several platforms accumulate.
 	Platform string `json:"platform,omitempty"`
 }
 
@@ -54,6 +52,8 @@ type Pin struct {
 	Added    time.Time `json:"added"`
 	Follows  string    `json:"follows,omitempty"` // the followed name that created this pin
 	Whole    bool      `json:"whole"`             // all pinned platforms are complete on this node
+	// Names are all names under which the image was pinned, if there are several.
+	Names string `json:"names,omitempty"` // separated by commas
 	// Platforms are the pinned platforms, if not all of them are: "linux/amd64,linux/arm64".
 	Platforms string `json:"platforms,omitempty"`
 	// Holders is the number of nodes that had the image at the last count, including this node. It is absent before
@@ -123,10 +123,6 @@ func (pn *Pinner) findPin(ctx context.Context, req PinRequest, report func(trans
 	}
 	req.Target = pn.normalizeName(req.Target)
 	if pn.deps.Puller.IsThirdParty(req.Target) {
-		if wanted != nil {
-			return rec, errOnlyAuthors
-		}
-		rec.names = rec.names.with(req.Target)
 		return pn.pinThirdParty(ctx, rec, req, report)
 	}
 	t, err := pn.deps.Catalog.ParseTarget(req.Target)
@@ -203,8 +199,12 @@ func (pn *Pinner) pinDigest(
 			return got, nil
 		}
 	}
+	if ref, ok := pn.cachedAs(d, mirror.ImageKey); ok {
+		req.Target = ref.String()
+		return pn.pinThirdParty(ctx, rec, req, report)
+	}
 	if rec.platforms != nil {
-		return rec, errOnlyAuthors
+		return rec, errAllPlatforms
 	}
 	if _, err := pn.deps.Blobs.Use(d); err != nil {
 		return rec, fmt.Errorf("%w: %s is not here, and no known author has released it", errdefs.ErrNotFound, d)
@@ -217,9 +217,6 @@ func (pn *Pinner) pinDigest(
 		return rec, fmt.Errorf("%w: %s is not an image: %w", errdefs.ErrBadRequest, d, err)
 	}
 	rec.Digest = d
-	if pn.isUpstreamRoot(d) {
-		return rec, pn.measurePin(&rec)
-	}
 	missing := digest.Digest("")
 	err = pn.WalkBlobs(d, func(of digest.Digest, size int64) {
 		rec.Size += size
@@ -231,50 +228,6 @@ func (pn *Pinner) pinDigest(
 		err = fmt.Errorf("%w: %s, which %s needs, is not here", errdefs.ErrNotFound, missing, d)
 	}
 	return rec, err
-}
-
-// pinUpstream fills in rec for an upstream image without downloading its layers. The pin covers the platforms that
-// clients have pulled or pull later, because only they know which they need.
-func (pn *Pinner) pinUpstream(ctx context.Context, rec pinRecord, req PinRequest) (pinRecord, error) {
-	ref, err := upstream.ParseRef(req.Target)
-	if err != nil {
-		return rec, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
-	}
-	if last, ok := pn.deps.Puller.CachedTag(ref); ok && pn.deps.Puller.HasBlob(last.Root) && req.NoFetch {
-		rec.Digest = last.Root.Digest
-		return rec, pn.measurePin(&rec)
-	}
-	if req.NoFetch {
-		return rec, fmt.Errorf("%w: %s was not pulled", errdefs.ErrNotFound, req.Target)
-	}
-	peek := transfers.PullRequest{Target: req.Target, Client: transfers.SelfClient, Peek: true}
-	opts := pull.Options{Requester: access.As(access.Local), SkipRules: pull.StoreOnly}
-	got, err := pn.deps.Pulls.Pull(ctx, peek, opts)
-	if err != nil {
-		return rec, err
-	}
-	rec.Digest = got.Root.Digest
-	return rec, pn.measurePin(&rec)
-}
-
-// measurePin adds the sizes of the image's blobs to rec.Size.
-func (pn *Pinner) measurePin(rec *pinRecord) error {
-	return pn.WalkBlobs(rec.Digest, func(_ digest.Digest, size int64) { rec.Size += size })
-}
-
-// isUpstreamRoot reports whether an image was pulled from another registry.
-func (pn *Pinner) isUpstreamRoot(d digest.Digest) bool {
-	found := false
-	err := pn.deps.Upstream.View(func(tx kv.Txn) error {
-		for key := range tx.Each(mirror.ImageKey, "") {
-			if strings.HasSuffix(key, "@"+d.String()) {
-				found = true
-				break
-			}
-		}
-		return tx.Err()
-	})
-	return found && err == nil
 }
 
 // Unpin unpins the image target, or stops following the repository or tag target. The image stays until it is evicted.
@@ -295,7 +248,7 @@ func (pn *Pinner) Unpin(_ context.Context, target string) error {
 	n := 0
 	for _, rec := range pn.deps.PinState.Pins.List() {
 		if match(rec) && (!isFollow || rec.Follows == "") {
-			if err := pn.dropPin(rec.Digest); err != nil {
+			if err := pn.unpinAs(rec, target); err != nil {
 				return err
 			}
 			n++
@@ -321,7 +274,8 @@ func (pn *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 		last, ok := pn.deps.Puller.CachedTag(ref)
 		shared, _, _ := pn.deps.Shares.ParseUpstreamRef(target) // target was parsed above
 		return func(p pinRecord) bool {
-			return ok && p.Digest == last.Root.Digest || p.Digest == ref.Digest ||
+			return slices.Contains(p.names, canonicalName(ref)) || p.Digest == ref.Digest ||
+				ok && p.Digest == last.Root.Digest && len(p.names.tags()) == 0 && p.Follows == "" ||
 				p.Author == "" && p.Name == shared.String()
 		}, nil
 	}
@@ -376,13 +330,18 @@ func (pn *Pinner) describePin(rec pinRecord) Pin {
 		Added:     rec.Added,
 		Platforms: rec.platforms.String(),
 	}
+	if len(rec.names) > 1 {
+		p.Names = strings.Join(rec.names, ",")
+	}
 	if rec.Follows != "" {
 		p.Follows = followName(pn.deps.Catalog, rec.Follows)
 	}
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil {
 		p.Ref = rec.Name
-		_, p.Whole = pn.measure(context.Background(), rec)
+		if size, whole := pn.measure(context.Background(), rec); whole {
+			p.Size, p.Whole = size, true
+		}
 		return p
 	}
 	if repo, tag, ok := strings.Cut(rec.Name, ":"); rec.Author == "" {

@@ -118,9 +118,15 @@ func holderOrderKey(ih metainfo.Infohash, p peer.ID) [sha256.Size]byte {
 // It reports whether the image needs another check soon. It updates tries, which counts each image's consecutive
 // checks that found too few copies.
 func (pn *Pinner) MaintainPin(ctx context.Context, rec pinRecord, tries map[metainfo.Infohash]int) (soon bool) {
+	if !pn.deps.PinState.IsPinned(rec.Digest) {
+		return false // unpinned meanwhile
+	}
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
-	if err != nil || !pn.deps.PinState.IsPinned(rec.Digest) {
-		return false // an upstream image without a torrent, or unpinned meanwhile
+	if err != nil { // it has no torrent
+		if err = pn.repairUpstream(ctx, rec); err != nil && ctx.Err() == nil {
+			pn.log.Warn("a pinned image is incomplete here", "digest", rec.Digest, "err", err)
+		}
+		return false // frequent retries would use up the registry's rate limit
 	}
 	if err := pn.fetchMissing(ctx, ih, rec); err != nil {
 		pn.log.Warn("a pinned image is incomplete here", "infohash", ih, "err", err)

@@ -3,11 +3,13 @@ package retention
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -42,25 +44,49 @@ func (pn *Pinner) sharedAs(name string) (ref upstream.Ref, sharers []authorlog.S
 }
 
 // pinThirdParty pins an image of another registry. It uses the copy that authors share in the peer-to-peer network if
-// that matches the registry's image, or if the registry does not resolve the name.
+// that matches the registry's image, or if the registry does not deliver it.
 func (pn *Pinner) pinThirdParty(
 	ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress),
 ) (pinRecord, error) {
-	got, err := pn.pinUpstream(ctx, rec, req)
-	if err == nil {
-		ref, sharers := pn.sharedAs(req.Target)
-		if here, ok := pn.findLocalShared(rec, ref, sharers); ok && here.Digest == got.Digest {
-			return here, nil
-		}
-		return got, nil
+	ref, err := upstream.ParseRef(req.Target)
+	if err != nil {
+		return rec, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	if ctx.Err() != nil {
+	rec.addName(ref)
+	got, err := pn.pinUpstream(ctx, ref, rec, req, report)
+	if err == nil || ctx.Err() != nil || rec.platforms != nil {
 		return got, err
 	}
-	if shared, ok, serr := pn.pinShared(ctx, rec, req, report); ok {
+	resolved := got.Digest != "" && !req.NoFetch
+	if resolved { // a copy of what the tag was earlier is no substitute
+		req.Target = ref.Name() + "@" + got.Digest.String()
+	}
+	if shared, ok, serr := pn.pinShared(ctx, rec, req, report); ok && (serr == nil || !resolved) {
 		return shared, serr
 	}
 	return got, err
+}
+
+// pinUpstream fills in rec for the image that the registry has as ref, and downloads it. Once ref is resolved, the
+// result has a digest, even with an error.
+func (pn *Pinner) pinUpstream(
+	ctx context.Context, ref upstream.Ref, rec pinRecord, req PinRequest, report func(transfers.Progress),
+) (pinRecord, error) {
+	ctx, report, stop := withStallTimeout(ctx, req.Timeout, report)
+	defer stop()
+	root, err := pn.resolveUpstream(ctx, ref, req.NoFetch)
+	if err != nil {
+		return rec, cmp.Or(context.Cause(ctx), err)
+	}
+	rec.Digest = root
+	name, sharers := pn.sharedAs(req.Target)
+	if here, ok := pn.findLocalShared(rec, name, sharers); ok && here.Digest == root && rec.platforms == nil {
+		return here, nil
+	}
+	if rec, err = pn.completePin(ctx, ref, rec, req.NoFetch, report); err != nil {
+		return rec, cmp.Or(context.Cause(ctx), err)
+	}
+	return rec, nil
 }
 
 // pinShared fills in rec for the copy of another registry's image that authors share with peers. It downloads that

@@ -157,25 +157,49 @@ func (pn *Pinner) putPin(rec pinRecord) (pinRecord, error) {
 	defer p.mu.Unlock()
 	if old, known := p.byRoot[rec.Digest]; known {
 		rec.Added, rec.names = old.Added, old.names.with(rec.names...)
+		if old.Infohash == "" && old.platforms == nil {
+			old.platforms = rec.platforms // earlier releases chose none for another registry's image
+		}
 		if rec.platforms != nil && old.platforms == nil {
 			rec.Size = old.Size // all platforms stay pinned
 		}
 		rec.platforms = rec.platforms.with(old.platforms)
 		if rec.Follows != "" && old.Follows == "" {
 			rec.Follows = "" // the user also pinned it explicitly
+			if rec.Infohash == "" && len(old.names) > 0 {
+				rec.Name = old.names[0]
+			}
 		}
 	} else if len(p.byRoot) >= maxPins {
 		return rec, fmt.Errorf("%w: at most %d images can be pinned", errdefs.ErrBadRequest, maxPins)
 	}
+	return rec, pn.savePin(rec)
+}
+
+// updatePin applies change to the pin of root and saves it, unless the image was unpinned meanwhile.
+func (pn *Pinner) updatePin(root digest.Digest, change func(*pinRecord)) error {
+	p := &pn.deps.PinState.Pins
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	rec, ok := p.byRoot[root]
+	if !ok {
+		return nil
+	}
+	change(&rec)
+	return pn.savePin(rec)
+}
+
+// savePin stores rec. The caller holds the pinList's mutex.
+func (pn *Pinner) savePin(rec pinRecord) error {
 	err := pn.deps.Records.Update(func(tx kv.Txn) error {
 		key := pinKey + rec.Digest.String()
 		return errors.Join(tx.Set(key, peers.Encode(rec)), rec.platforms.write(tx, key), rec.names.write(tx, rec.Digest))
 	})
 	if err != nil {
-		return rec, fmt.Errorf("saving the pin: %w", errdefs.SpaceError(err))
+		return fmt.Errorf("saving the pin: %w", errdefs.SpaceError(err))
 	}
-	p.set(rec)
-	return rec, nil
+	pn.deps.PinState.Pins.set(rec)
+	return nil
 }
 
 func (pn *Pinner) dropPin(root digest.Digest) error {

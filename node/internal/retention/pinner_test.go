@@ -1,15 +1,20 @@
 package retention
 
 import (
+	"context"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/pull"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -104,6 +109,7 @@ func TestFollowTag(t *testing.T) {
 		"--follow-every": {25 * time.Minute, plain, 2, 1, 50 * time.Minute},
 		"unreachable":    {0, fails(errdefs.ErrOffline), 4, 0, 0},
 		"refused":        {0, fails(errdefs.ErrUpstreamDenied), 4, 0, 0},
+		"deleted":        {0, fails(errdefs.ErrNotFound), 4, 0, 0},
 		"rate limit":     {0, limited, 2, 0, 0},
 		"paused":         {0, paused, 0, 0, 0},
 	} {
@@ -164,4 +170,71 @@ func TestFollowBareName(t *testing.T) {
 		n.check(n.pinner.Unpin(t.Context(), "postgres:17"))
 		expect(t, "pinned after unpin", n.isPinned(img), false)
 	})
+}
+
+func (f *fakeFetcher) Pull(_ context.Context, req transfers.PullRequest, _ pull.Options) (transfers.Pulled, error) {
+	key := req.Target[strings.Index(req.Target, "@")+1:]
+	return transfers.Pulled{Root: f.n.find(key).root()}, f.n.registryErr
+}
+
+// storage.md, "Pins": pin succeeds only once the image is on the disk.
+func TestPinUpstream(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		registry, download error
+		delay              time.Duration
+		noFetch            bool
+		want               error
+	}{
+		"fetched":        {},
+		"registry fails": {registry: errdefs.ErrUpstream, want: errdefs.ErrUpstream},
+		"quota":          {download: errdefs.ErrStorageQuota, want: errdefs.ErrStorageQuota},
+		"--timeout":      {delay: time.Hour, want: errdefs.ErrUpstream},
+		"--no-fetch":     {noFetch: true, want: errdefs.ErrNotFound},
+	} {
+		runNode(t, name, StorageConfig{}, func(t *testing.T, n *testNode) {
+			img := n.release(upstreamTag)
+			n.registryErr, n.fetcher.err, n.fetcher.delay = tt.registry, tt.download, tt.delay
+			_, err := n.pinner.Pin(t.Context(), PinRequest{Target: img.name, NoFetch: tt.noFetch, Timeout: time.Minute}, nil)
+			expectError(t, err, tt.want)
+			n.restart(StorageConfig{})
+			expect(t, "stored", n.hasLayer(img), tt.want == nil)
+			expect(t, "pinned", n.isPinned(img), tt.want == nil)
+		})
+	}
+}
+
+// Earlier releases saved pins without a name, and fetched no layers.
+func TestEarlierPinIsCompleted(t *testing.T) {
+	t.Parallel()
+	runNode(t, "nameless", StorageConfig{}, func(t *testing.T, n *testNode) {
+		img := n.add(upstreamTag)
+		rec, err := n.pinner.putPin(pinRecord{Digest: img.Digest})
+		n.check(err)
+		n.check(os.Remove(n.blobs.Path(digest.FromBytes(img.layer))))
+		n.pinner.MaintainPin(t.Context(), rec, nil)
+		n.restart(StorageConfig{})
+		expect(t, "stored", n.hasLayer(img), true)
+		expect(t, "name", n.pins().Pins[0].Ref, upstreamTag)
+	})
+}
+
+func TestIsTagPinned(t *testing.T) {
+	t.Parallel()
+	for name, is := range map[string]condition{"pinned": pinned, "followed": followed} {
+		runNode(t, name, StorageConfig{}, func(t *testing.T, n *testNode) {
+			img := n.release(upstreamTag)
+			is(n, img)
+			n.restart(StorageConfig{})
+			ask := func(tag string, d digest.Digest) bool {
+				ref := upstream.Ref{Host: registryHost + ":443", Repo: "org/app", Tag: tag}
+				return n.pinner.deps.PinState.IsTagPinned(ref, d)
+			}
+			expect(t, "the tag", ask("1", ""), true)
+			expect(t, "the image", ask("2", img.Digest), true)
+			expect(t, "another tag", ask("2", ""), false)
+			n.check(n.pinner.Unpin(t.Context(), img.name))
+			expect(t, "after unpin", ask("1", img.Digest), false)
+		})
+	}
 }

@@ -21,8 +21,8 @@ type platforms []string
 // platforms.
 const platformsKey = "platforms/"
 
-var errOnlyAuthors = fmt.Errorf("%w: only an author's image can be pinned for one platform; "+
-	"for an image in another registry, the node keeps the platforms that were pulled", errdefs.ErrBadRequest)
+var errAllPlatforms = fmt.Errorf("%w: only an author's or another registry's image can be pinned for one platform",
+	errdefs.ErrBadRequest)
 
 // parsePlatforms parses one platform typed by the user. Empty input returns nil, which means all platforms.
 func parsePlatforms(typedIn string) (platforms, error) {

@@ -38,6 +38,7 @@ type site interface {
 	HasSecret() bool
 	AcceptsPreheats() bool
 	IsMember(peer.ID) bool
+	HasLeft(peer.ID) bool
 	SiteMembers(context.Context) ([]mirror.MemberStatus, error)
 	QueryMember(ctx context.Context, p peer.ID, op string, req []byte) ([]byte, error)
 }

@@ -75,6 +75,7 @@ func (h *Preheater) Preheat(
 	if err != nil {
 		return nil, err
 	}
+	all = h.withoutLeft(all, req.Members)
 	chosen, err := chooseMembers(all, req.Members)
 	if err != nil {
 		return nil, err
@@ -112,6 +113,29 @@ func (h *Preheater) Preheat(
 	return out, context.Cause(ctx)
 }
 
+// withoutLeft removes the members that have left the site from all. It keeps those that one of names can only mean,
+// so that the user learns that they do not answer.
+func (h *Preheater) withoutLeft(all []mirror.MemberStatus, names []string) []mirror.MemberStatus {
+	kept := slices.DeleteFunc(slices.Clone(all), func(m mirror.MemberStatus) bool {
+		id, err := peer.Decode(m.Peer)
+		return err == nil && h.deps.Site.HasLeft(id)
+	})
+	for _, name := range names {
+		if len(membersCalled(kept, name)) == 0 {
+			kept = append(kept, membersCalled(all, name)...)
+		}
+	}
+	return kept
+}
+
+// membersCalled returns the members with this machine name or peer ID.
+func membersCalled(all []mirror.MemberStatus, name string) []mirror.MemberStatus {
+	name = typed.Word(name)
+	return slices.DeleteFunc(slices.Clone(all), func(m mirror.MemberStatus) bool {
+		return !strings.EqualFold(m.Name, name) && m.Peer != name
+	})
+}
+
 // chooseMembers returns the nodes in all whose machine name or peer ID is in names. It returns all nodes if names is
 // empty.
 func chooseMembers(all []mirror.MemberStatus, names []string) (chosen []mirror.MemberStatus, err error) {
@@ -119,10 +143,7 @@ func chooseMembers(all []mirror.MemberStatus, names []string) (chosen []mirror.M
 		return all, nil
 	}
 	for _, name := range names {
-		name = typed.Word(name)
-		found := slices.DeleteFunc(slices.Clone(all), func(m mirror.MemberStatus) bool {
-			return !strings.EqualFold(m.Name, name) && m.Peer != name
-		})
+		found := membersCalled(all, name)
 		switch {
 		case len(found) == 0:
 			return nil, fmt.Errorf("%w: no member of the site is called %q; dockchain status --site lists them",

@@ -19,13 +19,14 @@ import (
 
 // fakeSite has this node, web-1, and one other member, web-2. The flags describe web-2.
 type fakeSite struct {
-	noSecret, optedOut, excludesUs bool
+	noSecret, optedOut, excludesUs, left bool
 
 	other *Preheater
 }
 
 func (s *fakeSite) HasSecret() bool       { return !s.noSecret }
 func (s *fakeSite) AcceptsPreheats() bool { return !s.optedOut }
+func (s *fakeSite) HasLeft(peer.ID) bool  { return s.left }
 func (s *fakeSite) IsMember(peer.ID) bool { return !s.excludesUs }
 
 func (s *fakeSite) SiteMembers(context.Context) ([]mirror.MemberStatus, error) {
@@ -63,6 +64,8 @@ func TestPreheat(t *testing.T) {
 	}{
 		"site":              {want: "web-1 done, web-2 done", fetches: 2},
 		"--members":         {members: []string{"WEB-2"}, want: "web-2 done", fetches: 1},
+		"left":              {site: fakeSite{left: true}, want: "web-1 done", fetches: 1},
+		"left, but named":   {site: fakeSite{left: true, excludesUs: true}, members: []string{"web-2"}, want: "web-2 failed"},
 		"unknown member":    {members: []string{"db-1"}, err: errdefs.ErrBadRequest},
 		"opted out":         {site: fakeSite{optedOut: true}, want: "web-1 done, web-2 failed", fetches: 1},
 		"no secret":         {site: fakeSite{noSecret: true}, want: "web-1 done, web-2 failed", fetches: 1},

@@ -18,6 +18,13 @@ import (
 // checkArgs rejects arguments that cannot name an image. It runs before the node or Docker is asked, so that a typo is
 // not blamed on their absence.
 func checkArgs(cmd *cobra.Command, args []string) error {
+	if cmd.Flags().Lookup("file") != nil {
+		for _, arg := range args {
+			if err := checkNotImageFile(cmd, arg); err != nil {
+				return err
+			}
+		}
+	}
 	first := args[:min(1, len(args))]
 	check := checkImageName
 	switch _, command, _ := strings.Cut(cmd.CommandPath(), " "); command {

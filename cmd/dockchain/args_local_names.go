@@ -64,9 +64,9 @@ func pinnedEntries(ctx context.Context, c *api.Client) (entries []localEntry, _ 
 		entries = append(entries, localEntry{[]string{f.Name}, f.Digest})
 	}
 	for _, p := range all.Pins {
-		entry := localEntry{[]string{p.Follows, p.Ref}, p.Digest}
+		entry := localEntry{append([]string{p.Follows, p.Ref}, strings.Split(p.Names, ",")...), p.Digest}
 		if i := slices.IndexFunc(images, func(e localEntry) bool { return e.digest == p.Digest }); p.Ref == "" && i >= 0 {
-			entry = images[i] // pins of other registries' images have no name
+			entry = images[i] // older nodes do not name the pins of other registries' images
 		}
 		entries = append(entries, entry)
 	}

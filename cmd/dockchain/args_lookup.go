@@ -118,3 +118,15 @@ func isNameInNetwork(name string) bool {
 	return isInEngine(name) && !strings.HasPrefix(name, "docker-daemon:") && !isOpenLink(name) &&
 		!strings.HasPrefix(name, ".") && !strings.HasPrefix(name, "/")
 }
+
+// selectNetwork sets g.network to the network in which cmd acts on args. It may rewrite args.
+func (g *global) selectNetwork(cmd *cobra.Command, args []string) error {
+	if err := g.chooseNetwork(cmd, args); err != nil {
+		return err
+	}
+	if err := g.lookUpNetwork(cmd, args); err != nil {
+		return err
+	}
+	g.applyDefaultNetwork(cmd, args)
+	return nil
+}

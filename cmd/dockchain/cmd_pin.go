@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,11 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 type pinOptions struct {
+	files    imageFiles
 	follow   bool
 	load     bool
 	noFetch  bool
@@ -30,7 +33,9 @@ func newPinCommand(g *global) *cobra.Command {
 
 TARGET is a magnet link, AUTHOR/REPO[:TAG], or the digest of an image on this disk. Images that
 you released or pushed need no pin. For an image of another registry, such as quay.io/org/app:1.0,
-the node keeps the version that was pulled, or will be pulled.
+the node fetches this machine's platform. It also keeps other platforms that clients pull.
+
+` + fileHelp + `
 
 With --follow, TARGET is AUTHOR/REPO, AUTHOR/REPO:TAG, or a tag of another registry. The node keeps
 its newest release pinned, and unpins the previous one. It checks other registries every 15 minutes.
@@ -39,7 +44,7 @@ With --load too, Docker pulls each new release from the node in the background, 
 docker pull has nothing left to do. dockchain pin ls shows the progress. Run the same command again
 to load the newest release at once.
 
-With --platform, the node keeps an author's image for one platform only, and with --follow its new
+With --platform, the node fetches an image for one platform only, and with --follow its new
 releases for the same platform. Pins for several platforms add up.
 
 A node that runs with --keep-seeders N counts how many nodes hold each pinned image. If there are
@@ -50,19 +55,28 @@ again.
 If only some of the targets were pinned, or Docker cannot be reached for --load, the exit code is 3.`,
 		Example: `  dockchain pin alice/app:1.0
   dockchain pin 'magnet:?xt=urn:btih:0123456789abcdef0123456789abcdef01234567' --timeout 10m
+  dockchain pin postgres:17
+  dockchain pin --file compose.yaml
   dockchain pin --follow alice/app
   dockchain pin --follow --load quay.io/org/app:1
   dockchain pin alice/app:1.0 --platform linux/arm64
   dockchain pin ls`,
-		Args: cobra.MinimumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error { return runPin(cmd.Context(), g, o, args) },
+		Args: o.files.requireImages,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := readTorrents(args); err != nil {
+				return err
+			}
+			return g.withImages(cmd, args, o.files, func(all []namedImage) error { return runPin(cmd.Context(), g, o, all) })
+		},
 	}
 	f := cmd.Flags()
 	f.BoolVar(&o.follow, "follow", false, "keep the newest release of a repository pinned")
 	f.BoolVar(&o.load, "load", false, "with --follow: have Docker pull each new release")
 	f.BoolVar(&o.noFetch, "no-fetch", false, "pin only images that are already complete here")
-	f.StringVar(&o.platform, "platform", "", "keep only this `os/arch[/variant]` (default: all of the image)")
+	f.StringVar(&o.platform, "platform", "",
+		"keep only this `os/arch[/variant]` (default: all of an author's image, else this machine's)")
 	f.DurationVar(&o.timeout, "timeout", o.timeout, "`time`: longest wait without progress")
+	o.files.addFlag(cmd)
 	addLayersFlag(cmd, g)
 	cmd.AddCommand(newPinListCommand(g))
 	return cmd
@@ -93,15 +107,12 @@ The images stay until their space is needed (dockchain gc).`,
 	}
 }
 
-func runPin(ctx context.Context, g *global, o pinOptions, targets []string) error {
+func runPin(ctx context.Context, g *global, o pinOptions, images []namedImage) error {
 	if o.timeout <= 0 {
 		return &usageError{err: fmt.Errorf("--timeout %s: must be more than 0", o.timeout), command: "dockchain pin"}
 	}
 	if o.load && !o.follow {
 		return &usageError{err: errors.New("--load needs --follow; to load an image once, use dockchain fetch --load"), command: "dockchain pin"}
-	}
-	if err := readTorrents(targets); err != nil {
-		return err
 	}
 	with := g.withNode
 	if o.noFetch && !o.load {
@@ -109,27 +120,41 @@ func runPin(ctx context.Context, g *global, o pinOptions, targets []string) erro
 	}
 	return with(ctx, func(c *api.Client) error {
 		var pinned []api.Pin
-		err := g.forEach(targets, "pinning", func(target string) error {
-			show, stop := g.ui.progress()
-			p, err := c.Pin(ctx, api.PinRequest{
-				Target:   target,
-				Follow:   o.follow,
-				Load:     o.load,
-				NoFetch:  o.noFetch,
-				Timeout:  o.timeout,
-				Platform: o.platform,
-			}, show)
-			stop()
-			if err == nil {
+		var errs []error
+		for _, img := range images {
+			if p, err := o.pin(ctx, g, c.In(img.network), img); err != nil {
+				errs = append(errs, img.wrap("pinning", err))
+			} else {
 				pinned = append(pinned, p)
 			}
-			return o.withHubHint(target, err)
-		})
+			if ctx.Err() != nil {
+				break
+			}
+		}
+		err := cmp.Or(joinPartial(errs, len(images)), context.Cause(ctx))
 		if len(pinned) > 0 {
 			err = errors.Join(err, g.ui.print(pinsView(pinned, time.Now())), notLoadedError(pinned[len(pinned)-1].Loader))
 		}
 		return err
 	})
+}
+
+func (o pinOptions) pin(ctx context.Context, g *global, c *api.Client, img namedImage) (api.Pin, error) {
+	show, stop := g.ui.progress()
+	defer stop()
+	isFixed := img.position != "" && strings.Contains(img.name, "@") && !o.load // a digest among a file's tags
+	p, err := c.Pin(ctx, api.PinRequest{
+		Target:   img.name,
+		Follow:   o.follow && !isFixed,
+		Load:     o.load,
+		NoFetch:  o.noFetch,
+		Timeout:  o.timeout,
+		Platform: cmp.Or(o.platform, img.platform),
+	}, show)
+	if err == nil && !p.Whole && !o.follow {
+		err = requireRevision(ctx, c, revision.FetchedPins)
+	}
+	return p, o.withHubHint(img.name, err)
 }
 
 // withHubHint adds the command that pins Docker Hub's image to err, if target's first part is an unknown author name.

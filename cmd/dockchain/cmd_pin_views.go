@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/units"
@@ -28,8 +30,15 @@ func pinsView(pins []api.Pin, now time.Time) view {
 }
 
 func pinListView(all api.Pins, now time.Time) view {
-	v := pinsView(all.Pins, now)
-	v.value = all
+	var byName []api.Pin
+	for _, p := range all.Pins {
+		for name := range strings.SplitSeq(cmp.Or(p.Names, p.Ref), ",") {
+			p.Ref = name
+			byName = append(byName, p)
+		}
+	}
+	v := pinsView(byName, now)
+	v.value, v.list = all, anyList(all.Pins)
 	for _, f := range all.Follows {
 		v.lines = append(v.lines, followLine(f, now))
 	}

@@ -22,6 +22,8 @@ type global struct {
 	yes     bool   // --yes was given
 	homeErr error  // set if the data directory cannot be determined
 	homeSet bool   // true if the user chose the data directory explicitly
+	// networkFlag is the value of network before arguments and the default changed it.
+	networkFlag string
 	// service is the systemd service that the OS package installs. If useService is true, commands use that service's
 	// node. The home field then names the service's data directory, and own.home names the user's.
 	service    systemService
@@ -67,14 +69,8 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 			if err := g.checkNodeRevision(cmd, args); err != nil {
 				return err
 			}
-			if err := g.chooseNetwork(cmd, args); err != nil {
-				return err
-			}
-			if err := g.lookUpNetwork(cmd, args); err != nil {
-				return err
-			}
-			g.applyDefaultNetwork(cmd, args)
-			return nil
+			g.networkFlag = g.network
+			return g.selectNetwork(cmd, args)
 		},
 	}
 	root.SetVersionTemplate("dockchain {{.Version}}\n")
@@ -197,8 +193,13 @@ func (g *global) forEach(all []string, doing string, do func(string) error) erro
 			errs = append(errs, fmt.Errorf("%s %s: %w", doing, shorten(one, 80), err))
 		}
 	}
+	return joinPartial(errs, len(all))
+}
+
+// joinPartial joins the errors of several attempts. The result wraps errPartial if some attempts succeeded.
+func joinPartial(errs []error, attempts int) error {
 	err := errors.Join(errs...)
-	if err != nil && len(errs) < len(all) {
+	if err != nil && len(errs) < attempts {
 		err = fmt.Errorf("%w: %w", errPartial, err)
 	}
 	return err

@@ -15,6 +15,7 @@ import (
 type verifyOptions struct {
 	all      bool
 	insecure bool
+	files    imageFiles
 }
 
 func newVerifyCommand(g *global) *cobra.Command {
@@ -38,6 +39,9 @@ signed it, it is 10.
 If an author claims the namespace of an image in another registry, a copy with that name must be
 that author's release of it. The command also asks the registry whether it has that release.
 
+` + fileHelp + `
+The exit code is then 12 if any image is rejected, and 3 if only some could be verified.
+
 --all checks every image in Docker. Each one is
   trusted   accepted, and backed by a rule or by somebody you trust
   refused   revoked, a rule is not met, or the owner of its name has not released it
@@ -49,13 +53,14 @@ The exit code is 12 if some images are refused or altered, and 3 if some could n
 		Example: `  dockchain verify alice/debian:12
   dockchain verify debian:12
   dockchain verify docker-archive:debian.tar
+  dockchain verify --file compose.yaml
   dockchain verify --all
   dockchain verify 'magnet:?xt=urn:btih:0123456789abcdef0123456789abcdef01234567' -o json`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if o.all && len(args) > 0 {
 				return fmt.Errorf("--all checks every image that Docker has: leave out %s", shorten(args[0], 80))
 			}
-			if o.all {
+			if o.all || len(o.files) > 0 {
 				return nil
 			}
 			return cobra.ExactArgs(1)(cmd, args)
@@ -67,35 +72,27 @@ The exit code is 12 if some images are refused or altered, and 3 if some could n
 			if err := readTorrents(args); err != nil {
 				return err
 			}
+			if len(o.files) > 0 {
+				return g.withImages(cmd, args, o.files, func(all []namedImage) error {
+					return runVerifyImages(cmd.Context(), g, o, all)
+				})
+			}
 			return runVerify(cmd.Context(), g, o, args[0])
 		},
 	}
 	cmd.Flags().BoolVar(&o.all, "all", false, "check every image in Docker")
 	cmd.Flags().BoolVar(&o.insecure, "insecure", false, "allow plain HTTP and unverified TLS for a docker:// target")
+	o.files.addFlag(cmd)
+	cmd.MarkFlagsMutuallyExclusive("all", "file")
 	addLayersFlag(cmd, g)
 	return cmd
 }
 
 func runVerify(ctx context.Context, g *global, o verifyOptions, target string) error {
 	return g.withData(ctx, func(c *api.Client) error {
-		checked := target
-		res, err := verifyTarget(ctx, g, c, o, target)
-		_, _, _, isPath := splitPath(target)
-		if !isPath && (errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrNoEngine)) { // expand a short name only if Docker has no such image
-			full, ferr := g.expandName(ctx, c, bareImage, target)
-			if ferr != nil {
-				return ferr
-			}
-			if full != target {
-				checked = full
-				res, err = verifyTarget(ctx, g, c, o, full)
-			}
-		}
-		if err := checkVerifyRevision(ctx, c, checked, res, err); err != nil {
-			return err
-		}
+		res, err := verifyName(ctx, g, c, o, target)
 		if err != nil {
-			return fmt.Errorf("verifying %s: %w%s", shorten(target, 80), g.wrapNoPeers(ctx, c, target, err), withFileHint(target))
+			return err
 		}
 		if err := g.ui.print(verifiedView(g.ui, res)); err != nil {
 			return err
@@ -110,6 +107,31 @@ func runVerify(ctx context.Context, g *global, o verifyOptions, target string) e
 		}
 		return nil
 	})
+}
+
+// verifyName is verifyTarget for a name that may be short.
+func verifyName(ctx context.Context, g *global, c *api.Client, o verifyOptions, target string) (api.Verified, error) {
+	checked := target
+	res, err := verifyTarget(ctx, g, c, o, target)
+	_, _, _, isPath := splitPath(target)
+	if !isPath && (errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrNoEngine)) { // expand a short name only if Docker has no such image
+		full, ferr := g.expandName(ctx, c, bareImage, target)
+		if ferr != nil {
+			return res, ferr
+		}
+		if full != target {
+			checked = full
+			res, err = verifyTarget(ctx, g, c, o, full)
+		}
+	}
+	if err := checkVerifyRevision(ctx, c, checked, res, err); err != nil {
+		return res, err
+	}
+	if err != nil {
+		return res, fmt.Errorf("verifying %s: %w%s", shorten(target, 80),
+			g.wrapNoPeers(ctx, c, target, err), withFileHint(target))
+	}
+	return res, nil
 }
 
 // verifyTarget verifies the published image named target. If there is none, it treats target as an image source of the

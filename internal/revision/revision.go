@@ -13,6 +13,8 @@ const (
 	Lockout
 	// LocalCopies compares a local copy of an image with its owner's release, and invites removed members again.
 	LocalCopies
+	// FetchedPins fetches the layers of a pinned image of another registry.
+	FetchedPins
 
 	// Current is the revision of this program.
 	Current = iota - 1

@@ -1,0 +1,145 @@
+// Package imagelist finds the images in a list, a compose file or Kubernetes manifests. It recognizes the format by
+// the content, and does no I/O of its own.
+//
+// Names in a list stay as they are written, because they mean what they mean on the command line. Names in the other
+// formats mean what they mean to Docker, so grafana/loki becomes docker.io/grafana/loki:latest.
+package imagelist
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// A Position is a line of a file. Line is 0 for the file as a whole.
+type Position struct {
+	File string
+	Line int
+}
+
+func (p Position) String() string {
+	if p.Line == 0 {
+		return p.File
+	}
+	return fmt.Sprintf("%s:%d", p.File, p.Line)
+}
+
+// An Image is one mention of an image.
+type Image struct {
+	Position
+	Name     string
+	Platform string // of a compose service, or ""
+	Local    bool   // the file says that the image is built here or never pulled
+}
+
+// A Message explains why a place in a file yields no image.
+type Message struct {
+	Position
+	Text string
+}
+
+func (m Message) Error() string { return m.Position.String() + ": " + m.Text }
+
+// A Result is the content of a file, in the file's order.
+type Result struct {
+	Images   []Image
+	Problems []Message // places that need an image, but cannot be resolved
+	Skipped  []Message // places that need none, such as a service that is only built
+}
+
+// Deps give access to what a file refers to.
+type Deps struct {
+	LookupEnv func(name string) (string, bool)
+	ReadFile  func(path string) ([]byte, error) // for compose's .env, include and extends
+}
+
+// Parse returns the images in content. Other files are looked up relative to path.
+func Parse(path string, content []byte, deps Deps) Result {
+	p := &parser{deps: deps}
+	f := &file{parser: p, path: path, vars: processVariables(deps.LookupEnv)}
+	switch text, err := typed.Decode(content); {
+	case err != nil:
+		f.problem(0, "%v", err)
+	case isYAML(text):
+		for doc := range f.documents(text) {
+			f.document(doc)
+		}
+	default:
+		f.list(text)
+	}
+	return p.result
+}
+
+type parser struct {
+	deps   Deps
+	result Result
+	opened int // compose files that others refer to
+}
+
+// A file is one of the files that a parser reads.
+type file struct {
+	*parser
+	path string
+	vars variables
+}
+
+func (f *file) problem(line int, format string, args ...any) {
+	f.result.Problems = append(f.result.Problems, Message{Position{f.path, line}, fmt.Sprintf(format, args...)})
+}
+
+func (f *file) skip(line int, format string, args ...any) {
+	f.result.Skipped = append(f.result.Skipped, Message{Position{f.path, line}, fmt.Sprintf(format, args...)})
+}
+
+var (
+	comment   = lazyregexp.New(`(^|\s)#.*`)
+	yamlStart = lazyregexp.New(`^(---|%YAML|-(\s|$)|\{|\[(\s|["'{\]a-z]|$)|\S+\s*:(\s|$))`)
+)
+
+func withoutComment(line string) string {
+	return strings.TrimSpace(comment().ReplaceAllString(line, ""))
+}
+
+// isYAML reports whether the first line with content is YAML or JSON.
+func isYAML(text string) bool {
+	for line := range strings.Lines(text) {
+		if line = withoutComment(line); line != "" {
+			return yamlStart().MatchString(line)
+		}
+	}
+	return false
+}
+
+func (f *file) list(text string) {
+	for i, line := range strings.Split(text, "\n") {
+		if line = withoutComment(line); line != "---" {
+			f.listLine(i+1, line)
+		}
+	}
+}
+
+// listLine adds the images of one line. There may be several, as kubectl's jsonpath prints them. Each then needs a
+// colon or a slash, so that "postgres 17" is not taken for two images.
+func (f *file) listLine(line int, text string) {
+	expanded, err := f.vars.expand(text)
+	if err != nil {
+		f.problem(line, "%.100s: %v", text, err)
+		return
+	}
+	names := typed.List(expanded)
+	if link := typed.Word(expanded); strings.HasPrefix(link, "magnet:") {
+		names = []string{link} // it may contain commas
+	}
+	if len(names) > 1 && slices.ContainsFunc(names, func(s string) bool { return !strings.ContainsAny(s, ":/") }) {
+		f.problem(line, "%.100q is not an image: write one NAME:TAG on each line", text)
+		return
+	}
+	for _, name := range names {
+		if name != "" {
+			f.result.Images = append(f.result.Images, Image{Position: Position{f.path, line}, Name: name})
+		}
+	}
+}

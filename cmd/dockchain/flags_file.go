@@ -67,9 +67,11 @@ func checkNotImageFile(cmd *cobra.Command, arg string) error {
 	switch {
 	case !exists && (strings.ContainsAny(arg, ":@") || hasSlash && !isPath && upstream.IsHost(first)):
 		return nil
+	case exists && info.Mode().IsRegular() && readLinkFile(arg) != arg: // a saved magnet link
+		return nil
 	case ext == ".yaml", ext == ".yml":
 	case slices.Contains([]string{".json", ".txt", ".list", ".lst"}, ext) && (exists || isPath || !hasSlash):
-	case cmd.Name() != "verify" && (arg == "-" || exists && isPath && ext != ".torrent"): // verify reads archives
+	case cmd.Name() != "verify" && (arg == "-" || exists && info.Mode().IsRegular() && isPath && ext != ".torrent"): // verify reads archives
 	default:
 		return nil
 	}

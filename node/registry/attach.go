@@ -25,11 +25,13 @@ func (r *Registry) Attach(ctx context.Context, name string, subject image.Descri
 	if err != nil || repo.owner != ownMine {
 		return "", fmt.Errorf("%w: you cannot attach anything to the images of %s here", errdefs.ErrNotYours, name)
 	}
-	defer r.Blobs.Lease()() // protects the blobs until the repository references them
+	lease := r.Blobs.NewLease()
+	defer lease.Release() // protects the blobs until the repository references them
 	adopted := map[digest.Digest]int64{}
 	put := func(mediaType string, b []byte) (ocispec.Descriptor, error) {
 		d := ocispec.Descriptor{MediaType: mediaType, Digest: digest.FromBytes(b), Size: int64(len(b))}
 		adopted[d.Digest] = d.Size
+		lease.Add(d.Digest)
 		return d, r.Blobs.Put(ctx, d.Digest, d.Size, bytes.NewReader(b))
 	}
 	layer, err := put(artifactType, content)

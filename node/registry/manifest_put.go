@@ -50,8 +50,9 @@ func (r *Registry) putManifest(x *requestState) error {
 	if err := r.checkLimits(p); err != nil {
 		return err
 	}
-	defer r.Blobs.Lease()() // protects the blobs until the repository references them
-	if err := r.touchReferences(doc); err != nil {
+	lease := r.Blobs.NewLease().Add(d)
+	defer lease.Release() // protects the blobs until the repository references them
+	if err := r.leaseReferences(lease, doc); err != nil {
 		return err
 	}
 	if err := r.Blobs.Put(ctx, d, p.size, bytes.NewReader(b)); err != nil {
@@ -70,14 +71,14 @@ func (r *Registry) putManifest(x *requestState) error {
 	return nil
 }
 
-// touchReferences marks the blobs that doc references as used, so that they cannot be collected before the push
-// commits. It fails if one is missing.
-func (r *Registry) touchReferences(doc *image.Document) error {
+// leaseReferences adds the blobs that doc references to lease. It fails if one is missing.
+func (r *Registry) leaseReferences(lease *blobs.Lease, doc *image.Document) error {
 	for _, d := range references(doc) {
 		if image.IsForeign(d.MediaType) {
 			continue
 		}
-		_, err := r.Blobs.Use(d.Digest)
+		lease.Add(d.Digest)
+		_, err := r.Blobs.Stat(d.Digest)
 		if errors.Is(err, blobs.ErrNotFound) {
 			return newError(http.StatusNotFound, "MANIFEST_BLOB_UNKNOWN", "the manifest refers to content that was not pushed here: "+d.Digest.String())
 		}

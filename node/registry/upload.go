@@ -66,7 +66,7 @@ func (r *Registry) mount(x *requestState, text, from string) (bool, error) {
 		}
 		from = repo.name
 	}
-	defer r.Blobs.Lease()()
+	defer r.Blobs.NewLease().Add(d).Release()
 	if _, err := r.Blobs.Use(d); err != nil {
 		if errors.Is(err, blobs.ErrNotFound) {
 			err = nil
@@ -163,7 +163,7 @@ func (r *Registry) finishUpload(x *requestState, id string, from int64, d digest
 	if _, err := r.append(x, id, from); err != nil {
 		return err
 	}
-	defer r.Blobs.Lease()() // protects the blob until it is linked
+	defer r.Blobs.NewLease().Add(d).Release() // protects the blob until it is linked
 	size, err := r.uploads.Commit(x.req.Context(), x.repo.name, id, d)
 	if err != nil {
 		return err

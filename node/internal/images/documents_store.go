@@ -29,7 +29,7 @@ func (k *DocumentKind) backupKey(image digest.Digest) string {
 
 // save stores document as a blob, and records which image and author it belongs to.
 func (r *Documents) save(ctx context.Context, s SignedDocument, document []byte) error {
-	defer r.deps.Blobs.Lease()()
+	defer r.deps.Blobs.NewLease().Add(digest.FromBytes(document)).Release()
 	if _, err := r.deps.Seeder.PutBytes(ctx, document); err != nil {
 		return err
 	}

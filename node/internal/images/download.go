@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -42,6 +43,7 @@ type download struct {
 	repo     Repo // the image's repository; set before fetchBlobs
 	report   func(transfers.Progress)
 	holders  *peers.Sources
+	lease    *blobs.Lease // released by close
 	external externalSource
 	hashing  *ImageHashing   // computes the image torrent's piece hashes; set before fetchBlobs
 	ctx      context.Context // for background lookups; canceled by close
@@ -55,6 +57,7 @@ func (f *Fetcher) newDownload(ctx context.Context, ih metainfo.Infohash, report 
 	d := &download{
 		fetcher:       f,
 		ih:            ih,
+		lease:         f.deps.Blobs.NewLease(),
 		holders:       f.deps.Peers.NewSources(ctx),
 		ctx:           ctx,
 		stop:          stop,
@@ -70,6 +73,7 @@ func (d *download) close() {
 	d.stop()
 	d.lookups.Wait()
 	d.holders.Close()
+	d.lease.Release()
 }
 
 // findHolders searches the DHT for peers that have the image, at growing intervals, until ctx is done.

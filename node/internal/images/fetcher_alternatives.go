@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -32,7 +33,7 @@ var errContentUnavailable = errors.New("no node has the content of this release"
 // findAndObtain finds a release of t and downloads its content. For a magnet link without an author, it tries other
 // releases if the content is unavailable or wrong. stall is the fetch's idle timer, which progress resets.
 func (f *Fetcher) findAndObtain(
-	ctx context.Context, t authorlog.Target, req approvalRequest, stall *transfers.Stall,
+	ctx context.Context, t authorlog.Target, req approvalRequest, lease *blobs.Lease, stall *transfers.Stall,
 	report func(transfers.Progress),
 ) (*Candidate, *fetchResult, error) {
 	var refused *errdefs.RejectedError // the latest rejection of a release
@@ -62,6 +63,7 @@ func (f *Fetcher) findAndObtain(
 			stall.Progressed()
 		}
 		t.SkipAuthors = slices.Concat(rejectedAuthors, []ledger.AuthorID{c.Author})
+		c.addTo(lease)
 		got, err := f.tryCandidate(ctx, t, c, req, stall, report)
 		switch {
 		case errdefs.IsSuperseded(err) && superseded < errdefs.MaxSupersededRetries:

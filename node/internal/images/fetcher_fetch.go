@@ -10,6 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -56,13 +57,14 @@ func (f *Fetcher) FetchTarget(
 	if timeout <= 0 {
 		timeout = defaultTimeout
 	}
-	defer f.deps.Blobs.Lease()()
+	lease := f.deps.Blobs.NewLease()
+	defer lease.Release()
 	if !req.Behind {
 		defer f.deps.Transfers.Priority.Foreground()()
 	}
 	stall, ctx := transfers.NewStall(ctx, timeout, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
-	c, got, err := f.findAndObtain(ctx, t, approvalRequest{req, approve}, stall, report)
+	c, got, err := f.findAndObtain(ctx, t, approvalRequest{req, approve}, lease, stall, report)
 	if err != nil {
 		return Fetched{}, t.WrapNotFound(transfers.StallError(ctx, errdefs.SpaceError(err)))
 	}
@@ -136,7 +138,7 @@ func (f *Fetcher) ensureContent(
 	if err != nil {
 		return nil, err
 	}
-	defer f.deps.Blobs.Lease()() // prevent garbage collection until the image is registered
+	defer c.addTo(f.deps.Blobs.NewLease()).Release() // until the image is registered
 	if held, ok := f.deps.Seeder.Inventory.Get(ih); ok && WantsLocalCheck(ctx) {
 		if f.deps.Seeder.checkLocal(ctx, held.Map.Blobs, report) && held.Subset == nil {
 			f.deps.Seeder.IsIntact(ctx, ih, held) // unregisters the damaged image, even if the download fails
@@ -222,6 +224,9 @@ func (f *Fetcher) downloadContent(
 		}
 	}
 	want := picked.filter(m)
+	for _, b := range want.Blobs {
+		dl.lease.Add(b.Digest) // a layer may arrive before its manifest
+	}
 	if WantsLocalCheck(ctx) {
 		f.deps.Seeder.checkLocal(ctx, want.Blobs, report)
 	}
@@ -311,4 +316,12 @@ func (f *Fetcher) rejectContent(ctx context.Context, c *Candidate, infohash stri
 	})
 	v.Accepted = false
 	return &errdefs.RejectedError{Ref: c.Ref(f.deps.Catalog), Verdict: v}
+}
+
+// addTo adds the image and the documents of release c to lease, and returns lease.
+func (c *Candidate) addTo(lease *blobs.Lease) *blobs.Lease {
+	if c.Share != nil && c.Share.Index != nil {
+		lease.Add(c.Share.Index.Digest)
+	}
+	return lease.AddImage(c.Release.Image.Digest).Add(c.Release.Torrents.Digest)
 }

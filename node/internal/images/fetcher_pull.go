@@ -220,9 +220,7 @@ func (f *Fetcher) OpenReleased(
 		f.deps.Transfers.PullList.BeginRead(ctx, name, d)
 	}
 	if c, err := openFor(ctx, f.deps.Seeder.released, who).content(d); !errors.Is(err, errdefs.ErrNotFound) {
-		for _, ih := range f.deps.Seeder.Inventory.WithBlob(d) {
-			f.deps.Seeder.UseLocal(ih)
-		}
+		f.deps.Transfers.Reads.Record(d)
 		return c, err
 	}
 	if !seen || access.Decide(who, "", f.deps.Transfers.Origins.Release()) != access.Allow {

@@ -209,7 +209,7 @@ func (f *Fetcher) preview(ctx context.Context, t authorlog.Target, c *Candidate)
 // fetchDocuments downloads the blob list, manifests and configs of release c, but no layers, and returns a description
 // of them.
 func (f *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Candidate) (s *preview, err error) {
-	defer f.deps.Blobs.Lease()()
+	defer c.addTo(f.deps.Blobs.NewLease()).Release()
 	stall, ctx := transfers.NewStall(ctx, f.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
 	stall.PauseWhile(f.deps.Pause.Active)

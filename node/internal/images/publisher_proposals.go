@@ -77,7 +77,7 @@ func (p *Publisher) appendProposalLocked(
 // announceRelease registers and announces the image of release e, once enough key holders have signed it. The image's
 // blobs were already imported when the release was proposed.
 func (p *Publisher) announceRelease(ctx context.Context, e *ledger.Entry, proved *ledger.Proved) error {
-	defer p.deps.Blobs.Lease()()
+	defer p.deps.Blobs.NewLease().AddImage(e.Release.Image.Digest).Add(e.Release.Torrents.Digest).Release()
 	if err := p.deps.Seeder.RestoreOwnReleases(ctx); err != nil {
 		return err
 	}

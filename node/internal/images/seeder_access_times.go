@@ -21,13 +21,18 @@ type accessTimes struct {
 }
 
 // Touch records that an image is being used now. FlushAccessTimes saves the time.
-func (s *Seeder) Touch(root digest.Digest) {
+func (s *Seeder) Touch(root digest.Digest) { s.TouchAt(root, s.deps.Clock.Now()) }
+
+// TouchAt records an earlier use of an image, unless there has been another since.
+func (s *Seeder) TouchAt(root digest.Digest, at time.Time) {
 	s.accessTimes.mu.Lock()
 	defer s.accessTimes.mu.Unlock()
 	if s.accessTimes.at == nil {
 		s.accessTimes.at = map[digest.Digest]time.Time{}
 	}
-	s.accessTimes.at[root] = s.deps.Clock.Now()
+	if last := s.accessTimes.at[root]; last.Before(at) || last.After(s.deps.Clock.Now()) {
+		s.accessTimes.at[root] = at
+	}
 }
 
 // LastAccess returns the later of two times: the last recorded use of the image root, and the argument named
@@ -64,7 +69,8 @@ func (s *Seeder) FlushAccessTimes() {
 	for roots := range slices.Chunk(slices.Collect(maps.Keys(all)), keysPerTxn) {
 		err := s.deps.Store.Storage().Update(func(tx kv.Txn) error {
 			for _, root := range roots {
-				if err := tx.Set(usedKey+root.String(), all[root].UTC().AppendFormat(nil, time.RFC3339)); err != nil {
+				at := all[root].UTC().AppendFormat(nil, time.RFC3339Nano)
+				if err := tx.Set(usedKey+root.String(), at); err != nil {
 					return err
 				}
 			}

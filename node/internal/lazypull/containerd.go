@@ -126,7 +126,6 @@ type ChainRequest struct {
 // MountChain starts a lazy pull of a layer that containerd lacks, and of those above it. It returns the layer to mount,
 // or ErrNotFound if containerd should download it.
 func (s *Starter) MountChain(ctx context.Context, req ChainRequest) (Mount, error) {
-	defer s.deps.Blobs.Lease()()
 	ctx, cancel := context.WithTimeoutCause(ctx, prepareTimeout, errPrepareTimeout)
 	defer cancel()
 	pull, from := s.findPull(req.Chain)

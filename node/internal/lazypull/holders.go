@@ -69,7 +69,7 @@ func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*lay
 	g.SetLimit(maxMetadataStreams)
 	for i, l := range missing {
 		g.Go(func() (err error) {
-			if st.pending[i], err = s.fetchMetadata(ctx, l, src.holders); err == nil {
+			if st.pending[i], err = s.fetchMetadata(ctx, p.lease, l, src.holders); err == nil {
 				st.pending[i].holders = slices.Clone(src.holders)
 			}
 			return err
@@ -148,7 +148,9 @@ func (s *Starter) probe(
 
 // fetchMetadata downloads a layer's info dictionary and file index from the first holder whose copies match the signed
 // hashes, and stores them.
-func (s *Starter) fetchMetadata(ctx context.Context, l *layer, holders []peer.ID) (*pendingLayer, error) {
+func (s *Starter) fetchMetadata(
+	ctx context.Context, lease *blobs.Lease, l *layer, holders []peer.ID,
+) (*pendingLayer, error) {
 	var info, index []byte
 	err := errNotAvailable
 	for _, holder := range holders {
@@ -169,6 +171,7 @@ func (s *Starter) fetchMetadata(ctx context.Context, l *layer, holders []peer.ID
 	if _, err := layerindex.Parse(index, l.Size); err != nil {
 		return nil, err
 	}
+	lease.Add(digest.FromBytes(info))
 	if l.Info, err = s.deps.Seeder.PutBytes(ctx, info); err != nil {
 		return nil, err
 	}

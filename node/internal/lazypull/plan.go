@@ -10,6 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"github.com/opencontainers/image-spec/identity"
 
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
@@ -23,7 +24,8 @@ type mountPlan struct {
 	name             string // AUTHOR-ID/REPO or HOST/REPO
 	ref              string // the image's display name
 	manifest         digest.Digest
-	layers           []*layer // base layer first
+	layers           []*layer     // base layer first
+	lease            *blobs.Lease // held while the layers are being mounted
 
 	client    Client
 	who       access.Requester

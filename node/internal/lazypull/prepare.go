@@ -50,7 +50,7 @@ func (s *Starter) Prepare(ctx context.Context, who access.Requester, name string
 	case !image.IsManifest(manifest.MediaType) || s.deps.IsThirdParty(name):
 		return nil
 	}
-	defer s.deps.Blobs.Lease()()
+	defer s.deps.Blobs.NewLease().AddImage(manifest.Digest).Release()
 	p, ok := s.planFor(ctx, who, name, manifest)
 	if !ok {
 		return nil
@@ -98,6 +98,8 @@ func (s *Starter) mount(ctx context.Context, p *mountPlan, layers []*layer) (_ [
 	if p.client == Containerd && s.missingBytes(layers) < s.minMissing {
 		return nil, fmt.Errorf("less than %s of it is missing", units.Bytes(s.minMissing))
 	}
+	p.lease = s.deps.Blobs.NewLease().AddImage(p.manifest)
+	defer p.lease.Release() // the records of the mounts take over
 	var src sources
 	if p.isUpstream() {
 		layers, src, err = s.applyClaims(ctx, p, layers)
@@ -106,6 +108,9 @@ func (s *Starter) mount(ctx context.Context, p *mountPlan, layers []*layer) (_ [
 	}
 	if err != nil {
 		return nil, err
+	}
+	for _, l := range layers {
+		p.lease.Add(l.digest(), digest.Digest(l.Index))
 	}
 	missing, err := s.verifyLocal(ctx, layers)
 	if err == nil && !p.isUpstream() {

@@ -7,11 +7,14 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -30,6 +33,8 @@ type GrantsDeps struct {
 type Grants struct {
 	deps GrantsDeps
 	log  *slog.Logger
+	// removed has the blobs of the latest images that lost their records, for clients that are still pulling them.
+	removed *cache.LRU[repoBlob, images.Part]
 
 	mu    sync.Mutex // never held during I/O, or while waiting for a repoIndex
 	names map[string]*repoIndex
@@ -39,9 +44,22 @@ type Grants struct {
 // maxGrants limits the entries in memory. Above it, repositories are dropped, and loaded again on their next use.
 const maxGrants = 400_000
 
+// maxRemovedGrants limits Grants.removed.
+const maxRemovedGrants = 8192
+
+type repoBlob struct {
+	name   string
+	digest digest.Digest
+}
+
 // NewGrants returns a Grants. It loads a repository's pulled images on first use.
 func NewGrants(deps GrantsDeps, log *slog.Logger) *Grants {
-	return &Grants{deps: deps, log: log, names: map[string]*repoIndex{}}
+	return &Grants{
+		deps:    deps,
+		log:     log,
+		removed: cache.New[repoBlob, images.Part](maxRemovedGrants),
+		names:   map[string]*repoIndex{},
+	}
 }
 
 // Granted returns the descriptor of a blob, if an image that was pulled as name (HOST/REPO) contains it. That includes
@@ -50,6 +68,9 @@ func (g *Grants) Granted(name string, d digest.Digest) (image.Descriptor, bool) 
 	r := g.lock(name)
 	defer g.unlock(name, r)
 	p, ok := r.parts[d]
+	if !ok {
+		p, ok = g.removed.Get(repoBlob{name, d})
+	}
 	return p.Descriptor(), ok
 }
 
@@ -60,11 +81,21 @@ func (g *Grants) isDirect(name string, d digest.Digest) bool {
 	return r.pulled[d] != nil || len(r.parents[d]) > 0
 }
 
-// Invalidate clears the index. Call it after deleting the record of a pulled image.
-func (g *Grants) Invalidate() {
+// Forget removes the image root of repository name from the index. Call it after deleting the image's record.
+func (g *Grants) Forget(name string, root digest.Digest) {
 	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.names, g.size = map[string]*repoIndex{}, 0
+	r := g.names[name]
+	g.mu.Unlock()
+	if r == nil {
+		return
+	}
+	r.mu.Lock()
+	defer g.unlock(name, r)
+	if doc := r.pulled[root]; doc != nil && !g.isRecorded(name, root) { // it may have been pulled again
+		for _, p := range r.remove(doc) {
+			g.removed.Set(repoBlob{name, p.Digest}, p)
+		}
+	}
 }
 
 // add records that the manifest or index root was pulled from repository name, and indexes its blobs. It refuses a new
@@ -77,12 +108,15 @@ func (g *Grants) add(name string, root image.Descriptor) error {
 		return err
 	}
 	if err := g.recordImage(name, root); err != nil {
-		return err
+		g.log.Warn("cannot save the record of a cached image", "err", errdefs.SpaceError(err))
 	}
-	// Invalidate may have replaced the index meanwhile. Any later one loads the new record by itself.
 	r := g.lock(name)
 	defer g.unlock(name, r)
-	return g.load(name, r)
+	doc := r.insert(p)
+	doc.isSaved = g.isRecorded(name, root.Digest) // it may already have been evicted
+	r.linkUnread()
+	r.promote(doc)
+	return nil
 }
 
 // admit reports whether p is already recorded as pulled. If it is not, admit checks that it may be.
@@ -99,7 +133,8 @@ func (g *Grants) admit(name string, p images.Part) (known bool, err error) {
 	if doc.refusal == nil && (image.IsIndex(p.MediaType) || r.hasConflicts || doc.Part != p) {
 		r.addParts(p) // more of an index's manifests may be stored by now
 	}
-	return true, doc.refusal
+	r.promote(doc)
+	return doc.isSaved, doc.refusal
 }
 
 // lock returns the index of repository name, loaded and locked.
@@ -157,37 +192,43 @@ func (g *Grants) drop(name string) {
 	delete(g.names, name)
 }
 
-// load updates r from the stored records of repository name. The caller holds r.mu.
+// load fills r from the stored records of repository name. The caller holds r.mu.
 func (g *Grants) load(name string, r *repoIndex) error {
 	roots, err := g.readImages(name)
 	if err == nil {
-		r.setPulled(roots)
+		r.fill(roots)
 	}
 	return err
 }
 
 // recordImage records in the store that an image was pulled under name.
 func (g *Grants) recordImage(name string, root image.Descriptor) error {
-	root = image.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size}
-	return g.deps.Store.Upstream().Update(func(tx kv.Txn) error {
-		prefix, key := ImageKey+name+"@", root.Digest.String()
-		if old, err := tx.Get(prefix + key); err == nil {
-			if _, err := DecodeTagRecord(old); err == nil {
-				return nil
-			}
-		}
-		return PutRecord(tx, prefix, key, TagRecord{Root: root, Checked: g.deps.Clock.Now().UTC()}, maxImagesPerName)
-	})
+	if g.isRecorded(name, root.Digest) {
+		return nil
+	}
+	a := pulledImage{name, TagRecord{Root: images.PartOf(root).Descriptor(), Checked: g.deps.Clock.Now().UTC()}}
+	return g.deps.Store.Upstream().Update(func(tx kv.Txn) error { return tx.Set(a.key(), peers.Encode(a.TagRecord)) })
 }
 
-// imagesOf returns the images that were pulled under a name, newest first.
+// isRecorded reports whether the store has a valid record of the image root under name.
+func (g *Grants) isRecorded(name string, root digest.Digest) bool {
+	return g.deps.Store.Upstream().View(func(tx kv.Txn) error {
+		b, err := tx.Get(ImageKey + name + "@" + root.String())
+		if err == nil {
+			_, err = DecodeTagRecord(b)
+		}
+		return err
+	}) == nil
+}
+
+// imagesOf returns the maxRecent images that were pulled last under a name, newest first.
 func (g *Grants) imagesOf(name string) []image.Descriptor {
 	r := g.lock(name)
 	defer g.unlock(name, r)
 	return slices.Clone(r.roots)
 }
 
-// readImages is like imagesOf, but reads the store.
+// readImages returns all recorded images of a name, newest first.
 func (g *Grants) readImages(name string) (roots []image.Descriptor, err error) {
 	var records []TagRecord
 	err = g.deps.Store.Upstream().View(func(tx kv.Txn) error {

@@ -15,13 +15,12 @@ type repoIndex struct {
 	read func(image.Descriptor) ([]byte, error) // returns nil for a missing document
 
 	mu      sync.Mutex         // callers of all methods hold it
-	roots   []image.Descriptor // the pulled documents, newest first
+	roots   []image.Descriptor // the maxRecent documents that were pulled last, newest first
 	pulled  map[digest.Digest]*pulledDocument
 	unread  []*pulledDocument                   // pulled, but missing from the disk
 	parents map[digest.Digest][]*pulledDocument // the pulled documents that list each blob, oldest first
 	parsed  map[images.Part]parsedDocument
-	// parts keeps the blobs of an image whose record was evicted, because its pull may still be running.
-	parts map[digest.Digest]images.Part
+	parts   map[digest.Digest]images.Part
 	// hasConflicts is set if documents disagree on a blob's size or media type. The latest pull then decides.
 	hasConflicts bool
 
@@ -32,6 +31,7 @@ type repoIndex struct {
 
 type pulledDocument struct {
 	images.Part
+	isSaved bool  // the store has its record; otherwise the next pull tries again
 	refusal error // set if a document that arrived later put the image over a limit
 }
 
@@ -39,6 +39,10 @@ type parsedDocument struct {
 	outline *images.Outline
 	err     error
 }
+
+// maxRecent limits the documents of a repository that one request searches, so that its cost does not grow with the
+// number of builds. A pull begins with its root, which makes its documents the most recent.
+const maxRecent = 64
 
 // emptyIndexSize is the memory that an empty repoIndex uses, in entries.
 const emptyIndexSize = 8
@@ -80,25 +84,60 @@ func (r *repoIndex) validOutline(p images.Part) *images.Outline {
 	return o
 }
 
-// setPulled replaces the list of pulled documents. roots has the newest first.
-func (r *repoIndex) setPulled(roots []image.Descriptor) {
-	old := r.pulled
-	r.roots, r.pulled = roots, make(map[digest.Digest]*pulledDocument, len(roots))
-	for _, root := range slices.Backward(roots) {
-		doc := old[root.Digest]
-		if doc == nil {
-			doc = &pulledDocument{Part: images.PartOf(root)}
-			r.addPart(doc.Part)
-			r.unread = append(r.unread, doc)
-		}
-		r.pulled[root.Digest] = doc
-		delete(old, root.Digest)
+// fill adds the recorded documents roots, which has the newest first, until r has half of maxGrants entries. Older ones
+// are added when they are pulled.
+func (r *repoIndex) fill(roots []image.Descriptor) {
+	n := 0
+	for ; n < len(roots) && r.size < maxGrants/2; n++ {
+		r.validOutline(images.PartOf(roots[n]))
 	}
-	for _, doc := range old {
-		r.unlink(doc)
+	for _, root := range slices.Backward(roots[:n]) {
+		r.insert(images.PartOf(root)).isSaved = true
 	}
+	r.roots = slices.Clone(roots[:min(n, maxRecent)])
 	r.linkUnread()
 }
+
+// insert adds p to the pulled documents, unless it is one. linkUnread then indexes it.
+func (r *repoIndex) insert(p images.Part) *pulledDocument {
+	doc := r.pulled[p.Digest]
+	if doc == nil {
+		doc = &pulledDocument{Part: p}
+		r.pulled[p.Digest], r.unread = doc, append(r.unread, doc)
+		r.addPart(p)
+	}
+	return doc
+}
+
+// listed returns what doc lists directly, if it has been read.
+func (r *repoIndex) listed(doc *pulledDocument) []images.Part {
+	if o := r.parsed[doc.Part].outline; o != nil {
+		return slices.Concat(o.Documents, o.Blobs)
+	}
+	return nil
+}
+
+// promote makes doc the most recent document, after the pulled manifests that it lists, which a client may skip.
+func (r *repoIndex) promote(doc *pulledDocument) {
+	for _, p := range append(r.listed(doc), doc.Part) {
+		if pulled := r.pulled[p.Digest]; pulled != nil {
+			r.moveToFront(pulled)
+		}
+	}
+}
+
+func (r *repoIndex) moveToFront(doc *pulledDocument) {
+	r.roots = slices.Insert(slices.DeleteFunc(r.roots, doc.is), 0, doc.Descriptor())
+	r.roots = r.roots[:min(len(r.roots), maxRecent)]
+	for _, p := range r.listed(doc) {
+		in := r.parents[p.Digest]
+		if i := slices.Index(in, doc); i >= 0 {
+			r.parents[p.Digest] = append(slices.Delete(in, i, i+1), doc)
+		}
+	}
+}
+
+func (doc *pulledDocument) is(d image.Descriptor) bool { return d.Digest == doc.Digest }
 
 // linkUnread indexes the pulled documents that have become readable.
 func (r *repoIndex) linkUnread() {
@@ -115,17 +154,35 @@ func (r *repoIndex) linkUnread() {
 		r.addParts(doc.Part)
 		return true
 	})
+	for len(r.unread) > maxRecent {
+		r.remove(r.unread[0])
+	}
 }
 
-// unlink removes doc from the parents of its blobs.
-func (r *repoIndex) unlink(doc *pulledDocument) {
+// remove removes doc, and returns the parts that went with it because no other pulled document lists them.
+func (r *repoIndex) remove(doc *pulledDocument) (gone []images.Part) {
 	isDoc := func(other *pulledDocument) bool { return other == doc }
-	r.unread = slices.DeleteFunc(r.unread, isDoc)
-	if o := r.parsed[doc.Part].outline; o != nil {
-		for _, p := range slices.Concat(o.Documents, o.Blobs) {
-			r.parents[p.Digest] = slices.DeleteFunc(r.parents[p.Digest], isDoc)
+	delete(r.pulled, doc.Digest)
+	r.roots, r.unread = slices.DeleteFunc(r.roots, doc.is), slices.DeleteFunc(r.unread, isDoc)
+	for next := append(r.listed(doc), doc.Part); len(next) > 0; next = next[1:] {
+		p := next[0]
+		if r.parents[p.Digest] = slices.DeleteFunc(r.parents[p.Digest], isDoc); len(r.parents[p.Digest]) > 0 {
+			continue
+		}
+		delete(r.parents, p.Digest)
+		if _, ok := r.parts[p.Digest]; !ok || r.pulled[p.Digest] != nil {
+			continue
+		}
+		delete(r.parts, p.Digest)
+		r.size--
+		gone = append(gone, p)
+		if o := r.parsed[p].outline; o != nil {
+			delete(r.parsed, p)
+			r.size -= 1 + len(o.Documents) + len(o.Blobs)
+			next = append(append(next, o.Documents...), o.Blobs...)
 		}
 	}
+	return gone
 }
 
 // addParts adds root and everything that the stored documents below it list. It reads at most [image.MaxDocuments]

@@ -29,13 +29,17 @@ func containsDigest(all []image.Descriptor, d digest.Digest) bool {
 	return slices.ContainsFunc(all, func(one image.Descriptor) bool { return one.Digest == d })
 }
 
-// pulledWith returns the documents of one kind that were pulled from repository name and list d, newest first.
+// pulledWith returns the documents of one kind that were pulled from repository name and list d: the maxRecent
+// that were pulled last, newest first.
 func (g *Grants) pulledWith(name string, d digest.Digest, isKind func(mediaType string) bool) (all []image.Descriptor) {
 	r := g.lock(name)
 	defer g.unlock(name, r)
 	for _, parent := range slices.Backward(r.parents[d]) {
 		if isKind(parent.MediaType) {
 			all = append(all, parent.Descriptor())
+		}
+		if len(all) == maxRecent {
+			break
 		}
 	}
 	return all

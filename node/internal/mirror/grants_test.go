@@ -15,6 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/kv"
 )
 
 const grantsRepo = "registry.example/org/app"
@@ -99,7 +100,7 @@ func TestGrantsReadEachDocumentOnce(t *testing.T) {
 	f := newGrantsFixture(t)
 	chain, reads := f.chain(image.MaxDepth), 0
 	f.must(f.pull(chain...))
-	f.Invalidate()
+	f.unload()
 	f.names[grantsRepo] = newRepoIndex(func(d image.Descriptor) ([]byte, error) {
 		reads++
 		f.Granted("other.example/app", d.Digest) // other repositories do not wait
@@ -156,10 +157,10 @@ func TestGrantsListOnlyPulledParents(t *testing.T) {
 	if f.IndexesWith(grantsRepo, chain[2].Digest) != nil || f.isDirect(grantsRepo, chain[2].Digest) {
 		t.Error("an index that was only listed counts as pulled")
 	}
-	for range maxImagesPerName + 2 {
+	for range maxRecent + 2 {
 		f.must(f.pull(f.manifest(f.blob(1))))
 	}
-	f.wantManifests(f.blob(1), maxImagesPerName)
+	f.wantManifests(f.blob(1), maxRecent)
 }
 
 func TestGrantsFindRepairedDocument(t *testing.T) {
@@ -167,13 +168,13 @@ func TestGrantsFindRepairedDocument(t *testing.T) {
 	m := f.manifest(f.blob(1))
 	path := f.deps.Blobs.Path(m.Digest)
 	f.must(errors.Join(f.pull(m), os.Chmod(path, 0o600), os.WriteFile(path, make([]byte, m.Size), 0o600)))
-	f.Invalidate()
+	f.unload()
 	f.wantManifests(f.blob(1), 0)
 	f.must(f.store(m))
 	f.wantManifests(f.blob(1), 1)
 }
 
-func TestGrantsSurviveConcurrentInvalidate(t *testing.T) {
+func TestGrantsSurviveConcurrentUnload(t *testing.T) {
 	f := newGrantsFixture(t)
 	all := map[int64]image.Descriptor{}
 	for n := range int64(32) {
@@ -186,7 +187,7 @@ func TestGrantsSurviveConcurrentInvalidate(t *testing.T) {
 				t.Error(err)
 			}
 			f.wantManifests(f.blob(n), 1)
-			f.Invalidate()
+			f.unload()
 		})
 	}
 	wg.Wait()
@@ -218,4 +219,54 @@ func TestGrantsBlockImageWithManyPaths(t *testing.T) {
 	}
 	f.must(f.pull(f.index(all[1])))
 	f.must(f.checkBlocked(grantsRepo, parts[0]))
+}
+
+// unload empties the index, as a restart does.
+func (f grantsFixture) unload() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for name := range f.names {
+		f.drop(name)
+	}
+}
+
+func TestGrantsKeepOldBuilds(t *testing.T) {
+	f := newGrantsFixture(t)
+	base, own := f.blob(1), f.blob(2)
+	old := f.manifest(own, base)
+	index := f.index(old)
+	f.must(f.pull(index, old))
+	for range maxRecent + 1 {
+		f.must(f.pull(f.manifest(base)))
+	}
+	f.unload()
+	f.wantManifests(own, 1)
+	f.must(f.pull(index))
+	if in := f.ManifestsWith(grantsRepo, base.Digest); len(in) != maxRecent || in[0].Digest != old.Digest {
+		t.Errorf("the image being pulled is not the first of %d manifests", len(in))
+	}
+	if all := f.imagesOf(grantsRepo); len(all) != maxRecent || all[0].Digest != index.Digest {
+		t.Errorf("the image being pulled is not the first of %d images", len(all))
+	}
+}
+
+func TestGrantsForget(t *testing.T) {
+	f := newGrantsFixture(t)
+	base, own := f.blob(1), f.blob(2)
+	f.must(f.pull(f.manifest(base)))
+	size, m := f.size, f.manifest(own, base)
+	all := []image.Descriptor{f.index(m), m}
+	f.must(f.pull(all...))
+	for _, d := range all {
+		key := ImageKey + grantsRepo + "@" + d.Digest.String()
+		f.must(f.deps.Store.Upstream().Update(func(tx kv.Txn) error { return tx.Delete(key) }))
+		f.Forget(grantsRepo, d.Digest)
+	}
+	f.wantManifests(base, 1)
+	if _, ok := f.Granted(grantsRepo, own.Digest); !ok || f.size != size {
+		t.Errorf("a running pull can go on: %v; %d entries, want %d", ok, f.size, size)
+	}
+	f.must(f.pull(m))
+	f.unload()
+	f.wantManifests(own, 1)
 }

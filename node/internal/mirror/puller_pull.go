@@ -27,6 +27,7 @@ func (p *Puller) PullUpstream(
 	endPhase := p.deps.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
 	got, err := p.pullUpstream(ctx, who, req)
 	if err == nil {
+		defer p.deps.Blobs.NewLease().AddImage(got.Root.Digest).Release() // until the pull holds its own
 		err = p.checkResolved(ctx, who, req, ref, got)
 	}
 	endPhase()

@@ -6,13 +6,7 @@ import "github.com/dockchains/dockchain/node/upstream"
 //
 //	image/quay.io/org/app@sha256:…           -> {"root":DESCRIPTOR,"checked":TIME}: pulled under this name
 //	pull/00000000000000000042                -> PullRecord
-const (
-	ImageKey = "image/"
-
-	// maxImagesPerName limits the pulled images that are recorded for each repository. The oldest records are deleted
-	// first.
-	maxImagesPerName = 64
-)
+const ImageKey = "image/"
 
 // CachedTag returns the last known result of resolving ref's tag.
 func (p *Puller) CachedTag(ref upstream.Ref) (TagRecord, bool) {

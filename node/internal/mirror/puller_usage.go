@@ -1,19 +1,13 @@
 package mirror
 
 import (
-	"cmp"
 	"errors"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/kv"
 )
-
-// renewAfter is the minimum time between updates of a cached image's last-use time when nearby nodes download it.
-const renewAfter = time.Hour
 
 // A pulledImage is the record of an image that was pulled under a name.
 type pulledImage struct {
@@ -54,30 +48,6 @@ func (p *Puller) listedBy(d image.Descriptor) []image.Descriptor {
 		return doc.Manifests
 	}
 	return append(doc.Layers, *doc.Config)
-}
-
-// TouchServed marks images as used if nearby nodes downloaded any of their blobs. Otherwise this node could evict an
-// image that it does not use itself, although those nodes have no other nearby source.
-func (p *Puller) TouchServed() {
-	served := p.deps.Site.drainServed()
-	if len(served) == 0 {
-		return
-	}
-	all, err := p.pulledImages()
-	wasServed := func(d image.Descriptor) bool { return served[d.Digest] }
-	for _, a := range all {
-		if !wasServed(a.Root) && !slices.ContainsFunc(p.listedBy(a.Root), wasServed) {
-			continue
-		}
-		p.deps.Seeder.Touch(a.Root.Digest)
-		if now := p.deps.Clock.Now(); now.Sub(a.Checked) > renewAfter { // a repository's oldest records go first
-			a.Checked = now.UTC()
-			err = cmp.Or(err, p.rewrite(a))
-		}
-	}
-	if err != nil {
-		p.log.Warn("cannot save that neighbours use an image; it may be forgotten", "err", err)
-	}
 }
 
 // rewrite saves the given records, except those that were deleted meanwhile.

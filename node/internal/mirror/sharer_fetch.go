@@ -221,7 +221,7 @@ func (s *Sharer) FetchUpstream(
 ) (got images.Fetched, err error) {
 	report = transfers.Reporter(report)
 	start := time.Now()
-	defer s.deps.Blobs.Lease()()
+	defer s.deps.Blobs.NewLease().AddImage(d).Release()
 	at := ref
 	at.Tag, at.Digest = "", d
 	peek := transfers.PullRequest{Target: at.String(), Client: transfers.SelfClient, Peek: true}
@@ -272,6 +272,7 @@ func (s *Sharer) FetchUpstream(
 	if err != nil {
 		return got, fmt.Errorf("fetching %s: %w", ref, errdefs.SpaceError(err))
 	}
+	s.deps.Seeder.Touch(d) // the download may have taken long
 	if rest := got.Size - got.BytesFromDisk; rest > 0 {
 		got.Sources = map[string]int64{ref.Host: rest}
 	}

@@ -36,6 +36,7 @@ func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, re
 	if err != nil {
 		return out, fmt.Errorf("deriving torrents: %w", err)
 	}
+	defer s.deps.Blobs.NewLease().Add(digest.FromBytes(d.MapBytes)).Release()
 	mapDigest, err := s.deps.Seeder.PutBytes(ctx, d.MapBytes)
 	if err == nil {
 		err = errdefs.SpaceError(s.deps.Seeder.RecordTorrent(d))

@@ -83,12 +83,12 @@ func (s *Sharer) Share(ctx context.Context, req ShareRequest, report func(transf
 // share downloads image ref from its registry, records the tag's digest in the author's log, and seeds the image. The
 // caller holds the lock for ref's name.
 func (s *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequest, report func(transfers.Progress)) (Shared, error) {
-	defer s.deps.Blobs.Lease()() // protects downloaded blobs from eviction until they are seeded
 	report(transfers.Progress{Step: "find", Item: ref.String()})
 	root, err := s.queryTag(ctx, ref)
 	if err != nil {
 		return Shared{}, fmt.Errorf("asking for %s: %w", ref, err)
 	}
+	defer s.deps.Blobs.NewLease().AddImage(root.Digest).Release() // until the image is seeded
 	if err := s.deps.Grants.checkBlocked(ref.Name(), root.Digest); err != nil {
 		return Shared{}, err
 	}

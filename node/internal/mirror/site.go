@@ -75,7 +75,6 @@ type Site struct {
 	surveying transfers.KeyedMutex // by key
 
 	mu      sync.Mutex
-	served  map[digest.Digest]bool // the blobs sent since the last drainServed
 	wants   map[digest.Digest]*Want
 	uploads map[digest.Digest]map[peer.ID]int // number of open upload streams, by blob and peer
 }
@@ -91,7 +90,6 @@ func NewSite(cfg Config, deps SiteDeps, log *slog.Logger) (_ *Site, err error) {
 		log:     log,
 		gate:    access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup),
 		permits: newPermitTable(),
-		served:  map[digest.Digest]bool{},
 		health:  newPeerHealth(),
 		queues:  newTrackerQueues(),
 		surveys: cache.New[digest.Digest, cachedSurvey](maxSurveys),

@@ -132,19 +132,3 @@ func (s *Site) originAtMembers(ctx context.Context, blob image.Descriptor, t ter
 func (s *Site) hasMereNeighbours() bool {
 	return slices.ContainsFunc(s.neighbours(healthyNeighbours), func(p peer.ID) bool { return !s.IsMember(p) })
 }
-
-// recordServed records that a neighbour is downloading blob d.
-func (s *Site) recordServed(d digest.Digest) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.served[d] = true
-}
-
-// drainServed returns the blobs served to neighbours since the previous call.
-func (s *Site) drainServed() map[digest.Digest]bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	served := s.served
-	s.served = map[digest.Digest]bool{}
-	return served
-}

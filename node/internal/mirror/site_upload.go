@@ -92,7 +92,8 @@ func (s *Site) serveBlob(ctx context.Context, to peer.ID, c net.Conn, q download
 		return false, writeDownloadResponse(c, downloadResponse{Redirects: peers.PeerStrings(others)})
 	}
 	defer leave()
-	s.recordServed(q.Digest)
+	s.deps.Transfers.Reads.Record(q.Digest)
+	defer s.deps.Transfers.Reads.Record(q.Digest)
 	return src.want == nil, src.stream(ctx, c, q.From, min(cmp.Or(q.To, src.size), src.size))
 }
 

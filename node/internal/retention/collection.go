@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -130,7 +131,7 @@ func (c *collection) add(i CollectedItem) { c.res.Items = append(c.res.Items, i)
 
 func (c *collection) run(ctx context.Context, report func(transfers.Progress)) error {
 	report(transfers.Progress{Step: "look"})
-	// Keep the files that are leased now, even if the lease ends before the sweep.
+	// Keep the files that an import has leased now, even if the lease ends before the sweep.
 	began := c.gc.deps.Blobs.Cutoff(c.began)
 	before := c.gc.deps.Blobs.Cutoff(c.cutoff(c.grace))
 	sweep := Sweep{Before: before, DryRun: c.req.DryRun, Untagged: c.req.Untagged || c.gc.deps.PinState.Cfg.Untagged}
@@ -139,6 +140,7 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 		return err
 	}
 	c.dropStale(s)
+	c.dropEmpty(ctx, s, began)
 	target, overLimit := c.target()
 	if overLimit { // delete leftover files before evicting images
 		before = began
@@ -147,6 +149,7 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 		return err
 	}
 	needed := s.needed()
+	maps.Copy(needed, s.leased)
 	report(transfers.Progress{Step: "remove"})
 	file := func(kind, why string) func(d digest.Digest, size int64) {
 		return func(d digest.Digest, size int64) {

@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
@@ -35,6 +36,7 @@ type CollectorDeps struct {
 	Swarm         images.Swarm  // transfers images between peers; nil if the node is offline
 	LocalRegistry Shelf         // nil without a local registry
 	Clients       activePulls
+	Reads         *transfers.ReadLog
 	Validator     validator
 	Blocks        *authorlog.Blocks
 	Catalog       catalog
@@ -43,7 +45,7 @@ type CollectorDeps struct {
 	Inventory     *images.Inventory
 	Documents     attachmentIndex
 	Publisher     proposalLister
-	Grants        interface{ Invalidate() }
+	Grants        grantIndex
 	Puller        upstreamCache
 	Sharer        ownShares
 	Approver      *trustpolicy.Approver
@@ -70,6 +72,7 @@ type collectorSeeder interface {
 	ReadMap(digest.Digest) (image.TorrentMap, error)
 	MountedBlobs() ([]digest.Digest, error)
 	LastAccess(root digest.Digest, otherwise time.Time) time.Time
+	TouchAt(root digest.Digest, at time.Time)
 	DeleteAccessTime(root digest.Digest)
 	DeleteRecord(*images.LocalImage) error
 	Unseed(context.Context, metainfo.Infohash, *images.LocalImage)
@@ -95,6 +98,11 @@ type proposalLister interface {
 	Proposed() ([]images.ProposedRelease, error)
 }
 
+// A grantIndex indexes the records of cached images. [mirror.Grants] implements it.
+type grantIndex interface {
+	Forget(name string, root digest.Digest)
+}
+
 // ownShares tracks the images of other registries that the user shares.
 type ownShares interface {
 	IsShared(infohash string) bool
@@ -108,6 +116,8 @@ type Collector struct {
 	deps CollectorDeps
 	log  *slog.Logger
 	disk *diskState
+
+	useMu sync.Mutex // held from draining deps.Reads until the access times have them
 
 	indexes *cache.LRU[digest.Digest, []digest.Digest] // the manifests that each index lists
 }

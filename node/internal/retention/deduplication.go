@@ -94,7 +94,7 @@ func (dd *deduplicator) choose(s *liveSet, duplicates map[digest.Digest]time.Tim
 		dd.kept[d] = owned[d] || chosen[d] == nil
 	}
 	maps.DeleteFunc(chosen, func(d digest.Digest, _ []digest.Digest) bool {
-		return !isDuplicate(d) || owned[d] || waiting[d]
+		return !isDuplicate(d) || owned[d] || waiting[d] || s.leased[d]
 	})
 	return chosen
 }

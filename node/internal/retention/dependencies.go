@@ -2,6 +2,7 @@ package retention
 
 import (
 	"context"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
@@ -85,11 +86,11 @@ type upstreamCache interface {
 	IsThirdParty(name string) bool
 	CachedTag(upstream.Ref) (mirror.TagRecord, bool)
 	HasBlob(image.Descriptor) bool
-	TouchServed()
 }
 
 // activePulls reports what clients are pulling now. [transfers.PullList] implements it.
 type activePulls interface {
 	HasActiveClients() bool
 	IsPulling(root digest.Digest) bool
+	LeasedImages(timeout time.Duration) []digest.Digest
 }

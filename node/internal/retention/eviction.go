@@ -1,18 +1,16 @@
 package retention
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/opencontainers/go-digest"
-
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
@@ -20,11 +18,12 @@ import (
 )
 
 const (
-	// lowWater makes eviction free an extra 1/lowWater of the quota, so that the next fetch need not evict again.
-	lowWater = 10
-	// reclaimCooldown is the pause after a failed attempt to free disk space. During it, further attempts fail
-	// immediately.
-	reclaimCooldown = 10 * time.Second
+	// lowWater makes eviction free an extra 1/lowWater of the quota. A collection reads all images, so it should not run
+	// for each write. But space that stays empty lowers the hit ratio.
+	lowWater = 50
+	// After a failed attempt to free space, further attempts fail at once for cooldownFactor times as long as it took,
+	// and at most for maxCooldown. That bounds the CPU time of a node that can evict nothing.
+	cooldownFactor, maxCooldown = 10, 10 * time.Second
 )
 
 // evictTo evicts images in s until at most target bytes are used. Unreferenced files that have been idle since the
@@ -38,14 +37,19 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 	if err != nil {
 		return err
 	}
-	victims := p.choose(s.images, c.gc.deps.PinState.Cfg.KeepSeeders, c.gc.deps.Clock.Now(), c.evictionCutoff(), target)
+	queue := evictionQueue(s.images, c.gc.deps.PinState.Cfg.KeepSeeders, c.gc.deps.Clock.Now())
+	victims := p.choose(queue, target, func(u *storedImage) bool { return c.isInUse(s, u, before) })
 	if c.wantBytes > 0 && p.used > c.gc.deps.Blobs.Usage().Used()-c.wantBytes {
 		return nil
 	}
+	evicted := map[*storedImage]bool{}
+	stays := func(u *storedImage) bool { return !evicted[u] }
 	for _, v := range victims {
-		if !c.req.DryRun && !c.gc.evict(ctx, v, c.evictionCutoff()) {
+		// A pull may have begun since the plan was made.
+		if slices.ContainsFunc(v.parents, stays) || c.isInUse(s, v, before) || !c.req.DryRun && !c.gc.evict(ctx, v) {
 			continue
 		}
+		evicted[v] = true
 		c.res.Images++
 		c.add(CollectedItem{
 			Kind:   "image",
@@ -54,15 +58,30 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 			Bytes:  p.frees[v],
 			Why:    c.evictionReason(v),
 		})
-		s.images = slices.DeleteFunc(s.images, func(u *storedImage) bool { return u == v })
 	}
+	s.images = slices.DeleteFunc(s.images, func(u *storedImage) bool { return evicted[u] })
 	return nil
 }
 
-// evictionCutoff returns the time since which an image must have been unused to be evicted.
-func (c *collection) evictionCutoff() time.Time {
-	age := max(time.Since(c.gc.deps.Blobs.Oldest()), c.gc.deps.PinState.Cfg.Settle)
-	return c.gc.deps.Clock.SafeNow().Add(-age)
+// isInUse reports whether u was used within StorageConfig.Settle, or it or one of its manifests is leased. The blob
+// store knows of the leases and uses that came after s was built.
+func (c *collection) isInUse(s *liveSet, u *storedImage, before time.Time) bool {
+	deps := &c.gc.deps
+	isLeased := func(u *storedImage) bool { return s.leased[u.root] || !deps.Blobs.IsIdle(u.root, before) }
+	return u.idleTime(deps.Clock.Now()) <= deps.PinState.Cfg.Settle ||
+		isLeased(u) || slices.ContainsFunc(u.children, isLeased)
+}
+
+// dropEmpty deletes the records of cached images of which nothing is left. A full node adds one for each image that it
+// only passes on.
+func (c *collection) dropEmpty(ctx context.Context, s *liveSet, before time.Time) {
+	s.images = slices.DeleteFunc(s.images, func(u *storedImage) bool {
+		if c.req.DryRun || u.reason != upstreamImage || len(u.files) > 1 || c.isInUse(s, u, before) {
+			return false
+		}
+		_, err := c.gc.deps.Seeder.ReadBlob(u.root, image.MaxManifest)
+		return errdefs.IsNotFound(err) && c.gc.evict(ctx, u)
+	})
 }
 
 func (c *collection) evictionReason(u *storedImage) string {
@@ -77,125 +96,22 @@ func (c *collection) evictionReason(u *storedImage) string {
 	return strings.Join(parts, ", ")
 }
 
-// evictionPlan computes how much space the eviction of images would free.
-type evictionPlan struct {
-	sizes    map[digest.Digest]int64 // sizes of the stored files
-	refCount map[digest.Digest]int   // number of references to each file
-	used     int64                   // disk usage after the planned evictions
-	frees    map[*storedImage]int64
-}
-
-// newPlan returns an eviction plan with no images chosen yet. Its initial disk usage excludes the files that garbage
-// collection deletes anyway: those that are not in s and have been idle since the time before.
-func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error) {
-	p := &evictionPlan{
-		sizes:    map[digest.Digest]int64{},
-		refCount: map[digest.Digest]int{},
-		frees:    map[*storedImage]int64{},
-		used:     c.gc.deps.Blobs.Usage().Used(),
-	}
-	for _, set := range []map[digest.Digest]bool{s.registry, s.loose} {
-		for d := range set {
-			p.refCount[d]++
-		}
-	}
-	for _, u := range s.images {
-		for _, d := range u.files {
-			p.refCount[d]++
-		}
-	}
-	err := c.gc.deps.Blobs.Walk(func(d digest.Digest, size int64) error {
-		p.sizes[d] = size
-		if p.refCount[d] == 0 && c.gc.deps.Blobs.IsIdle(d, before) {
-			p.used -= size
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	err = c.gc.deps.Blobs.CollectPartials(before, true, func(_ digest.Digest, size int64) { p.used -= size })
-	return p, errors.Join(err, c.gc.deps.Blobs.CollectUploads(c.uploadCutoff(before), true, func(_ string, size int64) {
-		p.used -= size
-	}))
-}
-
-// choose returns the images among units to evict so that disk usage falls to target bytes, least valuable first (by
-// evictionClass, then evictionScore). It skips images that are exempt from eviction, or were used after the time
-// settled. keep is the desired number of copies on other nodes; images with fewer go last.
-func (p *evictionPlan) choose(units []*storedImage, keep int, now, settled time.Time, target int64) []*storedImage {
-	var may []*storedImage
-	for _, u := range units {
-		if !u.isProtected() && u.lastUsed.Before(settled) {
-			may = append(may, u)
-		}
-	}
-	slices.SortStableFunc(may, func(a, b *storedImage) int {
-		return cmp.Or(
-			cmp.Compare(a.evictionClass(keep), b.evictionClass(keep)),
-			cmp.Compare(b.evictionScore(now), a.evictionScore(now)),
-			cmp.Compare(a.root, b.root),
-		)
-	})
-	var out []*storedImage
-	for _, u := range may {
-		if p.used <= target {
-			break
-		}
-		freed := int64(0)
-		for _, d := range u.files {
-			if p.refCount[d]--; p.refCount[d] == 0 {
-				freed += p.sizes[d]
-			}
-		}
-		p.frees[u] = freed
-		p.used -= freed
-		out = append(out, u)
-	}
-	return out
-}
-
-// evictionClass returns u's primary sort key for eviction; lower values are evicted first. It is 0 for images that
-// fail validation or fill donated space. It is 2 for images that fewer than keep other nodes have, unless they came
-// from a registry. It is 3 for images that containerd stores almost entirely, whose eviction frees little. Otherwise
-// it is 1.
-func (u *storedImage) evictionClass(keep int) int {
-	switch {
-	case u.refused, u.reason == donatedImage:
-		return 0
-	case keep > 0 && u.reason != upstreamImage && u.holders < keep:
-		return 2
-	case u.linked > u.size-u.size/10:
-		return 3
-	}
-	return 1
-}
-
-// evictionScore returns how expendable image u is. The score grows with the time since its last use and with the
-// number of copies elsewhere. A registry from which it was pulled counts as one copy.
-func (u *storedImage) evictionScore(now time.Time) float64 {
-	holders := float64(u.holders)
-	if u.reason == upstreamImage {
-		holders++
-	}
-	return math.Max(now.Sub(u.lastUsed).Seconds(), 0) * (1 + holders)
-}
-
-// evict removes image u and reports whether it did. It keeps an image that has been pinned, or was used after the time
-// settled. After a crash, the next garbage collection finishes the removal.
-func (gc *Collector) evict(ctx context.Context, u *storedImage, settled time.Time) bool {
-	if gc.deps.PinState.IsPinned(u.root) {
+// evict removes image u and reports whether it did. It keeps an image that has been pinned, used or pulled since u was
+// listed. After a crash, the next garbage collection finishes the removal.
+func (gc *Collector) evict(ctx context.Context, u *storedImage) bool {
+	if gc.deps.PinState.IsPinned(u.root) || gc.deps.Seeder.LastAccess(u.root, u.lastUsed).After(u.lastUsed) ||
+		slices.Contains(gc.deps.Clients.LeasedImages(0), u.root) {
 		return false
 	}
 	var err error
 	if u.infohash == "" {
-		err = gc.evictUpstream(u, settled)
+		err = gc.evictUpstream(u)
 	} else {
-		err = gc.evictLocal(ctx, u, settled)
+		err = gc.evictLocal(ctx, u)
 	}
 	if err != nil {
 		if !errors.Is(err, errInUse) {
-			gc.log.Warn("cannot remove an image to make room", "digest", u.root, "err", err)
+			gc.log.Warn("cannot remove an image to free space", "digest", u.root, "err", err)
 		}
 		return false
 	}
@@ -205,12 +121,12 @@ func (gc *Collector) evict(ctx context.Context, u *storedImage, settled time.Tim
 
 var errInUse = errors.New("somebody uses it")
 
-func (gc *Collector) evictLocal(ctx context.Context, u *storedImage, settled time.Time) error {
+func (gc *Collector) evictLocal(ctx context.Context, u *storedImage) error {
 	ih, err := metainfo.ParseInfohash(u.infohash)
 	if err != nil {
 		return err
 	}
-	hold, ok := gc.deps.Inventory.RemoveIdle(ih, settled)
+	hold, ok := gc.deps.Inventory.RemoveIdle(ih, u.lastUsed.Add(time.Nanosecond))
 	if !ok {
 		return errInUse
 	}
@@ -226,12 +142,8 @@ func (gc *Collector) evictLocal(ctx context.Context, u *storedImage, settled tim
 	return nil
 }
 
-// evictUpstream deletes the database records of u, an image pulled from another registry, and of its tags. It returns
-// errInUse if u has been used since the time settled.
-func (gc *Collector) evictUpstream(u *storedImage, settled time.Time) error {
-	if !gc.deps.Seeder.LastAccess(u.root, time.Time{}).Before(settled) {
-		return errInUse
-	}
+// evictUpstream deletes the database records of u, an image pulled from another registry, and of its tags.
+func (gc *Collector) evictUpstream(u *storedImage) error {
 	err := kv.MakeRoom(gc.deps.Upstream, func(tx kv.Txn) error {
 		var keys []string
 		for _, name := range u.names {
@@ -248,8 +160,8 @@ func (gc *Collector) evictUpstream(u *storedImage, settled time.Time) error {
 		}
 		return nil
 	})
-	if err == nil {
-		gc.deps.Grants.Invalidate()
+	for _, name := range u.names {
+		gc.deps.Grants.Forget(name, u.root)
 	}
 	return err
 }
@@ -259,7 +171,7 @@ func (gc *Collector) evictUpstream(u *storedImage, settled time.Time) error {
 func (gc *Collector) reclaim(ctx context.Context, need int64) {
 	st := gc.disk
 	st.mu.Lock()
-	failedRecently := time.Since(st.reclaimFailedAt) < reclaimCooldown && need >= st.reclaimFailedBytes
+	failedRecently := time.Now().Before(st.reclaimAfter) && need >= st.reclaimFailedBytes
 	st.mu.Unlock()
 	if failedRecently {
 		st.refused.Add(1)
@@ -267,12 +179,13 @@ func (gc *Collector) reclaim(ctx context.Context, need int64) {
 	}
 	c := &collection{gc: gc, grace: gc.deps.PinState.Cfg.Grace, wantBytes: need}
 	if err := c.runExclusive(ctx, func(transfers.Progress) {}); err != nil {
-		gc.log.Warn("cannot make room", "err", err)
+		gc.log.Warn("cannot free space", "err", err)
 	}
 	if c.res.Freed < need {
 		st.refused.Add(1)
+		cooldown := min(cooldownFactor*time.Duration(c.res.Seconds*float64(time.Second)), maxCooldown)
 		st.mu.Lock()
-		st.reclaimFailedAt, st.reclaimFailedBytes = time.Now(), need
+		st.reclaimAfter, st.reclaimFailedBytes = time.Now().Add(cooldown), need
 		st.mu.Unlock()
 	}
 }

@@ -26,6 +26,8 @@ func TestEvictionSparesProtectedImages(t *testing.T) {
 		"shared":           {"alice/app:1", shared, true},
 		"pushed":           {"alice/app:1", pushed, true},
 		"used by podman":   {"alice/app:1", mounted, true},
+		"being pulled":     {upstreamTag, pulling, true},
+		"leased":           {upstreamTag, leased, true},
 		"own":              {"me/app:1", plain, true},
 		"own, unwitnessed": {"me/app:1", unwitnessed, true},
 		"own, revoked":     {"me/app:1", revoked, false},
@@ -47,8 +49,8 @@ func TestEvictionSparesProtectedImages(t *testing.T) {
 	}
 }
 
-// storage.md, "What is deleted, and what stays": rejected images go first, then those unused longest and held by the
-// most nodes. Images with fewer holders than --keep-seeders go last. share.md: donated space is freed first.
+// storage.md, "What is deleted, and what stays": rejected images go first, then the least recently used.
+// Images with fewer holders than --keep-seeders go last. share.md: donated space is freed first.
 func TestEvictionOrder(t *testing.T) {
 	t.Parallel()
 	type state struct {
@@ -65,8 +67,9 @@ func TestEvictionOrder(t *testing.T) {
 		"donated first":          {3, state{h, 0, donated}, state{100 * h, 9, plain}},
 		"longest unused":         {0, state{2 * h, 1, plain}, state{h, 1, plain}},
 		"most holders":           {0, state{h, 2, plain}, state{h, 1, plain}},
-		"holders outweigh age":   {0, state{h, 9, plain}, state{2 * h, 1, plain}},
-		"age outweighs holders":  {0, state{100 * h, 1, plain}, state{h, 3, plain}},
+		"age outweighs holders":  {0, state{2 * h, 1, plain}, state{h, 9, plain}},
+		"used in the future":     {0, state{-1000 * h, 1, plain}, state{h, 1, plain}},
+		"not while leased":       {0, state{h, 1, plain}, state{2 * h, 1, leased}},
 		"too few holders last":   {3, state{h, 3, plain}, state{100 * h, 1, plain}},
 		"not within --gc-settle": {0, state{61 * time.Second, 0, plain}, state{59 * time.Second, 9, revoked}},
 	} {

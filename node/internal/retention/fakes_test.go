@@ -214,6 +214,7 @@ func (fakeSeeder) LookupName(string) string              { return "" }
 func (fakeSeeder) NamesOf(string) ([]string, error)      { return nil, nil }
 func (fakeSeeder) RemoveNames(...string) error           { return nil }
 func (fakeSeeder) PruneNames() error                     { return nil }
+func (fakeSeeder) TouchAt(digest.Digest, time.Time)      {}
 func (fakeSeeder) DeleteAccessTime(digest.Digest)        {}
 func (fakeSeeder) DeleteRecord(*images.LocalImage) error { return nil }
 func (s fakeSeeder) IsRemoved(infohash string) bool      { return s.n.find(infohash).removed }
@@ -266,8 +267,7 @@ type fakeMirror struct {
 }
 
 func (fakeMirror) IsThirdParty(name string) bool   { return strings.HasPrefix(name, registryHost+"/") }
-func (fakeMirror) TouchServed()                    {}
-func (fakeMirror) Invalidate()                     {}
+func (fakeMirror) Forget(string, digest.Digest)    {}
 func (m fakeMirror) IsShared(infohash string) bool { return m.n.find(infohash).shared }
 
 func (fakeMirror) Cached(upstream.Ref) (mirror.TagRecord, bool) { return mirror.TagRecord{}, false }
@@ -297,6 +297,15 @@ type fakeRegistry struct{ n *testNode }
 func (r fakeRegistry) IsPulling(root digest.Digest) bool { return r.n.find(root.String()).pulling }
 func (r fakeRegistry) HasActiveClients() bool            { return r.n.busy.Load() }
 func (r fakeRegistry) IsBusy(int) bool                   { return r.n.busy.Load() }
+
+func (r fakeRegistry) LeasedImages(time.Duration) (roots []digest.Digest) {
+	for _, img := range r.n.images {
+		if img.pulling {
+			roots = append(roots, img.Digest)
+		}
+	}
+	return roots
+}
 
 func (r fakeRegistry) Needs(_ context.Context, _ Sweep, need func(digest.Digest), _ func(CollectedItem)) error {
 	for _, img := range r.n.images {

@@ -11,9 +11,11 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -44,6 +46,8 @@ type storedImage struct {
 	part     *images.PlatformSubset // the platforms stored on this node; nil if all are
 	linked   int64                  // the part of size that only containerd stores
 	holderInfo
+
+	parents, children []*storedImage // the cached indexes above an upstream image, and the manifests below it
 }
 
 // holderInfo is the number of other nodes that have an image, and whether they were counted.
@@ -62,16 +66,17 @@ type liveSet struct {
 	registry map[digest.Digest]bool // files that the local registry uses
 	loose    map[digest.Digest]bool // files needed by pins, releases awaiting signatures, or podman's mounts
 	mounted  []digest.Digest        // the files in loose that podman has mounted
+	leased   map[digest.Digest]bool // the files of leased images
 	images   []*storedImage
 	stale    []store.Held // records of incomplete images
 	brief    bool         // build the set without looking up image names or validating releases
 }
 
 func newLiveSet() *liveSet {
-	return &liveSet{registry: map[digest.Digest]bool{}, loose: map[digest.Digest]bool{}}
+	return &liveSet{registry: map[digest.Digest]bool{}, loose: map[digest.Digest]bool{}, leased: map[digest.Digest]bool{}}
 }
 
-// needed returns all files in s.
+// needed returns the files in s, except those that are only leased.
 func (s *liveSet) needed() map[digest.Digest]bool {
 	all := map[digest.Digest]bool{}
 	for _, set := range []map[digest.Digest]bool{s.registry, s.loose} {
@@ -101,17 +106,19 @@ func (s *liveSet) protected() func(root digest.Digest) bool {
 // keeps files added during the scan from being deleted. sweep holds the options for cleaning up the local registry,
 // and gone is called for each item removed from it.
 func (gc *Collector) buildLiveSet(ctx context.Context, sweep Sweep, gone func(CollectedItem)) (*liveSet, error) {
-	gc.deps.Puller.TouchServed()
 	s := newLiveSet()
+	if err := gc.markLeased(s, gc.deps.Clients.LeasedImages(transfers.LeaseTimeout)); err != nil {
+		return nil, err
+	}
 	return s, gc.markLive(ctx, s, sweep, gone)
 }
 
 func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone func(CollectedItem)) error {
-	if err := gc.markLocalImages(ctx, s); err != nil {
-		return fmt.Errorf("reading the local images: %w", err)
+	if err := gc.markLeased(s, gc.deps.Blobs.LeasedImages()); err != nil {
+		return err
 	}
-	if err := gc.markUpstreamImages(s); err != nil {
-		return fmt.Errorf("reading the images of other registries: %w", err)
+	if err := gc.markImages(ctx, s); err != nil {
+		return err
 	}
 	if err := gc.markLoose(s); err != nil {
 		return fmt.Errorf("reading pins: %w", err)
@@ -126,6 +133,32 @@ func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone
 			return err
 		}
 	}
+	return nil
+}
+
+// markLeased adds the files of the images roots to s.leased.
+func (gc *Collector) markLeased(s *liveSet, roots []digest.Digest) error {
+	slices.Sort(roots)
+	for _, root := range slices.Compact(roots) {
+		if image.CheckDigest(root) != nil {
+			continue // the operation is about to fail
+		}
+		if err := gc.deps.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { s.leased[d] = true }); err != nil {
+			return fmt.Errorf("reading a leased image: %w", err)
+		}
+	}
+	return nil
+}
+
+// markImages adds all stored images to s, with the times of their last use.
+func (gc *Collector) markImages(ctx context.Context, s *liveSet) error {
+	if err := gc.markLocalImages(ctx, s); err != nil {
+		return fmt.Errorf("reading the local images: %w", err)
+	}
+	if err := gc.markUpstreamImages(s); err != nil {
+		return fmt.Errorf("reading the images of other registries: %w", err)
+	}
+	gc.updateLastUse(s.images)
 	return nil
 }
 
@@ -275,7 +308,7 @@ func (gc *Collector) markUpstreamImages(s *liveSet) error {
 					root:     a.Root.Digest,
 					name:     name + "@" + a.Root.Digest.String(),
 					reason:   upstreamImage,
-					lastUsed: gc.deps.Seeder.LastAccess(a.Root.Digest, a.Checked),
+					lastUsed: a.Checked,
 				}
 				byRoot[a.Root.Digest] = u
 			}
@@ -304,6 +337,7 @@ func (gc *Collector) markUpstreamImages(s *liveSet) error {
 		}
 		s.images = append(s.images, u)
 	}
+	linkIndexes(byRoot)
 	return nil
 }
 

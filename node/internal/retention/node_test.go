@@ -27,6 +27,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -117,7 +118,7 @@ func (n *testNode) restart(cfg StorageConfig) {
 	n.gc = NewCollector(CollectorDeps{
 		Me: me, Store: db, Documents: db, Publisher: db, Upstream: &n.upstream, Blobs: n.blobs, Layers: layers,
 		LocalRegistry: registry, Clients: registry, Validator: policy, Catalog: cat, Shares: cat, Seeder: seeder,
-		Inventory: n.inventory, Grants: mir, Puller: mir, Sharer: mir,
+		Inventory: n.inventory, Grants: mir, Puller: mir, Sharer: mir, Reads: transfers.NewReadLog(time.Now),
 		PinState: state, Fetches: n.fetches, Pinner: n.pinner, Donor: n.donor,
 	}, log)
 }
@@ -198,7 +199,7 @@ func (n *testNode) add(name string) *fakeImage {
 
 // store writes the blobs and records that a fetch or a pull of img leaves.
 func (n *testNode) store(ctx context.Context, img *fakeImage) error {
-	defer n.blobs.Lease()()
+	defer n.blobs.NewLease().Add(img.blobs()...).Release()
 	m := image.TorrentMap{Size: img.Size}
 	for _, b := range [][]byte{img.layer, []byte(emptyConfig), img.manifest} {
 		if err := n.putBlob(ctx, b); err != nil {
@@ -275,6 +276,8 @@ func donated(n *testNode, img *fakeImage) {
 func shared(_ *testNode, img *fakeImage)      { img.shared = true }
 func pushed(_ *testNode, img *fakeImage)      { img.pushed = true }
 func mounted(_ *testNode, img *fakeImage)     { img.mounted = true }
+func pulling(_ *testNode, img *fakeImage)     { img.pulling = true }
+func leased(n *testNode, img *fakeImage)      { n.blobs.NewLease().AddImage(img.Digest) }
 func removed(_ *testNode, img *fakeImage)     { img.removed = true }
 func untrusted(_ *testNode, img *fakeImage)   { img.untrusted = true }
 func revoked(_ *testNode, img *fakeImage)     { img.rejection = rejectedBy(ledger.RuleUnrevoked) }

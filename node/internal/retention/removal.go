@@ -88,7 +88,7 @@ func (r *removal) run(ctx context.Context) (out Removed, err error) {
 		out.Notes = append(out.Notes,
 			"Its layers stay, because images of podman use them. They are collected after podman rmi.")
 	}
-	freed, later, err := r.free(before, had.needed(), has.needed())
+	freed, later, err := r.free(before, had.needed(), has.needed(), has.leased)
 	if out.Freed = freed; later > 0 {
 		out.Notes = append(out.Notes, "A transfer may still need some of its files. They are removed automatically.")
 	}
@@ -177,21 +177,23 @@ func (r *removal) untag(context.Context) error {
 	if err != nil {
 		return fmt.Errorf("forgetting an image of another registry: %w", err)
 	}
-	r.gc.deps.Grants.Invalidate()
+	for _, p := range slices.Concat(r.pulled, r.children) {
+		r.gc.deps.Grants.Forget(p.name, p.root)
+	}
 	return nil
 }
 
-// free deletes the files that were in use before the removal (had) but no longer are (has). Files accessed after the
-// time before are left for a later garbage collection. freed is the number of bytes deleted, and later the number of
-// bytes left for that collection.
-func (r *removal) free(before time.Time, had, has map[digest.Digest]bool) (freed, later int64, err error) {
+// free deletes the files that were in use before the removal (had) but no longer are (has). Files that are leased,
+// or were accessed after the time before, are left for a later garbage collection. freed is the number of bytes
+// deleted, and later the number of bytes left for that collection.
+func (r *removal) free(before time.Time, had, has, leased map[digest.Digest]bool) (freed, later int64, err error) {
 	err = r.gc.deps.Blobs.Collect(before, false, func(d digest.Digest) bool {
 		if !had[d] || has[d] {
 			return true
 		}
 		size, _ := r.gc.deps.Blobs.Stat(d) // 0 if the blob is gone
 		later += size
-		return false
+		return leased[d]
 	}, func(_ digest.Digest, size int64) {
 		freed += size
 		later -= size

@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/store"
@@ -42,12 +44,28 @@ func (gc *Collector) newRemoval(ctx context.Context, c selection) (*removal, err
 		return nil, err
 	}
 	for _, root := range r.removedRoots() {
-		if gc.deps.Clients.IsPulling(root) {
+		if gc.deps.Clients.IsPulling(root) || !gc.awaitPulls(ctx, root) {
 			return nil, fmt.Errorf("%w: a client is pulling it", errdefs.ErrInUse)
 		}
 	}
 	r.findPins()
 	return r, nil
+}
+
+// removalGap is the silence after which a removal takes a pull for finished. It is shorter than for eviction, because
+// users remove images right after pulls that skipped layers.
+const removalGap = time.Second
+
+// awaitPulls waits briefly for clients to finish pulling the image root, and reports whether they did.
+func (gc *Collector) awaitPulls(ctx context.Context, root digest.Digest) bool {
+	ctx, cancel := context.WithTimeout(ctx, 2*removalGap)
+	defer cancel()
+	for slices.Contains(gc.deps.Clients.LeasedImages(removalGap), root) {
+		if !retry.Sleep(ctx, removalGap/20) {
+			return false
+		}
+	}
+	return true
 }
 
 // inspect adds the seeded image rec to the removal plan. It decides whether to delete the image or only one of its

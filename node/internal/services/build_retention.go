@@ -11,17 +11,6 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 	if err != nil {
 		return err
 	}
-	s.Fetches, err = retention.NewFetches(retention.FetchesDeps{
-		Records: deps.Store.Storage(),
-		Clock:   deps.Clock,
-		Net:     deps.Net,
-		Pause:   deps.Pause,
-		Catalog: s.Catalog,
-		Pulls:   s.Pulls,
-	}, s.Log)
-	if err != nil {
-		return err
-	}
 	s.Loads, err = retention.NewLoads(retention.LoadsDeps{
 		Records:        deps.Store.Storage(),
 		Blobs:          deps.Blobs,
@@ -87,6 +76,18 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 	if err != nil {
 		return err
 	}
+	userPulls := retention.NewUserPulls(s.Pulls, s.Donor)
+	s.Fetches, err = retention.NewFetches(retention.FetchesDeps{
+		Records: deps.Store.Storage(),
+		Clock:   deps.Clock,
+		Net:     deps.Net,
+		Pause:   deps.Pause,
+		Catalog: s.Catalog,
+		Pulls:   userPulls,
+	}, s.Log)
+	if err != nil {
+		return err
+	}
 	s.Collector = retention.NewCollector(retention.CollectorDeps{
 		Me:            deps.Me.ID,
 		Store:         deps.Store,
@@ -96,6 +97,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Clock:         deps.Clock,
 		Net:           deps.Net,
 		Swarm:         deps.Swarm,
+		Reads:         s.Transfers.Reads,
 		LocalRegistry: deps.LocalRegistry,
 		Clients:       s.Transfers.PullList,
 		Validator:     s.Validator,
@@ -118,7 +120,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 	s.Preheater = retention.NewPreheater(retention.PreheaterDeps{
 		Net:   deps.Net,
 		Site:  s.Site,
-		Pulls: s.Pulls,
+		Pulls: userPulls,
 	}, s.Log)
 	return nil
 }

@@ -93,6 +93,8 @@ func (s *Services) flush() {
 		s.Log.Warn("cannot save the reputation of peers", "err", err)
 	}
 	s.Quotas.FlushUsage()
-	s.Puller.TouchServed()
+	if err := s.Collector.CreditReads(context.Background()); err != nil {
+		s.Log.Warn("cannot work out which images were used", "err", err)
+	}
 	s.Seeder.FlushAccessTimes()
 }

@@ -63,6 +63,9 @@ func (c *Client) Finish(whole bool, err error) {
 // no client or the client has no pull, it returns the repository's newest pull.
 func (p *PullList) BeginRead(ctx context.Context, repo string, d digest.Digest) *TrackedPull {
 	c, _ := ctx.Value(clientKey{}).(*Client)
+	if c == nil || c.Reads {
+		p.reads.Record(d)
+	}
 	if c == nil {
 		return p.latest(repo)
 	}
@@ -76,6 +79,7 @@ func (p *PullList) BeginRead(ctx context.Context, repo string, d digest.Digest) 
 	if c.Reads && c.onFinish == nil && !o.restored {
 		p.Update(o, func(o *TrackedPull) { o.beginRead(d) })
 		c.onFinish = func(whole bool, err error) {
+			p.reads.Record(d)
 			p.Update(o, func(o *TrackedPull) { o.endRead(c, d, whole, err, p.now()) })
 		}
 	}

@@ -19,7 +19,7 @@ const (
 	maxListings = 512
 )
 
-// A listing is what a manifest or index lists. It serves only statistics, so checksums stand in for the digests.
+// A listing is what a manifest or index lists. It decides no access, so checksums stand in for the digests.
 type listing struct {
 	parts     []uint32        // sorted
 	manifests []digest.Digest // at most maxScannedDocuments

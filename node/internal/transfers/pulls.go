@@ -84,6 +84,8 @@ type PullList struct {
 	now func() time.Time
 	// imageHasBlob reports whether the local manifests of image root refer to the blob part. It may be nil.
 	imageHasBlob func(root, part digest.Digest) bool
+	listingOf    func(digest.Digest) (listing, bool) // may be nil
+	reads        *ReadLog
 
 	mu           sync.Mutex
 	list         []*TrackedPull
@@ -100,6 +102,7 @@ func newPullList(now func() time.Time, savings *Savings) *PullList {
 	return &PullList{
 		now:          now,
 		savings:      savings,
+		reads:        NewReadLog(now),
 		recent:       newRecentImages(),
 		nextID:       1,
 		outcomes:     newPullOutcomes(),

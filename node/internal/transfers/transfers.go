@@ -36,6 +36,7 @@ type Transfers struct {
 	PartialBlobs PartialBlobs
 	Origins      *access.Origins
 	PullList     *PullList
+	Reads        *ReadLog
 	Savings      *Savings
 }
 
@@ -56,7 +57,8 @@ func New(cfg PullConfig, deps Deps, log *slog.Logger) (*Transfers, error) {
 		Origins:    origins,
 		Savings:    savings,
 	}
-	x.PullList.imageHasBlob = x.imageHasBlob
+	x.PullList.imageHasBlob, x.PullList.listingOf = x.imageHasBlob, x.listingOf
+	x.Reads = x.PullList.reads
 	if err := x.loadPulls(); err != nil {
 		return nil, fmt.Errorf("reading the list of pulls: %w", err)
 	}

@@ -1,0 +1,121 @@
+package retention
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+)
+
+// evictionPlan computes how much space the eviction of images would free.
+type evictionPlan struct {
+	sizes    map[digest.Digest]int64  // sizes of the stored files
+	refCount map[digest.Digest]int    // number of references to each file
+	isIdle   func(digest.Digest) bool // whether the blob store would let a file go
+	used     int64                    // disk usage after the planned evictions
+	frees    map[*storedImage]int64   // the chosen images
+}
+
+// newPlan returns an eviction plan with no images chosen yet. Its initial disk usage excludes the files that garbage
+// collection deletes anyway: those that are not in s and have been idle since the time before.
+func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error) {
+	store := c.gc.deps.Blobs
+	p := &evictionPlan{
+		sizes:    map[digest.Digest]int64{},
+		refCount: map[digest.Digest]int{},
+		isIdle:   func(d digest.Digest) bool { return store.IsIdle(d, before) },
+		frees:    map[*storedImage]int64{},
+		used:     store.Usage().Used(),
+	}
+	for _, set := range []map[digest.Digest]bool{s.registry, s.loose, s.leased} {
+		for d := range set {
+			p.refCount[d]++
+		}
+	}
+	for _, u := range s.images {
+		for _, d := range u.files {
+			p.refCount[d]++
+		}
+	}
+	err := store.Walk(func(d digest.Digest, size int64) error {
+		p.sizes[d] = size
+		if p.refCount[d] == 0 && p.isIdle(d) {
+			p.used -= size
+		}
+		return nil
+	})
+	return p, errors.Join(err,
+		store.CollectPartials(before, true, func(_ digest.Digest, size int64) { p.used -= size }),
+		store.CollectUploads(c.uploadCutoff(before), true, func(_ string, size int64) { p.used -= size }))
+}
+
+// choose takes images from the front of queue until disk usage falls to target bytes. A manifest follows the last
+// index that lists it.
+func (p *evictionPlan) choose(queue []*storedImage, target int64, inUse func(*storedImage) bool) (out []*storedImage) {
+	stays := func(u *storedImage) bool {
+		_, chosen := p.frees[u]
+		return !chosen
+	}
+	var take func(u *storedImage)
+	take = func(u *storedImage) {
+		if !stays(u) || u.isProtected() || slices.ContainsFunc(u.parents, stays) || inUse(u) {
+			return
+		}
+		p.remove(u)
+		out = append(out, u)
+		for _, child := range u.children {
+			take(child)
+		}
+	}
+	for _, u := range queue {
+		if p.used <= target {
+			break
+		}
+		take(u)
+	}
+	return out
+}
+
+func (p *evictionPlan) remove(u *storedImage) {
+	var freed int64
+	for _, d := range u.files {
+		if p.refCount[d]--; p.refCount[d] == 0 && p.isIdle(d) {
+			freed += p.sizes[d]
+		}
+	}
+	p.frees[u] = freed
+	p.used -= freed
+}
+
+// evictionQueue sorts images by evictionClass, and then the least recently used first.
+func evictionQueue(all []*storedImage, keepSeeders int, now time.Time) []*storedImage {
+	return slices.SortedStableFunc(slices.Values(all), func(a, b *storedImage) int {
+		return cmp.Or(
+			cmp.Compare(a.evictionClass(keepSeeders), b.evictionClass(keepSeeders)),
+			cmp.Compare(b.idleTime(now), a.idleTime(now)),
+			cmp.Compare(b.holders, a.holders),
+			cmp.Compare(a.root, b.root),
+		)
+	})
+}
+
+// idleTime returns how long u has been unused. A use in the future comes from a wrong clock, and must not keep u.
+func (u *storedImage) idleTime(now time.Time) time.Duration { return now.Sub(u.lastUsed).Abs() }
+
+// evictionClass returns u's primary sort key for eviction; lower values are evicted first. It is 0 for images that
+// fail validation or fill donated space. It is 2 for images that fewer than keep other nodes have, unless they came
+// from a registry. It is 3 for images that containerd stores almost entirely, whose eviction frees little. Otherwise
+// it is 1.
+func (u *storedImage) evictionClass(keep int) int {
+	switch {
+	case u.refused, u.reason == donatedImage:
+		return 0
+	case keep > 0 && u.reason != upstreamImage && u.holders < keep:
+		return 2
+	case u.linked > u.size-u.size/10:
+		return 3
+	}
+	return 1
+}

@@ -1,0 +1,91 @@
+package retention
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+)
+
+// CreditReads turns the logged reads of blobs into uses of images. Call it before the access times are saved.
+func (gc *Collector) CreditReads(ctx context.Context) error {
+	if gc.deps.Reads.IsEmpty() {
+		return nil
+	}
+	s := newLiveSet()
+	s.brief = true
+	return gc.markImages(ctx, s)
+}
+
+// updateLastUse brings the last use of all stored images up to date.
+func (gc *Collector) updateLastUse(all []*storedImage) {
+	gc.useMu.Lock()
+	defer gc.useMu.Unlock()
+	was := make([]time.Time, len(all))
+	for i, u := range all {
+		u.lastUsed = gc.deps.Seeder.LastAccess(u.root, u.lastUsed)
+		was[i] = u.lastUsed
+	}
+	creditReads(all, gc.deps.Reads.Drain())
+	for i, u := range all {
+		if u.lastUsed.After(was[i]) {
+			gc.deps.Seeder.TouchAt(u.root, u.lastUsed)
+		}
+	}
+}
+
+// linkIndexes connects the cached indexes of other registries with the manifests below them that have a record.
+func linkIndexes(byRoot map[digest.Digest]*storedImage) {
+	for _, u := range byRoot {
+		for _, d := range u.files {
+			if child := byRoot[d]; child != nil && child != u {
+				u.children, child.parents = append(u.children, child), append(child.parents, u)
+			}
+		}
+	}
+}
+
+// creditReads counts each read as a use of one image: the most recently used of those that have the blob. So a base
+// layer stays while it is read, but does not keep every old build. An index and its manifests age together.
+func creditReads(all []*storedImage, reads map[digest.Digest]time.Time) {
+	for _, u := range all {
+		if len(u.parents) > 0 && u.lastUsed.After(reads[u.root]) {
+			reads[u.root] = u.lastUsed
+		}
+	}
+	owners := map[digest.Digest][]*storedImage{}
+	for _, u := range all {
+		for _, d := range u.files {
+			if _, ok := reads[d]; ok && len(u.parents) == 0 {
+				owners[d] = append(owners[d], u)
+			}
+		}
+	}
+	// The least shared blobs come first, because they show best which image was meant.
+	bySharing := func(a, b digest.Digest) int {
+		return cmp.Or(cmp.Compare(len(owners[a]), len(owners[b])), cmp.Compare(a, b))
+	}
+	for _, d := range slices.SortedFunc(maps.Keys(owners), bySharing) {
+		slices.MaxFunc(owners[d], func(a, b *storedImage) int { return a.lastUsed.Compare(b.lastUsed) }).use(reads[d])
+	}
+	latest := map[digest.Digest]time.Time{} // by root, because an image may be both fetched and pulled
+	for _, u := range all {
+		for _, v := range append([]*storedImage{u}, u.children...) {
+			if u.lastUsed.After(latest[v.root]) {
+				latest[v.root] = u.lastUsed
+			}
+		}
+	}
+	for _, u := range all {
+		u.use(latest[u.root])
+	}
+}
+
+func (u *storedImage) use(at time.Time) {
+	if at.After(u.lastUsed) {
+		u.lastUsed = at
+	}
+}

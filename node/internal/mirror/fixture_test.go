@@ -3,6 +3,7 @@ package mirror
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog/authorlogtest"
@@ -104,5 +105,5 @@ func termsWith(permit *permitOffer) terms {
 
 func newTransfers() *transfers.Transfers {
 	origins, _ := access.LoadOrigins(new(kv.Mem), false) // memory does not fail
-	return &transfers.Transfers{Origins: origins}
+	return &transfers.Transfers{Origins: origins, Reads: transfers.NewReadLog(time.Now)}
 }

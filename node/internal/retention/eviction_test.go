@@ -159,3 +159,31 @@ func TestSharedLayersAreFreedLast(t *testing.T) {
 		expect(t, "bytes used", res.Used, 0)
 	})
 }
+
+func TestRequestedImageIsNoLongerDonated(t *testing.T) {
+	t.Parallel()
+	runNode(t, "background fetch", StorageConfig{}, func(t *testing.T, n *testNode) {
+		img := n.add("alice/app:1")
+		donated(n, img)
+		n.fetches.deps.Pulls = NewUserPulls(n.fetcher, n.donor)
+		n.start(n.fetches.Run)
+		_, err := n.fetches.AskFetch(t.Context(), Request{Target: img.name})
+		n.check(err)
+		advance(time.Second)
+		expect(t, "donated", n.donor.Has(img.infohash), false)
+	})
+}
+
+func TestRecordsWithoutFilesAreDropped(t *testing.T) {
+	t.Parallel()
+	runNode(t, "passed on", StorageConfig{}, func(t *testing.T, n *testNode) {
+		n.check(n.blobs.Delete(n.add(upstreamTag).Digest))
+		for _, want := range []int{1, 0} { // within --gc-settle, and after it
+			n.collect(CollectRequest{})
+			all, err := n.gc.pulledImages()
+			n.check(err)
+			expect(t, "records", len(all), want)
+			advance(time.Hour)
+		}
+	})
+}

@@ -234,6 +234,9 @@ func (s fakeSeeder) IsIntact(_ context.Context, ih metainfo.Infohash, _ *images.
 }
 
 func (s fakeSeeder) ReadBlob(d digest.Digest, _ int64) ([]byte, error) {
+	if _, err := s.n.blobs.Stat(d); err != nil {
+		return nil, err
+	}
 	return os.ReadFile(s.n.blobs.Path(d))
 }
 
@@ -402,6 +405,9 @@ func (f *fakeFetcher) Fetch(ctx context.Context, req images.FetchRequest, opts p
 		return images.Fetched{}, errdefs.ErrNotFound
 	case img.untrusted && opts.SkipRules == 0:
 		return images.Fetched{}, errUntrusted
+	}
+	if opts.OnFetched != nil {
+		opts.OnFetched(img.infohash)
 	}
 	return images.Fetched{
 		Digest:   img.Digest.String(),

@@ -41,7 +41,7 @@ func (gc *Collector) updateLastUse(all []*storedImage) {
 func linkIndexes(byRoot map[digest.Digest]*storedImage) {
 	for _, u := range byRoot {
 		for _, d := range u.files {
-			if child := byRoot[d]; child != nil && child != u {
+			if child := byRoot[d]; child != nil && d != u.root {
 				u.children, child.parents = append(u.children, child), append(child.parents, u)
 			}
 		}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -88,7 +89,8 @@ func storageKey(key string) string {
 func addStorageFlags(cmd *cobra.Command, s *node.Storage) {
 	f := cmd.Flags()
 	f.Var((*spaceLimit)(&s.Quota), "storage-quota", "`size`: maximum disk space for images, such as 50GB (default no limit)")
-	f.Var((*keepFree)(&s.KeepFree), "keep-free", "`size`: disk space to leave free, 0 for none (default 1GB, or 5% of a small disk)")
+	f.Var((*keepFree)(s), "keep-free",
+		"`size`: disk space to leave free, such as 5GB or 15%, 0 for none (default 1GB, or 5% of a small disk)")
 	f.Var((*durationOrOff)(&s.Every), "gc-every", "`time`: interval between removals of unneeded files, or off (default 1h)")
 	f.Var((*durationValue)(&s.Grace), "gc-grace", "`time`: minimum age of unneeded files (default 24h)")
 	f.Var((*durationValue)(&s.Settle), "gc-settle", "`time`: how long an image stays after use, regardless of the quota (default 1m)")
@@ -137,26 +139,37 @@ func (v *spaceLimit) Set(s string) error {
 	return err
 }
 
-// keepFree is the value of --keep-free: the bytes of disk space that the node leaves unused. It stores 0 as -1,
-// because 0 in node.Storage selects the default.
-type keepFree int64
+// keepFree is the value of --keep-free: a size, or a percentage of the disk. It stores 0 as -1, because 0 in
+// node.Storage selects the default.
+type keepFree node.Storage
 
 func (v *keepFree) Type() string { return "size" }
 
 func (v *keepFree) String() string {
-	if *v == -1 {
+	switch {
+	case v.KeepFreePercent > 0:
+		return strconv.FormatFloat(v.KeepFreePercent, 'f', -1, 64) + "%"
+	case v.KeepFree == -1:
 		return "0"
 	}
-	return (*byteCount)(v).String()
+	return (*byteCount)(&v.KeepFree).String()
 }
 
-func (v *keepFree) Set(s string) error {
-	if err := (*byteCount)(v).Set(s); err != nil {
+func (v *keepFree) Set(s string) (err error) {
+	var size int64
+	var percent float64
+	if number, ok := strings.CutSuffix(typed.Word(s), "%"); ok {
+		percent, err = strconv.ParseFloat(strings.Replace(typed.Text(number), ",", ".", 1), 64)
+		if err != nil || percent < 0 || percent >= 100 || math.IsNaN(percent) {
+			return fmt.Errorf("cannot read the percentage %q: use a number from 0 to below 100, such as 15%%", s)
+		}
+	} else if size, err = typed.Size(s); err != nil {
 		return err
 	}
-	if *v == 0 {
-		*v = -1
+	if size == 0 && percent == 0 {
+		size = -1
 	}
+	v.KeepFree, v.KeepFreePercent = size, percent
 	return nil
 }
 

@@ -51,3 +51,15 @@ lend = 1000
 		t.Error("an unknown key is taken")
 	}
 }
+
+func TestKeepFreeValues(t *testing.T) {
+	for text, want := range map[string]string{
+		"15%": "15%", " 7,5 % ": "7.5%", "0%": "0", "0": "0", "5GB": formatSize(5e9),
+		"100%": "", "-1%": "", "%": "", "NaN%": "", "5GB%": "",
+	} {
+		v := keepFree{KeepFreePercent: 50} // an earlier value
+		if err := v.Set(text); (err != nil) != (want == "") || err == nil && v.String() != want {
+			t.Errorf("%q: got %s, %v; want %q", text, &v, err, want)
+		}
+	}
+}

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"io"
 	"os"
+	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -153,3 +155,32 @@ func TestWritesInFlightCountAgainstQuota(t *testing.T) {
 type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
+
+// Writers that lack space at the same moment cause one eviction, if that frees enough for all.
+func TestWritersTakeTurnsToEvict(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, err := Open(t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
+		old, size, err := s.Ingest(t.Context(), digest.SHA256, strings.NewReader("old blob"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.SetLimits(Limits{Quota: size}, func(context.Context, int64) {
+			time.Sleep(time.Second)
+			if err := s.Delete(old); err != nil {
+				t.Errorf("evicting again: %v", err)
+			}
+		})
+		var wg sync.WaitGroup
+		for range 3 {
+			wg.Go(func() {
+				if err := s.Fits(t.Context(), 1); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		wg.Wait()
+	})
+}

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// downloads measures the planned rows download/…, each round with new nodes and images.
+// downloads measures the planned rows download/… and cache/…, each round with new nodes and images.
 func (r *rig) downloads(ctx context.Context, plan []plannedRow, s series) error {
 	for _, row := range []struct {
 		name    string
@@ -23,6 +23,7 @@ func (r *rig) downloads(ctx context.Context, plan []plannedRow, s series) error 
 		{"download/last-megabyte", (*downloadLab).lastMegabyte},
 		{"download/small-image", (*downloadLab).smallImage},
 		{"download/memory", (*downloadLab).memory},
+		{"cache/zipf", (*downloadLab).zipf},
 	} {
 		for round := 0; round < r.rounds && needs(plan, row.name); round++ {
 			err := withFakeTB(ctx, func(t testing.TB) { row.measure(r.openDownloadLab(t, row.name, s)) })

@@ -159,6 +159,10 @@ func (l *downloadLab) pull(n *nodeProcess, img *cloudImage) error {
 	if err := l.getManifest(n, img); err != nil {
 		return err
 	}
+	return l.getBlobs(n, img)
+}
+
+func (l *downloadLab) getBlobs(n *nodeProcess, img *cloudImage) error {
 	var g errgroup.Group
 	for _, b := range append([]ocispec.Descriptor{img.manifest.Config}, img.manifest.Layers...) {
 		g.Go(func() error { return l.get(n, img, "blobs/"+b.Digest.String(), "", b.Size) })

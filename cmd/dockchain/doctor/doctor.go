@@ -112,7 +112,8 @@ type Patient struct {
 func Examine(ctx context.Context, p *Patient) []Line {
 	var lines []Line
 	for _, check := range []func(context.Context, *Patient) []Line{
-		checkConfig, checkData, checkDisk, checkStore, checkBlobs, checkRevoked, checkReleases, checkKeys, checkAuthor, checkNames,
+		checkConfig, checkData, checkDisk, checkStorageLimits, checkStore,
+		checkBlobs, checkRevoked, checkReleases, checkKeys, checkAuthor, checkNames,
 		checkGuests, checkDates, checkReaders, checkMembers, checkWitnesses,
 		checkPorts, checkRegistry, checkProxy, checkPeers, checkSite, checkRateLimits,
 		checkClock, checkDocker, checkLoads, checkSnapshotter, checkMounts, checkClients, checkContentStore,

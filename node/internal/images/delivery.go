@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -131,7 +132,9 @@ func (d *delivery) finishPulls(err error) {
 			if i == 0 {
 				o.FromDisk += fromDisk
 			}
-			if err != nil {
+			if errdefs.IsFull(err) { // clients still get the layers
+				o.AddReason("not kept: " + err.Error())
+			} else if err != nil {
 				o.Failed = true
 				o.AddReason(err.Error())
 			}
@@ -218,8 +221,8 @@ func (d *download) fetchDocuments(ctx context.Context, c *Candidate, m image.Tor
 		if !ok {
 			return nil, ErrMapMismatch
 		}
-		if err := d.fetchBlob(ctx, b); err != nil {
-			return nil, &fetchError{want.Digest, err}
+		if err := d.fetchDocument(ctx, b); err != nil {
+			return nil, err
 		}
 		return stored(ctx, want)
 	}
@@ -240,10 +243,27 @@ func (d *download) fetchDocuments(ctx context.Context, c *Candidate, m image.Tor
 	g.SetLimit(parallelBlobs)
 	for _, b := range img.Blobs {
 		if b.Role == image.RoleConfig {
-			g.Go(func() error { return d.fetchNamedBlob(ctx, listed[b.Digest]) })
+			g.Go(func() error { return d.fetchDocument(ctx, listed[b.Digest]) })
 		}
 	}
 	return g.Wait()
+}
+
+// fetchDocument downloads a manifest or config, if it is missing. Its error is a *fetchError.
+func (d *download) fetchDocument(ctx context.Context, b image.TorrentBlob) (err error) {
+	if b.Size > peers.MaxDirectLayer && !d.hasBlob(b.Digest, b.Size) {
+		err = d.fetcher.deps.Blobs.Fits(ctx, b.Size) // its torrent does not check
+	}
+	if err == nil {
+		err = d.fetchBlob(ctx, b)
+	}
+	if d.mayOverflow && errdefs.IsFull(err) && b.Size <= peers.MaxDirectBlob {
+		err = d.fetchDirect(ctx, b.Digest, b.Size)
+	}
+	if err != nil {
+		return &fetchError{b.Digest, err}
+	}
+	return nil
 }
 
 // fetchError means that a manifest or config could not be downloaded. It does not imply that the image is invalid.

@@ -12,6 +12,9 @@
 // A registry client first gets only manifests and configs (preview.go). Its request for a layer starts the download
 // of that layer's platform, and it reads the layer as it arrives (delivery.go).
 //
+// On a full node, manifests and configs stay in the overflow, a bounded cache in memory (seeder_overflow.go). Layers
+// go from a holder straight to the client (passthrough.go).
+//
 // [Updater] lets a fetch download only what changed. A holder lists a layer's chunks (package chunks). The node
 // looks for them in its own layers, those of the same repository first, and copies them into the partial download.
 // The swarm verifies them as it does after an interrupted fetch, so a wrong list or a damaged layer costs only time.

@@ -50,6 +50,8 @@ type download struct {
 	stop     context.CancelFunc
 	lookups  sync.WaitGroup
 	downloadStats
+
+	mayOverflow bool // documents that do not fit may stay in memory
 }
 
 func (f *Fetcher) newDownload(ctx context.Context, ih metainfo.Infohash, report func(transfers.Progress)) *download {

@@ -1,7 +1,6 @@
 package images
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"time"
@@ -38,7 +37,7 @@ func (d *download) fetchDirectUnless(ctx context.Context, want digest.Digest, si
 		if err == nil {
 			err = d.storeBlob(ctx, want, doc)
 		}
-		if err == nil || errors.Is(err, errdefs.ErrNoSpace) || errors.Is(err, errdefs.ErrStorageQuota) {
+		if err == nil || errdefs.IsFull(err) {
 			return err
 		}
 		if ctx.Err() == nil && !errors.Is(err, errdefs.ErrPaused) && !errors.Is(err, peers.ErrNoCandidates) {
@@ -80,5 +79,8 @@ func (d *download) storeBlob(ctx context.Context, want digest.Digest, doc docfet
 	d.countPeerBytes(doc.Peer, size)
 	d.holders.Prefer(doc.Peer)
 	d.report(transfers.Progress{Step: "fetch", Item: want.String(), Done: size, Total: size, Peers: 1})
-	return errdefs.SpaceError(d.fetcher.deps.Blobs.Put(ctx, want, size, bytes.NewReader(doc.Data)))
+	if err := d.fetcher.deps.Seeder.PutDocument(ctx, want, doc.Data); !d.mayOverflow || !errdefs.IsFull(err) {
+		return err
+	}
+	return nil
 }

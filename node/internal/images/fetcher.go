@@ -40,6 +40,8 @@ type FetcherDeps struct {
 	Seeder     *Seeder
 	Updater    *Updater
 	Documents  *Documents
+
+	LayerStreams LayerStreams // passes on layers that do not fit; nil if the node is offline
 }
 
 // A Fetcher finds signed releases, downloads their images and verifies them against what the author signed.

@@ -183,7 +183,7 @@ func (f *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m image.To
 		return m, err
 	}
 	if m, err = image.ParseTorrentMap(b); err == nil {
-		_, err = f.deps.Seeder.PutBytes(ctx, b)
+		_ = f.deps.Seeder.PutDocument(ctx, r.Torrents.Digest, b) // it only saves the next request
 	}
 	return m, err
 }

@@ -31,7 +31,7 @@ func (f *Fetcher) ensureLog(ctx context.Context, c *Candidate, from *peers.Sourc
 		}
 		_, err := peers.First(ctx, hedge, func(ctx context.Context, p peer.ID) (struct{}, error) {
 			err := f.deps.Syncer.CatchUpIfAlive(ctx, c.Author, p)
-			if errors.Is(err, errdefs.ErrOverQuota) {
+			if errors.Is(err, errdefs.ErrOverQuota) || errdefs.IsFull(err) {
 				giveUp(err) // other peers would not help
 			} else if ok, _ := f.hasLog(c); ok {
 				err = nil

@@ -216,8 +216,9 @@ func (f *Fetcher) OpenReleased(
 	if seen && !peek {
 		s.recordRead(d)
 	}
+	var pull *transfers.TrackedPull
 	if !peek {
-		f.deps.Transfers.PullList.BeginRead(ctx, name, d)
+		pull = f.deps.Transfers.PullList.BeginRead(ctx, name, d)
 	}
 	if c, err := openFor(ctx, f.deps.Seeder.released, who).content(d); !errors.Is(err, errdefs.ErrNotFound) {
 		f.deps.Transfers.Reads.Record(d)
@@ -240,7 +241,7 @@ func (f *Fetcher) OpenReleased(
 	if err != nil {
 		return nil, err
 	}
-	if e.IsDone() && e.Err != nil {
+	if e.IsDone() && e.Err != nil && !errdefs.IsFull(e.Err) {
 		leave()
 		return nil, e.Err
 	}
@@ -255,7 +256,7 @@ func (f *Fetcher) OpenReleased(
 	if !peek {
 		c.OnFirstRead(func() { e.Value.prioritize(d) })
 	}
-	return c, nil
+	return &deliveredLayer{arrivingLayer: c, ctx: ctx, fetcher: f, preview: s, layer: e.Value.blobs[d], pull: pull}, nil
 }
 
 // openDocument opens the manifest or config d of image s, if the image's release is still valid. It downloads d again
@@ -271,10 +272,11 @@ func (f *Fetcher) openDocument(
 	if !f.deps.Validator.MayServe(ctx, ih) {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
-	if _, err := f.deps.Blobs.Use(d); err != nil {
+	if !f.deps.Seeder.HasDocument(image.Descriptor{Digest: d, Size: s.documents[d]}) {
 		if _, err := f.preview(ctx, t, c); err != nil {
 			return nil, err
 		}
 	}
-	return openFor(ctx, s.gate, who).content(d)
+	content, err := f.deps.Seeder.OpenDocument(ctx, s.gate, who, "", d)
+	return content, notFoundError(d, err)
 }

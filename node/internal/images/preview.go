@@ -3,6 +3,7 @@ package images
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -218,6 +219,7 @@ func (f *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Can
 		return nil, err
 	}
 	err = f.download(ctx, t, c, ih, transfers.OnAdvance(stall.Progressed), func(ctx context.Context, dl *download) error {
+		dl.mayOverflow = true
 		m, _, err := dl.fetchMetadata(ctx, c)
 		if err != nil {
 			return err
@@ -263,8 +265,8 @@ func (f *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candid
 		if b.Role == image.RoleLayer {
 			continue
 		}
-		if _, err := f.deps.Blobs.Use(b.Digest); err != nil {
-			return nil, err
+		if !f.deps.Seeder.HasDocument(b.Descriptor) {
+			return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, b.Digest)
 		}
 		s.documents[b.Digest] = b.Size
 	}

@@ -81,17 +81,18 @@ func (s *Seeder) ReadReleased(ctx context.Context, root, d digest.Digest, limit 
 
 // matchesStored reports whether b has the size and infohash of the stored blob with its digest.
 func (s *Seeder) matchesStored(ctx context.Context, b image.TorrentBlob) bool {
-	if size, err := s.deps.Blobs.Stat(b.Digest); err != nil || size != b.Size {
+	inMemory := s.InOverflow(b.Digest)
+	if size, err := s.deps.Blobs.Stat(b.Digest); !inMemory && (err != nil || size != b.Size) {
 		return false
 	}
-	if b.Size > peers.MaxDirectLayer {
+	if b.Size > peers.MaxDirectLayer && !inMemory {
 		infohash, _ := s.layerTorrent(ctx, b.Digest, b.Size) // it counts even if it cannot be saved
 		return infohash != "" && infohash == b.Infohash
 	}
 	// Hashing a small blob costs less than saving its torrent.
 	content, err := s.ReadBlob(b.Digest, b.Size)
-	if err != nil || b.Size == 0 {
-		return err == nil
+	if ok := err == nil && int64(len(content)) == b.Size; !ok || b.Size == 0 {
+		return ok
 	}
 	_, infohash, err := metainfo.BuildLayer(ctx, b.Digest.Encoded(), b.Size, bytes.NewReader(content), nil)
 	return err == nil && infohash.String() == b.Infohash

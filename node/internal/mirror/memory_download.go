@@ -23,6 +23,8 @@ type memoryDownload struct {
 //	all of a larger blob          members of a site with a secret; only the end waits
 //	a part of a larger blob       the registry alone
 //	a blob that is stored         the registry alone, which proves that the requester may read it
+//
+// If the registry is down, a whole blob of a released or shared image can also come from its seeders.
 func (q blobRequest) startInMemory(ctx context.Context, wanted blobfetch.Range) *memoryDownload {
 	p, size := q.puller, q.desc.Size
 	asksNeighbours, isWhole := !p.hasLayer(q.desc), wanted.Len() == size
@@ -66,6 +68,9 @@ func (q blobRequest) runInMemory(ctx context.Context, job blobfetch.Job, asksNei
 		w.membersOnly = !fits
 		w.accepts = func(o access.Origin) bool { return p.readCheck(ctx, q.who, q.ref, q.desc).Arriving(o) }
 		s.neighbours = &neighbourFinder{sourceHooks: s.sourceHooks, want: w}
+	}
+	if asksNeighbours && job.Range.Len() == job.Size {
+		s.swarm = &swarmFinder{blobRequest: q, sourceHooks: s.sourceHooks, slides: job.Size > job.Window}
 	}
 	err := s.run(ctx, job)
 	if err == nil && job.Range.Len() == job.Size && p.hasLayer(q.desc) {

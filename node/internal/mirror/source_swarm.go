@@ -14,6 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -47,7 +48,8 @@ func (p *Puller) searchBudget(registryDown bool) time.Duration {
 type swarmFinder struct {
 	blobRequest
 	sourceHooks
-	want *Want
+	want   *Want // nil for a download through memory
+	slides bool  // bytes cannot wait for the digest, so the torrent must be a trusted one
 
 	attempts    int                 // since the swarm last delivered
 	badTorrents []metainfo.Infohash // their content did not match the digest
@@ -62,7 +64,7 @@ func (f *swarmFinder) find(ctx context.Context, registryDown bool) []blobfetch.S
 	}
 	switch {
 	case p.deps.Swarm == nil || p.deps.Net == nil, max(f.attempts, len(f.badTorrents)) >= maxSwarmAttempts,
-		!registryDown && len(f.badTorrents) > 0:
+		!registryDown && (len(f.badTorrents) > 0 || f.want == nil):
 		return nil
 	case p.deps.Pause.Active():
 		return skip("traffic with peers is paused")
@@ -82,7 +84,7 @@ func (f *swarmFinder) find(ctx context.Context, registryDown bool) []blobfetch.S
 	} else {
 		s.torrent, err = p.deps.HolderFinder.Layer(ctx, f.desc, p.searchBudget(registryDown), f.badTorrents)
 	}
-	if err != nil {
+	if err != nil || f.slides && !s.torrent.Trusted {
 		return skip(ErrNoHolders.Error())
 	}
 	f.attempts++
@@ -106,7 +108,9 @@ func (s *swarmSource) Close() {}
 func (s *swarmSource) Open(ctx context.Context, want blobfetch.Range) (_ blobfetch.Stream, err error) {
 	f, origin := s.finder, s.finder.puller.swarmOrigin(s.finder.ref)
 	body, carries := io.NopCloser(bytes.NewReader(s.data)), blobfetch.Range{To: f.desc.Size}
-	if s.data == nil {
+	if s.data == nil && f.want == nil {
+		body, carries.From = s.stream(ctx, want.From), want.From
+	} else if s.data == nil {
 		// Relays end if the origin changes, and the registry's trial may write first.
 		if err := f.puller.origins.AddToPartial(f.desc.Digest, origin); err != nil {
 			return blobfetch.Stream{}, err
@@ -121,6 +125,33 @@ func (s *swarmSource) Open(ctx context.Context, want blobfetch.Range) (_ blobfet
 		f.attempts = 0
 		f.stats.AddBytes(transfers.Sources{Peers: n})
 	}), nil
+}
+
+// stream reads the layer from one seeder at a time, without a file.
+func (s *swarmSource) stream(ctx context.Context, from int64) io.ReadCloser {
+	f := s.finder
+	ctx, cancel := context.WithCancel(ctx)
+	layer := image.TorrentBlob{Digest: f.desc.Digest, Size: f.desc.Size, Infohash: s.torrent.Infohash.String()}
+	return seederStream{s, f.puller.deps.Fetcher.StreamLayer(ctx, layer, from, s.torrent.Peers), cancel}
+}
+
+type seederStream struct {
+	source *swarmSource
+	layer  io.Reader
+	cancel context.CancelFunc
+}
+
+func (r seederStream) Read(b []byte) (int, error) {
+	n, err := r.layer.Read(b)
+	if errors.Is(err, swarm.ErrWrongContent) {
+		r.source.Report(blobfetch.Corrupt)
+	}
+	return n, err
+}
+
+func (r seederStream) Close() error {
+	r.cancel()
+	return nil
 }
 
 func (s *swarmSource) job() swarm.Job {

@@ -22,6 +22,8 @@ type StorageConfig struct {
 	// KeepFree is how many bytes to leave free on the disk. Default: 1 GB or 5% of the disk, whichever is less. A
 	// negative value reserves nothing.
 	KeepFree int64
+	// KeepFreePercent, if positive, replaces KeepFree by this percentage of the disk's size. It is below 100.
+	KeepFreePercent float64
 	// Every is the interval between garbage collections. Default: one hour. A negative value disables automatic
 	// collection.
 	Every time.Duration
@@ -70,7 +72,9 @@ func (c StorageConfig) withDefaults() StorageConfig {
 // Limits returns the blob store's limits for a disk of the given size in bytes.
 func (c StorageConfig) Limits(disk int64) blobs.Limits {
 	l := blobs.Limits{Quota: max(c.Quota, 0), KeepFree: max(c.KeepFree, 0)}
-	if c.KeepFree == 0 && disk > 0 {
+	if c.KeepFreePercent > 0 {
+		l.KeepFree = int64(float64(disk) * c.KeepFreePercent / 100)
+	} else if c.KeepFree == 0 && disk > 0 {
 		const records = 5 << 20 // space that the database needs to record downloads
 		l.KeepFree = min(1e9, max(disk/20, min(records, disk/8)))
 	}

@@ -1,6 +1,9 @@
 package services
 
-import "github.com/dockchains/dockchain/node/internal/images"
+import (
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/lazypull"
+)
 
 // buildImages builds the services that seed, fetch and publish signed images.
 func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
@@ -43,6 +46,10 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Signer:    s.Signer,
 		Seeder:    s.Seeder,
 	}, s.Log)
+	var streams images.LayerStreams
+	if f := cfg.Features; f != nil && f.LazySwarm != nil {
+		streams = lazypull.NewLayerStreams(f.LazySwarm)
+	}
 	s.Fetcher = images.NewFetcher(images.FetcherDeps{
 		Me:         deps.Me,
 		Store:      deps.Store,
@@ -67,6 +74,8 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Seeder:     s.Seeder,
 		Updater:    s.Updater,
 		Documents:  s.Documents,
+
+		LayerStreams: streams,
 	}, s.Log)
 	s.ContentsReader = images.NewContentsReader(images.ContentsReaderDeps{
 		Blobs:   deps.Blobs,

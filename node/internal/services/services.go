@@ -41,6 +41,8 @@ type Services struct {
 	Deps   Deps
 	Log    *slog.Logger
 
+	SpaceLog *retention.SpaceLog
+
 	Peers     *peers.Peers
 	Transfers *transfers.Transfers
 
@@ -120,7 +122,8 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
 	if deps.Node == nil {
 		deps.Node = actions.Standalone{}
 	}
-	s := &Services{Config: cfg, Deps: deps, Log: log.With("component", "exchange")}
+	spaceLog := retention.NewSpaceLog(log.With("component", "exchange"))
+	s := &Services{Config: cfg, Deps: deps, Log: spaceLog.Logger(), SpaceLog: spaceLog}
 	for _, build := range []func(Config, Deps) error{
 		s.buildTransport,
 		s.buildPolicyFile,

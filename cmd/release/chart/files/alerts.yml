@@ -39,7 +39,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: The disk or storage quota of {{ $labels.instance }} is used up, so it refuses images. See dockchain status.
+          summary: The disk or storage quota of {{ $labels.instance }} is used up, so it stores no new images. See dockchain status.
       - alert: DockchainRevokedImageRuns
         expr: dockchain_revoked_running > 0
         labels: {severity: critical}

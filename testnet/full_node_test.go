@@ -1,0 +1,115 @@
+package main_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/exchange"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+	"github.com/dockchains/dockchain/testnet/internal/world"
+)
+
+// withoutSpace has the settings with which a node can store nothing.
+func withoutSpace() map[string]world.Setting {
+	return map[string]world.Setting{
+		"quota":     world.Quota(1),
+		"keep_free": func(cfg *node.Config) { cfg.Storage.KeepFree = 1 << 60 },
+	}
+}
+
+func TestFullNodePassesImagesOn(t *testing.T) {
+	for name, full := range withoutSpace() {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				w := world.New(t)
+				site := w.Site(1, full)
+				m, holder := site[0], site.Add()
+				platforms := []string{"linux/amd64", "linux/arm64"}
+				for i, c := range []world.Client{m.Containerd(), m.Skopeo()} {
+					index := w.Registry.PushImage("org/app:1", testnet.Image{Seed: uint64(900 + i), Platforms: platforms})
+					c.Pull(index.Name).WantImage(index)
+					fix, other := w.Registry.Push("org/app:1", 100_000), w.Registry.Push("org/other:1", 100_000)
+					c.Pull(fix.Name).WantImage(fix)
+					c.Pull(other.ByDigest()).WantImage(other)
+				}
+				app := w.Registry.Push("org/held:1", 100_000)
+				holder.Pull(app.Name).WantImage(app)
+				undo := w.Registry.Fail(503)
+				m.Skopeo().Pull(app.Name).WantImage(app).WantWarning()
+				undo()
+
+				warnings := strings.Count(strings.Join(m.Logged("without saving it"), ""), "WARN")
+				if began := len(m.Logged("quota is full")); began != 1 || warnings != 1 {
+					t.Errorf("logged the full disk %d times and %d blobs, want each once", began, warnings)
+				}
+				_, err := m.API().Fetch(t.Context(), api.FetchRequest{Target: app.Name}, nil)
+				if !errors.Is(err, exchange.ErrNoSpace) && !errors.Is(err, exchange.ErrStorageQuota) {
+					t.Errorf("fetch: %v, want a lack of space", err)
+				}
+				if _, err := m.API().Block(t.Context(), api.BlockRequest{Target: app.Root.Digest.String()}); err != nil {
+					t.Fatal(err)
+				}
+				m.Pull(app.ByDigest()).WantNothing()
+			})
+		})
+	}
+}
+
+func TestFullNodeKeepsManifestsPrivate(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		other := w.AddRegistry("other.example.com", "203.0.113.2")
+		m := w.Site(1, world.Quota(1), world.ClientLogins)[0]
+		app := w.Registry.PushPrivate("org/secret:1", "alice")
+		m.Containerd().As("alice").Pull(app.Name).WantImage(app)
+		m.Containerd().As("alice").Pull(app.ByDigest()).WantImage(app)
+		m.Containerd().WantNoPartOf(app)
+		m.Containerd().WantNoPartOf(app, other.List("org/list", app)...)
+	})
+}
+
+func TestFullNodePassesReleasesOn(t *testing.T) {
+	for name, quota := range map[string]int64{"nothing fits": 1, "manifests fit": 500_000} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				site := world.New(t).Site(2)
+				author, m := site[0], site.Add(world.Quota(quota))
+				app := author.PublishImage("app:1", testnet.Image{
+					Seed:      910,
+					Layers:    []int64{2 << 20, 1000},
+					Platforms: []string{"linux/amd64", "linux/arm64"},
+					Labels:    map[string]string{"long": strings.Repeat("x", 100_000)},
+				}.Lay(t))
+				site[1].Pull(app.Name).WantImage(app)
+				for _, c := range []world.Client{m.Containerd(), m.Skopeo(), m.Containerd().InRanges(700_000)} {
+					c.Pull(app.Name).WantImage(app).WantWithin(5 * time.Second)
+				}
+				_, err := m.API().Fetch(t.Context(), api.FetchRequest{Target: app.Name}, nil)
+				if !errors.Is(err, exchange.ErrStorageQuota) {
+					t.Errorf("fetch: %v, want the quota's error", err)
+				}
+				author.Corrupt(fixture.LargestBlob(app.Layout))
+				m.Pull(app.ByDigest()).WantImage(app)
+			})
+		})
+	}
+}
+
+func TestFullNodeAsksSeedersInOutage(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(1)
+		m := site.Add(world.Quota(1))
+		release := site[0].Publish("app:1", 3<<20)
+		m.Pull(release.Name).WantImage(release)
+		app := w.Registry.Tag("org/app:1", release)
+		w.Registry.Fail(503)
+		m.Pull(app.ByDigest()).WantImage(app)
+	})
+}

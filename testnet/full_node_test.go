@@ -52,7 +52,8 @@ func TestFullNodePassesImagesOn(t *testing.T) {
 				if !errors.Is(err, exchange.ErrNoSpace) && !errors.Is(err, exchange.ErrStorageQuota) {
 					t.Errorf("fetch: %v, want a lack of space", err)
 				}
-				if _, err := m.API().Block(t.Context(), api.BlockRequest{Target: app.Root.Digest.String()}); err != nil {
+				block := api.BlockRequest{Target: app.Root.Digest.String(), Reason: "malware"}
+				if _, err := m.API().Block(t.Context(), block); err != nil {
 					t.Fatal(err)
 				}
 				m.Pull(app.ByDigest()).WantNothing()

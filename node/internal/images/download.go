@@ -45,7 +45,7 @@ type download struct {
 	holders  *peers.Sources
 	lease    *blobs.Lease // released by close
 	external externalSource
-	hashing  *ImageHashing   // computes the image torrent's piece hashes; set before fetchBlobs
+	hashing  *ImageHashing   // computes the image torrent's piece hashes; set by fetchMetadata
 	ctx      context.Context // for background lookups; canceled by close
 	stop     context.CancelFunc
 	lookups  sync.WaitGroup
@@ -118,6 +118,9 @@ func (d *download) fetchMetadata(ctx context.Context, c *Candidate) (image.Torre
 	}
 	if err := d.fetcher.ensureLog(ctx, c, d.holders); err != nil {
 		return m, "", fmt.Errorf("fetching the author's log: %w", err)
+	}
+	if d.hashing, err = d.fetcher.deps.Seeder.NewImageHashing(c.root(), m); err != nil {
+		return m, "", d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("its torrent map does not describe an image: %w", err))
 	}
 	return m, mapDigest, nil
 }

@@ -210,9 +210,6 @@ func (f *Fetcher) downloadContent(
 		return nil, err
 	}
 	readme := f.deps.Documents.Prefetch(c.Author, c.Release.Image.Digest, c.Release.Infohash)
-	if dl.hashing, err = f.deps.Seeder.NewImageHashing(c.root(), m); err != nil {
-		return nil, f.rejectContent(ctx, c, "", fmt.Errorf("its torrent map does not describe an image: %w", err))
-	}
 	dl.lookups.Go(func() { dl.fetchInfo(dl.ctx) })
 	var picked *selection
 	if s != nil || pick != nil {

@@ -79,7 +79,8 @@ func TestFullNodePassesReleasesOn(t *testing.T) {
 	for name, quota := range map[string]int64{"nothing fits": 1, "manifests fit": 500_000} {
 		t.Run(name, func(t *testing.T) {
 			sim.Run(t, func(t *sim.T) {
-				site := world.New(t).Site(2)
+				w := world.New(t)
+				site := w.Site(2)
 				author, m := site[0], site.Add(world.Quota(quota))
 				app := author.PublishImage("app:1", testnet.Image{
 					Seed:      910,
@@ -87,8 +88,9 @@ func TestFullNodePassesReleasesOn(t *testing.T) {
 					Platforms: []string{"linux/amd64", "linux/arm64"},
 					Labels:    map[string]string{"long": strings.Repeat("x", 100_000)},
 				}.Lay(t))
+				w.Load(app.Layout)
 				site[1].Pull(app.Name).WantImage(app)
-				for _, c := range []world.Client{m.Containerd(), m.Skopeo(), m.Containerd().InRanges(700_000)} {
+				for _, c := range []world.Client{m.Containerd(), m.Skopeo(), m.Containerd().InRanges(3)} {
 					c.Pull(app.Name).WantImage(app).WantWithin(5 * time.Second)
 				}
 				_, err := m.API().Fetch(t.Context(), api.FetchRequest{Target: app.Name}, nil)

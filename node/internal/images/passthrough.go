@@ -19,6 +19,9 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
+// ErrWrongTorrent means that the pieces of a torrent do not add up to the digest of its layer.
+var ErrWrongTorrent = swarm.ErrWrongContent
+
 // LayerStreams reads layers from peers without using the disk.
 type LayerStreams interface {
 	// Open returns a stream of layer, which ends with ctx.
@@ -28,8 +31,7 @@ type LayerStreams interface {
 // A LayerStream reads one layer from one peer. After an error, it can only be closed.
 type LayerStream interface {
 	// BytesAt returns at least one byte from off on, verified against the layer's torrent. off is within the layer.
-	// It returns [metainfo.ErrWrongPiece] if the peer lies, and [swarm.ErrWrongContent] in place of the last piece
-	// if the torrent is not that of the layer's digest.
+	// It returns [metainfo.ErrWrongPiece] if the peer lies, and [ErrWrongTorrent] in place of a wrong last piece.
 	BytesAt(off int64) ([]byte, error)
 	io.Closer
 }
@@ -76,7 +78,7 @@ func (r *holderReader) Read(b []byte) (int, error) {
 	for began, err := time.Now(), error(peers.ErrNoCandidates); r.ctx.Err() == nil; {
 		if r.stream != nil {
 			var got []byte
-			if got, err = r.stream.BytesAt(r.off); err == nil || errors.Is(err, swarm.ErrWrongContent) {
+			if got, err = r.stream.BytesAt(r.off); err == nil || errors.Is(err, ErrWrongTorrent) {
 				n := copy(b, got)
 				r.off += int64(n)
 				return n, err

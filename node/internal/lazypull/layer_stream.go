@@ -10,7 +10,6 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -109,7 +108,7 @@ func (s *layerStream) load(i int) error {
 		return metainfo.ErrWrongPiece
 	}
 	if s.next++; s.next == s.layout.NumPieces() && whole != s.layer.Digest {
-		return swarm.ErrWrongContent
+		return images.ErrWrongTorrent
 	}
 	s.piece = b
 	return nil

@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -29,7 +29,7 @@ func TestLayerStream(t *testing.T) {
 	}{
 		"honest":          {signed: content, stored: content},
 		"lying holder":    {signed: content, stored: flipped, want: metainfo.ErrWrongPiece},
-		"lying author":    {signed: flipped, stored: flipped, want: swarm.ErrWrongContent},
+		"lying author":    {signed: flipped, stored: flipped, want: images.ErrWrongTorrent},
 		"another torrent": {signed: content, stored: content, infohash: "other", want: metainfo.ErrBadInfo},
 	} {
 		runCase(t, name, func(t *testing.T, f *fixture) {

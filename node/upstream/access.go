@@ -9,6 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/internal/response"
 )
 
 // As returns a view of c whose requests carry only the credentials of id, and add to trace what they really sent.
@@ -27,7 +28,7 @@ func (c *Client) CheckManifest(ctx context.Context, ref Ref) (digest.Digest, err
 		if image.CheckDigest(d) == nil && (ref.Digest == "" || ref.Digest == d) {
 			return d, nil
 		}
-	} else if !refusesHead(err) {
+	} else if !refusesHead(err) && !response.Of(err).Forbids() { // only a body shows who forbids it, and why
 		return "", err
 	}
 	desc, _, err := c.Manifest(ctx, ref)
@@ -68,8 +69,9 @@ func (c *Client) askAs(
 	}
 	call.client = &client
 	res, err := c.doAt(ctx, r.server, ref.path(), call)
-	if IsAccessDenied(err) {
-		return nil, fmt.Errorf("%w: %s does not accept the client's login for %s", ErrDenied, ref.Host, ref.Repo)
+	if e := response.Of(err); IsAccessDenied(err) && (!e.Forbids() || e.Reason == "") {
+		e.Err = fmt.Errorf("%w: %s does not accept the client's login for %s", ErrDenied, ref.Host, ref.Repo)
+		return nil, &e
 	}
 	return res, err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/internal/response"
 )
 
 // Logins returns a function that looks up the credentials that docker login, podman login and similar tools saved for
@@ -35,7 +36,10 @@ func (s *hostClient) tokenError(err error) error {
 		return err
 	}
 	if r := errorFromResponse(te.Response); r != nil && !errors.Is(r, ErrNotFound) {
+		if e, ok := errors.AsType[*response.Error](r); ok {
+			e.FromTokenServer = true
+		}
 		return fmt.Errorf("asking its token server: %w", r)
 	}
-	return &statusError{te.Response.StatusCode, fmt.Errorf("%w: %w", ErrUnreachable, err)}
+	return &response.Error{Status: te.Response.StatusCode, Err: fmt.Errorf("%w: %w", ErrUnreachable, err)}
 }

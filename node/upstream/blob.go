@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/response"
 )
 
 // drainTimeout limits the wait for the end of a response whose content has been read.
@@ -75,9 +77,9 @@ func (c *Client) requestBlob(
 	call := apiCall{method: http.MethodGet, kind: "blobs", what: d.String(), ranged: ranged}
 	call.header = rangeHeader(from, to)
 	res, err := c.doCall(ctx, ref, call)
-	var statusErr *statusError
+	var statusErr *response.Error
 	if errors.As(err, &statusErr) {
-		switch statusErr.code {
+		switch statusErr.Status {
 		case http.StatusBadRequest, http.StatusRequestedRangeNotSatisfiable, http.StatusNotImplemented:
 			call.header = http.Header{}
 			return c.doCall(ctx, ref, call)

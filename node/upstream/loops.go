@@ -3,6 +3,8 @@ package upstream
 import (
 	"errors"
 	"net/http"
+
+	"github.com/dockchains/dockchain/node/internal/response"
 )
 
 // forwardedHeader marks a node's requests to the mirrors in its machine's hosts.toml.
@@ -26,6 +28,6 @@ func (c *Client) RejectLoops(registry http.Handler) http.Handler {
 
 // isLoop reports whether err is a response from [Client.RejectLoops].
 func isLoop(err error) bool {
-	status, ok := errors.AsType[*statusError](err)
-	return ok && status.code == http.StatusLoopDetected
+	status, ok := errors.AsType[*response.Error](err)
+	return ok && status.Status == http.StatusLoopDetected
 }

@@ -14,6 +14,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/response"
 )
 
 // Limits for a paged list of referrers. The page limit is high because some registries send small pages.
@@ -71,8 +72,8 @@ func (c *Client) referrersPage(ctx context.Context, ref Ref, query url.Values, a
 		what += "?" + query.Encode()
 	}
 	res, err := c.do(ctx, http.MethodGet, ref, "referrers", what, http.Header{"Accept": {ocispec.MediaTypeImageIndex}})
-	var statusErr *statusError
-	if errors.As(err, &statusErr) && slices.Contains(noReferrersStatuses, statusErr.code) {
+	var statusErr *response.Error
+	if errors.As(err, &statusErr) && slices.Contains(noReferrersStatuses, statusErr.Status) {
 		return nil, nil, fmt.Errorf("%w, or no list of referrers: %w", ErrNotFound, err)
 	}
 	if err != nil {

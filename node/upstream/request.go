@@ -314,29 +314,3 @@ func (v *request) withEndpointHeader(req *http.Request) *http.Request {
 	}
 	return req
 }
-
-// errorFromResponse converts an error status to one of this package's errors. It returns nil for success.
-func errorFromResponse(res *http.Response) error {
-	switch code := res.StatusCode; {
-	case code < http.StatusMultipleChoices:
-		return nil
-	case code == http.StatusNotFound:
-		return &statusError{code, ErrNotFound}
-	case code == http.StatusUnauthorized:
-		return &statusError{code, fmt.Errorf("%w: it requires other credentials than those that docker login saved", ErrDenied)}
-	case code == http.StatusForbidden:
-		return &statusError{code, ErrDenied}
-	case code == http.StatusTooManyRequests:
-		return ErrRateLimited
-	}
-	return &statusError{res.StatusCode, fmt.Errorf("%w: it answers %s", ErrUnreachable, res.Status)}
-}
-
-// statusError is an error with the HTTP status that the registry or its token server sent.
-type statusError struct {
-	code int
-	err  error
-}
-
-func (e *statusError) Error() string { return e.err.Error() }
-func (e *statusError) Unwrap() error { return e.err }

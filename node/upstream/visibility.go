@@ -12,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/internal/response"
 )
 
 const (
@@ -103,12 +104,12 @@ func (c *Client) canRead(ctx context.Context, ref Ref) error {
 }
 
 func refusesHead(err error) bool {
-	var statusErr *statusError
+	var statusErr *response.Error
 	var token *login.TokenError
 	if !errors.As(err, &statusErr) || errors.As(err, &token) || errors.Is(err, ErrDenied) || errors.Is(err, ErrNotFound) {
 		return false
 	}
-	return statusErr.code < http.StatusInternalServerError || statusErr.code == http.StatusNotImplemented
+	return statusErr.Status < http.StatusInternalServerError || statusErr.Status == http.StatusNotImplemented
 }
 
 // anonymousClient returns a variant of c without logins or client certificates, creating it on first use.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/internal/response"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -98,7 +100,8 @@ func (c *Checker) Check(ctx context.Context, who Requester, ref upstream.Ref, ki
 
 // isPrivate reports whether err is how registries answer an anonymous request for a private image.
 func isPrivate(err error) bool {
-	return errors.Is(err, upstream.ErrDenied) || errors.Is(err, upstream.ErrNotFound)
+	isRefusal := errors.Is(err, upstream.ErrDenied) || errors.Is(err, upstream.ErrNotFound)
+	return isRefusal && response.Of(err).Form != response.Page
 }
 
 // Approve asks the registry whether who may read ref. While the registry is down, an earlier approval counts.
@@ -140,15 +143,15 @@ func (c *Checker) approve(
 		ask = c.askPromptly
 	}
 	d, err := ask(ctx, id, ref, kind)
-	switch {
+	switch isOwn := response.Of(err).Form != response.Page; {
 	case err == nil:
 		a := Approval{Digest: d, Time: c.deps.Now()}
 		c.approvals.add(id, ref, a)
 		c.silent.Delete(ref.Host)
 		return a, nil
-	case upstream.IsAccessDenied(err):
+	case isOwn && upstream.IsAccessDenied(err):
 		c.approvals.removeAll(id, ref)
-	case errors.Is(err, upstream.ErrNotFound):
+	case isOwn && errors.Is(err, upstream.ErrNotFound):
 		c.approvals.remove(id, ref)
 	case ctx.Err() == nil:
 		// Look again: the token may have expired during the wait, or another request may have been refused.
@@ -207,6 +210,7 @@ func (c *Checker) Challenge(who Requester, err error) string {
 	switch challenge := c.deps.Registries.Challenge(ref); {
 	case !client.IsFor(ref.Repository()):
 		return challenge
+	case response.Of(err).Status == http.StatusPreconditionFailed: // a policy, whose reason the client should see
 	case denied && client.HasToken() && strings.HasPrefix(challenge, "Bearer "):
 		// This makes containerd get a new token, once (core/remotes/docker/authorizer.go).
 		return challenge + `,error="invalid_token"`

@@ -33,6 +33,7 @@ type Registry interface {
 	BlobRange(ctx context.Context, d *upstream.Download, from, to int64) (body io.ReadCloser, isWhole bool, err error)
 	Document(ctx context.Context, ref upstream.Ref, d digest.Digest, limit int64) ([]byte, error)
 	CheckManifest(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
+	Ping(ctx context.Context, ref upstream.Ref) error
 	CheckBlob(ctx context.Context, ref upstream.Ref) error
 	Tags(ctx context.Context, ref upstream.Ref, query url.Values) (tags []string, next url.Values, err error)
 	Referrers(ctx context.Context, ref upstream.Ref, artifactType string) ([]image.Descriptor, error)

@@ -10,7 +10,7 @@ import (
 // the credentials. Requests to the targets of its redirects carry none.
 func (k *Authorizer) DoAs(c Client, req *http.Request, scope string, send Send) (*http.Response, error) {
 	to := originOf(req.URL)
-	if !k.isPrimary(to) || to.scheme != "https" && !k.allowsHTTP(to.host) {
+	if c.authorization == nil || !k.isPrimary(to) || to.scheme != "https" && !k.allowsHTTP(to.host) {
 		return send(withAuthorization(req, ""))
 	}
 	res, err := send(withAuthorization(req, c.authorization()))

@@ -61,22 +61,22 @@
 // [HolderFinder] finds the peers that have a blob of a released or shared image, and downloads small blobs from them.
 // Its queries reveal what the user pulls, so it is used only for public images.
 //
-// [Tags] resolves the tags of upstream registries.
+// [Tags] resolves the tags of upstream registries. It classifies the registry's response once (tags_classify.go),
+// remembers the newest answer for each tag (tags_memory.go), and lets decideTag choose what a pull gets. An answer is
+// an image, a deletion or a refusal. A request that a pull no longer waits for continues, for the next pull.
 //
-// A response that the registry sends within a second is authoritative, even if the tag has moved or is gone. Otherwise
-// the pull gets the newest result cached by this node or a site member, marked as stale. The request continues in the
-// background for the benefit of the next pull. Without a cached result, the pull waits for the registry.
+// Pulls with an old answer wait only briefly for a silent registry. A hash selects one member, the leader, to keep
+// probing it. The others poll the leader, and probe once it has a response.
 //
-// A registry that does not respond is marked unreachable, and pulls do not wait for it until it recovers. A hash
-// selects one site member to keep probing it. The others poll that member, and return to the registry once the member
-// has a response.
+// In an outage, members exchange their answers:
 //
-// Members query each other with direct requests:
+//	answer  {"ref":"quay.io/org/app:1.0"}                  → {"root":DESCRIPTOR,"age":5000}, in milliseconds
+//	                                                       → {"missing":true,"age":5000}
+//	                                                       → {"refused":true,"reason":"…","age":5000}
+//	        {"ref":"quay.io/org/app:1.0","ask":true}       → the same, after trying the registry
+//	        {"ref":"quay.io/org/app:1.0","list":"cached"}  → {"tags":["quay.io/org/app:1.1"]}
 //
-//	tag  {"ref":"quay.io/org/app:1.0"}             what is your cached result for this tag?
-//	     {"ref":"quay.io/org/app:1.0","ask":true}  the same, but try the registry too
-//	     {"root":DESCRIPTOR,"age":5000}            the result, and its age in milliseconds
-//	     {"root":null,"age":0}                     no result
+// Earlier releases know only the request "tag", which has no lists, deletions or refusals.
 //
 // With eight members or more, a tracker asks them all once, and names the few with the newest results. Signatures are
 // found in the same way:

@@ -2,9 +2,9 @@ package mirror
 
 import (
 	"context"
-	"errors"
 	"io"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -31,13 +31,18 @@ func (p *Puller) fetchByDigest(
 	})
 	doc, err := p.fetchDocumentHedged(waiting, who, ref)
 	stop()
-	if errors.Is(err, upstream.ErrRateLimited) {
+	if err == nil || isRefusal(err) && !p.isPartOfOutage(ref, err) {
+		return doc, err
+	}
+	if !found {
 		// Release the members that wait for this node, and ask with a Want that they cannot see. Otherwise this node
 		// could elect one of them, and each would wait for the other.
 		want.End()
 		want = p.deps.Site.newWant(want.blob, want.terms, nil)
+		for !askAll(ctx, upstream.IsAway(err)) && p.deps.Site.isJoining() && retry.Sleep(ctx, minPollPause) {
+		}
 	}
-	if err != nil && !isRefusal(err) && (found || askAll(ctx, upstream.IsAway(err))) {
+	if found {
 		return near, nil
 	}
 	return doc, err

@@ -22,6 +22,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // PullerDeps are the dependencies of [Puller].
@@ -47,6 +48,7 @@ type PullerDeps struct {
 	HolderFinder *HolderFinder
 	Access       *access.Checker
 	Restricted   *access.Repositories
+	IsPinned     func(tag upstream.Ref, d digest.Digest) bool
 	ServesOthers bool // guests or machines without a node pull from the cache
 }
 
@@ -60,7 +62,6 @@ type Puller struct {
 	connections   *blobfetch.Pool
 	windows       *semaphore.Weighted // the bytes of windowBudget
 	slowSwarms    transfers.Cooldown  // repositories whose peers were slower than the registry
-	stalledHosts  transfers.Cooldown  // registries that stayed silent while peers served a manifest
 	available     availabilityCache
 	heads         headCache
 	upstreamStats upstreamStats
@@ -99,7 +100,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		arrivals:         make(chan image.Descriptor, maxArrivals),
 	}
 	p.tags = newTags(TagsDeps{
-		Blobs:     deps.Blobs,
+		IsPinned:  deps.IsPinned,
 		Clock:     deps.Clock,
 		Net:       deps.Net,
 		Transfers: deps.Transfers,

@@ -1,15 +1,18 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/response"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -44,13 +47,21 @@ func accessKind(d image.Descriptor) access.Kind {
 	return access.ReadBlob
 }
 
-// checkAccess calls [access.Checker.Check].
+// checkAccess calls [access.Checker.Check], and refuses a digest that the registry has forbidden.
 func (p *Puller) checkAccess(
 	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind,
 ) (access.Requester, access.Approval, error) {
 	who, approval, err := p.deps.Access.Check(ctx, who, ref, kind)
+	if err != nil && !p.deps.Restricted.Has(ref) && p.isPartOfOutage(ref, err) && response.Of(err).RejectsToken() {
+		who, err = access.As(who.Role), nil // the login has had its chance, and the client gets what it would without
+	}
 	if err != nil {
-		err = wrapTimeout(ctx, errdefs.UpstreamError(err))
+		return who, approval, wrapTimeout(ctx, errdefs.UpstreamError(err))
+	}
+	if kind == access.Resolve && ref.Digest != "" && !who.Approved {
+		for _, d := range append([]digest.Digest{ref.Digest}, p.deps.Grants.IndexesWith(ref.Name(), ref.Digest)...) {
+			err = cmp.Or(err, p.tags.checkForbidden(ctx, who, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: d}))
+		}
 	}
 	return who, approval, err
 }
@@ -62,7 +73,8 @@ func (p *Puller) challenge(who access.Requester, err error) string {
 
 // explainDenial says why the node's logins did not help who.
 func explainDenial(who access.Requester, name string, err error) error {
-	if who.Role == access.Local || !upstream.IsAccessDenied(err) {
+	res := response.Of(err)
+	if who.Role == access.Local || !upstream.IsAccessDenied(err) || res.Forbids() && res.Reason != "" {
 		return err
 	}
 	why := "this node gives other machines only images that need none"
@@ -71,6 +83,21 @@ func explainDenial(who access.Requester, name string, err error) error {
 	}
 	host, _, _ := strings.Cut(name, "/")
 	return fmt.Errorf("%w: %s requires a login for %s, and %s", errdefs.ErrUpstreamDenied, host, name, why)
+}
+
+// explainOutage says if nearby nodes could not help because they are not members.
+func (p *Puller) explainOutage(ctx context.Context, ref upstream.Ref, err error) error {
+	if ctx.Err() != nil || !outcomeOf(err).isOutage() || !p.deps.Site.hasMereNeighbours() {
+		return err
+	}
+	what := "tags"
+	if ref.Digest != "" {
+		if what = "private images"; !p.isKnownPrivate(ref) && !p.deps.Registries.IsInner(ctx, ref) {
+			return err
+		}
+	}
+	return fmt.Errorf("%w; nearby nodes may have the image, but they share %s only with a common site secret "+
+		"(set site and site_secret on each)", err, what)
 }
 
 // pullApprovedTag returns the image to which the registry has resolved the tag ref for this caller. It bypasses
@@ -83,10 +110,13 @@ func (p *Puller) pullApprovedTag(
 		return transfers.Pulled{}, err
 	}
 	if a.Stale {
-		p.tags.unreachable.countStale(ref)
+		if p.tags.health.state(ref).symptom == healthy {
+			p.tags.health.fail(ref, sendsErrors, time.Now(), upstream.ErrUnreachable)
+		}
+		p.tags.health.countStale(ref)
 		return transfers.Pulled{Root: root, Stale: a.Time.UTC()}, nil
 	}
-	p.tags.markReachable(ref)
-	p.tags.recordSuccess(ref)
-	return transfers.Pulled{Root: root}, p.tags.save(who, ref, TagRecord{Root: root, Checked: a.Time.UTC()})
+	p.tags.health.succeed(ref)
+	p.tags.rememberImage(who, ref, TagRecord{Root: root, Checked: a.Time.UTC()})
+	return transfers.Pulled{Root: root}, nil
 }

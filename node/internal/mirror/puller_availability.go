@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"runtime"
+	"sync/atomic"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -49,14 +50,66 @@ func (a *availabilityCache) add(d digest.Digest, now time.Time) { a.at.Set(d, no
 // afterwards (containers/image, docker/docker_image_src.go, newImageSource).
 //
 // For an index, it checks the image for this machine's platform. For clients on other platforms, this at least shows
-// that the registry serves blobs.
+// that the registry serves blobs. In an outage, any platform will do.
 func (p *Puller) ensureBlobs(ctx context.Context, who access.Requester, ref upstream.Ref, got transfers.Pulled) error {
-	unreachable := !got.Stale.IsZero() || p.isUnreachable(ref)
-	err := p.checkBlobs(ctx, who, ref, got.Root, unreachable)
-	if err != nil && unreachable && ctx.Err() == nil && p.tags.mayBeSlow(ref) {
-		return p.checkBlobs(ctx, who, ref, got.Root, false) // no other source has the image
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	isFound, isIndex := false, image.IsIndex(got.Root.MediaType)
+	search := func(ctx context.Context) bool {
+		isFound = isFound || p.isAvailableOffline(ctx, who, ref, got.Root)
+		return isFound
+	}
+	isDown := !got.Stale.IsZero() || p.isUnreachable(ref)
+	if isDown && search(ctx) {
+		return nil
+	}
+	if !isIndex {
+		return p.checkBlobs(ctx, who, ref, got.Root, false)
+	}
+	asking, stop := cancelWhen(ctx, errRegistrySilent, p.searchInterval(ref), search)
+	err := p.checkBlobs(asking, who, ref, got.Root, false)
+	if stop(); isFound || !isDown && p.isPartOfOutage(ref, err) && search(ctx) {
+		return nil
 	}
 	return err
+}
+
+// isAvailableOffline reports whether this node and its peers have the image at root, for any of its platforms.
+func (p *Puller) isAvailableOffline(
+	ctx context.Context, who access.Requester, ref upstream.Ref, root image.Descriptor,
+) bool {
+	ctx, cancel := context.WithCancel(upstream.Promptly(ctx))
+	defer cancel()
+	candidates := []image.Descriptor{root} // this machine's platform
+	if image.IsIndex(root.MediaType) {
+		for _, m := range p.listedBy(root) {
+			if isAttestation := m.Platform != nil && m.Platform.OS == "unknown"; !isAttestation {
+				candidates = append(candidates, m)
+			}
+		}
+	}
+	var isFound atomic.Bool
+	var g errgroup.Group
+	g.SetLimit(maxChildDownloads)
+	for i, m := range candidates {
+		done := make(chan struct{})
+		g.Go(func() error {
+			defer close(done)
+			if ctx.Err() == nil && p.checkBlobs(ctx, who, ref, m, true) == nil {
+				isFound.Store(true)
+				cancel()
+			}
+			return nil
+		})
+		if i == 0 { // the likely one gets a head start
+			select {
+			case <-done:
+			case <-time.After(hedgeDelay):
+			}
+		}
+	}
+	_ = g.Wait() // no check returns an error
+	return isFound.Load()
 }
 
 // checkBlobs checks that the blobs of the image at root can be obtained. unreachable means that the registry is down,

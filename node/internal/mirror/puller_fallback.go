@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,9 +15,6 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
-
-// registryCooldown is how long a registry counts as unreachable after peers served a manifest and it did not respond.
-const registryCooldown = 30 * time.Second
 
 // publicImagesWith returns the infohashes of the images published in the peer-to-peer network that contain blob d.
 // name is the repository from which d was pulled. For privacy, peers outside the local network and site are asked only
@@ -43,9 +41,7 @@ func (p *Puller) fromHolders(ctx context.Context, name string, d digest.Digest, 
 const hedgeDelay = time.Second
 
 // isUnreachable reports whether ref's registry is known to be unresponsive.
-func (p *Puller) isUnreachable(ref upstream.Ref) bool {
-	return p.tags.IsUnreachable(ref) || p.stalledHosts.Active(ref.Host, time.Now())
-}
+func (p *Puller) isUnreachable(ref upstream.Ref) bool { return p.tags.IsUnreachable(ref) }
 
 // fetchDocumentHedged requests a manifest or index from the registry. If the registry is slow or fails, it also
 // queries the seeders of public images that contain it. The first success wins, which is safe because the digest is
@@ -67,7 +63,7 @@ func (p *Puller) fetchDocumentHedged(
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answers := make(chan answer, 2)
+	answers, sentAt := make(chan answer, 2), time.Now()
 	go func() {
 		doc, err := p.requestDocument(ctx, who, ref)
 		answers <- answer{doc, err, false}
@@ -84,8 +80,8 @@ func (p *Puller) fetchDocumentHedged(
 			waiting--
 			switch {
 			case a.err == nil:
-				if a.byHolders && (refused == nil || upstream.IsAway(refused)) {
-					p.stalledHosts.Set(ref.Host, time.Now().Add(registryCooldown))
+				if a.byHolders && (refused == nil || upstream.IsAway(refused)) && !p.isUnreachable(ref) {
+					p.tags.recordFailure(who, ref, noResponse, sentAt, cmp.Or(refused, errRegistrySilent))
 				}
 				return a.fetchedDocument, nil
 			case !a.byHolders:

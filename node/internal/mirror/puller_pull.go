@@ -31,7 +31,7 @@ func (p *Puller) PullUpstream(
 		err = p.checkResolved(ctx, who, req, ref, got)
 	}
 	endPhase()
-	err = explainDenial(who, name, err)
+	err = p.explainOutage(ctx, ref, explainDenial(who, name, err))
 	if canLogIn && p.challenge(who, err) == "" {
 		o = p.deps.Fetcher.TrackPull(req, name)
 	}

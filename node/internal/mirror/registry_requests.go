@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/internal/response"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -67,7 +68,7 @@ func (p *Puller) ask(
 		if sent = trace.Sent(); sent&login.SentToMirror != 0 {
 			p.mirrorLogins.Set(hostOf(ref), true)
 		}
-		if !id.Node && upstream.IsAccessDenied(err) {
+		if !id.Node && outcomeOf(err) == refused && !p.isPartOfOutage(ref, err) {
 			p.refusedAnonymous.Set(ref.Repository(), p.deps.Clock.Now())
 		}
 		// Registries and their proxies turn anonymous requests down with all sorts of statuses.
@@ -98,6 +99,26 @@ func (p *Puller) retryLimited(ctx context.Context, who access.Requester, try fun
 func (p *Puller) isKnownPrivate(ref upstream.Ref) bool {
 	at, ok := p.refusedAnonymous.Get(ref.Repository())
 	return ok && p.deps.Clock.Now().Sub(at).Abs() < privateTTL || p.deps.Restricted.Has(ref)
+}
+
+func (p *Puller) forgetPrivate(ref upstream.Ref) { p.refusedAnonymous.Delete(ref.Repository()) }
+
+// isPartOfOutage reports whether err says nothing about ref, as far as that is known without a further request.
+func (p *Puller) isPartOfOutage(ref upstream.Ref, err error) bool {
+	if response.Of(err).RejectsToken() {
+		return p.tags.rejectingFor(ref) <= maxRejection && p.tags.memory.get(ref.Repository()).Anonymous == nil
+	}
+	return outcomeOf(err).isOutage()
+}
+
+func (p *Puller) ping(ctx context.Context, ref upstream.Ref) error {
+	return p.deps.Registries.As(login.Identity{Node: true}, nil).Ping(ctx, ref) // with the client certificate
+}
+
+// checkManifest returns nil if ref's registry lets who read the manifest.
+func (p *Puller) checkManifest(ctx context.Context, who access.Requester, ref upstream.Ref) error {
+	_, err := p.deps.Registries.As(who.Identity(), nil).CheckManifest(ctx, ref)
+	return err
 }
 
 // isOpenIn reports whether ref's repository has served blob d without credentials, as far as this node knows.
@@ -184,7 +205,7 @@ func (p *Puller) requestDocument(
 		return doc, errdefs.UpstreamError(err)
 	}
 	if sent == 0 {
-		p.refusedAnonymous.Delete(ref.Repository())
+		p.forgetPrivate(ref)
 	}
 	p.countUpstream(ref, doc.Size)
 	doc.origin = access.OriginOf(ctx, p.deps.Registries, ref, sent)
@@ -210,7 +231,7 @@ func (p *Puller) head(
 		return err
 	})
 	if isOpen = d != "" && sent == 0; isOpen {
-		p.refusedAnonymous.Delete(ref.Repository())
+		p.forgetPrivate(ref)
 	}
 	return d, isOpen, err
 }
@@ -222,7 +243,7 @@ func (p *Puller) checkOpen(ctx context.Context, ref upstream.Ref) (d digest.Dige
 		return err
 	})
 	if err == nil {
-		p.refusedAnonymous.Delete(ref.Repository())
+		p.forgetPrivate(ref)
 	}
 	return d, err
 }

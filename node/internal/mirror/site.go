@@ -59,9 +59,10 @@ type SiteDeps struct {
 // A Site exchanges cached blobs with this node's neighbours. Neighbours are nodes on the local network, or nodes
 // configured with the same site secret.
 type Site struct {
-	deps SiteDeps
-	cfg  Config
-	log  *slog.Logger
+	deps  SiteDeps
+	cfg   Config
+	log   *slog.Logger
+	began time.Time
 
 	gate    *access.Gate
 	permits *permitTable
@@ -88,6 +89,7 @@ func NewSite(cfg Config, deps SiteDeps, log *slog.Logger) (_ *Site, err error) {
 		deps:    deps,
 		cfg:     cfg.normalized(),
 		log:     log,
+		began:   time.Now(),
 		gate:    access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup),
 		permits: newPermitTable(),
 		health:  newPeerHealth(),
@@ -127,6 +129,17 @@ func (s *Site) isEnabled() bool {
 // while the exchange with neighbours is disabled.
 func (s *Site) IsNeighbour(p peer.ID) bool {
 	return s.isEnabled() && (s.deps.SiteNetwork.IsNear(p) || s.IsMember(p))
+}
+
+// isJoining reports whether this node has just started, so that it may not have met its members yet.
+func (s *Site) isJoining() bool { return s.HasSecret() && time.Since(s.began) < lastResortTimeout }
+
+// answerTimeout returns how long the neighbours in scope have to say whether they have a blob.
+func (s *Site) answerTimeout(scope neighbourScope) time.Duration {
+	if scope == allNeighbours {
+		return max(s.cfg.AnswerWithin, lastResortTimeout)
+	}
+	return s.cfg.AnswerWithin
 }
 
 // A neighbourScope selects neighbours by their recent behaviour. No scope includes those that sent corrupt data.

@@ -11,15 +11,20 @@ import (
 func (s *Site) requestAll(ctx context.Context, to []peer.ID, op string, question []byte) map[peer.ID][]byte {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
 	defer cancel()
+	return gather(to, func(p peer.ID) ([]byte, error) { return s.deps.Net.Request(ctx, p, op, question) })
+}
+
+// gather calls ask for all peers at once, and returns the results of the calls that succeed.
+func gather[T any](to []peer.ID, ask func(peer.ID) (T, error)) map[peer.ID]T {
 	var wg sync.WaitGroup
 	var mu sync.Mutex
-	answers := map[peer.ID][]byte{}
+	answers := map[peer.ID]T{}
 	for _, p := range to {
 		wg.Go(func() {
-			if b, err := s.deps.Net.Request(ctx, p, op, question); err == nil {
+			if a, err := ask(p); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
-				answers[p] = b
+				answers[p] = a
 			}
 		})
 	}

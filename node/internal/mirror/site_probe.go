@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -30,17 +29,18 @@ func (s *Site) hasSource(ctx context.Context, q sourceQuery, scope neighbourScop
 			return true
 		}
 	}
-	return (len(trackers) == 0 || scope == allNeighbours) && s.probeAll(ctx, q, s.neighbours(scope))
+	return (len(trackers) == 0 || scope == allNeighbours) && s.probeAll(ctx, q, scope)
 }
 
-// probeAll reports whether one of the given neighbours satisfies q.
-func (s *Site) probeAll(ctx context.Context, q sourceQuery, neighbours []peer.ID) bool {
+// probeAll reports whether a neighbour in scope satisfies q.
+func (s *Site) probeAll(ctx context.Context, q sourceQuery, scope neighbourScope) bool {
+	neighbours, timeout := s.neighbours(scope), s.answerTimeout(scope)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	question := peers.Encode(seekRequest{Digest: q.digest, Offset: probeOffset})
 	answers := make(chan string, len(neighbours))
 	for _, p := range neighbours {
-		go func() { answers <- s.queryState(ctx, p, q.permit, peers.OpSeek, question).State }()
+		go func() { answers <- s.queryStateWithin(ctx, timeout, p, q.permit, peers.OpSeek, question).State }()
 	}
 	for range neighbours {
 		if slices.Contains(q.states, <-answers) {

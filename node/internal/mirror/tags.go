@@ -8,8 +8,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
-	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
@@ -24,9 +22,13 @@ import (
 type tagSource interface {
 	Document(ctx context.Context, who access.Requester, ref upstream.Ref) (image.Descriptor, error)
 	head(ctx context.Context, who access.Requester, ref upstream.Ref) (d digest.Digest, isOpen bool, err error)
+	checkManifest(ctx context.Context, who access.Requester, ref upstream.Ref) error
+	ping(ctx context.Context, ref upstream.Ref) error
+	HasBlob(d image.Descriptor) bool
 	mayRead(ctx context.Context, who access.Requester, ref upstream.Ref, d digest.Digest) bool
 	isOpenIn(ref upstream.Ref, d digest.Digest) bool
 	isKnownPrivate(ref upstream.Ref) bool
+	forgetPrivate(ref upstream.Ref)
 	hasLogin(ref upstream.Ref) bool
 	challenge(who access.Requester, err error) string
 }
@@ -40,6 +42,7 @@ type TrustedTagLookup func(tag string) (agreed *TagRecord, said string)
 // site is a group of nodes that share a secret. [Site] implements it.
 type Members interface {
 	HasNeighbours() bool
+	isJoining() bool
 	IsMember(p peer.ID) bool
 	Members() []peer.ID // returns the reachable nodes that share the site secret
 	// MembersWithTag returns the members that are worth asking for their cached result of a tag.
@@ -49,13 +52,13 @@ type Members interface {
 // TagsDeps are the dependencies of [Tags].
 type TagsDeps struct {
 	Records   kv.Bucket
-	Blobs     *blobs.Store
 	Clock     clock.Source
 	Net       peers.Network // the peer-to-peer network; nil if the node is offline
 	Transfers *transfers.Transfers
 	Catalog   *authorlog.Catalog
 	Source    tagSource
 	Site      Members
+	IsPinned  func(tag upstream.Ref, d digest.Digest) bool
 }
 
 // Tags resolves the tags of other registries to digests. When a registry is slow or unreachable, it falls back to the
@@ -70,14 +73,16 @@ type Tags struct {
 	queries     *transfers.Tasks[*tagQuery]
 	queue       queryQueue
 	recent      transfers.KeyedMutex // serializes calls that refresh the same tag's cached digest
-	refusals    refusals
-	unreachable unreachableHosts
-
-	limitedHosts transfers.Cooldown // registries that have resolved no tag since a recent 429
+	memory      *answerMemory
+	health      *registryHealth
+	probes      *transfers.Tasks[any] // of unreachable registries
+	polls       *transfers.Tasks[any] // of members
+	lateMembers transfers.Cooldown
+	rejections  transfers.Cooldown // registries that were just found to reject all tokens
 }
 
-// maxQueries limits concurrent tag queries to registries.
-const maxQueries = 512
+// maxQueries and maxPolls limit the concurrent requests for tags to registries and to members.
+const maxQueries, maxPolls = 512, 8192
 
 // queryLinger is how long a tag query continues after its callers have left, so that a slow registry's answer serves
 // the next pull.
@@ -85,40 +90,35 @@ const queryLinger = 90 * time.Second
 
 // newTags returns a Tags that caches its results in deps.Records.
 func newTags(deps TagsDeps, log *slog.Logger) *Tags {
-	x := &Tags{deps: deps, pullConfig: deps.Transfers.PullConfig, log: log}
-	x.Trusted = x.trustedRecord
-	x.queries = transfers.NewTasks[*tagQuery](maxQueries, queryLinger)
-	x.refusals.at = cache.New[string, time.Time](maxCachedTags)
-	x.unreachable.lastSuccess = cache.New[string, time.Time](maxUnreachable)
-	x.unreachable.ctx, x.unreachable.stop = context.WithCancel(context.Background())
-	return x
+	ts := &Tags{
+		deps:       deps,
+		pullConfig: deps.Transfers.PullConfig,
+		log:        log,
+		queries:    transfers.NewTasks[*tagQuery](maxQueries, queryLinger),
+		memory:     loadAnswers(deps.Records, log),
+		health:     newRegistryHealth(log),
+		probes:     transfers.NewTasks[any](maxRegistries, outageIdleTTL),
+		polls:      transfers.NewTasks[any](maxPolls, lastResortTimeout),
+	}
+	ts.Trusted = ts.trustedRecord
+	return ts
 }
 
-// Stop cancels all running tag lookups, and the background retries of unreachable registries.
+// Stop cancels all requests for tags.
 func (ts *Tags) Stop() {
-	ts.unreachable.stopAll()
+	ts.probes.StopAll()
 	ts.queries.StopAll()
+	ts.polls.StopAll()
 }
 
-// refusals caches when a registry last answered each tag with "access denied" or "not found".
-type refusals struct {
-	at *cache.LRU[string, time.Time]
-}
+// Unreachable returns the registries that are currently unreachable or failing, sorted by host.
+func (ts *Tags) Unreachable() []UnreachableRegistry { return ts.health.outages(ts.deps.Clock.Now()) }
 
-// set records that the registry denied access to tag ref at the given time. The zero time clears the record.
-func (r *refusals) set(who access.Requester, ref upstream.Ref, at time.Time) {
-	if at.IsZero() {
-		r.at.Delete(queryKey(who, ref))
-		return
+// IsUnreachable reports whether ref's registry sends no responses.
+func (ts *Tags) IsUnreachable(ref upstream.Ref) bool {
+	isUnreachable := ts.health.state(ref).symptom.isUnreachable()
+	if isUnreachable {
+		ts.health.want(ref) // keeps the probes running
 	}
-	r.at.Set(queryKey(who, ref), at)
-}
-
-// find returns when the registry last denied access to tag ref, or the zero time.
-func (r *refusals) find(who access.Requester, ref upstream.Ref) time.Time {
-	at, _ := r.at.Get(queryKey(who, ref))
-	if node, _ := r.at.Get(queryKey(access.As(access.Local), ref)); node.After(at) {
-		return node // the cached tags are the node's
-	}
-	return at
+	return isUnreachable
 }

@@ -78,46 +78,39 @@ func (ts *Tags) isOpen(ref upstream.Ref, a TagRecord) bool {
 	return a.Anonymous || a.FromMember != "" || ts.deps.Source.isOpenIn(ref, a.Root.Digest)
 }
 
-// cachedFor returns the cached record of ref, if who may know it.
-func (ts *Tags) cachedFor(who access.Requester, ref upstream.Ref) (TagRecord, bool) {
-	if a, ok := ts.Cached(ref); ok && (who.Identity().Node || ts.isOpen(ref, a)) {
-		return a, true
-	}
-	return TagRecord{}, false
-}
-
-func (ts *Tags) save(who access.Requester, ref upstream.Ref, a TagRecord) error {
-	isNodeLogin := a.FromMember == "" && isNode(who, ref) && ts.deps.Source.hasLogin(ref)
-	err := ts.deps.Records.Update(func(tx kv.Txn) error {
-		if isNodeLogin {
-			if err := setPermit(tx, ref, permit{a.Root.Digest, a.Checked}); err != nil {
-				return err
+// cachedTags returns the cached tags whose names begin with prefix.
+func (ts *Tags) cachedTags(prefix string) map[upstream.Ref]TagRecord {
+	all := map[upstream.Ref]TagRecord{}
+	err := ts.deps.Records.View(func(tx kv.Txn) error {
+		for rest, b := range tx.Each(TagKey+prefix, "") {
+			ref, refErr := upstream.ParseRef(prefix + rest)
+			if rec, err := DecodeTagRecord(b); err == nil && refErr == nil {
+				all[ref] = rec
 			}
 		}
-		return PutRecord(tx, TagKey, canonicalTag(ref), a, maxCachedTags)
+		return tx.Err()
 	})
 	if err != nil {
-		return fmt.Errorf("caching the tag: %w", err)
+		ts.log.Warn("cannot read the cached tags", "err", err)
 	}
-	return nil
+	return all
 }
 
-// recordRefusal records that the registry denied access to tag ref. If isGone is set, the registry reported that the
-// tag does not exist. It then instead deletes the tag's cached digest, and the record that this node may read that
-// image.
-func (ts *Tags) recordRefusal(ref upstream.Ref, isGone bool) error {
-	last, known := ts.Cached(ref)
-	return ts.deps.Records.Update(func(tx kv.Txn) error {
-		if !isGone {
-			return dropPermits(tx, ref, "", ts.deps.Clock.Now())
-		}
-		if known {
-			if err := dropPermits(tx, ref, last.Root.Digest, ts.deps.Clock.Now()); err != nil {
-				return err
-			}
-		}
+func putTag(ref upstream.Ref, rec TagRecord) func(kv.Txn) error {
+	return func(tx kv.Txn) error { return PutRecord(tx, TagKey, canonicalTag(ref), rec, maxCachedTags) }
+}
+
+// cache lists rec among the cached tags. It is missing there if a member supplied it, or if its image was removed.
+func (ts *Tags) cache(ref upstream.Ref, rec TagRecord) {
+	if last, _ := ts.Cached(ref); last.Checked.Before(rec.Checked) {
+		ts.memory.save(putTag(ref, rec))
+	}
+}
+
+func deleteTag(ref upstream.Ref) func(kv.Txn) error {
+	return func(tx kv.Txn) error {
 		return errors.Join(tx.Delete(TagKey+canonicalTag(ref)), tx.Delete(TagKey+ref.String()))
-	})
+	}
 }
 
 // PutRecord stores a under prefix+key. If that would exceed max records under prefix, it deletes the oldest.

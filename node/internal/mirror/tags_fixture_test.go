@@ -65,7 +65,7 @@ func (r *registry) Head(ctx context.Context, _ upstream.Ref) (digest.Digest, err
 }
 
 // says nothing, as when the machine stopped; after some time the rest of a question fails.
-func silent(ctx context.Context) error {
+func hangs(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	<-ctx.Done()

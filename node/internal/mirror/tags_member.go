@@ -2,161 +2,159 @@ package mirror
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/response"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 const (
-	// memberTimeout is how long to wait for the other nodes of this node's site to resolve a tag. A site is a group of
-	// nodes that share a secret. memberShortTimeout applies instead if the tag is cached locally.
+	// memberTimeout is how long a pull waits for all members, in case one has a newer answer than the others.
+	// memberShortTimeout applies instead if this node could serve the tag by itself.
 	memberTimeout      = time.Second
-	memberShortTimeout = 300 * time.Millisecond
-	// delegatedQueryTimeout is how long this node waits for the registry when it resolves a tag at a peer's request.
-	delegatedQueryTimeout = 200 * time.Millisecond
-	// memberCooldown is how long a peer is not asked to resolve tags after such a request to it timed out.
+	memberShortTimeout = 600 * time.Millisecond
+	// memberCooldown is how long pulls do not wait for a member that was late, unless nobody else has an answer.
 	memberCooldown = 30 * time.Second
+	// lastResortTimeout is how long a request that would otherwise fail waits for silent neighbours, and for the
+	// members that a node has not met since its start.
+	lastResortTimeout = 5 * time.Second
 )
-
-// forMember is the requester for members' questions about tags. They come without a permit, so they get what a user
-// without the node's logins does.
-func forMember() access.Requester { return access.As(access.User) }
 
 // mayQueryMembers reports whether members are worth asking for tag ref. They reveal only public tags.
 func (ts *Tags) mayQueryMembers(ref upstream.Ref) bool { return !ts.deps.Source.isKnownPrivate(ref) }
 
-// rankedMembers returns this node and the responsive nodes of its site, sorted by a hash so that every node computes
-// the same order. A site is a group of nodes that share a secret. The first node queries the registry host for all of
-// them.
+// rankedMembers returns this node and the responsive members in an order that is the same on every node. The first is
+// the leader, which asks the registry host for all of them.
 func (ts *Tags) rankedMembers(host string) []peer.ID {
 	if ts.deps.Net == nil {
 		return nil
 	}
-	return rankPeers(host, append(ts.responsive(ts.deps.Site.Members()), ts.deps.Net.ID()))
+	return rankPeers(host, append(slices.DeleteFunc(ts.deps.Site.Members(), ts.isLate), ts.deps.Net.ID()))
 }
 
-// responsive removes the members whose tag requests timed out recently.
-func (ts *Tags) responsive(members []peer.ID) []peer.ID {
-	now := time.Now()
-	return slices.DeleteFunc(members, func(p peer.ID) bool { return ts.unreachable.memberCooldown.Active(string(p), now) })
-}
+func (ts *Tags) isLate(p peer.ID) bool { return ts.lateMembers.Active(string(p), time.Now()) }
 
-// queryMembers returns the digests that the other nodes of this node's site have cached for tag ref. A site is a group
-// of nodes that share a secret. The node that queries the registry for the whole site is asked to refresh its record
-// first. known means that this node has a cached record too, which shortens the timeout.
-func (ts *Tags) queryMembers(ctx context.Context, ref upstream.Ref, known bool) (all []TagRecord) {
-	timeout := memberTimeout
-	if known {
-		timeout = memberShortTimeout
+// pollMembers adds the members' answers for tag ref to the memory. It waits up to timeout for those that have not been
+// late, and the others' answers are added when they arrive.
+func (ts *Tags) pollMembers(ctx context.Context, ref upstream.Ref, timeout time.Duration) {
+	if len(ts.deps.Site.Members()) == 0 || !ts.mayQueryMembers(ref) {
+		return
 	}
-	ranked := ts.rankedMembers(hostOf(ref))
-	if len(ranked) < 2 || !ts.mayQueryMembers(ref) {
-		return nil
-	}
-	surveying, cancel := context.WithTimeout(ctx, timeout)
+	waiting, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	leader, members := ranked[0], ts.responsive(ts.deps.Site.MembersWithTag(surveying, canonicalTag(ref)))
-	if leader != ts.deps.Net.ID() && !slices.Contains(members, leader) {
-		members = append(members, leader)
+	if leader := ts.rankedMembers(hostOf(ref))[0]; leader != ts.deps.Net.ID() {
+		defer awaitClose(waiting, ts.askMember(leader, ref, true)) // it may reach the registry
 	}
-	ctx, cancel = context.WithTimeout(ctx, timeout)
+	surveying, cancel := context.WithTimeout(ctx, timeout/2)
 	defer cancel()
-	answers := make(chan TagRecord, len(members))
-	for _, p := range members {
-		go func() {
-			a, _ := ts.queryMember(ctx, p, ref, p == leader) // empty records are dropped below
-			answers <- a
-		}()
-	}
-	for range members {
-		if a := <-answers; a.Root.Digest != "" {
-			all = append(all, a)
+	pending := map[peer.ID]<-chan struct{}{}
+	for _, p := range ts.deps.Site.MembersWithTag(surveying, canonicalTag(ref)) {
+		if isLate, done := ts.isLate(p), ts.askMember(p, ref, false); !isLate {
+			pending[p] = done
 		}
 	}
-	return all
-}
-
-// queryMember asks peer p which digest it has cached for tag ref. With refresh, p first tries the registry. The
-// result's Root is empty if p has none. A peer that times out is skipped for memberCooldown.
-func (ts *Tags) queryMember(ctx context.Context, p peer.ID, ref upstream.Ref, refresh bool) (TagRecord, error) {
-	b, err := ts.deps.Net.Request(ctx, p, peers.OpTag, peers.Encode(tagRequest{Ref: canonicalTag(ref), Refresh: refresh}))
-	if errors.Is(err, context.DeadlineExceeded) {
-		ts.unreachable.memberCooldown.Set(string(p), time.Now().Add(memberCooldown))
-	}
-	if err != nil {
-		return TagRecord{}, err
-	}
-	root, age, err := decodeTagResponse(b)
-	return TagRecord{Root: root, Checked: ts.deps.Clock.Now().Add(-age).UTC(), FromMember: p.String()}, err
-}
-
-// shouldProbe reports whether this node should test if the unreachable registry in a is back. Nodes that share a site
-// secret normally leave the test to one of them, the first responsive node in an agreed order. The result is true if
-// this node is that node, or if that node has reached the registry since the outage began.
-func (ts *Tags) shouldProbe(ctx context.Context, a *outage) bool {
-	for _, p := range ts.rankedMembers(hostOf(a.ref)) {
-		if p == ts.deps.Net.ID() {
-			break
-		}
-		asking, cancel := context.WithTimeout(ctx, memberTimeout)
-		said, err := ts.queryMember(asking, p, a.ref, true)
-		cancel()
-		if err == nil {
-			return ts.isSinceOutage(said.Checked, a)
+	for p, done := range pending {
+		if !awaitClose(waiting, done) && ctx.Err() == nil {
+			ts.lateMembers.Set(string(p), time.Now().Add(memberCooldown))
 		}
 	}
-	return true
 }
 
-// isSinceOutage reports whether checked, the time at which a registry confirmed a tag, is after outage a began.
-func (ts *Tags) isSinceOutage(checked time.Time, a *outage) bool {
-	return ts.deps.Clock.Now().Sub(checked) < time.Since(a.since)
-}
-
-// HandleTag answers another node of this node's site with the digest that this node has cached for a tag. A site is a
-// group of nodes that share a secret.
-func (ts *Tags) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-	ref, refresh, err := decodeTagRequest(req)
-	if err != nil {
-		return nil, err
+// pollAllMembers is like pollMembers, but relies on no tracker, and waits for late members too. It reports whether all
+// have responded.
+func (ts *Tags) pollAllMembers(ctx context.Context, ref upstream.Ref) (isComplete bool) {
+	if !ts.mayQueryMembers(ref) {
+		return true
 	}
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
-	if !ts.MayDisclose(from, ref) {
-		return nil, errdefs.ErrNotFound
+	isComplete = !ts.deps.Site.isJoining()
+	var pending []<-chan struct{}
+	for _, p := range ts.deps.Site.Members() {
+		pending = append(pending, ts.askMember(p, ref, false))
 	}
-	if _, fresh := ts.fresh(forMember(), ref); refresh && !fresh {
-		ts.queryForMember(ctx, ref)
+	for _, done := range pending {
+		isComplete = awaitClose(ctx, done) && isComplete
 	}
-	last, ok := ts.cachedFor(forMember(), ref)
-	age := ts.deps.Clock.Now().Sub(last.Checked)
-	if !ok || age < 0 || !ts.hasDocument(forMember(), ref, last.Root) {
-		return peers.Encode(tagResponse{}), nil
-	}
-	root := image.Descriptor{MediaType: last.Root.MediaType, Digest: last.Root.Digest, Size: last.Root.Size}
-	return peers.Encode(tagResponse{Root: &root, Age: age.Milliseconds()}), nil
+	return isComplete
 }
 
-// queryForMember queries the registry for tag ref at a peer's request, to refresh the cached digest. It skips
-// unreachable registries, which are already being retried in the background.
-func (ts *Tags) queryForMember(ctx context.Context, ref upstream.Ref) {
-	if _, isAway := ts.unreachable.touch(ref); isAway {
-		return
+// awaitClose reports whether done is closed before ctx ends.
+func awaitClose(ctx context.Context, done <-chan struct{}) bool {
+	select {
+	case <-done:
+	case <-ctx.Done():
 	}
-	q, leave, err := ts.startQuery(forMember(), ref)
+	return isClosed(done)
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// askMember adds p's answer for tag ref to the memory, in the background. With refresh, p first tries the registry.
+func (ts *Tags) askMember(p peer.ID, ref upstream.Ref, refresh bool) (done <-chan struct{}) {
+	q := answerRequest{Ref: canonicalTag(ref), Refresh: refresh}
+	task, leave, err := ts.polls.Join(fmt.Sprint(p, q), func() any { return nil },
+		func(ctx context.Context, _ *transfers.Task[any]) error {
+			// An age counts from the request, so that a delay cannot make an answer look newer. After a long delay,
+			// a second request gets a closer time.
+			for range 2 {
+				sentAt := ts.deps.Clock.Now()
+				a, err := requestAnswer(ctx, ts.deps.Net, p, q)
+				if err != nil {
+					break
+				}
+				took := ts.deps.Clock.Now().Sub(sentAt)
+				ts.lateMembers.Set(string(p), time.Time{})
+				if ts.hear(p, ref, a, sentAt.Add(-a.age()).UTC()); took < memberTimeout || !a.isKnown() {
+					break
+				}
+			}
+			return nil
+		})
 	if err != nil {
-		return
+		return nil // counts as silent, so the next round asks again
 	}
-	defer leave()
-	ctx, cancel := context.WithTimeout(ctx, delegatedQueryTimeout)
+	leave()
+	return task.Done
+}
+
+// hear adds the answer for tag ref that member p got at the given time.
+func (ts *Tags) hear(p peer.ID, ref upstream.Ref, said answerResponse, at time.Time) {
+	isNews := ts.memory.change(canonicalTag(ref), func(a *answer) {
+		if said.Root != nil {
+			a.hearImage(TagRecord{Root: *said.Root, Checked: at, FromMember: p.String(), Anonymous: true})
+		} else if said.isKnown() {
+			a.hearRefusal(refusal{At: at, Missing: said.Missing, Reason: response.OneLine(said.Reason), Shared: true})
+		}
+	})
+	if isNews {
+		ts.memory.save()
+	}
+}
+
+// tagsAtMembers returns the tags that members have in the given list for ref.
+func (ts *Tags) tagsAtMembers(ctx context.Context, ref upstream.Ref, list string) (tags []upstream.Ref) {
+	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
-	_, _ = awaitQuery(ctx, q) // the query caches its own result
+	q := answerRequest{Ref: canonicalTag(ref), List: list}
+	for _, a := range requestAnswers(ctx, ts.deps.Net, ts.deps.Site.Members(), q) {
+		for _, name := range a.Tags {
+			if t, err := upstream.ParseRef(name); err == nil && t.Tag != "" && t.Digest == "" {
+				tags = append(tags, t)
+			}
+		}
+	}
+	return tags
 }

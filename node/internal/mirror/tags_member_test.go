@@ -21,7 +21,7 @@ func TestMembersAnswer(t *testing.T) {
 		a.pull(t, app, "two")
 		asked := time.Now()
 		time.Sleep(time.Hour)
-		r.set(func(r *registry) { r.fails = silent })
+		r.set(func(r *registry) { r.fails = hangs })
 		for _, x := range []*node{b, c} {
 			got, took := x.pull(t, app, "two")
 			if got.Whose == "" || got.Stale.Sub(asked).Abs() > time.Second || took > 6*time.Second {
@@ -113,7 +113,7 @@ func TestMemberWithoutRegistryAccess(t *testing.T) {
 			able, cut = cut, able
 		}
 		able.pull(t, app, "one")
-		cut.registry = &registry{fails: silent, means: "nothing"}
+		cut.registry = &registry{fails: hangs, means: "nothing"}
 		cut.pull(t, app, "one")
 		time.Sleep(time.Minute)
 		r.set(func(r *registry) { r.means = "two" })

@@ -2,13 +2,9 @@ package mirror
 
 import (
 	"context"
-	"errors"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"time"
-
-	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
@@ -30,12 +26,13 @@ type tagQuery struct {
 	last    TagRecord
 	hasLast bool // the tag has a cached result, in last, and its manifest is stored
 
-	failFast   bool          // skip registry retries, because the tag's last known digest may be available
-	busy       chan struct{} // closed when the registry is queried with retries instead of failing fast
-	noFallback atomic.Bool   // no earlier digest of the tag was available when the query was sent
-	root       image.Descriptor
-	isOpen     bool        // the answer took no credentials
-	isLimited  atomic.Bool // the registry has answered with its rate limit
+	busy     chan struct{} // closed when the first attempt has failed with firstTry, and retries begin
+	firstTry result
+
+	// These may be read when the query is done.
+	result result
+	root   image.Descriptor
+	isOpen bool // the answer took no credentials
 }
 
 // queryKey is equal for the requests that may share an answer.
@@ -47,9 +44,6 @@ type queryTask = transfers.Task[*tagQuery]
 
 // coalesceWindow is the minimum time between two queries for a tag while the first is in flight.
 const coalesceWindow = 100 * time.Millisecond
-
-// limitedTTL is how long after a 429 pulls wait less for a registry before they use a tag's last known digest.
-const limitedTTL = time.Minute
 
 // queryQueue tracks the newest query for each tag.
 type queryQueue struct {
@@ -130,12 +124,11 @@ func (s *queryQueue) remove(name string, t *querySlot) {
 	}
 }
 
-func (ts *Tags) runQuery(ctx context.Context, t *querySlot, q *tagQuery) (err error) {
+func (ts *Tags) runQuery(ctx context.Context, t *querySlot, q *tagQuery) error {
 	defer ts.queue.remove(canonicalTag(q.ref), t)
 	ts.coalesce(ctx, q)
 	ts.queue.markSent(queryKey(q.who, q.ref))
-	q.last, q.hasLast = ts.cachedFor(q.who, q.ref)
-	q.hasLast = q.hasLast && ts.hasDocument(q.who, q.ref, q.last.Root)
+	q.last, q.hasLast = ts.storedImage(q.who, q.ref)
 	q.at = time.Now()
 	switch {
 	case q.prev != nil:
@@ -144,23 +137,30 @@ func (ts *Tags) runQuery(ctx context.Context, t *querySlot, q *tagQuery) (err er
 		q.byTag = t.task
 	}
 	close(q.sent)
-	silent := time.AfterFunc(ts.pullConfig.Patience, func() { ts.markUnreachable(q.who, q.ref, q.at, nil) })
-	defer silent.Stop()
-	q.failFast = q.hasLast || len(ts.deps.Site.Members()) > 0 || ts.hasTrustedRecord(q.ref)
-	q.noFallback.Store(!q.failFast && q.last.Root.Digest == "")
-	if q.failFast {
-		err = ts.queryOnce(upstream.Promptly(ctx), t, q)
+	defer ts.failAfter(q, ts.pullConfig.Patience).Stop()
+	var err error
+	hasFallback := q.hasLast || len(ts.deps.Site.Members()) > 0 || ts.hasTrustedRecord(q.ref)
+	if hasFallback {
+		err = ts.queryOnce(upstream.Promptly(ctx), t, q, ts.health.timeout(q.ref, ts.pullConfig.Soon))
 	}
-	if !q.failFast || isBusy(ctx, err) {
-		q.failFast = false
-		q.isLimited.Store(errors.Is(err, upstream.ErrRateLimited))
-		if q.isLimited.Load() {
-			ts.limitedHosts.Set(hostOf(q.ref), time.Now().Add(limitedTTL))
-		}
+	if isBusy(ctx, err) {
+		q.firstTry = result{outcome: outcomeOf(err), err: err}
+		ts.recordHealth(q.who, q.ref, q.at, q.firstTry)
 		close(q.busy)
-		err = ts.queryOnce(ctx, t, q)
 	}
-	return ts.recordResult(ctx, t, q, err)
+	if !hasFallback || isClosed(q.busy) {
+		err = ts.queryOnce(ctx, t, q, ts.pullConfig.Patience)
+	}
+	if q.result = ts.classify(ctx, q.ref, err); err != nil && ctx.Err() != nil {
+		q.result.outcome = localFault // all callers have left, or the node is stopping
+	}
+	ts.recordResult(t, q)
+	return err
+}
+
+// failAfter marks q's registry as silent unless the returned timer is stopped in time.
+func (ts *Tags) failAfter(q *tagQuery, timeout time.Duration) *time.Timer {
+	return time.AfterFunc(timeout, func() { ts.recordFailure(q.who, q.ref, silent, q.at, errRegistrySilent) })
 }
 
 // coalesce delays sending q so that more lookups of the same tag can share it. It waits until the tag's preceding
@@ -181,16 +181,18 @@ func (ts *Tags) coalesce(ctx context.Context, q *tagQuery) {
 
 // isBusy reports whether err comes from a reachable registry and may go away with retries.
 func isBusy(ctx context.Context, err error) bool {
-	return err != nil && ctx.Err() == nil && !isRefusal(err) && !upstream.IsAway(err) && !errors.Is(err, errdefs.ErrNoSpace)
+	return outcomeOf(err).isOutage() && ctx.Err() == nil && !isRefusal(err) && !upstream.IsAway(err)
 }
 
 // queryOnce resolves the tag and sets q.root. It normally starts with HEAD, which does not count against rate limits,
 // and downloads the manifest only if it is neither stored nor being downloaded.
-func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery) (err error) {
+func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, silentAfter time.Duration) (err error) {
 	ref := q.ref
 	if q.byTag != t.task {
-		d, err := ts.head(ctx, q)
-		if err != nil {
+		timer := ts.failAfter(q, silentAfter)
+		d, isOpen, err := ts.deps.Source.head(ctx, q.who, ref)
+		timer.Stop()
+		if q.isOpen = isOpen; err != nil {
 			return errdefs.UpstreamError(err)
 		}
 		if q.hasLast && d == q.last.Root.Digest {
@@ -199,7 +201,7 @@ func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery) (err e
 		}
 		if ref.Digest = d; d != "" && q.byTag != nil { // d is empty if HEAD was inconclusive
 			waiting, cancel := context.WithTimeout(ctx, ts.pullConfig.Soon)
-			_, _ = awaitQuery(waiting, q.byTag) // that query may be downloading the same manifest
+			awaitClose(waiting, q.byTag.Done) // that query may be downloading the same manifest
 			cancel()
 		}
 	}
@@ -207,48 +209,31 @@ func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery) (err e
 	return err
 }
 
-func (ts *Tags) head(ctx context.Context, q *tagQuery) (d digest.Digest, err error) {
-	if q.failFast {
-		timeout := ts.unreachable.timeout(q.ref, ts.pullConfig.Soon)
-		silent := time.AfterFunc(timeout, func() { ts.markUnreachable(q.who, q.ref, q.at, nil) })
-		defer silent.Stop()
+// recordResult updates the memory and the registry's health with the result of q.
+func (ts *Tags) recordResult(t *querySlot, q *tagQuery) {
+	ts.recordHealth(q.who, q.ref, q.at, q.result)
+	switch q.result.outcome {
+	case answered:
+		if !ts.queue.markAnswered(t) {
+			rec := TagRecord{Root: q.root, Checked: ts.deps.Clock.Now().UTC(), Anonymous: q.isOpen}
+			ts.rememberImage(q.who, q.ref, rec)
+		}
+	case refused, missing:
+		// A refusal to others neither outdates the node's own queries, nor is outdated by them.
+		isOwn := isNode(q.who, q.ref) || !ts.deps.Source.hasLogin(q.ref) && q.hasLast
+		if !isOwn || !ts.queue.markAnswered(t) {
+			ts.rememberRefusal(q.who, q.ref, q.result)
+		}
 	}
-	d, q.isOpen, err = ts.deps.Source.head(ctx, q.who, q.ref)
-	return d, err
 }
 
-// recordResult updates the tag cache and the registry's health from the result of a query.
-func (ts *Tags) recordResult(ctx context.Context, t *querySlot, q *tagQuery, err error) error {
+// resultSoFar returns the result of q, or how its registry has behaved until now.
+func resultSoFar(q *queryTask) (_ result, isFinal bool) {
 	switch {
-	case err == nil:
-		ts.limitedHosts.Set(hostOf(q.ref), time.Time{})
-		ts.markReachable(q.ref)
-		ts.recordSuccess(q.ref)
-		if ts.queue.markAnswered(t) {
-			return nil
-		}
-		ts.refusals.set(q.who, q.ref, time.Time{})
-		return ts.save(q.who, q.ref, TagRecord{Root: q.root, Checked: ts.deps.Clock.Now().UTC(), Anonymous: q.isOpen})
-	case isTagRefusal(err):
-		ts.markReachable(q.ref)
-		ts.recordSuccess(q.ref)
-		// What others are refused, the node's login may still get.
-		hasLogin := ts.deps.Source.hasLogin(q.ref)
-		concernsNode := isNode(q.who, q.ref) || !hasLogin && q.last.Root.Digest != ""
-		if concernsNode && ts.queue.markAnswered(t) {
-			return err
-		}
-		ts.refusals.set(q.who, q.ref, ts.deps.Clock.Now())
-		if isGone := errors.Is(err, upstream.ErrNotFound); concernsNode && (isGone || hasLogin) {
-			err = errors.Join(err, ts.recordRefusal(q.ref, isGone))
-		}
-	case errors.Is(err, errdefs.ErrOffline):
-	case errors.Is(ctx.Err(), context.Canceled): // all callers left, or the node is stopping
-	case upstream.IsAway(err):
-		ts.markUnreachable(q.who, q.ref, q.at, err)
-	default:
-		ts.markReachable(q.ref)
-		ts.recordFailure(q.ref)
+	case q.IsDone():
+		return q.Value.result, true
+	case isClosed(q.Value.busy):
+		return q.Value.firstTry, false
 	}
-	return err
+	return result{outcome: down, err: errRegistrySilent}, false
 }

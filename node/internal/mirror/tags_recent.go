@@ -55,9 +55,15 @@ func (ts *Tags) Recent(ctx context.Context, ref upstream.Ref, age time.Duration)
 }
 
 func (ts *Tags) cachedWithin(who access.Requester, ref upstream.Ref, age time.Duration) (TagRecord, bool) {
-	last, ok := ts.cachedFor(who, ref)
+	if age <= 0 {
+		return TagRecord{}, false
+	}
+	last, ok := ts.storedImage(who, ref)
 	since := ts.deps.Clock.Now().Sub(last.Checked)
-	return last, ok && since >= 0 && since < age && ts.hasDocument(who, ref, last.Root)
+	if ok = ok && since >= 0 && since < age; ok {
+		ts.cache(ref, last)
+	}
+	return last, ok
 }
 
 // recentFromRegistry queries the registry unless the cached record is younger than age. Concurrent callers share the
@@ -95,14 +101,13 @@ func (ts *Tags) recentFromMember(
 	if said.Root == nil {
 		return TagRecord{}, errdefs.UpstreamError(&upstream.RateError{Until: ts.deps.Clock.Now().Add(time.Duration(said.RetryAfter) * time.Millisecond)})
 	}
-	a := TagRecord{Root: *said.Root, Checked: ts.deps.Clock.Now().Add(-time.Duration(said.Age) * time.Millisecond).UTC(), FromMember: p.String()}
-	if last, ok := ts.Cached(ref); ok && last.Checked.After(a.Checked) && !last.Checked.After(ts.deps.Clock.Now()) {
-		return last, nil // a local pull has a newer result
+	a := answerResponse{Root: said.Root, Age: said.Age}
+	ts.hear(p, ref, a, ts.deps.Clock.Now().Add(-a.age()).UTC())
+	rec, refusal := ts.recall(who, ref) // a local pull may have a newer answer
+	if refusal != nil || rec == nil || rec.Checked.After(ts.deps.Clock.Now()) {
+		return TagRecord{}, errors.New("this node has another answer")
 	}
-	if a.Root, err = ts.fetchDocument(ctx, who, ref, a); err != nil {
-		return a, err
-	}
-	return a, ts.save(who, ref, a)
+	return ts.fetchDocument(ctx, who, ref, *rec)
 }
 
 func decodeRecentResponse(b []byte) (a recentResponse, err error) {

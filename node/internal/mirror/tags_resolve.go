@@ -3,19 +3,21 @@ package mirror
 import (
 	"context"
 	"errors"
-	"slices"
+	"fmt"
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Resolve resolves a tag with its registry. If the registry is unavailable, it returns the newest known result, marked
-// as stale.
+// While a pull waits, members are asked again after pauses that double from minPollPause to maxPollPause.
+const minPollPause, maxPollPause = 250 * time.Millisecond, 4 * time.Second
+
+// Resolve returns what tag ref is for who, as [decideTag] says.
 func (ts *Tags) Resolve(ctx context.Context, who access.Requester, ref upstream.Ref) (transfers.Pulled, error) {
 	got, err := ts.resolve(ctx, who, ref)
 	return got, ts.withSharersHint(ctx, ref, err)
@@ -25,164 +27,182 @@ func (ts *Tags) resolve(ctx context.Context, who access.Requester, ref upstream.
 	if last, ok := ts.fresh(who, ref); ok {
 		return transfers.Pulled{Root: last.Root}, nil
 	}
-	gone, isAway := ts.unreachable.touch(ref)
+	ts.health.want(ref)
+	late := time.After(ts.health.timeout(ref, ts.pullConfig.Soon))
 	q, leave, err := ts.startQuery(who, ref)
+	if errors.Is(err, transfers.ErrBusy) && ts.health.state(ref).symptom != healthy { // its queries have piled up
+		ts.pollMembers(ctx, ref, memberTimeout)
+		return ts.apply(ctx, who, ref, result{outcome: down, err: err})
+	}
 	if err != nil {
-		if old, ok := ts.resolveStale(ctx, who, ref); ok && errors.Is(err, transfers.ErrBusy) {
-			return old, nil
-		}
 		return transfers.Pulled{}, err
 	}
 	defer leave()
-	timeout := ts.unreachable.timeout(ref, ts.pullConfig.Soon)
-	if isAway {
-		timeout = recoveryTimeout
-	} else if ts.limitedHosts.Active(hostOf(ref), time.Now()) {
-		timeout = ts.pullConfig.Soon / 2
+	select {
+	case <-q.Done:
+	case <-q.Value.busy:
+	case <-late:
+	case <-ctx.Done():
+		return transfers.Pulled{}, context.Cause(ctx)
 	}
-	if !ts.awaitResponse(ctx, q, timeout) {
-		// A client's own login may get the current answer. Without one, it returns with an anonymous token.
-		limit := upstream.ErrRateLimited
-		if q.Value.isLimited.Load() && strings.HasPrefix(ts.deps.Source.challenge(who, limit), "Bearer ") {
-			return transfers.Pulled{}, errdefs.UpstreamError(limit)
-		}
-		if !q.Value.noFallback.Load() {
-			if old, ok := ts.resolveStale(ctx, who, ref); ok && !isDefinitive(q) {
-				return old, nil
-			}
-		}
-		if gone.err != nil && !q.IsDone() {
-			return transfers.Pulled{}, gone.err
+	if r, _ := resultSoFar(q); ts.allowsOld(who, ref, r) {
+		if got, err := ts.resolveInOutage(ctx, who, ref, q); !errors.Is(err, errOutageOver) {
+			return got, err
 		}
 	}
-	root, err := awaitQuery(ctx, q)
-	return transfers.Pulled{Root: root}, err
+	r, _ := resultSoFar(q)
+	if r.outcome == answered {
+		return transfers.Pulled{Root: q.Value.root}, nil
+	}
+	return ts.apply(ctx, who, ref, r)
 }
 
-// ResolveUpstream resolves a tag with its registry, and never falls back to a stale result.
+var errOutageOver = errors.New("the registry has answered")
+
+// resolveInOutage asks the members until there is an image to serve. It fails only when q has failed, and all members
+// have had time to respond. It returns errOutageOver as soon as q's result rules out an old answer.
+func (ts *Tags) resolveInOutage(
+	ctx context.Context, who access.Requester, ref upstream.Ref, q *queryTask,
+) (transfers.Pulled, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go func() {
+		if awaitClose(ctx, q.Done) && !ts.allowsOld(who, ref, q.Value.result) {
+			cancel(errOutageOver)
+		}
+	}()
+	began, timeout := time.Now(), memberTimeout
+	if _, ok := ts.storedImage(who, ref); ok {
+		timeout = memberShortTimeout
+	}
+	ts.pollMembers(ctx, ref, timeout)
+	for pause, heardAll := time.Duration(0), false; ; pause = min(max(2*pause, minPollPause), maxPollPause) {
+		r, isFinal := resultSoFar(q)
+		if !ts.allowsOld(who, ref, r) {
+			return transfers.Pulled{}, errOutageOver
+		}
+		got, err := ts.apply(ctx, who, ref, r)
+		switch {
+		case ctx.Err() != nil:
+			return transfers.Pulled{}, context.Cause(ctx)
+		case err == nil, isFinal && (heardAll || time.Since(began) >= lastResortTimeout):
+			return got, err
+		case isFinal:
+			retry.Sleep(ctx, min(pause, minPollPause))
+		default:
+			pausing, stop := context.WithTimeout(ctx, pause)
+			awaitClose(pausing, q.Done)
+			stop()
+		}
+		heardAll = ts.pollAllMembers(ctx, ref)
+	}
+}
+
+// registryFacts returns the facts that do not depend on earlier answers.
+func (ts *Tags) registryFacts(who access.Requester, ref upstream.Ref, r result) tagFacts {
+	return tagFacts{
+		registry:     r.outcome,
+		rejectingFor: ts.rejectingFor(ref),
+		mayLogIn: r.outcome.isOutage() && !who.Login.IsFor(ref.Repository()) &&
+			strings.HasPrefix(ts.deps.Source.challenge(who, r.err), "Bearer "),
+	}
+}
+
+// allowsOld reports whether who would get an old answer after r, if there were one.
+func (ts *Tags) allowsOld(who access.Requester, ref upstream.Ref, r result) bool {
+	facts := ts.registryFacts(who, ref, r)
+	facts.hasImage = true
+	return decideTag(facts) == serveOld
+}
+
+// apply carries out the decision for r, a failed query, with the answers that are in the memory now.
+func (ts *Tags) apply(ctx context.Context, who access.Requester, ref upstream.Ref, r result) (transfers.Pulled, error) {
+	facts := ts.registryFacts(who, ref, r)
+	last, refusal := ts.recall(who, ref)
+	var images []TagRecord
+	var said string
+	if r.outcome.isOutage() && refusal == nil {
+		var agreed *TagRecord
+		agreed, said = ts.fallBackToTrusted(ref)
+		if agreed != nil && agreed.Checked.After(ts.memory.get(canonicalTag(ref)).time()) {
+			images = append(images, *agreed) // only the authors' word, so the registry's own answer may stand in
+		}
+	}
+	if last != nil {
+		images, facts.isPinned = append(images, *last), ts.deps.IsPinned(ref, last.Root.Digest)
+	}
+	facts.hasImage, facts.refusal = images != nil, refusal
+	action := decideTag(facts)
+	switch action {
+	case passOn:
+		return transfers.Pulled{}, r.err
+	case repeatRefusal:
+		return transfers.Pulled{}, refusal.err()
+	}
+	for _, rec := range images {
+		rec, err := ts.fetchDocument(ctx, who, ref, rec)
+		if err != nil {
+			ts.log.Debug("cannot get the manifest of an old answer", "ref", ref, "err", err)
+			continue
+		}
+		if r.outcome.isOutage() {
+			ts.health.countStale(ref)
+		}
+		got := transfers.Pulled{Root: rec.Root, Stale: rec.Checked, Whose: rec.FromMember, People: rec.By, Said: said}
+		got.Deleted = action == servePinned
+		return got, nil
+	}
+	newest := images[0].Root.Digest
+	return transfers.Pulled{}, fmt.Errorf("%w; the tag was last %s, which no reachable node has", r.err, newest)
+}
+
+// ResolveUpstream resolves a tag with its registry, and never falls back to an old answer.
 func (ts *Tags) ResolveUpstream(ctx context.Context, who access.Requester, ref upstream.Ref) (image.Descriptor, error) {
 	if last, ok := ts.fresh(who, ref); ok {
 		return last.Root, nil
 	}
+	return ts.query(ctx, who, ref)
+}
+
+func (ts *Tags) query(ctx context.Context, who access.Requester, ref upstream.Ref) (image.Descriptor, error) {
 	q, leave, err := ts.startQuery(who, ref)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
 	defer leave()
-	return awaitQuery(ctx, q)
-}
-
-func awaitQuery(ctx context.Context, q *queryTask) (image.Descriptor, error) {
-	select {
-	case <-q.Done:
-		return q.Value.root, q.Err
-	case <-ctx.Done():
+	if !awaitClose(ctx, q.Done) {
 		return image.Descriptor{}, context.Cause(ctx)
 	}
+	return q.Value.root, q.Err
 }
 
-// awaitResponse waits up to timeout for the registry to answer tag query q. It returns false if the registry is slow
-// or unavailable; the caller should then try the tag's last known digest.
-func (ts *Tags) awaitResponse(ctx context.Context, q *queryTask, timeout time.Duration) bool {
-	late := time.NewTimer(timeout)
-	defer late.Stop()
-	select {
-	case <-q.Done:
-	case <-q.Value.busy:
-	case <-late.C:
-	case <-ctx.Done():
-		return true // the caller has given up, so skip the fallback
-	}
-	return isDefinitive(q)
-}
-
-// isDefinitive reports whether tag query q finished with a result that rules out using the tag's last known digest:
-// success, not found, access denied, or a full local disk.
-func isDefinitive(q *queryTask) bool {
-	return q.IsDone() && (q.Err == nil || isTagRefusal(q.Err) || errors.Is(q.Err, errdefs.ErrNoSpace))
-}
-
-// isTagRefusal reports whether err means that the registry itself refused a tag. If this node declined to connect
-// because the registry has a private IP address, that counts as an outage instead, so that cached tags keep working.
-func isTagRefusal(err error) bool {
-	return errors.Is(err, upstream.ErrNotFound) || upstream.IsAccessDenied(err)
-}
-
-func isRefusal(err error) bool {
-	return errors.Is(err, upstream.ErrNotFound) || errors.Is(err, upstream.ErrDenied)
-}
-
-// fresh returns the cached record for ref, if this node got it from the registry within the configured
-// PullConfig.Fresh.
+// fresh returns the image of ref, if this node got it from the registry within PullConfig.Fresh.
 func (ts *Tags) fresh(who access.Requester, ref upstream.Ref) (TagRecord, bool) {
-	last, ok := ts.cachedFor(who, ref)
-	age := ts.deps.Clock.Now().Sub(last.Checked)
-	return last, ok && last.FromMember == "" && age >= 0 && age < ts.pullConfig.Fresh && ts.hasDocument(who, ref, last.Root)
+	last, ok := ts.cachedWithin(who, ref, ts.pullConfig.Fresh)
+	return last, ok && last.FromMember == ""
 }
 
-// hasDocument reports whether the manifest or index d is stored, and who may read it.
+// hasDocument reports whether this node has the manifest or index d, and who may read it.
 func (ts *Tags) hasDocument(who access.Requester, ref upstream.Ref, d image.Descriptor) bool {
-	size, err := ts.deps.Blobs.Use(d.Digest)
-	return err == nil && size == d.Size && ts.deps.Source.mayRead(context.Background(), who, ref, d.Digest)
+	return ts.deps.Source.HasBlob(d) && ts.deps.Source.mayRead(context.Background(), who, ref, d.Digest)
 }
 
-// resolveStale returns the last known digest of tag ref, for use when its registry is unavailable. It takes the newest
-// result from the local cache, nodes that share this node's site secret and, if enabled, trusted authors. It ignores
-// results from before the registry last denied access to the tag.
-func (ts *Tags) resolveStale(ctx context.Context, who access.Requester, ref upstream.Ref) (transfers.Pulled, bool) {
-	last, known := ts.cachedFor(who, ref)
-	all := ts.queryMembers(ctx, ref, known && ts.hasDocument(who, ref, last.Root))
-	if known {
-		all = append(all, last)
-	}
-	agreed, said := ts.fallBackToTrusted(ref)
-	if agreed != nil {
-		all = append(all, *agreed)
-	}
-	slices.SortStableFunc(all, func(a, b TagRecord) int { return b.Checked.Compare(a.Checked) })
-	refused := ts.refusals.find(who, ref)
-	for _, a := range all {
-		if a.Checked.Before(refused) {
-			break
-		}
-		root, err := ts.fetchDocument(ctx, who, ref, a)
-		if err != nil {
-			ts.log.Debug("cannot get the manifest of a stale tag", "ref", ref, "digest", a.Root.Digest, "err", err)
-			continue
-		}
-		if a.Root = root; a.FromMember != "" && (!known || last.Checked.Before(a.Checked)) {
-			if err := ts.save(who, ref, a); err != nil {
-				ts.log.Warn("cannot cache a tag", "ref", ref, "err", err)
-			}
-		}
-		ts.unreachable.countStale(ref)
-		ts.log.Warn("a registry does not answer; using an older answer", "ref", ref, "since", a.Checked, "member", a.FromMember, "people", a.By)
-		return transfers.Pulled{Root: root, Stale: a.Checked, Whose: a.FromMember, People: a.By, Said: said}, true
-	}
-	return transfers.Pulled{}, false
-}
+// oldDocumentTimeout limits the download of an old answer's manifest.
+const oldDocumentTimeout = 10 * time.Second
 
-// These timeouts limit the download of a tag's last known manifest while its registry is unavailable.
-// neighbourDocumentTimeout applies to nearby nodes, and sharedDocumentTimeout to seeders anywhere in the network.
-const (
-	neighbourDocumentTimeout = 3 * time.Second
-	sharedDocumentTimeout    = 10 * time.Second
-)
-
-// fetchDocument ensures that the manifest of record a is stored, and returns its descriptor. If the record came from
-// another node, only its digest is trusted.
+// fetchDocument gets the manifest of rec, and returns rec with its descriptor. Of another node's record, only the
+// digest is trusted.
 func (ts *Tags) fetchDocument(
-	ctx context.Context, who access.Requester, ref upstream.Ref, a TagRecord,
-) (image.Descriptor, error) {
-	timeout := neighbourDocumentTimeout
-	switch {
-	case len(a.By) > 0:
-		timeout = sharedDocumentTimeout
-	case a.FromMember == "" && ts.hasDocument(who, ref, a.Root):
-		return a.Root, nil
+	ctx context.Context, who access.Requester, ref upstream.Ref, rec TagRecord,
+) (_ TagRecord, err error) {
+	if rec.FromMember != "" || rec.By != nil || !ts.hasDocument(who, ref, rec.Root) {
+		ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), oldDocumentTimeout)
+		defer cancel()
+		byDigest := upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: rec.Root.Digest}
+		rec.Root, err = ts.deps.Source.Document(ctx, who, byDigest)
 	}
-	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), timeout)
-	defer cancel()
-	ref.Tag, ref.Digest = "", a.Root.Digest
-	return ts.deps.Source.Document(ctx, who, ref)
+	if err == nil && rec.By == nil {
+		ts.cache(ref, rec)
+	}
+	return rec, err
 }

@@ -158,7 +158,7 @@ func TestUnreachableRegistry(t *testing.T) {
 		x, other := nodes[0], app
 		other.Tag = "2.0"
 		x.pull(t, app, "one")
-		for name, fails := range map[string]func(context.Context) error{"refuses": refuses, "silent": silent} {
+		for name, fails := range map[string]func(context.Context) error{"refuses": refuses, "hangs": hangs} {
 			time.Sleep(time.Minute)
 			r.set(func(r *registry) { r.means, r.fails = "one", fails })
 			if _, took := x.pull(t, app, "one"); took > 10*time.Second {

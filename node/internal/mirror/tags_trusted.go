@@ -2,11 +2,9 @@ package mirror
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -50,7 +48,7 @@ func (ts *Tags) trustedRecord(tag string) (*TagRecord, string) {
 // withSharersHint extends an error about an unavailable registry with the digests that sharers recorded for the tag,
 // so that the user can pull by digest.
 func (ts *Tags) withSharersHint(ctx context.Context, ref upstream.Ref, err error) error {
-	if err == nil || ctx.Err() != nil || isRefusal(err) || errors.Is(err, errdefs.ErrNoSpace) || errors.Is(err, errdefs.ErrNotFound) {
+	if ctx.Err() != nil || !outcomeOf(err).isOutage() {
 		return err
 	}
 	agreed, claims := ts.Trusted(canonicalTag(ref))

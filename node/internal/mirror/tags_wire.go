@@ -1,8 +1,12 @@
 package mirror
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -16,8 +20,71 @@ const MaxTagResponse = 4 << 10
 // maxAge is the largest value that peers may send as the time since a registry confirmed a tag.
 const maxAge = 10 * 365 * 24 * time.Hour
 
-// tagRequest asks a peer which digest it has cached for a tag. With Refresh, the peer first tries the registry
-// briefly.
+// MaxAnswerResponse is the maximum size of an answerResponse, in bytes.
+const MaxAnswerResponse = 64 << 10
+
+// The lists of tags that a member can request.
+const (
+	listCached = "cached" // the repository's cached tags
+	listPublic = "public" // a tag of the repository if it was public, and of some other such repositories
+)
+
+// answerRequest asks a member for its newest answer for a tag, or for a list.
+type answerRequest struct {
+	Ref     string `json:"ref"`           // HOST/REPO:TAG
+	Refresh bool   `json:"ask,omitempty"` // first try the registry briefly
+	List    string `json:"list,omitempty"`
+}
+
+func (q answerRequest) validate() error {
+	if ref, err := upstream.ParseRef(q.Ref); err != nil || ref.Tag == "" || ref.Digest != "" {
+		return errors.New("invalid tag")
+	}
+	return nil
+}
+
+type answerResponse struct {
+	Root    *image.Descriptor `json:"root,omitempty"`
+	Missing bool              `json:"missing,omitempty"`
+	Refused bool              `json:"refused,omitempty"`
+	Reason  string            `json:"reason,omitempty"`
+	Age     int64             `json:"age,omitempty"` // milliseconds since the registry said so
+	Tags    []string          `json:"tags,omitempty"`
+}
+
+func (a answerResponse) validate() error {
+	if a.Age < 0 || a.Age > maxAge.Milliseconds() {
+		return fmt.Errorf("invalid age of %d ms", a.Age)
+	}
+	if a.Root != nil {
+		return image.CheckDescriptor(*a.Root)
+	}
+	return nil
+}
+
+func (a answerResponse) isKnown() bool      { return a.Root != nil || a.Missing || a.Refused }
+func (a answerResponse) age() time.Duration { return time.Duration(a.Age) * time.Millisecond }
+
+// requestAnswer sends q to member p. If p refuses it, as earlier releases do, it sends their request.
+func requestAnswer(ctx context.Context, net peers.Network, p peer.ID, q answerRequest) (answerResponse, error) {
+	b, err := net.Request(ctx, p, peers.OpAnswer, peers.Encode(q))
+	if err != nil && ctx.Err() == nil && q.List == "" {
+		b, err = net.Request(ctx, p, peers.OpTag, peers.Encode(tagRequest{Ref: q.Ref, Refresh: q.Refresh}))
+	}
+	if err != nil {
+		return answerResponse{}, err
+	}
+	return decodeMessage[answerResponse](b)
+}
+
+// requestAnswers sends q to the members, and returns the responses that arrive before ctx ends.
+func requestAnswers(
+	ctx context.Context, net peers.Network, members []peer.ID, q answerRequest,
+) map[peer.ID]answerResponse {
+	return gather(members, func(p peer.ID) (answerResponse, error) { return requestAnswer(ctx, net, p, q) })
+}
+
+// tagRequest and tagResponse are the messages of earlier releases, which accept no other fields.
 type tagRequest struct {
 	Ref     string `json:"ref"` // the tag to resolve, as HOST/REPO:TAG
 	Refresh bool   `json:"ask,omitempty"`
@@ -38,23 +105,4 @@ func decodeTagRequest(b []byte) (ref upstream.Ref, refresh bool, err error) {
 		return ref, false, fmt.Errorf("%w: invalid tag request", errdefs.ErrMalformed)
 	}
 	return ref, q.Refresh, nil
-}
-
-// decodeTagResponse decodes a peer's answer about a tag. root is the manifest or index that the tag points to, and is
-// empty if the peer does not know the tag. age is the time since the registry confirmed it.
-func decodeTagResponse(b []byte) (root image.Descriptor, age time.Duration, err error) {
-	var a tagResponse
-	if err := peers.DecodeStrict(b, &a); err != nil {
-		return root, 0, err
-	}
-	if a.Age < 0 || a.Age > maxAge.Milliseconds() {
-		return root, 0, fmt.Errorf("%w: invalid age of %d ms", errdefs.ErrMalformed, a.Age)
-	}
-	if a.Root == nil {
-		return root, 0, nil
-	}
-	if err := image.CheckDescriptor(*a.Root); err != nil {
-		return root, 0, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
-	}
-	return *a.Root, time.Duration(a.Age) * time.Millisecond, nil
 }

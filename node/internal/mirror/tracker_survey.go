@@ -38,8 +38,7 @@ func (q surveyRequest) validate() error {
 	case q.Signed != "":
 		return errors.New("both a tag and a digest")
 	}
-	_, _, err := decodeTagRequest(peers.Encode(tagRequest{Ref: q.Tag}))
-	return err
+	return answerRequest{Ref: q.Tag}.validate()
 }
 
 func (q surveyRequest) key() digest.Digest { return trackerKey(q.Tag + q.Signed.String()) }
@@ -140,7 +139,9 @@ func (s *Site) survey(ctx context.Context, q surveyRequest) (surveyResponse, err
 	}
 	a := surveyResponse{Asked: len(members)}
 	if q.Tag != "" {
-		a.Peers = newestTagHolders(s.requestAll(ctx, members, peers.OpTag, peers.Encode(tagRequest{Ref: q.Tag})))
+		asking, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
+		defer cancel()
+		a.Peers = newestTagHolders(requestAnswers(asking, s.deps.Net, members, answerRequest{Ref: q.Tag}))
 	} else {
 		answers := s.requestAll(ctx, members, peers.OpSigned, peers.Encode(signaturesRequest{q.Signed}))
 		a.Peers = signatureHolders(answers, q.Signed)
@@ -153,14 +154,10 @@ func (s *Site) survey(ctx context.Context, q surveyRequest) (surveyResponse, err
 }
 
 // newestTagHolders returns the members whose responses have the most recent results for a tag.
-func newestTagHolders(answers map[peer.ID][]byte) []peer.ID {
-	ages := map[peer.ID]time.Duration{}
-	for p, b := range answers {
-		if root, age, err := decodeTagResponse(b); err == nil && root.Digest != "" {
-			ages[p] = age
-		}
-	}
-	all := slices.SortedFunc(maps.Keys(ages), func(a, b peer.ID) int { return cmp.Compare(ages[a], ages[b]) })
+func newestTagHolders(answers map[peer.ID]answerResponse) []peer.ID {
+	maps.DeleteFunc(answers, func(_ peer.ID, a answerResponse) bool { return !a.isKnown() })
+	byAge := func(a, b peer.ID) int { return cmp.Compare(answers[a].Age, answers[b].Age) }
+	all := slices.SortedFunc(maps.Keys(answers), byAge)
 	return all[:min(len(all), surveyCopies)]
 }
 

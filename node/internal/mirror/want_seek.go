@@ -133,10 +133,13 @@ func (w *Want) seek(ctx context.Context, neighbours []peer.ID, at int64) (from [
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	question := peers.Encode(seekRequest{Digest: w.blob.Digest, Offset: at})
+	timeout, permit := w.site.answerTimeout(w.scope), w.permit
 	ask := func(group []peer.ID) <-chan seekResult {
 		answers := make(chan seekResult, len(group))
 		for _, p := range group {
-			go func() { answers <- seekResult{p, w.site.queryState(ctx, p, w.permit, peers.OpSeek, question)} }()
+			go func() {
+				answers <- seekResult{p, w.site.queryStateWithin(ctx, timeout, p, permit, peers.OpSeek, question)}
+			}()
 		}
 		return answers
 	}
@@ -174,8 +177,14 @@ func (w *Want) collect(answers <-chan seekResult, n int) (from []peer.ID, isComp
 // queryState sends p the permit, if any, and then a request for the state of a blob. After a timeout or an invalid
 // response, p is skipped for a while.
 func (s *Site) queryState(ctx context.Context, p peer.ID, permit *permitOffer, op string, question []byte) seekResponse {
+	return s.queryStateWithin(ctx, s.cfg.AnswerWithin, p, permit, op, question)
+}
+
+func (s *Site) queryStateWithin(
+	ctx context.Context, timeout time.Duration, p peer.ID, permit *permitOffer, op string, question []byte,
+) seekResponse {
 	s.sendPermit(ctx, p, permit)
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	b, err := s.deps.Net.Request(ctx, p, op, question)
 	if err == nil {

@@ -68,6 +68,7 @@ const (
 	OpKeep      = "keep"
 	OpTime      = "time"
 	OpTag       = "tag"     // gets a site member's cached digest of a tag
+	OpAnswer    = "answer"  // gets a site member's newest answer for a tag, or a list of tags
 	OpRecent    = "recent"  // gets the recent digest of a tag that a site member follows
 	OpView      = "view"    // gets a site member's activity
 	OpSeek      = "seek"    // looks for a blob within the site

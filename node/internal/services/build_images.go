@@ -7,6 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/retention"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
@@ -46,6 +47,10 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Catalog:   s.Catalog,
 		Seeder:    s.Seeder,
 	}, s.Log)
+	s.PinState, err = retention.OpenPinState(cfg.Storage, deps.Store.Storage())
+	if err != nil {
+		return err
+	}
 	s.Puller = mirror.NewPuller(mirror.PullerDeps{
 		Me:           deps.Me,
 		Store:        deps.Store,
@@ -69,6 +74,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		HolderFinder: s.HolderFinder,
 		Access:       s.Access,
 		Restricted:   s.Restricted,
+		IsPinned:     s.PinState.IsTagPinned,
 	}, s.Log)
 	if err := s.Puller.Migrate(cfg.WasStrict); err != nil { // a full disk must not stop the node
 		s.Log.Warn("cannot convert the cache of an earlier version; the next start tries again", "err", err)

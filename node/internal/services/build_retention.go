@@ -7,10 +7,6 @@ import (
 
 // buildRetention builds the services that decide which images stay on the disk.
 func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
-	s.PinState, err = retention.OpenPinState(cfg.Storage, deps.Store.Storage())
-	if err != nil {
-		return err
-	}
 	s.Loads, err = retention.NewLoads(retention.LoadsDeps{
 		Records:        deps.Store.Storage(),
 		Blobs:          deps.Blobs,

@@ -31,6 +31,7 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: peers.OpInfo, MaxAnswer: metainfo.MaxInfo, Answer: s.Seeder.HandleInfo},
 		{Name: peers.OpLayer, MaxAnswer: peers.MaxResponse, Answer: s.HolderFinder.HandleLayer},
 		{Name: peers.OpKeep, MaxAnswer: peers.MaxResponse, Answer: s.Pinner.HandleKeep},
+		{Name: peers.OpAnswer, MaxAnswer: mirror.MaxAnswerResponse, Answer: s.Tags.HandleAnswer},
 		{Name: peers.OpTag, MaxAnswer: mirror.MaxTagResponse, Answer: s.Tags.HandleTag},
 		{Name: peers.OpSigned, MaxAnswer: mirror.MaxSignaturesResponse, Answer: s.SignatureFinder.HandleSignatures},
 		{Name: peers.OpCopy, MaxAnswer: authorlog.MaxCopyResponse, Answer: s.CopyFinder.HandleCopy},

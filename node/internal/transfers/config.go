@@ -105,12 +105,18 @@ type Pulled struct {
 	People []string
 	// Said describes the conflicting digests that others reported for the tag, if any.
 	Said string
+	// Deleted means that the registry no longer has the tag. Root is served because it is pinned.
+	Deleted bool
 }
 
 // Old returns a warning for users if the tag was resolved from stale data, and "" otherwise.
 func (p Pulled) Old() string {
 	if p.Stale.IsZero() {
 		return ""
+	}
+	if p.Deleted {
+		return "the registry no longer has this tag; it is pinned, and this is the answer of " +
+			p.Stale.UTC().Format(time.RFC3339)
 	}
 	if len(p.People) > 0 {
 		return fmt.Sprintf("the registry does not answer; this is what the tag was on %s, according to %s, whom you trust",

@@ -1,0 +1,173 @@
+package mirror
+
+import (
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+const (
+	// outageIdleTTL is how long an outage is remembered after a client last needed the registry.
+	outageIdleTTL = 10 * time.Minute
+	// recoveryTimeout is how long a pull with an old answer waits for a silent registry, in case it has recovered.
+	recoveryTimeout = 300 * time.Millisecond
+	// recentSuccessTTL is how long a registry gets a doubled timeout after it has responded.
+	recentSuccessTTL = 10 * time.Minute
+	// outageLogInterval is the least time between two warnings about a registry that fails only some requests.
+	outageLogInterval = time.Minute
+	maxRegistries     = 128
+)
+
+// A symptom is how a registry fails.
+type symptom int
+
+const (
+	healthy     symptom = iota
+	sendsErrors         // 429, 5xx or error pages
+	rejectsAll          // 401 for public repositories
+	noResponse          // it refuses connections, or seeders were faster
+	silent              // it has let a pull wait in vain
+)
+
+// isUnreachable reports whether the registry sends no response at all.
+func (s symptom) isUnreachable() bool { return s == noResponse || s == silent }
+
+// symptomOf returns the symptom of a request that failed with err after the given time.
+func symptomOf(err error, took time.Duration) symptom {
+	switch {
+	case !upstream.IsAway(err):
+		return sendsErrors
+	case took > recoveryTimeout:
+		return silent
+	}
+	return noResponse
+}
+
+// registryHealth tracks the outages of registries, and logs when they begin and end. It decides only how long a
+// request waits before it turns to another source, never whether the registry is asked.
+type registryHealth struct {
+	log *slog.Logger
+
+	mu     sync.Mutex
+	byHost *cache.LRU[string, *registryState]
+}
+
+type registryState struct {
+	outage
+	lastSuccess, lastWarning time.Time
+}
+
+// outage is zero while a registry is healthy.
+type outage struct {
+	symptom     symptom
+	since       time.Time
+	lastWanted  time.Time // when a client last needed the registry
+	staleServed int       // pulls that got an old answer
+	isLogged    bool
+}
+
+func newRegistryHealth(log *slog.Logger) *registryHealth {
+	return &registryHealth{log: log, byHost: cache.New[string, *registryState](maxRegistries)}
+}
+
+func hostOf(ref upstream.Ref) string {
+	host, _, _ := strings.Cut(ref.Repository(), "/")
+	return host
+}
+
+// update calls f with the state of ref's registry, and returns the result.
+func (h *registryHealth) update(ref upstream.Ref, f func(*registryState)) registryState {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	s, ok := h.byHost.Get(hostOf(ref))
+	if !ok {
+		s = new(registryState)
+		h.byHost.Set(hostOf(ref), s)
+	}
+	if time.Since(s.lastWanted) > outageIdleTTL {
+		s.outage = outage{}
+	}
+	f(s)
+	return *s
+}
+
+func (h *registryHealth) state(ref upstream.Ref) registryState {
+	return h.update(ref, func(*registryState) {})
+}
+
+// timeout returns how long a pull that has an old answer waits for ref's registry. base is PullConfig.Soon.
+func (h *registryHealth) timeout(ref upstream.Ref, base time.Duration) time.Duration {
+	switch s := h.state(ref); {
+	case s.symptom == silent:
+		return recoveryTimeout
+	case s.symptom != healthy:
+		return base / 2
+	case time.Since(s.lastSuccess) < recentSuccessTTL:
+		return 2 * base
+	}
+	return base
+}
+
+// fail records the failure of a request that was sent at sentAt, unless the registry has responded since.
+func (h *registryHealth) fail(ref upstream.Ref, how symptom, sentAt time.Time, err error) {
+	h.update(ref, func(s *registryState) {
+		now := time.Now()
+		if s.lastSuccess.After(sentAt) {
+			return
+		}
+		if s.symptom == healthy {
+			s.since, s.lastWanted = now, now
+		}
+		s.symptom = how
+		if !s.isLogged && now.Sub(s.lastWarning) >= outageLogInterval {
+			s.isLogged, s.lastWarning = true, now
+			h.log.Warn("a registry does not answer; using older answers", "registry", hostOf(ref), "err", err)
+		}
+	})
+}
+
+// succeed ends the outage of ref's registry, if it has one.
+func (h *registryHealth) succeed(ref upstream.Ref) {
+	h.update(ref, func(s *registryState) {
+		if s.isLogged {
+			h.log.Info("a registry answers again", "registry", hostOf(ref),
+				"elapsed", time.Since(s.since).Round(time.Second), "old_answers", s.staleServed)
+		}
+		s.outage, s.lastSuccess = outage{}, time.Now()
+	})
+}
+
+// want records that a client needs ref's registry.
+func (h *registryHealth) want(ref upstream.Ref) {
+	h.update(ref, func(s *registryState) { s.lastWanted = time.Now() })
+}
+
+// countStale counts a pull that got an old answer.
+func (h *registryHealth) countStale(ref upstream.Ref) {
+	h.update(ref, func(s *registryState) { s.staleServed, s.lastWanted = s.staleServed+1, time.Now() })
+}
+
+// UnreachableRegistry is a recently used registry that does not respond, or returns only errors.
+type UnreachableRegistry struct {
+	Host  string    `json:"host"`
+	Since time.Time `json:"since"`
+	Old   int       `json:"old_answers"` // number of pulls served from a stale tag during the outage
+}
+
+// outages returns the current outages, sorted by host. now is the time of the node's clock.
+func (h *registryHealth) outages(now time.Time) (all []UnreachableRegistry) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for host, s := range h.byHost.All() {
+		if s.symptom != healthy && time.Since(s.lastWanted) <= outageIdleTTL {
+			all = append(all, UnreachableRegistry{host, now.Add(-time.Since(s.since)).UTC(), s.staleServed})
+		}
+	}
+	slices.SortFunc(all, func(a, b UnreachableRegistry) int { return strings.Compare(a.Host, b.Host) })
+	return all
+}

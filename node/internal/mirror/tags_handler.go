@@ -1,0 +1,96 @@
+package mirror
+
+import (
+	"context"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// delegatedQueryTimeout is how long this node waits for the registry when it resolves a tag at a member's request.
+const delegatedQueryTimeout = 200 * time.Millisecond
+
+// forMember is the requester for members' questions about tags. They come without a permit, so they get what a user
+// without the node's logins does.
+func forMember() access.Requester { return access.As(access.User) }
+
+// HandleAnswer responds to a member with this node's newest answer for a tag, or with a list of tags.
+func (ts *Tags) HandleAnswer(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+	q, err := decodeMessage[answerRequest](req)
+	if err != nil {
+		return nil, err
+	}
+	if !ts.deps.Site.IsMember(from) {
+		return nil, errdefs.ErrNotFound
+	}
+	ref, _ := upstream.ParseRef(q.Ref) // validated
+	if q.List != "" {
+		return peers.Encode(answerResponse{Tags: ts.listForMember(ref, q.List)}), nil
+	}
+	return peers.Encode(ts.answerForMember(ctx, ref, q.Refresh)), nil
+}
+
+// HandleTag is HandleAnswer for earlier releases, which know no refusals, and expect this node to have the manifest.
+func (ts *Tags) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+	ref, refresh, err := decodeTagRequest(req)
+	if err != nil {
+		return nil, err
+	}
+	if !ts.MayDisclose(from, ref) {
+		return nil, errdefs.ErrNotFound
+	}
+	a := ts.answerForMember(ctx, ref, refresh)
+	if a.Root == nil || !ts.hasDocument(forMember(), ref, *a.Root) {
+		return peers.Encode(tagResponse{}), nil
+	}
+	return peers.Encode(tagResponse{Root: a.Root, Age: a.Age}), nil
+}
+
+// answerForMember returns the newest answer for tag ref. With refresh, it first tries the registry briefly.
+func (ts *Tags) answerForMember(ctx context.Context, ref upstream.Ref, refresh bool) answerResponse {
+	isPrivate := ts.deps.Source.isKnownPrivate(ref)
+	if refresh && !isPrivate && !ts.IsUnreachable(ref) {
+		ctx, cancel := context.WithTimeout(ctx, delegatedQueryTimeout)
+		defer cancel()
+		_, _ = ts.ResolveUpstream(ctx, forMember(), ref) // the query records its own result
+	}
+	now := ts.deps.Clock.Now()
+	age := func(t time.Time) int64 { return (min(now.Sub(t)+time.Millisecond-1, maxAge)).Milliseconds() }
+	switch rec, r := ts.recall(forMember(), ref); {
+	case r != nil && r.Shared && !r.At.After(now):
+		return answerResponse{Missing: r.Missing, Refused: !r.Missing, Reason: r.Reason, Age: age(r.At)}
+	case r != nil, rec == nil, isPrivate, rec.Checked.After(now):
+		return answerResponse{}
+	default:
+		root := image.Descriptor{MediaType: rec.Root.MediaType, Digest: rec.Root.Digest, Size: rec.Root.Size}
+		return answerResponse{Root: &root, Age: age(rec.Checked)}
+	}
+}
+
+func (ts *Tags) listForMember(ref upstream.Ref, list string) (names []string) {
+	var tags []upstream.Ref
+	switch {
+	case list == listCached && !ts.deps.Source.isKnownPrivate(ref):
+		tags = ts.storedTags(forMember(), ref)
+	case list == listPublic:
+		var wasPublic bool
+		if tags, wasPublic = chooseControls(ref, ts.memory.publicTags(ref)); wasPublic {
+			tags = append(tags, ref)
+		}
+	}
+	size := 0
+	for _, t := range tags {
+		name := canonicalTag(t)
+		if size += len(name) + len(`"",`); size > MaxAnswerResponse-MaxTagResponse {
+			break
+		}
+		names = append(names, name)
+	}
+	return names
+}

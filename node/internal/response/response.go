@@ -1,0 +1,114 @@
+// Package response reads the error responses of registries, and of the proxies in front of them.
+//
+// A registry describes an error in JSON (OCI distribution specification, "Error Codes"):
+//
+//	{"errors":[{"code":"DENIED","message":"the image has critical vulnerabilities"}]}
+package response
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"unicode"
+)
+
+const (
+	maxBody   = 16 << 10
+	maxReason = 400 // in characters
+)
+
+// A Form is the kind of a response's body. It shows who wrote the response.
+type Form int
+
+const (
+	Empty Form = iota
+	JSON       // a registry's error
+	Text       // anything else
+	Page       // a web page without a challenge, which no registry sends
+)
+
+// Error is an error that stems from a response.
+type Error struct {
+	Err    error // what the response means
+	Status int
+	Form   Form
+	Reason string // the registry's own words, on one line; may be empty
+	// HadToken means that the request carried a bearer token.
+	HadToken bool
+	// FromTokenServer means that the registry's token server responded.
+	FromTokenServer bool
+}
+
+func (e *Error) Error() string { return e.Err.Error() }
+func (e *Error) Unwrap() error { return e.Err }
+
+// Of returns the response from which err stems, or the zero value.
+func Of(err error) Error {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return *e
+	}
+	return Error{}
+}
+
+// Read describes res, and consumes the beginning of its body. The caller sets Err.
+func Read(res *http.Response) Error {
+	var scheme, credentials string
+	if res.Request != nil {
+		scheme, credentials, _ = strings.Cut(res.Request.Header.Get("Authorization"), " ")
+	}
+	body, _ := io.ReadAll(io.LimitReader(res.Body, maxBody)) // status and headers are enough
+	e := Error{Status: res.StatusCode, HadToken: strings.EqualFold(scheme, "Bearer")}
+	e.Form, e.Reason = parseBody(res.Header.Get("Content-Type"), body)
+	if e.Form == Page && res.Header.Get("WWW-Authenticate") != "" {
+		e.Form = Text // a proxy that checks logins is part of the registry
+	}
+	if credentials != "" {
+		e.Reason = strings.ReplaceAll(e.Reason, credentials, "…")
+	}
+	e.Reason = OneLine(e.Reason)
+	return e
+}
+
+func parseBody(contentType string, body []byte) (_ Form, reason string) {
+	contentType, body = strings.ToLower(contentType), bytes.TrimSpace(body)
+	var doc struct {
+		Errors []struct{ Code, Message string }
+	}
+	_ = json.Unmarshal(body, &doc) // keeps the fields that have the right type
+	switch {
+	case len(doc.Errors) > 0:
+		return JSON, cmp.Or(doc.Errors[0].Message, doc.Errors[0].Code)
+	case len(body) == 0:
+		return Empty, ""
+	case strings.HasPrefix(contentType, "text/html"), strings.HasPrefix(http.DetectContentType(body), "text/html"):
+		return Page, ""
+	}
+	return Text, ""
+}
+
+// OneLine shortens a stranger's text, and replaces its control characters with spaces.
+func OneLine(text string) string {
+	words := strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
+	return fmt.Sprintf("%.*s", maxReason, strings.ToValidUTF8(strings.Join(words, " "), "?"))
+}
+
+// Forbids reports whether the status forbids the request, whatever its credentials are worth. Harbor's policies
+// answer 412, and Quay answers 410 for an expired tag.
+func (e Error) Forbids() bool {
+	switch e.Status {
+	case http.StatusForbidden, http.StatusPreconditionFailed:
+		return true
+	case http.StatusPaymentRequired, http.StatusConflict, http.StatusGone, http.StatusLocked,
+		http.StatusUnavailableForLegalReasons:
+		return e.Form == JSON
+	}
+	return false
+}
+
+// RejectsToken reports whether the registry answered 401 although the request had a token.
+func (e Error) RejectsToken() bool { return e.Status == http.StatusUnauthorized && e.HadToken }

@@ -1,0 +1,68 @@
+package upstream
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/internal/response"
+)
+
+// errorFromResponse converts an error status to one of this package's errors. It returns nil for success.
+func errorFromResponse(res *http.Response) error {
+	switch {
+	case res.StatusCode < http.StatusMultipleChoices:
+		return nil
+	case res.StatusCode == http.StatusTooManyRequests:
+		return ErrRateLimited
+	}
+	e := response.Read(res)
+	switch {
+	case e.Status == http.StatusNotFound:
+		e.Err = ErrNotFound
+	case e.Status == http.StatusUnauthorized:
+		e.Err = fmt.Errorf("%w: it requires other credentials than those that docker login saved", ErrDenied)
+	case e.Forbids():
+		e.Err = ErrDenied
+	default:
+		e.Err = fmt.Errorf("%w: it answers %s", ErrUnreachable, res.Status)
+	}
+	if e.Reason != "" && errors.Is(e.Err, ErrDenied) {
+		e.Err = fmt.Errorf("%w (%s)", e.Err, e.Reason)
+	}
+	return &e
+}
+
+// Ping returns nil if /v2/ at ref's host answers as a registry does: with success, or with a challenge. It sends no
+// login.
+func (c *Client) Ping(ctx context.Context, ref Ref) error {
+	c = c.sender(ctx)
+	r, err := c.routeOf(ref)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrUnreachable, err)
+	}
+	base, _, _ := strings.Cut(r.server.path(ref.path(), "tags", "list"), "/v2/")
+	v := &request{
+		hostClient: c.hostClient(r.server),
+		ctx:        ctx,
+		to:         r.server,
+		client:     &login.Client{},
+		method:     http.MethodGet,
+		path:       base + "/v2/",
+		header:     http.Header{},
+	}
+	res, err := v.trySchemes()
+	if err != nil {
+		return unreachable(ctx, err)
+	}
+	defer discard(res)
+	form := response.Read(res).Form
+	asksForLogin := res.StatusCode == http.StatusUnauthorized && res.Header.Get("WWW-Authenticate") != ""
+	if asksForLogin || res.StatusCode == http.StatusOK && form != response.Page {
+		return nil
+	}
+	return fmt.Errorf("%w: %s/v2/ answers %s, and not as a registry", ErrUnreachable, v.host, res.Status)
+}

@@ -45,8 +45,7 @@ func TestPullFindsLateMember(t *testing.T) {
 		w.Registry.Silence()
 		time.AfterFunc(2*time.Second, w.Partition(site[1]))
 		site[1].Restart()
-		p := site[1].Pull(app.Name)
-		robustness.Check(t, "pull-misses-late-member", p, p.Got(app) && p.Took < 30*time.Second)
+		site[1].Pull(app.Name).WantImage(app).WantWithin(30 * time.Second)
 	})
 }
 
@@ -63,8 +62,7 @@ func TestPullAsksPausedMemberAgain(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		early.HangUp()
 		thaw()
-		p := site[1].Pull(app.Name)
-		robustness.Check(t, "paused-member-is-shunned", p, p.Got(app))
+		site[1].Pull(app.Name).WantImage(app)
 	})
 }
 

@@ -104,7 +104,8 @@ var groups = []struct {
 		{"node/internal/docfetch", 3, "requests a small document from its holders, and verifies its digest", `
 			reputation ~errdefs`},
 		{"node/upstream", 1, "requests manifests and blobs from other registries, in ranges", `
-			node/image p2p/reach typed ~login ~machine`},
+			node/image p2p/reach typed ~login ~machine ~response`},
+		{"node/internal/response", 0, "reads the error responses of registries and of their proxies", ""},
 		{"node/internal/machine", 0, "a machine's name servers, CAs and containerd mirrors, for a node in a pod", ""},
 		{"node/internal/login", 0, "answers login requests of registries: passwords and tokens by host", `
 			typed`},

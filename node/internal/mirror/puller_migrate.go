@@ -15,7 +15,8 @@ import (
 
 // Migrate gives origins to the blobs that a version without origins has cached. See [access.Origins.Migrate].
 func (p *Puller) Migrate(wasStrict bool) error {
-	defer p.tags.rememberCachedTags()                            // after the origins, which show the public ones
+	defer p.tags.rememberCachedTags() // after the origins, which show the public ones
+
 	if p.deps.Registries == nil || !p.origins.NeedsMigration() { // offline, the node's logins are unknown
 		return nil
 	}

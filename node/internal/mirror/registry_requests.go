@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -68,7 +69,8 @@ func (p *Puller) ask(
 		if sent = trace.Sent(); sent&login.SentToMirror != 0 {
 			p.mirrorLogins.Set(hostOf(ref), true)
 		}
-		if !id.Node && outcomeOf(err) == refused && !p.isPartOfOutage(ref, err) {
+		isPolicy := response.Of(err).Status == http.StatusPreconditionFailed
+		if !id.Node && outcomeOf(err) == refused && !isPolicy && !p.isPartOfOutage(ref, err) {
 			p.refusedAnonymous.Set(ref.Repository(), p.deps.Clock.Now())
 		}
 		// Registries and their proxies turn anonymous requests down with all sorts of statuses.

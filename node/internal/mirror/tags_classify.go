@@ -44,6 +44,9 @@ func (ts *Tags) classify(ctx context.Context, ref upstream.Ref, err error) resul
 			r.outcome = down
 		}
 	}
+	if r.outcome.isOutage() {
+		ts.deps.Source.forgetPrivate(ref)
+	}
 	return r
 }
 
@@ -73,7 +76,6 @@ func (ts *Tags) classifyRejection(ctx context.Context, ref upstream.Ref) (_ outc
 		ts.rejections.Set(hostOf(ref), time.Now().Add(rejectionTTL))
 	}
 	ts.memory.setRejecting(ref, ts.deps.Clock.Now())
-	ts.deps.Source.forgetPrivate(ref)
 	return rejecting, false
 }
 

@@ -50,7 +50,7 @@ const (
 
 // decideTag says what a tag is. docs/mirrors.md has the same table.
 func decideTag(f tagFacts) action {
-	isDeleted := f.registry == missing || f.refusal != nil && f.refusal.Missing
+	isDeleted := f.refusal == nil && f.registry == missing || f.refusal != nil && f.refusal.Missing
 	switch {
 	case f.registry == answered, f.registry == localFault, f.registry == refused:
 		return passOn

@@ -94,13 +94,19 @@ type directNet struct {
 
 func (n *directNet) ID() peer.ID { return n.id }
 
-func (n *directNet) Request(ctx context.Context, to peer.ID, _ string, req []byte) ([]byte, error) {
+func (n *directNet) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error) {
 	other := n.all[to]
 	if other.hangs {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	return other.HandleTag(ctx, n.id, req)
+	switch {
+	case op == peers.OpTag:
+		return other.HandleTag(ctx, n.id, req)
+	case other.isOld:
+		return nil, errdefs.ErrNotFound
+	}
+	return other.HandleAnswer(ctx, n.id, req)
 }
 
 // node is one of a site, or merely near.
@@ -110,6 +116,8 @@ type node struct {
 	net      *directNet
 	hangs    bool
 	strange  bool
+	isOld    bool // an earlier release
+	blobs    *blobs.Store
 }
 
 func (n *node) HasNeighbours() bool { return len(n.net.all) > 1 }
@@ -143,6 +151,20 @@ func (n *node) isKnownPrivate(upstream.Ref) bool          { return n.registry.cl
 func (n *node) hasLogin(upstream.Ref) bool                { return n.registry.closed }
 func (*node) challenge(access.Requester, error) string    { return "" }
 
+func (*node) isJoining() bool                          { return false }
+func (*node) forgetPrivate(upstream.Ref)               {}
+func (*node) ping(context.Context, upstream.Ref) error { return nil }
+
+func (n *node) checkManifest(ctx context.Context, _ access.Requester, ref upstream.Ref) error {
+	_, err := n.registry.Head(ctx, ref)
+	return err
+}
+
+func (n *node) HasBlob(d image.Descriptor) bool {
+	_, err := n.blobs.Stat(d.Digest)
+	return err == nil
+}
+
 // Document gives the manifest that a tag means, which is its text.
 func (n *node) Document(ctx context.Context, _ access.Requester, ref upstream.Ref) (image.Descriptor, error) {
 	r := n.registry
@@ -156,8 +178,8 @@ func (n *node) Document(ctx context.Context, _ access.Requester, ref upstream.Re
 	var text string
 	r.set(func(r *registry) { text = cmp.Or(r.said[ref.Digest], r.means) })
 	for _, other := range n.net.all { // whoever has it
-		if _, err := other.deps.Blobs.Stat(ref.Digest); err == nil {
-			b, err := other.deps.Blobs.Open(ref.Digest)
+		if _, err := other.blobs.Stat(ref.Digest); err == nil {
+			b, err := other.blobs.Open(ref.Digest)
 			if err != nil {
 				return image.Descriptor{}, err
 			}
@@ -168,7 +190,7 @@ func (n *node) Document(ctx context.Context, _ access.Requester, ref upstream.Re
 		}
 	}
 	d := image.Descriptor{MediaType: "application/vnd.oci.image.manifest.v1+json", Digest: digest.FromString(text), Size: int64(len(text))}
-	return d, n.deps.Blobs.Put(ctx, d.Digest, d.Size, bytes.NewReader([]byte(text)))
+	return d, n.blobs.Put(ctx, d.Digest, d.Size, bytes.NewReader([]byte(text)))
 }
 
 // world is a site of some nodes, which ask one registry. It has to be made outside of a
@@ -182,10 +204,10 @@ func world(t testing.TB, n int, r *registry) []*node {
 		if err != nil {
 			t.Fatal(err)
 		}
-		x := &node{registry: r, net: &directNet{id: peer.ID(fmt.Sprintf("node %d", i)), all: all}}
+		x := &node{blobs: b, registry: r, net: &directNet{id: peer.ID(fmt.Sprintf("node %d", i)), all: all}}
 		x.Tags = newTags(TagsDeps{
 			Net:       x.net,
-			Blobs:     b,
+			IsPinned:  func(upstream.Ref, digest.Digest) bool { return false },
 			Transfers: &transfers.Transfers{PullConfig: transfers.PullConfig{}.Filled()},
 			Site:      x,
 			Source:    x,

@@ -122,3 +122,12 @@ func TestMemberWithoutRegistryAccess(t *testing.T) {
 		}
 	})
 }
+
+func TestEarlierReleaseAnswers(t *testing.T) {
+	play(t, 2, func(t *testing.T, r *registry, nodes []*node) {
+		nodes[0].isOld = true
+		nodes[0].pull(t, app, "one")
+		r.set(func(r *registry) { r.fails = refuses })
+		nodes[1].pull(t, app, "one")
+	})
+}

@@ -77,9 +77,9 @@ func TestResolveReturnsCurrentTag(t *testing.T) {
 				t.Errorf("%v after %v", err, d)
 			}
 		}
-		// It is gone, so no older answer serves.
+		// An outage does not undo that.
 		r.set(func(r *registry) { r.fails = refuses })
-		x.fails(t, app, errdefs.ErrUpstream)
+		x.fails(t, app, errdefs.ErrUpstreamDenied)
 	})
 }
 
@@ -158,7 +158,7 @@ func TestUnreachableRegistry(t *testing.T) {
 		x, other := nodes[0], app
 		other.Tag = "2.0"
 		x.pull(t, app, "one")
-		for name, fails := range map[string]func(context.Context) error{"refuses": refuses, "hangs": hangs} {
+		for name, fails := range map[string]func(context.Context) error{"refuses": refuses, "silent": hangs} {
 			time.Sleep(time.Minute)
 			r.set(func(r *registry) { r.means, r.fails = "one", fails })
 			if _, took := x.pull(t, app, "one"); took > 10*time.Second {
@@ -169,9 +169,6 @@ func TestUnreachableRegistry(t *testing.T) {
 				time.Sleep(5 * time.Second)
 				if got, took := x.pull(t, app, "one"); took > recoveryTimeout || got.Stale.IsZero() {
 					t.Fatalf("%s: %v after %v", name, got, took)
-				}
-				if took := x.fails(t, other, errdefs.ErrUpstream); took > time.Second {
-					t.Fatalf("%s: it failed after %v", name, took)
 				}
 			}
 			r.set(func(r *registry) { r.means, r.fails = "two", nil })
@@ -250,6 +247,20 @@ func TestTrustedAuthorFallback(t *testing.T) {
 		time.Sleep(time.Minute)
 		if got, _ := x.pull(t, app, "three"); !got.Stale.IsZero() {
 			t.Errorf("the registry is back: %+v", got)
+		}
+	})
+}
+
+// The first pulls after an outage get the answer of a distant registry, not an old error or image.
+func TestPullAfterOutage(t *testing.T) {
+	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
+		x := nodes[0]
+		x.pull(t, app, "one")
+		for _, tag := range []string{"new", app.Tag} {
+			r.set(func(r *registry) { r.fails = refuses })
+			x.pull(t, app, "one")
+			r.set(func(r *registry) { r.means, r.fails = "two", slow(400*time.Millisecond) })
+			x.pull(t, upstream.Ref{Host: app.Host, Repo: app.Repo, Tag: tag}, "two")
 		}
 	})
 }

@@ -23,8 +23,12 @@ func FuzzTag(f *testing.F) {
 		if err == nil && (ref.Tag == "" || ref.Digest != "" || bytes.Contains(b, []byte(`"ask"`)) != ask) {
 			t.Errorf("%q is read as %v, %t", b, ref, ask)
 		}
-		if root, age, err := decodeTagResponse(b); err == nil && (age < 0 || age > maxAge || root.Digest != "" && image.CheckDescriptor(root) != nil) {
-			t.Errorf("%q is read as %v, %v", b, root, age)
+		a, err := decodeMessage[answerResponse](b)
+		if err == nil && (a.age() < 0 || a.age() > maxAge || a.Root != nil && image.CheckDescriptor(*a.Root) != nil) {
+			t.Errorf("%q is read as %+v", b, a)
+		}
+		if got, err := x.HandleAnswer(t.Context(), "a stranger", b); err == nil {
+			t.Errorf("a stranger who sends %q gets %q", b, got)
 		}
 		if got, err := x.HandleTag(t.Context(), "a stranger", b); err == nil {
 			t.Errorf("a stranger who says %q is told %q", b, got)
@@ -46,7 +50,7 @@ func FuzzKept(f *testing.F) {
 func TestTagResponseEncoding(t *testing.T) {
 	t.Parallel()
 	for _, s := range []string{`{"root":` + aRoot + `,"age":1}`, `{"root":null,"age":0}`} {
-		if _, _, err := decodeTagResponse([]byte(s)); err != nil {
+		if _, err := decodeMessage[answerResponse]([]byte(s)); err != nil {
 			t.Errorf("%s: %v", s, err)
 		}
 	}

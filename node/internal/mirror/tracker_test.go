@@ -87,7 +87,7 @@ func TestSurveyFindsTheNewestTag(t *testing.T) {
 		all := v.ranked(surveyRequest{Tag: tag}.key())
 		root := image.Descriptor{MediaType: "application/vnd.oci.image.manifest.v1+json", Digest: v.blob.Digest, Size: 10}
 		for i, m := range all {
-			m.respond(peers.OpTag, tagResponse{Root: &root, Age: int64(100 - i)})
+			m.respond(peers.OpAnswer, answerResponse{Root: &root, Age: int64(100 - i)})
 		}
 		[]func(){func() {}, all[0].kill, all[0].downgrade, all[0].stop}[seed]()
 		var wg sync.WaitGroup

@@ -55,7 +55,7 @@ func (r *run) checkSuccess(p *pull) {
 		}
 	}
 	if holders != nil && !p.tag.private { // private images also depend on what the registry allowed, and when
-		v := violation{rule: outageWorks, pull: p, holders: holders}
+		v := violation{rule: outageWorks, pull: p}
 		r.check(p.Err == nil && p.Took <= maxOutagePullTime, v, "%v have the image", holders)
 	}
 }
@@ -71,7 +71,7 @@ func (r *run) checkAnswer(p *pull) {
 		r.check(p.answer() >= p.tag.versionAt(p.Began), violation{rule: currentTag, pull: p}, "the tag has changed")
 	}
 	if earlier := r.newestAnswer(p.member, p.tag, p.Began); earlier != nil {
-		v := violation{rule: noRollback, pull: p, earlier: earlier}
+		v := violation{rule: noRollback, pull: p}
 		r.check(p.answer() >= earlier.answer(), v, "it knew better at %.3f", r.w.Elapsed(earlier.Began).Seconds())
 	}
 }

@@ -1,11 +1,6 @@
 package robustness
 
-import (
-	"fmt"
-	"slices"
-
-	"github.com/dockchains/dockchain/testnet/internal/world"
-)
+import "fmt"
 
 // A rule is a promise of the manual.
 type rule string
@@ -27,51 +22,20 @@ const (
 	noLeak         rule = "no-leak"         // goroutines, connections and files return to their base line
 )
 
-// A violation is a broken rule, with the evidence from which an expected failure is recognized.
+// A violation is a broken rule.
 type violation struct {
-	*history
-	*pull // nil for rules about disks and resources
-	rule  rule
-
-	holders []*world.Member // outageWorks, oneCopy: the members that could have served the pull
-	holder  *world.Member   // the one of them that is being explained
-	earlier *pull           // noRollback: the pull with the newer answer
+	rule rule
+	pull *pull // nil for rules about disks and resources
 }
 
-// check fails the test with v, unless ok is true or v is an expected failure.
+// check fails the test with v, unless ok is true.
 func (r *run) check(ok bool, v violation, format string, args ...any) {
 	if r.judged[v.rule]++; ok {
 		return
 	}
-	v.history = &r.history
 	text := fmt.Sprintf(format, args...)
 	if v.pull != nil {
-		text = fmt.Sprintf("%s; at %.3f %s", text, r.w.Elapsed(v.Began).Seconds(), v.pull)
+		text = fmt.Sprintf("%s; at %.3f %s", text, r.w.Elapsed(v.pull.Began).Seconds(), v.pull)
 	}
-	causes := v.knownCauses()
-	if causes == nil {
-		r.t.Errorf("broken rule %s: %s", v.rule, text)
-	}
-	for _, name := range causes {
-		r.expected[name]++
-		r.t.Logf("expected failure %s: %s: %s", name, v.rule, text)
-	}
-}
-
-// knownCauses returns the expected failures that explain v, or nil. Each holder needs a reason for not helping.
-func (v violation) knownCauses() (names []string) {
-	known := expectedFailures()
-	if len(v.holders) == 0 {
-		v.holders = []*world.Member{nil}
-	}
-	for _, v.holder = range v.holders {
-		i := slices.IndexFunc(known, func(e expectedFailure) bool { return slices.Contains(e.rules, v.rule) && e.explains(v) })
-		if i < 0 {
-			return nil
-		}
-		if !slices.Contains(names, known[i].name) {
-			names = append(names, known[i].name)
-		}
-	}
-	return names
+	r.t.Errorf("broken rule %s: %s", v.rule, text)
 }

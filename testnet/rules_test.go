@@ -93,10 +93,10 @@ var groups = []struct {
 		{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", base + `
 			node/chunks p2p/press p2p/swarm ~authorlog ~contentstore ~docfetch ~remotesearch`},
 		{"node/internal/mirror", 3, "the pull-through cache for other registries: tags, neighbours, sites, signatures, sharing", base + `
-			p2p/swarm ~authorlog ~blobfetch ~contentstore ~docfetch ~images ~login`},
+			p2p/swarm ~authorlog ~blobfetch ~contentstore ~docfetch ~images ~login ~response`},
 		{"node/internal/blobfetch", 0, "schedules the ranges of a download between registry connections and peers", ""},
 		{"node/internal/access", 2, "who may read a blob: origins, requesters and the one check", `
-			node/blobs node/image node/kv node/upstream ~login`},
+			node/blobs node/image node/kv node/upstream ~login ~response`},
 		{"node/internal/lazypull", 3, "early starts: which layers are mounted, and the pieces that containers wait for", base + `
 			~authorlog ~blobfetch ~images ~login ~pull`},
 		{"node/internal/transfers", 3, "downloads that clients share; the lists of fetches and pulls; saved traffic", `

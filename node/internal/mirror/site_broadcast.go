@@ -11,11 +11,11 @@ import (
 func (s *Site) requestAll(ctx context.Context, to []peer.ID, op string, question []byte) map[peer.ID][]byte {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
 	defer cancel()
-	return gather(to, func(p peer.ID) ([]byte, error) { return s.deps.Net.Request(ctx, p, op, question) })
+	return askEach(to, func(p peer.ID) ([]byte, error) { return s.deps.Net.Request(ctx, p, op, question) })
 }
 
-// gather calls ask for all peers at once, and returns the results of the calls that succeed.
-func gather[T any](to []peer.ID, ask func(peer.ID) (T, error)) map[peer.ID]T {
+// askEach calls ask for all peers at once, and returns the results of the calls that succeed.
+func askEach[T any](to []peer.ID, ask func(peer.ID) (T, error)) map[peer.ID]T {
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	answers := map[peer.ID]T{}

@@ -81,7 +81,7 @@ func requestAnswer(ctx context.Context, net peers.Network, p peer.ID, q answerRe
 func requestAnswers(
 	ctx context.Context, net peers.Network, members []peer.ID, q answerRequest,
 ) map[peer.ID]answerResponse {
-	return gather(members, func(p peer.ID) (answerResponse, error) { return requestAnswer(ctx, net, p, q) })
+	return askEach(members, func(p peer.ID) (answerResponse, error) { return requestAnswer(ctx, net, p, q) })
 }
 
 // tagRequest and tagResponse are the messages of earlier releases, which accept no other fields.

@@ -14,7 +14,6 @@ import (
 type sample struct {
 	at     time.Time
 	stored map[*world.Member][]*world.Image // complete images
-	used   map[*world.Member]int64          // bytes that count against the quota, with reservations
 	copies map[*world.Image]float64         // sent so far, of the image's own layer
 }
 
@@ -22,7 +21,7 @@ type sample struct {
 func (r *run) takeSample() {
 	time.Sleep(time.Millisecond) // orders faults, samples and pulls
 	synctest.Wait()
-	s := sample{time.Now(), map[*world.Member][]*world.Image{}, map[*world.Member]int64{}, map[*world.Image]float64{}}
+	s := sample{time.Now(), map[*world.Member][]*world.Image{}, map[*world.Image]float64{}}
 	for _, img := range r.images {
 		s.copies[img] = r.w.Registry.Copies(ownLayer(img))
 	}
@@ -34,7 +33,6 @@ func (r *run) takeSample() {
 		files, bytes := r.listFiles(m, "blobs", "staging")
 		lacks := func(img *world.Image) bool { return !hasAll(files, img) }
 		s.stored[m] = slices.DeleteFunc(slices.Clone(r.images), func(img *world.Image) bool { return lacks(img) || !m.Has(img) })
-		s.used[m] = m.Node.Exchange().Blobs.Usage().Used()
 		r.check(bytes <= quota, violation{rule: quotaHolds}, "%s stores %d bytes, with a quota of %d", m, bytes, quota)
 		for _, img := range r.kept[m] {
 			r.check(!lacks(img), violation{rule: keptImagesStay}, "%s has lost %s", m, img.Name)

@@ -1,7 +1,7 @@
 // Package robustness runs random work and faults on a site, and checks its history against the manual's rules.
 //
 // A seed fixes the members, the images and the order of steps. Keys, jitter and goroutine scheduling still vary, so
-// repeat a seed to see a rare failure again. A broken rule fails the test, unless expected.go lists its cause.
+// repeat a seed to see a rare failure again. A broken rule fails the test.
 package robustness
 
 import (
@@ -39,19 +39,17 @@ type run struct {
 	release, revoked *world.Image
 	revokedAt        time.Time
 
-	judged   map[rule]int
-	expected map[string]int
+	judged map[rule]int
 }
 
 // Run runs one seed, on 3 + seed%7 members.
 func Run(t *sim.T, seed uint64) {
 	r := &run{
-		t:        t,
-		w:        world.New(t),
-		dice:     rand.New(rand.NewPCG(seed, 0)),
-		kept:     map[*world.Member][]*world.Image{},
-		judged:   map[rule]int{},
-		expected: map[string]int{},
+		t:      t,
+		w:      world.New(t),
+		dice:   rand.New(rand.NewPCG(seed, 0)),
+		kept:   map[*world.Member][]*world.Image{},
+		judged: map[rule]int{},
 	}
 	r.addMembers(3 + int(seed%7))
 	r.addImages()
@@ -70,7 +68,6 @@ func Run(t *sim.T, seed uint64) {
 	r.checkEviction()
 	r.checkResources(before, r.restingResources())
 	t.Logf("checks: %v", r.judged)
-	t.Logf("expected failures: %v", r.expected)
 }
 
 // addMembers starts members without a login, with one of their own, and with their clients' logins.

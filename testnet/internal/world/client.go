@@ -23,6 +23,7 @@ type Client struct {
 	listener    string // its address, unless it is the registry's
 	fallback    bool
 	user        string
+	arch        string // "" is this machine's
 	ranges      int64
 	hangUpAfter int64
 	verifyAtEnd bool
@@ -61,6 +62,9 @@ func (c Client) Through(other *Member) Client { c.node = other; return c }
 
 // As answers challenges with a user's login. The node needs [ClientLogins] to relay them.
 func (c Client) As(user string) Client { c.user = user; return c }
+
+// On makes the client pull the image for another architecture.
+func (c Client) On(arch string) Client { c.arch = arch; return c }
 
 // InRanges downloads each layer in n parts at once. Like containerd 2.1, it asks for open ranges, and hangs up at the
 // end of each part.

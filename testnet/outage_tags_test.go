@@ -1,4 +1,4 @@
-package testnet_test
+package main
 
 import (
 	"fmt"

@@ -23,7 +23,7 @@ type Client struct {
 	listener    string // its address, unless it is the registry's
 	fallback    bool
 	user        string
-	arch        string // "" is this machine's
+	arch        string // "" is amd64
 	ranges      int64
 	hangUpAfter int64
 	verifyAtEnd bool

@@ -84,11 +84,11 @@ func (s *session) manifest(ctx context.Context, ref string) (manifest, error) {
 		return m, err
 	}
 	for _, child := range m.Manifests {
-		if child.Platform == nil || child.Platform.Architecture == "amd64" {
+		if child.Platform == nil || child.Platform.Architecture == cmp.Or(s.arch, "amd64") {
 			return s.manifest(ctx, child.Digest.String())
 		}
 	}
-	return m, errors.New("the index has no image for amd64")
+	return m, errors.New("the index has no image for the client's architecture")
 }
 
 // blob downloads a blob. If the answer for the first part is a range, the other parts follow in parallel.

@@ -157,3 +157,6 @@ func (c foreignClient) ReferrerPages(
 ) iter.Seq2[[]image.Descriptor, error] {
 	return func(yield func([]image.Descriptor, error) bool) { yield(c.Referrers(ctx, ref, kind)) }
 }
+
+// Ping succeeds: the errors of such a client are taken at their word.
+func (foreignClient) Ping(context.Context, upstream.Ref) error { return nil }

@@ -187,9 +187,9 @@ func isBusy(ctx context.Context, err error) bool {
 // queryOnce resolves the tag and sets q.root. It normally starts with HEAD, which does not count against rate limits,
 // and downloads the manifest only if it is neither stored nor being downloaded.
 func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, silentAfter time.Duration) (err error) {
-	ref := q.ref
+	ref, timer := q.ref, ts.failAfter(q, silentAfter) // until the first response
+	defer timer.Stop()
 	if q.byTag != t.task {
-		timer := ts.failAfter(q, silentAfter)
 		d, isOpen, err := ts.deps.Source.head(ctx, q.who, ref)
 		timer.Stop()
 		if q.isOpen = isOpen; err != nil {

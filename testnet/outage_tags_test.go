@@ -90,6 +90,7 @@ func TestOutageThatRejectsTokens(t *testing.T) {
 
 		site[1].Stop()
 		site[0].Stop()
+		t.SetTimeout(25 * time.Hour)
 		time.Sleep(24 * time.Hour)
 		site[0].Start()
 		site[0].Skopeo().Pull(apps[0].Name).WantStatus(http.StatusForbidden)

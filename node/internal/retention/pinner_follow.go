@@ -309,8 +309,7 @@ func (pn *Pinner) pinNewest(
 	if !asked && pn.deps.Seeder.IsRemoved(r.Infohash) { // checked after the pin, because Remove marks first and then unpins
 		return rec, nil
 	}
-	release := pn.deps.Blobs.Lease()
-	defer release()
+	defer pn.deps.Blobs.NewLease().AddImage(r.Digest).Release()
 	target := pinRecord{Infohash: r.Infohash, Author: r.Author, Name: r.Repo + ":" + r.Tag, Size: r.Size}.target()
 	for _, platform := range f.platforms.each() {
 		byLink := PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: platform}

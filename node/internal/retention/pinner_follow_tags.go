@@ -79,7 +79,7 @@ func (pn *Pinner) pinFollowedTag(
 	if f, ok := pn.deps.PinState.Pins.followed(key); ok {
 		wanted = wanted.with(f.platforms)
 	}
-	defer pn.deps.Blobs.Lease()()
+	defer pn.deps.Blobs.NewLease().AddImage(now.Root.Digest).Release()
 	rec, err := pn.fetchTag(ctx, ref, now.Root, wanted, req.NoFetch, report)
 	if err != nil {
 		return rec, cmp.Or(context.Cause(ctx), err)
@@ -164,7 +164,7 @@ func (pn *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, 
 	if f.Digest == now.Root.Digest {
 		return now.Checked, nil // MaintainPin fetches lost files
 	}
-	defer pn.deps.Blobs.Lease()()
+	defer pn.deps.Blobs.NewLease().AddImage(now.Root.Digest).Release()
 	rec, err := pn.fetchTag(ctx, ref, now.Root, f.platforms, false, nil)
 	if err == nil {
 		_, err = pn.movePin(key, rec)

@@ -94,10 +94,12 @@ func (pn *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers
 		return Pin{}, fmt.Errorf("%w: only followed images are loaded; to load an image once, fetch it",
 			errdefs.ErrBadRequest)
 	}
-	release := pn.deps.Blobs.Lease() // prevents eviction between the fetch and the pin
-	defer release()
 	rec, err := pn.findPin(ctx, req, report)
-	if err == nil && rec.Infohash == "" {
+	if err != nil {
+		return Pin{}, err
+	}
+	defer pn.deps.Blobs.NewLease().AddImage(rec.Digest).Release() // until the pin is saved
+	if rec.Infohash == "" {
 		err = pn.restoreLayers(ctx, rec.Digest)
 	}
 	if err == nil {

@@ -78,6 +78,7 @@ func (pn *Pinner) pinUpstream(
 	if err != nil {
 		return rec, cmp.Or(context.Cause(ctx), err)
 	}
+	defer pn.deps.Blobs.NewLease().AddImage(root).Release()
 	rec.Digest = root
 	name, sharers := pn.sharedAs(req.Target)
 	if here, ok := pn.findLocalShared(rec, name, sharers); ok && here.Digest == root && rec.platforms == nil {

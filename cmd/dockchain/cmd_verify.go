@@ -40,7 +40,8 @@ If an author claims the namespace of an image in another registry, a copy with t
 that author's release of it. The command also asks the registry whether it has that release.
 
 ` + fileHelp + `
-The exit code is then 12 if any image is rejected, and 3 if only some could be verified.
+If Docker lacks an image that names its registry, the registry's copy is downloaded and checked.
+The exit code is 12 if any image is rejected, and 3 if only some could be verified.
 
 --all checks every image in Docker. Each one is
   trusted   accepted, and backed by a rule or by somebody you trust
@@ -59,6 +60,9 @@ The exit code is 12 if some images are refused or altered, and 3 if some could n
 		Args: func(cmd *cobra.Command, args []string) error {
 			if o.all && len(args) > 0 {
 				return fmt.Errorf("--all checks every image that Docker has: leave out %s", shorten(args[0], 80))
+			}
+			if o.all && len(o.files) > 0 {
+				return errors.New("--all checks every image that Docker has: leave out --file")
 			}
 			if o.all || len(o.files) > 0 {
 				return nil
@@ -83,7 +87,6 @@ The exit code is 12 if some images are refused or altered, and 3 if some could n
 	cmd.Flags().BoolVar(&o.all, "all", false, "check every image in Docker")
 	cmd.Flags().BoolVar(&o.insecure, "insecure", false, "allow plain HTTP and unverified TLS for a docker:// target")
 	o.files.addFlag(cmd)
-	cmd.MarkFlagsMutuallyExclusive("all", "file")
 	addLayersFlag(cmd, g)
 	return cmd
 }
@@ -114,7 +117,8 @@ func verifyName(ctx context.Context, g *global, c *api.Client, o verifyOptions, 
 	checked := target
 	res, err := verifyTarget(ctx, g, c, o, target)
 	_, _, _, isPath := splitPath(target)
-	if !isPath && (errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrNoEngine)) { // expand a short name only if Docker has no such image
+	if !isPath && (errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrNoEngine)) {
+		// expand a short name only if Docker has no such image
 		full, ferr := g.expandName(ctx, c, bareImage, target)
 		if ferr != nil {
 			return res, ferr

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // verifiedImage is a row of "verify --file".
@@ -25,6 +26,10 @@ func runVerifyImages(ctx context.Context, g *global, o verifyOptions, images []n
 		refused := 0
 		for _, img := range images {
 			res, err := verifyName(ctx, g, c.In(img.network), o, img.name)
+			if isOnlyInRegistry(img, err) {
+				g.ui.note("Found no %s in Docker. Checking the copy in its registry.", img.name)
+				res, err = verifyName(ctx, g, c.In(img.network), o, "docker://"+img.name)
+			}
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
@@ -42,7 +47,7 @@ func runVerifyImages(ctx context.Context, g *global, o verifyOptions, images []n
 				row.State, row.Why = "unread", err.Error()
 				if exitCode(err) == exitCode(errBadImages) {
 					row.State, refused = "refused", refused+1
-				} else if errors.Is(err, api.ErrNotFound) {
+				} else if exitCode(err) == exitCode(api.ErrNotFound) {
 					row.State = "unknown"
 				}
 				failed = append(failed, err)
@@ -60,6 +65,13 @@ func runVerifyImages(ctx context.Context, g *global, o verifyOptions, images []n
 		}
 		return failed[0]
 	})
+}
+
+// isOnlyInRegistry reports whether img names a registry, and err says that it is neither a release nor in Docker.
+// That is usual for Kubernetes manifests.
+func isOnlyInRegistry(img namedImage, err error) bool {
+	_, invalid := upstream.ParseRef(img.name)
+	return errors.Is(err, api.ErrNoAlias) && invalid == nil && !img.local
 }
 
 func verifiedImagesView(all []verifiedImage) view {

@@ -29,6 +29,7 @@ type namedImage struct {
 	name     string
 	platform string // that a compose service asks for, or ""
 	network  string
+	local    bool   // the file says that no registry provides it
 	position string // FILE:LINE, or "" for an argument
 }
 
@@ -71,7 +72,8 @@ func checkNotImageFile(cmd *cobra.Command, arg string) error {
 		return nil
 	case ext == ".yaml", ext == ".yml":
 	case slices.Contains([]string{".json", ".txt", ".list", ".lst"}, ext) && (exists || isPath || !hasSlash):
-	case cmd.Name() != "verify" && (arg == "-" || exists && info.Mode().IsRegular() && isPath && ext != ".torrent"): // verify reads archives
+	case cmd.Name() != "verify" && (arg == "-" || exists && info.Mode().IsRegular() && isPath && ext != ".torrent"):
+		// verify takes these as archives
 	default:
 		return nil
 	}
@@ -131,7 +133,9 @@ func (g *global) resolveListed(cmd *cobra.Command, l imagelist.Image) (namedImag
 	if err == nil {
 		name, err = resolveTarget(name)
 	}
-	return namedImage{name: name, platform: l.Platform, network: g.network, position: l.Position.String()}, err
+	return namedImage{
+		name: name, platform: l.Platform, network: g.network, local: l.Local, position: l.Position.String(),
+	}, err
 }
 
 // readImageFiles parses files, and prints what it skips. It fails only if a file cannot be read.

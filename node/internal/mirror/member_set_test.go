@@ -195,6 +195,9 @@ func (o one) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]
 	case peers.OpZone:
 		return s.HandleZone(ctx, o.id, req)
 	case peers.OpView:
+		if s.deps.Transfers.PullList == nil { // see visited
+			return []byte("{}"), nil
+		}
 		return s.HandleView(ctx, o.id, req)
 	}
 	return nil, errors.New("another question")

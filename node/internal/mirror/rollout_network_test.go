@@ -131,6 +131,9 @@ func (h *simHost) connect(p peer.ID) (*simHost, error) {
 }
 
 func (h *simHost) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error) {
+	if op == peers.OpView { // asks a new member for its name; simulated nodes keep no list of pulls
+		return []byte("{}"), nil
+	}
 	other, err := h.reach(ctx, to)
 	if err != nil {
 		return nil, err

@@ -9,8 +9,6 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
-
-	"github.com/dockchains/dockchain/typed"
 )
 
 // maxDepth limits chains of extends and include, and nested variables. maxOpened limits how often other files are read.
@@ -183,5 +181,5 @@ func (p *parser) read(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return typed.Decode(b)
+	return decode(b)
 }

@@ -60,7 +60,7 @@ type Deps struct {
 func Parse(path string, content []byte, deps Deps) Result {
 	p := &parser{deps: deps}
 	f := &file{parser: p, path: path, vars: processVariables(deps.LookupEnv)}
-	switch text, err := typed.Decode(content); {
+	switch text, err := decode(content); {
 	case err != nil:
 		f.problem(0, "%v", err)
 	case isYAML(text):
@@ -96,18 +96,27 @@ func (f *file) skip(line int, format string, args ...any) {
 
 var (
 	comment   = lazyregexp.New(`(^|\s)#.*`)
+	pasted    = lazyregexp.New("(?m)^(```|[ \t]*// ).*")
+	knownKey  = lazyregexp.New(`(?m)^[ \t]*(kind|services):(\s|$)|"(kind|services)":`)
 	yamlStart = lazyregexp.New(`^(---|%YAML|-(\s|$)|\{|\[(\s|["'{\]a-z]|$)|\S+\s*:(\s|$))`)
 )
+
+// decode returns content as UTF-8 with the same lines. It drops what copying from a web page adds: no-break spaces,
+// Markdown's fences and the comment lines of JSON examples.
+func decode(content []byte) (string, error) {
+	text, err := typed.Decode(content)
+	return pasted().ReplaceAllString(strings.ReplaceAll(text, "\u00a0", " "), ""), err
+}
 
 func withoutComment(line string) string {
 	return strings.TrimSpace(comment().ReplaceAllString(line, ""))
 }
 
-// isYAML reports whether the first line with content is YAML or JSON.
+// isYAML reports whether text begins as YAML or JSON, or has one of their formats' keys after some stray output.
 func isYAML(text string) bool {
 	for line := range strings.Lines(text) {
 		if line = withoutComment(line); line != "" {
-			return yamlStart().MatchString(line)
+			return yamlStart().MatchString(line) || knownKey().MatchString(text)
 		}
 	}
 	return false

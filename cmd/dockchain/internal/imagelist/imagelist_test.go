@@ -56,8 +56,9 @@ func summary(r Result) string {
 
 // In samples, says is a part of the problems' text.
 var samples = map[string]struct{ text, want, says string }{
-	"comments":        {text: "# nothing\n\n"},
-	"list":            {text: "# ours\na:1 # why\n\n \"alice/b\"\nc:${TAG:-1} d:2,", want: "2 a:1, 4 alice/b, 5 c:1, 5 d:2"},
+	"comments": {text: "# nothing\n\n"},
+	"list": {text: "# ours\na:1 # why\n\n \"alice/b\"\nc:${TAG:-1} d:2,",
+		want: "2 a:1, 4 alice/b, 5 c:1, 5 d:2"},
 	"list with typos": {"a:1\nb 2\nc:$TAG", "1 a:1, 2 problem, 3 problem", "f:3: c:$TAG: variable TAG is not set"},
 	"YAML list":       {text: "- a:1\n- b", want: "1 a:1, 2 b"},
 	"JSON list":       {text: `["a:1"]`, want: "1 a:1"},
@@ -102,6 +103,8 @@ items:
 - {kind: Prometheus, spec: {image: "d:1"}, status: {image: "no:1"}}
 - {kind: Machine, spec: {image: ubuntu}}
 ...`, want: "8 ~a:1, 9 ~b:1 local, 10 ~c:1, 15 ~d:1, 16 skipped"},
+	"pasted":          {text: "```yaml\nservices:\n a:\n  image:\u00a0a:1\n```", want: "4 ~a:1"},
+	"stray output":    {"Saving 1 charts\n---\nkind: A\nimage: a:1", "4 ~a:1, 1 problem", "neither"},
 	"broken document": {"kind: A\n---\na: b: c\n---\nkind: B\nimage: a:1", "6 ~a:1, 3 problem", "invalid YAML"},
 	"unknown anchor":  {"services:\n a:\n  image: *gone", "3 problem", "gone"},
 	"template":        {"kind: Pod\ncontainers:\n- image: {{ .Values.image }}", "3 problem", "helm template"},

@@ -105,6 +105,10 @@ func (f *file) image(n *yaml.Node) (_ Image, ok bool) {
 	if !ok {
 		return Image{}, false
 	}
+	if name == "" {
+		f.problem(n.Line, "the image's name is empty")
+		return Image{}, false
+	}
 	ref, err := reference.ParseDockerRef(name)
 	if err != nil {
 		f.problem(n.Line, "%.200q is not an image: %v", name, err)

@@ -51,7 +51,7 @@ func (s *Site) Run(ctx context.Context) {
 		case p := <-s.members.pending:
 			wg.Go(func() { s.handshakeWithRetry(ctx, p) }) // concurrent, so that a slow peer blocks no others
 		case p := <-s.members.newcomers:
-			wg.Go(func() { s.learnName(ctx, p) })
+			wg.Go(func() { s.exchangeNames(ctx, p) })
 		case <-ctx.Done():
 			s.announceLeave(ctx)
 			return

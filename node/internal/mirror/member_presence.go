@@ -76,13 +76,13 @@ func (s *Site) handleLeave(_ context.Context, from peer.ID, _ []byte) ([]byte, e
 	return []byte("{}"), nil
 }
 
-// learnName asks a new member for its machine name, so that reports can name it once it is silent. It uses the
-// cheapest report that all releases know. The first attempt fails if it overtakes the end of the handshake.
-func (s *Site) learnName(ctx context.Context, p peer.ID) {
-	for pause := 100 * time.Millisecond; pause < time.Minute && s.IsMember(p); pause *= 10 {
+// exchangeNames swaps machine names with p, whose handshake this node has answered, so that reports can name a silent
+// member. It uses the cheapest report that all releases know. The first pause lets p finish the handshake.
+func (s *Site) exchangeNames(ctx context.Context, p peer.ID) {
+	for pause := 100 * time.Millisecond; pause < time.Minute && retry.Sleep(ctx, pause); pause *= 10 {
 		asking, cancel := context.WithTimeout(ctx, viewTimeout)
-		_, err := s.queryView(asking, p, viewRequest{Kind: viewPulls, Limit: 1})
-		if cancel(); err == nil || !retry.Sleep(ctx, pause) {
+		_, err := s.queryView(asking, p, viewRequest{Kind: viewPulls, Limit: 1, Name: s.localMember().Name})
+		if cancel(); err == nil || !s.IsMember(p) {
 			return
 		}
 	}

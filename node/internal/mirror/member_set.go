@@ -19,7 +19,7 @@ type memberSet struct {
 	since     time.Time
 	key       siteKey
 	pending   chan peer.ID // peers yet to be asked to prove that they know the site's secret
-	newcomers chan peer.ID // members yet to be asked for their machine names
+	newcomers chan peer.ID // members with which to exchange machine names
 	// emptied is signalled when the last peer that knows the site's shared secret disconnects.
 	emptied chan struct{}
 	zones   *zoneTable
@@ -85,10 +85,6 @@ func (m *memberSet) add(p peer.ID) {
 	was, known := m.known.Peek(p)
 	if !known {
 		was.joined = time.Now()
-		select {
-		case m.newcomers <- p:
-		default: // the next report on the site learns its name
-		}
 	}
 	m.known.Set(p, memberHistory{joined: was.joined})
 }
@@ -189,6 +185,10 @@ func (s *Site) HandleProof(_ context.Context, from peer.ID, req []byte) ([]byte,
 	switch {
 	case m.key.verify(q.Proof, from, s.deps.Net.ID()):
 		m.add(from)
+		select {
+		case m.newcomers <- from:
+		default: // the next report on the site learns its name
+		}
 		s.deps.SiteNetwork.Favour(from)
 		a.Proof = m.key.proof(s.deps.Net.ID(), from)
 	case m.site != "" && q.Site == m.site && m.recordMismatch(from):

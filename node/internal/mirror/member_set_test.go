@@ -195,7 +195,7 @@ func (o one) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]
 	case peers.OpZone:
 		return s.HandleZone(ctx, o.id, req)
 	case peers.OpView:
-		if s.deps.Transfers.PullList == nil { // see visited
+		if q, _ := decodeViewRequest(req); q.Kind == viewPulls && s.deps.Transfers.PullList == nil { // see visited
 			return []byte("{}"), nil
 		}
 		return s.HandleView(ctx, o.id, req)

@@ -231,6 +231,9 @@ func (s *Site) HandleView(ctx context.Context, from peer.ID, req []byte) ([]byte
 	if !s.HasSecret() || !s.IsMember(from) {
 		return nil, errdefs.ErrNotFound
 	}
+	if q.Name != "" {
+		s.members.setName(from, cleanText(q.Name, maxHostname))
+	}
 	a := viewResponse{Name: s.localMember().Name}
 	switch q.Kind {
 	case viewPulls:

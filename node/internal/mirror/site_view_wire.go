@@ -42,6 +42,7 @@ type viewRequest struct {
 	From  string `json:"from,omitempty"`  // From and To are the date range for statistics
 	To    string `json:"to,omitempty"`
 	Daily bool   `json:"daily,omitempty"`
+	Name  string `json:"name,omitempty"` // the sender's machine name
 }
 
 type viewResponse struct {

@@ -73,7 +73,11 @@ type liveSet struct {
 }
 
 func newLiveSet() *liveSet {
-	return &liveSet{registry: map[digest.Digest]bool{}, loose: map[digest.Digest]bool{}, leased: map[digest.Digest]bool{}}
+	return &liveSet{
+		registry: map[digest.Digest]bool{},
+		loose:    map[digest.Digest]bool{},
+		leased:   map[digest.Digest]bool{},
+	}
 }
 
 // needed returns the files in s, except those that are only leased.

@@ -31,7 +31,7 @@ layers that were pushed but never used. A running node does this every hour (--g
 If images use more than --storage-quota, or less than --keep-free is left on the disk, the node
 also removes images that were fetched or pulled from other registries. It keeps pinned images,
 your own, and images in use. Images that are no longer accepted go first, then the least recently
-used ones that most other nodes hold, and last those that fewer than --keep-seeders nodes hold.
+used ones, and last those that fewer than --keep-seeders nodes hold.
 --to SIZE removes images until only SIZE is used, and --to 0 removes all that can go.
 
 When you push a tag again, its old image stays until you delete it, because somebody may use it by

@@ -65,6 +65,19 @@ func (b *imageDownload) downloadAll(ctx context.Context, img *image.Image) error
 	return g.Wait()
 }
 
+// save stores documents and their records, which a pull on a full node keeps only in memory.
+func (b *imageDownload) save(ctx context.Context, documents ...image.Descriptor) error {
+	for _, d := range documents {
+		if err := b.sharer.deps.Seeder.FlushDocument(ctx, d.Digest); err != nil {
+			return err
+		}
+		if err := b.sharer.deps.Grants.recordImage(b.ref.Name(), d); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // downloadBlob downloads blob d if it is missing, and reports each increment of bytes to the callback.
 func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, onProgress func(int64)) error {
 	if err := b.sharer.deps.Layers.Restore(ctx, d.Digest); err != nil {

@@ -267,7 +267,7 @@ func (s *Sharer) FetchUpstream(
 		}
 	}
 	if err = b.downloadAll(ctx, img); err == nil {
-		err = s.deps.Seeder.FlushDocument(ctx, root.Digest)
+		err = b.save(ctx, root, img.Root)
 	}
 	if err != nil {
 		return got, fmt.Errorf("fetching %s: %w", ref, errdefs.SpaceError(err))

@@ -24,6 +24,7 @@ func startOnSmallDisk(t *sim.T, w *world.World, settings ...world.Setting) (_ wo
 	dir, _ := fixture.SmallDisk(t, 128)
 	site := w.Site(1)
 	site.Add(append(settings, func(cfg *node.Config) { cfg.Home = filepath.Join(dir, "home") })...)
+	t.Cleanup(site[1].Stop) // before the disk is unmounted
 	return site, func() func() {
 		path := filepath.Join(dir, "filler")
 		if err := os.WriteFile(path, make([]byte, 128<<20), 0o600); !errors.Is(err, syscall.ENOSPC) {

@@ -98,6 +98,9 @@ func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, on
 	if err := b.sharer.deps.Layers.Restore(ctx, d.Digest); err != nil { // c may be containerd's file
 		return err
 	}
+	if err := b.sharer.deps.Seeder.FlushDocument(ctx, d.Digest); err != nil {
+		return err
+	}
 	if b.sharer.deps.Puller.isStored(d) {
 		return nil
 	}

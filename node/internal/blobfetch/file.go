@@ -74,7 +74,7 @@ func readProgress(f *os.File, size int64) (saved Progress, length int64, err err
 		}
 	}
 	switch {
-	case length == tableOffset(size)+tableSize:
+	case length == MaxFileSize(size):
 		saved.Have = decodeTable(table, size)
 	case length < size && !bytes.HasPrefix(table, []byte(tableMagic)): // another manifest may claim another size
 		saved.Have = Set(nil).With(Range{0, length})
@@ -82,6 +82,9 @@ func readProgress(f *os.File, size int64) (saved Progress, length int64, err err
 	}
 	return saved, length, nil
 }
+
+// MaxFileSize returns how large the partial download of a blob can become.
+func MaxFileSize(blobSize int64) int64 { return tableOffset(blobSize) + tableSize }
 
 func tableOffset(size int64) int64 { return (size + tableSize - 1) / tableSize * tableSize }
 

@@ -57,15 +57,27 @@ func (syncer *Syncer) catchUpOrResume(ctx, search context.Context, author ledger
 	return err == nil
 }
 
-// authorNodes returns a source of the nodes that announce author's log in the DHT.
+// authorNodes returns a source of author's own nodes.
 func (syncer *Syncer) authorNodes(author ledger.AuthorID) peerSource {
 	return func(ctx context.Context) iter.Seq[peer.ID] {
 		return syncer.providers(ctx, peers.LogKey(author), peers.MaxParallelQueries)
 	}
 }
 
-// indexNodes yields the first nodes with all logs that answer a ping. Their DHT records outlive them by days.
+// logHolders returns a source of the other nodes that announce author's log and answer a ping. Any may have an old copy.
+func (syncer *Syncer) logHolders(author ledger.AuthorID) peerSource {
+	return func(ctx context.Context) iter.Seq[peer.ID] {
+		return syncer.liveProviders(ctx, peers.LogHolderKey(author), peers.MaxProviders)
+	}
+}
+
+// indexNodes yields the first nodes with all logs that answer a ping.
 func (syncer *Syncer) indexNodes(ctx context.Context) iter.Seq[peer.ID] {
+	return syncer.liveProviders(ctx, peers.FullIndexKey(), maxIndexNodes)
+}
+
+// liveProviders yields the first limit providers of key that answer a ping. DHT records outlive their nodes by days.
+func (syncer *Syncer) liveProviders(ctx context.Context, key []byte, limit int) iter.Seq[peer.ID] {
 	return func(yield func(peer.ID) bool) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
@@ -74,7 +86,7 @@ func (syncer *Syncer) indexNodes(ctx context.Context) iter.Seq[peer.ID] {
 			defer close(alive)
 			var pings sync.WaitGroup
 			defer pings.Wait()
-			for p := range syncer.providers(ctx, peers.FullIndexKey(), cap(alive)) {
+			for p := range syncer.providers(ctx, key, cap(alive)) {
 				pings.Go(func() {
 					if syncer.deps.Peers.Ping(ctx, p) == nil {
 						alive <- p
@@ -84,7 +96,7 @@ func (syncer *Syncer) indexNodes(ctx context.Context) iter.Seq[peer.ID] {
 		}()
 		found := 0
 		for p := range alive { // drained, so that no ping outlives the call
-			if found++; ctx.Err() == nil && (!yield(p) || found == maxIndexNodes) {
+			if found++; ctx.Err() == nil && (!yield(p) || found == limit) {
 				cancel()
 			}
 		}

@@ -246,8 +246,11 @@ func FetchersKey(ih metainfo.Infohash) []byte { return []byte("/fetchers/" + ih.
 // BlobKey returns the DHT key under which the nodes that have blob d announce themselves.
 func BlobKey(d digest.Digest) []byte { return []byte("/blob/" + d.String()) }
 
-// LogKey returns the DHT key of the nodes that store an author's log.
+// LogKey returns the DHT key of an author's own nodes. Peers take their copy of the log for the newest.
 func LogKey(a ledger.AuthorID) []byte { return []byte("/log/" + string(a)) }
+
+// LogHolderKey returns the DHT key of other nodes that store an author's log. Their copies may be old.
+func LogHolderKey(a ledger.AuthorID) []byte { return []byte("/log-holder/" + string(a)) }
 
 // OpinionKey returns the DHT key of an author's endorsement or run report for image ih. Only that author can write the
 // record.

@@ -14,6 +14,16 @@ type Draft struct {
 // AppendAll is like [Ledger.Append], but atomically adds several entries under one checkpoint. If the log is frozen,
 // for example after a fork, it succeeds only if the first draft changes the author's keys.
 func (l *Ledger) AppendAll(ctx context.Context, author AuthorID, drafts []Draft) ([]*Proved, error) {
+	return l.appendDrafts(ctx, author, drafts, l.guard.Load())
+}
+
+// AppendUnguarded is [Ledger.AppendAll] without the [Ledger.Guard] check. It is for the owner of that check, which runs
+// it beforehand and may make exceptions.
+func (l *Ledger) AppendUnguarded(ctx context.Context, author AuthorID, drafts []Draft) ([]*Proved, error) {
+	return l.appendDrafts(ctx, author, drafts, nil)
+}
+
+func (l *Ledger) appendDrafts(ctx context.Context, author AuthorID, drafts []Draft, g *signGuard) ([]*Proved, error) {
 	if len(drafts) == 0 {
 		return nil, nil
 	}
@@ -24,7 +34,7 @@ func (l *Ledger) AppendAll(ctx context.Context, author AuthorID, drafts []Draft)
 		}
 		jobs[i] = &appendJob{statement: d.Statement, keys: d.Keys}
 	}
-	err := l.withGuard(ctx, author, func(s *logState) error {
+	err := l.withGuard(ctx, author, g, func(s *logState) error {
 		return l.appendAtomically(context.WithoutCancel(ctx), s, jobs)
 	})
 	if err != nil {
@@ -37,10 +47,9 @@ func (l *Ledger) AppendAll(ctx context.Context, author AuthorID, drafts []Draft)
 	return proved, nil
 }
 
-// withGuard calls fn with the author's log locked, provided that the check installed with [Ledger.Guard] allows
-// appending to that log.
-func (l *Ledger) withGuard(ctx context.Context, author AuthorID, fn func(*logState) error) error {
-	if g := l.guard.Load(); g != nil && g.author == author {
+// withGuard calls fn with the author's log locked, provided that g allows appending to that log. g may be nil.
+func (l *Ledger) withGuard(ctx context.Context, author AuthorID, g *signGuard, fn func(*logState) error) error {
+	if g != nil && g.author == author {
 		if err := g.check(ctx); err != nil {
 			return err
 		}

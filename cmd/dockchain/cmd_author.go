@@ -89,7 +89,7 @@ next key and theirs, and they sign the proposal.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if asked, err := s.enabled(cmd); asked || err != nil {
-				return g.proposeKeys(cmd.Context(), s, 0, err)
+				return g.proposeKeys(cmd.Context(), s, api.KeyChange{}, err)
 			}
 			return runRotate(cmd.Context(), g)
 		},
@@ -130,9 +130,8 @@ func runRotate(ctx context.Context, g *global) error {
 const newPeerIDHint = "restart this node: it then gets a peer id of its own"
 
 // proposeKeys writes a log entry that changes the author's keys to the --propose file, for the other key holders to
-// sign. If voidFrom is not 0, the change also invalidates the log entries from that index on. If err is not nil,
-// proposeKeys only returns it.
-func (g *global) proposeKeys(ctx context.Context, s multisigFlags, voidFrom uint64, err error) error {
+// sign. It takes the threshold and holders of req from s. If err is not nil, proposeKeys only returns it.
+func (g *global) proposeKeys(ctx context.Context, s multisigFlags, req api.KeyChange, err error) error {
 	if err != nil {
 		return err
 	}
@@ -140,12 +139,13 @@ func (g *global) proposeKeys(ctx context.Context, s multisigFlags, voidFrom uint
 	if err != nil {
 		return err
 	}
+	req.Threshold, req.Holders = s.threshold, holders
 	return g.appendOrPropose(ctx, s.proposeFlag, "changing keys", func(ctx context.Context, c *api.Client) (api.Said, error) {
-		said, err := c.ProposeKeys(ctx, api.KeyChange{Threshold: s.threshold, Holders: holders, VoidFrom: voidFrom})
+		said, err := c.ProposeKeys(ctx, req)
 		if err != nil {
 			return said, err
 		}
-		return said, g.noteProposalLimits(ctx, c, voidFrom)
+		return said, g.noteProposalLimits(ctx, c, req.VoidFrom)
 	})
 }
 

@@ -54,7 +54,8 @@ revoked, unless the log is frozen or you add --void-from.`,
 				if err == nil && signAgain != "" {
 					err = &usageError{err: errors.New("a proposal cannot --sign-again"), command: cmd.CommandPath()}
 				}
-				return g.proposeKeys(cmd.Context(), s, voidFrom, err)
+				change := api.KeyChange{VoidFrom: voidFrom, WithoutMissing: req.WithoutMissing}
+				return g.proposeKeys(cmd.Context(), s, change, err)
 			}
 			if cmd.Flags().Changed("void-from") {
 				req.VoidFrom = &voidFrom

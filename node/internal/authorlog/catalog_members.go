@@ -1,7 +1,6 @@
 package authorlog
 
 import (
-	"context"
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -66,31 +65,6 @@ func (syncer *Syncer) OnMembersChanged() {
 // memberResyncPeers is the number of peers to sync with right after a membership change. The periodic sync covers the
 // rest.
 const memberResyncPeers = 3
-
-// joiningKey is a context key that is set while this node signs the log entry that declares its membership in a
-// private network. It keeps that append from triggering another such entry.
-type joiningKey struct{}
-
-// signMembership appends the entry that declares membership in a private network to this node's log, if it is needed.
-func (signer *Signer) signMembership(ctx context.Context) error {
-	if signer.deps.Membership == nil || ctx.Value(joiningKey{}) != nil {
-		return nil
-	}
-	st, err := signer.deps.Membership(ctx)
-	if st == nil || err != nil || signer.deps.Validator.IsFrozen(signer.deps.Me.ID) {
-		return err
-	}
-	if err := signer.CheckSingleKey(false); err != nil {
-		return err
-	}
-	p, err := signer.deps.Ledger.Append(context.WithValue(ctx, joiningKey{}, true), signer.deps.Me.ID, []ledger.Key{signer.deps.Me.Key}, st)
-	if err != nil {
-		return err
-	}
-	err = signer.IndexOwn(ctx, p)
-	signer.Gossip(ctx, p)
-	return err
-}
 
 func describeMemberAttest(a *ledger.Attest) string {
 	e := &ledger.Entry{Author: ledger.AuthorID(a.Name), Statement: a}

@@ -43,33 +43,33 @@ type Signer struct {
 	deps        SignerDeps
 	Restoration *Restoration
 	log         *slog.Logger
-	AppendMu    iolock.Lock // serializes appends to this node's log
+	appendMu    iolock.Lock // serializes appends to this node's log
 	identity    atomic.Pointer[currentIdentity]
-	onKeyChange []func(ledger.Key) // callbacks that get each new signing key; guarded by AppendMu
+	onKeyChange []func(ledger.Key) // callbacks that get each new signing key; guarded by appendMu
 	quickChecks quickChecks
 }
 
-// NewSigner returns a Signer. From now on, the ledger checks that the local copy of the author's log is complete
-// before it appends to it.
+// NewSigner returns a Signer. From now on, the ledger calls [Signer.EnsureReady] whenever a program appends to the
+// author's log directly.
 func NewSigner(deps SignerDeps, log *slog.Logger) *Signer {
 	x := &Signer{deps: deps, log: log}
 	x.Restoration = &Restoration{signer: x, copies: deps.CopyFinder, holders: map[peer.ID]bool{}, witnesses: map[string]bool{}}
-	x.UpdateIdentity()
+	x.updateIdentity()
 	deps.Ledger.Guard(deps.Me.ID, x.EnsureReady)
 	return x
 }
 
-// SetKey replaces the signing key after a rotation. The caller holds AppendMu.
-func (signer *Signer) SetKey(key ledger.Key) {
+// setKey replaces the signing key after a rotation. The caller holds appendMu.
+func (signer *Signer) setKey(key ledger.Key) {
 	signer.deps.Me.Key = key
 	for _, notify := range signer.onKeyChange {
 		notify(key)
 	}
 }
 
-// OnKeyChange subscribes f to new signing keys. It is called with AppendMu held.
+// OnKeyChange subscribes f to new signing keys. It is called with appendMu held.
 func (signer *Signer) OnKeyChange(f func(ledger.Key)) {
-	signer.AppendMu.Lock()
-	defer signer.AppendMu.Unlock()
+	signer.appendMu.Lock()
+	defer signer.appendMu.Unlock()
 	signer.onKeyChange = append(signer.onKeyChange, f)
 }

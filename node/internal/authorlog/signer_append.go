@@ -30,22 +30,38 @@ type Way = SignOptions
 // AppendStatement appends st to this node's log and gossips it. It first calls findExisting, and appends nothing if
 // that returns the index of an equivalent entry.
 func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, opts SignOptions, findExisting func() (uint64, bool, error)) (Appended, error) {
-	out, p, err := signer.appendLocked(ctx, st, opts, findExisting)
+	out, p, err := signer.appendIfNew(ctx, st, opts, findExisting)
 	if p != nil {
 		signer.Gossip(ctx, p)
 	}
 	return out, err
 }
 
-// appendLocked appends a statement to this node's log without announcing it to peers. It acquires AppendMu. Once the
-// entry is in the log it is returned, even with an error.
-func (signer *Signer) appendLocked(
+// appendAndProve is AppendStatement for entries that the caller announces. It also returns the new or existing entry
+// with its proof, or nil for a proposal.
+func (signer *Signer) appendAndProve(
 	ctx context.Context, st ledger.Statement, opts SignOptions, findExisting func() (uint64, bool, error),
 ) (Appended, *ledger.Proved, error) {
-	signer.AppendMu.Lock()
-	defer signer.AppendMu.Unlock()
+	out, p, err := signer.appendIfNew(ctx, st, opts, findExisting)
+	switch {
+	case err != nil && p != nil: // the entry is committed; the next start indexes it
+		signer.log.Warn("your new entry is missing from the search index", "entry", p.Index, "err", err)
+		err = nil
+	case err == nil && out.Existed:
+		p, err = signer.deps.Ledger.Prove(ctx, signer.deps.Me.ID, out.Entry)
+	}
+	return out, p, err
+}
+
+// appendIfNew appends a statement to this node's log without announcing it to peers. Once the entry is in the log it is
+// returned, even with an error.
+func (signer *Signer) appendIfNew(
+	ctx context.Context, st ledger.Statement, opts SignOptions, findExisting func() (uint64, bool, error),
+) (Appended, *ledger.Proved, error) {
+	signer.appendMu.Lock()
+	defer signer.appendMu.Unlock()
 	out := Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.deps.Me.ID)}
-	err := signer.EnsureReady(ctx)
+	err := signer.ensureReady(ctx, checkOptions{})
 	if err != nil {
 		return out, nil, err
 	}
@@ -53,16 +69,41 @@ func (signer *Signer) appendLocked(
 		return out, nil, err
 	}
 	if opts.Propose {
-		out, err := signer.Propose(ctx, st, signer.deps.Me.Key)
+		out, err := signer.propose(ctx, st, signer.deps.Me.Key)
 		return out, nil, err
 	}
+	p, err := signer.commit(ctx, st)
+	if p != nil {
+		out.Entry = p.Index
+	}
+	return out, p, err
+}
+
+// commit signs, appends and indexes st. Once the entry is in the log it is returned, even with an error. The caller
+// holds appendMu, and has checked that the log is complete.
+func (signer *Signer) commit(ctx context.Context, st ledger.Statement) (*ledger.Proved, error) {
 	if err := signer.CheckSingleKey(false); err != nil {
-		return out, nil, err
+		return nil, err
 	}
-	p, err := signer.deps.Ledger.Append(ctx, signer.deps.Me.ID, []ledger.Key{signer.deps.Me.Key}, st)
+	proved, err := signer.deps.Ledger.AppendUnguarded(ctx, signer.deps.Me.ID, signedBy(signer.deps.Me.Key, st))
 	if err != nil {
-		return out, nil, errdefs.SpaceError(WrapBadEntry(err))
+		return nil, errdefs.SpaceError(WrapBadEntry(err))
 	}
-	out.Entry = p.Index
-	return out, p, signer.IndexOwn(ctx, p)
+	return proved[0], signer.indexOwn(ctx, proved[0])
+}
+
+// signMembership appends the entry that declares membership in a private network to this node's log, if it is needed.
+func (signer *Signer) signMembership(ctx context.Context) error {
+	if signer.deps.Membership == nil {
+		return nil
+	}
+	st, err := signer.deps.Membership(ctx)
+	if st == nil || err != nil || signer.deps.Validator.IsFrozen(signer.deps.Me.ID) {
+		return err
+	}
+	p, err := signer.commit(ctx, st)
+	if p != nil {
+		signer.Gossip(ctx, p)
+	}
+	return err
 }

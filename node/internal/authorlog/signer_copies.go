@@ -9,10 +9,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/identity"
 )
 
-// ignoreCopyKey is a context key that skips the check that no other node signs with this author's key. Key rotation
-// sets it, so that it works while a clone of this node is running.
-type ignoreCopyKey struct{}
-
 // SigningIdentity identifies the author that a node signs for, and how recent the node's key is. Rank is 1 for the
 // author's first key, rises by 1 with each key change, and is 0 if the node cannot sign. If two nodes run on copies of
 // one data directory, the higher rank takes precedence.
@@ -21,7 +17,7 @@ type SigningIdentity struct {
 	Rank uint32
 }
 
-// currentIdentity is the node's signing identity and key as of the last UpdateIdentity.
+// currentIdentity is the node's signing identity and key as of the last updateIdentity.
 type currentIdentity struct {
 	SigningIdentity
 	key ledger.PublicKey
@@ -30,8 +26,8 @@ type currentIdentity struct {
 // Identity returns this node's current signing identity.
 func (signer *Signer) Identity() SigningIdentity { return signer.identity.Load().SigningIdentity }
 
-// UpdateIdentity recomputes the signing identity from the current key and log. Call it before signing.
-func (signer *Signer) UpdateIdentity() {
+// updateIdentity recomputes the signing identity from the current key and log. Call it before signing.
+func (signer *Signer) updateIdentity() {
 	v := currentIdentity{SigningIdentity{Who: string(signer.deps.Me.ID)}, signer.deps.Me.Key.Public()}
 	keys, err := signer.deps.Ledger.Keys(signer.deps.Me.ID)
 	if err == nil && keys.Has(v.key) && !signer.deps.Me.Restored.Unsure() {
@@ -51,7 +47,7 @@ func (signer *Signer) findCopies(ctx context.Context) {
 
 // checkSoleSigner returns an error if another node signs as this author. left is true if such a node was known but has
 // gone.
-func (signer *Signer) checkSoleSigner(ctx context.Context) (left bool, err error) {
+func (signer *Signer) checkSoleSigner(ctx context.Context, opts checkOptions) (left bool, err error) {
 	if signer.Identity().Rank == 0 || signer.signingCopy() == nil {
 		return false, nil
 	}
@@ -61,7 +57,7 @@ func (signer *Signer) checkSoleSigner(ctx context.Context) (left bool, err error
 		return true, nil
 	case c.Decided: // a second change of keys would freeze the log for good
 		return false, fmt.Errorf("%w, at %s", errdefs.ErrReplaced, c.Where())
-	case ctx.Value(ignoreCopyKey{}) == nil:
+	case !opts.besideCopy:
 		return false, fmt.Errorf("%w, at %s", errdefs.ErrCopied, c.Where())
 	}
 	return false, nil

@@ -128,9 +128,9 @@ func (signer *Signer) IsRetired(author ledger.AuthorID) (bool, error) {
 	return err == nil, err
 }
 
-// IndexOwn indexes a new entry of this node's log. It ignores cancellation of ctx, because the entry is already
+// indexOwn indexes a new entry of this node's log. It ignores cancellation of ctx, because the entry is already
 // committed.
-func (signer *Signer) IndexOwn(ctx context.Context, p *ledger.Proved) error {
+func (signer *Signer) indexOwn(ctx context.Context, p *ledger.Proved) error {
 	_, err := signer.deps.Catalog.IndexLog(context.WithoutCancel(ctx), signer.deps.Me.ID, p.Index, p.Index+1)
 	return err
 }

@@ -2,6 +2,7 @@ package authorlog
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -14,12 +15,14 @@ type KeyChange struct {
 	Threshold int      `json:"threshold"`           // how many of the keys must sign
 	Holders   []string `json:"holders,omitempty"`   // the other key holders, each an encoded ledger.Holder
 	VoidFrom  uint64   `json:"void_from,omitempty"` // revokes entries from this one on; 0: none
+	// WithoutMissing abandons entries that other nodes have seen but that no peer serves. It needs VoidFrom.
+	WithoutMissing bool `json:"without_missing,omitempty"`
 }
 
 // ProposeKeys returns a proposal to change the author's keys. The new keys must sign it.
 func (signer *Signer) ProposeKeys(ctx context.Context, req KeyChange) (Appended, error) {
-	signer.AppendMu.Lock()
-	defer signer.AppendMu.Unlock()
+	signer.appendMu.Lock()
+	defer signer.appendMu.Unlock()
 	next, err := signer.deps.Me.Files.Next()
 	if err != nil {
 		return Appended{}, fmt.Errorf("reading the next key: %w", err)
@@ -37,7 +40,11 @@ func (signer *Signer) ProposeKeys(ctx context.Context, req KeyChange) (Appended,
 	if req.VoidFrom > 0 {
 		st = &ledger.Recover{KeySet: set, VoidFrom: req.VoidFrom}
 	}
-	return signer.Propose(ctx, st, next)
+	opts := checkOptions{withoutMissing: req.WithoutMissing && req.VoidFrom > 0}
+	if err := signer.ensureReady(ctx, opts); err != nil {
+		return Appended{}, err
+	}
+	return signer.propose(ctx, st, next)
 }
 
 func parseHolders(lines []string) ([]ledger.Holder, error) {
@@ -52,13 +59,10 @@ func parseHolders(lines []string) ([]ledger.Holder, error) {
 	return holders, nil
 }
 
-// Propose returns a proposal for st that is signed with key, for the other key holders to sign. The caller must hold
-// AppendMu.
-func (signer *Signer) Propose(ctx context.Context, st ledger.Statement, key ledger.Key) (Appended, error) {
+// propose returns a proposal for st that is signed with key, for the other key holders to sign. The caller holds
+// appendMu, and has called ensureReady.
+func (signer *Signer) propose(ctx context.Context, st ledger.Statement, key ledger.Key) (Appended, error) {
 	out := Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.deps.Me.ID)}
-	if err := signer.EnsureReady(ctx); err != nil {
-		return out, err
-	}
 	p, err := signer.deps.Ledger.Propose(ctx, signer.deps.Me.ID, st, key)
 	if err != nil {
 		return out, errdefs.SpaceError(WrapBadEntry(err))
@@ -69,6 +73,47 @@ func (signer *Signer) Propose(ctx context.Context, st ledger.Statement, key ledg
 	}
 	out.Entry, out.Proposal = said.Entry.Index, string(p.Encode())
 	return out, nil
+}
+
+// AppendProposal adds this node's signature to an entry that enough other key holders have signed, and appends it. Once
+// the entry is in the log it is returned, even with an error. The caller announces it.
+func (signer *Signer) AppendProposal(ctx context.Context, prop *ledger.Proposal) (Appended, *ledger.Proved, error) {
+	signer.appendMu.Lock()
+	defer signer.appendMu.Unlock()
+	said, err := prop.Verify()
+	if err != nil {
+		return Appended{}, nil, WrapBadEntry(err)
+	}
+	me, e, changesKeys := signer.deps.Me, said.Entry, said.MustChange > 0
+	out := Appended{Type: e.Type, What: DescribeEntry(e), Author: string(e.Author), Entry: e.Index}
+	if e.Author != me.ID {
+		return out, nil, fmt.Errorf("%w: the proposal belongs to %s", errdefs.ErrNotYours, e.Author)
+	}
+	_, recovers := e.Statement.(*ledger.Recover) // its signers have agreed to void all later entries
+	if err := signer.ensureReady(ctx, checkOptions{withoutMissing: recovers}); err != nil {
+		return out, nil, err
+	}
+	key := me.Key
+	if changesKeys {
+		if next, err := me.Files.Next(); err == nil {
+			key = next
+		}
+	}
+	if _, err := prop.Sign(key); err != nil && !errors.Is(err, ledger.ErrBadSignature) { // our key may not be a signer
+		return out, nil, err
+	}
+	proved, err := signer.deps.Ledger.AppendProposal(ctx, prop)
+	if err != nil {
+		return out, nil, errdefs.SpaceError(WrapBadEntry(err))
+	}
+	if changesKeys {
+		if key, err = signer.settleKeyFiles(); err == nil {
+			signer.setKey(key)
+			err = me.Restored.Settle() // the log is complete, or the rest was given up
+		}
+		signer.updateIdentity()
+	}
+	return out, proved, errors.Join(err, signer.indexOwn(ctx, proved))
 }
 
 // CheckSingleKey returns ErrNeedsOthers if one key alone cannot sign for this node's author. If change is true, it

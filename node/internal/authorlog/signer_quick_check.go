@@ -17,7 +17,7 @@ import (
 
 const (
 	// quickCheckTTL is how long the signer reuses peers' answers on whether they have newer entries of this node's
-	// log. One append asks several times.
+	// log. One publish appends several times.
 	quickCheckTTL = 500 * time.Millisecond
 	// Before an append, peers are asked for newer entries of this node's log. The wait ends after quickCheckTimeout,
 	// or once quickCheckResponses peers have responded.

@@ -48,14 +48,12 @@ const maxDropped = 1000
 // unfreezes a forked log: the valid branch is the one signed with the successor key that the author declared in
 // advance.
 func (signer *Signer) RecoverKeys(ctx context.Context, req RecoverRequest) (Recovered, error) {
-	if req.WithoutMissing {
-		ctx = context.WithValue(ctx, ignoreMissingKey{}, true)
-	}
+	opts := checkOptions{besideCopy: true, withoutMissing: req.WithoutMissing}
 	if req.DryRun {
-		return signer.previewRecovery(ctx, req)
+		return signer.previewRecovery(ctx, req, opts)
 	}
 	var out Recovered
-	status, err := signer.rekey(ctx, func() (plan rekeyPlan, err error) {
+	status, err := signer.rekey(ctx, opts, func() (plan rekeyPlan, err error) {
 		out, plan, err = signer.planRecovery(ctx, req)
 		return plan, err
 	})
@@ -66,10 +64,10 @@ func (signer *Signer) RecoverKeys(ctx context.Context, req RecoverRequest) (Reco
 	return out, nil
 }
 
-func (signer *Signer) previewRecovery(ctx context.Context, req RecoverRequest) (Recovered, error) {
-	signer.AppendMu.Lock()
-	err := signer.ensureLogComplete(context.WithValue(ctx, ignoreCopyKey{}, true))
-	signer.AppendMu.Unlock()
+func (signer *Signer) previewRecovery(ctx context.Context, req RecoverRequest, opts checkOptions) (Recovered, error) {
+	signer.appendMu.Lock()
+	err := signer.ensureLogComplete(ctx, opts)
+	signer.appendMu.Unlock()
 	if err != nil {
 		return Recovered{}, err
 	}

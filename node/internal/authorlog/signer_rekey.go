@@ -33,12 +33,12 @@ type rekeyPlan struct {
 // founded this private network, it also replaces their membership key.
 func (signer *Signer) RotateKeys(ctx context.Context) (AuthorStatus, error) {
 	signer.findCopies(ctx) // a copy may have changed the keys already
-	return signer.rekey(ctx, func() (rekeyPlan, error) { return rekeyPlan{}, nil })
+	return signer.rekey(ctx, checkOptions{besideCopy: true}, func() (rekeyPlan, error) { return rekeyPlan{}, nil })
 }
 
 // RetireAuthor ends this author's log, for good.
 func (signer *Signer) RetireAuthor(ctx context.Context) (AuthorStatus, error) {
-	return signer.changeKeys(ctx, func(next ledger.Key) ([]ledger.Draft, error) {
+	return signer.changeKeys(ctx, checkOptions{}, func(next ledger.Key) ([]ledger.Draft, error) {
 		last := ledger.KeySet{Keys: []ledger.PublicKey{next.Public()}, Threshold: 1}
 		return signedBy(next, &ledger.Retire{KeySet: last}), nil
 	})
@@ -46,14 +46,15 @@ func (signer *Signer) RetireAuthor(ctx context.Context) (AuthorStatus, error) {
 
 // rekey replaces the author's keys with keys that no copy of the data directory has. That takes two rotations: the
 // first must use the successor key declared in advance, which every copy has, and the second switches to a fresh key.
-// rekey calls makePlan with AppendMu held, once the local log is up to date.
-func (signer *Signer) rekey(ctx context.Context, makePlan func() (rekeyPlan, error)) (AuthorStatus, error) {
-	ctx = context.WithValue(ctx, ignoreCopyKey{}, true) // the copy that changes the keys continues
+// rekey calls makePlan with appendMu held, once the local log is up to date.
+func (signer *Signer) rekey(
+	ctx context.Context, opts checkOptions, makePlan func() (rekeyPlan, error),
+) (AuthorStatus, error) {
 	stager, ok := signer.deps.Me.Files.(identity.KeyStager)
 	if !ok {
-		return signer.rekeyInSteps(ctx, makePlan)
+		return signer.rekeyInSteps(ctx, opts, makePlan)
 	}
-	return signer.changeKeys(ctx, func(next ledger.Key) ([]ledger.Draft, error) {
+	return signer.changeKeys(ctx, opts, func(next ledger.Key) ([]ledger.Draft, error) {
 		plan, err := makePlan()
 		if err != nil {
 			return nil, err
@@ -79,7 +80,9 @@ func (signer *Signer) rekey(ctx context.Context, makePlan func() (rekeyPlan, err
 
 // rekeyInSteps replaces the author's keys with keys that no copy of the data directory has. It uses two commits, for
 // programs whose own key storage (AuthorFiles) can save only one new key at a time.
-func (signer *Signer) rekeyInSteps(ctx context.Context, makePlan func() (rekeyPlan, error)) (AuthorStatus, error) {
+func (signer *Signer) rekeyInSteps(
+	ctx context.Context, opts checkOptions, makePlan func() (rekeyPlan, error),
+) (AuthorStatus, error) {
 	step := func(next ledger.Key, plan rekeyPlan) ([]ledger.Draft, error) {
 		upcoming, err := signer.deps.Me.Files.Upcoming()
 		if err != nil {
@@ -87,7 +90,7 @@ func (signer *Signer) rekeyInSteps(ctx context.Context, makePlan func() (rekeyPl
 		}
 		return signedBy(next, slices.Insert(plan.signAgain, 0, plan.keyEvent(singleKey(next, upcoming)))...), nil
 	}
-	_, err := signer.changeKeys(ctx, func(next ledger.Key) ([]ledger.Draft, error) {
+	_, err := signer.changeKeys(ctx, opts, func(next ledger.Key) ([]ledger.Draft, error) {
 		plan, err := makePlan()
 		if err != nil {
 			return nil, err
@@ -97,7 +100,9 @@ func (signer *Signer) rekeyInSteps(ctx context.Context, makePlan func() (rekeyPl
 	if err != nil {
 		return AuthorStatus{}, err
 	}
-	return signer.changeKeys(ctx, func(next ledger.Key) ([]ledger.Draft, error) { return step(next, rekeyPlan{}) })
+	return signer.changeKeys(ctx, opts, func(next ledger.Key) ([]ledger.Draft, error) {
+		return step(next, rekeyPlan{})
+	})
 }
 
 func (p rekeyPlan) keyEvent(to ledger.KeySet) ledger.Statement {
@@ -129,8 +134,8 @@ func signedBy(key ledger.Key, statements ...ledger.Statement) []ledger.Draft {
 type keyChangeFunc func(next ledger.Key) ([]ledger.Draft, error)
 
 // changeKeys appends and announces a change of keys. After a crash, the next start makes the key files match the log.
-func (signer *Signer) changeKeys(ctx context.Context, change keyChangeFunc) (AuthorStatus, error) {
-	event, err := signer.commitKeyChange(ctx, change)
+func (signer *Signer) changeKeys(ctx context.Context, opts checkOptions, change keyChangeFunc) (AuthorStatus, error) {
+	event, err := signer.commitKeyChange(ctx, opts, change)
 	if event != nil {
 		signer.Gossip(ctx, event)
 	}
@@ -142,10 +147,12 @@ func (signer *Signer) changeKeys(ctx context.Context, change keyChangeFunc) (Aut
 
 // commitKeyChange appends the entries that change builds to this node's log, and switches to the new signing key. Once
 // the first entry is committed it returns that entry, even if a later step fails.
-func (signer *Signer) commitKeyChange(ctx context.Context, change keyChangeFunc) (*ledger.Proved, error) {
-	signer.AppendMu.Lock()
-	defer signer.AppendMu.Unlock()
-	next, err := signer.nextKey(ctx)
+func (signer *Signer) commitKeyChange(
+	ctx context.Context, opts checkOptions, change keyChangeFunc,
+) (*ledger.Proved, error) {
+	signer.appendMu.Lock()
+	defer signer.appendMu.Unlock()
+	next, err := signer.nextKey(ctx, opts)
 	if err != nil {
 		return nil, err
 	}
@@ -155,17 +162,18 @@ func (signer *Signer) commitKeyChange(ctx context.Context, change keyChangeFunc)
 	}
 	me := signer.deps.Me
 	wasFrozen := signer.deps.Validator.IsFrozen(me.ID)
-	proved, err := signer.deps.Ledger.AppendAll(ctx, me.ID, drafts[:min(len(drafts), maxAtomicEntries)])
+	proved, err := signer.deps.Ledger.AppendUnguarded(ctx, me.ID, drafts[:min(len(drafts), maxAtomicEntries)])
 	if err != nil {
 		return nil, err
 	}
 
 	ctx = context.WithoutCancel(ctx)
-	signer.SetKey(drafts[len(drafts)-1].Keys[0])
-	errs := []error{me.Restored.Settle(), signer.settleKeyFiles()} // the log is complete, or the rest was given up
-	signer.UpdateIdentity()
+	signer.setKey(drafts[len(drafts)-1].Keys[0])
+	_, err = signer.settleKeyFiles()
+	errs := []error{err, me.Restored.Settle()} // the log is complete, or the rest was given up
+	signer.updateIdentity()
 	for rest := range slices.Chunk(drafts[len(proved):], maxAtomicEntries) {
-		more, err := signer.deps.Ledger.AppendAll(ctx, me.ID, rest)
+		more, err := signer.deps.Ledger.AppendUnguarded(ctx, me.ID, rest)
 		proved, errs = append(proved, more...), append(errs, err)
 	}
 	if wasFrozen {
@@ -177,9 +185,9 @@ func (signer *Signer) commitKeyChange(ctx context.Context, change keyChangeFunc)
 }
 
 // nextKey returns the author's declared successor key, or an error if that key alone cannot authorize a key change.
-// The caller must hold AppendMu.
-func (signer *Signer) nextKey(ctx context.Context) (ledger.Key, error) {
-	if err := signer.EnsureReady(ctx); err != nil {
+// The caller must hold appendMu.
+func (signer *Signer) nextKey(ctx context.Context, opts checkOptions) (ledger.Key, error) {
+	if err := signer.ensureReady(ctx, opts); err != nil {
 		return ledger.Key{}, err
 	}
 	switch retired, err := signer.IsRetired(signer.deps.Me.ID); {
@@ -191,7 +199,7 @@ func (signer *Signer) nextKey(ctx context.Context) (ledger.Key, error) {
 	if err := signer.CheckSingleKey(true); err != nil {
 		return ledger.Key{}, err
 	}
-	if err := signer.settleKeyFiles(); err != nil { // or staging could overwrite keys that the log names
+	if _, err := signer.settleKeyFiles(); err != nil { // or staging could overwrite keys that the log names
 		return ledger.Key{}, err
 	}
 	next, err := signer.deps.Me.Files.Next()
@@ -201,10 +209,11 @@ func (signer *Signer) nextKey(ctx context.Context) (ledger.Key, error) {
 	return next, nil
 }
 
-func (signer *Signer) settleKeyFiles() error {
+// settleKeyFiles makes the key files match the log, and returns the signing key.
+func (signer *Signer) settleKeyFiles() (ledger.Key, error) {
 	keys, err := signer.deps.Ledger.Keys(signer.deps.Me.ID)
-	if err == nil {
-		_, err = signer.deps.Me.Files.Settle(keys)
+	if err != nil {
+		return ledger.Key{}, err
 	}
-	return err
+	return signer.deps.Me.Files.Settle(keys)
 }

@@ -55,9 +55,9 @@ func (r *Restoration) Run(ctx context.Context) {
 	backoff := retry.Backoff{Min: restoreMinBackoff, Max: restoreMaxBackoff}
 	for pause := backoff.Min; x.deps.Me.Restored.Unsure() && ctx.Err() == nil; pause = backoff.Next(pause) {
 		met := len(x.deps.Net.Connected())
-		x.AppendMu.Lock()
-		err := x.ensureLogComplete(ctx)
-		x.AppendMu.Unlock()
+		x.appendMu.Lock()
+		err := x.ensureLogComplete(ctx, checkOptions{})
+		x.appendMu.Unlock()
 		if err != nil {
 			x.log.Debug("restored node cannot sign yet", "err", err)
 		}
@@ -88,7 +88,7 @@ func (r *Restoration) awaitPeers(ctx context.Context, met int, pause time.Durati
 
 // confirmLogSize fetches the entries that a restored log lacks. It returns an error until enough peers or witnesses
 // have confirmed the size. The caller is about to sign and holds Own.Mu.
-func (r *Restoration) confirmLogSize(ctx context.Context) error {
+func (r *Restoration) confirmLogSize(ctx context.Context, opts checkOptions) error {
 	x := r.signer
 	if !x.deps.Me.Restored.Unsure() {
 		return nil
@@ -98,7 +98,7 @@ func (r *Restoration) confirmLogSize(ctx context.Context) error {
 	}
 	x.awaitKnownPeers(ctx)
 	missing := errors.Join(r.queryHolders(ctx), r.queryWitnesses(ctx), x.reconcileKeys())
-	x.UpdateIdentity() // copies know each other by the key
+	x.updateIdentity() // copies know each other by the key
 	x.findCopies(ctx)
 	r.copies.Query(ctx, r.known()...)
 	if lacks := r.missingResponses(); lacks != "" {
@@ -107,7 +107,7 @@ func (r *Restoration) confirmLogSize(ctx context.Context) error {
 	}
 	if missing != nil && !x.deps.Validator.IsFrozen(x.deps.Me.ID) {
 		x.deps.Me.Restored.Say(missing.Error())
-		if ctx.Value(ignoreMissingKey{}) != nil && (errors.Is(missing, errdefs.ErrBehind) || errors.Is(missing, errdefs.ErrDiverged)) {
+		if opts.excuses(missing) {
 			return nil // settled when the keys are changed
 		}
 		return missing
@@ -115,7 +115,7 @@ func (r *Restoration) confirmLogSize(ctx context.Context) error {
 	if c := x.signingCopy(); c != nil {
 		// Leave the other node as the signer until the user chooses between the two.
 		x.deps.Me.Restored.Say("another node signs for your author")
-		if ctx.Value(ignoreCopyKey{}) != nil {
+		if opts.besideCopy {
 			return nil
 		}
 		return fmt.Errorf("%w, at %s", errdefs.ErrCopied, c.Where())
@@ -131,7 +131,7 @@ func (r *Restoration) done() error {
 		return err
 	}
 	r.signer.log.Info("the restored data can sign from now on")
-	r.signer.UpdateIdentity()
+	r.signer.updateIdentity()
 	r.signer.deps.Witnesses.Wake()
 	return nil
 }
@@ -140,9 +140,9 @@ func (r *Restoration) done() error {
 // user's assurance that no other node has newer entries. Signing is still refused if a peer proves otherwise.
 func (r *Restoration) NobodyElse(ctx context.Context) (AuthorStatus, error) {
 	x := r.signer
-	x.AppendMu.Lock()
+	x.appendMu.Lock()
 	err := r.trustUser()
-	x.AppendMu.Unlock()
+	x.appendMu.Unlock()
 	if err != nil {
 		return AuthorStatus{}, err
 	}

@@ -27,18 +27,7 @@ func Share(ctx context.Context, x *Signer, s *ledger.Share, opts SignOptions) (A
 	if err != nil {
 		return Appended{}, nil, err
 	}
-	out, p, err := x.appendLocked(ctx, st, opts, func() (uint64, bool, error) { return shareOfTag(x, s, st) })
-	if err != nil && p == nil {
-		return out, nil, err
-	}
-	if err != nil { // the entry is committed; the next start indexes it
-		x.log.Warn("cannot index a new share", "entry", p.Index, "err", err)
-	}
-	if out.Existed {
-		p, err = x.deps.Ledger.Prove(ctx, x.deps.Me.ID, out.Entry)
-		return out, p, err
-	}
-	return out, p, nil
+	return x.appendAndProve(ctx, st, opts, func() (uint64, bool, error) { return shareOfTag(x, s, st) })
 }
 
 // shareOfTag looks in this node's log for an entry that already shares the upstream image as s does, and returns its

@@ -42,12 +42,28 @@ const (
 	knownPeerTimeout = 5 * time.Second
 )
 
-type ignoreMissingKey struct{}
+// checkOptions are the exceptions that a change of keys needs from the checks before signing.
+type checkOptions struct {
+	besideCopy     bool // sign although another node signs with the same key; the copy that changes the keys continues
+	withoutMissing bool // abandon entries that others have seen, but that nobody serves
+}
+
+// excuses reports whether signing may go on despite err.
+func (o checkOptions) excuses(err error) bool {
+	return o.withoutMissing && (errors.Is(err, errdefs.ErrBehind) || errors.Is(err, errdefs.ErrDiverged))
+}
 
 // EnsureReady returns an error unless it is safe to append to this node's log. In a private network it also appends
-// the membership entry if that is missing. Call it before signing anything.
+// the membership entry if that is missing. Every append does this itself, so call it only to fail early.
 func (signer *Signer) EnsureReady(ctx context.Context) error {
-	if err := signer.ensureLogComplete(ctx); err != nil {
+	signer.appendMu.Lock()
+	defer signer.appendMu.Unlock()
+	return signer.ensureReady(ctx, checkOptions{})
+}
+
+// ensureReady is EnsureReady for a caller that holds appendMu.
+func (signer *Signer) ensureReady(ctx context.Context, opts checkOptions) error {
+	if err := signer.ensureLogComplete(ctx, opts); err != nil {
 		return err
 	}
 	return signer.signMembership(ctx)
@@ -56,18 +72,18 @@ func (signer *Signer) EnsureReady(ctx context.Context) error {
 // ensureLogComplete checks that this node has all of its own log and that no other node signs with its key. After a
 // start or InvalidateOwnLog, it asks both peers and witnesses. Otherwise it only waits briefly for the first few
 // peers.
-func (signer *Signer) ensureLogComplete(ctx context.Context) (err error) {
+func (signer *Signer) ensureLogComplete(ctx context.Context, opts checkOptions) (err error) {
 	signer.deps.Witnesses.Own.Mu.Lock()
 	defer signer.deps.Witnesses.Own.Mu.Unlock()
 	defer func() {
-		signer.UpdateIdentity()
+		signer.updateIdentity()
 		err = signer.Restoration.orReplaced(err)
 	}()
-	if err := signer.Restoration.confirmLogSize(ctx); err != nil {
+	if err := signer.Restoration.confirmLogSize(ctx, opts); err != nil {
 		return err
 	}
 	if signer.deps.Witnesses.Own.Complete {
-		left, err := signer.checkSoleSigner(ctx)
+		left, err := signer.checkSoleSigner(ctx, opts)
 		if err != nil {
 			return err
 		}
@@ -76,8 +92,8 @@ func (signer *Signer) ensureLogComplete(ctx context.Context) (err error) {
 		}
 		signer.deps.Witnesses.Own.Complete = false // fetch what the departed copy signed
 	}
-	if err := signer.syncOwnLog(ctx); err != nil {
-		if ctx.Value(ignoreMissingKey{}) == nil || !errors.Is(err, errdefs.ErrBehind) && !errors.Is(err, errdefs.ErrDiverged) {
+	if err := signer.syncOwnLog(ctx, opts); err != nil {
+		if !opts.excuses(err) {
 			return err
 		}
 		signer.log.Warn("signing without entries that others have seen of this author's log", "err", err)
@@ -87,7 +103,7 @@ func (signer *Signer) ensureLogComplete(ctx context.Context) (err error) {
 	return nil
 }
 
-func (signer *Signer) syncOwnLog(ctx context.Context) error {
+func (signer *Signer) syncOwnLog(ctx context.Context, opts checkOptions) error {
 	if signer.deps.Net == nil {
 		if signer.requiresQuorum() {
 			return fmt.Errorf("%w: only a running node can ask them", errdefs.ErrUnwitnessed)
@@ -102,7 +118,7 @@ func (signer *Signer) syncOwnLog(ctx context.Context) error {
 	wg.Go(func() { signer.findCopies(ctx) })
 	behind := signer.syncFromPeers(ctx)
 	wg.Wait()
-	if _, err := signer.checkSoleSigner(ctx); err != nil {
+	if _, err := signer.checkSoleSigner(ctx, opts); err != nil {
 		return err
 	}
 	if err := errors.Join(behind, signer.reconcileKeys()); err != nil {
@@ -243,7 +259,7 @@ func (signer *Signer) reconcileKeys() error {
 	}
 	key, err := signer.deps.Me.Files.Settle(keys)
 	if err == nil {
-		signer.SetKey(key)
+		signer.setKey(key)
 	}
 	return err
 }

@@ -2,7 +2,6 @@ package images
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -18,7 +17,7 @@ func (p *Publisher) AppendProposal(ctx context.Context, proposal string) (author
 	if err != nil {
 		return authorlog.Appended{}, authorlog.WrapBadEntry(err)
 	}
-	out, proved, err := p.appendProposalLocked(ctx, prop)
+	out, proved, err := p.deps.Signer.AppendProposal(ctx, prop)
 	if proved == nil || err != nil {
 		return out, err
 	}
@@ -28,50 +27,6 @@ func (p *Publisher) AppendProposal(ctx context.Context, proposal string) (author
 		return out, err
 	}
 	return out, p.announceRelease(ctx, e, proved)
-}
-
-func (p *Publisher) appendProposalLocked(
-	ctx context.Context, prop *ledger.Proposal,
-) (authorlog.Appended, *ledger.Proved, error) {
-	p.deps.Signer.AppendMu.Lock()
-	defer p.deps.Signer.AppendMu.Unlock()
-	said, err := prop.Verify()
-	if err != nil {
-		return authorlog.Appended{}, nil, authorlog.WrapBadEntry(err)
-	}
-	e := said.Entry
-	out := authorlog.Appended{Type: e.Type, What: authorlog.DescribeEntry(e), Author: string(e.Author), Entry: e.Index}
-	if e.Author != p.deps.Me.ID {
-		return out, nil, fmt.Errorf("%w: the proposal belongs to %s", errdefs.ErrNotYours, e.Author)
-	}
-	if err := p.deps.Signer.EnsureReady(ctx); err != nil {
-		return out, nil, err
-	}
-	key := p.deps.Me.Key
-	if said.MustChange > 0 {
-		if next, err := p.deps.Me.Files.Next(); err == nil {
-			key = next
-		}
-	}
-	if _, err := prop.Sign(key); err != nil && !errors.Is(err, ledger.ErrBadSignature) { // our key may not be a signer
-		return out, nil, err
-	}
-	proved, err := p.deps.Ledger.AppendProposal(ctx, prop)
-	if err != nil {
-		return out, nil, errdefs.SpaceError(authorlog.WrapBadEntry(err))
-	}
-	if said.MustChange > 0 {
-		keys, kerr := p.deps.Ledger.Keys(p.deps.Me.ID)
-		if kerr == nil {
-			var key ledger.Key
-			if key, kerr = p.deps.Me.Files.Settle(keys); kerr == nil {
-				p.deps.Signer.SetKey(key)
-			}
-			p.deps.Signer.UpdateIdentity()
-		}
-		err = kerr
-	}
-	return out, proved, errors.Join(err, p.deps.Signer.IndexOwn(ctx, proved))
 }
 
 // announceRelease registers and announces the image of release e, once enough key holders have signed it. The image's

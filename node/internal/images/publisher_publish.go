@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"strings"
 	"sync"
 	"time"
@@ -37,7 +36,7 @@ func (p *Publisher) Publish(
 		return Published{}, err
 	}
 	if p.deps.Me.Restored.Unsure() { // fail before the import; signing checks again
-		if err := p.checkCanSign(ctx); err != nil {
+		if err := p.deps.Signer.EnsureReady(ctx); err != nil {
 			return Published{}, fmt.Errorf("signing the release: nothing was read yet: %w", err)
 		}
 	}
@@ -99,13 +98,6 @@ func (p *Publisher) Publish(
 		Entry:  said.proved.Index, Existed: said.existed, Readme: said.readme,
 		QuotaWarning: p.deps.Signer.QuotaWarning(ctx),
 	}, nil
-}
-
-// checkCanSign returns an error if the author may not sign now, for example because a restored log may be out of date.
-func (p *Publisher) checkCanSign(ctx context.Context) error {
-	p.deps.Signer.AppendMu.Lock()
-	defer p.deps.Signer.AppendMu.Unlock()
-	return p.deps.Signer.EnsureReady(ctx)
 }
 
 // startCostEstimate estimates in the background how many bytes a user of ref's previous release must download to get
@@ -176,7 +168,8 @@ func (p *Publisher) sign(
 	if s.readme, err = p.signReadme(ctx, req, ref, img.Root.Digest); err != nil { // must precede the release
 		return s, fmt.Errorf("signing the README: %w", err)
 	}
-	if s.proved, s.existed, err = p.release(ctx, ref, releaseOf(req, ref, img, d, mapDigest, p.deps.Clock.Now())); err != nil {
+	release := releaseOf(req, ref, img, d, mapDigest, p.deps.Clock.Now())
+	if s.proved, s.existed, err = p.deps.Signer.Release(ctx, release); err != nil {
 		return s, fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
 	}
 	// Register after signing, so that unsigned content is never seeded. After a crash in between, RestoreOwnReleases
@@ -302,59 +295,10 @@ func labelOf(img *image.Image, key string) string {
 	return authorlog.FirstNonEmpty(img.Annotations[key], img.Labels[key])
 }
 
-// release appends r to this author's log. If the tag's latest release is identical and not revoked, it returns that
-// release with existed set.
-func (p *Publisher) release(
-	ctx context.Context, ref image.Ref, r ledger.Release,
-) (proved *ledger.Proved, existed bool, err error) {
-	p.deps.Signer.AppendMu.Lock()
-	defer p.deps.Signer.AppendMu.Unlock()
-	if err := p.deps.Signer.EnsureReady(ctx); err != nil {
-		return nil, false, err
-	}
-	rec, err := p.deps.Catalog.Resolve(ctx, p.deps.Me.ID, ref.Repo, ref.Tag)
-	if err == nil && rec.Revoked == "" && rec.Digest == r.Image.Digest {
-		proved, err := p.deps.Ledger.Prove(ctx, p.deps.Me.ID, rec.Index)
-		if err != nil {
-			return nil, false, err
-		}
-		if said, _, err := proved.Verify(); err == nil && said.Release != nil && sameRelease(*said.Release, r) {
-			return proved, true, nil
-		}
-	}
-	if err != nil && !errdefs.IsNotFound(err) {
-		return nil, false, err
-	}
-	if err := p.deps.Signer.CheckSingleKey(false); err != nil {
-		return nil, false, err
-	}
-	proved, err = p.deps.Ledger.AppendRelease(ctx, p.deps.Me.ID, p.deps.Me.Key, r)
-	if err != nil {
-		return nil, false, err
-	}
-	// The release is signed, so an indexing error is only logged. The search index catches up at the next start.
-	head, err := p.deps.Ledger.Head(p.deps.Me.ID)
-	if err == nil {
-		_, err = p.deps.Catalog.IndexLog(context.WithoutCancel(ctx), p.deps.Me.ID, proved.Index, head.Size)
-	}
-	if err != nil {
-		p.log.Warn("your release is missing from the search index", "entry", proved.Index, "err", err)
-	}
-	return proved, false, nil
-}
-
-// sameRelease reports whether a and b have the same image, metadata and torrents.
-func sameRelease(a, b ledger.Release) bool {
-	return a.Image == b.Image && a.Title == b.Title && a.Description == b.Description && maps.Equal(a.Labels, b.Labels) &&
-		a.Torrents.Digest == b.Torrents.Digest // releases by older versions may name torrents that no node seeds
-}
-
 // proposeRelease handles an author whose log entries need several keys' signatures. It returns r as a proposal for the
 // holders of the other keys to sign. The image is not seeded or announced until they have.
 func (p *Publisher) proposeRelease(ctx context.Context, ref image.Ref, r ledger.Release) (Published, error) {
-	p.deps.Signer.AppendMu.Lock()
-	defer p.deps.Signer.AppendMu.Unlock()
-	said, err := p.deps.Signer.Propose(ctx, &r, p.deps.Me.Key)
+	said, err := p.deps.Signer.ProposeRelease(ctx, r)
 	if err != nil {
 		return Published{}, fmt.Errorf("proposing the release: %w", err)
 	}

@@ -144,7 +144,7 @@ func (p *Publisher) releaseOne(ctx context.Context, ref image.Ref, img *image.Im
 	if err != nil {
 		return err
 	}
-	proved, _, err := p.release(ctx, ref, releaseOf(PublishRequest{}, ref, img, d, mapDigest, p.deps.Clock.Now()))
+	proved, _, err := p.deps.Signer.Release(ctx, releaseOf(PublishRequest{}, ref, img, d, mapDigest, p.deps.Clock.Now()))
 	if err != nil {
 		return fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
 	}

@@ -45,6 +45,9 @@ func runShow(ctx context.Context, g *global, target string, files bool) error {
 		if err != nil {
 			return fmt.Errorf("showing %s: %w", shorten(target, 80), g.wrapNoPeers(ctx, c, target, err))
 		}
+		if res.OpinionsIncomplete {
+			g.ui.note("Endorsements and standing may be incomplete: the network has not answered yet. Try again.")
+		}
 		v := shownView(g.ui, res)
 		if top, err := c.Top(ctx, api.TopRequest{Image: res.Digest, Limit: 1}); err == nil && len(top.Images) == 1 {
 			v.lines = append([]string{runStatsLine(top.Images[0])}, v.lines...)

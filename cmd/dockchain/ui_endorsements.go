@@ -38,6 +38,9 @@ func opinionLines(o api.Opinions) []string {
 		if e.Role != "" {
 			line += " as " + e.Role
 		}
+		if e.Unconfirmed {
+			line += " (not checked for revocation)"
+		}
 		if e.Comment != "" {
 			line += ": " + oneLine(e.Comment)
 		}

@@ -48,6 +48,8 @@ type Endorsement struct {
 	// Key identifies the signer's OpenPGP key, if one was used. Author is then only the author whose log records the
 	// signature.
 	Key string `json:"key,omitempty"`
+	// Unconfirmed is set if the endorser's log is unavailable, so that a revocation would go unnoticed.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
 
 // Attestation is an in-toto predicate about an image. The log entry has its text.
@@ -92,16 +94,35 @@ func ReadEntry(l *ledger.Ledger, at store.EntryAt) (e *ledger.Entry, why string,
 	return e, why, err
 }
 
+// EndorsedDigest returns the digest of the image that e endorses or signs, if it does.
+func EndorsedDigest(e *ledger.Entry) (digest.Digest, bool) {
+	switch s := e.Statement.(type) {
+	case *ledger.Endorse:
+		return s.Digest, true
+	case *ledger.Attest:
+		if s.PredicateType == ledger.SignaturePredicate {
+			return s.Subject, true
+		}
+	}
+	return "", false
+}
+
 // OpinionsOf returns the endorsements and attestations of an image, with those of trusted people first. The
 // publisher's own endorsements are left out.
 func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (Opinions, error) {
+	return c.OpinionsWith(rec, trusted, nil)
+}
+
+// OpinionsWith is OpinionsOf with the endorsements in remote, which has verified entries of logs that are not stored.
+func (c *Catalog) OpinionsWith(rec index.Record, trusted *people.Trust, remote []*ledger.Entry) (Opinions, error) {
 	var o Opinions
 	if rec.Index > 0 {
 		o.Dated = c.deps.Dates.Earliest(rec.Author, rec.Index)
 	}
 	endorsed := map[string]Endorsement{} // by author or key, the newest of each
-	err := c.eachStatementAbout(string(rec.Digest), trusted, func(e *ledger.Entry, by statementAuthor) {
+	err := c.eachStatementAbout(string(rec.Digest), trusted, remote, func(e *ledger.Entry, by statementAuthor) {
 		said := Endorsement{Author: string(e.Author), Name: by.name, Trusted: by.named, Entry: e.Index, Person: by.person}
+		said.Unconfirmed = slices.Contains(remote, e)
 		switch s := e.Statement.(type) {
 		case *ledger.Endorse:
 			if e.Author != rec.Author {
@@ -199,7 +220,10 @@ type statementAuthor struct {
 
 // eachStatementAbout calls f for the valid log entries about subject, such as an image digest, in log order for each
 // author. Entries of aliased and trusted authors are always included, however many other authors have written.
-func (c *Catalog) eachStatementAbout(subject string, trusted *people.Trust, f func(e *ledger.Entry, by statementAuthor)) error {
+// The endorsements of subject in remote come last.
+func (c *Catalog) eachStatementAbout(
+	subject string, trusted *people.Trust, remote []*ledger.Entry, f func(e *ledger.Entry, by statementAuthor),
+) error {
 	names, err := c.NamedAuthors()
 	if err != nil {
 		return err
@@ -208,18 +232,25 @@ func (c *Catalog) eachStatementAbout(subject string, trusted *people.Trust, f fu
 	if err != nil {
 		return err
 	}
+	visit := func(e *ledger.Entry) {
+		var by statementAuthor
+		by.name, by.named = c.NameIn(names, e.Author)
+		by.person, _, _ = trusted.Owner(string(e.Author))
+		f(e, by)
+	}
 	for _, at := range places {
 		e, why, err := c.EntryAt(at)
 		if err != nil {
 			return err
 		}
-		if why != "" {
-			continue
+		if why == "" {
+			visit(e)
 		}
-		var by statementAuthor
-		by.name, by.named = c.NameIn(names, e.Author)
-		by.person, _, _ = trusted.Owner(string(e.Author))
-		f(e, by)
+	}
+	for _, e := range remote {
+		if d, _ := EndorsedDigest(e); d.String() == subject {
+			visit(e)
+		}
 	}
 	return nil
 }
@@ -299,7 +330,7 @@ func (c *Catalog) NameIn(names map[ledger.AuthorID]string, author ledger.AuthorI
 // quota. Those by authors with an alias come first.
 func (c *Catalog) VouchersFor(author ledger.AuthorID) ([]Voucher, error) {
 	latest := map[ledger.AuthorID]Voucher{}
-	err := c.eachStatementAbout(string(author), &people.Trust{}, func(e *ledger.Entry, by statementAuthor) {
+	err := c.eachStatementAbout(string(author), &people.Trust{}, nil, func(e *ledger.Entry, by statementAuthor) {
 		if v, ok := e.Statement.(*ledger.Vouch); ok {
 			latest[e.Author] = Voucher{string(e.Author), by.name, by.named, e.Index, v.Expires}
 		}

@@ -215,6 +215,8 @@ type Shown struct {
 	Before    string           `json:"before,omitempty"`     // the previous release in the repository
 	// AuthorStanding is the reliability score of all images by this image's author, based on run reports.
 	AuthorStanding *runs.Standing `json:"author_standing,omitempty"`
+	// OpinionsIncomplete is set if the network has not answered yet, so that endorsements and reports may be missing.
+	OpinionsIncomplete bool `json:"opinions_incomplete,omitempty"`
 	Opinions
 }
 

@@ -136,7 +136,7 @@ func (syncer *Syncer) fetchJob(ctx context.Context, c syncJob, from peer.ID) err
 		err = syncer.appendGossip(ctx, c.gossip, from)
 	}
 	if c.tries == lookupAfterTries && !errors.Is(err, errdefs.ErrOverQuota) && syncer.localSize(ctx, c.author) < c.size {
-		syncer.catchUpFrom(ctx, c.author, syncer.authorNodes(c.author), syncer.indexNodes)
+		syncer.catchUpFromAll(ctx, c.author)
 	}
 	return err
 }
@@ -235,7 +235,7 @@ func (syncer *Syncer) FetchRest(ctx context.Context, author ledger.AuthorID) boo
 	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
 	defer cancel()
 	var answered atomic.Bool
-	syncer.deps.Peers.EachPeer(ctx, peers.LogKey(author), func(p peer.ID) {
+	syncer.deps.Peers.EachPeerOf(ctx, peers.LogKeys(author), func(p peer.ID) {
 		if err := syncer.CatchUpIfAlive(ctx, author, p); err != nil && !errdefs.IsNotFound(err) {
 			syncer.log.Debug("cannot fetch a log", "author", author, "peer", p, "err", err)
 			return

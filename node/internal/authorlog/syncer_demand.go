@@ -2,6 +2,7 @@ package authorlog
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // requireTTL is how long Require relies on gossip after it has updated a log.
@@ -17,7 +19,11 @@ const requireTTL = time.Minute
 
 // FetchLog fetches an unknown author's log from peers, and reports whether it succeeded.
 func (syncer *Syncer) FetchLog(ctx context.Context, author ledger.AuthorID) bool {
-	return syncer.deps.Net != nil && syncer.fetchLog(ctx, author, nil)
+	if syncer.deps.Net == nil || !syncer.fetchLog(ctx, author, nil) {
+		return false
+	}
+	syncer.catchUpFromAll(ctx, author) // the fastest peer may have an old copy
+	return true
 }
 
 // fetchLog searches for author's log until it is stored. giveUp, if not nil, can end the search after each round.
@@ -37,7 +43,7 @@ func (syncer *Syncer) fetchLog(ctx context.Context, author ledger.AuthorID, give
 			wg.Go(func() { ask(p) })
 		}
 	})
-	syncer.deps.Peers.EachPeer(ctx, peers.LogKey(author), ask, giveUp)
+	syncer.deps.Peers.EachPeerOf(ctx, peers.LogKeys(author), ask, giveUp)
 	wg.Wait()
 	return syncer.hasLog(author)
 }
@@ -53,12 +59,19 @@ func (syncer *Syncer) CatchUpOnDemand(ctx context.Context, author ledger.AuthorI
 	return syncer.CatchUpIfAlive(ctx, author, from)
 }
 
-// Require fetches or updates author's log before the user reads it. It does nothing on a node that keeps all logs, or
-// if the user has the author's images, because those logs are kept current. After a failure the caller sees the stored
-// log, if any.
+// Require fetches or updates author's log before the user reads it. It updates nothing on a node that keeps all logs,
+// or if the user has the author's images, because those logs are kept current. After a failure the caller sees the
+// stored log, if any.
 func (syncer *Syncer) Require(ctx context.Context, author ledger.AuthorID) {
 	q := syncer.deps.Quotas
-	if !q.Partial() || syncer.deps.Net == nil || author == "" || author == syncer.deps.Me.ID || q.isInUse(author) {
+	if syncer.deps.Net == nil || author == "" || author == syncer.deps.Me.ID || q.isInUse(author) {
+		return
+	}
+	if !q.Partial() { // it has its peers' logs, but they may have left this one out
+		if !syncer.hasLog(author) && len(syncer.deps.Net.Connected()) > 0 {
+			q.State.MarkRequested(author)
+			syncer.catchUpFromAll(ctx, author)
+		}
 		return
 	}
 	q.State.MarkRequested(author)
@@ -69,7 +82,7 @@ func (syncer *Syncer) Require(ctx context.Context, author ledger.AuthorID) {
 		return
 	}
 	// Also update a log that has just arrived: the fastest peer may have an old copy.
-	syncer.catchUpFrom(ctx, author, syncer.authorNodes(author), syncer.indexNodes)
+	syncer.catchUpFromAll(ctx, author)
 	if ctx.Err() == nil {
 		syncer.required.Set(author, time.Now())
 	}
@@ -77,10 +90,7 @@ func (syncer *Syncer) Require(ctx context.Context, author ledger.AuthorID) {
 
 // RequireTarget calls Require for the authors who may have released t, including later owners of its repository.
 func (syncer *Syncer) RequireTarget(ctx context.Context, t Target) {
-	if !syncer.deps.Quotas.Partial() {
-		return
-	}
-	if t.Magnet != nil && t.Author == "" {
+	if t.Magnet != nil && t.Author == "" && syncer.deps.Quotas.Partial() {
 		if records, _ := syncer.deps.Catalog.LocalRecords(ctx, t); len(records) > 0 { // the caller reports errors
 			t.Author = records[0].Author
 		}
@@ -96,9 +106,6 @@ func (syncer *Syncer) RequireTarget(ctx context.Context, t Target) {
 
 // RequireImage is RequireTarget for an image name or a magnet link. It ignores other text.
 func (syncer *Syncer) RequireImage(ctx context.Context, text string) {
-	if !syncer.deps.Quotas.Partial() {
-		return
-	}
 	if t, err := syncer.deps.Catalog.ParseTarget(text); err == nil {
 		syncer.RequireTarget(ctx, t)
 	}
@@ -109,6 +116,27 @@ func (syncer *Syncer) RequireAuthor(ctx context.Context, name string) {
 	if author, err := syncer.deps.Catalog.ResolveAuthor(name); err == nil {
 		syncer.Require(ctx, author)
 	}
+}
+
+// endorsesUsedImage reports whether p endorses an image of an author whose images the user has. A full node keeps such
+// logs whoever wrote them. Otherwise it would hold and announce only the endorsers whom its user trusts.
+func (syncer *Syncer) endorsesUsedImage(p *ledger.Proved) bool {
+	e, err := ledger.DecodeEntry(p.Author(), p.Index, p.Entry)
+	if err != nil {
+		return false
+	}
+	d, ok := EndorsedDigest(e)
+	if !ok {
+		return false
+	}
+	releases, _ := syncer.deps.Store.ReleasesOfDigest(d) // after an error, the log counts as any stranger's
+	places, _ := syncer.deps.Store.Shares(d.String(), "", 1)
+	for _, at := range releases {
+		places = append(places, store.EntryAt(at))
+	}
+	return slices.ContainsFunc(places, func(at store.EntryAt) bool {
+		return at.Author == syncer.deps.Me.ID || syncer.deps.Quotas.isInUse(at.Author)
+	})
 }
 
 // fetchForPeer raises the rank of author's log, and schedules its download if it was left out. from may be "".

@@ -18,7 +18,7 @@ import (
 )
 
 // Gossip delivers new entries within moments, but a user may ask for a tag even sooner. So before reporting that
-// something does not exist, the node refreshes the log from its DHT providers, which are the author's nodes, and from
+// something does not exist, the node refreshes the log from the author's nodes, from the log's holders and from
 // connected peers. Clients ask for nonexistent signatures on every pull, so results are cached briefly, and so is an
 // author's node being unreachable.
 
@@ -40,6 +40,7 @@ const (
 type refreshState struct {
 	at            time.Time // when peers were last asked for the log's newest entries
 	authorNodes   []peer.ID // the author's nodes that answered
+	holders       []peer.ID // holders that answered instead
 	unreachableAt time.Time // when none of the author's nodes answered
 }
 
@@ -101,6 +102,7 @@ type refresh struct {
 
 	mu          sync.Mutex
 	authorNodes []peer.ID // the author's nodes that answered
+	holders     []peer.ID // the first holders that answered
 	newest      uint64    // highest entry index that a peer proved but this node failed to fetch; 0 if none
 }
 
@@ -108,7 +110,7 @@ type refresh struct {
 // answers, it falls back to DHT providers and connected peers. It returns the state for the next call.
 func (r *refresh) run(ctx context.Context, was refreshState) refreshState {
 	if len(was.authorNodes) > 0 {
-		r.queryPeers(ctx, connectedPeerTimeout, staticPeers(was.authorNodes), nil)
+		r.queryPeers(ctx, connectedPeerTimeout, staticPeers(was.authorNodes), staticPeers(nil), nil)
 		if len(r.authorNodes) > 0 {
 			return refreshState{authorNodes: r.authorNodes}
 		}
@@ -116,14 +118,14 @@ func (r *refresh) run(ctx context.Context, was refreshState) refreshState {
 	connected := peers.PeerStrings(r.syncer.deps.Net.Connected())
 	connected = r.syncer.deps.Reputation.Rank(reputation.Peer, connected)[:min(len(connected), peers.MaxConnectedQueries)]
 	if time.Since(was.unreachableAt) < unreachableTTL {
-		r.queryPeers(ctx, connectedPeerTimeout, staticPeers(nil), connected)
-		return refreshState{unreachableAt: was.unreachableAt}
+		r.queryPeers(ctx, connectedPeerTimeout, staticPeers(nil), staticPeers(was.holders), connected)
+		return refreshState{holders: r.holders, unreachableAt: was.unreachableAt}
 	}
-	r.queryPeers(ctx, refreshTimeout, r.syncer.authorNodes(r.author), connected)
+	r.queryPeers(ctx, refreshTimeout, r.syncer.authorNodes(r.author), r.syncer.logHolders(r.author), connected)
 	if len(r.authorNodes) > 0 {
 		return refreshState{authorNodes: r.authorNodes}
 	}
-	return refreshState{unreachableAt: time.Now()}
+	return refreshState{holders: r.holders, unreachableAt: time.Now()}
 }
 
 // peerSource yields peers as they are discovered.
@@ -133,9 +135,11 @@ func staticPeers(ids []peer.ID) peerSource {
 	return func(context.Context) iter.Seq[peer.ID] { return slices.Values(ids) }
 }
 
-// queryPeers fetches newer entries of an author's log from that author's nodes and from the peers whose IDs are in
-// others. It stops querying once one of the author's nodes has answered.
-func (r *refresh) queryPeers(ctx context.Context, timeout time.Duration, authorNodes peerSource, others []string) {
+// queryPeers fetches newer entries of an author's log from that author's nodes, from holders, and from the peers whose
+// IDs are in others. It stops querying once one of the author's nodes has answered.
+func (r *refresh) queryPeers(
+	ctx context.Context, timeout time.Duration, authorNodes, holders peerSource, others []string,
+) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	asking, enough := context.WithCancel(ctx)
@@ -147,6 +151,7 @@ func (r *refresh) queryPeers(ctx context.Context, timeout time.Duration, authorN
 			wg.Go(func() { r.queryPeer(ctx, asking, p) })
 		}
 	}
+	wg.Go(func() { r.queryHolders(ctx, asking, holders) })
 	for p := range authorNodes(asking) {
 		wg.Go(func() {
 			if r.queryPeer(ctx, asking, p) {
@@ -159,6 +164,27 @@ func (r *refresh) queryPeers(ctx context.Context, timeout time.Duration, authorN
 		if asking.Err() != nil {
 			return
 		}
+	}
+}
+
+// queryHolders calls queryPeer for each holder, until holderWait after the first answer.
+func (r *refresh) queryHolders(ctx, asking context.Context, holders peerSource) {
+	asking, enough := context.WithCancel(asking)
+	defer enough()
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for p := range holders(asking) {
+		wg.Go(func() {
+			if !r.queryPeer(ctx, asking, p) {
+				return
+			}
+			time.AfterFunc(holderWait, enough)
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			if len(r.holders) < peers.MaxParallelQueries {
+				r.holders = append(r.holders, p)
+			}
+		})
 	}
 }
 
@@ -189,10 +215,13 @@ func (r *refresh) queryPeer(ctx, asking context.Context, p peer.ID) bool {
 	return false
 }
 
-// Watch refreshes author's log, then calls grown once and again whenever the log grows, until ctx is done.
+// Watch refreshes author's log, calls grown, and calls it again whenever the log grows, until ctx is done.
 func (syncer *Syncer) Watch(ctx context.Context, author ledger.AuthorID, grown func()) {
 	if _, err := syncer.deps.Ledger.Head(author); errdefs.IsNotFound(err) {
-		syncer.FetchLog(ctx, author)
+		if syncer.deps.Net != nil && syncer.fetchLog(ctx, author, nil) {
+			grown() // the first copy may already have what the caller waits for
+			syncer.catchUpFromAll(ctx, author)
+		}
 	} else if _, err := syncer.Refresh(ctx, author); err != nil {
 		syncer.log.Debug("cannot refresh a log", "author", author, "err", err)
 	}

@@ -15,32 +15,60 @@ import (
 const (
 	// maxIndexNodes is how many nodes with all logs are asked for one.
 	maxIndexNodes = 3
-	// stragglerWait is how long the search for more sources of a log goes on after one has served it.
+	// stragglerWait is how long the search for more sources of a log goes on after a current one has served it.
 	stragglerWait = 300 * time.Millisecond
+	// holderWait is how long the search for holders goes on after one has answered. Another may have a newer copy.
+	holderWait = 1500 * time.Millisecond
 )
 
-// catchUpFrom fetches the missing entries of author's log, and any evidence against it, from the peers that sources
-// yield within refreshTimeout.
+// catchUpFromAll fetches the newest copy of author's log that its own nodes, index nodes or holders have.
+func (syncer *Syncer) catchUpFromAll(ctx context.Context, author ledger.AuthorID) {
+	syncer.searchLog(ctx, author, syncer.logHolders(author), syncer.authorNodes(author), syncer.indexNodes)
+}
+
+// catchUpFrom fetches author's log from sources whose copies are taken to be current.
 func (syncer *Syncer) catchUpFrom(ctx context.Context, author ledger.AuthorID, sources ...peerSource) {
+	syncer.searchLog(ctx, author, staticPeers(nil), sources...)
+}
+
+// searchLog fetches the missing entries of author's log, and any evidence against it, from the peers that the sources
+// yield within refreshTimeout.
+func (syncer *Syncer) searchLog(
+	ctx context.Context, author ledger.AuthorID, holders peerSource, current ...peerSource,
+) {
 	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
 	defer cancel()
 	search, endSearch := context.WithTimeout(ctx, refreshTimeout)
 	defer endSearch()
-	ask := func(p peer.ID) {
-		if syncer.catchUpOrResume(ctx, search, author, p) {
-			time.AfterFunc(stragglerWait, endSearch)
-			_ = syncer.deps.Forks.fetchEvidence(ctx, author, p) // usually there is none
-		}
-	}
+	holderSearch, endHolderSearch := context.WithCancel(search)
+	defer endHolderSearch()
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	for _, source := range sources {
+	askAll := func(found iter.Seq[peer.ID], ask func(peer.ID) bool, wait time.Duration, end func()) {
 		wg.Go(func() {
-			for p := range source(search) {
-				wg.Go(func() { ask(p) })
+			for p := range found {
+				wg.Go(func() {
+					if ask(p) {
+						time.AfterFunc(wait, end)
+						_ = syncer.deps.Forks.fetchEvidence(ctx, author, p) // usually there is none
+					}
+				})
 			}
 		})
 	}
+	catchUp := func(p peer.ID) bool { return syncer.catchUpOrResume(ctx, search, author, p) }
+	for _, source := range current {
+		askAll(source(search), catchUp, stragglerWait, endSearch)
+	}
+	catchUpIfNewer := func(p peer.ID) bool { // downloads of a log take turns, and holders are many
+		head, err := (&LogFetch{Syncer: syncer, Author: author, From: p}).requestHead(holderSearch)
+		if err != nil {
+			return false
+		}
+		_, err = syncer.deps.Forks.Check(ctx, head)
+		return err == nil || catchUp(p)
+	}
+	askAll(holders(holderSearch), catchUpIfNewer, holderWait, endHolderSearch)
 }
 
 // catchUpOrResume fetches the missing entries of author's log from p, if p responds before search ends. It reports
@@ -64,7 +92,7 @@ func (syncer *Syncer) authorNodes(author ledger.AuthorID) peerSource {
 	}
 }
 
-// logHolders returns a source of the other nodes that announce author's log and answer a ping. Any may have an old copy.
+// logHolders returns a source of the other nodes that announce author's log and answer a ping.
 func (syncer *Syncer) logHolders(author ledger.AuthorID) peerSource {
 	return func(ctx context.Context) iter.Seq[peer.ID] {
 		return syncer.liveProviders(ctx, peers.LogHolderKey(author), peers.MaxProviders)

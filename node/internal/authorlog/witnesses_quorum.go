@@ -101,7 +101,7 @@ func (witnesses *Witnesses) queryPeerCosignatures(ctx context.Context, author le
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	witnesses.deps.Peers.EachPeerOnce(ctx, peers.LogKey(author), func(p peer.ID) {
+	witnesses.deps.Peers.EachPeerOnce(ctx, peers.LogKeys(author), func(p peer.ID) {
 		if err := witnesses.queryHead(ctx, author, p); err != nil {
 			witnesses.log.Debug("no cosignatures", "peer", p, "author", author, "err", err)
 		}

@@ -218,7 +218,7 @@ func (f *Fetcher) findAmongPeers(
 	defer cancel()
 	var mu sync.Mutex
 	var found *Candidate
-	var others atomic.Int32 // running queries, apart from those of EachPeer
+	var others atomic.Int32 // running queries, apart from those of EachPeerOf
 	moved := false
 	take := func(c *Candidate, err error) {
 		mu.Lock()
@@ -247,9 +247,9 @@ func (f *Fetcher) findAmongPeers(
 			take(f.queryDHT(ctx, t))
 		})
 	}
-	key := peers.LogKey(t.Author)
+	keys := peers.LogKeys(t.Author)
 	if t.Magnet != nil {
-		key = peers.InfohashKey(t.Magnet.Infohash)
+		keys = [][]byte{peers.InfohashKey(t.Magnet.Infohash)}
 		for id, addrs := range peers.GroupByPeer(t.Magnet.Addrs) {
 			others.Add(1)
 			wg.Go(func() {
@@ -262,7 +262,7 @@ func (f *Fetcher) findAmongPeers(
 			})
 		}
 	}
-	f.deps.Peers.EachPeer(ctx, key, func(p peer.ID) { take(f.queryPeer(ctx, t, p)) }, func() bool {
+	f.deps.Peers.EachPeerOf(ctx, keys, func(p peer.ID) { take(f.queryPeer(ctx, t, p)) }, func() bool {
 		mu.Lock()
 		defer mu.Unlock()
 		if refused == nil {

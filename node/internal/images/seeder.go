@@ -60,6 +60,7 @@ type Seeder struct {
 	hashes        hashCache
 	accessTimes   accessTimes
 	dhtRecords    dhtRecordKeys
+	logs          *logAnnouncer
 	suspects      suspectBlobs
 	tars          tarCache
 	subsetMu      sync.Mutex // serializes adding platforms to partially stored images
@@ -91,6 +92,7 @@ func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, er
 		Inventory:     NewInventory(),
 		AnnounceQueue: make(chan *LocalImage, maxAnnounceQueue),
 		overflow:      newOverflow(maxOverflowBytes),
+		logs:          newLogAnnouncer(deps.Me.ID, deps.Store, deps.Ledger, deps.Net, log),
 		hashes:        hashCache{maxBytes: maxHashCacheBytes},
 	}
 	x.released, x.reusable = x.gateTo(x.MayServeBlob), x.gateTo(x.isReusable)
@@ -110,6 +112,7 @@ func (s *Seeder) Run(ctx context.Context) {
 	wg.Go(func() { s.announceAll(ctx) })
 	wg.Go(func() { s.announceLoop(ctx) })
 	wg.Go(func() { s.reviewLoop(ctx) })
+	wg.Go(func() { s.logs.run(ctx) })
 	wg.Wait()
 }
 

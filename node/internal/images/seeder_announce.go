@@ -27,6 +27,7 @@ func (s *Seeder) Announce(ctx context.Context, ih metainfo.Infohash, m image.Tor
 	if s.deps.Net == nil {
 		return
 	}
+	s.logs.addImage(ih, m.Image.Digest)
 	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
 	defer cancel()
 	var g errgroup.Group
@@ -78,15 +79,32 @@ type batchProvider interface {
 	ProvideAll(keys ...[]byte) error
 }
 
-// provide announces this node in the DHT as a holder of an image. It uses batches if the network supports them,
-// because there may be ten thousand images.
+// provideAll announces keys. It uses batches if net supports them, because there may be ten thousand images.
+func provideAll(ctx context.Context, net peers.Network, keys [][]byte) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	if many, ok := net.(batchProvider); ok {
+		return many.ProvideAll(keys...)
+	}
+	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
+	defer cancel()
+	var g errgroup.Group
+	g.SetLimit(announceParallel)
+	for _, key := range keys {
+		g.Go(func() error { return net.Provide(ctx, key) })
+	}
+	_ = g.Wait() // the network retries
+	return nil
+}
+
+// provide announces this node in the DHT as a holder of an image, and of its signers' logs.
 func (s *Seeder) provide(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap) {
-	many, ok := s.deps.Net.(batchProvider)
-	if !ok {
-		s.Announce(ctx, ih, m, nil)
+	if s.deps.Net == nil {
 		return
 	}
-	if err := many.ProvideAll(append(blobKeys(m), peers.InfohashKey(ih))...); err != nil {
+	s.logs.addImage(ih, m.Image.Digest)
+	if err := provideAll(ctx, s.deps.Net, append(blobKeys(m), peers.InfohashKey(ih))); err != nil {
 		s.log.Warn("cannot announce an image", "infohash", ih, "err", err)
 	}
 }

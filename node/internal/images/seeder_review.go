@@ -26,14 +26,12 @@ func (s *Seeder) MayServeBlob(ctx context.Context, d digest.Digest) bool {
 
 // OnEntries triggers a revalidation of the local images, if any of the new log entries could affect them.
 func (s *Seeder) OnEntries(entries []*ledger.Entry) {
+	s.logs.onEntries(entries)
 	for _, e := range entries {
 		if e.Inception != nil {
 			continue // a new author cannot affect stored images
 		}
-		released := e.Release
-		if e.Share != nil {
-			released = &e.Share.Release
-		}
+		released := releaseIn(e)
 		switch e.Statement.(type) {
 		case *ledger.Attest, *ledger.Endorse, *ledger.Vouch, *ledger.Release:
 			if released == nil || !s.Inventory.HasComplete(released.Infohash) {
@@ -74,6 +72,7 @@ func (s *Seeder) reviewLoop(ctx context.Context) {
 		case <-old:
 			s.deps.Validator.Verdicts.Invalidate()
 		case <-s.deps.Validator.Verdicts.Changed:
+			s.logs.schedule() // a log may have been evicted
 		}
 		for _, hold := range s.Inventory.All() {
 			if ctx.Err() != nil {
@@ -120,6 +119,7 @@ func (s *Seeder) startServing(ctx context.Context, ih metainfo.Infohash, hold *L
 func (s *Seeder) Unseed(ctx context.Context, ih metainfo.Infohash, hold *LocalImage) {
 	s.deps.Swarm.Unseed(ih)
 	s.deps.Net.StopProvide(peers.InfohashKey(ih))
+	s.logs.removeImage(ih)
 	s.deps.Net.StopValue(peers.RecordKey(ih, s.deps.Me.ID))
 	for _, b := range hold.Map.Blobs {
 		if s.MayServeBlob(ctx, b.Digest) {

@@ -15,10 +15,15 @@ import (
 // connected peers, then those that a DHT lookup finds. f may get the same peer again after QueryTimeout. EachPeer
 // stops when ctx ends, or when the optional callback enough returns true after a round. It waits for all calls of f.
 func (ps *Peers) EachPeer(ctx context.Context, key []byte, f func(peer.ID), enough func() bool) {
+	ps.EachPeerOf(ctx, [][]byte{key}, f, enough)
+}
+
+// EachPeerOf is [Peers.EachPeer] for content that is announced under several keys.
+func (ps *Peers) EachPeerOf(ctx context.Context, keys [][]byte, f func(peer.ID), enough func() bool) {
 	s := ps.newSearch(f)
 	defer s.wg.Wait()
 	for ctx.Err() == nil {
-		s.round(ctx, key)
+		s.round(ctx, keys)
 		retry.Sleep(ctx, LookupInterval)
 		if enough != nil && s.running.Load() == 0 && enough() {
 			return
@@ -26,10 +31,10 @@ func (ps *Peers) EachPeer(ctx context.Context, key []byte, f func(peer.ID), enou
 	}
 }
 
-// EachPeerOnce runs one round of [Peers.EachPeer].
-func (ps *Peers) EachPeerOnce(ctx context.Context, key []byte, f func(peer.ID)) {
+// EachPeerOnce runs one round of [Peers.EachPeerOf].
+func (ps *Peers) EachPeerOnce(ctx context.Context, keys [][]byte, f func(peer.ID)) {
 	s := ps.newSearch(f)
-	s.round(ctx, key)
+	s.round(ctx, keys)
 	s.wg.Wait()
 }
 
@@ -57,11 +62,11 @@ func (ps *Peers) newSearch(f func(peer.ID)) *search {
 	}
 }
 
-// round starts asking the connected peers and the providers of key. It returns when the DHT lookup ends. That takes
+// round starts asking the connected peers and the providers of keys. It returns when the DHT lookups end. That takes
 // seconds if a DHT node has left, so peers that connect meanwhile are asked too.
-func (s *search) round(ctx context.Context, key []byte) {
+func (s *search) round(ctx context.Context, keys [][]byte) {
 	s.askConnected(ctx)
-	providers := s.peers.deps.Net.FindProviders(ctx, key, MaxProviders)
+	providers := s.findProviders(ctx, keys)
 	tick := time.Tick(LookupInterval)
 	for {
 		select {
@@ -76,6 +81,24 @@ func (s *search) round(ctx context.Context, key []byte) {
 			s.askConnected(ctx)
 		}
 	}
+}
+
+// findProviders looks up all keys at once. The caller must drain the channel.
+func (s *search) findProviders(ctx context.Context, keys [][]byte) <-chan peer.AddrInfo {
+	found := make(chan peer.AddrInfo)
+	go func() {
+		defer close(found)
+		var lookups sync.WaitGroup
+		defer lookups.Wait()
+		for _, key := range keys {
+			lookups.Go(func() {
+				for info := range s.peers.deps.Net.FindProviders(ctx, key, MaxProviders) {
+					found <- info
+				}
+			})
+		}
+	}()
+	return found
 }
 
 func (s *search) askConnected(ctx context.Context) {

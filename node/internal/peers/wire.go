@@ -252,6 +252,9 @@ func LogKey(a ledger.AuthorID) []byte { return []byte("/log/" + string(a)) }
 // LogHolderKey returns the DHT key of other nodes that store an author's log. Their copies may be old.
 func LogHolderKey(a ledger.AuthorID) []byte { return []byte("/log-holder/" + string(a)) }
 
+// LogKeys returns the DHT keys of all nodes that announce an author's log.
+func LogKeys(a ledger.AuthorID) [][]byte { return [][]byte{LogKey(a), LogHolderKey(a)} }
+
 // OpinionKey returns the DHT key of an author's endorsement or run report for image ih. Only that author can write the
 // record.
 func OpinionKey(ih metainfo.Infohash, a ledger.AuthorID) string {

@@ -23,7 +23,6 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/node/store"
-	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -63,6 +62,7 @@ type Rater struct {
 	log       *slog.Logger
 	events    standingEvents
 	announced map[string]bool // which DHT records for the user's ratings are published; used only by runDiscovery
+	lookups   *opinionLookups
 	followed  watchedAuthors
 	ratings   *authorlog.EntryCache[*rating]
 	reportMu  iolock.Lock // serializes publishReports
@@ -76,7 +76,6 @@ type standingEvents struct {
 	changed      chan struct{} // signalled when a new log entry may change image scores
 	ownStatement chan struct{} // signalled when this node's log has a new entry
 	newAuthor    chan struct{} // signalled when an author's ratings start to count but their log is missing
-	requested    chan metainfo.Infohash
 }
 
 // NewRater returns a Rater. It breaks ties between search results in a random order that is specific to this node.
@@ -84,7 +83,8 @@ func NewRater(deps RaterDeps, log *slog.Logger) *Rater {
 	x := &Rater{
 		deps:      deps,
 		log:       log,
-		events:    standingEvents{make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1), make(chan metainfo.Infohash, 16)},
+		events:    standingEvents{make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1)},
+		lookups:   newOpinionLookups(),
 		announced: map[string]bool{},
 		followed:  watchedAuthors{dirty: map[ledger.AuthorID]bool{}, remote: map[ledger.AuthorID][]*ledger.Entry{}, awaited: map[string]bool{}},
 		ratings:   authorlog.NewEntryCache(deps.Ledger, ratingOf),
@@ -136,6 +136,7 @@ func (rt *Rater) Run(ctx context.Context) {
 		var wg sync.WaitGroup
 		defer wg.Wait()
 		wg.Go(func() { rt.runDiscovery(ctx) })
+		wg.Go(func() { rt.lookups.run(ctx, rt.queryOpinion) })
 		wg.Go(func() { rt.runReports(ctx) })
 	}
 	for unread := 0; ctx.Err() == nil; {

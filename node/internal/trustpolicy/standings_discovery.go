@@ -11,7 +11,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/store"
@@ -33,45 +32,48 @@ const (
 	// The newest are chosen.
 	maxAnnounced       = 200
 	maxParallelQueries = 8
-	// maxRecentQueries limits the images for which the node remembers when it last looked up their ratings in the DHT.
-	maxRecentQueries = 1000
 )
 
-// RequestOpinions starts a background DHT lookup of ratings of image ih by people whom the user trusts, directly or
-// indirectly.
-func (rt *Rater) RequestOpinions(ih metainfo.Infohash) {
-	select {
-	case rt.events.requested <- ih:
-	default: // the queue is full
+// AwaitOpinions looks up the ratings of image ih by people whom the user trusts, directly or indirectly, and whose logs
+// are not stored. It waits briefly, updates the scores, and reports whether all answers have arrived.
+func (rt *Rater) AwaitOpinions(ctx context.Context, ih metainfo.Infohash) (complete bool, err error) {
+	if err := rt.RescoreIfStale(); err != nil {
+		return false, err
 	}
+	if rt.deps.Net == nil {
+		return true, nil
+	}
+	complete = rt.lookups.await(ctx, ih, rt.unsyncedAuthors())
+	return complete, rt.RescoreIfStale()
 }
 
-// runDiscovery publishes the user's image ratings in the DHT, and fetches those of people whom the user trusts, until
-// ctx is done.
+// RemoteEntries returns the ratings that were found in the DHT and count for the user.
+func (rt *Rater) RemoteEntries() (all []*ledger.Entry) {
+	for _, author := range rt.unsyncedAuthors() {
+		if !rt.deps.Validator.IsFrozen(author) {
+			all = append(all, rt.followed.remoteEntries(author)...)
+		}
+	}
+	return all
+}
+
+// runDiscovery publishes the user's image ratings in the DHT, and fetches the logs of people whom the user trusts,
+// until ctx is done.
 func (rt *Rater) runDiscovery(ctx context.Context) {
 	ticker := time.NewTicker(logSyncInterval)
 	defer ticker.Stop()
-	asked := cache.New[metainfo.Infohash, time.Time](maxRecentQueries)
-	for announced := false; ; {
+	for announced, isRetry := false, false; ; {
 		announced = announced || rt.announce(ctx)
-		rt.syncLogs(ctx)
-		for again := false; !again; {
-			select {
-			case <-ctx.Done():
-				return
-			case <-rt.events.ownStatement:
-				announced, again = false, true
-			case <-rt.events.newAuthor:
-				again = true
-			case <-ticker.C:
-				again = true
-			case ih := <-rt.events.requested:
-				if last, _ := asked.Get(ih); time.Since(last) < logSyncInterval {
-					continue
-				}
-				asked.Set(ih, time.Now())
-				rt.queryOpinions(ctx, ih)
-			}
+		rt.syncLogs(ctx, isRetry)
+		select {
+		case <-ctx.Done():
+			return
+		case <-rt.events.ownStatement:
+			announced = false
+		case <-rt.events.newAuthor:
+			isRetry = false
+		case <-ticker.C:
+			isRetry = true
 		}
 	}
 }
@@ -89,29 +91,39 @@ func (rt *Rater) unsyncedAuthors() (all []ledger.AuthorID) {
 }
 
 // syncLogs downloads the logs that this node lacks of authors whose image ratings the user trusts.
-func (rt *Rater) syncLogs(ctx context.Context) {
-	forEachParallel(rt.unsyncedAuthors(), func(author ledger.AuthorID) { rt.deps.Syncer.FetchLog(ctx, author) })
-}
-
-// queryOpinions looks up ratings of image ih in the DHT. It does so for authors whose ratings count for the user, but
-// whose logs this node does not store.
-func (rt *Rater) queryOpinions(ctx context.Context, ih metainfo.Infohash) {
-	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
-	defer cancel()
+// A retry asks only once, because people who have never signed have no log.
+func (rt *Rater) syncLogs(ctx context.Context, isRetry bool) {
 	forEachParallel(rt.unsyncedAuthors(), func(author ledger.AuthorID) {
-		value, err := rt.deps.Net.GetValue(ctx, peers.OpinionKey(ih, author))
-		if err != nil {
-			return
-		}
-		p, err := ledger.DecodeProved(value)
-		if err != nil {
-			return
-		}
-		if e, _, err := p.Verify(); err == nil && e.Author == author {
-			rt.followed.addRemote(e)
-			signal(rt.events.changed)
+		if isRetry {
+			rt.deps.Syncer.Require(ctx, author)
+		} else {
+			rt.deps.Syncer.FetchLog(ctx, author)
 		}
 	})
+}
+
+// queryOpinion looks up an opinion in the DHT, and reports whether peers answered.
+func (rt *Rater) queryOpinion(ctx context.Context, id opinionID) bool {
+	if len(rt.deps.Net.Connected()) == 0 {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
+	defer cancel()
+	value, err := rt.deps.Net.GetValue(ctx, peers.OpinionKey(id.image, id.author))
+	if err != nil {
+		return ctx.Err() == nil && len(rt.deps.Net.Connected()) > 0 // nobody has a record
+	}
+	p, err := ledger.DecodeProved(value)
+	if err != nil {
+		return false
+	}
+	e, _, err := p.Verify()
+	if err != nil || e.Author != id.author {
+		return false
+	}
+	rt.followed.addRemote(e)
+	signal(rt.events.changed)
+	return true
 }
 
 func forEachParallel(authors []ledger.AuthorID, f func(ledger.AuthorID)) {

@@ -61,10 +61,7 @@ func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) 
 	if s.Tags, err = x.siblingTags(rec); err != nil {
 		return authorlog.Shown{}, err
 	}
-	if s.Opinions, err = x.deps.Catalog.OpinionsOf(rec, x.deps.Approver.People()); err != nil {
-		return authorlog.Shown{}, err
-	}
-	if err := x.showStanding(&s, rec); err != nil {
+	if err := x.showReputation(ctx, &s, rec, ih); err != nil {
 		return authorlog.Shown{}, err
 	}
 	if s.Unwitnessed, err = x.deps.Validator.UnwitnessedReason(rec.Author, rec.Index); err != nil {
@@ -146,10 +143,7 @@ func (x Images) showShared(ctx context.Context, name string, k *authorlog.KnownI
 		return s, err
 	}
 	rec := index.Record{Digest: k.Said[0].Digest, Infohash: k.Said[0].Infohash, Repo: ref.Repository()}
-	if s.Opinions, err = x.deps.Catalog.OpinionsOf(rec, x.deps.Approver.People()); err != nil {
-		return s, err
-	}
-	return s, x.showStanding(&s, rec)
+	return s, x.showReputation(ctx, &s, rec, ih)
 }
 
 // standingOf returns the score of r's repository, which rates how reliably its images ran for people, or nil if it has
@@ -162,14 +156,14 @@ func (x Images) standingOf(r index.Record) *runs.Standing {
 	return &runs.Standing{Score: s.Score, People: s.People}
 }
 
-// showStanding adds the reliability scores of an image and of its author to s, with each reporter's contribution.
-func (x Images) showStanding(s *authorlog.Shown, r index.Record) error {
-	if ih, err := metainfo.ParseInfohash(r.Infohash); err == nil {
-		x.deps.Rater.RequestOpinions(ih)
-	}
-	if err := x.deps.Rater.RescoreIfStale(); err != nil {
+// showReputation adds the opinions of image ih to s, and the reliability scores of the image and of its author.
+func (x Images) showReputation(ctx context.Context, s *authorlog.Shown, r index.Record, ih metainfo.Infohash) error {
+	complete, err := x.deps.Rater.AwaitOpinions(ctx, ih)
+	if err != nil {
 		return err
 	}
+	s.OpinionsIncomplete = !complete
 	s.Standing, s.AuthorStanding = x.deps.Rater.Of(r.Author, r.Repo)
-	return nil
+	s.Opinions, err = x.deps.Catalog.OpinionsWith(r, x.deps.Approver.People(), x.deps.Rater.RemoteEntries())
+	return err
 }

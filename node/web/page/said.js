@@ -7,14 +7,17 @@ import {sharers} from "./signer.js";
 const saysWhat = [[/slsa\.dev\/provenance/, "its provenance"], [/spdx/i, "its SBOM (SPDX)"], [/cyclonedx/i, "its SBOM (CycloneDX)"], [/vuln/i, "a vulnerability report"], [/test/i, "test results"]];
 
 export function opinions(image, signal) {
-  const said = (image.endorsements ?? []).map(e => make("p", {}, make("b", {title: e.author}, e.person || displayName(e.name)), e.role && [" as ", theirs("span", e.role)], ": ", theirs("span", e.comment || "endorses it"), !e.trusted && !e.person && make("span", {class: "mind-word small"}, " (a stranger)")));
+  const said = (image.endorsements ?? []).map(e => make("p", {}, make("b", {title: e.author}, e.person || displayName(e.name)), e.role && [" as ", theirs("span", e.role)], ": ", theirs("span", e.comment || "endorses it"), !e.trusted && !e.person && make("span", {class: "mind-word small"}, " (a stranger)"),
+    e.unconfirmed && make("span", {class: "mind-word small"}, " (not checked for revocation)")));
   const attested = (image.attestations ?? []).filter(a => !a.predicate_type.endsWith("/readme/v1")).map(a => {
     if (a.sealed) return sealedBy(a);
     const line = make("p", {}, make("b", {title: a.author}, displayName(a.name)), " attests to ", saysWhat.find(([type]) => type.test(a.predicate_type))?.[1] ?? a.predicate_type);
     if (/slsa\.dev\/provenance/.test(a.predicate_type) && !a.content) builtFrom(a, signal).then(found => line.append(...found), () => {});
     return line;
   });
-  return sheet(heading("Endorsements"), said, attested, said.length + attested.length === 0 && soft("None yet."));
+  const note = image.opinions_incomplete ? "May be incomplete: the network has not answered yet. Reload to try again."
+    : said.length + attested.length === 0 && "None yet.";
+  return sheet(heading("Endorsements"), said, attested, note && soft(note));
 }
 
 // sealedBy says what everybody can know of a sealed document.

@@ -28,6 +28,7 @@ type Ledger struct {
 	sweepScheduled bool                   // a call of evictIdle is pending
 
 	guard     atomic.Pointer[signGuard]
+	noticed   atomic.Pointer[func(*Entry, []string) string]
 	withdrawn atomic.Pointer[func(*Entry) string] // says why a release was withdrawn; nil in a public network
 }
 

@@ -21,6 +21,9 @@ const reasonVoid = "it was signed with compromised keys"
 // is revoked, and which release of its tag is the latest. Latest is always 0 for a share.
 func (l *Ledger) Standing(e *Entry) (Standing, error) {
 	s, err := l.standing(e)
+	if s.Revoked == "" {
+		s.Revoked = l.noticeReason(e)
+	}
 	if err != nil {
 		return Standing{}, fmt.Errorf("looking up entry %d of %s: %w", e.Index, e.Author, err)
 	}
@@ -115,7 +118,9 @@ func (l *Ledger) revokedReason(e *Entry, keys keyLog) (string, error) {
 // Stands checks whether e, a log entry other than a release, is still valid. It returns "" if so, and otherwise the
 // reason, worded to fit into a message. Authors withdraw endorsements and attestations by revoking the image's digest.
 func (l *Ledger) Stands(e *Entry) (why string, err error) {
-	why, err = l.stands(e)
+	if why, err = l.stands(e); why == "" {
+		why = l.noticeReason(e)
+	}
 	if err != nil {
 		return "", fmt.Errorf("looking up entry %d of %s: %w", e.Index, e.Author, err)
 	}
@@ -220,4 +225,17 @@ func (l *Ledger) thresholdAt(e *Entry, keys keyLog) (int, error) {
 		return 0, fmt.Errorf("%w: the state says that entry %d is a key event", ErrWrongState, at)
 	}
 	return set.Threshold, nil
+}
+
+// ApplyNotices makes the ledger treat an entry as revoked whenever reason returns an explanation. It is for proofs of
+// revocations and key changes that the local log does not have yet. signers are the fingerprints of the entry's keys.
+func (l *Ledger) ApplyNotices(reason func(e *Entry, signers []string) string) {
+	l.noticed.Store(&reason)
+}
+
+func (l *Ledger) noticeReason(e *Entry) string {
+	if reason := l.noticed.Load(); reason != nil {
+		return (*reason)(e, e.signers())
+	}
+	return ""
 }

@@ -173,7 +173,7 @@ func (n *Node) registerHandlers() {
 	n.records.open(n.services.Forks)
 	n.host.Handle(news.Op, news.MaxResponse, n.services.News.HandleTag)
 	n.host.SetGossip(gossipValidator(s.Syncer.ValidateGossip), s.Syncer.Receive)
-	n.host.SetEvidence(gossipValidator(s.Forks.ValidateEvidence), nil)
+	n.host.SetEvidence(gossipValidator(s.Syncer.ValidateEvidence), nil)
 	n.host.SetScore(s.Peers.PeerScore)
 	n.host.OnConnect(s.OnConnect)
 	n.host.OnDisconnect(s.Site.Disconnected)

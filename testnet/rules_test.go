@@ -48,7 +48,7 @@ var groups = []struct {
 			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
 			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~guests ~imagediff ~images ~journalcopies ~lazypull
-			~members ~mirror ~news ~pull ~remotesearch ~retention ~scrub ~sealing ~talk ~timestamps ~trustpolicy ~views`},
+			~members ~mirror ~news ~notices ~pull ~remotesearch ~retention ~scrub ~sealing ~talk ~timestamps ~trustpolicy ~views`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
 			node/journal p2p/swarm ~authorlog ~images ~journalcopies ~login ~mirror ~pull ~retention ~services
 			~trustpolicy ~views`},
@@ -133,7 +133,8 @@ var groups = []struct {
 	{"Authors and their logs", []rule{
 		{"ledger", 0, "Merkle logs, checkpoints, proofs and the verdict; below it witnesses, tiles, timestamps, quotas", ""},
 		{"node/internal/authorlog", 3, "logs of all authors: verdict, names, quotas, gossip, forks, witnesses, and signing for this node's author", base + `
-			~sealed`},
+			~notices ~sealed`},
+		{"node/internal/notices", 3, "keeps heads, revocations and evidence of forks in the DHT", base},
 		{"index", 1, "catalogue and full-text search; can be rebuilt", `
 			ledger typed`},
 		{"node/internal/remotesearch", 3, "asks index nodes about the logs that this node left out, and answers as one", `

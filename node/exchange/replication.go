@@ -57,7 +57,7 @@ func (x *Exchange) Judge(ctx context.Context, from peer.ID, data []byte) Judgeme
 
 // JudgeEvidence validates gossiped evidence that an author misbehaved, for example by forking their log.
 func (x *Exchange) JudgeEvidence(ctx context.Context, from peer.ID, data []byte) Judgement {
-	return x.services().Forks.ValidateEvidence(ctx, from, data)
+	return x.services().Syncer.ValidateEvidence(ctx, from, data)
 }
 
 // Limits returns the quotas on data accepted from peers and other authors, and their current usage.

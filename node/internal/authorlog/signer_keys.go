@@ -146,6 +146,9 @@ func (signer *Signer) Gossip(ctx context.Context, p *ledger.Proved) {
 	if err := signer.deps.Net.Publish(ctx, p.Encode()); err != nil {
 		signer.log.Debug("not announced", "what", "entry", "index", p.Index, "err", err)
 	}
+	if isUrgent(p) {
+		signer.deps.Syncer.offerOwn(ctx) // before the command ends, because the author may then leave
+	}
 }
 
 // WrapBadEntry wraps a ledger.ErrBadEntry in ErrBadRequest. Other errors are returned unchanged.

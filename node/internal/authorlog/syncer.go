@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/notices"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
@@ -33,6 +34,8 @@ type SyncerDeps struct {
 	Quotas     *Quotas
 	Forks      *Forks
 	CopyFinder *CopyFinder
+	Router     notices.Router // nil without a DHT
+	Reannounce time.Duration  // how often its records are republished; 0 for the default
 }
 
 // Syncer replicates other authors' logs, by gossip and by comparing logs with peers.
@@ -50,11 +53,16 @@ type Syncer struct {
 	strangerCompares *rate.Limiter                          // see newSession
 	// relayedRevocations has the peer from which a revocation in a left-out log came. See OnLogRequest.
 	relayedRevocations *cache.LRU[ledger.AuthorID, peer.ID]
+
+	Notices    *notices.Service
+	ownLogGrew chan struct{}
+	hasNoticed chan struct{}
+	noticed    *cache.LRU[ledger.AuthorID, bool] // the authors whose new notices await applyNoticesLoop
 }
 
 // NewSyncer returns a Syncer with empty queues.
 func NewSyncer(deps SyncerDeps, log *slog.Logger) *Syncer {
-	return &Syncer{
+	syncer := &Syncer{
 		deps:      deps,
 		log:       log,
 		catchUps:  newFairQueue(catchUpsPerPeer, catchUpWorkers/2, maxQueuedPeers),
@@ -66,7 +74,13 @@ func NewSyncer(deps SyncerDeps, log *slog.Logger) *Syncer {
 		listings:           cache.New[peer.ID, *rate.Limiter](maxQueuedPeers),
 		strangerCompares:   rate.NewLimiter(strangerCompareRate, strangerCompareBurst),
 		relayedRevocations: cache.New[ledger.AuthorID, peer.ID](maxInterests),
+
+		ownLogGrew: make(chan struct{}, 1),
+		hasNoticed: make(chan struct{}, 1),
+		noticed:    cache.New[ledger.AuthorID, bool](maxRefreshStates),
 	}
+	syncer.Notices = syncer.newNoticeService()
+	return syncer
 }
 
 // Run processes sync jobs and periodically reconciles logs with peers, until ctx is done.
@@ -77,5 +91,8 @@ func (syncer *Syncer) Run(ctx context.Context) {
 	wg.Go(func() { syncer.runWorkers(ctx, syncer.compares, compareWorkers) })
 	wg.Go(func() { syncer.whileOnline(ctx, indexCompareInterval, syncer.compareWithIndexNodes) })
 	wg.Go(func() { syncer.whileOnline(ctx, authorRefreshInterval, syncer.refreshKept) })
+	wg.Go(func() { syncer.Notices.Run(ctx) })
+	wg.Go(func() { syncer.applyNoticesLoop(ctx) })
+	wg.Go(func() { syncer.offerOwnLoop(ctx) })
 	wg.Wait()
 }

@@ -79,6 +79,7 @@ func (syncer *Syncer) Receive(ctx context.Context, from peer.ID, data []byte) {
 		return // ValidateGossip rejects such data
 	}
 	author := ledger.AuthorIDOf(p.Inception)
+	defer syncer.Notices.Hear(author, data)
 	c := syncJob{author: author, from: from, size: p.Index + 1}
 	if head, err := syncer.deps.Ledger.Head(author); err == nil {
 		var behind *ledger.Behind

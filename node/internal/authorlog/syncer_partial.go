@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
-	"golang.org/x/sync/errgroup"
 	"golang.org/x/time/rate"
 
 	"github.com/dockchains/dockchain/internal/retry"
@@ -26,11 +25,11 @@ const (
 	listingInterval = 12 * time.Hour
 	smallListing    = 16
 
-	// onlinePoll is how often a partial node checks whether it is offline, and so misses gossip.
+	// onlinePoll is how often a node checks whether it is offline, and so misses gossip.
 	onlinePoll = 5 * time.Second
 	// indexCompareInterval is how often a partial node compares its logs with index nodes.
 	indexCompareInterval = 30 * time.Minute
-	// authorRefreshInterval is how often it asks the authors' own nodes for the user's logs.
+	// authorRefreshInterval is how often any node looks up the user's authors.
 	authorRefreshInterval = 12 * time.Hour
 	// settleTime is how long a node may need to find its place in the DHT.
 	settleTime = time.Minute
@@ -88,15 +87,18 @@ func (syncer *Syncer) headsFor(from peer.ID, req []byte) *reconcile.Index {
 	return own
 }
 
-// whileOnline calls update on a partial node when it comes online, again after settleTime, and then at every interval.
+// whileOnline calls update when the node comes online or becomes partial, again after settleTime, and then at every
+// interval.
 func (syncer *Syncer) whileOnline(ctx context.Context, interval time.Duration, update func(context.Context)) {
 	wait, next := time.Duration(0), settleTime
 	for {
+		wasPartial := syncer.deps.Quotas.Partial()
 		before := time.Now().Round(0) // only the wall clock advances while a laptop sleeps
 		if !retry.Sleep(ctx, onlinePoll) {
 			return
 		}
-		if !syncer.deps.Quotas.Partial() || len(syncer.deps.Net.Connected()) == 0 || time.Since(before) > settleTime {
+		isOffline := len(syncer.deps.Net.Connected()) == 0 || time.Since(before) > settleTime
+		if isOffline || syncer.deps.Quotas.Partial() != wasPartial {
 			wait, next = 0, settleTime
 		} else if wait -= onlinePoll; wait <= 0 {
 			update(ctx)
@@ -106,27 +108,12 @@ func (syncer *Syncer) whileOnline(ctx context.Context, interval time.Duration, u
 }
 
 func (syncer *Syncer) compareWithIndexNodes(ctx context.Context) {
+	if !syncer.deps.Quotas.Partial() {
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
 	defer cancel()
 	for p := range syncer.indexNodes(ctx) {
 		syncer.enqueue(syncJob{from: p})
 	}
-}
-
-// refreshKept asks the authors' own nodes for the user's logs.
-func (syncer *Syncer) refreshKept(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
-	defer cancel()
-	var g errgroup.Group
-	g.SetLimit(catchUpWorkers)
-	for author := range syncer.deps.Quotas.keptAuthors() {
-		if author == syncer.deps.Me.ID || ctx.Err() != nil {
-			continue
-		}
-		g.Go(func() error {
-			syncer.catchUpFrom(ctx, author, syncer.authorNodes(author))
-			return nil
-		})
-	}
-	_ = g.Wait() // catchUpFrom logs errors
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/notices"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -28,6 +29,7 @@ type Validator struct {
 	Verdicts *VerdictCache
 	Blocks   *Blocks // the blocklist; nil blocks nothing
 	rejected *rejectedHeads
+	notices  *notices.Store
 }
 
 // NewValidator returns a Validator with the blocks saved in deps.Store.
@@ -39,5 +41,5 @@ func NewValidator(rule policy.Rule, deps ValidatorDeps, log *slog.Logger) (_ *Va
 	if v.rejected, err = openRejectedHeads(deps.Store.Storage(), deps.Ledger); err != nil {
 		return nil, err
 	}
-	return v, nil
+	return v, v.openNotices()
 }

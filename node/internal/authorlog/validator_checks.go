@@ -36,7 +36,7 @@ func (j *Validator) ledgerVerdict(ctx context.Context, c ledger.Claim) ledger.Ve
 	if c.Proved == nil {
 		return v
 	}
-	return j.rejected.addToVerdict(v, c.Proved.Author())
+	return j.addAsOf(j.rejected.addToVerdict(v, c.Proved.Author()), c.Proved.Author())
 }
 
 // LacksWitnesses reports whether v is a rejection only because cosignatures are missing.

@@ -38,6 +38,8 @@ const (
 
 // A download fetches the blobs of one image. It keeps looking for peers that have the image while it runs.
 type download struct {
+	checkNotices func(context.Context) error // see Fetcher.startNoticeCheck
+
 	fetcher  *Fetcher
 	ih       metainfo.Infohash
 	repo     Repo // the image's repository; set before fetchBlobs

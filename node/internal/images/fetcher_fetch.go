@@ -184,6 +184,12 @@ func (f *Fetcher) download(
 	}
 	defer dl.close()
 	dl.lookups.Go(func() { dl.fetchExternal(dl.ctx, c, report, refuse) })
+	dl.checkNotices = f.startNoticeCheck(t, c)
+	dl.lookups.Go(func() {
+		if err := dl.checkNotices(dl.ctx); err != nil && dl.ctx.Err() == nil {
+			refuse(err)
+		}
+	})
 	dl.lookups.Go(func() { dl.watchRevocation(dl.ctx, t, c, refuse) })
 	err := run(ctx, dl)
 	var rejected *errdefs.RejectedError
@@ -242,6 +248,9 @@ func (f *Fetcher) downloadContent(
 		return nil, f.rejectContent(ctx, c, "", err)
 	}
 	if err != nil {
+		return nil, err
+	}
+	if err := dl.checkNotices(ctx); err != nil {
 		return nil, err
 	}
 	held, err := f.registerSelection(ctx, c, m, mapDigest, picked)

@@ -82,3 +82,17 @@ func (d *download) watchRevocation(ctx context.Context, t authorlog.Target, c *C
 		}
 	})
 }
+
+// startNoticeCheck starts to ask the DHT about the author of c. check waits for the answer, and returns an error if the
+// release is revoked.
+func (f *Fetcher) startNoticeCheck(t authorlog.Target, c *Candidate) (check func(context.Context) error) {
+	wait, claim := f.deps.Syncer.StartLookUp(c.Author), t.Claim(c.proved)
+	claim.Tagged = false // the final check detects a newer release of the tag
+	return func(ctx context.Context) error {
+		wait(ctx)
+		if v := f.deps.Validator.Verdict(ctx, claim); ctx.Err() == nil && f.deps.Validator.IsFinal(c.Author, v) {
+			return &errdefs.RejectedError{Ref: t.Text, Verdict: v}
+		}
+		return context.Cause(ctx)
+	}
+}

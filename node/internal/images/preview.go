@@ -224,6 +224,9 @@ func (f *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Can
 		if err != nil {
 			return err
 		}
+		if err := dl.checkNotices(ctx); err != nil { // once the documents are stored, pulls no longer wait
+			return err
+		}
 		if err := dl.fetchDocuments(ctx, c, m); err != nil {
 			return err
 		}

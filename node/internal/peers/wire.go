@@ -69,6 +69,7 @@ const (
 	OpTime      = "time"
 	OpTag       = "tag"     // gets a site member's cached digest of a tag
 	OpAnswer    = "answer"  // gets a site member's newest answer for a tag, or a list of tags
+	OpNotices   = "notices" // compares the heads, revocations and evidence that the DHT keeps for an author
 	OpRecent    = "recent"  // gets the recent digest of a tag that a site member follows
 	OpView      = "view"    // gets a site member's activity
 	OpSeek      = "seek"    // looks for a blob within the site

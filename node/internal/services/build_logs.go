@@ -123,6 +123,8 @@ func (s *Services) buildReplication(cfg Config, deps Deps) (err error) {
 		Quotas:     s.Quotas,
 		Forks:      s.Forks,
 		CopyFinder: s.CopyFinder,
+		Router:     deps.Router,
+		Reannounce: deps.Reannounce,
 	}, s.Log)
 	s.Witnesses, err = authorlog.NewWitnesses(authorlog.WitnessesDeps{
 		Sockets:   deps.Sockets,

@@ -2,6 +2,7 @@ package services
 
 import (
 	"context"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -27,6 +28,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/news"
+	"github.com/dockchains/dockchain/node/internal/notices"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/retention"
 	"github.com/dockchains/dockchain/node/internal/sealing"
@@ -83,6 +85,8 @@ type Deps struct {
 	// Net and the other fields in this group are nil if the node is offline.
 	Net         peers.Network
 	Swarm       images.Swarm
+	Router      notices.Router
+	Reannounce  time.Duration // how often records in the DHT are republished
 	SiteNetwork mirror.SiteNetwork
 	IsHere      func(peer.ID) bool // reports whether a peer runs on this machine; may be nil
 	Copies      identity.Copies

@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/notices"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/retention"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -26,6 +27,7 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: peers.OpGrowth, MaxAnswer: peers.MaxResponse, Answer: s.Reader.HandleGrowth},
 		{Name: peers.OpFrozen, MaxAnswer: peers.MaxResponse, Answer: s.Forks.HandleFrozen},
 		{Name: peers.OpEvidence, MaxAnswer: ledger.MaxEvidence, Answer: s.Forks.HandleEvidence},
+		{Name: peers.OpNotices, MaxAnswer: notices.MaxResponse, Answer: s.Syncer.Notices.Handle},
 		{Name: peers.OpCosign, MaxAnswer: peers.MaxResponse, Answer: s.Witnesses.HandleCosign},
 		{Name: peers.OpBlob, MaxAnswer: peers.MaxDirectBlob, Answer: s.Seeder.HandleBlob},
 		{Name: peers.OpInfo, MaxAnswer: metainfo.MaxInfo, Answer: s.Seeder.HandleInfo},

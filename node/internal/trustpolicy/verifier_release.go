@@ -73,6 +73,7 @@ func (vf *Verifier) VerifyRelease(ctx context.Context, req VerifyRequest, report
 
 func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec index.Record, quick bool, report func(transfers.Progress)) (Verified, error) {
 	vf.deps.Quotas.Touch(rec.Author, false)
+	vf.deps.Syncer.StartLookUp(rec.Author)(ctx)
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil {
 		return vf.describe(t, rec), err

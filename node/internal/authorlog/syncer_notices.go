@@ -1,0 +1,209 @@
+package authorlog
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/evidence"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/notices"
+	"github.com/dockchains/dockchain/reputation"
+)
+
+const (
+	// offerPause is the least time between two offers of this node's own head. Gossip carries those in between.
+	offerPause = 30 * time.Second
+	// noticeDelay is how long gossip has to deliver the entries that a notice has announced.
+	noticeDelay = 2 * time.Second
+	// maxLookingUp limits the lookups of one refresh that run at once.
+	maxLookingUp = 16
+)
+
+// newNoticeService returns the service for syncer. A private network needs none, because its nodes keep all logs.
+func (syncer *Syncer) newNoticeService() *notices.Service {
+	deps := syncer.deps
+	if deps.Catalog.IsPrivate() {
+		deps.Router = nil
+	}
+	deps.Catalog.Subscribe(func(entries []*ledger.Entry) {
+		if slices.ContainsFunc(entries, func(e *ledger.Entry) bool { return e.Author == deps.Me.ID }) {
+			signal(syncer.ownLogGrew)
+		}
+	})
+	return notices.New(deps.Reannounce, notices.Deps{
+		Store:     deps.Validator.notices,
+		Router:    deps.Router,
+		Net:       deps.Net,
+		Now:       deps.Validator.deps.Clock.Now,
+		Kept:      deps.Quotas.keptAuthors,
+		OnChange:  syncer.onNotices,
+		OnForgery: func(p peer.ID) { deps.Peers.Penalize(p, reputation.BadSignature) },
+	}, syncer.log)
+}
+
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default: // one is pending
+	}
+}
+
+// onNotices applies new notices to verdicts at once, and to the log and the index a little later.
+func (syncer *Syncer) onNotices(author ledger.AuthorID) {
+	if st := syncer.deps.Validator.notices.Status(author); st.Log.Rank > 0 && (st.Pending || st.Evidence != nil) {
+		syncer.deps.Validator.InvalidateAuthor(author)
+		syncer.noticed.Set(author, true)
+		signal(syncer.hasNoticed)
+	}
+}
+
+// applyNoticesLoop brings logs and the index in line with new notices, until ctx ends.
+func (syncer *Syncer) applyNoticesLoop(ctx context.Context) {
+	for awaitSignal(ctx, syncer.hasNoticed) && retry.Sleep(ctx, noticeDelay) {
+		for author := range syncer.noticed.All() {
+			syncer.noticed.Delete(author)
+			if !syncer.applyNotices(ctx, author).Pending {
+				continue
+			}
+			size, err := syncer.deps.Ledger.StandingSize(author)
+			if err == nil {
+				_, err = syncer.deps.Catalog.IndexLog(ctx, author, 0, size)
+			}
+			if err != nil && ctx.Err() == nil && !errdefs.IsNotFound(err) {
+				syncer.log.Warn("cannot index a log again", "author", author, "err", err)
+			}
+		}
+	}
+}
+
+func awaitSignal(ctx context.Context, c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// applyNotices freezes author's stored log if it is forked, and schedules its download if it is behind.
+func (syncer *Syncer) applyNotices(ctx context.Context, author ledger.AuthorID) notices.Status {
+	st := syncer.deps.Validator.notices.Status(author)
+	if st.Log.Rank == 0 {
+		return st
+	}
+	if st.Evidence != nil && !syncer.deps.Forks.hasEvidence(author, st.Evidence) {
+		syncer.deps.Forks.Convict(ctx, author, func() (*evidence.Proof, error) { return evidence.Decode(st.Evidence) })
+	}
+	if st.Head.After(st.Log) {
+		head, _ := ledger.DecodeProved(st.Proof) // the store has decoded it
+		syncer.enqueueAnywhere(syncJob{author: author, size: st.Head.Rank, keys: st.Head.Keys, gossip: head})
+	}
+	return st
+}
+
+// StartLookUp starts to ask the DHT for author's notices. After wait has returned, verdicts reflect them. Evidence of
+// a fork counts only once the log is stored, so wait may be called again.
+func (syncer *Syncer) StartLookUp(author ledger.AuthorID) (wait func(context.Context)) {
+	l := syncer.Notices.LookUp(author)
+	return func(ctx context.Context) {
+		l.Wait(ctx)
+		syncer.applyNotices(ctx, author)
+	}
+}
+
+// LookUp asks the DHT for author's notices, and updates the log from any node that has more of it. It returns the
+// size of the newest head that it has found, or 0 if the stored log has outdated that.
+func (syncer *Syncer) LookUp(ctx context.Context, author ledger.AuthorID) (size uint64) {
+	return syncer.catchUpAfter(ctx, author, syncer.Notices.LookUp(author))
+}
+
+func (syncer *Syncer) catchUpAfter(ctx context.Context, author ledger.AuthorID, l *notices.Lookup) (size uint64) {
+	l.Wait(ctx)
+	store := syncer.deps.Validator.notices
+	syncer.catchUpFrom(ctx, author, staticPeers(l.Sources(store.Status(author).Log)))
+	if st := store.Status(author); st.Head.After(st.Log) && syncer.deps.Net != nil {
+		syncer.catchUpFrom(ctx, author, syncer.logHolders(author))
+	}
+	if st := syncer.applyNotices(ctx, author); !st.Log.After(st.Head) {
+		return st.Head.Rank
+	}
+	return 0
+}
+
+// offerOwnLoop offers this node's head to the DHT whenever its log has grown, until ctx ends.
+func (syncer *Syncer) offerOwnLoop(ctx context.Context) {
+	for awaitSignal(ctx, syncer.ownLogGrew) && retry.Sleep(ctx, noticeDelay) {
+		syncer.offerOwn(ctx)
+		retry.Sleep(ctx, offerPause)
+	}
+}
+
+// offerOwn gives the DHT the notices of this node's own log, once that has a signature.
+func (syncer *Syncer) offerOwn(ctx context.Context) {
+	if syncer.localSize(ctx, syncer.deps.Me.ID) > 1 {
+		syncer.Notices.Offer(ctx, syncer.deps.Me.ID).Wait(ctx)
+	}
+}
+
+// refreshKept looks up the user's authors, and republishes the notices of those whose images it has fetched. Authors
+// that the user only trusts are never offered, and only a partial node asks for them.
+func (syncer *Syncer) refreshKept(ctx context.Context) {
+	var lookups, downloads errgroup.Group
+	lookups.SetLimit(maxLookingUp)
+	var mu sync.Mutex
+	found := map[ledger.AuthorID]*notices.Lookup{}
+	for author := range syncer.deps.Quotas.keptAuthors() {
+		lookups.Go(func() error {
+			var l *notices.Lookup
+			switch q := syncer.deps.Quotas; {
+			case ctx.Err() != nil:
+			case author == syncer.deps.Me.ID:
+				syncer.offerOwn(ctx)
+			case q.isInUse(author):
+				l = syncer.Notices.Offer(ctx, author)
+			case q.Partial():
+				l = syncer.Notices.LookUp(author)
+			}
+			if l != nil {
+				l.Wait(ctx)
+				mu.Lock()
+				defer mu.Unlock()
+				found[author] = l
+			}
+			return nil
+		})
+	}
+	_ = lookups.Wait() // revocations come first, and logs can take long
+	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
+	defer cancel()
+	downloads.SetLimit(catchUpWorkers)
+	for author, l := range found {
+		downloads.Go(func() error { syncer.catchUpAfter(ctx, author, l); return nil })
+	}
+	_ = downloads.Wait() // catchUpFrom logs errors
+}
+
+// ValidateEvidence is [Forks.ValidateEvidence], and keeps the accepted evidence for the DHT.
+func (syncer *Syncer) ValidateEvidence(ctx context.Context, from peer.ID, data []byte) Judgement {
+	judgement := syncer.deps.Forks.ValidateEvidence(ctx, from, data)
+	if judgement == Accept {
+		if proof, err := evidence.Decode(data); err == nil {
+			syncer.Notices.Hear(proof.Proved.Author(), data)
+		}
+	}
+	return judgement
+}
+
+// isUrgent reports whether p is a revocation or a key change.
+func isUrgent(p *ledger.Proved) bool {
+	e, err := ledger.DecodeEntry(p.Author(), p.Index, p.Entry)
+	urgent := []string{ledger.TypeRevoke, ledger.TypeRotate, ledger.TypeRecover, ledger.TypeRetire}
+	return err == nil && slices.Contains(urgent, e.Type)
+}

@@ -1,0 +1,26 @@
+// Package notices keeps the urgent parts of authors' logs in the DHT, so that they survive when no reachable node has
+// the log.
+//
+// A notice is a proof that anybody can check without the log. An author's notices fill numbered slots:
+//
+//	 0  the head: the newest entry, as a ledger.Proved, which includes all key changes
+//	 N  the revocation in entry N, as a ledger.Proved
+//	-1  evidence of a fork, as an evidence.Proof
+//
+// A notice replaces another only if its [Version] is higher. So a key change beats all that a thief has signed.
+//
+// The custodians of an author are the nodes closest to peers.LogKey. A lookup walks the DHT towards that key, and
+// compares its notices with those of each node on the way. One lookup thus covers all images of an author:
+//
+//	notices  {"author":"bafk…","sum":"…"}    → {"list":{"0":{"rank":7},"5":{}},"log":{"rank":7}}
+//	notices  {"author":"bafk…","want":[0,5]} → {"data":["BASE64","BASE64"]}
+//
+// sum is a hash of the sender's list, and the response has no list if it is the same. log is the responder's copy of
+// the log. With "offer":true, a custodian first requests what it lacks from the sender. Authors and the holders of
+// their images make such offers. So does a custodian that has had none for a while, as in Kademlia (Maymounkov and
+// Mazières, 2002, section 2.5). Earlier releases refuse the request, at no cost to either side.
+//
+// The bucket store.Storage has all notices but heads without a key change:
+//
+//	notice/bafk…/5  -> the proof
+package notices

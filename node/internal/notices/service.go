@@ -1,0 +1,219 @@
+package notices
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/time/rate"
+
+	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+const (
+	// lifetimes is how many intervals a stranger's notices last without an offer.
+	lifetimes = 4
+	// scansPerInterval is how often per interval Run looks for notices to offer or to forget.
+	scansPerInterval = 32
+	// maxOffering limits the offers that a custodian makes at once.
+	maxOffering = 4
+	maxPeers    = 1024
+)
+
+// A Router finds the nodes of the DHT that are near a key. p2p.Host implements it.
+type Router interface {
+	// Walk calls visit for the nodes on the way to key, and for its providers. It may name a node twice.
+	Walk(ctx context.Context, key []byte, visit func(p peer.ID, isProvider bool))
+	// IsClosest reports whether this node is among those that store the records for key.
+	IsClosest(key []byte) bool
+}
+
+type requester interface {
+	Connected() []peer.ID
+	Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error)
+}
+
+// Deps are the dependencies of a [Service].
+type Deps struct {
+	Store  *Store
+	Router Router // nil turns the exchange off
+	Net    requester
+	Now    func() time.Time
+	// Kept returns the authors whose notices neither expire nor count against the limit.
+	Kept      func() map[ledger.AuthorID]bool
+	OnChange  func(ledger.AuthorID) // called after new notices have arrived
+	OnForgery func(peer.ID)
+}
+
+// A Service exchanges notices with other nodes.
+type Service struct {
+	deps         Deps
+	interval     time.Duration
+	log          *slog.Logger
+	tasks        *transfers.Tasks[any]
+	offerBudgets *cache.LRU[peer.ID, *rate.Limiter]
+	recent       *cache.LRU[ledger.AuthorID, *Lookup]
+
+	mu        sync.Mutex
+	schedules map[ledger.AuthorID]schedule
+	evictAt   int // the size of the store at which the limit is next applied
+	started   int // lookups so far
+}
+
+// A schedule says what becomes of an author's notices.
+type schedule struct {
+	expires  time.Time
+	offerAt  time.Time // zero unless this node is a custodian
+	offered  time.Time // when this node last made an offer, or became a custodian
+	imported Version   // how much of the local log they cover
+}
+
+// New returns a Service. Custodians make an offer about once per interval, which defaults to 12 hours.
+func New(interval time.Duration, deps Deps, log *slog.Logger) *Service {
+	s := &Service{
+		deps:         deps,
+		interval:     cmp.Or(interval, 12*time.Hour),
+		log:          log,
+		tasks:        transfers.NewTasks[any](maxLookups, lookupTimeout),
+		offerBudgets: cache.New[peer.ID, *rate.Limiter](maxPeers),
+		recent:       cache.New[ledger.AuthorID, *Lookup](maxLookups),
+		schedules:    map[ledger.AuthorID]schedule{},
+		evictAt:      maxStrangers,
+	}
+	for author := range deps.Store.all() {
+		s.takeCustody(author, false)
+	}
+	return s
+}
+
+// reschedule applies f to the schedule of author, if it has notices.
+func (s *Service) reschedule(author ledger.AuthorID, f func(*schedule)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.deps.Store.get(author) == nil {
+		delete(s.schedules, author)
+		return
+	}
+	sc, ok := s.schedules[author]
+	if !ok {
+		sc.expires = time.Now().Add(lifetimes * s.interval)
+	}
+	f(&sc)
+	s.schedules[author] = sc
+}
+
+// takeCustody renews author's notices. isRepublished means that somebody has just offered all of them, which
+// postpones this node's own offer. It cannot do so for ever, because that offer may have gone to nobody else.
+func (s *Service) takeCustody(author ledger.AuthorID, isRepublished bool) {
+	s.reschedule(author, func(sc *schedule) {
+		now := time.Now()
+		if sc.offerAt.IsZero() {
+			sc.offered, isRepublished = now, true
+		}
+		if isRepublished && now.Sub(sc.offered) < 4*lifetimes*s.interval {
+			sc.offerAt = now.Add(retry.Jitter(s.interval, 1.1, 1.9))
+		}
+		sc.expires = now.Add(lifetimes * s.interval)
+	})
+}
+
+// add stores notices from other nodes.
+func (s *Service) add(author ledger.AuthorID, all []*notice) {
+	if !s.deps.Store.add(author, all) {
+		return
+	}
+	s.reschedule(author, func(*schedule) {})
+	s.enforceLimit()
+	s.deps.OnChange(author)
+}
+
+func (s *Service) enforceLimit() {
+	const slack = maxStrangers / 16 // spares most changes the ranking
+	store := s.deps.Store
+	s.mu.Lock()
+	isOver := store.size() > s.evictAt
+	s.mu.Unlock()
+	if !isOver {
+		return
+	}
+	store.evict(maxStrangers-slack, s.kept())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.evictAt = max(maxStrangers, store.size()+slack)
+	maps.DeleteFunc(s.schedules, func(author ledger.AuthorID, _ schedule) bool { return store.get(author) == nil })
+}
+
+// kept adds the authors that the user has just asked about to Deps.Kept.
+func (s *Service) kept() map[ledger.AuthorID]bool {
+	kept := s.deps.Kept()
+	for author, l := range s.recent.All() {
+		kept[author] = kept[author] || time.Since(l.began) < s.interval
+	}
+	return kept
+}
+
+// Hear stores a gossiped entry or evidence about author, if this node is a custodian. So the notices of earlier
+// releases reach the DHT too. The caller has verified data.
+func (s *Service) Hear(author ledger.AuthorID, data []byte) {
+	if s.deps.Router == nil || !s.deps.Router.IsClosest(peers.LogKey(author)) {
+		return
+	}
+	if all, err := decode(data); err == nil {
+		s.add(author, all)
+		s.takeCustody(author, false)
+	}
+}
+
+// Run does a custodian's work until ctx ends, and then stops all lookups.
+func (s *Service) Run(ctx context.Context) {
+	defer s.tasks.StopAll()
+	for retry.Sleep(ctx, retry.Jitter(s.interval/scansPerInterval, 0.5, 1.5)) {
+		if s.isOnline() {
+			s.scan(ctx)
+		}
+	}
+}
+
+func (s *Service) isOnline() bool { return s.deps.Router != nil && len(s.deps.Net.Connected()) > 0 }
+
+// scan offers the notices that nobody else has offered for an interval, and forgets expired ones.
+func (s *Service) scan(ctx context.Context) {
+	kept := s.kept()
+	var g errgroup.Group
+	g.SetLimit(maxOffering)
+	for author := range s.deps.Store.all() {
+		var isDue, isExpired bool
+		s.reschedule(author, func(sc *schedule) {
+			if isDue = !sc.offerAt.IsZero() && time.Now().After(sc.offerAt); isDue {
+				sc.offerAt = time.Time{}
+			}
+			isExpired = time.Now().After(sc.expires)
+		})
+		switch {
+		case ctx.Err() != nil:
+		case isDue:
+			isCustodian := s.deps.Router.IsClosest(peers.LogKey(author))
+			if isCustodian {
+				s.takeCustody(author, false)
+			}
+			if isCustodian || !kept[author] { // otherwise the offer could reveal whom the user trusts
+				g.Go(func() error { s.start(author, true).Wait(ctx); return nil })
+			}
+		case isExpired && !kept[author]:
+			if st := s.deps.Store.Status(author); !st.Pending || st.Log.Rank == 0 { // a stored log must not become valid again
+				s.deps.Store.remove(author)
+				s.reschedule(author, func(*schedule) {})
+			}
+		}
+	}
+	_ = g.Wait() // no offer returns an error
+}

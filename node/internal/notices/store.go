@@ -1,0 +1,243 @@
+package notices
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+const (
+	recordKey = "notice/"
+	// maxPerAuthor limits the bytes of an author's revocations, each about 3 kB.
+	maxPerAuthor = 2 << 20
+	// maxStrangers limits the bytes of all notices of authors that the user does not use.
+	maxStrangers = 24 << 20
+	// maxWrite is about how many bytes go into one transaction.
+	maxWrite = 256 << 10
+	// maxLookupTimes limits the authors whose last lookup is remembered.
+	maxLookupTimes = 16 << 10
+)
+
+// StoreDeps are the dependencies of a [Store].
+type StoreDeps struct {
+	Records kv.Bucket
+	Ledger  *ledger.Ledger
+	// Concerns reports whether r may revoke something in the local copy of author's log.
+	Concerns func(author ledger.AuthorID, r *ledger.Revoke) bool
+}
+
+// A Store holds notices, and says what they mean for the entries of logs.
+type Store struct {
+	deps     StoreDeps
+	log      *slog.Logger
+	lookedUp *cache.LRU[ledger.AuthorID, time.Time]
+
+	writeMu sync.Mutex // serializes changes; readers do not wait for the disk
+
+	mu    sync.RWMutex
+	sets  map[ledger.AuthorID]set
+	bytes int
+}
+
+// OpenStore returns a Store with the saved notices.
+func OpenStore(deps StoreDeps, log *slog.Logger) (*Store, error) {
+	s := &Store{
+		deps:     deps,
+		log:      log,
+		lookedUp: cache.New[ledger.AuthorID, time.Time](maxLookupTimes),
+		sets:     map[ledger.AuthorID]set{},
+	}
+	err := deps.Records.View(func(tx kv.Txn) error {
+		for key, data := range tx.Each(recordKey, "") {
+			all, _ := decode(bytes.Clone(data)) // the next lookup replaces a damaged one
+			for _, n := range all {
+				if keyOf(n) != recordKey+key {
+					continue
+				}
+				if s.sets[n.author] == nil {
+					s.sets[n.author] = set{}
+				}
+				s.sets[n.author][n.slot], s.bytes = n, s.bytes+len(n.data)
+			}
+		}
+		return tx.Err()
+	})
+	if err != nil {
+		return nil, fmt.Errorf("reading the saved notices: %w", err)
+	}
+	return s, nil
+}
+
+func keyOf(n *notice) string { return fmt.Sprintf("%s%s/%d", recordKey, n.author, n.slot) }
+
+func (s *Store) get(author ledger.AuthorID) set {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.sets[author]
+}
+
+func (s *Store) all() map[ledger.AuthorID]set {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return maps.Clone(s.sets)
+}
+
+func (s *Store) size() int {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.bytes
+}
+
+func (s *Store) localLog(author ledger.AuthorID) (l localLog) {
+	head, err := s.deps.Ledger.Head(author)
+	if err != nil {
+		return l
+	}
+	l.Rank = head.Size
+	l.Keys, _ = s.deps.Ledger.KeyChanges(author) // a log that cannot be read fails the verdict by itself
+	l.keys, _ = s.deps.Ledger.Keys(author)
+	_, err = s.deps.Ledger.Fault(author)
+	l.isFrozen = err == nil
+	return l
+}
+
+// add stores those of the notices that are about author in this network, and newer than the stored ones. It reports
+// whether there were any.
+func (s *Store) add(author ledger.AuthorID, all []*notice) bool {
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
+	old, next := s.get(author), set{}
+	maps.Copy(next, old)
+	for _, n := range all {
+		if n.origin == ledger.Origin(s.deps.Ledger.Network(), author) && next.lacks(n.slot, n.version) {
+			next[n.slot] = n
+		}
+	}
+	next.trim(maxPerAuthor, func() map[Slot]bool {
+		needed := map[Slot]bool{}
+		for _, n := range next.pending(s.localLog(author)) {
+			needed[n.slot] = s.deps.Concerns(author, n.revoke)
+		}
+		return needed
+	})
+	if maps.Equal(old, next) {
+		return false
+	}
+	s.replace(author, next)
+	return true
+}
+
+func (s *Store) remove(author ledger.AuthorID) {
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
+	s.replace(author, nil)
+}
+
+// replace sets the notices of author. If the disk fails, they last until the node stops. The caller holds writeMu.
+func (s *Store) replace(author ledger.AuthorID, next set) {
+	s.mu.Lock()
+	old := s.sets[author]
+	if s.sets[author], s.bytes = next, s.bytes+next.size()-old.size(); len(next) == 0 {
+		delete(s.sets, author)
+	}
+	s.mu.Unlock()
+	changes := map[string][]byte{} // nil deletes
+	for slot, n := range old {
+		if next[slot] == nil && (slot != headSlot || n.version.Keys > 0) {
+			changes[keyOf(n)] = nil
+		}
+	}
+	for slot, n := range next {
+		isNew := old[slot] != n
+		if slot == headSlot { // it changes often, and only its key changes must last
+			isNew = n.version.Keys > 0 && (old[slot] == nil || n.version.Keys > old[slot].version.Keys)
+		}
+		if isNew {
+			changes[keyOf(n)] = n.data
+		}
+	}
+	if err := s.save(changes); err != nil {
+		s.log.Warn("cannot save a revocation or key change", "author", author, "err", err)
+	}
+}
+
+func (s *Store) save(changes map[string][]byte) (err error) {
+	for len(changes) > 0 && err == nil {
+		batch, size := map[string][]byte{}, 0
+		for key, data := range changes {
+			delete(changes, key)
+			if batch[key], size = data, size+len(key)+len(data); size > maxWrite {
+				break
+			}
+		}
+		err = s.deps.Records.Update(func(tx kv.Txn) (err error) {
+			for key, data := range batch {
+				if data == nil {
+					err = errors.Join(err, tx.Delete(key))
+				} else {
+					err = errors.Join(err, tx.Set(key, data))
+				}
+			}
+			return err
+		})
+	}
+	return err
+}
+
+// evict drops the sets of authors that are not kept until they take at most limit bytes.
+func (s *Store) evict(limit int, kept map[ledger.AuthorID]bool) {
+	sets, costs := s.all(), map[ledger.AuthorID]float64{}
+	for author, set := range sets {
+		if !kept[author] {
+			costs[author] = set.costPerWork()
+		}
+	}
+	byCost := func(a, b ledger.AuthorID) int { return cmp.Compare(costs[a], costs[b]) }
+	for _, author := range slices.SortedFunc(maps.Keys(costs), byCost) {
+		if limit -= sets[author].size(); limit < 0 {
+			s.remove(author)
+		}
+	}
+}
+
+// Revoked returns why notices invalidate the entry e, or "". It is for [ledger.Ledger.ApplyNotices].
+func (s *Store) Revoked(e *ledger.Entry, signers []string) string {
+	if set := s.get(e.Author); set.isUrgent() {
+		return set.revoked(s.localLog(e.Author), e, signers)
+	}
+	return ""
+}
+
+// Status compares an author's notices with the local log.
+type Status struct {
+	Log      Version   // zero if the log is not stored
+	Head     Version   // zero if no head is known
+	Proof    []byte    // of the head
+	Evidence []byte    // of a fork; may be nil
+	Pending  bool      // the log lacks a revocation or a key change
+	LookedUp time.Time // when a peer last answered a lookup; zero if none has since the start
+}
+
+// Status returns what is known about author.
+func (s *Store) Status(author ledger.AuthorID) Status {
+	set, log := s.get(author), s.localLog(author)
+	st := Status{Log: log.Version, Pending: len(set.periods())-1 > log.Keys || len(set.pending(log)) > 0}
+	st.LookedUp, _ = s.lookedUp.Peek(author)
+	if n := set[headSlot]; n != nil {
+		st.Head, st.Proof = n.version, n.data
+	}
+	if n := set[forkSlot]; n != nil {
+		st.Evidence = n.data
+	}
+	return st
+}

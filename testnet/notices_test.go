@@ -20,7 +20,7 @@ const noticeInterval = time.Minute
 // startWithoutLogSpace starts nodes that keep no stranger's log. They know each other through node 0.
 func startWithoutLogSpace(t *sim.T, n int) *testnet.Net {
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
-		cfg.LogBudget, cfg.P2P.Reannounce = 1, noticeInterval
+		cfg.LogBudget, cfg..Reannounce = 1, noticeInterval
 	}).Start()
 	for range n - 1 {
 		net.Add(net.Node(0))
@@ -35,7 +35,7 @@ func mayServe(t *sim.T, n *testnet.Node, p exchange.Published) bool {
 }
 
 // The author revokes and leaves. Then half of the nodes are replaced, over twice the life of a notice.
-func TestRevocationOutlivesItsAuthor(t *testing.T) {
+func TestThreatWithheldRevocation(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net := startWithoutLogSpace(t, 20)
 		entry, alice, bob, liar := net.Node(0), net.Node(1), net.Node(2), net.Hostile()

@@ -141,7 +141,7 @@ func TestNoticesAgreeWithLog(t *testing.T) {
 	}
 }
 
-func TestThiefAgainstAuthor(t *testing.T) {
+func TestThreatReplayedNotice(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, local, thief, author string
@@ -166,7 +166,7 @@ func TestThiefAgainstAuthor(t *testing.T) {
 	}
 }
 
-func TestForgedAndForeignNotices(t *testing.T) {
+func TestThreatForgedNotice(t *testing.T) {
 	t.Parallel()
 	alice, mallory := write(t, 1, "release:1 revoke:2"), write(t, 100, "release:1 revoke:1")
 	forged := *alice.proofs[1]
@@ -183,7 +183,7 @@ func TestForgedAndForeignNotices(t *testing.T) {
 	}
 }
 
-func TestFloods(t *testing.T) {
+func TestThreatNoticeFlood(t *testing.T) {
 	t.Parallel()
 	local, records := write(t, 1, "release:1"), &kv.Mem{}
 	s := local.open(records)

@@ -124,7 +124,7 @@ func (n *Node) servicesDeps() services.Deps {
 	}
 	if n.online {
 		deps.Net = networkAdapter{n.host, n}
-		deps.Router, deps.Reannounce = n.host, n.cfg..Reannounce
+		deps.Router, deps.Reannounce = n.host, n.cfg.Reannounce
 		deps.Swarm = n.swarm
 		deps.SiteNetwork, deps.IsHere = neighbourAdapter{n}, neighbourAdapter{n}.IsHere
 		deps.Copies = copiesAdapter{n.host}

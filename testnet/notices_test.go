@@ -20,7 +20,7 @@ const noticeInterval = time.Minute
 // startWithoutLogSpace starts nodes that keep no stranger's log. They know each other through node 0.
 func startWithoutLogSpace(t *sim.T, n int) *testnet.Net {
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
-		cfg.LogBudget, cfg..Reannounce = 1, noticeInterval
+		cfg.LogBudget, cfg.Reannounce = 1, noticeInterval
 	}).Start()
 	for range n - 1 {
 		net.Add(net.Node(0))

@@ -31,7 +31,8 @@ type announcement struct {
 	value     []byte // the DHT value to publish; nil for a provider record
 	kadID     kadID  // the key's position in the Kademlia keyspace; provider records only
 	next      time.Time
-	tableSize int // size of the routing table when last announced
+	earliest  time.Time // from when it may join a batch of due provider records; zero after a failure
+	tableSize int       // size of the routing table when last announced
 	fails     int
 	busy      bool
 }
@@ -130,7 +131,8 @@ func (p *announcements) remove(key string, isValue bool) {
 
 // due returns up to n DHT provider records to republish, sorted by Kademlia ID, and marks them as in progress. table
 // is the size of the routing table. A record is due at its scheduled time, or once the table has doubled since it was
-// last published, because other peers are then closest to its key.
+// last published, because other peers are then closest to its key. Records that are nearly due join
+// them, because a batch shares its lookups.
 func (p *announcements) due(now time.Time, table, n int) []*announcement {
 	return p.take(now, table, n, false)
 }
@@ -144,14 +146,19 @@ func (p *announcements) dueValues(now time.Time, table, n int) []*announcement {
 func (p *announcements) take(now time.Time, table, n int, values bool) []*announcement {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	var out []*announcement
+	var out, nearlyDue []*announcement
 	for _, a := range p.items {
 		grown := table >= 2*a.tableSize && table > a.tableSize
-		if !a.busy && (a.value != nil) == values && (grown || !now.Before(a.next)) {
+		switch {
+		case a.busy || (a.value != nil) != values:
+		case grown || !now.Before(a.next):
 			out = append(out, a)
+		case !a.earliest.IsZero() && !now.Before(a.earliest):
+			nearlyDue = append(nearlyDue, a)
 		}
 	}
-	if !values {
+	if !values && len(out) > 0 {
+		out = append(out, nearlyDue...)
 		slices.SortFunc(out, func(a, b *announcement) int { return bytes.Compare(a.kadID[:], b.kadID[:]) })
 	}
 	out = out[:min(len(out), n)]
@@ -162,13 +169,14 @@ func (p *announcements) take(now time.Time, table, n int, values bool) []*announ
 }
 
 // done records err as the result of publishing a in the DHT, and schedules the next attempt. table is the size of the
-// routing table. A jitter of 10% spreads out records that were published together.
+// routing table. A jitter of 10% spreads out nodes that started together.
 func (p *announcements) done(a *announcement, err error, now time.Time, table int, interval time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	a.busy, a.tableSize = false, table
+	a.busy, a.tableSize, a.earliest = false, table, time.Time{}
 	if err == nil {
 		a.fails = 0
+		a.earliest = now.Add(interval - interval/10)
 		a.next = now.Add(retry.Jitter(interval, 0.9, 1))
 		return
 	}

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
@@ -103,5 +104,20 @@ func TestCountSameRegion(t *testing.T) {
 		if lookups > 1+size/2 {
 			t.Errorf("%d peers: %d lookups for %d keys", size, lookups, len(keys))
 		}
+	}
+}
+
+func TestProviderRecordsAreRenewedTogether(t *testing.T) {
+	t.Parallel()
+	p, now := newAnnouncements(), time.Now()
+	for i := range 101 {
+		a, err := p.add(fmt.Sprint(i), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.done(a, nil, now.Add(time.Duration(i/100)*time.Hour), 1, time.Hour) // the last is an hour younger
+	}
+	if got := len(p.due(now.Add(57*time.Minute), 1, provideBatchSize)); got != 100 {
+		t.Errorf("%d records are in the batch, want 100", got)
 	}
 }

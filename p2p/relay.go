@@ -61,13 +61,15 @@ func newRelayManager() *relayManager {
 
 func (r *relayManager) options(cfg Config) []libp2p.Option {
 	opts := []libp2p.Option{
-		libp2p.EnableNATService(), // tells others whether they can be reached
-		libp2p.EnableAutoNATv2(),  // checks reachability per address
+		libp2p.EnableAutoNATv2(), // checks reachability per address
 		libp2p.EnableRelay(),
 		libp2p.EnableHolePunching(holepunch.WithTracer(r), holepunch.WithAddrFilter(r.observer), holepunch.DirectDialTimeout(punchTimeout)),
 		libp2p.EnableAutoRelayWithPeerSource(r.source,
 			autorelay.WithNumRelays(wantRelays), autorelay.WithMaxCandidates(relayCandidates), autorelay.WithMinCandidates(1),
 			autorelay.WithBootDelay(0), autorelay.WithBackoff(relayRetry), autorelay.WithMinInterval(relaySearchInterval)),
+	}
+	if cfg.Reach != ReachPrivate { // libp2p would not start the service, and never close its dialer
+		opts = append(opts, libp2p.EnableNATService()) // tells others whether they can be reached
 	}
 	if !cfg.NoRelaying {
 		opts = append(opts, libp2p.EnableRelayService(relay.WithResources(relayResources()), relay.WithACL(r)))

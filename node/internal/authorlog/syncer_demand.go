@@ -22,7 +22,7 @@ func (syncer *Syncer) FetchLog(ctx context.Context, author ledger.AuthorID) bool
 	if syncer.deps.Net == nil || !syncer.fetchLog(ctx, author, nil) {
 		return false
 	}
-	syncer.catchUpFromAll(ctx, author) // the fastest peer may have an old copy
+	syncer.updateLog(ctx, author) // the fastest peer may have an old copy
 	return true
 }
 
@@ -48,6 +48,13 @@ func (syncer *Syncer) fetchLog(ctx context.Context, author ledger.AuthorID, give
 	return syncer.hasLog(author)
 }
 
+// updateLog fetches the newest copy of author's log, and the notices that may be newer still.
+func (syncer *Syncer) updateLog(ctx context.Context, author ledger.AuthorID) {
+	awaitNotices := syncer.StartLookUp(author)
+	syncer.catchUpFromAll(ctx, author)
+	awaitNotices(ctx)
+}
+
 func (syncer *Syncer) hasLog(author ledger.AuthorID) bool {
 	_, err := syncer.deps.Ledger.Head(author)
 	return err == nil
@@ -70,7 +77,7 @@ func (syncer *Syncer) Require(ctx context.Context, author ledger.AuthorID) {
 	if !q.Partial() { // it has its peers' logs, but they may have left this one out
 		if !syncer.hasLog(author) && len(syncer.deps.Net.Connected()) > 0 {
 			q.State.MarkRequested(author)
-			syncer.catchUpFromAll(ctx, author)
+			syncer.updateLog(ctx, author)
 		}
 		return
 	}
@@ -82,7 +89,7 @@ func (syncer *Syncer) Require(ctx context.Context, author ledger.AuthorID) {
 		return
 	}
 	// Also update a log that has just arrived: the fastest peer may have an old copy.
-	syncer.catchUpFromAll(ctx, author)
+	syncer.updateLog(ctx, author)
 	if ctx.Err() == nil {
 		syncer.required.Set(author, time.Now())
 	}

@@ -110,7 +110,7 @@ func (syncer *Syncer) Receive(ctx context.Context, from peer.ID, data []byte) {
 // leavesOut reports whether this node has no space for the unknown log of the gossiped entry p.
 func (syncer *Syncer) leavesOut(ctx context.Context, p *ledger.Proved) bool {
 	q := syncer.deps.Quotas
-	if syncer.isAddressedToMe(p) {
+	if syncer.isAddressedToMe(p) || syncer.endorsesUsedImage(p) {
 		q.State.markPeerInterest(p.Author())
 	}
 	if q.neededAuthors()[p.Author()] {

@@ -129,7 +129,7 @@ func (syncer *Syncer) catchUpAfter(ctx context.Context, author ledger.AuthorID, 
 	store := syncer.deps.Validator.notices
 	syncer.catchUpFrom(ctx, author, staticPeers(l.Sources(store.Status(author).Log)))
 	if st := store.Status(author); st.Head.After(st.Log) && syncer.deps.Net != nil {
-		syncer.catchUpFrom(ctx, author, syncer.logHolders(author))
+		syncer.searchLog(ctx, author, syncer.logHolders(author))
 	}
 	if st := syncer.applyNotices(ctx, author); !st.Log.After(st.Head) {
 		return st.Head.Rank

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
@@ -65,5 +66,27 @@ func TestStaleAndDeadHoldersHideNoNewerCopy(t *testing.T) {
 			c.ask(x.Syncer, t.Context(), alice.ID)
 			x.wantSize(t, name, alice, 3)
 		})
+	}
+}
+
+// Holding an endorser's log must not prove that the user trusts the endorser.
+func TestStrangersWhoEndorseUsedImagesRankHigher(t *testing.T) {
+	t.Parallel()
+	net, authors := newLogNet(t, 3, 0)
+	alice := authors[0]
+	release, _, err := alice.Release(t, "1", nodetest.FakeInfohash).Verify()
+	must(t, err)
+	net.upload(t, alice)
+	x := start(t, nodetest.OpenStores(t), fixtureConfig{Net: net})
+	must(t, x.Syncer.CatchUp(t.Context(), alice.ID, "index"))
+	for i, want := range []interest{noInterest, peerInterest} {
+		by, said := authors[1+i], &ledger.Endorse{Author: alice.ID, Repo: "app", Digest: release.Release.Image.Digest}
+		p, err := by.Ledger.Append(t.Context(), by.ID, []ledger.Key{by.Key}, said)
+		must(t, err)
+		x.Quotas.Touch(alice.ID, want == peerInterest)
+		x.Syncer.Receive(t.Context(), "index", p.Encode())
+		if got := x.Quotas.interestIn(by.ID, quota.Log{}); got != want {
+			t.Errorf("endorser %d has rank %v, want %v", i, got, want)
+		}
 	}
 }

@@ -62,6 +62,12 @@ func (c *Catalog) ComputeLag(ctx context.Context) (uint64, error) {
 			if err := c.advertiseHead(h); err != nil {
 				return 0, err
 			}
+			if applied[h.Author] > h.Size { // the index has outlived the database
+				if err := c.deps.Index.Forget(h.Author); err != nil {
+					return 0, err
+				}
+				delete(applied, h.Author)
+			}
 			if b := (unindexedRange{h.Author, applied[h.Author], stands}); b.from < b.to {
 				logs = append(logs, b)
 				lag.Total += b.to - b.from

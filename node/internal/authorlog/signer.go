@@ -47,12 +47,14 @@ type Signer struct {
 	identity    atomic.Pointer[currentIdentity]
 	onKeyChange []func(ledger.Key) // callbacks that get each new signing key; guarded by appendMu
 	quickChecks quickChecks
+	knownHead   knownHead
+	hasLookedUp bool // the DHT was asked about this node's log since the start; guarded by appendMu
 }
 
 // NewSigner returns a Signer. From now on, the ledger calls [Signer.EnsureReady] whenever a program appends to the
 // author's log directly.
 func NewSigner(deps SignerDeps, log *slog.Logger) *Signer {
-	x := &Signer{deps: deps, log: log}
+	x := &Signer{deps: deps, log: log, knownHead: knownHead{bucket: deps.Store.Storage(), ledger: deps.Ledger}}
 	x.Restoration = &Restoration{signer: x, copies: deps.CopyFinder, holders: map[peer.ID]bool{}, witnesses: map[string]bool{}}
 	x.updateIdentity()
 	deps.Ledger.Guard(deps.Me.ID, x.EnsureReady)

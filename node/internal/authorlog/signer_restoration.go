@@ -25,6 +25,8 @@ import (
 //   - another node that signs as this author, which has the whole log
 //   - the user, who states that nobody else has the log
 //
+// The head in the DHT confirms nothing, because it may lag. But a newer one overrules all of these; see knownHead.
+//
 // An author without releases is no exception, because the backup may predate the first release. Until then the log is
 // not sent to witnesses, or to peers that lack it, since they would only echo the restored state.
 
@@ -101,16 +103,19 @@ func (r *Restoration) confirmLogSize(ctx context.Context, opts checkOptions) err
 	x.updateIdentity() // copies know each other by the key
 	x.findCopies(ctx)
 	r.copies.Query(ctx, r.known()...)
-	if lacks := r.missingResponses(); lacks != "" {
+	if behind := x.checkKnownHead(opts); behind != nil {
+		missing = behind // first, because the hint for too few answers would be wrong
+	} else if lacks := r.missingResponses(); lacks != "" {
 		x.deps.Me.Restored.Say(lacks)
 		return fmt.Errorf("%w: %s", errdefs.ErrRestored, lacks)
+	} else if x.deps.Validator.IsFrozen(x.deps.Me.ID) {
+		missing = nil
 	}
-	if missing != nil && !x.deps.Validator.IsFrozen(x.deps.Me.ID) {
+	if missing != nil {
 		x.deps.Me.Restored.Say(missing.Error())
-		if opts.excuses(missing) {
-			return nil // settled when the keys are changed
+		if !opts.excuses(missing) {
+			return missing
 		}
-		return missing
 	}
 	if c := x.signingCopy(); c != nil {
 		// Leave the other node as the signer until the user chooses between the two.
@@ -119,6 +124,9 @@ func (r *Restoration) confirmLogSize(ctx context.Context, opts checkOptions) err
 			return nil
 		}
 		return fmt.Errorf("%w, at %s", errdefs.ErrCopied, c.Where())
+	}
+	if missing != nil {
+		return nil // settled when the keys are changed
 	}
 	return r.done()
 }
@@ -137,7 +145,8 @@ func (r *Restoration) done() error {
 }
 
 // NobodyElse lets a node that was restored from backup append to its log without confirmation from peers, on the
-// user's assurance that no other node has newer entries. Signing is still refused if a peer proves otherwise.
+// user's assurance that no other node has newer entries. It returns ErrBehind if a peer or the DHT has proved
+// otherwise, and so does signing if they prove it later.
 func (r *Restoration) NobodyElse(ctx context.Context) (AuthorStatus, error) {
 	x := r.signer
 	x.appendMu.Lock()
@@ -153,21 +162,19 @@ func (r *Restoration) trustUser() error {
 	if c := r.signer.signingCopy(); c != nil && r.signer.deps.Me.Restored.Unsure() {
 		return fmt.Errorf("%w, at %s", errdefs.ErrCopied, c.Where())
 	}
+	if err := r.signer.checkKnownHead(checkOptions{}); err != nil {
+		return err
+	}
 	return r.done()
 }
 
 // queryHolders asks peers for signed proof of how long this node's own log is, and fetches the missing entries.
 func (r *Restoration) queryHolders(ctx context.Context) error {
-	x := r.signer
+	x, asked := r.signer, r.findHolders(ctx)
 	head, err := x.deps.Ledger.Head(x.deps.Me.ID)
 	if err != nil {
 		return err
 	}
-	asked := append(x.ownLogPeers(), r.copies.LogProviders(ctx)...)
-	lookup, endLookup := context.WithTimeout(ctx, refreshTimeout)
-	defer endLookup()
-	asked = slices.AppendSeq(asked, x.deps.Syncer.indexNodes(lookup)) // the others may all have left the log out
-	slices.Sort(asked)
 	ask, cancel := context.WithTimeout(ctx, ownLogTimeout)
 	defer cancel()
 	var (
@@ -175,9 +182,9 @@ func (r *Restoration) queryHolders(ctx context.Context) error {
 		mu     sync.Mutex
 		others []peer.ID // peers whose copy differs from the local log
 	)
-	for _, p := range slices.Compact(asked) {
+	for _, p := range asked {
 		wg.Go(func() {
-			size, err := x.deps.Syncer.ProvenSize(ask, x.deps.Me.ID, p)
+			theirs, err := x.requestOwnHead(ask, p)
 			if err != nil && !errors.Is(err, ledger.ErrFork) && !errors.Is(err, ledger.ErrFrozen) {
 				x.log.Debug("cannot get the size of this node's log from a peer", "peer", p, "err", err)
 				return
@@ -186,13 +193,30 @@ func (r *Restoration) queryHolders(ctx context.Context) error {
 			mu.Lock()
 			defer mu.Unlock()
 			r.holders[p] = true
-			if other || size != head.Size {
+			if other || err != nil || theirs.Index+1 != head.Size {
 				others = append(others, p)
 			}
 		})
 	}
 	wg.Wait()
 	return x.fetchOwnLog(ctx, others)
+}
+
+// findHolders looks this node's log up in the DHT, and returns the peers that may store it.
+func (r *Restoration) findHolders(ctx context.Context) []peer.ID {
+	syncer, me := r.signer.deps.Syncer, r.signer.deps.Me.ID
+	search, cancel := context.WithTimeout(ctx, ownLogTimeout)
+	defer cancel()
+	var copies, holders, indexNodes []peer.ID
+	var wg sync.WaitGroup
+	wg.Go(func() { syncer.LookUp(ctx, me) })
+	wg.Go(func() { copies = r.copies.LogProviders(search) })
+	wg.Go(func() { holders = slices.Collect(syncer.logHolders(me)(search)) })
+	wg.Go(func() { indexNodes = slices.Collect(syncer.indexNodes(search)) })
+	wg.Wait()
+	all := slices.Concat(r.signer.ownLogPeers(), copies, holders, indexNodes)
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 // queryWitnesses asks the policy's witnesses how many entries of this node's log they have cosigned.

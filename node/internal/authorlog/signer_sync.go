@@ -1,6 +1,7 @@
 package authorlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,11 +21,11 @@ import (
 )
 
 // A node that runs on an outdated copy of its data directory would fork its log with the next append. So before the
-// first append after a start, it asks peers for missing entries and the policy's witnesses for the log's size:
+// first append after a start, it asks peers and the DHT for missing entries, and the witnesses for the log's size:
 //
 //	another node signs with the same key             refuse to sign (ErrCopied)
 //	a peer has entries that extend the local log     fetch them, then sign
-//	a peer proves more entries, nobody serves them   refuse to sign (ErrBehind)
+//	a head proves more entries, nobody serves them   refuse to sign (ErrBehind)
 //	a peer has another history                       freeze the forked log
 //	a witness has seen more, and no peer has it      refuse to sign (ErrBehind)
 //	a witness has seen another history               refuse to sign (ErrDiverged)
@@ -70,8 +71,8 @@ func (signer *Signer) ensureReady(ctx context.Context, opts checkOptions) error 
 }
 
 // ensureLogComplete checks that this node has all of its own log and that no other node signs with its key. After a
-// start or InvalidateOwnLog, it asks both peers and witnesses. Otherwise it only waits briefly for the first few
-// peers.
+// start or InvalidateOwnLog, it asks peers, the DHT and witnesses. Otherwise it only waits briefly for the first few
+// peers. The caller holds appendMu.
 func (signer *Signer) ensureLogComplete(ctx context.Context, opts checkOptions) (err error) {
 	signer.deps.Witnesses.Own.Mu.Lock()
 	defer signer.deps.Witnesses.Own.Mu.Unlock()
@@ -82,25 +83,36 @@ func (signer *Signer) ensureLogComplete(ctx context.Context, opts checkOptions) 
 	if err := signer.Restoration.confirmLogSize(ctx, opts); err != nil {
 		return err
 	}
-	if signer.deps.Witnesses.Own.Complete {
+	err = signer.updateOwnLog(ctx, opts)
+	if err == nil || opts.excuses(err) {
+		err = cmp.Or(signer.checkKnownHead(opts), err)
+	}
+	if opts.excuses(err) {
+		signer.log.Warn("signing without entries that others have seen of this author's log", "err", err)
+		return nil
+	}
+	return err
+}
+
+// updateOwnLog runs quickCheck if the last full check still holds, and otherwise a full check.
+func (signer *Signer) updateOwnLog(ctx context.Context, opts checkOptions) error {
+	own := &signer.deps.Witnesses.Own
+	if own.Complete && (signer.hasLookedUp || !signer.hasPeers()) && signer.checkKnownHead(opts) == nil {
 		left, err := signer.checkSoleSigner(ctx, opts)
 		if err != nil {
 			return err
 		}
-		if !left {
+		if !left { // otherwise, fetch what the departed copy signed
 			return signer.quickCheck(ctx)
 		}
-		signer.deps.Witnesses.Own.Complete = false // fetch what the departed copy signed
 	}
-	if err := signer.syncOwnLog(ctx, opts); err != nil {
-		if !opts.excuses(err) {
-			return err
-		}
-		signer.log.Warn("signing without entries that others have seen of this author's log", "err", err)
-		return nil
-	}
-	signer.deps.Witnesses.Own.Complete = true
-	return nil
+	err := signer.syncOwnLog(ctx, opts)
+	own.Complete = err == nil
+	return err
+}
+
+func (signer *Signer) hasPeers() bool {
+	return signer.deps.Net != nil && len(signer.deps.Net.Connected()) > 0
 }
 
 func (signer *Signer) syncOwnLog(ctx context.Context, opts checkOptions) error {
@@ -116,12 +128,18 @@ func (signer *Signer) syncOwnLog(ctx context.Context, opts checkOptions) error {
 	signer.awaitKnownPeers(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() { signer.findCopies(ctx) })
-	behind := signer.syncFromPeers(ctx)
+	hadPeers := signer.hasPeers()
+	wg.Go(func() { signer.deps.Syncer.LookUp(ctx, signer.deps.Me.ID) })
+	synced := signer.syncFromPeers(ctx)
 	wg.Wait()
+	if err := ctx.Err(); err != nil { // the answers are incomplete
+		return err
+	}
+	signer.hasLookedUp = hadPeers
 	if _, err := signer.checkSoleSigner(ctx, opts); err != nil {
 		return err
 	}
-	if err := errors.Join(behind, signer.reconcileKeys()); err != nil {
+	if err := cmp.Or(synced, signer.reconcileKeys(), signer.checkKnownHead(opts)); err != nil {
 		return err
 	}
 	if signer.deps.Validator.IsFrozen(signer.deps.Me.ID) {
@@ -206,28 +224,22 @@ func (signer *Signer) ownLogPeers() []peer.ID {
 	return out
 }
 
-// fetchOwnLog fetches newer entries of this node's log from the given peers. It returns ErrBehind if a peer proves
-// that entries exist which could not be fetched.
+// fetchOwnLog fetches newer entries of this node's log from the given peers, and remembers the heads that they prove.
 func (signer *Signer) fetchOwnLog(ctx context.Context, from []peer.ID) error {
-	known := uint64(0)
 	for _, p := range from {
-		ask, cancel := context.WithTimeout(ctx, ownLogTimeout)
-		size, err := signer.deps.Syncer.ProvenSize(ask, signer.deps.Me.ID, p)
-		cancel()
+		head, err := signer.requestOwnHead(ctx, p)
 		if err == nil {
-			known = max(known, size)
 			err = signer.deps.Syncer.CatchUp(ctx, signer.deps.Me.ID, p)
 		}
 		if err != nil {
 			signer.quickChecks.markSlow(p)
 			signer.log.Debug("not caught up", "peer", p, "author", signer.deps.Me.ID, "err", err)
 		}
+		if err := signer.knownHead.add(head); err != nil {
+			return err
+		}
 	}
-	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
-	if err != nil || head.Size >= known || signer.deps.Validator.IsFrozen(signer.deps.Me.ID) {
-		return err
-	}
-	return fmt.Errorf("%w: %d entries, and this node has %d", errdefs.ErrBehind, known, head.Size)
+	return nil
 }
 
 // peerHeadDiffers asks p about its copy of this node's log. other reports whether that copy is ahead of the local head

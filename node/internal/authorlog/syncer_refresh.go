@@ -75,25 +75,6 @@ func (syncer *Syncer) Refresh(ctx context.Context, author ledger.AuthorID) (whol
 	return false, err
 }
 
-// ProvenSize returns the size of author's log that a peer can prove with a signed head. If that head reveals a fork,
-// the log is frozen.
-func (syncer *Syncer) ProvenSize(ctx context.Context, author ledger.AuthorID, from peer.ID) (uint64, error) {
-	pull := LogFetch{Syncer: syncer, Author: author, From: from}
-	newest, err := pull.requestHead(ctx)
-	if err != nil {
-		return 0, err
-	}
-	_, err = syncer.deps.Forks.Check(ctx, newest)
-	var behind *ledger.Behind
-	if errors.As(err, &behind) {
-		return behind.Want, nil
-	}
-	if errdefs.IsForgery(err) {
-		syncer.deps.Peers.Penalize(from, reputation.BadSignature)
-	}
-	return newest.Index + 1, err
-}
-
 // refresh is the state of one call to Syncer.Refresh.
 type refresh struct {
 	syncer *Syncer

@@ -54,7 +54,8 @@ func Problems() []Problem {
 				"if nobody has them, continue with dockchain author recover --without-missing"},
 		{ErrRestored, "restored", http.StatusConflict, 1,
 			"wait until the node runs and has peers (dockchain peers); " +
-				"it asks them automatically. If nobody else has your log: dockchain restore --nobody-else"},
+				"it asks them automatically. If too few have your log, and dockchain ledger log me shows " +
+				"the last entry that you signed: dockchain restore --nobody-else"},
 		{ErrDiverged, "diverged", http.StatusConflict, 1,
 			"your key signed two histories: use the newest copy of the data directory, " +
 				"or replace the keys with dockchain author recover --without-missing"},

@@ -1,0 +1,139 @@
+package main_test
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/exchange"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+	"github.com/dockchains/dockchain/testnet/internal/world"
+)
+
+// outdatedCopies are the ways in which a stopped node returns to an earlier state of its log.
+var outdatedCopies = map[string]func(home, backup string) error{
+	"copied directory": replaceHome,
+	"lost database":    func(home, _ string) error { return os.RemoveAll(filepath.Join(home, "db")) },
+	"restored backup": func(home, backup string) error {
+		return errors.Join(replaceHome(home, backup), os.Remove(filepath.Join(home, "peer.key")), node.MarkRestored(home))
+	},
+}
+
+func replaceHome(home, backup string) error {
+	return errors.Join(os.RemoveAll(home), os.Rename(backup, home))
+}
+
+// outdatedAuthor returns Alice, who is stopped and lacks her release newer. Only Bob has her log, and they do not meet
+// by chance.
+func outdatedAuthor(t *sim.T, how string) (alice, bob *world.Member, newer *world.Image) {
+	t.Helper()
+	w := world.New(t)
+	fullMember(w, "public").Publish("filler:1", 100)
+	alice = fullMember(w, "private")
+	alice.Publish("app:1", 100)
+	alice.Stop()
+	home := alice.Config.Home
+	backup := home + ".backup"
+	err := os.CopyFS(backup, os.DirFS(home))
+	err = errors.Join(err, filepath.WalkDir(backup, func(path string, _ fs.DirEntry, _ error) error {
+		return os.Chmod(path, 0o700) // keys must be private
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	alice.Start()
+	bob = fullMember(w, "private")
+	began := time.Now()
+	newer = alice.Publish("app:2", 100)
+	if took := time.Since(began); took > time.Second {
+		t.Errorf("the first publish after an ordinary start took %v", took)
+	}
+	alice.Publish("tool:1", 100) // a single missing entry would come with the head
+	bob.Skopeo().Pull(newer.Name).WantImage(newer)
+	alice.Stop()
+	time.Sleep(10 * time.Minute) // until Bob no longer dials her
+	if err := outdatedCopies[how](home, backup); err != nil {
+		t.Fatal(err)
+	}
+	return alice, bob, newer
+}
+
+func publishThird(t *sim.T, m *world.Member) (exchange.Published, error) {
+	req := exchange.PublishRequest{Source: "oci:" + fixture.TinyImage(3).Lay(t).Dir, As: "me/app:3"}
+	return m.Node.Exchange().Publish(t.Context(), req, nil)
+}
+
+func fetchThird(t *sim.T, m *world.Member, author string) error {
+	_, err := m.Node.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: author + "/app:3"}, nil)
+	return err
+}
+
+// All nodes are full. The author finds her log at a holder, and continues it.
+func TestThreatRestoreFromBackupAmongFullNodes(t *testing.T) {
+	t.Parallel()
+	for how := range outdatedCopies {
+		t.Run(how, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				alice, bob, newer := outdatedAuthor(t, how)
+				alice.Start()
+				got, err := publishThird(t, alice)
+				if how == "restored backup" {
+					if !errors.Is(err, exchange.ErrRestored) || !strings.Contains(err.Error(), "1 of the 3 peers") {
+						t.Fatalf("with one holder: %v", err)
+					}
+					if s, err := alice.Node.Exchange().NobodyElse(t.Context()); err != nil || s.Size != 4 {
+						t.Fatalf("following the hint: %+v, %v", s, err)
+					}
+					got, err = publishThird(t, alice)
+				}
+				if err != nil || got.Entry != 4 {
+					t.Fatalf("signed as entry %d, want 4: %v", got.Entry, err)
+				}
+				if err := fetchThird(t, bob, got.Author); err != nil {
+					t.Error(err)
+				}
+				bob.Skopeo().Pull(newer.Name).WantImage(newer)
+			})
+		})
+	}
+}
+
+// The only holder is offline, but the DHT proves a newer head. Only a recovery lets the author sign.
+func TestThreatRestoreFromBackupWithoutHolder(t *testing.T) {
+	t.Parallel()
+	for how := range outdatedCopies {
+		t.Run(how, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				alice, bob, _ := outdatedAuthor(t, how)
+				bob.Stop()
+				alice.Start()
+				x := alice.Node.Exchange()
+				if _, err := publishThird(t, alice); !errors.Is(err, exchange.ErrBehind) ||
+					!strings.Contains(err.Error(), "4 entries") {
+					t.Fatalf("publishing: %v", err)
+				}
+				if _, err := x.NobodyElse(t.Context()); !errors.Is(err, exchange.ErrBehind) {
+					t.Fatalf("claiming that nobody has more: %v", err)
+				}
+				if _, err := x.RecoverKeys(t.Context(), exchange.RecoverRequest{WithoutMissing: true}); err != nil {
+					t.Fatalf("following the hint: %v", err)
+				}
+				got, err := publishThird(t, alice)
+				if err != nil {
+					t.Fatal(err)
+				}
+				bob.Start()
+				testnet.AwaitNil(t, "Bob to follow the recovery", func() error {
+					return fetchThird(t, bob, got.Author)
+				})
+			})
+		})
+	}
+}

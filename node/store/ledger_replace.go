@@ -22,14 +22,19 @@ func (l Ledgers) Replace(
 	ctx context.Context, author ledger.AuthorID, was ledger.Head, first uint64, leaves [][]byte,
 	hashes []tlog.Hash, changes []ledger.Item, head ledger.Head,
 ) error {
+	outdated := l.s.outdatedKeys(author, first, was.Size, leaves)
 	g, end, err := l.beginExclusive(ctx, author)
 	if err != nil {
 		return err
 	}
-	defer end()
 	r := &commit{ctx: ctx, author: author, first: first, leaves: leaves, hashes: hashes, changes: changes, head: head}
-	if err := g.replace(r, was); err != nil {
+	err = g.replace(r, was)
+	end()
+	if err != nil {
 		return fmt.Errorf("replacing the log of %s: %w", author, err)
+	}
+	if err := l.s.deleteKeys(outdated); err != nil {
+		l.s.log.Warn("cannot remove replaced entries from the lookup indexes", "author", author, "err", err)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strconv"
@@ -110,6 +111,7 @@ func (s *Store) releasesOf(key, by string) ([]ReleaseAt, error) {
 		n := min(len(current), max(maxReleases-len(all), minReleasesPerAuthor))
 		all, current = append(all, current[:n]...), current[:0]
 	}
+	isReplaced := map[ledger.AuthorID]bool{}
 	err := s.view(func(txn *badger.Txn) error {
 		for rest := range each(txn, releasePrefix+key+"/"+by, "", false) {
 			author, hex, _ := strings.Cut(by+rest, "/")
@@ -121,10 +123,44 @@ func (s *Store) releasesOf(key, by string) ([]ReleaseAt, error) {
 			if len(current) > 0 && current[0].Author != at.Author {
 				flush()
 			}
+			if len(current) == 0 {
+				if isReplaced[at.Author], err = exists(txn, replacedPrefix+author); err != nil {
+					return err
+				}
+			}
 			current = append(current, at)
 		}
 		flush()
 		return nil
 	})
-	return all, err
+	// Keys of a replaced history remain after a crash, and in data directories of earlier releases.
+	return slices.DeleteFunc(all, func(at ReleaseAt) bool { return isReplaced[at.Author] && !s.releases(at, key) }), err
+}
+
+// releases reports whether the entry at is a release of the image with the given infohash or digest.
+func (s *Store) releases(at ReleaseAt, image string) bool {
+	e, err := s.entryAt(at.Author, at.Index)
+	return err == nil && e.Release != nil && (e.Release.Infohash == image || e.Release.Image.Digest.String() == image)
+}
+
+func (s *Store) entryAt(author ledger.AuthorID, index uint64) (*ledger.Entry, error) {
+	leaves, err := s.Ledgers().Leaves(author, index, index+1)
+	if err != nil {
+		return nil, err
+	}
+	return ledger.DecodeEntry(author, index, leaves[0])
+}
+
+// outdatedKeys returns the lookup keys of the entries that leaves replace, in a log of size entries from first on.
+func (s *Store) outdatedKeys(author ledger.AuthorID, first, size uint64, leaves [][]byte) (keys [][]byte) {
+	for index := first; index < size; index++ {
+		e, err := s.entryAt(author, index)
+		if err != nil {
+			break
+		}
+		if i := index - first; i >= uint64(len(leaves)) || !bytes.Equal(e.Leaf, leaves[i]) {
+			keys = append(append(keys, releaseKeys(e)...), subjectKeys(e)...)
+		}
+	}
+	return keys
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/ledgertest"
 )
 
 func TestReleasesOf(t *testing.T) {
@@ -57,5 +58,60 @@ func TestReleasesOf(t *testing.T) {
 	got, err = s.ReleasesOfDigest(d)
 	if err != nil || len(got) != maxReleases+1 || got[0].Index != 2*maxReleases || got[maxReleases].Author != b {
 		t.Fatalf("after a flood: %d releases, %v", len(got), err)
+	}
+}
+
+// A change of keys replaces a history. Its releases must not lead to the entries that now have their indexes.
+func TestReleasesOfReplacedHistory(t *testing.T) {
+	t.Parallel()
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	s, err := Open(t.TempDir(), slog.New(slog.DiscardHandler))
+	check(err)
+	defer s.Close()
+	key, next := ledgertest.Key(1), ledgertest.Key(2)
+	in := ledger.Inception{
+		Network:       "public",
+		Keys:          []ledger.PublicKey{key.Public()},
+		Threshold:     1,
+		Next:          []string{next.Public().Fingerprint()},
+		NextThreshold: 1,
+	}
+	ours, theirs := ledger.New(s.Ledgers(), "public"), ledger.New(ledger.NewMem(), "public")
+	id, err := ours.Incept(t.Context(), in, key)
+	check(err)
+	_, err = theirs.Incept(t.Context(), in, key)
+	check(err)
+	var old []*ledger.Entry
+	for n := range 4 {
+		e, _, err := ledgertest.Append(t, ours, id, key, "app", "1", n).Verify()
+		check(err)
+		old = append(old, e)
+	}
+	check(s.NoteReleases(old...))
+
+	ledgertest.Append(t, theirs, id, key, "app", "1", 0)
+	to := ledger.KeySet{Keys: []ledger.PublicKey{next.Public()}, Threshold: 1, NextThreshold: 1}
+	to.Next = []string{ledgertest.Key(3).Public().Fingerprint()}
+	_, err = theirs.Rotate(t.Context(), id, []ledger.Key{next}, to)
+	check(err)
+	head := ledgertest.Append(t, theirs, id, next, "app", "1", 9)
+	leaves, err := theirs.Leaves(id, 0, head.Index+1)
+	check(err)
+	_, err = ours.Extend(t.Context(), id, 0, leaves, head.Checkpoint)
+	check(err)
+	if left, err := s.DigestsFrom("sha256:"); err != nil || len(left) != 1 {
+		t.Errorf("digests %v are left, want only the common one: %v", left, err)
+	}
+
+	check(s.NoteReleases(old...)) // as after a crash
+	for i, e := range old {
+		if got, err := s.ReleasesOfDigest(e.Release.Image.Digest); err != nil || (len(got) > 0) != (i == 0) {
+			t.Errorf("the image of former entry %d: %v, %v", e.Index, got, err)
+		}
 	}
 }

@@ -3,6 +3,7 @@ package authorlog
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -107,6 +108,9 @@ func (c *Catalog) RecordAt(ctx context.Context, at store.ReleaseAt) (index.Recor
 	e, err := ledger.DecodeEntry(at.Author, at.Index, leaves[0])
 	if err != nil {
 		return index.Record{}, err
+	}
+	if e.Release == nil { // the history was replaced since the caller found at
+		return index.Record{}, fmt.Errorf("%w: entry %d of %s is not a release", errdefs.ErrNotFound, at.Index, at.Author)
 	}
 	rec := index.RecordOf(e)
 	standing, err := c.deps.Ledger.Standing(e)

@@ -248,3 +248,18 @@ func TestOutageWithoutSiteSecret(t *testing.T) {
 		site[1].Pull(app.ByDigest()).WantImage(app)
 	})
 }
+
+// A node with a login shares a public tag that a served machine had asked for too early.
+func TestOutageAfterEarlyRequest(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		m := w.Site(1, world.Login("ann"), world.Serve)[0]
+		served := w.Machine().Skopeo().Through(m)
+		name := w.Registry.Push("org/app:1", 1000).Name + ".1"
+		served.Pull(name).WantStatus(http.StatusNotFound)
+		app := w.Registry.Push(name, 10_000)
+		m.Pull(name).WantImage(app)
+		w.Registry.Fail(http.StatusServiceUnavailable)
+		served.Pull(name).WantImage(app).WantWarning()
+	})
+}

@@ -99,7 +99,8 @@ func (l *layerDownload) downloadOnce(ctx context.Context) error {
 		l.partial.MarkComplete()
 		return nil
 	}
-	space := blobs.Want{Digest: l.desc.Digest, Size: max(l.desc.Size, blobfetch.MaxFileSize(l.desc.Size))} // may overflow
+	// A size near the end of int64 must not wrap around.
+	space := blobs.Want{Digest: l.desc.Digest, Size: max(l.desc.Size, blobfetch.MaxFileSize(l.desc.Size))}
 	unreserve, err := x.deps.Blobs.Reserve(ctx, []blobs.Want{space})
 	if err != nil {
 		return errdefs.SpaceError(err)

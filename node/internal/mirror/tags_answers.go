@@ -78,7 +78,13 @@ func (ts *Tags) rememberImage(who access.Requester, ref upstream.Ref, rec TagRec
 
 func (ts *Tags) setImage(ref upstream.Ref, rec TagRecord) {
 	rec.Anonymous = ts.isOpen(ref, rec) // the origins that show it go with the image
-	ts.memory.change(canonicalTag(ref), func(a *answer) { a.Image = &rec })
+	ts.memory.change(canonicalTag(ref), func(a *answer) {
+		// A new public image shows that the tag exists again. The same one may have been hidden behind a login.
+		isNew := a.Image == nil || a.Image.Root.Digest != rec.Root.Digest
+		if a.Image = &rec; isNew && rec.Anonymous && a.Anonymous != nil && a.Anonymous.Missing {
+			a.Anonymous = nil
+		}
+	})
 	ts.memory.change(ref.Repository(), func(a *answer) {
 		if a.Image = &rec; rec.Anonymous {
 			a.PublicTag = cmp.Or(ref.Tag, image.DefaultTag)

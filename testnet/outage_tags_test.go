@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -261,5 +262,22 @@ func TestOutageAfterEarlyRequest(t *testing.T) {
 		m.Pull(name).WantImage(app)
 		w.Registry.Fail(http.StatusServiceUnavailable)
 		served.Pull(name).WantImage(app).WantWarning()
+	})
+}
+
+// The registry is back, but a frozen member delays the new manifest.
+func TestOutageEndsWithFrozenMember(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(2, func(cfg *node.Config) { cfg.Site.AnswerWithin = 4 * time.Second })
+		old := w.Registry.Push("org/app:1", 1000)
+		site[0].Pull(old.Name).WantImage(old)
+		mend := w.Registry.Fail(http.StatusBadGateway)
+		site[0].Pull(old.Name).WantWarning()
+		time.Sleep(5 * time.Second) // the retries end
+		mend()
+		defer site[1].Freeze()()
+		fix := w.Registry.Push(old.Name, 1000)
+		site[0].Pull(fix.Name).WantImage(fix)
 	})
 }

@@ -154,6 +154,9 @@ func TestExamplesParse(t *testing.T) {
 	var walk func(*cobra.Command)
 	walk = func(c *cobra.Command) {
 		for _, l := range strings.Split(strings.ReplaceAll(c.Example, "\\\n", " "), "\n") {
+			if _, rest, isPiped := strings.Cut(l, "| dockchain "); isPiped {
+				l = "dockchain " + rest
+			}
 			l, _, _ = strings.Cut(l, "|")
 			l, _, _ = strings.Cut(l, " > ")
 			words := strings.Fields(strings.NewReplacer("'", "", `"My app"`, "My-app").Replace(l))

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/libp2p/go-libp2p/core/control"
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/dockchains/dockchain/node/api"
@@ -62,6 +63,7 @@ var tabled = []struct{ function, command string }{
 	{"witnessView", "witness show"},
 	{"createdView", "author create"},
 	{"withTTYSummary", "show me/five:1"},
+	{"verifiedImagesView", ""},
 	{"withDates", ""}, {"inboxView", ""}, {"addressesView", ""}, {"backupView", ""}, {"checkedView", ""}, {"imagesView", ""}, {"membersView", ""}, {"preheatedView", ""}, {"restoredView", ""}, {"runClaims", ""}, {"reportAmbiguous", ""}, {"setupView", ""}, {"signaturesView", ""}, {"signedView", ""},
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/dockchains/dockchain/node/image"
@@ -26,8 +27,9 @@ type tagQuery struct {
 	last    TagRecord
 	hasLast bool // the tag has a cached result, in last, and its manifest is stored
 
-	busy     chan struct{} // closed when the first attempt has failed with firstTry, and retries begin
-	firstTry result
+	busy      chan struct{} // closed when the first attempt has failed with firstTry, and retries begin
+	firstTry  result
+	hasDigest atomic.Bool // the registry has answered, and only the manifest is missing
 
 	// These may be read when the query is done.
 	result result
@@ -199,6 +201,7 @@ func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, silent
 			q.root = q.last.Root
 			return nil
 		}
+		q.hasDigest.Store(d != "")
 		if ref.Digest = d; d != "" && q.byTag != nil { // d is empty if HEAD was inconclusive
 			waiting, cancel := context.WithTimeout(ctx, ts.pullConfig.Soon)
 			awaitClose(waiting, q.byTag.Done) // that query may be downloading the same manifest

@@ -28,7 +28,7 @@ func (ts *Tags) resolve(ctx context.Context, who access.Requester, ref upstream.
 		return transfers.Pulled{Root: last.Root}, nil
 	}
 	ts.health.want(ref)
-	late := time.After(ts.health.timeout(ref, ts.pullConfig.Soon))
+	timeout := ts.health.timeout(ref, ts.pullConfig.Soon)
 	q, leave, err := ts.startQuery(who, ref)
 	if errors.Is(err, transfers.ErrBusy) && ts.health.state(ref).symptom != healthy { // its queries have piled up
 		ts.pollMembers(ctx, ref, memberTimeout)
@@ -38,11 +38,10 @@ func (ts *Tags) resolve(ctx context.Context, who access.Requester, ref upstream.
 		return transfers.Pulled{}, err
 	}
 	defer leave()
-	select {
-	case <-q.Done:
-	case <-q.Value.busy:
-	case <-late:
-	case <-ctx.Done():
+	if awaitFirstTry(ctx, q, timeout); q.Value.hasDigest.Load() {
+		awaitFirstTry(ctx, q, 2*ts.pullConfig.Soon) // silent members may delay the manifest, which is no outage
+	}
+	if ctx.Err() != nil {
 		return transfers.Pulled{}, context.Cause(ctx)
 	}
 	if r, _ := resultSoFar(q); ts.allowsOld(who, ref, r) {
@@ -55,6 +54,16 @@ func (ts *Tags) resolve(ctx context.Context, who access.Requester, ref upstream.
 		return transfers.Pulled{Root: q.Value.root}, nil
 	}
 	return ts.apply(ctx, who, ref, r)
+}
+
+// awaitFirstTry waits up to timeout until q is done, or has begun to retry.
+func awaitFirstTry(ctx context.Context, q *queryTask, timeout time.Duration) {
+	select {
+	case <-q.Done:
+	case <-q.Value.busy:
+	case <-time.After(timeout):
+	case <-ctx.Done():
+	}
 }
 
 var errOutageOver = errors.New("the registry has answered")

@@ -47,7 +47,7 @@ func (r *run) listFiles(m *world.Member, folders ...string) (names []string, byt
 	for _, folder := range folders {
 		r.must(filepath.Walk(filepath.Join(m.Config.Home, folder), func(_ string, info fs.FileInfo, err error) error {
 			if err == nil && !info.IsDir() {
-				names, bytes = append(names, info.Name()), bytes+info.Size()
+				names, bytes = append(names, info.Name()), bytes+sizeOnDisk(info)
 			}
 			return err
 		}))

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"reflect"
 	"testing"
+	"time"
 
 	"github.com/dockchains/dockchain/internal/sockets"
 )
@@ -13,6 +14,7 @@ func TestServicesGetAllDependencies(t *testing.T) {
 	t.Parallel()
 	cfg := Config{Home: t.TempDir(), Network: "test", Peer: []string{"/ip4/127.0.0.1/tcp/0"}}
 	cfg.RegistryCA = cfg.Home + "/ca.crt"
+	cfg.Reannounce = time.Hour
 	cfg.Sockets = sockets.OrSystem(nil)
 	n, err := New(cfg, slog.New(slog.DiscardHandler))
 	if err != nil {

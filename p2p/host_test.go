@@ -47,7 +47,7 @@ func TestPeersAreDescribed(t *testing.T) {
 	connect(t, a, b)
 	await(t, "b to measure a", func() bool {
 		p := b.Peers()
-		return len(p) == 1 && p[0].Latency > 0 && p[0].Member
+		return len(p) == 1 && p[0].Latency > 0 && p[0].Member && p[0].Agent != ""
 	})
 	got := b.Peers()[0]
 	if got.ID != a.ID() || got.Direction != "in" || got.Agent != "dockchain/1.2.3" || len(got.Addrs) != 1 {

@@ -36,20 +36,21 @@ func TestThreatRevocationBeyondQuota(t *testing.T) {
 		if _, err := alice.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: "me/app:1", Reason: "bug 7"}); err != nil {
 			t.Fatal(err)
 		}
-		awaitRefusal := func(n *testnet.Node, reason string) {
+		awaitRefusal := func(n *testnet.Node, name, reason string) {
 			t.Helper()
 			testnet.Await(t, n.String()+" to say "+reason, func() bool {
-				v, err := n.Exchange().Verify(t.Context(), bad, nil)
+				v, err := n.Exchange().Verify(t.Context(), name, nil)
 				return err == nil && !v.Verdict.Accepted && strings.Contains(fmt.Sprint(v.Verdict), reason)
 			})
 		}
-		awaitRefusal(user, "bug 7")
-		awaitRefusal(capped, "over quota")
-		if _, err := capped.TryFetch(bad, ""); err == nil {
+		awaitRefusal(user, bad, "bug 7")
+		awaitRefusal(capped, bad, "bug 7") // from the DHT
+		awaitRefusal(capped, good, "over quota")
+		if _, err := capped.TryFetch(good, ""); err == nil {
 			t.Error("a node with an incomplete log hands out the image")
 		}
-		awaitRefusal(bystander, "over quota")
+		awaitRefusal(bystander, good, "over quota")
 		bystander.Fetch(good)
-		awaitRefusal(bystander, "bug 7")
+		awaitRefusal(bystander, bad, "bug 7")
 	})
 }

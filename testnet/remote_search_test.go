@@ -132,12 +132,15 @@ func TestRemoteSearchFindsSharedImages(t *testing.T) {
 func TestThreatReplayedResultIsNotFetched(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		n := newIndexedNet(t)
-		n.replaceIndex()
+		n.CutPeer(n.alice, n.replaceIndex().ID())
+		n.Cut(n.alice, n.laptop) // in a network this small, the laptop would store the revocation for the DHT
 		if _, err := clientOf(n.alice).Revoke(t.Context(), api.RevokeRequest{Target: "me/app:2"}); err != nil {
 			t.Fatal(err)
 		}
 		req := api.SearchRequest{Query: "app:2"}
-		n.laptop.Refuses(n.awaitRemote(req, 1)[0].Ref, ledger.RuleUnrevoked)
+		found := n.awaitRemote(req, 1)
+		n.Heal(n.alice, n.laptop)
+		n.laptop.Refuses(found[0].Ref, ledger.RuleUnrevoked)
 		n.awaitRemote(req, 0)
 	})
 }

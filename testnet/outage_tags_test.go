@@ -281,3 +281,23 @@ func TestOutageEndsWithFrozenMember(t *testing.T) {
 		site[0].Pull(fix.Name).WantImage(fix)
 	})
 }
+
+// A member that has waited for a silent registry is still asked afterwards.
+func TestOutageCostsNoCopyAfterwards(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(2)
+		app, other := w.Registry.Push("org/app:1", 100_000), w.Registry.Push("org/other:1", 1000)
+		site[0].Pull(app.Name).WantImage(app)
+		mend := w.Registry.Silence()
+		first := site[0].Skopeo().StartPull(other.ByDigest())
+		time.Sleep(time.Second)
+		second := site[1].Skopeo().StartPull(other.ByDigest())
+		time.Sleep(5 * time.Second)
+		first.HangUp()
+		second.HangUp()
+		mend()
+		site[1].Pull(app.Name).WantImage(app)
+		w.Registry.WantCopies(app, 1.1)
+	})
+}

@@ -104,6 +104,18 @@ func (w *Want) markStalled(p peer.ID) {
 	w.failures.Add(1)
 	if w.scope == allNeighbours { // which ignores the cooldown
 		w.markFailed([]peer.ID{p})
+	} else if w.site.IsMember(p) {
+		go w.excuseIfWaiting(p)
+	}
+}
+
+// excuseIfWaiting limits the cooldown of member p to this download, if p itself only waits for the registry. Otherwise
+// the pulls after an outage would cost extra copies.
+func (w *Want) excuseIfWaiting(p peer.ID) {
+	question := peers.Encode(seekRequest{Digest: w.blob.Digest, Offset: probeOffset})
+	if w.site.queryState(context.Background(), p, nil, peers.OpSeek, question).State == blobDownloading {
+		w.markFailed([]peer.ID{p})
+		w.site.health.markResponsive(p)
 	}
 }
 

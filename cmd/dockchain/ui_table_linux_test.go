@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/libp2p/go-libp2p/core/control"
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/dockchains/dockchain/node/api"

@@ -48,7 +48,8 @@ var groups = []struct {
 			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
 			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~guests ~imagediff ~images ~journalcopies ~lazypull
-			~members ~mirror ~news ~notices ~pull ~remotesearch ~retention ~scrub ~sealing ~talk ~timestamps ~trustpolicy ~views`},
+			~members ~mirror ~news ~notices ~pull ~remotesearch ~retention ~scrub
+			~sealing ~talk ~timestamps ~trustpolicy ~views`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
 			node/journal p2p/swarm ~authorlog ~images ~journalcopies ~login ~mirror ~pull ~retention ~services
 			~trustpolicy ~views`},

@@ -88,10 +88,11 @@ func (s *Service) start(author ledger.AuthorID, isOffer bool) *Lookup {
 	key := strconv.Itoa(s.started)
 	s.mu.Unlock()
 	if s.isOnline() {
-		_, leave, err := s.tasks.Join(key, func() any { return nil }, func(ctx context.Context, _ *transfers.Task[any]) error {
-			s.run(ctx, l)
-			return nil
-		})
+		_, leave, err := s.tasks.Join(key, func() any { return nil },
+			func(ctx context.Context, _ *transfers.Task[any]) error {
+				s.run(ctx, l)
+				return nil
+			})
 		if err == nil {
 			leave()
 			return l

@@ -209,7 +209,8 @@ func (s *Service) scan(ctx context.Context) {
 				g.Go(func() error { s.start(author, true).Wait(ctx); return nil })
 			}
 		case isExpired && !kept[author]:
-			if st := s.deps.Store.Status(author); !st.Pending || st.Log.Rank == 0 { // a stored log must not become valid again
+			// A revocation that a stored log lacks must stay.
+			if st := s.deps.Store.Status(author); !st.Pending || st.Log.Rank == 0 {
 				s.deps.Store.remove(author)
 				s.reschedule(author, func(*schedule) {})
 			}

@@ -367,7 +367,6 @@ func (f fakeNet) Request(_ context.Context, to peer.ID, _ string, b []byte) ([]b
 
 // fakeFetcher downloads the images of a testNode and records each attempt.
 type fakeFetcher struct {
-	pullService
 	n      *testNode
 	delay  time.Duration // how long an attempt takes
 	err    error         // how it ends

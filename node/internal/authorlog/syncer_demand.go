@@ -126,7 +126,7 @@ func (syncer *Syncer) RequireAuthor(ctx context.Context, name string) {
 }
 
 // endorsesUsedImage reports whether p endorses an image of an author whose images the user has. A full node keeps such
-// logs whoever wrote them. Otherwise it would hold and announce only the endorsers whom its user trusts.
+// logs regardless of trust. Otherwise it would hold and announce only the endorsers whom its user trusts.
 func (syncer *Syncer) endorsesUsedImage(p *ledger.Proved) bool {
 	e, err := ledger.DecodeEntry(p.Author(), p.Index, p.Entry)
 	if err != nil {

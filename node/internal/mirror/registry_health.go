@@ -31,7 +31,7 @@ const (
 	sendsErrors         // 429, 5xx or error pages
 	rejectsAll          // 401 for public repositories
 	noResponse          // it refuses connections, or seeders were faster
-	silent              // it has let a pull wait in vain
+	silent              // a request timed out
 )
 
 // isUnreachable reports whether the registry sends no response at all.

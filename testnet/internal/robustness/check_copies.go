@@ -73,9 +73,6 @@ func (r *run) checkBurst(b *burst) {
 		} else if !slices.ContainsFunc(sources, reaches) {
 			allowed++
 		}
-		if p.inRanges && r.had(nil, throttled, p.period()) {
-			allowed += 0.25 // the node cuts a slow response for the last range, which the registry has already written
-		}
 		if p.Got(img) && passedOn == 0 {
 			sources = append(sources, p.member)
 		}

@@ -56,7 +56,7 @@ type pull struct {
 	tag    *tag         // nil for a release
 	image  *world.Image // the newest one when the pull began
 
-	byDigest, withLogin, inRanges bool
+	byDigest, withLogin bool
 }
 
 func (p *pull) period() period { return period{p.Began, p.Began.Add(p.Took)} }

@@ -60,7 +60,7 @@ func (r *run) rollOut(t *tag) {
 func (r *run) pullSomehow(m *world.Member, t *tag) {
 	p := &pull{member: m, tag: t, image: t.newest, byDigest: r.oneIn(5), withLogin: r.oneIn(2)}
 	inRanges, client := r.oneIn(8), pick(r, m.Containerd(), m.Skopeo())
-	if p.inRanges = inRanges; inRanges {
+	if inRanges {
 		client = m.Containerd().InRanges(4)
 	}
 	if client == m.Skopeo() { // only containerd can bring its own login

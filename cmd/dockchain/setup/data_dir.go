@@ -5,13 +5,15 @@ import (
 	"fmt"
 	"os"
 	"syscall"
+
+	"github.com/dockchains/dockchain/internal/dirtree"
 )
 
 // ErrOthersData means that a directory is not empty and belongs to another user. Nothing was changed.
 var ErrOthersData = errors.New("it belongs to another user")
 
 // DataDirectory creates dir with mode 0700, owned by the uid user. An existing empty directory is taken over: a crash
-// or the container runtime may have left it.
+// or the container runtime may have left it. So is a new disk, which has only lost+found.
 func DataDirectory(dir string, user int) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return wrapPermission(err)
@@ -29,7 +31,9 @@ func DataDirectory(dir string, user int) error {
 	if err != nil {
 		return err
 	}
-	if names, _ := d.Readdirnames(1); len(names) > 0 {
+	if entries, err := dirtree.List(dir); err != nil {
+		return wrapPermission(err)
+	} else if len(entries) > 0 {
 		return fmt.Errorf("%s: %w: it has files and belongs to user %d, not to user %d", dir, ErrOthersData, ownerOf(info), user)
 	}
 	return wrapPermission(errors.Join(d.Chmod(0o700), d.Chown(user, user)))

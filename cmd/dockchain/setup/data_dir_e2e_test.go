@@ -31,3 +31,10 @@ func TestDataDirectoryForAnotherUser(t *testing.T) {
 		t.Errorf("a folder of somebody else: %v", err)
 	}
 }
+
+func TestDataDirectoryOnNewDisk(t *testing.T) {
+	t.Parallel()
+	testenv.Root(t)
+	dir := t.TempDir()
+	must(t, os.Mkdir(filepath.Join(dir, "lost+found"), 0o700), DataDirectory(dir, 65534))
+}

@@ -4,6 +4,8 @@
 //	tar -C image -c . | docker load
 //	dockchain publish oci:image --as me/dockchain:VERSION
 //
+// With -push NAME it uploads the image instead, and prints the command that installs it in Kubernetes.
+//
 // The image has two layers. The first holds the CA certificates and empty /data and /tmp directories, and does not
 // change between versions. The second holds /dockchain, which runs as the user nobody, and /dockchain-sidecar for
 // Kubernetes. There is no shell and no other package.

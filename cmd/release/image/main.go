@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -8,10 +9,12 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	containerdplatforms "github.com/containerd/platforms"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 )
 
@@ -33,24 +36,43 @@ var platforms = []v1.Platform{
 
 func run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("image", flag.ExitOnError)
-	out := flags.String("out", "image", "`directory` of the layout; an existing layout is replaced")
+	out := flags.String("out", "", "`directory` of the layout, which is replaced (default: image, or none with -push)")
+	push := flags.String("push", "", "`name` to push the image to with your Docker login, such as registry.example/dockchain:1")
+	var wanted []string
+	flags.Func("platform", "`list` of platforms, such as linux/amd64,linux/arm64 (default: all)", func(s string) error {
+		names, err := parsePlatforms(s)
+		wanted = append(wanted, names...)
+		return err
+	})
 	version := flags.String("version", "", "version that the labels name (default: that of the program)")
 	given := map[string]string{}
 	flags.Func("program", "`OS/ARCH=FILE`: a program that is already built, such as linux/amd64=dockchain; "+
-		"repeatable. Without this flag, all are built", func(s string) error {
+		"repeatable. Other platforms are then built only with -platform", func(s string) error {
 		platform, file, ok := strings.Cut(s, "=")
 		if !ok || file == "" {
 			return fmt.Errorf("want OS/ARCH=FILE")
 		}
-		if _, ok := parsePlatform(platform); !ok {
-			return fmt.Errorf("want one of %s", platformNames())
+		names, err := parsePlatforms(platform)
+		for _, name := range names {
+			given[name] = file
 		}
-		given[platform] = file
-		return nil
+		return err
 	})
 	_ = flags.Parse(args) // exits on error
 	if flags.NArg() > 0 {
 		return fmt.Errorf("%q is not a flag; -help lists them", flags.Arg(0))
+	}
+	for _, name := range wanted {
+		if _, ok := given[name]; !ok {
+			given[name] = ""
+		}
+	}
+	var to *target
+	if *push != "" {
+		var err error
+		if to, err = openTarget(*push); err != nil {
+			return err
+		}
 	}
 	made, err := sourceDate(ctx)
 	if err != nil {
@@ -65,24 +87,42 @@ func run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
+	if *out == "" && to != nil {
+		*out = filepath.Join(dir, "image")
+	}
+	*out = cmp.Or(*out, "image")
 	release := release{version: *version, created: made, programs: programs}
 	digest, err := release.write(*out)
 	if err != nil {
 		return fmt.Errorf("writing %s: %w", *out, err)
 	}
-	fmt.Println(digest)
+	if to == nil {
+		fmt.Println(digest)
+		return nil
+	}
+	if err := to.push(ctx, *out, digest); err != nil {
+		return fmt.Errorf("pushing %s: %w", *push, err)
+	}
+	fmt.Println(to.installCommand(digest))
 	return nil
 }
 
 func platformName(p v1.Platform) string { return p.OS + "/" + p.Architecture }
 
-func parsePlatform(name string) (v1.Platform, bool) {
-	for _, p := range platforms {
-		if platformName(p) == name {
-			return p, true
+// parsePlatforms returns the names of the platforms in a list such as "linux/amd64, arm64, linux/arm/v7".
+func parsePlatforms(list string) (names []string, _ error) {
+	for text := range strings.SplitSeq(list, ",") {
+		p, err := containerdplatforms.Parse("linux/" + strings.TrimPrefix(strings.ToLower(strings.TrimSpace(text)), "linux/"))
+		p = containerdplatforms.Normalize(p)
+		matches := func(known v1.Platform) bool {
+			return known.Architecture == p.Architecture && known.Variant == p.Variant
 		}
+		if err != nil || !slices.ContainsFunc(platforms, matches) {
+			return nil, fmt.Errorf("%q is not one of %s", text, platformNames())
+		}
+		names = append(names, "linux/"+p.Architecture)
 	}
-	return v1.Platform{}, false
+	return names, nil
 }
 
 func platformNames() string {
@@ -93,12 +133,12 @@ func platformNames() string {
 	return strings.Join(names, ", ")
 }
 
-// buildPrograms compiles the image's programs into dir. If given has dockchain binaries by platform, it compiles only
-// the sidecars for those.
+// buildPrograms compiles the image's programs into dir. given maps the wanted platforms to existing dockchain binaries,
+// or to "". If it is empty, all platforms are built.
 func buildPrograms(ctx context.Context, dir string, given map[string]string) (programs []program, err error) {
 	for _, platform := range platforms { // a fixed order, independent of the flags
 		p := program{platform: platform, file: given[platformName(platform)]}
-		if p.file == "" && len(given) > 0 {
+		if _, wanted := given[platformName(platform)]; !wanted && len(given) > 0 {
 			continue
 		}
 		if p.file == "" {

@@ -57,7 +57,9 @@ func (c *Client) Challenge(ref Ref) string {
 }
 
 // pullScope returns the scope of a token for reading a repository at p.
-func (p endpoint) pullScope(repo string) string { return "repository:" + p.prefix + repo + ":pull" }
+func (p endpoint) pullScope(repo string) string {
+	return "repository:" + p.prefix + p.settings().Repository(repo) + ":pull"
+}
 
 // askAs sends call with the credentials of one of the node's clients. Only the server to which the client would have
 // sent them itself gets them, never a mirror.

@@ -42,7 +42,7 @@ func (p endpoint) path(repo, kind, what string) string {
 	if u := p.settings().URL; u != nil {
 		root = u.Path + "/"
 	}
-	path := root + repo + "/" + kind + "/" + what
+	path := root + p.settings().Repository(repo) + "/" + kind + "/" + what
 	switch {
 	case p.ns == "":
 		return path

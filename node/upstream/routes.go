@@ -1,6 +1,7 @@
 package upstream
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -103,7 +104,10 @@ func (c *Client) sender(ctx context.Context) *Client {
 func (c *Client) doCall(ctx context.Context, ref Ref, call apiCall) (*http.Response, error) {
 	c = c.sender(ctx)
 	r, err := c.routeOf(ref)
-	if err != nil {
+	switch {
+	case errors.Is(err, machine.ErrUnknownKey):
+		return nil, fmt.Errorf("%w: %w", ErrDenied, err)
+	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
 	res, err := c.askRoute(ctx, r, ref, call)
@@ -113,8 +117,20 @@ func (c *Client) doCall(ctx context.Context, ref Ref, call apiCall) (*http.Respo
 // askRoute returns the first successful response of r's endpoints. If all fail, it returns the server's error, because
 // only the server knows whether an image is missing or private.
 func (c *Client) askRoute(ctx context.Context, r route, ref Ref, call apiCall) (*http.Response, error) {
-	if client := c.identity.Client; client.IsFor(ref.Repository()) && !c.anonymous {
-		return c.askAs(ctx, client, r, ref, call)
+	asClient := c.identity.Client.IsFor(ref.Repository()) && !c.anonymous
+	if !call.byDigest() && slices.ContainsFunc(r.mirrors, func(p endpoint) bool { return p.renames(ref) }) {
+		switch res, err := c.askRenamingMirrors(ctx, r.mirrors, ref, call); {
+		case errors.Is(err, ErrNotFound):
+			r.mirrors = nil
+		case err == nil && asClient: // this response says nothing about the client's login
+			discard(res)
+			return nil, fmt.Errorf("%w: a login for %s is not sent to its mirror", ErrDenied, ref.Host)
+		default:
+			return res, err
+		}
+	}
+	if asClient {
+		return c.askAs(ctx, c.identity.Client, r, ref, call)
 	}
 	var healthy, silent []endpoint
 	for _, p := range r.mirrors {
@@ -134,6 +150,31 @@ func (c *Client) askRoute(ctx context.Context, r route, ref Ref, call apiCall) (
 		}
 	}
 	return res, err
+}
+
+// renames reports whether ref's repository has another name at p.
+func (p endpoint) renames(ref Ref) bool { return p.settings().Repository(ref.path()) != ref.path() }
+
+// askRenamingMirrors asks mirrors about a tag, strictly in order, and returns ErrNotFound if none has it. A renamed
+// repository has other images than the original, so any other error of its mirror rules out the endpoints that do not
+// rename it.
+func (c *Client) askRenamingMirrors(
+	ctx context.Context, mirrors []endpoint, ref Ref, call apiCall,
+) (*http.Response, error) {
+	var failure error
+	for _, p := range mirrors {
+		if !p.settings().Resolve || failure != nil && !p.renames(ref) {
+			continue
+		}
+		res, err := c.doAt(Promptly(ctx), p, ref.path(), call)
+		if err == nil {
+			return res, nil
+		}
+		if p.renames(ref) && !errors.Is(err, ErrNotFound) && !isLoop(err) {
+			failure = err
+		}
+	}
+	return nil, cmp.Or(failure, ErrNotFound)
 }
 
 // askMirrors returns the first successful response of the mirrors, or nil.

@@ -36,6 +36,7 @@ func named(s string) string { return strings.Replace(s, "127.0.0.1", "example.co
 func TestMirrorOrder(t *testing.T) {
 	t.Parallel()
 	const pullOnly = "[host.'URL/200']\ncapabilities = ['pull']"
+	const renamed = "\nrewrite = {'^' = 'approved/'}\n"
 	for name, tc := range map[string]struct {
 		hosts    string // the path after URL is the status that the host responds with
 		byDigest bool
@@ -52,6 +53,12 @@ func TestMirrorOrder(t *testing.T) {
 		"mirror is unknown":   {hosts: "[host.'missing.example']", asked: "v2"},
 		"mirror is this node": {hosts: "[host.'NODE']", asked: "v2"},
 		"server is this node": {hosts: "server = 'NODE'", asked: "v2"},
+		"unknown key":         {hosts: "[host.'URL/200']\nredirect = true", err: ErrDenied},
+		"renamed, missing":    {hosts: "[host.'URL/404']" + renamed, asked: "404 v2"},
+		"renamed, refused":    {hosts: "[host.'URL/403']" + renamed, asked: "403", err: ErrDenied},
+		"renamed, down":       {hosts: "[host.'URL/500']" + renamed + "[host.'URL/200']", asked: "500", err: ErrUnreachable},
+		"renamed twice":       {hosts: "[host.'URL/500']" + renamed + "[host.'URL/200']" + renamed, asked: "500 200"},
+		"renamed, by digest":  {hosts: "[host.'URL/500']" + renamed, byDigest: true, asked: "500 v2"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -108,6 +115,28 @@ func TestMirrorRequest(t *testing.T) {
 	}
 	if open, err := c.IsOpen(t.Context(), ref); open || err != nil || !c.HasLogin(ref) || !c.IsInner(t.Context(), ref) {
 		t.Errorf("an image behind a header on the intranet counts as public: %v", err)
+	}
+}
+
+func TestRewrite(t *testing.T) {
+	t.Parallel()
+	mirror := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.URL.Query().Get("scope") == "repository:approved/app:pull":
+			fmt.Fprint(w, `{"token": "approved"}`)
+		case r.URL.Path == "/v2/approved/app/manifests/1.0" && r.Header.Get("Authorization") == "Bearer approved":
+			giveManifest(w)
+		default:
+			w.Header().Set("WWW-Authenticate", `Bearer realm="http://`+r.Host+`/token"`)
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+	})
+	for _, table := range []string{"server = 'URL'\n[rewrite]", "[host.'URL'.rewrite]"} {
+		hosts := strings.Replace(table, "URL", "http://"+mirror.Host, 1) + "\n'(' = 'x'\n'^library/(.*)' = 'approved/$1'"
+		c := onMachine(t, map[string]string{defaultHosts: hosts})
+		if _, _, err := c.Manifest(t.Context(), Ref{Host: "docker.io", Repo: "app", Tag: "1.0"}); err != nil {
+			t.Errorf("%s: %v", table, err)
+		}
 	}
 }
 

@@ -33,7 +33,7 @@ func (d Dir) CAs() []string {
 }
 
 // Hosts returns the mirrors of a registry (host[:port]) in order, followed by its server. It returns nil if certs.d has
-// no settings for the registry.
+// no settings for the registry, and ErrUnknownKey if it does not understand them.
 func (d Dir) Hosts(registry string) ([]Host, error) {
 	if d == "" || !filepath.IsLocal(registry) {
 		return nil, nil
@@ -66,6 +66,9 @@ func loadHosts(dir string, entries []fs.DirEntry) ([]Host, error) {
 	text, err := os.ReadFile(filepath.Join(dir, "hosts.toml"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("reading the machine's mirrors: %w", err)
+	}
+	if err := checkKeys(text); err != nil {
+		return nil, err
 	}
 	if hosts, err := parseHosts(text, dir); err == nil && len(text) > 0 {
 		return hosts, nil

@@ -4,16 +4,20 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/pelletier/go-toml/v2"
 	"github.com/pelletier/go-toml/v2/unstable"
+
+	"github.com/dockchains/dockchain/internal/hoststoml"
 )
 
 // A Host is a mirror or the server in a hosts.toml.
@@ -27,17 +31,49 @@ type Host struct {
 	Header        http.Header   // sent with each request; may contain credentials
 	DialTimeout   time.Duration // 0 for the default
 	TLS           TLS
+	// Rewrite maps regular expressions to their replacements in the names of repositories, as in k3s and rke2.
+	Rewrite map[string]string
+}
+
+// Repository returns the name that repo has at h. As in k3s, the first expression that changes the name applies, and
+// invalid ones are skipped. k3s tries them in random order; here they are sorted.
+func (h Host) Repository(repo string) string {
+	for _, pattern := range slices.Sorted(maps.Keys(h.Rewrite)) {
+		if re, err := regexp.Compile(pattern); err == nil {
+			if renamed := re.ReplaceAllString(repo, h.Rewrite[pattern]); renamed != repo {
+				return renamed
+			}
+		}
+	}
+	return repo
+}
+
+// ErrUnknownKey means that the node cannot know which images containerd would get from a registry.
+var ErrUnknownKey = errors.New("the machine's hosts.toml has a key that dockchain does not know")
+
+// checkKeys returns ErrUnknownKey if text is TOML, and has such a key.
+func checkKeys(text []byte) error {
+	var top map[string]any
+	var file struct{ Host map[string]map[string]any }
+	if toml.Unmarshal(text, &top) != nil || toml.Unmarshal(text, &file) != nil {
+		return nil
+	}
+	if keys := hoststoml.UnknownKeys(append(slices.Collect(maps.Values(file.Host)), top)...); keys != nil {
+		return fmt.Errorf("%w: %q", ErrUnknownKey, keys[0])
+	}
+	return nil
 }
 
 // hostTable holds the keys of a [host."URL"] table. At the top of the file, they apply to the server.
 type hostTable struct {
-	Capabilities []string       `toml:"capabilities"`
-	CA           any            `toml:"ca"`     // a file, or a list of files
-	Client       any            `toml:"client"` // a file, or a list of files and [certificate, key] pairs
-	SkipVerify   *bool          `toml:"skip_verify"`
-	Header       map[string]any `toml:"header"` // strings, or lists of strings
-	OverridePath bool           `toml:"override_path"`
-	DialTimeout  string         `toml:"dial_timeout"`
+	Capabilities []string          `toml:"capabilities"`
+	CA           any               `toml:"ca"`     // a file, or a list of files
+	Client       any               `toml:"client"` // a file, or a list of files and [certificate, key] pairs
+	SkipVerify   *bool             `toml:"skip_verify"`
+	Header       map[string]any    `toml:"header"` // strings, or lists of strings
+	OverridePath bool              `toml:"override_path"`
+	DialTimeout  string            `toml:"dial_timeout"`
+	Rewrite      map[string]string `toml:"rewrite"`
 }
 
 // parseHosts returns the mirrors in a hosts.toml, followed by its server. File names are relative to dir.
@@ -94,6 +130,7 @@ func (t hostTable) host(address, dir string) (h Host, _ error) {
 	h.Header, errs[2] = t.header()
 	h.DialTimeout, errs[3] = time.ParseDuration(cmp.Or(t.DialTimeout, "0"))
 	h.TLS, errs[4] = t.tls(dir)
+	h.Rewrite = t.Rewrite
 	hasTLS := t.CA != nil || t.Client != nil || t.SkipVerify != nil
 	h.TryTLS = hasTLS && h.URL != nil && h.URL.Scheme == "http" && h.URL.Port() != "80"
 	return h, errors.Join(errs[:]...)

@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
+
+	"github.com/dockchains/dockchain/internal/hoststoml"
 )
 
 const hostsTOML = "hosts.toml"
@@ -40,12 +42,32 @@ type hostEntry struct {
 	settings map[string]any
 }
 
+// unsupportedKey returns a key in h that may change which image a name stands for, or "". Outside of a pod the node
+// does not read hosts.toml, so that includes rewrite.
+func (h hostsConfig) unsupportedKey() string {
+	if keys := hoststoml.UnknownKeys(h.tables()...); keys != nil {
+		return keys[0]
+	}
+	if slices.ContainsFunc(h.tables(), func(t map[string]any) bool { return len(keysOf(t[hoststoml.Rewrite])) > 0 }) {
+		return hoststoml.Rewrite
+	}
+	return ""
+}
+
 // edit adds to p a change to the hosts.toml of the registry host, which makes the node its first mirror. old is
 // the undo record of the previous setup.
 func (d hostDirs) edit(p *Plan, host string, o Options, old record) error {
 	from, err := d.find(host, old)
 	if err != nil {
 		return err
+	}
+	config, err := loadHostsConfig(from, true, old)
+	if err != nil {
+		return err
+	}
+	if key := config.unsupportedKey(); key != "" {
+		p.note("%s is pulled without the node, which would ignore the key %q in %s", host, key, from)
+		return nil
 	}
 	dir := from
 	if from == "" || filepath.Base(from) == defaultHostDir && host != defaultHostDir || !slices.Contains(d.read, filepath.Dir(from)) {
@@ -70,13 +92,7 @@ func (d hostDirs) edit(p *Plan, host string, o Options, old record) error {
 	if from != "" && dir != from {
 		p.note("%s reads one folder for each registry, so the new hosts.toml repeat the settings of %s: set up again when those change", p.Client, from)
 	}
-	var config hostsConfig
-	if o.CA != "" {
-		if config, err = loadHostsConfig(from, true, old); err != nil {
-			return err
-		}
-		config.rebase(from, dir)
-	}
+	config.rebase(from, dir)
 	if err := p.copyCA(filepath.Dir(dir), o, old); err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/probe"
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/rootfs"
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/hoststoml"
 )
 
 // HostsDir makes a node the mirror of every registry in containerd's directory of hosts.toml files. It is for pods,
@@ -20,7 +21,8 @@ import (
 // cannot change does not stop the others.
 //
 // containerd reads one folder for each registry: HOST_PORT_, HOST or else _default. The node is therefore added to
-// _default and to every other folder, and an exception gets a folder without the node.
+// _default and to every other folder, and an exception gets a folder without the node. Unless Strict is set, a
+// registry whose hosts.toml has an unknown key is an exception too.
 type HostsDir struct {
 	// Root is where the machine's file system is mounted.
 	Root string
@@ -119,15 +121,20 @@ func (d HostsDir) mirrorFolder(name string, dirs []string) error {
 		}
 		f.mode = source.mode // its headers may hold passwords
 	}
+	config, err := source.config()
+	stepsAside := excepted || !d.Strict && hoststoml.UnknownKeys(config.tables()...) != nil // if strict, the node refuses
 	hidesFolder := filepath.Base(source.dir) != defaultHostDir && filepath.Dir(source.dir) != filepath.Clean(d.Dir)
-	if excepted && !f.ours || !excepted && f.ours && name != defaultHostDir && !hidesFolder {
+	if stepsAside && !f.ours || !excepted && f.ours && name != defaultHostDir && !hidesFolder {
 		return f.restore()
 	}
-	config, err := source.config()
 	if err != nil && (!d.Strict || excepted) { // containerd ignores a broken file, so strict mode must replace it
 		return err
 	}
 	config.rebase(source.dir, f.dir)
+	if stepsAside {
+		above, below := config.lines("", "", nil)
+		return f.write([]byte(wrapInMarkers(above + "[host]\n" + below))) // containerd 1.x needs the table
+	}
 	text, err := d.hostsText(hostOfFolder(name), f.own, config)
 	if err != nil {
 		return fmt.Errorf("%s: %w", f.dir, err)
@@ -139,11 +146,7 @@ func (d HostsDir) mirrorFolder(name string, dirs []string) error {
 // applied to the registry so far.
 func (d HostsDir) hostsText(host string, own []byte, config hostsConfig) ([]byte, error) {
 	o := Options{Registry: d.Registry, CA: nodeCAFile}
-	switch {
-	case slices.Contains(d.Except, host):
-		above, below := config.lines("", "", nil)
-		return []byte(wrapInMarkers(above + "[host]\n" + below)), nil // containerd 1.x needs the table
-	case d.Strict:
+	if d.Strict {
 		lines, err := config.strictLines(&Plan{}, host, o, false)
 		if err != nil {
 			return nil, err

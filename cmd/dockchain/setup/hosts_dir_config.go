@@ -18,8 +18,8 @@ func (d HostsDir) CheckConfig() error {
 	case err != nil:
 		return fmt.Errorf("checking config_path: %w", err)
 	case len(dirs) == 0:
-		return fmt.Errorf("found no config_path in %s: unless containerd has it from elsewhere, "+
-			"set it to %s and restart containerd", d.ConfigDir, d.Dir)
+		return fmt.Errorf("found no config_path in %s; unless containerd has it from elsewhere: %s",
+			d.ConfigDir, d.Inspect().Fix)
 	case dirs[0] != filepath.Clean(d.Dir):
 		return fmt.Errorf("config_path begins with %s, not with %s", dirs[0], d.Dir)
 	case len(dirs) > 1:
@@ -33,29 +33,42 @@ func (d HostsDir) CheckConfig() error {
 	return err
 }
 
-// configuredDirs returns the directories in containerd's config_path.
-func (d HostsDir) configuredDirs() ([]string, error) {
+// criConfig returns the first of containerd's configurations that has a config_path, or else the first of all.
+func (d HostsDir) criConfig() (found criConfig, _ error) {
 	// The patterns are those of containerd and k3s, of Talos, of k0s, and of microk8s.
 	for _, pattern := range []string{"config.toml", "conf.d/*.toml", "containerd.d/*.toml", "containerd.toml"} {
 		files, err := filepath.Glob(filepath.Join(d.Root, d.ConfigDir, pattern))
 		if err != nil {
-			return nil, err
+			return found, err
 		}
 		for _, file := range files {
 			c, err := openCRI(file, d.Root, record{})
-			dirs := filepath.SplitList(c.withBothTables().configPath())
-			for i, dir := range dirs {
-				dirs[i] = snapRevisionRegexp().ReplaceAllString(filepath.Clean(dir), "$1/current/")
+			if c = c.withBothTables(); c.configPath() != "" {
+				return c, nil // also if an import is not mounted
 			}
-			if len(dirs) > 0 {
-				return dirs, nil // also if an import is not mounted
+			if found.files != nil {
+				continue // it may be an import, which is not valid alone
 			}
-			if err != nil {
-				return nil, err
+			if found = c; err != nil {
+				return found, err
 			}
 		}
 	}
-	return nil, nil
+	return found, nil
+}
+
+// configuredDirs returns the directories in containerd's config_path.
+func (d HostsDir) configuredDirs() ([]string, error) {
+	c, err := d.criConfig()
+	return c.dirs(), err
+}
+
+func (c criConfig) dirs() []string {
+	dirs := filepath.SplitList(c.configPath())
+	for i, dir := range dirs {
+		dirs[i] = snapRevisionRegexp().ReplaceAllString(filepath.Clean(dir), "$1/current/")
+	}
+	return dirs
 }
 
 // snapRevisionRegexp matches the data directory of a snap's revision, to which the link "current" leads.

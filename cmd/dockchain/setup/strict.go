@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/hoststoml"
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
@@ -121,6 +122,9 @@ func (d hostDirs) strictHostsFile(p *Plan, dir, name string, o Options, old reco
 			return "", err
 		}
 	}
+	if key := config.unsupportedKey(); key != "" {
+		return "", unsupportedKeyError(filepath.Join(dir, hostsTOML), key)
+	}
 	host := hostOfFolder(name)
 	isDocker := d.inherited != nil
 	if isDocker && len(config.hosts) == 0 {
@@ -167,6 +171,14 @@ func (h hostsConfig) strictLines(p *Plan, host string, o Options, isDocker bool)
 // planStrict makes the node the only source for k3s or rke2, and disables their default fallback to the upstream
 // registry. old is the undo record of the previous setup.
 func (d distribution) planStrict(p *Plan, o Options, old record) error {
+	var doc map[string]any
+	if text, err := old.original(filepath.Join(o.Root, d.file)); err == nil && decodeYAML(text, &doc) == nil {
+		for _, host := range keysOf(doc["mirrors"]) {
+			if len(keysOf(lookup(doc, "mirrors", host, hoststoml.Rewrite))) > 0 {
+				return unsupportedKeyError(d.file, hoststoml.Rewrite)
+			}
+		}
+	}
 	lines := fmt.Sprintf("mirrors:\n  \"*\":\n    endpoint:\n      - %q\n", o.url(o.Registry))
 	if err := p.override(filepath.Join(o.Root, d.file), lines, validateYAML, old); err != nil {
 		return err
@@ -175,4 +187,9 @@ func (d distribution) planStrict(p *Plan, o Options, old record) error {
 		"1.29.1) ignores disable-default-registry-endpoint, and falls back to the registries themselves", d.name)
 	path := filepath.Join(o.Root, filepath.Dir(d.file), "config.yaml.d", "50-dockchain.yaml")
 	return p.edit(path, overrideEditor{"disable-default-registry-endpoint: true\n", validateYAML}, old)
+}
+
+func unsupportedKeyError(file, key string) error {
+	return fmt.Errorf("%s: the node would ignore the key %q, and could serve other images: "+
+		"remove it, or leave out --strict", file, key)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/hoststoml"
 	"github.com/dockchains/dockchain/internal/pushredirect"
 )
 
@@ -53,6 +54,7 @@ func (e hostEntry) redirectedVia(node hostEntry, tlsFirst bool) (hostEntry, erro
 	}
 	settings := withValue(e.settings, to.Scheme+"://"+to.Host, "header", pushredirect.Header)
 	delete(settings, "server")
+	delete(settings, hoststoml.Rewrite) // containerd also sends pulls here, and the rules must see their real names
 	settings["capabilities"], settings["override_path"] = []any{"push"}, true
 	for _, key := range []string{"ca", "client"} {
 		if files := slices.Concat(asList(settings[key]), asList(node.settings[key])); len(files) > 0 {

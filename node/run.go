@@ -74,7 +74,7 @@ func (n *Node) httpTasks() (tasks []services.Task) {
 		serve(n.apiTCP, n.apiGuard.API(n.handler, n.token))
 	}
 	if n.registryListener != nil {
-		serveClients(n.registryListener, n.withSearch(n.registry.Handler()))
+		serveClients(n.registryListener, n.withPod(n.withSearch(n.registry.Handler())))
 	}
 	if n.mirrorListener != nil {
 		serveClients(n.mirrorListener, n.registry.Mirror(mirroredRegistry))

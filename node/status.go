@@ -27,7 +27,7 @@ func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (view
 		s.Private = &private
 	}
 	s.Timestamps, s.MissingKeys = n.services.Stamper.Status(), n.services.Sealer.Problems()
-	s.RateLimits, s.Proxy = n.rateLimits(), upstream.Proxy()
+	s.RateLimits, s.Proxy, s.Pod = n.rateLimits(), upstream.Proxy(), n.podReport()
 	if err == nil {
 		s.News, err = n.newsCounts(ctx)
 	}

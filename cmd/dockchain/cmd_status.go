@@ -147,6 +147,7 @@ func statusView(u *ui, s api.Status) view {
 	add("joined by", doctor.Way(s.Joined))
 	add("site", siteSummary(s.Site))
 	addUnreachable(add, u, s)
+	addPodProblems(add, s)
 	for _, l := range s.RateLimits {
 		add("rate limit", rateLimitText(l))
 	}

@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/podcheck"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -19,8 +21,29 @@ func runMembers(ctx context.Context, g *global) error {
 		if err != nil {
 			return fmt.Errorf("asking the members of the site: %w", err)
 		}
-		return g.ui.print(membersView(g.ui, all))
+		if err := g.ui.print(membersView(g.ui, all)); err != nil || !g.ui.isTable() {
+			return err
+		}
+		for _, text := range memberProblems(all) {
+			g.ui.note("%s", text)
+		}
+		return nil
 	})
+}
+
+// memberProblems describes each problem once, with the machines that have it.
+func memberProblems(all []api.MemberStatus) (texts []string) {
+	machines := map[podcheck.Problem][]string{}
+	for _, m := range all {
+		for _, p := range m.Problems {
+			machines[p] = append(machines[p], cmp.Or(m.Name, m.Peer))
+		}
+	}
+	for p, names := range machines {
+		texts = append(texts, fmt.Sprintf("%s: %s. Fix: %s", strings.Join(names, ", "), p.Text, p.Fix))
+	}
+	slices.Sort(texts)
+	return texts
 }
 
 func membersView(u *ui, all []api.MemberStatus) view {
@@ -39,8 +62,12 @@ func membersView(u *ui, all []api.MemberStatus) view {
 		for _, l := range m.RateLimits {
 			left = append(left, fmt.Sprintf("%d of %d from %s", l.Remaining, l.Limit, l.Registry))
 		}
+		state := "running for " + u.elapsed(m.Started)
+		if len(m.Problems) > 0 {
+			state += ", " + plural(len(m.Problems), "problem")
+		}
 		v.rows = append(v.rows, []string{
-			orDash(m.Name), "running for " + u.elapsed(m.Started), formatCount(today.Pulls), units.Bytes(today.Saved), units.Bytes(m.Bytes),
+			orDash(m.Name), state, formatCount(today.Pulls), units.Bytes(today.Saved), units.Bytes(m.Bytes),
 			orDash(strings.Join(left, ", ")), orDash(m.Version), m.Peer,
 		})
 	}

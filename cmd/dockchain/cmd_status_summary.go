@@ -48,6 +48,7 @@ func statusSummaryView(u *ui, s api.Status) view {
 	add("today", today)
 	addAuthorProblems(add, s)
 	addUnreachable(add, u, s)
+	addPodProblems(add, s)
 	addRevoked(add, s)
 	addMissingReleases(add, s)
 	addGuests(add, s)
@@ -92,6 +93,14 @@ func addUnreachable(add func(name, value string), u *ui, s api.Status) {
 			text += "; " + plural(r.Old, "older answer") + " served"
 		}
 		add("away", text)
+	}
+}
+
+func addPodProblems(add func(name, value string), s api.Status) {
+	if s.Pod != nil {
+		for _, p := range s.Pod.Problems {
+			add("problem", p.Text+"; dockchain doctor shows the fix")
+		}
 	}
 }
 

@@ -120,6 +120,9 @@ func Examine(ctx context.Context, p *Patient) []Line {
 	} {
 		lines = append(lines, check(ctx, p)...)
 	}
+	if report := podReport(ctx, p); report != nil {
+		return inPod(lines, *report)
+	}
 	return lines
 }
 

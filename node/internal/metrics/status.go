@@ -34,6 +34,14 @@ func statusTable(status func(context.Context) (views.Status, error)) prometheus.
 			func(s views.Status) float64 { return float64(s.Entries) }),
 		gauge("transfers", "Fetches in progress.",
 			func(s views.Status) float64 { return float64(len(s.Transfers)) }),
+		gaugeVec("containerd_problem", "1 for each reason why pulls bypass a node in Kubernetes.",
+			labels{"machine", "kind", "problem", "fix"}, func(s views.Status, emit emitFunc) {
+				if s.Pod != nil {
+					for _, p := range s.Pod.Problems {
+						emit(1, s.Pod.Machine, p.Kind, p.Text, p.Fix)
+					}
+				}
+			}),
 	)
 }
 

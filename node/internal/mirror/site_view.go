@@ -12,6 +12,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/podcheck"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -48,6 +49,8 @@ type MemberStatus struct {
 	Today   *transfers.PullFigures `json:"today,omitempty"` // pull statistics since midnight UTC
 	// RateLimits are the node's remaining pull quotas at registries.
 	RateLimits []RateLimit `json:"rate_limits,omitempty"`
+	// Problems lists why pulls bypass a node in Kubernetes.
+	Problems []podcheck.Problem `json:"problems,omitempty"`
 }
 
 // RateLimit is a registry's pull quota for a machine or user.

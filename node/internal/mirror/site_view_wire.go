@@ -30,6 +30,8 @@ const (
 	maxLimits    = 16 // maximum number of registry pull quotas in one response
 	maxHostname  = 64 // maximum length of a machine's name, in bytes
 	maxText      = 1000
+	maxProblems  = 16
+	maxFix       = 16 << 10 // bytes; a fix may repeat all mirrors of a machine
 	// defaultPullLimit is the number of pulls listed if the request sets no limit.
 	defaultPullLimit = 20
 )
@@ -107,6 +109,11 @@ func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
 
 func (m *MemberStatus) check() bool {
 	m.Member, m.Silent, m.Version = Member{}, false, cleanText(m.Version, maxHostname)
+	m.Problems = m.Problems[:min(len(m.Problems), maxProblems)]
+	for i := range m.Problems {
+		p := &m.Problems[i]
+		p.Kind, p.Text, p.Fix = cleanText(p.Kind, maxText), cleanText(p.Text, maxText), cleanText(p.Fix, maxFix)
+	}
 	for i := range m.RateLimits {
 		l := &m.RateLimits[i]
 		l.Registry = cleanText(l.Registry, maxText)

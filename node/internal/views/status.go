@@ -3,6 +3,7 @@ package views
 import (
 	"time"
 
+	"github.com/dockchains/dockchain/internal/podcheck"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/identity"
@@ -51,6 +52,8 @@ type Status struct {
 	Site *mirror.Status `json:"site,omitempty"`
 	// RegistriesAway lists the upstream registries that clients use and that are currently unreachable.
 	RegistriesAway []mirror.UnreachableRegistry `json:"registries_away,omitempty"`
+	// Pod describes how the machine's containerd uses the node; absent outside of Kubernetes.
+	Pod *podcheck.Report `json:"pod,omitempty"`
 	// Proxy is the URL of the node's proxy for HTTPS, without credentials; absent if it has none.
 	Proxy string `json:"proxy,omitempty"`
 	// RateLimits lists the remaining pull allowance at each registry that reports one.

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/podcheck"
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node"
@@ -37,8 +38,10 @@ func TestAlerts(t *testing.T) {
 	}
 	var ahead atomic.Int64
 	advance := func(d time.Duration) { ahead.Add(int64(d)) }
+	machineDir := t.TempDir()
 	n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
 		cfg.Metrics, cfg.Storage.Quota = "127.0.0.1:0", 1<<20
+		cfg.Upstream.MachineDir = machineDir
 		cfg.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 	}).Start().Node(0)
 	registry := "http://" + n.Addresses().Registry + "/v2/"
@@ -82,6 +85,12 @@ func TestAlerts(t *testing.T) {
 			large := testnet.Image{Seed: 6111, Layers: []int64{2 << 20}}.Lay(t)
 			if _, err := fixture.TryPublish(t, fixture.APIOf(n), "me/large:1", large); err == nil {
 				t.Fatal("the node accepts an image beyond its quota")
+			}
+		}},
+		{"DockchainBypassed", func() {
+			const report = `{"problems": [{"kind": "ignored", "text": "containerd ignores the node", "fix": "restart it"}]}`
+			if err := os.WriteFile(filepath.Join(machineDir, podcheck.ReportFile), []byte(report), 0o600); err != nil {
+				t.Fatal(err)
 			}
 		}},
 		{"DockchainDown", n.Stop},

@@ -9,6 +9,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The node on {{ $labels.instance }} does not answer.
+      - alert: DockchainBypassed
+        expr: dockchain_containerd_problem > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "On {{ $labels.machine }}, {{ $labels.problem }}. Fix: {{ $labels.fix }}."
       - alert: DockchainPullsFail
         expr: >-
           sum by (instance) (increase(dockchain_pulls_ended_total{state="failed"}[30m]))

@@ -1,0 +1,36 @@
+package node
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/dockchains/dockchain/internal/podcheck"
+	"github.com/dockchains/dockchain/node/internal/machine"
+	"github.com/dockchains/dockchain/node/internal/views"
+)
+
+// withPod adds to the registry's handler what a node in a pod serves.
+func (n *Node) withPod(registry http.Handler) http.Handler {
+	dir := n.cfg.Upstream.MachineDir
+	if dir == "" {
+		return registry
+	}
+	joined := func() bool { return n.services.Site.Status().Members > 0 }
+	return podcheck.Handler(dir, joined, machine.Dir(dir).RefuseUnknown(registry))
+}
+
+// podReport returns the report of the pod's sidecar, or nil outside of a pod.
+func (n *Node) podReport() *podcheck.Report {
+	report := podcheck.ReadReport(n.cfg.Upstream.MachineDir)
+	if report != nil {
+		report.Machine = n.siteConfig().Machine
+	}
+	return report
+}
+
+// statusWithPod returns the part of the status that metrics need.
+func (n *Node) statusWithPod(ctx context.Context) (views.Status, error) {
+	s, err := n.services.StatusReader.Status(ctx)
+	s.Pod = n.podReport()
+	return s, err
+}

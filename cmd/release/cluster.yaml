@@ -35,6 +35,7 @@ data:
 
     [storage]
       containerd_content = "/containerd/content"
+      keep_free = "20%"
       quota = "20GB"
 
     [upstream]
@@ -71,19 +72,15 @@ spec:
       maxUnavailable: 10%
   template:
     metadata:
-      labels:
-        app: dockchain
-      annotations:
-        kubectl.kubernetes.io/default-container: node
-        # The node reads its settings once, so a change must replace the pods.
-        checksum/settings: "3154d43e"
+      labels: {"app":"dockchain"}
+      annotations: {"checksum/settings":"62ffad7f","kubectl.kubernetes.io/default-container":"node"}
     spec:
       hostNetwork: true # containerd asks 127.0.0.1
       dnsPolicy: ClusterFirstWithHostNet
       serviceAccountName: default
+      terminationGracePeriodSeconds: 30
       automountServiceAccountToken: false
       enableServiceLinks: false # their variables would begin with DOCKCHAIN_
-      terminationGracePeriodSeconds: 30
       nodeSelector:
         kubernetes.io/os: linux
       priorityClassName: system-node-critical
@@ -112,6 +109,65 @@ spec:
             - name: data
               mountPath: /data
       containers:
+        # containerd waits for a mirror that hangs. This sidecar lists the node only while it answers.
+        # It starts first, because the node needs the machine's mirrors for its first pull.
+        - name: containerd
+          image: localhost/dockchain:latest
+          imagePullPolicy: IfNotPresent
+          command: [/dockchain-sidecar]
+          workingDir: /
+          resources:
+            limits:
+              memory: 64Mi
+            requests:
+              cpu: 10m
+              memory: 16Mi
+          securityContext:
+            runAsUser: 0 # the owner of containerd's files
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          args:
+            - --root=/host
+            - --locks=/run/locks
+            - "--config-dir=/etc/containerd"
+            - "--hosts-dir=/etc/containerd/certs.d"
+            - --registry=127.0.0.1:5000
+            - "--socket=/containerd/run/containerd.sock"
+            - --ca=/run/node/ca.crt
+            - --export=/run/machine
+          env:
+            - name: GOMEMLIMIT
+              value: "51MiB"
+          volumeMounts:
+            - name: containerd
+              mountPath: "/host/etc/containerd"
+              readOnly: true
+            - name: certs
+              mountPath: "/host/etc/containerd/certs.d"
+            - name: locks
+              mountPath: /run/locks
+            - name: certificates-0
+              mountPath: "/host/etc/ssl/certs"
+              readOnly: true
+            - name: certificates-1
+              mountPath: "/host/etc/pki/ca-trust/extracted/pem"
+              readOnly: true
+            - name: certificates-2
+              mountPath: "/host/etc/docker/certs.d"
+              readOnly: true
+            - name: socket
+              mountPath: /containerd/run # the whole folder, because containerd replaces its socket
+              readOnly: true
+            - name: resolver
+              mountPath: /host/etc/resolv.conf
+              readOnly: true
+            - name: node
+              mountPath: /run/node
+              readOnly: true
+            - name: machine
+              mountPath: /run/machine
         - name: node
           image: localhost/dockchain:latest
           imagePullPolicy: IfNotPresent
@@ -181,86 +237,43 @@ spec:
             - name: machine
               mountPath: /run/machine
               readOnly: true
-        # containerd waits for a mirror that hangs. This sidecar lists the node only while it answers.
-        - name: containerd
-          image: localhost/dockchain:latest
-          imagePullPolicy: IfNotPresent
-          command: [/dockchain-sidecar]
-          args:
-            - --root=/host
-            - "--config-dir=/etc/containerd"
-            - "--hosts-dir=/etc/containerd/certs.d"
-            - --registry=127.0.0.1:5000
-            - --ca=/run/node/ca.crt
-            - --export=/run/machine
-          workingDir: /
-          env:
-            - name: GOMEMLIMIT
-              value: "51MiB"
-          resources:
-            limits:
-              memory: 64Mi
-            requests:
-              cpu: 10m
-              memory: 16Mi
-          securityContext:
-            runAsUser: 0 # the owner of containerd's files
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
-          volumeMounts:
-            - name: containerd
-              mountPath: "/host/etc/containerd"
-              readOnly: true
-            - name: certs
-              mountPath: "/host/etc/containerd/certs.d"
-            - name: resolver
-              mountPath: /host/etc/resolv.conf
-              readOnly: true
-            - name: certificates-0
-              mountPath: "/host/etc/ssl/certs"
-              readOnly: true
-            - name: certificates-1
-              mountPath: "/host/etc/pki/ca-trust/extracted/pem"
-              readOnly: true
-            - name: certificates-2
-              mountPath: "/host/etc/docker/certs.d"
-              readOnly: true
-            - name: node
-              mountPath: /run/node
-              readOnly: true
-            - name: machine
-              mountPath: /run/machine
       volumes:
-        - name: certificates-0
-          hostPath:
-            path: "/etc/ssl/certs"
+        - hostPath:
+            path: /etc/ssl/certs
             type: DirectoryOrCreate
-        - name: certificates-1
-          hostPath:
-            path: "/etc/pki/ca-trust/extracted/pem"
+          name: certificates-0
+        - hostPath:
+            path: /etc/pki/ca-trust/extracted/pem
             type: DirectoryOrCreate
-        - name: certificates-2
-          hostPath:
-            path: "/etc/docker/certs.d"
+          name: certificates-1
+        - hostPath:
+            path: /etc/docker/certs.d
             type: DirectoryOrCreate
-        - name: certs
-          hostPath:
-            path: "/etc/containerd/certs.d"
+          name: certificates-2
+        - hostPath:
+            path: /etc/containerd/certs.d
             type: DirectoryOrCreate
-        - name: containerd
-          hostPath:
-            path: "/etc/containerd"
+          name: certs
+        - hostPath:
+            path: /etc/containerd
             type: DirectoryOrCreate
-        - name: content
-          hostPath:
-            path: "/var/lib/containerd/io.containerd.content.v1.content"
+          name: containerd
+        - hostPath:
+            path: /run/dockchain-pods
             type: DirectoryOrCreate
-        - name: data
-          hostPath:
-            path: "/var/lib/dockchain"
+          name: locks
+        - hostPath:
+            path: /var/lib/containerd/io.containerd.content.v1.content
             type: DirectoryOrCreate
+          name: content
+        - hostPath:
+            path: /var/lib/dockchain
+            type: DirectoryOrCreate
+          name: data
+        - hostPath:
+            path: /run/containerd
+            type: DirectoryOrCreate
+          name: socket
         - name: resolver
           hostPath:
             path: /etc/resolv.conf
@@ -275,5 +288,5 @@ spec:
           emptyDir: {}
         - name: node # from the node to the sidecar
           emptyDir: {}
-        - name: machine # from the sidecar to the node
-          emptyDir: {}
+        - name: machine # from the sidecar to the node, also when the disk is full
+          emptyDir: {medium: Memory}

@@ -1,11 +1,14 @@
 # docs/clusters.md explains these values.
 
+# For umbrella charts: false installs nothing. `global` is accepted, and has no effect.
+enabled: true
+
 # Required: the dockchain image, such as registry.example/dockchain:1.
 image: ""
 # Logins for that image, such as [{name: registry}].
 imagePullSecrets: []
 
-# Disk space for images on each machine.
+# Disk space for images on each machine. The cache also leaves 20% of the disk free: settings.storage.keep_free.
 quota: 20GB
 
 # Presets `paths`: containerd, k3s, rke2, k0s, microk8s or talos.
@@ -16,7 +19,7 @@ paths:
   config: "" # containerd's configuration
   hosts: "" # its config_path
   content: "" # its content store
-  socket: "" # its socket file, for early starts
+  socket: "" # its socket file
   mounts: /var/lib/dockchain-mounts # layers and containers of pods that start early
   certificates: [] # further folders with CAs or client certificates that a hosts.toml names
 
@@ -30,7 +33,11 @@ ports:
 # Registries that containerd asks without the node, such as [registry.example:5000].
 except: []
 
-# A Secret with the site's secret under the key "secret". Without one, the chart generates it.
+# Lets the node use the logins in containerd's own configuration, where k3s, rke2 and Talos put them. Every user of a
+# machine, and every pod there with hostNetwork, can then pull all images that these logins open.
+machineLogins: false
+
+# A Secret with the site's secret under the key "secret". Without one, a Job creates it.
 existingSecret: ""
 # An invitation to a private network, which takes the place of the site's secret.
 invitation: ""
@@ -81,6 +88,14 @@ nodeSelector:
   kubernetes.io/os: linux
 tolerations:
   - operator: Exists # all machines pull images
+affinity: {}
+podLabels: {}
+podAnnotations: {}
+updateStrategy: {} # by default, a tenth of the pods is replaced at a time; maxSurge is not possible
+# For the container `node`.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
 podSecurityContext:
   seccompProfile: {type: RuntimeDefault}
 # Labels a new namespace so that Pod Security admits the pods. It needs Helm 4 with server-side apply.

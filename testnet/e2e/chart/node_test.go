@@ -5,6 +5,7 @@ package chart
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"net/http"
 	"os"
@@ -68,11 +69,12 @@ func build(t *testing.T, pkg string) string {
 // startNode runs the init containers and the node, and returns the program with the node's environment.
 func startNode(t *testing.T, program string, all objects) command {
 	t.Helper()
+	all["Secret/dockchain-site"] = object{Data: map[string]string{"secret": rand.Text() + rand.Text()}} // from the Job
 	for _, c := range all.pod().InitContainers {
 		start, args := prepare(t, program, all, c)
 		start.run(t, args...)
 	}
-	node := all.pod().Containers[0]
+	node := all.pod().Containers[1]
 	start, args := prepare(t, program, all, node)
 	probe := node.Readiness.Get
 	sandbox.StartDaemon(t, exec.Command(start[0], slices.Concat(start[1:], args)...), func(ctx context.Context) error {

@@ -1,7 +1,6 @@
 //go:build e2e
 
-// Package chart tests cmd/release/chart with the real Helm. With the tag kubernetes, it also installs the chart in a
-// real API server.
+// Package chart tests cmd/release/chart with the real Helm.
 package chart
 
 import (

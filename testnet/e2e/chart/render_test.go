@@ -5,6 +5,8 @@ package chart
 import (
 	"flag"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -52,7 +54,7 @@ func TestValues(t *testing.T) {
 	render := newRenderer(t)
 	for arg, want := range map[string]string{
 		"--set=distribution=k3s":                  "--hosts-dir=/var/lib/rancher/k3s/agent/etc/containerd/certs.d",
-		"--set=distribution=rke2":                 `path: "/var/lib/rancher/rke2/agent/containerd/io.containerd.`,
+		"--set=distribution=rke2":                 "path: /var/lib/rancher/rke2/agent/containerd/io.containerd.",
 		"--set=distribution=k0s":                  "/host/etc/k0s/containerd.d/certs.d",
 		"--set=distribution=microk8s":             "--config-dir=/var/snap/microk8s/current/args",
 		"--set=distribution=talos":                "--hosts-dir=/etc/cri/conf.d/hosts",
@@ -66,6 +68,17 @@ func TestValues(t *testing.T) {
 		"--set=paths.certificates={/srv/ca}":      "/host/srv/ca",
 		"--set=settings.mdns=true":                "mdns = true",
 		"--set=settings.registry_ca=":             `registry_ca = ""`,
+		"--set=quota=1GB":                         `keep_free = "20%"`,
+		"--set=settings.storage.keep_free=5GB":    `keep_free = "5GB"`,
+		"--set=podLabels.app=x,podLabels.team=a":  `{"app":"dockchain","team":"a"}`,
+		"--set=podAnnotations.owner=a":            `"owner":"a"`,
+		"--set=affinity.nodeAffinity.a=b":         "nodeAffinity:",
+		"--set=updateStrategy.type=OnDelete":      "type: OnDelete",
+		"--set=extraEnv[0].name=TZ":               "- name: TZ",
+		"--set=extraVolumes[0].name=more":         "\n        - name: more",
+		"--set=extraVolumeMounts[0].name=more":    "\n            - name: more",
+		"--set=machineLogins=true":                "- --logins",
+		"--set=enabled=null,updateStrategy=null":  "maxUnavailable: 10%",
 		"--api-versions=networking.gke.io/v1":     "kind: ResourceQuota",
 	} {
 		wantText(t, render.run(t, arg), want)
@@ -77,8 +90,9 @@ func TestBadValues(t *testing.T) {
 	render := newRenderer(t)
 	const rule = "trust.rules[0].images=a,trust.rules[0].signatures=1"
 	for values, want := range map[string]string{
-		"image=":                             "image is required",
-		"strcit=true":                        "'strcit' not allowed",
+		"image=":      "image is required",
+		"strcit=true": "'strcit' not allowed",
+		"updateStrategy.rollingUpdate.maxSurge=1": "cannot have maxSurge",
 		"quota=much":                         "/quota",
 		"distribution=k4s":                   "/distribution",
 		"paths.data=data":                    "/paths/data",
@@ -97,6 +111,26 @@ func TestBadValues(t *testing.T) {
 	} {
 		_, err := render.try(t, "--set="+values)
 		wantText(t, fmt.Sprint(err), want)
+	}
+}
+
+func TestRenderingIsRepeatable(t *testing.T) {
+	t.Parallel()
+	render := newRenderer(t)
+	if diff := cmp.Diff(render.run(t), render.run(t)); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestUmbrellaChart(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	writeFile(t, filepath.Join(dir, "Chart.yaml"), "{apiVersion: v2, name: platform, version: 1.0.0}")
+	check(t, os.CopyFS(filepath.Join(dir, "charts/dockchain"), os.DirFS(testenv.ModulePath(chartDir))))
+	render := command{testenv.KubernetesTool(t, "helm"), "template", dir, "--set=global.team=a,dockchain.strict=true"}
+	wantText(t, render.run(t, "--set=dockchain.image=a"), "kind: DaemonSet")
+	if out := render.run(t, "--set=dockchain.enabled=false"); strings.TrimSpace(out) != "" {
+		t.Errorf("a disabled chart has objects:\n%s", out)
 	}
 }
 

@@ -37,8 +37,11 @@ func ReadCA(path string) ([]byte, error) {
 // Registry sends GET /v2/ to the registry at url over a new connection, as containerd does, and verifies it with the
 // PEM certificates in ca. A nil ca accepts any certificate: no data is exchanged, and containerd may trust an
 // authority that is unknown here.
-func Registry(ctx context.Context, url string, ca []byte) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/v2/", nil)
+func Registry(ctx context.Context, url string, ca []byte) error { return Get(ctx, url+"/v2/", ca) }
+
+// Get is [Registry] for any URL of the node.
+func Get(ctx context.Context, url string, ca []byte) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return err
 	}

@@ -24,11 +24,13 @@ import (
 const (
 	zoneLabel      = "topology.kubernetes.io/zone"
 	requestTimeout = 8 * time.Second
-	maxObjectSize  = 3 << 20 // bytes; the API server accepts no larger object
+	watchTimeout   = time.Minute // ends a watch whose connection is dead
+	maxObjectSize  = 3 << 20     // bytes; the API server accepts no larger object
 )
 
 var (
 	errNotFound = errors.New("not found")
+	errExists   = errors.New("it exists")
 	errNoZone   = errors.New("the machine has no label " + zoneLabel)
 )
 
@@ -38,7 +40,7 @@ type apiServer struct {
 	account string // the directory with the pod's token and the cluster's ca.crt, both of which are rotated
 }
 
-// object has the fields of a Node and of a DaemonSet that the sidecar reads.
+// object has the fields of Nodes, Namespaces and DaemonSets that the sidecar reads.
 type object struct {
 	Metadata struct {
 		Labels            map[string]string
@@ -47,12 +49,19 @@ type object struct {
 	Spec struct {
 		Taints   []struct{ Key string }
 		Template struct {
-			Spec struct{ Containers []struct{ Image string } }
+			Spec struct {
+				Containers []struct {
+					Image string
+					Args  []string
+				}
+			}
 		}
 	}
 }
 
 func nodePath(name string) string { return "/api/v1/nodes/" + url.PathEscape(name) }
+
+func namespacePath(name string) string { return "/api/v1/namespaces/" + url.PathEscape(name) }
 
 // zone returns a machine's zone, or errNoZone. A cloud controller may add the label after the pod has started.
 func (a apiServer) zone(ctx context.Context, name string) (string, error) {
@@ -94,10 +103,47 @@ func (a apiServer) removeTaint(ctx context.Context, name, key string) error {
 	return err
 }
 
-// successor describes the pod that will replace this one. The zero value means that nothing is known.
+// awaitTaint waits until a machine has a taint with the given key.
+func (a apiServer) awaitTaint(ctx context.Context, name, key string) error {
+	path := "/api/v1/nodes?watch=1&resourceVersion=0&fieldSelector=" + url.QueryEscape("metadata.name="+name)
+	for {
+		watching, cancel := context.WithTimeout(ctx, watchTimeout)
+		err := a.send(watching, http.MethodGet, path, nil, func(res *http.Response) error {
+			if res.StatusCode != http.StatusOK {
+				return fmt.Errorf("status %d", res.StatusCode)
+			}
+			return scanForTaint(res.Body, key)
+		})
+		expired := watching.Err() != nil && ctx.Err() == nil
+		cancel()
+		if !expired {
+			return err
+		}
+	}
+}
+
+// scanForTaint reads the events of a watch up to a Node with the taint. The first event has the current state.
+func scanForTaint(events io.Reader, key string) error {
+	for decoder := json.NewDecoder(events); ; {
+		var event struct {
+			Type   string
+			Object object
+		}
+		if err := decoder.Decode(&event); err != nil {
+			return err
+		}
+		if event.Type != "DELETED" && slices.Contains(event.Object.Spec.Taints, struct{ Key string }{key}) {
+			return nil
+		}
+	}
+}
+
+// successor describes the strict pod that will run on this machine next. The zero value means that nothing is known.
 type successor struct {
-	none   bool
-	images []string
+	none      bool
+	image     string
+	needsPull bool // the chart's value prepulled is off
+	takesLock bool // earlier releases do not, so a guard cannot see their sidecars
 }
 
 // successor returns the pod that a DaemonSet, named as NAMESPACE/NAME, would start now.
@@ -105,45 +151,61 @@ func (a apiServer) successor(ctx context.Context, daemonSet string) (successor, 
 	namespace, name, _ := strings.Cut(daemonSet, "/")
 	path := "/apis/apps/v1/namespaces/" + url.PathEscape(namespace) + "/daemonsets/" + url.PathEscape(name)
 	set, err := a.do(ctx, http.MethodGet, path, nil)
-	if errors.Is(err, errNotFound) || set.Metadata.DeletionTimestamp != "" {
-		return successor{none: true}, nil
+	if err != nil && !errors.Is(err, errNotFound) {
+		return successor{}, err
 	}
-	var next successor
+	// A namespace loses its pods before its DaemonSets. The role of an earlier release does not allow this request.
+	parent, _ := a.do(ctx, http.MethodGet, namespacePath(namespace), nil)
+	isDeleted := set.Metadata.DeletionTimestamp != "" || parent.Metadata.DeletionTimestamp != ""
 	for _, c := range set.Spec.Template.Spec.Containers {
-		next.images = append(next.images, c.Image)
+		has := func(flag string) bool {
+			return slices.ContainsFunc(c.Args, func(arg string) bool { return strings.HasPrefix(arg, flag) })
+		}
+		if has("--strict") && !isDeleted {
+			return successor{image: c.Image, needsPull: has("--image="), takesLock: has("--locks=")}, nil
+		}
 	}
-	return next, err
+	return successor{none: true}, nil
 }
 
-// do sends a request, and returns the object in the answer. After an error the object is empty.
-func (a apiServer) do(ctx context.Context, method, path string, patch []byte) (object, error) {
+// do sends a request, and returns the object in the answer.
+func (a apiServer) do(ctx context.Context, method, path string, body []byte) (o object, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+	err = a.send(ctx, method, path, body, func(res *http.Response) (err error) {
+		o, err = decodeAnswer(res.StatusCode, res.Body)
+		return err
+	})
+	return o, err
+}
+
+// send sends a request, and passes the answer to read.
+func (a apiServer) send(ctx context.Context, method, path string, body []byte, read func(*http.Response) error) error {
 	token, config, err := a.credentials()
 	if err != nil {
-		return object{}, err
+		return err
 	}
-	req, err := http.NewRequestWithContext(ctx, method, "https://"+a.address+path, bytes.NewReader(patch))
+	req, err := http.NewRequestWithContext(ctx, method, "https://"+a.address+path, bytes.NewReader(body))
 	if err != nil {
-		return object{}, err
+		return err
 	}
 	req.Header.Set("Authorization", "Bearer "+token)
 	req.Header.Set("User-Agent", "dockchain-sidecar")
-	if patch != nil {
+	req.Header.Set("Content-Type", "application/json")
+	if method == http.MethodPatch {
 		req.Header.Set("Content-Type", "application/json-patch+json")
 	}
 	transport := &http.Transport{TLSClientConfig: config} // uses no proxy, and follows no redirects
 	defer transport.CloseIdleConnections()
 	res, err := transport.RoundTrip(req)
-	if err != nil {
-		return object{}, fmt.Errorf("%s %s: %w", method, path, err)
+	if err == nil {
+		defer res.Body.Close()
+		err = read(res)
 	}
-	defer res.Body.Close()
-	o, err := decodeAnswer(res.StatusCode, res.Body)
 	if err != nil {
-		return object{}, fmt.Errorf("%s %s: %w", method, path, err)
+		return fmt.Errorf("%s %s: %w", method, path, err)
 	}
-	return o, nil
+	return nil
 }
 
 func (a apiServer) credentials() (token string, _ *tls.Config, _ error) {
@@ -161,16 +223,19 @@ func (a apiServer) credentials() (token string, _ *tls.Config, _ error) {
 // is starting, must not end strict mode.
 func decodeAnswer(code int, body io.Reader) (o object, err error) {
 	decoder := json.NewDecoder(io.LimitReader(body, maxObjectSize))
-	if code == http.StatusOK {
+	if code == http.StatusOK || code == http.StatusCreated {
 		err = decoder.Decode(&o)
 		return o, err
 	}
 	var failure struct {
-		Message string
-		Details struct{ Name string }
+		Message, Reason string
+		Details         struct{ Name string }
 	}
 	if decoder.Decode(&failure) == nil && code == http.StatusNotFound && failure.Details.Name != "" {
 		return o, errNotFound
+	}
+	if failure.Reason == "AlreadyExists" {
+		return o, errExists
 	}
 	return o, fmt.Errorf("status %d: %s", code, failure.Message)
 }

@@ -70,9 +70,29 @@ func FuzzDecodeAnswer(f *testing.F) {
 	f.Add(200, `{"spec": {"taints": [{"key": "a"}]}}`)
 	f.Add(403, `{"details": {"name": "a"}}`)
 	f.Fuzz(func(t *testing.T, code int, body string) {
+		_ = scanForTaint(strings.NewReader(body), "a")
 		_, err := decodeAnswer(code, strings.NewReader(body))
-		if err == nil && code != 200 || errors.Is(err, errNotFound) && code != 404 {
+		if err == nil && code != 200 && code != 201 || errors.Is(err, errNotFound) && code != 404 {
 			t.Errorf("status %d: %v", code, err)
 		}
 	})
+}
+
+func TestSecretIsCreatedOnce(t *testing.T) {
+	t.Parallel()
+	var requests atomic.Int32
+	api := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodPost || r.URL.Path != "/api/v1/namespaces/ns/secrets" {
+			t.Errorf("got %s %s", r.Method, r.URL)
+		}
+		n := requests.Add(1) - 1
+		w.WriteHeader([]int{409, 201, 409}[n])
+		fmt.Fprintf(w, `{"reason": %q}`, []string{"Conflict", "", "AlreadyExists"}[n])
+	})
+	for _, want := range []int32{2, 3} {
+		must(t, runSecret(t.Context(), options{secret: "ns/site"}, api, testLog(t)))
+		if requests.Load() != want {
+			t.Errorf("%d requests, want %d", requests.Load(), want)
+		}
+	}
 }

@@ -26,6 +26,7 @@ const authoritiesInterval = time.Minute
 //	resolv.conf
 //	ca.crt           the authorities that containerd trusts for all hosts
 //	certs.d/FOLDER/  hosts.toml, and the files that it names
+//	auth.json        containerd's logins, with --logins
 type exporter struct {
 	hosts setup.HostsDir
 	dir   string

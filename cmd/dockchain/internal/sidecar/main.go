@@ -3,7 +3,13 @@
 //
 //   - It copies the machine's resolv.conf, CAs and mirrors to a directory that the node reads.
 //   - It lists the node in containerd's hosts.toml files while the node answers, and restores them at SIGTERM.
+//   - It checks that containerd pulls through the node, and reports the result; see package podcheck.
 //   - It gets the machine's zone from the API server, and removes its start-up taint.
+//
+// With --job, the program serves the chart's other pods:
+//
+//   - The guard takes over containerd's files on a strict machine while no sidecar runs there.
+//   - The job "secret" creates the site's secret, and "test" is the chart's test.
 //
 // It is a separate program because it runs on every machine, and dockchain's libraries need several times its memory.
 // Its flags belong to the Helm chart, and may change with it.
@@ -18,14 +24,18 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"strings"
 	"sync"
 	"syscall"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/probe"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/podcheck"
 )
 
 func main() {
@@ -45,13 +55,24 @@ func main() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if err := run(ctx, o, api, slog.New(slog.NewTextHandler(os.Stderr, nil))); err != nil {
+	if err := jobs[o.job](ctx, o, api, slog.New(slog.NewTextHandler(os.Stderr, nil))); err != nil {
 		fmt.Fprintln(os.Stderr, "dockchain-sidecar:", err)
 		os.Exit(1)
 	}
 }
 
+var jobs = map[string]func(context.Context, options, apiServer, *slog.Logger) error{
+	"sidecar": run,
+	"guard":   runGuard,
+	"secret":  runSecret,
+	"test":    runTest,
+}
+
 type options struct {
+	job              string
+	socket, locks    string
+	secret           string
+	logins           bool
 	hosts            setup.HostsDir
 	ca, export       string
 	nodeName, taint  string
@@ -60,6 +81,11 @@ type options struct {
 }
 
 func (o *options) addFlags(f *flag.FlagSet) {
+	f.StringVar(&o.job, "job", "sidecar", "`name` of the job: sidecar, guard, secret or test")
+	f.StringVar(&o.socket, "socket", "/containerd/run/containerd.sock", "`path` of containerd's socket")
+	f.StringVar(&o.locks, "locks", "", "`directory` that a machine's sidecars and guards share")
+	f.StringVar(&o.secret, "secret", "", "`NAMESPACE/NAME` of the Secret to create")
+	f.BoolVar(&o.logins, "logins", false, "export the logins in containerd's configuration")
 	f.StringVar(&o.hosts.Root, "root", "/host", "`directory` below which the machine's files are mounted")
 	f.StringVar(&o.hosts.ConfigDir, "config-dir", "/etc/containerd", "machine's `directory` of config.toml")
 	f.StringVar(&o.hosts.Dir, "hosts-dir", "/etc/containerd/certs.d", "machine's `directory` of HOST/hosts.toml")
@@ -85,6 +111,12 @@ func (o options) validate(args []string) error {
 	switch {
 	case len(args) > 0:
 		return fmt.Errorf("%q is not a flag; --help lists them", args[0])
+	case jobs[o.job] == nil:
+		return fmt.Errorf("unknown job %q", o.job)
+	case o.job == "guard" && (o.locks == "" || o.image == ""):
+		return errors.New("the guard needs --locks and --image")
+	case o.job == "secret" && !strings.Contains(o.secret, "/"):
+		return errors.New("--secret: want NAMESPACE/NAME")
 	case o.ca == "" || o.export == "":
 		return errors.New("--ca and --export must not be empty")
 	case o.nodeName == "" && (o.zone || o.taint != ""):
@@ -102,8 +134,12 @@ func run(ctx context.Context, o options, api apiServer, log *slog.Logger) error 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	if err := o.hosts.CheckConfig(); err != nil {
-		log.Warn("containerd may bypass the node", "err", err)
+	if o.locks != "" {
+		lock, err := lockFile(filepath.Join(o.locks, sidecarsLock), unix.LOCK_SH)
+		if err != nil {
+			return err
+		}
+		defer lock.Close()
 	}
 	machine := &exporter{hosts: o.hosts, dir: o.export}
 	if o.zone {
@@ -117,22 +153,32 @@ func run(ctx context.Context, o options, api apiServer, log *slog.Logger) error 
 			})
 		})
 	}
-	removeTaint := func() {
-		untilDone(ctx, log.With("task", "remove the taint"), func() error {
-			return api.removeTaint(ctx, o.nodeName, o.taint)
-		})
+	check := &checker{containerd: criClient(o.socket)}
+	tasks.Go(func() { check.run(ctx) })
+	reports := &reporter{
+		strict:    o.hosts.Strict,
+		useLogins: o.logins,
+		inspect:   o.hosts.Inspect,
+		write:     machine.write,
+		log:       log,
+	}
+	if o.taint != "" {
+		t := taintRemover{
+			await:  func(ctx context.Context) error { return api.awaitTaint(ctx, o.nodeName, o.taint) },
+			remove: func(ctx context.Context) error { return api.removeTaint(ctx, o.nodeName, o.taint) },
+			ready:  reports.ready.Load,
+			joined: o.joined,
+			log:    log.With("task", "remove the taint"),
+		}
+		tasks.Go(func() { t.run(ctx) })
 	}
 	w := watcher{
 		hosts:  o.hosts,
 		strict: o.hosts.Strict,
 		probe:  o.probe,
 		export: machine.export,
-		ready: sync.OnceFunc(func() {
-			if o.taint != "" {
-				tasks.Go(removeTaint)
-			}
-		}),
-		log: log,
+		check:  check,
+		report: reports.publish,
 	}
 	if err := w.run(ctx); err != nil {
 		return err
@@ -146,4 +192,12 @@ func (o options) probe(ctx context.Context) (ca []byte, err error) {
 		return nil, err
 	}
 	return ca, probe.Registry(ctx, "https://"+o.hosts.Registry, ca)
+}
+
+// joined reports whether the node is connected to a member of its site.
+func (o options) joined(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, upTimeout)
+	defer cancel()
+	ca, err := probe.ReadCA(o.ca)
+	return err == nil && probe.Get(ctx, "https://"+o.hosts.Registry+podcheck.JoinedPath, ca) == nil
 }

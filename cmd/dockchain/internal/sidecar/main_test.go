@@ -88,10 +88,14 @@ func asksNode(o options, registry string) bool {
 func TestRun(t *testing.T) {
 	t.Parallel()
 	o := newMachine(t, map[string]string{"etc/resolv.conf": "nameserver 192.0.2.1\n"},
-		"--node-name=m", "--remove-taint=starting", "--except=ghcr.io")
+		"--node-name=m", "--remove-taint=starting", "--except=ghcr.io", "--socket="+serveCRI(t, ""))
 	ctx, terminate := context.WithCancel(t.Context())
 	defer terminate()
 	api := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Has("watch") {
+			io.WriteString(w, `{"object": {}} {"object": {"spec": {"taints": [{"key": "starting"}]}}}`)
+			return
+		}
 		if !asksNode(o, "quay.io") || asksNode(o, "ghcr.io") || content(o.export, "resolv.conf") == "" {
 			t.Error("the taint is removed before the machine is set up")
 		}
@@ -111,6 +115,7 @@ func TestBadFlags(t *testing.T) {
 	for _, arg := range []string{
 		"word", "--ca=", "--zone", "--remove-taint=x", "--daemonset=x", "--image=x", "--except=../x",
 		"--except=https://ghcr.io", "--except=_default", "--hosts-dir=certs.d", "--registry=5000",
+		"--job=x", "--job=guard", "--job=secret",
 	} {
 		if _, err := optionsOf(t, arg); err == nil {
 			t.Errorf("%s is accepted", arg)
@@ -125,6 +130,7 @@ func TestImportsStayFew(t *testing.T) {
 	allowed := []string{
 		module + "cmd/dockchain/", module + "internal/",
 		"github.com/pelletier/go-toml/", "go.yaml.in/yaml/", "golang.org/x/sys/",
+		"google.golang.org/protobuf/encoding/protowire", "google.golang.org/protobuf/internal/",
 	}
 	const format = "{{if not .Standard}}{{.ImportPath}}{{end}}"
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", format).Output()

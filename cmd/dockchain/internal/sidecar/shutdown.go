@@ -19,7 +19,8 @@ const (
 	caGrace = 500 * time.Millisecond
 )
 
-// shutDown restores containerd's files. In strict mode it does so only if the API server confirms that no pod follows.
+// shutDown restores containerd's files. In strict mode it does so only if the API server confirms that no strict pod
+// follows.
 func shutDown(ctx context.Context, o options, api apiServer, log *slog.Logger) error {
 	if !o.hosts.Strict {
 		return restore(o.hosts, log)
@@ -33,12 +34,17 @@ func shutDown(ctx context.Context, o options, api apiServer, log *slog.Logger) e
 			return err
 		})
 	}
+	return handOver(o, next, log)
+}
+
+// handOver leaves a strict machine's files as the next pod needs them.
+func handOver(o options, next successor, log *slog.Logger) error {
 	switch {
 	case next.none:
 		return restore(o.hosts, log)
-	case o.image != "" && len(next.images) > 0 && !slices.Contains(next.images, o.image):
+	case o.image != "" && next.needsPull && next.image != o.image:
 		// No node runs while the kubelet pulls the next pod's image, and hosts.toml cannot except one repository.
-		registry := registryOf(next.images[0])
+		registry := registryOf(next.image)
 		o.hosts.Except = append(slices.Clip(o.hosts.Except), registry)
 		if err := o.hosts.Validate(); err != nil {
 			return err

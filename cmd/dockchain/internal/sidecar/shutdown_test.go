@@ -11,8 +11,9 @@ import (
 func TestStrictShutdown(t *testing.T) {
 	t.Parallel()
 	const own = "ghcr.io/dockchain:1"
-	template := func(image string) string {
-		return `{"spec": {"template": {"spec": {"containers": [{"image": "` + image + `"}]}}}}`
+	const strict = `"--strict", "--image=x"`
+	template := func(image, args string) string {
+		return `{"spec": {"template": {"spec": {"containers": [{"image": "` + image + `", "args": [` + args + `]}]}}}}`
 	}
 	for name, c := range map[string]struct {
 		image      string
@@ -20,9 +21,12 @@ func TestStrictShutdown(t *testing.T) {
 		body       string
 		ghcr, quay bool // whether they stay strict
 	}{
-		"restart":             {own, 200, template(own), true, true},
-		"new image":           {own, 200, template("ghcr.io/dockchain:2"), false, true},
-		"new image, no flag":  {"", 200, template("ghcr.io/dockchain:2"), true, true},
+		"restart":             {own, 200, template(own, strict), true, true},
+		"new image":           {own, 200, template("ghcr.io/dockchain:2", strict), false, true},
+		"new image, no flag":  {"", 200, template("ghcr.io/dockchain:2", strict), true, true},
+		"prepulled":           {own, 200, template("ghcr.io/dockchain:2", `"--strict"`), true, true},
+		"no longer strict":    {own, 200, template("typo", ""), false, false},
+		"namespace deleted":   {own, 200, template(own, strict), false, false},
 		"uninstalled":         {own, 404, `{"status": "Failure", "details": {"name": "set"}}`, false, false},
 		"being deleted":       {own, 200, `{"metadata": {"deletionTimestamp": "2026-01-01T00:00:00Z"}}`, false, false},
 		"404 from a balancer": {own, 404, "no such page", true, true},
@@ -39,6 +43,12 @@ func TestStrictShutdown(t *testing.T) {
 			defer giveUp()
 			var asked atomic.Bool
 			api := serve(t, func(w http.ResponseWriter, r *http.Request) {
+				if r.URL.Path == "/api/v1/namespaces/ns" {
+					if name == "namespace deleted" {
+						io.WriteString(w, `{"metadata": {"deletionTimestamp": "2026-01-01T00:00:00Z"}}`)
+					}
+					return
+				}
 				if asked.Swap(true) || r.URL.Path != "/apis/apps/v1/namespaces/ns/daemonsets/set" {
 					giveUp()
 				}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"log/slog"
 	"runtime/debug"
 	"time"
 
@@ -33,15 +32,17 @@ type watcher struct {
 	strict bool
 	probe  func(context.Context) (ca []byte, err error)
 	export func() error
-	ready  func() // called whenever containerd is pointed at a node that answers
-	log    *slog.Logger
+	check  *checker
+	report func(state)
 }
 
-// status is the outcome of a sync, as it is logged.
-type status struct {
-	level    slog.Level
-	message  string
-	problems string
+// state is what a watcher knows about its machine.
+type state struct {
+	down    error   // why the node does not answer
+	files   error   // why containerd's files could not be changed
+	skipped []error // the same for single registries
+	export  error
+	check   *checkResult // nil before the first result
 }
 
 // run watches until ctx ends. It fails only if the container must be restarted.
@@ -49,30 +50,28 @@ func (w watcher) run(ctx context.Context) error {
 	var (
 		wasUp  bool
 		synced time.Time
-		logged status
+		last   state
 	)
 	for ; ; retry.Sleep(ctx, probeInterval) {
-		ca, down := w.check(ctx, wasUp)
+		ca, down := w.probeNode(ctx, wasUp)
 		if ctx.Err() != nil {
 			return nil
 		}
 		up := down == nil
-		if up == wasUp && time.Since(synced) < syncInterval {
+		if up == wasUp && time.Since(synced) < syncInterval && w.check.result.Load() == last.check {
 			continue
 		}
-		s, err := w.sync(ca, up)
-		if err != nil {
-			return err
+		last = w.sync(ca, down)
+		if up && errors.Is(last.files, fs.ErrNotExist) { // the machine replaced the directory: mount the new one
+			return fmt.Errorf("changing containerd's files: %w", last.files)
 		}
-		if s != logged {
-			w.report(ctx, s, down)
-		}
-		wasUp, synced, logged = up, time.Now(), s
+		w.report(last)
+		wasUp, synced = up, time.Now()
 		debug.FreeOSMemory()
 	}
 }
 
-func (w watcher) check(ctx context.Context, wasUp bool) (ca []byte, err error) {
+func (w watcher) probeNode(ctx context.Context, wasUp bool) (ca []byte, err error) {
 	timeout := downTimeout
 	if wasUp {
 		timeout = upTimeout
@@ -83,44 +82,13 @@ func (w watcher) check(ctx context.Context, wasUp bool) (ca []byte, err error) {
 }
 
 // sync exports the machine's settings, which the node needs for its first pull, and then updates containerd's files.
-func (w watcher) sync(ca []byte, up bool) (s status, err error) {
-	exportErr := w.export()
-	var skipped []error
-	if up || w.strict {
-		skipped, err = w.hosts.Mirror(ca)
+func (w watcher) sync(ca []byte, down error) state {
+	s := state{down: down, export: w.export(), check: w.check.result.Load()}
+	if down == nil || w.strict {
+		s.skipped, s.files = w.hosts.Mirror(ca)
 	} else {
-		err = w.hosts.Restore()
+		s.files = w.hosts.Restore()
 	}
-	switch missing := errors.Is(err, fs.ErrNotExist); {
-	case missing && up: // if the machine has replaced the directory, only a new container can mount it
-		return s, fmt.Errorf("changing containerd's files: %w", err)
-	case missing && ca == nil:
-		s = status{level: slog.LevelInfo, message: "waiting for the node's certificate"}
-	case err != nil:
-		s = status{level: slog.LevelError, message: "containerd's files cannot be changed"}
-	case w.strict && len(skipped) > 0:
-		s = status{level: slog.LevelError, message: "strict mode does not hold for all registries"}
-	case up:
-		s = status{level: slog.LevelInfo, message: "containerd asks the node"}
-		w.ready()
-	case w.strict:
-		s = status{level: slog.LevelWarn, message: "the node does not answer: pulls fail in strict mode"}
-	default:
-		s = status{level: slog.LevelWarn, message: "the node does not answer: containerd asks the registries"}
-	}
-	if all := errors.Join(append(skipped, err, exportErr)...); all != nil {
-		s.level, s.problems = max(s.level, slog.LevelWarn), all.Error()
-	}
-	return s, nil
-}
-
-func (w watcher) report(ctx context.Context, s status, down error) {
-	var attrs []any
-	if down != nil {
-		attrs = append(attrs, "probe", down)
-	}
-	if s.problems != "" {
-		attrs = append(attrs, "err", s.problems)
-	}
-	w.log.Log(ctx, s.level, s.message, attrs...)
+	w.check.listed.Store(down == nil && s.files == nil)
+	return s
 }

@@ -60,13 +60,15 @@ func TestWatcher(t *testing.T) {
 					return []byte("ca"), ctx.Err()
 				},
 				export: func() error { return syscall.ENOSPC },
-				ready: func() {
-					if ready = true; time.Since(start) < 10*time.Second {
+				check:  &checker{},
+				report: func(s state) {
+					_, _, is := (&reporter{strict: c.strict}).summarize(s)
+					if ready = ready || is; is && time.Since(start) < 10*time.Second {
 						t.Errorf("%s: ready before the node", name)
 					}
 				},
-				log: testLog(t),
 			}
+			w.check.result.Store(&checkResult{})
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			err := w.run(ctx)

@@ -1,3 +1,4 @@
+{{- if include "dockchain.enabled" . -}}
 {{- $files := dict "config.toml" (include "dockchain.config" .) }}
 {{- with include "dockchain.trust" . }}
   {{- $_ := set $files "trust.toml" . }}
@@ -8,3 +9,4 @@ metadata:
   name: config
   namespace: {{ quote .Release.Namespace }}
 {{ dict "data" $files | toYaml }}
+{{- end }}

@@ -1,11 +1,12 @@
+{{- if include "dockchain.enabled" . -}}
 {{- $image := required "image is required, such as --set image=registry.example/dockchain:1" .Values.image | toYaml }}
-{{- $preset := get (.Files.Get "files/distributions.yaml" | fromYaml) .Values.distribution }}
-{{- $paths := merge (deepCopy .Values.paths) $preset }}
-{{- $certificates := concat $preset.certificates (default list .Values.paths.certificates) | uniq }}
-{{- $certificates = without $certificates "" $paths.config $paths.hosts }}
+{{- $paths := include "dockchain.paths" . | fromYaml }}
 {{- $trust := include "dockchain.trust" . }}
 {{- $settings := list (include "dockchain.config" .) $trust .Values.invitation .Values.proxy.url }}
-{{- $usesAPI := include "dockchain.usesAPI" . -}}
+{{- $usesAPI := include "dockchain.usesAPI" . }}
+{{- /* The node reads its settings once, so a change must replace the pods. */}}
+{{- $annotations := dict "checksum/settings" (toJson $settings | sha256sum | trunc 8)
+      "kubectl.kubernetes.io/default-container" "node" }}
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -16,33 +17,17 @@ spec:
     matchLabels:
       app: dockchain
   updateStrategy:
-    rollingUpdate:
-      maxUnavailable: 10%
+    {{- include "dockchain.updateStrategy" . | nindent 4 }}
   template:
     metadata:
-      labels:
-        app: dockchain
-      annotations:
-        kubectl.kubernetes.io/default-container: node
-        # The node reads its settings once, so a change must replace the pods.
-        checksum/settings: {{ toJson $settings | sha256sum | trunc 8 | quote }}
+      {{- include "dockchain.podMetadata" (list . "dockchain" $annotations) | nindent 6 }}
     spec:
       hostNetwork: true # containerd asks 127.0.0.1
       dnsPolicy: ClusterFirstWithHostNet
       {{- /* Always named: if the field is removed, the API server restores it from its deprecated alias. */}}
       serviceAccountName: {{ if $usesAPI }}dockchain{{ else }}default{{ end }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false # their variables would begin with DOCKCHAIN_
       terminationGracePeriodSeconds: 30
-      {{- range $key, $value := pick .Values "imagePullSecrets" "nodeSelector" "priorityClassName" }}
-      {{- if $value }}
-      {{- dict $key $value | toYaml | nindent 6 }}
-      {{- end }}
-      {{- end }}
-      tolerations:
-        {{- include "dockchain.tolerations" . | nindent 8 }}
-      securityContext:
-        {{- toYaml .Values.podSecurityContext | nindent 8 }}
+      {{- include "dockchain.podSettings" . | nindent 6 }}
       initContainers:
         # The kubelet creates the data directory for root. This gives it to the node's user.
         - name: data
@@ -78,6 +63,58 @@ spec:
               readOnly: true
         {{- end }}
       containers:
+        # containerd waits for a mirror that hangs. This sidecar lists the node only while it answers.
+        # It starts first, because the node needs the machine's mirrors for its first pull.
+        - name: containerd
+          {{- include "dockchain.sidecar" . | nindent 10 }}
+          args:
+            {{- include "dockchain.hostsArgs" . | nindent 12 }}
+            - {{ print "--socket=/containerd/run/" (base $paths.socket) | toJson }}
+            - --ca=/run/node/ca.crt
+            - --export=/run/machine
+            {{- if and .Values.strict (not .Values.prepulled) }}
+            - {{ print "--image=" .Values.image | toJson }}
+            {{- end }}
+            {{- if .Values.machineLogins }}
+            - --logins
+            {{- end }}
+            {{- if or .Values.zones .Values.startupTaint }}
+            - --node-name=$(NODE_NAME)
+            {{- end }}
+            {{- with .Values.startupTaint }}
+            - --remove-taint={{ . }}
+            {{- end }}
+            {{- if .Values.zones }}
+            - --zone
+            {{- end }}
+          env:
+            - name: GOMEMLIMIT
+              value: {{ include "dockchain.goMemLimit" .Values.sidecarResources | quote }}
+            {{- if or .Values.zones .Values.startupTaint }}
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef: {fieldPath: spec.nodeName}
+            {{- end }}
+          {{- if or .Values.strict .Values.startupTaint }}
+          # Ready means that containerd has pulled through the node.
+          readinessProbe:
+            httpGet: {host: 127.0.0.1, port: {{ .Values.ports.registry }}, path: /dockchain/ready}
+            periodSeconds: 3
+            timeoutSeconds: 5
+          {{- end }}
+          volumeMounts:
+            {{- include "dockchain.hostsMounts" . | nindent 12 }}
+            - name: socket
+              mountPath: /containerd/run # the whole folder, because containerd replaces its socket
+              readOnly: true
+            - name: resolver
+              mountPath: /host/etc/resolv.conf
+              readOnly: true
+            - name: node
+              mountPath: /run/node
+              readOnly: true
+            - name: machine
+              mountPath: /run/machine
         - name: node
           image: {{ $image }}
           imagePullPolicy: IfNotPresent
@@ -101,6 +138,13 @@ spec:
                 fieldRef: {fieldPath: status.podIP}
             - name: DOCKCHAIN_METRICS
               value: "[$(POD_IP)]:{{ .Values.ports.metrics }}"
+            {{- end }}
+            {{- if .Values.machineLogins }}
+            - name: REGISTRY_AUTH_FILE
+              value: /run/machine/auth.json
+            {{- end }}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
@@ -141,89 +185,12 @@ spec:
             - name: machine
               mountPath: /run/machine
               readOnly: true
-        # containerd waits for a mirror that hangs. This sidecar lists the node only while it answers.
-        - name: containerd
-          image: {{ $image }}
-          imagePullPolicy: IfNotPresent
-          command: [/dockchain-sidecar]
-          args:
-            - --root=/host
-            - {{ print "--config-dir=" $paths.config | toJson }}
-            - {{ print "--hosts-dir=" $paths.hosts | toJson }}
-            - --registry=127.0.0.1:{{ .Values.ports.registry }}
-            - --ca=/run/node/ca.crt
-            - --export=/run/machine
-            {{- range .Values.except }}
-            - --except={{ . }}
-            {{- end }}
-            {{- if .Values.strict }}
-            - --strict
-            - --daemonset={{ .Release.Namespace }}/dockchain
-            {{- if not .Values.prepulled }}
-            - {{ print "--image=" .Values.image | toJson }}
-            {{- end }}
-            {{- end }}
-            {{- if or .Values.zones .Values.startupTaint }}
-            - --node-name=$(NODE_NAME)
-            {{- end }}
-            {{- with .Values.startupTaint }}
-            - --remove-taint={{ . }}
-            {{- end }}
-            {{- if .Values.zones }}
-            - --zone
-            {{- end }}
-          workingDir: /
-          env:
-            - name: GOMEMLIMIT
-              value: {{ include "dockchain.goMemLimit" .Values.sidecarResources | quote }}
-            {{- if or .Values.zones .Values.startupTaint }}
-            - name: NODE_NAME
-              valueFrom:
-                fieldRef: {fieldPath: spec.nodeName}
-            {{- end }}
-          resources:
-            {{- toYaml .Values.sidecarResources | nindent 12 }}
-          securityContext:
-            runAsUser: 0 # the owner of containerd's files
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
-          volumeMounts:
-            - name: containerd
-              mountPath: {{ print "/host" $paths.config | toJson }}
-              readOnly: true
-            - name: certs
-              mountPath: {{ print "/host" $paths.hosts | toJson }}
-            - name: resolver
-              mountPath: /host/etc/resolv.conf
-              readOnly: true
-            {{- range $i, $path := $certificates }}
-            - name: certificates-{{ $i }}
-              mountPath: {{ print "/host" $path | toJson }}
-              readOnly: true
-            {{- end }}
-            - name: node
-              mountPath: /run/node
-              readOnly: true
-            - name: machine
-              mountPath: /run/machine
-            {{- if $usesAPI }}
-            - name: token
-              mountPath: /var/run/secrets/kubernetes.io/serviceaccount
-              readOnly: true
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
       volumes:
-        {{- $dirs := dict "data" $paths.data "containerd" $paths.config "certs" $paths.hosts "content" $paths.content }}
-        {{- range $i, $path := $certificates }}
-          {{- $_ := set $dirs (print "certificates-" $i) $path }}
-        {{- end }}
-        {{- range $name, $path := $dirs }}
-        - name: {{ $name }}
-          hostPath:
-            path: {{ toJson $path }}
-            type: DirectoryOrCreate
-        {{- end }}
+        {{- include "dockchain.hostsVolumes" . | nindent 8 }}
+        {{- include "dockchain.folders" (set (pick $paths "data" "content") "socket" (dir $paths.socket)) | nindent 8 }}
         - name: resolver
           hostPath:
             path: /etc/resolv.conf
@@ -238,12 +205,9 @@ spec:
           emptyDir: {}
         - name: node # from the node to the sidecar
           emptyDir: {}
-        - name: machine # from the sidecar to the node
-          emptyDir: {}
-        {{- if $usesAPI }}
-        - name: token
-          projected:
-            sources:
-              - serviceAccountToken: {path: token}
-              - configMap: {name: kube-root-ca.crt}
+        - name: machine # from the sidecar to the node, also when the disk is full
+          emptyDir: {medium: Memory}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
+{{- end }}

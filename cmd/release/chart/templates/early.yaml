@@ -1,3 +1,4 @@
+{{- if include "dockchain.enabled" . -}}
 {{- if (.Values.early).enabled }}
 {{- if .Values.strict }}
   {{- fail "set only one of early.enabled and strict: an early start runs layers before they are verified" }}
@@ -5,8 +6,7 @@
 {{- if not (dig "site" true .Values.settings) }}
   {{- fail "early.enabled needs a site with a secret; remove the empty settings.site" }}
 {{- end }}
-{{- $preset := get (.Files.Get "files/distributions.yaml" | fromYaml) .Values.distribution }}
-{{- $paths := merge (deepCopy .Values.paths) $preset }}
+{{- $paths := include "dockchain.paths" . | fromYaml }}
 {{- $_ := required "early.enabled needs paths.mounts; upgrade with --reset-then-reuse-values" $paths.mounts }}
 {{- if hasPrefix (print $paths.data "/") (print $paths.mounts "/") }}
   {{- fail "paths.mounts must be outside of paths.data, which the node's user can change" }}
@@ -33,19 +33,17 @@ spec:
       app: dockchain-mounts
   minReadySeconds: 10 # a snapshotter that cannot start stops the rollout
   updateStrategy:
-    rollingUpdate:
-      maxUnavailable: 10%
+    {{- include "dockchain.updateStrategy" . | nindent 4 }}
   template:
     metadata:
-      labels:
-        app: dockchain-mounts
+      {{- include "dockchain.podMetadata" (list . "dockchain-mounts" dict) | nindent 6 }}
     spec:
       hostNetwork: true # it opens no port, and need not wait for the pod network
       automountServiceAccountToken: false
       enableServiceLinks: false
       nodeSelector:
         {{- toYaml $machines | nindent 8 }}
-      {{- range $key, $value := pick .Values "imagePullSecrets" "priorityClassName" }}
+      {{- range $key, $value := pick .Values "affinity" "imagePullSecrets" "priorityClassName" }}
       {{- if $value }}
       {{- dict $key $value | toYaml | nindent 6 }}
       {{- end }}
@@ -106,4 +104,5 @@ spec:
             type: Directory
         - name: tmp
           emptyDir: {}
+{{- end }}
 {{- end }}

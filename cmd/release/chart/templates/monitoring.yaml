@@ -1,3 +1,4 @@
+{{- if include "dockchain.enabled" . -}}
 {{- if .Values.serviceMonitor.enabled }}
 apiVersion: v1
 kind: Service
@@ -8,6 +9,7 @@ metadata:
     app: dockchain
 spec:
   clusterIP: None
+  publishNotReadyAddresses: true # their metrics say why
   selector:
     app: dockchain
   ports:
@@ -55,4 +57,5 @@ metadata:
   labels: {{ toJson .Values.dashboard.labels }}
 data:
   dockchain.json: {{ .Files.Get "files/grafana.json" | toJson }}
+{{- end }}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- if include "dockchain.enabled" . -}}
 {{- /*
 --create-namespace sets no labels, so the chart applies the namespace once more. Helm 3 would fail to create it twice.
 A namespace that somebody else created stays as it is.
@@ -16,4 +17,5 @@ metadata:
     pod-security.kubernetes.io/warn: privileged
   annotations:
     helm.sh/resource-policy: keep # it may contain your own Secrets
+{{- end }}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- if include "dockchain.enabled" . -}}
 {{- if and (.Capabilities.APIVersions.Has "networking.gke.io/v1") (hasPrefix "system-" .Values.priorityClassName) }}
 # Outside of kube-system, GKE admits critical pods only if a quota covers them.
 apiVersion: v1
@@ -13,4 +14,5 @@ spec:
       - scopeName: PriorityClass
         operator: In
         values: [{{ quote .Values.priorityClassName }}]
+{{- end }}
 {{- end }}

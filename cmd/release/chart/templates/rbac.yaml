@@ -14,6 +14,7 @@ subjects:
     namespace: {{ quote .Release.Namespace }}
 {{- end }}
 
+{{- if include "dockchain.enabled" . }}
 {{- if include "dockchain.usesAPI" . }}
 apiVersion: v1
 kind: ServiceAccount
@@ -33,6 +34,9 @@ rules:
   - apiGroups: [apps]
     resources: [daemonsets]
     resourceNames: [dockchain]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [namespaces] # only its own
     verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -55,7 +59,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [nodes]
-    verbs: [get{{ if .Values.startupTaint }}, patch{{ end }}]
+    verbs: [get{{ if .Values.startupTaint }}, watch, patch{{ end }}]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -66,4 +70,5 @@ roleRef:
   kind: ClusterRole
   name: dockchain-{{ .Release.Namespace }}
 {{ include "dockchain.subjects" . }}
+{{- end }}
 {{- end }}

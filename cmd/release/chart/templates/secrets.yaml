@@ -1,8 +1,11 @@
+{{- if include "dockchain.enabled" . -}}
 {{- $secrets := dict "dockchain-invitation" .Values.invitation "dockchain-proxy" .Values.proxy.url }}
 {{- if not (or .Values.existingSecret .Values.invitation .Values.existingInvitation) }}
-  {{- /* A new secret would split the site during an upgrade. */}}
-  {{- $old := lookup "v1" "Secret" .Release.Namespace "dockchain-site" | dig "data" "secret" "" | b64dec }}
-  {{- $_ := set $secrets "dockchain-site" (default (randAlphaNum 64) $old) }}
+  {{- /* Earlier charts had the site's secret in their manifest. Helm would delete it if it were missing now. */}}
+  {{- $old := lookup "v1" "Secret" .Release.Namespace "dockchain-site" }}
+  {{- if eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $old) .Release.Name }}
+    {{- $_ := set $secrets "dockchain-site" (dig "data" "secret" "" $old | b64dec) }}
+  {{- end }}
 {{- end }}
 {{- range $name, $secret := $secrets }}
 {{- if $secret }}
@@ -14,5 +17,6 @@ metadata:
   namespace: {{ quote $.Release.Namespace }}
 data:
   secret: {{ b64enc $secret | quote }}
+{{- end }}
 {{- end }}
 {{- end }}

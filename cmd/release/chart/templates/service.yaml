@@ -1,3 +1,4 @@
+{{- if include "dockchain.enabled" . -}}
 # The name by which the nodes find each other.
 apiVersion: v1
 kind: Service
@@ -12,3 +13,4 @@ spec:
   ports:
     - name: peers
       port: {{ .Values.ports.peers }}
+{{- end }}

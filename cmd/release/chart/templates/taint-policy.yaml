@@ -1,3 +1,4 @@
+{{- if include "dockchain.enabled" . -}}
 {{- if and .Values.startupTaint
       (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/ValidatingAdmissionPolicy") }}
 # RBAC can only allow every patch of every Node. This narrows it to one taint of the pod's own machine.
@@ -37,4 +38,5 @@ metadata:
 spec:
   policyName: dockchain-{{ .Release.Namespace }}
   validationActions: [Deny]
+{{- end }}
 {{- end }}

@@ -145,7 +145,7 @@ func (g *global) proposeKeys(ctx context.Context, s multisigFlags, req api.KeyCh
 		if err != nil {
 			return said, err
 		}
-		return said, g.noteProposalLimits(ctx, c, req.VoidFrom)
+		return said, g.noteProposalLimits(ctx, c, req)
 	})
 }
 

@@ -85,15 +85,16 @@ func (g *global) keyChangeAdvice(ctx context.Context, c *api.Client) []string {
 
 // noteProposalLimits warns that changing the author's keys with --propose appends only one log entry. Old copies of
 // the data directory therefore contain the new signing key, and the key that admits this node to a private network is
-// not replaced. If voidFrom is not 0, the change invalidates the log entries from that index on. The warning then
+// not replaced. If change.VoidFrom is not 0, it invalidates the log entries from that index on. The warning then
 // lists those that must be proposed again, such as revocations.
-func (g *global) noteProposalLimits(ctx context.Context, c *api.Client, voidFrom uint64) error {
+func (g *global) noteProposalLimits(ctx context.Context, c *api.Client, change api.KeyChange) error {
 	g.ui.note("Earlier copies of this data directory have the key that takes over. " +
 		"If one is lost, rotate once more. A proposal does not replace a member key.")
-	if voidFrom == 0 {
+	if change.VoidFrom == 0 {
 		return nil
 	}
-	preview, err := c.RecoverKeys(ctx, api.RecoverRequest{VoidFrom: &voidFrom, DryRun: true})
+	req := api.RecoverRequest{VoidFrom: &change.VoidFrom, WithoutMissing: change.WithoutMissing, DryRun: true}
+	preview, err := c.RecoverKeys(ctx, req)
 	for _, e := range preview.Protective {
 		g.ui.note("This voids %s. If that entry is yours, propose it again afterwards.", sanitize(protectiveText(e)))
 	}

@@ -20,7 +20,10 @@
 // their images make such offers. So does a custodian that has had none for a while, as in Kademlia (Maymounkov and
 // Mazières, 2002, section 2.5). Earlier releases refuse the request, at no cost to either side.
 //
+// A node that is not among the closest adds "far":true. Its answer does not confirm that there is no revocation.
+//
 // The bucket store.Storage has all notices but heads without a key change:
 //
 //	notice/bafk…/5  -> the proof
+//	custody/bafk…   -> empty; this node republishes the notices
 package notices

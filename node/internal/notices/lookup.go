@@ -27,6 +27,9 @@ const (
 	// quietFactor times the slowest response.
 	minQuiet    = 500 * time.Millisecond
 	quietFactor = 3
+	// farQuiet replaces minQuiet until a node near the key has answered. A fast neighbour says nothing about how long
+	// the next step of the walk takes.
+	farQuiet = 2 * time.Second
 	// reuseTTL is how long the result of a lookup serves further callers.
 	reuseTTL = 10 * time.Second
 )
@@ -42,7 +45,8 @@ type Lookup struct {
 	mu        sync.Mutex
 	asked     map[peer.ID]bool // true for providers
 	logs      map[peer.ID]Version
-	transfers int // running downloads
+	transfers int  // running downloads
+	isNear    bool // a node near the key has answered
 	lastEvent time.Time
 	quiet     time.Duration
 }
@@ -51,9 +55,15 @@ type Lookup struct {
 func (s *Service) LookUp(author ledger.AuthorID) *Lookup {
 	l, ok := s.recent.Get(author)
 	if !ok || time.Since(l.began) > reuseTTL || l.hasFailed() {
-		l = s.start(author, false)
-		s.recent.Set(author, l)
+		return s.LookUpAgain(author)
 	}
+	return l
+}
+
+// LookUpAgain is like LookUp, but always asks.
+func (s *Service) LookUpAgain(author ledger.AuthorID) *Lookup {
+	l := s.start(author, false)
+	s.recent.Set(author, l)
 	return l
 }
 
@@ -150,7 +160,10 @@ func (s *Service) ask(ctx context.Context, l *Lookup, p peer.ID) {
 		s.log.Debug("cannot get notices", "peer", p, "author", l.author, "err", err)
 		return
 	}
-	s.deps.Store.lookedUp.Set(l.author, s.deps.Now())
+	if !a.Far {
+		l.update(func() { l.isNear = true })
+		s.deps.Store.lookedUp.Set(l.author, s.deps.Now())
+	}
 }
 
 // update runs f under mu, and counts as progress.
@@ -164,7 +177,7 @@ func (l *Lookup) update(f func()) {
 func (l *Lookup) hasFailed() bool {
 	select {
 	case <-l.done:
-		return len(l.logs) == 0
+		return !l.isNear
 	default:
 		return false
 	}
@@ -178,7 +191,7 @@ func (l *Lookup) Wait(ctx context.Context) {
 			return
 		case <-ctx.Done():
 			return
-		case <-time.After(wait):
+		case <-time.After(min(wait, minQuiet)): // an answer can shorten the wait
 		}
 	}
 }
@@ -187,6 +200,9 @@ func (l *Lookup) timeToWait() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	wait := l.quiet
+	if !l.isNear {
+		wait = max(wait, farQuiet)
+	}
 	if l.transfers == 0 && !l.lastEvent.IsZero() {
 		wait -= time.Since(l.lastEvent)
 	}

@@ -89,7 +89,7 @@ func New(interval time.Duration, deps Deps, log *slog.Logger) *Service {
 		schedules:    map[ledger.AuthorID]schedule{},
 		evictAt:      maxStrangers,
 	}
-	for author := range deps.Store.all() {
+	for author := range maps.Clone(deps.Store.custody) {
 		s.takeCustody(author, false)
 	}
 	return s
@@ -124,6 +124,7 @@ func (s *Service) takeCustody(author ledger.AuthorID, isRepublished bool) {
 		}
 		sc.expires = now.Add(lifetimes * s.interval)
 	})
+	s.deps.Store.saveCustody(author, true)
 }
 
 // add stores notices from other nodes.
@@ -201,13 +202,12 @@ func (s *Service) scan(ctx context.Context) {
 		switch {
 		case ctx.Err() != nil:
 		case isDue:
-			isCustodian := s.deps.Router.IsClosest(peers.LogKey(author))
-			if isCustodian {
+			if s.deps.Router.IsClosest(peers.LogKey(author)) {
 				s.takeCustody(author, false)
+			} else { // this offer hands them over
+				s.deps.Store.saveCustody(author, false)
 			}
-			if isCustodian || !kept[author] { // otherwise the offer could reveal whom the user trusts
-				g.Go(func() error { s.start(author, true).Wait(ctx); return nil })
-			}
+			g.Go(func() error { s.start(author, true).Wait(ctx); return nil })
 		case isExpired && !kept[author]:
 			// A revocation that a stored log lacks must stay.
 			if st := s.deps.Store.Status(author); !st.Pending || st.Log.Rank == 0 {

@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	recordKey = "notice/"
+	recordKey  = "notice/"
+	custodyKey = "custody/"
 	// maxPerAuthor limits the bytes of an author's revocations, each about 3 kB.
 	maxPerAuthor = 2 << 20
 	// maxStrangers limits the bytes of all notices of authors that the user does not use.
@@ -42,7 +43,8 @@ type Store struct {
 	log      *slog.Logger
 	lookedUp *cache.LRU[ledger.AuthorID, time.Time]
 
-	writeMu sync.Mutex // serializes changes; readers do not wait for the disk
+	writeMu sync.Mutex               // serializes changes; readers do not wait for the disk
+	custody map[ledger.AuthorID]bool // the authors with a saved custodyKey
 
 	mu    sync.RWMutex
 	sets  map[ledger.AuthorID]set
@@ -55,6 +57,7 @@ func OpenStore(deps StoreDeps, log *slog.Logger) (*Store, error) {
 		deps:     deps,
 		log:      log,
 		lookedUp: cache.New[ledger.AuthorID, time.Time](maxLookupTimes),
+		custody:  map[ledger.AuthorID]bool{},
 		sets:     map[ledger.AuthorID]set{},
 	}
 	err := deps.Records.View(func(tx kv.Txn) error {
@@ -69,6 +72,9 @@ func OpenStore(deps StoreDeps, log *slog.Logger) (*Store, error) {
 				}
 				s.sets[n.author][n.slot], s.bytes = n, s.bytes+len(n.data)
 			}
+		}
+		for author := range tx.Each(custodyKey, "") {
+			s.custody[ledger.AuthorID(author)] = true
 		}
 		return tx.Err()
 	})
@@ -137,7 +143,25 @@ func (s *Store) add(author ledger.AuthorID, all []*notice) bool {
 	return true
 }
 
+// saveCustody records whether this node republishes author's saved notices after a restart. It must not republish
+// those that it has only looked up, because that would reveal whom the user trusts.
+func (s *Store) saveCustody(author ledger.AuthorID, has bool) {
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
+	if has = has && s.get(author).isUrgent(); has == s.custody[author] {
+		return
+	}
+	var value []byte
+	if delete(s.custody, author); has {
+		s.custody[author], value = true, []byte{}
+	}
+	if err := s.save(map[string][]byte{custodyKey + string(author): value}); err != nil {
+		s.log.Warn("cannot save which revocations to republish", "author", author, "err", err)
+	}
+}
+
 func (s *Store) remove(author ledger.AuthorID) {
+	s.saveCustody(author, false)
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
 	s.replace(author, nil)
@@ -225,7 +249,7 @@ type Status struct {
 	Proof    []byte    // of the head
 	Evidence []byte    // of a fork; may be nil
 	Pending  bool      // the log lacks a revocation or a key change
-	LookedUp time.Time // when a peer last answered a lookup; zero if none has since the start
+	LookedUp time.Time // when a node near the key last answered a lookup; zero if none has since the start
 }
 
 // Status returns what is known about author.

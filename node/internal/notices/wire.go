@@ -35,6 +35,7 @@ type response struct {
 	List list     `json:"list,omitempty"`
 	Log  Version  `json:"log,omitzero"`
 	Data [][]byte `json:"data,omitempty"`
+	Far  bool     `json:"far,omitempty"`
 }
 
 func decodeRequest(b []byte) (q request, err error) {
@@ -64,11 +65,11 @@ func (s *Service) Handle(ctx context.Context, from peer.ID, req []byte) ([]byte,
 	if s.deps.Router == nil {
 		return nil, errdefs.ErrNotFound
 	}
-	if q.Offer && s.deps.Router.IsClosest(peers.LogKey(q.Author)) {
+	a := response{Far: !s.deps.Router.IsClosest(peers.LogKey(q.Author))}
+	if q.Offer && !a.Far {
 		s.acceptOffer(ctx, from, q)
 	}
 	set, size := s.deps.Store.get(q.Author), 0
-	var a response
 	if log := s.deps.Store.localLog(q.Author); log.Rank > 1 {
 		a.Log = log.Version
 	}

@@ -119,7 +119,9 @@ func (l *Ledger) revokedReason(e *Entry, keys keyLog) (string, error) {
 // reason, worded to fit into a message. Authors withdraw endorsements and attestations by revoking the image's digest.
 func (l *Ledger) Stands(e *Entry) (why string, err error) {
 	if why, err = l.stands(e); why == "" {
-		why = l.noticeReason(e)
+		if why = l.noticeReason(e); why != "" {
+			return why, nil // also without the log
+		}
 	}
 	if err != nil {
 		return "", fmt.Errorf("looking up entry %d of %s: %w", e.Index, e.Author, err)

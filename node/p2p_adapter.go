@@ -176,6 +176,7 @@ func (n *Node) registerHandlers() {
 	n.host.SetEvidence(gossipValidator(s.Syncer.ValidateEvidence), nil)
 	n.host.SetScore(s.Peers.PeerScore)
 	n.host.OnConnect(s.OnConnect)
+	n.host.OnDisconnect(s.Syncer.OnDisconnect)
 	n.host.OnDisconnect(s.Site.Disconnected)
 	n.host.SetClaim(func() p2p.Claim { return p2p.Claim(s.Signer.Identity()) })
 	for _, op := range n.services.Operations() {

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
@@ -31,6 +33,15 @@ func endorseAs(t *sim.T, name string, m *world.Member, img *world.Image) exchang
 	return exchange.TrustRequest{Name: name, Keys: []string{string(m.Node.Exchange().Me.ID)}}
 }
 
+func errorOf[T any](_ T, err error) error { return err }
+
+// pullWithRule pulls app:1 under a rule that needs the signature of the given person.
+func pullWithRule(t *sim.T, m *world.Member, app *world.Image, person exchange.TrustRequest) error {
+	x, rule := m.Node.Exchange(), exchange.TrustRule{Images: strings.TrimSuffix(app.Name, ":1"), Signatures: 1}
+	err := errors.Join(errorOf(x.Trust(t.Context(), person)), errorOf(x.Require(t.Context(), rule)))
+	return errors.Join(err, m.Skopeo().Pull(app.Name).Err)
+}
+
 // The author and an endorser are offline. Only Bob has their logs, and no newcomer is connected to him.
 func TestLogsAreFoundAtTheirHolders(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
@@ -39,12 +50,7 @@ func TestLogsAreFoundAtTheirHolders(t *testing.T) {
 		alice, erin, bob := fullMember(w, "private"), fullMember(w, "private"), fullMember(w, "private")
 		app := alice.Publish("app:1", 100)
 		trustErin := endorseAs(t, "erin", erin, app)
-		requireErin := func(m *world.Member) error {
-			_, err := m.Node.Exchange().Trust(ctx, trustErin)
-			rule := exchange.TrustRule{Images: strings.TrimSuffix(app.Name, ":1"), Signatures: 1}
-			_, rerr := m.Node.Exchange().Require(ctx, rule)
-			return errors.Join(err, rerr, m.Skopeo().Pull(app.Name).Err)
-		}
+		requireErin := func(m *world.Member) error { return pullWithRule(t, m, app, trustErin) }
 		shown, err := alice.API().Show(ctx, app.Name)
 		if err = errors.Join(err, requireErin(bob)); err != nil {
 			t.Fatal(err)
@@ -52,16 +58,29 @@ func TestLogsAreFoundAtTheirHolders(t *testing.T) {
 		alice.Stop()
 		erin.Stop()
 
+		bare, erinID := testnet.BareMagnet(t, shown.Magnet), trustErin.Keys[0]
 		for name, use := range map[string]func(*world.Member) error{
-			"pull by name": func(m *world.Member) error { return m.Skopeo().Pull(app.Name).Err },
-			"a rule":       requireErin,
-			"show": func(m *world.Member) error {
-				_, err := m.API().Show(ctx, app.Name)
-				return err
+			"pull by name":       func(m *world.Member) error { return m.Skopeo().Pull(app.Name).Err },
+			"a rule":             requireErin,
+			"show":               func(m *world.Member) error { return errorOf(m.API().Show(ctx, app.Name)) },
+			"verify":             func(m *world.Member) error { return errorOf(m.API().Verify(ctx, shown.Magnet, nil)) },
+			"verify a bare link": func(m *world.Member) error { return errorOf(m.API().Verify(ctx, bare, nil)) },
+			"show a bare link":   func(m *world.Member) error { return errorOf(m.API().Show(ctx, bare)) },
+			"prove":              func(m *world.Member) error { return errorOf(m.API().ProveRelease(ctx, bare)) },
+			"prove signatures":   func(m *world.Member) error { return errorOf(m.API().ProveSignatures(ctx, bare, "")) },
+			"witnesses":          func(m *world.Member) error { return errorOf(m.API().Sighting(ctx, bare)) },
+			"an endorser's log":  func(m *world.Member) error { return errorOf(m.API().Author(ctx, erinID)) },
+			"fetch": func(m *world.Member) error {
+				return errorOf(m.API().Fetch(ctx, api.FetchRequest{Target: bare}, nil))
 			},
-			"verify": func(m *world.Member) error {
-				_, err := m.API().Verify(ctx, shown.Magnet, nil)
-				return err
+			"contents": func(m *world.Member) error {
+				return errorOf(m.API().Contents(ctx, api.ContentsRequest{Target: bare}))
+			},
+			"endorse": func(m *world.Member) error {
+				return errorOf(m.API().Endorse(ctx, api.EndorseRequest{Target: bare, Ask: true}))
+			},
+			"talk": func(m *world.Member) error {
+				return errorOf(m.API().Threads(ctx, api.TalkRequest{Repo: app.Name}))
 			},
 		} {
 			carol := fullMember(w, "private")
@@ -105,6 +124,46 @@ func TestReputationAtTheFirstLook(t *testing.T) {
 		time.Sleep(time.Second)
 		if s, err = carol.API().Show(ctx, tool.Name); err != nil || s.OpinionsIncomplete || len(s.Endorsements) > 0 {
 			t.Errorf("after the answer: %+v, %v", s, err)
+		}
+	})
+}
+
+// The endorser's newest entry does not lead to the image, but a rule knows which image it is about.
+func TestRuleFindsEndorserAtTheImagesHolders(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		fullMember(w, "public").Publish("filler:1", 100)
+		alice, erin, bob := fullMember(w, "public"), fullMember(w, "private"), fullMember(w, "private")
+		app := alice.Publish("app:1", 100)
+		trustErin := endorseAs(t, "erin", erin, app)
+		erin.Publish("other:1", 100)
+		if err := pullWithRule(t, bob, app, trustErin); err != nil {
+			t.Fatal(err)
+		}
+		erin.Stop()
+		if err := pullWithRule(t, fullMember(w, "private"), app, trustErin); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// Nobody has the endorser's log. The DHT has her endorsement, and its revocation.
+func TestRevokedEndorsementInTheDHT(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w, ctx := world.New(t), t.Context()
+		alice, erin := fullMember(w, "public"), fullMember(w, "private")
+		app := alice.Publish("app:1", 100)
+		trustErin := endorseAs(t, "erin", erin, app)
+		carol := fullMember(w, "private")
+		s, err := alice.API().Show(ctx, app.Name)
+		err = errors.Join(err, errorOf(erin.API().Revoke(ctx, api.RevokeRequest{Target: s.Digest})))
+		erin.Stop()
+		if err = errors.Join(err, errorOf(carol.API().Trust(ctx, trustErin))); err != nil {
+			t.Fatal(err)
+		}
+		s, err = carol.API().Show(ctx, app.Name)
+		if err != nil || s.OpinionsIncomplete || s.Standing != nil || s.Endorsements != nil {
+			t.Errorf("got %+v, %v", s, err)
 		}
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
+	"github.com/dockchains/dockchain/testnet/internal/world"
 )
 
 // noticeInterval shortens the life of notices to four minutes.
@@ -111,5 +112,22 @@ func TestForkOutlivesItsWitnesses(t *testing.T) {
 		carol.Stop()
 		bob.Start().Connect(net.Node(0))
 		testnet.Await(t, "the returning holder to refuse the release", func() bool { return !mayServe(t, bob, second) })
+	})
+}
+
+// A cached pull waits for nobody, also when the network is silent.
+func TestCachedPullDoesNotWaitForNotices(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		alice, bob := fullMember(w, "public"), fullMember(w, "private")
+		app := alice.Publish("app:1", 100)
+		bob.Skopeo().Pull(app.Name).WantImage(app)
+		time.Sleep(2 * time.Minute) // the first lookup is too old to serve again
+		defer alice.Freeze()()
+		began := time.Now()
+		bob.Skopeo().Pull(app.Name).WantImage(app)
+		if took := time.Since(began); took > 100*time.Millisecond {
+			t.Errorf("it took %v", took)
+		}
 	})
 }

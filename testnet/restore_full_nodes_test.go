@@ -137,3 +137,25 @@ func TestThreatRestoreFromBackupWithoutHolder(t *testing.T) {
 		})
 	}
 }
+
+// A laptop is offline while a copy of it signs and leaves. No node stores the log.
+func TestSignerAsksAgainAfterBeingOffline(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		net := startWithoutLogSpace(t, 2)
+		entry, alice := net.Node(0), net.Node(1)
+		alice.Publish("app:1", fixture.TinyImage(1))
+		time.Sleep(2 * time.Minute) // past the lookups that follow a start
+		other, sender := alice.Steal(), net.Hostile()
+		net.CutPeer(alice, sender.ID())
+		net.Cut(alice, entry)
+		other.Release(testnet.Invent("app", "2"))
+		sender.Connect(entry).Gossip(other.Release(testnet.Invent("app", "3")).Encode())
+		time.Sleep(20 * time.Second) // until gossip has forgotten it
+		net.Heal(alice, entry)
+		alice.AwaitPeers(1)
+		vouch := exchange.VouchRequest{Author: string(entry.Exchange().Me.ID), Until: time.Now().Add(time.Hour)}
+		if _, err := alice.Exchange().Vouch(t.Context(), vouch); !errors.Is(err, exchange.ErrBehind) {
+			t.Errorf("signing: %v", err)
+		}
+	})
+}

@@ -49,6 +49,7 @@ func (l *Logs) ProveRelease(ctx context.Context, target string) (authorlog.Ledge
 // ProveSignatures returns a proof that the signatures of the image target are in their signers' logs, with the
 // timestamps of all signers.
 func (l *Logs) ProveSignatures(ctx context.Context, target string) (authorlog.LedgerProof, error) {
+	l.deps.Syncer.RequireImage(ctx, target)
 	return l.withDates(ctx, target, l.deps.Prover.ProveSignatures)
 }
 

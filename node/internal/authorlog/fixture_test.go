@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/internal/notices"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
@@ -23,6 +24,7 @@ type fixtureConfig struct {
 	Needed  []ledger.AuthorID
 	Clock   clock.Source
 	Net     peers.Network
+	Router  notices.Router
 	Witness *witness.Witness
 }
 
@@ -138,6 +140,7 @@ func open(t testing.TB, stores *nodetest.Stores, cfg fixtureConfig) *fixture {
 		Quotas:     s.Quotas,
 		Forks:      s.Forks,
 		CopyFinder: s.CopyFinder,
+		Router:     cfg.Router,
 	}, log)
 	s.Witnesses, err = NewWitnesses(WitnessesDeps{
 		Me:        s.Me,

@@ -38,6 +38,7 @@ type Quotas struct {
 	partialSaved atomic.Bool // partialKey was written since the start
 	budget       budget
 	grown        chan struct{} // signalled when a log grows
+	firstUses    chan struct{} // see FirstUses
 	usageMu      sync.Mutex    // serializes changes to a record in State.inventory
 }
 
@@ -48,7 +49,7 @@ func NewQuotas(cfg quota.Config, logBudget int64, deps QuotasDeps, log *slog.Log
 	if err != nil {
 		return nil, err
 	}
-	q := &Quotas{deps: deps, log: log, State: state, grown: make(chan struct{}, 1)}
+	q := &Quotas{deps: deps, log: log, State: state, grown: make(chan struct{}, 1), firstUses: make(chan struct{}, 1)}
 	if !deps.Catalog.IsPrivate() {
 		q.budget = budget(logBudget)
 	}

@@ -43,7 +43,7 @@ func (q *Quotas) findSpace(a quota.Author, cost quota.Cost) (evict []string, err
 		return nil, nil
 	}
 	needed := q.neededAuthors()
-	kept := needed[author] || q.isInUse(author)
+	kept := needed[author] || q.IsInUse(author)
 	asked := kept || q.State.isRequested(author)
 	d := quota.Decision{OK: true}
 	if !asked && a.Held.Entries == 0 {

@@ -108,7 +108,7 @@ func (q *Quotas) evict(ctx context.Context, author ledger.AuthorID) error {
 		return nil
 	}
 	defer release()
-	if q.isInUse(author) {
+	if q.IsInUse(author) {
 		return nil
 	}
 	q.markPartial()

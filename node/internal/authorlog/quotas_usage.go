@@ -138,22 +138,26 @@ func (q *Quotas) Touch(author ledger.AuthorID, fetched bool) {
 			q.log.Warn("cannot measure a log", "author", author, "err", err)
 		}
 	}
-	wasInUse := q.isInUse(author)
+	wasInUse := q.IsInUse(author)
 	q.usageMu.Lock()
 	q.State.inventory.Use(string(author), fetched)
 	q.usageMu.Unlock()
 	q.State.markDirty(author)
-	if !wasInUse && q.isInUse(author) { // its quota has grown, which a crash must not undo
+	if !wasInUse && q.IsInUse(author) { // its quota has grown, which a crash must not undo
 		q.State.ClearRefusal(author)
 		q.FlushUsage()
+		wake(q.firstUses)
 	}
 }
 
-// isInUse reports whether this node has fetched an image of author.
-func (q *Quotas) isInUse(author ledger.AuthorID) bool {
+// IsInUse reports whether this node has fetched an image of author.
+func (q *Quotas) IsInUse(author ledger.AuthorID) bool {
 	l, _ := q.State.inventory.Get(string(author))
 	return l.Fetched
 }
+
+// FirstUses signals, to a single receiver, that IsInUse has become true for more authors.
+func (q *Quotas) FirstUses() <-chan struct{} { return q.firstUses }
 
 // FlushUsage saves the usage records that changed since the last flush.
 func (q *Quotas) FlushUsage() {

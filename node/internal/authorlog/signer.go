@@ -48,7 +48,7 @@ type Signer struct {
 	onKeyChange []func(ledger.Key) // callbacks that get each new signing key; guarded by appendMu
 	quickChecks quickChecks
 	knownHead   knownHead
-	hasLookedUp bool // the DHT was asked about this node's log since the start; guarded by appendMu
+	checkedIn   int // the Syncer.onlinePeriod in which peers last answered a full check; guarded by appendMu
 }
 
 // NewSigner returns a Signer. From now on, the ledger calls [Signer.EnsureReady] whenever a program appends to the

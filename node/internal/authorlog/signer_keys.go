@@ -178,7 +178,7 @@ func (signer *Signer) describeQuota(ctx context.Context, author ledger.AuthorID,
 		return err
 	}
 	if !trusted {
-		a := quota.Author{WorkBits: s.Work, Vouches: s.Vouches, InUse: signer.deps.Quotas.isInUse(author)}
+		a := quota.Author{WorkBits: s.Work, Vouches: s.Vouches, InUse: signer.deps.Quotas.IsInUse(author)}
 		s.Room = signer.deps.Quotas.State.Allowance(a).Bytes
 	}
 	if author != signer.deps.Me.ID {

@@ -108,7 +108,7 @@ func (signer *Signer) firstDifferingPeers(ctx context.Context, asked []peer.ID, 
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ownLogTimeout)
 			defer cancel()
 			began := time.Now()
-			other, any := signer.peerHeadDiffers(ctx, p, head)
+			other, any, _ := signer.peerHeadDiffers(ctx, p, head)
 			if time.Since(began) > quickCheckTimeout {
 				signer.quickChecks.markSlow(p)
 			}

@@ -189,7 +189,7 @@ func (r *Restoration) queryHolders(ctx context.Context) error {
 				x.log.Debug("cannot get the size of this node's log from a peer", "peer", p, "err", err)
 				return
 			}
-			other, _ := x.peerHeadDiffers(ask, p, head)
+			other, _, _ := x.peerHeadDiffers(ask, p, head)
 			mu.Lock()
 			defer mu.Unlock()
 			r.holders[p] = true

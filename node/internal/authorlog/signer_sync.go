@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -21,7 +22,8 @@ import (
 )
 
 // A node that runs on an outdated copy of its data directory would fork its log with the next append. So before the
-// first append after a start, it asks peers and the DHT for missing entries, and the witnesses for the log's size:
+// first append after a start or an outage, it asks peers and the DHT for missing entries, and the witnesses for the
+// log's size:
 //
 //	another node signs with the same key             refuse to sign (ErrCopied)
 //	a peer has entries that extend the local log     fetch them, then sign
@@ -71,8 +73,8 @@ func (signer *Signer) ensureReady(ctx context.Context, opts checkOptions) error 
 }
 
 // ensureLogComplete checks that this node has all of its own log and that no other node signs with its key. After a
-// start or InvalidateOwnLog, it asks peers, the DHT and witnesses. Otherwise it only waits briefly for the first few
-// peers. The caller holds appendMu.
+// start, an outage or InvalidateOwnLog, it asks peers, the DHT and witnesses. Otherwise it only waits briefly for the
+// first few peers. The caller holds appendMu.
 func (signer *Signer) ensureLogComplete(ctx context.Context, opts checkOptions) (err error) {
 	signer.deps.Witnesses.Own.Mu.Lock()
 	defer signer.deps.Witnesses.Own.Mu.Unlock()
@@ -97,7 +99,8 @@ func (signer *Signer) ensureLogComplete(ctx context.Context, opts checkOptions) 
 // updateOwnLog runs quickCheck if the last full check still holds, and otherwise a full check.
 func (signer *Signer) updateOwnLog(ctx context.Context, opts checkOptions) error {
 	own := &signer.deps.Witnesses.Own
-	if own.Complete && (signer.hasLookedUp || !signer.hasPeers()) && signer.checkKnownHead(opts) == nil {
+	mustAsk := signer.deps.Syncer.hasPeers() && signer.checkedIn != signer.deps.Syncer.onlinePeriod()
+	if own.Complete && !mustAsk && signer.checkKnownHead(opts) == nil {
 		left, err := signer.checkSoleSigner(ctx, opts)
 		if err != nil {
 			return err
@@ -109,10 +112,6 @@ func (signer *Signer) updateOwnLog(ctx context.Context, opts checkOptions) error
 	err := signer.syncOwnLog(ctx, opts)
 	own.Complete = err == nil
 	return err
-}
-
-func (signer *Signer) hasPeers() bool {
-	return signer.deps.Net != nil && len(signer.deps.Net.Connected()) > 0
 }
 
 func (signer *Signer) syncOwnLog(ctx context.Context, opts checkOptions) error {
@@ -128,14 +127,16 @@ func (signer *Signer) syncOwnLog(ctx context.Context, opts checkOptions) error {
 	signer.awaitKnownPeers(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() { signer.findCopies(ctx) })
-	hadPeers := signer.hasPeers()
+	period, hadPeers := signer.deps.Syncer.onlinePeriod(), signer.deps.Syncer.hasPeers()
 	wg.Go(func() { signer.deps.Syncer.LookUp(ctx, signer.deps.Me.ID) })
-	synced := signer.syncFromPeers(ctx)
+	answered, synced := signer.syncFromPeers(ctx)
 	wg.Wait()
 	if err := ctx.Err(); err != nil { // the answers are incomplete
 		return err
 	}
-	signer.hasLookedUp = hadPeers
+	if hadPeers && answered { // after a suspend, dead connections still look open
+		signer.checkedIn = period
+	}
 	if _, err := signer.checkSoleSigner(ctx, opts); err != nil {
 		return err
 	}
@@ -185,12 +186,13 @@ func (signer *Signer) awaitKnownPeers(ctx context.Context) {
 }
 
 // syncFromPeers fetches missing entries of this node's log from peers. Forged entries are dropped and their sender is
-// penalized.
-func (signer *Signer) syncFromPeers(ctx context.Context) error {
+// penalized. It reports whether any peer answered.
+func (signer *Signer) syncFromPeers(ctx context.Context) (bool, error) {
 	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
 	if err != nil {
-		return err
+		return false, err
 	}
+	var answered atomic.Bool
 	asked := signer.ownLogPeers()
 	more := make(chan peer.ID, len(asked))
 	ask, cancel := context.WithTimeout(ctx, ownLogTimeout)
@@ -198,7 +200,11 @@ func (signer *Signer) syncFromPeers(ctx context.Context) error {
 	var wg sync.WaitGroup
 	for _, p := range asked {
 		wg.Go(func() {
-			if other, _ := signer.peerHeadDiffers(ask, p, head); other {
+			other, _, err := signer.peerHeadDiffers(ask, p, head)
+			if err == nil {
+				answered.Store(true)
+			}
+			if other {
 				more <- p
 			}
 		})
@@ -209,7 +215,7 @@ func (signer *Signer) syncFromPeers(ctx context.Context) error {
 	for p := range more {
 		from = append(from, p)
 	}
-	return signer.fetchOwnLog(ctx, from)
+	return answered.Load(), signer.fetchOwnLog(ctx, from)
 }
 
 // ownLogPeers returns the connected peers to query about this node's log, best reputation first.
@@ -244,13 +250,14 @@ func (signer *Signer) fetchOwnLog(ctx context.Context, from []peer.ID) error {
 
 // peerHeadDiffers asks p about its copy of this node's log. other reports whether that copy is ahead of the local head
 // or conflicts with it, and any whether p has the log at all.
-func (signer *Signer) peerHeadDiffers(ctx context.Context, p peer.ID, head ledger.Head) (other, any bool) {
+func (signer *Signer) peerHeadDiffers(ctx context.Context, p peer.ID, head ledger.Head) (other, any bool, err error) {
 	parts, err := signer.deps.Syncer.RequestParts(ctx, p, reconcile.Pull{MaxBytes: 1, Wants: []reconcile.Want{{Author: signer.deps.Me.ID, From: head.Size}}})
 	if err != nil {
-		return false, false
+		return false, false, err
 	}
 	a := parts[0]
-	return a.Size > head.Size || a.Size == head.Size && noteText(a.Checkpoint) != noteText(head.Checkpoint), a.Size > 0
+	other = a.Size > head.Size || a.Size == head.Size && noteText(a.Checkpoint) != noteText(head.Checkpoint)
+	return other, a.Size > 0, nil
 }
 
 // noteText returns the text of a signed note without its signatures, or "" if the note is malformed.

@@ -36,6 +36,11 @@ type SyncerDeps struct {
 	CopyFinder *CopyFinder
 	Router     notices.Router // nil without a DHT
 	Reannounce time.Duration  // how often its records are republished; 0 for the default
+
+	// Publishers returns the authors from whom the user has fetched the stored images.
+	Publishers func() map[ledger.AuthorID]bool
+	// NamesPrivate reports whether a term names something in another network that is private. It may be nil.
+	NamesPrivate func(ctx context.Context, terms []string) bool
 }
 
 // Syncer replicates other authors' logs, by gossip and by comparing logs with peers.
@@ -53,6 +58,9 @@ type Syncer struct {
 	strangerCompares *rate.Limiter                          // see newSession
 	// relayedRevocations has the peer from which a revocation in a left-out log came. See OnLogRequest.
 	relayedRevocations *cache.LRU[ledger.AuthorID, peer.ID]
+
+	holdersAsked *cache.LRU[string, time.Time] // when FetchFromHolders last asked, by author and keys
+	outages      outages
 
 	Notices    *notices.Service
 	ownLogGrew chan struct{}
@@ -75,6 +83,8 @@ func NewSyncer(deps SyncerDeps, log *slog.Logger) *Syncer {
 		strangerCompares:   rate.NewLimiter(strangerCompareRate, strangerCompareBurst),
 		relayedRevocations: cache.New[ledger.AuthorID, peer.ID](maxInterests),
 
+		holdersAsked: cache.New[string, time.Time](maxRefreshStates),
+
 		ownLogGrew: make(chan struct{}, 1),
 		hasNoticed: make(chan struct{}, 1),
 		noticed:    cache.New[ledger.AuthorID, bool](maxRefreshStates),
@@ -91,6 +101,7 @@ func (syncer *Syncer) Run(ctx context.Context) {
 	wg.Go(func() { syncer.runWorkers(ctx, syncer.compares, compareWorkers) })
 	wg.Go(func() { syncer.whileOnline(ctx, indexCompareInterval, syncer.compareWithIndexNodes) })
 	wg.Go(func() { syncer.whileOnline(ctx, authorRefreshInterval, syncer.refreshKept) })
+	wg.Go(func() { syncer.watchOutages(ctx) })
 	wg.Go(func() { syncer.Notices.Run(ctx) })
 	wg.Go(func() { syncer.applyNoticesLoop(ctx) })
 	wg.Go(func() { syncer.offerOwnLoop(ctx) })

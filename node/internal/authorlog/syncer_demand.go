@@ -43,6 +43,12 @@ func (syncer *Syncer) fetchLog(ctx context.Context, author ledger.AuthorID, give
 			wg.Go(func() { ask(p) })
 		}
 	})
+	wg.Go(func() {
+		syncer.awaitHead(ctx, author)
+		for p := range syncer.liveProviders(ctx, peers.MaxProviders, syncer.headImageKeys(author)...) {
+			wg.Go(func() { ask(p) })
+		}
+	})
 	syncer.deps.Peers.EachPeerOf(ctx, peers.LogKeys(author), ask, giveUp)
 	wg.Wait()
 	return syncer.hasLog(author)
@@ -53,6 +59,9 @@ func (syncer *Syncer) updateLog(ctx context.Context, author ledger.AuthorID) {
 	awaitNotices := syncer.StartLookUp(author)
 	syncer.catchUpFromAll(ctx, author)
 	awaitNotices(ctx)
+	if st := syncer.deps.Validator.notices.Status(author); st.Head.After(st.Log) {
+		syncer.FetchFromHolders(ctx, author, syncer.headImageKeys(author)...)
+	}
 }
 
 func (syncer *Syncer) hasLog(author ledger.AuthorID) bool {
@@ -71,11 +80,11 @@ func (syncer *Syncer) CatchUpOnDemand(ctx context.Context, author ledger.AuthorI
 // stored log, if any.
 func (syncer *Syncer) Require(ctx context.Context, author ledger.AuthorID) {
 	q := syncer.deps.Quotas
-	if syncer.deps.Net == nil || author == "" || author == syncer.deps.Me.ID || q.isInUse(author) {
+	if syncer.deps.Net == nil || author == "" || author == syncer.deps.Me.ID || q.IsInUse(author) {
 		return
 	}
 	if !q.Partial() { // it has its peers' logs, but they may have left this one out
-		if !syncer.hasLog(author) && len(syncer.deps.Net.Connected()) > 0 {
+		if !syncer.hasLog(author) && syncer.hasPeers() {
 			q.State.MarkRequested(author)
 			syncer.updateLog(ctx, author)
 		}
@@ -111,10 +120,16 @@ func (syncer *Syncer) RequireTarget(ctx context.Context, t Target) {
 	}
 }
 
-// RequireImage is RequireTarget for an image name or a magnet link. It ignores other text.
+// RequireImage is RequireTarget for an image name or a magnet link. If no stored log has the link, it asks the link's
+// holders. It ignores other text.
 func (syncer *Syncer) RequireImage(ctx context.Context, text string) {
-	if t, err := syncer.deps.Catalog.ParseTarget(text); err == nil {
-		syncer.RequireTarget(ctx, t)
+	t, err := syncer.deps.Catalog.ParseTarget(text)
+	if err != nil {
+		return
+	}
+	syncer.RequireTarget(ctx, t)
+	if t.Magnet != nil && syncer.hasPeers() && !syncer.knowsLink(ctx, t) {
+		syncer.fetchLogsOfLink(ctx, t)
 	}
 }
 
@@ -126,7 +141,7 @@ func (syncer *Syncer) RequireAuthor(ctx context.Context, name string) {
 }
 
 // endorsesUsedImage reports whether p endorses an image of an author whose images the user has. A full node keeps such
-// logs regardless of trust. Otherwise it would hold and announce only the endorsers whom its user trusts.
+// logs regardless of trust. Peers look for them here, and must not find only those that the user trusts.
 func (syncer *Syncer) endorsesUsedImage(p *ledger.Proved) bool {
 	e, err := ledger.DecodeEntry(p.Author(), p.Index, p.Entry)
 	if err != nil {
@@ -142,7 +157,7 @@ func (syncer *Syncer) endorsesUsedImage(p *ledger.Proved) bool {
 		places = append(places, store.EntryAt(at))
 	}
 	return slices.ContainsFunc(places, func(at store.EntryAt) bool {
-		return at.Author == syncer.deps.Me.ID || syncer.deps.Quotas.isInUse(at.Author)
+		return at.Author == syncer.deps.Me.ID || syncer.deps.Quotas.IsInUse(at.Author)
 	})
 }
 

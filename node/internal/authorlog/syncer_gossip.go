@@ -63,7 +63,7 @@ func (syncer *Syncer) onOverQuota(from peer.ID, p *ledger.Proved, behind *ledger
 		return
 	}
 	switch isRate := over.Wait > 0; {
-	case isRate && syncer.deps.Quotas.isInUse(behind.Author): // rates do not limit what this node asks for
+	case isRate && syncer.deps.Quotas.IsInUse(behind.Author): // rates do not limit what this node asks for
 		syncer.enqueue(syncJob{author: behind.Author, from: from, size: behind.Want})
 	case isRate && syncer.deps.Validator.HasRejectedHead(behind.Author): // a flood must not cost a write per entry
 	default:

@@ -34,7 +34,7 @@ func (syncer *Syncer) newNoticeService() *notices.Service {
 	}
 	deps.Catalog.Subscribe(func(entries []*ledger.Entry) {
 		if slices.ContainsFunc(entries, func(e *ledger.Entry) bool { return e.Author == deps.Me.ID }) {
-			signal(syncer.ownLogGrew)
+			wake(syncer.ownLogGrew)
 		}
 	})
 	return notices.New(deps.Reannounce, notices.Deps{
@@ -48,19 +48,12 @@ func (syncer *Syncer) newNoticeService() *notices.Service {
 	}, syncer.log)
 }
 
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default: // one is pending
-	}
-}
-
 // onNotices applies new notices to verdicts at once, and to the log and the index a little later.
 func (syncer *Syncer) onNotices(author ledger.AuthorID) {
 	if st := syncer.deps.Validator.notices.Status(author); st.Log.Rank > 0 && (st.Pending || st.Evidence != nil) {
 		syncer.deps.Validator.InvalidateAuthor(author)
 		syncer.noticed.Set(author, true)
-		signal(syncer.hasNoticed)
+		wake(syncer.hasNoticed)
 	}
 }
 
@@ -118,23 +111,19 @@ func (syncer *Syncer) StartLookUp(author ledger.AuthorID) (wait func(context.Con
 	}
 }
 
-// LookUp asks the DHT for author's notices, and updates the log from any node that has more of it. It returns the
-// size of the newest head that it has found, or 0 if the stored log has outdated that.
-func (syncer *Syncer) LookUp(ctx context.Context, author ledger.AuthorID) (size uint64) {
-	return syncer.catchUpAfter(ctx, author, syncer.Notices.LookUp(author))
+// LookUp asks the DHT for author's notices, and updates the log from any node that has more of it.
+func (syncer *Syncer) LookUp(ctx context.Context, author ledger.AuthorID) {
+	syncer.catchUpAfter(ctx, author, syncer.Notices.LookUpAgain(author))
 }
 
-func (syncer *Syncer) catchUpAfter(ctx context.Context, author ledger.AuthorID, l *notices.Lookup) (size uint64) {
+func (syncer *Syncer) catchUpAfter(ctx context.Context, author ledger.AuthorID, l *notices.Lookup) {
 	l.Wait(ctx)
 	store := syncer.deps.Validator.notices
 	syncer.catchUpFrom(ctx, author, staticPeers(l.Sources(store.Status(author).Log)))
 	if st := store.Status(author); st.Head.After(st.Log) && syncer.deps.Net != nil {
 		syncer.searchLog(ctx, author, syncer.logHolders(author))
 	}
-	if st := syncer.applyNotices(ctx, author); !st.Log.After(st.Head) {
-		return st.Head.Rank
-	}
-	return 0
+	syncer.applyNotices(ctx, author)
 }
 
 // offerOwnLoop offers this node's head to the DHT whenever its log has grown, until ctx ends.
@@ -152,13 +141,14 @@ func (syncer *Syncer) offerOwn(ctx context.Context) {
 	}
 }
 
-// refreshKept looks up the user's authors, and republishes the notices of those whose images it has fetched. Authors
+// refreshKept looks up the user's authors, and republishes the notices of those whose releases it holds. Authors
 // that the user only trusts are never offered, and only a partial node asks for them.
 func (syncer *Syncer) refreshKept(ctx context.Context) {
 	var lookups, downloads errgroup.Group
 	lookups.SetLimit(maxLookingUp)
 	var mu sync.Mutex
 	found := map[ledger.AuthorID]*notices.Lookup{}
+	publishers := syncer.deps.Publishers()
 	for author := range syncer.deps.Quotas.keptAuthors() {
 		lookups.Go(func() error {
 			var l *notices.Lookup
@@ -166,10 +156,10 @@ func (syncer *Syncer) refreshKept(ctx context.Context) {
 			case ctx.Err() != nil:
 			case author == syncer.deps.Me.ID:
 				syncer.offerOwn(ctx)
-			case q.isInUse(author):
+			case publishers[author]:
 				l = syncer.Notices.Offer(ctx, author)
-			case q.Partial():
-				l = syncer.Notices.LookUp(author)
+			case q.Partial() || q.IsInUse(author):
+				l = syncer.Notices.LookUpAgain(author)
 			}
 			if l != nil {
 				l.Wait(ctx)

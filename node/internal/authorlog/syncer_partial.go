@@ -9,7 +9,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"golang.org/x/time/rate"
 
-	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/reconcile"
 )
@@ -25,8 +24,6 @@ const (
 	listingInterval = 12 * time.Hour
 	smallListing    = 16
 
-	// onlinePoll is how often a node checks whether it is offline, and so misses gossip.
-	onlinePoll = 5 * time.Second
 	// indexCompareInterval is how often a partial node compares its logs with index nodes.
 	indexCompareInterval = 30 * time.Minute
 	// authorRefreshInterval is how often any node looks up the user's authors.
@@ -85,26 +82,6 @@ func (syncer *Syncer) headsFor(from peer.ID, req []byte) *reconcile.Index {
 		_ = own.Set(h) // it was valid in heads
 	}
 	return own
-}
-
-// whileOnline calls update when the node comes online or becomes partial, again after settleTime, and then at every
-// interval.
-func (syncer *Syncer) whileOnline(ctx context.Context, interval time.Duration, update func(context.Context)) {
-	wait, next := time.Duration(0), settleTime
-	for {
-		wasPartial := syncer.deps.Quotas.Partial()
-		before := time.Now().Round(0) // only the wall clock advances while a laptop sleeps
-		if !retry.Sleep(ctx, onlinePoll) {
-			return
-		}
-		isOffline := len(syncer.deps.Net.Connected()) == 0 || time.Since(before) > settleTime
-		if isOffline || syncer.deps.Quotas.Partial() != wasPartial {
-			wait, next = 0, settleTime
-		} else if wait -= onlinePoll; wait <= 0 {
-			update(ctx)
-			wait, next = next, interval
-		}
-	}
 }
 
 func (syncer *Syncer) compareWithIndexNodes(ctx context.Context) {

@@ -92,20 +92,22 @@ func (syncer *Syncer) authorNodes(author ledger.AuthorID) peerSource {
 	}
 }
 
-// logHolders returns a source of the other nodes that announce author's log and answer a ping.
+// logHolders returns a source of the other nodes that announce author's log, or the image that the newest known entry
+// is about, and answer a ping.
 func (syncer *Syncer) logHolders(author ledger.AuthorID) peerSource {
 	return func(ctx context.Context) iter.Seq[peer.ID] {
-		return syncer.liveProviders(ctx, peers.LogHolderKey(author), peers.MaxProviders)
+		keys := append(syncer.headImageKeys(author), peers.LogHolderKey(author))
+		return syncer.liveProviders(ctx, peers.MaxProviders, keys...)
 	}
 }
 
 // indexNodes yields the first nodes with all logs that answer a ping.
 func (syncer *Syncer) indexNodes(ctx context.Context) iter.Seq[peer.ID] {
-	return syncer.liveProviders(ctx, peers.FullIndexKey(), maxIndexNodes)
+	return syncer.liveProviders(ctx, maxIndexNodes, peers.FullIndexKey())
 }
 
-// liveProviders yields the first limit providers of key that answer a ping. DHT records outlive their nodes by days.
-func (syncer *Syncer) liveProviders(ctx context.Context, key []byte, limit int) iter.Seq[peer.ID] {
+// liveProviders yields the first limit providers of keys that answer a ping. DHT records outlive their nodes by days.
+func (syncer *Syncer) liveProviders(ctx context.Context, limit int, keys ...[]byte) iter.Seq[peer.ID] {
 	return func(yield func(peer.ID) bool) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
@@ -114,10 +116,14 @@ func (syncer *Syncer) liveProviders(ctx context.Context, key []byte, limit int) 
 			defer close(alive)
 			var pings sync.WaitGroup
 			defer pings.Wait()
-			for p := range syncer.providers(ctx, key, cap(alive)) {
+			for _, key := range keys {
 				pings.Go(func() {
-					if syncer.deps.Peers.Ping(ctx, p) == nil {
-						alive <- p
+					for p := range syncer.providers(ctx, key, cap(alive)) {
+						pings.Go(func() {
+							if syncer.deps.Peers.Ping(ctx, p) == nil {
+								alive <- p
+							}
+						})
 					}
 				})
 			}

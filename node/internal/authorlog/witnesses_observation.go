@@ -72,9 +72,11 @@ func (witnesses *Witnesses) Observe(ctx context.Context, text string) (Sighted, 
 // resolveSubject resolves text to an author and, if text names an image, the index of its release.
 func (witnesses *Witnesses) resolveSubject(ctx context.Context, text string) (ledger.AuthorID, *uint64, error) {
 	if !strings.ContainsAny(text, "/:") {
+		witnesses.deps.Syncer.RequireAuthor(ctx, text)
 		author, err := witnesses.deps.Catalog.ResolveAuthor(text)
 		return author, nil, err
 	}
+	witnesses.deps.Syncer.RequireImage(ctx, text)
 	t, err := witnesses.deps.Catalog.MovedTarget(text)
 	if err != nil {
 		return "", nil, err

@@ -86,8 +86,9 @@ type Layer struct {
 	Local  bool   `json:"local"`
 }
 
-// Read describes the contents of an image in the local catalog. It fetches missing manifests and configs from peers.
+// Read describes the contents of an image. It fetches the missing log, manifests and configs from peers.
 func (r *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Contents, error) {
+	r.deps.Syncer.RequireImage(ctx, req.Target)
 	release, err := r.find(ctx, req.Target)
 	if err != nil {
 		return Contents{}, err

@@ -42,6 +42,7 @@ type SeederDeps struct {
 	Pause     peers.Pause
 	Validator *authorlog.Validator
 	Catalog   *authorlog.Catalog
+	Quotas    *authorlog.Quotas
 	// LeakCheck returns an error if publishing image root would expose a layer from a private network. allowed lists
 	// the digests of exempt layers, separated by commas. LeakCheck may be nil.
 	LeakCheck func(ctx context.Context, root digest.Digest, allowed string) error
@@ -92,7 +93,7 @@ func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, er
 		Inventory:     NewInventory(),
 		AnnounceQueue: make(chan *LocalImage, maxAnnounceQueue),
 		overflow:      newOverflow(maxOverflowBytes),
-		logs:          newLogAnnouncer(deps.Me.ID, deps.Store, deps.Ledger, deps.Net, log),
+		logs:          newLogAnnouncer(deps.Store, deps.Quotas, deps.Net, log),
 		hashes:        hashCache{maxBytes: maxHashCacheBytes},
 	}
 	x.released, x.reusable = x.gateTo(x.MayServeBlob), x.gateTo(x.isReusable)

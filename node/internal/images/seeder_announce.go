@@ -27,7 +27,7 @@ func (s *Seeder) Announce(ctx context.Context, ih metainfo.Infohash, m image.Tor
 	if s.deps.Net == nil {
 		return
 	}
-	s.logs.addImage(ih, m.Image.Digest)
+	s.logs.addImage(ih)
 	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
 	defer cancel()
 	var g errgroup.Group
@@ -98,12 +98,12 @@ func provideAll(ctx context.Context, net peers.Network, keys [][]byte) error {
 	return nil
 }
 
-// provide announces this node in the DHT as a holder of an image, and of its signers' logs.
+// provide announces this node in the DHT as a holder of an image, and of its author's log.
 func (s *Seeder) provide(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap) {
 	if s.deps.Net == nil {
 		return
 	}
-	s.logs.addImage(ih, m.Image.Digest)
+	s.logs.addImage(ih)
 	if err := provideAll(ctx, s.deps.Net, append(blobKeys(m), peers.InfohashKey(ih))); err != nil {
 		s.log.Warn("cannot announce an image", "infohash", ih, "err", err)
 	}

@@ -2,72 +2,62 @@ package images
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
-	"github.com/opencontainers/go-digest"
-
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// A logAnnouncer announces the stored logs of the authors who released, shared or endorsed an announced image. It does
-// not know whom the user trusts. So it tells nothing that a peer could not learn by asking the image's holders.
+// A logAnnouncer announces the logs of the authors from whom the user has fetched an announced image. It never
+// announces a log just because it is stored, since a full node prefers those of trusted authors. Peers find the logs of
+// endorsers and sharers through the image's own announcement; see [authorlog.Syncer.FetchFromHolders].
 type logAnnouncer struct {
-	self   ledger.AuthorID
-	store  *store.Store
-	ledger *ledger.Ledger
-	net    peers.Network
-	log    *slog.Logger
-	wake   chan struct{}
+	store *store.Store
+	usage authorUsage
+	net   peers.Network
+	log   *slog.Logger
+	wake  chan struct{}
 
-	mu      sync.Mutex
-	images  map[string]digest.Digest // the root digests of the announced images, by infohash
-	changed map[string]bool          // infohashes and digests that have news since the last update
+	mu     sync.Mutex
+	images map[string]bool // the announced infohashes; true if their authors must be read again
 
 	// Only update uses these.
-	signers   map[string]imageSigners // by infohash
+	releases  map[string][]store.ReleaseAt // by infohash
 	announced map[ledger.AuthorID]bool
 }
 
-// imageSigners are the authors who released, shared or endorsed an image.
-type imageSigners struct {
-	authors map[ledger.AuthorID]bool
-	digests []string // under which the image can be endorsed
+// authorUsage knows whose images the user has fetched. authorlog.Quotas implements it.
+type authorUsage interface {
+	IsInUse(ledger.AuthorID) bool
+	FirstUses() <-chan struct{}
 }
 
 // logAnnouncePause is the shortest time between two updates, each of which walks all images in memory.
 const logAnnouncePause = time.Second
 
-func newLogAnnouncer(
-	self ledger.AuthorID, db *store.Store, logs *ledger.Ledger, net peers.Network, log *slog.Logger,
-) *logAnnouncer {
+func newLogAnnouncer(db *store.Store, usage authorUsage, net peers.Network, log *slog.Logger) *logAnnouncer {
 	return &logAnnouncer{
-		self:    self,
-		store:   db,
-		ledger:  logs,
-		net:     net,
-		log:     log,
-		wake:    make(chan struct{}, 1),
-		images:  map[string]digest.Digest{},
-		changed: map[string]bool{},
-		signers: map[string]imageSigners{},
+		store:    db,
+		usage:    usage,
+		net:      net,
+		log:      log,
+		wake:     make(chan struct{}, 1),
+		images:   map[string]bool{},
+		releases: map[string][]store.ReleaseAt{},
 	}
 }
 
 // addImage records that the node announces image ih.
-func (a *logAnnouncer) addImage(ih metainfo.Infohash, root digest.Digest) {
+func (a *logAnnouncer) addImage(ih metainfo.Infohash) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.images[ih.String()], a.changed[ih.String()] = root, true
+	a.images[ih.String()] = true
 	a.schedule()
 }
 
@@ -78,31 +68,19 @@ func (a *logAnnouncer) removeImage(ih metainfo.Infohash) {
 	a.schedule()
 }
 
-// onEntries schedules an update if newly indexed entries may be about an announced image.
+// onEntries schedules an update if newly indexed entries release an announced image.
 func (a *logAnnouncer) onEntries(entries []*ledger.Entry) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if len(a.images) == 0 {
-		return
-	}
 	for _, e := range entries {
-		if d, ok := authorlog.EndorsedDigest(e); ok {
-			a.changed[d.String()] = true
-		} else if r := releaseIn(e); r != nil && a.images[r.Infohash] != "" {
-			a.changed[r.Infohash] = true
+		if e.Release == nil {
+			continue
+		}
+		if _, ok := a.images[e.Release.Infohash]; ok {
+			a.images[e.Release.Infohash] = true
+			a.schedule()
 		}
 	}
-	if len(a.changed) > 0 {
-		a.schedule()
-	}
-}
-
-// releaseIn returns the image that e releases or shares, or nil.
-func releaseIn(e *ledger.Entry) *ledger.Release {
-	if e.Share != nil {
-		return &e.Share.Release
-	}
-	return e.Release
 }
 
 func (a *logAnnouncer) schedule() {
@@ -118,20 +96,19 @@ func (a *logAnnouncer) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-a.wake:
-			a.update(ctx)
-			retry.Sleep(ctx, logAnnouncePause)
+		case <-a.usage.FirstUses():
 		}
+		a.update(ctx)
+		retry.Sleep(ctx, logAnnouncePause)
 	}
 }
 
-// update starts and stops announcements, so that they match the announced images and the stored logs.
+// update starts and stops announcements, so that they match the announced images.
 func (a *logAnnouncer) update(ctx context.Context) {
-	wanted := a.allSigners(ctx)
+	wanted := a.publishers(ctx)
 	var keys [][]byte
 	for author := range wanted {
-		if _, err := a.ledger.Head(author); err != nil || author == a.self { // own logs use peers.LogKey
-			delete(wanted, author)
-		} else if !a.announced[author] {
+		if !a.announced[author] {
 			keys = append(keys, peers.LogHolderKey(author))
 		}
 	}
@@ -146,64 +123,51 @@ func (a *logAnnouncer) update(ctx context.Context) {
 	}
 }
 
-// allSigners returns the signers of all announced images. It reads only those of images with news.
-func (a *logAnnouncer) allSigners(ctx context.Context) map[ledger.AuthorID]bool {
+// publishers returns the authors from whom the user has fetched the announced images.
+func (a *logAnnouncer) publishers(ctx context.Context) map[ledger.AuthorID]bool {
 	a.mu.Lock()
-	images, changed := maps.Clone(a.images), a.changed
-	a.changed = map[string]bool{}
+	images := maps.Clone(a.images)
+	for ih := range images {
+		a.images[ih] = false
+	}
 	a.mu.Unlock()
-	maps.DeleteFunc(a.signers, func(ih string, s imageSigners) bool {
-		return images[ih] == "" || changed[ih] || slices.ContainsFunc(s.digests, func(d string) bool { return changed[d] })
+	maps.DeleteFunc(a.releases, func(ih string, _ []store.ReleaseAt) bool {
+		hasNews, isAnnounced := images[ih]
+		return hasNews || !isAnnounced
 	})
 	all := map[ledger.AuthorID]bool{}
-	for ih, root := range images {
-		if _, ok := a.signers[ih]; !ok && ctx.Err() == nil {
-			s, err := a.readSigners(ih, root)
-			if err != nil {
-				a.log.Warn("cannot read who signed an image", "infohash", ih, "err", err)
-				continue
-			}
-			a.signers[ih] = s
+	for ih := range images {
+		if a.releases[ih] == nil && ctx.Err() == nil {
+			a.releases[ih] = a.releasesOf(ih)
 		}
-		maps.Copy(all, a.signers[ih].authors)
+		a.addAuthorsInUse(all, a.releases[ih])
 	}
 	return all
 }
 
-// readSigners also counts revoked entries, because peers need the log to learn of the revocation.
-func (a *logAnnouncer) readSigners(infohash string, root digest.Digest) (imageSigners, error) {
-	s := imageSigners{authors: map[ledger.AuthorID]bool{}, digests: []string{root.String()}}
+// releasesOf includes revoked releases, because peers need to learn of the revocation. It returns nil only on error.
+func (a *logAnnouncer) releasesOf(infohash string) []store.ReleaseAt {
 	releases, err := a.store.ReleasesOf(infohash)
 	if err != nil {
-		return s, err
+		a.log.Warn("cannot read who released an image", "infohash", infohash, "err", err)
+		return nil
 	}
+	return append([]store.ReleaseAt{}, releases...)
+}
+
+func (a *logAnnouncer) addAuthorsInUse(to map[ledger.AuthorID]bool, releases []store.ReleaseAt) {
 	for _, at := range releases {
-		s.authors[at.Author] = true
-	}
-	shares, err := a.store.Shares(infohash, "", 1)
-	if err != nil {
-		return s, err
-	}
-	for _, at := range shares {
-		s.authors[at.Author] = true
-		if e, _, err := authorlog.ReadEntry(a.ledger, at); err == nil && e.Share != nil {
-			s.digests = append(s.digests, e.Share.Root().Digest.String()) // people sign the index of a single platform
+		if a.usage.IsInUse(at.Author) {
+			to[at.Author] = true
 		}
 	}
-	slices.Sort(s.digests)
-	s.digests = slices.Compact(s.digests)
-	for _, d := range s.digests {
-		err = errors.Join(err, a.store.EachAbout(d, "", func(at store.EntryAt) bool {
-			if s.authors[at.Author] {
-				return true
-			}
-			if e, _, err := authorlog.ReadEntry(a.ledger, at); err == nil {
-				if endorsed, _ := authorlog.EndorsedDigest(e); endorsed.String() == d {
-					s.authors[at.Author] = true
-				}
-			}
-			return true
-		}))
+}
+
+// Publishers returns the authors from whom the user has fetched the stored images, including revoked ones.
+func (s *Seeder) Publishers() map[ledger.AuthorID]bool {
+	all := map[ledger.AuthorID]bool{}
+	for _, hold := range s.Inventory.All() {
+		s.logs.addAuthorsInUse(all, s.logs.releasesOf(hold.Record.Infohash))
 	}
-	return s, err
+	return all
 }

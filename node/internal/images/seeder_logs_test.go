@@ -22,7 +22,7 @@ func (d *recordingDHT) StopProvide(key []byte) {
 func TestLogAnnouncements(t *testing.T) {
 	t.Parallel()
 	l, dht := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{}), &recordingDHT{}
-	a := newLogAnnouncer(l.Me.ID, l.Store, l.Ledger, dht, nodetest.DiscardLogger)
+	a := newLogAnnouncer(l.Store, l.Quotas, dht, nodetest.DiscardLogger)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -54,12 +54,11 @@ func TestLogAnnouncements(t *testing.T) {
 		want authors
 	}{
 		{"a log without an image", func() {}, nil},
-		{"an image", func() { a.addImage(one, root) }, authors{alice}},
-		{"a second image", func() { a.addImage(two, digest.FromString("two")) }, authors{alice}},
-		{"another image is endorsed", func() { endorse(carol, digest.FromString("other")) }, authors{alice}},
-		{"an endorsement", func() { endorse(bob, root) }, authors{alice, bob}},
-		{"a second release", func() { receive(carol, carol.Release(t, "1", one.String())) }, authors{alice, bob, carol}},
-		{"an evicted log", func() { must(l.Ledger.Evict(t.Context(), carol.ID)) }, authors{alice, bob}},
+		{"an image", func() { a.addImage(one); l.Quotas.Touch(alice.ID, true) }, authors{alice}},
+		{"a second image", func() { a.addImage(two) }, authors{alice}},
+		{"a stored endorsement", func() { endorse(bob, root) }, authors{alice}},
+		{"a stored second release", func() { receive(carol, carol.Release(t, "1", one.String())) }, authors{alice}},
+		{"that release is fetched", func() { l.Quotas.Touch(carol.ID, true) }, authors{alice, carol}},
 		{"one image is left", func() { a.removeImage(one) }, authors{alice}},
 		{"none is left", func() { a.removeImage(two) }, nil},
 	} {

@@ -7,6 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -31,7 +32,7 @@ func (s *Seeder) OnEntries(entries []*ledger.Entry) {
 		if e.Inception != nil {
 			continue // a new author cannot affect stored images
 		}
-		released := releaseIn(e)
+		released := authorlog.ReleaseIn(e)
 		switch e.Statement.(type) {
 		case *ledger.Attest, *ledger.Endorse, *ledger.Vouch, *ledger.Release:
 			if released == nil || !s.Inventory.HasComplete(released.Infohash) {
@@ -72,7 +73,6 @@ func (s *Seeder) reviewLoop(ctx context.Context) {
 		case <-old:
 			s.deps.Validator.Verdicts.Invalidate()
 		case <-s.deps.Validator.Verdicts.Changed:
-			s.logs.schedule() // a log may have been evicted
 		}
 		for _, hold := range s.Inventory.All() {
 			if ctx.Err() != nil {

@@ -125,6 +125,9 @@ func (s *Services) buildReplication(cfg Config, deps Deps) (err error) {
 		CopyFinder: s.CopyFinder,
 		Router:     deps.Router,
 		Reannounce: deps.Reannounce,
+
+		Publishers:   s.publishers,
+		NamesPrivate: deps.NamesPrivate,
 	}, s.Log)
 	s.Witnesses, err = authorlog.NewWitnesses(authorlog.WitnessesDeps{
 		Sockets:   deps.Sockets,

@@ -20,6 +20,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Pause:     deps.Pause,
 		Validator: s.Validator,
 		Catalog:   s.Catalog,
+		Quotas:    s.Quotas,
 		LeakCheck: deps.LeakCheck,
 	}, s.Log)
 	if err != nil {

@@ -45,6 +45,8 @@ func (s *Services) neededAuthors() []ledger.AuthorID {
 	return slices.Concat(s.Rater.LastCircle(), s.Pinner.FollowedAuthors(), s.Copier.ConfiguredAuthors())
 }
 
+func (s *Services) publishers() map[ledger.AuthorID]bool { return s.Seeder.Publishers() }
+
 // enforceLogBudget evicts strangers' logs until ctx ends. It starts once it is known whom the user's trust reaches.
 func (s *Services) enforceLogBudget(ctx context.Context) {
 	for s.Rater.LastCircle() == nil {

@@ -89,13 +89,21 @@ func (ap *Approver) fetchSignatures(ctx context.Context, trust *people.Trust, r 
 	wg.Go(func() {
 		fromRegistry, why = ap.cosignSignatures(ctx, trust.PeopleOf(r), u, Signatures.CosignSignatures)
 	})
-	unread := ap.syncLogs(ctx, trust.PeopleOf(r))
+	ap.syncLogs(ctx, trust.PeopleOf(r))
 	ap.checkNamespace(ctx, trust.PeopleOf(r), u)
 	wg.Wait()
-	a := trust.Answer(r, append(ap.localSignatures(ctx, trust, r, u), fromRegistry...), ap.deps.Clock.Now())
+	answer := func() people.Answer {
+		return trust.Answer(r, append(ap.localSignatures(ctx, trust, r, u), fromRegistry...), ap.deps.Clock.Now())
+	}
+	a := answer()
+	if !a.Enough() {
+		ap.syncFromHolders(ctx, trust.PeopleOf(r), u)
+		a = answer()
+	}
 	if a.Enough() {
 		return a
 	}
+	unread := ap.withMissingLogs(trust.PeopleOf(r))
 	for i := range a.Signers {
 		s := &a.Signers[i]
 		if s.Word == people.Missing && s.Why == "" && unread[s.Name] {

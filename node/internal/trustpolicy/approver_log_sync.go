@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/people"
 )
 
@@ -79,15 +81,39 @@ func (ap *Approver) Stop() {
 	ap.syncs.wg.Wait()
 }
 
-// syncLogs refreshes the logs of the given people, and returns the names of those with a log that is still missing.
-func (ap *Approver) syncLogs(ctx context.Context, all []people.Person) (unread map[string]bool) {
+// syncLogs refreshes the logs of the given people.
+func (ap *Approver) syncLogs(ctx context.Context, all []people.Person) {
 	for _, a := range ap.startSyncs(all) {
 		select {
 		case <-a.done:
 		case <-ctx.Done():
 		}
 	}
-	unread = map[string]bool{}
+}
+
+// syncFromHolders asks the holders of image u for the logs of the given people, if it is released or shared.
+func (ap *Approver) syncFromHolders(ctx context.Context, all []people.Person, u Use) {
+	var keys [][]byte
+	if u.Publisher != "" {
+		keys = peers.LogKeys(u.Publisher)
+	} else if u.Outside != "" {
+		for _, d := range u.digests() {
+			torrents, _ := ap.deps.Catalog.Shares.Torrents(u.Outside, d, maxTorrents) // on error, the rule refuses
+			keys = append(keys, authorlog.InfohashKeys(torrents...)...)
+		}
+	}
+	var authors []ledger.AuthorID
+	for _, p := range all {
+		authors = append(authors, p.Authors()...)
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*firstSyncTimeout) // to find holders, and then to download
+	defer cancel()
+	forEachParallel(authors, func(author ledger.AuthorID) { ap.deps.Syncer.FetchFromHolders(ctx, author, keys...) })
+}
+
+// withMissingLogs returns the names of those of the given people who have a log that is not stored.
+func (ap *Approver) withMissingLogs(all []people.Person) map[string]bool {
+	unread := map[string]bool{}
 	for _, p := range all {
 		for _, author := range p.Authors() {
 			if _, err := ap.deps.Ledger.Head(author); err != nil {

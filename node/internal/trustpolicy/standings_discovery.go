@@ -51,10 +51,18 @@ func (rt *Rater) AwaitOpinions(ctx context.Context, ih metainfo.Infohash) (compl
 func (rt *Rater) RemoteEntries() (all []*ledger.Entry) {
 	for _, author := range rt.unsyncedAuthors() {
 		if !rt.deps.Validator.IsFrozen(author) {
-			all = append(all, rt.followed.remoteEntries(author)...)
+			all = append(all, rt.unrevokedRemote(author)...)
 		}
 	}
 	return all
+}
+
+// unrevokedRemote returns author's ratings from the DHT, without those that the DHT has a revocation for.
+func (rt *Rater) unrevokedRemote(author ledger.AuthorID) []*ledger.Entry {
+	return slices.DeleteFunc(rt.followed.remoteEntries(author), func(e *ledger.Entry) bool {
+		why, _ := rt.deps.Ledger.Stands(e) // fails without the log, unless a notice applies
+		return why != ""
+	})
 }
 
 // runDiscovery publishes the user's image ratings in the DHT, and fetches the logs of people whom the user trusts,
@@ -102,7 +110,7 @@ func (rt *Rater) syncLogs(ctx context.Context, isRetry bool) {
 	})
 }
 
-// queryOpinion looks up an opinion in the DHT, and reports whether peers answered.
+// queryOpinion looks up an opinion in the DHT and at the image's holders, and reports whether peers answered.
 func (rt *Rater) queryOpinion(ctx context.Context, id opinionID) bool {
 	if len(rt.deps.Net.Connected()) == 0 {
 		return false
@@ -110,8 +118,9 @@ func (rt *Rater) queryOpinion(ctx context.Context, id opinionID) bool {
 	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
 	defer cancel()
 	value, err := rt.deps.Net.GetValue(ctx, peers.OpinionKey(id.image, id.author))
-	if err != nil {
-		return ctx.Err() == nil && len(rt.deps.Net.Connected()) > 0 // nobody has a record
+	if err != nil { // the record expires after its author has left
+		rt.deps.Syncer.FetchFromHolders(ctx, id.author, peers.InfohashKey(id.image))
+		return ctx.Err() == nil && len(rt.deps.Net.Connected()) > 0
 	}
 	p, err := ledger.DecodeProved(value)
 	if err != nil {
@@ -121,6 +130,7 @@ func (rt *Rater) queryOpinion(ctx context.Context, id opinionID) bool {
 	if err != nil || e.Author != id.author {
 		return false
 	}
+	rt.deps.Syncer.StartLookUp(id.author)(ctx)
 	rt.followed.addRemote(e)
 	signal(rt.events.changed)
 	return true

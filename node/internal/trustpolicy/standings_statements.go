@@ -48,7 +48,7 @@ func (rt *Rater) statementsOf(author ledger.AuthorID) (*statements, error) {
 		return s, nil
 	}
 	if _, err := rt.deps.Ledger.Head(author); err != nil {
-		for _, e := range rt.followed.remoteEntries(author) {
+		for _, e := range rt.unrevokedRemote(author) {
 			s.add(e.Statement)
 		}
 		s.keepLatest()

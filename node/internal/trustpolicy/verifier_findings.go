@@ -262,6 +262,7 @@ func (vf *Verifier) releaseFinding(ctx context.Context, rec index.Record, why le
 	if err != nil {
 		return f, err
 	}
+	vf.deps.Syncer.StartLookUp(rec.Author)(ctx)
 	f.Verified = vf.describe(t, rec)
 	f.Local = true
 	p, err := vf.deps.Ledger.Prove(ctx, rec.Author, rec.Index)

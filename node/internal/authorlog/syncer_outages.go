@@ -1,0 +1,68 @@
+package authorlog
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/internal/retry"
+)
+
+const (
+	// onlinePoll is how often a node checks whether it is offline, and so misses gossip.
+	onlinePoll = 5 * time.Second
+	// minSuspend is the shortest time between two checks that counts as a suspend.
+	minSuspend = 4 * onlinePoll
+)
+
+// outages counts the times when the node had no peers or was suspended. What it learned before may be outdated.
+type outages struct {
+	mu      sync.Mutex
+	count   int
+	checked time.Time
+}
+
+// check returns a number that differs from all results before the latest outage. It is never 0.
+func (o *outages) check(hasPeers bool) int {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	now := time.Now().Round(0) // only the wall clock advances while a laptop sleeps
+	if !hasPeers || now.Sub(o.checked) > minSuspend {
+		o.count++
+	}
+	o.checked = now
+	return o.count
+}
+
+// onlinePeriod identifies the time since the latest outage.
+func (syncer *Syncer) onlinePeriod() int { return syncer.outages.check(syncer.hasPeers()) }
+
+func (syncer *Syncer) hasPeers() bool {
+	return syncer.deps.Net != nil && len(syncer.deps.Net.Connected()) > 0
+}
+
+// OnDisconnect records the loss of the last peer, however soon the next one connects.
+func (syncer *Syncer) OnDisconnect(peer.ID) { syncer.onlinePeriod() }
+
+func (syncer *Syncer) watchOutages(ctx context.Context) {
+	for retry.Sleep(ctx, onlinePoll) {
+		syncer.onlinePeriod()
+	}
+}
+
+// whileOnline calls update when the node comes online or becomes partial, again after settleTime, and then at every
+// interval.
+func (syncer *Syncer) whileOnline(ctx context.Context, interval time.Duration, update func(context.Context)) {
+	var wait, next time.Duration
+	for period, wasPartial := 0, false; retry.Sleep(ctx, onlinePoll); {
+		if now, isPartial := syncer.onlinePeriod(), syncer.deps.Quotas.Partial(); now != period || isPartial != wasPartial {
+			period, wasPartial, wait, next = now, isPartial, 0, settleTime
+		}
+		if wait -= onlinePoll; wait <= 0 && syncer.hasPeers() {
+			update(ctx)
+			wait, next = next, interval
+		}
+	}
+}

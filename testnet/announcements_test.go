@@ -1,0 +1,108 @@
+package main_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/exchange"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+)
+
+// announcesLog reports whether observer finds n among the holders of author's log in the DHT.
+func announcesLog(t *sim.T, observer, n *testnet.Node, author string) (found bool) {
+	for info := range observer.Host().FindProviders(t.Context(), []byte("/log-holder/"+author), 0) {
+		found = found || info.ID == n.ID()
+	}
+	return found
+}
+
+// Two full nodes fetch Alice's image. One trusts Erin, who has endorsed it, and Rita, who has released it too.
+func TestThreatAnnouncementsRevealTrust(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		net, ctx := startWithoutLogSpace(t, 5), t.Context()
+		alice, erin, rita, trusting, other := net.Node(0), net.Node(1), net.Node(2), net.Node(3), net.Node(4)
+		app := alice.Publish("app:1", fixture.TinyImage(1))
+		endorsed, err := erin.Exchange().Endorse(ctx, exchange.EndorseRequest{Target: app.Magnet})
+		if err != nil {
+			t.Fatal(err)
+		}
+		friends := []string{endorsed.Author, rita.Publish("copy:1", fixture.TinyImage(1)).Author}
+		if _, err := trusting.Exchange().Trust(ctx, exchange.TrustRequest{Name: "friends", Keys: friends}); err != nil {
+			t.Fatal(err)
+		}
+		for _, id := range friends {
+			testnet.AwaitNil(t, "a trusted log", func() error {
+				return errorOf(trusting.Exchange().Ledger.Head(ledger.AuthorID(id)))
+			})
+		}
+		for _, n := range []*testnet.Node{trusting, other} {
+			n.Fetch(app.Magnet)
+			time.Sleep(noticeInterval)
+			for _, id := range append(friends, app.Author) {
+				if got := announcesLog(t, alice, n, id); got != (id == app.Author) {
+					t.Errorf("%v announces the log of %s: %v", n, id, got)
+				}
+			}
+		}
+	})
+}
+
+// All custodians are gone. A returning node republishes the revocation of an image that it holds, and nothing of an
+// author whom it only trusts.
+func TestHoldersRepublishRevocations(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		net, ctx := startWithoutLogSpace(t, 3), t.Context()
+		alice, erin, bob := net.Node(0), net.Node(1), net.Node(2)
+		held, trusted := alice.Publish("app:1", fixture.TinyImage(1)), erin.Publish("app:1", fixture.TinyImage(2))
+		bob.Fetch(held.Magnet)
+		err := errorOf(bob.Exchange().Trust(ctx, exchange.TrustRequest{Name: "erin", Keys: []string{trusted.Author}}))
+		for _, n := range []*testnet.Node{alice, erin} {
+			err = errors.Join(err, errorOf(n.Exchange().Revoke(ctx, exchange.RevokeRequest{Target: "me/app:1"})))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		alice.Stop()
+		erin.Stop()
+		custodian := net.Add(bob.Restart())
+		time.Sleep(noticeInterval / 2) // before Bob's turn as a custodian
+		for author, want := range map[string]bool{held.Author: true, trusted.Author: false} {
+			list, err := bob.Host().Request(ctx, custodian.ID(), "notices", fmt.Appendf(nil, `{"author":%q}`, author))
+			if err != nil || strings.Contains(string(list), `"2":`) != want {
+				t.Errorf("got %s, %v; want the revocation: %v", list, err, want)
+			}
+		}
+	})
+}
+
+// A public peer hears nothing of a private network's revocation, nor of its link.
+func TestPrivateRecordsStayInside(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		net, ctx := testnet.New(t, 1).Start(), t.Context()
+		n, outsider := net.Node(0), net.Hostile()
+		refuse := func([]byte) ([]byte, error) { return nil, exchange.ErrNotFound }
+		outsider.Answer("notices", refuse).Answer("releases", refuse).Connect(n)
+		fixture.AddNetwork(t, clientOf(n), api.NetworkRequest{Name: "acme"})
+		acme := clientOf(n).In("acme")
+		p, err := fixture.TryPublish(t, acme, "me/plan:1", smallImage(t, 1))
+		if err = errors.Join(err, errorOf(acme.Revoke(ctx, api.RevokeRequest{Target: p.Digest}))); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := n.Exchange().Show(ctx, testnet.BareMagnet(t, p.Magnet)); !errors.Is(err, exchange.ErrNotFound) {
+			t.Errorf("in the public network: %v", err)
+		}
+		time.Sleep(2 * time.Minute)
+		if asked := outsider.Asked("notices") + outsider.Asked("releases"); asked > 0 {
+			t.Errorf("the outsider got %d requests", asked)
+		}
+		n.Publish("app:1", fixture.TinyImage(2))
+		testnet.Await(t, "a public head to reach it", func() bool { return outsider.Asked("notices") > 0 })
+	})
+}

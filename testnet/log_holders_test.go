@@ -167,3 +167,24 @@ func TestRevokedEndorsementInTheDHT(t *testing.T) {
 		}
 	})
 }
+
+// Nobody announces a sharer's log. Its newest entry and the image's link both lead to a holder.
+func TestSharersLogIsFoundAtTheImagesHolders(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w, ctx := world.New(t), t.Context()
+		fullMember(w, "public").Publish("filler:1", 100)
+		sam, bob, app := fullMember(w, "private"), fullMember(w, "private"), w.Registry.Push("org/app:1", 100)
+		shared, err := sam.API().Share(ctx, api.ShareRequest{Name: app.Name}, nil)
+		if err = errors.Join(err, errorOf(bob.API().Fetch(ctx, api.FetchRequest{Target: shared.Magnet}, nil))); err != nil {
+			t.Fatal(err)
+		}
+		id, carol, dave := string(sam.Node.Exchange().Me.ID), fullMember(w, "private"), fullMember(w, "private")
+		sam.Stop()
+		if _, err := carol.API().Author(ctx, id); err != nil {
+			t.Errorf("by its author: %v", err)
+		}
+		if _, err := dave.API().Show(ctx, shared.Magnet); err != nil {
+			t.Errorf("by the link: %v", err)
+		}
+	})
+}

@@ -65,6 +65,9 @@ func (p *Policy) needs(s *state) (needs []Range) {
 // delaying returns the transfer that has claimed the start of need, if it takes long to get there.
 func (p *Policy) delaying(s *state, need Range) *transfer {
 	for _, t := range s.fills(s.registry.source) {
+		if t.stream.Len() <= p.InFlight && s.now-t.began < p.KeepAlive {
+			continue
+		}
 		distance := need.From - t.claim.From
 		if t.claim.Contains(need.From) && distance > p.MinClaim && p.isMeasured(t.speed) &&
 			timeFor(distance, t.speed.rate()) > p.MaxReaderWait+4*t.source.latency {

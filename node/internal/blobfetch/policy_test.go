@@ -104,6 +104,27 @@ func TestReadersComeFirst(t *testing.T) {
 	}
 }
 
+func TestLateReaderCutsOnlyLongResponses(t *testing.T) {
+	for name, tc := range map[string]struct {
+		size, requests int64
+		rate           float64
+		within         time.Duration
+	}{
+		"the rest is in flight":    {300_000, 1, 50_000, 6100 * ms},
+		"the reader would give up": {300_000, 2, 5_000, 46 * time.Second},
+		"most is still to be sent": {3_000_000, 2, 500_000, 4600 * ms},
+	} {
+		inVirtualTime(t, name, func(t *testing.T) {
+			l := newLab(t, int(tc.size), &fake{rate: tc.rate})
+			l.onWrite = func() { l.demand.Readers = []Range{{0, tc.size}, {tc.size * 3 / 4, tc.size}} }
+			l.mustRun(tc.within)
+			if n := l.registry.requests.Load(); n != tc.requests {
+				t.Errorf("%d requests, want %d", n, tc.requests)
+			}
+		})
+	}
+}
+
 func TestSmallPullPassesLargeOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		large, small := newLab(t, 32*mb, &fake{rate: mb}), newLab(t, 100_000, &fake{rate: mb})

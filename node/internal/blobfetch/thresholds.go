@@ -24,6 +24,9 @@ type Policy struct {
 	MinFirstClaim, MaxFirstClaim int64
 	// A transfer that takes longer than MaxReaderWait to reach a reader, or its end, may be cut.
 	MaxReaderWait time.Duration
+	// The last InFlight bytes of a response may have left the registry already, so a cut would have them sent twice.
+	// Readers wait up to KeepAlive for them.
+	InFlight int64
 	// LongClaimsAfter is when the rest of a blob is divided for good, if requests must be few.
 	LongClaimsAfter time.Duration
 
@@ -104,6 +107,7 @@ func DefaultPolicy() Policy {
 		MinFirstClaim:   2 << 20,
 		MaxFirstClaim:   16 << 20,
 		MaxReaderWait:   3 * time.Second,
+		InFlight:        512 << 10,
 		LongClaimsAfter: 10 * time.Second,
 
 		FirstConnections:  2,

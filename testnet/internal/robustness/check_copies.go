@@ -80,7 +80,8 @@ func (r *run) checkBurst(b *burst) {
 	samples := r.samplesAround(b.period)
 	sent := samples[len(samples)-1].copies[img] - samples[0].copies[img]
 	r.check(sent <= allowed, violation{rule: oneCopy, pull: b.pulls[0]},
-		"the registry sent %.2f copies for %d pulls, want at most %.2f; holders: %v", sent, len(b.pulls), allowed, holders)
+		"the registry sent %.2f copies for %d pulls, want at most %.2f; holders: %v%s",
+		sent, len(b.pulls), allowed, holders, r.w.Registry.Responses(ownLayer(img)))
 }
 
 // requestsPassedOn returns how often p's node had no space for the image's own layer.

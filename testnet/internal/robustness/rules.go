@@ -35,7 +35,7 @@ func (r *run) check(ok bool, v violation, format string, args ...any) {
 	}
 	text := fmt.Sprintf(format, args...)
 	if v.pull != nil {
-		text = fmt.Sprintf("%s; at %.3f %s", text, r.w.Elapsed(v.pull.Began).Seconds(), v.pull)
+		text = fmt.Sprintf("at %.3f %s; %s", r.w.Elapsed(v.pull.Began).Seconds(), v.pull, text)
 	}
 	r.t.Errorf("broken rule %s: %s", v.rule, text)
 }

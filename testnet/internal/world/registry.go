@@ -40,7 +40,7 @@ type Registry struct {
 	repos      map[string]*repository
 	tokens     map[string]token
 	faults     []*Interceptor
-	sent       map[digest.Digest]int64
+	sent       map[digest.Digest][]*blobResponse
 	requests   []string
 	needsToken bool // also for public repositories
 
@@ -68,7 +68,7 @@ func (w *World) AddRegistry(name, ip string) *Registry {
 		w:      w,
 		repos:  map[string]*repository{},
 		tokens: map[string]token{},
-		sent:   map[digest.Digest]int64{},
+		sent:   map[digest.Digest][]*blobResponse{},
 
 		addresses: map[string]signedAddress{},
 		downloads: map[digest.Digest]Downloads{},
@@ -150,7 +150,9 @@ func (r *Registry) BytesSent(img *Image) (total int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for d := range img.Blobs {
-		total += r.sent[d]
+		for _, res := range r.sent[d] {
+			total += res.bytes
+		}
 	}
 	return total
 }
@@ -162,7 +164,7 @@ func (r *Registry) Copies(img *Image) float64 { return float64(r.BytesSent(img))
 func (r *Registry) WantCopies(img *Image, most float64) {
 	r.w.t.Helper()
 	if got := r.Copies(img); got > most {
-		r.w.t.Errorf("the registry sent %.2f copies of %s, want at most %.2f", got, img.Name, most)
+		r.w.t.Errorf("the registry sent %.2f copies of %s, want at most %.2f%s", got, img.Name, most, r.Responses(img))
 	}
 }
 

@@ -57,7 +57,7 @@ func (r *Registry) handlerFor(req *http.Request) http.HandlerFunc {
 	defer r.mu.Unlock()
 	name, kind, ref := route(req)
 	repo := cmp.Or(r.repos[name], &repository{})
-	token := r.tokens[strings.TrimPrefix(req.Header.Get("Authorization"), "Bearer ")]
+	token := r.tokenOf(req)
 	valid := time.Now().Before(token.expires)
 	d := cmp.Or(repo.tags[ref], digest.Digest(ref))
 	_, exists := repo.blobs[d]
@@ -85,6 +85,11 @@ func (r *Registry) handlerFor(req *http.Request) http.HandlerFunc {
 	return errorHandler(http.StatusNotFound)
 }
 
+// tokenOf returns the token that req carries, or the zero token. The caller holds r.mu.
+func (r *Registry) tokenOf(req *http.Request) token {
+	return r.tokens[strings.TrimPrefix(req.Header.Get("Authorization"), "Bearer ")]
+}
+
 func (r *Registry) serveToken(w http.ResponseWriter, req *http.Request) {
 	user, given, ok := req.BasicAuth()
 	if !ok {
@@ -107,22 +112,8 @@ func (r *Registry) blobHandler(d digest.Digest, mediaType string) http.HandlerFu
 	return func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Content-Type", mediaType)
 		w.Header().Set("Docker-Content-Digest", d.String())
-		http.ServeContent(countingWriter{w, r, d}, req, "", time.Time{}, bytes.NewReader(r.w.blob(d)))
+		http.ServeContent(r.recordResponse(w, req, d), req, "", time.Time{}, bytes.NewReader(r.w.blob(d)))
 	}
-}
-
-type countingWriter struct {
-	http.ResponseWriter
-	registry *Registry
-	blob     digest.Digest
-}
-
-func (w countingWriter) Write(b []byte) (int, error) {
-	n, err := w.ResponseWriter.Write(b)
-	w.registry.mu.Lock()
-	defer w.registry.mu.Unlock()
-	w.registry.sent[w.blob] += int64(n)
-	return n, err
 }
 
 func jsonHandler(v any) http.HandlerFunc {

@@ -1,6 +1,7 @@
 package robustness
 
 import (
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -63,7 +64,9 @@ func (r *run) checkBurst(b *burst) {
 		return
 	}
 	img, allowed := b.pulls[0].image, spareCopies
-	holders := slices.DeleteFunc(slices.Clone(r.site), func(m *world.Member) bool { return !r.held(m, img, b.period) })
+	holders := slices.DeleteFunc(slices.Clone(r.site), func(m *world.Member) bool {
+		return !r.held(m, img, b.period) || r.evictedBriefly(m, img, b.period)
+	})
 	sources := slices.Clone(holders)
 	for _, p := range b.pulls {
 		reaches := func(m *world.Member) bool { return r.connected(m, p.member, b.andBefore(skipTime)) }
@@ -82,6 +85,14 @@ func (r *run) checkBurst(b *burst) {
 	r.check(sent <= allowed, violation{rule: oneCopy, pull: b.pulls[0]},
 		"the registry sent %.2f copies for %d pulls, want at most %.2f; holders: %v%s",
 		sent, len(b.pulls), allowed, holders, r.w.Registry.Responses(ownLayer(img)))
+}
+
+// evictedBriefly reports whether m, which has img in all samples of a period, evicted its layer and got it again.
+func (r *run) evictedBriefly(m *world.Member, img *world.Image, during period) bool {
+	samples, name := r.samplesAround(during), fixture.LargestBlob(img.Layout).Encoded()
+	first, last := samples[0], samples[len(samples)-1]
+	return !os.SameFile(first.files[m][name], last.files[m][name]) &&
+		len(m.LoggedBetween(first.at, last.at, "removed unneeded files")) > 0
 }
 
 // requestsPassedOn returns how often p's node had no space for the image's own layer.

@@ -14,23 +14,34 @@ import (
 type sample struct {
 	at     time.Time
 	stored map[*world.Member][]*world.Image // complete images
-	copies map[*world.Image]float64         // sent so far, of the image's own layer
+	files  map[*world.Member]fileSet
+	copies map[*world.Image]float64 // sent so far, of the image's own layer
 }
+
+// A fileSet holds files by their base names.
+type fileSet map[string]fs.FileInfo
 
 // takeSample adds a sample to the history, and checks the disks.
 func (r *run) takeSample() {
 	time.Sleep(time.Millisecond) // orders faults, samples and pulls
 	synctest.Wait()
-	s := sample{time.Now(), map[*world.Member][]*world.Image{}, map[*world.Image]float64{}}
+	s := sample{
+		at:     time.Now(),
+		stored: map[*world.Member][]*world.Image{},
+		files:  map[*world.Member]fileSet{},
+		copies: map[*world.Image]float64{},
+	}
 	for _, img := range r.images {
 		s.copies[img] = r.w.Registry.Copies(ownLayer(img))
 	}
 	for _, m := range r.site {
 		if m.Node == nil {
-			s.stored[m] = r.samples[len(r.samples)-1].stored[m]
+			last := r.samples[len(r.samples)-1]
+			s.stored[m], s.files[m] = last.stored[m], last.files[m]
 			continue
 		}
 		files, bytes := r.listFiles(m, "blobs", "staging")
+		s.files[m] = files
 		lacks := func(img *world.Image) bool { return !hasAll(files, img) }
 		s.stored[m] = slices.DeleteFunc(slices.Clone(r.images), func(img *world.Image) bool { return lacks(img) || !m.Has(img) })
 		r.check(bytes <= quota, violation{rule: quotaHolds}, "%s stores %d bytes, with a quota of %d", m, bytes, quota)
@@ -42,22 +53,23 @@ func (r *run) takeSample() {
 	r.samples = append(r.samples, s)
 }
 
-// listFiles returns the names and the total size of the files below some folders of m's data directory.
-func (r *run) listFiles(m *world.Member, folders ...string) (names []string, bytes int64) {
+// listFiles returns the files below some folders of m's data directory, and their total size.
+func (r *run) listFiles(m *world.Member, folders ...string) (files fileSet, bytes int64) {
+	files = fileSet{}
 	for _, folder := range folders {
 		r.must(filepath.Walk(filepath.Join(m.Config.Home, folder), func(_ string, info fs.FileInfo, err error) error {
 			if err == nil && !info.IsDir() {
-				names, bytes = append(names, info.Name()), bytes+sizeOnDisk(info)
+				files[info.Name()], bytes = info, bytes+sizeOnDisk(info)
 			}
 			return err
 		}))
 	}
-	return names, bytes
+	return files, bytes
 }
 
-func hasAll(files []string, img *world.Image) bool {
+func hasAll(files fileSet, img *world.Image) bool {
 	for d := range img.Blobs {
-		if !slices.Contains(files, d.Encoded()) {
+		if files[d.Encoded()] == nil {
 			return false
 		}
 	}

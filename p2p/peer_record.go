@@ -51,7 +51,7 @@ func (h *Host) Card(id peer.ID) []byte {
 }
 
 // Meet verifies a forwarded peer record (see Card) and stores its addresses for some minutes, filtered like addresses
-// from the DHT. It does not dial.
+// from the DHT. It does not dial, but earlier failures no longer hold back the next dial.
 func (h *Host) Meet(id peer.ID, card []byte) error {
 	if id == h.ID() {
 		return errors.New("the peer record is this node's own")
@@ -63,6 +63,7 @@ func (h *Host) Meet(id peer.ID, card []byte) error {
 	if err != nil {
 		return err
 	}
+	h.clearBackoff(id)
 	addrs := h.policy.filterRemote(rec.Addrs)
 	if len(addrs) == 0 {
 		return fmt.Errorf("%w: none of its addresses is usable here", ErrBadCard)

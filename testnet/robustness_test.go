@@ -95,3 +95,22 @@ func TestCrashKeepsLayersShared(t *testing.T) {
 		site[1].Pull(app.Name).WantImage(app)
 	})
 }
+
+// Both halves have enough peers to stop bootstrapping, and libp2p backs off from the failed dials.
+func TestPartitionHealsQuickly(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(10)
+		app := w.Registry.Push("org/app:1.0", 100_000)
+		heal := w.Partition(site[:5]...)
+		site[0].Pull(app.Name).WantImage(app)
+		time.Sleep(3 * time.Minute)
+		heal()
+		healed := time.Now()
+		if site.AwaitMembers(); time.Since(healed) > 15*time.Second {
+			t.Errorf("the members met again after %v", time.Since(healed))
+		}
+		site[9].Pull(app.Name).WantImage(app)
+		w.Registry.WantCopies(app, 1.01)
+	})
+}

@@ -43,6 +43,7 @@ func (s *Site) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { s.runDiscovery(ctx) })
+	wg.Go(func() { s.redialSilent(ctx) })
 	if s.cfg.Zone != "" {
 		wg.Go(func() { s.runZones(ctx) })
 	}

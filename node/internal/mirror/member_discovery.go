@@ -35,6 +35,8 @@ const (
 	// each search. After a network partition, one successful redial reconnects the halves.
 	maxRedials    = 8
 	lostMemberTTL = 24 * time.Hour
+	// redialInterval is the longest pause between two attempts to reach a silent member.
+	redialInterval = 8 * time.Second
 	// minPeerBackoff is the first delay before retrying an unreachable peer. The delay doubles up to maxPeerBackoff,
 	// because records of departed peers stay in the DHT for two days.
 	minPeerBackoff, maxPeerBackoff = 4 * time.Second, time.Hour
@@ -113,7 +115,7 @@ func (s *Site) runDiscovery(ctx context.Context) {
 func (s *Site) discoverOnce(ctx context.Context, failed *cache.LRU[peer.ID, peerBackoff], lookup bool) {
 	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
 	defer cancel()
-	found := s.lostMembers()
+	found := s.lostMembers(true)
 	if lookup {
 		for info := range s.deps.Net.FindProviders(ctx, s.members.key.dhtKey[:], maxDiscovered) {
 			found = append(found, info.ID)
@@ -150,9 +152,24 @@ func (s *Site) discoverOnce(ctx context.Context, failed *cache.LRU[peer.ID, peer
 	}
 }
 
+// redialSilent dials disconnected members until they count as having left, or ctx ends. Discovery would take minutes to
+// heal a short partition, and until then each half would download its own copies.
+func (s *Site) redialSilent(ctx context.Context) {
+	for retry.Sleep(ctx, retry.Jitter(redialInterval, 0.5, 1)) {
+		if s.members.count() >= targetMembers { // large sites dial when a layer needs it
+			continue
+		}
+		var wg sync.WaitGroup
+		for _, p := range s.lostMembers(false) {
+			wg.Go(func() { _ = s.handshake(ctx, p) }) // the next round tries again
+		}
+		wg.Wait()
+	}
+}
+
 // lostMembers returns up to maxRedials peers that proved knowledge of this site's shared secret and have since
-// disconnected. It restores their addresses so that they can be dialled.
-func (s *Site) lostMembers() (out []peer.ID) {
+// disconnected. It restores their addresses so that they can be dialled. includeLeft adds those that have left the site.
+func (s *Site) lostMembers(includeLeft bool) (out []peer.ID) {
 	limit := maxRedials
 	if s.members.count() >= targetMembers {
 		limit = 1 // most were closed at the connection limit; one redial per member heals a partition
@@ -160,6 +177,9 @@ func (s *Site) lostMembers() (out []peer.ID) {
 	for p, card := range s.members.lostSince(time.Now().Add(-lostMemberTTL)) {
 		if len(out) == limit {
 			break
+		}
+		if !includeLeft && s.HasLeft(p) {
+			continue
 		}
 		if err := s.deps.SiteNetwork.Meet(p, card); err != nil {
 			s.log.Debug("cannot restore a site member's addresses", "peer", p, "err", err)

@@ -54,6 +54,11 @@ func TestFindMembers(t *testing.T) {
 // A partitioned site reconnects, even if the halves cannot find each other in the DHT.
 func TestPartitionedSiteReconnects(t *testing.T) {
 	t.Parallel()
+	t.Run("short", func(t *testing.T) { testPartition(t, 4*time.Minute, redialInterval) })
+	t.Run("long", func(t *testing.T) { testPartition(t, time.Hour, 3*maxDiscoveryInterval) })
+}
+
+func testPartition(t *testing.T, lasts, healsWithin time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCrowd()
 		sites := gather(t, c, 6)
@@ -79,12 +84,12 @@ func TestPartitionedSiteReconnects(t *testing.T) {
 				}
 			}
 		}
-		time.Sleep(time.Hour)
+		time.Sleep(lasts)
 		whole(2)
 		c.mu.Lock()
 		c.cut = nil
 		c.mu.Unlock()
-		time.Sleep(3 * maxDiscoveryInterval)
+		time.Sleep(healsWithin)
 		whole(5)
 	})
 }

@@ -2,6 +2,7 @@ package main_test
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
@@ -91,6 +93,42 @@ func TestThreatWithheldRevocation(t *testing.T) {
 		if mayServe(t, bob.Start(), bad) || !mayServe(t, bob, good) {
 			t.Error("alone after a restart, it does not serve exactly the valid release")
 		}
+	})
+}
+
+func TestFirstFetchOfStoredImageAsksForNotices(t *testing.T) {
+	withMissedRevocation(t, func(_ *sim.T, bob *testnet.Node, bad exchange.Published) {
+		bob.Refuses(bad.Magnet, ledger.RuleUnrevoked)
+	})
+}
+
+func TestFirstPullOfStoredImageAsksForNotices(t *testing.T) {
+	withMissedRevocation(t, func(t *sim.T, bob *testnet.Node, bad exchange.Published) {
+		fixture.WantRegistryResponse(t, bob, bad.Author+"/app/manifests/1", http.StatusForbidden, "revokes app:1")
+	})
+}
+
+// withMissedRevocation gives Bob an image's bytes from his own release, and Alice's log from before her revocation.
+func withMissedRevocation(t *testing.T, check func(t *sim.T, bob *testnet.Node, bad exchange.Published)) {
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 4).Configure(func(i int, cfg *node.Config) {
+			if i != 2 {
+				cfg.LogBudget = 1
+			}
+		}).Start().Connect()
+		alice, bob, image := net.Node(1), net.Node(2), testnet.Image{Seed: 1, Layers: []int64{100}}
+		time.Sleep(10 * time.Second)
+		bad := alice.Publish("app:1", image)
+		testnet.Await(t, "Alice's log", func() bool { return bob.Finds("app", bad.Digest) })
+		bob.Publish("copy:1", image)
+		bob.Stop()
+		if _, err := alice.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: "me/app:1"}); err != nil {
+			t.Fatal(err)
+		}
+		alice.Stop()
+		time.Sleep(time.Minute) // gossip forgets the revocation
+		bob.Start().Connect(net.Node(0))
+		check(t, bob, bad)
 	})
 }
 

@@ -145,13 +145,13 @@ func (f *Fetcher) ensureContent(
 		}
 	}
 	if held, ok := UseIntact(ctx, f.deps.Seeder, ih); ok && held.Map.Image.Digest == c.Release.Image.Digest {
-		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, nil
+		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, f.checkFirstUse(ctx, t, c)
 	}
 	if f.deps.Seeder.Inventory.isLost(ih) {
 		pick = nil
 	}
 	if held, ok := f.selectLocal(ctx, c, ih, pick); ok {
-		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, nil
+		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, f.checkFirstUse(ctx, t, c)
 	}
 	err = f.download(ctx, t, c, ih, report, func(ctx context.Context, dl *download) error {
 		got, err = f.downloadContent(ctx, dl, c, pick, s, report)

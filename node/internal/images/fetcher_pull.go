@@ -149,6 +149,9 @@ func (f *Fetcher) localRoot(ctx context.Context, t authorlog.Target, c *Candidat
 	if !ok || held.Map.Image.Digest != c.Release.Image.Digest {
 		return image.Descriptor{}, false, nil
 	}
+	if err := f.checkFirstUse(ctx, t, c); err != nil {
+		return image.Descriptor{}, false, err
+	}
 	claim := t.Claim(c.proved)
 	claim.Content = &ledger.Content{Digest: held.Map.Image.Digest, Infohash: ih.String()}
 	if v := f.deps.Witnesses.Verdict(ctx, &claim); !v.Accepted {

@@ -96,3 +96,12 @@ func (f *Fetcher) startNoticeCheck(t authorlog.Target, c *Candidate) (check func
 		return context.Cause(ctx)
 	}
 }
+
+// checkFirstUse checks the notices of a release that needs no download, if its image came from another author. The
+// node keeps the notices of the authors that it uses current, so their cached pulls do not wait.
+func (f *Fetcher) checkFirstUse(ctx context.Context, t authorlog.Target, c *Candidate) error {
+	if c.Author == f.deps.Me.ID || f.deps.Quotas.IsInUse(c.Author) {
+		return nil
+	}
+	return f.startNoticeCheck(t, c)(ctx)
+}

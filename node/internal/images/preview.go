@@ -184,6 +184,9 @@ type previewTask struct{ result *preview }
 // downloads no layers. Concurrent callers share one download.
 func (f *Fetcher) preview(ctx context.Context, t authorlog.Target, c *Candidate) (*preview, error) {
 	if s, err := f.readPreview(ctx, t, c); err == nil {
+		if err := f.checkFirstUse(ctx, t, c); err != nil {
+			return nil, err
+		}
 		return f.previews.add(s), nil
 	}
 	task, leave, err := f.previewTasks.Join(c.Release.Infohash+"/"+string(c.Author),

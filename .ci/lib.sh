@@ -47,7 +47,7 @@ download_modules() {
 	go list -tags e2e -deps -test ./... "${benchmarks[@]}" tool >/dev/null &&
 		CGO_ENABLED=1 go list -tags=nosqlite -deps -test ./... >/dev/null &&
 		(cd testnet/clients && go list -deps tool >/dev/null) &&
-		(cd testnet/kubernetes && GOWORK=off go list -deps ./... helm.sh/helm/v4/cmd/helm >/dev/null) &&
+		(cd testnet/kubernetes && GOWORK=off go list -deps ./cri tool >/dev/null) &&
 		(cd cmd/release/nfpm && go list -deps tool >/dev/null)
 }
 

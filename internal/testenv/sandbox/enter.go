@@ -47,7 +47,7 @@ func Enter(t *testing.T, releases ...Release) bool {
 
 // rerun runs a test of this binary in a sandbox, and fails t unless it passes.
 func rerun(t *testing.T, release Release, test string) {
-	env, err := readGoEnv()
+	config, err := release.WithGo()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,13 +59,7 @@ func rerun(t *testing.T, release Release, test string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	module := testenv.ModulePath()
-	config := Config{
-		Release: release,
-		Dir:     dir,
-		Copy:    []string{env["GOROOT"], env["GOMODCACHE"], env["GOCACHE"], module, binary},
-		Env:     testEnviron(env),
-	}
+	config.Dir, config.Copy = dir, append(config.Copy, binary)
 	cmd, err := config.Command(t.Context(), binary, testFlags(t, test)...)
 	if err != nil {
 		t.Fatal(err)
@@ -79,6 +73,21 @@ func rerun(t *testing.T, release Release, test string) {
 	for _, problem := range problems {
 		t.Error(problem)
 	}
+}
+
+// WithGo describes a sandbox that has the Go toolchain with its caches, and starts in a copy of the module's source.
+func (r Release) WithGo() (Config, error) {
+	env, err := readGoEnv()
+	if err != nil {
+		return Config{}, err
+	}
+	module := testenv.ModulePath()
+	return Config{
+		Release: r,
+		Dir:     module,
+		Copy:    []string{env["GOROOT"], env["GOMODCACHE"], env["GOCACHE"], module},
+		Env:     testEnviron(env),
+	}, nil
 }
 
 // testFlags returns the flags with which this binary runs only the given test.

@@ -48,15 +48,19 @@ func newEarlyLab(t *testing.T, host string, config cluster.MachineConfig) earlyL
 	l.taker.StartPod(l.manifest)
 	l.AwaitSite(l.holder, l.taker)
 
-	large, sums := largeLayer(t)
-	l.image, l.sums = l.Registry.Push(host+"/team/large:1", large, cluster.Layer(t, "top", []byte("top"))), sums
-	l.pull(l.image, cluster.Login, l.holder)
+	l.fillHolder(host)
 	// The node reads containerd's copy from then on, as on a machine that has had the image for a while.
 	l.awaitNoLayers(cluster.Image{Layers: l.image.Layers[:1]}, l.holder, cluster.DataDir)
-	l.Registry.SetRate(slowRate)
-	l.holder.Run("tc", "qdisc", "add", "dev", "eth0", "root",
-		"tbf", "rate", fmt.Sprint(slowRate, "bps"), "burst", "64kb", "latency", "50ms")
+	l.slowDown()
 	return l
+}
+
+// fillHolder pushes the image to the registry host, and pulls it on the holder.
+func (l *earlyLab) fillHolder(host string) {
+	l.t.Helper()
+	large, sums := largeLayer(l.t)
+	l.image, l.sums = l.Registry.Push(host+"/team/large:1", large, cluster.Layer(l.t, "top", []byte("top"))), sums
+	l.pull(l.image, cluster.Login, l.holder)
 }
 
 // largeLayer returns a gzip layer with the image's program and the files /data/N, and the SHA-256 of those files.
@@ -155,6 +159,13 @@ func (l earlyLab) startRead(root string, first, end int) <-chan error {
 		return strings.Contains(open, "/data/") || len(result) > 0
 	})
 	return result
+}
+
+func (l earlyLab) slowDown() {
+	l.t.Helper()
+	l.Registry.SetRate(slowRate)
+	l.holder.Run("tc", "qdisc", "add", "dev", "eth0", "root",
+		"tbf", "rate", fmt.Sprint(slowRate, "bps"), "burst", "64kb", "latency", "50ms")
 }
 
 func (l earlyLab) speedUp() {

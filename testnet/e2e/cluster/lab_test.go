@@ -1,7 +1,7 @@
 //go:build e2e && linux
 
-// Package cluster_test runs the chart's pod on machines with a real containerd. With the tag kubernetes, it also runs
-// it under a real kubelet.
+// Package cluster_test runs the chart's pod on machines with a real containerd. With the tag kubernetes, it also
+// installs the chart in whole clusters.
 package cluster_test
 
 import (
@@ -52,19 +52,24 @@ type lab struct {
 
 func newLab(t *testing.T) lab {
 	t.Helper()
+	return lab{newCluster(t), t}
+}
+
+func newCluster(t testing.TB) *cluster.Cluster {
+	t.Helper()
 	testenv.Root(t)
 	if *prebuilt == "" {
 		build.Do(func() { cluster.Build(t, programs, "") })
 	}
-	l := lab{cluster.New(t, programs), t}
+	c := cluster.New(t, programs)
 	t.Cleanup(func() {
-		if requests := l.Registry.Requests(); t.Failed() {
+		if requests := c.Registry.Requests(); t.Failed() {
 			for _, r := range requests[max(0, len(requests)-80):] {
 				t.Log(r)
 			}
 		}
 	})
-	return l
+	return c
 }
 
 // render returns the chart's manifest with the given NAME=VALUE settings.

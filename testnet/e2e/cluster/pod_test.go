@@ -20,36 +20,18 @@ const (
 	unresolved   = "failed to resolve"
 )
 
+// TestPod follows the pod of cluster.yaml from its first start to its removal, on three machines.
 func TestPod(t *testing.T) {
 	t.Parallel()
-	testPod(t, cluster.MachineConfig{})
-}
-
-// testPod follows the pod of cluster.yaml from its first start to its removal, on three machines.
-func testPod(t *testing.T, config cluster.MachineConfig) {
 	l, manifest := newLab(t), cluster.Manifest(t)
 	var before string // the same on all machines
-	config.Prepare = func(m *cluster.Machine) { before = containerdFiles(m) }
+	config := cluster.MachineConfig{Prepare: func(m *cluster.Machine) { before = containerdFiles(m) }}
 	machines := l.site(3, config, manifest)
 	first := machines[0]
 	wantConfined(t, first, "node", 65534)
 	wantConfined(t, first, "containerd", 0)
 
-	for _, host := range []string{cluster.OpenHost, cluster.PublicHost, cluster.DockerHub} {
-		image := l.push(host)
-		l.pull(image, "", machines...)
-		l.wantDirect(image, false)
-		l.wantShared(image, len(machines))
-	}
-	for _, host := range []string{cluster.BasicHost, cluster.BearerHost} {
-		image := l.push(host)
-		l.pull(image, cluster.Login, machines[:2]...)
-		l.wantRefused(image, "", unresolved, machines[1:]...)
-		l.wantRefused(image, "puller:wrong", unauthorized, machines[1:]...)
-		l.pull(image, cluster.Login, machines[2])
-		l.wantDirect(image, false)
-		l.wantShared(image, len(machines))
-	}
+	l.pullFromAllRegistries(machines)
 	typeManual(t, first)
 
 	// The second pod finds a data directory that belongs to the node's user, and serves what the first one pulled.
@@ -67,6 +49,27 @@ func testPod(t *testing.T, config cluster.MachineConfig) {
 		l.stopAndCompare(m, before)
 	}
 	l.pull(l.push(cluster.OpenHost), "", first)
+}
+
+// pullFromAllRegistries checks that the machines share public and private images, and that private ones need a login.
+func (l lab) pullFromAllRegistries(machines []*cluster.Machine) {
+	l.t.Helper()
+	last := len(machines) - 1
+	for _, host := range []string{cluster.OpenHost, cluster.PublicHost, cluster.DockerHub} {
+		image := l.push(host)
+		l.pull(image, "", machines...)
+		l.wantDirect(image, false)
+		l.wantShared(image, len(machines))
+	}
+	for _, host := range []string{cluster.BasicHost, cluster.BearerHost} {
+		image := l.push(host)
+		l.pull(image, cluster.Login, machines[:last]...)
+		l.wantRefused(image, "", unresolved, machines[last-1:]...)
+		l.wantRefused(image, "puller:wrong", unauthorized, machines[last-1:]...)
+		l.pull(image, cluster.Login, machines[last])
+		l.wantDirect(image, false)
+		l.wantShared(image, len(machines))
+	}
 }
 
 // wantConfined checks that the kernel applies the manifest's restrictions to a container.

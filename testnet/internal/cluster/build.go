@@ -27,6 +27,23 @@ func Build(t testing.TB, dir, program string) {
 	runOutside(t, "cp", testenv.KubernetesTool(t, "cri"), dir)
 }
 
+// BuildKubernetes adds the programs for [NewKubernetes] to dir.
+func BuildKubernetes(t testing.TB, dir string) {
+	t.Helper()
+	runOutside(t, "mv", testenv.KubernetesTool(t, "kube"), dir)
+}
+
+// BuildRelease extracts the source of a commit to dir, and builds its image in the subdirectory "image".
+func BuildRelease(t testing.TB, dir, commit string) {
+	t.Helper()
+	runOutside(t, "bash", "-euo", "pipefail", "-c", `
+		mkdir -p "$0"
+		git archive "$1" | tar x -C "$0"
+		cd "$0"
+		go run -trimpath -exec cp ./cmd/dockchain dockchain
+		go run -trimpath ./cmd/release/image -out image -program "linux/$2=dockchain"`, dir, commit, runtime.GOARCH)
+}
+
 // runOutside runs a command on the real machine, in the root of the module. Go builds static programs there.
 func runOutside(t testing.TB, name string, args ...string) {
 	t.Helper()

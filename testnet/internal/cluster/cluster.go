@@ -10,8 +10,8 @@
 //	err := m.Pull(image.Ref, "")
 //
 // Each machine is a sandbox of Debian unstable. One more sandbox, the hub, connects them, and has the registries and
-// the name servers. No route leaves this network. There is no API server: pods are started through CRI, or as static
-// pods of a kubelet.
+// the name servers. No route leaves this network. A [Cluster] starts pods through CRI. [Kubernetes] adds a control
+// plane and kubelets to it.
 //
 // Methods without an error result fail the [testing.TB] that was passed to [New], whose cleanup removes everything.
 package cluster

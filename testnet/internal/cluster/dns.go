@@ -17,8 +17,9 @@ import (
 type DNS struct {
 	silent atomic.Bool
 
-	mu      sync.Mutex
-	records map[string][]netip.Addr // by name with a final dot
+	mu       sync.Mutex
+	records  map[string][]netip.Addr        // by name with a final dot
+	fallback func(name string) []netip.Addr // for names without a record; may be nil
 }
 
 func startDNS(hub *host, addr netip.Addr) *DNS {
@@ -38,6 +39,12 @@ func (d *DNS) Add(name string, addr netip.Addr) {
 	if name += "."; !slices.Contains(d.records[name], addr) {
 		d.records[name] = append(d.records[name], addr)
 	}
+}
+
+func (d *DNS) setFallback(lookup func(name string) []netip.Addr) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.fallback = lookup
 }
 
 // SetSilent sets whether the server drops all queries.
@@ -66,7 +73,12 @@ func (d *DNS) answer(id uint16, q dnsmessage.Question) *dnsmessage.Message {
 		Header:    dnsmessage.Header{ID: id, Response: true, RecursionAvailable: true},
 		Questions: []dnsmessage.Question{q},
 	}
-	switch addrs := d.records[strings.ToLower(q.Name.String())]; {
+	name := strings.ToLower(q.Name.String())
+	addrs := d.records[name]
+	if addrs == nil && d.fallback != nil {
+		addrs = d.fallback(name)
+	}
+	switch {
 	case len(addrs) == 0:
 		reply.RCode = dnsmessage.RCodeNameError
 	case q.Type == dnsmessage.TypeA:

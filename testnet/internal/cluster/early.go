@@ -37,5 +37,5 @@ func (m *Machine) StartSnapshotter(manifest string) {
 // StopSnapshotter ends the snapshotter's pod gracefully, and removes it.
 func (m *Machine) StopSnapshotter() {
 	m.t.Helper()
-	m.pods.stop(snapshotterPod)
+	m.Run("cri", "stop", snapshotterPod)
 }

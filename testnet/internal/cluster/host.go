@@ -40,11 +40,16 @@ type host struct {
 
 func startHost(t testing.TB, name, programs string) *host {
 	t.Helper()
+	return startSandbox(t, name, programs, sandbox.Config{Release: sandbox.Sid})
+}
+
+func startSandbox(t testing.TB, name, programs string, config sandbox.Config) *host {
+	t.Helper()
 	disk := t.TempDir()
 	// The logs are read after the test's context has ended.
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
 	t.Cleanup(stop)
-	config := sandbox.Config{Release: sandbox.Sid, Copy: []string{programs}, Bind: []string{disk}}
+	config.Copy, config.Bind = append(config.Copy, programs), []string{disk}
 	cmd, err := config.Command(ctx, "sh", "-c", "echo; exec sleep infinity")
 	check(t, err)
 	var stderr strings.Builder
@@ -71,6 +76,7 @@ func startHost(t testing.TB, name, programs string) *host {
 		"CONTAINER_RUNTIME_ENDPOINT=" + runtimeEndpoint,
 		"CLUSTER_DNS=" + clusterDNSAddr.String(),
 	}}
+	h.env = append(h.env, config.Env...)
 	h.checkIsolation()
 	t.Cleanup(h.showLogs)
 	// Files in memory would count against the pod's memory limit.
@@ -135,7 +141,8 @@ func (h *host) Try(args ...string) (string, error) { return h.enter(nil, args) }
 func (h *host) enter(prefix, args []string) (string, error) {
 	ctx, cancel := context.WithTimeout(h.t.Context(), timeout)
 	defer cancel()
-	line := slices.Concat(prefix, []string{"nsenter", "--all", "--root", "--wd", "--target", strconv.Itoa(h.pid)}, h.network, args)
+	nsenter := []string{"nsenter", "--all", "--root", "--wd", "--target", strconv.Itoa(h.pid)}
+	line := slices.Concat(prefix, nsenter, h.network, args)
 	var stderr strings.Builder
 	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
 	cmd.Env, cmd.Stderr, cmd.WaitDelay = h.env, &stderr, 30*time.Second
@@ -202,6 +209,9 @@ func (h *host) Await(what string, done func() bool) {
 	}
 }
 
+// Root returns the path at which this process sees the host's files.
+func (h *host) Root() string { return h.root.Name() }
+
 // Exists reports whether a file exists.
 func (h *host) Exists(path string) bool {
 	_, err := h.root.Lstat("." + path)
@@ -227,7 +237,7 @@ func (h *host) WriteFile(path, text string) {
 func (h *host) Install(program string) {
 	h.t.Helper()
 	// If this process wrote the file, a concurrent fork could keep it open, and it would not be executable.
-	runOutside(h.t, "install", program, h.root.Name()+"/usr/local/bin/")
+	runOutside(h.t, "install", program, h.Root()+"/usr/local/bin/")
 }
 
 // openSocket calls open, such as [net.Listen], in the host's network. The address must be numeric.

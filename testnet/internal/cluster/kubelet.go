@@ -3,34 +3,27 @@
 package cluster
 
 import (
-	"encoding/json"
 	"fmt"
-	"net/http"
-	"slices"
+	"path/filepath"
 	"strings"
 )
 
-const staticPodDir = "/etc/kubernetes/manifests/"
+// Disk is the mount point of the file system that a machine's kubelet watches.
+const Disk = "/var/lib"
 
+// kubeletConfig keeps the default thresholds for evictions.
 const kubeletConfig = `apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
-staticPodPath: %s
 containerRuntimeEndpoint: %s
 clusterDNS: [%s]
 clusterDomain: cluster.local
-fileCheckFrequency: 2s
-authentication: {webhook: {enabled: false}}
+authentication: {webhook: {enabled: false}, anonymous: {enabled: true}}
 authorization: {mode: AlwaysAllow}
-address: 127.0.0.1
-readOnlyPort: 10255
 cgroupDriver: cgroupfs
 failSwapOn: false
 makeIPTablesUtilChains: false
 oomScoreAdj: 0
 protectKernelDefaults: true
-localStorageCapacityIsolation: false
-imageGCHighThresholdPercent: 100
-evictionHard: {memory.available: 1Mi}
 `
 
 // kubeletSysctls are the settings that a kubelet would change for the whole kernel, with the values that it wants.
@@ -43,18 +36,59 @@ var kubeletSysctls = map[string]int{
 	"/proc/sys/vm/panic_on_oom":           0,
 }
 
-func (m *Machine) startKubelet(program string) {
+// AddMachine starts a machine with its own disk and a kubelet, and waits until its Node is ready.
+func (k *Kubernetes) AddMachine(config MachineConfig, kubeletFlags ...string) *Machine {
+	k.t.Helper()
+	prepare := config.Prepare
+	config.Prepare = func(m *Machine) {
+		m.mountDisk()
+		pods := m.addPodNetwork()
+		for _, h := range []*host{k.hub, k.Control.host} {
+			h.Run("ip", "route", "add", pods, "via", m.Addr.String())
+		}
+		if prepare != nil {
+			prepare(m)
+		}
+	}
+	m := k.Cluster.AddMachine(config)
+	k.link(m.host, "kubelet")
+	k.writeKubeconfig(m.host, m.Name)
+	m.startKubelet(kubeletFlags)
+	m.Await("the Node to be ready", func() bool {
+		var node Object
+		return k.Get("/api/v1/nodes/"+m.Name, &node) == nil && node.Is("Ready")
+	})
+	return m
+}
+
+// mountDisk mounts a sparse file at [Disk], so that evictions do not depend on how full the real disk is.
+func (m *Machine) mountDisk() {
+	m.t.Helper()
+	// The kernel postpones detaching the device until the machine has ended.
+	runOutside(m.t, "sh", "-euc", `
+		truncate --size=20G "$0"
+		mkfs.ext4 -q -m 0 -O ^has_journal "$0"
+		device=$(losetup --find --show "$0")
+		trap 'losetup --detach "$device"' EXIT
+		cp -a "$device" "/proc/$1/root/dev/"
+		nsenter --all --root --wd --target "$1" mount -o nobarrier,noinit_itable "$device" "$2"`,
+		filepath.Join(m.t.TempDir(), "disk"), fmt.Sprint(m.pid), Disk)
+	m.script(`mkdir -m 700 "$1/containerd"; mkdir "$1/logs" /var/log/pods; mount --bind "$1/logs" /var/log/pods`, Disk)
+}
+
+func (m *Machine) startKubelet(flags []string) {
 	m.t.Helper()
 	for path, value := range kubeletSysctls {
 		m.script(`cover=$(mktemp -p /run); echo "$2" >"$cover"; mount --bind "$cover" "$1"`, path, value)
 	}
-	m.script(`mkdir -p "$1"; touch /dev/kmsg; openssl rand -hex 16 >/etc/machine-id`, staticPodDir)
-	m.WriteFile("/etc/kubelet.yaml", fmt.Sprintf(kubeletConfig, staticPodDir, runtimeEndpoint, clusterDNSAddr))
-	m.Install(program)
+	m.script(`touch /dev/kmsg; openssl rand -hex 16 >/etc/machine-id`)
+	m.WriteFile("/etc/kubelet.yaml", fmt.Sprintf(kubeletConfig, runtimeEndpoint, clusterDNSAddr))
 
 	m.checkIsolation()
 	check(m.t, checkCovers(m.ReadFile("/proc/1/mounts")))
-	m.StartDaemon("kubelet", "--config=/etc/kubelet.yaml", "--node-ip="+m.Addr.String())
+	m.StartDaemon(append([]string{
+		"kubelet", "--config=/etc/kubelet.yaml", "--kubeconfig=" + kubeconfigFile, "--node-ip=" + m.Addr.String(),
+	}, flags...)...)
 }
 
 // checkCovers returns an error unless the mounts, in the format of /proc/mounts, protect the kernel's settings.
@@ -72,65 +106,6 @@ func checkCovers(mounts string) error {
 	for path := range want {
 		if got[path] != want[path] {
 			return fmt.Errorf("refusing to start a kubelet: %s is mounted as %q, want %q", path, got[path], want[path])
-		}
-	}
-	return nil
-}
-
-// kubeletRunner runs static pods.
-type kubeletRunner struct{ *host }
-
-func (r kubeletRunner) start(name, file string) {
-	r.t.Helper()
-	r.Run("mv", file, staticPodDir+name)
-	r.Await("the pod "+name+" to be ready", func() bool {
-		containers := r.containers(name)
-		if slices.ContainsFunc(containers, containerStatus.hasCrashed) {
-			r.t.Fatalf("%s: the pod %s has crashed: %+v", r.Name, name, containers)
-		}
-		return len(containers) > 0 && !slices.ContainsFunc(containers, func(c containerStatus) bool { return !c.Ready })
-	})
-}
-
-func (r kubeletRunner) stop(name string) {
-	r.t.Helper()
-	r.Run("rm", staticPodDir+name)
-	filter := fmt.Sprintf(`labels."io.kubernetes.pod.name"==%s-%s`, name, r.Name)
-	r.Await("the pod "+name+" to end", func() bool {
-		running := r.Run("ctr", "--namespace=k8s.io", "tasks", "list", "--quiet")
-		ids := strings.Fields(r.Run("ctr", "--namespace=k8s.io", "containers", "list", "--quiet", filter))
-		return !slices.ContainsFunc(ids, func(id string) bool { return strings.Contains(running, id) })
-	})
-}
-
-type containerStatus struct {
-	Name      string
-	Ready     bool
-	LastState struct{ Terminated struct{ ExitCode int } }
-}
-
-func (c containerStatus) hasCrashed() bool { return c.LastState.Terminated.ExitCode != 0 }
-
-// containers returns the status of a pod's containers, or nil if the kubelet does not tell it yet.
-func (r kubeletRunner) containers(pod string) []containerStatus {
-	r.t.Helper()
-	client := http.Client{Transport: r.transport("127.0.0.1:10255"), Timeout: timeout}
-	defer client.CloseIdleConnections()
-	resp, err := client.Get("http://localhost/pods")
-	if err != nil {
-		return nil
-	}
-	defer resp.Body.Close()
-	var list struct {
-		Items []struct {
-			Metadata struct{ Name string }
-			Status   struct{ InitContainerStatuses, ContainerStatuses []containerStatus }
-		}
-	}
-	check(r.t, json.NewDecoder(resp.Body).Decode(&list))
-	for _, item := range list.Items {
-		if item.Metadata.Name == pod+"-"+r.Name {
-			return append(item.Status.InitContainerStatuses, item.Status.ContainerStatuses...)
 		}
 	}
 	return nil

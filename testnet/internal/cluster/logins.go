@@ -52,6 +52,7 @@ func (l *logins) authorize(w http.ResponseWriter, r *http.Request) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var challenge string
+	upload := r.Host == ManualHost && r.Method != http.MethodGet && r.Method != http.MethodHead
 	switch {
 	case r.URL.Path == "/token" && (r.Host == PublicHost || l.hasLogin(r)):
 		_ = r.ParseForm() // a malformed request gets a token without scopes
@@ -59,7 +60,7 @@ func (l *logins) authorize(w http.ResponseWriter, r *http.Request) bool {
 		l.tokens[token] = grant{r.Host, strings.Fields(strings.Join(r.Form["scope"], " "))}
 		fmt.Fprintf(w, `{"token": %q, "access_token": %[1]q, "expires_in": 300}`, token)
 		return false
-	case r.URL.Path == "/token", r.Host == BasicHost && !l.hasLogin(r):
+	case r.URL.Path == "/token", (r.Host == BasicHost || upload) && !l.hasLogin(r):
 		challenge = `Basic realm="lab"`
 	case r.Host == BearerHost, r.Host == PublicHost:
 		challenge = l.bearerChallenge(r)

@@ -4,6 +4,8 @@ package cluster
 
 import (
 	"fmt"
+	"io"
+	"net/http"
 	"net/netip"
 	"strings"
 )
@@ -22,7 +24,7 @@ const ConfigFile = "/etc/containerd/config.toml"
 // SystemCAs is a machine's trust store. At first it has only the CA of the cluster's registries.
 const SystemCAs = "/etc/ssl/certs/ca-certificates.crt"
 
-// MachineConfig describes a machine. The zero value is Debian's containerd, driven through CRI.
+// MachineConfig describes a machine. The zero value is Debian's containerd.
 type MachineConfig struct {
 	// DiscardLayers sets containerd's discard_unpacked_layers, as on EKS, GKE and Talos.
 	DiscardLayers bool
@@ -30,8 +32,6 @@ type MachineConfig struct {
 	LocalPull bool
 	// Early prepares containerd for the chart's early.enabled.
 	Early bool
-	// Kubelet is the path of a kubelet, which then runs the machine's pods.
-	Kubelet string
 	// Prepare is called before containerd starts, unless it is nil.
 	Prepare func(*Machine)
 }
@@ -42,7 +42,6 @@ type Machine struct {
 	Addr netip.Addr
 
 	clusterDNS *DNS
-	pods       podRunner
 	containerd int // its process ID
 }
 
@@ -68,15 +67,10 @@ func (c *Cluster) AddMachine(config MachineConfig) *Machine {
 	c.t.Helper()
 	c.machines++
 	h := startHost(c.t, fmt.Sprint("m", c.machines), c.programs)
-	var pods podRunner = criRunner{h}
-	if config.Kubelet != "" {
-		pods = kubeletRunner{h}
-	}
 	addr := netip.AddrFrom4([4]byte{10, 77, 0, byte(10 + c.machines)})
-	m := &Machine{host: h, Addr: addr, clusterDNS: c.ClusterDNS, pods: pods}
+	m := &Machine{host: h, Addr: addr, clusterDNS: c.ClusterDNS}
 
-	m.connect(c.hub)
-	m.WriteFile(SystemCAs, c.Registry.CA())
+	c.connect(h, addr)
 	m.WriteFile(ConfigFile, fmt.Sprintf(containerdConfig, config.DiscardLayers, config.LocalPull, pauseImage, HostsDir))
 	m.script(`mkdir -p "$1"; chmod 700 /var/lib/containerd`, HostsDir)
 	m.bypassMissingControllers()
@@ -88,9 +82,6 @@ func (c *Cluster) AddMachine(config MachineConfig) *Machine {
 	}
 	m.StartContainerd()
 	check(c.t, m.Pull(pauseImage, ""))
-	if config.Kubelet != "" {
-		m.startKubelet(config.Kubelet)
-	}
 	return m
 }
 
@@ -110,18 +101,19 @@ func (m *Machine) KillContainerd() {
 	m.kill(m.containerd)
 }
 
-// connect links the machine to the hub's bridge.
-func (m *Machine) connect(hub *host) {
-	m.t.Helper()
+// connect links a host to the hub's bridge, and lets it find and trust the registries.
+func (c *Cluster) connect(h *host, addr netip.Addr) {
+	c.t.Helper()
 	// Only outside do both hosts have a process ID.
-	runOutside(m.t, "nsenter", "--net", "--target", fmt.Sprint(hub.pid),
-		"ip", "link", "add", m.Name, "up", "master", "lan", "type", "veth", "peer", "eth0", "netns", fmt.Sprint(m.pid))
-	m.script(`
+	runOutside(c.t, "nsenter", "--net", "--target", fmt.Sprint(c.hub.pid),
+		"ip", "link", "add", h.Name, "up", "master", "lan", "type", "veth", "peer", "eth0", "netns", fmt.Sprint(h.pid))
+	h.script(`
 		ip link set eth0 up
 		ip address add "$1/24" dev eth0
 		ip route add default via "$2"
 		echo "nameserver $2" >/etc/resolv.conf
-		echo "$1 $3" >>/etc/hosts`, m.Addr, gatewayAddr, m.Name)
+		echo "$1 $3" >>/etc/hosts`, addr, gatewayAddr, h.Name)
+	h.WriteFile(SystemCAs, c.Registry.CA())
 }
 
 // bypassMissingControllers lets containers start without their limits where cgroup version 2 has delegated no
@@ -168,6 +160,20 @@ func (m *Machine) KillContainer(container string) {
 func (m *Machine) Log(container string) string {
 	m.t.Helper()
 	return m.Run("cri", "logs", container)
+}
+
+// Get returns the body of an HTTP response from a port of the machine's address.
+func (m *Machine) Get(port uint16, path string) string {
+	m.t.Helper()
+	address := netip.AddrPortFrom(m.Addr, port).String()
+	client := http.Client{Transport: m.transport(address), Timeout: timeout}
+	defer client.CloseIdleConnections()
+	resp, err := client.Get("http://" + address + path)
+	check(m.t, err)
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	check(m.t, err)
+	return string(body)
 }
 
 // Dockchain runs a command of dockchain in the pod, like kubectl exec, and returns its stdout.

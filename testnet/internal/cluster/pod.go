@@ -3,7 +3,6 @@
 package cluster
 
 import (
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"io"
@@ -24,18 +23,6 @@ const (
 	namespace  = "dockchain"
 	siteSecret = "5f1d3c7a9b2e4f60817263544536271809f8e7d6c5b4a3921a2b3c4d5e6f7081"
 )
-
-// A podRunner starts and stops pods, and waits for that.
-type podRunner interface {
-	start(name, file string)
-	stop(name string)
-}
-
-// criRunner runs pods without probes and restarts.
-type criRunner struct{ *host }
-
-func (r criRunner) start(_, file string) { r.Run("cri", "start", file) }
-func (r criRunner) stop(name string)     { r.Run("cri", "stop", name) }
 
 // Manifest returns cmd/release/cluster.yaml.
 func Manifest(t testing.TB) string {
@@ -70,7 +57,7 @@ type volume struct {
 
 func parseManifest(t testing.TB, manifest string) (objects []object) {
 	t.Helper()
-	decoder := yaml.NewDecoder(strings.NewReader(strings.ReplaceAll(manifest, ManifestImage, nodeImage)))
+	decoder := yaml.NewDecoder(strings.NewReader(strings.ReplaceAll(manifest, ManifestImage, NodeImage)))
 	for {
 		var o object
 		err := decoder.Decode(&o)
@@ -94,7 +81,8 @@ func podOf(t testing.TB, manifest, name string) fields {
 	return nil
 }
 
-// StartPod starts the node's pod of a rendered chart, and waits until containerd asks its node.
+// StartPod starts the node's pod of a rendered chart, and waits until containerd asks its node. The pod has neither
+// probes nor restarts.
 func (m *Machine) StartPod(manifest string) {
 	m.t.Helper()
 	m.Run("rm", "-rf", "/run/configmaps")
@@ -140,7 +128,7 @@ func (s podSpec) static() fields {
 // StopPod ends dockchain's pod gracefully, and removes it.
 func (m *Machine) StopPod() {
 	m.t.Helper()
-	m.pods.stop(podName)
+	m.Run("cri", "stop", podName)
 }
 
 // StartWorkload starts a pod with one container of the same name. It pulls the image if the machine lacks it.
@@ -151,13 +139,12 @@ func (m *Machine) StartWorkload(name, image string) {
 
 func (m *Machine) startPod(name string, spec fields) {
 	m.t.Helper()
-	m.pods.start(name, m.writePod(name, fields{}, spec))
+	m.Run("cri", "start", m.writePod(name, fields{}, spec))
 }
 
 // writePod writes a pod's manifest, and returns its path.
 func (m *Machine) writePod(name string, annotations, spec fields) string {
 	m.t.Helper()
-	annotations["start"] = rand.Text() // the UID of a static pod is a hash of its content
 	pod, err := json.Marshal(fields{
 		"apiVersion": "v1",
 		"kind":       "Pod",

@@ -62,8 +62,13 @@ type proxy struct {
 
 func newProxy(backend http.RoundTripper) *proxy {
 	return &proxy{
-		logins:  &logins{tokens: map[string]grant{}},
-		next:    &httputil.ReverseProxy{Transport: backend, Rewrite: rewrite, ErrorLog: log.New(io.Discard, "", 0)},
+		logins: &logins{tokens: map[string]grant{}},
+		next: &httputil.ReverseProxy{
+			Transport:      backend,
+			Rewrite:        rewrite,
+			ModifyResponse: restoreLocation,
+			ErrorLog:       log.New(io.Discard, "", 0),
+		},
 		limiter: rate.NewLimiter(rate.Inf, 256<<10),
 		stalls:  map[string]*Stall{},
 	}
@@ -75,8 +80,17 @@ var aliases = strings.NewReplacer(MirrorHost, PublicHost, hubAPIHost, DockerHub)
 func rewrite(r *httputil.ProxyRequest) {
 	r.Out.URL.Scheme, r.Out.URL.Host = "http", backendAddr
 	if rest := strings.TrimPrefix(r.In.URL.Path, "/v2/"); rest != "" {
-		r.Out.URL.Path = path.Join("/v2", aliases.Replace(r.In.Host), rest)
+		r.Out.URL.Path = "/v2/" + aliases.Replace(r.In.Host) + "/" + rest
 	}
+}
+
+// restoreLocation undoes rewrite in the URL at which an upload continues.
+func restoreLocation(r *http.Response) error {
+	if rest, ok := strings.CutPrefix(r.Header.Get("Location"), "/v2/"); ok {
+		_, rest, _ = strings.Cut(rest, "/")
+		r.Header.Set("Location", "/v2/"+rest)
+	}
+	return nil
 }
 
 // SetState sets how the registries respond to new requests.
@@ -170,10 +184,11 @@ func (w *response) Write(b []byte) (int, error) {
 	w.proxy.mu.Lock()
 	entry := &w.proxy.requests[w.index]
 	offset, stall := w.start+entry.Bytes, w.proxy.stalls[path.Base(entry.Path)]
+	isContent := entry.Status < http.StatusBadRequest
 	entry.Bytes += int64(len(b))
 	w.proxy.mu.Unlock()
 
-	if stall != nil && offset >= stall.after {
+	if stall != nil && isContent && offset >= stall.after {
 		if err := stall.wait(w.ctx); err != nil {
 			return 0, err
 		}

@@ -32,13 +32,16 @@ const (
 	BearerHost = "bearer.team.example"   // needs a token, which it issues for Login
 	PublicHost = "public.example"        // has a public address, and issues tokens to everybody
 	MirrorHost = "mirror.team.example"   // has the images of PublicHost, and needs no login
+	ManualHost = "registry.example"      // needs Login for uploads; the manual puts dockchain's image there
 	DockerHub  = "docker.io"             // a stand-in that needs no login
 
 	hubAPIHost = "registry-1.docker.io"
 	systemHost = "system.team.example"
 	pauseImage = systemHost + "/pause:1"
-	nodeImage  = systemHost + "/dockchain:1"
 )
+
+// NodeImage is the release image that [Build] has written.
+const NodeImage = systemHost + "/dockchain:1"
 
 var registryAddrs = map[string]netip.Addr{
 	OpenHost:   gatewayAddr,
@@ -46,6 +49,7 @@ var registryAddrs = map[string]netip.Addr{
 	BearerHost: gatewayAddr,
 	PublicHost: publicAddr,
 	MirrorHost: gatewayAddr,
+	ManualHost: gatewayAddr,
 	hubAPIHost: publicAddr,
 	systemHost: gatewayAddr,
 }
@@ -55,7 +59,7 @@ const (
 	backendConfig = `version: 0.1
 log: {level: error, accesslog: {disabled: true}}
 storage: {filesystem: {rootdirectory: /var/lib/registry}}
-http: {addr: "` + backendAddr + `"}
+http: {addr: "` + backendAddr + `", relativeurls: true}
 `
 )
 
@@ -95,7 +99,7 @@ func startRegistry(hub *host, programs string) *Registry {
 	r := &Registry{proxy: newProxy(backend), t: t, web: web, backend: backend, base: baseImage(t, programs)}
 	web.Handle("", r.proxy)
 	r.upload(pauseImage, r.base)
-	r.upload(nodeImage, releaseImage(t, programs))
+	r.upload(NodeImage, releaseImage(t, programs))
 	return r
 }
 

@@ -16,7 +16,7 @@ type Workload struct {
 }
 
 // TryWorkload starts a pod through CRI, and pulls its image if the machine lacks it. The machine must have no kubelet,
-// which ignores RuntimeClasses without an API server.
+// which would remove the pod.
 func (m *Machine) TryWorkload(w Workload) error {
 	m.t.Helper()
 	annotations, spec := fields{}, fields{
@@ -37,27 +37,13 @@ func (m *Machine) TryWorkload(w Workload) error {
 // StopWorkload ends a pod gracefully, and removes it.
 func (m *Machine) StopWorkload(name string) {
 	m.t.Helper()
-	m.pods.stop(name)
+	m.Run("cri", "stop", name)
 }
-
-const (
-	cniConfig = `
-[plugins.'io.containerd.cri.v1.runtime'.cni]
-  bin_dirs = ["/opt/cni/bin"]
-  use_internal_loopback = true
-`
-	// cniPlugin reports an address, and connects nothing.
-	cniPlugin = `#!/bin/sh
-echo '{"cniVersion": "1.0.0", "interfaces": [{"name": "eth0"}], "ips": [{"interface": 0, "address": "10.78.0.2/24"}]}'
-`
-)
 
 // AllowUserNamespaces prepares the machine for pods with a user namespace. Use it as [MachineConfig.Prepare].
 func (m *Machine) AllowUserNamespaces() {
 	m.t.Helper()
-	m.WriteFile(ConfigFile, m.ReadFile(ConfigFile)+cniConfig)
-	m.WriteFile("/etc/cni/net.d/00-lab.conf", `{"cniVersion": "1.0.0", "name": "lab", "type": "lab"}`)
-	m.script(`mkdir -p /opt/cni/bin; cd /opt/cni/bin; echo "$1" >lab; chmod +x lab`, cniPlugin)
+	m.addPodNetwork()
 	// A user namespace can mount /proc only if the machine has one without covers. This one has no kernel settings.
 	m.script(`mkdir /run/proc; mount -t proc -o subset=pid proc /run/proc`)
 }

@@ -7,3 +7,4 @@ plugins:
       apiVersion: pod-security.admission.config.k8s.io/v1
       kind: PodSecurityConfiguration
       defaults: {enforce: baseline}
+      exemptions: {namespaces: [kube-system]}

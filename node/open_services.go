@@ -105,6 +105,7 @@ func (n *Node) servicesDeps() services.Deps {
 		Runs:            n.tally,
 		Members:         n.members,
 		InviteAddresses: func() []string { return linkhints.Load(n.cfg.linksFile()).Nodes },
+		LayerOpener:     n.swarm,
 		Importers:       imageio.Importers(n.blobs, n.upstream, func() *images.Seeder { return n.services.Seeder }),
 		Exporters:       imageio.Exporters(),
 		Engine:          imageio.Engine{},

@@ -15,6 +15,7 @@ import (
 // recompile the torrent library's generic code, which takes seconds.
 type bitTorrent interface {
 	images.Swarm
+	images.LayerOpener
 	bandwidth.Swarm
 	lazypull.Swarm
 

@@ -41,6 +41,7 @@ func TestDownloadOnFullNode(t *testing.T) {
 	for name, c := range map[string]fullNodeCase{
 		"large":                          {size: streamedLayer},
 		"large in outage":                {size: streamedLayer, outage: true},
+		"large without secret in outage": {size: streamedLayer, noSecret: true, outage: true},
 		"small":                          {size: bufferedLayer},
 		"small in outage":                {size: bufferedLayer, outage: true},
 		"small without secret":           {size: bufferedLayer, noSecret: true},
@@ -57,6 +58,13 @@ func TestDownloadOnFullNode(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestDownloadOnFullNodeInRangesInOutage(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		_, app, _, full := fullNodeCase{size: streamedLayer, outage: true}.start(t)
+		full.Containerd().InRanges(5).Pull(app.Name).WantImage(app)
+	})
 }
 
 // The client sees no byte of the corrupt copy. It gets the image if the registry is up.

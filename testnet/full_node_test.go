@@ -116,3 +116,17 @@ func TestFullNodeAsksSeedersInOutage(t *testing.T) {
 		m.Pull(app.ByDigest()).WantImage(app)
 	})
 }
+
+func TestFullNodePassesLargeSharedLayerOn(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(1, world.NoSecret)
+		m := site.Add(world.NoSecret, world.Quota(1), func(cfg *node.Config) { cfg.Site.Off = true })
+		app := w.Registry.Push("org/app:1", streamedLayer)
+		fixture.Share(t, site[0].Node, exchange.ShareRequest{Name: app.Name})
+		fixture.AwaitLogApplied(t, m.Node, site[0].Node)
+		w.Registry.Fail(503)
+		m.Pull(app.ByDigest()).WantImage(app)
+		m.Containerd().InRanges(3).Pull(app.ByDigest()).WantImage(app)
+	})
+}

@@ -45,5 +45,5 @@
 //
 // A fetch writes the torrent's bytes in order to one file that the caller names. Existing data in that file is
 // verified against the info dict when the fetch starts, not trusted from saved state, so a crash costs at most some
-// pieces.
+// pieces. A [LayerReader] needs no file.
 package swarm

@@ -17,7 +17,7 @@ const sideStreamMagic = "dcnb"
 // Config.Beside.
 func (s *Swarm) OpenBeside(ctx context.Context, peer string) (net.Conn, error) {
 	if s.cfg.Dial == nil || !validPeer(peer) {
-		return nil, errors.New("not a dockchain peer")
+		return nil, errNotNode
 	}
 	if err := s.mayConnect(); err != nil {
 		return nil, err

@@ -13,7 +13,8 @@ import (
 type Job struct {
 	Digest digest.Digest
 	Size   int64
-	// Range is the part to download. Only a whole blob can be verified, so peers are not asked for less.
+	// Range is the part to download. Only a whole blob can be verified, so for less, only trusted peers are
+	// used, as the last resort.
 	Range Range
 	Store Store
 	// Saved is what Store has from an earlier download.

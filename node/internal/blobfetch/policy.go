@@ -75,7 +75,7 @@ func (p *Policy) endTransfers(s *state) action {
 // findPeers starts searches, and gives up when neither the registry nor the last resort can help.
 func (p *Policy) findPeers(s *state) action {
 	f, r := &s.search, &s.registry
-	isFutile := !s.isWhole() || f.fruitless >= 2*p.MaxSearches
+	isFutile := f.fruitless >= 2*p.MaxSearches
 	switch {
 	case f.running != 0:
 	case len(s.peers) > 0:

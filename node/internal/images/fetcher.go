@@ -41,7 +41,7 @@ type FetcherDeps struct {
 	Updater    *Updater
 	Documents  *Documents
 
-	LayerStreams LayerStreams // passes on layers that do not fit; nil if the node is offline
+	LayerOpener LayerOpener // passes on layers that do not fit; nil if the node is offline
 }
 
 // A Fetcher finds signed releases, downloads their images and verifies them against what the author signed.

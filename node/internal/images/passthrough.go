@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
@@ -19,19 +20,15 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// ErrWrongTorrent means that the pieces of a torrent do not add up to the digest of its layer.
-var ErrWrongTorrent = swarm.ErrWrongContent
-
-// LayerStreams reads layers from peers without using the disk.
-type LayerStreams interface {
-	// Open returns a stream of layer, which ends with ctx.
-	Open(ctx context.Context, from peer.ID, layer image.TorrentBlob) (LayerStream, error)
+// A LayerOpener reads layers from peers without using the disk. [swarm.Swarm] implements it.
+type LayerOpener interface {
+	OpenLayer(
+		ctx context.Context, peer string, ih metainfo.Infohash, d digest.Digest, size int64,
+	) (*swarm.LayerReader, error)
 }
 
-// A LayerStream reads one layer from one peer. After an error, it can only be closed.
-type LayerStream interface {
-	// BytesAt returns at least one byte from off on, verified against the layer's torrent. off is within the layer.
-	// It returns [metainfo.ErrWrongPiece] if the peer lies, and [ErrWrongTorrent] in place of a wrong last piece.
+// A layerStream reads one layer from one peer, as a [swarm.LayerReader] does.
+type layerStream interface {
 	BytesAt(off int64) ([]byte, error)
 	io.Closer
 }
@@ -39,13 +36,13 @@ type LayerStream interface {
 // A holderReader reads a layer in order from one holder after another. Its stream ends with ctx.
 type holderReader struct {
 	ctx      context.Context
-	open     func(peer.ID) (LayerStream, error)
+	open     func(peer.ID) (layerStream, error)
 	holders  func() []peer.ID
 	patience time.Duration // how long a read tries again
 	size     int64
 	off      int64
 
-	stream LayerStream // nil between holders
+	stream layerStream // nil between holders
 	from   peer.ID
 	liars  []peer.ID
 }
@@ -55,18 +52,26 @@ type holderReader struct {
 func (f *Fetcher) StreamLayer(ctx context.Context, layer image.TorrentBlob, offset int64, holders []peer.ID) io.Reader {
 	return &holderReader{
 		ctx:     ctx,
-		open:    func(p peer.ID) (LayerStream, error) { return f.openLayer(ctx, p, layer) },
+		open:    func(p peer.ID) (layerStream, error) { return f.openLayer(ctx, p, layer) },
 		holders: func() []peer.ID { return holders },
 		size:    layer.Size,
 		off:     offset,
 	}
 }
 
-func (f *Fetcher) openLayer(ctx context.Context, p peer.ID, layer image.TorrentBlob) (LayerStream, error) {
-	if f.deps.LayerStreams == nil {
+func (f *Fetcher) openLayer(ctx context.Context, p peer.ID, layer image.TorrentBlob) (layerStream, error) {
+	if f.deps.LayerOpener == nil {
 		return nil, errdefs.ErrOffline
 	}
-	return f.deps.LayerStreams.Open(ctx, p, layer)
+	ih, err := metainfo.ParseInfohash(layer.Infohash)
+	if err != nil {
+		return nil, err
+	}
+	r, err := f.deps.LayerOpener.OpenLayer(ctx, p.String(), ih, layer.Digest, layer.Size)
+	if err != nil {
+		return nil, err
+	}
+	return r, nil
 }
 
 func (r *holderReader) Read(b []byte) (int, error) {
@@ -78,7 +83,7 @@ func (r *holderReader) Read(b []byte) (int, error) {
 	for began, err := time.Now(), error(peers.ErrNoCandidates); r.ctx.Err() == nil; {
 		if r.stream != nil {
 			var got []byte
-			if got, err = r.stream.BytesAt(r.off); err == nil || errors.Is(err, ErrWrongTorrent) {
+			if got, err = r.stream.BytesAt(r.off); err == nil || errors.Is(err, swarm.ErrWrongContent) {
 				n := copy(b, got)
 				r.off += int64(n)
 				return n, err
@@ -102,7 +107,7 @@ func (r *holderReader) Read(b []byte) (int, error) {
 	return 0, context.Cause(r.ctx)
 }
 
-// A smallLayer is the LayerStream of a layer that came in one response.
+// A smallLayer is the layerStream of a layer that came in one response.
 type smallLayer []byte
 
 func (l smallLayer) BytesAt(off int64) ([]byte, error) { return l[off:], nil }
@@ -168,7 +173,7 @@ func (l *deliveredLayer) passOn(noSpace error) error {
 		dl.holders.Add(p)
 	}
 	dl.lookups.Go(func() { dl.watchRevocation(dl.ctx, t, c, refuse) })
-	open := func(p peer.ID) (LayerStream, error) {
+	open := func(p peer.ID) (layerStream, error) {
 		if l.layer.Size > peers.MaxDirectLayer {
 			return f.openLayer(ctx, p, l.layer)
 		}

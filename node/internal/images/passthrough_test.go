@@ -43,7 +43,7 @@ func TestHolderReader(t *testing.T) {
 		{nil, errdefs.ErrTimeout},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			open := func(p peer.ID) (LayerStream, error) {
+			open := func(p peer.ID) (layerStream, error) {
 				if p == "gone" {
 					return nil, io.EOF
 				}

@@ -227,7 +227,7 @@ func (d *downloader) runPeer(p peer.ID) {
 }
 
 func (d *downloader) downloadFrom(p peer.ID) error {
-	c, err := openStream(d.s.ctx, d.s.deps.Swarm, p)
+	c, err := d.s.openStream(d.s.ctx, p)
 	if err != nil {
 		return err
 	}

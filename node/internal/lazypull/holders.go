@@ -123,7 +123,7 @@ func (s *Starter) findHolders(
 func (s *Starter) probe(
 	ctx context.Context, p peer.ID, manifest digest.Digest, layers []digest.Digest,
 ) (has bool, order []byte) {
-	c, err := openStream(ctx, s.deps.Swarm, p)
+	c, err := s.openStream(ctx, p)
 	if err != nil {
 		return false, nil
 	}
@@ -182,7 +182,7 @@ func (s *Starter) fetchMetadata(
 }
 
 func (s *Starter) fetchMetadataFrom(ctx context.Context, p peer.ID, l *layer) (info, index []byte, err error) {
-	c, err := openStream(ctx, s.deps.Swarm, p)
+	c, err := s.openStream(ctx, p)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -158,12 +158,12 @@ func (ss *serverStream) reply(q request) ([]byte, error) {
 	case q.kind == opInfo && isGzip:
 		found, err := s.server.metadataOf(s.ctx, q.digest)
 		return found.info, err
-	case q.kind == opInfo, q.kind == opRawInfo:
+	case q.kind == opInfo:
 		t, err := s.deps.Seeder.KnownLayer(q.digest)
 		return t.Info, err
 	case isPiece && isGzip:
 		return ss.tar.piece(ss, q.digest, int(q.piece))
-	case isPiece, q.kind == opRawPiece:
+	case isPiece:
 		return ss.piece(q, size)
 	}
 	return nil, errdefs.ErrNotFound

@@ -52,7 +52,7 @@ func (s *Starter) applyClaims(ctx context.Context, p *mountPlan, layers []*layer
 
 // applyClaimsOf copies a member's claims into layers, lowest first. It returns their number, and why it stopped.
 func (s *Starter) applyClaimsOf(ctx context.Context, member peer.ID, layers []*layer) (int, error) {
-	stream, err := openStream(ctx, s.deps.Swarm, member)
+	stream, err := s.openStream(ctx, member)
 	if err != nil {
 		return 0, err
 	}

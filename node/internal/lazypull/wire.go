@@ -29,7 +29,7 @@ import (
 //	response  FORM(1) LENGTH(4) BYTES
 //
 // FORM is 0 if the data is not available, 1 for plain bytes, 2 for a zstd frame, and 3 for the peer ID of another
-// downloader that has the piece. For a gzip layer, most responses refer to its tar. Responses are untrusted: the author
+// downloader that has the piece. For a gzip layer, all responses refer to its tar. Responses are untrusted: the author
 // signs the file index and the info dictionary that verifies pieces. The read order is only a hint.
 const StreamMagic = 'e'
 
@@ -44,9 +44,6 @@ const (
 	opPieceDirect = 'P'
 	opOrder       = 'o' // requests the list of pieces that an image's container read at startup
 	opClaim       = 'c' // requests a member's signed claim about a gzip layer
-	// opRawInfo and opRawPiece are opInfo and opPieceDirect for a layer as it is stored, even a gzip layer.
-	opRawInfo  = 'n'
-	opRawPiece = 'r'
 )
 
 const (
@@ -84,10 +81,10 @@ type stream struct {
 }
 
 // openStream opens a stream to a peer, which ends with ctx.
-func openStream(ctx context.Context, swarm Swarm, p peer.ID) (*stream, error) {
+func (s *Starter) openStream(ctx context.Context, p peer.ID) (*stream, error) {
 	opening, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
-	conn, err := swarm.OpenBeside(opening, p.String())
+	conn, err := s.deps.Swarm.OpenBeside(opening, p.String())
 	if err != nil {
 		return nil, err
 	}

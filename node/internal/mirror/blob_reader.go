@@ -74,7 +74,7 @@ func (r *blobReader) Unseen() int64 {
 	case r.shared != nil:
 		return r.shared.Unseen()
 	case r.own != nil:
-		return r.own.window.Untrusted()
+		return r.own.window.Untrusted() + r.own.unseen.Load()
 	}
 	return 0
 }

@@ -3,6 +3,7 @@ package mirror
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/blobfetch"
@@ -14,6 +15,7 @@ const maxWindow, windowBudget = 32 << 20, 128 << 20
 // A memoryDownload passes a blob on to one client, without storing it.
 type memoryDownload struct {
 	window *blobfetch.Window
+	unseen *atomic.Int64 // see checkedSource
 	close  func()
 }
 
@@ -21,10 +23,10 @@ type memoryDownload struct {
 //
 //	a blob that fits the window   any neighbour; its bytes wait until the digest has matched
 //	all of a larger blob          members of a site with a secret; only the end waits
-//	a part of a larger blob       the registry alone
+//	a part of a larger blob       the registry
 //	a blob that is stored         the registry alone, which proves that the requester may read it
 //
-// If the registry is down, a whole blob of a released or shared image can also come from its seeders.
+// If the registry is down, a blob that is not stored can come from any neighbour or seeder; see checkedSource.
 func (q blobRequest) startInMemory(ctx context.Context, wanted blobfetch.Range) *memoryDownload {
 	p, size := q.puller, q.desc.Size
 	asksNeighbours, isWhole := !p.hasLayer(q.desc), wanted.Len() == size
@@ -42,15 +44,18 @@ func (q blobRequest) startInMemory(ctx context.Context, wanted blobfetch.Range) 
 	job.Store = window
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	running.Go(func() { window.Finish(q.runInMemory(ctx, job, asksNeighbours)) })
-	return &memoryDownload{window, func() {
+	unseen := new(atomic.Int64)
+	running.Go(func() { window.Finish(q.runInMemory(ctx, job, asksNeighbours, unseen)) })
+	return &memoryDownload{window, unseen, func() {
 		cancel()
 		running.Wait()
 		p.windows.Release(reserved)
 	}}
 }
 
-func (q blobRequest) runInMemory(ctx context.Context, job blobfetch.Job, asksNeighbours bool) error {
+func (q blobRequest) runInMemory(
+	ctx context.Context, job blobfetch.Job, asksNeighbours bool, unseen *atomic.Int64,
+) error {
 	p, transfer := q.puller, q.beginTransfer(q.pull != nil)
 	var why notes
 	defer func() { transfer.End(why.String(), nil) }() // the client's read decides whether the pull has failed
@@ -63,18 +68,33 @@ func (q blobRequest) runInMemory(ctx context.Context, job blobfetch.Job, asksNei
 		origin = &o
 		return nil
 	}
-	if fits := job.Size <= job.Window; asksNeighbours && (fits || p.deps.Site.HasSecret()) {
-		w := p.deps.Site.newWant(q.desc, p.termsFor(q.who, q.ref, q.desc), nil)
-		w.membersOnly = !fits
-		w.accepts = func(o access.Origin) bool { return p.readCheck(ctx, q.who, q.ref, q.desc).Arriving(o) }
-		s.neighbours = &neighbourFinder{sourceHooks: s.sourceHooks, want: w}
-	}
-	if asksNeighbours && job.Range.Len() == job.Size {
-		s.swarm = &swarmFinder{blobRequest: q, sourceHooks: s.sourceHooks, slides: job.Size > job.Window}
+	if asksNeighbours {
+		s.addPeersInMemory(ctx, job, unseen)
 	}
 	err := s.run(ctx, job)
 	if err == nil && job.Range.Len() == job.Size && p.hasLayer(q.desc) {
 		p.addOrigin(q.desc.Digest, *origin) // the download proves the stored copy
 	}
 	return explainDenial(q.who, q.ref.Name(), err)
+}
+
+// addPeersInMemory lets job use neighbours and seeders, as startInMemory describes.
+func (s *blobSources) addPeersInMemory(ctx context.Context, job blobfetch.Job, unseen *atomic.Int64) {
+	p, isWhole := s.puller, job.Range.Len() == job.Size
+	neighbours := func(membersOnly bool) *neighbourFinder {
+		w := p.deps.Site.newWant(s.desc, p.termsFor(s.who, s.ref, s.desc), nil)
+		w.membersOnly = membersOnly
+		w.accepts = func(o access.Origin) bool { return p.readCheck(ctx, s.who, s.ref, s.desc).Arriving(o) }
+		return &neighbourFinder{sourceHooks: s.sourceHooks, want: w}
+	}
+	s.swarm = &swarmFinder{blobRequest: s.blobRequest, sourceHooks: s.sourceHooks}
+	if isWhole && job.Size <= job.Window {
+		s.neighbours = neighbours(false)
+		return
+	}
+	if isWhole && p.deps.Site.HasSecret() {
+		s.neighbours = neighbours(true)
+	}
+	s.lastResort = neighbours(false)
+	s.check = func(peer blobfetch.Source) blobfetch.Source { return checkedSource{peer, s.desc, p.checksums, unseen} }
 }

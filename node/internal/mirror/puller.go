@@ -61,7 +61,8 @@ type Puller struct {
 	layers        *transfers.Tasks[*layerDownload]
 	connections   *blobfetch.Pool
 	windows       *semaphore.Weighted // the bytes of windowBudget
-	slowSwarms    transfers.Cooldown  // repositories whose peers were slower than the registry
+	checksums     *checksumCache
+	slowSwarms    transfers.Cooldown // repositories whose peers were slower than the registry
 	available     availabilityCache
 	heads         headCache
 	upstreamStats upstreamStats
@@ -90,6 +91,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		available:        availabilityCache{at: cache.New[digest.Digest, time.Time](maxAvailableImages)},
 		connections:      blobfetch.NewPool(blobfetch.DefaultPolicy(), perRegistry),
 		windows:          semaphore.NewWeighted(windowBudget),
+		checksums:        newChecksumCache(),
 		probedLayers:     cache.New[string, struct{}](maxPermits),
 		gate:             access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup, deps.Seeder.Origins),
 		origins:          deps.Transfers.Origins,

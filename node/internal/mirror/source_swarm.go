@@ -48,8 +48,7 @@ func (p *Puller) searchBudget(registryDown bool) time.Duration {
 type swarmFinder struct {
 	blobRequest
 	sourceHooks
-	want   *Want // nil for a download through memory
-	slides bool  // bytes cannot wait for the digest, so the torrent must be a trusted one
+	want *Want // nil for a download through memory
 
 	attempts    int                 // since the swarm last delivered
 	badTorrents []metainfo.Infohash // their content did not match the digest
@@ -84,7 +83,7 @@ func (f *swarmFinder) find(ctx context.Context, registryDown bool) []blobfetch.S
 	} else {
 		s.torrent, err = p.deps.HolderFinder.Layer(ctx, f.desc, p.searchBudget(registryDown), f.badTorrents)
 	}
-	if err != nil || f.slides && !s.torrent.Trusted {
+	if err != nil {
 		return skip(ErrNoHolders.Error())
 	}
 	f.attempts++

@@ -26,6 +26,10 @@ type blobSources struct {
 	sourceHooks
 	neighbours *neighbourFinder // nil if they are not asked
 	swarm      *swarmFinder     // nil if it is not asked
+
+	// These are set if bytes cannot wait for the digest.
+	lastResort *neighbourFinder
+	check      func(blobfetch.Source) blobfetch.Source // makes a source a trusted one
 }
 
 // A blobRequest names a layer or config, and on whose behalf it is downloaded.
@@ -87,8 +91,16 @@ func (s *blobSources) find(ctx context.Context, what blobfetch.Search, from int6
 	if s.neighbours != nil {
 		found = s.neighbours.find(ctx, what, from)
 	}
+	if len(found) == 0 && s.lastResort != nil && what == blobfetch.LastResort {
+		found = s.lastResort.find(ctx, what, from)
+	}
 	if len(found) == 0 && s.swarm != nil && what != blobfetch.MoreHolders {
-		return s.swarm.find(ctx, what == blobfetch.LastResort || s.puller.isUnreachable(s.ref))
+		found = s.swarm.find(ctx, what == blobfetch.LastResort || s.puller.isUnreachable(s.ref))
+	}
+	for i, peer := range found {
+		if s.check != nil && !peer.Info().Trusted {
+			found[i] = s.check(peer)
+		}
 	}
 	return found
 }

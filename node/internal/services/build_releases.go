@@ -2,7 +2,6 @@ package services
 
 import (
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/lazypull"
 )
 
 // buildImages builds the services that seed, fetch and publish signed images.
@@ -47,10 +46,6 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Signer:    s.Signer,
 		Seeder:    s.Seeder,
 	}, s.Log)
-	var streams images.LayerStreams
-	if f := cfg.Features; f != nil && f.LazySwarm != nil {
-		streams = lazypull.NewLayerStreams(f.LazySwarm)
-	}
 	s.Fetcher = images.NewFetcher(images.FetcherDeps{
 		Me:         deps.Me,
 		Store:      deps.Store,
@@ -76,7 +71,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Updater:    s.Updater,
 		Documents:  s.Documents,
 
-		LayerStreams: streams,
+		LayerOpener: deps.LayerOpener,
 	}, s.Log)
 	s.ContentsReader = images.NewContentsReader(images.ContentsReaderDeps{
 		Blobs:   deps.Blobs,

@@ -99,6 +99,7 @@ type Deps struct {
 	MemberHost      members.Host
 	InviteAddresses func() []string
 
+	LayerOpener   images.LayerOpener // nil if the node is offline
 	Importers     map[string]images.Importer
 	Exporters     map[string]images.Exporter
 	Engine        images.Engine

@@ -96,6 +96,9 @@ func (s *Swarm) callbacks() torrent.Callbacks {
 			switch {
 			case m.Keepalive:
 				return
+			case m.Type == pp.Request && s.cfg.Uploading != nil: // those of nodes do not get here
+				s.cfg.Uploading("", Infohash(pc.Torrent().InfoHash()))
+				return
 			case m.Type == pp.Bitfield, m.Type == pp.HaveAll:
 				in = s.clientConns.newest(pc.RemoteAddr.String())
 			case m.Type != pp.Have:

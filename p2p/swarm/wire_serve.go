@@ -200,6 +200,10 @@ func (w *wireConn) handleRequest(a blockRequest) error {
 		return err
 	}
 	w.s.sent.Add(int64(a.n))
+	if w.s.cfg.Uploading != nil && time.Since(w.uploadReported) >= time.Second {
+		w.uploadReported = time.Now()
+		w.s.cfg.Uploading(w.addr.peer, w.addr.ih)
+	}
 	return nil
 }
 

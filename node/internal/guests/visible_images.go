@@ -123,6 +123,7 @@ func (s *VisibleImages) Open(ctx context.Context, img Image, d digest.Digest) (*
 	f, err := s.deps.Gate.Open(ctx, access.As(access.Guest), repository, d)
 	if err == nil {
 		s.deps.CheckLater(d)
+		s.deps.Seeder.RecordUpload("", d)
 	}
 	return f, err
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -43,6 +44,7 @@ type SeederDeps struct {
 	Validator *authorlog.Validator
 	Catalog   *authorlog.Catalog
 	Quotas    *authorlog.Quotas
+	OnUpload  func(to peer.ID, d digest.Digest) // see Seeder.RecordUpload; may be nil
 	// LeakCheck returns an error if publishing image root would expose a layer from a private network. allowed lists
 	// the digests of exempt layers, separated by commas. LeakCheck may be nil.
 	LeakCheck func(ctx context.Context, root digest.Digest, allowed string) error

@@ -6,9 +6,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // usedKey is the database key prefix for the last-use times of images. The root digest follows it.
@@ -32,6 +34,23 @@ func (s *Seeder) TouchAt(root digest.Digest, at time.Time) {
 	}
 	if last := s.accessTimes.at[root]; last.Before(at) || last.After(s.deps.Clock.Now()) {
 		s.accessTimes.at[root] = at
+	}
+}
+
+// RecordUpload counts the sending of blob d as a use. to is "" if the receiver is not a node.
+func (s *Seeder) RecordUpload(to peer.ID, d digest.Digest) {
+	if s.deps.OnUpload != nil {
+		s.deps.OnUpload(to, d)
+	}
+}
+
+// OnUploading is [Seeder.RecordUpload] for the torrent of a layer or an image.
+func (s *Seeder) OnUploading(to string, ih metainfo.Infohash) {
+	id, _ := peer.Decode(to) // a standard client has none
+	if d, ok := s.Inventory.LayerBlob(ih); ok {
+		s.RecordUpload(id, d)
+	} else if hold, ok := s.Inventory.Complete(ih); ok {
+		s.RecordUpload(id, hold.Map.Image.Digest)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // HandleBlob serves a small blob to a peer, if the blob belongs to a valid release.
-func (s *Seeder) HandleBlob(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
+func (s *Seeder) HandleBlob(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	var q peers.BlobRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
@@ -23,6 +23,9 @@ func (s *Seeder) HandleBlob(ctx context.Context, _ peer.ID, req []byte) ([]byte,
 	b, err := s.readVerified(openFor(ctx, s.released, stranger), q.Digest, peers.MaxDirectBlob)
 	if errdefs.IsNotFound(err) {
 		return nil, errdefs.ErrNotFound
+	}
+	if err == nil {
+		s.RecordUpload(from, q.Digest)
 	}
 	return b, err
 }

@@ -61,6 +61,7 @@ func (s *Seeder) OpenLayout(ctx context.Context, name, path string) (LayoutFile,
 			return LayoutFile{}, fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
 		}
 		s.deps.Blobs.CheckLater(f.Digest)
+		s.RecordUpload("", f.Digest)
 		return LayoutFile{blob, f.Digest}, nil
 	}
 	return LayoutFile{}, fmt.Errorf("%w: the image has no file %.200q", errdefs.ErrNotFound, path)

@@ -149,6 +149,7 @@ func (ss *serverStream) reply(q request) ([]byte, error) {
 		}
 	}
 	s.deps.Blobs.CheckLater(q.digest)
+	s.deps.Seeder.RecordUpload(ss.to, q.digest)
 	switch {
 	case q.kind == opClaim && isGzip && s.cfg.Site:
 		return s.signClaim(q.digest)

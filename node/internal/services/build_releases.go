@@ -1,6 +1,9 @@
 package services
 
 import (
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/node/internal/images"
 )
 
@@ -20,6 +23,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Validator: s.Validator,
 		Catalog:   s.Catalog,
 		Quotas:    s.Quotas,
+		OnUpload:  s.recordUpload,
 		LeakCheck: deps.LeakCheck,
 	}, s.Log)
 	if err != nil {
@@ -99,4 +103,13 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Documents: s.Documents,
 	}, s.Log)
 	return nil
+}
+
+// recordUpload logs a read of blob d by a peer, or by somebody without a node if to is "".
+func (s *Services) recordUpload(to peer.ID, d digest.Digest) {
+	if to != "" && (s.Catalog.IsPrivate() || s.Site.IsNeighbour(to)) {
+		s.Transfers.Reads.Record(d)
+	} else {
+		s.Transfers.Reads.RecordStranger(d)
+	}
 }

@@ -56,10 +56,19 @@ func (s *Store) hasComplete(d digest.Digest, size int64) bool {
 
 // Ingest stores r's content and returns its digest and size. The caller must limit r.
 func (s *Store) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) (digest.Digest, int64, error) {
+	l := s.NewLease()
+	defer l.Release()
+	return l.Ingest(ctx, alg, r)
+}
+
+// Ingest is [Store.Ingest], and leases the blob before it is stored.
+func (l *Lease) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) (digest.Digest, int64, error) {
+	s := l.store
 	if err := checkAlgorithm(alg); err != nil {
 		return "", 0, err
 	}
 	d, n, err := s.stage(ctx, alg, r, func(d digest.Digest, _ int64) error {
+		l.Add(d)
 		_ = s.CheckCached(ctx, d, nil) // so that the Monitor learns of a damaged file that this one replaces
 		return nil
 	})

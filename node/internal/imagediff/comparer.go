@@ -68,7 +68,9 @@ type openImage struct {
 // open opens the image target: a release in an author's log if one is known, and otherwise an image in a file, a
 // registry or Docker. It skips the trust policy, because users compare an image before they decide to sign it.
 // insecure allows plain HTTP and unverified TLS for registries.
-func (c *Comparer) open(ctx context.Context, target string, insecure bool, report func(transfers.Progress)) (img openImage, err error) {
+func (c *Comparer) open(
+	ctx context.Context, lease *blobs.Lease, target string, insecure bool, report func(transfers.Progress),
+) (img openImage, err error) {
 	name, inRegistry := strings.CutPrefix(target, "docker://")
 	isThirdParty := c.deps.Puller.IsThirdParty(name) && c.deps.Net != nil && !insecure
 	switch {
@@ -77,7 +79,7 @@ func (c *Comparer) open(ctx context.Context, target string, insecure bool, repor
 	case isThirdParty && (inRegistry || !trustpolicy.IsSource(target) && strings.Contains(name, "@")):
 		return c.openUpstream(ctx, name)
 	case trustpolicy.IsSource(target):
-		return c.openImported(ctx, target, insecure, report)
+		return c.openImported(ctx, lease, target, insecure, report)
 	}
 	c.deps.Syncer.RequireImage(ctx, target)
 	t, notReleased := c.deps.Catalog.MovedTarget(target)
@@ -86,12 +88,12 @@ func (c *Comparer) open(ctx context.Context, target string, insecure bool, repor
 			return img, notReleased
 		}
 	}
-	img, err = c.openImported(ctx, target, insecure, report)
+	img, err = c.openImported(ctx, lease, target, insecure, report)
 	switch isAbsent := errdefs.IsNoRelease(err) || errors.Is(err, errdefs.ErrNoEngine); {
 	case isAbsent && isThirdParty:
 		return c.openUpstream(ctx, name)
 	case isAbsent && c.deps.Puller.IsThirdParty(name):
-		return c.openImported(ctx, "docker://"+name, insecure, report)
+		return c.openImported(ctx, lease, "docker://"+name, insecure, report)
 	case isAbsent && strings.Contains(target, "/"):
 		return img, notReleased
 	}
@@ -101,13 +103,13 @@ func (c *Comparer) open(ctx context.Context, target string, insecure bool, repor
 // openSide opens target, one of the two images that req compares. If the image is in Docker and some of its platforms
 // are missing there, it opens only req.Platform.
 func (c *Comparer) openSide(
-	ctx context.Context, target string, req DiffRequest, report func(transfers.Progress),
+	ctx context.Context, lease *blobs.Lease, target string, req DiffRequest, report func(transfers.Progress),
 ) (openImage, error) {
-	img, err := c.open(ctx, target, req.Insecure, report)
+	img, err := c.open(ctx, lease, target, req.Insecure, report)
 	if !errors.Is(err, transport.ErrSomePlatforms) || req.Platform == "" {
 		return img, err
 	}
-	root, err := c.deps.Publisher.ImportPlatform(ctx, target, req.Platform, report)
+	root, err := c.deps.Publisher.ImportPlatform(ctx, lease, target, req.Platform, report)
 	return openImage{root: root, open: c.openLocalBlob, source: target}, errdefs.SpaceError(err)
 }
 
@@ -116,8 +118,10 @@ func (c *Comparer) openLocalBlob(_ context.Context, d digest.Digest) (io.ReadClo
 	return c.deps.Blobs.Open(d)
 }
 
-func (c *Comparer) openImported(ctx context.Context, source string, insecure bool, report func(transfers.Progress)) (openImage, error) {
-	root, err := c.deps.Publisher.Import(ctx, source, insecure, report)
+func (c *Comparer) openImported(
+	ctx context.Context, lease *blobs.Lease, source string, insecure bool, report func(transfers.Progress),
+) (openImage, error) {
+	root, err := c.deps.Publisher.Import(ctx, lease, source, insecure, report)
 	return openImage{root: root, open: c.openLocalBlob, source: source}, errdefs.SpaceError(err)
 }
 

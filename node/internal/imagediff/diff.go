@@ -68,12 +68,14 @@ type PlatformDiff struct {
 // Diff compares two images.
 func (c *Comparer) Diff(ctx context.Context, req DiffRequest, report func(transfers.Progress)) (Diff, error) {
 	report = transfers.Reporter(report)
-	defer c.deps.Blobs.Lease()() // protects imported blobs from garbage collection
+	lease := c.deps.Blobs.NewLease()
+	defer lease.Release()
 	var sides [2]openImage
 	var all, chosen [2][]platform
 	for i, target := range []string{req.From, req.To} {
 		var err error
-		if sides[i], err = c.openSide(ctx, strings.TrimSpace(target), req, report); err == nil {
+		if sides[i], err = c.openSide(ctx, lease, strings.TrimSpace(target), req, report); err == nil {
+			lease.AddImage(sides[i].root.Digest)
 			all[i], err = sides[i].platforms(ctx)
 		}
 		if err == nil {

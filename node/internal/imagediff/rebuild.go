@@ -43,11 +43,13 @@ func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(
 	if !slices.Contains([]string{"docker", "buildx", "buildah"}, b.builder) {
 		return Rebuild{}, fmt.Errorf("%w: the builder must be docker, buildx or buildah, not %.40q", errdefs.ErrBadRequest, req.With)
 	}
-	defer c.deps.Blobs.Lease()()
-	img, err := c.open(ctx, b.image, req.Insecure, transfers.Reporter(report))
+	lease := c.deps.Blobs.NewLease()
+	defer lease.Release()
+	img, err := c.open(ctx, lease, b.image, req.Insecure, transfers.Reporter(report))
 	if err != nil {
 		return Rebuild{}, err
 	}
+	lease.AddImage(img.root.Digest)
 	all, err := img.platforms(ctx)
 	if err == nil {
 		all, err = filterPlatform(all, req.Platform)

@@ -26,9 +26,9 @@ type progressFunc = func(item string, done, total int64)
 // logins, mirrors and limits as pulls through this node.
 func Importers(
 	store *blobs.Store, registries *upstream.Client, seeder func() *images.Seeder,
-) map[string]images.Importer {
+) map[string]images.LeasingImporter {
 	im := importer{store, registries, seeder}
-	return map[string]images.Importer{
+	return map[string]images.LeasingImporter{
 		"oci":                  im.fromLayout,
 		"oci-archive":          im.fromOCIArchive,
 		"docker-archive":       im.fromDockerArchive,
@@ -45,10 +45,10 @@ type importer struct {
 }
 
 func (im importer) fromLayout(
-	ctx context.Context, ref string, req images.PublishRequest, report progressFunc,
+	ctx context.Context, lease *blobs.Lease, ref string, req images.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, dir, name := resolvePath(ctx, ref)
-	dst := images.NewImportStore(im.blobs, im.seeder())
+	dst := images.NewImportStore(im.blobs, im.seeder(), lease)
 	root, err := transport.ReadLayout(ctx, dir, name, dst, report)
 	if err != nil {
 		return root, err
@@ -57,10 +57,10 @@ func (im importer) fromLayout(
 }
 
 func (im importer) fromOCIArchive(
-	ctx context.Context, ref string, req images.PublishRequest, report progressFunc,
+	ctx context.Context, lease *blobs.Lease, ref string, req images.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, path, name := resolvePath(ctx, ref)
-	dst := images.NewImportStore(im.blobs, im.seeder())
+	dst := images.NewImportStore(im.blobs, im.seeder(), lease)
 	root, err := transport.ReadArchive(ctx, path, name, dst, report)
 	if err != nil {
 		return root, err
@@ -69,33 +69,33 @@ func (im importer) fromOCIArchive(
 }
 
 func (im importer) fromDockerArchive(
-	ctx context.Context, ref string, req images.PublishRequest, report progressFunc,
+	ctx context.Context, lease *blobs.Lease, ref string, req images.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, path, name := resolvePath(ctx, ref)
-	return transport.ReadArchive(ctx, path, name, images.NewImportStore(im.blobs, im.seeder()), report)
+	return transport.ReadArchive(ctx, path, name, images.NewImportStore(im.blobs, im.seeder(), lease), report)
 }
 
 func (im importer) fromBlobs(
-	_ context.Context, ref string, _ images.PublishRequest, _ progressFunc,
+	_ context.Context, lease *blobs.Lease, ref string, _ images.PublishRequest, _ progressFunc,
 ) (image.Descriptor, error) {
-	return storedRoot(im.blobs, ref)
+	return storedRoot(im.blobs, lease, ref)
 }
 
 func (im importer) fromRegistry(
-	ctx context.Context, ref string, req images.PublishRequest, report progressFunc,
+	ctx context.Context, lease *blobs.Lease, ref string, req images.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	opts := transport.RegistryOptions{Insecure: req.Insecure, Upstream: im.registries, Attach: registryAttachFunc(req)}
-	return transport.ReadRegistry(ctx, ref, opts, images.NewImportStore(im.blobs, im.seeder()), report)
+	return transport.ReadRegistry(ctx, ref, opts, images.NewImportStore(im.blobs, im.seeder(), lease), report)
 }
 
 func (im importer) fromEngine(
-	ctx context.Context, ref string, req images.PublishRequest, report progressFunc,
+	ctx context.Context, lease *blobs.Lease, ref string, req images.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	platform, err := parsePlatform(req.Platform)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	dst := images.NewImportStore(im.blobs, im.seeder())
+	dst := images.NewImportStore(im.blobs, im.seeder(), lease)
 	e, err := openForExport(ctx, dst.Borrow, im.registries)
 	if err != nil {
 		return image.Descriptor{}, err
@@ -145,14 +145,12 @@ func attachLayout(
 }
 
 // storedRoot returns the descriptor of a manifest or index that is already in the blob store.
-func storedRoot(b *blobs.Store, ref string) (image.Descriptor, error) {
+func storedRoot(b *blobs.Store, lease *blobs.Lease, ref string) (image.Descriptor, error) {
 	d := digest.Digest(ref)
 	if err := image.CheckDigest(d); err != nil {
 		return image.Descriptor{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	if _, err := b.Use(d); err != nil && !errors.Is(err, blobs.ErrNotFound) {
-		return image.Descriptor{}, err
-	}
+	lease.AddImage(d)
 	f, err := b.Open(d)
 	if errors.Is(err, blobs.ErrNotFound) {
 		return image.Descriptor{}, fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)

@@ -278,9 +278,8 @@ func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, r
 		return err
 	}
 	defer f.Close()
-	store := NewImportStore(d.fetcher.deps.Blobs, d.fetcher.deps.Seeder)
+	store := NewImportStore(d.fetcher.deps.Blobs, d.fetcher.deps.Seeder, d.lease)
 	for _, file := range files {
-		d.lease.Add(file.digest)
 		err := store.Put(ctx, file.digest, file.Size, io.NewSectionReader(f, file.Offset, file.Size))
 		if errors.Is(err, blobs.ErrDigestMismatch) {
 			return d.fetcher.rejectContent(ctx, c, "", err)

@@ -21,17 +21,19 @@ import (
 type ImportStore struct {
 	store  *blobs.Store
 	seeder *Seeder
+	lease  *blobs.Lease
 
 	mu       sync.Mutex
 	supplied map[digest.Digest]bool
 	borrowed map[digest.Digest]bool
 }
 
-// NewImportStore returns the store into which an [Importer] copies one image.
-func NewImportStore(store *blobs.Store, seeder *Seeder) *ImportStore {
+// NewImportStore returns the store into which an [Importer] copies one image. It adds the image's blobs to lease.
+func NewImportStore(store *blobs.Store, seeder *Seeder, lease *blobs.Lease) *ImportStore {
 	return &ImportStore{
 		store:    store,
 		seeder:   seeder,
+		lease:    lease,
 		supplied: map[digest.Digest]bool{},
 		borrowed: map[digest.Digest]bool{},
 	}
@@ -39,6 +41,7 @@ func NewImportStore(store *blobs.Store, seeder *Seeder) *ImportStore {
 
 // Put is [blobs.Store.Put], but skips r only if the stored blob is public.
 func (s *ImportStore) Put(ctx context.Context, d digest.Digest, size int64, r io.Reader) error {
+	s.lease.Add(d)
 	source := &watchedReader{r: r}
 	if err := s.store.Put(ctx, d, size, source); err != nil {
 		return err
@@ -67,7 +70,7 @@ func (s *ImportStore) verify(ctx context.Context, d digest.Digest, r io.Reader) 
 
 // Ingest is [blobs.Store.Ingest].
 func (s *ImportStore) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) (digest.Digest, int64, error) {
-	d, size, err := s.store.Ingest(ctx, alg, r)
+	d, size, err := s.lease.Ingest(ctx, alg, r)
 	if err == nil {
 		s.add(s.supplied, d)
 	}
@@ -83,13 +86,17 @@ func (s *ImportStore) Open(d digest.Digest) (*os.File, error) {
 }
 
 // Stat is [blobs.Store.Stat]. An import uses it to compute the space that it needs.
-func (s *ImportStore) Stat(d digest.Digest) (int64, error) { return s.store.Stat(d) }
+func (s *ImportStore) Stat(d digest.Digest) (int64, error) {
+	s.lease.Add(d)
+	return s.store.Stat(d)
+}
 
 // Fits is [blobs.Store.Fits].
 func (s *ImportStore) Fits(ctx context.Context, n int64) error { return s.store.Fits(ctx, n) }
 
 // Borrow opens a stored blob that Docker left out of its archive. The importer must call [ImportStore.CheckBorrowed].
 func (s *ImportStore) Borrow(d digest.Digest) (*os.File, error) {
+	s.lease.Add(d)
 	f, err := s.store.Open(d)
 	if err == nil {
 		s.add(s.borrowed, d)

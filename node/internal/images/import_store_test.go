@@ -22,7 +22,8 @@ func TestImportMustSupplyPrivateBlob(t *testing.T) {
 	t.Parallel()
 	n := newListingNode(t)
 	put := func(r io.Reader) error {
-		return NewImportStore(n.deps.Blobs, n.seeder).Put(t.Context(), n.layer.Digest, n.layer.Size, r)
+		store := NewImportStore(n.deps.Blobs, n.seeder, n.deps.Blobs.NewLease())
+		return store.Put(t.Context(), n.layer.Digest, n.layer.Size, r)
 	}
 	missing := iotest.ErrReader(errdefs.ErrNotFound)
 	if err := put(missing); !errors.Is(err, errdefs.ErrNotFound) {
@@ -49,7 +50,7 @@ func TestBorrowedLayerMustMatchDiffID(t *testing.T) {
 		for inDocker, want := range map[string]error{"secret": nil, "a public base": image.ErrBadManifest} {
 			layer := n.put(ocispec.MediaTypeImageLayer, content)
 			manifest, config := n.putManifest(layer, digest.FromString(inDocker))
-			store := NewImportStore(n.deps.Blobs, n.seeder)
+			store := NewImportStore(n.deps.Blobs, n.seeder, n.deps.Blobs.NewLease())
 			for _, d := range []image.Descriptor{layer, config, manifest} {
 				f, err := store.Borrow(d.Digest)
 				must(t, err)

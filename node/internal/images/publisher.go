@@ -22,8 +22,8 @@ type PublisherDeps struct {
 	Blobs     *blobs.Store
 	Ledger    *ledger.Ledger
 	Clock     clock.Source
-	Pushed    Pushed              // finds pushed signatures and SBOMs; nil without a local registry
-	Importers map[string]Importer // read images to publish; keyed by transport name, such as "oci"
+	Pushed    Pushed                     // finds pushed signatures and SBOMs; nil without a local registry
+	Importers map[string]LeasingImporter // read images to publish; keyed by transport name, such as "oci"
 	Blocks    *authorlog.Blocks
 	Catalog   *authorlog.Catalog
 	Signer    *authorlog.Signer
@@ -47,17 +47,16 @@ func NewPublisher(deps PublisherDeps, log *slog.Logger) *Publisher {
 }
 
 // Import copies an image into the blob store. source has the syntax of PublishRequest.Source. insecure allows plain
-// HTTP and unverified TLS for a registry source. The caller must hold a lease to protect the blobs from garbage
-// collection.
+// HTTP and unverified TLS for a registry source. It adds the image to lease.
 func (p *Publisher) Import(
-	ctx context.Context, source string, insecure bool, report func(transfers.Progress),
+	ctx context.Context, lease *blobs.Lease, source string, insecure bool, report func(transfers.Progress),
 ) (image.Descriptor, error) {
-	return p.importImage(ctx, PublishRequest{Source: source, Insecure: insecure}, report)
+	return p.importImage(ctx, lease, PublishRequest{Source: source, Insecure: insecure}, report)
 }
 
 // ImportPlatform is like [Publisher.Import], but returns the manifest of one platform.
 func (p *Publisher) ImportPlatform(
-	ctx context.Context, source, platform string, report func(transfers.Progress),
+	ctx context.Context, lease *blobs.Lease, source, platform string, report func(transfers.Progress),
 ) (image.Descriptor, error) {
-	return p.importImage(ctx, PublishRequest{Source: source, Platform: platform}, report)
+	return p.importImage(ctx, lease, PublishRequest{Source: source, Platform: platform}, report)
 }

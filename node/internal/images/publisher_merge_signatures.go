@@ -6,21 +6,23 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 )
 
 // mergeTags returns the union of two lists of tagged manifests. If a tag is in both lists, it merges the layers of the
 // two manifests, because cosign stores an image's signatures as the layers of a single manifest.
-func (p *Publisher) mergeTags(ctx context.Context, have, more []Tagged) ([]Tagged, error) {
+func (p *Publisher) mergeTags(ctx context.Context, lease *blobs.Lease, have, more []Tagged) ([]Tagged, error) {
 	for _, t := range more {
 		i := slices.IndexFunc(have, func(h Tagged) bool { return h.Tag == t.Tag })
 		if i < 0 {
 			have = append(have, t)
 			continue
 		}
-		joined, err := p.mergeManifests(ctx, have[i].Root, t.Root)
+		joined, err := p.mergeManifests(ctx, lease, have[i].Root, t.Root)
 		if err != nil {
 			return have, fmt.Errorf("merging the signatures tagged %s: %w", t.Tag, err)
 		}
@@ -31,7 +33,9 @@ func (p *Publisher) mergeTags(ctx context.Context, have, more []Tagged) ([]Tagge
 
 // mergeManifests returns a manifest with the signature layers of both a and b. If one cannot be parsed, it returns the
 // other.
-func (p *Publisher) mergeManifests(ctx context.Context, a, b image.Descriptor) (image.Descriptor, error) {
+func (p *Publisher) mergeManifests(
+	ctx context.Context, lease *blobs.Lease, a, b image.Descriptor,
+) (image.Descriptor, error) {
 	if a.Digest == b.Digest {
 		return a, nil
 	}
@@ -53,12 +57,12 @@ func (p *Publisher) mergeManifests(ctx context.Context, a, b image.Descriptor) (
 	if len(first.Layers) == n {
 		return a, nil
 	}
-	config, err := p.putJSON(ctx, first.Config.MediaType, first.config)
+	config, err := p.putJSON(ctx, lease, first.Config.MediaType, first.config)
 	if err != nil {
 		return a, err
 	}
 	first.Config = config
-	return p.putJSON(ctx, a.MediaType, first.Manifest)
+	return p.putJSON(ctx, lease, a.MediaType, first.Manifest)
 }
 
 // signatureManifest is a cosign manifest, whose layers are signatures, with its config.
@@ -99,11 +103,14 @@ func sameLayer(a, b image.Descriptor) bool {
 	return a.Digest == b.Digest && a.Annotations[signature] == b.Annotations[signature]
 }
 
-func (p *Publisher) putJSON(ctx context.Context, mediaType string, v any) (image.Descriptor, error) {
+func (p *Publisher) putJSON(
+	ctx context.Context, lease *blobs.Lease, mediaType string, v any,
+) (image.Descriptor, error) {
 	b, err := json.Marshal(v)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
+	lease.Add(digest.FromBytes(b))
 	d, err := p.deps.Seeder.PutBytes(ctx, b)
 	return image.Descriptor{MediaType: mediaType, Digest: d, Size: int64(len(b))}, err
 }

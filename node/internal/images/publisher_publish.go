@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -40,12 +41,14 @@ func (p *Publisher) Publish(
 			return Published{}, fmt.Errorf("signing the release: nothing was read yet: %w", err)
 		}
 	}
-	defer p.deps.Blobs.Lease()() // prevent garbage collection until the image is registered
-	imported := newImportedReferrers(&req)
-	root, err := p.importImage(ctx, req, report)
+	lease := p.deps.Blobs.NewLease()
+	defer lease.Release() // once the image is registered
+	imported := newImportedReferrers(&req, lease)
+	root, err := p.importImage(ctx, lease, req, report)
 	if err != nil {
 		return Published{}, fmt.Errorf("importing %s: %w", req.Source, errdefs.SpaceError(err))
 	}
+	lease.AddImage(root.Digest) // with the documents that are attached to it
 	img, err := image.Walk(ctx, root, p.deps.Seeder.ReadDocument)
 	if err != nil {
 		return Published{}, fmt.Errorf("reading the image: %w", err)
@@ -62,7 +65,7 @@ func (p *Publisher) Publish(
 	toUpdate, stop := p.startCostEstimate(ctx, ref, img)
 	defer stop()
 	indexing := p.startIndexing(ctx, img)
-	d, mapDigest, err := p.deriveTorrents(ctx, img, report)
+	d, mapDigest, err := p.deriveTorrents(ctx, lease, img, report)
 	indexes := indexing(report)
 	if err != nil {
 		return Published{}, err
@@ -80,7 +83,7 @@ func (p *Publisher) Publish(
 	}
 	var announcing sync.WaitGroup
 	defer announcing.Wait()
-	said, err := p.sign(ctx, req, ref, img, d, mapDigest, imported, &announcing)
+	said, err := p.sign(ctx, lease, req, ref, img, d, mapDigest, imported, &announcing)
 	if err != nil {
 		return Published{}, err
 	}
@@ -128,7 +131,7 @@ func (p *Publisher) startCostEstimate(
 // deriveTorrents computes and stores the torrents of an image. It also returns the digest of the document that lists
 // the image's blobs and their torrents.
 func (p *Publisher) deriveTorrents(
-	ctx context.Context, img *image.Image, report func(transfers.Progress),
+	ctx context.Context, lease *blobs.Lease, img *image.Image, report func(transfers.Progress),
 ) (*DerivedTorrents, digest.Digest, error) {
 	d, err := p.deps.Seeder.DeriveTorrents(ctx, img, nil, func(done, total int64) {
 		report(transfers.Progress{Step: "hash", Item: img.Root.Digest.String(), Done: done, Total: total})
@@ -136,6 +139,7 @@ func (p *Publisher) deriveTorrents(
 	if err != nil {
 		return nil, "", fmt.Errorf("deriving torrents: %w", err)
 	}
+	lease.Add(digest.FromBytes(d.MapBytes))
 	mapDigest, err := p.deps.Seeder.PutBytes(ctx, d.MapBytes)
 	if err != nil {
 		return nil, "", fmt.Errorf("storing the torrent map: %w", err)
@@ -155,13 +159,14 @@ type signResult struct {
 // records the image as stored. mapDigest is the digest of the blob list in d. The caller must wait on announcing for
 // the referrers to be announced in the background.
 func (p *Publisher) sign(
-	ctx context.Context, req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents,
+	ctx context.Context, lease *blobs.Lease, req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents,
 	mapDigest digest.Digest, imported *importedReferrers, announcing *sync.WaitGroup,
 ) (s signResult, err error) {
 	p.referrersMu.Lock()
 	defer p.referrersMu.Unlock()
 	if p.deps.Pushed != nil {
-		if s.referrers, err = p.releaseAttached(ctx, ref, referrerSources{req.Pushed, imported}, documentsOf(img), announcing); err != nil {
+		others := referrerSources{req.Pushed, imported}
+		if s.referrers, err = p.releaseAttached(ctx, lease, ref, others, documentsOf(img), announcing); err != nil {
 			return s, err
 		}
 	}
@@ -216,7 +221,7 @@ func (p *Publisher) ownRef(s string) (image.Ref, error) {
 // importImage copies the image into the blob store. It returns its root, or the manifest of req.Platform if that is
 // set.
 func (p *Publisher) importImage(
-	ctx context.Context, req PublishRequest, report func(transfers.Progress),
+	ctx context.Context, lease *blobs.Lease, req PublishRequest, report func(transfers.Progress),
 ) (image.Descriptor, error) {
 	transport, name := splitSource(req.Source, p.deps.Importers)
 	imp, ok := p.deps.Importers[transport]
@@ -224,7 +229,7 @@ func (p *Publisher) importImage(
 		return image.Descriptor{}, fmt.Errorf("%w: unknown transport %q", errdefs.ErrBadRequest, transport)
 	}
 	req.Platform = typed.Word(req.Platform)
-	root, err := imp(ctx, name, req, func(item string, done, total int64) {
+	root, err := imp(ctx, lease, name, req, func(item string, done, total int64) {
 		report(transfers.Progress{Step: "import", Item: item, Done: done, Total: total})
 	})
 	named := root.Digest
@@ -249,7 +254,7 @@ func (p *Publisher) selectPlatform(
 
 // splitSource splits "transport:name"; a source without a known transport is the
 // Docker Engine's.
-func splitSource(source string, known map[string]Importer) (transport, name string) {
+func splitSource(source string, known map[string]LeasingImporter) (transport, name string) {
 	if t, rest, ok := strings.Cut(source, ":"); ok {
 		if _, ok := known[t]; ok {
 			return t, strings.TrimPrefix(rest, "//")

@@ -6,6 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -23,9 +24,10 @@ type importedReferrers struct {
 }
 
 // newImportedReferrers sets req.Attach, so that the returned value collects the referrers that the importer finds.
-func newImportedReferrers(req *PublishRequest) *importedReferrers {
+func newImportedReferrers(req *PublishRequest, lease *blobs.Lease) *importedReferrers {
 	b := &importedReferrers{bySubject: map[digest.Digest]Attached{}}
 	req.Attach = func(subject digest.Digest, a Attached) {
+		a.addTo(lease)
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.bySubject[subject] = a
@@ -45,7 +47,7 @@ func (b *importedReferrers) attached(subject digest.Digest) Attached {
 // collectReferrers gathers the referrers of subject from all sources. It merges cosign signatures that several sources
 // have under the same tag.
 func (p *Publisher) collectReferrers(
-	ctx context.Context, ref image.Ref, others referrerSources, subject digest.Digest,
+	ctx context.Context, lease *blobs.Lease, ref image.Ref, others referrerSources, subject digest.Digest,
 ) (all Attached, err error) {
 	names := []string{ref.Name()}
 	if others.pushed != "" && others.pushed != ref.Name() {
@@ -57,14 +59,24 @@ func (p *Publisher) collectReferrers(
 		if err != nil {
 			return all, err
 		}
+		a.addTo(lease)
 		found = append(found, a)
 	}
 	for _, a := range found {
 		all.Referrers = append(all.Referrers, a.Referrers...)
 		all.Deleted = all.Deleted || a.Deleted
-		if all.Tags, err = p.mergeTags(ctx, all.Tags, a.Tags); err != nil {
+		if all.Tags, err = p.mergeTags(ctx, lease, all.Tags, a.Tags); err != nil {
 			return all, err
 		}
 	}
 	return all, nil
+}
+
+func (a Attached) addTo(lease *blobs.Lease) {
+	for _, d := range a.Referrers {
+		lease.AddImage(d.Digest)
+	}
+	for _, t := range a.Tags {
+		lease.AddImage(t.Root.Digest)
+	}
 }

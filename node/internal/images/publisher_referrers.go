@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/image-spec/specs-go"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -72,7 +73,8 @@ func (p *Publisher) PublishReferrers(ctx context.Context, name string, subject d
 	if err != nil || p.deps.Pushed == nil {
 		return err
 	}
-	defer p.deps.Blobs.Lease()()
+	lease := p.deps.Blobs.NewLease()
+	defer lease.Release()
 	var announcing sync.WaitGroup
 	defer announcing.Wait()
 	p.referrersMu.Lock()
@@ -80,7 +82,7 @@ func (p *Publisher) PublishReferrers(ctx context.Context, name string, subject d
 	if covered, err := p.isManifestReleased(ctx, ref, subject); err != nil || !covered {
 		return err
 	}
-	_, err = p.releaseAttached(ctx, ref, referrerSources{}, []digest.Digest{subject}, &announcing)
+	_, err = p.releaseAttached(ctx, lease, ref, referrerSources{}, []digest.Digest{subject}, &announcing)
 	return err
 }
 
@@ -103,7 +105,8 @@ func (p *Publisher) isManifestReleased(ctx context.Context, ref image.Ref, d dig
 // them from ref's repository and the other given sources, and returns their number. The caller must hold referrersMu,
 // and must wait on announcing for the background announcements.
 func (p *Publisher) releaseAttached(
-	ctx context.Context, ref image.Ref, others referrerSources, subjects []digest.Digest, announcing *sync.WaitGroup,
+	ctx context.Context, lease *blobs.Lease, ref image.Ref, others referrerSources, subjects []digest.Digest,
+	announcing *sync.WaitGroup,
 ) (n int, err error) {
 	var all []attachment // each follows its subject
 	seen := map[digest.Digest]bool{}
@@ -114,7 +117,7 @@ func (p *Publisher) releaseAttached(
 			continue
 		}
 		seen[subject] = true
-		more, err := p.attachedTo(ctx, ref, others, subject)
+		more, err := p.attachedTo(ctx, lease, ref, others, subject)
 		if err != nil {
 			return 0, fmt.Errorf("reading the referrers of %s: %w", subject, err)
 		}
@@ -130,7 +133,7 @@ func (p *Publisher) releaseAttached(
 		}
 		r := ref
 		r.Tag = a.Tag
-		if err := p.releaseOne(ctx, r, a.img, announcing); err != nil {
+		if err := p.releaseOne(ctx, lease, r, a.img, announcing); err != nil {
 			return 0, fmt.Errorf("publishing %s: %w", r, err)
 		}
 	}
@@ -139,8 +142,10 @@ func (p *Publisher) releaseAttached(
 
 // releaseOne signs a release of img as ref, records the image as stored, and announces it in a goroutine that
 // announcing tracks.
-func (p *Publisher) releaseOne(ctx context.Context, ref image.Ref, img *image.Image, announcing *sync.WaitGroup) error {
-	d, mapDigest, err := p.deriveTorrents(ctx, img, transfers.Reporter(nil))
+func (p *Publisher) releaseOne(
+	ctx context.Context, lease *blobs.Lease, ref image.Ref, img *image.Image, announcing *sync.WaitGroup,
+) error {
+	d, mapDigest, err := p.deriveTorrents(ctx, lease, img, transfers.Reporter(nil))
 	if err != nil {
 		return err
 	}
@@ -156,9 +161,9 @@ func (p *Publisher) releaseOne(ctx context.Context, ref image.Ref, img *image.Im
 // attachedTo returns the cosign tags and the OCI referrers index to release with the manifest subject. It collects
 // them from ref's repository and from the sources in others.
 func (p *Publisher) attachedTo(
-	ctx context.Context, ref image.Ref, others referrerSources, subject digest.Digest,
+	ctx context.Context, lease *blobs.Lease, ref image.Ref, others referrerSources, subject digest.Digest,
 ) ([]attachment, error) {
-	pushed, err := p.collectReferrers(ctx, ref, others, subject)
+	pushed, err := p.collectReferrers(ctx, lease, ref, others, subject)
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +179,7 @@ func (p *Publisher) attachedTo(
 	if len(pushed.Referrers) == 0 && !pushed.Deleted {
 		return all, nil
 	}
-	l, err := p.buildReferrersIndex(ctx, ref, subject, pushed.Referrers)
+	l, err := p.buildReferrersIndex(ctx, lease, ref, subject, pushed.Referrers)
 	if err != nil || l.Root.Digest == "" {
 		return all, err
 	}
@@ -204,7 +209,7 @@ func (p *Publisher) isReleased(ctx context.Context, repo string, t Tagged) bool 
 // unless they were explicitly deleted, even if the local registry no longer has them, and appends pushed. The result's
 // Root is empty if subject never had referrers.
 func (p *Publisher) buildReferrersIndex(
-	ctx context.Context, ref image.Ref, subject digest.Digest, pushed []image.Descriptor,
+	ctx context.Context, lease *blobs.Lease, ref image.Ref, subject digest.Digest, pushed []image.Descriptor,
 ) (attachment, error) {
 	l := attachment{Tagged: Tagged{Tag: image.ReferrersTag(subject)}}
 	last, had := p.lastReferrersIndex(ctx, ref.Repo, l.Tag)
@@ -240,6 +245,7 @@ func (p *Publisher) buildReferrersIndex(
 	if err != nil {
 		return l, err
 	}
+	lease.AddImage(digest.FromBytes(b))
 	d, err := p.deps.Seeder.PutBytes(ctx, b)
 	l.Root = image.Descriptor{MediaType: ocispec.MediaTypeImageIndex, Digest: d, Size: int64(len(b))}
 	return l, err

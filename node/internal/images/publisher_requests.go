@@ -5,6 +5,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
@@ -12,6 +13,12 @@ import (
 // Importer reads an image into the blob store and returns its root.
 type Importer func(
 	ctx context.Context, ref string, req PublishRequest, report func(item string, done, total int64),
+) (image.Descriptor, error)
+
+// A LeasingImporter is an Importer that adds the blobs which it needs to lease.
+type LeasingImporter func(
+	ctx context.Context, lease *blobs.Lease, ref string, req PublishRequest, report func(item string, done,
+		total int64),
 ) (image.Descriptor, error)
 
 // PublishRequest asks to release an image under a name of this node's author.

@@ -381,14 +381,17 @@ func (gc *Collector) markAttachments(s *liveSet) error {
 		units[u.root] = append(units[u.root], u)
 	}
 	needs, err := gc.deps.Documents.Referenced(func(image digest.Digest) bool {
-		return units[image] != nil || s.loose[image]
+		return units[image] != nil || s.loose[image] || s.leased[image]
 	})
 	for image, documents := range needs {
 		for _, u := range units[image] {
 			u.files = append(u.files, documents...)
 		}
 		for _, d := range documents {
-			if units[image] == nil {
+			if s.leased[image] {
+				s.leased[d] = true
+			}
+			if units[image] == nil && s.loose[image] {
 				s.loose[d] = true
 			}
 		}

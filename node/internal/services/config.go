@@ -100,7 +100,7 @@ type Deps struct {
 	InviteAddresses func() []string
 
 	LayerOpener   images.LayerOpener // nil if the node is offline
-	Importers     map[string]images.Importer
+	Importers     map[string]images.LeasingImporter
 	Exporters     map[string]images.Exporter
 	Engine        images.Engine
 	ImageReader   trustpolicy.Reader

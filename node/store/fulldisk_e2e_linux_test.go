@@ -3,6 +3,7 @@
 package store
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -169,5 +170,37 @@ func TestNoRoomToMigrate(t *testing.T) {
 	var v any
 	if err := openAt(t, dir).get("alias/alice", &v); err != nil {
 		t.Error(err)
+	}
+}
+
+// Only chosen logs use the reserve, and they leave enough of it for a restart.
+func TestLogsUseHalfOfReserve(t *testing.T) {
+	t.Parallel()
+	dir := smallDisk(t, 64)
+	s := openAt(t, dir)
+	var size uint64
+	grow := func() error {
+		fillDisk(t, dir)
+		head := ledger.Head{Author: "bafk", Size: size + 1, Checkpoint: []byte("signed")}
+		leaves := [][]byte{bytes.Repeat([]byte("x"), 3000)}
+		return s.commits.commit(t.Context(), &commit{author: "bafk", first: size, leaves: leaves, head: head})
+	}
+	s.UseReserve("bafk")()
+	if err := grow(); !errors.Is(err, syscall.ENOSPC) {
+		t.Fatalf("a log without the reserve: %v", err)
+	}
+	s.UseReserve("bafk")
+	err := grow()
+	for ; err == nil; err = grow() {
+		size++
+	}
+	if !errors.Is(err, syscall.ENOSPC) || size < 500 || s.disk.size() < 2<<20 {
+		t.Errorf("%v after %d entries, with %d bytes left", err, size, s.disk.size())
+	}
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if head, err := openAt(t, dir).Ledgers().Head("bafk"); err != nil || head.Size != size {
+		t.Errorf("%d of %d entries after a restart: %v", head.Size, size, err)
 	}
 }

@@ -122,10 +122,15 @@ func (c *committer) write(group []*commit) {
 	g := newGroupWrite(c.store.db)
 	g.sizes = &c.sizes
 	defer func() { g.txn.Discard() }()
-	failed := c.store.disk.checkSpace()
-	if failed == nil {
-		failed = g.write(group)
+	if err := c.store.disk.checkSpace(); err != nil {
+		g.reserve = &c.store.disk
+		for _, r := range group {
+			if !g.reserve.admits(r.author) {
+				r.err = err
+			}
+		}
 	}
+	failed := g.write(group)
 	if failed == nil {
 		for author, h := range g.heads {
 			if !g.spilled[author] {
@@ -153,6 +158,7 @@ type groupWrite struct {
 	adoptsStaged map[ledger.AuthorID]bool // logs whose stored but uncommitted entries are now committed
 	spilled      map[ledger.AuthorID]bool // logs whose large state changes went to temporary keys
 	sizes        *sizeCache               // cached entry counts of logs; may be nil
+	reserve      *diskReserve             // set if the disk is full
 }
 
 func newGroupWrite(db *badger.DB) *groupWrite {
@@ -165,7 +171,10 @@ func newGroupWrite(db *badger.DB) *groupWrite {
 
 func (g *groupWrite) write(group []*commit) error {
 	for _, r := range group {
-		if r.err = g.admit(r); r.err != nil {
+		if r.err == nil {
+			r.err = g.admit(r)
+		}
+		if r.err != nil {
 			continue
 		}
 		if !g.matchesCachedSize(r) {
@@ -292,7 +301,7 @@ func (g *groupWrite) finish() error {
 			return err
 		}
 	}
-	return g.txn.Commit()
+	return g.commit()
 }
 
 // finishAuthor writes the new head (size, Merkle root and checkpoint) of author's log, and the changes to its
@@ -354,7 +363,7 @@ func (g *groupWrite) do(size int, write func() error) error {
 
 // flush commits what was written so far and goes on in another transaction.
 func (g *groupWrite) flush() error {
-	if err := g.txn.Commit(); err != nil {
+	if err := g.commit(); err != nil {
 		return err
 	}
 	g.txn, g.used, g.count = g.db.NewTransaction(true), 0, 0

@@ -48,8 +48,11 @@ func (l Ledgers) beginExclusive(ctx context.Context, author ledger.AuthorID) (g 
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
 	}
+	var reserve *diskReserve
 	if err := l.s.disk.checkSpace(); err != nil {
-		return nil, nil, err
+		if reserve = &l.s.disk; !reserve.admits(author) {
+			return nil, nil, err
+		}
 	}
 	release := l.s.acquire()
 	if l.s.closed {
@@ -58,6 +61,7 @@ func (l Ledgers) beginExclusive(ctx context.Context, author ledger.AuthorID) (g 
 	}
 	l.s.commits.sizes.invalidate(author)
 	g = newGroupWrite(l.s.db)
+	g.reserve = reserve
 	return g, func() { g.txn.Discard(); release() }, nil
 }
 
@@ -112,7 +116,7 @@ func (g *groupWrite) stage(author ledger.AuthorID, first uint64, leaves [][]byte
 	if err := g.set(stagePrefix+string(author), encodeStage(st)); err != nil {
 		return err
 	}
-	return g.txn.Commit()
+	return g.commit()
 }
 
 func (g *groupWrite) unstage(author ledger.AuthorID) error {

@@ -25,6 +25,7 @@ type diskReserve struct {
 	split bool       // whether Badger's files are on a different disk from dir
 	tight bool       // free disk space was too low for a compaction when the database was opened
 	mu    sync.Mutex // held while a database write uses the reserved disk space
+	logs  sync.Map   // has a key for each author whose log may use it; see Store.UseReserve
 }
 
 const (
@@ -185,10 +186,12 @@ func (d *diskReserve) preallocManifest() {
 	}
 }
 
+func fullReserve(disk diskspace.Space) int64 { return min(int64(disk.Size)/16, maxReserve) }
+
 // grow extends the reserve file as far toward its full size as possible. The caller holds mu.
 func (d *diskReserve) grow() error {
 	space, err := diskspace.Of(d.spaceDir())
-	kept, want := d.size(), min(int64(space.Size)/16, maxReserve)
+	kept, want := d.size(), fullReserve(space)
 	if err != nil || kept >= want {
 		return nil
 	}

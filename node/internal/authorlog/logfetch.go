@@ -72,7 +72,7 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 		}
 	}
 	p := &LogFetch{Syncer: syncer, Author: author, From: from, Head: head, relayed: first != nil && first.relayed}
-	err = p.run(ctx, first)
+	err = p.runWithReserve(ctx, first)
 	syncer.deps.Quotas.State.recordRefusal(author, err, refusalTTL)
 	if head.Size > 0 && errors.Is(err, errdefs.ErrOverQuota) {
 		// The rejected entries are unverified. Only a head that the author signed proves that some are missing.

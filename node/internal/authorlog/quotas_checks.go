@@ -35,6 +35,7 @@ type QuotaState struct {
 	*quota.Quota
 	inventory *quota.Stock
 	evicted   atomic.Uint64 // number of evicted logs
+	unsaved   sync.Map      // by author, the size at which a full disk stopped a stored log
 	refused   *cache.LRU[ledger.AuthorID, refusedLog]
 
 	requests         *cache.LRU[ledger.AuthorID, time.Time] // the user's last request for each log

@@ -84,7 +84,7 @@ func (syncer *Syncer) Require(ctx context.Context, author ledger.AuthorID) {
 		return
 	}
 	if !q.Partial() { // it has its peers' logs, but they may have left this one out
-		if !syncer.hasLog(author) && syncer.hasPeers() {
+		if (!syncer.hasLog(author) || syncer.isUnsaved(author)) && syncer.hasPeers() {
 			q.State.MarkRequested(author)
 			syncer.updateLog(ctx, author)
 		}

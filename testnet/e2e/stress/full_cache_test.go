@@ -99,3 +99,33 @@ func TestCacheYieldsToOtherFiles(t *testing.T) {
 		}
 	})
 }
+
+func TestNewReleasesOnFullDisk(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site, fill := startOnSmallDisk(t, w)
+		known, m := site[0], site[1]
+		known.Publish("tool:1", 1000)
+		fixture.AwaitLogApplied(t, m.Node, known.Node)
+		fill()
+		unknown := site.Add()
+		for range 40 { // a log that arrives in parts
+			unknown.Publish("old:1", 10)
+		}
+		for _, author := range []*world.Member{known, unknown, known} {
+			release := author.Publish("tool:1", 1<<20)
+			time.Sleep(15 * time.Minute) // gossip has come, and earlier requests have expired
+			m.Pull(release.Name).WantImage(release)
+			m.Skopeo().Pull(release.ByDigest()).WantImage(release)
+		}
+		m.Restart()
+		m.Node.Connect(known.Node)
+		bad := known.Publish("bad:1", 1000)
+		m.Pull(bad.Name).WantImage(bad)
+		if _, err := known.API().Revoke(t.Context(), api.RevokeRequest{Target: bad.Name, Reason: "bug"}); err != nil {
+			t.Fatal(err)
+		}
+		fixture.AwaitLogApplied(t, m.Node, known.Node)
+		m.Pull(bad.Name).WantNothing()
+	})
+}

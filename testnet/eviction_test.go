@@ -1,6 +1,7 @@
 package main_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -175,24 +176,61 @@ func TestEvictionCountsUploads(t *testing.T) {
 			sim.Run(t, func(t *sim.T) {
 				w := world.New(t)
 				site := w.Site(3, world.NoSecret, func(cfg *node.Config) { cfg.Site.Off = c.stranger })
-				author, m, reader := site[0], site[1], site[2]
+				m, author, reader := site[0], site[1], site[2]
 				older, newer := author.Publish("a:1", 1<<20), author.Publish("b:1", 1<<20)
-				reader.Containerd().PullBlob(older.Name, older.Root.Digest) // so that only the layer is left to upload
+				reader.Containerd().PullRange(older.Name, older.Root.Digest, 0, 1) // leaves only the layer to upload
 				pullAndSettle(m, older)
 				pullAndSettle(m, newer)
 				for _, n := range site {
 					n.Stop()
 				}
+				t.SetTimeout(c.idle + time.Hour)
 				time.Sleep(c.idle)
 				m.Start()
 				reader.Start()
-				reader.Node.Connect(m.Node)
 				pullAndSettle(reader, older)
 				if _, err := m.API().Collect(t.Context(), api.CollectRequest{To: new(int64(3 << 19))}, nil); err != nil {
 					t.Fatal(err)
 				}
 				wantCached(t, m, older, c.stays)
 				wantCached(t, m, newer, !c.stays)
+			})
+		})
+	}
+}
+
+// A slow import keeps its own files, and no others.
+func TestEvictionDuringImport(t *testing.T) {
+	for name, run := range map[string]func(ctx context.Context, c *api.Client, source string) error{
+		"publish": func(ctx context.Context, c *api.Client, source string) error {
+			_, err := c.Publish(ctx, api.PublishRequest{Source: source, As: "me/app:1"}, nil)
+			return err
+		},
+		"diff": func(ctx context.Context, c *api.Client, source string) error {
+			_, err := c.Diff(ctx, api.DiffRequest{From: source, To: source, Insecure: true}, nil)
+			return err
+		},
+		"rebuild": func(ctx context.Context, c *api.Client, source string) error {
+			req := api.RebuildRequest{Target: source, Insecure: true, Source: "https://example.com/a.git", Revision: "v1"}
+			_, err := c.Rebuild(ctx, req, nil)
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				w := world.New(t)
+				slow := w.AddRegistry("slow.example.com", "203.0.113.2")
+				m, app := w.Site(1, cacheOf(3))[0], slow.Push("org/app:1", 1000, cachedSize)
+				slow.Throttle(cachedSize / 60)
+				done := make(chan error, 1)
+				go func() { done <- run(t.Context(), m.API(), "docker://"+app.Name) }()
+				if pullBuilds(t, w, m, 10); len(done) > 0 {
+					t.Error("the import ended too early")
+				}
+				if err := <-done; err != nil {
+					t.Error(err)
+				}
+				wantCached(t, m, app, true)
 			})
 		})
 	}

@@ -123,10 +123,53 @@ func TestFullNodePassesLargeSharedLayerOn(t *testing.T) {
 		site := w.Site(1, world.NoSecret)
 		m := site.Add(world.NoSecret, world.Quota(1), func(cfg *node.Config) { cfg.Site.Off = true })
 		app := w.Registry.Push("org/app:1", streamedLayer)
-		fixture.Share(t, site[0].Node, exchange.ShareRequest{Name: app.Name})
-		fixture.AwaitLogApplied(t, m.Node, site[0].Node)
+		if _, err := site[0].Node.Exchange().Share(t.Context(), exchange.ShareRequest{Name: app.Name}, nil); err != nil {
+			t.Fatal(err)
+		}
+		m.AwaitLog(site[0])
 		w.Registry.Fail(503)
 		m.Pull(app.ByDigest()).WantImage(app)
 		m.Containerd().InRanges(3).Pull(app.ByDigest()).WantImage(app)
+	})
+}
+
+// The rules decide as on any other node, and preheat names the reason that applies.
+func TestFullNodeAppliesRules(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		o, all := newPreheatLab(t, 2, func(i int, cfg *node.Config) { cfg.Storage.Quota = int64(i) })
+		author, full := all[0], all[1]
+		lay := func(seed uint64) *testnet.Layout {
+			return testnet.Image{Seed: seed, Layers: []int64{1 << 20}, Platforms: []string{"linux/amd64"}}.Lay(t)
+		}
+		signed := lay(930)
+		o.Push(signed, "signed")
+		o.Push(lay(931), "unsigned")
+		vendor := exchange.TrustRequest{Name: "vendor", Keys: []string{o.Sign(signed)}}
+		if _, err := full.Node.Exchange().Trust(t.Context(), vendor); err != nil {
+			t.Fatal(err)
+		}
+		author.Node.PublishLayout("app:1", lay(932))
+		author.Node.PublishLayout("strict:1", lay(933))
+		fixture.TrustAuthor(t, full.Node, author.Node, "alice")
+		rules := fixture.Trust(t, full.Node, nil)
+		rules.Require(1, o.Host+"/*")
+		rules.Require(1, "alice/app")
+		rules.Require(2, "alice/strict")
+		for name, why := range map[string]string{
+			o.Host + "/org/app:signed":   "quota",
+			o.Host + "/org/app:unsigned": "signature",
+			"alice/app:1":                "quota",
+			"alice/strict:1":             "signature",
+		} {
+			if why == "quota" {
+				full.Pull(name)
+			} else {
+				rules.WantRefusal("a pull", name, why)
+			}
+			req := api.PreheatRequest{Images: []string{name}, Members: []string{"machine-1"}}
+			if p := full.Preheat(t.Context(), req)["machine-1"]; p.State != api.FetchFailed || !strings.Contains(p.Why, why) {
+				t.Errorf("preheating %s: %+v, want %q", name, p, why)
+			}
+		}
 	})
 }

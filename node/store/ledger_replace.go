@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"syscall"
 
 	"github.com/dgraph-io/badger/v4"
 	"golang.org/x/mod/sumdb/tlog"
@@ -61,6 +62,9 @@ func (g *groupWrite) replace(r *commit, was ledger.Head) error {
 		changed[it.Key] = it.Value
 	}
 	if g.isLarge(r, changed) {
+		if g.reserve != nil { // it could run out while the log has no head
+			return syscall.ENOSPC
+		}
 		return g.swap(r, changed)
 	}
 	g.heads[r.author], g.changes[r.author] = r.head, changed

@@ -16,6 +16,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
@@ -271,13 +272,15 @@ func TestFillSkipsPrivateLayer(t *testing.T) {
 func TestPublishOfCachedManifestNeedsItsBlobs(t *testing.T) {
 	t.Parallel()
 	n := newListingNode(t)
-	stored := func(context.Context, string, PublishRequest, func(string, int64, int64)) (image.Descriptor, error) {
+	stored := func(
+		context.Context, *blobs.Lease, string, PublishRequest, func(string, int64, int64),
+	) (image.Descriptor, error) {
 		return n.manifest, nil
 	}
-	p := &Publisher{deps: PublisherDeps{Seeder: n.seeder, Importers: map[string]Importer{storedTransport: stored}}}
+	p := &Publisher{deps: PublisherDeps{Seeder: n.seeder, Importers: map[string]LeasingImporter{storedTransport: stored}}}
 	for _, d := range []image.Descriptor{n.manifest, n.config, n.layer} {
 		addOrigin(t, n.seeder, d.Digest, access.NodeLogin)
-		_, err := p.importImage(t.Context(), PublishRequest{Source: "blobs:" + n.manifest.Digest.String()}, nil)
+		_, err := p.importImage(t.Context(), nil, PublishRequest{Source: "blobs:" + n.manifest.Digest.String()}, nil)
 		if (err == nil) != (d.Digest == n.layer.Digest) {
 			t.Errorf("after the download of the %s: %v", d.MediaType, err)
 		}

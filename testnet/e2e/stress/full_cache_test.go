@@ -106,7 +106,7 @@ func TestNewReleasesOnFullDisk(t *testing.T) {
 		site, fill := startOnSmallDisk(t, w)
 		known, m := site[0], site[1]
 		known.Publish("tool:1", 1000)
-		fixture.AwaitLogApplied(t, m.Node, known.Node)
+		m.AwaitLog(known)
 		fill()
 		unknown := site.Add()
 		for range 40 { // a log that arrives in parts
@@ -119,13 +119,13 @@ func TestNewReleasesOnFullDisk(t *testing.T) {
 			m.Skopeo().Pull(release.ByDigest()).WantImage(release)
 		}
 		m.Restart()
-		m.Node.Connect(known.Node)
+		site.AwaitMembers()
 		bad := known.Publish("bad:1", 1000)
 		m.Pull(bad.Name).WantImage(bad)
 		if _, err := known.API().Revoke(t.Context(), api.RevokeRequest{Target: bad.Name, Reason: "bug"}); err != nil {
 			t.Fatal(err)
 		}
-		fixture.AwaitLogApplied(t, m.Node, known.Node)
+		m.AwaitLog(known)
 		m.Pull(bad.Name).WantNothing()
 	})
 }

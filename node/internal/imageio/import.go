@@ -78,7 +78,8 @@ func (im importer) fromDockerArchive(
 func (im importer) fromBlobs(
 	_ context.Context, lease *blobs.Lease, ref string, _ images.PublishRequest, _ progressFunc,
 ) (image.Descriptor, error) {
-	return storedRoot(im.blobs, lease, ref)
+	lease.AddImage(digest.Digest(ref))
+	return storedRoot(im.blobs, ref)
 }
 
 func (im importer) fromRegistry(
@@ -145,12 +146,11 @@ func attachLayout(
 }
 
 // storedRoot returns the descriptor of a manifest or index that is already in the blob store.
-func storedRoot(b *blobs.Store, lease *blobs.Lease, ref string) (image.Descriptor, error) {
+func storedRoot(b *blobs.Store, ref string) (image.Descriptor, error) {
 	d := digest.Digest(ref)
 	if err := image.CheckDigest(d); err != nil {
 		return image.Descriptor{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	lease.AddImage(d)
 	f, err := b.Open(d)
 	if errors.Is(err, blobs.ErrNotFound) {
 		return image.Descriptor{}, fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)

@@ -41,12 +41,14 @@ import (
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/blevesearch/bleve/v2"
 	"github.com/blevesearch/bleve/v2/index/scorch"
 
 	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/diskspace"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -130,8 +132,16 @@ func newIndex(dir string, log *slog.Logger) *Index {
 // bleveConfig returns Bleve's options: wait one second for another process's lock, and persist batches asynchronously.
 // Lost batches are reapplied after a crash, whereas syncing would add milliseconds to every entry.
 func bleveConfig() map[string]any {
-	return map[string]any{"bolt_timeout": "1s", "unsafe_batch": true}
+	return map[string]any{"bolt_timeout": "1s", "unsafe_batch": true, "asyncErrorCallbackName": pauseCallback()}
 }
+
+// pauseCallback registers a pause after each failed background write, and returns its name. Without it, Bleve retries
+// in a busy loop on a full disk. Updates stay searchable in memory meanwhile.
+var pauseCallback = sync.OnceValue(func() string {
+	const name = "dockchain/pause"
+	scorch.RegistryAsyncErrorCallbacks[name] = func(error, string) { time.Sleep(time.Second) }
+	return name
+})
 
 // removeIndex deletes the index directory dir. If dir is a symbolic link or a mount point, it deletes only the index's
 // own files inside.
@@ -239,7 +249,11 @@ func (index *Index) Close() error {
 		return nil
 	}
 	index.closed = true
-	if err := errors.Join(index.flush(), index.idx.Close()); err != nil {
+	err := index.flush()
+	if errors.Is(err, syscall.ENOSPC) {
+		err = nil // the next start applies the missing entries again
+	}
+	if err := errors.Join(err, index.idx.Close()); err != nil {
 		return fmt.Errorf("closing index: %w", err)
 	}
 	return nil
@@ -248,10 +262,16 @@ func (index *Index) Close() error {
 // flushTimeout limits how long Close waits for pending writes.
 const flushTimeout = 10 * time.Second
 
+// minFlushSpace is the free disk space, in bytes, below which flush does not wait.
+const minFlushSpace = 1 << 20
+
 // flush waits until all earlier updates of the index are on disk.
 func (index *Index) flush() error {
 	if index.dir == "" {
 		return nil
+	}
+	if space, err := diskspace.Of(index.dir); err == nil && space.Free < minFlushSpace {
+		return syscall.ENOSPC
 	}
 	batch, done := index.idx.NewBatch(), make(chan error, 1)
 	batch.SetInternal(flushKey, nil)

@@ -62,7 +62,7 @@ func TestLayerReaderIgnoresKeepAlives(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, tn *town) {
 		b := newBlob(t, 1, 100)
 		tn.settle("idle", func(_ string, c net.Conn) {
-			defer c.Close()
+			time.AfterFunc(readerTimeout+time.Second, func() { _ = c.Close() })
 			for _, err := c.Write(holderGreeting(b.ih)); err == nil; _, err = c.Write(make([]byte, 4)) {
 				time.Sleep(time.Second)
 			}

@@ -114,7 +114,7 @@ func TestNewReleasesOnFullDisk(t *testing.T) {
 		}
 		for _, author := range []*world.Member{known, unknown, known} {
 			release := author.Publish("tool:1", 1<<20)
-			time.Sleep(15 * time.Minute) // gossip has come, and earlier requests have expired
+			time.Sleep(time.Minute) // gossip and its retries have ended
 			m.Pull(release.Name).WantImage(release)
 			m.Skopeo().Pull(release.ByDigest()).WantImage(release)
 		}

@@ -3,10 +3,12 @@ package notify
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
 	"sync/atomic"
+	"syscall"
 
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
@@ -77,8 +79,15 @@ func (s *Service) Run(ctx context.Context) error {
 	return g.Wait()
 }
 
-// Close writes the pulls that were observed after Run ended.
-func (s *Service) Close() error { return s.flushPulls() }
+// Close writes the pulls that were observed after Run ended. A full disk loses them, but is no error.
+func (s *Service) Close() error {
+	err := s.flushPulls()
+	if errors.Is(err, syscall.ENOSPC) {
+		s.log.Warn("cannot count the last pulls", "err", err)
+		return nil
+	}
+	return err
+}
 
 // Stats holds the event counters since startup and the state of each endpoint.
 type Stats struct {

@@ -211,7 +211,7 @@ func TestEvictionDuringImport(t *testing.T) {
 			return err
 		},
 		"rebuild": func(ctx context.Context, c *api.Client, source string) error {
-			req := api.RebuildRequest{Target: source, Insecure: true, Source: "https://example.com/a.git", Revision: "v1"}
+			req := api.RebuildRequest{Target: source, Insecure: true, Source: "https://example.com/a", Revision: "v1"}
 			_, err := c.Rebuild(ctx, req, nil)
 			return err
 		},

@@ -167,7 +167,8 @@ func TestFullNodeAppliesRules(t *testing.T) {
 				rules.WantRefusal("a pull", name, why)
 			}
 			req := api.PreheatRequest{Images: []string{name}, Members: []string{"machine-1"}}
-			if p := full.Preheat(t.Context(), req)["machine-1"]; p.State != api.FetchFailed || !strings.Contains(p.Why, why) {
+			p := full.Preheat(t.Context(), req)["machine-1"]
+			if p.State != api.FetchFailed || !strings.Contains(p.Why, why) {
 				t.Errorf("preheating %s: %+v, want %q", name, p, why)
 			}
 		}

@@ -277,7 +277,8 @@ func TestPublishOfCachedManifestNeedsItsBlobs(t *testing.T) {
 	) (image.Descriptor, error) {
 		return n.manifest, nil
 	}
-	p := &Publisher{deps: PublisherDeps{Seeder: n.seeder, Importers: map[string]LeasingImporter{storedTransport: stored}}}
+	importers := map[string]LeasingImporter{storedTransport: stored}
+	p := &Publisher{deps: PublisherDeps{Seeder: n.seeder, Importers: importers}}
 	for _, d := range []image.Descriptor{n.manifest, n.config, n.layer} {
 		addOrigin(t, n.seeder, d.Digest, access.NodeLogin)
 		_, err := p.importImage(t.Context(), nil, PublishRequest{Source: "blobs:" + n.manifest.Digest.String()}, nil)

@@ -74,11 +74,8 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 	p := &LogFetch{Syncer: syncer, Author: author, From: from, Head: head, relayed: first != nil && first.relayed}
 	err = p.runWithReserve(ctx, first)
 	syncer.deps.Quotas.State.recordRefusal(author, err, refusalTTL)
-	if head.Size > 0 && errors.Is(err, errdefs.ErrOverQuota) {
-		// The rejected entries are unverified. Only a head that the author signed proves that some are missing.
-		if newest, err := p.requestHead(ctx); err == nil {
-			syncer.deps.Validator.recordRejectedHead(newest)
-		}
+	if errors.Is(err, errdefs.ErrOverQuota) {
+		p.recordGap(ctx)
 	}
 	if ierr := syncer.indexChanged(context.WithoutCancel(ctx), author, head, wasFrozen); ierr != nil {
 		err = errors.Join(err, fmt.Errorf("indexing the log of %s: %w", author, ierr))

@@ -14,12 +14,25 @@ func (p *LogFetch) runWithReserve(ctx context.Context, first *prefetchedPart) er
 	err := p.run(ctx, first)
 	if errdefs.IsFull(err) && (q.State.isRequested(p.Author) || q.IsInUse(p.Author) || q.neededAuthors()[p.Author]) {
 		defer q.deps.Store.UseReserve(p.Author)()
-		err = p.run(ctx, first)
+		if err = p.run(ctx, first); errdefs.IsFull(err) {
+			p.recordGap(ctx)
+		}
 	}
 	if errdefs.IsFull(err) && p.Head.Size > 0 {
 		q.State.unsaved.Store(p.Author, p.Head.Size)
 	}
 	return err
+}
+
+// recordGap refuses the author's releases until the stored log has the entries that did not fit.
+func (p *LogFetch) recordGap(ctx context.Context) {
+	if p.Head.Size == 0 {
+		return
+	}
+	// Those entries are unverified. Only a head that the author signed proves that some are missing.
+	if newest, err := p.requestHead(ctx); err == nil {
+		p.Syncer.deps.Validator.recordRejectedHead(newest)
+	}
 }
 
 // isUnsaved reports whether a full disk has kept the stored log of author from growing.

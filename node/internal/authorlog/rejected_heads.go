@@ -125,8 +125,9 @@ func (r *rejectedHeads) addToVerdict(v ledger.Verdict, author ledger.AuthorID) l
 	case err != nil:
 		text = fmt.Sprintf("Cannot tell whether it was revoked: %v.", err)
 	case gap != nil:
-		text = fmt.Sprintf("Cannot tell whether it was revoked: the author's log is over quota, and this node has "+
-			"only %d of its %d entries. A fetch reads it up to --limit-max-room; dockchain alias add lifts all limits.",
+		text = fmt.Sprintf("Cannot tell whether it was revoked: the author's log is over quota, or the disk is full, "+
+			"and this node has only %d of its %d entries. "+
+			"A fetch reads it up to --limit-max-room; dockchain alias add lifts all limits.",
 			gap.Have, gap.Want)
 	default:
 		return v

@@ -34,6 +34,25 @@ func startOnSmallDisk(t *sim.T, w *world.World, settings ...world.Setting) (_ wo
 	}
 }
 
+// Without even the reserve, a moved tag is refused, and not served as it was.
+func TestNoOldReleaseWithoutReserve(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		site, fill := startOnSmallDisk(t, world.New(t))
+		author, m := site[0], site[1]
+		old := author.Publish("tool:1", 1000)
+		m.Pull(old.Name).WantImage(old)
+		if err := os.Truncate(filepath.Join(m.Config.Home, "db", "reserve"), 0); err != nil {
+			t.Fatal(err)
+		}
+		empty := fill()
+		moved := author.Publish("tool:1", 2000)
+		time.Sleep(time.Minute) // gossip and its retries have ended
+		m.Skopeo().Pull(moved.Name).WantNothing()
+		empty()
+		m.Skopeo().Pull(moved.Name).WantImage(moved)
+	})
+}
+
 // Pulls work although neither files nor records can be written.
 func TestPullsOnFullDisk(t *testing.T) {
 	for name, keepFree := range map[string]int64{"default": 0, "keep nothing free": -1} {

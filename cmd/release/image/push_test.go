@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -64,4 +65,14 @@ func TestParsePlatforms(t *testing.T) {
 			t.Errorf("%q: %v, %v", list, got, err)
 		}
 	}
+}
+
+func FuzzParsePlatforms(f *testing.F) {
+	f.Add("X86_64, linux/arm/v7")
+	f.Fuzz(func(t *testing.T, list string) {
+		names, _ := parsePlatforms(list)
+		if again, _ := parsePlatforms(strings.Join(names, ",")); !slices.Equal(names, again) {
+			t.Errorf("%q gives %v, and then %v", list, names, again)
+		}
+	})
 }

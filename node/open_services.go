@@ -115,6 +115,7 @@ func (n *Node) servicesDeps() services.Deps {
 		LocalRegistry:   pushed,
 		IsRegistry:      n.isRegistry,
 		LeakCheck:       n.checkPrivateLayers,
+		Machine:         machine.Dir(n.cfg.Upstream.MachineDir),
 		NamesPrivate:    n.namesPrivate,
 	}
 	if n.primary != nil {

@@ -48,7 +48,7 @@ var groups = []struct {
 			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
 			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~guests ~imagediff ~images ~journalcopies ~lazypull
-			~members ~mirror ~news ~notices ~pull ~remotesearch ~retention ~scrub
+			~machine ~members ~mirror ~news ~notices ~pull ~remotesearch ~retention ~scrub
 			~sealing ~talk ~timestamps ~trustpolicy ~views`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
 			node/journal p2p/swarm ~authorlog ~images ~journalcopies ~login ~mirror ~pull ~retention ~services
@@ -94,7 +94,7 @@ var groups = []struct {
 		{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", base + `
 			node/chunks p2p/press p2p/swarm ~authorlog ~contentstore ~docfetch ~remotesearch`},
 		{"node/internal/mirror", 3, "the pull-through cache for other registries: tags, neighbours, sites, signatures, sharing", base + `
-			p2p/swarm ~authorlog ~blobfetch ~contentstore ~docfetch ~images ~login ~response`},
+			p2p/swarm ~authorlog ~blobfetch ~contentstore ~docfetch ~images ~login ~machine ~response`},
 		{"node/internal/blobfetch", 0, "schedules the ranges of a download between registry connections and peers", ""},
 		{"node/internal/access", 2, "who may read a blob: origins, requesters and the one check", `
 			node/blobs node/image node/kv node/upstream ~login ~response`},

@@ -18,6 +18,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -50,6 +51,20 @@ func (d Dir) Hosts(registry string) ([]Host, error) {
 		return loadHosts(dir, entries)
 	}
 	return nil, nil
+}
+
+// Renamed returns the names that the machine's mirrors have for a repository (HOST/REPO), or "" if none renames it.
+// Two machines with different results may mean different images by the same tag.
+func (d Dir) Renamed(repository string) string {
+	registry, repo, _ := strings.Cut(repository, "/")
+	hosts, _ := d.Hosts(registry) // requests report the error
+	var names []string
+	for _, h := range hosts {
+		if name := h.Repository(repo); name != repo {
+			names = append(names, name)
+		}
+	}
+	return strings.Join(slices.Compact(names), " ")
 }
 
 // escapePort turns host:5000 into host_5000_.

@@ -19,6 +19,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/machine"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
@@ -30,6 +31,7 @@ type PullerDeps struct {
 	Me           *identity.Author
 	Store        *store.Store
 	Blobs        *blobs.Store
+	Machine      machine.Dir           // empty outside of a pod
 	Layers       *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
 	Ledger       *ledger.Ledger
 	Index        *index.Index
@@ -109,6 +111,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		Catalog:   deps.Catalog,
 		Site:      deps.Site,
 		Source:    p,
+		Machine:   deps.Machine,
 		Records:   deps.Store.Upstream(),
 	}, log)
 	return p

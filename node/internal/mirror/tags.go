@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/machine"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
@@ -58,6 +59,7 @@ type TagsDeps struct {
 	Catalog   *authorlog.Catalog
 	Source    tagSource
 	Site      Members
+	Machine   machine.Dir
 	IsPinned  func(tag upstream.Ref, d digest.Digest) bool
 }
 

@@ -33,7 +33,9 @@ func (ts *Tags) HandleAnswer(ctx context.Context, from peer.ID, req []byte) ([]b
 	if q.List != "" {
 		return peers.Encode(answerResponse{Tags: ts.listForMember(ref, q.List)}), nil
 	}
-	return peers.Encode(ts.answerForMember(ctx, ref, q.Refresh)), nil
+	a := ts.answerForMember(ctx, ref, q.Refresh)
+	a.Renamed = ts.deps.Machine.Renamed(ref.Repository())
+	return peers.Encode(a), nil
 }
 
 // HandleTag is HandleAnswer for earlier releases, which know no refusals, and expect this node to have the manifest.
@@ -42,7 +44,7 @@ func (ts *Tags) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte
 	if err != nil {
 		return nil, err
 	}
-	if !ts.MayDisclose(from, ref) {
+	if !ts.MayDisclose(from, ref) || ts.deps.Machine.Renamed(ref.Repository()) != "" {
 		return nil, errdefs.ErrNotFound
 	}
 	a := ts.answerForMember(ctx, ref, refresh)

@@ -132,6 +132,9 @@ func (ts *Tags) askMember(p peer.ID, ref upstream.Ref, refresh bool) (done <-cha
 
 // hear adds the answer for tag ref that member p got at the given time.
 func (ts *Tags) hear(p peer.ID, ref upstream.Ref, said answerResponse, at time.Time) {
+	if said.Renamed != ts.deps.Machine.Renamed(ref.Repository()) {
+		return // the tag stands for other images on that machine
+	}
 	isNews := ts.memory.change(canonicalTag(ref), func(a *answer) {
 		if said.Root != nil {
 			a.hearImage(TagRecord{Root: *said.Root, Checked: at, FromMember: p.String(), Anonymous: true})

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/machine"
+	"github.com/dockchains/dockchain/node/internal/machine/machinetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -36,6 +38,20 @@ func TestMembersAnswer(t *testing.T) {
 		if _, took := c.pull(t, app, "two"); took > recoveryTimeout {
 			t.Errorf("who says nothing held up the next pull for %v", took)
 		}
+	})
+}
+
+// A machine whose mirror renames a repository takes no answer about the original.
+func TestMembersWithRewrite(t *testing.T) {
+	dir := machinetest.Write(t, t.TempDir(), map[string]string{"certs.d/_default/hosts.toml": "rewrite.'^' = 'ours/'"})
+	play(t, 3, func(t *testing.T, r *registry, nodes []*node) {
+		nodes[0].Tags.deps.Machine, nodes[1].Tags.deps.Machine = machine.Dir(dir), machine.Dir(dir)
+		nodes[0].pull(t, app, "one")
+		time.Sleep(time.Hour)
+		r.set(func(r *registry) { r.means = "two" })
+		nodes[2].pull(t, app, "two")
+		r.set(func(r *registry) { r.fails = refuses })
+		nodes[1].pull(t, app, "one")
 	})
 }
 

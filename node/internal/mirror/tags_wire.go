@@ -50,6 +50,7 @@ type answerResponse struct {
 	Reason  string            `json:"reason,omitempty"`
 	Age     int64             `json:"age,omitempty"` // milliseconds since the registry said so
 	Tags    []string          `json:"tags,omitempty"`
+	Renamed string            `json:"renamed,omitempty"` // see machine.Dir.Renamed
 }
 
 func (a answerResponse) validate() error {

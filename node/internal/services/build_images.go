@@ -52,6 +52,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		return err
 	}
 	s.Puller = mirror.NewPuller(mirror.PullerDeps{
+		Machine:      deps.Machine,
 		Me:           deps.Me,
 		Store:        deps.Store,
 		Blobs:        deps.Blobs,

@@ -25,6 +25,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
+	"github.com/dockchains/dockchain/node/internal/machine"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/news"
@@ -90,6 +91,7 @@ type Deps struct {
 	SiteNetwork mirror.SiteNetwork
 	IsHere      func(peer.ID) bool // reports whether a peer runs on this machine; may be nil
 	Copies      identity.Copies
+	Machine     machine.Dir       // empty outside of a pod
 	Upstream    mirror.Upstream   // for the node's own questions
 	Registries  access.Registries // the same client, for the cache
 	Pause       peers.Pause

@@ -66,8 +66,12 @@ func (p *NeighbourReader) Read(b []byte) (int, error) {
 	return 0, err
 }
 
-// markBroken records that a read has failed with err.
+// markBroken records that a read has failed with err. The first relay that stalls is asked again in the next search,
+// because it may only have lost its own source.
 func (p *NeighbourReader) markBroken(err error) {
+	if p.via != "" && errors.Is(err, errNeighbourStalled) && !p.want.hasExcusedRelay.Swap(true) {
+		return
+	}
 	if p.received == 0 || errors.Is(err, errNeighbourStalled) {
 		p.want.markStalled(p.Peer)
 	}

@@ -28,8 +28,9 @@ type Want struct {
 	accepts     func(access.Origin) bool // reports whether the client may read bytes from an origin
 	membersOnly bool                     // the client gets the bytes before they are verified
 
-	failures    atomic.Int32 // peers in a row that stalled
-	slowHolders atomic.Int32 // neighbours with the whole blob that were slower than the registry
+	failures        atomic.Int32 // peers in a row that stalled
+	hasExcusedRelay atomic.Bool  // see NeighbourReader.markBroken
+	slowHolders     atomic.Int32 // neighbours with the whole blob that were slower than the registry
 
 	// These change only while no transfer from a neighbour runs.
 	scope        neighbourScope // whether slow and unresponsive nodes are asked for the blob too

@@ -127,6 +127,25 @@ func TestLeaderLeavesMidDownload(t *testing.T) {
 	})
 }
 
+// A relay whose source is cut off needs a while to find another. The nodes behind it must not take their own copies.
+func TestPartitionMidRelay(t *testing.T) {
+	seeds(t, 12, func(t *testing.T, seed uint64) {
+		v := newVillage(t, seed, 9, 1_000_000)
+		bystander := v.all[v.ids()[0]] // each search waits for it
+		bystander.idle = true
+		time.AfterFunc(500*time.Millisecond, func() {
+			v.mu.Lock()
+			defer v.mu.Unlock()
+			v.brings.stop()
+			bystander.stop()
+		})
+		v.pull(8*time.Second, 100*time.Millisecond)
+		if v.asked != 2 {
+			t.Errorf("%d nodes used the registry, want one before the partition and one after", v.asked)
+		}
+	})
+}
+
 // doubted is a road on which somebody may change what a neighbour sends that is trusted, until
 // something was wrong there.
 type doubted struct {

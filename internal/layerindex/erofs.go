@@ -17,6 +17,11 @@ import (
 
 // WriteEROFS writes the tree's metadata as an EROFS image to out, which must be empty.
 func (t *Tree) WriteEROFS(out *os.File) error {
+	counts := map[*entry]int{}
+	hasLinks := countLinks(t.root, counts)
+	for e, n := range counts {
+		e.links = n
+	}
 	w := erofs.Create(out)
 	err := w.CopyFrom(treeFS{t}, erofs.MetadataOnly())
 	if err == nil {
@@ -28,6 +33,9 @@ func (t *Tree) WriteEROFS(out *os.File) error {
 	var info fs.FileInfo
 	if err == nil {
 		info, err = out.Stat()
+	}
+	if err == nil && hasLinks {
+		err = t.joinLinks(out, info.Size())
 	}
 	if err == nil {
 		const page = 4096 // a loop device drops a partial last page
@@ -111,7 +119,8 @@ func (f *file) DataRange() []erofs.DataRange {
 func (f *file) Sys() any {
 	return &erofs.Stat{
 		Mode: f.Mode(), UID: uint32(f.uid), GID: uint32(f.gid), Mtime: f.seconds, MtimeNs: uint32(f.nanoseconds), Xattrs: f.attributes(),
-		Rdev: uint32(f.minor&0xff | f.major<<8 | f.minor&^0xff<<12), // Linux's 32-bit device number encoding
+		Nlink: f.links,
+		Rdev:  uint32(f.minor&0xff | f.major<<8 | f.minor&^0xff<<12), // Linux's 32-bit device number encoding
 	}
 }
 

@@ -46,6 +46,7 @@ type entry struct {
 	major, minor         uint64
 	size, offset         uint64
 	xattrs               map[string]string
+	links                int // the number of its names; not part of the index
 }
 
 func (e *entry) numbers() []*uint64 {

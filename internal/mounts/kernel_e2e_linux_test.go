@@ -68,10 +68,10 @@ func mountFile(t *testing.T, layer string, size int64) (at string) {
 	return at
 }
 
-// describe says all about each file below a directory, but its inode and its count of links.
+// describe says all about each file below a directory, and which name of its inode comes first.
 func describe(t *testing.T, dir string) map[string]string {
 	t.Helper()
-	all := map[string]string{}
+	all, first := map[string]string{}, map[uint64]string{}
 	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		var s unix.Stat_t
 		if err := errors.Join(err, unix.Lstat(path, &s)); err != nil {
@@ -83,6 +83,12 @@ func describe(t *testing.T, dir string) map[string]string {
 		}
 		link, _ := os.Readlink(path) // most are none
 		text := fmt.Sprintf("%o %d:%d %v %d:%d %s %s", s.Mode, s.Uid, s.Gid, s.Mtim, unix.Major(uint64(s.Rdev)), unix.Minor(uint64(s.Rdev)), link, digest.FromBytes(content))
+		if first[s.Ino] == "" {
+			first[s.Ino] = strings.TrimPrefix(path, dir)
+		}
+		if !e.IsDir() {
+			text += fmt.Sprintf(" %d links, first %s", s.Nlink, first[s.Ino])
+		}
 		list, value := make([]byte, 1000), make([]byte, 1000)
 		n, listed := unix.Llistxattr(path, list)
 		for _, key := range slices.Sorted(strings.SplitSeq(string(list[:max(n, 0)]), "\x00")) {
@@ -135,6 +141,10 @@ func TestMountIsAsUnpacked(t *testing.T) {
 			h.PAXRecords["SCHILY.xattr.user."+strings.Repeat("n", n)] = strings.Repeat("v", 1+random.IntN(600))
 		}
 		headers = append(headers, h)
+		if h.Typeflag == tar.TypeDir && i > 4 { // links to a file and to a symbolic link, from small and large directories
+			link := tar.Header{Typeflag: tar.TypeLink, Name: h.Name + "/link", Linkname: headers[len(headers)-2-i%3].Name}
+			headers = append(headers, link, tar.Header{Typeflag: tar.TypeLink, Name: fmt.Sprint("many/link", i), Linkname: "su"})
+		}
 	}
 	layer, at := mountTar(t, headers...)
 	unpacked := t.TempDir()

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"runtime"
 	"slices"
 	"time"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -121,6 +123,35 @@ func (p *recentPull) indexOf(chain string) int {
 // ChainRequest names a layer that containerd lacks.
 type ChainRequest struct {
 	Chain string `json:"chain"` // the layer's chain ID
+	// Free and Disk are the free and total bytes of the snapshotter's disk, or 0 if they are unknown.
+	Free int64 `json:"free,omitempty"`
+	Disk int64 `json:"disk,omitempty"`
+}
+
+// checkSpace returns an error unless the snapshotter's disk can take layers, and those that are still arriving.
+// containerd gets each blob and its files. On the same disk, the node has the blob and the tar until then.
+func (s *Starter) checkSpace(req ChainRequest, layers []*layer) error {
+	isShared := s.deps.Blobs.Usage().Disk == req.Disk
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	arriving := maps.Clone(s.layers)
+	maps.DeleteFunc(arriving, func(_ string, l *layer) bool { return l.Chain == "" || !l.isPending() })
+	for _, l := range layers {
+		arriving[l.ID] = l
+	}
+	var need int64
+	for _, l := range arriving {
+		need += l.Size + l.blobSize()
+		for _, blob := range l.requiredBlobs() {
+			if isShared && !l.Whole {
+				need += blob.Size
+			}
+		}
+	}
+	if need += need / 8; req.Disk > 0 && need > req.Free { // small files take whole blocks
+		return fmt.Errorf("that needs %s on containerd's disk, and %s are free", units.Bytes(need), units.Bytes(req.Free))
+	}
+	return nil
 }
 
 // MountChain starts a lazy pull of a layer that containerd lacks, and of those above it. It returns the layer to mount,
@@ -129,7 +160,7 @@ func (s *Starter) MountChain(ctx context.Context, req ChainRequest) (Mount, erro
 	ctx, cancel := context.WithTimeoutCause(ctx, prepareTimeout, errPrepareTimeout)
 	defer cancel()
 	pull, from := s.findPull(req.Chain)
-	if pull == nil || pull.isUpstream() && !s.cfg.Site {
+	if pull == nil {
 		return Mount{}, errNoEarlyStart
 	}
 	unlock, err := s.prepareLocks.Lock(ctx, pull.manifest.String())
@@ -139,6 +170,7 @@ func (s *Starter) MountChain(ctx context.Context, req ChainRequest) (Mount, erro
 	defer unlock()
 	if !pull.tried {
 		p := pull.clone()
+		p.request = req
 		_, err := s.mount(ctx, p, p.layers[from:])
 		if pull.tried, pull.declined = true, err != nil; pull.declined {
 			s.decline(p, err)

@@ -48,7 +48,7 @@ func TestMountChain(t *testing.T) {
 	}{
 		{"one member", "r.example/app", func(*fixture) {}, true, ""},
 		{"release", "alice/app", func(f *fixture) { f.thirdParty, f.cfg.Site, f.holders = false, false, 2 }, true, ""},
-		{"setting off", "r.example/app", func(f *fixture) { f.cfg.Site = false }, false, ""},
+		{"setting off", "r.example/app", func(f *fixture) { f.cfg.Site = false }, false, "early_site is off"},
 		{"no holder", "r.example/app", func(f *fixture) { f.holders = 0 }, false, "no member of the site"},
 		{"not a member", "r.example/app", func(f *fixture) { f.strangers = true }, false, "no member has an index"},
 		{"login refused", "r.example/app", func(f *fixture) { f.accessError = errors.New("denied") }, false, "denied"},
@@ -62,6 +62,32 @@ func TestMountChain(t *testing.T) {
 			}
 			if got := n.starter.Fetches(); tt.why != "" && (len(got) != 1 || !strings.Contains(got[0].Why, tt.why)) {
 				t.Errorf("fetches = %+v, want reason %q", got, tt.why)
+			}
+		})
+	}
+}
+
+func TestEarlyStartNeedsSpace(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		copies        int // of tar and blob that fit
+		shared, early bool
+	}{
+		"small disk":        {1, false, false},
+		"own disk":          {2, false, true},
+		"small shared disk": {2, true, false},
+		"shared disk":       {3, true, true},
+	} {
+		runCase(t, name, func(t *testing.T, f *fixture) {
+			n := f.inSite().start()
+			must(t, n.pull("r.example/app"))
+			req := ChainRequest{f.layer.diffID().String(), int64(tt.copies * (len(f.layer.tar) + len(f.layer.blob))), 1}
+			if tt.shared {
+				req.Disk = n.starter.deps.Blobs.Usage().Disk
+			}
+			_, err := n.starter.MountChain(t.Context(), req)
+			if why := n.starter.Fetches()[0].Why; (err == nil) != tt.early || strings.Contains(why, "are free") == tt.early {
+				t.Errorf("MountChain = %v, because %q", err, why)
 			}
 		})
 	}

@@ -26,6 +26,7 @@ type mountPlan struct {
 	manifest         digest.Digest
 	layers           []*layer     // base layer first
 	lease            *blobs.Lease // held while the layers are being mounted
+	request          ChainRequest // of the snapshotter; zero for podman
 
 	client    Client
 	who       access.Requester

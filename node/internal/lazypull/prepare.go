@@ -116,6 +116,9 @@ func (s *Starter) mount(ctx context.Context, p *mountPlan, layers []*layer) (_ [
 	if err == nil && !p.isUpstream() {
 		err = s.checkProven(ctx, p, layers)
 	}
+	if err == nil {
+		err = s.checkSpace(p.request, layers)
+	}
 	if err != nil {
 		return nil, err
 	}

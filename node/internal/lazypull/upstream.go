@@ -32,6 +32,9 @@ const maxStartupDelay = 10 * time.Second
 // applyClaims asks the members that have the given layers of p for their claims. It returns the lowest layers that can
 // be mounted, and where to get them.
 func (s *Starter) applyClaims(ctx context.Context, p *mountPlan, layers []*layer) ([]*layer, sources, error) {
+	if !s.cfg.Site {
+		return nil, sources{}, errors.New("it is from another registry, and storage.early_site is off")
+	}
 	if !p.trustsSite {
 		return nil, sources{}, errors.New("your rules need its signatures, which count only for the whole image")
 	}

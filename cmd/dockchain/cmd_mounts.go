@@ -26,8 +26,8 @@ stop it. dockchain setup with --early installs it as the service dockchain-mount
 It serves podman. With --containerd it is also a snapshotter for containerd and Docker, and no container
 of that snapshotter starts while it is not running.
 
-The mounts stay when it ends. Containers can then still read layers that are complete. Reads of the others
-fail until it runs again.`,
+The mounts stay when it ends. Reads wait while systemd restarts it. Without systemd's store of file
+descriptors, the first signal waits for arriving images, for up to 30 minutes.`,
 		Example: `  dockchain setup podman --early
   dockchain mounts --socket /run/dockchain/api.sock`,
 		Args: cobra.NoArgs,

@@ -8,10 +8,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/diskspace"
 	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/internal/snapshotter"
 	"github.com/dockchains/dockchain/node/api"
@@ -24,12 +24,11 @@ const (
 	maxUsers = 200
 )
 
-// listen returns the socket that systemd has passed (sd_listen_fds(3)), or else creates one that only root can use.
-func listen(path string) (net.Listener, error) {
-	if os.Getenv("LISTEN_PID") == strconv.Itoa(os.Getpid()) {
-		f := os.NewFile(3, "systemd socket")
-		defer f.Close()
-		return net.FileListener(f)
+// listen listens on the socket from systemd. If that is nil, it creates one at path that only root can use.
+func listen(socket *os.File, path string) (net.Listener, error) {
+	if socket != nil {
+		defer socket.Close()
+		return net.FileListener(socket)
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, err
@@ -80,9 +79,13 @@ func (s *service) requestChain(ctx context.Context, chain string) (api.Mount, er
 	if hung := s.nodeHungAt.Load(); hung != nil && time.Since(*hung) < hungNodePause {
 		return api.Mount{}, errors.New("the node does not respond")
 	}
+	if s.draining.Load() {
+		return api.Mount{}, errors.New("the service is stopping")
+	}
+	space, _ := diskspace.Of(s.Dir) // zero if unknown
 	limited, cancel := context.WithTimeout(ctx, sourceTimeout)
 	defer cancel()
-	m, err := s.reads.node.MountChain(limited, api.ChainRequest{Chain: chain})
+	m, err := s.reads.node.MountChain(limited, api.ChainRequest{Chain: chain, Free: int64(space.Free), Disk: int64(space.Size)})
 	if limited.Err() != nil && ctx.Err() == nil {
 		s.nodeHungAt.Store(new(time.Now()))
 	}

@@ -46,7 +46,11 @@ func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 	isNew := m.Offered != l.Offered
 	// The page cache keeps what was read under other piece hashes, even if the loop device gets a new file.
 	isOther := m.Index != l.Index || m.Size != l.Size || !l.Plain && m.Pieces != l.Pieces
-	if isNew {
+	if l.unplanned && l.pieces != nil { // the node may have come back in another directory
+		src, err := s.source(ctx, l)
+		isOther = isOther || err == nil && src.Partial != l.Partial
+	}
+	if l.unplanned = false; isNew {
 		l.lastUsed, l.hiddenAt = time.Now(), time.Time{}
 	}
 	if m.Broken != "" || isOther {
@@ -82,11 +86,15 @@ func (s *service) canNest(l *layer) bool {
 	return !l.Nested && l.Plain && (parent == nil || parent.Nested)
 }
 
-// prepare fetches the index of l from the node, and writes the EROFS image and torrent info needed to mount it.
-func (s *service) prepare(ctx context.Context, l *layer) error {
+func (s *service) source(ctx context.Context, l *layer) (api.MountSource, error) {
 	ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
 	defer cancel()
-	src, err := s.reads.node.MountSource(ctx, l.ID)
+	return s.reads.node.MountSource(ctx, l.ID)
+}
+
+// prepare fetches the index of l from the node, and writes the EROFS image and torrent info needed to mount it.
+func (s *service) prepare(ctx context.Context, l *layer) error {
+	src, err := s.source(ctx, l)
 	if err != nil {
 		return fmt.Errorf("asking the node for its index: %w", err)
 	}
@@ -206,19 +214,24 @@ func (s *service) usePlain(l *layer, use func(file int) error) error {
 }
 
 func (s *service) useFUSE(l *layer, use func(file int) error) error {
+	p, err := s.openPieces(l)
+	if err != nil {
+		return err
+	}
+	server, err := withFUSE(s.Dir, l.Size, p.readAt, use)
+	if err != nil {
+		return err
+	}
+	l.Plain, l.pieces, l.server, l.Boot = false, p, server, bootID()
+	return nil
+}
+
+func (s *service) openPieces(l *layer) (*pieceReader, error) {
 	info, err := os.ReadFile(infoPath(s.Dir, l.ID))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	p, err := s.reads.newReader(l, info)
-	if err != nil {
-		return err
-	}
-	if err := withFUSE(s.Dir, p, use); err != nil {
-		return err
-	}
-	l.Plain, l.pieces, l.Boot = false, p, bootID()
-	return nil
+	return s.reads.newReader(l, info)
 }
 
 // withdraw unmounts l. If the layer was incomplete, containers that still use it get read errors from now on.

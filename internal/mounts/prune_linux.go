@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/internal/snapshotter"
 )
@@ -111,7 +112,11 @@ func Remove(dir string, first func() error) error {
 			return err
 		}
 	}
-	return errors.Join(RemoveSnapshots(dir), os.RemoveAll(dir))
+	err = errors.Join(RemoveSnapshots(dir), os.RemoveAll(dir))
+	if left, listErr := dirtree.List(dir); listErr == nil && len(left) == 0 {
+		return nil // dir itself stays if it is a mount point
+	}
+	return err
 }
 
 // RemoveSnapshots deletes containerd's snapshots in the state directory dir. The mount service must be stopped.

@@ -31,6 +31,7 @@ type service struct {
 	log        *slog.Logger
 	reads      *readState
 	snapshots  *snapshotter.Snapshotter // nil unless the service serves containerd
+	draining   atomic.Bool              // the service is about to stop, so containerd gets no new mounts
 	nodeHungAt atomic.Pointer[time.Time]
 
 	// mu is held during requests to the node, so nothing that an ordinary image needs may take it.
@@ -43,7 +44,8 @@ type service struct {
 }
 
 // Run remounts the layers of the previous run, and then mounts what the node requests until ctx is done. The mounts
-// outlive Run, but reads of an incomplete layer fail until the next Run.
+// outlive Run. If systemd can keep their connections, reads of incomplete layers wait for the next Run. Otherwise Run
+// first lets those layers arrive.
 func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 	cfg.Grace, cfg.ReadTimeout = cmp.Or(cfg.Grace, time.Minute), cmp.Or(cfg.ReadTimeout, time.Minute)
 	if err := MakeStore(cfg.Dir); err != nil {
@@ -54,25 +56,50 @@ func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 		return err
 	}
 	defer unlock()
-	g, ctx := errgroup.WithContext(ctx)
-	s := &service{Config: cfg, log: log, reads: &readState{ctx: ctx, node: node, timeout: cfg.ReadTimeout}, released: map[string]uint64{}}
-	if err := s.restore(); err != nil {
+	reading, stopReading := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopReading()
+	working, stopWorking := context.WithCancel(reading)
+	defer stopWorking()
+	s := &service{
+		Config:   cfg,
+		log:      log,
+		reads:    &readState{ctx: reading, node: node, timeout: cfg.ReadTimeout},
+		released: map[string]uint64{},
+	}
+	files := takeInherited()
+	if err := s.restore(files.conns); err != nil {
 		return err
 	}
-	if cfg.Containerd != "" {
-		if s.snapshots, err = snapshotter.New(mountpaths.SnapshotterDir(cfg.Dir), s); err != nil {
+	defer context.AfterFunc(ctx, func() {
+		if storeSize() == 0 {
+			s.draining.Store(true)
+			s.drain(working)
+		}
+		stopWorking()
+	})()
+	if err := s.serve(working, files.socket); err != nil || storeSize() == 0 {
+		return err
+	}
+	return s.storeConns()
+}
+
+// serve follows the node's plans, and answers containerd, until ctx is done. socket is that of systemd, or nil.
+func (s *service) serve(ctx context.Context, socket *os.File) (err error) {
+	g, ctx := errgroup.WithContext(ctx)
+	if s.Containerd != "" {
+		if s.snapshots, err = snapshotter.New(mountpaths.SnapshotterDir(s.Dir), s); err != nil {
 			return err
 		}
 		defer s.snapshots.Close()
-		listener, err := listen(cfg.Listen)
+		listener, err := listen(socket, s.Listen)
 		if err != nil {
 			return err
 		}
 		g.Go(func() error { return s.snapshots.Serve(ctx, listener) })
 		g.Go(func() error { s.settleLayers(ctx); return nil })
 	}
-	if cfg.Ready != nil {
-		cfg.Ready()
+	if s.Ready != nil {
+		s.Ready()
 	}
 	for ctx.Err() == nil {
 		if plan, ok := s.sync(ctx); ok {
@@ -83,12 +110,13 @@ func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 }
 
 // restore mounts the layers of the previous run.
-func (s *service) restore() (err error) {
+func (s *service) restore(conns map[string]*os.File) (err error) {
 	if s.layers, err = loadState(s.Dir); err != nil {
 		return err
 	}
+	s.resumeConns(conns)
 	for _, l := range s.sorted() {
-		if l.lastUsed = time.Now(); l.File != "" {
+		if l.lastUsed = time.Now(); l.File != "" && l.pieces == nil {
 			s.recordError(l, s.mount(l))
 		}
 	}
@@ -235,6 +263,8 @@ func (s *service) reconcile(ctx context.Context, plan api.MountsPlan) {
 				l.failed = "" // retry: the node's disk may have been missing at boot
 			}
 			s.recordError(l, s.update(ctx, l, m))
+		} else {
+			l.unplanned = l.Offered <= plan.Version
 		}
 	}
 	for _, l := range appearing {

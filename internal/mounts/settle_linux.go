@@ -34,23 +34,26 @@ func (l *layer) canSettle() bool {
 // settleLayers settles layers until ctx is done.
 func (s *service) settleLayers(ctx context.Context) {
 	for retry.Sleep(ctx, pollInterval) {
-		for _, l := range s.dueLayers() {
+		s.mendOrphans(ctx)
+		for _, l := range s.copyLayers((*layer).isDue) {
 			s.recordSettled(l, s.settle(ctx, l))
 		}
 	}
 }
 
-// dueLayers returns copies of the layers to settle now, lowest first.
-func (s *service) dueLayers() (due []*layer) {
+func (l *layer) isDue() bool { return l.canSettle() && time.Now().After(l.settleAt) }
+
+// copyLayers returns copies of the layers that match, lowest first.
+func (s *service) copyLayers(match func(*layer) bool) (all []*layer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.layers {
-		if l.canSettle() && time.Now().After(l.settleAt) {
-			due = append(due, new(*l))
+		if match(l) {
+			all = append(all, new(*l))
 		}
 	}
-	slices.SortFunc(due, func(a, b *layer) int { return cmp.Compare(len(a.Lowers), len(b.Lowers)) })
-	return due
+	slices.SortFunc(all, func(a, b *layer) int { return cmp.Compare(len(a.Lowers), len(b.Lowers)) })
+	return all
 }
 
 func (s *service) settle(ctx context.Context, l *layer) error {

@@ -47,6 +47,8 @@ type layer struct {
 	mounted        bool
 	failed         string       // error of the last attempt to mount
 	pieces         *pieceReader // reads the downloading layer for FUSE; nil if FUSE is not in use
+	server         *tarServer   // serves pieces
+	unplanned      bool         // the node's last plan lacks it
 	cancelTarSplit func()       // stops writing the tar-split file; nil if not started
 	lastUsed       time.Time    // when a pull last needed the layer, or the service started
 	hiddenAt       time.Time    // when the unused layer was hidden from podman, ahead of its removal

@@ -68,3 +68,23 @@ func (c Containerd) ImagesWith(ctx context.Context, namespace string, chain dige
 	}
 	return names, nil
 }
+
+// RemoveImagesWith removes the images of [Containerd.ImagesWith], and returns their names. Their containers stay.
+func (c Containerd) RemoveImagesWith(ctx context.Context, namespace string, chain digest.Digest) ([]string, error) {
+	names, err := c.ImagesWith(ctx, namespace, chain)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := c.dial()
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	for _, name := range names {
+		req := &imagesapi.DeleteImageRequest{Name: name, Sync: true}
+		if _, err := imagesapi.NewImagesClient(conn).Delete(namespaces.WithNamespace(ctx, namespace), req); err != nil {
+			return nil, fmt.Errorf("removing %s: %w", name, err)
+		}
+	}
+	return names, nil
+}

@@ -80,6 +80,7 @@ Type=notify
 ExecStart=` + command + `
 Restart=always
 RestartSec=100ms
+FileDescriptorStoreMax=1024
 OOMScoreAdjust=-999
 NoNewPrivileges=yes
 CapabilityBoundingSet=` + capabilities + `

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -23,6 +24,7 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
@@ -92,6 +94,40 @@ func TestDockerFailures(t *testing.T) {
 	check = c.read(10)
 	l.awaitOrdinary()
 	check()
+}
+
+// Without systemd, the service stops only once the image has arrived.
+func TestDockerOrderlyStop(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newDockerLab(t)
+	c := l.run(app)
+	must(t, l.snapshotter.cmd.Process.Signal(syscall.SIGTERM))
+	c.read(30)()
+	wantEarly(t, l.node)
+	l.throttle(fullSpeed)
+	l.snapshotter.stop(syscall.Signal(0))
+	c.read(20)()
+	l.snapshotter.start()
+}
+
+// The node loses its data while a container runs. The next pull mends the image, also for that container.
+func TestDockerLostNode(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newDockerLab(t)
+	c := l.run(app)
+	l.node.Kill()
+	must(t, os.RemoveAll(l.node.Home()))
+	l.startNode(l.node.Home())
+	testnet.Await(t, "the image to go", func() bool { return !strings.Contains(l.docker.Must("images"), "org/app") })
+	l.run(app).read(30)()
+	l.awaitOrdinary()
+	c.read(20)()
 }
 
 // An image under a signature rule does not run on a layer that rests on a member's word.

@@ -39,6 +39,7 @@ spec:
       {{- include "dockchain.podMetadata" (list . "dockchain-mounts" dict) | nindent 6 }}
     spec:
       hostNetwork: true # it opens no port, and need not wait for the pod network
+      terminationGracePeriodSeconds: 1800 # it ends once no image is arriving
       automountServiceAccountToken: false
       enableServiceLinks: false
       nodeSelector:

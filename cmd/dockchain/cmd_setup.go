@@ -20,6 +20,7 @@ import (
 type setupOptions struct {
 	setup.Options
 	print, undo, watch, early bool
+	hasHosts                  bool   // --host was given
 	remote                    string // --node: address of a node on another machine
 }
 
@@ -105,6 +106,7 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 			if o.CA != "" && o.remote != "" {
 				return &usageError{err: errors.New("--ca is for a node on this machine"), command: "dockchain setup"}
 			}
+			o.hasHosts = cmd.Flags().Changed("host")
 			var notes []string
 			if o.remote == "" {
 				notes = o.queryNode(cmd.Context(), g, cmd.Flags().Changed)

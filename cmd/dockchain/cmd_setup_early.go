@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/internal/mounts"
 	"github.com/dockchains/dockchain/node/api"
@@ -38,6 +39,7 @@ func setupEarly(ctx context.Context, g *global, client string, o *setupOptions, 
 }
 
 // planMissingMirror returns the steps that make the local node client's mirror, or none if it already is.
+// The registries of an earlier setup stay.
 func planMissingMirror(g *global, client string, o *setupOptions, notes []string) (setup.Steps, error) {
 	for _, s := range setup.Stands(o.Options) {
 		switch {
@@ -45,17 +47,44 @@ func planMissingMirror(g *global, client string, o *setupOptions, notes []string
 		case client != "podman" && (s.Strict || s.Leak != ""):
 			return nil, fmt.Errorf("%w, and %s is set up with --strict", setup.ErrEarlyAndStrict, client)
 		case client == "docker" && len(s.Hosts) == 0: // set up for the classic image store
-		case client == "podman" || !s.Plain:
+		case client != "docker" && !o.hasHosts && (client == "podman" || !s.Plain):
 			return nil, nil
+		default:
+			o.Hosts, o.Strict = append(o.Hosts, s.Hosts...), o.Strict || s.Strict || s.Leak != ""
 		}
 	}
+	if client != "podman" {
+		o.addOwnRegistries(filepath.Join(o.Root, "etc", client, "certs.d"))
+	}
+	o.Hosts = slices.Compact(slices.Sorted(slices.Values(o.Hosts)))
 	p, err := planSetup(g.setupEnvironment(), client, o)
 	p.Notes = slices.Concat(notes, p.Notes)
 	return setup.Steps{p}, err
 }
 
-func (o *setupOptions) applyEarly(steps setup.Steps) error {
-	if err := mounts.MakeStore(filepath.Join(o.Root, mountpaths.DefaultDir)); err != nil {
+// addOwnRegistries adds all other registries to o.Hosts, unless --host was given. It keeps the registries and the --ca
+// of an earlier setup in the directory certs.
+func (o *setupOptions) addOwnRegistries(certs string) {
+	if ca := filepath.Join(certs, "dockchain-ca.pem"); o.CA == "" && pathExists(ca) {
+		o.CA = ca
+	}
+	if !o.hasHosts {
+		o.Hosts = append(o.Hosts, "_default")
+	}
+	entries, _ := os.ReadDir(certs) // it may be missing
+	for _, e := range entries {
+		text, _ := os.ReadFile(filepath.Join(certs, e.Name(), "hosts.toml"))
+		isWanted := !o.hasHosts || bytes.Contains(text, []byte(o.Registry))
+		if e.IsDir() && isWanted && registryFolder().MatchString(e.Name()) && e.Name() != localName(o.Registry) {
+			o.Hosts = append(o.Hosts, e.Name())
+		}
+	}
+}
+
+var registryFolder = lazyregexp.New(`^[a-z0-9_][a-z0-9_.:-]*$`)
+
+func (o *setupOptions) applyEarly(client string, steps setup.Steps) error {
+	if err := mounts.MakeStore(filepath.Join(o.Root, setup.MountsDir(o.Root, client))); err != nil {
 		return err
 	}
 	return steps.Apply()
@@ -71,7 +100,7 @@ func setupPodmanEarly(ctx context.Context, g *global, o *setupOptions, e setup.E
 	if p.Next = store.Next; o.print {
 		return g.ui.print(setupView(p, true))
 	}
-	if err := o.applyEarly(steps); err != nil {
+	if err := o.applyEarly("podman", steps); err != nil {
 		return err
 	}
 	p.Notes = append(p.Notes, o.checkPodmanStore(ctx, e.Store)...)
@@ -110,8 +139,12 @@ func detectEarlySupport(ctx context.Context, g *global, client string, o *setupO
 	if strings.Contains(program, "/go-build") {
 		return e, errors.New("a service needs an installed program, and this one is a temporary file of go run")
 	}
-	e = setup.Early{Root: o.Root, Store: mounts.StoreDir(mountpaths.DefaultDir), Command: []string{program, "mounts", "--socket", socket}}
-	e.Paths = []string{mountpaths.DefaultDir, program}
+	dir := setup.MountsDir(o.Root, client)
+	e = setup.Early{Root: o.Root, Store: mounts.StoreDir(dir), Command: []string{program, "mounts", "--socket", socket}}
+	if dir != mountpaths.DefaultDir {
+		e.Command = append(e.Command, "--dir", dir)
+	}
+	e.Paths = []string{dir, program}
 	if client != "podman" {
 		return e, nil
 	}

@@ -25,7 +25,7 @@ func undoEarly(ctx context.Context, client string, o *setupOptions) (setup.Plan,
 		setupOptions: o,
 		steps:        steps,
 		result:       steps.Summary(client),
-		dir:          filepath.Join(o.Root, mountpaths.DefaultDir),
+		dir:          filepath.Join(o.Root, setup.MountsDir(o.Root, client)),
 		others:       slices.DeleteFunc(setup.EarlyClients(o.Root), func(c string) bool { return c == client }),
 	}
 	u.result.Next = "nothing: " + client + " downloads images before it starts them"

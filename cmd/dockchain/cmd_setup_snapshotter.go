@@ -18,7 +18,8 @@ const earlySiteNote = "images of other registries start early only in a site wit
 // switchWarnings say what the first setup of the snapshotter does to a client's containers.
 var switchWarnings = map[string]string{
 	"docker": "Docker restarts with another storage driver. That stops your existing containers, and hides them until --undo. " +
-		"Images and volumes stay. From then on, no container starts without the service dockchain-mounts.",
+		"Images and volumes stay. From then on, no container starts without the service dockchain-mounts. " +
+		"In builds, each COPY --link then copies the whole base image, which takes time and disk.",
 	"containerd": "containerd restarts with a second snapshotter. Existing containers keep running. " +
 		"Only containers that ask for the snapshotter need the service dockchain-mounts.",
 }
@@ -49,7 +50,7 @@ func setupSnapshotter(ctx context.Context, g *global, client string, o *setupOpt
 			return err
 		}
 	}
-	if err := o.applyEarly(steps); err != nil {
+	if err := o.applyEarly(client, steps); err != nil {
 		return err
 	}
 	if o.hasSystemd() {
@@ -76,9 +77,12 @@ func (o *setupOptions) usesSnapshotter(ctx context.Context, client string) bool 
 
 func startSnapshotter(ctx context.Context, client string, restartClient bool) error {
 	const units = setup.MountsSocket + " " + setup.MountsUnit
-	// systemd does not start a socket whose service is running, as it may be for podman.
-	_ = systemctl(ctx, "stop "+setup.MountsUnit) // a request on an existing socket cancels this
-	if err := systemctl(ctx, "daemon-reload", "enable --now "+units); err != nil || !restartClient {
+	// Reads wait across a restart. But systemd does not start a socket whose service runs, as it may for podman.
+	renew := "restart "
+	if systemctl(ctx, "is-active "+setup.MountsSocket) != nil {
+		renew = "stop "
+	}
+	if err := systemctl(ctx, "daemon-reload", renew+setup.MountsUnit, "enable --now "+units); err != nil || !restartClient {
 		return err
 	}
 	return restartDaemons(ctx, client)

@@ -67,12 +67,13 @@ func mergeTables(a, b any) map[string]any {
 	return out
 }
 
-func proxyPlugin(doc map[string]any) (string, error) {
+// proxyPlugin returns the table for a mount service in dir, unless doc has one.
+func proxyPlugin(doc map[string]any, dir string) (string, error) {
 	return missingTable(doc, []string{"proxy_plugins", mountpaths.SnapshotterName}, map[string]any{
 		"type":         "snapshot",
 		"address":      mountpaths.DefaultSnapshotterSocket,
 		"capabilities": []string{"remap-ids"},
-		"exports":      map[string]any{"root": mountpaths.SnapshotterDir(mountpaths.DefaultDir)},
+		"exports":      map[string]any{"root": mountpaths.SnapshotterDir(dir)},
 	})
 }
 

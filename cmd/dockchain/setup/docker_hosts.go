@@ -71,12 +71,30 @@ func (d dockerd) planHosts(p *Plan, o Options, old record) error {
 		p.note("until --undo, docker push reaches only the node and the registries named with --host")
 		return dirs.planStrict(p, o, old)
 	}
-	for _, h := range o.Hosts {
+	for _, h := range d.settings.keepingInsecure(p, o.Hosts) {
 		if err := dirs.edit(p, h, o, old); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// keepingInsecure returns hosts such that a _default among them does not override insecure-registries: each of those
+// gets its own folder. A range of addresses cannot, and so rules out _default.
+func (s dockerSettings) keepingInsecure(p *Plan, hosts []string) []string {
+	if !slices.Contains(hosts, defaultHostDir) {
+		return hosts
+	}
+	hosts = slices.Clone(hosts)
+	for _, entry := range s.Insecure {
+		if _, _, err := net.ParseCIDR(entry); err == nil {
+			p.note("insecure-registries has the range %s, so name your own registries with --host", entry)
+			hosts = slices.DeleteFunc(hosts, func(h string) bool { return h == defaultHostDir })
+		} else if host := hostOf(entry); checkHost(host) == nil && !slices.Contains(hosts, host) {
+			hosts = append(hosts, host)
+		}
+	}
+	return hosts
 }
 
 // withoutMirrors returns s without the given mirror URLs, which are the node's own.

@@ -226,3 +226,15 @@ func TestEngineTellsItsStore(t *testing.T) {
 		}
 	}
 }
+
+func TestDefaultKeepsInsecureRegistries(t *testing.T) {
+	t.Parallel()
+	for insecure, want := range map[string]string{
+		"lan:5000": "quay.io _default lan:5000", "http://quay.io": "quay.io _default", "10.0.0.0/8": "quay.io",
+	} {
+		got := dockerSettings{Insecure: []string{insecure}}.keepingInsecure(&Plan{}, []string{"quay.io", defaultHostDir})
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s: got %v, want %s", insecure, got, want)
+		}
+	}
+}

@@ -94,11 +94,16 @@ func (s Steps) WithSnapshotter(client string, e Early, o Options) (Steps, error)
 	if err != nil {
 		return nil, err
 	}
+	dir := mountpaths.DefaultDir
+	if i := slices.Index(e.Command, "--dir"); i >= 0 && i+1 < len(e.Command) {
+		dir = e.Command[i+1]
+	}
+	plugin := func(doc map[string]any) (string, error) { return proxyPlugin(doc, dir) }
 	s, err = s.then(snapshotterRecord, o, func(p *Plan) error {
 		return errors.Join(
 			p.edit(socketUnitOf(o.Root), socketUnit, p.old),
 			p.editUnit(e, containerdFlag, c.socket()),
-			p.edit(c.path, namedBlock{proxyBlock, proxyPlugin}, p.old),
+			p.edit(c.path, namedBlock{proxyBlock, plugin}, p.old),
 		)
 	})
 	if err != nil {

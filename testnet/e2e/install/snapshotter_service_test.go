@@ -40,7 +40,7 @@ func TestSnapshotterService(t *testing.T) {
 	s.run("dockchain setup docker --strict")
 	s.fails("dockchain setup docker --early --yes", "exclude each other")
 	s.run("dockchain setup docker --undo; dockchain setup podman --early")
-	s.fails("dockchain setup docker --early", "hides them", "--yes")
+	s.fails("dockchain setup docker --early", "hides them", "COPY --link", "--yes")
 	s.run("dockchain setup docker --early --yes", "its own code", "dockchain-mounts is running")
 	s.fails("dockchain setup docker --strict", "exclude each other")
 	s.run("dockchain setup podman --undo")
@@ -48,6 +48,12 @@ func TestSnapshotterService(t *testing.T) {
 	s.run(earlyDoctor, "docker ran a test container", "docker starts images early")
 	s.fails("dockchain setup docker --undo", "still downloading")
 
+	name, content := earlyFile(20)
+	s.run("echo "+name+" | docker run --rm -i -q --network host "+aliceImage+" >/root/read & "+
+		"until docker ps | grep -q Up; do sleep 0.1; done; systemctl restart dockchain-mounts; wait; cat /root/read",
+		fmt.Sprintf("%x", sha256.Sum256(content)))
+	s.fails("dockchain setup docker --undo", "still downloading") // so the restart has not waited for the image
+	s.run("grep 127.0.0.1:5000 /etc/docker/certs.d/_default/hosts.toml")
 	s.run("systemctl kill -s KILL dockchain-mounts")
 	s.run("until [ $(systemctl show -P NRestarts dockchain-mounts) = 1 ]; do sleep 0.1; done")
 	s.dockerReads(30)

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/dgraph-io/badger/v4"
 
@@ -118,7 +119,7 @@ func checkRecords(dir string, known int) error {
 	if err != nil {
 		return nil //nolint:nilerr // Open opens them for writing next, and says why it cannot
 	}
-	s := &Store{disk: diskReserve{dir: dir}, db: db}
+	s := &Store{disk: diskReserve{dir: dir, logs: new(sync.Map)}, db: db}
 	found, err := s.format()
 	if err = errors.Join(err, db.Close()); err != nil {
 		return err

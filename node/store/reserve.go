@@ -25,7 +25,7 @@ type diskReserve struct {
 	split bool       // whether Badger's files are on a different disk from dir
 	tight bool       // free disk space was too low for a compaction when the database was opened
 	mu    sync.Mutex // held while a database write uses the reserved disk space
-	logs  sync.Map   // has a key for each author whose log may use it; see Store.UseReserve
+	logs  *sync.Map  // has a key for each author whose log may use it; see Store.UseReserve
 }
 
 const (

@@ -110,7 +110,7 @@ func openAs(dir string, memTable int64, log *slog.Logger, l schema) (_ *Store, e
 		return nil, fmt.Errorf("making data directory: %w", err)
 	}
 	split := dirtree.OnDifferentMounts(dir, filepath.Join(dir, "records"))
-	s := &Store{disk: diskReserve{dir: dir, split: split}, log: log, memTable: memTable}
+	s := &Store{disk: diskReserve{dir: dir, logs: new(sync.Map), split: split}, log: log, memTable: memTable}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.Close())

@@ -54,7 +54,11 @@ func serveTar(conn *os.File, size int64, read func([]byte, int64) (int, error)) 
 				return
 			}
 			request := bytes.Clone(buf[:n])
-			requests.Go(func() { s.answer(request) })
+			requests.Go(func() {
+				if reply := s.answer(request); reply != nil {
+					_, _ = conn.Write(reply) // fails if the reader is gone
+				}
+			})
 		}
 	}()
 	return s
@@ -69,14 +73,15 @@ func (s *tarServer) pause() error {
 	return nil
 }
 
-func (s *tarServer) answer(request []byte) {
+// answer returns the reply to a request, or nil if it gets none.
+func (s *tarServer) answer(request []byte) []byte {
 	var in fuse.ReadIn // the only request whose arguments matter
 	_, _ = binary.Decode(append(request, make([]byte, binary.Size(in))...), binary.NativeEndian, &in)
 	var out any = struct{}{}
 	var errno unix.Errno
 	switch in.Opcode {
 	case opForget, opBatchForget, opInterrupt:
-		return // they get no answer
+		return nil
 	case opInit:
 		out = fuse.InitOut{
 			Major:               7,
@@ -96,7 +101,7 @@ func (s *tarServer) answer(request []byte) {
 		out = fuse.StatfsOut{}
 	case opRelease:
 	case opRead:
-		data := make([]byte, in.Size)
+		data := make([]byte, min(in.Size, maxReadSize))
 		if n, err := s.read(data, int64(in.Offset)); err == nil {
 			out = data[:n]
 		} else {
@@ -109,7 +114,7 @@ func (s *tarServer) answer(request []byte) {
 	header.Length = uint32(binary.Size(header) + binary.Size(out))
 	reply, _ := binary.Append(make([]byte, 0, header.Length), binary.NativeEndian, header) // both have fixed sizes
 	reply, _ = binary.Append(reply, binary.NativeEndian, out)
-	_, _ = s.conn.Write(reply) // fails if the reader is gone
+	return reply
 }
 
 // withFUSE mounts a FUSE file below dir, and passes its descriptor to use. The mount is detached at once, and is served

@@ -90,6 +90,8 @@ func (m *Machine) StartPod(manifest string) {
 		switch o.Kind {
 		case "ConfigMap":
 			for name, text := range o.Data {
+				// These machines share the real disk, which may be fuller than the chart allows.
+				text = strings.Replace(text, `keep_free = "20%"`, `keep_free = "1GB"`, 1)
 				m.WriteFile("/run/configmaps/"+o.Metadata.Name+"/"+name, text)
 			}
 		case "Service":

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/podcheck"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -93,7 +94,13 @@ func TestMetricsAlone(t *testing.T) {
 				return false
 			}
 		})
-		net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Metrics = "127.0.0.1:0" }).Start()
+		pod := t.TempDir()
+		if err := os.WriteFile(filepath.Join(pod, podcheck.ReportFile), []byte(`{"problems": [{}]}`), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
+			cfg.Metrics, cfg.Upstream.MachineDir = "127.0.0.1:0", pod
+		}).Start()
 		p := fixture.NewPuller(t, net.Node(0))
 		p.Get(o.Host+"/org/app/manifests/1.0", 1<<20)
 		at := "http://" + p.Node.Addresses().Metrics

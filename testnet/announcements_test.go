@@ -23,7 +23,8 @@ func announcesLog(t *sim.T, observer, n *testnet.Node, author string) (found boo
 	return found
 }
 
-// Two full nodes fetch Alice's image. One trusts Erin, who has endorsed it, and Rita, who has released it too.
+// Announcements do not depend on trust. Two nodes at their log budget fetch the same image, and only one of them
+// trusts its endorser and its second publisher.
 func TestThreatAnnouncementsRevealTrust(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net, ctx := startWithoutLogSpace(t, 5), t.Context()

@@ -91,7 +91,7 @@ func InfohashKeys(infohashes ...string) (keys [][]byte) {
 
 // knowsLink reports whether a stored log releases or shares the image of the magnet link t.
 func (syncer *Syncer) knowsLink(ctx context.Context, t Target) bool {
-	records, _ := syncer.deps.Catalog.LocalRecords(ctx, t) // whoever reads the release reports errors
+	records, _ := syncer.deps.Catalog.LocalRecords(ctx, t) // a later read of the release reports errors
 	shares, _ := syncer.deps.Store.Shares(t.Infohash(), t.Author, 1)
 	return len(records)+len(shares) > 0
 }

@@ -9,6 +9,8 @@ var rawBlobExceptions = []exception{
 	{"node/internal/contentstore", `^Open:`, "wraps the store"},
 	{"node/internal/images/seeder_torrents.go", `^(ReadBlob|ReadDocument|ImageSources|LayoutSources):`, "wrap the store"},
 	{"node/internal/images/seeder_tars.go", `.`, "unpacks layers, and caches their file indexes"},
+	{"node/internal/images/seekable_copies.go", `^scanZstd:`, "records the copy of a layer"},
+	{"node/internal/lazypull", `^(copyTar|checkTar|removePieces):`, "verify downloads, and clean up"},
 	{"node/internal/images/layer_indexes.go", `^(IndexOf|indexLayer):`, "compute file indexes"},
 
 	// They read from a source that their caller chooses.
@@ -49,8 +51,8 @@ var rawBlobExceptions = []exception{
 	{"node/internal/mirror", `^storedDocument:`, "returns only a descriptor, once confirmDocument allows it"},
 	{"node/internal/mirror", `^openForSample:`, "a member gets the file only if its sample matches"},
 	{"node/internal/images", `^chunkList:`, "fills a cache; HandleChunks asks the gate"},
-	{"node/internal/lazypull", `^metadataOf:`, "fills a cache; the piece server asks the gate"},
-	{"node/internal/lazypull/unpack.go", `^open:`, "opens the cached seek points, and the layer through the gate"},
+	{"node/internal/lazypull", `^loadMetadata:`, "fills a cache; the piece server asks the gate"},
+	{"node/internal/lazypull", `^openSeekable:`, "opens the seek points or copy of a layer that passed the gate"},
 	{"node/internal/lazypull", `^readPiece:`, "returns only bytes that match the signed piece hashes"},
 	{"node/internal/lazypull", `^MountSource:`, "gives paths to the mount service, which runs as root"},
 }

@@ -72,7 +72,8 @@ var (
 	// interfaces and wrappers.
 	rawByDigest = regexp.MustCompile(`^(Open|Path|Partial|OpenUnknown|OpenLayer|TarFile|Borrow|opener)$`)
 	// rawByName matches the other functions that hand on a blob's content without a check.
-	rawByName = regexp.MustCompile(`^(ReadBlob|ReadDocument|ImageSources|LayoutSources|IndexOf|TarOf|ExportLocal)$`)
+	rawByName = regexp.MustCompile(
+		`^(ReadBlob|ReadDocument|ImageSources|LayoutSources|IndexOf|TarOf|SavedTar|ExportLocal)$`)
 	rawOwners = regexp.MustCompile(`(?i)(blobs|layers|store|seeder|indexer|transfers)$`)
 	rawStores = regexp.MustCompile(`\b(blobs\.Store|contentstore\.Overlay)$`)
 )

@@ -3,9 +3,11 @@ package gzipat
 import (
 	"bytes"
 	"compress/gzip"
+	"encoding/json"
 	"errors"
 	"io"
 	"math/rand/v2"
+	"slices"
 	"testing"
 )
 
@@ -22,33 +24,73 @@ func pack(level int, parts ...[]byte) []byte {
 }
 
 func scan(packed []byte) (*Reader, []byte, error) {
-	var out, windows bytes.Buffer
-	places, err := scanAll(bytes.NewReader(packed), int64(len(packed)), &out, &windows)
-	return &Reader{File: bytes.NewReader(packed), Windows: bytes.NewReader(windows.Bytes()), Checkpoints: places}, out.Bytes(), err
+	var windows bytes.Buffer
+	s, err := NewScanner(bytes.NewReader(packed), &windows)
+	if err != nil {
+		return nil, nil, err
+	}
+	out, err := io.ReadAll(s)
+	r := &Reader{File: bytes.NewReader(packed), Windows: bytes.NewReader(windows.Bytes()), Checkpoints: s.Checkpoints}
+	return r, out, err
 }
 
 // Reads work at any offset, both in stored blocks of random data and in blocks with back-references.
 func TestReadAtAnyOffset(t *testing.T) {
 	t.Parallel()
 	source := rand.NewChaCha8([32]byte{})
-	random, plain := rand.New(source), make([]byte, 5*checkpointSpacing)
+	random, plain := rand.New(source), make([]byte, 12*alignment)
 	_, _ = source.Read(plain) // it never fails
 	for at := 1 << 15; at < len(plain)-100; at += 100 {
 		if at>>18%3 != 0 {
 			copy(plain[at:at+97], plain[at-1-random.IntN(1<<15):])
 		}
 	}
-	for _, level := range []int{gzip.NoCompression, gzip.BestSpeed, gzip.DefaultCompression} {
-		r, out, err := scan(pack(level, plain[:checkpointSpacing+1], plain[checkpointSpacing+1:]))
-		if err != nil || !bytes.Equal(out, plain) || len(r.Checkpoints) < 4 {
-			t.Fatalf("level %d: %d bytes with %d places: %v", level, len(out), len(r.Checkpoints), err)
-		}
-		for i := range 3 * len(r.Checkpoints) {
-			off := max(0, r.Checkpoints[len(r.Checkpoints)-1-i/3].Out+[]int64{0, 70_000, -10}[i%3])
-			got := make([]byte, min(50_000, int64(len(plain))-off))
-			if _, err := r.ReadAt(got, off); err != nil || !bytes.HasPrefix(plain[off:], got) {
-				t.Fatalf("level %d: other bytes at %d: %v", level, off, err)
+	check := func(r *Reader) {
+		t.Helper()
+		for _, p := range slices.Backward(r.Checkpoints) {
+			for _, off := range []int64{p.Out, p.Out + 70_000, max(0, p.Out-10)} {
+				got := make([]byte, 50_000)
+				if _, err := r.ReadAt(got, off); err != nil || !bytes.HasPrefix(plain[off:], got) {
+					t.Fatalf("other bytes at %d: %v", off, err)
+				}
 			}
+		}
+	}
+	for _, level := range []int{gzip.NoCompression, gzip.BestSpeed, gzip.DefaultCompression} {
+		for _, streamSize := range []int{len(plain), 700_001, alignment, 30_000} {
+			var packed []byte
+			for part := range slices.Chunk(plain, streamSize) {
+				packed = append(append(packed, pack(level, part[:len(part)/3], part[len(part)/3:])...), pack(level)...)
+			}
+			r, out, err := scan(packed)
+			if err != nil || !bytes.Equal(out, plain) || len(r.Checkpoints) < 4 {
+				t.Fatalf("level %d, streams of %d: %d bytes: %v", level, streamSize, len(out), err)
+			}
+			if last := r.Checkpoints[len(r.Checkpoints)-1]; last.Window > int64(len(plain))/windowsShare {
+				t.Errorf("the windows take %d bytes", last.Window)
+			}
+			check(r)
+		}
+	}
+	var packed bytes.Buffer
+	w := NewWriter(&packed, "comment")
+	if _, err := w.Write(plain); errors.Join(err, w.Close()) != nil || len(w.Checkpoints) != len(plain)/alignment {
+		t.Fatalf("%d checkpoints: %v", len(w.Checkpoints), err)
+	}
+	check(&Reader{File: bytes.NewReader(packed.Bytes()), Checkpoints: w.Checkpoints})
+}
+
+func TestCheckpointPrecedesEachAlignedOffset(t *testing.T) {
+	t.Parallel()
+	const block = 10_000
+	plain := bytes.Repeat([]byte("some text"), alignment)
+	r, _, err := scan(pack(gzip.BestSpeed, slices.Collect(slices.Chunk(plain, block))...))
+	if err != nil || len(r.Checkpoints) != len(plain)/alignment {
+		t.Fatalf("%+v: %v", r, err)
+	}
+	for i, p := range r.Checkpoints {
+		if want := int64(i) * alignment / block * block; p.Out != want {
+			t.Errorf("checkpoint %d is at %d, want %d", i, p.Out, want)
 		}
 	}
 }
@@ -56,17 +98,40 @@ func TestReadAtAnyOffset(t *testing.T) {
 func TestUnsupportedFiles(t *testing.T) {
 	t.Parallel()
 	one := pack(gzip.BestSpeed, []byte("text"))
-	for what, b := range map[string][]byte{"two in a row": bytes.Repeat(one, 2), "cut": one[:len(one)-10], "no trailer": one[:len(one)-1], "plain": []byte("text")} {
+	for what, b := range map[string][]byte{
+		"cut":            one[:len(one)-10],
+		"no trailer":     one[:len(one)-trailerSize],
+		"wrong checksum": slices.Concat(one[:len(one)-trailerSize], []byte{0, 0, 0, 0}, one[len(one)-4:]),
+		"trailing bytes": slices.Concat(one, []byte{0}),
+		"plain":          []byte("text"),
+	} {
 		if _, _, err := scan(b); !errors.Is(err, ErrUnsupported) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
 }
 
+// The checkpoints of earlier releases are understood, and those releases reject ours.
+func FuzzCheckpoints(f *testing.F) {
+	f.Add([]byte(`[{"out":1,"in":10,"bit":3,"window":0,"length":1}]`))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		var old []Checkpoint
+		var got, again Checkpoints
+		if err := got.UnmarshalJSON(bytes.TrimSpace(b)); json.Unmarshal(b, &old) == nil && !slices.Equal(got, old) {
+			t.Fatalf("%v, want %v: %v", got, old, err)
+		}
+		b, _ = json.Marshal(got)
+		if json.Unmarshal(b, &again) != nil || !slices.Equal(got, again) || json.Unmarshal(b, &old) == nil {
+			t.Errorf("encoded as %s", b)
+		}
+	})
+}
+
 // If compress/gzip accepts a file too, both produce the same bytes.
 func FuzzScan(f *testing.F) {
 	f.Add(pack(gzip.BestSpeed, []byte("one"), bytes.Repeat([]byte("two"), 100)))
 	f.Add(pack(gzip.NoCompression))
+	f.Add(bytes.Repeat(pack(gzip.BestSpeed, []byte("one")), 2))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		_, got, err := scan(b)
 		z, bad := gzip.NewReader(bytes.NewReader(b))
@@ -77,13 +142,4 @@ func FuzzScan(f *testing.F) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	})
-}
-
-func scanAll(r io.Reader, size int64, out, windows io.Writer) ([]Checkpoint, error) {
-	s, err := NewScanner(r, size, windows)
-	if err != nil {
-		return nil, err
-	}
-	_, err = io.Copy(out, s)
-	return s.Checkpoints, err
 }

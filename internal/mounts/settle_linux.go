@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/klauspost/compress/gzip"
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/internal/layerindex"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/snapshotter"
 )
@@ -113,12 +113,11 @@ func (s *service) unpack(ctx context.Context, l *layer, key string) error {
 		return err
 	}
 	defer f.Close()
-	var tar io.Reader = f
-	if path != l.File {
-		if tar, err = gzip.NewReader(f); err != nil {
-			return err
-		}
+	tar, err := layerindex.OpenTar(f, layerindex.MaxZstdWindow)
+	if err != nil {
+		return err
 	}
+	defer tar.Close()
 	return s.snapshots.Unpack(ctx, key, tar, digest.Digest(l.Digest))
 }
 

@@ -71,7 +71,7 @@ func DecodeIndexes(b []byte) (all Indexes, err error) {
 
 // IndexOf builds the file index of a local, uncompressed layer.
 func (s *Seeder) IndexOf(ctx context.Context, layer digest.Digest) ([]byte, error) {
-	f, err := s.deps.Blobs.Open(layer)
+	f, err := s.OpenLayer(layer)
 	if err != nil {
 		return nil, err
 	}
@@ -85,13 +85,16 @@ func (s *Seeder) IndexOf(ctx context.Context, layer digest.Digest) ([]byte, erro
 
 // indexLayer builds the file index of a layer. For a gzip layer, it also describes the uncompressed tar.
 func (s *Seeder) indexLayer(ctx context.Context, layer digest.Digest) (index []byte, _ SignedTar, err error) {
-	if !s.IsGzip(layer) {
+	if format, _, _ := s.CompressionOf(layer); format != layerindex.Gzip { // IndexOf reports errors
 		index, err = s.IndexOf(ctx, layer)
 		return index, SignedTar{}, err
 	}
 	t, err := s.TarOf(ctx, layer)
 	if err != nil {
 		return nil, SignedTar{}, err
+	}
+	if t.SeveralStreams { // earlier releases cannot serve its pieces
+		return nil, SignedTar{}, fmt.Errorf("%w: it has several gzip streams", layerindex.ErrUnmountable)
 	}
 	return t.Index, SignedTar{t.Digest, t.Size, metainfo.InfohashOf(t.Info).String()}, nil
 }

@@ -2,17 +2,14 @@ package images
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 
-	"github.com/klauspost/compress/gzip"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/durable"
@@ -25,21 +22,21 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// MaxTarSize returns the size to which a gzip layer of the given size may unpack. It guards against gzip bombs.
+// MaxTarSize returns the size to which a layer of the given size may unpack. It guards against compression bombs.
 func MaxTarSize(size int64) int64 { return 50*size + 64<<20 }
 
-// usualCompressionRatio is the ratio up to which one pass over a layer is always enough.
-const usualCompressionRatio = 5
-
-// Tar describes the uncompressed content of a gzip layer. Computing it takes a full decompression, so it is cached in
+// Tar describes the uncompressed content of a layer. Computing it takes a full decompression, so it is cached in
 // a file that may be deleted at any time. The file has three parts: the deflate windows that package gzipat needs to
 // seek in the layer, the Tar as JSON, and the JSON's offset (8 bytes).
 type Tar struct {
-	Digest digest.Digest       `json:"digest"`
-	Size   int64               `json:"size"`
-	Index  []byte              `json:"index"` // the file index, in the format of package layerindex
-	Info   []byte              `json:"info"`  // info dictionary of the tar's layer torrent
-	Places []gzipat.Checkpoint `json:"places"`
+	Digest digest.Digest      `json:"digest"`
+	Size   int64              `json:"size"`
+	Index  []byte             `json:"index"`  // the file index, in the format of package layerindex
+	Info   []byte             `json:"info"`   // info dictionary of the tar's layer torrent
+	Places gzipat.Checkpoints `json:"places"` // in Copy if there is one, or else in the gzip layer
+
+	SeveralStreams bool          `json:"several_streams,omitempty"` // the layer consists of several gzip streams
+	Copy           digest.Digest `json:"copy,omitempty"`            // the blob with the seekable copy of a zstd layer
 }
 
 // tarCache is the directory of cached [Tar] descriptions, with one lock per layer.
@@ -48,7 +45,7 @@ type tarCache struct {
 	locks transfers.KeyedMutex
 }
 
-// TarFile returns the path of the cache file that describes a gzip layer's uncompressed content; see [Tar].
+// TarFile returns the path of the cache file that describes a layer's uncompressed content; see [Tar].
 func (s *Seeder) TarFile(layer digest.Digest) string {
 	return filepath.Join(s.tars.dir, layer.Encoded())
 }
@@ -61,17 +58,22 @@ func (s *Seeder) OpenLayer(layer digest.Digest) (*os.File, error) {
 	return s.deps.Blobs.Open(layer)
 }
 
-// IsGzip reports whether a layer is stored locally and is gzip-compressed.
-func (s *Seeder) IsGzip(layer digest.Digest) bool {
+// CompressionOf returns the format and the size of a stored layer.
+func (s *Seeder) CompressionOf(layer digest.Digest) (_ layerindex.Compression, size int64, _ error) {
 	f, err := s.OpenLayer(layer)
 	if err != nil {
-		return false
+		return 0, 0, err
 	}
 	defer f.Close()
-	return gzipat.IsGzip(f)
+	info, err := f.Stat()
+	if err != nil {
+		return 0, 0, err
+	}
+	format, err := layerindex.Detect(bufio.NewReaderSize(f, 16))
+	return format, info.Size(), err
 }
 
-// TarOf returns the [Tar] of a local gzip layer, computing it if it is not cached.
+// TarOf returns the [Tar] of a local layer, computing it if it is not cached.
 func (s *Seeder) TarOf(ctx context.Context, layer digest.Digest) (*Tar, error) {
 	f, err := s.OpenLayer(layer)
 	if err != nil {
@@ -92,7 +94,7 @@ func (s *Seeder) TarFrom(ctx context.Context, layer digest.Digest, size int64, r
 		return nil, err
 	}
 	defer unlock()
-	if t, err := readTar(s.TarFile(layer)); err == nil {
+	if t, ok := s.SavedTar(layer); ok {
 		return t, nil
 	}
 	if err := os.MkdirAll(s.tars.dir, 0o700); err != nil {
@@ -100,20 +102,23 @@ func (s *Seeder) TarFrom(ctx context.Context, layer digest.Digest, size int64, r
 	}
 	var t *Tar
 	err = durable.WriteFunc(s.TarFile(layer), 0o600, func(windows io.Writer) (err error) {
-		if t, err = scanTar(ctx, r, size, windows); errors.Is(err, metainfo.ErrUnexpectedSize) {
+		scan := &layerScan{ctx: ctx, layer: layer, size: size, source: r, out: windows}
+		if t, err = s.scanLayer(scan); err == nil && t.Info == nil {
 			t.Info, err = s.hashPieces(ctx, layer, t)
 		}
 		if err != nil {
 			return err
 		}
-		last := t.Places[len(t.Places)-1]
-		_, err = windows.Write(binary.BigEndian.AppendUint64(peers.Encode(t), uint64(last.Window)+uint64(last.Length)))
+		_, err = windows.Write(binary.BigEndian.AppendUint64(peers.Encode(t), uint64(scan.windowBytes)))
 		return err
 	})
-	if errors.Is(err, gzipat.ErrUnsupported) {
-		err = fmt.Errorf("%w: %w", layerindex.ErrUnmountable, err)
-	}
 	return t, errdefs.SpaceError(err)
+}
+
+// SavedTar returns the cached [Tar] of a layer, unless its seekable copy has been evicted.
+func (s *Seeder) SavedTar(layer digest.Digest) (*Tar, bool) {
+	t, err := readTar(s.TarFile(layer))
+	return t, err == nil && s.useCopy(t.Copy)
 }
 
 func readTar(path string) (*Tar, error) {
@@ -131,27 +136,6 @@ func readTar(path string) (*Tar, error) {
 	return t, json.NewDecoder(io.NewSectionReader(f, begin, end-begin)).Decode(t)
 }
 
-// scanTar decompresses the gzip layer r, of size bytes, and describes the tar inside. It writes the deflate windows
-// needed for seeking to windows. With metainfo.ErrUnexpectedSize, the result lacks only its Info.
-func scanTar(ctx context.Context, r io.Reader, size int64, windows io.Writer) (*Tar, error) {
-	z, err := gzipat.NewScanner(cancelableReader{ctx, r}, size, windows)
-	if err != nil {
-		return nil, cmp.Or(context.Cause(ctx), err)
-	}
-	limit := MaxTarSize(size)
-	t, hasher := &Tar{}, metainfo.NewLayerHasher(size, size*usualCompressionRatio)
-	unpacked := bufio.NewReaderSize(io.TeeReader(io.LimitReader(z, limit), hasher), 64<<10)
-	if t.Index, t.Size, err = layerindex.BuildFrom(ctx, unpacked); t.Size == limit {
-		err = fmt.Errorf("%w: it unpacks to more than %d bytes", layerindex.ErrUnmountable, limit)
-	}
-	if err != nil {
-		return nil, err
-	}
-	t.Digest, t.Places = hasher.Digest(), z.Checkpoints
-	t.Info, err = hasher.Info()
-	return t, err
-}
-
 // hashPieces decompresses a stored layer a second time, and returns the info dictionary of its tar t.
 func (s *Seeder) hashPieces(ctx context.Context, layer digest.Digest, t *Tar) ([]byte, error) {
 	f, err := s.OpenLayer(layer)
@@ -159,36 +143,35 @@ func (s *Seeder) hashPieces(ctx context.Context, layer digest.Digest, t *Tar) ([
 		return nil, err
 	}
 	defer f.Close()
-	z, err := gzip.NewReader(f)
+	z, err := layerindex.OpenTar(f, maxIndexedWindow)
 	if err != nil {
 		return nil, err
 	}
+	defer z.Close()
 	info, _, err := metainfo.BuildLayer(ctx, t.Digest.Encoded(), t.Size, z, nil)
 	return info, err
 }
 
-type cancelableReader struct {
-	ctx context.Context
-	r   io.Reader
-}
-
-func (c cancelableReader) Read(b []byte) (int, error) {
-	if err := context.Cause(c.ctx); err != nil {
-		return 0, err
-	}
-	return c.r.Read(b)
-}
-
-// PruneTars deletes the cached [Tar] files of layers that are no longer stored.
+// PruneTars deletes the cached [Tar] files and the seekable copies of layers that are no longer stored.
 func (s *Seeder) PruneTars() {
 	all, _ := os.ReadDir(s.tars.dir) // the directory may not exist
 	for _, e := range all {
-		if d := digest.NewDigestFromEncoded(digest.SHA256, e.Name()); d.Validate() == nil {
-			if f, err := s.OpenLayer(d); err == nil {
-				_ = f.Close() // it was not read
-			} else if errors.Is(err, blobs.ErrNotFound) {
-				_ = os.Remove(s.TarFile(d)) // the next call retries
-			}
+		if d := digest.NewDigestFromEncoded(digest.SHA256, e.Name()); d.Validate() == nil && s.isGone(d) {
+			_ = os.Remove(s.TarFile(d)) // the next call retries
 		}
 	}
+	for layer, seekable := range s.SeekableCopies() {
+		if unlock, ok := s.tars.locks.TryLock(layer.String()); ok {
+			if s.useCopy(seekable); s.isGone(layer) {
+				_ = s.deps.Blobs.Delete(seekable) // on failure, garbage collection removes it
+				_ = os.Remove(s.TarFile(layer) + copySuffix)
+			}
+			unlock()
+		}
+	}
+}
+
+func (s *Seeder) isGone(layer digest.Digest) bool {
+	_, _, err := s.CompressionOf(layer)
+	return errors.Is(err, blobs.ErrNotFound)
 }

@@ -25,7 +25,8 @@ func BenchmarkScanTar(b *testing.B) {
 	}
 	ours, theirs := cpuTime(syscall.RUSAGE_SELF), cpuTime(syscall.RUSAGE_CHILDREN)
 	for b.Loop() {
-		if _, err := scanTar(b.Context(), bytes.NewReader(layer), int64(len(layer)), io.Discard); err != nil {
+		scan := layerScan{ctx: b.Context(), size: int64(len(layer)), out: io.Discard}
+		if _, err := scan.scanGzip(bytes.NewReader(layer)); err != nil {
 			b.Fatal(err)
 		}
 		gunzip := exec.Command("gzip", "-d")

@@ -1,6 +1,7 @@
 package lazypull
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -18,7 +20,7 @@ import (
 // maxClaimBytes limits the size of a signed claim.
 const maxClaimBytes = 4096
 
-// A claim is a member's statement about the tar inside a gzip layer. It can be verified against the complete layer.
+// A claim is a member's statement about the tar of a layer. It can be verified against the complete layer.
 type claim struct {
 	Blob   digest.Digest `json:"blob"`
 	DiffID digest.Digest `json:"diff_id"`
@@ -37,8 +39,8 @@ type signedClaim struct {
 }
 
 func (c claim) validate() error {
-	if c.Size <= 0 || c.Blob == c.DiffID {
-		return errors.New("it describes no gzip file")
+	if c.Size <= 0 {
+		return errors.New("it describes no tar")
 	}
 	_, err := metainfo.ParseInfohash(c.Pieces)
 	return errors.Join(err, image.CheckDigest(c.Blob), image.CheckDigest(c.DiffID), image.CheckDigest(c.Index))
@@ -76,4 +78,101 @@ func decodeClaim(b []byte) (c claim, signer peer.ID, err error) {
 func (l *layer) claimant() peer.ID {
 	_, signer, _ := decodeClaim(l.Claim) // layers of released images have no claim
 	return signer
+}
+
+func claimAbout(blob digest.Digest, t *images.Tar) claim {
+	return claim{
+		Blob:   blob,
+		DiffID: t.Digest,
+		Size:   t.Size,
+		Index:  digest.FromBytes(t.Index),
+		Pieces: metainfo.InfohashOf(t.Info).String(),
+	}
+}
+
+// describe copies c into l. If c contradicts the image, it returns false and changes nothing.
+func (l *layer) describe(c claim) bool {
+	size, isPlain := l.blobSize(), c.Blob == c.DiffID
+	if c.Blob != l.blob() || c.DiffID != l.diffID || c.Size > images.MaxTarSize(size) || isPlain && c.Size != size {
+		return false
+	}
+	if !isPlain {
+		l.Packed, l.PackedSize = c.Blob.String(), size
+	}
+	l.Digest, l.Size, l.Index, l.Pieces = c.DiffID.String(), c.Size, c.Index.String(), c.Pieces
+	return true
+}
+
+// applyClaim checks member's signed claim against the image, and copies it into l.
+func (l *layer) applyClaim(signed []byte, member peer.ID) error {
+	if c, signer, err := decodeClaim(signed); err != nil || signer != member || !l.describe(c) {
+		return fmt.Errorf("the claim of member %s does not match the image", member)
+	}
+	l.Claim = signed
+	return nil
+}
+
+// describeLocal fills in l from this node's own copy of its blob, which it may have to index first. The caller checks
+// that the client may read that blob.
+func (s *Starter) describeLocal(ctx context.Context, l *layer) error {
+	t, err := s.tarOf(ctx, l.blob())
+	if err == nil && !l.describe(claimAbout(l.blob(), t)) {
+		err = errors.New("a stored layer does not match the image's config")
+	}
+	return err
+}
+
+// anyFormat, as the PIECE of opClaim, says that the sender understands all formats of layers, and a refusal. Earlier
+// releases ignore that field, and send 0. They get claims only about layers of one gzip stream, because they could take
+// any other for false.
+const anyFormat = 1
+
+// A refusal is why a member makes no claim about a layer that it has. It is sent as a payload of one byte.
+type refusal byte
+
+const (
+	errOldMember refusal = iota // never sent
+	errStillIndexing
+	errUnmountable
+	errNoSpaceForCopy
+	errSiteOff
+	errIndexFailed
+)
+
+func (r refusal) Error() string {
+	switch r {
+	case errOldMember:
+		return "the member that has it runs an older dockchain, and has no index of it"
+	case errStillIndexing:
+		return "the member that has it is still indexing it"
+	case errUnmountable:
+		return "it cannot be mounted"
+	case errNoSpaceForCopy:
+		return "the member that has it has no space for its index or seekable copy"
+	case errSiteOff:
+		return "storage.early_site is off on the member that has it"
+	}
+	return "the member that has it cannot index it"
+}
+
+// requestClaim returns the requests whose responses one call of receiveClaim reads.
+func requestClaim(blob digest.Digest) []request {
+	return []request{{kind: opHas, digest: blob}, {kind: opClaim, digest: blob, piece: anyFormat}}
+}
+
+// receiveClaim returns a signed claim. The stream stays usable only after errNotAvailable or a refusal.
+func (c *stream) receiveClaim() ([]byte, error) {
+	_, err := c.receive(0)
+	has := err == nil
+	if !has && !errors.Is(err, errNotAvailable) {
+		return nil, err
+	}
+	signed, err := c.receive(maxClaimBytes)
+	switch {
+	case has && errors.Is(err, errNotAvailable):
+		return nil, errOldMember
+	case err == nil && len(signed) == 1:
+		return nil, refusal(signed[0])
+	}
+	return signed, err
 }

@@ -1,43 +1,118 @@
 package lazypull
 
 import (
-	"strings"
+	"errors"
 	"time"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/layerindex"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // claimTimeout is how long a member waits for the index of a layer before it answers that it has none yet.
 const claimTimeout = 2 * time.Second
 
-// signClaim returns this node's claim about a stored gzip layer. If the layer is not indexed in time, the work goes on
-// for the next request.
-func (s *Starter) signClaim(blob digest.Digest) ([]byte, error) {
-	indexed := s.server.indexing.DoChan(blob.String(), func() (any, error) { return s.server.metadataOf(s.ctx, blob) })
-	select {
-	case <-time.After(claimTimeout):
-		return nil, errdefs.ErrTimeout
-	case result := <-indexed:
-		if result.Err != nil {
-			return nil, result.Err
-		}
-		m := result.Val.(layerMetadata)
-		c := claim{
-			Blob:   blob,
-			DiffID: m.tar,
-			Size:   m.tarSize,
-			Index:  digest.FromBytes(m.index),
-			Pieces: metainfo.InfohashOf(m.info).String(),
+// beginClaim starts indexing for the request q, and returns a function that waits for the response. So the timeouts of
+// pipelined requests run together. If the layer is not indexed in time, the work goes on for the next request.
+func (ss *serverStream) beginClaim(q request) reply {
+	s := ss.starter
+	format, err := ss.checkClaimable(q)
+	if err != nil {
+		return func() ([]byte, error) { return refuse(q, err) }
+	}
+	deadline, job := time.Now().Add(claimTimeout), s.startIndexing(q.digest)
+	return func() ([]byte, error) {
+		c, err := job.await(deadline)
+		switch {
+		case !ss.mayServe(q.digest): // the peer may have delayed this response
+			return nil, errdefs.ErrNotFound
+		case err != nil:
+			return refuse(q, err)
+		case q.piece != anyFormat && (format != layerindex.Gzip || job.severalStreams):
+			return nil, errdefs.ErrNotFound
 		}
 		return c.sign(s.deps.Key)
 	}
 }
 
-// indexArrivals indexes the gzip layers that this node caches while they arrive, one at a time.
+// checkClaimable returns the format of q's layer. Only a peer that may read the layer gets a refusal as the error.
+func (ss *serverStream) checkClaimable(q request) (layerindex.Compression, error) {
+	s := ss.starter
+	switch {
+	case s.deps.Pause.Active():
+		return 0, errdefs.ErrPaused
+	case !s.cfg.Site && s.deps.Upstream.MayServeMember(ss.to, q.digest):
+		return 0, errSiteOff
+	case !ss.mayServe(q.digest):
+		return 0, errdefs.ErrNotFound
+	case !s.cfg.Site:
+		return 0, errSiteOff
+	}
+	format, _, err := ss.formatOf(q.digest)
+	return format, err
+}
+
+func refuse(q request, err error) ([]byte, error) {
+	if why, ok := errors.AsType[refusal](err); ok && q.piece == anyFormat {
+		return []byte{byte(why)}, nil
+	}
+	return nil, err
+}
+
+// An indexJob makes the claim about one layer. Its other fields are valid once done is closed.
+type indexJob struct {
+	done           chan struct{}
+	claim          claim
+	severalStreams bool
+	err            error
+}
+
+// startIndexing returns the running job for a stored layer, or starts one.
+func (s *Starter) startIndexing(layer digest.Digest) *indexJob {
+	job := &indexJob{done: make(chan struct{})}
+	if running, ok := s.server.indexing.LoadOrStore(layer, job); ok {
+		return running.(*indexJob)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.spawn(func() {
+		defer close(job.done)
+		defer s.server.indexing.Delete(layer)
+		t, err := s.tarOf(s.ctx, layer)
+		if job.err = err; err != nil {
+			s.log.Debug("cannot index a layer", "digest", layer, "err", err)
+			return
+		}
+		job.claim, job.severalStreams = claimAbout(layer, t), t.SeveralStreams
+	})
+	return job
+}
+
+// await returns the claim or a refusal. A finished job counts even after the deadline.
+func (j *indexJob) await(deadline time.Time) (claim, error) {
+	select {
+	case <-j.done:
+	case <-time.After(time.Until(deadline)):
+	}
+	select {
+	case <-j.done:
+	default:
+		return claim{}, errStillIndexing
+	}
+	switch {
+	case j.err == nil:
+		return j.claim, nil
+	case errors.Is(j.err, layerindex.ErrUnmountable):
+		return claim{}, errUnmountable
+	case isFull(j.err):
+		return claim{}, errNoSpaceForCopy
+	}
+	return claim{}, errIndexFailed
+}
+
+// indexArrivals indexes the layers that this node caches while they arrive, one at a time.
 func (s *Starter) indexArrivals() {
 	for {
 		select {
@@ -52,7 +127,7 @@ func (s *Starter) indexArrivals() {
 }
 
 func (s *Starter) indexArrival(d image.Descriptor) error {
-	if !strings.HasSuffix(d.MediaType, "gzip") {
+	if !image.IsLayer(d.MediaType) {
 		return nil
 	}
 	r, err := s.deps.Upstream.OpenArrival(s.ctx, d)

@@ -11,6 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/layerindex"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
@@ -85,7 +86,8 @@ type seeder interface {
 // An indexer computes the file indexes of local layers, and the seek points of those that are gzip files.
 type indexer interface {
 	IndexOf(context.Context, digest.Digest) ([]byte, error)
-	IsGzip(digest.Digest) bool
+	CompressionOf(digest.Digest) (_ layerindex.Compression, size int64, _ error)
+	SavedTar(digest.Digest) (*images.Tar, bool)
 	TarOf(context.Context, digest.Digest) (*images.Tar, error)
 	TarFrom(ctx context.Context, layer digest.Digest, size int64, r io.Reader) (*images.Tar, error)
 	TarFile(digest.Digest) string

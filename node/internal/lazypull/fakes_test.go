@@ -1,6 +1,7 @@
 package lazypull
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"io"
@@ -162,9 +163,16 @@ func (s fakeSeeder) TarOf(context.Context, digest.Digest) (*images.Tar, error) {
 	return &images.Tar{Digest: l.diffID(), Size: int64(len(l.tar)), Index: l.index, Info: l.info}, nil
 }
 
-func (s fakeSeeder) IsGzip(d digest.Digest) bool { return d != s.n.f.layer.diffID() }
-func (fakeSeeder) TarFile(digest.Digest) string  { return "" }
-func (fakeSeeder) PruneTars()                    {}
+func (s fakeSeeder) CompressionOf(d digest.Digest) (layerindex.Compression, int64, error) {
+	b, err := s.ReadBlob(d, 0)
+	format, _ := layerindex.Detect(bufio.NewReader(bytes.NewReader(b)))
+	return format, int64(len(b)), err
+}
+
+func (fakeSeeder) SavedTar(digest.Digest) (*images.Tar, bool) { return nil, false }
+
+func (fakeSeeder) TarFile(digest.Digest) string { return "" }
+func (fakeSeeder) PruneTars()                   {}
 
 // A fakeFetcher blocks each fetch until the test sends its result.
 type fakeFetcher chan error

@@ -26,7 +26,7 @@ type FalseClaim struct {
 	Claim  []byte    `json:"claim"`           // the member's signed statement
 }
 
-func falseClaimID(l *layer) string { return l.claimant().String() + "/" + l.Packed }
+func falseClaimID(l *layer) string { return l.claimant().String() + "/" + l.blob().String() }
 
 func (s *Starter) loadFalseClaims() error {
 	return s.deps.Store.View(func(tx kv.Txn) error {
@@ -48,21 +48,23 @@ func (s *Starter) loadFalseClaims() error {
 // convict bans the member whose claim about l was false, and keeps the proof. The caller holds mu.
 func (s *Starter) convict(l *layer) {
 	member := l.claimant()
-	s.log.Error("a member of the site made a false claim about a layer, and is banned", "peer", member, "digest", l.Packed)
+	s.log.Error("a member of the site made a false claim about a layer, and is banned",
+		"peer", member, "digest", l.blob())
 	s.deps.Upstream.BanMember(member)
 	s.deps.Swarm.Ban(member.String())
 	s.deps.Peers.Penalize(member, reputation.BadSignature)
 	s.saveFalseClaim(falseClaimID(l), FalseClaim{
 		Peer:   member.String(),
 		Image:  l.Image,
-		Digest: l.Packed,
+		Digest: l.blob().String(),
 		Why:    l.Broken,
 		Time:   s.deps.Clock.Now().UTC(),
 		Claim:  l.Claim,
 	})
 	for _, other := range s.layers {
 		if other.isPending() && other.Digest != l.Digest && other.claimant() == member {
-			s.log.Warn("another unverified layer rests on that member's word", "image", other.Image, "digest", other.Packed)
+			s.log.Warn("another unverified layer rests on that member's word",
+				"image", other.Image, "digest", other.blob())
 		}
 	}
 }
@@ -75,7 +77,7 @@ func (s *Starter) recordUsers(l *layer, users []string) {
 	users = slices.Concat(users, c.Users)
 	slices.Sort(users)
 	if users = slices.Compact(users); ok && len(users) > len(c.Users) {
-		s.log.Error("these containers and images used a false layer", "digest", l.Packed, "users", users)
+		s.log.Error("these containers and images used a false layer", "digest", l.blob(), "users", users)
 		c.Users = users
 		s.saveFalseClaim(id, c)
 	}

@@ -148,7 +148,7 @@ func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, 
 	if !ok || l.Broken != "" {
 		return src, fmt.Errorf("%w: no such layer is to be mounted", errdefs.ErrNotFound)
 	}
-	src.File, src.Partial = s.deps.Blobs.Path(l.digest()), s.deps.Blobs.Partial(l.digest())
+	src.File, src.Partial = s.deps.Blobs.Path(l.digest()), s.deps.Blobs.Partial(l.piecesKey())
 	src.Blob = s.deps.Blobs.Path(l.blob())
 	if l.Whole {
 		s.deps.Blobs.CheckLater(l.digest())

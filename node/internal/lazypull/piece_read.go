@@ -205,7 +205,7 @@ func (s *Starter) hasPiece(c *pendingLayer, piece int) bool {
 
 // readPiece reads a piece from the layer's partial file and verifies it.
 func (s *Starter) readPiece(c *pendingLayer, piece int) ([]byte, error) {
-	f, err := os.Open(s.deps.Blobs.Partial(c.digest))
+	f, err := os.Open(s.deps.Blobs.Partial(c.piecesKey()))
 	if err != nil {
 		return nil, err
 	}
@@ -226,10 +226,10 @@ func (s *Starter) writePiece(c *pendingLayer, piece int, b []byte) error {
 	if _, err := s.deps.Blobs.Stat(c.digest); err == nil {
 		return nil
 	}
-	if err := s.deps.Upstream.BeforePieces(c.digest, c.claim == nil); err != nil {
+	if err := s.deps.Upstream.BeforePieces(c.piecesKey(), c.claim == nil); err != nil {
 		return errdefs.SpaceError(err)
 	}
-	f, err := os.OpenFile(s.deps.Blobs.Partial(c.digest), os.O_WRONLY|os.O_CREATE, 0o600)
+	f, err := os.OpenFile(s.deps.Blobs.Partial(c.piecesKey()), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return errdefs.SpaceError(err)
 	}

@@ -14,21 +14,23 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
-	"golang.org/x/sync/singleflight"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/layerindex"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 const (
 	// serveIdleTimeout is how long a peer may go without sending a request or reading a response.
 	serveIdleTimeout = time.Minute
-	// maxServedStreams limits the open streams on which peers request layer pieces. Each buffers two copies of a
+	// maxServedStreams limits the open streams on which peers request layer pieces. Each buffers three copies of a
 	// piece.
 	maxServedStreams = 64
+	// maxQueuedRequests limits how many requests of a stream are read ahead of their responses.
+	maxQueuedRequests = 512
 )
 
 // A pieceServer serves layer pieces to peers that run an image while downloading it. It holds the state that their
@@ -36,7 +38,7 @@ const (
 type pieceServer struct {
 	indexer    indexer
 	buildLocks transfers.KeyedMutex
-	indexing   singleflight.Group // by layer
+	indexing   sync.Map // the running *indexJob of each layer
 
 	mu       sync.Mutex
 	streams  []peer.ID       // the remote peer of each open stream
@@ -65,33 +67,82 @@ func (ps *pieceServer) release(remote peer.ID) {
 // ServeStream answers a peer's lazy pull requests on c, and closes c. The caller has already read StreamMagic.
 func (s *Starter) ServeStream(to peer.ID, c net.Conn) {
 	defer c.Close()
-	defer context.AfterFunc(s.ctx, func() { _ = c.Close() })()
 	defer s.server.release(to)
 	if !s.server.acquire(to) {
 		return
 	}
+	ss := &serverStream{
+		starter:  s,
+		to:       to,
+		released: access.NewGate(s.deps.Blobs, s.deps.Seeder.Origins),
+		layers:   map[digest.Digest]*servedLayer{},
+	}
+	defer ss.closeLayers()
+	replies, responses := make(chan reply, maxQueuedRequests), make(chan []byte)
+	g, ctx := errgroup.WithContext(s.ctx)
+	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
+	g.Go(func() error { ss.acceptRequests(c, replies); return nil })
+	g.Go(func() error { return writeResponses(c, responses) })
+	var out, sending []byte // the next response is prepared while the last is being sent
+	for next := range replies {
+		if ctx.Err() != nil {
+			continue
+		}
+		out = next.appendTo(out[:0])
+		select {
+		case responses <- out:
+			out, sending = sending, out
+		case <-ctx.Done():
+		}
+	}
+	close(responses)
+	if err := g.Wait(); err != nil {
+		s.log.Debug("a peer closed its piece stream", "peer", to, "err", err)
+	}
+}
+
+// A reply computes the payload of a response. The replies of a stream are called in order, one at a time.
+type reply func() ([]byte, error)
+
+func (r reply) appendTo(out []byte) []byte {
+	b, err := r()
+	if r, ok := errors.AsType[referral](err); ok {
+		return append(binary.BigEndian.AppendUint32(append(out, formReferral), uint32(len(r.to))), r.to...)
+	}
+	if err != nil {
+		return append(out, formNone, 0, 0, 0, 0)
+	}
+	return appendResponse(out, b)
+}
+
+// acceptRequests queues a reply for each request, until c ends or is idle.
+func (ss *serverStream) acceptRequests(c net.Conn, replies chan<- reply) {
+	defer close(replies)
 	r, asked := bufio.NewReader(c), make([]byte, requestSize)
-	var out []byte
-	ss := &serverStream{starter: s, to: to, released: access.NewGate(s.deps.Blobs, s.deps.Seeder.Origins)}
-	defer ss.tar.close()
-	for c.SetDeadline(time.Now().Add(serveIdleTimeout)) == nil {
+	for c.SetReadDeadline(time.Now().Add(serveIdleTimeout)) == nil {
 		if _, err := io.ReadFull(r, asked); err != nil {
 			return
 		}
-		b, err := ss.reply(decodeRequest(asked))
-		out = append(out[:0], formNone, 0, 0, 0, 0)
-		if r, ok := errors.AsType[referral](err); ok {
-			out = append(binary.BigEndian.AppendUint32(append(out[:0], formReferral), uint32(len(r.to))), r.to...)
-		} else if err == nil {
-			out = appendResponse(out[:0], b)
+		if q := decodeRequest(asked); q.kind == opClaim {
+			replies <- ss.beginClaim(q)
+		} else {
+			replies <- func() ([]byte, error) { return ss.reply(q) }
 		}
-		for part := range slices.Chunk(out, 64<<10) { // renew the deadline per chunk, for slow links
-			if _, err = c.Write(part); err != nil || c.SetDeadline(time.Now().Add(serveIdleTimeout)) != nil {
-				s.log.Debug("a peer closed its piece stream", "peer", to, "err", err)
-				return
+	}
+}
+
+func writeResponses(c net.Conn, responses <-chan []byte) error {
+	for out := range responses {
+		for part := range slices.Chunk(out, 64<<10) { // renew the deadlines per chunk, for slow links
+			if err := c.SetDeadline(time.Now().Add(serveIdleTimeout)); err != nil {
+				return err
+			}
+			if _, err := c.Write(part); err != nil {
+				return err
 			}
 		}
 	}
+	return nil
 }
 
 // A serverStream is the serving end of a stream on which a peer requests pieces of layers.
@@ -99,8 +150,10 @@ type serverStream struct {
 	starter  *Starter
 	to       peer.ID
 	released *access.Gate
-	buffer   []byte
-	tar      tarPieceReader
+
+	// Only replies use these.
+	buffer []byte
+	layers map[digest.Digest]*servedLayer
 }
 
 // mayServe reports whether a stored blob belongs to a valid release, or is cached and the peer may download it.
@@ -120,7 +173,7 @@ func (ss *serverStream) open(d digest.Digest) (*os.File, error) {
 	return f, err
 }
 
-// reply returns the response to a peer's request q.
+// reply returns the response to a peer's request q. It checks access each time, also for a layer that is open.
 func (ss *serverStream) reply(q request) ([]byte, error) {
 	s := ss.starter
 	isPiece := q.kind == opPiece || q.kind == opPieceDirect
@@ -135,54 +188,43 @@ func (ss *serverStream) reply(q request) ([]byte, error) {
 		}
 		return nil, errdefs.ErrNotFound
 	}
-	isGzip := s.deps.Indexer.IsGzip(q.digest) // also if only containerd stores the layer
-	size, err := s.deps.Blobs.Stat(q.digest)
-	if err != nil && !isGzip {
-		return nil, err
+	if isPiece {
+		return ss.piece(q)
 	}
-	if q.kind == opHas {
-		return nil, nil
-	}
-	if q.kind == opPiece {
-		if other := s.server.refer(ss.to, q); other != "" {
-			return nil, referral{other}
-		}
-	}
-	s.deps.Blobs.CheckLater(q.digest)
-	s.deps.Seeder.RecordUpload(ss.to, q.digest)
+	format, _, err := ss.formatOf(q.digest)
 	switch {
-	case q.kind == opClaim && isGzip && s.cfg.Site:
-		return s.signClaim(q.digest)
+	case err != nil, q.kind == opHas:
+		return nil, err
 	case q.kind == opIndex:
+		s.deps.Seeder.RecordUpload(ss.to, q.digest)
 		found, err := s.server.metadataOf(s.ctx, q.digest)
 		return found.index, err
-	case q.kind == opInfo && isGzip:
-		found, err := s.server.metadataOf(s.ctx, q.digest)
-		return found.info, err
 	case q.kind == opInfo:
-		t, err := s.deps.Seeder.KnownLayer(q.digest)
-		return t.Info, err
-	case isPiece && isGzip:
-		return ss.tar.piece(ss, q.digest, int(q.piece))
-	case isPiece:
-		return ss.piece(q, size)
+		return s.infoOf(q.digest, format)
 	}
 	return nil, errdefs.ErrNotFound
 }
 
-func (ss *serverStream) piece(q request, size int64) ([]byte, error) {
-	length := metainfo.PieceLength(size)
-	off := int64(q.piece) * length
-	if off >= size {
-		return nil, errdefs.ErrNotFound
+// formatOf returns the format and size of a stored layer. Only members can make this node spend space on a zstd layer.
+func (ss *serverStream) formatOf(d digest.Digest) (layerindex.Compression, int64, error) {
+	s := ss.starter
+	format, size, err := s.deps.Indexer.CompressionOf(d)
+	if format == layerindex.Zstd && (!s.cfg.Site || !s.deps.Upstream.MayServeMember(ss.to, d)) {
+		err = errdefs.ErrNotFound
 	}
-	f, err := ss.open(q.digest)
+	return format, size, err
+}
+
+// infoOf returns the info dictionary of a stored layer's tar.
+func (s *Starter) infoOf(d digest.Digest, format layerindex.Compression) ([]byte, error) {
+	if format == layerindex.Uncompressed {
+		if t, err := s.deps.Seeder.KnownLayer(d); err == nil {
+			return t.Info, nil
+		}
+	}
+	t, err := s.tarOf(s.ctx, d)
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
-	n := int(min(length, size-off))
-	ss.buffer = slices.Grow(ss.buffer[:0], n)[:n]
-	_, err = f.ReadAt(ss.buffer, off)
-	return ss.buffer, err
+	return t.Info, nil
 }

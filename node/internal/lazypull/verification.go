@@ -36,7 +36,7 @@ func (s *Starter) verifyLocal(ctx context.Context, all []*layer) (missing []*lay
 		}
 	}
 	if packed > maxSyncUnpackBytes {
-		return nil, fmt.Errorf("more than %s of its gzip files are here already", units.Bytes(maxSyncUnpackBytes))
+		return nil, fmt.Errorf("more than %s of its compressed layers are here already", units.Bytes(maxSyncUnpackBytes))
 	}
 	for _, l := range all {
 		if !l.Whole && !slices.Contains(missing, l) {
@@ -78,11 +78,15 @@ func (s *Starter) verifyLayer(ctx context.Context, m Mount) (err error) {
 	if m.Packed != "" {
 		err = s.unpack(ctx, m)
 	}
-	var found layerMetadata
-	if err == nil {
-		found, err = s.server.metadataOf(ctx, digest.Digest(m.Digest))
+	if err != nil {
+		return err
 	}
-	differs := err == nil && (digest.FromBytes(found.index).String() != m.Index || found.tar != "")
+	tar := digest.Digest(m.Digest)
+	if format, _, err := s.deps.Indexer.CompressionOf(tar); err != nil || format != layerindex.Uncompressed {
+		return cmp.Or(err, errIndexMismatch)
+	}
+	found, err := s.server.metadataOf(ctx, tar)
+	differs := err == nil && digest.FromBytes(found.index).String() != m.Index
 	if differs || errors.Is(err, layerindex.ErrUnmountable) {
 		return errIndexMismatch
 	}
@@ -116,6 +120,7 @@ func (s *Starter) finishIfComplete(ctx context.Context, c *pendingLayer) bool {
 	}
 	switch {
 	case err == nil, errors.Is(err, errMismatch):
+		s.removePieces(c)
 		s.finishLayer(c.digest, err)
 	default: // for example, the disk is full
 		s.log.Debug("a mounted layer cannot be compared with its index", "digest", c.digest, "err", err)
@@ -159,8 +164,8 @@ func (s *Starter) rehash(ctx context.Context, c *pendingLayer) error {
 	s.writeMu.Lock() // wait for piece writes in progress
 	taken := c.received.Load()
 	s.writeMu.Unlock()
-	if _, err := s.deps.Blobs.Stat(c.digest); err != nil || taken == 0 {
-		return nil // a tar is hashed when it is unpacked
+	if _, err := s.deps.Blobs.Stat(c.digest); err != nil || taken == 0 || c.piecesKey() != c.digest {
+		return nil // a tar is hashed when it is unpacked or downloaded
 	}
 	err := s.deps.Blobs.Verify(ctx, c.digest)
 	if errors.Is(err, blobs.ErrDigestMismatch) {

@@ -71,6 +71,7 @@ type collectorSeeder interface {
 	imageNames
 	ReadMap(digest.Digest) (image.TorrentMap, error)
 	MountedBlobs() ([]digest.Digest, error)
+	SeekableCopies() map[digest.Digest]digest.Digest
 	LastAccess(root digest.Digest, otherwise time.Time) time.Time
 	TouchAt(root digest.Digest, at time.Time)
 	DeleteAccessTime(root digest.Digest)

@@ -421,3 +421,5 @@ func (f *fakeFetcher) Download(ctx context.Context, _ upstream.Ref, d digest.Dig
 	_, err := f.Fetch(ctx, images.FetchRequest{Target: d.String()}, o)
 	return err
 }
+
+func (s fakeSeeder) SeekableCopies() map[digest.Digest]digest.Digest { return s.n.seekableCopies }

@@ -114,7 +114,9 @@ func (gc *Collector) buildLiveSet(ctx context.Context, sweep Sweep, gone func(Co
 	if err := gc.markLeased(s, gc.deps.Clients.LeasedImages(transfers.LeaseTimeout)); err != nil {
 		return nil, err
 	}
-	return s, gc.markLive(ctx, s, sweep, gone)
+	err := gc.markLive(ctx, s, sweep, gone)
+	s.addSeekableCopies(gc.deps.Seeder.SeekableCopies())
+	return s, err
 }
 
 func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone func(CollectedItem)) error {

@@ -59,6 +59,7 @@ type testNode struct {
 	busy              atomic.Bool // a client is pulling
 	paused            atomic.Bool
 	fetcher           *fakeFetcher
+	seekableCopies    map[digest.Digest]digest.Digest
 
 	fetches *Fetches
 	loads   *Loads

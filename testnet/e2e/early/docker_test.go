@@ -193,6 +193,7 @@ type tarRecord struct {
 	Size        int64
 	Index, Info []byte
 	Places      json.RawMessage
+	Copy        string
 }
 
 // lie changes what the holder claims about the base layer.

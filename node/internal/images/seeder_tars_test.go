@@ -1,0 +1,67 @@
+package images
+
+import (
+	"bytes"
+	"compress/gzip"
+	"testing"
+
+	"github.com/klauspost/compress/zstd"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/blobs"
+)
+
+// emptyLayers returns an empty tar in each format.
+func emptyLayers() map[string][]byte {
+	tar := make([]byte, 1024)
+	var b bytes.Buffer
+	z := gzip.NewWriter(&b)
+	_, _ = z.Write(tar) // into memory
+	_ = z.Close()
+	return map[string][]byte{
+		"tar":          tar,
+		"gzip":         b.Bytes(),
+		"gzip streams": bytes.Repeat(b.Bytes(), 2),
+		"zstd":         zstd.EncodeTo(nil, tar),
+	}
+}
+
+func newTarSeeder(t testing.TB) *Seeder {
+	store, err := blobs.Open(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &Seeder{deps: SeederDeps{Blobs: store}, tars: tarCache{dir: t.TempDir()}}
+}
+
+func TestAuthorsSignOnlyWhatEarlierReleasesServe(t *testing.T) {
+	t.Parallel()
+	s := newTarSeeder(t)
+	for name, layer := range emptyLayers() {
+		d, err := s.PutBytes(t.Context(), layer)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, _, err := s.indexLayer(t.Context(), d); (err == nil) != (name == "tar" || name == "gzip") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// A download that breaks, even between two streams, leaves no description.
+func FuzzTarFrom(f *testing.F) {
+	for _, layer := range emptyLayers() {
+		f.Add(layer)
+	}
+	f.Fuzz(func(t *testing.T, b []byte) {
+		s, d := newTarSeeder(t), digest.FromBytes(b)
+		_, err := s.TarFrom(t.Context(), d, int64(len(b))+1, bytes.NewReader(b))
+		if _, ok := s.SavedTar(d); ok || err == nil || len(s.SeekableCopies()) > 0 {
+			t.Fatalf("a part of a layer was described: %v", err)
+		}
+		got, err := s.TarFrom(t.Context(), d, int64(len(b)), bytes.NewReader(b))
+		if _, putErr := s.PutBytes(t.Context(), b); err == nil && !s.HasDiffID(t.Context(), d, got.Digest) {
+			t.Errorf("the layer does not unpack to %s: %v", got.Digest, putErr)
+		}
+	})
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -15,12 +16,14 @@ import (
 const (
 	criRuntimePlugin = "io.containerd.cri.v1.runtime"
 	transferPlugin   = "io.containerd.transfer.v1.local"
+	grpcPlugin       = "io.containerd.server.v1.grpc"
 )
 
 // containerdConfig is the configuration of the system's containerd.
 type containerdConfig struct {
 	criConfig
-	path string // of config.toml, which may not exist
+	path    string // of config.toml, which may not exist
+	version string // of the program, or "" if it is unknown
 }
 
 func openContainerd(root string) (c containerdConfig, err error) {
@@ -37,8 +40,16 @@ func ContainerdSocket(root string) string {
 }
 
 func (c containerdConfig) socket() string {
-	address, _ := lookup(c.merged(nil), "grpc", "address").(string)
-	return cmp.Or(address, "/run/containerd/containerd.sock")
+	for _, f := range slices.Backward(c.files) {
+		table := lookup(f.doc, "plugins", grpcPlugin)
+		if table == nil && f.version < 4 {
+			table = f.doc["grpc"]
+		}
+		if address, _ := lookup(table, "address").(string); address != "" {
+			return address
+		}
+	}
+	return "/run/containerd/containerd.sock"
 }
 
 // merged returns the settings of all files. If main is not nil, it stands for config.toml.
@@ -67,12 +78,23 @@ func mergeTables(a, b any) map[string]any {
 	return out
 }
 
+// unpacksInParallel reports whether the snapshotter should get the capability "rebase". Before containerd 2.4, no layer
+// could start early with it. It is left out where nobody asked for it, because older mount services do not support it.
+func (c containerdConfig) unpacksInParallel() bool {
+	limit, _ := lookup(c.merged(nil), "plugins", transferPlugin, "max_concurrent_unpacks").(int64)
+	return limit > 1 && versionAtLeast(c.version, 2, 4)
+}
+
 // proxyPlugin returns the table for a mount service in dir, unless doc has one.
-func proxyPlugin(doc map[string]any, dir string) (string, error) {
+func proxyPlugin(doc map[string]any, dir string, rebase bool) (string, error) {
+	capabilities := []string{"remap-ids"}
+	if rebase {
+		capabilities = append(capabilities, "rebase")
+	}
 	return missingTable(doc, []string{"proxy_plugins", mountpaths.SnapshotterName}, map[string]any{
 		"type":         "snapshot",
 		"address":      mountpaths.DefaultSnapshotterSocket,
-		"capabilities": []string{"remap-ids"},
+		"capabilities": capabilities,
 		"exports":      map[string]any{"root": mountpaths.SnapshotterDir(dir)},
 	})
 }
@@ -82,8 +104,12 @@ func missingTable(doc map[string]any, path []string, settings map[string]any) (s
 	if lookup(doc, path...) != nil {
 		return "", nil
 	}
+	return formatTable(formatHeading(path), settings)
+}
+
+func formatTable(heading string, settings map[string]any) (string, error) {
 	var b strings.Builder
-	b.WriteString(formatHeading(path))
+	b.WriteString(heading)
 	for _, key := range keysOf(settings) {
 		if err := toml.NewEncoder(&b).SetTablesInline(true).Encode(map[string]any{key: settings[key]}); err != nil {
 			return "", err
@@ -100,21 +126,67 @@ func (c containerdConfig) planHandler(p *Plan, o Options) error {
 			return fmt.Errorf("%w: %s generates the configuration of its containerd", ErrNoSnapshotter, d.name)
 		}
 	}
-	if err := checkVersion("containerd", programVersion(o, "containerd"), 2, 1); err != nil {
+	if err := checkVersion("containerd", c.version, 2, 1); err != nil {
 		return err
 	}
 	p.note("with ctr and nerdctl, add --snapshotter %s", mountpaths.SnapshotterName)
 	if !c.disabled() {
-		p.note("pods need a RuntimeClass with the handler %s, and the annotation io.containerd.cri.runtime-handler: %[1]s",
-			mountpaths.SnapshotterName)
+		p.note("pods need a RuntimeClass with the handler %s, and %s", mountpaths.SnapshotterName, c.pullSelector())
 	}
-	return p.edit(c.path, namedBlock{handlerBlock, c.handlerTables}, p.old)
+	tables := func(main map[string]any) (string, error) { return c.handlerTables(c.merged(main), nil) }
+	return p.edit(c.path, namedBlock{handlerBlock, tables}, p.old)
 }
 
-func (c containerdConfig) handlerTables(main map[string]any) (string, error) {
-	doc := c.merged(main)
+// pullSelector says what makes CRI pull into the snapshotter of a pod's handler.
+func (c containerdConfig) pullSelector() string {
+	const (
+		annotation = "the annotation io.containerd.cri.runtime-handler: " + mountpaths.SnapshotterName
+		gate       = "the kubelet's feature gate RuntimeClassInImageCriApi"
+	)
+	switch {
+	case versionAtLeast(c.version, 2, 5):
+		return gate
+	case versionAtLeast(c.version, 2, 3):
+		return gate + " or, before containerd 2.5, " + annotation
+	}
+	return annotation
+}
+
+// SnapshotterDropIn returns a file that lets the containerd under root use the mount service in dir, once config.toml
+// imports it from path. It ignores the present file at path. version is containerd's, or "" if that is unknown.
+func SnapshotterDropIn(root, path, dir, version string) (string, error) {
+	c, err := openContainerd(root)
+	if err := cmp.Or(err, checkVersion("containerd", version, 2, 1)); err != nil {
+		return "", err
+	}
+	c.version = version
+	c.files = slices.DeleteFunc(c.files, func(f criFile) bool { return f.path == filepath.Clean(path) })
+	header := "" // containerd 2.3.0 refuses a higher version than that of config.toml
+	if len(c.files) > 0 && c.files[0].version > 1 {
+		header = fmt.Sprintf("version = %d\n", c.files[0].version)
+	}
+	doc := c.merged(nil)
+	plugin, err := proxyPlugin(doc, dir, false) // the file outlives a rollback to an older service
+	if err != nil {
+		return "", err
+	}
+	tables, err := c.handlerTables(doc, unpackEntries(doc)) // an imported list replaces the earlier one
+	return header + plugin + tables, err
+}
+
+// handlerTables returns the tables that doc lacks for pulls and pods. Their unpack entries begin with repeated.
+func (c containerdConfig) handlerTables(doc map[string]any, repeated []any) (string, error) {
+	var all string
+	heading := "[[" + formatKey([]string{"plugins", transferPlugin, "unpack_config"}) + "]]\n"
+	for _, entry := range slices.Concat(repeated, c.missingUnpackEntries(doc)) {
+		table, err := formatTable(heading, mergeTables(entry, nil))
+		if err != nil {
+			return "", err
+		}
+		all += table
+	}
 	if c.disabled() {
-		return unpackConfig(doc), nil
+		return all, nil
 	}
 	// The pause image is unpacked for both snapshotters, from the content store.
 	const discard = "discard_unpacked_layers"
@@ -128,7 +200,7 @@ func (c containerdConfig) handlerTables(main map[string]any) (string, error) {
 	// containerd does not derive this table from a file of version 2.
 	pulls, err := missingTable(doc, []string{"plugins", criPlugin(3), "runtime_platforms", mountpaths.SnapshotterName},
 		map[string]any{"snapshotter": mountpaths.SnapshotterName})
-	return unpackConfig(doc) + handler + pulls, err
+	return all + handler + pulls, err
 }
 
 // runtimeHandler returns a copy of CRI's default runtime that uses the snapshotter. Handlers inherit no settings.
@@ -144,17 +216,27 @@ func runtimeHandler(doc map[string]any) (string, error) {
 	return missingTable(doc, append(table, "runtimes", mountpaths.SnapshotterName), settings)
 }
 
-// unpackConfig returns the entries that let the transfer service unpack into the snapshotter.
-func unpackConfig(doc map[string]any) string {
-	path := []string{"plugins", transferPlugin, "unpack_config"}
-	entry := func(snapshotter string) string {
-		return fmt.Sprintf("[[%s]]\nplatform = 'linux'\nsnapshotter = '%s'\ndiffer = 'walking'\n", formatKey(path), snapshotter)
+func unpackEntries(doc map[string]any) []any {
+	list, _ := lookup(doc, "plugins", transferPlugin, "unpack_config").([]any)
+	return list
+}
+
+// missingUnpackEntries returns the entries that let the transfer service unpack into the snapshotter.
+func (c containerdConfig) missingUnpackEntries(doc map[string]any) []any {
+	entry := func(snapshotter string) any {
+		return map[string]any{"platform": "linux", "snapshotter": snapshotter, "differ": "walking"}
 	}
-	switch list, _ := lookup(doc, path...).([]any); {
-	case len(list) == 0: // any entry replaces the default one
-		return entry("overlayfs") + entry(mountpaths.SnapshotterName)
+	switch list := unpackEntries(doc); {
 	case slices.ContainsFunc(list, func(e any) bool { return lookup(e, "snapshotter") == mountpaths.SnapshotterName }):
-		return ""
+		return nil
+	case len(list) > 0:
+		return []any{entry(mountpaths.SnapshotterName)}
 	}
-	return entry(mountpaths.SnapshotterName)
+	// Any entry replaces the default ones. The one for EROFS needs containerd 2.3, as version 4 does.
+	defaults := []any{entry("overlayfs")}
+	if versionAtLeast(c.version, 2, 3) || slices.ContainsFunc(c.files, func(f criFile) bool { return f.version >= 4 }) {
+		defaults = append(defaults,
+			map[string]any{"platform": "linux(+erofs)", "snapshotter": "erofs", "differ": "erofs", "optional": true})
+	}
+	return append(defaults, entry(mountpaths.SnapshotterName))
 }

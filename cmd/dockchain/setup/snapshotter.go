@@ -94,11 +94,12 @@ func (s Steps) WithSnapshotter(client string, e Early, o Options) (Steps, error)
 	if err != nil {
 		return nil, err
 	}
+	c.version = programVersion(o, "containerd")
 	dir := mountpaths.DefaultDir
 	if i := slices.Index(e.Command, "--dir"); i >= 0 && i+1 < len(e.Command) {
 		dir = e.Command[i+1]
 	}
-	plugin := func(doc map[string]any) (string, error) { return proxyPlugin(doc, dir) }
+	plugin := func(doc map[string]any) (string, error) { return proxyPlugin(doc, dir, c.unpacksInParallel()) }
 	s, err = s.then(snapshotterRecord, o, func(p *Plan) error {
 		return errors.Join(
 			p.edit(socketUnitOf(o.Root), socketUnit, p.old),

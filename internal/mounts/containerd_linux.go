@@ -52,6 +52,9 @@ func listen(socket *os.File, path string) (net.Listener, error) {
 // Attach implements [snapshotter.Layers].
 func (s *service) Attach(ctx context.Context, chain, namespace string, lowers []string) (dir string, ok bool) {
 	m, err := s.requestChain(ctx, chain)
+	if err == nil && len(lowers) == 0 && m.Digest != chain { // as in a parallel unpack of containerd 2.2
+		err = errors.New("containerd did not name the layers below it")
+	}
 	if err != nil {
 		s.log.Debug("a layer does not start early", "chain", chain, "err", err)
 		return "", false
@@ -99,10 +102,31 @@ func (s *service) requestChain(ctx context.Context, chain string) (api.Mount, er
 }
 
 // Admit implements [snapshotter.Layers].
-func (s *service) Admit(dir string, use snapshotter.Use) (bool, error) {
+func (s *service) Admit(dirs []string, use snapshotter.Use) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	l := s.layers[filepath.Base(filepath.Dir(dir))]
+	// Docker puts a snapshot with this suffix below each container.
+	isContainer := use.Name != "" && !strings.HasSuffix(strings.TrimSuffix(use.Name, "-key"), "-init")
+	all, recorded := true, false
+	for _, dir := range dirs {
+		l := s.layers[filepath.Base(filepath.Dir(dir))]
+		ok, err := l.admits(use)
+		if err != nil {
+			return false, err
+		}
+		if all = all && ok; ok && !l.Whole && isContainer {
+			l.addUser("container " + use.Name)
+			recorded = true
+		}
+	}
+	if !recorded {
+		return all, nil
+	}
+	return all, saveState(s.Dir, s.sorted())
+}
+
+// admits is Admit for one layer, which is nil if it is unknown.
+func (l *layer) admits(use snapshotter.Use) (bool, error) {
 	switch {
 	case l == nil:
 		return false, errors.New("dockchain has lost a layer; remove the image and pull it again")
@@ -114,13 +138,9 @@ func (s *service) Admit(dir string, use snapshotter.Use) (bool, error) {
 		return false, nil
 	case l.Whole:
 		return true, nil
-	case use.Unpacking, slices.ContainsFunc(use.Chains, func(chain string) bool { return slices.Contains(l.Holds, chain) }):
-		return false, nil
-	case use.Name == "" || strings.HasSuffix(strings.TrimSuffix(use.Name, "-key"), "-init"): // Docker puts such a snapshot below each container
-		return true, nil
 	}
-	l.addUser("container " + use.Name)
-	return true, saveState(s.Dir, s.sorted())
+	isHeld := slices.ContainsFunc(use.Chains, func(chain string) bool { return slices.Contains(l.Holds, chain) })
+	return !use.Unpacking && !isHeld, nil
 }
 
 func (l *layer) addUser(name string) {

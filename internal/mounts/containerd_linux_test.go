@@ -28,7 +28,10 @@ func TestAdmit(t *testing.T) {
 		l := &tt.layer
 		l.ID, l.Nested, l.Namespaces = "id", true, []string{"moby"}
 		s := &service{Config: Config{Dir: t.TempDir()}, layers: map[string]*layer{l.ID: l}}
-		ok, err := s.Admit(l.filesDir(s.Dir), snapshotter.Use{Name: "moby/c", Chains: []string{"top"}, Mapped: tt.mapped, Unpacking: tt.unpacking})
+		other := &layer{Mount: api.Mount{ID: "other", Whole: true}, Nested: true, mounted: true}
+		s.layers[other.ID] = other
+		use := snapshotter.Use{Name: "moby/c", Chains: []string{"top"}, Mapped: tt.mapped, Unpacking: tt.unpacking}
+		ok, err := s.Admit([]string{l.filesDir(s.Dir), other.filesDir(s.Dir)}, use)
 		if ok != tt.admitted || (err != nil) != tt.fails || slices.Contains(l.Users, "container moby/c") != tt.recorded {
 			t.Errorf("%s: Admit = %t, %v; users: %q", name, ok, err, l.Users)
 		}

@@ -6,6 +6,10 @@
 // and containerd skips the download. Once the layer is complete, [Snapshotter.Unpack] swaps the link for an ordinary
 // directory, and [Containerd.WriteBlob] adds the blob that containerd skipped.
 //
-// The link is the only state that this package adds. If its target is not mounted, containers fail to start. They never
-// get an empty layer.
+// With the capability "rebase", containerd may unpack in parallel. It then prepares all layers without parents, and
+// names those when it commits. A link stays active until then, and an ordinary layer inherits its directories only
+// then. Layers above one that containerd is still unpacking do not start early; containerd downloads them in any case.
+//
+// The link is the only state that a layer keeps here. If its target is not mounted, containers fail to start. They
+// never get an empty layer.
 package snapshotter

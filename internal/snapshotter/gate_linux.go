@@ -22,7 +22,7 @@ import (
 // them under a lock, so all other containers would wait too. They return paths that lead through the gate instead.
 //
 // The gate is a FUSE directory with a symbolic link for each snapshot ID. All links point to the directory of the
-// snapshots, and resolving one blocks until that snapshot may use its layers.
+// snapshots, and resolving one blocks until that snapshot may use its layers. The gate also serves the [blankDir].
 type gate struct {
 	dir    string // the mount point
 	target string
@@ -108,7 +108,10 @@ type gateRoot struct {
 }
 
 // Lookup must not block, because the kernel holds the directory's lock.
-func (r *gateRoot) Lookup(ctx context.Context, id string, _ *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
+func (r *gateRoot) Lookup(ctx context.Context, id string, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
+	if id == blankName {
+		return lookupBlank(ctx, &r.Inode, id, out), 0
+	}
 	if link := r.GetChild(id); link != nil {
 		return link, 0
 	}

@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,8 +38,8 @@ type Layers interface {
 	// Attach mounts the layer with a chain ID for a containerd namespace, and returns the directory with its files. It
 	// returns false if containerd should download the layer. lowers are the layers below it, parent first.
 	Attach(ctx context.Context, chain, namespace string, lowers []string) (dir string, ok bool)
-	// Admit reports whether a snapshot may use the mounted layer in dir now. It fails if waiting would not help.
-	Admit(dir string, use Use) (bool, error)
+	// Admit reports whether a snapshot may use the mounted layers in dirs now. It fails if waiting would not help.
+	Admit(dirs []string, use Use) (bool, error)
 }
 
 // A Use describes a snapshot on top of a mounted layer.
@@ -74,7 +75,8 @@ func New(root string, layers Layers) (*Snapshotter, error) {
 	}
 	s := &Snapshotter{Snapshotter: base, root: root, meta: meta, layers: layers}
 	s.gate = &gate{dir: gateDir(root), target: filepath.Join(root, "snapshots"), wait: s.waitForID}
-	_ = s.gate.restore() // ordinary images work without it, and redirect reports the error
+	_ = s.gate.restore()                // ordinary images work without it, and redirect reports the error
+	_ = s.Cleanup(context.Background()) // a crash may have left a directory with the next snapshot's ID
 	return s, nil
 }
 
@@ -98,30 +100,39 @@ func (s *Snapshotter) Cleanup(ctx context.Context) error {
 }
 
 // Prepare creates an active snapshot. For a layer that can be mounted, it creates the committed snapshot instead, and
-// returns ErrAlreadyExists.
+// returns ErrAlreadyExists. In a parallel unpack, it returns read-only mounts for such a layer.
 func (s *Snapshotter) Prepare(ctx context.Context, key, parent string, opts ...snapshots.Opt) ([]mount.Mount, error) {
-	labels, err := labelsOf(opts)
+	info, err := infoOf(opts)
 	if err != nil {
 		return nil, err
 	}
 	namespace, name := splitKey(ctx, key)
-	chain, use := labels[chainLabel], useOf(name, labels)
+	info.Name, info.Parent, info.Kind = key, parent, snapshots.KindActive
+	chain, use := info.Labels[chainLabel], useOf(name, info.Labels)
 	if !use.Unpacking {
 		use.Name = namespace + "/" + name
 	}
-	lowers, _, err := s.admit(ctx, parent, use)
+	below, err := s.lowers(ctx, info)
 	if err != nil {
 		return nil, err
 	}
-	if chain != "" && !use.Mapped {
-		if dir, ok := s.layers.Attach(ctx, chain, namespace, lowers); ok {
-			if err := s.commitLink(ctx, key, parent, dir, opts); err != nil {
-				return nil, fmt.Errorf("linking layer %s: %w", chain, err)
+	if _, err := s.admit(below, use); err != nil {
+		return nil, err
+	}
+	parallel := parent == "" && len(below) > 0
+	if chain != "" && !use.Mapped && !slices.ContainsFunc(below, lower.isUnpacking) {
+		if target, ok := s.layers.Attach(ctx, chain, namespace, dirsOf(below)); ok {
+			dir, err := s.createLink(ctx, key, parent, target, !parallel, opts)
+			if err == nil && parallel {
+				return stagedMounts(dir)
 			}
-			return nil, fmt.Errorf("layer %s: %w", chain, errdefs.ErrAlreadyExists)
+			return nil, fmt.Errorf("linking layer %s: %w", chain, cmp.Or[error](err, errdefs.ErrAlreadyExists))
 		}
 	}
 	mounts, err := s.Snapshotter.Prepare(ctx, key, parent, opts...)
+	if err == nil && parallel {
+		mounts, err = s.parallelMounts(mounts[0].Source)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -159,17 +170,25 @@ func (s *Snapshotter) gated(ctx context.Context, key string, mounts []mount.Moun
 
 // check returns the ID of a snapshot, and whether it may use the layers below it now.
 func (s *Snapshotter) check(ctx context.Context, key string) (id string, ok bool, err error) {
-	var info snapshots.Info
-	err = s.meta.WithTransaction(ctx, false, func(ctx context.Context) (err error) {
-		id, info, _, err = storage.GetInfo(ctx, key)
-		return err
-	})
+	id, info, err := s.find(ctx, key)
+	if err != nil {
+		return "", false, err
+	}
+	below, err := s.lowers(ctx, info)
 	if err != nil {
 		return "", false, err
 	}
 	_, name := splitKey(ctx, key)
-	_, ok, err = s.admit(ctx, info.Parent, useOf(name, info.Labels))
+	ok, err = s.admit(below, useOf(name, info.Labels))
 	return id, ok, err
+}
+
+func (s *Snapshotter) find(ctx context.Context, key string) (id string, info snapshots.Info, err error) {
+	err = s.meta.WithTransaction(ctx, false, func(ctx context.Context) (err error) {
+		id, info, _, err = storage.GetInfo(ctx, key)
+		return err
+	})
+	return id, info, err
 }
 
 // wait blocks until a snapshot may use the layers below it.
@@ -196,14 +215,13 @@ func (s *Snapshotter) waitForID(ctx context.Context, id string) error {
 	return s.wait(ctx, keys[id])
 }
 
-func labelsOf(opts []snapshots.Opt) (map[string]string, error) {
-	var info snapshots.Info
+func infoOf(opts []snapshots.Opt) (info snapshots.Info, err error) {
 	for _, opt := range opts {
 		if err := opt(&info); err != nil {
-			return nil, err
+			return info, err
 		}
 	}
-	return info.Labels, nil
+	return info, nil
 }
 
 func useOf(name string, labels map[string]string) Use {
@@ -228,39 +246,72 @@ func splitKey(ctx context.Context, key string) (namespace, name string) {
 	return namespace, parts[len(parts)-1]
 }
 
-// admit returns the directories of the layers from parent down, and whether each is unpacked or admits use.
-func (s *Snapshotter) admit(ctx context.Context, parent string, use Use) (dirs []string, ok bool, err error) {
-	dirs, use.Chains, err = s.ancestry(ctx, parent)
-	if err != nil {
-		return nil, false, err
-	}
-	ok = true
-	for _, dir := range dirs {
-		if target := linkTarget(dir); target != "" {
-			admitted, err := s.layers.Admit(target, use)
-			if err != nil {
-				return nil, false, fmt.Errorf("%w: %w", err, errdefs.ErrFailedPrecondition)
-			}
-			ok = ok && admitted
+// admit reports whether each of the layers below is unpacked or admits use.
+func (s *Snapshotter) admit(below []lower, use Use) (bool, error) {
+	var targets []string
+	for _, l := range below {
+		use.Chains = append(use.Chains, l.chain)
+		if target := linkTarget(l.dir); target != "" {
+			targets = append(targets, target)
 		}
 	}
-	return dirs, ok, nil
+	if len(targets) == 0 {
+		return true, nil
+	}
+	ok, err := s.layers.Admit(targets, use)
+	if err != nil {
+		return false, fmt.Errorf("%w: %w", err, errdefs.ErrFailedPrecondition)
+	}
+	return ok, nil
 }
 
-// ancestry returns the directories and chain IDs of a snapshot and of those below it.
-func (s *Snapshotter) ancestry(ctx context.Context, key string) (dirs, chains []string, err error) {
+// A lower is a layer below a snapshot.
+type lower struct {
+	dir, chain string
+	active     bool // only in a parallel unpack
+}
+
+// isUnpacking reports whether containerd may still write to l, so that nothing can inherit its directories yet.
+func (l lower) isUnpacking() bool {
+	if !l.active {
+		return false
+	}
+	_, err := os.Lstat(stagedDir(l.dir))
+	return err != nil
+}
+
+func dirsOf(layers []lower) (dirs []string) {
+	for _, l := range layers {
+		dirs = append(dirs, l.dir)
+	}
+	return dirs
+}
+
+// lowers returns the layers that are below a snapshot, or will be once it is committed. The parent comes first.
+func (s *Snapshotter) lowers(ctx context.Context, info snapshots.Info) (below []lower, err error) {
 	err = s.meta.WithTransaction(ctx, false, func(ctx context.Context) error {
-		for key != "" {
-			id, info, _, err := storage.GetInfo(ctx, key)
-			if err != nil {
+		for {
+			key, err := parentOf(ctx, info)
+			if key == "" || err != nil {
 				return err
 			}
-			_, name := splitKey(ctx, key) // a layer that is unpacked after its pull has no label, but this name
-			dirs, chains, key = append(dirs, s.dirOf(id)), append(chains, cmp.Or(info.Labels[chainLabel], name)), info.Parent
+			var id string
+			if id, info, _, err = storage.GetInfo(ctx, key); err != nil {
+				return err
+			}
+			below = append(below, lower{s.dirOf(id), chainOf(ctx, info), info.Kind == snapshots.KindActive})
 		}
-		return nil
 	})
-	return dirs, chains, err
+	return below, err
+}
+
+// chainOf returns the chain ID of a layer. One that is unpacked after its pull has it as its name, and no label.
+func chainOf(ctx context.Context, info snapshots.Info) string {
+	if chain := info.Labels[chainLabel]; chain != "" || info.Kind != snapshots.KindCommitted {
+		return chain
+	}
+	_, name := splitKey(ctx, info.Name)
+	return name
 }
 
 // dirOf returns the directory in which the overlay snapshotter keeps a snapshot's files.
@@ -272,18 +323,28 @@ func linkTarget(dir string) string {
 	return target
 }
 
-// commitLink commits a snapshot that links to target. containerd collects whatever a crash leaves of it.
-func (s *Snapshotter) commitLink(ctx context.Context, key, parent, target string, opts []snapshots.Opt) error {
-	if _, err := s.Snapshotter.Prepare(ctx, key, parent, opts...); err != nil {
-		return err
-	}
-	dirs, _, err := s.ancestry(ctx, key)
+// createLink creates a snapshot that links to target, commits it if asked to, and returns the link. It takes only one
+// transaction, because a start waits for it in each layer. Cleanup removes whatever a crash leaves of it.
+func (s *Snapshotter) createLink(
+	ctx context.Context, key, parent, target string, commit bool, opts []snapshots.Opt,
+) (link string, err error) {
+	err = s.meta.WithTransaction(ctx, true, func(ctx context.Context) error {
+		created, err := storage.CreateSnapshot(ctx, snapshots.KindActive, key, parent, opts...)
+		if err == nil && commit {
+			_, err = storage.CommitActive(ctx, key, key+" (early)", snapshots.Usage{Inodes: 1}, opts...)
+		}
+		if err != nil {
+			return err
+		}
+		link = s.dirOf(created.ID)
+		dir := filepath.Dir(link)
+		if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700), os.Symlink(target, link)); err != nil {
+			return err
+		}
+		return errors.Join(durable.SyncDir(dir), durable.SyncDir(filepath.Dir(dir)))
+	})
 	if err != nil {
-		return err
+		return "", errors.Join(err, s.Cleanup(ctx)) // the next snapshot gets the same ID
 	}
-	dir := dirs[0]
-	if err := errors.Join(os.Remove(dir), os.Symlink(target, dir), durable.SyncDir(filepath.Dir(dir))); err != nil {
-		return err
-	}
-	return s.Commit(ctx, key+" (early)", key, opts...)
+	return link, nil
 }

@@ -51,13 +51,17 @@ func (s *Snapshotter) Linked(ctx context.Context) (map[string][]string, error) {
 // Unpack extracts a layer's tar as containerd would, and atomically replaces the link of snapshot key with the result.
 // Running containers keep reading the mount.
 func (s *Snapshotter) Unpack(ctx context.Context, key string, tar io.Reader, diffID digest.Digest) error {
-	dirs, _, err := s.ancestry(ctx, key)
+	id, info, err := s.find(ctx, key)
 	if err != nil {
 		return err
 	}
-	dir, lowers := dirs[0], dirs[1:]
-	for _, lower := range lowers {
-		if linkTarget(lower) != "" {
+	below, err := s.lowers(ctx, info)
+	if err != nil {
+		return err
+	}
+	dir, lowers := s.dirOf(id), dirsOf(below)
+	for _, l := range below {
+		if linkTarget(l.dir) != "" || l.isUnpacking() {
 			return ErrLowerPending
 		}
 	}

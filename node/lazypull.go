@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
@@ -65,6 +66,9 @@ func (all allFetches) Fetches(ctx context.Context) ([]api.FetchRecord, error) {
 			r.State, r.Why = api.FetchRunning, "a container reads it already"
 		default:
 			r.State, r.Why = api.FetchRunning, client+" can run it already"
+		}
+		if f.Omitted != "" && f.Why == "" {
+			r.Why = strings.TrimPrefix(r.Why+"; "+f.Omitted, "; ")
 		}
 		list = append(list, r)
 	}

@@ -125,6 +125,9 @@ type Demand struct {
 	IsRelayed  bool    // other nodes read the blob in order
 	Background bool    // no client's pull needs the blob
 	MaxRate    int64   // bytes per second, while the download yields to other work; 0 for no limit
+	// Preempted means that other work needs the whole link. A stream that is only read slowly still fills its buffers
+	// at full speed, so peers' transfers end instead. MaxRate limits the sources that cannot pause.
+	Preempted bool
 }
 
 var (

@@ -33,6 +33,12 @@ const (
 
 // next returns what to do next. It is called again until it returns wait.
 func (p *Policy) next(s *state) action {
+	if p.pauses(s) {
+		if len(s.transfers) > 0 {
+			return action{do: cancel, transfer: s.transfers[0]}
+		}
+		return action{}
+	}
 	for _, rule := range []func(*state) action{
 		p.endTransfers, p.findPeers, p.assignPeers, p.comparePeers, p.assignRegistry, p.unblockReaders,
 	} {
@@ -43,9 +49,22 @@ func (p *Policy) next(s *state) action {
 	return action{}
 }
 
+// pauses reports whether the download stops for now. Its relays would count that as a failure, a swarm takes long to
+// start again, and the registry may refuse a later request.
+func (p *Policy) pauses(s *state) bool {
+	if !s.Preempted || s.IsRelayed {
+		return false
+	}
+	if len(s.peers) == 0 {
+		return !s.search.isElected
+	}
+	return s.peers[0].info.Kind != Swarm
+}
+
 // interval returns how long to wait for an event before asking again.
 func (p *Policy) interval(s *state) time.Duration {
-	if len(s.peers) == 1 && len(s.transfers) == 1 && s.MaxRate == 0 && s.now-s.search.peersSince > 2*p.SlowTick {
+	isSteady := len(s.peers) == 1 && len(s.transfers) == 1 && s.now-s.search.peersSince > 2*p.SlowTick
+	if isSteady && s.MaxRate == 0 && len(s.Readers) > 0 { // one without readers may be preempted
 		return p.SlowTick
 	}
 	return p.Tick

@@ -33,18 +33,24 @@ type recentPull struct {
 	*mountPlan // never changed
 
 	// The Starter's lock for the manifest guards these.
-	tried, declined bool
+	tried   bool
+	mounted []*layer
 }
 
 // rememberPull records the image with the manifest or index root.
 func (s *Starter) rememberPull(ctx context.Context, who access.Requester, name string, root image.Descriptor) error {
+	subject, why := root.Digest, errNoManifest
 	for _, manifest := range s.nativeManifests(ctx, root) {
-		if p, ok := s.planFor(ctx, who, name, manifest); ok {
-			if err := s.addPull(ctx, p); err != nil {
-				return err
-			}
+		p, ok := s.planFor(ctx, who, name, manifest)
+		if !ok {
+			continue
 		}
+		if err := s.addPull(ctx, p); err != nil || p.isAttestation && manifest.Digest == root.Digest {
+			return err
+		}
+		subject, why = manifest.Digest, errNotAsked
 	}
+	s.explain(Containerd, name, subject, why)
 	return nil
 }
 
@@ -171,14 +177,19 @@ func (s *Starter) MountChain(ctx context.Context, req ChainRequest) (Mount, erro
 	if !pull.tried {
 		p := pull.clone()
 		p.request = req
-		_, err := s.mount(ctx, p, p.layers[from:])
-		if pull.tried, pull.declined = true, err != nil; pull.declined {
+		mounted, err := s.mount(ctx, p, p.layers[from:])
+		if pull.tried = true; err != nil {
 			s.decline(p, err)
+		} else {
+			pull.mounted = mounted
 		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if l := s.layers[pull.layers[from].ID]; l != nil && l.Broken == "" && !pull.declined {
+	s.dropProvisional(pull.requestedAs)
+	isMounted := slices.ContainsFunc(pull.mounted, func(l *layer) bool { return l.Chain == req.Chain })
+	if l := s.layers[pull.layers[from].ID]; isMounted && l != nil && l.Broken == "" {
+		s.deps.ReadPriority.BeginRead()() // the first reads follow soon
 		return l.Mount, nil
 	}
 	return Mount{}, errNoEarlyStart

@@ -121,7 +121,7 @@ type upstreamCache interface {
 	Arrivals() <-chan image.Descriptor
 	OpenArrival(context.Context, image.Descriptor) (io.ReadCloser, error)
 
-	MembersWith(ctx context.Context, who access.Requester, name string, layers []digest.Digest) ([]peer.ID, error)
+	MembersWith(ctx context.Context, who access.Requester, name string, layer digest.Digest) ([]peer.ID, error)
 	MayServeMember(peer.ID, digest.Digest) bool
 	OpenForMember(context.Context, peer.ID, digest.Digest) (*os.File, error)
 	MayRelay(member peer.ID, manifest, layer digest.Digest) bool

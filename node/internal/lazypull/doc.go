@@ -13,13 +13,14 @@
 // pieces to each other (referral.go). A gzip layer is mounted as its tar (unpack.go).
 //
 // containerd asks for layers through the snapshotter instead (containerd.go). It can also start images of other
-// registries, on the signed word of a member of the site (upstream.go).
+// registries, on the signed word of a member of the site. That is decided for each layer (upstream.go); containerd
+// downloads the others, the ordinary layers.
 //
 // The package keeps these keys in the bucket store.Storage, where earlier releases ignore them:
 //
 //	mounted/sha256:LAYER/ID  layer: a mounted layer, under its ID
 //	false-claim/PEER/DIGEST  FalseClaim: the proof against a member
-//	order/sha256:MANIFEST    the pieces that a container read at startup, in order (read_order.go)
+//	order/sha256:BLOB        the read order: the pieces of a layer that a container read at startup (read_order.go)
 //
 // A layer's index and info dict are stored as blobs until the layer is complete.
 package lazypull

@@ -112,6 +112,23 @@ func (d *downloader) enqueue(c *pendingLayer, piece int, waits bool) *wantedPiec
 	return w
 }
 
+// enqueueFirst queues pieces of layer c that no reader waits for yet, ahead of the other such pieces.
+func (d *downloader) enqueueFirst(c *pendingLayer, pieces []int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, piece := range slices.Backward(pieces) {
+		w := d.find(c, piece)
+		if w == nil && len(d.wants) >= maxWants {
+			continue
+		}
+		if w == nil {
+			w = &wantedPiece{layer: c, piece: piece, done: make(chan struct{})}
+		}
+		d.wants = slices.Insert(slices.DeleteFunc(d.wants, func(other *wantedPiece) bool { return other == w }), 0, w)
+	}
+	d.wake()
+}
+
 // find returns a queued piece, or nil. The caller holds mu.
 func (d *downloader) find(c *pendingLayer, piece int) *wantedPiece {
 	if i := slices.IndexFunc(d.wants, func(w *wantedPiece) bool { return w.layer == c && w.piece == piece }); i >= 0 {
@@ -226,31 +243,47 @@ func (d *downloader) runPeer(p peer.ID) {
 	d.wake()
 }
 
+// downloadFrom sends p each request as soon as it is due, while another goroutine receives the responses.
 func (d *downloader) downloadFrom(p peer.ID) error {
 	c, err := d.s.openStream(d.s.ctx, p)
 	if err != nil {
 		return err
 	}
+	due, received := make(chan *wantedPiece, maxWants), make(chan error, maxWants)
+	var receiver sync.WaitGroup
+	defer receiver.Wait()
+	defer close(due)
 	defer c.Close()
+	receiver.Go(func() {
+		for w := range due {
+			err := d.receive(p, c, w)
+			if received <- err; err != nil {
+				return
+			}
+		}
+	})
+
 	var asked []*wantedPiece
-	for busy := time.Now(); time.Since(busy) < streamIdleTimeout; {
+	for busy := time.Now(); len(asked) > 0 || time.Since(busy) < streamIdleTimeout; {
 		more, requests, changed := d.next(p, asked)
 		if err := c.send(requests...); err != nil {
 			return err
 		}
-		if asked = append(asked, more...); len(asked) == 0 {
-			select {
-			case <-changed:
-			case <-time.After(hedgeDelay / 4):
-			case <-d.s.ctx.Done():
-				return nil
+		for _, w := range more {
+			due <- w
+		}
+		asked = append(asked, more...)
+		select {
+		case err := <-received:
+			if err != nil {
+				return err
 			}
-			continue
+			asked, busy = asked[1:], time.Now()
+		case <-changed:
+		case <-time.After(hedgeDelay / 4):
+		case <-d.s.ctx.Done():
+			return nil
 		}
-		if err := d.receive(p, c, asked[0]); err != nil {
-			return err
-		}
-		asked, busy = asked[1:], time.Now()
 	}
 	return nil
 }
@@ -292,6 +325,10 @@ func (d *downloader) receive(p peer.ID, c *stream, w *wantedPiece) error {
 	if r, ok := errors.AsType[referral](err); ok && d.followReferral(p, w, r.to) {
 		return nil
 	}
+	if errors.Is(err, errNotAvailable) { // it may still serve other layers
+		d.dropHolder(p, w)
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -310,4 +347,17 @@ func (d *downloader) receive(p peer.ID, c *stream, w *wantedPiece) error {
 	}
 	d.dequeue(w, err)
 	return nil
+}
+
+// dropHolder stops asking p for the layer of w, until a search finds p again.
+func (d *downloader) dropHolder(p peer.ID, w *wantedPiece) {
+	w.layer.mu.Lock()
+	w.layer.holders = slices.DeleteFunc(w.layer.holders, func(holder peer.ID) bool { return holder == p })
+	w.layer.mu.Unlock()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if w.clearRequest(p); w.via == p {
+		d.failReferral(w)
+	}
+	d.wake()
 }

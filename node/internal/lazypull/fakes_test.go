@@ -63,7 +63,20 @@ func (w fakeNetwork) OpenBeside(_ context.Context, id string) (net.Conn, error) 
 			n.starter.ServeStream(w.self, server)
 		}
 	}()
-	return client, nil
+	return fakeConn{client, n}, nil
+}
+
+// A fakeConn fails while its remote node is offline.
+type fakeConn struct {
+	net.Conn
+	to *testNode
+}
+
+func (c fakeConn) Write(b []byte) (int, error) {
+	if c.to.offline.Load() {
+		return 0, errdefs.ErrOffline
+	}
+	return c.Conn.Write(b)
 }
 
 func (w fakeNetwork) Ban(id string)                    { w.node(id).banned.Store(true) }
@@ -150,16 +163,16 @@ func (s fakeSeeder) KnownLayer(digest.Digest) (store.Torrent, error) {
 	return store.Torrent{Info: s.n.f.layer.info}, nil
 }
 
-func (s fakeSeeder) IndexOf(ctx context.Context, _ digest.Digest) ([]byte, error) {
-	l := s.n.f.layer
+func (s fakeSeeder) IndexOf(ctx context.Context, d digest.Digest) ([]byte, error) {
+	l := s.n.f.layerOf(d)
 	if s.n.holder {
 		return l.index, nil
 	}
 	return layerindex.Build(ctx, bytes.NewReader(l.tar), int64(len(l.tar)))
 }
 
-func (s fakeSeeder) TarOf(context.Context, digest.Digest) (*images.Tar, error) {
-	l := s.n.f.layer
+func (s fakeSeeder) TarOf(_ context.Context, d digest.Digest) (*images.Tar, error) {
+	l := s.n.f.layerOf(d)
 	return &images.Tar{Digest: l.diffID(), Size: int64(len(l.tar)), Index: l.index, Info: l.info}, nil
 }
 
@@ -211,16 +224,25 @@ type fakeUpstream struct {
 	fetcher fakeFetcher
 }
 
-func (u fakeUpstream) CacheBlob(ctx context.Context, _ access.Requester, _ string, _ digest.Digest) error {
+func (u fakeUpstream) own() *testNode { return fakeNetwork{f: u.f}.node(u.self.String()) }
+
+func (u fakeUpstream) CacheBlob(ctx context.Context, _ access.Requester, _ string, d digest.Digest) error {
+	if slices.Contains(u.f.inRegistry, d) {
+		u.own().put(image.MediaTypeDockerLayer, u.f.layerOf(d).blob)
+		return nil
+	}
 	_, err := u.fetcher.Fetch(ctx, images.FetchRequest{}, pull.Options{})
 	return err
 }
 
-func (u fakeUpstream) MembersWith(context.Context, access.Requester, string, []digest.Digest) (all []peer.ID, _ error) {
+func (u fakeUpstream) MembersWith(_ context.Context, _ access.Requester, _ string, d digest.Digest) (all []peer.ID, _ error) {
 	for _, n := range u.others() {
-		if n.holder && !n.banned.Load() {
+		if _, err := n.blobs.Stat(d); err == nil && n.holder && !n.banned.Load() {
 			all = append(all, n.id)
 		}
+	}
+	if _, err := u.own().blobs.Stat(d); err == nil && d == u.f.withheld {
+		return nil, access.ErrWithheld
 	}
 	return all, u.f.accessError
 }

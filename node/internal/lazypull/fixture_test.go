@@ -36,10 +36,14 @@ const pieceSize = 256 << 10
 type testLayer struct{ blob, tar, info, index []byte }
 
 func newTestLayer(t *testing.T, file string) testLayer {
+	return layerWith(t, file, bytes.Repeat([]byte{'x'}, 2*pieceSize))
+}
+
+func layerWith(t *testing.T, file string, content []byte) testLayer {
 	var buf bytes.Buffer
 	w := tar.NewWriter(&buf)
-	must(t, w.WriteHeader(&tar.Header{Name: file, Mode: 0o644, Size: 2 * pieceSize}))
-	_, err := w.Write(bytes.Repeat([]byte{'x'}, 2*pieceSize))
+	must(t, w.WriteHeader(&tar.Header{Name: file, Mode: 0o644, Size: int64(len(content))}))
+	_, err := w.Write(content)
 	must(t, err)
 	must(t, w.Close())
 	l, size := testLayer{blob: buf.Bytes(), tar: buf.Bytes()}, int64(buf.Len())
@@ -95,8 +99,22 @@ type fixture struct {
 	accessError error // from the registry
 	strangers   bool  // holders do not take the others for members
 
+	others     []testLayer     // for images with several layers
+	inRegistry []digest.Digest // blobs whose downloads succeed at once
+	withheld   digest.Digest   // a blob that the client may not read once it is stored
+
 	mu    sync.Mutex
 	nodes []*testNode // holders first
+}
+
+// layerOf returns the layer whose blob or tar has digest d.
+func (f *fixture) layerOf(d digest.Digest) testLayer {
+	for _, l := range f.others {
+		if d == l.diffID() || d == digest.FromBytes(l.blob) {
+			return l
+		}
+	}
+	return f.layer
 }
 
 // runCase runs a subtest with a new fixture and a fake clock.
@@ -226,16 +244,21 @@ func (n *testNode) put(mediaType string, b []byte) image.Descriptor {
 }
 
 // pull requests the manifest of AUTHOR/REPO, as podman does.
-func (n *testNode) pull(name string) error {
-	l := n.f.layer
-	config := fmt.Appendf(nil, `{"author":%q,"rootfs":{"diff_ids":[%q]}}`, name, l.diffID())
+func (n *testNode) pull(name string) error { return n.pullLayers(name, n.f.layer) }
+
+func (n *testNode) pullLayers(name string, layers ...testLayer) error {
+	var diffIDs []digest.Digest
+	var all []image.Descriptor
+	for _, l := range layers {
+		blob := image.Descriptor{MediaType: image.MediaTypeDockerLayer, Digest: digest.FromBytes(l.blob), Size: int64(len(l.blob))}
+		diffIDs, all = append(diffIDs, l.diffID()), append(all, blob)
+	}
+	config := fmt.Appendf(nil, `{"author":%q,"rootfs":{"diff_ids":%s}}`, name, peers.Encode(diffIDs))
 	manifest := peers.Encode(map[string]any{
 		"schemaVersion": 2,
 		"mediaType":     image.MediaTypeDockerManifest,
 		"config":        n.put(image.MediaTypeDockerConfig, config),
-		"layers": []image.Descriptor{
-			{MediaType: image.MediaTypeDockerLayer, Digest: digest.FromBytes(l.blob), Size: int64(len(l.blob))},
-		},
+		"layers":        all,
 	})
 	defer synctest.Wait()
 	return n.starter.Prepare(WithClient(n.f.t.Context(), n.f.client), access.As(access.Local), name, n.put(image.MediaTypeDockerManifest, manifest))

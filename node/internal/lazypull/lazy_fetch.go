@@ -9,6 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/layerindex"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
@@ -31,14 +32,12 @@ const (
 
 // lazyFetch is one platform of an image that containers may read while it is fetched.
 type lazyFetch struct {
-	target   string          // the image to fetch, as AUTHOR-ID/REPO@MANIFEST
-	upstream string          // HOST/REPO of an image from another registry, instead of target
-	digests  []digest.Digest // all layers, base layer first; nil after a restart
+	target   string // the image to fetch, as AUTHOR-ID/REPO@MANIFEST
+	upstream string // HOST/REPO of an image from another registry, instead of target
 	pending  []*pendingLayer
-	order    []byte // a peer's record of the pieces that a container reads at startup
 	release  func() // releases the reserved disk space
 	stop     context.CancelFunc
-	read     []pieceRef // pieces that containers have read; guarded by the Starter's mu
+	reads    int // how many pieces containers have read at startup; guarded by the Starter's mu
 
 	mu    sync.Mutex
 	state Fetch
@@ -57,6 +56,9 @@ type Fetch struct {
 	Declined       bool // the client pulled the image normally
 	Client         Client
 	Why            string // why the lazy pull was declined or is failing
+	Omitted        string // which layers the client downloads itself, and why
+
+	isProvisional bool // see Starter.explain
 }
 
 func newLazyFetch(of *layer, all []*layer) *lazyFetch {
@@ -79,16 +81,18 @@ func (s *Starter) startFetch(st *lazyFetch) {
 	if s.active[st.state.Manifest] != nil {
 		return
 	}
+	var added []*pendingLayer
 	for i, c := range st.pending {
 		if known := s.pending[c.digest]; known != nil {
 			st.pending[i] = known
 			continue
 		}
 		c.end, s.pending[c.digest] = s.deps.ReadPriority.MarkMounted(c.blob()), c
+		added = append(added, c)
 	}
 	ctx, stop := context.WithCancel(s.ctx)
 	st.stop, st.state.Started, s.active[st.state.Manifest] = stop, s.deps.Clock.Now().UTC(), st
-	s.spawn(func() { s.prefetch(ctx, st) })
+	s.spawn(func() { s.prefetch(ctx, added) })
 	s.spawn(func() { s.fetchRest(ctx, st) })
 }
 
@@ -101,6 +105,7 @@ func (s *Starter) cancelUnneeded() {
 	for d, c := range s.pending {
 		if !pending[d] {
 			c.end()
+			s.saveOrders(c)
 			s.downloader.cancel(c)
 			delete(s.pending, d)
 		}
@@ -136,7 +141,8 @@ func (s *Starter) resume() {
 		var wants []blobs.Want
 		for _, l := range all {
 			info, err := s.deps.Seeder.ReadBlob(l.Info, metainfo.MaxInfo)
-			c, badInfo := newPendingLayer(l, info)
+			index, _ := s.deps.Seeder.ReadBlob(digest.Digest(l.Index), layerindex.MaxSize) // only read-ahead needs it
+			c, badInfo := newPendingLayer(l, info, index)
 			if err != nil || badInfo != nil { // reads wait for the whole layer
 				s.log.Warn("cannot read the info dict of a mounted layer", "digest", l.Digest, "err", errors.Join(err, badInfo))
 			}
@@ -209,6 +215,7 @@ func (s *Starter) finish(st *lazyFetch) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.active, st.state.Manifest)
+	s.saveOrders(st.pending...)
 	f := st.snapshot()
 	for _, c := range st.pending {
 		if _, err := s.deps.Blobs.Stat(c.blob()); err != nil && f.Why == "" {
@@ -224,12 +231,6 @@ func (s *Starter) finish(st *lazyFetch) {
 		f.Done = f.Total
 	}
 	s.addHistory(f)
-}
-
-// addHistory records a finished fetch, replacing any earlier one of the same manifest. The caller holds mu.
-func (s *Starter) addHistory(f Fetch) {
-	all := append(slices.DeleteFunc(s.history, func(old Fetch) bool { return old.Manifest == f.Manifest }), f)
-	s.history = all[max(0, len(all)-maxHistory):]
 }
 
 func (st *lazyFetch) progress(p transfers.Progress) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -14,18 +15,15 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/layerindex"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-const (
-	// maxReadAhead limits the read-ahead for a container's sequential reads, in bytes.
-	maxReadAhead = 8 << 20
-	// shortReadTimeout makes reads of a layer fail fast once one read has timed out. It replaces the normal timeout
-	// until a peer sends a piece again.
-	shortReadTimeout = 2 * time.Second
-)
+// shortReadTimeout makes reads of a layer fail fast once one read has timed out. It replaces the normal timeout until a
+// peer sends a piece again.
+const shortReadTimeout = 2 * time.Second
 
 // pendingLayer is a layer that containers read while it is fetched.
 type pendingLayer struct {
@@ -43,31 +41,56 @@ type pendingLayer struct {
 	// awaitsDownload is set while no member sends pieces, so reads depend on the download of the gzip file.
 	awaitsDownload atomic.Bool
 
-	mu              sync.Mutex
-	holders         []peer.ID
-	lastLookup      time.Time // time of the last search for holders
-	lastPiece       int       // the piece that the last read waited for
-	sequentialReads int       // read-ahead window in pieces; grows with sequential reads
-	lastError       string    // why a read failed; cleared when a piece arrives
+	earlierReads []orderedRead // the read order of an earlier start
+	reads        []orderedRead // that of this start; guarded by the Starter's mu
+
+	mu         sync.Mutex
+	holders    []peer.ID
+	lastLookup time.Time // time of the last search for holders
+	readAhead  readAhead
+	written    map[int]bool // the pieces that arrived since this node started
+	lastError  string       // why a read failed; cleared when a piece arrives
 }
 
-func newPendingLayer(l *layer, info []byte) (c *pendingLayer, err error) {
+func newPendingLayer(l *layer, info, index []byte) (c *pendingLayer, err error) {
 	c = &pendingLayer{
-		Mount:     l.Mount,
-		digest:    l.digest(),
-		manifest:  l.Manifest,
-		infohash:  l.Infohash,
-		image:     l.Image,
-		info:      l.Info,
-		claim:     l.Claim,
-		claimant:  l.claimant(),
-		repo:      l.Repo,
-		lastPiece: -2,
+		Mount:    l.Mount,
+		digest:   l.digest(),
+		manifest: l.Manifest,
+		infohash: l.Infohash,
+		image:    l.Image,
+		info:     l.Info,
+		claim:    l.Claim,
+		claimant: l.claimant(),
+		repo:     l.Repo,
+		written:  map[int]bool{},
 	}
 	if err = metainfo.CheckLayerInfo(info, c.digest.Encoded(), l.Size); err == nil {
 		c.layout, err = metainfo.Parse(info)
 	}
+	if err != nil {
+		return c, err
+	}
+	c.readAhead = readAhead{pieceLength: c.layout.PieceLength, pieces: c.layout.NumPieces()}
+	tree, err := layerindex.Parse(index, l.Size)
+	if err == nil {
+		c.readAhead.files = tree.LargeFiles(c.layout.PieceLength)
+	}
 	return c, err
+}
+
+func (c *pendingLayer) isPiece(i int) bool {
+	return c.layout != nil && i >= 0 && i < c.layout.NumPieces()
+}
+
+// pendingBlob returns the pending layer with blob d, or nil. The caller holds mu.
+func (s *Starter) pendingBlob(d digest.Digest) *pendingLayer {
+	for _, c := range s.pending {
+		if c.blob() == d {
+			return c
+		}
+	}
+	return nil
 }
 
 // PieceRequest names a piece that a container waits for.
@@ -85,7 +108,7 @@ func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	if _, err := s.deps.Blobs.Stat(d); err == nil {
 		return nil
 	}
-	if c == nil || c.layout == nil || req.Piece < 0 || req.Piece >= c.layout.NumPieces() {
+	if c == nil || !c.isPiece(req.Piece) {
 		return fmt.Errorf("%w: no mounted layer has this piece", errdefs.ErrNotFound)
 	}
 	if !c.awaitsDownload.Load() {
@@ -94,11 +117,7 @@ func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	w := s.downloader.enqueue(c, req.Piece, true)
 	defer s.downloader.leave(w)
 	ahead, timeout := c.recordRead(req.Piece, s.cfg.Patience)
-	for i := req.Piece + 1; i <= req.Piece+ahead && i < c.layout.NumPieces(); i++ {
-		if !s.hasPiece(c, i) {
-			s.downloader.enqueue(c, i, false)
-		}
-	}
+	s.downloader.enqueueFirst(c, ahead)
 	err := s.awaitPiece(ctx, w, timeout)
 	if errors.Is(err, errdefs.ErrTimeout) {
 		s.failRead(c, timeout)
@@ -106,20 +125,18 @@ func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	return err
 }
 
-// recordRead updates the read-ahead state for a read of piece. It returns how many following pieces to prefetch, and
-// how long the read may wait without data: timeout, capped at shortReadTimeout if an earlier read failed.
-func (c *pendingLayer) recordRead(piece int, timeout time.Duration) (ahead int, _ time.Duration) {
+// recordRead returns the pieces to fetch ahead after a read of piece, and how long the read may wait without data:
+// timeout, capped at shortReadTimeout if an earlier read failed.
+func (c *pendingLayer) recordRead(piece int, timeout time.Duration) (ahead []int, _ time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if piece > c.lastPiece && piece <= c.lastPiece+c.sequentialReads+1 {
-		c.sequentialReads = min(2*c.sequentialReads+1, int(maxReadAhead/c.layout.PieceLength))
-	} else {
-		c.sequentialReads = 0
-	}
-	if c.lastPiece = piece; c.lastError != "" {
+	if c.lastError != "" {
 		timeout = min(timeout, shortReadTimeout)
 	}
-	return c.sequentialReads / 2 * 2, timeout // no read-ahead after just two sequential reads
+	if slices.ContainsFunc(c.earlierReads, func(r orderedRead) bool { return r.piece == piece }) {
+		return nil, timeout // the read order is better than a guess
+	}
+	return slices.DeleteFunc(c.readAhead.after(piece), func(i int) bool { return c.written[i] }), timeout
 }
 
 // awaitPiece waits for w to be downloaded, and fails if no piece of its layer arrives for timeout. It keeps streams
@@ -168,10 +185,10 @@ func (s *Starter) refreshHolders(c *pendingLayer) {
 	defer s.mu.Unlock()
 	s.spawn(func() {
 		var found []peer.ID
-		if blob := []digest.Digest{c.blob()}; c.claim == nil {
-			found, _ = s.findHolders(s.ctx, c.infohash, c.manifest, blob, 1)
+		if c.claim == nil {
+			found, _ = s.findHolders(s.ctx, c.infohash, []digest.Digest{c.blob()}, 1)
 		} else {
-			found, _ = s.deps.Upstream.MembersWith(s.ctx, s.requesterOf(c.repo, c.manifest), c.repo, blob) // the read retries
+			found = s.servingMembers(s.ctx, c)
 		}
 		c.addHolders(found)
 		s.downloader.connectHolders(c)
@@ -239,6 +256,6 @@ func (s *Starter) writePiece(c *pendingLayer, piece int, b []byte) error {
 	c.received.Add(int64(len(b)))
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.lastError = ""
+	c.lastError, c.written[piece] = "", err == nil
 	return errdefs.SpaceError(errors.Join(err, f.Close()))
 }

@@ -125,8 +125,8 @@ func TestSimultaneousReads(t *testing.T) {
 			var reads sync.WaitGroup
 			for i, n := range machines {
 				reads.Go(func() {
-					if err := n.read(1); err != nil || !n.hasPiece(1) {
-						t.Errorf("machine %d: ReadPiece = %v, piece stored: %t", i, err, n.hasPiece(1))
+					if err := n.read(0); err != nil || !n.hasPiece(0) { // piece 1 would be followed by the rest of its file
+						t.Errorf("machine %d: ReadPiece = %v, piece stored: %t", i, err, n.hasPiece(0))
 					}
 				})
 			}

@@ -22,15 +22,18 @@ import (
 type mountPlan struct {
 	images.Previewed        // the release; zero for an image of another registry
 	name             string // AUTHOR-ID/REPO or HOST/REPO
+	requestedAs      string // the name in the client's request
 	ref              string // the image's display name
 	manifest         digest.Digest
 	layers           []*layer     // base layer first
 	lease            *blobs.Lease // held while the layers are being mounted
 	request          ChainRequest // of the snapshotter; zero for podman
+	omitted          error        // why some layers are not mounted
 
-	client    Client
-	who       access.Requester
-	requested time.Time
+	isAttestation bool
+	client        Client
+	who           access.Requester
+	requested     time.Time
 	// Whose word is enough for the content of a layer, until its digest can be verified.
 	trustsAuthor, trustsSite bool
 }
@@ -57,12 +60,13 @@ func (p mountPlan) clone() *mountPlan {
 // planFor reads an image's manifest and config. It returns false if they describe no runnable image.
 func (s *Starter) planFor(ctx context.Context, who access.Requester, name string, manifest image.Descriptor) (*mountPlan, bool) {
 	p := &mountPlan{
-		name:      name,
-		ref:       name,
-		manifest:  manifest.Digest,
-		client:    clientFrom(ctx),
-		who:       who,
-		requested: time.Now(),
+		name:        name,
+		requestedAs: name,
+		ref:         name,
+		manifest:    manifest.Digest,
+		client:      clientFrom(ctx),
+		who:         who,
+		requested:   time.Now(),
 	}
 	origin := layer{Manifest: manifest.Digest, Repo: name, Image: name}
 	if s.deps.IsThirdParty(name) {
@@ -114,6 +118,7 @@ func (s *Starter) readLayers(ctx context.Context, p *mountPlan, manifest image.D
 		return nil, nil
 	}
 	var config struct {
+		OS     string `json:"os"`
 		RootFS struct {
 			DiffIDs []digest.Digest `json:"diff_ids"`
 		} `json:"rootfs"`
@@ -122,6 +127,7 @@ func (s *Starter) readLayers(ctx context.Context, p *mountPlan, manifest image.D
 	if err != nil || json.Unmarshal(b, &config) != nil || len(config.RootFS.DiffIDs) != len(doc.Layers) {
 		return nil, nil
 	}
+	p.isAttestation = config.OS == "unknown"
 	if slices.ContainsFunc(config.RootFS.DiffIDs, func(d digest.Digest) bool { return image.CheckDigest(d) != nil }) {
 		return nil, nil
 	}
@@ -140,6 +146,7 @@ func (s *Starter) readConfig(ctx context.Context, p *mountPlan, d image.Descript
 	if b, err := s.deps.Seeder.ReadDocument(ctx, d); err == nil || !p.isUpstream() {
 		return b, err
 	}
+	defer s.deps.ReadPriority.BeginRead()() // a container may soon wait for it
 	c, err := s.deps.Pulls.Open(ctx, pull.Blob{Name: p.name, Digest: d.Digest}, pull.Options{Requester: p.who})
 	if err != nil {
 		return nil, err

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -14,7 +13,6 @@ import (
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
@@ -40,14 +38,22 @@ var errPrepareTimeout = errors.New("it took too long to prepare")
 func (s *Starter) Prepare(ctx context.Context, who access.Requester, name string, manifest image.Descriptor) error {
 	isContainerd := clientFrom(ctx) == Containerd
 	s.mu.Lock()
-	idle := len(s.layers) == 0 && (!s.service.isRunning() || isContainerd && !s.service.snapshotter)
+	isServed := s.service.isRunning() && (!isContainerd || s.service.snapshotter)
+	wasServed := !s.service.lastSeen.IsZero() && (!isContainerd || s.service.snapshotter)
+	idle := len(s.layers) == 0 && !isServed
 	s.mu.Unlock()
 	switch {
 	case idle:
+		if wasServed || isContainerd && s.cfg.Site {
+			s.explain(clientFrom(ctx), name, manifest.Digest, errNoService)
+		}
 		return nil
 	case isContainerd:
 		return s.rememberPull(ctx, who, name, manifest)
-	case !image.IsManifest(manifest.MediaType) || s.deps.IsThirdParty(name):
+	case !image.IsManifest(manifest.MediaType):
+		return nil
+	case s.deps.IsThirdParty(name):
+		s.explain(clientFrom(ctx), name, manifest.Digest, errPodmanUpstream)
 		return nil
 	}
 	defer s.deps.Blobs.NewLease().AddImage(manifest.Digest).Release()
@@ -100,9 +106,11 @@ func (s *Starter) mount(ctx context.Context, p *mountPlan, layers []*layer) (_ [
 	}
 	p.lease = s.deps.Blobs.NewLease().AddImage(p.manifest)
 	defer p.lease.Release() // the records of the mounts take over
+	defer s.deps.ReadPriority.BeginRead()()
 	var src sources
+	asked := len(layers)
 	if p.isUpstream() {
-		layers, src, err = s.applyClaims(ctx, p, layers)
+		layers, src, err = s.chooseLayers(ctx, p, layers)
 	} else {
 		layers, err = s.applySignedIndexes(ctx, p, layers)
 	}
@@ -128,6 +136,11 @@ func (s *Starter) mount(ctx context.Context, p *mountPlan, layers []*layer) (_ [
 			return nil, err
 		}
 	}
+	if st != nil && p.omitted != nil {
+		st.update(func(f *Fetch) {
+			f.Omitted = fmt.Sprintf("no early start for %d of %d layers: %v", asked-len(layers), asked, p.omitted)
+		})
+	}
 	return layers, s.addMounts(layers, st)
 }
 
@@ -152,6 +165,9 @@ func (s *Starter) applySignedIndexes(ctx context.Context, p *mountPlan, layers [
 	}
 	if n == 0 {
 		return nil, errors.New("its lowest layer has no index")
+	}
+	if n < len(layers) {
+		p.omitted = errors.New("the lowest of them has no index")
 	}
 	return layers[:n], nil
 }
@@ -182,7 +198,7 @@ func (s *Starter) signedIndexes(ctx context.Context, p *mountPlan) (images.Index
 	running := s.service.isRunning()
 	s.mu.Unlock()
 	if !running {
-		return images.Indexes{}, errors.New("the service dockchain-mounts is not running")
+		return images.Indexes{}, errNoService
 	}
 	signed, err := s.deps.Documents.Of(images.IndexesKind, p.Author, p.Release.Image.Digest)
 	switch {
@@ -326,14 +342,4 @@ func (s *Starter) awaitVerified(ctx context.Context, p *mountPlan, mounted int) 
 			"try again when dockchain fetches shows that as done", transfers.ErrBusy, other)
 	}
 	return nil
-}
-
-// decline records why an image is pulled normally instead of lazily.
-func (s *Starter) decline(p *mountPlan, why error) {
-	s.log.Debug("an image does not start early", "image", p.ref, "err", why)
-	text := strings.TrimPrefix(why.Error(), errdefs.ErrNotFound.Error()+": ")
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	now := s.deps.Clock.Now().UTC()
-	s.addHistory(Fetch{Image: p.ref, Manifest: p.manifest, Started: now, Ended: now, Declined: true, Why: text, Client: p.client})
 }

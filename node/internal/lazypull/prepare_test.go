@@ -30,7 +30,7 @@ func TestPrepare(t *testing.T) {
 		{"small", func(f *fixture) { f.unsigned, f.size = true, 32<<20-1 }, "", "smaller than"},
 		{"unmountable layer", func(f *fixture) { f.layer.index = nil }, "", "lowest layer has no index"},
 		{"paused", func(f *fixture) { f.paused = true }, "", "paused"},
-		{"other registry", func(f *fixture) { f.thirdParty = true }, "", ""},
+		{"other registry", func(f *fixture) { f.thirdParty = true }, "", "published with dockchain"},
 	} {
 		runCase(t, tt.name, func(t *testing.T, f *fixture) {
 			tt.setup(f)

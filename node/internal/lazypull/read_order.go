@@ -1,8 +1,10 @@
 package lazypull
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
+	"errors"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -13,88 +15,106 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// orderKey is the database key prefix of read orders. A read order lists the pieces that a container read at startup,
-// as pairs of varints: the layer's index in the manifest, from 0, and the piece's index. It is unsigned, because a
-// wrong one only changes the order in which verified pieces arrive.
+// orderKey is the database key prefix of read orders. A read order is a list of pairs of varints: a read's position among
+// those of all layers, and its piece. It is unsigned, because a wrong one only changes which verified pieces come first.
 const orderKey = "order/"
 
 const (
-	// maxOrderPieces and maxOrderBytes limit the length and encoded size of the list of pieces that a container read
-	// at startup.
+	// maxOrderPieces and maxOrderBytes limit the length and encoded size of a read order.
 	maxOrderPieces = 2048
 	maxOrderBytes  = maxOrderPieces * 6
-	// startupWindow is how long after a pull a container's reads count as startup reads, which are recorded for
-	// later pulls to prefetch.
+	// startupWindow is how long after a pull a container's reads become part of the read orders.
 	startupWindow = 30 * time.Second
-	// maxPrefetchBytes limits the bytes prefetched because an earlier container of the image read them at startup.
+	// maxPrefetchBytes limits what the read orders of an image cause to be fetched.
 	maxPrefetchBytes = 512 << 20
-	// maxOrders limits the number of images whose containers' startup reads are stored.
-	maxOrders = 1000
+	// maxOrders limits the stored read orders.
+	maxOrders = 4000
 )
 
-type pieceRef struct{ layer, piece int }
+type orderedRead struct{ position, piece int }
 
-func encodeOrder(all []pieceRef) (b []byte) {
-	for _, p := range all {
-		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(p.layer)), uint64(p.piece))
+func encodeOrder(all []orderedRead) (b []byte) {
+	for _, r := range all {
+		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(r.position)), uint64(r.piece))
 	}
 	return b
 }
 
-// decodeOrder parses the list of pieces that a container read at startup. It stops at the first invalid entry.
-func decodeOrder(b []byte) (all []pieceRef) {
+// decodeOrder parses a read order. It stops at the first invalid entry.
+func decodeOrder(b []byte) (all []orderedRead) {
 	for len(all) < maxOrderPieces {
-		layer, n := binary.Uvarint(b)
+		position, n := binary.Uvarint(b)
 		if n <= 0 {
 			break
 		}
 		piece, m := binary.Uvarint(b[n:])
-		if m <= 0 || layer > math.MaxUint16 || piece >= 1<<20 {
+		if m <= 0 || position > math.MaxUint16 || piece >= 1<<20 {
 			break
 		}
-		all, b = append(all, pieceRef{int(layer), int(piece)}), b[n+m:]
+		all, b = append(all, orderedRead{int(position), int(piece)}), b[n+m:]
 	}
 	return all
 }
 
-func (s *Starter) isFetchingRelease(manifest digest.Digest) bool {
+// isFetchingRelease reports whether blob is a pending layer of a released image.
+func (s *Starter) isFetchingRelease(blob digest.Digest) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	st := s.active[manifest]
-	return st != nil && st.upstream == ""
+	c := s.pendingBlob(blob)
+	return c != nil && c.infohash != ""
 }
 
-// orderOf returns the encoded list of pieces that a container of the image read at startup.
-func (s *Starter) orderOf(manifest digest.Digest) (order []byte, err error) {
+// orderOf returns the read order of the layer with a blob.
+func (s *Starter) orderOf(blob digest.Digest) (order []byte, err error) {
+	s.mu.Lock()
+	if c := s.pendingBlob(blob); c != nil {
+		order = c.order()
+	}
+	s.mu.Unlock()
+	if order != nil {
+		return order, nil
+	}
 	err = s.deps.Store.View(func(tx kv.Txn) error {
-		order, err = tx.Get(orderKey + manifest.String())
+		order, err = tx.Get(orderKey + blob.String())
 		return err
 	})
 	return order, err
 }
 
-// prefetch downloads first the pieces that an earlier container of this image read at startup.
-func (s *Starter) prefetch(ctx context.Context, st *lazyFetch) {
-	if own, err := s.orderOf(st.state.Manifest); err == nil {
-		st.order = own
+// order returns the read order of the latest start that read c. The caller holds the Starter's mu.
+func (c *pendingLayer) order() []byte {
+	if len(c.reads) == 0 {
+		return encodeOrder(c.earlierReads)
 	}
-	var wants []*wantedPiece
-	left := int64(maxPrefetchBytes)
-	for _, p := range decodeOrder(st.order) {
-		i := slices.IndexFunc(st.pending, func(c *pendingLayer) bool {
-			return p.layer < len(st.digests) && c.digest == st.digests[p.layer]
-		})
-		if i < 0 || left < 0 || st.pending[i].layout == nil || p.piece >= st.pending[i].layout.NumPieces() {
-			continue
+	return encodeOrder(c.reads)
+}
+
+// prefetch downloads the pieces of layers that earlier containers read at startup, in their order.
+func (s *Starter) prefetch(ctx context.Context, layers []*pendingLayer) {
+	type layerRead struct {
+		orderedRead
+		layer *pendingLayer
+	}
+	var all []layerRead
+	for _, c := range layers {
+		s.downloader.connectHolders(c) // so that the first read need not wait for that
+		for _, r := range c.earlierReads {
+			if c.isPiece(r.piece) {
+				all = append(all, layerRead{r, c})
+			}
 		}
-		if w := s.downloader.enqueue(st.pending[i], p.piece, false); w != nil {
+	}
+	if len(all) == 0 {
+		return
+	}
+	slices.SortStableFunc(all, func(a, b layerRead) int { return cmp.Compare(a.position, b.position) })
+	defer s.deps.ReadPriority.BeginRead()()
+	var wants []*wantedPiece
+	for left := int64(maxPrefetchBytes); left > 0 && len(all) > 0; all = all[1:] {
+		if w := s.downloader.enqueue(all[0].layer, all[0].piece, false); w != nil {
 			wants, left = append(wants, w), left-w.layer.layout.PieceLength
 		}
 	}
-	if len(wants) == 0 {
-		return
-	}
-	defer s.deps.ReadPriority.BeginRead()()
 	for _, w := range wants {
 		if s.awaitPiece(ctx, w, responseTimeout) != nil {
 			return
@@ -102,38 +122,39 @@ func (s *Starter) prefetch(ctx context.Context, st *lazyFetch) {
 	}
 }
 
-// recordReads adds pieces that containers read for the first time to each image's list of startup reads, which later
-// pulls prefetch. The caller must hold mu.
+// recordReads adds pieces that containers read for the first time to the read orders. The caller holds mu.
 func (s *Starter) recordReads(all []PieceRequest) {
-	for manifest, st := range s.active {
-		before, isRead := len(st.read), false
+	for _, st := range s.active {
 		isStarting := s.deps.Clock.Now().Sub(st.snapshot().Started) < startupWindow
 		for _, r := range all {
-			isRead = isRead || slices.ContainsFunc(st.pending, func(c *pendingLayer) bool {
-				return c.digest.String() == r.Digest
-			})
-			p := pieceRef{slices.Index(st.digests, digest.Digest(r.Digest)), r.Piece}
-			if isStarting && p.layer >= 0 && p.piece >= 0 && len(st.read) < maxOrderPieces && !slices.Contains(st.read, p) {
-				st.read = append(st.read, p)
+			i := slices.IndexFunc(st.pending, func(c *pendingLayer) bool { return c.Digest == r.Digest })
+			if i < 0 {
+				continue
 			}
-		}
-		if isRead {
 			st.update(func(f *Fetch) { f.Read = true })
-		}
-		if len(st.read) > before {
-			s.saveOrder(manifest, encodeOrder(st.read))
+			c, isSame := st.pending[i], func(old orderedRead) bool { return old.piece == r.Piece }
+			if isStarting && c.isPiece(r.Piece) && st.reads < maxOrderPieces && !slices.ContainsFunc(c.reads, isSame) {
+				c.reads = append(c.reads[:min(len(c.reads), maxOrderPieces-1)], orderedRead{st.reads, r.Piece})
+				st.reads++
+			}
 		}
 	}
 }
 
-func (s *Starter) saveOrder(manifest digest.Digest, order []byte) {
-	err := s.deps.Store.Update(func(tx kv.Txn) error {
-		if others := slices.Collect(kv.Keys(tx, orderKey, "")); len(others) >= maxOrders {
-			if err := tx.Delete(orderKey + others[rand.N(len(others))]); err != nil {
-				return err
+// saveOrders stores the read orders of layers. The caller holds mu.
+func (s *Starter) saveOrders(layers ...*pendingLayer) {
+	err := s.deps.Store.Update(func(tx kv.Txn) (err error) {
+		others := slices.Collect(kv.Keys(tx, orderKey, ""))
+		for _, c := range layers {
+			order := c.order()
+			if order != nil && len(others) >= maxOrders {
+				err = errors.Join(err, tx.Delete(orderKey+others[rand.N(len(others))]))
+			}
+			if order != nil {
+				err = errors.Join(err, tx.Set(orderKey+c.blob().String(), order))
 			}
 		}
-		return tx.Set(orderKey+manifest.String(), order)
+		return err
 	})
 	if err != nil {
 		s.log.Debug("cannot save a container's read order", "err", err)

@@ -58,15 +58,10 @@ func (ps *pieceServer) refer(requester peer.ID, q request) peer.ID {
 // relayPiece returns a piece of a layer that this node is itself pulling lazily. It waits briefly if the piece is
 // still queued.
 func (s *Starter) relayPiece(to peer.ID, layer digest.Digest, piece int) ([]byte, error) {
-	var c *pendingLayer
 	s.mu.Lock()
-	for _, one := range s.pending {
-		if one.blob() == layer && one.layout != nil && piece >= 0 && piece < one.layout.NumPieces() {
-			c = one
-		}
-	}
+	c := s.pendingBlob(layer)
 	s.mu.Unlock()
-	if c == nil || c.claim != nil && !s.deps.Upstream.MayRelay(to, c.manifest, layer) {
+	if c == nil || !c.isPiece(piece) || c.claim != nil && !s.deps.Upstream.MayRelay(to, c.manifest, layer) {
 		return nil, errdefs.ErrNotFound
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, responseTimeout/2)

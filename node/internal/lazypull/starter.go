@@ -38,6 +38,7 @@ type Starter struct {
 	writeMu      sync.RWMutex         // piece writes hold it shared; a layer's final digest check waits for them
 	minMissing   int64                // bytes that containerd must lack of an image for it to start early
 	started      time.Time
+	lookups      chan struct{} // has a value for each running search for members
 	downloader   *downloader
 	server       *pieceServer
 
@@ -63,6 +64,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Starter, error) {
 		server:  newPieceServer(deps.Indexer),
 		log:     log.With("component", "early"),
 		started: time.Now(),
+		lookups: make(chan struct{}, maxLookups),
 		changed: make(chan struct{}),
 		version: uint64(time.Now().UnixMilli()),
 		layers:  map[string]*layer{},

@@ -42,7 +42,7 @@ const (
 	opPiece = 'p'
 	// opPieceDirect requests a piece of a layer, and forbids a redirect to another peer.
 	opPieceDirect = 'P'
-	opOrder       = 'o' // requests the list of pieces that an image's container read at startup
+	opOrder       = 'o' // requests a layer's read order
 	opClaim       = 'c' // requests a member's signed claim about a gzip layer
 )
 

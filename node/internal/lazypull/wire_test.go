@@ -37,12 +37,12 @@ func FuzzDecodeQuestion(f *testing.F) {
 }
 
 func FuzzDecodeOrder(f *testing.F) {
-	f.Add(encodeOrder([]pieceRef{{0, 1}, {2, 70_000}}))
+	f.Add(encodeOrder([]orderedRead{{0, 1}, {2, 70_000}}))
 	f.Add(bytes.Repeat([]byte{0xff}, 20))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		all := decodeOrder(b)
 		again := encodeOrder(all)
-		if len(again) > maxOrderBytes || !slices.Equal(decodeOrder(again), all) || slices.ContainsFunc(all, func(p pieceRef) bool { return p.layer < 0 || p.piece < 0 }) {
+		if len(again) > maxOrderBytes || !slices.Equal(decodeOrder(again), all) || slices.ContainsFunc(all, func(p orderedRead) bool { return p.position < 0 || p.piece < 0 }) {
 			t.Errorf("the order is %v", all)
 		}
 	})

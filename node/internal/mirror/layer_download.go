@@ -26,7 +26,7 @@ const (
 	maxLayers = 128
 	// backgroundRate limits a background download while clients pull, and mountedRate that of a mounted layer while
 	// containers wait for reads. They are in bytes per second, and high enough for a relay not to count as stalled.
-	backgroundRate, mountedRate = 1280 << 10, 512 << 10
+	backgroundRate, mountedRate = 1280 << 10, 128 << 10
 	// unverifiedKey is the key prefix with which earlier releases marked partial files that have neighbours' bytes.
 	unverifiedKey = "unproven/"
 )
@@ -211,8 +211,8 @@ type layerStore struct {
 func (s layerStore) Demand() blobfetch.Demand {
 	d, l, deps := s.PartialStore.Demand(), s.download, &s.download.puller.deps
 	d.Background, d.IsRelayed = l.background.Load(), deps.Site.isUploading(l.desc.Digest)
-	if deps.Transfers.ReadPriority.MustYield(l.desc.Digest) {
-		d.MaxRate = mountedRate
+	if deps.Transfers.ReadPriority.MustYield(l.desc.Digest) && len(d.Readers) == 0 {
+		d.Background, d.Preempted, d.MaxRate = true, true, mountedRate
 	} else if d.Background && deps.Transfers.PullList.HasActiveClients() {
 		d.MaxRate = backgroundRate
 	}

@@ -1,11 +1,12 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"io"
-	"math/rand/v2"
 	"os"
 	"slices"
 	"sync"
@@ -13,7 +14,6 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
@@ -34,25 +34,26 @@ const (
 	liarBan = 366 * 24 * time.Hour
 )
 
-// MembersWith returns some members that have the last of the layers of repository name, and sends them the permits for
-// all layers. It fails unless the registry lets who read each layer.
-func (p *Puller) MembersWith(
-	ctx context.Context, who access.Requester, name string, layers []digest.Digest,
-) ([]peer.ID, error) {
-	permits := make([]*permitOffer, len(layers))
-	var g errgroup.Group
-	g.SetLimit(holderBatch)
-	for i, d := range layers {
-		g.Go(func() (err error) {
-			permits[i], err = p.authorizeLayer(ctx, who, name, d)
-			return err
-		})
-	}
-	if err := g.Wait(); err != nil {
+// MembersWith returns some members that have layer d of repository name, and sends them its permit. It fails unless the
+// registry lets who read the layer. The layers of one repository tend to get the same members.
+func (p *Puller) MembersWith(ctx context.Context, who access.Requester, name string, d digest.Digest) ([]peer.ID, error) {
+	permit, err := p.authorizeLayer(ctx, who, name, d)
+	if err != nil {
 		return nil, err
 	}
-	return p.deps.Site.membersWith(ctx, layers[len(layers)-1], permits), nil
+	site := p.deps.Site
+	healthy := site.membersIn(healthyNeighbours)
+	cooling := slices.DeleteFunc(site.membersIn(allNeighbours), func(m peer.ID) bool { return slices.Contains(healthy, m) })
+	rank := func(m peer.ID) uint64 { return maphash.String(memberOrder, name+string(m)) }
+	slices.SortFunc(healthy, func(a, b peer.ID) int { return cmp.Compare(rank(a), rank(b)) })
+	if holders := site.holdersAmong(ctx, healthy, d, permit); len(holders) > 0 {
+		return holders, nil
+	}
+	return site.holdersAmong(ctx, cooling, d, permit), nil
 }
+
+// memberOrder makes each node prefer other members.
+var memberOrder = maphash.MakeSeed()
 
 // authorizeLayer makes the checks that precede a download from neighbours. The permit is nil for a public layer.
 func (p *Puller) authorizeLayer(
@@ -75,35 +76,28 @@ func (p *Puller) authorizeLayer(
 			return permit, nil
 		}
 	}
-	return nil, errors.New("no member may be asked for its layers")
+	return nil, errors.New("no member may be asked for it")
 }
 
-// membersWith returns some members that have blob d, and sends them the permits. The last permit is for d.
-func (s *Site) membersWith(ctx context.Context, d digest.Digest, permits []*permitOffer) (holders []peer.ID) {
-	members := s.membersIn(healthyNeighbours)
-	rand.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
+// holdersAmong returns the first few of members that have blob d. All that it asks get the permit, which may be nil.
+func (s *Site) holdersAmong(ctx context.Context, members []peer.ID, d digest.Digest, permit *permitOffer) []peer.ID {
 	question := peers.Encode(seekRequest{Digest: d, Offset: probeOffset})
 	for batch := range slices.Chunk(members, holderBatch) {
-		var mu sync.Mutex
+		holders := make([]peer.ID, len(batch))
 		var wg sync.WaitGroup
-		for _, member := range batch {
+		for i, member := range batch {
 			wg.Go(func() {
-				if s.queryState(ctx, member, permits[len(permits)-1], peers.OpSeek, question).State != blobComplete {
-					return
+				if s.queryState(ctx, member, permit, peers.OpSeek, question).State == blobComplete {
+					holders[i] = member
 				}
-				for _, permit := range permits {
-					s.sendPermit(ctx, member, permit)
-				}
-				mu.Lock()
-				defer mu.Unlock()
-				holders = append(holders, member)
 			})
 		}
-		if wg.Wait(); len(holders) > 0 || ctx.Err() != nil {
-			break
+		wg.Wait()
+		if holders = slices.DeleteFunc(holders, func(p peer.ID) bool { return p == "" }); len(holders) > 0 || ctx.Err() != nil {
+			return holders
 		}
 	}
-	return holders
+	return nil
 }
 
 // MayServeMember reports whether member may download the cached blob d.

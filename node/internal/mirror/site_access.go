@@ -117,7 +117,7 @@ func (s *Site) originAtMembers(ctx context.Context, blob image.Descriptor, t ter
 	if !w.authorize(ctx) {
 		return access.Origin{}
 	}
-	for _, p := range s.membersWith(ctx, blob.Digest, []*permitOffer{w.permit}) {
+	for _, p := range s.holdersAmong(ctx, s.membersIn(healthyNeighbours), blob.Digest, w.permit) {
 		if part, _, _ := w.openFrom(ctx, p, empty, false); part != nil {
 			_ = part.Close()
 			if part.via == "" && part.Origin.Source != access.FromNeighbour {

@@ -13,7 +13,7 @@ import (
 
 // readGracePeriod is how long downloads stay paused after a container's read is served, because another read usually
 // follows.
-const readGracePeriod = 500 * time.Millisecond
+const readGracePeriod = 1500 * time.Millisecond
 
 // ErrPreempted interrupts a layer download so that a container's read gets the bandwidth.
 var ErrPreempted = errors.New("a container waits for other bytes")
@@ -78,7 +78,7 @@ func (r *ReadPriority) Acquire(
 	t := &fetchSlot{d, end}
 	for ctx.Err() == nil && !r.tryAcquire(t) {
 		meanwhile()
-		retry.Sleep(ctx, readGracePeriod/5)
+		retry.Sleep(ctx, readGracePeriod/15)
 	}
 	return ctx, func() {
 		end(nil)
@@ -101,8 +101,8 @@ func (r *ReadPriority) tryAcquire(t *fetchSlot) bool {
 	return true
 }
 
-// MustYield reports whether the download of blob d competes with a container's read. It is for downloads that slow down
-// instead of pausing.
+// MustYield reports whether the download of blob d competes with a container's read. It is for downloads that yield
+// without ending.
 func (r *ReadPriority) MustYield(d digest.Digest) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/runtimes"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
@@ -73,6 +74,11 @@ func (u *earlyUndo) undoSnapshotter(ctx context.Context, client string) error {
 		})
 		if errors.Is(err, mounts.ErrInUse) {
 			return err
+		}
+		removed, removeErr := mounts.RemoveIncomplete(ctx, u.dir, setup.ContainerdSocket(u.Root))
+		if err = errors.Join(err, removeErr); removed != nil {
+			u.result.Notes = append(u.result.Notes,
+				"these incomplete images were removed; pull them again: "+strings.Join(removed, ", "))
 		}
 		// Undo must also work if the daemons are broken. The files then stay, to match containerd's metadata.
 		if keep = err != nil; keep {

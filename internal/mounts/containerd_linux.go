@@ -74,6 +74,7 @@ func (s *service) Attach(ctx context.Context, chain, namespace string, lowers []
 		err = saveState(s.Dir, s.sorted())
 	}
 	s.recordError(l, err)
+	s.keepDuring(ctx, l)
 	s.changed = true
 	return l.filesDir(s.Dir), err == nil
 }

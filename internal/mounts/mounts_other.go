@@ -28,3 +28,6 @@ func CheckSnapshotsUnused(string) error { return nil }
 
 // RemoveSnapshots does nothing on this platform.
 func RemoveSnapshots(string) error { return nil }
+
+// RemoveIncomplete does nothing, because no image starts early here.
+func RemoveIncomplete(context.Context, string, string) ([]string, error) { return nil, nil }

@@ -141,8 +141,10 @@ func writeLayersFile(dir string, all []*layer) error {
 	if err != nil {
 		return err
 	}
-	if err := durable.Write(filepath.Join(StoreDir(dir), layersFile), b, 0o600); err != nil {
-		return err
+	if path := filepath.Join(StoreDir(dir), layersFile); len(all) > 0 || !hasContent(path, b) {
+		if err := durable.Write(path, b, 0o600); err != nil {
+			return err
+		}
 	}
 	// Newer podman versions and CRI-O reload layers.json when the lock file's content changes. They never write to
 	// this lock file.

@@ -15,23 +15,33 @@ import (
 	"github.com/dockchains/dockchain/internal/snapshotter"
 )
 
-const mountTable = "/proc/self/mountinfo"
+const (
+	mountTable = "/proc/self/mountinfo"
+	// unlinkedGrace is how long a layer stays mounted after containerd's last link to it has gone. A starting container
+	// may have just followed that link.
+	unlinkedGrace = 2 * time.Second
+)
 
 // prune removes the layers that nothing uses. A layer is first hidden from podman for a while, because a pull may have
 // just started to use it.
 func (s *service) prune(ctx context.Context) {
-	if len(s.layers) == 0 || time.Since(s.lastUsageCheck) < min(s.Grace/4, 5*time.Second) {
+	interval := min(s.Grace/4, 5*time.Second)
+	if s.hasLayer(func(l *layer) bool { return l.Delivered }) {
+		interval = min(interval, unlinkedGrace/2)
+	}
+	if len(s.layers) == 0 || time.Since(s.lastUsageCheck) < interval {
 		return
 	}
 	s.lastUsageCheck = time.Now()
 	isUsed, needed, changed := s.usage(ctx), map[string]bool{}, false
 	for _, l := range slices.Backward(s.sorted()) {
-		switch isNeeded := needed[l.ID] || isUsed(l) || time.Since(l.lastUsed) < s.Grace; {
+		afterPull, afterUse := l.graces(s.Grace)
+		switch isNeeded := needed[l.ID] || isUsed(l) || time.Since(l.lastUsed) < afterPull; {
 		case isNeeded:
 			needed[l.Parent], changed, l.hiddenAt = true, changed || !l.hiddenAt.IsZero(), time.Time{}
 		case l.hiddenAt.IsZero():
 			l.hiddenAt, changed = time.Now(), true
-		case time.Since(l.hiddenAt) > s.Grace/2:
+		case time.Since(l.hiddenAt) > afterUse:
 			s.withdraw(l)
 			if err := removeLayer(s.Dir, l); err != nil {
 				s.log.Warn("cannot remove a layer", "digest", l.Digest, "err", err)
@@ -45,14 +55,35 @@ func (s *service) prune(ctx context.Context) {
 	}
 }
 
+// graces returns how long l stays after a pull has asked for it, and after its last use.
+func (l *layer) graces(grace time.Duration) (afterPull, afterUse time.Duration) {
+	if l.isAttached() && l.attaching == 0 && l.attachedOffer == l.Offered { // no link is still to come
+		return 0, min(grace/2, unlinkedGrace)
+	}
+	return grace, grace / 2
+}
+
+// keepDuring keeps l mounted for containerd's request with the context ctx, which links to l. The caller holds mu.
+func (s *service) keepDuring(ctx context.Context, l *layer) {
+	l.attaching, l.attachedOffer, l.hiddenAt = l.attaching+1, l.Offered, time.Time{}
+	context.AfterFunc(ctx, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		l.attaching--
+	})
+}
+
 // usage returns a function that reports whether podman or containerd uses a layer. If in doubt, it says yes.
 func (s *service) usage(ctx context.Context) func(*layer) bool {
-	users, err := layerUsers([]string{s.Podman, defaultGraphRoot}, podmanConfigDirs)
-	if err != nil {
-		s.log.Debug("cannot determine which layers podman uses", "err", err)
+	var users, linked map[string][]string
+	var table []byte
+	var err error
+	if s.hasLayer(func(l *layer) bool { return l.Chain == "" }) {
+		if users, err = layerUsers([]string{s.Podman, defaultGraphRoot}, podmanConfigDirs); err != nil {
+			s.log.Debug("cannot determine which layers podman uses", "err", err)
+		}
+		table, _ = os.ReadFile(mountTable) // it shows running containers of "podman --root"
 	}
-	table, _ := os.ReadFile(mountTable) // it shows running containers of "podman --root"
-	var linked map[string][]string
 	if s.snapshots != nil {
 		if linked, err = s.snapshots.Linked(ctx); err != nil {
 			s.log.Debug("cannot determine which layers containerd uses", "err", err)

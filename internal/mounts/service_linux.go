@@ -25,6 +25,9 @@ import (
 // pollInterval is how often the service checks for changes to report, and retries an unresponsive node.
 const pollInterval = 500 * time.Millisecond
 
+// arrivalPollInterval replaces pollInterval while layers arrive, so that the node soon learns what containers read.
+const arrivalPollInterval = 200 * time.Millisecond
+
 // service holds the state of the mount service.
 type service struct {
 	Config
@@ -74,6 +77,9 @@ func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 		if storeSize() == 0 {
 			s.draining.Store(true)
 			s.drain(working)
+			if os.Getenv("NOTIFY_SOCKET") == "" { // nothing may ever start the service again
+				s.abandonArrivals(working)
+			}
 		}
 		stopWorking()
 	})()
@@ -150,13 +156,17 @@ func (s *service) sync(ctx context.Context) (plan api.MountsPlan, ok bool) {
 			failed.Store(true)
 		}
 	}()
+	interval := pollInterval
+	if slices.ContainsFunc(report.Mounts, func(m api.MountState) bool { return m.State == api.MountEarly }) {
+		interval = arrivalPollInterval
+	}
 	for {
 		select {
 		case plan := <-answered:
 			return plan, true
 		case <-ctx.Done():
 			return plan, false
-		case <-time.After(pollInterval):
+		case <-time.After(interval):
 		}
 		if s.poll(ctx) || failed.Load() {
 			return plan, false
@@ -199,7 +209,9 @@ func (s *service) report() api.MountsReport {
 		case !l.mounted || !s.ancestorsMounted(l):
 			m.State, m.Why = api.MountFailed, cmp.Or(l.failed, "a layer below it is not mounted")
 		case l.Plain:
-			m.State = api.MountWhole
+			if m.State = api.MountWhole; l.settleErr != nil {
+				m.Why = "cannot unpack it for containerd: " + l.settleErr.Error()
+			}
 		}
 		r.Mounts = append(r.Mounts, m)
 	}
@@ -221,6 +233,11 @@ func (s *service) ancestors(l *layer) (ids []string, ok bool) {
 func (s *service) ancestorsMounted(l *layer) bool {
 	ids, ok := s.ancestors(l)
 	return ok && !slices.ContainsFunc(ids, func(id string) bool { return !s.layers[id].mounted })
+}
+
+// hasLayer reports whether any layer matches. The caller holds mu.
+func (s *service) hasLayer(match func(*layer) bool) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.layers)), match)
 }
 
 // sorted returns all layers, with parents before their children.
@@ -250,7 +267,7 @@ func (s *service) reconcile(ctx context.Context, plan api.MountsPlan) {
 		} else if offered, ok := s.released[m.ID]; ok && offered == m.Offered {
 			released[m.ID] = offered
 		} else if l := s.track(m); l.Offered <= plan.Version { // Attach may have overtaken the plan
-			wanted[m.ID], l.Holds = m, plan.Holds[m.ID]
+			wanted[m.ID], l.Holds, l.stranded = m, plan.Holds[m.ID], slices.Contains(plan.Stranded, m.ID)
 		}
 	}
 	var appearing []*layer
@@ -264,7 +281,7 @@ func (s *service) reconcile(ctx context.Context, plan api.MountsPlan) {
 			}
 			s.recordError(l, s.update(ctx, l, m))
 		} else {
-			l.unplanned = l.Offered <= plan.Version
+			l.unplanned, l.stranded = l.Offered <= plan.Version, false
 		}
 	}
 	for _, l := range appearing {

@@ -1,9 +1,11 @@
 package mounts
 
 import (
+	"context"
 	"log/slog"
 	"os"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -28,4 +30,27 @@ func TestLateLayerStaysHidden(t *testing.T) {
 			t.Errorf("with %v left, looking for the layer gives %v", left, err)
 		}
 	}
+}
+
+// A layer of containerd loses its grace period once no request is about to link to it.
+func TestGraces(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, l := &service{}, &layer{Mount: api.Mount{Offered: 1}}
+		want := func(when string, want time.Duration) {
+			synctest.Wait()
+			if got, _ := l.graces(time.Minute); got != want {
+				t.Errorf("%s: %v, want %v", when, got, want)
+			}
+		}
+		want("offered", time.Minute)
+		request, end := context.WithCancel(t.Context())
+		l.Namespaces = []string{"moby"}
+		s.keepDuring(request, l)
+		want("during the request", time.Minute)
+		end()
+		want("after it", 0)
+		l.Offered++
+		want("offered again", time.Minute)
+	})
 }

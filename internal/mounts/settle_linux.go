@@ -128,6 +128,7 @@ func (s *service) recordSettled(settled *layer, err error) {
 	if l == nil {
 		return
 	}
+	s.changed = s.changed || err != nil || l.settleErr != nil
 	if l.settleErr = err; err != nil {
 		s.log.Warn("cannot make a complete layer an ordinary one", "digest", l.Digest, "err", err)
 		l.settlePause = settleBackoff.Next(l.settlePause)

@@ -15,6 +15,9 @@ import (
 // drainTimeout limits how long a stop waits for arriving layers. The chart's pod has the same grace period.
 const drainTimeout = 30 * time.Minute
 
+// abandonTimeout is the part of drainTimeout that is left for abandonArrivals.
+const abandonTimeout = 30 * time.Second
+
 // drain waits until no layer needs the service any more. It gives up if the node is down, as during a shutdown.
 func (s *service) drain(ctx context.Context) {
 	if !s.hasArrivals() {
@@ -22,7 +25,7 @@ func (s *service) drain(ctx context.Context) {
 	}
 	s.log.Info("waiting for arriving images; a second signal stops at once, and their reads then fail")
 	_ = notify(fmt.Sprint("EXTEND_TIMEOUT_USEC=", drainTimeout.Microseconds())) // fails without systemd
-	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
+	ctx, cancel := context.WithTimeout(ctx, drainTimeout-abandonTimeout)
 	defer cancel()
 	for nodeSeen := time.Now(); s.hasArrivals() && time.Since(nodeSeen) < s.ReadTimeout; {
 		if conn, err := net.Dial("unix", s.Socket); err == nil {
@@ -38,12 +41,18 @@ func (s *service) drain(ctx context.Context) {
 func (s *service) hasArrivals() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, l := range s.layers {
-		if l.pieces != nil && !l.unplanned || !l.Delivered && l.settleErr == nil && l.canSettle() {
-			return true
-		}
+	return s.hasLayer(func(l *layer) bool {
+		return l.pieces != nil && !l.unplanned && !l.stranded || !l.Delivered && l.settleErr == nil && l.canSettle()
+	})
+}
+
+// abandonArrivals removes the images whose layers containerd still lacks.
+func (s *service) abandonArrivals(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, abandonTimeout)
+	defer cancel()
+	for _, l := range s.copyLayers((*layer).isOwed) {
+		s.removeImages(ctx, l)
 	}
-	return false
 }
 
 // storeConns gives the FUSE connections to systemd, so that reads wait for the next process.

@@ -1,6 +1,7 @@
 package mounts
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -39,6 +40,10 @@ type layer struct {
 	Delivered  bool     `json:"delivered,omitempty"`  // all Namespaces have the blob
 	Holds      []string `json:"holds,omitempty"`      // see api.MountsPlan
 	Users      []string `json:"users,omitempty"`      // what has used the layer unverified
+
+	attaching     int    // containerd's running requests for the layer
+	attachedOffer uint64 // Offered at the last of them
+	stranded      bool   // see api.MountsPlan
 
 	settleErr   error
 	settlePause time.Duration
@@ -106,7 +111,17 @@ func saveState(dir string, all []*layer) error {
 	if err != nil {
 		return err
 	}
-	return durable.Write(filepath.Join(dir, "state.json"), b, 0o600)
+	path := filepath.Join(dir, "state.json")
+	if hasContent(path, b) {
+		return nil
+	}
+	return durable.Write(path, b, 0o600)
+}
+
+// hasContent reports whether the file at path consists of b. That is much quicker than a durable write.
+func hasContent(path string, b []byte) bool {
+	old, err := os.ReadFile(path)
+	return err == nil && bytes.Equal(old, b)
 }
 
 // open opens path if it is a regular file that belongs to the node's user.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -26,9 +27,27 @@ func checkMounts(ctx context.Context, p *Patient) (lines []Line) {
 	if p.StartsEarly || len(p.EarlyClients) > 0 || all.Service || len(all.Layers) > 0 {
 		lines = mountLines(all, p.EarlyClients)
 	}
+	lines = append(lines, heldLines(all.Held)...)
 	for _, c := range all.FalseClaims {
 		lines = append(lines, falseClaimLines(c)...)
 	}
+	return lines
+}
+
+// heldLines reports the disk space that only running containers still need.
+func heldLines(held []api.MountStatus) []Line {
+	if len(held) == 0 {
+		return nil
+	}
+	var size int64
+	var images []string
+	for _, l := range held {
+		size, images = size+l.Size, append(images, l.Image)
+	}
+	slices.Sort(images)
+	lines := ok("early", fmt.Sprintf("containers that started early hold %s of layers: %s",
+		units.Bytes(size), strings.Join(slices.Compact(images), ", ")))
+	lines[0].Tip = "restart these containers to free the space"
 	return lines
 }
 
@@ -56,6 +75,9 @@ func mountLines(all api.MountsStatus, clients []string) (lines []Line) {
 		case l.State == api.MountFailed:
 			lines = append(lines, fail("early", "a layer of "+l.Image+" is not mounted for podman", l.Why,
 				"remove the image with sudo podman rmi --force, and pull it again")...)
+		case l.State == api.MountWhole:
+			lines = append(lines, fail("early", "a layer of "+l.Image+" is complete, but still mounted", l.Why,
+				"check that containerd runs and that its disk has space; the service keeps trying")...)
 		default:
 			lines = append(lines, fail("early", "containers of "+l.Image+" cannot read all their files", l.Why,
 				"start a node that has the image; reads then work again")...)

@@ -183,9 +183,15 @@ func (f *Fetcher) Previewed(ctx context.Context, name string, manifest digest.Di
 //	mounted/sha256:LAYER/ID -> a record of package lazypull
 const MountedKey = "mounted/"
 
+// HeldKey and a digest mark a layer that is no longer mounted, but that running containers still read.
+const HeldKey = "loop-held/"
+
 // MountedBlobs lists the blobs that podman's mounted layers need. They stay on disk even if their images are removed.
 func (s *Seeder) MountedBlobs() (all []digest.Digest, err error) {
 	err = s.deps.Store.Storage().View(func(tx kv.Txn) error {
+		for d := range kv.Keys(tx, HeldKey, "") {
+			all = append(all, digest.Digest(d))
+		}
 		for key, b := range tx.Each(MountedKey, "") {
 			all = append(all, digest.Digest(path.Dir(key)))
 			var l struct{ Index, Info, Chain, Packed digest.Digest }

@@ -51,6 +51,10 @@ type Deps struct {
 	Aliases func(ledger.AuthorID) ([]string, error)
 	// IsThirdParty reports whether a repository belongs to another registry.
 	IsThirdParty func(name string) bool
+	// Discard deletes those of the given blobs that nothing needs.
+	Discard func(context.Context, []digest.Digest) error
+	// LoopFiles is the function [LoopFiles].
+	LoopFiles func() []string
 }
 
 // A Swarm opens streams to the peers that have pieces, and bans those that send corrupt ones.

@@ -19,6 +19,7 @@
 // The package keeps these keys in the bucket store.Storage, where earlier releases ignore them:
 //
 //	mounted/sha256:LAYER/ID  layer: a mounted layer, under its ID
+//	loop-held/sha256:LAYER   leftover: an unmounted layer that containers still read
 //	false-claim/PEER/DIGEST  FalseClaim: the proof against a member
 //	order/sha256:BLOB        the read order: the pieces of a layer that a container read at startup (read_order.go)
 //

@@ -145,6 +145,7 @@ type testNode struct {
 	noService bool
 
 	offline, banned atomic.Bool
+	runsContainer   atomic.Bool
 	piecesSent      atomic.Int64 // verified pieces that other nodes received from this one
 }
 
@@ -194,6 +195,8 @@ func (n *testNode) restart() {
 		Previewed:    fakeCatalog{f}.previewed,
 		Aliases:      func(ledger.AuthorID) ([]string, error) { return f.aliases, nil },
 		IsThirdParty: func(string) bool { return f.thirdParty },
+		Discard:      n.discard,
+		LoopFiles:    n.loopFiles,
 	}, slog.New(slog.NewTextHandler(f.t.Output(), nil)))
 	must(f.t, err)
 	s.minMissing = 1

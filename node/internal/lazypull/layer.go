@@ -128,6 +128,7 @@ func (s *Starter) load() error {
 			}
 			s.layers[l.ID], s.version = l, max(s.version, l.Offered+1)
 		}
+		s.loadLeftovers(tx)
 		return tx.Err()
 	})
 	if err != nil {
@@ -166,11 +167,23 @@ func (s *Starter) replan() {
 
 // drop forgets a layer that is no longer mounted. The caller holds mu.
 func (s *Starter) drop(l *layer) {
-	if err := kv.MakeRoom(s.deps.Store, func(tx kv.Txn) error { return tx.Delete(l.key()) }); err != nil {
+	left := leftover{Image: l.Image, Size: l.Size, IsCopy: l.blob() != l.digest()}
+	if l.piecesKey() != l.blob() {
+		left.pieces = l.piecesKey()
+	}
+	left.isHeld = s.leftovers[l.digest()].isHeld || s.isHeld(l.digest(), s.deps.LoopFiles())
+	err := kv.MakeRoom(s.deps.Store, func(tx kv.Txn) error {
+		if err := tx.Delete(l.key()); err != nil || !left.isHeld {
+			return err
+		}
+		return tx.Set(images.HeldKey+l.Digest, peers.Encode(left))
+	})
+	if err != nil {
 		s.log.Warn("cannot save that a layer is no longer used", "digest", l.Digest, "err", err)
 		return
 	}
 	delete(s.layers, l.ID)
+	s.leftovers[l.digest()] = left
 	s.replan()
 }
 

@@ -273,5 +273,5 @@ func (s *Starter) Fetches() []Fetch {
 		f.Done = max(f.Done, min(received, f.Total))
 		all = append(all, f)
 	}
-	return all
+	return s.addUnpackErrors(all)
 }

@@ -59,6 +59,8 @@ type MountsPlan struct {
 	Mounts  []Mount `json:"mounts"`
 	// Holds lists the chain IDs that containerd must not use until a layer is verified, by that layer's ID.
 	Holds map[string][]string `json:"holds,omitempty"`
+	// Stranded lists the IDs of the layers whose download cannot finish without a new pull.
+	Stranded []string `json:"stranded,omitempty"`
 }
 
 // MountSource is the data from which a layer is mounted.
@@ -163,6 +165,18 @@ func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, 
 	return src, err
 }
 
+// addUnpackErrors marks the fetches as unfinished whose layers the mount service fails to unpack. The caller holds mu.
+func (s *Starter) addUnpackErrors(all []Fetch) []Fetch {
+	for id, l := range s.layers {
+		if said := s.service.mounts[id]; said.State == Whole && said.Why != "" {
+			if i := slices.IndexFunc(all, func(f Fetch) bool { return f.Manifest == l.Manifest }); i >= 0 {
+				all[i].Ended, all[i].Declined, all[i].Why = time.Time{}, false, said.Why
+			}
+		}
+	}
+	return all
+}
+
 // MountsStatus lists the layers that are mounted from this node.
 type MountsStatus struct {
 	Service bool          `json:"service"` // the mount service is running
@@ -171,6 +185,8 @@ type MountsStatus struct {
 	Snapshotter bool         `json:"snapshotter,omitempty"` // the service serves containerd
 	Site        bool         `json:"site,omitempty"`        // images of other registries may start early
 	FalseClaims []FalseClaim `json:"false_claims,omitempty"`
+	// Held lists the unmounted layers whose tars stay on the disk until the containers that started early have ended.
+	Held []MountStatus `json:"held,omitempty"`
 }
 
 // MountStatus is the status of one layer that is mounted.
@@ -179,7 +195,7 @@ type MountStatus struct {
 	Digest string `json:"digest"`
 	Size   int64  `json:"size"`          // size of the layer, in bytes
 	State  string `json:"state"`         // early (still downloading), whole (complete) or failed
-	Why    string `json:"why,omitempty"` // why mounting or reading the layer failed
+	Why    string `json:"why,omitempty"` // why mounting, reading or unpacking the layer failed
 
 	Containerd bool   `json:"containerd,omitempty"` // the layer is for containerd, not podman
 	Users      string `json:"users,omitempty"`      // the containers and images that used a failed layer
@@ -190,7 +206,7 @@ func (s *Starter) Mounts(context.Context) (MountsStatus, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := MountsStatus{Service: s.service.isRunning(), Layers: []MountStatus{}, Site: s.cfg.Site}
-	all.Snapshotter = all.Service && s.service.snapshotter
+	all.Snapshotter, all.Held = all.Service && s.service.snapshotter, s.heldLayers()
 	for _, id := range slices.Sorted(maps.Keys(s.falseClaims)) {
 		all.FalseClaims = append(all.FalseClaims, s.falseClaims[id])
 	}
@@ -201,7 +217,7 @@ func (s *Starter) Mounts(context.Context) (MountsStatus, error) {
 		case l.Broken != "" || said.State == Failed:
 			m.State, m.Why = Failed, cmp.Or(l.Broken, said.Why)
 		case l.Whole && said.State != Early:
-			m.State = Whole
+			m.State, m.Why = Whole, said.Why
 		case c != nil:
 			c.mu.Lock()
 			m.Why = c.lastError

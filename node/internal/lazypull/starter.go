@@ -53,6 +53,7 @@ type Starter struct {
 	pulls   []*recentPull // oldest first
 
 	falseClaims map[string]FalseClaim
+	leftovers   map[digest.Digest]leftover
 }
 
 // New returns a Starter with the mounted layers saved in deps.Store. It starts no downloads.
@@ -73,6 +74,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Starter, error) {
 
 		minMissing:  images.MinIndexedSize,
 		falseClaims: map[string]FalseClaim{},
+		leftovers:   map[digest.Digest]leftover{},
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.downloader = newDownloader(s)
@@ -82,6 +84,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Starter, error) {
 // Run resumes interrupted fetches and prunes unused layers until ctx is done. It then stops all background work.
 func (s *Starter) Run(ctx context.Context) {
 	s.resume()
+	s.wg.Go(s.freeLeftovers)
 	if s.cfg.Site {
 		s.wg.Go(s.indexArrivals)
 	}

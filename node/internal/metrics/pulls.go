@@ -70,12 +70,13 @@ func mountsTable(mounts func(context.Context) (lazypull.MountsStatus, error)) pr
 		return s
 	}
 	return newTable(read,
-		gaugeVec("early_mounts", "Layers that are mounted for podman: early (still being fetched), whole, or failed.",
+		gaugeVec("early_mounts", "Mounted layers: early (still being fetched), whole, failed, or held (only by containers).",
 			labels{"state"}, func(s lazypull.MountsStatus, emit emitFunc) {
 				counts := map[string]int64{lazypull.Early: 0, lazypull.Whole: 0, lazypull.Failed: 0}
 				for _, layer := range s.Layers {
 					counts[layer.State]++
 				}
+				counts["held"] = int64(len(s.Held))
 				emitMap(emit, counts)
 			}),
 	)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -91,6 +92,23 @@ func (gc *Collector) Collect(
 	}
 	err := c.runExclusive(ctx, transfers.Reporter(report))
 	return c.res, err
+}
+
+// Discard deletes those of the given files that nothing needs, without a grace period.
+func (gc *Collector) Discard(ctx context.Context, files []digest.Digest) error {
+	done, err := gc.disk.lock(ctx)
+	if err != nil {
+		return err
+	}
+	defer done()
+	before, s := gc.deps.Blobs.Cutoff(time.Now()), newLiveSet()
+	s.brief = true
+	if err := gc.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
+		return err
+	}
+	needed := s.needed()
+	stays := func(d digest.Digest) bool { return needed[d] || s.leased[d] || !slices.Contains(files, d) }
+	return gc.deps.Blobs.Collect(before, false, stays, func(_ digest.Digest, size int64) { gc.disk.collected.Add(size) })
 }
 
 // runExclusive waits for other collections and removals, runs c and updates the statistics.

@@ -32,6 +32,8 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		Previewed:    s.Fetcher.Previewed,
 		Aliases:      deps.Store.NamesOf,
 		IsThirdParty: s.Puller.IsThirdParty,
+		Discard:      s.Collector.Discard,
+		LoopFiles:    lazypull.LoopFiles,
 	}, log)
 	if err != nil {
 		return err

@@ -1,15 +1,11 @@
 package main
 
 import (
-	"archive/tar"
 	"bufio"
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,7 +14,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/klauspost/compress/gzip"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/mounts"
@@ -27,16 +22,12 @@ import (
 )
 
 const (
-	// Sizes of the lazy-pull test images, which are Debian with Python, padded with one file of random bytes.
-	earlyImage, earlyLarge = 1600 * oneMB, 20_000 * oneMB
-	earlyRate              = 12.5 * oneMB
-	earlyNodes             = 8
-	// earlyProgram is the container's workload. It imports much of Python's library and reads both ends of the padding
-	// file.
-	earlyProgram = `import asyncio, decimal, email.parser, http.server, json, sqlite3, ssl, unittest, xml.dom.minidom
-f = open("/random", "rb"); f.read(4096); f.seek(-4096, 2); f.read()
-print("ready", flush=True)`
+	earlyRate  = 12.5 * oneMB
+	earlyNodes = 8
 )
+
+// earlyLink has 100 Mbit/s, and a round trip of 20 ms.
+var earlyLink = netns.Link{Delay: 10 * time.Millisecond, Rate: earlyRate}
 
 // earlyRows returns the benchmark rows for lazy pulls, in which podman starts a container before its image is
 // downloaded.
@@ -48,13 +39,13 @@ func earlyRows() []plannedRow {
 		}
 		return r
 	}
+	received := row("bytes", "received before the output", "bytes", "files read, compressed", "read", 2)
+	received.unit = memory
 	return []plannedRow{
-		row("far", "podman run of 1.6 GB over 100 Mbit/s and 20 ms, until its first line", "far", "ordinary pull", "ordinary", 0.067),
-		row("unknown", "the same, where nobody has started it before", "unknown", "ordinary pull", "ordinary", 0),
-		row("large", "the same with 20 GB", "large", "1.6 GB", "far", 1.2),
+		row("far", "podman run of python over 100 Mbit/s and 20 ms", "far", "ordinary pull", "ordinary", 0.125),
+		row("unknown", "the same, where nobody has started it before", "unknown", "ordinary pull", "ordinary", 0.25),
 		row("near", "the same over loopback", "near", "image here", "here", 2),
-		row("gzip", "over 100 Mbit/s again, where the layers are gzip files", "gzip", "plain tars", "far", 0),
-		{name: "early/bytes", what: "downloaded before that line", unit: "% of the image", ours: "early/bytes", aim: &aim{bound: 6}, digits: 1},
+		received,
 		row("whole", "time until the image is complete", "whole", "its bytes on the wire", "wire", 1.15),
 		row("eight", "eight nodes at once from one source, until the last one prints", "eight", "one node", "far", 3),
 	}
@@ -88,15 +79,20 @@ func (r *rig) early(ctx context.Context, plan []plannedRow, s series) (err error
 		return err
 	}
 	defer func() { err = errors.Join(err, l.lab.Close()) }()
-	if l.place, err = l.lab.Public(netns.Link{Delay: 10 * time.Millisecond, Rate: earlyRate}); err != nil {
+	if l.place, err = l.lab.Public(earlyLink); err != nil {
 		return err
 	}
-	for name, size := range map[string]int64{"large": earlyLarge, "gzip": earlyImage} {
-		if needs(plan, "early/"+name) {
-			if err := l.measureImage(ctx, size, nil, s, map[string]int{name: r.rounds}); err != nil {
-				return err
-			}
-		}
+	images, err := r.buildDebianImages(ctx)
+	if err != nil {
+		return err
+	}
+	read, err := images.megabytesRead(pythonImage)
+	if err != nil {
+		return err
+	}
+	s.add("early/read", read)
+	if err := l.publish(ctx, images); err != nil {
+		return err
 	}
 	runs := map[string]int{"far": r.rounds}
 	for name, n := range map[string]int{"near": r.rounds, "eight": r.rounds, "whole": 1, "ordinary": 1} {
@@ -104,16 +100,13 @@ func (r *rig) early(ctx context.Context, plan []plannedRow, s series) (err error
 			runs[name] = n
 		}
 	}
-	return l.measureImage(ctx, earlyImage, plan, s, runs)
+	return l.measureImage(ctx, plan, s, runs)
 }
 
-// measureImage runs the lazy-pull benchmarks on an image of the given size. One host first runs and fully downloads
+// measureImage runs the lazy-pull benchmarks on the published image. One host first runs and fully downloads
 // the image, and becomes its only seeder. runs maps the name of each measurement to its number of repetitions. The
 // samples go to s.
-func (l *lazyPullLab) measureImage(ctx context.Context, size int64, plan []plannedRow, s series, runs map[string]int) error {
-	if err := l.publish(ctx, l.r.scaled(size), runs["gzip"] > 0); err != nil {
-		return err
-	}
+func (l *lazyPullLab) measureImage(ctx context.Context, plan []plannedRow, s series, runs map[string]int) error {
 	publisher := l.source
 	defer publisher.kill()
 	if needs(plan, "early/unknown") {
@@ -131,7 +124,7 @@ func (l *lazyPullLab) measureImage(ctx context.Context, size int64, plan []plann
 	}
 	publisher.kill()
 	l.source = first.nodeProcess
-	for _, name := range []string{"large", "gzip", "far", "near", "eight", "whole", "ordinary"} {
+	for _, name := range []string{"far", "near", "eight", "whole", "ordinary"} {
 		for range runs[name] {
 			if err := l.measure(ctx, name, s); err != nil {
 				return fmt.Errorf("%s: %w", name, err)
@@ -162,7 +155,7 @@ func (l *lazyPullLab) measure(ctx context.Context, name string, s series) error 
 		note("wire", float64(l.size)/earlyRate)
 	}
 	if note(name, time.Since(began).Seconds()); name == "far" {
-		note("bytes", 100*float64(l.place.Sent()-sent)/float64(l.size))
+		note("bytes", float64(l.place.Sent()-sent)/oneMB)
 	}
 	l.r.logf("the source sent %d MB", (l.place.Sent()-sent)/oneMB)
 	if err == nil && name == "near" {
@@ -192,50 +185,8 @@ func (l *lazyPullLab) hosts(ctx context.Context, name string) (all []*podmanHost
 	return all, nil
 }
 
-// writeLazyImage writes the OCI layout for the lazy-pull benchmarks, with gzip layers if packed is set.
-func (r *rig) writeLazyImage(ctx context.Context, size int64, packed bool) (img imageDir, err error) {
-	img.path = filepath.Join(r.dir, "early")
-	tree, err := r.debianTree(ctx)
-	debian, opened := os.Open(tree)
-	if err := errors.Join(err, opened, os.MkdirAll(img.blobs(), 0o755)); err != nil {
-		return img, err
-	}
-	defer debian.Close()
-	var ids []string
-	var layers []any
-	for _, write := range []func(io.Writer) error{
-		func(to io.Writer) error { _, err := io.Copy(to, debian); return err },
-		func(to io.Writer) error {
-			w, rest := tar.NewWriter(to), max(size-img.size, oneMB)
-			err := w.WriteHeader(&tar.Header{Name: "random", Mode: 0o644, Size: rest})
-			_, copied := io.CopyBuffer(w, io.LimitReader(rand.NewChaCha8([32]byte{}), rest), make([]byte, 1<<20))
-			return errors.Join(err, copied, w.Close())
-		},
-	} {
-		plain, mediaType := sha256.New(), "application/vnd.oci.image.layer.v1.tar"
-		name, err := img.addLayer(func(to io.Writer) error {
-			if !packed {
-				return write(to)
-			}
-			z := gzip.NewWriter(to)
-			return errors.Join(write(io.MultiWriter(z, plain)), z.Close())
-		})
-		info, found := os.Stat(filepath.Join(img.blobs(), name))
-		if err := errors.Join(err, found); err != nil {
-			return img, err
-		}
-		id := "sha256:" + name
-		if img.size += info.Size(); packed {
-			id, mediaType = fmt.Sprintf("sha256:%x", plain.Sum(nil)), mediaType+"+gzip"
-		}
-		ids, layers = append(ids, id), append(layers, descriptor(mediaType, name, info.Size()))
-	}
-	return img, img.describe(ids, layers)
-}
-
-func (l *lazyPullLab) publish(ctx context.Context, size int64, packed bool) error {
-	img, err := l.r.writeLazyImage(ctx, size, packed)
-	defer os.RemoveAll(img.path)
+func (l *lazyPullLab) publish(ctx context.Context, images debianImages) error {
+	img, _, err := images.open(pythonImage)
 	if l.size = img.size; err != nil {
 		return err
 	}
@@ -288,7 +239,7 @@ func (h *podmanHost) podman(ctx context.Context, args ...string) *exec.Cmd {
 // run starts the container and returns once it has printed its first line.
 func (h *podmanHost) run(ctx context.Context) error {
 	cmd := h.podman(ctx, "run", "--quiet", "--network", "none", "--ulimit", "nofile=1024", "--ulimit", "nproc=1024", "--tls-verify=false",
-		h.addresses.Registry+"/alice/app:1", "/usr/bin/python3", "-c", earlyProgram)
+		h.addresses.Registry+"/alice/app:1", startScript)
 	var said bytes.Buffer
 	cmd.Stderr = &said
 	out, err := cmd.StdoutPipe()
@@ -296,7 +247,7 @@ func (h *podmanHost) run(ctx context.Context) error {
 		return err
 	}
 	line, err := bufio.NewReader(out).ReadString('\n')
-	if strings.TrimSpace(line) != "ready" {
+	if !strings.HasPrefix(line, "ready") {
 		return errors.Join(err, cmd.Wait(), fmt.Errorf("the container says %q: %s", line, &said))
 	}
 	h.running.Go(func() { _ = cmd.Wait() }) // the exit status does not matter

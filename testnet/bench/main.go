@@ -25,6 +25,9 @@
 // which takes about ten minutes. The result, 3 GB, stays in dockchain-bench in the user's cache directory. The flag
 // -scale divides the number of releases, the newcomer's budget and its ten minutes.
 //
+// The rows early/… (podman) and snapshotter/… (Docker and CRI) need root and mmdebstrap. They start images over
+// 100 Mbit/s and 20 ms. Their first run builds images/Dockerfile, and keeps the result in dockchain-bench too.
+//
 // A row that misses its target is marked, but the exit code is still 0. The exit code is 1 if a measurement failed.
 package main
 
@@ -50,6 +53,7 @@ type options struct {
 	svg     string
 	dir     string
 	binary  string
+	logs    string
 	rounds  int
 	entries int
 	scale   int
@@ -87,6 +91,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	f.StringVar(&o.svg, "svg", "", "write a chart to this `file`")
 	f.StringVar(&o.dir, "dir", os.TempDir(), "temporary `directory`, on the disk to be measured")
 	f.StringVar(&o.binary, "binary", "", "dockchain `file` to measure (default: built from this module)")
+	f.StringVar(&o.logs, "logs", "", "`directory` for the debug logs of the last round of the rows snapshotter/…")
 	f.IntVar(&o.rounds, "rounds", defaultRounds, "rounds of each transfer")
 	f.IntVar(&o.scale, "scale", 1, "divisor of the data sizes in many rows, for a quick run")
 	f.IntVar(&o.entries, "entries", 100_000, "total log entries in the ledger workloads, ten per author")

@@ -23,6 +23,7 @@ type rig struct {
 	dir       string // temporary directory for all files
 	self      string // path of this program
 	binary    string // path of the dockchain binary
+	logs      string // directory for the logs of daemons (-logs)
 	ariaPath  string
 	ariaPorts string
 	network   string
@@ -259,6 +260,7 @@ func cause(ctx context.Context, err error) error {
 
 func newRig(ctx context.Context, o options, plan []plannedRow) (_ *rig, err error) {
 	r := &rig{rounds: o.rounds, entries: o.entries, scale: o.scale, began: time.Now(), warm: &memoryWarmer{size: 3 * largeImage}, ariaPorts: "20000-30000"}
+	r.logs = o.logs
 	if r.self, err = os.Executable(); err != nil {
 		return nil, err
 	}

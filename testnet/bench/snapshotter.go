@@ -3,8 +3,9 @@ package main
 import (
 	"context"
 	"errors"
-	"os"
+	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,164 +16,206 @@ import (
 )
 
 const (
-	snapshotterLarge = 10_000 * oneMB
-	overlayfs        = "overlayfs"
+	ourSnapshotter = mountpaths.SnapshotterName
+	overlayfs      = "overlayfs"
 )
 
-// snapshotterRows returns the benchmark rows for early starts with Docker and CRI.
-func snapshotterRows() []plannedRow {
-	row := func(name, what, who, peer string, most float64) plannedRow {
-		return plannedRow{
-			name:   "snapshotter/" + name,
-			what:   what,
-			unit:   seconds,
-			ours:   "snapshotter/" + name + "/" + mountpaths.SnapshotterName,
-			who:    who,
-			peer:   "snapshotter/" + peer,
-			aim:    &aim{ratio: true, bound: most},
-			digits: 2,
-		}
-	}
-	converted := row("docker-far", "docker run over the slow link, beside a converted image", "stargz-snapshotter", "docker-far/stargz", 0)
-	converted.name, converted.aim = "snapshotter/stargz", nil
-	return []plannedRow{
-		row("docker-far", "docker run of 1.6 GB over 100 Mbit/s and 20 ms", "ordinary pull", "docker-far/overlayfs", 0.05),
-		converted,
-		row("cri-far", "the same through CRI", "ordinary pull", "cri-far/overlayfs", 0.05),
-		row("docker-near", "docker run of 1.6 GB over loopback", "ordinary pull", "docker-near/overlayfs", 0.2),
-		row("cri-near", "the same through CRI", "ordinary pull", "cri-near/overlayfs", 0.2),
-		row("large", "docker run of 10 GB over 100 Mbit/s and 20 ms", "1.6 GB", "docker-far/dockchain", 1.5),
-		row("complete/start", "docker run of a complete image", overlayfs, "complete/start/overlayfs", 1.1),
-		row("complete/cold", "reading all its files from disk", overlayfs, "complete/cold/overlayfs", 1.2),
-		row("complete/warm", "reading all its files again", overlayfs, "complete/warm/overlayfs", 1.2),
-	}
-}
-
-// A snapshotterLab has a machine with docker-registry and a node that has cached the image, behind a slow link.
+// A snapshotterLab has docker-registry with the Debian images, and starts machines that pull from it or from a member.
 type snapshotterLab struct {
 	r        *rig
+	plan     []plannedRow
 	samples  series
+	images   debianImages
+	programs string // directory of stargz, cri and pause, if the plan needs them
 	net      *netns.Lab
-	source   *netns.Place
-	programs string
+	source   *netns.Place // the registry's network
 	machines int
 }
 
 func (r *rig) snapshotters(ctx context.Context, plan []plannedRow, s series) (err error) {
-	l := &snapshotterLab{r: r, samples: s}
+	l := &snapshotterLab{r: r, plan: plan, samples: s}
 	if l.net, err = netns.New(); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, l.net.Close()) }()
-	if l.source, err = l.net.Public(netns.Link{Delay: 10 * time.Millisecond, Rate: earlyRate}); err != nil {
+	if l.source, err = l.net.Public(netns.Link{}); err != nil {
+		return err
+	}
+	if l.images, err = r.buildDebianImages(ctx); err != nil {
 		return err
 	}
 	return withFakeTB(ctx, func(t testing.TB) {
 		t = tempDirTB{t, r.dir}
 		l.programs = t.TempDir()
-		cluster.Build(t, l.programs, r.binary)
-		l.scope(t, func(t testing.TB) {
-			l.startSource(t, earlyImage, needs(plan, "snapshotter/docker-far/stargz"))
-			for _, name := range []string{"docker-far", "cri-far", "docker-near", "cri-near"} {
-				l.measureStarts(t, plan, name)
+		l.startRegistry(t, l.prepare(t))
+		for _, image := range debianImageNames {
+			if l.needs(image) {
+				l.measureImage(t, image)
 			}
-			if needs(plan, "snapshotter/complete") {
-				l.measureComplete(t)
+		}
+		if l.needs("cri-far", "docker-near", "cri-near", "complete") {
+			holder := l.startHolder(t, pythonImage)
+			for _, name := range []string{"cri-far", "docker-near", "cri-near"} {
+				l.measureClient(t, name, holder)
 			}
-		})
-		if needs(plan, "snapshotter/large") {
-			l.startSource(t, snapshotterLarge, false)
-			l.measureStarts(t, plan, "large")
+			if l.needs("complete") {
+				l.measureComplete(t, holder)
+			}
 		}
 	})
 }
 
+// needs reports whether the plan uses any of the given series, or one below them.
+func (l *snapshotterLab) needs(names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return needs(l.plan, "snapshotter/"+name) })
+}
+
+func (l *snapshotterLab) record(name string, v float64) {
+	l.samples.add("snapshotter/"+name, v)
+	l.r.logf("%s: %.2f", name, v)
+}
+
+func fatalIf(t testing.TB, err error) {
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 // scope calls f, and removes the machines that it has started.
 func (l *snapshotterLab) scope(t testing.TB, f func(testing.TB)) {
-	if err := withFakeTB(t.Context(), func(t testing.TB) { f(tempDirTB{t, l.r.dir}) }); err != nil {
-		t.Fatal(err)
+	fatalIf(t, withFakeTB(t.Context(), func(t testing.TB) { f(tempDirTB{t, l.r.dir}) }))
+}
+
+// prepare builds the programs and converted images that the plan needs, and returns the images for the registry.
+func (l *snapshotterLab) prepare(t testing.TB) (images []string) {
+	if l.needs("cri-far", "cri-near") {
+		cluster.Build(t, l.programs, l.r.binary)
+	}
+	for _, image := range debianImageNames {
+		images = append(images, image, image+nextSuffix)
+		if l.needs(image + "/stargz") {
+			l.r.logf("preparing %s", image+stargzSuffix)
+			program := filepath.Join(l.programs, stargz)
+			fatalIf(t, buildStargz(t.Context(), program))
+			fatalIf(t, l.images.convertToStargz(t.Context(), program, image))
+			images = append(images, image+stargzSuffix)
+		}
+	}
+	return images
+}
+
+// measureImage measures docker run over the slow link. The ordinary pull is timed once.
+func (l *snapshotterLab) measureImage(t testing.TB, image string) {
+	read, err := l.images.megabytesRead(image)
+	fatalIf(t, err)
+	l.record(image+"/read", read)
+	for range l.r.rounds {
+		l.scope(t, func(t testing.TB) { l.measureRollout(t, image) })
+		l.measureRun(t, machineConfig{name: image + "/stargz", snapshotter: stargz}, image+stargzSuffix)
+	}
+	l.measureRun(t, machineConfig{name: image + "/ordinary", snapshotter: overlayfs}, image)
+}
+
+// measureRollout measures early starts in a new site, which knows nothing of earlier reads. The first machine gets the
+// image from a member that has only cached it. That machine is then the only source of the others.
+func (l *snapshotterLab) measureRollout(t testing.TB, image string) {
+	holder := l.startHolder(t, image)
+	first := l.startMachine(t, machineConfig{name: image + "/first", snapshotter: ourSnapshotter, member: holder})
+	l.timeStart(t, first, image)
+	first.place.Shape(netns.Link{})
+	l.measureDisk(t, first)
+	if !l.needs(image + "/started") {
+		return
+	}
+	first.awaitComplete()
+	l.awaitIndexes(t, first, image)
+	holder.stopNode()
+	l.measureRun(t, machineConfig{name: image + "/started", snapshotter: ourSnapshotter, member: first}, image)
+	update := machineConfig{name: image + "/update", snapshotter: ourSnapshotter, member: first}
+	l.measureRun(t, update, image+nextSuffix)
+}
+
+// measureClient compares the first start of the Python image with an ordinary pull, which is timed once.
+func (l *snapshotterLab) measureClient(t testing.TB, name string, holder *labMachine) {
+	for _, snapshotter := range append(slices.Repeat([]string{ourSnapshotter}, l.r.rounds), overlayfs) {
+		l.measureRun(t, machineConfig{
+			name:        name + "/" + snapshotter,
+			snapshotter: snapshotter,
+			member:      holder,
+			near:        strings.HasSuffix(name, "near"),
+			cri:         strings.HasPrefix(name, "cri"),
+		}, pythonImage)
 	}
 }
 
-func (l *snapshotterLab) registry() string { return l.source.Addr.String() + ":5001" }
-func (l *snapshotterLab) image() string    { return l.registry() + "/python:1" }
-
-// startSource pushes an image to the registry, and waits until the node beside it has indexed the layers.
-func (l *snapshotterLab) startSource(t testing.TB, size int64, withStargz bool) {
-	layout := filepath.Join(l.programs, "layout")
-	img, err := l.r.writeLazyImage(t.Context(), l.r.scaled(size), true)
-	if err := errors.Join(err, os.Rename(img.path, layout)); err != nil {
-		t.Fatal(err)
+// measureRun runs an image on a new machine, if the plan needs that.
+func (l *snapshotterLab) measureRun(t testing.TB, config machineConfig, image string) {
+	if !l.needs(config.name) {
+		return
 	}
-	defer os.RemoveAll(layout)
-	converted := imageDir{path: filepath.Join(layout, stargz)}
-	if withStargz {
-		if err := l.convertToStargz(t.Context(), imageDir{path: layout}, converted); err != nil {
-			t.Fatal(err)
-		}
-	}
-	m := cluster.NewStandalone(t, l.programs, l.source)
-	m.WriteFile("/etc/registry.yml", "version: 0.1\nstorage: {filesystem: {rootdirectory: /var/lib/registry}}\nhttp: {addr: ':5001'}\n")
-	m.StartDaemon("docker-registry", "serve", "/etc/registry.yml")
-	awaitSuccess(m, "bash", "-c", ": </dev/tcp/127.0.0.1/5001")
-	m.Run("skopeo", "copy", "--dest-tls-verify=false", "oci:"+layout, "docker://"+l.image())
-	if withStargz {
-		m.Run("skopeo", "copy", "--dest-tls-verify=false", "oci:"+converted.path, "docker://"+l.image()+stargz)
-	}
-	m.Run("sh", "-ec", `tar c -C "$0" pause | podman import -c 'CMD ["/pause"]' - "$1"; podman push --tls-verify=false "$1"`,
-		l.programs, l.registry()+"/pause:1")
-	l.startNode(m, "--peer", "/ip4/0.0.0.0/tcp/4747")
-	m.Run("dockchain", "preheat", "--site", "--home", snapshotterHome, l.image())
-	awaitSuccess(m, "sh", "-c", `[ "$(ls "$0/chunks/tars" | grep -cx '[0-9a-f]*')" = 2 ]`, snapshotterHome)
-	l.r.logf("the holder has %d MB", img.size/oneMB)
+	l.scope(t, func(t testing.TB) {
+		m := l.startMachine(t, config)
+		l.timeStart(t, m, image)
+		l.measureDisk(t, m)
+	})
 }
 
-// measureStarts times the first line of a container on new machines. The ordinary pull is timed once.
-func (l *snapshotterLab) measureStarts(t testing.TB, plan []plannedRow, name string) {
-	for snapshotter, rounds := range map[string]int{mountpaths.SnapshotterName: l.r.rounds, stargz: l.r.rounds, overlayfs: 1} {
-		for ; rounds > 0 && needs(plan, "snapshotter/"+name+"/"+snapshotter); rounds-- {
-			l.scope(t, func(t testing.TB) {
-				m := l.startMachine(t, snapshotter, strings.HasSuffix(name, "near"))
-				l.time(t, name, snapshotter, func() {
-					switch {
-					case strings.HasPrefix(name, "cri"):
-						runWithCRI(m)
-					case snapshotter == stargz:
-						runWithDocker(m, l.image()+stargz)
-					default:
-						runWithDocker(m, l.image())
-					}
-				})
-				if snapshotter == mountpaths.SnapshotterName && !strings.Contains(m.ReadFile("/proc/1/mounts"), "erofs") {
-					t.Fatal("no early start: ", m.Run("dockchain", "fetches", "--home", snapshotterHome))
-				}
-			})
-		}
+// timeStart records the time and the megabytes received until a container's first line.
+func (l *snapshotterLab) timeStart(t testing.TB, m *labMachine, image string) {
+	fatalIf(t, l.r.warm.settle())
+	before, began := m.place.Received(), time.Now()
+	m.runImage(l.ref(image))
+	received, ended := m.place.Received()-before, time.Now()
+	l.record(m.name+"/time", ended.Sub(began).Seconds())
+	if !m.near {
+		l.record(m.name+"/bytes", float64(received)/oneMB)
 	}
+	m.WriteFile(daemonLogs+"/times", fmt.Sprintf("began %s\nready %s\n", began.UTC(), ended.UTC()))
+	// Whether an update starts early is what its row measures.
+	if m.snapshotter == ourSnapshotter && !strings.HasSuffix(image, nextSuffix) && !m.hasMountedLayers() {
+		t.Fatalf("%s did not start early:\n%s", m.name, m.Run("dockchain", "fetches", "--home", snapshotterHome))
+	}
+}
+
+// measureDisk records how much a machine's disk usage has grown, once its image is complete and nothing more is freed.
+func (l *snapshotterLab) measureDisk(t testing.TB, m *labMachine) {
+	if !l.needs(m.name + "/disk") {
+		return
+	}
+	m.awaitComplete()
+	used, changed := m.diskUsage(t), time.Now()
+	m.Await("a steady disk usage", func() bool {
+		if now := m.diskUsage(t); now != used {
+			used, changed = now, time.Now()
+		}
+		return m.snapshotter == overlayfs || time.Since(changed) > 2*mountGrace
+	})
+	l.record(m.name+"/disk", float64(used-m.emptyDisk))
 }
 
 // measureComplete compares an image that has started early with an ordinary one, once both are complete.
-func (l *snapshotterLab) measureComplete(t testing.TB) {
-	machines := map[string]*cluster.Machine{}
-	for _, snapshotter := range []string{mountpaths.SnapshotterName, overlayfs} {
-		m := l.startMachine(t, snapshotter, true)
-		runWithDocker(m, l.image())
-		awaitSuccess(m, "sh", "-c", "! grep erofs /proc/mounts")
-		machines[snapshotter] = m
+func (l *snapshotterLab) measureComplete(t testing.TB, holder *labMachine) {
+	var machines []*labMachine
+	for _, name := range []string{ourSnapshotter, overlayfs} {
+		m := l.startMachine(t, machineConfig{name: "complete/" + name, snapshotter: name, member: holder, near: true})
+		m.runImage(l.ref(pythonImage))
+		m.awaitComplete()
+		machines = append(machines, m)
 	}
-	for range l.r.rounds {
-		for snapshotter, m := range machines {
-			run := func(name, script string) {
-				l.time(t, "complete/"+name, snapshotter, func() { m.Run("docker", "run", "--network", "none", l.image(), "sh", "-c", script) })
-			}
-			const readAll = "find / -xdev -type f -exec cat {} + >/dev/null"
-			m.Run("docker", "run", "--network", "none", l.image(), "sh", "-c",
-				`sync; find / -xdev -type f | python3 -c "$0"`, evictProgram)
-			run("cold", readAll)
-			run("warm", readAll)
-			for range 5 {
-				run("start", "true")
-			}
+	shell := []string{"docker", "run", "--network", "none", l.ref(pythonImage), "sh", "-c"}
+	for _, m := range slices.Repeat(machines, l.r.rounds) {
+		run := func(name, script string) {
+			began := time.Now()
+			m.Run(append(shell, script)...)
+			l.record("complete/"+name+"/"+m.snapshotter+"/time", time.Since(began).Seconds())
+		}
+		const readAll = "find / -xdev -type f -exec cat {} + >/dev/null"
+		m.Run(append(shell, `sync; find / -xdev -type f | python3 -c "$0"`, evictProgram)...)
+		fatalIf(t, l.r.warm.settle())
+		run("cold", readAll)
+		run("warm", readAll)
+		for range 5 {
+			run("start", "true")
 		}
 	}
 }
@@ -181,14 +224,3 @@ func (l *snapshotterLab) measureComplete(t testing.TB) {
 const evictProgram = `import os, sys
 for name in sys.stdin.buffer:
     with open(name[:-1]) as f: os.posix_fadvise(f.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)`
-
-func (l *snapshotterLab) time(t testing.TB, name, snapshotter string, f func()) {
-	if err := l.r.warm.settle(); err != nil {
-		t.Fatal(err)
-	}
-	began := time.Now()
-	f()
-	took := time.Since(began).Seconds()
-	l.samples.add("snapshotter/"+name+"/"+snapshotter, took)
-	l.r.logf("%s with %s: %.2f s", name, snapshotter, took)
-}

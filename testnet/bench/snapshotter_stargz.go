@@ -2,80 +2,78 @@ package main
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 
-	"github.com/google/go-containerregistry/pkg/v1/layout"
-	"github.com/google/go-containerregistry/pkg/v1/match"
-	"github.com/google/go-containerregistry/pkg/v1/partial"
-
 	"github.com/dockchains/dockchain/internal/testenv"
 )
 
-const stargz = "stargz"
+const (
+	stargz = "stargz"
+	// stargzSuffix marks an image that is converted to eStargz, without a prefetch list.
+	stargzSuffix = "-stargz"
+)
 
-// convertToStargz builds the program in testnet/bench/stargz, and has it convert the image in the layout from.
-func (l *snapshotterLab) convertToStargz(ctx context.Context, from, to imageDir) error {
-	program, scratch := filepath.Join(l.programs, stargz), filepath.Join(l.r.dir, "layer.stargz")
-	defer os.Remove(scratch)
-	build := exec.CommandContext(ctx, "go", "build", "-o", program, ".")
-	build.Dir, build.Env = testenv.ModulePath("testnet/bench/stargz"), append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("building stargz: %w: %s", err, out)
-	}
-	files, err := layerFiles(from)
-	if err := errors.Join(err, os.MkdirAll(to.blobs(), 0o755)); err != nil {
+// buildStargz writes the program in testnet/bench/stargz to a file.
+func buildStargz(ctx context.Context, program string) error {
+	// Unlike go build, go run caches the linked program.
+	build := exec.CommandContext(ctx, "go", "run", "-trimpath", "-exec", "cp", ".", program)
+	build.Dir = testenv.ModulePath("testnet/bench/stargz")
+	build.Env = append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
+	return runQuietly("building stargz", build)
+}
+
+// convertToStargz adds the converted form of an image, unless d has it.
+func (d debianImages) convertToStargz(ctx context.Context, program, name string) error {
+	from, _, err := d.open(name)
+	if err != nil {
 		return err
 	}
-	var diffIDs []string
-	var layers []any
-	for _, file := range files {
-		out, err := exec.CommandContext(ctx, program, "convert", file, scratch).CombinedOutput()
-		if err != nil {
-			return fmt.Errorf("converting a layer: %w: %s", err, out)
+	return buildOnce(from.path+stargzSuffix, func(partial string) error {
+		to := imageDir{path: partial}
+		if err := os.MkdirAll(to.blobs(), 0o755); err != nil {
+			return err
 		}
-		var size int64
-		name, err := to.addLayer(func(w io.Writer) error {
-			f, err := os.Open(scratch)
+		var diffIDs []string
+		var layers []any
+		for _, hex := range from.layers {
+			diffID, layer, err := d.convertLayer(ctx, program, filepath.Join(from.blobs(), hex), to)
 			if err != nil {
 				return err
 			}
-			defer f.Close()
-			size, err = io.Copy(w, f)
-			return err
-		})
-		if err != nil {
-			return err
+			diffIDs, layers = append(diffIDs, diffID), append(layers, layer)
 		}
-		diffID, toc, _ := strings.Cut(strings.TrimSpace(string(out)), " ")
-		layer := descriptor("application/vnd.oci.image.layer.v1.tar+gzip", name, size)
-		layer["annotations"] = map[string]string{"containerd.io/snapshot/stargz/toc.digest": toc}
-		diffIDs, layers = append(diffIDs, diffID), append(layers, layer)
-	}
-	return to.describe(diffIDs, layers)
+		return to.describe(diffIDs, layers)
+	})
 }
 
-// layerFiles returns the paths of the layers of the only image in a layout.
-func layerFiles(dir imageDir) (files []string, err error) {
-	index, err := layout.ImageIndexFromPath(dir.path)
+// convertLayer adds the converted form of a layer to a layout, and returns its diff ID and descriptor. A layer that
+// images share is converted once.
+func (d debianImages) convertLayer(ctx context.Context, program, file string, to imageDir) (string, any, error) {
+	dir := filepath.Join(string(d), "converted", filepath.Base(file))
+	err := buildOnce(dir, func(partial string) error {
+		out, err := exec.CommandContext(ctx, program, "convert", file, partial+"/layer").CombinedOutput()
+		if err != nil {
+			return fmt.Errorf("converting a layer: %w: %s", err, out)
+		}
+		return os.WriteFile(partial+"/digests", out, 0o644)
+	})
 	if err != nil {
-		return nil, err
+		return "", nil, err
 	}
-	images, err := partial.FindImages(index, match.MediaTypes("application/vnd.oci.image.manifest.v1+json"))
-	if err != nil {
-		return nil, err
+	blob, blobErr := os.ReadFile(dir + "/layer")
+	digests, err := os.ReadFile(dir + "/digests")
+	if err := errors.Join(blobErr, err); err != nil {
+		return "", nil, err
 	}
-	manifest, err := images[0].Manifest()
-	if err != nil {
-		return nil, err
-	}
-	for _, layer := range manifest.Layers {
-		files = append(files, filepath.Join(dir.blobs(), layer.Digest.Hex))
-	}
-	return files, nil
+	hex := fmt.Sprintf("%x", sha256.Sum256(blob))
+	diffID, toc, _ := strings.Cut(strings.TrimSpace(string(digests)), " ")
+	layer := descriptor("application/vnd.oci.image.layer.v1.tar+gzip", hex, int64(len(blob)))
+	layer["annotations"] = map[string]string{"containerd.io/snapshot/stargz/toc.digest": toc}
+	return diffID, layer, os.Link(dir+"/layer", filepath.Join(to.blobs(), hex))
 }

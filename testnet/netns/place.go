@@ -198,6 +198,13 @@ func (p *Place) Sent() uint64 {
 	return p.up.sent
 }
 
+// Received returns the number of bytes that p has received from the internet.
+func (p *Place) Received() uint64 {
+	p.down.mu.Lock()
+	defer p.down.mu.Unlock()
+	return p.down.sent
+}
+
 // Traffic returns the bytes of IP packets that p has sent to and received from the internet, as the kernel counts them.
 func (p *Place) Traffic() (uint64, error) {
 	const dir = "/sys/class/net/wan/statistics/"

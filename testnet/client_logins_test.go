@@ -25,11 +25,14 @@ import (
 )
 
 // newRelayingSite starts the members of a site that have no logins, and accept those of their clients.
-func newRelayingSite(t testing.TB, size int) []*testnet.Node {
+func newRelayingSite(t testing.TB, size int, changes ...func(*node.Config)) []*testnet.Node {
 	secret := officeSecret(t)
 	nodes := site(testnet.New(t, size).Configure(func(_ int, cfg *node.Config) {
 		cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret}
 		cfg.RegistryCA = filepath.Join(cfg.Home, "ca.crt")
+		for _, change := range changes {
+			change(cfg)
+		}
 	})).Nodes()
 	for _, n := range nodes {
 		testnet.Await(t, "all members", func() bool {
@@ -64,6 +67,7 @@ func (c mirrorClient) do(method, url string) (challenge string, body []byte, err
 		return "", nil, err
 	}
 	req.Header.Set("Authorization", c.authorization)
+	req.Header.Set("User-Agent", "containerd/2.1.0")
 	transport := sim.NewTransport(c.origin.T)
 	transport.TLSClientConfig = &tls.Config{RootCAs: roots}
 	defer transport.CloseIdleConnections()

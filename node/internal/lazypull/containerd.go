@@ -9,8 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/opencontainers/go-digest"
-
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
@@ -75,6 +73,7 @@ func (s *Starter) addPull(ctx context.Context, p *mountPlan) error {
 	s.mu.Lock()
 	s.pulls = slices.DeleteFunc(s.pulls, func(old *recentPull) bool { return old.manifest == p.manifest && old.name == p.name })
 	s.pulls = append(s.pulls[max(0, len(s.pulls)+1-maxPlans):], &recentPull{mountPlan: p})
+	s.forgetRefusals(p)
 	held := s.holdsFor(p)
 	if len(held) == 0 {
 		s.mu.Unlock()
@@ -205,16 +204,4 @@ func (s *Starter) findPull(chain string) (*recentPull, int) {
 		}
 	}
 	return nil, -1
-}
-
-// requesterOf returns who pulled an image last. That is never saved, so after a restart it is the node.
-func (s *Starter) requesterOf(name string, manifest digest.Digest) access.Requester {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, p := range s.pulls {
-		if p.name == name && p.manifest == manifest {
-			return p.who
-		}
-	}
-	return access.As(access.Local)
 }

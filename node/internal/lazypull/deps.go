@@ -122,10 +122,12 @@ type approver interface {
 type upstreamCache interface {
 	BeforePieces(d digest.Digest, isReleased bool) error
 	CacheBlob(ctx context.Context, who access.Requester, name string, d digest.Digest) error
+	CacheMounted(ctx context.Context, who access.Requester, name string, d digest.Digest) error
 	Arrivals() <-chan image.Descriptor
 	OpenArrival(context.Context, image.Descriptor) (io.ReadCloser, error)
 
 	MembersWith(ctx context.Context, who access.Requester, name string, layer digest.Digest) ([]peer.ID, error)
+	MembersWithMounted(ctx context.Context, who access.Requester, name string, d digest.Digest) ([]peer.ID, error)
 	MayServeMember(peer.ID, digest.Digest) bool
 	OpenForMember(context.Context, peer.ID, digest.Digest) (*os.File, error)
 	MayRelay(member peer.ID, manifest, layer digest.Digest) bool

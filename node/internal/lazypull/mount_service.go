@@ -100,6 +100,9 @@ func (s *Starter) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, e
 	plan := MountsPlan{Version: s.version, Mounts: []Mount{}, Holds: map[string][]string{}}
 	for _, id := range slices.Sorted(maps.Keys(s.layers)) {
 		plan.Mounts = append(plan.Mounts, s.layers[id].Mount)
+		if c := s.pending[s.layers[id].digest()]; c != nil && c.refusals.isStranded {
+			plan.Stranded = append(plan.Stranded, id)
+		}
 		if holds := s.layers[id].Holds; len(holds) > 0 {
 			plan.Holds[id] = holds
 		}

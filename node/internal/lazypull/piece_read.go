@@ -40,6 +40,7 @@ type pendingLayer struct {
 	received atomic.Int64 // bytes of pieces requested directly from peers, not by the BitTorrent client
 	// awaitsDownload is set while no member sends pieces, so reads depend on the download of the gzip file.
 	awaitsDownload atomic.Bool
+	refusals       refusalStreak // guarded by the Starter's mu
 
 	earlierReads []orderedRead // the read order of an earlier start
 	reads        []orderedRead // that of this start; guarded by the Starter's mu

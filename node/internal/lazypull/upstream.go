@@ -169,7 +169,8 @@ func (s *Starter) askMember(ctx context.Context, member peer.ID, blobs []digest.
 
 // servingMembers returns members that serve the pieces of c.
 func (s *Starter) servingMembers(ctx context.Context, c *pendingLayer) []peer.ID {
-	members, _ := s.deps.Upstream.MembersWith(ctx, s.requesterOf(c.repo, c.manifest), c.repo, c.blob()) // reads retry
+	who, _ := s.requesterOf(c)
+	members, _ := s.deps.Upstream.MembersWithMounted(ctx, who, c.repo, c.blob()) // reads retry
 	return slices.DeleteFunc(members[:min(len(members), maxHolders)], func(member peer.ID) bool {
 		said := map[digest.Digest]memberAnswer{}
 		s.askMember(ctx, member, []digest.Digest{c.blob()}, said)
@@ -256,10 +257,9 @@ func (s *Starter) cacheFirst(p *mountPlan, d digest.Digest) <-chan error {
 // cacheLayers downloads the pending layers of st from members or the registry. All start at once, because the client's
 // token may soon expire.
 func (s *Starter) cacheLayers(ctx context.Context, st *lazyFetch) error {
-	who := s.requesterOf(st.upstream, st.state.Manifest)
 	var g errgroup.Group
 	for _, c := range st.pending {
-		g.Go(func() error { return s.deps.Upstream.CacheBlob(ctx, who, st.upstream, c.blob()) })
+		g.Go(func() error { return s.finishDownload(ctx, c) })
 	}
 	return g.Wait()
 }

@@ -110,7 +110,7 @@ func (l *layerDownload) downloadOnce(ctx context.Context) error {
 		return err
 	}
 	x.announceArrival(l.desc)
-	want := x.deps.Site.Want(l.desc, x.termsFor(l.who, l.ref, l.desc), l.partial)
+	want := x.deps.Site.Want(l.desc, l.terms(), l.partial)
 	defer want.End()
 	if err := l.download(ctx, want); err != nil {
 		return errdefs.SpaceError(err)

@@ -93,9 +93,11 @@ const maxPrunedPermits = 2500
 func (p *Puller) prunePermits() {
 	err := p.deps.Store.Upstream().Update(func(tx kv.Txn) error {
 		gone := p.expiredRefusals(tx)
-		for key, b := range tx.Each(permitKey, "") {
-			if at, err := decodePermit(b); err != nil || p.deps.Clock.Now().Sub(at).Abs() > p.deps.Site.cfg.LoginValid {
-				gone = append(gone, permitKey+key)
+		for _, prefix := range []string{permitKey, consentKey} {
+			for key, b := range tx.Each(prefix, "") {
+				if at, err := decodePermit(b); err != nil || p.deps.Clock.Now().Sub(at).Abs() > p.deps.Site.cfg.LoginValid {
+					gone = append(gone, prefix+key)
+				}
 			}
 		}
 		for _, key := range gone[:min(len(gone), maxPrunedPermits)] {

@@ -41,15 +41,20 @@ func (p *Puller) MembersWith(ctx context.Context, who access.Requester, name str
 	if err != nil {
 		return nil, err
 	}
+	return p.holdersOf(ctx, name, d, permit), nil
+}
+
+// holdersOf asks the members for layer d of repository name, the healthy ones first.
+func (p *Puller) holdersOf(ctx context.Context, name string, d digest.Digest, permit *permitOffer) []peer.ID {
 	site := p.deps.Site
 	healthy := site.membersIn(healthyNeighbours)
 	cooling := slices.DeleteFunc(site.membersIn(allNeighbours), func(m peer.ID) bool { return slices.Contains(healthy, m) })
 	rank := func(m peer.ID) uint64 { return maphash.String(memberOrder, name+string(m)) }
 	slices.SortFunc(healthy, func(a, b peer.ID) int { return cmp.Compare(rank(a), rank(b)) })
 	if holders := site.holdersAmong(ctx, healthy, d, permit); len(holders) > 0 {
-		return holders, nil
+		return holders
 	}
-	return site.holdersAmong(ctx, cooling, d, permit), nil
+	return site.holdersAmong(ctx, cooling, d, permit)
 }
 
 // memberOrder makes each node prefer other members.
@@ -71,9 +76,10 @@ func (p *Puller) authorizeLayer(
 	}
 	if want, ok := p.deps.Grants.Granted(name, d); ok && (!p.hasLayer(want) || p.mayRead(ctx, who, ref, d)) {
 		// Pieces come without an origin, so no other permit may be able to open the layer.
-		permit, ok := p.termsFor(who, ref, want).authorize(ctx, false, allNeighbours)
+		t := p.termsFor(who, ref, want)
+		permit, ok := t.authorize(ctx, false, allNeighbours)
 		if ok && !p.deps.Site.permits.hasSentOther(d, permit) {
-			return permit, nil
+			return permit, p.saveConsent(ref, t, permit)
 		}
 	}
 	return nil, errors.New("no member may be asked for it")

@@ -39,6 +39,8 @@ type blobRequest struct {
 	ref    upstream.Ref // the blob's registry, repository and digest
 	desc   image.Descriptor
 	pull   *transfers.TrackedPull // nil if the request belongs to no client's pull
+
+	hasConsent bool // see consentKey
 }
 
 // sourceHooks receive what the sources of a download report. They are called concurrently, except for addOrigin.

@@ -1,0 +1,127 @@
+package mirror
+
+import (
+	"context"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// A client that starts an image early never asks for its layers, so nobody renews its token, and a restart loses its
+// login. The node therefore saves the registry's consent, without the login, in the bucket store.Upstream:
+//
+//	consent/HOST/REPO@sha256:…   -> when the registry let a client's login read this layer
+//
+// For [Config.LoginValid], a consent stands in for that login's permit. Only the downloads of mounted layers use it, and
+// their bytes get the origin that the login would have given them.
+const consentKey = "consent/"
+
+func consentKeyOf(ref upstream.Ref) string {
+	return consentKey + ref.Repository() + "@" + ref.Digest.String()
+}
+
+// saveConsent records permit, which may be nil, if the download of the layer ref with the terms t needs a client's login.
+func (p *Puller) saveConsent(ref upstream.Ref, t terms, permit *permitOffer) error {
+	if permit == nil || t.expected.Scope != access.ClientLogin {
+		return nil
+	}
+	now := []byte(p.deps.Clock.Now().UTC().Format(time.RFC3339Nano))
+	return errdefs.SpaceError(p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return tx.Set(consentKeyOf(ref), now) }))
+}
+
+// consentPermit returns the permit that the consent for the layer ref gives, or nil if there is no valid one.
+func (p *Puller) consentPermit(ref upstream.Ref) *permitOffer {
+	var saved permit
+	err := p.deps.Store.Upstream().View(func(tx kv.Txn) error {
+		b, err := tx.Get(consentKeyOf(ref))
+		if err == nil {
+			saved.at, err = decodePermit(b)
+		}
+		return err
+	})
+	age := p.permitAge(saved)
+	if err != nil || age >= p.deps.Site.cfg.LoginValid {
+		return nil
+	}
+	return &permitOffer{
+		message: permitMessage{Name: ref.Name(), Digest: ref.Digest, Age: age.Milliseconds(), Blob: true},
+		origin:  consentOrigin(ref),
+		checked: time.Now(),
+	}
+}
+
+func consentOrigin(ref upstream.Ref) access.Origin {
+	return access.Origin{Source: access.FromRegistry, Scope: access.ClientLogin, Repository: ref.Repository()}
+}
+
+// findConsent returns the request and the permit for layer d of repository name. The permit is nil unless the registry
+// has consented, and the user's settings still allow the download.
+func (p *Puller) findConsent(who access.Requester, name string, d digest.Digest) (blobRequest, *permitOffer) {
+	ref, err := upstream.ParseRef(name + "@" + d.String())
+	desc, isGranted := p.deps.Grants.Granted(name, d)
+	if err != nil || !isGranted || who.Role != access.Local || p.deps.Grants.checkBlocked(name, d) != nil ||
+		p.deps.Registries == nil || p.deps.Registries.IsPrivate(ref) {
+		return blobRequest{}, nil
+	}
+	return blobRequest{puller: p, who: who.WithApproval(), ref: ref, desc: desc, hasConsent: true}, p.consentPermit(ref)
+}
+
+// terms returns the terms on which neighbours are asked for q's blob.
+func (q blobRequest) terms() terms {
+	t := q.puller.termsFor(q.who, q.ref, q.desc)
+	if q.hasConsent {
+		t.expected = consentOrigin(q.ref)
+		t.authorize = func(context.Context, bool, neighbourScope) (*permitOffer, bool) {
+			permit := q.puller.consentPermit(q.ref)
+			return permit, permit != nil
+		}
+	}
+	return t
+}
+
+// MembersWithMounted is [Puller.MembersWith] for a layer that is mounted. It relies on the consent that MembersWith has
+// saved, so it must not decide a client's request.
+func (p *Puller) MembersWithMounted(
+	ctx context.Context, who access.Requester, name string, d digest.Digest,
+) ([]peer.ID, error) {
+	if _, permit := p.findConsent(who, name, d); permit != nil && !p.deps.Site.permits.hasSentOther(d, permit) {
+		return p.holdersOf(ctx, name, d, permit), nil
+	}
+	return p.MembersWith(ctx, who, name, d)
+}
+
+// CacheMounted is [Puller.CacheBlob] for a layer that is mounted. It relies on a saved consent, and uses it up.
+func (p *Puller) CacheMounted(ctx context.Context, who access.Requester, name string, d digest.Digest) error {
+	q, permit := p.findConsent(who, name, d)
+	if permit == nil {
+		return p.CacheBlob(ctx, who, name, d)
+	}
+	_ = p.deps.Layers.Restore(ctx, d) // the download finds the copy from containerd, or makes its own
+	task, leave, err := p.layers.Join(consentKeyOf(q.ref)+who.Identity().Key(),
+		func() *layerDownload {
+			l := &layerDownload{blobRequest: q}
+			l.background.Store(transfers.IsBackground(ctx))
+			return l
+		},
+		func(ctx context.Context, task *transfers.Task[*layerDownload]) error { return task.Value.run(ctx) })
+	if err != nil {
+		return err
+	}
+	defer leave()
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-task.Done:
+	}
+	if task.Err == nil {
+		_ = p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return tx.Delete(consentKeyOf(q.ref)) }) // or it expires
+	}
+	return task.Err
+}

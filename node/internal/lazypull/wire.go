@@ -29,7 +29,7 @@ import (
 //	response  FORM(1) LENGTH(4) BYTES
 //
 // FORM is 0 if the data is not available, 1 for plain bytes, 2 for a zstd frame, and 3 for the peer ID of another
-// downloader that has the piece. For a gzip layer, all responses refer to its tar. Responses are untrusted: the author
+// downloader that has the piece. All responses refer to the uncompressed tar. Responses are untrusted: the author
 // signs the file index and the info dictionary that verifies pieces. The read order is only a hint.
 const StreamMagic = 'e'
 
@@ -43,7 +43,7 @@ const (
 	// opPieceDirect requests a piece of a layer, and forbids a redirect to another peer.
 	opPieceDirect = 'P'
 	opOrder       = 'o' // requests a layer's read order
-	opClaim       = 'c' // requests a member's signed claim about a gzip layer
+	opClaim       = 'c' // requests a member's signed claim about a layer; see anyFormat
 )
 
 const (
@@ -186,8 +186,10 @@ func appendResponse(out, b []byte) []byte {
 
 // The shared zstd encoder and decoder are created on first use. Their options are valid, so errors are ignored.
 var (
+	// For programs and libraries, the default level sends 7 % less than the fastest, and takes 0.6 ms more for a piece.
+	// At 100 Mbit/s that is even for a single piece, and a gain for several.
 	compressor = sync.OnceValue(func() *zstd.Encoder {
-		e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(2),
+		e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedDefault), zstd.WithEncoderConcurrency(2),
 			zstd.WithWindowSize(1<<20), zstd.WithEncoderCRC(false))
 		return e
 	})

@@ -258,6 +258,7 @@ func TestClaimedPiecesStayOutOfTheDownload(t *testing.T) {
 			if err != nil || isMissing(src.Partial) || !isMissing(n.blobs.Partial(m.blob())) {
 				t.Fatalf("the piece is not only in %s: %v", src.Partial, err)
 			}
+			advance(headStart)
 			n.finishFetch(nil)
 			advance(time.Second)
 			got, _ := n.starter.Mounts(t.Context())

@@ -92,7 +92,7 @@ func (p *Puller) MembersWithMounted(
 	ctx context.Context, who access.Requester, name string, d digest.Digest,
 ) ([]peer.ID, error) {
 	if _, permit := p.findConsent(who, name, d); permit != nil && !p.deps.Site.permits.hasSentOther(d, permit) {
-		return p.holdersOf(ctx, name, d, permit), nil
+		return p.deps.Site.holdersOf(ctx, name, d, permit), nil
 	}
 	return p.MembersWith(ctx, who, name, d)
 }

@@ -1,15 +1,11 @@
 package mirror
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"io"
 	"os"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -18,7 +14,6 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -26,8 +21,6 @@ import (
 // This file has what package lazypull needs to start images of other registries before they are downloaded.
 
 const (
-	// holderBatch is how many members are asked for a layer at once, until one has it.
-	holderBatch = 8
 	// maxArrivals is the capacity of [Puller.Arrivals].
 	maxArrivals = 1024
 	// liarBan is how long a member that signed a false claim is ignored.
@@ -41,24 +34,8 @@ func (p *Puller) MembersWith(ctx context.Context, who access.Requester, name str
 	if err != nil {
 		return nil, err
 	}
-	return p.holdersOf(ctx, name, d, permit), nil
+	return p.deps.Site.holdersOf(ctx, name, d, permit), nil
 }
-
-// holdersOf asks the members for layer d of repository name, the healthy ones first.
-func (p *Puller) holdersOf(ctx context.Context, name string, d digest.Digest, permit *permitOffer) []peer.ID {
-	site := p.deps.Site
-	healthy := site.membersIn(healthyNeighbours)
-	cooling := slices.DeleteFunc(site.membersIn(allNeighbours), func(m peer.ID) bool { return slices.Contains(healthy, m) })
-	rank := func(m peer.ID) uint64 { return maphash.String(memberOrder, name+string(m)) }
-	slices.SortFunc(healthy, func(a, b peer.ID) int { return cmp.Compare(rank(a), rank(b)) })
-	if holders := site.holdersAmong(ctx, healthy, d, permit); len(holders) > 0 {
-		return holders
-	}
-	return site.holdersAmong(ctx, cooling, d, permit)
-}
-
-// memberOrder makes each node prefer other members.
-var memberOrder = maphash.MakeSeed()
 
 // authorizeLayer makes the checks that precede a download from neighbours. The permit is nil for a public layer.
 func (p *Puller) authorizeLayer(
@@ -83,27 +60,6 @@ func (p *Puller) authorizeLayer(
 		}
 	}
 	return nil, errors.New("no member may be asked for it")
-}
-
-// holdersAmong returns the first few of members that have blob d. All that it asks get the permit, which may be nil.
-func (s *Site) holdersAmong(ctx context.Context, members []peer.ID, d digest.Digest, permit *permitOffer) []peer.ID {
-	question := peers.Encode(seekRequest{Digest: d, Offset: probeOffset})
-	for batch := range slices.Chunk(members, holderBatch) {
-		holders := make([]peer.ID, len(batch))
-		var wg sync.WaitGroup
-		for i, member := range batch {
-			wg.Go(func() {
-				if s.queryState(ctx, member, permit, peers.OpSeek, question).State == blobComplete {
-					holders[i] = member
-				}
-			})
-		}
-		wg.Wait()
-		if holders = slices.DeleteFunc(holders, func(p peer.ID) bool { return p == "" }); len(holders) > 0 || ctx.Err() != nil {
-			return holders
-		}
-	}
-	return nil
 }
 
 // MayServeMember reports whether member may download the cached blob d.

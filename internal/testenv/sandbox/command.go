@@ -41,6 +41,9 @@ func (c Config) Command(ctx context.Context, name string, args ...string) (*exec
 		return nil, err
 	}
 	line := []string{"-c", script, "sandbox", "outside", string(c.Release), tree, "/" + strings.TrimPrefix(c.Dir, "/")}
+	if dir := os.Getenv("SANDBOX_PROGRAMS"); dir != "" {
+		line = append(line, "--programs", dir)
+	}
 	for _, path := range c.Copy {
 		line = append(line, "--copy", path)
 	}

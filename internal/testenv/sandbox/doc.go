@@ -18,5 +18,8 @@
 // network is loopback, and the kernel's global settings are read-only. Its files are in memory, and disappear with its
 // last process. So a daemon in a sandbox does not write to the real machine, and does not outlive a test that crashes.
 //
+// To test other versions of clients, set SANDBOX_PROGRAMS to the absolute path of a directory with static programs. It
+// becomes /usr/local/bin in each sandbox.
+//
 // Sandboxes need root.
 package sandbox

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Runs a command in a sandbox. command.go embeds this script, and describes the options.
 #
-#   STAGE RELEASE TREE DIR [--copy PATH | --bind PATH]... -- COMMAND...
+#   STAGE RELEASE TREE DIR [--copy PATH | --bind PATH | --programs PATH]... -- COMMAND...
 #
 # The stage "outside" creates the cgroups, starts the stage "inside" in new namespaces, and cleans up after it.
 set -euo pipefail
@@ -145,6 +145,8 @@ inside() {
 	while [ "$1" != -- ]; do
 		if [ "$1" = --bind ]; then
 			bind "$2" ".$2"
+		elif [ "$1" = --programs ]; then
+			overlay "$2" ./usr/local/bin
 		elif [ -d "$2" ]; then
 			overlay "$2" ".$2"
 		else

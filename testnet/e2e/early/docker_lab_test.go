@@ -38,7 +38,8 @@ type dockerLab struct {
 	snapshotter, containerd, dockerd *daemon
 }
 
-func newDockerLab(t *testing.T) *dockerLab {
+// newSite starts the registry and the nodes of a lab.
+func newSite(t *testing.T) *dockerLab {
 	l := &dockerLab{t: t, origin: fixture.NewOrigin(t), base: baseLayer(t, "true"), docker: tool.New(t, "docker")}
 	image := imageOn(t, l.base, "app").Lay(t)
 	l.origin.Push(image, "1")
@@ -57,7 +58,11 @@ func newDockerLab(t *testing.T) *dockerLab {
 	l.origin.Throttle(trickle)
 	l.throttle(trickle)
 	l.startNode(testnet.Home(t))
+	return l
+}
 
+func newDockerLab(t *testing.T) *dockerLab {
+	l := newSite(t)
 	writeFile(t, "/etc/containerd/config.toml", fmt.Sprintf(`version = 3
 disabled_plugins = ["io.containerd.grpc.v1.cri"]
 [proxy_plugins.dockchain]
@@ -65,14 +70,18 @@ type = "snapshot"
 address = %q
 `, mountpaths.DefaultSnapshotterSocket))
 	writeFile(t, "/etc/docker/certs.d/_default/hosts.toml", "[host.\"http://127.0.0.1:5000\"]\ncapabilities = [\"pull\", \"resolve\"]\n")
-	l.snapshotter = startDaemon(t, mountpaths.DefaultSnapshotterSocket, fixture.Program(t), "mounts",
-		"--socket", l.node.Addresses.Socket, "--containerd", containerdSocket, "--dir", snapshotterDir, "--grace", "6s")
-	l.containerd = startDaemon(t, containerdSocket, "containerd", "--log-level", "warn")
+	l.startContainerd()
 	l.dockerd = startDaemon(t, "/run/docker.sock", "dockerd", "--containerd", containerdSocket, "--bridge", "none",
 		"--iptables=false", "--ip6tables=false", "--shutdown-timeout", "1", "--log-level", "warn",
 		"--feature", "containerd-snapshotter=true", "--storage-driver", mountpaths.SnapshotterName)
-	awaitMounts(t, l.node, "the snapshotter", func(m api.MountsStatus) bool { return m.Snapshotter })
 	return l
+}
+
+func (l *dockerLab) startContainerd() {
+	l.snapshotter = startDaemon(l.t, mountpaths.DefaultSnapshotterSocket, fixture.Program(l.t), "mounts",
+		"--socket", l.node.Addresses.Socket, "--containerd", containerdSocket, "--dir", snapshotterDir, "--grace", "6s")
+	l.containerd = startDaemon(l.t, containerdSocket, "containerd", "--log-level", "warn")
+	awaitMounts(l.t, l.node, "the snapshotter", func(m api.MountsStatus) bool { return m.Snapshotter })
 }
 
 // indexFile returns the path of the holder's description of the base layer.

@@ -17,7 +17,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/mountpaths"
@@ -44,10 +43,7 @@ func TestDocker(t *testing.T) {
 	for i := range dataFiles {
 		c.read(i)()
 	}
-	want := l.tree("overlayfs")
-	if diff := cmp.Diff(want, mounted) + cmp.Diff(want, l.tree(mountpaths.SnapshotterName)); diff != "" {
-		t.Errorf("the files differ from an ordinary pull's:\n%s", diff)
-	}
+	l.wantOrdinaryTree(mounted)
 
 	if saved := l.docker.Must("save", app); !strings.Contains(saved, string(l.base.Data[:1<<20])) {
 		t.Errorf("docker save wrote %d bytes, without the base layer", len(saved))

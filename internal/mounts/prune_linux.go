@@ -57,7 +57,8 @@ func (s *service) prune(ctx context.Context) {
 
 // graces returns how long l stays after a pull has asked for it, and after its last use.
 func (l *layer) graces(grace time.Duration) (afterPull, afterUse time.Duration) {
-	if l.isAttached() && l.attaching == 0 && l.attachedOffer == l.Offered { // no link is still to come
+	awaitsLink := l.attaching > 0 || l.attachedOffer != l.Offered
+	if l.isAttached() && !awaitsLink && l.Broken == "" { // the node must first learn who used a broken layer
 		return 0, min(grace/2, unlinkedGrace)
 	}
 	return grace, grace / 2

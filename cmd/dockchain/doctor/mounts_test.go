@@ -40,7 +40,8 @@ func TestCompleteLayers(t *testing.T) {
 	layer := api.MountStatus{Image: "app", Size: 2e6, State: api.MountWhole, Why: "no space"}
 	status := api.MountsStatus{Service: true, Layers: []api.MountStatus{layer}, Held: []api.MountStatus{layer, layer}}
 	got := checkMounts(t.Context(), &Patient{Running: true, Node: mountsNode{status: status}})
-	if len(got) != 2 || !strings.Contains(got[0].Text, "is complete") || !strings.HasSuffix(got[1].Text, "MB of layers: app") {
+	if len(got) != 2 || !strings.Contains(got[0].Text, "is complete") ||
+		!strings.HasSuffix(got[1].Text, "MB of layers: app") {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -27,8 +27,8 @@ type refusalStreak struct {
 	isStranded bool
 }
 
-// requesterOf returns who has last pulled c from its repository. That is never saved, so after a restart it is the node.
-// other is the newest pull of c from another repository, or nil.
+// requesterOf returns who has last pulled c from its repository. That is never saved, so after a restart it is the
+// node. other is the newest pull of c from another repository, or nil.
 func (s *Starter) requesterOf(c *pendingLayer) (who access.Requester, other *mountPlan) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -19,21 +19,22 @@ import (
 //
 //	consent/HOST/REPO@sha256:…   -> when the registry let a client's login read this layer
 //
-// For [Config.LoginValid], a consent stands in for that login's permit. Only the downloads of mounted layers use it, and
-// their bytes get the origin that the login would have given them.
+// For [Config.LoginValid], a consent stands in for that login's permit. Only the downloads of mounted layers use it,
+// and their bytes get the origin that the login would have given them.
 const consentKey = "consent/"
 
 func consentKeyOf(ref upstream.Ref) string {
 	return consentKey + ref.Repository() + "@" + ref.Digest.String()
 }
 
-// saveConsent records permit, which may be nil, if the download of the layer ref with the terms t needs a client's login.
+// saveConsent records permit, which may be nil, if the terms t for the layer ref expect a client's login.
 func (p *Puller) saveConsent(ref upstream.Ref, t terms, permit *permitOffer) error {
 	if permit == nil || t.expected.Scope != access.ClientLogin {
 		return nil
 	}
 	now := []byte(p.deps.Clock.Now().UTC().Format(time.RFC3339Nano))
-	return errdefs.SpaceError(p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return tx.Set(consentKeyOf(ref), now) }))
+	err := p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return tx.Set(consentKeyOf(ref), now) })
+	return errdefs.SpaceError(err)
 }
 
 // consentPermit returns the permit that the consent for the layer ref gives, or nil if there is no valid one.

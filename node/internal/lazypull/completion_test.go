@@ -2,6 +2,7 @@ package lazypull
 
 import (
 	"context"
+	"os"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -56,4 +57,20 @@ func TestStrandedLayer(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A public manifest may list a private layer. A restart forgets the permits that show this.
+func TestNoRelayAfterRestart(t *testing.T) {
+	t.Parallel()
+	runCase(t, "claimed layer", func(t *testing.T, f *fixture) {
+		f.relays = true
+		n, m := f.startChain()
+		must(t, os.WriteFile(n.blobs.Partial(f.layer.diffID()), f.layer.tar, 0o600))
+		_, err := n.starter.relayPiece("member", m.blob(), 0)
+		must(t, err)
+		n.restart()
+		if _, err := n.starter.relayPiece("member", m.blob(), 0); err == nil {
+			t.Error("the node relays a piece that may be private")
+		}
+	})
 }

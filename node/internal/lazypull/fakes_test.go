@@ -253,8 +253,8 @@ func (fakeUpstream) OpenArrival(context.Context, image.Descriptor) (io.ReadClose
 
 func (fakeUpstream) Arrivals() <-chan image.Descriptor            { return nil }
 func (u fakeUpstream) MayServeMember(peer.ID, digest.Digest) bool { return !u.f.strangers }
-func (fakeUpstream) MayRelay(peer.ID, digest.Digest, digest.Digest) bool {
-	return false
+func (u fakeUpstream) MayRelay(peer.ID, digest.Digest, digest.Digest) bool {
+	return u.f.relays
 }
 func (u fakeUpstream) BanMember(id peer.ID) { u.Ban(id.String()) }
 

@@ -97,6 +97,7 @@ type fixture struct {
 	mountError  string
 	client      Client
 	accessError error // from the registry
+	relays      bool  // members may get the pieces of arriving layers
 	strangers   bool  // holders do not take the others for members
 
 	others     []testLayer     // for images with several layers

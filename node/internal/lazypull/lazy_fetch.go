@@ -146,6 +146,7 @@ func (s *Starter) resume() {
 			if err != nil || badInfo != nil { // reads wait for the whole layer
 				s.log.Warn("cannot read the info dict of a mounted layer", "digest", l.Digest, "err", errors.Join(err, badInfo))
 			}
+			c.isResumed = true
 			st.pending, wants = append(st.pending, c), append(wants, l.requiredBlobs()...)
 		}
 		if release, err := s.deps.Blobs.Reserve(s.ctx, wants); err == nil { // the fetch reports a lack of space

@@ -40,6 +40,7 @@ type pendingLayer struct {
 	received atomic.Int64 // bytes of pieces requested directly from peers, not by the BitTorrent client
 	// awaitsDownload is set while no member sends pieces, so reads depend on the download of the gzip file.
 	awaitsDownload atomic.Bool
+	isResumed      bool          // it began before a restart, so the node no longer knows whether its pieces took a permit
 	refusals       refusalStreak // guarded by the Starter's mu
 
 	earlierReads []orderedRead // the read order of an earlier start

@@ -4,11 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"sync"
 	"testing"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // A fakeTB implements testing.TB, so that benchmarks can use the test harness outside go test.
@@ -112,6 +116,19 @@ func (t tempDirTB) TempDir() string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) }) // the rig tries again, and reports errors
+	t.Cleanup(func() { _ = removeTree(dir) }) // the rig tries again, and reports errors
 	return dir
+}
+
+// removeTree is os.RemoveAll for many files. It removes several at once, because each may wait for the disk's discard.
+func removeTree(dir string) error {
+	var g errgroup.Group
+	g.SetLimit(32)
+	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			g.Go(func() error { return os.Remove(path) })
+		}
+		return err
+	})
+	return errors.Join(err, g.Wait(), os.RemoveAll(dir))
 }

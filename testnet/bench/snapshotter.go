@@ -28,7 +28,8 @@ type snapshotterLab struct {
 	images   debianImages
 	programs string // directory of stargz, cri and pause, if the plan needs them
 	net      *netns.Lab
-	source   *netns.Place // the registry's network
+	source   *netns.Place  // the registry's network
+	warm     *memoryWarmer // by default only for what an early start writes
 	machines int
 }
 
@@ -47,6 +48,8 @@ func (r *rig) snapshotters(ctx context.Context, plan []plannedRow, s series) (er
 	return withFakeTB(ctx, func(t testing.TB) {
 		t = tempDirTB{t, r.dir}
 		l.programs = t.TempDir()
+		l.warm = &memoryWarmer{dir: t.TempDir(), size: 500 * oneMB}
+		defer func() { fatalIf(t, l.warm.end()) }()
 		l.startRegistry(t, l.prepare(t))
 		for _, image := range debianImageNames {
 			if l.needs(image) {
@@ -162,7 +165,11 @@ func (l *snapshotterLab) measureRun(t testing.TB, config machineConfig, image st
 
 // timeStart records the time and the megabytes received until a container's first line.
 func (l *snapshotterLab) timeStart(t testing.TB, m *labMachine, image string) {
-	fatalIf(t, l.r.warm.settle())
+	if m.near || m.snapshotter == overlayfs {
+		fatalIf(t, l.warm.settleFor(largeImage))
+	} else {
+		fatalIf(t, l.warm.settle())
+	}
 	before, began := m.place.Received(), time.Now()
 	m.runImage(l.ref(image))
 	received, ended := m.place.Received()-before, time.Now()
@@ -211,7 +218,7 @@ func (l *snapshotterLab) measureComplete(t testing.TB, holder *labMachine) {
 		}
 		const readAll = "find / -xdev -type f -exec cat {} + >/dev/null"
 		m.Run(append(shell, `sync; find / -xdev -type f | python3 -c "$0"`, evictProgram)...)
-		fatalIf(t, l.r.warm.settle())
+		fatalIf(t, l.warm.settleFor(largeImage))
 		run("cold", readAll)
 		run("warm", readAll)
 		for range 5 {

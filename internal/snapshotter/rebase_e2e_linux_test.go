@@ -133,7 +133,8 @@ func (p *pull) apply(i int, mounts []mount.Mount) {
 }
 
 func (p *pull) commit(i, parent int) error {
-	return p.Commit(p.t.Context(), committedKey(i), activeKey(i), p.labels(i), snapshots.WithParent(committedKey(parent)))
+	onto := snapshots.WithParent(committedKey(parent))
+	return p.Commit(p.t.Context(), committedKey(i), activeKey(i), p.labels(i), onto)
 }
 
 func (p *pull) inOrder() *pull {

@@ -67,6 +67,8 @@ func (c client) run(ctx context.Context, command, name string, args []string) er
 // pull pulls an image for a pod, which may be nil. The pod's annotations select the snapshotter.
 func (c client) pull(ctx context.Context, image, login string, pod *cri.PodSandboxConfig) error {
 	req := &cri.PullImageRequest{Image: &cri.ImageSpec{Image: image}, SandboxConfig: pod}
+	// containerd 2.3 prefers this field, which the kubelet sets with its feature gate RuntimeClassInImageCriApi.
+	req.Image.RuntimeHandler = pod.GetAnnotations()["io.containerd.cri.runtime-handler"]
 	if user, password, ok := strings.Cut(login, ":"); ok {
 		req.Auth = &cri.AuthConfig{Username: user, Password: password}
 	}

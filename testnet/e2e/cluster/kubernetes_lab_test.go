@@ -21,8 +21,8 @@ const (
 	startupTaint = "dockchain/not-ready"
 )
 
-// allApps are the values of the label app in the DaemonSets of the chart and the manual.
-var allApps = []string{"dockchain", "dockchain-guard", "dockchain-mounts", "dockchain-rescue"}
+// allApps are the values of the label app in the pods of the chart and the manual.
+var allApps = []string{"dockchain", "dockchain-guard", "dockchain-image-check", "dockchain-mounts", "dockchain-rescue"}
 
 var buildKubernetes sync.Once
 

@@ -54,11 +54,13 @@ trust:
   # Required signatures, such as [{images: "quay.io/org/*", signatures: 1, of: [alice]}].
   rules: []
 
-# Starts pods with the RuntimeClass dockchain before their images have arrived. containerd needs files/early.toml.
+# Starts pods before their images have arrived, in namespaces with the label dockchain/early=true.
 # Until a layer is complete, any member of your site can put its own code into your containers.
 early:
   enabled: false
-  nodeSelector: {} # labels of the machines whose containerd is configured, unless all are
+  # Lets a privileged pod configure and RESTART containerd, one machine at a time. Otherwise add files/early.toml.
+  configureContainerd: false
+  nodeSelector: {} # labels of the machines that start pods early, unless all do
   resources: # of the snapshotter
     requests: {cpu: 100m, memory: 64Mi}
     limits: {memory: 512Mi}

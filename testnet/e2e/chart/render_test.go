@@ -89,6 +89,7 @@ func TestBadValues(t *testing.T) {
 	t.Parallel()
 	render := newRenderer(t)
 	const rule = "trust.rules[0].images=a,trust.rules[0].signatures=1"
+	const configure = "early.enabled=true,early.configureContainerd=true"
 	for values, want := range map[string]string{
 		"image=":      "image is required",
 		"strcit=true": "'strcit' not allowed",
@@ -108,6 +109,9 @@ func TestBadValues(t *testing.T) {
 		"early.enabled=true,paths.data=/var": "outside of paths.data",
 		"trust.rules[0].images=a":            "missing property 'signatures'",
 		rule + ",trust.rules[0].of={eve}":    "not in trust.keys",
+
+		configure + ",distribution=k3s":               "k3s generates",
+		configure + ",nodeSelector.dockchain/early=a": "select machines by another",
 	} {
 		_, err := render.try(t, "--set="+values)
 		wantText(t, fmt.Sprint(err), want)
@@ -203,6 +207,19 @@ func TestEarlyValues(t *testing.T) {
 	}
 	// With --reuse-values, an upgrade lacks the values that the installed chart did not have.
 	newRenderer(t).run(t, "--set=early=null,paths.mounts=null,paths.socket=null")
+}
+
+func TestEarlyPolicyFollowsTheCluster(t *testing.T) {
+	t.Parallel()
+	render := append(newRenderer(t), "--set=early.enabled=true")
+	if out := render.run(t); strings.Contains(out, "AdmissionPolicy") || strings.Contains(out, "hostPID") {
+		t.Errorf("early.enabled alone installs too much:\n%s", out)
+	}
+	for _, version := range []string{"v1alpha1", "v1beta1", "v1"} {
+		api := "admissionregistration.k8s.io/" + version
+		render = append(render, "--api-versions="+api+"/MutatingAdmissionPolicy")
+		wantText(t, render.run(t), "apiVersion: "+api+"\nkind: MutatingAdmissionPolicy\n")
+	}
 }
 
 func TestMonitoring(t *testing.T) {

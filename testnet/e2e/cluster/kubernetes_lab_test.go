@@ -22,7 +22,10 @@ const (
 )
 
 // allApps are the values of the label app in the pods of the chart and the manual.
-var allApps = []string{"dockchain", "dockchain-guard", "dockchain-image-check", "dockchain-mounts", "dockchain-rescue"}
+var allApps = []string{
+	"dockchain", "dockchain-configure", "dockchain-guard", "dockchain-image-check", "dockchain-mounts",
+	"dockchain-rescue",
+}
 
 var buildKubernetes sync.Once
 
@@ -145,7 +148,12 @@ func (l *kubeLab) pods(apps ...string) []cluster.Object {
 // podOn returns the node's pod on a machine, or the zero value.
 func (l *kubeLab) podOn(m *cluster.Machine) cluster.Object {
 	l.t.Helper()
-	for _, pod := range l.pods("dockchain") {
+	return l.appOn("dockchain", m)
+}
+
+func (l *kubeLab) appOn(app string, m *cluster.Machine) cluster.Object {
+	l.t.Helper()
+	for _, pod := range l.pods(app) {
 		if pod.Spec.NodeName == m.Name {
 			return pod
 		}

@@ -130,17 +130,21 @@ func joinLikeGKE(l *kubeLab) {
 
 // checkTaintPolicy checks that the pods' tokens allow no other change to a machine that has the start-up taint.
 func checkTaintPolicy(l *kubeLab, m *cluster.Machine) {
-	refuses := func(from *cluster.Machine, reason string, commands ...string) {
-		token := l.kubectl("create", "token", "dockchain",
-			"--bound-object-kind=Pod", "--bound-object-name="+l.podOn(from).Metadata.Name)
-		for _, command := range commands {
-			verb, change, _ := strings.Cut(command, " ")
-			_, err := l.kube.Control.Try("kubectl", "--token="+strings.TrimSpace(token), verb, "node", m.Name, change)
-			wantText(l.t, fmt.Sprint(err), reason)
-		}
+	l.wantNodeProtected("dockchain", l.machines[0], m, "only its own machine", "taint "+startupTaint+"-")
+	l.wantNodeProtected("dockchain", m, m, "only remove its start-up taint",
+		"taint gpu-", "taint a:NoSchedule", "label a=b", "annotate a=b")
+}
+
+// wantNodeProtected checks that the token of app's pod on one machine allows none of the commands on the Node of m.
+func (l *kubeLab) wantNodeProtected(app string, from, m *cluster.Machine, reason string, commands ...string) {
+	l.t.Helper()
+	token := l.kubectl("create", "token", app,
+		"--bound-object-kind=Pod", "--bound-object-name="+l.appOn(app, from).Metadata.Name)
+	for _, command := range commands {
+		verb, change, _ := strings.Cut(command, " ")
+		_, err := l.kube.Control.Try("kubectl", "--token="+strings.TrimSpace(token), verb, "node", m.Name, change)
+		wantText(l.t, fmt.Sprint(err), reason)
 	}
-	refuses(l.machines[0], "only its own machine", "taint "+startupTaint+"-")
-	refuses(m, "only remove its start-up taint", "taint gpu-", "taint a:NoSchedule", "label a=b", "annotate a=b")
 }
 
 // On the first machine, the start-up taint is the only one.

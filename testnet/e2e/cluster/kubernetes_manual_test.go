@@ -23,7 +23,7 @@ const (
 func TestKubernetesManual(t *testing.T) {
 	l := newKubeLab(t)
 	for range 2 {
-		l.join(cluster.MachineConfig{Early: true}, "--node-labels=topology.kubernetes.io/zone=west-1a")
+		l.join(cluster.MachineConfig{}, "--node-labels=topology.kubernetes.io/zone=west-1a").InstallSystemctl()
 	}
 	r := newManualReader(l)
 	l.step("install", r.install)
@@ -135,24 +135,17 @@ func (r *manualReader) zones(l *kubeLab) {
 }
 
 func (r *manualReader) startEarly(l *kubeLab) {
-	r.typeUpTo(l, "ds/dockchain-mounts")
+	r.typeUpTo(l, "dockchain/early=true")
 	l.awaitRollout()
-	early := earlyLab{lab: l.lab, holder: l.machines[0], taker: l.machines[1]}
-	early.fillHolder(cluster.BearerHost)
-	early.slowDown()
-	l.runPod("early", early.taker, early.image, pullSecret+`"runtimeClassName": "dockchain",`,
-		"--annotations=io.containerd.cri.runtime-handler=dockchain")
-	root := rootOf(early.taker, "early")
-	check(l.t, early.read(root, earlyFiles-1, earlyFiles))
-	early.wantIncomplete()
+	early := l.runEarlyPod(cluster.BearerHost, pullSecret)
 	early.finish()
-	check(l.t, early.read(root, 0, earlyFiles))
+	check(l.t, early.read(rootOf(early.taker, "early"), 0, earlyFiles))
 
+	r.typeUpTo(l, "dockchain/early-")
 	l.kubectl("delete", "pod", "early", "--namespace=default")
 	early.taker.Run("sh", "-ec", regexp.MustCompile("snapshots=[^`]+").FindString(r.page))
 	r.typeUpTo(l, "early.enabled=false")
-	l.runPod("plain", early.taker, early.image, pullSecret)
-	check(l.t, early.read(rootOf(early.taker, "plain"), 0, earlyFiles))
+	l.wantImageUsable(early, pullSecret)
 }
 
 func (r *manualReader) strict(l *kubeLab) {

@@ -16,6 +16,7 @@ func TestKubernetesObjects(t *testing.T) {
 	l := newKubeLab(t)
 	l.step("rights", checkRights)
 	l.step("early starts", checkEarlyObjects)
+	l.step("namespace label", checkEarlyPolicy)
 	l.step("uninstall", checkUninstall)
 	l.step("shared namespace", checkSharedNamespace)
 	l.step("apply over a release", checkApplyOverReleased)

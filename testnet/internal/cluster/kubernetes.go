@@ -94,6 +94,7 @@ func (k *Kubernetes) startAPIServer() {
 		"--token-auth-file=/run/tokens.csv", "--authorization-mode=Node,RBAC",
 		"--allow-privileged", // as with kubeadm; Pod Security still applies
 		"--enable-admission-plugins=NodeRestriction", "--admission-control-config-file=/run/admission.yaml",
+		"--feature-gates=MutatingAdmissionPolicy=true", "--runtime-config=admissionregistration.k8s.io/v1beta1=true",
 		"--kubelet-preferred-address-types=InternalIP", "--enable-priority-and-fairness=false")
 	h.Await("the API server's port", func() bool { return h.Run("ss", "-Hlnt", "sport", "443") != "" })
 

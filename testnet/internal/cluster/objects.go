@@ -13,8 +13,11 @@ import (
 
 // An Object has the fields of Pods and Nodes that tests wait for.
 type Object struct {
-	Metadata struct{ Name, DeletionTimestamp string }
-	Spec     struct {
+	Metadata struct {
+		Name, DeletionTimestamp string
+		Labels                  map[string]string
+	}
+	Spec struct {
 		NodeName string
 		Taints   []struct{ Key string }
 	}

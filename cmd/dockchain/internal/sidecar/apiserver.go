@@ -31,6 +31,7 @@ const (
 var (
 	errNotFound = errors.New("not found")
 	errExists   = errors.New("it exists")
+	errRefused  = errors.New("access denied")
 	errNoZone   = errors.New("the machine has no label " + zoneLabel)
 )
 
@@ -40,23 +41,30 @@ type apiServer struct {
 	account string // the directory with the pod's token and the cluster's ca.crt, both of which are rotated
 }
 
-// object has the fields of Nodes, Namespaces and DaemonSets that the sidecar reads.
+// object has the fields of Nodes, Namespaces, Leases and DaemonSets that the sidecar reads.
 type object struct {
 	Metadata struct {
+		UID               string
 		Labels            map[string]string
 		DeletionTimestamp string
 	}
 	Spec struct {
 		Taints   []struct{ Key string }
 		Template struct {
-			Spec struct {
-				Containers []struct {
-					Image string
-					Args  []string
-				}
-			}
+			Spec struct{ Containers []container }
 		}
+		HolderIdentity string
 	}
+}
+
+type container struct {
+	Image string
+	Args  []string
+}
+
+// has reports whether an argument begins with flag.
+func (c container) has(flag string) bool {
+	return slices.ContainsFunc(c.Args, func(arg string) bool { return strings.HasPrefix(arg, flag) })
 }
 
 func nodePath(name string) string { return "/api/v1/nodes/" + url.PathEscape(name) }
@@ -96,11 +104,7 @@ func (a apiServer) removeTaint(ctx context.Context, name, key string) error {
 	if patch == nil {
 		return nil
 	}
-	body, err := json.Marshal(patch)
-	if err == nil {
-		_, err = a.do(ctx, http.MethodPatch, nodePath(name), body)
-	}
-	return err
+	return a.submit(ctx, http.MethodPatch, nodePath(name), patch)
 }
 
 // awaitTaint waits until a machine has a taint with the given key.
@@ -148,24 +152,38 @@ type successor struct {
 
 // successor returns the pod that a DaemonSet, named as NAMESPACE/NAME, would start now.
 func (a apiServer) successor(ctx context.Context, daemonSet string) (successor, error) {
+	containers, err := a.nextContainers(ctx, daemonSet)
+	for _, c := range containers {
+		if c.has("--strict") {
+			return successor{image: c.Image, needsPull: c.has("--image="), takesLock: c.has("--locks=")}, nil
+		}
+	}
+	return successor{none: err == nil}, err
+}
+
+// nextContainers returns the containers of a DaemonSet's next pod, or none if it is deleted.
+func (a apiServer) nextContainers(ctx context.Context, daemonSet string) ([]container, error) {
 	namespace, name, _ := strings.Cut(daemonSet, "/")
 	path := "/apis/apps/v1/namespaces/" + url.PathEscape(namespace) + "/daemonsets/" + url.PathEscape(name)
 	set, err := a.do(ctx, http.MethodGet, path, nil)
 	if err != nil && !errors.Is(err, errNotFound) {
-		return successor{}, err
+		return nil, err
 	}
 	// A namespace loses its pods before its DaemonSets. The role of an earlier release does not allow this request.
 	parent, _ := a.do(ctx, http.MethodGet, namespacePath(namespace), nil)
-	isDeleted := set.Metadata.DeletionTimestamp != "" || parent.Metadata.DeletionTimestamp != ""
-	for _, c := range set.Spec.Template.Spec.Containers {
-		has := func(flag string) bool {
-			return slices.ContainsFunc(c.Args, func(arg string) bool { return strings.HasPrefix(arg, flag) })
-		}
-		if has("--strict") && !isDeleted {
-			return successor{image: c.Image, needsPull: has("--image="), takesLock: has("--locks=")}, nil
-		}
+	if set.Metadata.DeletionTimestamp != "" || parent.Metadata.DeletionTimestamp != "" {
+		return nil, nil
 	}
-	return successor{none: true}, nil
+	return set.Spec.Template.Spec.Containers, nil
+}
+
+// submit sends a request with value as its JSON body.
+func (a apiServer) submit(ctx context.Context, method, path string, value any) error {
+	body, err := json.Marshal(value)
+	if err == nil {
+		_, err = a.do(ctx, method, path, body)
+	}
+	return err
 }
 
 // do sends a request, and returns the object in the answer.
@@ -236,6 +254,9 @@ func decodeAnswer(code int, body io.Reader) (o object, err error) {
 	}
 	if failure.Reason == "AlreadyExists" {
 		return o, errExists
+	}
+	if code == http.StatusUnauthorized || code == http.StatusForbidden {
+		return o, fmt.Errorf("%w: %s", errRefused, failure.Message)
 	}
 	return o, fmt.Errorf("status %d: %s", code, failure.Message)
 }

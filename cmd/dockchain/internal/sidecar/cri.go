@@ -13,21 +13,26 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/internal/podcheck"
 )
 
 // checkTimeout lets a containerd that ignores the node run into the timeouts of its name servers.
 const checkTimeout = time.Minute
 
-var errIgnored = errors.New("containerd ignores the node")
+var (
+	errIgnored = errors.New("containerd ignores the node")
+	errNoCRI   = errors.New("containerd has not loaded its CRI plugin")
+)
 
-// criClient is the path of containerd's socket. It calls the ImageService of Kubernetes' Container Runtime Interface,
-// as the kubelet does. It does without the gRPC library, whose memory every machine would pay for two calls.
+// criClient is the path of containerd's socket. It calls Kubernetes' Container Runtime Interface,
+// as the kubelet does. It does without the gRPC library, whose memory every machine would pay for three calls.
 type criClient string
 
 // instance returns a time that changes whenever containerd starts, or the zero time if there is no socket.
@@ -43,9 +48,9 @@ func (c criClient) instance() time.Time {
 func (c criClient) checkPull(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	switch err := c.call(ctx, "PullImage", podcheck.Image); {
+	switch err := c.callWithImage(ctx, "PullImage", podcheck.Image); {
 	case err == nil:
-		_ = c.call(ctx, "RemoveImage", podcheck.Image) // otherwise the kubelet collects it
+		_ = c.callWithImage(ctx, "RemoveImage", podcheck.Image) // otherwise the kubelet collects it
 		return nil
 	case strings.Contains(err.Error(), "failed to resolve") && !strings.Contains(err.Error(), "https://127.0.0.1:"):
 		return fmt.Errorf("%w: %w", errIgnored, err)
@@ -54,18 +59,51 @@ func (c criClient) checkPull(ctx context.Context) error {
 	}
 }
 
-// call calls a method whose request has an ImageSpec as its first field.
-// See https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md.
-func (c criClient) call(ctx context.Context, method, image string) error {
+// hasRuntime reports whether the running containerd has the runtime handler for early starts.
+func (c criClient) hasRuntime(ctx context.Context) (bool, error) {
+	const handlersField, nameField = 3, 1 // of StatusResponse and RuntimeHandler
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	status, err := c.call(ctx, "RuntimeService", "Status", nil)
+	return slices.ContainsFunc(bytesFields(status, handlersField), func(handler []byte) bool {
+		names := bytesFields(handler, nameField)
+		return len(names) == 1 && string(names[0]) == mountpaths.SnapshotterName
+	}), err
+}
+
+// bytesFields returns the values of a length-delimited field in a protobuf message, up to any malformed part.
+func bytesFields(message []byte, field protowire.Number) (values [][]byte) {
+	for {
+		number, kind, size := protowire.ConsumeField(message)
+		if size < 0 {
+			return values
+		}
+		if number == field && kind == protowire.BytesType {
+			_, _, tagSize := protowire.ConsumeTag(message)
+			value, _ := protowire.ConsumeBytes(message[tagSize:])
+			values = append(values, value)
+		}
+		message = message[size:]
+	}
+}
+
+// callWithImage calls a method whose request has an ImageSpec as its first field.
+func (c criClient) callWithImage(ctx context.Context, method, image string) error {
 	firstField := func(value []byte) []byte {
 		return protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), value)
 	}
-	message := firstField(firstField([]byte(image)))
+	_, err := c.call(ctx, "ImageService", method, firstField(firstField([]byte(image))))
+	return err
+}
+
+// call returns a method's response. See https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md.
+func (c criClient) call(ctx context.Context, service, method string, message []byte) ([]byte, error) {
+	const frameHeader, statusOK, statusUnimplemented = 5, "0", "12"
 	frame := append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...)
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://localhost/runtime.v1.ImageService/"+method,
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://localhost/runtime.v1."+service+"/"+method,
 		bytes.NewReader(frame))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	req.Header = http.Header{"Content-Type": {"application/grpc"}, "Te": {"trailers"}}
 	transport := &http.Transport{
@@ -79,16 +117,20 @@ func (c criClient) call(ctx context.Context, method, image string) error {
 	defer transport.CloseIdleConnections()
 	res, err := transport.RoundTrip(req)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer res.Body.Close()
-	if _, err := io.Copy(io.Discard, res.Body); err != nil {
-		return err
+	body, err := io.ReadAll(io.LimitReader(res.Body, maxObjectSize))
+	if err != nil {
+		return nil, err
 	}
 	maps.Copy(res.Header, res.Trailer) // a failure may come without trailers
-	if res.Header.Get("Grpc-Status") == "0" {
-		return nil
+	switch res.Header.Get("Grpc-Status") {
+	case statusOK:
+		return body[min(frameHeader, len(body)):], nil
+	case statusUnimplemented:
+		return nil, errNoCRI
 	}
 	reason, _ := url.PathUnescape(res.Header.Get("Grpc-Message"))
-	return fmt.Errorf("%s: %s", method, cmp.Or(reason, res.Status))
+	return nil, fmt.Errorf("%s: %s", method, cmp.Or(reason, res.Status))
 }

@@ -9,6 +9,7 @@
 // With --job, the program serves the chart's other pods:
 //
 //   - The guard takes over containerd's files on a strict machine while no sidecar runs there.
+//   - The job "configure" is privileged, and prepares containerd for early starts. "configured" is its probe.
 //   - The job "secret" creates the site's secret, and "test" is the chart's test.
 //
 // It is a separate program because it runs on every machine, and dockchain's libraries need several times its memory.
@@ -62,10 +63,12 @@ func main() {
 }
 
 var jobs = map[string]func(context.Context, options, apiServer, *slog.Logger) error{
-	"sidecar": run,
-	"guard":   runGuard,
-	"secret":  runSecret,
-	"test":    runTest,
+	"sidecar":    run,
+	"guard":      runGuard,
+	"secret":     runSecret,
+	"test":       runTest,
+	"configure":  runConfigure,
+	"configured": runConfigured,
 }
 
 type options struct {
@@ -78,10 +81,11 @@ type options struct {
 	nodeName, taint  string
 	zone             bool
 	daemonSet, image string
+	pod, mountsDir   string
 }
 
 func (o *options) addFlags(f *flag.FlagSet) {
-	f.StringVar(&o.job, "job", "sidecar", "`name` of the job: sidecar, guard, secret or test")
+	f.StringVar(&o.job, "job", "sidecar", "`name` of the job: sidecar, guard, configure, configured, secret or test")
 	f.StringVar(&o.socket, "socket", "/containerd/run/containerd.sock", "`path` of containerd's socket")
 	f.StringVar(&o.locks, "locks", "", "`directory` that a machine's sidecars and guards share")
 	f.StringVar(&o.secret, "secret", "", "`NAMESPACE/NAME` of the Secret to create")
@@ -97,11 +101,13 @@ func (o *options) addFlags(f *flag.FlagSet) {
 		return nil
 	})
 	f.BoolVar(&o.hosts.Strict, "strict", false, "make the node the only source, also while it is down")
-	f.StringVar(&o.daemonSet, "daemonset", "", "`NAMESPACE/NAME` of the DaemonSet whose deletion ends strict mode")
+	f.StringVar(&o.daemonSet, "daemonset", "", "`NAMESPACE/NAME` of the DaemonSet whose deletion restores the files")
 	f.StringVar(&o.image, "image", "", "this pod's `image`; if the DaemonSet gets another, "+
 		"its registry is excepted from strict mode until the next pod starts")
 	f.StringVar(&o.nodeName, "node-name", "", "machine's `name` in Kubernetes")
 	f.StringVar(&o.taint, "remove-taint", "", "`key` of a taint to remove once containerd asks the node")
+	f.StringVar(&o.pod, "pod", "", "`NAME/UID` of this pod")
+	f.StringVar(&o.mountsDir, "mounts-dir", "", "machine's `directory` of the snapshotter")
 	f.BoolVar(&o.zone, "zone", false, "export the machine's zone")
 }
 
@@ -115,6 +121,8 @@ func (o options) validate(args []string) error {
 		return fmt.Errorf("unknown job %q", o.job)
 	case o.job == "guard" && (o.locks == "" || o.image == ""):
 		return errors.New("the guard needs --locks and --image")
+	case o.job == "configure" && (o.pod == "" || o.mountsDir == "" || o.nodeName == "" || o.daemonSet == ""):
+		return errors.New("configuring needs --pod, --mounts-dir, --node-name and --daemonset")
 	case o.job == "secret" && !strings.Contains(o.secret, "/"):
 		return errors.New("--secret: want NAMESPACE/NAME")
 	case o.ca == "" || o.export == "":

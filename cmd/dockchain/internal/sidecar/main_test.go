@@ -115,7 +115,7 @@ func TestBadFlags(t *testing.T) {
 	for _, arg := range []string{
 		"word", "--ca=", "--zone", "--remove-taint=x", "--daemonset=x", "--image=x", "--except=../x",
 		"--except=https://ghcr.io", "--except=_default", "--hosts-dir=certs.d", "--registry=5000",
-		"--job=x", "--job=guard", "--job=secret",
+		"--job=x", "--job=guard", "--job=secret", "--job=configure",
 	} {
 		if _, err := optionsOf(t, arg); err == nil {
 			t.Errorf("%s is accepted", arg)

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"log/slog"
 	"net/http"
@@ -13,15 +12,12 @@ import (
 // runSecret creates a random Secret, unless it exists. The API server decides that, so the job needs no right to read.
 func runSecret(ctx context.Context, o options, api apiServer, log *slog.Logger) error {
 	namespace, name, _ := strings.Cut(o.secret, "/")
-	secret, err := json.Marshal(map[string]any{
+	secret := map[string]any{
 		"metadata":   map[string]string{"name": name},
 		"stringData": map[string]string{"secret": rand.Text() + rand.Text()},
-	})
-	if err != nil {
-		return err
 	}
 	untilDone(ctx, log.With("task", "create the site's secret"), func() error {
-		_, err := api.do(ctx, http.MethodPost, namespacePath(namespace)+"/secrets", secret)
+		err := api.submit(ctx, http.MethodPost, namespacePath(namespace)+"/secrets", secret)
 		if errors.Is(err, errExists) {
 			return nil
 		}

@@ -11,7 +11,6 @@
 {{- if hasPrefix (print $paths.data "/") (print $paths.mounts "/") }}
   {{- fail "paths.mounts must be outside of paths.data, which the node's user can change" }}
 {{- end }}
-{{- $machines := merge dict (default dict .Values.early.nodeSelector) (default dict .Values.nodeSelector) -}}
 apiVersion: node.k8s.io/v1
 kind: RuntimeClass
 metadata:
@@ -19,7 +18,7 @@ metadata:
 handler: dockchain
 scheduling:
   nodeSelector:
-    {{- toYaml $machines | nindent 4 }}
+    {{- include "dockchain.configuredMachines" . | nindent 4 }}
 ---
 # The snapshotter has its own pods, so that it keeps running while the nodes restart. They use the default runtime.
 apiVersion: apps/v1
@@ -40,17 +39,7 @@ spec:
     spec:
       hostNetwork: true # it opens no port, and need not wait for the pod network
       terminationGracePeriodSeconds: 1800 # it ends once no image is arriving
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      nodeSelector:
-        {{- toYaml $machines | nindent 8 }}
-      {{- range $key, $value := pick .Values "affinity" "imagePullSecrets" "priorityClassName" }}
-      {{- if $value }}
-      {{- dict $key $value | toYaml | nindent 6 }}
-      {{- end }}
-      {{- end }}
-      tolerations:
-        {{- include "dockchain.tolerations" . | nindent 8 }}
+      {{- include "dockchain.earlySettings" . | nindent 6 }}
       containers:
         - name: mounts
           image: {{ toYaml .Values.image }}

@@ -40,6 +40,10 @@ func (d DropIn) contents() (current, wanted []byte, err error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("checking containerd: %w", err)
 	}
+	if !strings.Contains(text, mountpaths.DefaultSnapshotterSocket) {
+		// The drop-in would depend on those lines, and stop containerd once they are removed.
+		return nil, nil, errors.New("another file already configures the snapshotter; remove those lines first")
+	}
 	current, err = readConfig(d.path())
 	return current, []byte(text), err
 }

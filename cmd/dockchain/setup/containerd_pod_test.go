@@ -52,6 +52,13 @@ func TestPodDropIn(t *testing.T) {
 	}
 }
 
+func TestPodDropInLeavesManualSetupAlone(t *testing.T) {
+	t.Parallel()
+	if _, err := newPodDropIn(t, "version = 3\n[proxy_plugins.dockchain]\ntype = 'snapshot'\n").IsCurrent(); err == nil {
+		t.Error("the drop-in would build on the lines in config.toml")
+	}
+}
+
 func TestRejectedPodDropIn(t *testing.T) {
 	t.Parallel()
 	good := newPodDropIn(t, "version = 3\n")

@@ -163,8 +163,8 @@ func uninstallEarly(l *kubeLab) {
 func checkEarlyPolicy(l *kubeLab) {
 	l.install(earlyMode, "--set=early.nodeSelector.pool=gpu")
 	l.kubectl("label", "namespace", "default", "dockchain", earlyLabel+"=true")
-	l.shell(`echo '{"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": "vm"}, "handler": "vm"}' |
-		kubectl create -f -`)
+	l.shell(`echo '{"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass",
+		"metadata": {"name": "vm"}, "handler": "vm"}' | kubectl create -f -`)
 	admit := func(namespace, fields string) string {
 		return l.kubectl("run", "new", "--image=app", "--dry-run=server", "--namespace="+namespace,
 			"--overrides={"+fields+"}",

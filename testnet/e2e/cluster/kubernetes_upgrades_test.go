@@ -91,6 +91,7 @@ func upgradeStrictRelease(l *kubeLab) {
 	l.wantUpgradeStopped(wrongRegistry)
 	l.wantUpgradeStopped(releasedImage)
 	l.wantStopped("rollback", "dockchain") // to the first failed revision
+	l.helm("rollback", "dockchain", "1")   // Helm leaves a stopped rollback pending
 	l.install("--reuse-values", "--set=image="+next)
 	l.awaitRollout()
 	l.wantPullsShared(cluster.OpenHost)

@@ -51,13 +51,18 @@ func listen(socket *os.File, path string) (net.Listener, error) {
 
 // Attach implements [snapshotter.Layers].
 func (s *service) Attach(ctx context.Context, chain, namespace string, lowers []string) (dir string, ok bool) {
-	m, err := s.requestChain(ctx, chain)
-	if err == nil && len(lowers) == 0 && m.Digest != chain { // as in a parallel unpack of containerd 2.2
+	dir, err := s.attach(ctx, api.ChainRequest{Chain: chain}, namespace, lowers)
+	return dir, err == nil
+}
+
+func (s *service) attach(ctx context.Context, req api.ChainRequest, namespace string, lowers []string) (string, error) {
+	m, err := s.requestChain(ctx, req)
+	if err == nil && len(lowers) == 0 && m.Digest != req.Chain { // as in a parallel unpack of containerd 2.2
 		err = errors.New("containerd did not name the layers below it")
 	}
 	if err != nil {
-		s.log.Debug("a layer does not start early", "chain", chain, "err", err)
-		return "", false
+		s.log.Debug("a layer does not start early", "chain", req.Chain, "err", err)
+		return "", err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -76,10 +81,10 @@ func (s *service) Attach(ctx context.Context, chain, namespace string, lowers []
 	s.recordError(l, err)
 	s.keepDuring(ctx, l)
 	s.changed = true
-	return l.filesDir(s.Dir), err == nil
+	return l.filesDir(s.Dir), err
 }
 
-func (s *service) requestChain(ctx context.Context, chain string) (api.Mount, error) {
+func (s *service) requestChain(ctx context.Context, req api.ChainRequest) (api.Mount, error) {
 	if hung := s.nodeHungAt.Load(); hung != nil && time.Since(*hung) < hungNodePause {
 		return api.Mount{}, errors.New("the node does not respond")
 	}
@@ -87,16 +92,17 @@ func (s *service) requestChain(ctx context.Context, chain string) (api.Mount, er
 		return api.Mount{}, errors.New("the service is stopping")
 	}
 	space, _ := diskspace.Of(s.Dir) // zero if unknown
+	req.Free, req.Disk = int64(space.Free), int64(space.Size)
 	limited, cancel := context.WithTimeout(ctx, sourceTimeout)
 	defer cancel()
-	m, err := s.reads.node.MountChain(limited, api.ChainRequest{Chain: chain, Free: int64(space.Free), Disk: int64(space.Size)})
+	m, err := s.reads.node.MountChain(limited, req)
 	if limited.Err() != nil && ctx.Err() == nil {
 		s.nodeHungAt.Store(new(time.Now()))
 	}
 	if err != nil {
 		return m, err
 	}
-	if m.Chain != chain {
+	if m.Chain != req.Chain {
 		return m, errors.New("the node answered with another layer")
 	}
 	return m, checkMount(m)
@@ -135,7 +141,7 @@ func (l *layer) admits(use snapshotter.Use) (bool, error) {
 		return false, nil // the true layer is being unpacked
 	case !l.mounted:
 		return false, fmt.Errorf("dockchain cannot mount layer %s: %s; remove the image and pull it again", l.Digest, l.failed)
-	case use.Mapped:
+	case use.Mapped, l.unplanned && !l.Whole: // its reads would fail until a pull mends it
 		return false, nil
 	case l.Whole:
 		return true, nil

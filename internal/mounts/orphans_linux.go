@@ -38,11 +38,12 @@ func (s *service) isStranded(id string) bool {
 	return s.layers[id] != nil && s.layers[id].stranded
 }
 
+// reattach reports whether the node takes up l again.
 func (s *service) reattach(ctx context.Context, l *layer) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	_, ok := s.Attach(ctx, l.Chain, l.Namespaces[0], l.Lowers)
-	return ok
+	_, err := s.attach(ctx, api.ChainRequest{Chain: l.Chain, Owed: true}, l.Namespaces[0], l.Lowers)
+	return err == nil || errors.Is(err, api.ErrDownloading)
 }
 
 func (s *service) removeImages(ctx context.Context, l *layer) {

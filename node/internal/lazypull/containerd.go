@@ -33,6 +33,7 @@ type recentPull struct {
 	// The Starter's lock for the manifest guards these.
 	tried   bool
 	mounted []*layer
+	owed    map[string]error // the state of each mendLayer, by chain ID; guarded by the Starter's mu
 }
 
 // rememberPull records the image with the manifest or index root.
@@ -72,7 +73,7 @@ func (s *Starter) nativeManifests(ctx context.Context, root image.Descriptor) []
 func (s *Starter) addPull(ctx context.Context, p *mountPlan) error {
 	s.mu.Lock()
 	s.pulls = slices.DeleteFunc(s.pulls, func(old *recentPull) bool { return old.manifest == p.manifest && old.name == p.name })
-	s.pulls = append(s.pulls[max(0, len(s.pulls)+1-maxPlans):], &recentPull{mountPlan: p})
+	s.pulls = append(s.pulls[max(0, len(s.pulls)+1-maxPlans):], &recentPull{mountPlan: p, owed: map[string]error{}})
 	s.forgetRefusals(p)
 	held := s.holdsFor(p)
 	if len(held) == 0 {
@@ -131,6 +132,8 @@ type ChainRequest struct {
 	// Free and Disk are the free and total bytes of the snapshotter's disk, or 0 if they are unknown.
 	Free int64 `json:"free,omitempty"`
 	Disk int64 `json:"disk,omitempty"`
+	// Owed is true if containerd has a snapshot of the layer from an earlier early start, and so never downloads it.
+	Owed bool `json:"owed,omitempty"`
 }
 
 // checkSpace returns an error unless the snapshotter's disk can take layers, and those that are still arriving.
@@ -190,6 +193,9 @@ func (s *Starter) MountChain(ctx context.Context, req ChainRequest) (Mount, erro
 	if l := s.layers[pull.layers[from].ID]; isMounted && l != nil && l.Broken == "" {
 		s.deps.ReadPriority.BeginRead()() // the first reads follow soon
 		return l.Mount, nil
+	}
+	if req.Owed {
+		return s.mountOwed(pull, pull.layers[from])
 	}
 	return Mount{}, errNoEarlyStart
 }

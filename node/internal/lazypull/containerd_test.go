@@ -81,7 +81,8 @@ func TestEarlyStartNeedsSpace(t *testing.T) {
 		runCase(t, name, func(t *testing.T, f *fixture) {
 			n := f.inSite().start()
 			must(t, n.pull("r.example/app"))
-			req := ChainRequest{f.layer.diffID().String(), int64(tt.copies * (len(f.layer.tar) + len(f.layer.blob))), 1}
+			free := int64(tt.copies * (len(f.layer.tar) + len(f.layer.blob)))
+			req := ChainRequest{Chain: f.layer.diffID().String(), Free: free, Disk: 1}
 			if tt.shared {
 				req.Disk = n.starter.deps.Blobs.Usage().Disk
 			}

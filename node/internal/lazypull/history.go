@@ -50,6 +50,19 @@ func (s *Starter) explain(client Client, name string, manifest digest.Digest, wh
 	})
 }
 
+// recordMountError records that containerd downloads l itself, if the mount service has failed to mount it. The caller
+// holds mu.
+func (s *Starter) recordMountError(l *layer, said MountState) {
+	st := s.active[l.Manifest]
+	if st == nil || said.State != Failed || l.Chain == "" || l.Broken != "" {
+		return
+	}
+	st.update(func(f *Fetch) { f.Omitted = "no early start for a layer: " + said.Why })
+	f := st.snapshot() // for when the fetch is canceled
+	f.Ended, f.Declined, f.Why = s.deps.Clock.Now().UTC(), true, said.Why
+	s.addHistory(f)
+}
+
 // dropProvisional undoes explain. The caller holds mu.
 func (s *Starter) dropProvisional(name string) {
 	s.history = slices.DeleteFunc(s.history, func(f Fetch) bool { return f.isProvisional && f.Image == name })

@@ -131,6 +131,7 @@ func (s *Starter) applyReport(r MountsReport) (left func()) {
 			s.drop(l)
 		} else if l != nil && m.State != Released {
 			s.service.mounts[m.ID] = m
+			s.recordMountError(l, m)
 		}
 	}
 	s.wake()

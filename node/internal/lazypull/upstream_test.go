@@ -128,3 +128,20 @@ func TestReasonWithoutSnapshotter(t *testing.T) {
 		})
 	}
 }
+
+func TestReasonForFailedMount(t *testing.T) {
+	t.Parallel()
+	runCase(t, "no loop device", func(t *testing.T, f *fixture) {
+		f.mountError = "no loop device"
+		n := f.inSite().start()
+		m, err := n.mountChain("r.example/app")
+		must(t, err)
+		for _, when := range []string{"mounted", "released"} {
+			advance(time.Second)
+			if got := n.starter.Fetches(); len(got) != 1 || !strings.Contains(got[0].Omitted, f.mountError) {
+				t.Errorf("%s: fetches = %+v", when, got)
+			}
+			n.report(MountsReport{Mounts: []MountState{{ID: m.ID, Offered: m.Offered, State: Released}}})
+		}
+	})
+}

@@ -136,6 +136,7 @@ func (s *Starter) recordReads(all []PieceRequest) {
 			if isStarting && c.isPiece(r.Piece) && st.reads < maxOrderPieces && !slices.ContainsFunc(c.reads, isSame) {
 				c.reads = append(c.reads[:min(len(c.reads), maxOrderPieces-1)], orderedRead{st.reads, r.Piece})
 				st.reads++
+				s.deps.ReadPriority.BeginRead()() // it may have been fetched ahead, but the container is still starting
 			}
 		}
 	}

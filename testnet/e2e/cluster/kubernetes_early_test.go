@@ -20,15 +20,26 @@ const (
 // TestKubernetesEarly turns early starts on and off with Helm alone.
 func TestKubernetesEarly(t *testing.T) {
 	l := newKubeLab(t)
-	for range 2 {
-		l.join(cluster.MachineConfig{}).InstallSystemctl()
-	}
+	l.join(cluster.MachineConfig{}).InstallSystemctl()
+	l.joinWithVersion2().InstallSystemctl()
 	l.kubectl("label", "namespace", "default", earlyLabel+"=true")
 	l.step("one machine at a time, and one fails", configureInTurn)
 	l.step("rights", checkLabelPolicy)
 	l.step("replaced pods", replaceConfigurers)
 	l.step("rollback during an early start", rollBackEarly)
 	l.step("uninstall during an early start", uninstallEarly)
+}
+
+// joinWithVersion2 adds a machine whose config.toml has version 2, and imports another folder.
+func (l *kubeLab) joinWithVersion2() *cluster.Machine {
+	l.t.Helper()
+	m := l.join(cluster.MachineConfig{})
+	config := l.shell("cd " + testdata + "; sed '/^discard/d; s|:/etc/docker/certs.d||' containerd.toml eks.toml")
+	m.WriteFile(cluster.ConfigFile, "imports = ['/etc/containerd/config.d/*.toml']\n"+config)
+	m.KillContainerd()
+	m.StartContainerd()
+	l.before[m.Name] = containerdFiles(m)
+	return m
 }
 
 func restarts(m *cluster.Machine) int { return strings.Count(m.ReadFile(cluster.RestartLog), "\n") }
@@ -140,6 +151,7 @@ func rollBackEarly(l *kubeLab) {
 }
 
 func uninstallEarly(l *kubeLab) {
+	slices.Reverse(l.machines) // so that each has had an early start
 	l.install(earlyMode)
 	for _, m := range l.machines {
 		awaitConfigurer(m, "containerd is configured")

@@ -6,62 +6,63 @@ import (
 	"github.com/dockchains/dockchain/internal/layerindex"
 )
 
-// maxReadAhead limits what one read causes to be fetched ahead, in bytes.
-const maxReadAhead = 8 << 20
+const (
+	// maxReadAhead limits what one read causes to be fetched ahead in each direction, in bytes.
+	maxReadAhead = 8 << 20
+	// Each recent miss within nearBytes of a read adds reachStep to what is fetched on both of its sides, up to maxReach.
+	nearBytes, reachStep, maxReach = 4 << 20, 512 << 10, 2 << 20
+	recentMisses                   = 64
+)
 
-// A readAhead guesses the pieces of a layer that a container needs next, from those that it had to wait for. It is not
-// safe for concurrent use.
+// A readAhead guesses the pieces of a layer that a container needs next from its misses, the reads that had to wait. It
+// is not safe for concurrent use.
 //
-// Programs map large files, and touch them all over. Each piece then costs a round trip, in which the link could carry
-// several. Small files are fetched ahead only while they are read in the order of the tar.
+// Each miss costs a round trip, in which the link could carry several pieces. Programs touch a large file all over, or
+// read many small ones of one directory. So the more misses lie close together, the more is fetched around them.
 type readAhead struct {
 	pieceLength int64
 	pieces      int
 	files       []layerindex.Extent // those that can fill a piece
 
-	misses map[int]int // the reads that had to wait, by index in files
-	next   int         // the piece after the last read's
-	window int         // in pieces; grows with sequential reads
+	misses []int // oldest first
+	window int   // in pieces; grows with sequential misses
 }
 
-// after records a read of piece, and returns the pieces to fetch, the most urgent first.
+// after records a miss of piece, and returns the pieces to fetch, the nearest first.
 func (r *readAhead) after(piece int) (ahead []int) {
-	limit := max(int(maxReadAhead/r.pieceLength), 1)
-	if r.next > 0 && piece >= r.next && piece <= r.next+r.window {
-		r.window = min(2*r.window+1, limit)
+	file, near := r.fileAt(piece), int64(0)
+	for _, miss := range r.misses {
+		if max(piece-miss, miss-piece) <= r.piecesIn(nearBytes) && r.fileAt(miss) == file {
+			near++
+		}
+	}
+	if n := len(r.misses); n > 0 && piece > r.misses[n-1] && piece <= r.misses[n-1]+r.window+1 {
+		r.window = min(2*r.window+1, max(r.piecesIn(maxReadAhead), 1))
 	} else {
 		r.window = 0
 	}
-	r.next = piece + 1
+	r.misses = append(r.misses[max(0, len(r.misses)+1-recentMisses):], piece)
 
-	first, last := piece, piece+r.window/4*4 // none for the two ends of a small file
-	if i := r.fileAt(piece); i >= 0 {
-		if r.misses == nil {
-			r.misses = map[int]int{}
-		}
-		r.misses[i]++
-		from, to := int(r.files[i].From/r.pieceLength), int((r.files[i].To-1)/r.pieceLength)
-		// The more of a file is read, the more likely the rest is too.
-		reach := min(2+densityGain*r.misses[i]/(to-from+1), limit/2)
-		first, last = max(piece-reach, from), min(piece+max(reach, r.window), to)
-		if r.next+r.window > to {
-			r.window = 0 // reading a file to its end says nothing about the next
-		}
+	from, to := 0, r.pieces-1
+	if file >= 0 { // a large file says much about itself, and nothing about its neighbours
+		from, to, near = r.piecesIn(r.files[file].From), r.piecesIn(r.files[file].To-1), near+2
+		r.window = min(r.window, to-piece)
+	} else {
+		near-- // two misses may be the ends of one file
 	}
-	last = min(last, r.pieces-1)
-	for distance := 1; piece+distance <= last || piece-distance >= first; distance++ {
-		if piece+distance <= last {
+	reach := r.piecesIn(min(near*reachStep, maxReach))
+	for distance := 1; distance <= max(reach, r.window); distance++ {
+		if piece+distance <= to {
 			ahead = append(ahead, piece+distance)
 		}
-		if piece-distance >= first {
+		if piece-distance >= from && distance <= reach {
 			ahead = append(ahead, piece-distance)
 		}
 	}
 	return ahead
 }
 
-// densityGain turns the share of a file's pieces that were read into the pieces to fetch on each side of a read.
-const densityGain = 32
+func (r *readAhead) piecesIn(bytes int64) int { return int(bytes / r.pieceLength) }
 
 // fileAt returns the index of the file that fills all of piece, or -1.
 func (r *readAhead) fileAt(piece int) int {

@@ -119,7 +119,7 @@ func (l *lazyPullLab) measureImage(ctx context.Context, plan []plannedRow, s ser
 		return err
 	}
 	defer first.remove()
-	if err := errors.Join(first.run(ctx), first.awaitWhole(ctx)); err != nil {
+	if err := errors.Join(first.run(ctx), first.awaitWhole(ctx), first.awaitIndexes(ctx)); err != nil {
 		return err
 	}
 	publisher.kill()
@@ -264,6 +264,15 @@ func (h *podmanHost) awaitWhole(ctx context.Context) error {
 			return nil
 		}
 	}
+}
+
+// awaitIndexes waits until h can serve the pieces of its mounted layers without delay.
+func (h *podmanHost) awaitIndexes(ctx context.Context) error {
+	return await(ctx, h.service, func() (bool, error) {
+		m, err := h.Mounts(ctx)
+		indexes, _ := filepath.Glob(h.home + "/data/chunks/tars/" + strings.Repeat("?", 64)) // the pattern is valid
+		return len(indexes) >= len(m.Layers), err
+	})
 }
 
 func (h *podmanHost) remove() {

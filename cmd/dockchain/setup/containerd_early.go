@@ -152,9 +152,9 @@ func (c containerdConfig) pullSelector() string {
 	return annotation
 }
 
-// SnapshotterDropIn returns a file that lets the containerd under root use the mount service in dir, once config.toml
+// snapshotterDropIn returns a file that lets the containerd under root use the mount service in dir, once config.toml
 // imports it from path. It ignores the present file at path. version is containerd's, or "" if that is unknown.
-func SnapshotterDropIn(root, path, dir, version string) (string, error) {
+func snapshotterDropIn(root, path, dir, version string) (string, error) {
 	c, err := openContainerd(root)
 	if err := cmp.Or(err, checkVersion("containerd", version, 2, 1)); err != nil {
 		return "", err

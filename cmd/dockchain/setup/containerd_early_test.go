@@ -50,7 +50,7 @@ func TestSnapshotterDropIn(t *testing.T) {
 		root := earlyRoot(t, "{}", "imports = ['*.drop']\n"+tt.config).Root
 		path := filepath.Join(root, "etc/containerd/dockchain.drop")
 		for range 2 { // the second time, the file exists
-			text, err := SnapshotterDropIn(root, path, "/data", tt.version)
+			text, err := snapshotterDropIn(root, path, "/data", tt.version)
 			doc, _ := parseTOML([]byte(text))
 			got := fmt.Sprint(doc["version"])
 			for _, entry := range unpackEntries(doc) {

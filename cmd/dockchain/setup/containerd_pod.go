@@ -36,7 +36,7 @@ func (d DropIn) contents() (current, wanted []byte, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	text, err := SnapshotterDropIn(d.Root, d.path(), d.MountsDir, versionRegexp().FindString(version))
+	text, err := snapshotterDropIn(d.Root, d.path(), d.MountsDir, versionRegexp().FindString(version))
 	if err != nil {
 		return nil, nil, fmt.Errorf("checking containerd: %w", err)
 	}

@@ -122,6 +122,9 @@ func (s *Starter) finishIfComplete(ctx context.Context, c *pendingLayer) bool {
 	case err == nil, errors.Is(err, errMismatch):
 		s.removePieces(c)
 		s.finishLayer(c.digest, err)
+		if err == nil && c.Packed != "" && c.infohash != "" { // or the next machine's start would wait for that
+			s.startIndexing(c.blob())
+		}
 	default: // for example, the disk is full
 		s.log.Debug("a mounted layer cannot be compared with its index", "digest", c.digest, "err", err)
 		retry.Sleep(ctx, maxBackoff)

@@ -11,6 +11,7 @@ var rawBlobExceptions = []exception{
 	{"node/internal/images/seeder_tars.go", `.`, "unpacks layers, and caches their file indexes"},
 	{"node/internal/images/seekable_copies.go", `^scanZstd:`, "records the copy of a layer"},
 	{"node/internal/lazypull", `^(copyTar|checkTar|removePieces):`, "verify downloads, and clean up"},
+	{"node/internal/lazypull", `^(isHeld|releaseLeftovers):`, "check whether a file is in use or gone, and read none"},
 	{"node/internal/images/layer_indexes.go", `^(IndexOf|indexLayer):`, "compute file indexes"},
 
 	// They read from a source that their caller chooses.

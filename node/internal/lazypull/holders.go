@@ -64,7 +64,7 @@ func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*lay
 	st = newLazyFetch(missing[0], reserved)
 	var err error
 	if st.pending, err = s.fetchMetadata(ctx, p.lease, missing, src); err != nil {
-		return nil, fmt.Errorf("getting the index of a layer: %w", err)
+		return nil, err
 	}
 	var wants []blobs.Want
 	for _, l := range reserved {

@@ -3,6 +3,8 @@ package lazypull
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -50,8 +52,11 @@ func (s *Starter) fetchMetadata(
 	}
 	pending := make([]*pendingLayer, len(layers))
 	for i, d := range all {
+		if errors.Is(d.err, layerindex.ErrUnmountable) {
+			return nil, d.err
+		}
 		if d.err != nil {
-			return nil, cmp.Or(context.Cause(ctx), d.err)
+			return nil, fmt.Errorf("getting the index of a layer: %w", cmp.Or(context.Cause(ctx), d.err))
 		}
 		from := src[d.layer.ID]
 		if own, err := s.orderOf(d.layer.blob()); err == nil {

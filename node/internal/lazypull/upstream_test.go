@@ -79,6 +79,7 @@ func TestEachLayerDecides(t *testing.T) {
 				}
 			}
 			got := n.pullEach("r.example/app", f.others...)
+			synctest.Wait() // for the ordinary layers
 			all := n.starter.Fetches()
 			if why := all[0].Why + all[0].Omitted; got != tt.want || len(all) != 1 || !strings.Contains(why, tt.why) ||
 				tt.why == "" && why != "" {

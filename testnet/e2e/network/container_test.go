@@ -199,7 +199,6 @@ func TestContainer(t *testing.T) {
 		}
 	}
 	u.typed(page["Give it to others"]...)
-	u.uploadImage(l)
 }
 
 // asker is a program that prints the answer of a web server: there is none in the image.

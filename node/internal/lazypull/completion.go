@@ -27,7 +27,7 @@ type refusalStreak struct {
 	isStranded bool
 }
 
-// requesterOf returns who has last pulled c from its repository. That is never saved, so after a restart it is the
+// requesterOf returns the requester of the latest pull of c from its repository, or the node itself after a restart.
 // node. other is the newest pull of c from another repository, or nil.
 func (s *Starter) requesterOf(c *pendingLayer) (who access.Requester, other *mountPlan) {
 	s.mu.Lock()

@@ -13,7 +13,7 @@ case "$*" in
 "restart containerd") echo >/run/restart; read -r status </run/restarted; exit "$status" ;;
 *) exit 2 ;;
 esac`
-	// supervisorScript keeps containerd out of the cgroup and the namespaces of whoever calls systemctl.
+	// supervisorScript keeps containerd out of the cgroup and the namespaces of the calling process.
 	supervisorScript = `pid=$1
 while read -r _ </run/restart; do
 	echo restart >>` + RestartLog + `

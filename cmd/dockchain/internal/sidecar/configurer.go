@@ -18,7 +18,7 @@ const (
 
 var errNoRuntime = errors.New("containerd does not have the runtime dockchain")
 
-// A configurer adds the runtime for early starts to a machine's containerd, and labels the Node while it is there.
+// A configurer adds the runtime for early starts to containerd, and labels the Node while that runtime is loaded.
 type configurer struct {
 	dropIn interface {
 		IsCurrent() (bool, error)

@@ -28,7 +28,7 @@ type refusalStreak struct {
 }
 
 // requesterOf returns the requester of the latest pull of c from its repository, or the node itself after a restart.
-// node. other is the newest pull of c from another repository, or nil.
+// other is the newest pull of c from another repository, or nil.
 func (s *Starter) requesterOf(c *pendingLayer) (who access.Requester, other *mountPlan) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

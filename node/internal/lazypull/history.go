@@ -13,7 +13,7 @@ import (
 // Reasons for an ordinary pull that are known before any layer is looked at.
 var (
 	errNoService      = errors.New("the service dockchain-mounts is not running")
-	errPodmanUpstream = errors.New("podman can start only images early that were published with dockchain")
+	errPodmanUpstream = errors.New("podman needs an image that was published with dockchain")
 	errNotAsked       = errors.New("containerd has asked for no layer; it has them, or uses another snapshotter")
 	errNoManifest     = errors.New("containerd has not pulled a manifest and config for this machine through the node")
 )

@@ -34,6 +34,11 @@ const (
 type Member struct {
 	Peer string `json:"peer"`           // the node's peer ID
 	Name string `json:"name,omitempty"` // the machine name that the node reports
+	// LastContact is when this node or another member last heard from it, to within about a minute.
+	LastContact time.Time `json:"last_contact,omitzero"`
+	// Reason says why a request to the site missed it: "silent" (it is down or hangs), "left" (it announced its
+	// shutdown), "unsupported" (it runs another release) or "unreached" (no member could forward the request in time).
+	Reason string `json:"reason,omitempty"`
 }
 
 // MemberStatus is the status of one node of a site. A site is a group of nodes that share a secret.
@@ -47,6 +52,8 @@ type MemberStatus struct {
 	Images  int                    `json:"images"`          // number of images held and seeded
 	Bytes   int64                  `json:"bytes"`           // total size of stored blobs
 	Today   *transfers.PullFigures `json:"today,omitempty"` // pull statistics since midnight UTC
+	Quota   int64                  `json:"quota,omitempty"` // the storage quota in bytes, if it has one
+	Free    int64                  `json:"free,omitempty"`  // free bytes on its disk
 	// RateLimits are the node's remaining pull quotas at registries.
 	RateLimits []RateLimit `json:"rate_limits,omitempty"`
 	// Problems lists why pulls bypass a node in Kubernetes.
@@ -144,7 +151,7 @@ func shortNames(responses []viewResponse) map[string]string {
 }
 
 func (s *Site) localMember() Member {
-	return Member{s.deps.Net.ID().String(), cleanText(s.cfg.Machine, maxHostname)}
+	return Member{Peer: s.deps.Net.ID().String(), Name: cleanText(s.cfg.Machine, maxHostname)}
 }
 
 func (s *Site) myStatus(ctx context.Context) MemberStatus {
@@ -187,7 +194,7 @@ func (s *Site) queryMembers(ctx context.Context, q viewRequest) (responses []vie
 	}
 	wg.Wait()
 	for _, p := range slices.DeleteFunc(failed, s.members.isReplaced) {
-		silent = append(silent, Member{p.String(), s.members.nameOf(p)})
+		silent = append(silent, Member{Peer: p.String(), Name: s.members.nameOf(p)})
 	}
 	slices.SortFunc(silent, func(a, b Member) int { return cmp.Compare(a.Peer, b.Peer) })
 	return responses, silent, nil
@@ -216,7 +223,7 @@ func (s *Site) queryView(ctx context.Context, p peer.ID, q viewRequest) (a viewR
 	if a, err = decodeViewResponse(b, q); err != nil {
 		return a, err
 	}
-	a.Member = Member{p.String(), a.Name}
+	a.Member = Member{Peer: p.String(), Name: a.Name}
 	s.members.setName(p, a.Name)
 	if a.Status != nil {
 		a.Status.Zone = s.members.zones.of(p) // the zone that downloads go by

@@ -58,7 +58,7 @@ func TestSiteView(t *testing.T) {
 		}
 		return nil, context.DeadlineExceeded
 	}
-	missing := []Member{{peer.ID("c").String(), ""}, {peer.ID("d").String(), "four"}}
+	missing := []Member{{Peer: peer.ID("c").String(), Name: ""}, {Peer: peer.ID("d").String(), Name: "four"}}
 	pulls, absent, err := a.SitePulls(t.Context(), transfers.PullsRequest{})
 	if err != nil || len(pulls) != 2 || !slices.Equal(absent, missing) {
 		t.Fatalf("pulls are %+v, missing %+v, %v", pulls, absent, err)
@@ -91,7 +91,7 @@ func TestSiteView(t *testing.T) {
 // Members with the same machine name get distinct display names.
 func TestShortNames(t *testing.T) {
 	t.Parallel()
-	got := shortNames([]viewResponse{{Member: Member{"12D3KooWA11111", "ci"}}, {Member: Member{"12D3KooWB22222", "ci"}}, {Member: Member{"12D3KooWC", "db"}}, {Member: Member{Peer: "12D3KooWD"}}})
+	got := shortNames([]viewResponse{{Member: Member{Peer: "12D3KooWA11111", Name: "ci"}}, {Member: Member{Peer: "12D3KooWB22222", Name: "ci"}}, {Member: Member{Peer: "12D3KooWC", Name: "db"}}, {Member: Member{Peer: "12D3KooWD"}}})
 	want := map[string]string{"12D3KooWA11111": "ci/A11111", "12D3KooWB22222": "ci/B22222", "12D3KooWC": "db", "12D3KooWD": "12D3KooWD"}
 	if !maps.Equal(got, want) {
 		t.Errorf("%v", got)

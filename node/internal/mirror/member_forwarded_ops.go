@@ -1,0 +1,10 @@
+package mirror
+
+import "github.com/dockchains/dockchain/node/internal/peers"
+
+// forwardedOps are the requests that members forward for each other. The recipient takes the last forwarder for the
+// sender, so the handler must treat all members alike.
+var forwardedOps = []string{
+	peers.OpView,
+	peers.OpPreheat,
+}

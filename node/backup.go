@@ -16,7 +16,7 @@ import (
 // node may be running.
 func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 	if err := n.shareLog(ctx); err != nil {
-		return fmt.Errorf("sharing the author's log with peers: %w", err)
+		return fmt.Errorf("sending the author's log to peers: %w", err)
 	}
 	if err := n.services.Talk.Prune(); err != nil {
 		n.log.Warn("the backup may contain withdrawn posts", "err", err)

@@ -25,7 +25,7 @@ it only there, if you put it back for the commands that need it. The author's id
 Opening a new data directory, for example with dockchain run, creates its author. dockchain author
 create does the same and nothing else.
 
-Several people can share an author, each with their own key. Create a key with key, propose the
+Several people can be one author, each with their own key. Create a key with key, propose the
 author with create --key-of and --threshold, propose changes with --propose, sign them with sign,
 and add them with dockchain ledger append.`,
 		Example: `  dockchain author create
@@ -82,7 +82,7 @@ remain valid. If this is interrupted, either all keys have changed or none.
 If another node signs with a copy of your keys, run this on the node that should continue. Never
 do this on both nodes: neither change would count, and the log would be frozen for good.
 
-With --key-of and --threshold, several people share the author from then on. The new keys are your
+With --key-of and --threshold, several people are the author from then on. The new keys are your
 next key and theirs, and they sign the proposal.`,
 		Example: `  dockchain author rotate
   dockchain author rotate --key-of bob.pub --threshold 2 --propose rotate.proposal`,
@@ -155,7 +155,7 @@ func newAuthorRetireCommand(g *global) *cobra.Command {
 		Use:   "retire --yes",
 		Short: "Close your log for good",
 		Long: `Close your log for good. You can publish nothing more under your author id. Published images
-remain valid, and this node keeps sharing them.`,
+remain valid, and this node keeps serving them.`,
 		Example: `  dockchain author retire --yes`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

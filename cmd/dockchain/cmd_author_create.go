@@ -73,7 +73,7 @@ doubles the time, once, and doubles the log size that nodes accept from authors 
 With default settings, they accept 4 MiB for 16 bits, 16 MiB for 18 bits and 256 MiB for 22 bits.
 With fewer than 16 bits they reject your log, unless somebody they trust vouches for you.
 
-With --key-of and --threshold, several people share the author: the key of this directory and
+With --key-of and --threshold, several people are the author, with the key of this directory and
 those that others create with dockchain author key. They sign the proposal with dockchain author
 sign, and dockchain ledger append starts the log.`,
 		Example: `  dockchain author create

@@ -71,8 +71,8 @@ func newAuthorKeyCommand(g *global) *cobra.Command {
 	var after string
 	cmd := &cobra.Command{
 		Use:   "key NAME",
-		Short: "Create your key for an author that several people share",
-		Long: `Create your key for an author that several people share. NAME.key signs, NAME.next.key takes over
+		Short: "Create your key for an author of several people",
+		Long: `Create your key for an author of several people. NAME.key signs, NAME.next.key takes over
 at the next change of keys, and NAME.pub is for the others. Keep the two keys secret; other users
 must not be able to read them. This needs no node.
 

@@ -30,9 +30,9 @@ Protective entries among them are signed again in the same step: revocations, re
 closed threads, and ended vouches and names. A thief may have signed some, so on a terminal the
 command asks about each. In scripts it signs them all, unless you choose with --sign-again.
 
-If two histories of a log were signed, the log is frozen after the last entry that both share.
+If two histories of a log were signed, the log is frozen after the last entry that both have.
 recover unfreezes it on every node: the history that next.key signs counts, and the other is void.
-Without --void-from, your own entries after the shared ones are also revoked, because nobody can
+Without --void-from, your own entries after the common ones are also revoked, because nobody can
 tell who signed them. They are listed, and you have to publish them again. To keep entries that
 are yours, name the first one to revoke, or the number of entries to revoke none.
 

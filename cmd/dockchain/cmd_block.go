@@ -16,7 +16,7 @@ func newBlockCommand(g *global) *cobra.Command {
 		Use:   "block [IMAGE|REPOSITORY|AUTHOR]...",
 		Short: "Take images down on this node, for good",
 		Long: `Take an image, a repository or all images of an author down on this node. The node stops
-serving and announcing them, and does not fetch them again. Layers shared with other images stay
+serving and announcing them, and does not fetch them again. Layers that other images use stay
 available for those images. Without an argument, the command lists all blocks.
 
 A name with a tag means the image that has the tag now, under all of its names. A name without a

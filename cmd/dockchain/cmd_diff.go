@@ -162,7 +162,7 @@ func diffSummary(p api.PlatformDiff) string {
 		text += ", and so do the runtime settings"
 	}
 	if p.UnreadLayers > 0 {
-		text += " (not counting " + plural(p.UnreadLayers, "shared layer") + ")"
+		text += " (not counting " + plural(p.UnreadLayers, "common layer") + ")"
 	}
 	return p.Answer + ": " + text
 }

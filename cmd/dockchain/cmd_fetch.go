@@ -28,7 +28,7 @@ func newFetchCommand(g *global) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "fetch TARGET",
 		Short: "Download and verify an image by name or magnet link",
-		Long: `Download an image from anyone who has it, verify it, and share it from then on.
+		Long: `Download an image from anyone who has it, verify it, and serve it from then on.
 
 TARGET is a magnet link, a .torrent file, or AUTHOR/REPO[:TAG][@DIGEST], where AUTHOR is me, a
 short name (dockchain alias) or an author id. It can also be an image of another registry that
@@ -36,7 +36,7 @@ somebody shares, HOST/REPO[:TAG] (dockchain share --help). An interrupted fetch 
 stopped. If nobody has the image within --timeout, the exit code is 10. If the image is rejected,
 it is 12.
 
-With --platform, only the layers for that platform are downloaded, kept and shared. A later fetch
+With --platform, only the layers for that platform are downloaded, kept and served. A later fetch
 adds what another platform needs, or everything if you leave --platform out.
 
 hello:1 means Docker Hub's image if there is one, else your own release, else that of the only

@@ -19,7 +19,7 @@ func newJudgementCommand(g *global) *cobra.Command {
 		Short: "Recommend an author as a judge of images",
 		Long: `Recommend an author as a judge of images, until a date. Anyone who trusts you (dockchain trust)
 then gives a little weight to what that author says about images: all authors that you recommend
-share half a vote. AUTHOR is a short name, a name from dockchain trust, or an author id. Your
+add up to half a vote. AUTHOR is a short name, a name from dockchain trust, or an author id. Your
 latest statement about an author applies.
 
 The recommendation is a signed entry in your public log. Unlike dockchain vouch, it does not make

@@ -31,7 +31,7 @@ func newPublishCommand(g *global) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "publish SOURCE",
 		Short: "Sign an image and offer it to everybody",
-		Long: `Sign an image under your author's name, announce it, and share it with everybody.
+		Long: `Sign an image under your author's name, announce it, and serve it to everybody.
 
 SOURCE is one of
   NAME[:TAG]                     an image in Docker

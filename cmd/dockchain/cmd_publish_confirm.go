@@ -16,7 +16,7 @@ func (g *global) warnPublic(a audience, name string) {
 	g.ui.note("%s becomes public: everybody can see this name, your author id and everything in the image.", strings.TrimPrefix(name, "me/"))
 	g.ui.note("You cannot undo this: your log keeps every entry, and dockchain revoke only warns others.")
 	if len(a.alternatives) == 0 {
-		g.ui.note("To share with a few people only, create a private network: dockchain network create NAME")
+		g.ui.note("To publish to a few people only, create a private network: dockchain network create NAME")
 	}
 }
 

@@ -46,9 +46,9 @@ type global struct {
 func newRootCommand(g *global) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "dockchain",
-		Short: "A peer-to-peer store for container images",
-		Long: `A peer-to-peer store for container images. Publish signed images, search for others, and fetch
-them from anyone who has them. Every image is verified before it is accepted.`,
+		Short: "A peer-to-peer cache and registry for container images",
+		Long: `A peer-to-peer cache and registry for container images, in one program. Pull each image once
+for a whole team, and publish signed images. Every image is verified before it is accepted.`,
 		Example: `  dockchain quickstart
   dockchain run
   dockchain publish debian:12 --as me/debian:12

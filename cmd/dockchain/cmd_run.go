@@ -82,11 +82,12 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringArrayVar(&c.Bootstrap, "bootstrap", c.Bootstrap, "`multiaddr`: node to join the network through, or HOST:PORT; repeatable")
 	f.StringVar(&c.Network, "network", "", "`name`: open network to join (default: the data directory's, else public)")
 	f.StringVar(&c.Invitation, "invitation", "", "`file`: invitation to a private network (dockchain network --help)")
-	f.StringVar(&c.Site.Name, "site", "", "`name`: site whose members share images pulled from registries, or off (default: the local network)")
-	f.StringVar(&c.Site.SecretFile, "site-secret", "", "`file`: secret shared by the members of --site")
+	f.StringVar(&c.Site.Name, "site", "",
+		"`name`: site to join, with --site-secret; off stops the exchange of cached images, also with neighbours")
+	f.StringVar(&c.Site.SecretFile, "site-secret", "", "`file`: secret of the members of --site")
 	f.StringVar(&c.Site.Zone, "site-zone", "", "`zone` of this member, or the absolute path of a file with it")
 	f.Var((*durationOrNever)(&c.Site.LoginValid), "login-valid",
-		"`time`: how long site members share a private image while its registry is down; 0 for never (default 24h)")
+		"`time`: how long site members pass on a private image while its registry is down; 0 for never (default 24h)")
 	f.IntVar(&c.Early.Holders, "early-holders", 2, "`number`: nodes that must have an image before it starts early")
 	f.BoolVar(&c.Early.Site, "early-site", false, "start images of other registries early, trusting each member of the site")
 	f.BoolVar(&o.loader, "loader", true, "load followed images into Docker; false leaves that to dockchain loader")

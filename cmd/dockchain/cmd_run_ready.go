@@ -29,7 +29,7 @@ func (g *global) readyTTYLines(ctx context.Context, a api.Addresses) []ttyLine {
 	}
 	return []ttyLine{
 		{toneOK, "ready", text},
-		{tonePlain, "  to share an image   " + g.commandLine("publish IMAGE"), ""},
+		{tonePlain, "  to publish images   " + g.commandLine("publish IMAGE"), ""},
 		{tonePlain, "  to find images      " + g.commandLine("search WORD"), ""},
 	}
 }

@@ -289,7 +289,7 @@ only for logs with more vouches or work, unless they were unused for --limit-unu
 evidence against their authors stay as long as they use less than half of the author slots. The
 evidence itself always stays.
 
-Strangers' logs share --log-budget. Strangers are authors whom you have not named, do not trust or
+Strangers' logs use --log-budget. Strangers are authors whom you have not named, do not trust or
 follow, and have no image from. The node fetches a log that it left out when you ask for it. There
 is no default budget with --limit-total or --full-index, or in a data directory from a release
 without one. Set --log-budget there to remove the logs beyond it.

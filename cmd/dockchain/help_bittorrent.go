@@ -33,7 +33,7 @@ Clients and nodes find each other through the addresses in the link, and through
                       links
 
 The API of a node is such a web server: <URL of the API>/webseed/ has every image that the node
-shares, as sha256-1f2e…/ and sha256-1f2e….torrent, and needs no token. A plain web server with the
+serves, as sha256-1f2e…/ and sha256-1f2e….torrent, and needs no token. A plain web server with the
 same files also works: dockchain fetch NAME --export oci:sha256-1f2e… writes such a directory.
 With the .torrent file beside it, a client needs nothing else.
 

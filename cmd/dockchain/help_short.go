@@ -15,7 +15,7 @@ func everydayHeadings() []heading {
 		newHeading("Get started", "quickstart setup web"),
 		newHeading("Run a node", "run stop restart config"),
 		newHeading("Get images", "search fetch images rm"),
-		newHeading("Share images", "publish share network"),
+		newHeading("Publish images", "publish share network"),
 		newHeading("Check signatures", "verify trust alias"),
 		newHeading("Troubleshoot", "status pulls doctor"),
 	}
@@ -40,7 +40,8 @@ func shortHelp(root *cobra.Command, width int) string {
 		}
 	}
 	var b strings.Builder
-	b.WriteString(reflow(root.Short+".", width) + "\n")
+	sentence, _, _ := strings.Cut(root.Long, ".")
+	b.WriteString(reflow(sentence+".", width) + "\n")
 	writeSections(&b, sections, width)
 	writeSections(&b, []helpSection{{"More help", []helpRow{
 		{"dockchain COMMAND --help", "one command, with examples"},

@@ -1,4 +1,4 @@
-// Command dockchain is a peer-to-peer store for container images.
+// Command dockchain is a peer-to-peer cache and registry for container images, in one program.
 //
 // "dockchain run" runs a node; the other commands talk to it over its unix socket. Data goes to stdout and everything
 // else to stderr. An error is one line, "dockchain: …", optionally followed by "dockchain: hint: …". "dockchain help

@@ -45,6 +45,24 @@ func TestManual(t *testing.T) {
 	}
 }
 
+// TestProductSentence checks that the help and the released files describe the product in the README's first sentence.
+func TestProductSentence(t *testing.T) {
+	t.Parallel()
+	_, body, _ := strings.Cut(readPage(t, "../../README.md"), "\n\n")
+	sentence, _, _ := strings.Cut(body, ".")
+	root := newPage(t, "").root
+	for name, text := range map[string]string{"--help": shortHelp(root, 100), "the man page": root.Long} {
+		if got, _, _ := strings.Cut(text, "."); got != sentence {
+			t.Errorf("%s begins with %q, and the README with %q", name, got, sentence)
+		}
+	}
+	for _, file := range []string{"nfpm.yaml", "chart/Chart.yaml", "files/dockchain.service", "image/layout.go"} {
+		if !strings.Contains(strings.ToLower(readPage(t, "../release/"+file)), strings.ToLower(sentence)) {
+			t.Errorf("cmd/release/%s lacks %q", file, sentence)
+		}
+	}
+}
+
 // TestManualIndex checks that the index lists every page, so that each is two clicks from the README.
 func TestManualIndex(t *testing.T) {
 	t.Parallel()

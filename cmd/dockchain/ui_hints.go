@@ -180,7 +180,7 @@ func hints() []errorHint {
 		{backup.ErrDamaged, "use another copy of the file, or an older backup; nothing was changed"},
 		{backup.ErrNoBackup, "use an unchanged file of dockchain backup; nothing was changed"},
 		{backup.ErrNewer, "restore it with the version that wrote it, or a newer one; nothing was changed"},
-		{errNotPublished, "to share with a few people only, create a private network: dockchain network create NAME"},
+		{errNotPublished, "to publish to a few people only, create a private network: dockchain network create NAME"},
 		{errExists, "choose another name, or overwrite it with --force"},
 		{errNoPassphrase, "without a terminal, write the passphrase to a file, and name it with --passphrase-file FILE"},
 		{errWeakPassphrase, "use several unrelated words, or the output of openssl rand -base64 24"},

@@ -97,7 +97,7 @@ func TestDiffSummary(t *testing.T) {
 		{api.PlatformDiff{Answer: api.Different, Starts: starts}, "different: only the runtime settings differ"},
 		{
 			api.PlatformDiff{Answer: api.Different, Compared: 5, Differing: 1, UnreadLayers: 2, Starts: starts},
-			"different: 1 of 5 files differs, and so do the runtime settings (not counting 2 shared layers)",
+			"different: 1 of 5 files differs, and so do the runtime settings (not counting 2 common layers)",
 		},
 	} {
 		if got := diffSummary(c.diff); got != c.want {

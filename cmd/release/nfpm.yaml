@@ -9,8 +9,8 @@ maintainer: dockchain <dockchains@users.noreply.github.com>
 homepage: https://github.com/dockchains/dockchain
 license: Apache-2.0
 description: |
-  Peer-to-peer store for container images
-  A node that stores, signs, finds and shares container images, and the registry
+  A peer-to-peer cache and registry for container images, in one program
+  A node that caches, signs, finds and serves container images, and the registry
   by which Docker, containerd and podman reach them.
 
 disable_globbing: true

@@ -8,13 +8,13 @@ func storageRouteDocs() []Route {
 				"images are `published`, `pinned`, `fetched`, `lent` (kept for others) and `registry` " +
 				"(pulled from another registry). Other space is used by images that are only `pushed` to the " +
 				"local registry, and by `unfinished`, `unneeded` and `database`. Files that several images " +
-				"share count once in the sums.",
+				"use count once in the sums.",
 			Query:  "kind=KIND limit=100 offset=0",
 			Answer: ImagesHere{},
 		},
 		{
 			Pattern: "DELETE /api/v1/images",
-			Does: "Removes an image from the node's disk, and stops sharing it. Files that other images need " +
+			Does: "Removes an image from the node's disk, and stops serving it. Files that other images need " +
 				"stay. Images that you published, shared or pinned need `yes=true`.",
 			Query:  "image=TARGET yes=true",
 			Answer: RemovedImage{},

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: dockchain
-description: A peer-to-peer cache for container images on every machine of a cluster
+description: A peer-to-peer cache and registry for container images, in one program
 home: https://github.com/dockchains/dockchain
 type: application
 version: 0.0.0 # the release replaces this

@@ -114,7 +114,7 @@ func clearLayout(dir string) error {
 func (r release) labels() map[string]string {
 	labels := map[string]string{
 		ocispec.AnnotationTitle:       "dockchain",
-		ocispec.AnnotationDescription: "A peer-to-peer store for container images",
+		ocispec.AnnotationDescription: "A peer-to-peer cache and registry for container images, in one program",
 		ocispec.AnnotationSource:      "https://github.com/dockchains/dockchain",
 		ocispec.AnnotationLicenses:    "Apache-2.0",
 	}

@@ -100,7 +100,7 @@ func (j *Validator) MayServe(ctx context.Context, ih metainfo.Infohash) bool {
 	}
 	v, err := j.computeVerdict(ctx, ih)
 	if err != nil {
-		j.log.Warn("cannot check whether an image may be shared", "infohash", ih, "err", err)
+		j.log.Warn("cannot check whether an image may be served", "infohash", ih, "err", err)
 		return false
 	}
 	j.Verdicts.set(ih, v, epoch)

@@ -46,7 +46,7 @@ func Problems() []Problem {
 		{ErrCopied, "copied", http.StatusConflict, 1,
 			"stop the other node, or run dockchain author rotate on the node that should continue, " +
 				"so that the other can no longer sign. " +
-				"To publish from two machines, give each its own data directory and let them share an author: " +
+				"To publish from two machines, give each its own data directory and let both sign for one author: " +
 				"dockchain author key --help"},
 		{ErrBehind, "behind", http.StatusConflict, 1,
 			"this copy is older than the log: connect to a node that has the missing entries, " +

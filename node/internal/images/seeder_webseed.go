@@ -36,10 +36,10 @@ func (s *Seeder) servableImage(ctx context.Context, name string) (*LocalImage, e
 			return hold, nil
 		}
 		if err := s.deps.Validator.Rejection(ctx, ih); err != nil {
-			return nil, fmt.Errorf("%w: this node does not share the image %s: %v", errdefs.ErrNotFound, root, err)
+			return nil, fmt.Errorf("%w: this node does not serve the image %s: %v", errdefs.ErrNotFound, root, err)
 		}
 	}
-	return nil, fmt.Errorf("%w: this node does not share the image %s", errdefs.ErrNotFound, root)
+	return nil, fmt.Errorf("%w: this node does not serve the image %s", errdefs.ErrNotFound, root)
 }
 
 // OpenLayout opens a file in the OCI layout of a seeded image. name is the torrent's name, and path is the file's path

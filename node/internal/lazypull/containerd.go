@@ -112,7 +112,7 @@ func (s *Starter) holdsFor(p *mountPlan) (held []*layer) {
 func (s *Starter) checkOtherPulls(l *layer) error {
 	for _, p := range s.pulls {
 		if l.isPending() && p.indexOf(l.Chain) >= 0 && !p.mayUse(l) {
-			return fmt.Errorf("it shares a layer with %s, which must be verified before it runs", p.ref)
+			return fmt.Errorf("it has a layer of %s, which must be verified before it runs", p.ref)
 		}
 	}
 	return nil

@@ -338,7 +338,7 @@ func (s *Starter) awaitVerified(ctx context.Context, p *mountPlan, mounted int) 
 		})
 	})
 	if err != nil {
-		return fmt.Errorf("%w: it shares a layer with %s, which is not verified yet; "+
+		return fmt.Errorf("%w: it has a layer of %s, which is not verified yet; "+
 			"try again when dockchain fetches shows that as done", transfers.ErrBusy, other)
 	}
 	return nil

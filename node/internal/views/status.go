@@ -48,7 +48,7 @@ type Status struct {
 	MissingReleases *MissingReleases `json:"missing_releases,omitempty"`
 	// Today is the pull statistics since midnight UTC; absent if there were no pulls.
 	Today *transfers.PullFigures `json:"today,omitempty"`
-	// Site describes the nodes with which a running node shares cached registry images.
+	// Site describes the nodes with which a running node exchanges cached registry images.
 	Site *mirror.Status `json:"site,omitempty"`
 	// RegistriesAway lists the upstream registries that clients use and that are currently unreachable.
 	RegistriesAway []mirror.UnreachableRegistry `json:"registries_away,omitempty"`

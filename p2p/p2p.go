@@ -8,6 +8,14 @@
 // (github.com/libp2p/specs, tls). TCP is preferred, because QUIC takes twice the CPU for half the throughput. TLS is
 // preferred to Noise: with hardware AES it costs a third of Noise's ChaCha20, and otherwise it uses ChaCha20 too.
 //
+// # Discovery
+//
+// A node tries the nodes that it met before, its bootstrap nodes, and mDNS on every interface where it can be reached,
+// including container bridges. It resolves bootstrap names again while it knows few nodes. If that finds fewer than
+// four within seconds, it asks BitTorrent's DHT, where reachable nodes announce their TCP port. The first start enters
+// that DHT through public routers, and later starts through the DHT nodes that answered last. Answers are untrusted, so
+// the node dials only public addresses, one for each subnet, the most often named first (rendezvous.go).
+//
 // # Dialling and NAT traversal
 //
 // A peer is reached over the cheapest transport that works ([Road]): LAN TCP, TCP, QUIC, then relays. Dials are
@@ -23,11 +31,29 @@
 // Outside the LAN, TCP uses BBR if the kernel has it, because 1% packet loss reduces the default congestion control to
 // a few per cent of a link's capacity.
 //
+// # Private addresses
+//
+// Providers take packets for other people's private networks for a port scan. So the node dials a peer's private
+// address only in these cases (dial_gate.go):
+//
+//   - This machine has a route to it other than the default route.
+//   - The peer is behind the same public address. Nodes compare these when they meet through a relay.
+//   - The user gave the address, or mDNS found it.
+//   - The node already reaches another peer in that range through its router, as in a cluster. A range is a /16, or a
+//     /24 within 192.168.0.0/16. If one of the two nodes has no contact with the internet, any private range counts.
+//   - Neither node has contact with the internet.
+//
+// A BitTorrent client's private address needs such a route, a peer in that range, or a magnet link that names it.
+//
 // # Idle connections
 //
 // A connection is probed quickly only while it carries a request or a raw stream (liveness.go). Otherwise one end
 // sends a yamux keep-alive (yamux.go). QUIC keeps libp2p's 15 seconds, because many NATs forget a UDP mapping after 30.
 // A node with many peers closes the connections that it no longer needs (peer_plan.go).
+//
+// A connection in use is probed after 3 seconds of silence, and closed after 10. A dead idle one is closed after 45 to
+// 70. With more than 32 peers, a node closes connections that it dialled and has not used for 5 to 10 minutes. It keeps
+// neighbours, members, bootstrap nodes, relays, and the peers that gossip and the DHT need.
 //
 // # Plain streams
 //
@@ -76,6 +102,10 @@
 // The key of a provider record is any byte string, looked up as the CIDv1 (raw codec) of its SHA-256. Value records
 // have keys of the form "/namespace/rest" and values of at most [MaxValue] bytes. [Validator] checks them before they
 // are stored, sent or returned.
+//
+// A node republishes its provider records every 12 hours, at up to 1 MiB/s. For 10,000 images that takes about two
+// minutes, and some 100 MB in a network of 20 nodes or more. It stores up to 500,000 records for others, in about 60 MB
+// of memory. Beyond that, the peer with the most records loses some.
 //
 // # Direct requests
 //

@@ -24,6 +24,18 @@
 // pruned. "follows" names the previous journal, and "lost" a journal that is missing locally. In
 // both, id is that journal's number, and name is the number of entries that witnesses had cosigned.
 //
+// A restored node starts a new journal, whose "follows" also counts the entries that were cosigned after the backup.
+// Witnesses remember deleted journals. An idle node contacts them every ten minutes.
+//
+// # Proofs of periods, and sealed copies
+//
+// A proof of a period (range_proof.go) covers consecutive entries. Those among them that claim another time appear only
+// as hashes, which the verifier counts.
+//
+// The keeper of a sealed copy (sealed.go) sees the number, lengths and hashes of each day's entries, and so still
+// notices changes and gaps. Bytes that do not match their hashes show only when the day is opened. Opened days stay
+// encrypted on disk.
+//
 // # Files
 //
 // <home>/journal/<number>/ has

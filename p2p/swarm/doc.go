@@ -23,15 +23,35 @@
 // fast extension (BEP 6). Nodes request 256 KiB blocks, which are sent straight from the file and bypass
 // anacrolix/torrent ("the library" in this package).
 //
-// Outside the LAN, the dc_zstd extension compresses blocks when that is faster. Nodes without it exchange plain piece
-// messages.
-//
 // Standard BitTorrent clients use a TCP listener, the mainline DHT (BEP 5), trackers and peer exchange (BEP 11), each
 // of which is optional. The infohash in their handshake loads a torrent just as a preamble does. uTP is not supported.
 //
 // The pieces of a standard seeder are revealed to the library one by one, so that nodes downloading at the same time
 // request different pieces. These nodes recognize each other by the dc_share extension, which has no messages. See
 // package superseed.
+//
+// Connections with standard clients may be obfuscated (MSE).
+//
+// # Announcements
+//
+// New torrents are announced first, then those that too few nodes have. The mainline DHT gets at most 400 packets a
+// second. That repeats 10,000 torrents every half hour, which is how long that DHT remembers them. On the LAN, about
+// one packet a minute names up to 24 torrents (BEP 14, also over IPv6; lsd.go).
+//
+// # Peers that misbehave
+//
+// A new peer is asked for one piece at a time, and for more as correct pieces arrive (peer_account.go). A wrong piece
+// bans it from all torrents for an hour. Until then it can deliver one bad piece, or a thirty-second of the correct
+// data that it has sent. Distant links have more open requests, so there it can be more. If several peers sent parts of
+// a wrong piece, each may be asked for another piece before it is clear who was wrong.
+//
+// If a peer is silent or refuses, others are asked for the same data after two seconds. After three, the peer is
+// skipped and ranked lower, but not banned.
+//
+// # Compression
+//
+// Outside the LAN, the dc_zstd extension compresses blocks. Nodes without it exchange plain piece messages. Blocks stay
+// uncompressed if they shrink by less than an eighth, or if the link is faster than the compressor (package press).
 //
 // # Limits
 //

@@ -15,6 +15,23 @@
 //
 // A bounded queue connects two goroutines. The reader never blocks, because a stalled listener slows the Engine for
 // all clients. The recorder inspects containers, classifies exits and writes to the journal.
+//
+// # Gaps
+//
+// The first start imports the events of the past hour. Docker remembers only 256 events, and none across a restart. If
+// some were missed, the watcher records a "gap", and "found" for each container that changed meanwhile. On a full disk
+// it warns, holds about 40,000 events in memory, and then records a gap. Without access to the Engine, it warns once
+// and retries. Health checks are recorded only when their result changes.
+//
+// # Failed starts and podman
+//
+// A failed start causes no event with podman, or with Docker's --network container:NAME. The watcher polls such
+// containers, and records one failure within a minute, with the time of the latest event. It misses containers that ran
+// before or are removed at once, as by docker run --rm. Podman 4.3 does not keep the error.
+//
+// Podman rarely reports stops, so exit codes 137 and 143 count as unknown unless the watcher saw the kill. Failed
+// starts count as unknown too. Podman reports a pull for every new container, so only new images and names are
+// recorded.
 package watch
 
 import (

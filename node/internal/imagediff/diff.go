@@ -32,7 +32,7 @@ type DiffRequest struct {
 	To       string `json:"to"`
 	Platform string `json:"platform,omitempty"` // the only platform to compare; "" means all that both images have
 	Insecure bool   `json:"insecure,omitempty"` // allows plain HTTP and unverified TLS for registries
-	// Thorough verifies layers instead of trusting the diff IDs in the image configs to identify shared base layers.
+	// Thorough verifies layers instead of trusting the diff IDs in the image configs to identify common base layers.
 	Thorough bool `json:"thorough,omitempty"`
 	Limit    int  `json:"limit,omitempty"` // maximum number of files listed for each differing platform; 0 means all
 }
@@ -58,7 +58,7 @@ type PlatformDiff struct {
 	Platform     string     `json:"platform"`
 	Answer       string     `json:"answer"`
 	Compared     int        `json:"compared"`                // number of files and directories compared
-	UnreadLayers int        `json:"unread_layers,omitempty"` // shared base layers that were skipped and not counted
+	UnreadLayers int        `json:"unread_layers,omitempty"` // common base layers that were skipped and not counted
 	Differing    int        `json:"differing"`               // number of files that differ
 	Files        []FileDiff `json:"files,omitempty"`         // the files that differ, with logs last
 	Starts       []Setting  `json:"starts,omitempty"`        // differences in runtime settings, such as Entrypoint

@@ -22,6 +22,15 @@
 //
 // A node that is not among the closest adds "far":true. Its answer does not confirm that there is no revocation.
 //
+// A node looks an author up at the first fetch of a release, for verify, when it comes online, and every 12 hours. A
+// fetch waits at most 5 seconds for that. The node looks up its own author before the first signature after a start, a
+// suspend or a time without peers.
+//
+// A node stores up to 2 MiB of revocations for each author, about 700, and 24 MiB for all strangers. Those of authors
+// whom the user trusts or fetches from never give way to strangers'. Beyond an author's limit, the node keeps those
+// that concern its copy of the log, and then the newest. Private networks store no notices, because their nodes keep
+// all logs.
+//
 // The bucket store.Storage has all notices but heads without a key change:
 //
 //	notice/bafk…/5  -> the proof

@@ -8,6 +8,13 @@
 //   - [Donor] fills donated space with rare shared images, which are the first to be evicted.
 //   - [Preheater] has the members of a site fetch images before a rollout.
 //
+// Three background fetches run at a time. If nobody has the image, a fetch is retried at least every ten minutes, and
+// whenever a peer connects.
+//
+// The donor fetches one image at a time, and only while nothing else is being fetched or pulled. When its space is
+// full, a rarer image replaces one that eight other nodes now hold. A single stranger or subnet can fill at most an
+// eighth of the space.
+//
 // The services save their state in the bucket store.Storage:
 //
 //	pin/sha256:…      pinRecord

@@ -6,6 +6,10 @@
 // has a record in the bucket store.Storage:
 //
 //	sealed-wanted/AUTHOR/ENTRY
+//
+// Readers and trustees download up to 256 MiB of documents by themselves, or 16 MiB for authors without an alias or
+// trust. Opening a document downloads it beyond that. When a disclosed document is saved as an age file, the reader's
+// key is added, so the file's digest differs from the logged one.
 package sealing
 
 import (

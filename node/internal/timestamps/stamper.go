@@ -2,6 +2,9 @@
 // 3161 authorities and OpenTimestamps calendars, and stores the results (package dated) in the log or with the
 // journal. Only a hash leaves the machine. Package authorlog verifies the timestamps of all authors.
 //
+// For Bitcoin, the node asks four public calendars, and two must answer. A failed service is retried after 20 minutes.
+// dockchain_timestamps_total counts the requests.
+//
 // The bucket store.Storage has one record per service for the log, and one for the journal:
 //
 //	dating/log/http://timestamp.example   -> jobState

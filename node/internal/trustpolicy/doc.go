@@ -9,6 +9,12 @@
 // digest. A release also counts as a signature on the same digest in an upstream namespace that its author has proved
 // to own.
 //
+// Both of cosign's formats count: the tag sha256-….sig, and bundles that refer to the image, whether or not the
+// registry lists referrers. The tag's format names a repository, which must match unless an author published the
+// signature with a release. A bundle names only the digest, and counts if the image's registry has it. The registry is
+// asked at each pull. One that hangs for 4 seconds is skipped for a minute. At most 10,000 referrers are read; beyond
+// that, the signatures found so far count, and a refusal says that there may be others.
+//
 // [Verifier] checks images that the user already has: releases by name or magnet link, and images in other places by
 // hashing their content.
 //
@@ -23,6 +29,13 @@
 // A standing belongs to an author's repository, so new versions inherit it. Another author's release of the same bytes
 // is scored separately. A transferred repository starts over, and one whose author forked their log has no standing.
 // Upstream images are scored by HOST/REPO; sharing an image does not affect its score.
+//
+// A report counts for a year, and an endorsement as half a clean month. Publishers' opinions of their own images never
+// count, even under a registry's name. Local runs count for the first upstream name that an image ran under, once
+// somebody shares it under that name. Each node breaks ties in its own order, so nobody can choose a place.
+//
+// Reports are also in the DHT under the image's infohash, where only each author can write. So a new node with the same
+// trust.toml and one magnet link shows the same standing.
 //
 // The bucket store.Standing holds:
 //

@@ -23,10 +23,21 @@
 // gap has the first and last missing numbers: 5577006791947779410/12-40. data is an event of
 // package runs.
 //
+// If the journal was truncated, entry numbers repeat, so later ids end in /2. The attribute host names the machine, and
+// type ends in the kind and action. The type com.github.dockchains.watch.gap means that events are missing, and
+// data.why says why.
+//
+// After a 415, events are sent singly, as application/cloudevents+json. A configured Content-Type header replaces the
+// usual one.
+//
 // # OpenTelemetry
 //
 // The same entries as log records: an ExportLogsServiceRequest of OTLP 1.x in its JSON encoding,
 // https://opentelemetry.io/docs/specs/otlp/#otlphttp. log.record.uid is the id.
+//
+// /v1/logs is added to a URL that lacks it. severityNumber is 17 for an exit that counts against the image, 13 for gaps
+// and unknown exits, and otherwise 9. If a collector drops part of a batch, that is only logged: the protocol forbids a
+// retry.
 //
 // # Signatures
 //

@@ -1,6 +1,6 @@
 package main_test
 
-// Each scenario here checks the sentence of docs/mirrors.md above it.
+// Each scenario here checks a promise of docs/mirrors.md, or of the comments of packages mirror and registry.
 
 import (
 	"errors"
@@ -87,7 +87,7 @@ func TestMirrorOutageAfterCrashAndDataLoss(t *testing.T) {
 	})
 }
 
-// Members also share images that need a login. Each pull needs one: the client's, or that of the member's node. A
+// Members also pass on images that need a login. Each pull needs one: the client's, or that of the member's node. A
 // machine without a login gets nothing, and neither do neighbours without the site's secret.
 func TestMirrorSharesPrivateImagesWithLogins(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {

@@ -57,4 +57,31 @@
 // # Limits
 //
 // See [Config]. Slow clients are disconnected: they have one minute to send each 64 KiB, or to receive each 512 KiB.
+//
+// # Pulls
+//
+// Layers of releases are streamed from verified pieces, and the end waits until the whole digest matches. Only the
+// requested platform is fetched, and no layers for a client that reads only manifests and configs. A transfer that all
+// clients gave up resumes at the next request, also after a restart.
+//
+// Before it answers 404 for an author's image, the node asks the author's node for news, so that a release can be
+// pulled at once. It searches for 10 seconds only if it lacks the author's log.
+//
+// A response starts only with its first byte, so that a mirror's client can still fall back to the registry:
+//
+//   - containerd and Docker fall back even for one layer. They get 404 with the reason, or 502 for a manifest whose
+//     registry is unreachable. They are also sent away after 15 seconds without a byte.
+//   - podman, skopeo and buildah take all layers from the mirror that gave the manifest. So the node first requests one
+//     byte of each layer, and refuses the manifest if that fails. They are not sent away from a slow registry, because
+//     the node cannot see whether they use it as a mirror.
+//
+// No client retries the 403 for a refused image. For HEAD, the reason is in the status line, which containerd shows.
+// The image's layers are refused too, because Docker remembers manifests.
+//
+// # Referrers
+//
+// The referrers of a published image are an index, released as <name>:sha256-<digest>. The specification defines that
+// tag for registries without the referrers API. Tag lists omit it. Cosign's own tags are released unchanged. The
+// referrers endpoint answers 404 if the author's log is missing or the registry has no such list, so that clients look
+// for the tag.
 package registry

@@ -1,34 +1,3 @@
-// Command bench benchmarks dockchain against comparable tools, on one machine and in one run.
-//
-//	go run ./testnet/bench [-run REGEXP] [-o table|json] [-list] [-md FILE] [-svg FILE] [-entries N]
-//
-// Each row of the result compares two real node processes with a baseline that moves the same bytes: aria2c to aria2c
-// (with the benchmark's own tracker), a plain HTTP download with SHA-256 in Go, or a file copy with SHA-256.
-// Contenders alternate, and a row reports the median of its rounds, because the speed of a shared machine varies by
-// the minute. The data is random, all traffic stays on this machine, and all files are in one temporary directory,
-// which is removed.
-//
-// The ledger workloads run in separate processes, at a tenth of the target scale unless -entries is set. Their
-// baseline is Tessera's POSIX driver, run by a program in a nested module.
-//
-// The rows roads/far-… need root, because they simulate delay and loss with network namespaces. So do the rows site/…,
-// which take six minutes for three rounds. They start twenty nodes with default settings on one LAN, each with oras as
-// its client, and count what an external docker-registry serves. The registry's load without sharing is measured once,
-// with an image a twentieth of the size.
-//
-// The rows cluster/… need root too. They pull through CRI on machines with dockchain's pod, and on others with Spegel.
-//
-// The rows download/… need root and 12 GB of disk, and take five minutes a round. Their registry is 30 ms away, and
-// redirects to storage that limits each connection. Docker and containerd run in a sandbox.
-//
-// The rows scale/index/… and scale/newcomer/… also need root. Their first run signs and indexes a million releases,
-// which takes about ten minutes. The result, 3 GB, stays in dockchain-bench in the user's cache directory. The flag
-// -scale divides the number of releases, the newcomer's budget and its ten minutes.
-//
-// The rows early/… (podman) and snapshotter/… (Docker and CRI) need root and mmdebstrap. They start images over
-// 100 Mbit/s and 20 ms. Their first run builds images/Dockerfile, and keeps the result in dockchain-bench too.
-//
-// A row that misses its target is marked, but the exit code is still 0. The exit code is 1 if a measurement failed.
 package main
 
 import (

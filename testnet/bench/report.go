@@ -56,16 +56,14 @@ func printTable(w io.Writer, rows []Row, m machine) error {
 	return t.Flush()
 }
 
+// markdown formats rows for the manual, which leaves out the project's targets.
 func markdown(rows []Row, m machine) []byte {
 	var b bytes.Buffer
-	fmt.Fprintln(&b, "| | dockchain (min–max) | baseline | ratio | target | met |")
-	fmt.Fprintln(&b, "|---|---|---|---|---|---|")
+	fmt.Fprintln(&b, "| | dockchain (min–max) | baseline | ratio |")
+	fmt.Fprintln(&b, "|---|---|---|---|")
 	for _, r := range rows {
-		mine, peer, ratio, aim, holds := r.cells()
-		if holds == "no" {
-			holds = "**no**"
-		}
-		fmt.Fprintf(&b, "| %s | %s (%s–%s) | %s | %s | %s | %s |\n", r.What, mine, number(r.Min), number(r.Max), peer, ratio, aim, holds)
+		mine, peer, ratio, _, _ := r.cells()
+		fmt.Fprintf(&b, "| %s | %s (%s–%s) | %s | %s |\n", r.What, mine, number(r.Min), number(r.Max), peer, ratio)
 	}
 	fmt.Fprintf(&b, "\nMedians of interleaved rounds, two node processes on one machine, random bytes over loopback; memory is peak resident.\n"+
 		"The ledger's rows: a process for each workload; logs that are read have %d entries of %d authors.\n"+

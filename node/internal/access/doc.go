@@ -21,7 +21,8 @@
 //
 // A repository that needed a client's login becomes restricted. From then on, the registry is asked about every
 // manifest and blob of it, for every caller. While the registry is down, a login may read only what the registry has
-// recently let the same login read.
+// recently let the same login read. That needs the same password, or the same token before it expires. A token without
+// a readable expiry counts for a minute. A refusal by the registry, or a restart of the node, ends this access.
 //
 // Only the names of restricted repositories are stored. Credentials live as long as their requests and downloads.
 package access

@@ -15,7 +15,7 @@
 //     in order, so that hashing, readers and relays follow closely. The registry begins at the readers' positions.
 //  3. Shorten claims that take too long, and end transfers that are silent.
 //  4. If the peers are slow, time the registry in a trial. If it is much faster, drop them and search again, so that
-//     only one node of a site turns to it.
+//     only one of the neighbours turns to it.
 //  5. If the registry fails or is silent, search once more, and accept any peer.
 //
 // A [Pool] shares the connections to each registry between downloads. mismatch.go recovers from wrong bytes.

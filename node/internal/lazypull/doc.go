@@ -24,4 +24,31 @@
 //	order/sha256:BLOB        the read order: the pieces of a layer that a container read at startup (read_order.go)
 //
 // A layer's index and info dict are stored as blobs until the layer is complete.
+//
+// # Unverified layers
+//
+// Clients reuse layers, and until a layer is complete only its author vouches for it. So strangers' images do not start
+// early, and another author's image with that layer waits. With podman it need not wait if both authors signed the same
+// piece hashes. Nothing can mount an image under a signature rule while one of its layers is unverified. A pull on top
+// of an incomplete layer also waits if one of its tars leaves out directories, which it inherits.
+//
+// A member's claim covers a layer's digest, diff ID, index and piece hashes, and is checked against the complete layer.
+// Members index plain tars, gzip, eStargz, zstd and zstd:chunked as they cache them, and older layers after the first
+// request. An ordinary layer below large mountable ones gets ten seconds. After that, containerd downloads those above
+// it too, until it has arrived.
+//
+// For an image behind a login, the node saves the registry's consent, never the login. Within login_valid, the download
+// can finish from members, also after a restart.
+//
+// # Disk and traffic
+//
+// Space for the whole image is reserved before it starts. A compressed layer is fetched as it is, so that the node can
+// pass it on, and then unpacked to a tar. The tar is deleted seconds after containerd has its own files, or a minute or
+// two after podman rmi. podman reads the node's files, and stores only a top layer below 32 MiB itself.
+//
+// While a container waits for a read, all arriving images pause, or slow down if they come from a registry. Other nodes
+// prefetch by a layer's read order, also for another image.
+//
+// A holder unpacks a gzip layer once, to find the places where unpacking can resume, and keeps them in chunks/tars. Of
+// a zstd layer it keeps a seekable copy, which counts against the quota and is evicted with its image.
 package lazypull

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// docs/early.md: containers read a complete layer from the node's files, and a gzip file is unpacked for that. A
+// Containers read a complete layer from the node's files, and a gzip file is unpacked for that. A
 // layer that is not what its author signed is unmounted.
 func TestFetchOutcome(t *testing.T) {
 	t.Parallel()

@@ -77,7 +77,7 @@ func TestCorruptPiece(t *testing.T) {
 	}
 }
 
-// docs/early.md: machines that start an image at the same time pass its pieces on to each other.
+// Machines that start an image at the same time pass its pieces on to each other.
 func TestReferral(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -144,7 +144,7 @@ func TestSimultaneousReads(t *testing.T) {
 	}
 }
 
-// docs/early.md: each node records the pieces that a container read at startup, so that other nodes can prefetch them.
+// Each node records the pieces that a container read at startup, so that other nodes can prefetch them.
 func TestPrefetch(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -50,7 +50,7 @@ func TestPrepare(t *testing.T) {
 	}
 }
 
-// docs/early.md: the node reserves disk space for the whole image before it starts, and reports the cause when a
+// The node reserves disk space for the whole image before it starts, and reports the cause when a
 // mount fails.
 func TestPrepareResources(t *testing.T) {
 	t.Parallel()
@@ -75,7 +75,7 @@ func TestPrepareResources(t *testing.T) {
 	}
 }
 
-// docs/early.md: until a layer is complete, only its author vouches for it, so another author's image that has this
+// Until a layer is complete, only its author vouches for it, so another author's image that has this
 // layer waits. An author who signed the same piece hashes vouches for it too.
 func TestSharedLayer(t *testing.T) {
 	t.Parallel()

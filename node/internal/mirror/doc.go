@@ -106,4 +106,48 @@
 // The log entries of past shares are permanent.
 //
 // [SignatureFinder] finds the signatures that cosign and similar tools store in upstream registries.
+//
+// # Outages
+//
+// A registry is in an outage if it is unreachable, silent or limited, if it answers 5xx, or if a proxy sends an error
+// page for it. A local fault, such as a full disk, never leads to an old answer. Other responses mean this:
+//
+//   - 401 to the registry's own fresh token is an outage for up to 24 hours, if two more public repositories get it too
+//     and none is served. A client with its own login gets its chance first.
+//   - The registry's own 403, and Harbor's 412, are always refusals. The node then refuses the image's digest too.
+//   - 404 is a deletion if it has a registry's error or no body, and /v2/ answers as a registry.
+//
+// A node never serves an older answer than one that it remembers, even if nobody has the newer image. Answers outlive
+// evictions, removals and restarts. In an outage, an index is served if any of its platforms is available.
+//
+// A pull with an old answer waits up to 10 seconds for the registry, so that a slow one causes no outdated image. In a
+// known outage it waits at most 2.5. Its response has a Warning header with the answer's time and source.
+//
+// # Logins
+//
+// A node with a login also requests each new manifest without it. If that works, it downloads the layers anonymously.
+// Otherwise the repository counts as private for an hour. A permit needs the manifest and one byte of each layer from
+// the registry. A refusal of either withdraws it, by tag and by digest.
+//
+// Layers that containerd had before the node came may be private, so they need a sample. None can be taken in an
+// outage, or of an uncompressed layer. The manifests and configs of such images come from the registry.
+//
+// # Membership
+//
+// A proof of the site's secret is valid for one pair of peers. Only nodes on the local network and bootstrap nodes
+// learn of the site and its name. DHT nodes see that members have something in common, but not what. After a partition
+// of up to 5 minutes, members reconnect within seconds. After a longer one, that takes minutes.
+//
+// # Slow neighbours
+//
+// A neighbour that is silent for 3 seconds is replaced, and the download continues from the same byte. One that was
+// relaying from a neighbour gets a second try. A short pull loses 0.2 s to slow peers, about 0.4 s to each of up to two
+// slow neighbours, and 1 to 3 s to a frozen one. For a layer under 4 MiB a neighbour gets 3 s, so that busy machines
+// still pass it on. Each tracker that hangs costs a second. Wrong bytes cost the time of one or two layers.
+//
+// If no neighbour has a released or shared layer, a pull races its seeders against the registry. A fetch of a shared
+// image does not.
+//
+// A node without space passes layers on through memory; memory_download.go lists their sources. Manifests get another
+// 64 MiB, with the usual access checks.
 package mirror

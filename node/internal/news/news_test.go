@@ -67,7 +67,7 @@ func TestList(t *testing.T) {
 	}
 }
 
-// docs/monitoring.md: the news is about images that run here, are in the local Docker, are pinned, or were fetched or
+// docs/commands.md: the news is about images that run here, are in the local Docker, are pinned, or were fetched or
 // pulled in the last 30 days.
 func TestCoveredImages(t *testing.T) {
 	t.Parallel()

@@ -28,4 +28,36 @@
 //	fetching/ID       storedFetch, from before the request is answered until a day after the fetch ends
 //
 // Package images uses the same bucket, for example for access times (used/) and proposed releases (proposed/).
+//
+// # Eviction
+//
+// Eviction sorts images by evictionClass, and then by their last use. Every read is a use, also a neighbour's, so the
+// last copy among neighbours goes last. Reads by guests, BitTorrent clients and other strangers count as a week old, so
+// that they cannot push out the user's images. A fetch or a preheat takes an image out of donated space; an upload does
+// not. An index and its platforms are one image. Reading a common layer counts only for the most recently used image
+// that has it.
+//
+// Files in use stay until their command, push or early start ends, or the node stops. A pull protects its image until
+// the client has all layers, or has sent no request for 30 seconds. Against a removal by the user, that is one second;
+// the rest of the pull then comes from members or the registry.
+//
+// Times of use are saved every 15 minutes and at shutdown, like the scores of peers. A crash loses the later ones.
+//
+// # Layers that containerd has
+//
+// The node drops its copy of a cached layer once that was unused for StorageConfig.Settle, and as long again for each
+// GB. If containerd then discards the layer during a long pull, the node copies it back. A restart of the node in that
+// time can lose the layer. If containerd removes the image, running transfers finish, and later ones use other sources.
+//
+// The node keeps its own manifests, configs and layers under 128 KiB, and all of releases, of further networks, and of
+// pushed, pinned and shared images.
+//
+// # Followed images
+//
+// Tags of other registries are polled with HEAD requests, which Docker Hub does not count, and rate limits are obeyed.
+// In a site, one member asks for all, unless the image needs a login.
+//
+// Each network has its own queue of loads, and runs one at a time. A load that lacks space is checked again every
+// minute. With the containerd image store, that space is on containerd's disk. A replaced release that a container or
+// another tag uses stays in Docker, and its removal is tried again after the next load.
 package retention

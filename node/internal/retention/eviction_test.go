@@ -49,7 +49,7 @@ func TestEvictionSparesProtectedImages(t *testing.T) {
 	}
 }
 
-// storage.md, "What is deleted, and what stays": rejected images go first, then the least recently used.
+// commands.md, "dockchain gc": rejected images go first, then the least recently used.
 // Images with fewer holders than --keep-seeders go last. share.md: donated space is freed first.
 func TestEvictionOrder(t *testing.T) {
 	t.Parallel()
@@ -122,7 +122,7 @@ func TestQuota(t *testing.T) {
 	}
 }
 
-// limits.md, "Limit the disk usage": unused files stay for --gc-grace and are collected every --gc-every.
+// commands.md, "dockchain gc": unused files stay for --gc-grace and are collected every --gc-every.
 func TestUnusedFilesExpire(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The rules tested here are in storage.md, "Have Docker unpack images in advance".
+// The rules tested here are in storage.md, "Have Docker unpack images in advance", and in the package comment.
 
 const ownRegistry = "localhost:5000"
 

@@ -18,8 +18,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// storage.md, "Pins": the node fetches a pinned image. "A pin keeps all platforms of an author's image, unless you
-// name one."
+// commands.md, "dockchain pin": the node fetches a pinned image. It keeps all platforms of an author's image, unless
+// the pin names one.
 func TestPinPlatforms(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -55,7 +55,7 @@ func (n *testNode) pins() Pins {
 	return all
 }
 
-// storage.md, "Pins": --follow keeps the newest release pinned, and fetches it only for the followed platform.
+// A pin with --follow keeps the newest release pinned, and fetches it only for the followed platform.
 func TestFollowRepository(t *testing.T) {
 	t.Parallel()
 	unavailable := func(n *testNode, _ *fakeImage) { n.fetcher.err = errdefs.ErrOffline }
@@ -89,7 +89,7 @@ func TestFollowRepository(t *testing.T) {
 	}
 }
 
-// storage.md, "Pins": the node checks a followed tag every 15 minutes or as --follow-every says, and waits as long as
+// The node checks a followed tag every 15 minutes or as --follow-every says, and waits as long as
 // a rate limit demands. If the registry is unreachable or refuses, the pinned image stays, and pin ls shows the last
 // successful check.
 func TestFollowTag(t *testing.T) {
@@ -160,7 +160,7 @@ func TestLend(t *testing.T) {
 	}
 }
 
-// storage.md, "Pins": a name without an author means the default registry's image, even if nobody shares it.
+// A name without an author means the default registry's image, even if nobody shares it.
 func TestFollowBareName(t *testing.T) {
 	t.Parallel()
 	runNode(t, "postgres", StorageConfig{}, func(t *testing.T, n *testNode) {

@@ -7,8 +7,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// storage.md: rm "deletes the image's files at once, unless another image needs them, and the node stops giving the
-// image to others. If you published, shared or pinned the image, the command asks first".
+// commands.md, "dockchain rm": the node deletes the files that no other image needs, and stops serving the image.
+// Removing a published, shared or pinned image needs a confirmation.
 func TestRemove(t *testing.T) {
 	t.Parallel()
 	sharesLayer := func(n *testNode, img *fakeImage) {

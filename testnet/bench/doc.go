@@ -1,0 +1,119 @@
+// Command bench benchmarks dockchain against comparable tools, on one machine and in one run.
+//
+//	go run ./testnet/bench [-run REGEXP] [-o table|json] [-list] [-md FILE] [-svg FILE] [-entries N]
+//
+// Each row of the result compares two real node processes with a baseline that moves the same bytes: aria2c to aria2c
+// (with the benchmark's own tracker), a plain HTTP download with SHA-256 in Go, or a file copy with SHA-256.
+// Contenders alternate, and a row reports the median of its rounds, because the speed of a shared machine varies by
+// the minute. The data is random, all traffic stays on this machine, and all files are in one temporary directory,
+// which is removed.
+//
+// The ledger workloads run in separate processes, at a tenth of the target scale unless -entries is set. Their
+// baseline is Tessera's POSIX driver, run by a program in a nested module.
+//
+// The rows roads/far-… need root, because they simulate delay and loss with network namespaces. So do the rows site/…,
+// which take six minutes for three rounds. They start twenty nodes with default settings on one LAN, each with oras as
+// its client, and count what an external docker-registry serves. The registry's load without nodes is measured once,
+// with an image a twentieth of the size.
+//
+// The rows cluster/… need root too. They pull through CRI on machines with dockchain's pod, and on others with Spegel.
+//
+// The rows download/… need root and 12 GB of disk, and take five minutes a round. Their registry is 30 ms away, and
+// redirects to storage that limits each connection. Docker and containerd run in a sandbox.
+//
+// The rows scale/index/… and scale/newcomer/… also need root. Their first run signs and indexes a million releases,
+// which takes about ten minutes. The result, 3 GB, stays in dockchain-bench in the user's cache directory. The flag
+// -scale divides the number of releases, the newcomer's budget and its ten minutes.
+//
+// The rows early/… (podman) and snapshotter/… (Docker and CRI) need root and mmdebstrap. They start images over
+// 100 Mbit/s and 20 ms. Their first run builds images/Dockerfile, and keeps the result in dockchain-bench too.
+//
+// Do not raise the priority of a benchmark that starts containers: its nodes would starve them.
+//
+// # Targets
+//
+// A row's definition has the project's target for it. The printed table marks a miss, but the exit code is still 0. It
+// is 1 if a measurement failed. -md writes the table "Two nodes" of docs/measured.md, without targets.
+//
+// Three targets are compared by hand. A first fetch, with its lookup of revocations, may take 1.2 times as long as with
+// release 76728a5. Revocations in the DHT may raise idle traffic to 1.15 times. Indexing a layer (Go's installation)
+// may take 1.2 times the CPU of gzip -d:
+//
+//	go run ./testnet/bench -run whole-fetch/link -rounds 9 -binary PROGRAM
+//	go test -tags e2e -v testnet/e2e/network/idle_traffic_test.go
+//	go test -run '^$' -bench ScanTar ./node/internal/images
+//
+// # Methods
+//
+// These notes add to docs/measured.md, by the names of the rows.
+//
+// 1-layer, 10-layers: the HTTP client hashes ten layers on all cores at once, and syncs nothing. Publishing hashes each
+// byte once with SHA-256 and twice with SHA-1, because an image and its layers are cut into pieces at different places.
+// The first piece by link waits for the connection, its handshakes and the author's log.
+//
+// herd, hostile: nodes with a round trip between them are not neighbours, so they encrypt. The switch of the test
+// network uses the same cores. A row that needs more CPU than the cores have in the ideal time cannot reach the ideal.
+// Package herdsim runs the real rules for picking pieces in virtual time, without sockets.
+//
+// roads: neighbours start encrypted, and then send files without a copy. A distant link needs a second and a half to
+// get to full speed, so 64 MiB reach only 0.8 of it.
+//
+// registry: in a pull from a peer, both nodes and the Docker Engine, which unpacks, compete for the cores.
+// docker-registry 2.8 returns all tags in one page, and keeps no statistics.
+//
+// refused: before a node refuses an image that it has, it asks whether the author released the tag again.
+//
+// download: the storage takes 50 ms more for the first byte.
+//
+// cache: one client pulls 100 images of 0.2 to 0.8 MB without common layers, half of them by digest. Their popularity
+// follows Zipf's law with exponent 1.01. Both caches get the same 700 pulls, of which the last 600 count. The trace
+// stands for days, so gc_settle is 1 ms.
+//
+// site: each node has its own network namespace, behind one router. The kill follows the freeze, on the same nodes. A
+// silent registry gets five seconds on the first pull.
+//
+// scale: the newcomer's only peer is the index node, which has 10,000 authors with 100 releases each. The simulated
+// rollout runs the site's code over a network in memory, without manifests or the real DHT.
+//
+// cluster: two clusters of five machines in namespaces pull the same images in turns. One runs the pod of cluster.yaml.
+// Spegel runs outside a pod, with 200 ms instead of 20 ms to find a peer, and needs containerd 2.2 or later. Times
+// include unpacking. CPU and memory include the sidecar, but not containerd. Disk usage is measured once the node has
+// dropped its own copy, after a minute or two. The pods are a few minutes old; the database's write buffer can later
+// take about 8 MiB more.
+//
+// snapshotter, early: BuildKit builds the images from Debian packages, on a base like buildpack-deps, in 11 or 12 gzip
+// layers. Python imports numpy and answers a request with Flask, Java answers one with Jetty, and g++ builds and runs a
+// small file. The ordinary pull goes straight to docker-registry. Received bytes include IP headers. A complete image
+// is plain overlayfs. Over loopback, podman's figure includes its pull, and the baseline does not.
+//
+// updates: mmdebstrap creates the images. Bytes are counted as they leave the node that has the image.
+//
+// join: network namespaces hold twelve nodes of BitTorrent's DHT, and six nodes that know each other only through it.
+// The new node has its default flags. The baseline is six nodes of kubo (https://github.com/ipfs/kubo), and a seventh
+// with the address of the first. The traffic of a node that finds nobody is counted over its first two minutes.
+//
+// guests: the figures are for plain HTTP on loopback, with BBR as the system's default.
+//
+// diff, dates: the trees are Go's sources. The authority is openssl ts with small keys, and the Bitcoin chain is made
+// up.
+//
+// page, known: Chromium runs on the same machine. Shared images take longer to index, because the image and the person
+// who shares it are two documents.
+//
+// # Figures from tests
+//
+// Hashing several pieces at once, and peers that lie after correct pieces. The latter are ten fetches of 64 MiB, each
+// from one such peer and an honest one:
+//
+//	go test -run '^$' -bench Lanes ./p2p/lanes
+//	go test -run '^$' -bench TrustedLiars -benchtime 10x ./p2p/swarm
+//
+// A revocation among 20 simulated nodes without space for strangers' logs, and without an index node. The author
+// revokes and leaves, and half of the nodes are replaced over twice the life of a record:
+//
+//	go test ./testnet -run TestThreatWithheldRevocation -v
+//
+// The copies of a text that its writer uploads to simulated readers, without its short refusals to the others:
+//
+//	go test -v -run ReadersServeAttachments ./node/internal/attachments
+package main

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -52,6 +53,11 @@ func pullsRequest(q url.Values) (req PullsRequest, err error) {
 			return req, err
 		}
 	}
+	if q.Has("running") {
+		if req.Running, err = strconv.ParseBool(q.Get("running")); err != nil {
+			return req, fmt.Errorf("%w: running must be true or false: %.100q", ErrBadRequest, q.Get("running"))
+		}
+	}
 	req.Limit, err = limitOf(q)
 	return req, err
 }
@@ -63,6 +69,9 @@ func pullsQuery(req PullsRequest) url.Values {
 	}
 	if req.After != 0 {
 		q.Set("after", strconv.FormatUint(req.After, 10))
+	}
+	if req.Running {
+		q.Set("running", "true")
 	}
 	return q
 }

@@ -126,8 +126,9 @@ func registryRouteDocs() []Route {
 		{
 			Pattern: "GET /api/v1/pulls",
 			Does: "Lists the pulls through the local registry, newest first. With `site=true`, it lists the " +
-				"pulls through all members of the site.",
-			Query:  "limit=20 after=ID site=true",
+				"pulls through all members of the site. With `running=true`, it lists only running pulls, " +
+				"with their progress and rate.",
+			Query:  "limit=20 after=ID running=true site=true",
 			Answer: pullsResponse{},
 		},
 		{

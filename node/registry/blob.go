@@ -36,14 +36,15 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 	if err != nil {
 		return err
 	}
-	x.trackRead(size)
+	_, isStored := c.(*os.File)
+	x.trackRead(size, isStored)
 	x.w.clearDeadlines()
 	from, to := responseRange(x.req, d, size)
 	if arriving, ok := c.(rangeExpecter); ok {
 		arriving.ExpectRange(from, to)
 	}
 	who := newReaderKey(x.req.RemoteAddr, x.repo.name, d)
-	if _, whole := c.(*os.File); !whole && !isSizeProbe(x.req, c) {
+	if !isStored && !isSizeProbe(x.req, c) {
 		if err := r.rangeReaders.begin(client, who, c, from, r.Now(), idle); err != nil {
 			return err
 		}
@@ -53,7 +54,7 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 	h.Set("Vary", "Accept-Encoding")
 	setDigest(h, d)
 	setOllamaBlobLocation(x)
-	if _, stored := c.(*os.File); stored && x.client.Reads {
+	if isStored && x.client.Reads {
 		defer r.Blobs.Sending(d, x.client.Machine())()
 	}
 	if err := r.sendBlob(x, c, size, idle); err != nil {

@@ -14,12 +14,14 @@ func (r *Registry) newRequestState(w http.ResponseWriter, req *http.Request, hos
 	return &requestState{w: newStallWriter(w, r.Stall), req: req.WithContext(ctx), client: client, host: host, ns: ns}
 }
 
-// trackRead starts counting the bytes sent of a blob with the given size.
-func (x *requestState) trackRead(size int64) {
+// trackRead starts counting the bytes sent of a blob with the given size. isStored is false while it downloads.
+func (x *requestState) trackRead(size int64, isStored bool) {
 	x.size = size
+	x.client.StartSending(size, isStored)
 	if count := x.w.count; count != nil { // nil for pushed blobs
 		x.w.count = func(n int64) {
 			x.sent += n
+			x.client.AddSent(n)
 			count(n)
 		}
 	}

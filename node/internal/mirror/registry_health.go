@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"errors"
 	"log/slog"
 	"slices"
 	"strings"
@@ -34,6 +35,16 @@ const (
 	silent              // a request timed out
 )
 
+// text describes the symptom to users.
+func (s symptom) text() string {
+	return [...]string{
+		sendsErrors: "it answers with errors",
+		rejectsAll:  "it refuses even public images",
+		noResponse:  "it does not answer",
+		silent:      "it does not answer",
+	}[s]
+}
+
 // isUnreachable reports whether the registry sends no response at all.
 func (s symptom) isUnreachable() bool { return s == noResponse || s == silent }
 
@@ -64,11 +75,12 @@ type registryState struct {
 
 // outage is zero while a registry is healthy.
 type outage struct {
-	symptom     symptom
-	since       time.Time
-	lastWanted  time.Time // when a client last needed the registry
-	staleServed int       // pulls that got an old answer
-	isLogged    bool
+	symptom       symptom
+	since         time.Time
+	lastWanted    time.Time // when a client last needed the registry
+	staleServed   int       // pulls that got an old answer
+	isLogged      bool
+	isRateLimited bool // the last failure was a 429
 }
 
 func newRegistryHealth(log *slog.Logger) *registryHealth {
@@ -123,7 +135,7 @@ func (h *registryHealth) fail(ref upstream.Ref, how symptom, sentAt time.Time, e
 		if s.symptom == healthy {
 			s.since, s.lastWanted = now, now
 		}
-		s.symptom = how
+		s.symptom, s.isRateLimited = how, errors.Is(err, upstream.ErrRateLimited)
 		if !s.isLogged && now.Sub(s.lastWarning) >= outageLogInterval {
 			s.isLogged, s.lastWarning = true, now
 			h.log.Warn("a registry does not answer; using older answers", "registry", hostOf(ref), "err", err)
@@ -161,13 +173,47 @@ type UnreachableRegistry struct {
 
 // outages returns the current outages, sorted by host. now is the time of the node's clock.
 func (h *registryHealth) outages(now time.Time) (all []UnreachableRegistry) {
+	for _, c := range h.contacts(now) {
+		if c.Symptom != "" {
+			all = append(all, UnreachableRegistry{c.Host, c.FailingSince, c.OldAnswers})
+		}
+	}
+	return all
+}
+
+// RegistryContact describes how a registry has answered this node since its start.
+type RegistryContact struct {
+	Host           string
+	LastAnswer     time.Time
+	AnsweredLately bool
+
+	// These are zero unless the registry has an outage.
+	Symptom       string
+	IsRateLimited bool
+	FailingSince  time.Time
+	OldAnswers    int
+}
+
+// Registries returns the registries that have answered this node or have an outage, sorted by host.
+func (ts *Tags) Registries() []RegistryContact { return ts.health.contacts(ts.deps.Clock.Now()) }
+
+func (h *registryHealth) contacts(now time.Time) (all []RegistryContact) {
+	onClock := func(t time.Time) time.Time { return now.Add(-time.Since(t)).UTC() }
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for host, s := range h.byHost.All() {
+		c := RegistryContact{Host: host}
+		if !s.lastSuccess.IsZero() {
+			c.LastAnswer, c.AnsweredLately = onClock(s.lastSuccess), time.Since(s.lastSuccess) < recentSuccessTTL
+		}
 		if s.symptom != healthy && time.Since(s.lastWanted) <= outageIdleTTL {
-			all = append(all, UnreachableRegistry{host, now.Add(-time.Since(s.since)).UTC(), s.staleServed})
+			c.Symptom, c.IsRateLimited = s.symptom.text(), s.isRateLimited
+			c.FailingSince, c.OldAnswers = onClock(s.since), s.staleServed
+		}
+		if c.Symptom != "" || !c.LastAnswer.IsZero() {
+			all = append(all, c)
 		}
 	}
-	slices.SortFunc(all, func(a, b UnreachableRegistry) int { return strings.Compare(a.Host, b.Host) })
+	slices.SortFunc(all, func(a, b RegistryContact) int { return strings.Compare(a.Host, b.Host) })
 	return all
 }

@@ -85,7 +85,7 @@ func (s *Site) SitePulls(ctx context.Context, req transfers.PullsRequest) (all [
 	if err != nil {
 		return nil, nil, err
 	}
-	responses, silent, err := s.queryMembers(ctx, viewRequest{Kind: viewPulls, Limit: req.Limit})
+	responses, silent, err := s.queryMembers(ctx, viewRequest{Kind: viewPulls, Limit: req.Limit, Running: req.Running})
 	responses = append(responses, viewResponse{Member: s.localMember(), Pulls: own})
 	called := shortNames(responses)
 	for _, a := range responses {
@@ -247,7 +247,7 @@ func (s *Site) HandleView(ctx context.Context, from peer.ID, req []byte) ([]byte
 	a := viewResponse{Name: s.localMember().Name}
 	switch q.Kind {
 	case viewPulls:
-		a.Pulls, err = s.deps.Transfers.Pulls(ctx, transfers.PullsRequest{Limit: q.Limit})
+		a.Pulls, err = s.deps.Transfers.Pulls(ctx, transfers.PullsRequest{Limit: q.Limit, Running: q.Running})
 	case viewStats:
 		a.Stats, err = s.deps.Transfers.Savings.Savings(ctx, transfers.FiguresRequest{From: q.From, To: q.To, Daily: q.Daily})
 		a.Stats = transfers.CollapseRows(a.Stats, maxStatsRows)

@@ -3,15 +3,14 @@ package mirror
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
+	"slices"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -45,6 +44,8 @@ type viewRequest struct {
 	To    string `json:"to,omitempty"`
 	Daily bool   `json:"daily,omitempty"`
 	Name  string `json:"name,omitempty"` // the sender's machine name
+	// Running asks only for running pulls. Older members ignore it.
+	Running bool `json:"running,omitempty"`
 }
 
 type viewResponse struct {
@@ -94,6 +95,9 @@ func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
 				return bad("an invalid pull record")
 			}
 		}
+		if q.Running {
+			a.Pulls = slices.DeleteFunc(a.Pulls, func(r transfers.PullRecord) bool { return r.State != transfers.PullRunning })
+		}
 		return viewResponse{Name: a.Name, Pulls: a.Pulls}, nil
 	}
 	if len(a.Stats) > maxStatsRows {
@@ -132,7 +136,7 @@ func checkPull(r *transfers.PullRecord) bool {
 	t := r.PullTimes
 	return (r.Digest == "" || image.CheckDigest(digest.Digest(r.Digest)) == nil) &&
 		(r.State == transfers.PullRunning || r.State == transfers.PullDone || r.State == transfers.PullFailed) &&
-		validAmounts(r.FromPeers, r.FromNeighbours, r.FromUpstream, r.FromDisk) &&
+		validAmounts(r.FromPeers, r.FromNeighbours, r.FromUpstream, r.FromDisk, r.Done, r.Total, r.Rate) &&
 		validSeconds(r.Seconds, t.Answer, t.Queue, t.Silence, t.Registry, t.Neighbours, t.Peers)
 }
 
@@ -146,15 +150,7 @@ func validStats(f transfers.PullFigures) bool {
 	return validAmounts(f.Pulls, f.Asked, f.FromPeers, f.FromNeighbours, f.FromUpstream, f.FromDisk, f.Saved)
 }
 
-// validAmounts reports whether all numbers are non-negative and small enough to sum without overflow.
-func validAmounts(all ...int64) bool {
-	for _, n := range all {
-		if n < 0 || n > 1<<50 {
-			return false
-		}
-	}
-	return true
-}
+func validAmounts(all ...int64) bool { return peers.ValidAmounts(all...) }
 
 // validSeconds reports whether all durations are non-negative and small enough to sum.
 func validSeconds(all ...float64) bool {
@@ -166,17 +162,4 @@ func validSeconds(all ...float64) bool {
 	return true
 }
 
-// cleanText removes unprintable characters from untrusted text, and truncates it to the given number of bytes.
-func cleanText(s string, limit int) string {
-	s = strings.Map(func(r rune) rune {
-		if r == utf8.RuneError || !unicode.IsPrint(r) {
-			return -1
-		}
-		return r
-	}, s)
-	for len(s) > limit {
-		_, n := utf8.DecodeLastRuneInString(s)
-		s = s[:len(s)-n]
-	}
-	return s
-}
+func cleanText(s string, limit int) string { return peers.CleanText(s, limit) }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -20,6 +21,8 @@ type Client struct {
 	id           clientID
 	sent, unsent swarm.Extent // the two parts of the requested range
 	fromDisk     bool
+	blob         *blobProgress               // nil if it reads no pull's blob
+	sending      int64                       // this request's part of blob.sending
 	onFinish     func(whole bool, err error) // reports the request's outcome to its pull; nil if it reads no pull's blob
 }
 
@@ -77,7 +80,7 @@ func (p *PullList) BeginRead(ctx context.Context, repo string, d digest.Digest) 
 		return p.latest(repo)
 	}
 	if c.Reads && c.onFinish == nil && !o.restored {
-		p.Update(o, func(o *TrackedPull) { o.beginRead(d) })
+		p.Update(o, func(o *TrackedPull) { c.blob = o.beginRead(d) })
 		c.onFinish = func(whole bool, err error) {
 			p.reads.Record(d)
 			p.Update(o, func(o *TrackedPull) { o.endRead(c, d, whole, err, p.now()) })
@@ -143,9 +146,14 @@ type blobProgress struct {
 	sent          rangeSet
 	abandoned     rangeSet // what responses had left to send when the client hung up
 	wasDownloaded bool     // its download has counted the bytes
+
+	// Requests update these without the lock.
+	size       atomic.Int64
+	sending    atomic.Int64 // bytes sent by requests that have not ended
+	isStreamed atomic.Bool  // it was requested before its download had ended
 }
 
-func (o *TrackedPull) beginRead(d digest.Digest) {
+func (o *TrackedPull) beginRead(d digest.Digest) *blobProgress {
 	if o.progress.readEnds == nil {
 		o.progress.readEnds = map[digest.Digest]time.Time{}
 		o.progress.blobs = map[digest.Digest]*blobProgress{}
@@ -156,6 +164,7 @@ func (o *TrackedPull) beginRead(d digest.Digest) {
 	o.progress.readEnds[d] = time.Time{}
 	o.progress.tracked, o.wantsContent = true, true
 	o.progress.requests++
+	return o.progress.blobs[d]
 }
 
 func (o *TrackedPull) endRead(c *Client, d digest.Digest, whole bool, err error, now time.Time) {
@@ -170,6 +179,7 @@ func (o *TrackedPull) endRead(c *Client, d digest.Digest, whole bool, err error,
 		delete(r.readEnds, d)
 	}
 	b := r.blobs[d]
+	b.sending.Add(-c.sending)
 	b.wasDownloaded = b.wasDownloaded || !c.fromDisk
 	if added := b.sent.add(c.sent); !b.wasDownloaded {
 		o.FromDisk += added

@@ -49,12 +49,18 @@ type PullRecord struct {
 	Why            string  `json:"why,omitempty"`
 	PullTimes
 	Member string `json:"member,omitempty"` // the node that served the pull; set in site-wide lists
+	// Done of Total bytes have reached the client, of the blobs that it has asked for so far. Only lists of running
+	// pulls have these and the rate.
+	Done  int64 `json:"bytes_done,omitempty"`
+	Total int64 `json:"bytes_total,omitempty"`
+	Rate  int64 `json:"bytes_per_second,omitempty"` // over the last few seconds
 }
 
 // PullsRequest selects entries from the list of pulls.
 type PullsRequest struct {
-	Limit int    `json:"limit,omitempty"` // maximum number of pulls to list; 0 means 20, at most 1000
-	After uint64 `json:"after,omitempty"` // only pulls with a higher ID
+	Limit   int    `json:"limit,omitempty"`   // maximum number of pulls to list; 0 means 20, at most 1000
+	After   uint64 `json:"after,omitempty"`   // only pulls with a higher ID
+	Running bool   `json:"running,omitempty"` // only running pulls, with their progress
 }
 
 // TrackedPull is an entry of a PullList: a PullRecord and the pull's live state.
@@ -76,6 +82,7 @@ type TrackedPull struct {
 	hasError       bool         // the pull's explanation (PullRecord.Why) contains an error message
 	successor      *TrackedPull // the pull that took over the downloads after the client left
 	progress       clientProgress
+	samples        []progressSample // the newest last
 	phases         [numPhases]phaseTimer
 }
 
@@ -312,7 +319,12 @@ func (t *Transfers) Pulls(_ context.Context, req PullsRequest) ([]PullRecord, er
 	defer p.mu.Unlock()
 	out, now := []PullRecord{}, p.now()
 	for i := len(p.list) - 1; i >= 0 && len(out) < limit && p.list[i].ID > req.After; i-- {
-		out = append(out, p.list[i].record(now))
+		switch o := p.list[i]; {
+		case !req.Running:
+			out = append(out, o.record(now))
+		case o.State == PullRunning:
+			out = append(out, o.liveRecord(now))
+		}
 	}
 	return out, nil
 }

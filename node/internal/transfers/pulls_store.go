@@ -83,6 +83,7 @@ func (t *Transfers) flushLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
+			t.PullList.sampleProgress()
 			t.FlushPulls()
 		case <-sums.C:
 			t.flushSavings()

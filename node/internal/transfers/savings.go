@@ -61,6 +61,8 @@ type Savings struct {
 	mu      sync.Mutex
 	totals  map[string]*registryAccount // each registry's pull statistics since the node started
 	pending map[statsKey]PullFigures    // statistics not yet saved to the database
+	// pendingHours has the same statistics as pending, by the hour in which they were counted.
+	pendingHours hourlyFigures
 }
 
 type registryAccount struct {
@@ -74,12 +76,13 @@ type statsKey struct{ day, registry string }
 // NewSavings returns a Savings that stores its statistics in bucket.
 func NewSavings(bucket kv.Bucket, now func() time.Time, log *slog.Logger) *Savings {
 	return &Savings{
-		bucket:  bucket,
-		now:     now,
-		safeNow: now,
-		log:     log,
-		totals:  map[string]*registryAccount{},
-		pending: map[statsKey]PullFigures{},
+		bucket:       bucket,
+		now:          now,
+		safeNow:      now,
+		log:          log,
+		totals:       map[string]*registryAccount{},
+		pending:      map[statsKey]PullFigures{},
+		pendingHours: hourlyFigures{},
 	}
 }
 
@@ -110,9 +113,10 @@ func (b *Savings) account(registry string) *registryAccount {
 	return a
 }
 
-// add adds f to a registry's totals and to its statistics for day. The caller holds mu.
+// add adds f to a registry's totals, to its statistics for day, and to this hour's. The caller holds mu.
 func (b *Savings) add(day, registry string, f PullFigures) {
 	b.account(registry).Add(f)
+	b.pendingHours.add(b.now(), f)
 	at := statsKey{day, registry}
 	if _, there := b.pending[at]; !there && len(b.pending) >= maxRegistries {
 		at.registry = OthersLabel
@@ -170,16 +174,16 @@ func (b *Savings) Totals() map[string]PullFigures {
 }
 
 // takePending returns and clears the unsaved statistics.
-func (b *Savings) takePending() map[statsKey]PullFigures {
+func (b *Savings) takePending() (map[statsKey]PullFigures, hourlyFigures) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	taken := b.pending
-	b.pending = map[statsKey]PullFigures{}
-	return taken
+	taken, hours := b.pending, b.pendingHours
+	b.pending, b.pendingHours = map[statsKey]PullFigures{}, hourlyFigures{}
+	return taken, hours
 }
 
 // restorePending merges the result of takePending back into the unsaved statistics after a failed write.
-func (b *Savings) restorePending(taken map[statsKey]PullFigures) {
+func (b *Savings) restorePending(taken map[statsKey]PullFigures, hours hourlyFigures) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for at, f := range b.pending {
@@ -187,6 +191,9 @@ func (b *Savings) restorePending(taken map[statsKey]PullFigures) {
 		taken[at] = f
 	}
 	b.pending = taken
+	for hour, f := range hours {
+		b.pendingHours.add(hour, f)
+	}
 }
 
 func (b *Savings) copyPending() map[statsKey]PullFigures {

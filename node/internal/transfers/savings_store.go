@@ -59,7 +59,7 @@ func (p statsKey) key() string { return dayKey + p.day + "/" + p.registry }
 func (b *Savings) Flush() error {
 	b.flushMu.Lock()
 	defer b.flushMu.Unlock()
-	taken := b.takePending()
+	taken, hours := b.takePending()
 	if len(taken) == 0 {
 		return nil
 	}
@@ -70,10 +70,13 @@ func (b *Savings) Flush() error {
 				return err
 			}
 		}
+		if err := hours.save(tx, b.safeNow()); err != nil {
+			return err
+		}
 		return b.prune(tx, w.added)
 	})
 	if err != nil {
-		b.restorePending(taken)
+		b.restorePending(taken, hours)
 		return fmt.Errorf("saving the pull statistics: %w", err)
 	}
 	return nil

@@ -25,6 +25,7 @@ var rawBlobExceptions = []exception{
 	{"node/internal/imageio", `^(storedRoot|fromEngine|ReadEngine):`, "import and hash images"},
 	{"node/internal/images", `^(Publish|selectPlatform|attachedTo|readSignatureManifest):`, "read what is published"},
 	{"node/internal/images", `^(buildReferrersIndex|lastReferrersIndex|backUpOwn):`, "read the author's own documents"},
+	{"node/internal/mirror/cache_content.go", `^(Documents|outline|config):`, "describe cached images, as the gate allows"},
 	{"node/internal/mirror", `^(share|FetchUpstream):`, "have just downloaded each blob for their requester"},
 
 	// They send no content to anybody.

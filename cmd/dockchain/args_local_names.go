@@ -31,6 +31,13 @@ func (kind nameKind) narrow(ctx context.Context, c *api.Client, name string, fou
 	var entries []localEntry
 	var err error
 	switch kind {
+	case bareShown:
+		if len(found) > 0 && !slices.ContainsFunc(found, isOwnRelease) {
+			if s, err := c.Show(ctx, name); err == nil && s.Cached != nil {
+				return nil, nil
+			}
+		}
+		return found, nil
 	case bareStored:
 		entries, err = storedEntries(ctx, c, "")
 	case barePinned:

@@ -45,6 +45,7 @@ const (
 	bareFetched                 // an image to fetch, author optional; unknown authors need confirmation
 	shortEither                 // an image name with a tag (author optional), or a short author id
 	bareStored                  // like bareImage, among the images on this disk
+	bareShown                   // like bareImage, but a cached image of Docker Hub precedes others' releases
 	barePinned                  // like bareImage, among the pins and followed names
 	bareQueued                  // like bareImage, among the background fetches
 )
@@ -54,7 +55,7 @@ const (
 // image for endorse and attest. fetch expands its argument itself, once it has a node.
 func nameArgs() map[string][]nameKind {
 	return map[string][]nameKind{
-		"show": {bareImage}, "rm": {bareStored}, "verify": {shortImage}, "pin": {bareFetched},
+		"show": {bareShown}, "rm": {bareStored}, "verify": {shortImage}, "pin": {bareFetched},
 		"preheat": {bareFetched}, "unpin": {barePinned}, "fetches stop": {bareQueued},
 		"endorse": {shortImage}, "attest": {shortImage}, "revoke": {shortImage}, "accept": {shortImage},
 		"ledger prove": {bareImage}, "ledger log": {shortAuthor}, "ledger show": {shortAuthor, plainName}, "ledger export": {shortAuthor, plainName},

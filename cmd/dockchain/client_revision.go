@@ -25,6 +25,8 @@ func (g *global) commandRevision(cmd *cobra.Command, args []string) int {
 		return value != "" && value != "false"
 	}
 	switch _, command, _ := strings.Cut(cmd.CommandPath(), " "); {
+	case command == "search" && has("cached"):
+		return revision.CachedImages
 	case command == "verify" && has("all"):
 		return revision.LocalCopies
 	case command == "setup" && (has("undo") || has("print") || has("node")):

@@ -85,8 +85,8 @@ func withImages(ctx context.Context, c *api.Client, targets []*string, do func(*
 	var places lent.Places
 	inEngine := false
 	for _, target := range targets {
-		if _, err := c.Show(ctx, *target); err == nil { // a release takes precedence over a local file
-			continue
+		if s, err := c.Show(ctx, *target); err == nil && !isOnlyCached(s.Found) {
+			continue // a release takes precedence over a local file
 		}
 		source, err := pushedSource(ctx, c, *target)
 		if err == nil {

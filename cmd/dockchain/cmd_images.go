@@ -31,8 +31,8 @@ unneeded (dockchain gc removes them), or belong to the database with its logs an
 that several images use count once in the totals. The last line has the number of images and the
 size of all image files, as in dockchain status, and then the size of the whole data directory.
 
-Revoked images are marked, with the reason. If some images are here for a few of their platforms
-only, a column names these.`,
+Revoked images are marked, with the reason. A terminal also marks cached images that are private
+or incomplete. If some images are here for a few of their platforms only, a column names these.`,
 		Example: `  dockchain images
   dockchain images --kind fetched
   dockchain images -q`,
@@ -92,6 +92,14 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 			holders = strconv.Itoa(*i.Holders)
 		}
 		kind := i.Kind
+		if i.Cached != nil && u.isTableOnTerminal() {
+			if i.Cached.Private {
+				kind += ", private"
+			}
+			if !i.Cached.Complete && i.Magnet == "" {
+				kind += ", incomplete"
+			}
+		}
 		if i.Revoked != "" {
 			kind += ", revoked"
 			v.lines = append(v.lines, fmt.Sprintf("revoked: %s: %s", i.Ref, i.Revoked))

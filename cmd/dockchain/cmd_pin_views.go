@@ -112,6 +112,8 @@ func pinRow(p api.Pin) []string {
 		here = p.Platforms
 	case p.Whole:
 		here = "whole"
+	case p.Cached != nil && len(p.Cached.Platforms) > 0:
+		here = "only " + strings.Join(p.Cached.Platforms, ",")
 	}
 	if p.Holders != nil {
 		holders = strconv.Itoa(*p.Holders)

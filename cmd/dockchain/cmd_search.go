@@ -21,8 +21,9 @@ type searchOptions struct {
 	allTags  bool
 	group    bool
 	remote   bool
-	// remoteSet is true if --remote was given, with either value.
-	remoteSet bool
+	cached   bool
+	// remoteSet and cachedSet are true if their flags were given, with either value.
+	remoteSet, cachedSet bool
 }
 
 func newSearchCommand(g *global) *cobra.Command {
@@ -30,15 +31,16 @@ func newSearchCommand(g *global) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "search [WORD...]",
 		Short: "Search for images",
-		Long: `Search for images. Exact names come first, then images of people you trust, then images with a
-good standing (dockchain standing).
+		Long: `Search for images. Images that this node has cached from registries come first, then exact names,
+images of people you trust, and images with a good standing (dockchain standing).
 
 A terminal shows one row for each repository, with its newest matching tag. A node that keeps only
 part of the network also asks up to three index nodes, and adds up to --limit verified results.
 Those nodes see your query. To never ask them, set remote_search = false for the node.
 
-Pipes, -o name and JSON list every tag that this node knows, unless you add --group or --remote.
-With --remote, an incomplete search prints what it found and exits with 3.
+Pipes, -o name and JSON list every published or shared tag that this node knows. To change that,
+add --cached, --group or --remote. With --remote, an incomplete search prints what it found and
+exits with 3.
 
 An image of another registry is listed once, under its name there, however many people share it.
 dockchain show lists what they say about it.
@@ -52,7 +54,7 @@ its magnet link from -o json.`,
   dockchain search label:team=blue --remote --group -o json
   dockchain search nginx -o name | head -1 | xargs dockchain fetch`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.remoteSet = cmd.Flags().Changed("remote")
+			o.remoteSet, o.cachedSet = cmd.Flags().Changed("remote"), cmd.Flags().Changed("cached")
 			return runSearch(cmd.Context(), g, o, args)
 		},
 	}
@@ -64,6 +66,7 @@ its magnet link from -o json.`,
 	f.BoolVar(&o.allTags, "all-tags", false, "list every tag (default in scripts)")
 	f.BoolVar(&o.group, "group", false, "list one row for each repository (default on a terminal)")
 	f.BoolVar(&o.remote, "remote", false, "also ask index nodes, which see the query (default on a terminal)")
+	f.BoolVar(&o.cached, "cached", false, "also list cached images (default on a terminal)")
 	return cmd
 }
 
@@ -93,7 +96,8 @@ func runSearch(ctx context.Context, g *global, o searchOptions, words []string) 
 	})
 }
 
-// request returns the API request for a search. Only a table on a terminal groups and asks index nodes by default.
+// request returns the API request for a search. Only a table on a terminal groups, lists cached images and asks
+// index nodes by default.
 func (o searchOptions) request(words []string, onTerminal bool) api.SearchRequest {
 	req := api.SearchRequest{
 		Query:    strings.Join(words, " "),
@@ -103,6 +107,7 @@ func (o searchOptions) request(words []string, onTerminal bool) api.SearchReques
 		Offset:   o.offset,
 		Group:    o.group || onTerminal && !o.allTags,
 		Remote:   o.remote,
+		Cached:   o.cached || onTerminal && !o.cachedSet,
 	}
 	if !o.remoteSet {
 		req.Remote = onTerminal && strings.TrimSpace(req.Query+req.Author) != ""
@@ -130,9 +135,13 @@ func noteMoreResults(u *ui, req api.SearchRequest, page api.SearchPage) {
 func repeatsRepository(found []api.Found) bool {
 	repos := map[string]bool{}
 	for _, f := range found {
-		repos[f.Ref[:strings.LastIndexByte(f.Ref, ':')+1]] = true
+		repo := f.Ref[:strings.LastIndexByte(f.Ref, ':')+1]
+		if repos[repo] {
+			return true
+		}
+		repos[repo] = f.Cached == nil // a cached repository may also be shared
 	}
-	return len(repos) < len(found)
+	return false
 }
 
 // noResultsHint explains an empty search result. It prints the number of known images, similar names, and how to find
@@ -147,10 +156,17 @@ func noResultsHint(ctx context.Context, g *global, c *api.Client, req api.Search
 		return fmt.Errorf("searching: %w", err)
 	}
 	g.ui.note("%s", noMatchMessage(req, s))
+	if !req.Cached {
+		withCached := req
+		withCached.Cached, withCached.Remote, withCached.Limit = true, false, 1
+		if _, n, err := c.Search(ctx, withCached); err == nil && n > 0 {
+			g.ui.note("%s left out; add --cached", countPhrase(n, "cached image"))
+		}
+	}
 	alike := map[string]bool{}
 	for _, words := range append([]string{req.Query}, wordPrefixes(req.Query)...) {
 		// Suggestions ignore --author and --platform, and never ask index nodes.
-		found, _, err := c.Search(ctx, api.SearchRequest{Query: words, Limit: 3, Group: req.Group})
+		found, _, err := c.Search(ctx, api.SearchRequest{Query: words, Limit: 3, Group: req.Group, Cached: req.Cached})
 		if err != nil {
 			return fmt.Errorf("searching: %w", err)
 		}

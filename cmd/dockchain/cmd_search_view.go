@@ -36,9 +36,15 @@ func searchView(u *ui, found []api.Found) view {
 		if f.Shared != nil { // never show text chosen by untrusted sharers
 			text, age = f.Shared.Summary(u.now()), u.ageInDays(f.Created)
 		}
+		here := yesNo(f.Local)
+		if f.Cached != nil {
+			if here = hereText(f); f.Shared == nil {
+				text = "cached, " + cachedAccess(f.Cached)
+			}
+		}
 		v.rows = append(v.rows, []string{
 			f.Ref, shortItem(f.Digest), units.Bytes(f.Size), shorten(orDash(strings.Join(f.Platforms, ",")), 30),
-			age, yesNo(f.Local), text,
+			age, here, text,
 		})
 	}
 	// These columns follow IMAGE, in reverse order, if any result has a value for them.
@@ -81,6 +87,9 @@ func searchTTYLines(u *ui, found []api.Found) []ttyLine {
 		if f.Shared != nil { // never show text chosen by untrusted sharers
 			text = ""
 		}
+		if f.Cached != nil {
+			text = "pulled " + units.Ago(f.Cached.LastPull, u.now())
+		}
 		if room := width - displayWidth(by+rest) - columnGap; text != "" && room >= minLastColumnWidth {
 			rest += "  " + truncateWidth(sanitize(text), room)
 		}
@@ -113,7 +122,9 @@ func searchNameLines(f api.Found, width int) []ttyLine {
 func searchResultDetails(f api.Found) string {
 	text := "  " + units.Bytes(f.Size)
 	switch {
-	case f.Local:
+	case f.Cached != nil && !f.Cached.Complete:
+		text += "  incomplete"
+	case f.Local, f.Cached != nil:
 		text += "  here"
 	case len(f.LocalPlatforms) > 0:
 		text += "  partly here"

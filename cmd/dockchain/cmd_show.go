@@ -18,8 +18,11 @@ func newShowCommand(g *global) *cobra.Command {
 	readme, files := false, false
 	cmd := &cobra.Command{
 		Use:   "show TARGET",
-		Short: "Show an image's release, files and holders",
+		Short: "Show an image's details, files and holders",
+		Long: `Show a published, shared or cached image. Name a cached image as you would for docker pull. The
+node asks no registry, and does not count this as a pull.`,
 		Example: `  dockchain show alice/debian:12
+  dockchain show postgres:17
   dockchain show me/app:1.0 -o json
   dockchain show alice/debian:12 --readme
   dockchain show alice/debian:12 --files`,
@@ -42,13 +45,23 @@ func newShowCommand(g *global) *cobra.Command {
 func runShow(ctx context.Context, g *global, target string, files bool) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		res, err := c.Show(ctx, target)
+		if err == nil && res.CachedAs != "" && g.ui.isTableOnTerminal() {
+			g.ui.note("Another image is shared under this name: %s", res.Digest)
+			res, err = c.Show(ctx, res.CachedAs)
+		}
 		if err != nil {
-			return fmt.Errorf("showing %s: %w", shorten(target, 80), g.wrapNoPeers(ctx, c, target, err))
+			if !isNotCached(err) {
+				err = g.wrapNoPeers(ctx, c, target, err)
+			}
+			return fmt.Errorf("showing %s: %w", shorten(target, 80), err)
 		}
 		if res.OpinionsIncomplete {
 			g.ui.note("Endorsements and standing may be incomplete: the network has not answered yet. Try again.")
 		}
 		v := shownView(g.ui, res)
+		if isOnlyCached(res.Found) {
+			v.rows = append(v.rows, layerRows(ctx, c, res)...)
+		}
 		if top, err := c.Top(ctx, api.TopRequest{Image: res.Digest, Limit: 1}); err == nil && len(top.Images) == 1 {
 			v.lines = append([]string{runStatsLine(top.Images[0])}, v.lines...)
 		}
@@ -74,15 +87,14 @@ func shownView(u *ui, s api.Shown) view {
 	add("media type", s.MediaType)
 	add("size", units.Bytes(s.Size))
 	add("platforms", strings.Join(s.Platforms, ", "))
-	if s.Shared == nil {
+	if s.Shared == nil && (s.Cached == nil || !s.Created.IsZero()) {
 		add("created", s.Created.UTC().Format(time.RFC3339))
 	}
-	if len(s.LocalPlatforms) > 0 {
-		add("here", "only "+strings.Join(s.LocalPlatforms, ", "))
-	} else {
-		add("here", yesNo(s.Local))
-	}
-	if s.Shared == nil {
+	add("here", hereText(s.Found))
+	add("cached as", s.CachedAs)
+	if s.Cached != nil {
+		v.rows = append(v.rows, cachedRows(u, s)...)
+	} else if s.Shared == nil {
 		add("entry", fmt.Sprintf("%d of a log of %d", s.Entry, s.LogSize))
 	}
 	add("built from", oneLine(s.BuiltFrom))
@@ -108,7 +120,9 @@ func shownView(u *ui, s api.Shown) view {
 	}
 	v.lines = slices.Concat(nameLines(s.Names), transferLines(s.Moved), standingLines(u, s.Standing, s.AuthorStanding), opinionLines(s.Opinions))
 	v.lines = append(v.lines, sharedLines(u, s.Shared)...)
-	v.lines = append(v.lines, s.Magnet)
+	if s.Magnet != "" {
+		v.lines = append(v.lines, s.Magnet)
+	}
 	return v
 }
 

@@ -14,12 +14,18 @@ import (
 func (v view) withTTYSummary(ctx context.Context, g *global, c *api.Client, s api.Shown, files bool) view {
 	by, t := signedOrSharedBy(s.Found)
 	v.ttyHeader = []ttyLine{{toneBold, shortIDs(s.Ref), ""}}
-	checked, err := c.VerifyImage(ctx, api.VerifyRequest{Target: s.Ref, Quick: true}, nil)
+	var checked api.Verified
+	hasVerdict := false
+	if !isOnlyCached(s.Found) { // verifying a cached image would ask its registry
+		var err error
+		checked, err = c.VerifyImage(ctx, api.VerifyRequest{Target: s.Ref, Quick: true}, nil)
+		hasVerdict = err == nil
+	}
 	accepted := s.Revoked == ""
 	switch {
 	case !accepted:
 		v.ttyHeader = append(v.ttyHeader, ttyLine{toneError, "refused", "  " + by + ", revoked: " + oneLine(s.Revoked)})
-	case err != nil:
+	case !hasVerdict:
 		v.ttyHeader = append(v.ttyHeader, ttyLine{t, by, ""})
 	case checked.Verdict.Accepted:
 		v.ttyHeader = append(v.ttyHeader, ttyLine{toneOK, "accepted", "  " + by})

@@ -142,7 +142,7 @@ func verifyName(ctx context.Context, g *global, c *api.Client, o verifyOptions, 
 // kind that "dockchain publish" accepts, such as a Docker image or an archive.
 func verifyTarget(ctx context.Context, g *global, c *api.Client, o verifyOptions, target string) (res api.Verified, err error) {
 	if _, _, _, isPath := splitPath(target); isPath {
-		if _, err := c.Show(ctx, target); err != nil { // a release takes precedence over a local file
+		if s, err := c.Show(ctx, target); err != nil || isOnlyCached(s.Found) { // a release takes precedence over a local file
 			if err := checkStream(target); err != nil {
 				return res, err
 			}

@@ -73,7 +73,12 @@ func runReadme(ctx context.Context, g *global, target string) error {
 		if err == nil {
 			return g.ui.print(view{value: res, names: []string{res.Digest}, text: res.Text})
 		}
-		if s, serr := c.Show(ctx, target); errors.Is(err, api.ErrNotFound) && serr == nil && s.Readme == nil {
+		if s, serr := c.Show(ctx, target); isOnlyCached(s.Found) {
+			err = &nameError{
+				fmt.Errorf("%w: a cached image has no README", api.ErrNotFound),
+				"dockchain show " + s.Ref + " shows what is known about the image",
+			}
+		} else if errors.Is(err, api.ErrNotFound) && serr == nil && s.Readme == nil {
 			err = &noPeersError{
 				err,
 				"dockchain show " + s.Ref + " shows what is known about the image; " +

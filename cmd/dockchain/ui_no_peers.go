@@ -48,7 +48,11 @@ func (g *global) warnNoPeers(ctx context.Context, c *api.Client, target string) 
 	if strings.HasPrefix(strings.ToLower(target), "magnet:") { // a magnet link can carry peer addresses
 		return false
 	}
-	if shown, err := c.Show(ctx, target); err == nil && shown.Local || err != nil && !errors.Is(err, api.ErrNotFound) {
+	shown, err := c.Show(ctx, target)
+	if isOnlyCached(shown.Found) || isNotCached(err) { // its registry has it
+		return false
+	}
+	if err == nil && shown.Local || err != nil && !errors.Is(err, api.ErrNotFound) {
 		return false
 	}
 	s, err := c.Status(ctx)

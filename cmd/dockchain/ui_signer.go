@@ -87,6 +87,13 @@ func signedOrSharedBy(f api.Found) (string, tone) {
 		signer, name = signerKind(f.Ref, f.Author), signerName(f.Ref)
 	}
 	text, t := signersText(signer, name, f.SignedBy)
+	if f.Cached != nil && f.Shared == nil {
+		cached := "cached, " + cachedAccess(f.Cached)
+		if len(f.SignedBy) == 0 { // its registry may have signatures that the node never asked for
+			return cached, tonePlain
+		}
+		return cached + ", " + text, t
+	}
 	if f.Shared != nil {
 		text += ", shared by " + sharersText(f.Shared)
 	}

@@ -15,6 +15,8 @@ const (
 	LocalCopies
 	// FetchedPins fetches the layers of a pinned image of another registry.
 	FetchedPins
+	// CachedImages searches and shows cached images.
+	CachedImages
 
 	// Current is the revision of this program.
 	Current = iota - 1

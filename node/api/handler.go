@@ -15,6 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/ledger/tiles"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -282,6 +283,9 @@ func (s *server) show(w http.ResponseWriter, r *http.Request) {
 		ref := r.URL.Query().Get("ref")
 		shown, err := s.backend.Show(ctx, ref)
 		if !errors.Is(err, ErrNotFound) || s.Looker == nil || r.URL.Query().Get("look") != "true" {
+			return shown, err
+		}
+		if errors.Is(err, errdefs.ErrNotCached) { // peers are not asked about other registries
 			return shown, err
 		}
 		if err := s.Looker.Look(ctx, ref); err != nil {

@@ -8,14 +8,16 @@ func imageRouteDocs() []Route {
 				"finds only images signed by you or by people you trust, `local=true` only images that are " +
 				"stored on this node, for at least one platform. `group=true` returns one result for each " +
 				"repository. With `remote=true`, a node that has left logs out also sends the query to up to " +
-				"three index nodes, and adds their verified results within two seconds.",
-			Query:  "q=WORDS platform=OS/ARCH author=AUTHOR signer=trusted local=true group=true remote=true limit=25 offset=0",
+				"three index nodes, and adds their verified results within two seconds. With `cached=true`, the " +
+				"images that this node has pulled from other registries come first.",
+			Query: "q=WORDS platform=OS/ARCH author=AUTHOR signer=trusted local=true group=true remote=true " +
+				"cached=true limit=25 offset=0",
 			Answer: SearchPage{},
 		},
 		{
 			Pattern: "GET /api/v1/show",
-			Does: "Describes one image: its release, its files and who has it. With `look=true`, the node " +
-				"queries its peers for an unknown image, such as one from a pasted link.",
+			Does: "Describes one published, shared or cached image: its files and who has it. With `look=true`, " +
+				"the node queries its peers for an unknown image, such as one from a pasted link.",
 			Query:  "ref=TARGET look=true",
 			Answer: Shown{},
 		},

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
@@ -14,6 +15,8 @@ import (
 type (
 	SearchPage   = views.SearchPage
 	RemoteSearch = views.RemoteSearch
+	Cached       = authorlog.Cached
+	CacheHolder  = authorlog.CacheHolder
 )
 
 // Values of RemoteSearch.State.
@@ -49,7 +52,8 @@ func (s *server) search(w http.ResponseWriter, r *http.Request) {
 
 func searchRequest(q url.Values) (SearchRequest, error) {
 	req := SearchRequest{Query: q.Get("q"), Platform: q.Get("platform"), Author: q.Get("author"), Signer: q.Get("signer")}
-	for name, into := range map[string]*bool{"local": &req.Local, "group": &req.Group, "remote": &req.Remote} {
+	switches := map[string]*bool{"local": &req.Local, "group": &req.Group, "remote": &req.Remote, "cached": &req.Cached}
+	for name, into := range switches {
 		switch text := q.Get(name); text {
 		case "", "false":
 		case "true":
@@ -88,7 +92,8 @@ func (c *Client) SearchPage(ctx context.Context, req SearchRequest) (SearchPage,
 			q.Set(name, value)
 		}
 	}
-	for name, value := range map[string]bool{"local": req.Local, "group": req.Group, "remote": req.Remote} {
+	switches := map[string]bool{"local": req.Local, "group": req.Group, "remote": req.Remote, "cached": req.Cached}
+	for name, value := range switches {
 		if value {
 			q.Set(name, "true")
 		}

@@ -14,7 +14,7 @@ type (
 
 // Contents describes the contents of an image, which need not be local.
 func (x *Exchange) Contents(ctx context.Context, req ContentsRequest) (Contents, error) {
-	return x.services().ContentsReader.Read(ctx, req)
+	return x.services().Images.Contents(ctx, req)
 }
 
 // Look queries peers for an image that this node does not know yet.

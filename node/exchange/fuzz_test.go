@@ -126,7 +126,7 @@ func FuzzQuestions(f *testing.F) {
 		if got, err := x.services().Pinner.HandleKeep(t.Context(), "peer", b); err == nil {
 			t.Errorf("%q is answered with %q, and nothing is lent", b, got)
 		}
-		restricted := []string{peers.OpDocument, peers.OpPermit, peers.OpRecent, peers.OpPreheat, peers.OpLeave}
+		restricted := []string{peers.OpDocument, peers.OpPermit, peers.OpRecent, peers.OpPreheat, peers.OpLeave, peers.OpHolds}
 		for _, op := range x.services().Operations() {
 			if !slices.Contains(restricted, op.Name) {
 				continue

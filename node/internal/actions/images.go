@@ -69,7 +69,7 @@ func (x *Images) Show(ctx context.Context, target string) (authorlog.Shown, erro
 }
 
 func (x *Images) countTalk(f *authorlog.Found) {
-	if f.Shared == nil && x.deps.Talk != nil {
+	if f.Shared == nil && f.Cached == nil && x.deps.Talk != nil {
 		f.Talk = x.deps.Talk.Count(f.Ref)
 	}
 }

@@ -152,6 +152,8 @@ type SearchRequest struct {
 	Group bool `json:"group,omitempty"`
 	// Remote also sends the query to index nodes, if this node has left out logs that could match.
 	Remote bool `json:"remote,omitempty"`
+	// Cached also finds the images that this node has pulled from other registries, and lists them first.
+	Cached bool `json:"cached,omitempty"`
 }
 
 // Values of Found.Signer, which says how the signer of a search result relates to the user.
@@ -192,6 +194,8 @@ type Found struct {
 	// Shared describes an image from another registry, and is nil for releases. Ref is then its name in that registry,
 	// and Digest and Magnet belong to the first shared digest.
 	Shared *Shared `json:"shared,omitempty"`
+	// Cached is set for an image that this node has pulled from another registry. Ref is then its name there.
+	Cached *Cached `json:"cached,omitempty"`
 	// Standing is the image's score from run reports by people you trust. It is nil if there are none.
 	Standing *runs.Standing `json:"standing,omitempty"`
 	// Talk is the number of visible discussion threads about the image's repository.
@@ -217,6 +221,8 @@ type Shown struct {
 	Readme    *AttestedContent `json:"readme,omitempty"`     // the README that its author signed
 	BuiltFrom string           `json:"built_from,omitempty"` // one line on the image's source and who attests to it
 	Before    string           `json:"before,omitempty"`     // the previous release in the repository
+	// CachedAs is HOST/REPO@DIGEST of the cached image with this name, if it differs from the shared one.
+	CachedAs string `json:"cached_as,omitempty"`
 	// AuthorStanding is the reliability score of all images by this image's author, based on run reports.
 	AuthorStanding *runs.Standing `json:"author_standing,omitempty"`
 	// OpinionsIncomplete is set if the network has not answered yet, so that endorsements and reports may be missing.

@@ -91,9 +91,9 @@ func (d *documentGetter) request(ctx context.Context, want image.Descriptor) ([]
 	return doc.Data, nil
 }
 
-// platforms returns the platforms that the index root lists.
-func (d *documentGetter) platforms(ctx context.Context, root image.Descriptor) (all []Platform, err error) {
-	b, err := d.get(ctx, root)
+// listedPlatforms returns the platforms that the index root lists.
+func listedPlatforms(ctx context.Context, root image.Descriptor, get image.Getter) (all []Platform, err error) {
+	b, err := get(ctx, root)
 	if err != nil {
 		return nil, err
 	}

@@ -99,17 +99,14 @@ func (r *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Content
 	}
 	root := image.Descriptor{MediaType: release.Image.MediaType, Digest: release.Image.Digest, Size: release.Image.Size}
 	docs := r.documentsOf(release, ih)
-	out := Contents{}
-	if image.IsIndex(root.MediaType) {
-		if out.Platforms, err = docs.platforms(ctx, root); err != nil {
-			return out, err
-		}
-	}
-	m, err := choosePlatform(ctx, root, req.Platform, docs.get)
+	m, err := ChoosePlatform(ctx, root, req.Platform, docs.get)
 	if err != nil {
-		return out, err
+		return Contents{}, err
 	}
-	return out, r.describe(ctx, &out, m, docs)
+	return ContentsOf(ctx, root, m, docs.get, func(l image.Descriptor) bool {
+		_, err := r.deps.Blobs.Stat(l.Digest)
+		return err == nil
+	})
 }
 
 // documentsOf returns a getter of the manifests and configs of release, whose infohash is ih.
@@ -118,9 +115,9 @@ func (r *ContentsReader) documentsOf(release *ledger.Release, ih metainfo.Infoha
 	return &documentGetter{stored: stored, peers: r.deps.Peers, net: r.deps.Net, ih: ih, budget: MaxContentsBytes}
 }
 
-// choosePlatform returns the manifest of image root for platform. An empty platform means this machine's platform, or
+// ChoosePlatform returns the manifest of image root for platform. An empty platform means this machine's platform, or
 // the image's first platform if it lacks this machine's.
-func choosePlatform(
+func ChoosePlatform(
 	ctx context.Context, root image.Descriptor, platform string, get image.Getter,
 ) (image.Descriptor, error) {
 	if platform = typed.Word(platform); platform != "" {
@@ -137,25 +134,31 @@ func choosePlatform(
 	return d, err
 }
 
-// describe fills out from manifest m and its config.
-func (r *ContentsReader) describe(ctx context.Context, out *Contents, m image.Descriptor, docs *documentGetter) error {
-	b, err := docs.get(ctx, m)
+// ContentsOf describes m, a manifest of the image root. isHere reports whether a layer is on this node.
+func ContentsOf(
+	ctx context.Context, root, m image.Descriptor, get image.Getter, isHere func(image.Descriptor) bool,
+) (out Contents, err error) {
+	if image.IsIndex(root.MediaType) {
+		if out.Platforms, err = listedPlatforms(ctx, root, get); err != nil {
+			return out, err
+		}
+	}
+	b, err := get(ctx, m)
 	if err != nil {
-		return err
+		return out, err
 	}
 	doc, err := image.Parse(m.MediaType, b)
 	if err != nil {
-		return err
+		return out, err
 	}
 	out.Digest, out.Layers = m.Digest.String(), make([]Layer, len(doc.Layers))
 	for i, l := range doc.Layers {
-		_, err := r.deps.Blobs.Stat(l.Digest)
-		out.Layers[i] = Layer{Digest: l.Digest.String(), Size: l.Size, Local: err == nil}
+		out.Layers[i] = Layer{Digest: l.Digest.String(), Size: l.Size, Local: isHere(l)}
 		out.Size += l.Size
 	}
-	config, err := docs.get(ctx, *doc.Config)
+	config, err := get(ctx, *doc.Config)
 	if err != nil {
-		return err
+		return out, err
 	}
 	c := readConfig(config)
 	out.Run, out.Platform = c.Run, c.platform
@@ -164,7 +167,7 @@ func (r *ContentsReader) describe(ctx context.Context, out *Contents, m image.De
 			out.Layers[i].Step = s
 		}
 	}
-	return nil
+	return out, nil
 }
 
 // find looks up target in the local logs. target names a release, or is the magnet link of a shared upstream image.

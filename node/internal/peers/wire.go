@@ -78,6 +78,7 @@ const (
 	OpLeave     = "leave"   // announces that a site member is shutting down
 	OpPermit    = "permit"  // states that a registry lets a site member pull a manifest
 	OpPreheat   = "preheat" // asks a site member to prefetch an image
+	OpHolds     = "holds"   // asks a site member which cached images it has completely
 	OpSigned    = "signed"
 	OpCopy      = "copy" // checks whether sender and receiver have the same author key
 	OpReadme    = "readme"

@@ -8,7 +8,6 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
@@ -16,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
@@ -47,6 +47,7 @@ type CollectorDeps struct {
 	Publisher     proposalLister
 	Grants        grantIndex
 	Puller        upstreamCache
+	Cache         *mirror.Cache
 	Sharer        ownShares
 	Approver      *trustpolicy.Approver
 	PinState      *PinState
@@ -119,18 +120,11 @@ type Collector struct {
 	disk *diskState
 
 	useMu sync.Mutex // held from draining deps.Reads until the access times have them
-
-	indexes *cache.LRU[digest.Digest, []digest.Digest] // the manifests that each index lists
 }
 
 // NewCollector returns a Collector. It sets the limits of deps.Blobs, which then calls it to reclaim space.
 func NewCollector(deps CollectorDeps, log *slog.Logger) *Collector {
-	gc := &Collector{
-		deps:    deps,
-		log:     log,
-		disk:    newDiskState(),
-		indexes: cache.New[digest.Digest, []digest.Digest](maxCachedIndexes),
-	}
+	gc := &Collector{deps: deps, log: log, disk: newDiskState()}
 	deps.Blobs.SetLimits(deps.PinState.Cfg.Limits(deps.Blobs.Usage().Disk), gc.reclaim)
 	return gc
 }

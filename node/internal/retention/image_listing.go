@@ -12,9 +12,9 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/mirror"
-	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -66,6 +66,8 @@ type ImageHere struct {
 	Platforms []string  `json:"platforms,omitempty"` // the platforms on this node, os/arch[/variant]
 	Partial   bool      `json:"partial,omitempty"`   // the image has other platforms too
 	Revoked   string    `json:"revoked,omitempty"`   // why its author revoked it
+	// Cached is set if the image was pulled from another registry.
+	Cached *authorlog.Cached `json:"cached,omitempty"`
 }
 
 // KindHere is the disk usage of one kind of content. Files that several images share count once.
@@ -104,6 +106,7 @@ func (h *ImagesHere) Add(kind string, bytes int64) {
 // inventory holds the local images, largest first, and the disk usage of each kind.
 type inventory struct {
 	images []*storedImage
+	cached map[digest.Digest][]mirror.CachedImage
 	sums   ImagesHere
 }
 
@@ -147,12 +150,12 @@ func (gc *Collector) newInventory(ctx context.Context) (*inventory, error) {
 	if err := gc.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
 		return nil, err
 	}
-	listed, err := gc.listedUpstreamRoots()
+	cached, err := gc.deps.Cache.ByDigest()
 	if err != nil {
 		return nil, err
 	}
-	isPlatform := func(u *storedImage) bool { return u.infohash == "" && !listed[u.root] }
-	inv := &inventory{images: slices.DeleteFunc(mergeDuplicates(s.images), isPlatform)}
+	isPlatform := func(u *storedImage) bool { return u.infohash == "" && cached[u.root] == nil }
+	inv := &inventory{images: slices.DeleteFunc(mergeDuplicates(s.images), isPlatform), cached: cached}
 	slices.SortFunc(inv.images, func(a, b *storedImage) int {
 		return cmp.Or(cmp.Compare(b.size, a.size), cmp.Compare(a.root, b.root))
 	})
@@ -267,14 +270,14 @@ func (gc *Collector) Images(ctx context.Context, req ImagesRequest) (ImagesHere,
 	out.Total = len(page)
 	page = page[min(req.Offset, len(page)):]
 	for _, u := range page[:min(cmp.Or(req.Limit, defaultPageSize), maxPageSize, len(page))] {
-		out.Images = append(out.Images, gc.describeImage(ctx, u))
+		out.Images = append(out.Images, gc.describeImage(ctx, u, inv.cached[u.root]))
 	}
 	return out, ctx.Err()
 }
 
 // CountImages returns the number of images that [Collector.Images] lists, without walking their files.
 func (gc *Collector) CountImages() (int, error) {
-	roots, err := gc.listedUpstreamRoots()
+	roots, err := gc.deps.Cache.Digests()
 	if err != nil {
 		return 0, fmt.Errorf("counting the images: %w", err)
 	}
@@ -286,7 +289,7 @@ func (gc *Collector) CountImages() (int, error) {
 
 // describeImage returns the entry for u in the listing of stored images. It is called only for the images on the
 // requested page.
-func (gc *Collector) describeImage(ctx context.Context, u *storedImage) ImageHere {
+func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached []mirror.CachedImage) ImageHere {
 	i := ImageHere{
 		Digest: u.root.String(),
 		Size:   u.size,
@@ -323,7 +326,15 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage) ImageHer
 			names = append(names, s.Name())
 		}
 	}
-	names = append(names, gc.upstreamNames(u)...)
+	for _, img := range cached {
+		names = append(names, img.Names()...)
+	}
+	if len(cached) > 0 {
+		var content mirror.CachedContent
+		if i.Cached, content = gc.deps.Cache.Describe(cached[0]); u.infohash == "" {
+			i.Platforms, i.Partial = content.Here, len(content.Here) < len(content.Platforms)
+		}
+	}
 	slices.Sort(names[min(1, len(names)):])
 	names = slices.Compact(names)
 	if i.Ref = i.Digest; len(names) > 0 {
@@ -346,27 +357,4 @@ func (gc *Collector) sortOwnFirst(all []index.Record) []index.Record {
 	}
 	slices.SortStableFunc(all, func(a, b index.Record) int { return cmp.Compare(rank(a), rank(b)) })
 	return all
-}
-
-// upstreamNames returns the names under which an image was pulled from other registries.
-func (gc *Collector) upstreamNames(u *storedImage) (names []string) {
-	if len(u.names) == 0 {
-		return nil
-	}
-	err := gc.deps.Upstream.View(func(tx kv.Txn) error {
-		for _, name := range u.names {
-			keys := mirror.TagKeysOf(tx, name, u.root)
-			for _, key := range keys {
-				names = append(names, strings.TrimPrefix(key, mirror.TagKey))
-			}
-			if len(keys) == 0 {
-				names = append(names, name+"@"+u.root.String())
-			}
-		}
-		return tx.Err()
-	})
-	if err != nil {
-		gc.log.Debug("cannot read an image's names", "digest", u.root, "err", err)
-	}
-	return names
 }

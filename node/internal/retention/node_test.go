@@ -21,6 +21,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
@@ -30,6 +31,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -103,7 +105,14 @@ func (n *testNode) restart(cfg StorageConfig) {
 	}, log)
 	n.check(err)
 	layers := contentstore.NewOverlay("", n.blobs, nil, nil)
+	origins, err := access.LoadOrigins(&n.upstream, false)
+	n.check(err)
+	cached := mirror.NewCache(mirror.CacheDeps{
+		Records: &n.upstream, Layers: layers, Origins: origins, Seeder: seeder, IsPinned: state.IsPinned,
+		IsRestricted: func(upstream.Ref) bool { return false },
+	})
 	n.pinner, err = NewPinner(PinnerDeps{
+		Cache:   cached,
 		Layers:  layers,
 		Records: &n.records, Upstream: &n.upstream, Blobs: n.blobs, Ledger: n.alice.Ledger, Net: net, Peers: net,
 		Pause: n.paused.Load, Catalog: cat, Shares: cat, Fetcher: cat, Seeder: seeder, Inventory: n.inventory,
@@ -120,8 +129,12 @@ func (n *testNode) restart(cfg StorageConfig) {
 		Me: me, Store: db, Documents: db, Publisher: db, Upstream: &n.upstream, Blobs: n.blobs, Layers: layers,
 		LocalRegistry: registry, Clients: registry, Validator: policy, Catalog: cat, Shares: cat, Seeder: seeder,
 		Inventory: n.inventory, Grants: mir, Puller: mir, Sharer: mir, Reads: transfers.NewReadLog(time.Now),
-		PinState: state, Fetches: n.fetches, Pinner: n.pinner, Donor: n.donor,
+		PinState: state, Fetches: n.fetches, Pinner: n.pinner, Donor: n.donor, Cache: cached,
 	}, log)
+}
+
+func (fakeSeeder) Origins(context.Context, string, digest.Digest) []access.Origin {
+	return []access.Origin{{Source: access.FromRegistry, Scope: access.Public}}
 }
 
 func (n *testNode) check(err error) {

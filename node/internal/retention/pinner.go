@@ -46,6 +46,7 @@ type PinnerDeps struct {
 	Inventory  *images.Inventory
 	Fetcher    releaseFinder
 	Puller     upstreamCache
+	Cache      *mirror.Cache
 	Tags       tagResolver
 	PinState   *PinState
 	Loads      *Loads

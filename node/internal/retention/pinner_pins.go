@@ -60,6 +60,8 @@ type Pin struct {
 	// the first count.
 	Holders *int      `json:"holders,omitempty"`
 	Counted time.Time `json:"counted,omitzero"`
+	// Cached is set in the list of pins, if the image was pulled from another registry.
+	Cached *authorlog.Cached `json:"cached,omitempty"`
 	// Docker is the load status, if the image is followed and loaded into Docker.
 	Docker *InDocker `json:"docker,omitempty"`
 	// Loader explains why the image cannot be loaded. It is set only in the response to a request with load.
@@ -316,8 +318,18 @@ func (pn *Pinner) Pins(ctx context.Context) (Pins, error) {
 			Docker:  d,
 		})
 	}
+	cached, err := pn.deps.Cache.ByDigest()
+	if err != nil {
+		return Pins{}, err
+	}
 	for _, rec := range pn.deps.PinState.Pins.List() {
 		p := pn.describePin(rec)
+		if copies := cached[rec.Digest]; len(copies) > 0 {
+			isNamed := func(img mirror.CachedImage) bool { return slices.Contains(img.Names(), p.Ref) }
+			img := copies[max(0, slices.IndexFunc(copies, isNamed))]
+			p.Cached, _ = pn.deps.Cache.Describe(img)
+			p.Ref = cmp.Or(p.Ref, img.Ref()) // earlier releases saved no name
+		}
 		p.Docker = inDocker[rec.Digest]
 		all.Pins = append(all.Pins, p)
 	}

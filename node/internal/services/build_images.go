@@ -109,6 +109,21 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 	return nil
 }
 
+// buildCache builds the service that describes cached images.
+func (s *Services) buildCache(_ Config, deps Deps) error {
+	s.Cache = mirror.NewCache(mirror.CacheDeps{
+		Records:      deps.Store.Upstream(),
+		Layers:       s.Layers,
+		Origins:      s.Transfers.Origins,
+		Seeder:       s.Seeder,
+		Site:         s.Site,
+		IsPinned:     s.PinState.IsPinned,
+		IsRestricted: s.Restricted.Has,
+		BlockOf:      s.Grants.BlockOf,
+	})
+	return nil
+}
+
 // buildTrustPolicy builds the service that applies the user's rules.
 func (s *Services) buildTrustPolicy(cfg Config, deps Deps) error {
 	s.Approver = trustpolicy.NewApprover(s.PolicyFile, trustpolicy.ApproverDeps{

@@ -6,18 +6,21 @@ import "github.com/dockchains/dockchain/node/internal/views"
 func (s *Services) buildViews(cfg Config, deps Deps) error {
 	search := views.ImagesConfig{NoRemoteSearch: cfg.NoRemoteSearch, Offline: deps.Net == nil}
 	s.Images = views.NewImages(search, views.ImagesDeps{
-		Ledger:    deps.Ledger,
-		Index:     deps.Index,
-		Validator: s.Validator,
-		Catalog:   s.Catalog,
-		Quotas:    s.Quotas,
-		Syncer:    s.Syncer,
-		Seeder:    s.Seeder,
-		Documents: s.Documents,
-		Approver:  s.Approver,
-		Rater:     s.Rater,
-		Remote:    s.IndexClient,
-		Recent:    s.RecentResults,
+		Ledger:     deps.Ledger,
+		Index:      deps.Index,
+		Validator:  s.Validator,
+		Catalog:    s.Catalog,
+		Quotas:     s.Quotas,
+		Syncer:     s.Syncer,
+		Seeder:     s.Seeder,
+		Documents:  s.Documents,
+		Approver:   s.Approver,
+		Rater:      s.Rater,
+		Remote:     s.IndexClient,
+		Recent:     s.RecentResults,
+		Cache:      s.Cache,
+		Signatures: s.SignatureFinder,
+		Contents:   s.ContentsReader,
 
 		NamesPrivate: deps.NamesPrivate,
 	})

@@ -43,6 +43,7 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: peers.OpChunks, MaxAnswer: chunks.MaxList, Answer: s.Updater.HandleChunks},
 		{Name: peers.OpTime, MaxAnswer: 20, Answer: s.Peers.HandleTime},
 		{Name: peers.OpDocument, MaxAnswer: images.MaxDocument, Answer: s.Documents.HandleDocument},
+		{Name: peers.OpHolds, MaxAnswer: mirror.MaxViewResponse, Answer: s.Cache.HandleHolds},
 		{Name: peers.OpRecent, MaxAnswer: mirror.MaxTagResponse, Answer: s.Tags.HandleRecent},
 		{Name: peers.OpPreheat, MaxAnswer: retention.MaxPreheatResponse, Answer: s.Preheater.HandlePreheat},
 	}

@@ -78,6 +78,7 @@ type Services struct {
 	Restricted      *access.Repositories
 	Access          *access.Checker // nil if every client may read everything in the cache
 	Puller          *mirror.Puller
+	Cache           *mirror.Cache
 	Tags            *mirror.Tags
 	Sharer          *mirror.Sharer
 	SignatureFinder *mirror.SignatureFinder
@@ -136,6 +137,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
 		s.buildImages,
 		s.buildMembers,
 		s.buildMirror,
+		s.buildCache,
 		s.buildTrustPolicy,
 		func(cfg Config, deps Deps) error { return s.buildClaims(cfg.Features, deps, log) },
 		s.buildPulls,

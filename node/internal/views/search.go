@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/remotesearch"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -26,18 +27,21 @@ type ImagesConfig struct {
 
 // ImagesDeps are the dependencies of [Images].
 type ImagesDeps struct {
-	Ledger    *ledger.Ledger
-	Index     *index.Index
-	Validator *authorlog.Validator
-	Catalog   *authorlog.Catalog
-	Quotas    *authorlog.Quotas
-	Syncer    *authorlog.Syncer
-	Seeder    *images.Seeder
-	Documents *images.Documents
-	Approver  *trustpolicy.Approver
-	Rater     *trustpolicy.Rater
-	Remote    *remotesearch.Client
-	Recent    *remotesearch.Recent
+	Ledger     *ledger.Ledger
+	Index      *index.Index
+	Validator  *authorlog.Validator
+	Catalog    *authorlog.Catalog
+	Quotas     *authorlog.Quotas
+	Syncer     *authorlog.Syncer
+	Seeder     *images.Seeder
+	Documents  *images.Documents
+	Approver   *trustpolicy.Approver
+	Rater      *trustpolicy.Rater
+	Remote     *remotesearch.Client
+	Recent     *remotesearch.Recent
+	Cache      *mirror.Cache
+	Signatures *mirror.SignatureFinder
+	Contents   *images.ContentsReader
 	// NamesPrivate reports whether a search term refers to another network that is private. It may be nil.
 	NamesPrivate func(ctx context.Context, terms []string) bool
 }
@@ -63,24 +67,46 @@ func (x Images) SearchPage(ctx context.Context, req authorlog.SearchRequest) (Se
 	if err != nil {
 		return SearchPage{}, err
 	}
-	state := x.remoteState(ctx, q, req.Query)
-	if req.Remote && state == RemoteAvailable {
-		return x.searchEverywhere(ctx, q)
-	}
-	hits, total, err := x.searchIndex(ctx, q)
-	if err != nil {
-		return SearchPage{}, err
-	}
-	if total == 0 {
-		if err := x.deps.Quotas.RefusalReason(ledger.AuthorID(q.Author)); err != nil {
+	var cached []cachedHit
+	if req.Cached {
+		if cached, err = x.searchCache(q); err != nil {
 			return SearchPage{}, err
 		}
 	}
-	page, err := x.page(ctx, q, hits, total, nil)
+	state := x.remoteState(ctx, q, req.Query)
+	if req.Remote && state == RemoteAvailable {
+		return x.searchEverywhere(ctx, q, cached)
+	}
+	page, err := x.searchHere(ctx, q, cached)
 	if state != "" {
 		page.Remote = &RemoteSearch{State: state}
 	}
 	return page, err
+}
+
+// searchHere returns a page of the cached hits and those of the local index.
+func (x Images) searchHere(ctx context.Context, q index.Query, cached []cachedHit) (SearchPage, error) {
+	if len(cached) > 0 {
+		hits, total, err := x.searchIndex(ctx, upToPage(q))
+		if err != nil {
+			return SearchPage{}, err
+		}
+		return x.mergedPage(ctx, q, cached, hits, total, nil)
+	}
+	hits, total, err := x.searchIndex(ctx, q)
+	if err == nil && total == 0 {
+		err = x.deps.Quotas.RefusalReason(ledger.AuthorID(q.Author))
+	}
+	if err != nil {
+		return SearchPage{}, err
+	}
+	return x.page(ctx, q, hits, total, nil)
+}
+
+// upToPage returns the query for q's page and all before it.
+func upToPage(q index.Query) index.Query {
+	q.Offset, q.Limit = 0, q.Offset+q.Limit
+	return q
 }
 
 // query converts req to a query of the index.

@@ -24,8 +24,8 @@ type SearchPage struct {
 // RemoteSearch says whether index nodes searched the logs that this node has left out.
 type RemoteSearch struct {
 	// State is "available" (repeat the search with remote=true), "answered", "unanswered" (no index node answered in
-	// time), "off" (by the setting remote_search), "offline", or "withheld" (the query names an alias, or something in
-	// a private network). The results are incomplete unless it is "answered".
+	// time), "off" (by the setting remote_search), "offline", or "withheld" (the query names an alias, a private cached
+	// image, or something in a private network). The results are incomplete unless it is "answered".
 	State    string   `json:"state"`
 	Asked    int      `json:"asked,omitempty"`    // number of index nodes that were sent the query
 	Answered []string `json:"answered,omitempty"` // peer ids of those that gave a valid answer in time
@@ -68,8 +68,8 @@ func (x Images) keepsLog(author ledger.AuthorID) bool {
 	return trusted || err == nil
 }
 
-// isConfidential reports whether a query has a name that begins with an alias, or names something in another network
-// that is private.
+// isConfidential reports whether a query has a name that begins with an alias, or names a private cached image or
+// something in another network that is private.
 func (x Images) isConfidential(ctx context.Context, q index.Query, text string) bool {
 	terms := slices.Concat(strings.Fields(text), []string{q.Author, q.Repo, q.Digest})
 	if q.Infohash != "" {
@@ -82,14 +82,12 @@ func (x Images) isConfidential(ctx context.Context, q index.Query, text string) 
 			}
 		}
 	}
-	return x.deps.NamesPrivate != nil && x.deps.NamesPrivate(ctx, terms)
+	return x.namesPrivateImage(q) || x.deps.NamesPrivate != nil && x.deps.NamesPrivate(ctx, terms)
 }
 
 // searchEverywhere returns a page of the local hits merged with those of index nodes.
-func (x Images) searchEverywhere(ctx context.Context, q index.Query) (SearchPage, error) {
-	upToPage := q
-	upToPage.Offset, upToPage.Limit = 0, q.Offset+q.Limit
-	local, total, err := x.searchIndex(ctx, upToPage) // first, so that an invalid query is not sent
+func (x Images) searchEverywhere(ctx context.Context, q index.Query, cached []cachedHit) (SearchPage, error) {
+	local, total, err := x.searchIndex(ctx, upToPage(q)) // first, so that an invalid query is not sent
 	if err != nil {
 		return SearchPage{}, err
 	}
@@ -105,7 +103,7 @@ func (x Images) searchEverywhere(ctx context.Context, q index.Query) (SearchPage
 		}
 	}
 	total += len(hits) - len(local)
-	page, err := x.page(ctx, q, hits[min(q.Offset, len(hits)):min(upToPage.Limit, len(hits))], total, remote)
+	page, err := x.mergedPage(ctx, q, cached, hits, total, remote)
 	page.Remote = &RemoteSearch{
 		State:    RemoteAnswered,
 		Asked:    outcome.Asked,

@@ -29,13 +29,11 @@ func (x Images) siblingTags(rec index.Record) ([]string, error) {
 }
 
 // Show returns the details of the image that text names, from the local catalog. The image is an author's release, or
-// one that someone shares from another registry.
+// a shared or cached image of another registry.
 func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) {
 	rec, moved, err := x.Release(ctx, text)
 	if errdefs.IsNoRelease(err) {
-		if name, k, serr := x.deps.Catalog.Shares.Lookup(ctx, x.deps.Approver.People(), text); serr == nil {
-			return x.showShared(ctx, name, k)
-		}
+		return x.showUnreleased(ctx, text, err)
 	}
 	if err != nil {
 		return authorlog.Shown{}, err

@@ -1,0 +1,108 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// maxMemberRows limits the members that a terminal lists for an image.
+const maxMemberRows = 10
+
+// isOnlyCached reports whether f is a cached image that nobody shares.
+func isOnlyCached(f api.Found) bool { return f.Cached != nil && f.Shared == nil }
+
+// isNotCached reports whether err is the node's answer for an image of a registry that it has not cached.
+func isNotCached(err error) bool {
+	return errors.Is(err, api.ErrNotFound) && strings.Contains(err.Error(), "is not cached on this node")
+}
+
+// cachedAccess says in one word who can get an image from its registry.
+func cachedAccess(c *api.Cached) string {
+	switch {
+	case c.Private:
+		return "private"
+	case c.Intranet:
+		return "intranet"
+	}
+	return "public"
+}
+
+// hereText says how much of an image is on this node.
+func hereText(f api.Found) string {
+	switch {
+	case len(f.LocalPlatforms) > 0:
+		return "only " + strings.Join(f.LocalPlatforms, ", ")
+	case f.Local || f.Cached == nil:
+		return yesNo(f.Local)
+	case !f.Cached.Complete:
+		return "incomplete"
+	}
+	return "cached " + strings.Join(f.Cached.Platforms, ", ") // a shared image that this node does not seed
+}
+
+// cachedRows returns the rows that show adds for a cached image.
+func cachedRows(u *ui, s api.Shown) [][]string {
+	c := s.Cached
+	lastPull, members := formatTimestamp(c.LastPull), c.Members
+	if u.isTableOnTerminal() {
+		lastPull, members = units.Ago(c.LastPull, u.now()), members[:min(len(members), maxMemberRows)]
+	}
+	rows := [][]string{
+		{"tags", orDash(strings.Join(c.Tags, ", "))},
+		{"last pull", lastPull},
+		{"access", cachedAccess(c)},
+		{"pinned", yesNo(c.Pinned)},
+		{"signatures", signaturesText(s.SignedBy, c.Signatures)},
+	}
+	for _, m := range members {
+		name := cmp.Or(m.Name, m.Peer)
+		if m.Self {
+			name += " (this node)"
+		}
+		rows = append(rows, []string{"member", strings.TrimSpace(name + "  " + strings.Join(m.Platforms, ", "))})
+	}
+	if more := len(c.Members) - len(members); more > 0 {
+		rows = append(rows, []string{"member", fmt.Sprintf("and %d more; -o json lists all", more)})
+	}
+	if c.MembersUnknown > 0 {
+		rows = append(rows, []string{"unknown", plural(c.MembersUnknown, "member") + " did not answer, and may have it too"})
+	}
+	return rows
+}
+
+func signaturesText(trusted []string, stored int) string {
+	switch {
+	case len(trusted) > 0:
+		return "by " + joinWithAnd(trusted)
+	case stored > 0:
+		return fmt.Sprintf("%d, none by people you trust", stored)
+	}
+	return "none known here"
+}
+
+// layerRows counts the layers of one cached platform. It returns nothing if no manifest is here.
+func layerRows(ctx context.Context, c *api.Client, s api.Shown) [][]string {
+	contents, err := c.Contents(ctx, api.ContentsRequest{Target: s.Cached.Repository + "@" + s.Digest})
+	if err != nil {
+		return nil
+	}
+	text, missing := fmt.Sprint(len(contents.Layers)), 0
+	if len(s.Platforms) > 1 && contents.Platform != "" {
+		text += " for " + contents.Platform
+	}
+	for _, l := range contents.Layers {
+		if !l.Local {
+			missing++
+		}
+	}
+	if missing > 0 {
+		text += fmt.Sprintf(", %d missing", missing)
+	}
+	return [][]string{{"layers", text}}
+}

@@ -1,0 +1,29 @@
+package authorlog
+
+import "time"
+
+// Cached describes an image that this node has pulled from another registry.
+type Cached struct {
+	Repository string    `json:"repository"`          // HOST/REPO
+	Tags       []string  `json:"tags,omitempty"`      // the tags that pointed to it when they were last pulled
+	LastPull   time.Time `json:"last_pull"`           // when a client or another node last asked for it
+	Private    bool      `json:"private"`             // its registry does not give it to everybody
+	Intranet   bool      `json:"intranet,omitempty"`  // it needs no login, but came from a private address
+	Complete   bool      `json:"complete"`            // this node has all files of at least one platform
+	Platforms  []string  `json:"platforms,omitempty"` // the platforms that are complete on this node
+	Pinned     bool      `json:"pinned"`
+	// Signatures is the number of cosign signatures that this node has stored, valid or not. Only show sets it.
+	Signatures int `json:"signatures,omitempty"`
+	// Members are the members of the site that have a complete platform. Only show sets it.
+	Members []CacheHolder `json:"members,omitempty"`
+	// MembersUnknown is the number of members that did not answer, or are too old to. They may have the image too.
+	MembersUnknown int `json:"members_unknown,omitempty"`
+}
+
+// CacheHolder is a node that has all files of a cached image, for at least one platform.
+type CacheHolder struct {
+	Peer      string   `json:"peer"`
+	Name      string   `json:"name,omitempty"`      // its host name
+	Self      bool     `json:"self,omitempty"`      // it is this node
+	Platforms []string `json:"platforms,omitempty"` // the complete platforms; an artifact has none
+}

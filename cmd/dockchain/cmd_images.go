@@ -78,7 +78,7 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 		return v
 	}
 	v.header = []string{"IMAGE", "SIZE", "KIND", "HOLDERS", "USED", "DIGEST"}
-	v.emptyHint = "no images yet; to get one: dockchain fetch AUTHOR/REPO:TAG; to share one of yours: dockchain publish IMAGE"
+	v.emptyHint = "no images yet; to get one: dockchain fetch AUTHOR/REPO:TAG; to publish one of yours: dockchain publish IMAGE"
 	if slices.ContainsFunc(here.Kinds, func(k api.KindHere) bool { return k.Images > 0 }) {
 		v.emptyHint = "no images of this kind"
 	}

@@ -15,18 +15,20 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
+	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // CacheDeps are the dependencies of [Cache].
 type CacheDeps struct {
-	Records  kv.Bucket             // store.Upstream
-	Layers   *contentstore.Overlay // the node's blobs, and the cached layers that only containerd stores
-	Origins  *access.Origins
-	Seeder   cacheSeeder
-	Site     *Site
-	IsPinned func(root digest.Digest) bool
+	Records   kv.Bucket             // store.Upstream
+	Layers    *contentstore.Overlay // the node's blobs, and the cached layers that only containerd stores
+	Origins   *access.Origins
+	Seeder    cacheSeeder
+	Inventory *images.Inventory
+	Site      *Site
+	IsPinned  func(root digest.Digest) bool
 	// IsRestricted reports whether a repository has needed a client's login.
 	IsRestricted func(upstream.Ref) bool
 	BlockOf      func(name string, d digest.Digest) *authorlog.Block
@@ -58,7 +60,7 @@ func NewCache(deps CacheDeps) *Cache {
 	}
 }
 
-// An ImageID identifies a cached image.
+// An ImageID identifies a cached image. Without a repository, it means a published or shared one.
 type ImageID struct {
 	Repository string        // the canonical HOST/REPO
 	Digest     digest.Digest // of its index, or of its only manifest

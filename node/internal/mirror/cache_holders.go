@@ -11,6 +11,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -22,8 +23,8 @@ import (
 //	holds  {"keys":["9f86…","60303…"]}  → {"name":"ci-3","held":{"1":["linux/amd64"]}}
 //
 // A key is the first half of the SHA-256 of HOST/REPO@DIGEST. So a request reveals neither names nor digests, and a
-// digest alone gets no answer. The response has the complete platforms by the key's position. Unknown fields are
-// ignored.
+// digest alone finds only published and shared images. The response has the complete platforms by the key's position.
+// Unknown fields are ignored.
 type (
 	holdsRequest struct {
 		Keys []string `json:"keys"`
@@ -130,6 +131,12 @@ func (c *Cache) held(role access.Role, keys []string) (map[int][]string, error) 
 	found, err := c.records(func(id ImageID) bool { return positions[id.key()] != nil })
 	if err != nil {
 		return nil, fmt.Errorf("looking for cached images: %w", err)
+	}
+	for _, seeded := range slices.Concat(c.deps.Inventory.All(), c.deps.Inventory.Partial()) {
+		root := seeded.Record.Root
+		if id := (ImageID{Digest: root.Digest}); positions[id.key()] != nil {
+			found[id] = &CachedImage{Root: image.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size}}
+		}
 	}
 	held := map[int][]string{}
 	for id, img := range found {

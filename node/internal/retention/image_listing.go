@@ -58,7 +58,7 @@ type ImageHere struct {
 	Names     []string  `json:"names,omitempty"`  // its other names, also in other registries
 	Digest    string    `json:"digest"`
 	Magnet    string    `json:"magnet,omitempty"`
-	Size      int64     `json:"size"` // bytes, including files that it shares with other images
+	Size      int64     `json:"size"` // bytes, including files that other images use too
 	Kind      string    `json:"kind"`
 	Pinned    bool      `json:"pinned,omitempty"`
 	Used      time.Time `json:"used"`                // when it was last used

@@ -118,6 +118,7 @@ func (s *Services) buildCache(_ Config, deps Deps) error {
 		Seeder:       s.Seeder,
 		Site:         s.Site,
 		IsPinned:     s.PinState.IsPinned,
+		Inventory:    s.Seeder.Inventory,
 		IsRestricted: s.Restricted.Has,
 		BlockOf:      s.Grants.BlockOf,
 	})

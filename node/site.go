@@ -28,6 +28,9 @@ func (n *Node) memberStatus(ctx context.Context) mirror.MemberStatus {
 		n.log.Debug("the status sent to site members is incomplete", "err", err)
 	}
 	m.Started, m.Peers, m.Images, m.Bytes, m.Today = s.Started, s.Peers, s.Images, s.Bytes, s.Today
+	if s.Storage != nil {
+		m.Quota, m.Free = s.Storage.Quota, s.Storage.Free
+	}
 	if report := n.podReport(); report != nil {
 		m.Problems = report.Problems
 	}

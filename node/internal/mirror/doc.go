@@ -35,13 +35,21 @@
 // Only a node that finds no source there asks all neighbours. That finds holders that no tracker knows, such as earlier
 // releases. So a tracker that fails, forgets or lies costs requests, but no copy from the registry.
 //
-// Members of a large site are connected to only some of the others, and keep no list of the rest. Several of them may
+// Members of a large site are connected to only some of the others, and downloads ignore the rest. Several of them may
 // win an election. Each winner asks its members for their trackers, dials the best, and joins a second queue there.
 // Only the first in that queue uses the registry. So no tracker needs a connection to every member.
 //
 //	trackers  {"key":"sha256:…"}                             → {"peers":["12D3K…"]}
 //	card      {"peer":"12D3K…"}                              → the member's signed peer record
 //	track     {"key":"sha256:…","registry":true,"ticket":7}  → as above
+//
+// A fan-out ([Site.AskMembers]) reaches all members without a new connection. It asks each for its roster, the members
+// to which it is or recently was connected, and reaches those through it. A forwarder can read and alter what it
+// forwards, so only reports and preheats travel that way, never tags, permits or blobs. Earlier releases answer
+// forwarded requests, but forward none.
+//
+//	roster   {"version":7}                                          → {"name":"ci-3","version":9,"members":[…]}
+//	forward  {"route":["12D3K…"],"op":"view","body":…,"timeout":…}  → an outcome byte, and the response
 //
 // Members may have a zone, which they exchange after the handshake and whenever it changes. If a layer is only in other
 // zones, the members that want it elect one importer, as they would for the registry. The importer answers "coming"

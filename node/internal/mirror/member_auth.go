@@ -44,6 +44,7 @@ func (s *Site) Run(ctx context.Context) {
 	defer wg.Wait()
 	wg.Go(func() { s.runDiscovery(ctx) })
 	wg.Go(func() { s.redialSilent(ctx) })
+	wg.Go(func() { s.runDirectory(ctx) })
 	if s.cfg.Zone != "" {
 		wg.Go(func() { s.runZones(ctx) })
 	}
@@ -52,7 +53,7 @@ func (s *Site) Run(ctx context.Context) {
 		case p := <-s.members.pending:
 			wg.Go(func() { s.handshakeWithRetry(ctx, p) }) // concurrent, so that a slow peer blocks no others
 		case p := <-s.members.newcomers:
-			wg.Go(func() { s.exchangeNames(ctx, p) })
+			wg.Go(func() { s.greet(ctx, p) })
 		case <-ctx.Done():
 			s.announceLeave(ctx)
 			return

@@ -16,7 +16,7 @@ import (
 //
 //	it announced its shutdown                  left
 //	a newcomer took over its machine name      left, and no report lists it
-//	it has been disconnected for silenceLimit  left
+//	no member had contact for silenceLimit     left
 //	otherwise                                  silent
 const (
 	// silenceLimit equals the time after which Kubernetes evicts the pods of an unreachable machine.
@@ -30,25 +30,12 @@ func (s *Site) HasLeft(p peer.ID) bool {
 	m := s.members
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	was, known := m.known.Peek(p)
-	return known && (was.leaving || !m.connected[p] && time.Since(was.left) > silenceLimit)
-}
-
-// isReplaced reports whether a member with the machine name of p first joined after p had disconnected.
-func (m *memberSet) isReplaced(p peer.ID) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	was, _ := m.known.Peek(p)
-	name := m.nameOf(p)
-	if m.connected[p] || name == "" {
-		return false
+	if m.connected[p] {
+		was, _ := m.known.Peek(p)
+		return was.leaving
 	}
-	for other, h := range m.known.All() {
-		if other != p && !h.joined.Before(was.left) && m.nameOf(other) == name {
-			return true
-		}
-	}
-	return false
+	last := m.directory.get(p)
+	return last.Leaving || !last.Contact.IsZero() && time.Since(last.Contact) > silenceLimit
 }
 
 // announceLeave informs the connected members that this node is shutting down. Earlier releases ignore it.
@@ -57,7 +44,7 @@ func (s *Site) announceLeave(ctx context.Context) {
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, p := range s.deps.Net.Connected() {
-		wg.Go(func() { _, _ = s.QueryMember(ctx, p, peers.OpLeave, []byte("{}")) }) // silenceLimit covers a failure
+		wg.Go(func() { _, _ = s.askConnected(ctx, p, peers.OpLeave, []byte("{}")) }) // silenceLimit covers a failure
 	}
 	wg.Wait()
 }
@@ -73,17 +60,30 @@ func (s *Site) handleLeave(_ context.Context, from peer.ID, _ []byte) ([]byte, e
 	}
 	was.leaving = true
 	m.known.Set(from, was)
+	m.directory.noteContact(from, time.Now(), true)
 	return []byte("{}"), nil
 }
 
-// exchangeNames swaps machine names with p, whose handshake this node has answered, so that reports can name a silent
-// member. It uses the cheapest report that all releases know. The first pause lets p finish the handshake.
-func (s *Site) exchangeNames(ctx context.Context, p peer.ID) {
+// greet exchanges names with p, whose handshake this node has answered. The first pause lets p finish the handshake.
+func (s *Site) greet(ctx context.Context, p peer.ID) {
 	for pause := 100 * time.Millisecond; pause < time.Minute && retry.Sleep(ctx, pause); pause *= 10 {
-		asking, cancel := context.WithTimeout(ctx, viewTimeout)
-		_, err := s.queryView(asking, p, viewRequest{Kind: viewPulls, Limit: 1, Name: s.localMember().Name})
-		if cancel(); err == nil || !s.IsMember(p) {
+		if s.exchangeNames(ctx, p) == nil || !s.IsMember(p) {
 			return
 		}
 	}
+}
+
+// exchangeNames swaps machine names with the connected member p, so that reports can name it once it is silent. It uses
+// the cheapest report that all releases know.
+func (s *Site) exchangeNames(ctx context.Context, p peer.ID) error {
+	ctx, cancel := context.WithTimeout(ctx, viewTimeout)
+	defer cancel()
+	q := viewRequest{Kind: viewPulls, Limit: 1, Name: s.localMember().Name}
+	b, err := s.askConnected(ctx, p, peers.OpView, peers.Encode(q))
+	if err != nil {
+		return err
+	}
+	a, err := decodeViewResponse(b, q)
+	s.members.directory.setName(p, a.Name)
+	return err
 }

@@ -2,6 +2,8 @@ package mirror
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,8 +23,9 @@ type memberSet struct {
 	pending   chan peer.ID // peers yet to be asked to prove that they know the site's secret
 	newcomers chan peer.ID // members with which to exchange machine names
 	// emptied is signalled when the last peer that knows the site's shared secret disconnects.
-	emptied chan struct{}
-	zones   *zoneTable
+	emptied   chan struct{}
+	zones     *zoneTable
+	directory *memberDirectory
 
 	mu        sync.Mutex
 	connected map[peer.ID]bool // connected peers that proved that they know the site's secret
@@ -31,14 +34,12 @@ type memberSet struct {
 	known *cache.LRU[peer.ID, memberHistory]
 	// mismatched holds connected peers that are configured with this node's site (group) name but a different secret.
 	mismatched map[peer.ID]bool
-	names      *cache.LRU[peer.ID, string] // the peers' host names
 }
 
 // memberHistory records when a peer of this node's site (a group with a shared secret) disconnected, and its last
 // known addresses.
 type memberHistory struct {
 	peerRecord []byte
-	joined     time.Time // when the peer first proved that it is a member
 	leaving    bool      // it has announced its shutdown
 	left       time.Time // when the peer disconnected; zero while it is connected
 }
@@ -60,7 +61,7 @@ func newMemberSet(cfg Config, network string) (_ *memberSet, err error) {
 		connected:  map[peer.ID]bool{},
 		known:      cache.New[peer.ID, memberHistory](maxKnownPeers),
 		mismatched: map[peer.ID]bool{},
-		names:      cache.New[peer.ID, string](maxKnownPeers),
+		directory:  newMemberDirectory(),
 	}
 	if m.site == "" {
 		m.key, err = dummySiteKey()
@@ -82,11 +83,8 @@ func (m *memberSet) add(p peer.ID) {
 	delete(m.mismatched, p)
 	m.connected[p] = true
 	m.zones.add(p)
-	was, known := m.known.Peek(p)
-	if !known {
-		was.joined = time.Now()
-	}
-	m.known.Set(p, memberHistory{joined: was.joined})
+	m.known.Set(p, memberHistory{})
+	m.directory.noteContact(p, time.Now(), false)
 }
 
 // remove marks p as disconnected, and saves the peer record that the callback returns for redialling.
@@ -102,6 +100,7 @@ func (m *memberSet) remove(p peer.ID, peerRecord func(peer.ID) []byte) {
 	was, _ := m.known.Peek(p)
 	was.peerRecord, was.left = peerRecord(p), time.Now()
 	m.known.Set(p, was)
+	m.directory.noteContact(p, was.left, was.leaving)
 	if len(m.connected) == 0 {
 		select {
 		case m.emptied <- struct{}{}:
@@ -121,6 +120,13 @@ func (m *memberSet) count() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.connected)
+}
+
+// list returns the connected members.
+func (m *memberSet) list() []peer.ID {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Collect(maps.Keys(m.connected))
 }
 
 // lostSince returns the address records of the peers in the set that disconnected after t. It forgets peers that left
@@ -187,7 +193,7 @@ func (s *Site) HandleProof(_ context.Context, from peer.ID, req []byte) ([]byte,
 		m.add(from)
 		select {
 		case m.newcomers <- from:
-		default: // the next report on the site learns its name
+		default: // runDirectory learns its name
 		}
 		s.deps.SiteNetwork.Favour(from)
 		a.Proof = m.key.proof(s.deps.Net.ID(), from)

@@ -200,7 +200,7 @@ func (o one) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]
 		}
 		return s.HandleView(ctx, o.id, req)
 	}
-	return nil, errors.New("another question")
+	return nil, unknownOpError{}
 }
 
 // add puts a node into the crowd; secret "" is none.

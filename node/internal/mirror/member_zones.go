@@ -184,7 +184,7 @@ func (s *Site) exchangeZones(ctx context.Context, p peer.ID, zone string) {
 	ctx, cancel := context.WithTimeout(ctx, zoneTimeout)
 	defer cancel()
 	var theirs zoneMessage
-	b, err := s.QueryMember(ctx, p, peers.OpZone, peers.Encode(zoneMessage{Zone: zone}))
+	b, err := s.askConnected(ctx, p, peers.OpZone, peers.Encode(zoneMessage{Zone: zone}))
 	if err == nil {
 		theirs, err = decodeZoneMessage(b)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
@@ -69,6 +70,10 @@ type Site struct {
 	health  *peerHealth
 	members *memberSet
 	dials   transfers.KeyedMutex // by peer
+	slots   *routeSlots
+
+	rerouting *semaphore.Weighted // guards rerouted
+	rerouted  time.Time
 
 	// This node's state as a tracker.
 	queues    *trackerQueues
@@ -86,19 +91,26 @@ func NewSite(cfg Config, deps SiteDeps, log *slog.Logger) (_ *Site, err error) {
 		deps.IsHere = func(peer.ID) bool { return false }
 	}
 	s := &Site{
-		deps:    deps,
-		cfg:     cfg.normalized(),
-		log:     log,
-		began:   time.Now(),
-		gate:    access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup),
-		permits: newPermitTable(),
-		health:  newPeerHealth(),
-		queues:  newTrackerQueues(),
-		surveys: cache.New[digest.Digest, cachedSurvey](maxSurveys),
-		wants:   map[digest.Digest]*Want{},
-		uploads: map[digest.Digest]map[peer.ID]int{},
+		deps:      deps,
+		cfg:       cfg.normalized(),
+		log:       log,
+		began:     time.Now(),
+		gate:      access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup),
+		permits:   newPermitTable(),
+		health:    newPeerHealth(),
+		slots:     newRouteSlots(),
+		rerouting: semaphore.NewWeighted(1),
+		queues:    newTrackerQueues(),
+		surveys:   cache.New[digest.Digest, cachedSurvey](maxSurveys),
+		wants:     map[digest.Digest]*Want{},
+		uploads:   map[digest.Digest]map[peer.ID]int{},
 	}
 	s.members, err = newMemberSet(s.cfg, deps.Ledger.Network())
+	if err == nil && s.HasSecret() && deps.Store != nil {
+		if err := s.members.load(deps.Store.Upstream()); err != nil {
+			log.Warn("cannot read the saved members of the site", "err", err)
+		}
+	}
 	return s, err
 }
 
@@ -109,6 +121,8 @@ func (s *Site) Operations() []peers.Operation {
 		{Name: peers.OpZone, MaxAnswer: MaxZoneResponse, Answer: s.HandleZone},
 		{Name: peers.OpLeave, MaxAnswer: MaxProofResponse, Answer: s.handleLeave},
 		{Name: peers.OpView, MaxAnswer: MaxViewResponse, Answer: s.HandleView},
+		{Name: peers.OpRoster, MaxAnswer: MaxViewResponse, Answer: s.handleRoster},
+		{Name: peers.OpForward, MaxAnswer: 1 + MaxViewResponse, Answer: s.handleForward},
 		{Name: peers.OpPermit, MaxAnswer: MaxPermitResponse, Answer: s.HandlePermit},
 		{Name: peers.OpSeek, MaxAnswer: MaxSiteResponse, Answer: s.HandleSeek},
 		{Name: peers.OpTrack, MaxAnswer: MaxSiteResponse, Answer: s.handleTrack},

@@ -72,6 +72,12 @@ type villager struct {
 
 var errGone = errors.New("it is gone")
 
+// unknownOpError is the response of a release that lacks an operation.
+type unknownOpError struct{}
+
+func (unknownOpError) Error() string { return "unknown operation" }
+func (unknownOpError) Refusal()      {}
+
 func newVillage(t *testing.T, seed uint64, n, size int) *village {
 	r, mu := rand.New(rand.NewPCG(seed, 1)), sync.Mutex{}
 	v := &village{t: t, all: map[peer.ID]*villager{}, data: make([]byte, size), rand: func(n int) int {
@@ -153,7 +159,7 @@ func (m *villager) Request(ctx context.Context, to peer.ID, op string, req []byt
 	}
 	i := slices.IndexFunc(other.ops, func(o peers.Operation) bool { return o.Name == op })
 	if i < 0 {
-		return nil, errors.New("unknown operation")
+		return nil, unknownOpError{}
 	}
 	return other.ops[i].Answer(ctx, m.id, req)
 }

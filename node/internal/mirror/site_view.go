@@ -3,11 +3,8 @@ package mirror
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -16,18 +13,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-)
-
-const (
-	// viewTimeout is how long to wait for the other nodes of this node's site to report their status, pulls or
-	// statistics. A site is a group of nodes that share a secret.
-	viewTimeout = 2 * time.Second
-	// absentMemberTTL is how long a disconnected node of this node's site is still listed as not responding. A site is
-	// a group of nodes that share a secret.
-	absentMemberTTL = time.Hour
-	// maxViewMembers limits the nodes queried for a report on the whole site. A site is a group of nodes that share a
-	// secret.
-	maxViewMembers = 512
 )
 
 // Member identifies one node of a site. A site is a group of nodes that share a secret.
@@ -44,7 +29,7 @@ type Member struct {
 // MemberStatus is the status of one node of a site. A site is a group of nodes that share a secret.
 type MemberStatus struct {
 	Member
-	Silent  bool                   `json:"silent,omitempty"` // the node did not respond within two seconds
+	Silent  bool                   `json:"silent,omitempty"` // the member was missed; Reason says why
 	Zone    string                 `json:"zone,omitempty"`   // the node's availability zone
 	Version string                 `json:"version,omitempty"`
 	Started time.Time              `json:"started,omitzero"`
@@ -126,7 +111,7 @@ func (s *Site) SiteMembers(ctx context.Context) ([]MemberStatus, error) {
 	for _, m := range silent {
 		all = append(all, MemberStatus{Member: m, Silent: true})
 	}
-	slices.SortFunc(all, func(a, b MemberStatus) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Peer, b.Peer)) })
+	slices.SortFunc(all, func(a, b MemberStatus) int { return compareMembers(a.Member, b.Member) })
 	return append([]MemberStatus{s.myStatus(ctx)}, all...), nil
 }
 
@@ -160,6 +145,7 @@ func (s *Site) myStatus(ctx context.Context) MemberStatus {
 		m = s.deps.LocalStatus(ctx)
 	}
 	m.Member, m.Zone = s.localMember(), s.members.zones.local()
+	m.LastContact = time.Now().UTC().Truncate(time.Second)
 	return m
 }
 
@@ -168,68 +154,50 @@ func (s *Site) HasSecret() bool {
 	return !s.cfg.Off && s.deps.Net != nil && s.deps.SiteNetwork != nil && s.members.site != ""
 }
 
-// queryMembers sends q to all nodes of this node's site concurrently. A site is a group of nodes that share a secret.
-// It returns the valid responses, and the nodes that timed out or sent an invalid response.
-func (s *Site) queryMembers(ctx context.Context, q viewRequest) (responses []viewResponse, silent []Member, err error) {
-	if !s.HasSecret() {
-		return nil, nil, errNoSite
-	}
-	ctx, cancel := context.WithTimeout(ctx, viewTimeout)
-	defer cancel()
-	var mu sync.Mutex
-	var wg sync.WaitGroup
-	var failed []peer.ID
-	for _, p := range s.members.expected(time.Now().Add(-absentMemberTTL)) {
-		wg.Go(func() {
-			a, err := s.queryView(ctx, p, q)
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				s.log.Debug("a member does not answer", "peer", p, "err", err)
-				failed = append(failed, p)
-				return
+// queryMembers sends q to all other members. It returns the valid responses, and the members that it missed.
+func (s *Site) queryMembers(ctx context.Context, q viewRequest) (responses []viewResponse, missed []Member, err error) {
+	missed, err = s.AskMembers(ctx, peers.OpView, peers.Encode(q), func(from Member, b []byte) error {
+		a, err := decodeViewResponse(b, q)
+		if err != nil {
+			return err
+		}
+		from.Name = cmp.Or(a.Name, from.Name)
+		a.Member = from
+		if p, err := peer.Decode(from.Peer); err == nil {
+			s.members.directory.setName(p, a.Name) // earlier releases send no roster
+			if a.Status != nil && s.IsMember(p) {
+				a.Status.Zone = s.members.zones.of(p) // the zone that downloads go by
 			}
-			responses = append(responses, a)
-		})
-	}
-	wg.Wait()
-	for _, p := range slices.DeleteFunc(failed, s.members.isReplaced) {
-		silent = append(silent, Member{Peer: p.String(), Name: s.members.nameOf(p)})
-	}
-	slices.SortFunc(silent, func(a, b Member) int { return cmp.Compare(a.Peer, b.Peer) })
-	return responses, silent, nil
+		}
+		if responses = append(responses, a); q.Kind == viewPulls && len(responses)%16 == 0 {
+			dropOlderPulls(responses, q.Limit)
+		}
+		return nil
+	})
+	return responses, missed, err
 }
 
-var errAbsent = errors.New("it is not connected")
-
-// QueryMember sends the request question, of type op, to peer p and returns the response. It fails unless p is
-// connected and has proved that it knows this node's site secret.
-func (s *Site) QueryMember(ctx context.Context, p peer.ID, op string, question []byte) ([]byte, error) {
-	if !s.IsMember(p) {
-		return nil, errAbsent
+// dropOlderPulls frees the pulls in responses that are not among the newest limit of all.
+func dropOlderPulls(responses []viewResponse, limit int) {
+	var starts []time.Time
+	for _, a := range responses {
+		for _, r := range a.Pulls {
+			starts = append(starts, r.Started)
+		}
 	}
-	return s.deps.Net.Request(ctx, p, op, question)
+	if limit <= 0 || len(starts) <= limit {
+		return
+	}
+	slices.SortFunc(starts, time.Time.Compare)
+	isOlder := func(r transfers.PullRecord) bool { return r.Started.Before(starts[len(starts)-limit]) }
+	for i, a := range responses {
+		responses[i].Pulls = slices.Clone(slices.DeleteFunc(a.Pulls, isOlder))
+	}
 }
 
 // AcceptsPreheats reports whether the other nodes of this node's site may ask it to prefetch images. A site is a group
 // of nodes that share a secret.
 func (s *Site) AcceptsPreheats() bool { return !s.cfg.NoPreheat }
-
-func (s *Site) queryView(ctx context.Context, p peer.ID, q viewRequest) (a viewResponse, err error) {
-	b, err := s.QueryMember(ctx, p, peers.OpView, peers.Encode(q))
-	if err != nil {
-		return a, err
-	}
-	if a, err = decodeViewResponse(b, q); err != nil {
-		return a, err
-	}
-	a.Member = Member{Peer: p.String(), Name: a.Name}
-	s.members.setName(p, a.Name)
-	if a.Status != nil {
-		a.Status.Zone = s.members.zones.of(p) // the zone that downloads go by
-	}
-	return a, nil
-}
 
 // HandleView answers a request for this node's pulls, statistics or status from another node of its site. A site is a
 // group of nodes that share a secret.
@@ -241,9 +209,7 @@ func (s *Site) HandleView(ctx context.Context, from peer.ID, req []byte) ([]byte
 	if !s.HasSecret() || !s.IsMember(from) {
 		return nil, errdefs.ErrNotFound
 	}
-	if q.Name != "" {
-		s.members.setName(from, cleanText(q.Name, maxHostname))
-	}
+	s.members.directory.setName(from, q.Name)
 	a := viewResponse{Name: s.localMember().Name}
 	switch q.Kind {
 	case viewPulls:
@@ -264,26 +230,4 @@ func (s *Site) HandleView(ctx context.Context, from peer.ID, req []byte) ([]byte
 		b = peers.Encode(a)
 	}
 	return b, nil
-}
-
-// expected returns the nodes of this node's site that should answer a status query: those connected, and those that
-// disconnected after the given time. A site is a group of nodes that share a secret.
-func (m *memberSet) expected(after time.Time) []peer.ID {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	out := slices.Collect(maps.Keys(m.connected))
-	for p, was := range m.known.All() {
-		if !m.connected[p] && was.left.After(after) {
-			out = append(out, p)
-		}
-	}
-	return out[:min(len(out), maxViewMembers)]
-}
-
-// setName caches the host name of peer p, to be shown when p does not respond.
-func (m *memberSet) setName(p peer.ID, name string) { m.names.Set(p, name) }
-
-func (m *memberSet) nameOf(p peer.ID) string {
-	name, _ := m.names.Get(p)
-	return name
 }

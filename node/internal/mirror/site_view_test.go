@@ -48,7 +48,7 @@ func TestSiteView(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := a.SiteMembers(t.Context()); err != nil { // by which it learns their names
+	if err := a.exchangeNames(t.Context(), "d"); err != nil {
 		t.Fatal(err)
 	}
 	a.Disconnected("d")
@@ -59,8 +59,9 @@ func TestSiteView(t *testing.T) {
 		return nil, context.DeadlineExceeded
 	}
 	missing := []Member{{Peer: peer.ID("c").String(), Name: ""}, {Peer: peer.ID("d").String(), Name: "four"}}
+	same := func(a, b Member) bool { return compareMembers(a, b) == 0 }
 	pulls, absent, err := a.SitePulls(t.Context(), transfers.PullsRequest{})
-	if err != nil || len(pulls) != 2 || !slices.Equal(absent, missing) {
+	if err != nil || len(pulls) != 2 || !slices.EqualFunc(absent, missing, same) {
 		t.Fatalf("pulls are %+v, missing %+v, %v", pulls, absent, err)
 	}
 	if pulls[0].Member != "two" || pulls[1].Member != "one" || pulls[0].Name != "quay.io/org/app:2" {
@@ -70,7 +71,7 @@ func TestSiteView(t *testing.T) {
 		t.Errorf("the newest is %+v, %v", pulls, err)
 	}
 	figures, absent, err := a.SiteFigures(t.Context(), transfers.FiguresRequest{})
-	if err != nil || len(figures) != 1 || figures[0].Pulls != 2 || !slices.Equal(absent, missing) {
+	if err != nil || len(figures) != 1 || figures[0].Pulls != 2 || !slices.EqualFunc(absent, missing, same) {
 		t.Errorf("figures are %+v, missing %+v, %v", figures, absent, err)
 	}
 	all, err := a.SiteMembers(t.Context())

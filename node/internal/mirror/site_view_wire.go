@@ -113,6 +113,8 @@ func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
 
 func (m *MemberStatus) check() bool {
 	m.Member, m.Silent, m.Version = Member{}, false, cleanText(m.Version, maxHostname)
+	m.Zone = cleanText(m.Zone, maxZone)
+	m.Quota, m.Free = max(m.Quota, 0), max(m.Free, 0)
 	m.Problems = m.Problems[:min(len(m.Problems), maxProblems)]
 	for i := range m.Problems {
 		p := &m.Problems[i]

@@ -134,12 +134,18 @@ type refusal interface {
 	Refusal()
 }
 
+// IsRefusal reports whether err is an error response from a peer, as opposed to no response.
+func IsRefusal(err error) bool {
+	_, ok := errors.AsType[refusal](err)
+	return ok
+}
+
 // Ping returns nil if p responds to a request, even with a refusal. It dials p if necessary.
 func (ps *Peers) Ping(ctx context.Context, p peer.ID) error {
 	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
 	defer cancel()
 	_, err := ps.deps.Net.Request(ctx, p, OpTime, nil)
-	if _, refused := errors.AsType[refusal](err); refused {
+	if IsRefusal(err) {
 		return nil
 	}
 	return err

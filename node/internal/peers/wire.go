@@ -93,6 +93,8 @@ const (
 	OpRelay    = "relay"    // asks a node from a queue whether it can send the blob
 	OpCard     = "card"     // gets the addresses of another member
 	OpSurvey   = "survey"   // asks a tracker which members know a tag or signatures
+	OpRoster   = "roster"   // gets the members to which a member is or was connected
+	OpForward  = "forward"  // asks a member to pass a request on to another
 )
 
 const (

@@ -7,6 +7,8 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -61,6 +63,7 @@ func (n networkAdapter) PeerInfos() []peers.PeerInfo {
 		out[i] = peers.PeerInfo{ID: p.ID, Status: peers.PeerStatus{
 			ID:        p.ID.String(),
 			Addrs:     p.Addrs,
+			Address:   directAddress(p.Addrs),
 			Connected: true,
 			Direction: p.Direction,
 			Road:      string(p.Road),
@@ -73,8 +76,20 @@ func (n networkAdapter) PeerInfos() []peers.PeerInfo {
 	return out
 }
 
+// directAddress returns the IP:PORT of the first multiaddr that is not a relay's, or "".
+func directAddress(addrs []string) string {
+	for _, addr := range addrs {
+		parts := strings.Split(addr, "/")
+		i := slices.IndexFunc(parts, func(s string) bool { return s == "tcp" || s == "udp" })
+		if i > 0 && i+1 < len(parts) && !slices.Contains(parts, "p2p-circuit") {
+			return net.JoinHostPort(parts[i-1], parts[i+1])
+		}
+	}
+	return ""
+}
+
 // neighbourAdapter implements mirror.SiteNetwork using the node's libp2p host and BitTorrent client. It connects the
-// registry mirror to the other nodes of its site, a group of machines that share downloads.
+// registry mirror to neighbours and members.
 type neighbourAdapter struct{ n *Node }
 
 func (a neighbourAdapter) IsNear(p peer.ID) bool { return a.n.host.IsNear(p) }
@@ -186,6 +201,9 @@ func (n *Node) registerHandlers() {
 			}
 			b, err := op.Answer(ctx, from, req)
 			n.awaitUpload(ctx, from, len(b))
+			if op.Name == peers.OpBlob && len(b) > 0 {
+				n.countSent(from.String(), int64(len(b)))
+			}
 			return b, remoteError(err)
 		})
 	}

@@ -24,6 +24,9 @@ func newPeersCommand(g *global) *cobra.Command {
 		Long: `List known peers, with their connections and scores. A score from -1 to 1 rates what this node saw
 the peer do; 0 is unknown. The reasons follow.
 
+NAME is the host name, which only members of your site reveal. RECEIVED and SENT count published
+and cached images in the last 24 hours. A restart resets SENT.
+
 ROAD is the route to a connected peer: tcp, quic (where TCP is blocked; half the speed), or relay
 (through a third node; slow, and the last resort).
 
@@ -79,7 +82,8 @@ func peerTransport(p api.PeerStatus) string {
 func peersView(u *ui, peers []api.PeerStatus) view {
 	v := view{
 		value: peers, list: anyList(peers),
-		header: []string{"PEER", "CONNECTED", "ROAD", "LATENCY", "SCORE", "AGENT", "WHY"},
+		header:    []string{"PEER", "CONNECTED", "NAME", "ADDRESS", "RECEIVED", "SENT", "ROAD", "LATENCY", "SCORE", "AGENT", "WHY"},
+		dropFirst: []string{"AGENT", "CONNECTED", "LATENCY", shortReasons, "SCORE", "ROAD"},
 	}
 	for _, p := range peers {
 		latency := "-"
@@ -89,9 +93,14 @@ func peersView(u *ui, peers []api.PeerStatus) view {
 				latency = units.Duration(time.Duration(p.LatencyMS * float64(time.Millisecond)))
 			}
 		}
+		address := p.Address
+		if address == "" && p.Road == "relay" {
+			address = "relayed"
+		}
 		v.names = append(v.names, p.ID)
 		v.rows = append(v.rows, []string{
-			p.ID, yesNo(p.Connected), peerTransport(p), latency, strconv.FormatFloat(p.Score, 'f', 2, 64),
+			p.ID, yesNo(p.Connected), orDash(p.Name), orDash(address), units.Bytes(p.BytesFrom), units.Bytes(p.BytesTo),
+			peerTransport(p), latency, strconv.FormatFloat(p.Score, 'f', 2, 64),
 			u.truncateForPipe(orDash(p.Agent), 30), orDash(strings.Join(p.Reasons, "; ")),
 		})
 	}

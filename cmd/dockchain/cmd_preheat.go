@@ -116,13 +116,13 @@ func preheatBatches(req api.PreheatRequest, images []namedImage) (batches []preh
 func noteUnasked(ctx context.Context, g *global, c *api.Client, asked []api.Preheated) {
 	members, _ := c.SiteMembers(ctx) // the result is complete without the note
 	var names []string
-	for _, m := range members {
-		if m.Silent && !slices.ContainsFunc(asked, func(p api.Preheated) bool { return p.Peer == m.Peer }) {
+	for _, m := range missedMembers(members) {
+		if !slices.ContainsFunc(asked, func(p api.Preheated) bool { return p.Peer == m.Peer }) {
 			names = append(names, cmp.Or(m.Name, m.Peer))
 		}
 	}
 	if len(names) > 0 {
-		g.ui.note("Not asked, because they left the site: %s", memberList(names))
+		g.ui.note("Not asked, because they left the site: %s (%s)", memberList(names), plural(len(names), "member"))
 	}
 }
 

@@ -68,8 +68,7 @@ func runPulls(ctx context.Context, g *global, o pullsOptions) error {
 	})
 }
 
-// runSitePulls lists the recent pulls of all nodes in this node's site, the group of nodes with which it shares
-// upstream images.
+// runSitePulls lists the recent pulls of all members.
 func runSitePulls(ctx context.Context, g *global, c *api.Client, number int) error {
 	list, silent, err := c.SitePulls(ctx, api.PullsRequest{Limit: number})
 	if err != nil {

@@ -26,7 +26,8 @@ func newStatusCommand(g *global) *cobra.Command {
 		Long: `Show the node's status. A terminal gets the most important five lines, and one for each problem;
 --all adds addresses, storage, journal and more, which pipes always get.
 
---site lists all members of the node's site, with the pulls of today.
+--site lists all members of the node's site, with the pulls of today. A missing member stays listed
+for an hour after the last contact.
 
 --watch shows current traffic with peers and running fetches, updated every second until you press
 Ctrl-C; with -o jsonl, one line each time.`,
@@ -145,7 +146,7 @@ func statusView(u *ui, s api.Status) view {
 	}
 	add("peers", strconv.Itoa(s.Peers))
 	add("joined by", doctor.Way(s.Joined))
-	add("site", siteSummary(s.Site))
+	addSite(add, s.Site)
 	addUnreachable(add, u, s)
 	addPodProblems(add, s)
 	for _, l := range s.RateLimits {
@@ -192,17 +193,25 @@ func statusView(u *ui, s api.Status) view {
 	return v
 }
 
-// siteSummary returns the status text for the node's site: the nodes with which it shares upstream images.
-func siteSummary(s *api.SiteStatus) string {
+// addSite adds the status row for the node's site or, without one, for its neighbours.
+func addSite(add func(name, value string), s *api.SiteStatus) {
 	switch {
 	case s == nil:
-		return ""
 	case s.Off:
-		return "off"
+		add("neighbours", "off")
 	case s.Name == "":
-		return "the local network, " + plural(s.Neighbours, "neighbour")
+		add("neighbours", strconv.Itoa(s.Neighbours))
+	default:
+		add("site", siteSummary(s))
 	}
-	text := fmt.Sprintf("%s, %s, %s", s.Name, plural(s.Members, "member"), plural(s.Neighbours, "neighbour"))
+}
+
+// siteSummary returns the name of the site, and the connected members and other neighbours.
+func siteSummary(s *api.SiteStatus) string {
+	text := fmt.Sprintf("%s, %s connected", s.Name, plural(s.Members, "member"))
+	if n := s.Neighbours - s.Members; n > 0 {
+		text += ", " + plural(n, "neighbour") + " outside the site"
+	}
 	if n := len(s.Differ); n > 0 {
 		text += fmt.Sprintf("; %s another secret: dockchain doctor", map[bool]string{true: "one has", false: fmt.Sprintf("%d have", n)}[n == 1])
 	}

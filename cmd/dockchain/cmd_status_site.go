@@ -13,16 +13,21 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// runMembers implements "status --site". It lists the nodes of this node's site, the group that shares upstream
-// images.
+// runMembers implements "status --site".
 func runMembers(ctx context.Context, g *global) error {
 	return g.withNode(ctx, func(c *api.Client) error {
 		all, err := c.SiteMembers(ctx)
 		if err != nil {
 			return fmt.Errorf("asking the members of the site: %w", err)
 		}
-		if err := g.ui.print(membersView(g.ui, all)); err != nil || !g.ui.isTable() {
+		if err := g.ui.print(membersView(g.ui, all)); err != nil {
 			return err
+		}
+		if missed := missedMembers(all); len(missed) > 0 {
+			g.ui.note("Missed %d of %s.", len(missed), plural(len(all), "member"))
+		}
+		if !g.ui.isTable() {
+			return nil
 		}
 		for _, text := range memberProblems(all) {
 			g.ui.note("%s", text)
@@ -51,7 +56,7 @@ func membersView(u *ui, all []api.MemberStatus) view {
 	for _, m := range all {
 		v.names = append(v.names, m.Peer)
 		if m.Silent {
-			v.rows = append(v.rows, []string{orDash(m.Name), "no answer", "-", "-", "-", "-", "-", m.Peer})
+			v.rows = append(v.rows, []string{orDash(m.Name), u.missedState(m.Member), "-", "-", "-", "-", "-", m.Peer})
 			continue
 		}
 		today := api.PullFigures{}
@@ -80,21 +85,42 @@ func membersView(u *ui, all []api.MemberStatus) view {
 	return v
 }
 
-// noteUnresponsive prints on stderr the nodes in silent. They did not answer a query sent to this node's site, the
-// group of nodes that share upstream images.
-func (u *ui) noteUnresponsive(silent []api.SiteMember) {
-	if len(silent) == 0 {
+func missedMembers(all []api.MemberStatus) (missed []api.SiteMember) {
+	for _, m := range all {
+		if m.Silent {
+			missed = append(missed, m.Member)
+		}
+	}
+	return missed
+}
+
+// missedState says why m was missed and, unless it still runs, when it was last seen.
+func (u *ui) missedState(m api.SiteMember) string {
+	state := "no answer"
+	switch m.Reason {
+	case "unsupported":
+		return "incompatible version"
+	case "unreached":
+		return "not reached"
+	case "left":
+		state = "stopped"
+	}
+	if !m.LastContact.IsZero() {
+		state += ", seen " + u.elapsedAgo(m.LastContact)
+	}
+	return state
+}
+
+// noteUnresponsive prints on stderr how many members a request to the site missed, and the first of them.
+func (u *ui) noteUnresponsive(missed []api.SiteMember) {
+	if len(missed) == 0 {
 		return
 	}
 	var names []string
-	for _, m := range silent {
-		name := m.Peer
-		if m.Name != "" {
-			name = m.Name + " (" + m.Peer + ")"
-		}
-		names = append(names, name)
+	for _, m := range missed {
+		names = append(names, fmt.Sprintf("%s (%s)", cmp.Or(m.Name, m.Peer), u.missedState(m)))
 	}
-	u.note("%s did not answer, so their pulls are missing: %s", plural(len(silent), "member"), strings.Join(names, ", "))
+	u.note("Missed %s, whose pulls are not included: %s", plural(len(missed), "member"), memberList(names))
 }
 
 // noteRateLimits prints the remaining pull quota of upstream registries on stderr. It ignores errors.

@@ -102,10 +102,10 @@ limits         upload download limit_lan upload_rate download_rate classes pause
 status --watch  a document each second: time peers transfers limits; transfers are those
                of status, limits is that of limits
 status --site  a list of: peer [name silent version started] peers images bytes
-               [today rate_limits]
+               [today rate_limits quota free last_contact reason]
 preheat        a list of: peer [name] image state [digest] size seconds [code why]
 peers          a list of: id [addrs] connected [direction latency_ms agent road
-               near punched site] score [reasons]
+               near punched site name address bytes_from bytes_to] score [reasons]
 index rebuild  entries
 ledger log     author size root [frozen] entries; each entry has author index
                type about signed_by

@@ -75,6 +75,7 @@ type view struct {
 	shortIDs  bool      // abbreviate author and peer ids on a terminal, even without column titles
 	noWrap    bool      // do not wrap lines, because users copy them
 	reason    string    // title of the column that explains each row, if it is not one of reasonColumns
+	dropFirst []string  // titles of columns that a narrow terminal drops before those of columnDropOrder
 }
 
 // print writes v to stdout in the selected format. It escapes control characters in every format, because text may

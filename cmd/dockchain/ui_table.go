@@ -71,7 +71,7 @@ func (u *ui) newTable(v view, width int) *table {
 		t.rows = append(t.rows, cells)
 	}
 	t.measure()
-	t.fit()
+	t.fit(slices.Concat(v.dropFirst, columnDropOrder()))
 	return t
 }
 
@@ -98,7 +98,7 @@ func (t *table) measure() {
 
 // fit drops columns and truncates the last one until the table fits. A name wider than half the terminal gets its own
 // line, to leave space for the other columns.
-func (t *table) fit() {
+func (t *table) fit(dropOrder []string) {
 	t.moveReasons(minLastColumnWidth)
 	if t.minWidth(true) <= t.width {
 		return
@@ -106,7 +106,7 @@ func (t *table) fit() {
 	if t.name >= 0 {
 		t.widths[t.name] = min(t.widths[t.name], t.width/2)
 	}
-	for _, title := range columnDropOrder() {
+	for _, title := range dropOrder {
 		if title == shortReasons {
 			t.moveReasons(0)
 		}

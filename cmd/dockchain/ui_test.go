@@ -135,6 +135,7 @@ func goldenViews(u *ui) map[string]view {
 		"peers": peersView(u, []api.PeerStatus{{
 			ID: "12D3KooWA", Addrs: []string{"/ip4/127.0.0.1/tcp/4747"}, Connected: true, LatencyMS: 1.25, Road: "quic", Punched: true,
 			Agent: "dockchain/" + hostile, Score: -0.5, Reasons: []string{"2 bad pieces", "1 broken promise"},
+			Name: "ci-1", Address: "127.0.0.1:4747", BytesFrom: 2_300_000, BytesTo: 40_000,
 		}}),
 		"pulls": pullsView(u, []api.PullRecord{
 			{ID: 2, Started: created, Name: "quay.io/org/app:1.0", Digest: d, Client: "docker/20.10.24" + hostile, State: api.PullDone, FromPeers: 10_000_000, FromNeighbours: 4_000_000, FromUpstream: 2_500_000, Seconds: 1.25, Why: "the swarm stalled after 10.0 MB, the registry goes on"},
@@ -143,7 +144,7 @@ func goldenViews(u *ui) map[string]view {
 		"status-site": membersView(u, []api.MemberStatus{
 			{Member: api.SiteMember{Peer: "12D3KooWA", Name: "ci-1"}, Version: "v1.0.0", Started: created, Peers: 2, Images: 3, Bytes: 1_240_000_000, Today: new(pulledOf()),
 				RateLimits: []api.RateLimit{{Registry: "docker.io", Limit: 100, Remaining: 17, Window: 21600, Checked: created}}},
-			{Member: api.SiteMember{Peer: "12D3KooWB", Name: "ci-2" + hostile}, Silent: true},
+			{Member: api.SiteMember{Peer: "12D3KooWB", Name: "ci-2" + hostile, LastContact: created, Reason: "silent"}, Silent: true},
 		}),
 		"index-rebuild": reindexView(12),
 		"stats":         statsView([]api.RepositoryStats{statsOf(created), {Name: "empty"}}, false),

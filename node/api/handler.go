@@ -259,6 +259,11 @@ func (s *server) status(w http.ResponseWriter, r *http.Request) {
 		if err == nil && site {
 			status.Members, err = s.Site.SiteMembers(ctx)
 		}
+		for _, m := range status.Members {
+			if m.Silent {
+				status.Missed++
+			}
+		}
 		return status, err
 	})
 }

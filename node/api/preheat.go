@@ -7,14 +7,13 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// Types for preheating, which prefetches images on the nodes of a site (a group of nodes that share cached images).
+// Types for preheating, which prefetches images on the nodes of a site.
 type (
 	PreheatRequest = retention.PreheatRequest
 	Preheated      = retention.Preheated
 )
 
-// Preheating prefetches images on the nodes of the site (a group of nodes that share cached images), and waits until
-// they finish. [Client] implements it.
+// Preheating prefetches images on the nodes of the site, and waits until they finish. [Client] implements it.
 type Preheating interface {
 	Preheat(context.Context, PreheatRequest, func(Progress)) ([]Preheated, error)
 }
@@ -37,8 +36,7 @@ func (s *server) preheatRoutes(mux *router) {
 	})
 }
 
-// Preheat prefetches images on the nodes of the site (a group of nodes that share cached images), and returns their
-// results.
+// Preheat prefetches images on the nodes of the site, and returns their results.
 func (c *Client) Preheat(ctx context.Context, req PreheatRequest, progress func(Progress)) ([]Preheated, error) {
 	var res preheatResponse
 	err := c.stream(ctx, "preheat", req, progress, &res)

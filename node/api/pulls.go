@@ -25,7 +25,8 @@ const (
 
 type pullsResponse struct {
 	Pulls  []PullRecord `json:"pulls"`
-	Silent []SiteMember `json:"silent,omitempty"` // nodes sharing this cache that did not answer within two seconds
+	Silent []SiteMember `json:"silent,omitempty"` // the members whose pulls are missing
+	Missed int          `json:"missed,omitempty"` // their number
 }
 
 func (s *server) pulls(w http.ResponseWriter, r *http.Request) {
@@ -40,7 +41,7 @@ func (s *server) pulls(w http.ResponseWriter, r *http.Request) {
 		}
 		if site {
 			list, silent, err := s.Site.SitePulls(ctx, req)
-			return pullsResponse{orEmpty(list), silent}, err
+			return pullsResponse{orEmpty(list), silent, len(silent)}, err
 		}
 		list, err := s.backend.Pulls(ctx, req)
 		return pullsResponse{Pulls: orEmpty(list)}, err

@@ -24,8 +24,9 @@ type Savings interface {
 
 type savingsResponse struct {
 	Registries []RegistryFigures `json:"registries"`
-	// Silent lists the nodes sharing this cache that did not answer within two seconds.
+	// Silent lists the members whose figures are missing.
 	Silent []SiteMember `json:"silent,omitempty"`
+	Missed int          `json:"missed,omitempty"` // their number
 }
 
 func (s *server) savingsRoutes(mux *router) {
@@ -44,7 +45,7 @@ func (s *server) savingsRoutes(mux *router) {
 			}
 			if site {
 				list, silent, err := s.Site.SiteFigures(ctx, req)
-				return savingsResponse{orEmpty(list), silent}, err
+				return savingsResponse{orEmpty(list), silent, len(silent)}, err
 			}
 			list, err := s.Savings.Savings(ctx, req)
 			return savingsResponse{Registries: orEmpty(list)}, err

@@ -10,15 +10,15 @@ import (
 	"github.com/dockchains/dockchain/node/internal/mirror"
 )
 
-// Types that describe the members of a site, a group of nodes that share cached images.
+// Types that describe the members of a site.
 type (
 	SiteMember   = mirror.Member
 	MemberStatus = mirror.MemberStatus
 	RateLimit    = mirror.RateLimit
 )
 
-// SiteView aggregates data from all nodes of the site, the group of nodes that share cached images. Where a method has
-// a result named silent, it lists the nodes that did not respond within two seconds. [Client] implements it.
+// SiteView aggregates data from all nodes of the site. Where a method has a result named silent, it lists the members
+// that were missed. [Client] implements it.
 type SiteView interface {
 	SitePulls(context.Context, PullsRequest) (list []PullRecord, silent []SiteMember, err error)
 	SiteFigures(context.Context, FiguresRequest) (list []RegistryFigures, silent []SiteMember, err error)
@@ -27,8 +27,7 @@ type SiteView interface {
 
 var _ SiteView = (*Client)(nil)
 
-// isSiteRequest reports whether the query q asks for data from the whole site (the group of nodes that share cached
-// images), rather than from this node alone.
+// isSiteRequest reports whether the query q asks for data from the whole site, rather than from this node alone.
 func (s *server) isSiteRequest(q url.Values) (bool, error) {
 	if !q.Has("site") {
 		return false, nil
@@ -43,8 +42,8 @@ func (s *server) isSiteRequest(q url.Values) (bool, error) {
 	return is, nil
 }
 
-// SitePulls lists the image pulls served by all nodes of the site (the group of nodes that share cached images),
-// newest first. It also returns the nodes that did not respond.
+// SitePulls lists the image pulls served by all nodes of the site, newest first. It also returns the nodes that did not
+// respond.
 func (c *Client) SitePulls(ctx context.Context, req PullsRequest) ([]PullRecord, []SiteMember, error) {
 	q := pullsQuery(req)
 	q.Set("site", "true")
@@ -53,8 +52,8 @@ func (c *Client) SitePulls(ctx context.Context, req PullsRequest) ([]PullRecord,
 	return res.Pulls, res.Silent, err
 }
 
-// SiteFigures returns pull statistics by upstream registry, summed over all nodes of the site (the group of nodes that
-// share cached images). It also returns the nodes that did not respond.
+// SiteFigures returns pull statistics by upstream registry, summed over all nodes of the site. It also returns the
+// nodes that did not respond.
 func (c *Client) SiteFigures(ctx context.Context, req FiguresRequest) ([]RegistryFigures, []SiteMember, error) {
 	q := savingsQuery(req)
 	q.Set("site", "true")
@@ -63,8 +62,7 @@ func (c *Client) SiteFigures(ctx context.Context, req FiguresRequest) ([]Registr
 	return res.Registries, res.Silent, err
 }
 
-// SiteMembers returns the status of each node in the site, the group of nodes that share cached images. The queried
-// node comes first.
+// SiteMembers returns the status of each node in the site. The queried node comes first.
 func (c *Client) SiteMembers(ctx context.Context) ([]MemberStatus, error) {
 	var res Status
 	err := c.call(ctx, http.MethodGet, "status?site=true", nil, &res)

@@ -84,7 +84,7 @@ func (s *Swarm) Accept(from string, c net.Conn) {
 		_ = c.Close()
 		return
 	}
-	c = s.meter(c, true)
+	c = s.meterPeer(c, from)
 	v := &inboundConn{Conn: c, release: func() { s.gate.release(from) }}
 	magic, err := s.readStreamStart(v)
 	if err == nil && string(magic[:]) == sideStreamMagic && s.cfg.Beside != nil {

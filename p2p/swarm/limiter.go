@@ -145,11 +145,12 @@ type meteredConn struct {
 	class  Class
 	closed chan struct{} // closed by Close
 	once   sync.Once
+	onSent func(bytes int64) // may be nil
 }
 
 // meter wraps c so that its traffic is counted and rate-limited. ours is true if the peer is a dockchain node and not
 // a standard BitTorrent client.
-func (s *Swarm) meter(c net.Conn, ours bool) net.Conn {
+func (s *Swarm) meter(c net.Conn, ours bool) *meteredConn {
 	l := s.limiter
 	m := &meteredConn{Conn: c, l: l, class: s.classOf(c, ours), closed: make(chan struct{})}
 	l.counts[m.class].conns.Add(1)
@@ -160,6 +161,22 @@ func (s *Swarm) meter(c net.Conn, ours bool) net.Conn {
 		_ = m.Close()
 	}
 	return m
+}
+
+// meterPeer is meter for a stream to a dockchain peer, whose writes it reports to Config.Sent.
+func (s *Swarm) meterPeer(c net.Conn, peer string) net.Conn {
+	m := s.meter(c, true)
+	if s.cfg.Sent != nil {
+		m.onSent = func(bytes int64) { s.cfg.Sent(peer, bytes) }
+	}
+	return m
+}
+
+func (m *meteredConn) countSent(bytes int64) {
+	m.l.counts[m.class].up[kindTorrent].Add(bytes)
+	if m.onSent != nil {
+		m.onSent(bytes)
+	}
 }
 
 // Read reads first and then waits for tokens. Flow control passes the delay on to the sender.
@@ -179,7 +196,6 @@ func (m *meteredConn) Read(b []byte) (int, error) {
 // Write sends b in chunks as tokens become available. The torrent library puts control messages before blocks, so the
 // first bytes of a write get priority unless they start a block.
 func (m *meteredConn) Write(b []byte) (n int, err error) {
-	sent := &m.l.counts[m.class].up[kindTorrent]
 	for first := !beginsWithBlock(b); ; first = false {
 		part := b[n:]
 		if portion := m.l.up.quantum(m.class); portion > 0 {
@@ -192,7 +208,7 @@ func (m *meteredConn) Write(b []byte) (n int, err error) {
 			}
 		}
 		k, err := m.Conn.Write(part)
-		sent.Add(int64(k))
+		m.countSent(int64(k))
 		if n += k; err != nil || n == len(b) {
 			return n, err
 		}
@@ -219,7 +235,7 @@ func (m *meteredConn) SendFile(head []byte, f *os.File, off, n int64) error {
 		if err := next.SendFile(head, f, off, part); err != nil {
 			return err
 		}
-		m.l.counts[m.class].up[kindTorrent].Add(int64(len(head)) + part)
+		m.countSent(int64(len(head)) + part)
 		head, off, n = nil, off+part, n-part
 	}
 	return nil

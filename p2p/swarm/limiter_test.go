@@ -134,7 +134,7 @@ func traffic(t *testing.T, l Limits, perClass int) (up, down [NumClasses]int64) 
 		var over atomic.Bool
 		for _, c := range Classes() {
 			for range perClass {
-				m := s.meter(endless{}, true).(*meteredConn)
+				m := s.meter(endless{}, true)
 				m.class = c
 				s.limiter.counts[Node].conns.Add(-1)
 				s.limiter.counts[c].conns.Add(1)

@@ -26,7 +26,7 @@ func (s *Swarm) OpenBeside(ctx context.Context, peer string) (net.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening stream: %w", err)
 	}
-	c = s.meter(c, true)
+	c = s.meterPeer(c, peer)
 	err = c.SetDeadline(time.Now().Add(handshakeTimeout))
 	if err == nil {
 		_, err = c.Write([]byte(sideStreamMagic))

@@ -73,6 +73,7 @@ func (w *Want) readDocument(ctx context.Context) ([]byte, access.Origin) {
 		_ = part.Close() // read-only
 		if err == nil && int64(len(b)) == part.Size && w.blob.Digest.Algorithm().FromBytes(b) == w.blob.Digest {
 			part.markVerified()
+			w.site.deps.Credit(part.Peer, part.Size)
 			return b, part.Origin
 		}
 		if err == nil {

@@ -13,17 +13,15 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// memberProofTimeout limits the handshake in which this node and a peer prove that they belong to the same site, a
-// group of nodes with a shared secret.
+// memberProofTimeout limits the handshake in which this node and a peer prove that they belong to the same site.
 const memberProofTimeout = 10 * time.Second
 
-// errNotMember means that a peer did not prove that it belongs to this node's site, a group of nodes with a shared
-// secret.
+// errNotMember means that a peer did not prove that it belongs to this node's site.
 var errNotMember = errors.New("it is not a member of the site")
 
-// Connected queues a handshake that checks whether the newly connected peer p belongs to this node's site, a group of
-// nodes with a shared secret. It does so only if p is on the local network, was configured by the user, or has passed
-// the check before. Other peers learn nothing about the site.
+// Connected queues a handshake that checks whether the newly connected peer p belongs to this node's site. It does so
+// only if p is on the local network, was configured by the user, or has passed the check before. Other peers learn
+// nothing about the site.
 func (s *Site) Connected(p peer.ID) {
 	if s.members.site == "" || s.deps.SiteNetwork == nil || !s.mayLearnSiteName(p) && !s.members.isKnown(p) {
 		return
@@ -34,8 +32,7 @@ func (s *Site) Connected(p peer.ID) {
 	}
 }
 
-// Run finds and authenticates the other nodes of this node's site, a group of nodes with a shared secret, until ctx
-// ends.
+// Run finds and authenticates the other nodes of this node's site until ctx ends.
 func (s *Site) Run(ctx context.Context) {
 	if s.members.site == "" || s.deps.SiteNetwork == nil {
 		return
@@ -84,8 +81,8 @@ func (s *Site) Disconnected(p peer.ID) {
 	}
 }
 
-// mayLearnSiteName reports whether p may be sent the name of this node's site, a group of nodes with a shared secret.
-// With the name, p can warn that its own secret differs.
+// mayLearnSiteName reports whether p may be sent the name of this node's site. With the name, p can warn that its own
+// secret differs.
 func (s *Site) mayLearnSiteName(p peer.ID) bool {
 	return s.deps.SiteNetwork.IsNear(p) || s.deps.SiteNetwork.IsNamed(p)
 }

@@ -13,26 +13,25 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// The nodes of a site, a group with a shared secret, find each other through DHT provider records. The DHT key is
-// derived from the secret.
+// The nodes of a site find each other through DHT provider records. The DHT key is derived from the secret.
 const (
-	// minDiscoveryInterval is the initial pause between searches for other nodes of this node's site, a group with a
-	// shared secret. The pause grows to maxDiscoveryInterval, and is reset when the last such node disconnects.
+	// minDiscoveryInterval is the initial pause between searches for other nodes of this node's site. The pause grows
+	// to maxDiscoveryInterval, and is reset when the last such node disconnects.
 	minDiscoveryInterval = 2 * time.Second
 	maxDiscoveryInterval = 5 * time.Minute
 	// A node whose number of members has not changed for settledAfter searches the DHT only every
 	// settledLookupInterval. Newcomers search for themselves.
 	settledAfter, settledLookupInterval = 15 * time.Minute, 2 * time.Hour
-	// discoveryTimeout limits one search for other nodes of this node's site, a group with a shared secret. It
-	// includes the time to authenticate them.
+	// discoveryTimeout limits one search for other nodes of this node's site. It includes the time to authenticate
+	// them.
 	discoveryTimeout = time.Minute
-	// targetMembers is how many nodes of its site (a group with a shared secret) this node connects to before it stops
-	// searching for more. In a large site, each node knows a random subset.
+	// targetMembers is how many nodes of its site this node connects to before it stops searching for more. In a large
+	// site, each node knows a random subset.
 	targetMembers = 64
 	// maxDiscovered limits the results of one DHT search. maxParallelHandshakes limits concurrent handshakes.
 	maxDiscovered, maxParallelHandshakes = 512, 16
-	// maxRedials is how many disconnected nodes of this node's site (a group with a shared secret) are redialled in
-	// each search. After a network partition, one successful redial reconnects the halves.
+	// maxRedials is how many disconnected nodes of this node's site are redialled in each search. After a network
+	// partition, one successful redial reconnects the halves.
 	maxRedials    = 8
 	lostMemberTTL = 24 * time.Hour
 	// redialInterval is the longest pause between two attempts to reach a silent member.

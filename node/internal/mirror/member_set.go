@@ -13,9 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// memberSet tracks the peers that proved that they belong to this node's site, a group of nodes with a shared secret.
-// Only these peers are trusted to resolve tags. They exchange blobs with this node even from outside the local
-// network.
+// memberSet tracks the peers that proved that they belong to this node's site. Only these peers are trusted to resolve
+// tags. They exchange blobs with this node even from outside the local network.
 type memberSet struct {
 	site      string // name of the group of nodes that share this node's secret; "" if it has no secret
 	since     time.Time
@@ -36,16 +35,14 @@ type memberSet struct {
 	mismatched map[peer.ID]bool
 }
 
-// memberHistory records when a peer of this node's site (a group with a shared secret) disconnected, and its last
-// known addresses.
+// memberHistory records when a peer of this node's site disconnected, and its last known addresses.
 type memberHistory struct {
 	peerRecord []byte
 	leaving    bool      // it has announced its shutdown
 	left       time.Time // when the peer disconnected; zero while it is connected
 }
 
-// maxKnownPeers limits the entries in each table that tracks peers of this node's site, a group of nodes with a shared
-// secret.
+// maxKnownPeers limits the entries in each table that tracks peers of this node's site.
 const maxKnownPeers = 4096
 
 // newMemberSet returns an empty set of authenticated peers. It derives the key that authenticates them from the shared
@@ -158,8 +155,7 @@ func (m *memberSet) recordMismatch(p peer.ID) (first bool) {
 	return first
 }
 
-// IsMember reports whether p is connected and has proved that it belongs to this node's site, a group of nodes with a
-// shared secret.
+// IsMember reports whether p is connected and has proved that it belongs to this node's site.
 func (s *Site) IsMember(p peer.ID) bool {
 	s.members.mu.Lock()
 	defer s.members.mu.Unlock()

@@ -9,15 +9,15 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// proofRequest carries the sender's proof that it belongs to a site, a group of nodes with a shared secret. Site is
-// the site's name, or "" if the recipient must not learn it.
+// proofRequest carries the sender's proof that it belongs to a site. Site is the site's name, or "" if the recipient
+// must not learn it.
 type proofRequest struct {
 	Proof []byte `json:"proof"`
 	Site  string `json:"site"`
 }
 
-// proofResponse carries the responder's proof that it belongs to a site, a group of nodes with a shared secret. Proof
-// is empty if the request's proof was invalid or the responder belongs to no site.
+// proofResponse carries the responder's proof that it belongs to a site. Proof is empty if the request's proof was
+// invalid or the responder belongs to no site.
 type proofResponse struct {
 	Proof []byte `json:"proof"`
 }

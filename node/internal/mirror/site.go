@@ -50,10 +50,11 @@ type SiteDeps struct {
 	Transfers   *transfers.Transfers
 	Seeder      *images.Seeder
 	Grants      *Grants
+	// Credit records verified bytes from a neighbour. It may be nil.
+	Credit func(from peer.ID, bytes int64)
 	// IsHere reports whether a connected peer runs on this machine. If it is nil, none does.
 	IsHere func(peer.ID) bool
-	// LocalStatus returns the status that this node reports to the other nodes of its site. A site is a group of nodes
-	// that share a secret. It may be nil.
+	// LocalStatus returns the status that this node reports to the other nodes of its site. It may be nil.
 	LocalStatus func(context.Context) MemberStatus
 }
 
@@ -89,6 +90,9 @@ type Site struct {
 func NewSite(cfg Config, deps SiteDeps, log *slog.Logger) (_ *Site, err error) {
 	if deps.IsHere == nil {
 		deps.IsHere = func(peer.ID) bool { return false }
+	}
+	if deps.Credit == nil {
+		deps.Credit = func(peer.ID, int64) {}
 	}
 	s := &Site{
 		deps:      deps,

@@ -18,17 +18,15 @@ import (
 type Config struct {
 	// Off stops this node from exchanging cached blobs with nearby nodes.
 	Off bool
-	// Name is the name of this node's site, a group of nodes that share a secret and exchange cached blobs even across
-	// networks. It has 1-64 characters and is case-insensitive. "off", "no" and "false" are the same as setting Off.
-	// Default: no site.
+	// Name is the name of this node's site and exchange cached blobs even across networks. It has 1-64 characters and
+	// is case-insensitive. "off", "no" and "false" are the same as setting Off. Default: no site.
 	Name string
 	// SecretFile is the file with the secret that the site's members share: text of 16 characters to 4 KiB. It is
 	// required with Name, except in a private network.
 	SecretFile string
 	// NetworkSecret is the private network's secret, used if SecretFile is empty. The node sets it.
 	NetworkSecret string
-	// Machine is the name under which the other nodes of the site see this machine. A site is a group of nodes that
-	// share a secret. Default: this node's peer ID.
+	// Machine is the name under which the other nodes of the site see this machine. Default: this node's peer ID.
 	Machine string
 	// Zone is this machine's availability zone, or the absolute path of a file that contains it. The file may appear
 	// late and change. Members of a site prefer their own zone for layers. Default: none.
@@ -41,8 +39,7 @@ type Config struct {
 	// exchanging such an image for this long after the registry last granted access. Default 24 h, at most a year. A
 	// negative value disables this.
 	LoginValid time.Duration
-	// NoPreheat rejects requests to prefetch images from the other nodes of this node's site. A site is a group of
-	// nodes that share a secret.
+	// NoPreheat rejects requests to prefetch images from the other nodes of this node's site.
 	NoPreheat bool
 }
 

@@ -21,7 +21,7 @@ type Status struct {
 }
 
 // Status returns the name of this node's site, the number of nodes with which it exchanges cached blobs, and how many
-// of those belong to the site. A site is a group of nodes that share a secret.
+// of those belong to the site.
 func (s *Site) Status() Status {
 	out := Status{Off: s.cfg.Off, Name: s.members.site}
 	if s.cfg.Off || s.deps.Net == nil || s.deps.SiteNetwork == nil {
@@ -59,14 +59,14 @@ const (
 	roleNeighbour = "neighbour"
 )
 
-// AnnotatePeers sets the Site field of each peer in list that is on the local network or shares this node's site
-// secret.
+// AnnotatePeers marks the neighbours and members in list, and adds the host names of members.
 func (s *Site) AnnotatePeers(list []peers.PeerStatus) {
 	if s.cfg.Off || s.deps.SiteNetwork == nil {
 		return
 	}
 	for i := range list {
 		p, err := peer.Decode(list[i].ID)
+		list[i].Name = s.members.directory.get(p).Name
 		switch {
 		case err != nil || !list[i].Connected:
 		case s.IsMember(p):

@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// Member identifies one node of a site. A site is a group of nodes that share a secret.
+// Member identifies one node of a site.
 type Member struct {
 	Peer string `json:"peer"`           // the node's peer ID
 	Name string `json:"name,omitempty"` // the machine name that the node reports
@@ -26,7 +26,7 @@ type Member struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// MemberStatus is the status of one node of a site. A site is a group of nodes that share a secret.
+// MemberStatus is the status of one node of a site.
 type MemberStatus struct {
 	Member
 	Silent  bool                   `json:"silent,omitempty"` // the member was missed; Reason says why
@@ -54,13 +54,11 @@ type RateLimit struct {
 	Checked   time.Time `json:"checked"` // when the registry reported these numbers
 }
 
-// errNoSite means that the other nodes of a site cannot be queried, because this node is offline or has no site
-// secret. A site is a group of nodes that share a secret.
+// errNoSite means that the other nodes of a site cannot be queried, because this node is offline or has no site secret.
 var errNoSite = fmt.Errorf("%w: this node is not running, or is in no site with a secret: "+
 	"dockchain config set site=NAME site_secret=FILE && dockchain restart", errdefs.ErrBadRequest)
 
-// SitePulls returns the image pulls of all nodes in this node's site, newest first, and the nodes that did not
-// respond. A site is a group of nodes that share a secret.
+// SitePulls returns the image pulls of all nodes in this node's site, newest first, and the nodes that did not respond.
 func (s *Site) SitePulls(ctx context.Context, req transfers.PullsRequest) (all []transfers.PullRecord, silent []Member, err error) {
 	if !s.HasSecret() {
 		return nil, nil, errNoSite
@@ -84,7 +82,7 @@ func (s *Site) SitePulls(ctx context.Context, req transfers.PullsRequest) (all [
 }
 
 // SiteFigures returns the pull statistics summed over all nodes in this node's site, and the nodes that did not
-// respond. A site is a group of nodes that share a secret.
+// respond.
 func (s *Site) SiteFigures(ctx context.Context, req transfers.FiguresRequest) (all []transfers.RegistryFigures, silent []Member, err error) {
 	if all, err = s.deps.Transfers.Savings.Savings(ctx, req); err != nil {
 		return nil, nil, err
@@ -96,8 +94,7 @@ func (s *Site) SiteFigures(ctx context.Context, req transfers.FiguresRequest) (a
 	return transfers.MergeRows(all), silent, err
 }
 
-// SiteMembers returns the status of each node in this node's site, this node first. A site is a group of nodes that
-// share a secret.
+// SiteMembers returns the status of each node in this node's site, this node first.
 func (s *Site) SiteMembers(ctx context.Context) ([]MemberStatus, error) {
 	responses, silent, err := s.queryMembers(ctx, viewRequest{Kind: viewStatus})
 	if err != nil {
@@ -195,12 +192,10 @@ func dropOlderPulls(responses []viewResponse, limit int) {
 	}
 }
 
-// AcceptsPreheats reports whether the other nodes of this node's site may ask it to prefetch images. A site is a group
-// of nodes that share a secret.
+// AcceptsPreheats reports whether the other nodes of this node's site may ask it to prefetch images.
 func (s *Site) AcceptsPreheats() bool { return !s.cfg.NoPreheat }
 
-// HandleView answers a request for this node's pulls, statistics or status from another node of its site. A site is a
-// group of nodes that share a secret.
+// HandleView answers a request for this node's pulls, statistics or status from another node of its site.
 func (s *Site) HandleView(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, err := decodeViewRequest(req)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -57,6 +58,7 @@ type neighbourSource struct {
 	isComplete bool
 	latest     *NeighbourReader
 	idle       *NeighbourReader // an open stream that has not been read yet, or awaits its receipt
+	received   atomic.Int64     // bytes of all streams that are not credited yet
 }
 
 func (s *neighbourSource) Info() blobfetch.Info {
@@ -84,6 +86,7 @@ func (s *neighbourSource) Open(ctx context.Context, want blobfetch.Range) (blobf
 	body.stopWatching = context.AfterFunc(ctx, func() { _ = r.conn.Close() })
 	return f.stream(body, r.remaining, r.Origin, transfers.PhaseNeighbours, func(n int64) {
 		f.stats.AddBytes(transfers.Sources{Neighbours: n})
+		s.received.Add(n)
 	}), nil
 }
 
@@ -91,6 +94,7 @@ func (s *neighbourSource) Report(v blobfetch.Verdict) {
 	switch f, w := s.finder, s.finder.want; v {
 	case blobfetch.Honest:
 		s.latest.markVerified()
+		w.site.deps.Credit(s.peer, min(s.received.Swap(0), s.latest.Size))
 	case blobfetch.Slow:
 		f.note("the registry is faster than a slow neighbour")
 		w.site.health.skipFor(s.peer, neighbourCooldown)

@@ -23,6 +23,7 @@ type Peers struct {
 	log      *slog.Logger
 	Started  time.Time
 	baseline clockBaseline
+	sent     *sentBytes
 }
 
 // New returns a Peers. It records the current time as the baseline for comparing clocks.
@@ -32,5 +33,6 @@ func New(deps Deps, log *slog.Logger) *Peers {
 		log:      log,
 		Started:  time.Now(),
 		baseline: newClockBaseline(deps.Clock.Now),
+		sent:     newSentBytes(),
 	}
 }

@@ -49,9 +49,14 @@ func (ps *Peers) Penalize(p peer.ID, what reputation.Event) {
 	ps.deps.Reputation.Observe(PeerSubject(p), what, 1)
 }
 
+// Credit credits p's reputation with verified bytes.
+func (ps *Peers) Credit(p peer.ID, bytes int64) {
+	ps.deps.Reputation.Observe(PeerSubject(p), reputation.Verified, bytes)
+}
+
 // Reward credits p's reputation with verified bytes, and records the latency of its response.
 func (ps *Peers) Reward(p peer.ID, bytes int64, took time.Duration) {
-	ps.deps.Reputation.Observe(PeerSubject(p), reputation.Verified, bytes)
+	ps.Credit(p, bytes)
 	ps.deps.Reputation.ObserveLatency(PeerSubject(p), took)
 }
 
@@ -96,6 +101,9 @@ func (ps *Peers) Peers(context.Context) ([]PeerStatus, error) {
 				BytesFrom: s.LastDay,
 			})
 		}
+	}
+	for i := range out {
+		out[i].BytesTo = ps.sent.lastDay(out[i].ID, time.Now())
 	}
 	return out, nil
 }

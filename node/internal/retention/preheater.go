@@ -43,8 +43,7 @@ type site interface {
 	QueryMember(ctx context.Context, p peer.ID, op string, req []byte) ([]byte, error)
 }
 
-// Preheater asks the nodes of this node's site to fetch images before a rollout, and serves their requests to do so. A
-// site is a group of nodes that share a secret.
+// Preheater asks the nodes of this node's site to fetch images before a rollout, and serves their requests to do so.
 type Preheater struct {
 	deps  PreheaterDeps
 	log   *slog.Logger
@@ -90,8 +89,7 @@ type preheatWaiter struct {
 	idle  *time.Timer
 }
 
-// HandlePreheat starts prefetching an image for another node of this node's site, or reports the progress. A site is a
-// group of nodes that share a secret.
+// HandlePreheat starts prefetching an image for another node of this node's site, or reports the progress.
 func (h *Preheater) HandlePreheat(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, err := decodePreheatQuery(req)
 	if err != nil {

@@ -21,10 +21,13 @@ import (
 )
 
 const (
-	// preheatPollInterval is how often the nodes that were asked to prefetch an image are polled for progress.
-	// preheatTimeout limits each poll.
-	preheatPollInterval = 500 * time.Millisecond
-	preheatTimeout      = 5 * time.Second
+	// preheatPollInterval is the pause between two polls of a member's progress. In a large site, it is
+	// pollIntervalPerMember for each member.
+	preheatPollInterval, pollIntervalPerMember = 500 * time.Millisecond, 5 * time.Millisecond
+	// maxPolledImages limits the unfinished images that a member has been asked for.
+	maxPolledImages = 16
+	// preheatStopTimeout limits the requests that stop a member's fetches.
+	preheatStopTimeout = 2 * time.Second
 	// memberIdleTimeout is how long a node that was asked to prefetch an image may fail to respond before its prefetch
 	// counts as failed.
 	memberIdleTimeout = 15 * time.Second
@@ -32,8 +35,7 @@ const (
 	maxPreheated = 100
 )
 
-// PreheatRequest asks the nodes of a site to fetch images before clients pull them. A site is a group of nodes that
-// share a secret.
+// PreheatRequest asks the nodes of a site to fetch images before clients pull them.
 type PreheatRequest struct {
 	// Images are references or magnet links, as for a fetch.
 	Images []string `json:"images"`
@@ -60,8 +62,7 @@ type Preheated struct {
 	Why     string  `json:"why,omitempty"`
 }
 
-// Preheat asks nodes of this node's site to fetch images, and waits until each has succeeded or failed. A site is a
-// group of nodes that share a secret.
+// Preheat asks nodes of this node's site to fetch images, and waits until each has succeeded or failed.
 func (h *Preheater) Preheat(
 	ctx context.Context, req PreheatRequest, report func(transfers.Progress),
 ) ([]Preheated, error) {
@@ -84,7 +85,6 @@ func (h *Preheater) Preheat(
 	for _, m := range all {
 		named[m.Name]++
 	}
-	id := rand.Text()
 	out := make([]Preheated, 0, len(chosen)*len(req.Images))
 	for _, image := range req.Images {
 		for _, m := range chosen {
@@ -95,19 +95,15 @@ func (h *Preheater) Preheat(
 			out = append(out, p)
 		}
 	}
+	interval := max(preheatPollInterval, time.Duration(len(chosen))*pollIntervalPerMember)
+	q := preheatQuery{ID: rand.Text(), Platform: req.Platform, Load: req.Load}
 	var wg sync.WaitGroup
-	for i := range out {
-		p := &out[i]
-		wg.Go(func() {
-			item := cmp.Or(p.Name, p.Peer)
-			if len(req.Images) > 1 {
-				item += " " + p.Image
-			}
-			q := preheatQuery{ID: id, Image: p.Image, Platform: req.Platform, Load: req.Load}
-			h.preheatMember(ctx, p, q, func(a preheatResponse) {
-				report(transfers.Progress{Step: "fetch", Item: item, Done: a.Done, Total: a.Total})
-			})
-		})
+	for first, m := range chosen {
+		job := memberPreheat{preheater: h, member: m.Member, query: q, namesImages: len(req.Images) > 1, report: report}
+		for i := first; i < len(out); i += len(chosen) {
+			job.pending = append(job.pending, &out[i])
+		}
+		wg.Go(func() { job.run(ctx, interval) })
 	}
 	wg.Wait()
 	return out, context.Cause(ctx)
@@ -158,34 +154,82 @@ func chooseMembers(all []mirror.MemberStatus, names []string) (chosen []mirror.M
 	return chosen, nil
 }
 
-// preheatMember asks the node p.Peer to prefetch the image in q, polls until the fetch ends, and stores the outcome in
-// p.
-func (h *Preheater) preheatMember(ctx context.Context, p *Preheated, q preheatQuery, report func(preheatResponse)) {
-	heard := time.Now()
-	for {
-		a, err := h.query(ctx, p.Peer, q)
+// A memberPreheat is one member's part of a preheat. It has one request open at a time, so that a hung member does not
+// block the others on its route.
+type memberPreheat struct {
+	preheater   *Preheater
+	member      mirror.Member
+	query       preheatQuery // without an image
+	namesImages bool         // progress reports include the image
+	report      func(transfers.Progress)
+
+	pending []*Preheated // the results that have no state yet
+	heard   time.Time
+}
+
+// run polls the member until all results have a state.
+func (m *memberPreheat) run(ctx context.Context, interval time.Duration) {
+	for m.heard = time.Now(); ; retry.Sleep(ctx, interval) {
+		err := m.poll(ctx)
 		switch {
-		case ctx.Err() != nil:
-			stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), preheatPollInterval)
-			defer cancel()
-			q.Stop = true
-			_, _ = h.query(stop, p.Peer, q) // best effort: an unpolled fetch times out
-			p.State, p.Why = Failed, "stopped"
+		case len(m.pending) == 0:
 			return
-		case err != nil && time.Since(heard) > memberIdleTimeout:
-			p.State, p.Code, p.Why = Failed, "not_found", "it does not answer, or its program is too old for this"
+		case ctx.Err() != nil:
+			m.stop(ctx)
+			return
+		case err != nil && time.Since(m.heard) > memberIdleTimeout:
+			why := "it does not answer, or its program is too old for this"
+			if m.member.Reason == mirror.ReasonUnreached {
+				why = "no member can forward the request to it; earlier releases do not forward"
+			}
+			m.fail("not_found", why)
 			return
 		case err != nil:
-			h.log.Debug("cannot poll a member's preheat progress", "peer", p.Peer, "image", q.Image, "err", err)
-		default:
-			heard = time.Now()
-			report(a)
-			if a.State == Done || a.State == Failed {
-				p.State, p.Digest, p.Size, p.Seconds, p.Code, p.Why = a.State, a.Digest, a.Total, a.Took, a.Code, a.Why
-				return
-			}
+			m.preheater.log.Debug("cannot poll a member's preheat progress", "peer", m.member.Peer, "err", err)
 		}
-		retry.Sleep(ctx, preheatPollInterval)
+	}
+}
+
+// poll starts or polls the first pending images, up to the first error.
+func (m *memberPreheat) poll(ctx context.Context) error {
+	for i := 0; i < min(len(m.pending), maxPolledImages) && ctx.Err() == nil; {
+		p, q := m.pending[i], m.query
+		q.Image = p.Image
+		a, err := m.preheater.query(ctx, p.Peer, q)
+		if err != nil {
+			return err
+		}
+		m.heard = time.Now()
+		item := cmp.Or(p.Name, p.Peer)
+		if m.namesImages {
+			item += " " + p.Image
+		}
+		m.report(transfers.Progress{Step: "fetch", Item: item, Done: a.Done, Total: a.Total})
+		if a.State != Done && a.State != Failed {
+			i++
+			continue
+		}
+		p.State, p.Digest, p.Size, p.Seconds, p.Code, p.Why = a.State, a.Digest, a.Total, a.Took, a.Code, a.Why
+		p.Reason = "" // it may have missed only the first fan-out
+		m.pending = slices.Delete(m.pending, i, i+1)
+	}
+	return nil
+}
+
+func (m *memberPreheat) stop(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), preheatStopTimeout)
+	defer cancel()
+	for _, p := range m.pending[:min(len(m.pending), maxPolledImages)] {
+		q := m.query
+		q.Image, q.Stop = p.Image, true
+		_, _ = m.preheater.query(ctx, p.Peer, q) // best effort: an unpolled fetch times out
+	}
+	m.fail("", "stopped")
+}
+
+func (m *memberPreheat) fail(code, why string) {
+	for _, p := range m.pending {
+		p.State, p.Code, p.Why = Failed, code, why
 	}
 }
 
@@ -198,8 +242,6 @@ func (h *Preheater) query(ctx context.Context, member string, q preheatQuery) (p
 	if err != nil {
 		return preheatResponse{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, preheatTimeout)
-	defer cancel()
 	b, err := h.deps.Site.QueryMember(ctx, id, peers.OpPreheat, peers.Encode(q))
 	if err != nil {
 		return preheatResponse{}, err

@@ -114,3 +114,19 @@ func TestPreheatStops(t *testing.T) {
 		})
 	}
 }
+
+func TestPreheatManyImages(t *testing.T) {
+	t.Parallel()
+	runNode(t, "more than are polled at once", StorageConfig{}, func(t *testing.T, n *testNode) {
+		req := PreheatRequest{Site: true}
+		for i := range 2*maxPolledImages + 1 {
+			req.Images = append(req.Images, n.release(fmt.Sprint("alice/app:", i)).name)
+		}
+		results, err := n.preheat(t.Context(), fakeSite{}, req)
+		expectError(t, err, nil)
+		expect(t, "fetches", len(n.fetcher.attempts()), 2*len(req.Images))
+		for _, r := range results {
+			expect(t, r.Name+" "+r.Image, r.State, Done)
+		}
+	})
+}

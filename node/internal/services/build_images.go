@@ -33,6 +33,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Seeder:      s.Seeder,
 		Grants:      s.Grants,
 		IsHere:      deps.IsHere,
+		Credit:      s.Peers.Credit,
 		LocalStatus: deps.LocalStatus,
 	}, s.Log)
 	if err != nil {

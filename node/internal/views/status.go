@@ -58,9 +58,9 @@ type Status struct {
 	Proxy string `json:"proxy,omitempty"`
 	// RateLimits lists the remaining pull allowance at each registry that reports one.
 	RateLimits []mirror.RateLimit `json:"rate_limits,omitempty"`
-	// Members lists all nodes of this node's site, this node first, if the request was about the site. A site is a
-	// group of nodes that share a secret.
+	// Members lists all nodes of this node's site, this node first, if the request was about the site.
 	Members []mirror.MemberStatus  `json:"members,omitempty"`
+	Missed  int                    `json:"missed,omitempty"` // how many of the members are silent
 	Limits  *authorlog.LimitStatus `json:"limits,omitempty"` // a running node's quotas for other authors' data
 	// Saved is the number of bytes saved by compression between nodes since the start, in both directions.
 	Saved int64 `json:"saved,omitempty"`

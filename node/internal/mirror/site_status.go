@@ -11,12 +11,12 @@ import (
 // Status describes the neighbours with which a running node exchanges cached images.
 type Status struct {
 	Off        bool   `json:"off,omitempty"`  // the exchange with neighbours is disabled
-	Name       string `json:"name,omitempty"` // the site's name; empty if only the local network is used
+	Name       string `json:"name,omitempty"` // the site's name; empty if the node is in no site
 	Neighbours int    `json:"neighbours"`     // number of connected neighbours
 	// Members is the number of neighbours, on any network, that proved that they know the site's secret.
 	Members int      `json:"members"`
 	Differ  []string `json:"differ,omitempty"` // connected peers with the same site name and another secret
-	// Since is when the node began to look for other nodes that share its site secret.
+	// Since is when the node began to look for other members.
 	Since *time.Time `json:"since,omitempty"`
 }
 

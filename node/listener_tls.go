@@ -2,11 +2,13 @@ package node
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
 	"path/filepath"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/listeners"
 )
 
@@ -45,4 +47,21 @@ func (c Config) loopbackCertificate() (*tls.Certificate, error) {
 		return nil, fmt.Errorf("writing the certificate for registry-ca: %w", err)
 	}
 	return &cert, nil
+}
+
+// servedCertificates returns the certificates that the registry and the API serve now, by the name of their setting.
+func (n *Node) servedCertificates() map[string]*x509.Certificate {
+	if n.primary != nil {
+		return n.primary.servedCertificates()
+	}
+	all := map[string]*x509.Certificate{}
+	for setting, guard := range map[string]api.Door{"registry_cert": n.registryGuard, "api_cert": n.apiGuard} {
+		if guard.Certificate == nil {
+			continue
+		}
+		if cert, err := guard.Certificate.Current(); err == nil && cert.Leaf != nil {
+			all[setting] = cert.Leaf
+		}
+	}
+	return all
 }

@@ -112,6 +112,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 	}
 	if n.online {
 		options.Turn = n.awaitWebSeed
+		options.Overview = s.Overview.Overview
 	}
 	return options
 }

@@ -135,6 +135,7 @@ func (n *Node) servicesDeps() services.Deps {
 		deps.MemberHost = n.host
 		deps.InviteAddresses = func() []string { return n.host.Hints(members.MaxAddresses) }
 		deps.LocalStatus = n.memberStatus
+		deps.Certificates = n.servedCertificates
 	}
 	return deps
 }

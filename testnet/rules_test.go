@@ -48,7 +48,7 @@ var groups = []struct {
 			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
 			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~guests ~imagediff ~images ~journalcopies ~lazypull
-			~machine ~members ~mirror ~news ~notices ~pull ~remotesearch ~retention ~scrub
+			~machine ~members ~mirror ~news ~notices ~overview ~pull ~remotesearch ~retention ~scrub
 			~sealing ~talk ~timestamps ~trustpolicy ~views`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
 			node/journal p2p/swarm ~authorlog ~images ~journalcopies ~login ~mirror ~pull ~retention ~services
@@ -69,13 +69,15 @@ var groups = []struct {
 			ledger node/bandwidth node/image node/journal node/markdown node/people p2p/swarm/metainfo
 			reputation/runs typed ~authorlog ~claims ~errdefs ~identity ~imagediff ~images ~journalcopies
 			~lazypull ~members ~mirror ~multinet ~news ~peers ~retention ~sealing ~talk ~transfers ~trustpolicy
-			~views`},
+			~overview ~views`},
 		{"node/web", 4, "the page: three files that use only `/api/v1`", ""},
 		{"node/internal/actions", 3, "requests with steps in several services, for the Go API and the HTTP API", base + `
 			~authorlog ~claims ~guests ~imagediff ~images ~remotesearch ~retention ~talk ~trustpolicy ~views`},
 		{"node/internal/views", 3, "queries that combine several services: search, status, statistics", base + `
 			node/journal ~authorlog ~claims ~images ~journalcopies ~members ~mirror ~news ~retention ~talk
 			~remotesearch ~trustpolicy`},
+		{"node/internal/overview", 3, "problems, traffic and images at risk, for a node or its site", base + `
+			~mirror ~retention ~views`},
 		{"node/internal/guests", 3, "a read-only registry and pages for people without a node", base + `
 			node/markdown ~authorlog ~images ~mirror ~views`},
 		{"node/internal/listeners", 5, "sockets, and which remote clients they serve", `

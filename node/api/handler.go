@@ -50,6 +50,8 @@ type Options struct {
 	Looker Looker // asks peers about unknown images; if nil, only local logs are used
 	// Searcher serves /api/v1/search. If it is nil, Backend.Search does.
 	Searcher Searcher
+	// Overview serves /api/v1/overview. If it is nil, that route returns 404.
+	Overview func(ctx context.Context, wholeSite bool) (Overview, error)
 
 	Images     Images       // verifies images in archives or Docker; if nil, only releases are verified
 	Trust      Trust        // serves /api/v1/trust; if nil, that route returns 404
@@ -154,6 +156,7 @@ func (s *server) router() *router {
 	mux.HandleFunc("POST /api/v1/witness/policy", s.explainPolicy)
 	s.statsRoutes(mux)
 	s.savingsRoutes(mux)
+	s.overviewRoutes(mux)
 	s.fetchesRoutes(mux)
 	s.preheatRoutes(mux)
 	s.loadsRoutes(mux)

@@ -105,6 +105,13 @@ func nodeRouteDocs() []Route {
 			Answer: Status{},
 		},
 		{
+			Pattern: "GET /api/v1/overview",
+			Does: "Returns what the page opens on: problems, registries, members, traffic by source, and the images " +
+				"of the last week that at most one member holds. With `site=true`, it covers all members.",
+			Query:  "site=true",
+			Answer: Overview{},
+		},
+		{
 			Pattern: "GET /api/v1/journal/reports",
 			Does: "Shows exactly what would become public about the images that ran on the node's machine in " +
 				"the last four complete weeks. It signs nothing.",

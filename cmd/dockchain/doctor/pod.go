@@ -4,20 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/internal/podcheck"
 )
-
-// podFixes replaces, by check, the fixes that name flags or commands of a machine.
-var podFixes = map[string]string{
-	"config":   "correct the chart's value settings, and run helm upgrade",
-	"disk":     "free space on the machine, or change the chart's value quota or settings.storage.keep_free",
-	"content":  "check the chart's values distribution and paths.content; remove damaged images with crictl rmi",
-	"proxy":    "check the chart's value proxy.url",
-	"registry": "see kubectl logs, and delete the pod to restart it",
-	"peers":    "open ports.peers (4747, TCP and UDP) between the machines",
-	"site": "open ports.peers (4747, TCP and UDP) between the machines; " +
-		"after a change of the secret, run kubectl rollout restart ds/dockchain",
-}
 
 // podReport returns the sidecar's report, or nil unless the node runs in the chart's pod.
 func podReport(ctx context.Context, p *Patient) *podcheck.Report {
@@ -33,8 +22,8 @@ func inPod(lines []Line, report podcheck.Report) []Line {
 	// Only the cluster's machines connect to the node, and its client is containerd.
 	lines = slices.DeleteFunc(lines, func(l Line) bool { return l.Check == "reach" || l.Check == "docker" })
 	for i, l := range lines {
-		if fix, found := podFixes[l.Check]; found && l.State != OK {
-			lines[i].Mend = fix
+		if l.State != OK {
+			lines[i].Mend = health.FixInPod(l.Check, l.Mend)
 		}
 		if l.Check == "peers" && l.State == Warn {
 			lines[i].Cause = "the cluster has one machine, its DNS does not answer, or a firewall is in between"

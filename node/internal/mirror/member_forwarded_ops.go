@@ -8,5 +8,6 @@ var forwardedOps = []string{
 	peers.OpHolds,
 	peers.OpRoster,
 	peers.OpView,
+	peers.OpReport,
 	peers.OpPreheat,
 }

@@ -109,7 +109,7 @@ func (s *Site) SiteMembers(ctx context.Context) ([]MemberStatus, error) {
 		all = append(all, MemberStatus{Member: m, Silent: true})
 	}
 	slices.SortFunc(all, func(a, b MemberStatus) int { return compareMembers(a.Member, b.Member) })
-	return append([]MemberStatus{s.myStatus(ctx)}, all...), nil
+	return append([]MemberStatus{s.LocalStatus(ctx)}, all...), nil
 }
 
 // shortNames maps the peer ID of each node in responses to a display name. That is the machine name, followed by the
@@ -136,7 +136,8 @@ func (s *Site) localMember() Member {
 	return Member{Peer: s.deps.Net.ID().String(), Name: cleanText(s.cfg.Machine, maxHostname)}
 }
 
-func (s *Site) myStatus(ctx context.Context) MemberStatus {
+// LocalStatus returns the status of this node, which must be running.
+func (s *Site) LocalStatus(ctx context.Context) MemberStatus {
 	m := MemberStatus{}
 	if s.deps.LocalStatus != nil {
 		m = s.deps.LocalStatus(ctx)
@@ -213,7 +214,7 @@ func (s *Site) HandleView(ctx context.Context, from peer.ID, req []byte) ([]byte
 		a.Stats, err = s.deps.Transfers.Savings.Savings(ctx, transfers.FiguresRequest{From: q.From, To: q.To, Daily: q.Daily})
 		a.Stats = transfers.CollapseRows(a.Stats, maxStatsRows)
 	case viewStatus:
-		m := s.myStatus(ctx)
+		m := s.LocalStatus(ctx)
 		a.Status = &m
 	}
 	if err != nil {

@@ -2,6 +2,7 @@ package services
 
 import (
 	"context"
+	"crypto/x509"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/crypto"
@@ -123,7 +124,9 @@ type Deps struct {
 	// LocalStatus returns the status that this node reports to the other nodes of its site. A site is a group of nodes
 	// that share a secret.
 	LocalStatus func(context.Context) mirror.MemberStatus
-	Sockets     sockets.Stack // nil for the operating system's
+	// Certificates returns those that the listeners serve, by setting. It is nil unless a complete node is running.
+	Certificates func() map[string]*x509.Certificate
+	Sockets      sockets.Stack // nil for the operating system's
 }
 
 // Features configures the services that only a complete node has.

@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/notices"
+	"github.com/dockchains/dockchain/node/internal/overview"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/retention"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -50,6 +51,9 @@ func (s *Services) Operations() []peers.Operation {
 	ops = slices.Concat(ops, s.Site.Operations(), s.IndexServer.Operations())
 	if s.Config.Features != nil {
 		ops = slices.Concat(ops, s.Sealer.Operations(), s.Talk.Operations())
+	}
+	if s.Overview != nil {
+		ops = append(ops, peers.Operation{Name: peers.OpReport, MaxAnswer: overview.MaxReport, Answer: s.Overview.HandleReport})
 	}
 	return ops
 }

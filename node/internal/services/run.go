@@ -23,6 +23,9 @@ func Loop(run func(context.Context)) Task {
 // Run starts the goroutines of all services and the given tasks, and blocks until ctx ends or a task fails. When all
 // have returned, it saves the remaining state.
 func (s *Services) Run(ctx context.Context, tasks ...Task) error {
+	if s.Overview != nil {
+		s.Overview.Start()
+	}
 	g, ctx := errgroup.WithContext(ctx)
 	for _, run := range s.loops() {
 		tasks = append(tasks, Loop(run))

@@ -21,6 +21,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/news"
+	"github.com/dockchains/dockchain/node/internal/overview"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/remotesearch"
@@ -101,6 +102,7 @@ type Services struct {
 
 	Images       views.Images
 	StatusReader *views.StatusReader
+	Overview     *overview.Reader // nil unless a complete node is running
 	Prover       *views.Prover
 	Copier       *journalcopies.Copier
 
@@ -145,6 +147,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
 		s.buildRetention,
 		s.buildScrubber,
 		s.buildViews,
+		s.buildOverview,
 	} {
 		if err := build(cfg, deps); err != nil {
 			return nil, errors.Join(err, s.Close())

@@ -1,0 +1,101 @@
+package overview
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+const postgres = "docker.io/library/postgres:17"
+
+var (
+	now        = time.Date(2026, 12, 21, 13, 30, 0, 0, time.UTC)
+	earlier    = now.Add(-time.Hour)
+	one, other = digest.FromString("one"), digest.FromString("other")
+)
+
+func TestUsedImages(t *testing.T) {
+	t.Parallel()
+	type recent = []transfers.RecentImage
+	pull := func(name string, at time.Time) transfers.RecentImage {
+		return transfers.RecentImage{Name: name, Digest: one, At: at}
+	}
+	cachedTag := func(ref upstream.Ref) (mirror.TagRecord, bool) {
+		return mirror.TagRecord{Root: image.Descriptor{Digest: other}}, ref.Tag == "moved"
+	}
+	byDigest, byTag := "docker.io/postgres@"+one.String(), []usedImage{{postgres, one, now}}
+	for name, c := range map[string]struct {
+		recent recent
+		want   []usedImage
+	}{
+		"two spellings":  {recent{pull(postgres, earlier), pull("index.docker.io/postgres:17", now)}, byTag},
+		"tag and digest": {recent{pull(postgres, earlier), pull(byDigest, now)}, byTag},
+		"a moved tag":    {recent{pull("quay.io/a:moved", now)}, []usedImage{{"quay.io/a:moved", other, now}}},
+		"published":      {recent{pull("alice/app:1", now)}, []usedImage{{"alice/app:1", one, now}}},
+		"a week ago":     {recent{pull(postgres, now.Add(-usedWithin))}, nil},
+		"a signature":    {recent{pull("quay.io/a:sha256-"+one.Encoded()+".sig", now)}, nil},
+		"a fetch":        {recent{{Name: postgres, Digest: one, Infohash: "1", At: now}}, nil},
+	} {
+		if diff := cmp.Diff(c.want, usedImages(c.recent, now, cachedTag)); diff != "" {
+			t.Errorf("%s:\n%s", name, diff)
+		}
+	}
+	var many recent
+	for i := range 2 * maxUsed {
+		many = append(many, pull(fmt.Sprintf("quay.io/app%d:1", i), now))
+	}
+	if got := len(usedImages(many, now, cachedTag)); got != maxUsed {
+		t.Errorf("a report has %d images, want %d", got, maxUsed)
+	}
+}
+
+func TestImagesAtRisk(t *testing.T) {
+	t.Parallel()
+	type holders = []mirror.Holder
+	has := func(name string, platforms ...string) mirror.Holder {
+		return mirror.Holder{Name: name, Platforms: platforms}
+	}
+	const rare = "plan9/386"
+	for name, c := range map[string]struct {
+		holders holders
+		hasSite bool
+		want    string
+	}{
+		"no holder":         {nil, true, "[]"},
+		"one holder":        {holders{has("a", ownPlatform)}, true, "[a]"},
+		"two holders":       {holders{has("a", ownPlatform), has("b", ownPlatform)}, true, ""},
+		"a scarce platform": {holders{has("a", ownPlatform), has("b", ownPlatform, rare)}, true, rare + "[b]"},
+		"a platform twice":  {holders{has("a", rare, rare)}, true, rare + "[a]"},
+		"an artifact":       {holders{has("a"), has("b")}, true, ""},
+		"alone, held":       {holders{has("a", ownPlatform)}, false, ""},
+		"alone, evicted":    {nil, false, "[]"},
+	} {
+		got := ""
+		for _, img := range imagesAtRisk([]usedImage{{postgres, one, now}}, []holders{c.holders}, c.hasSite) {
+			got += fmt.Sprint(img.Platform, img.Holders)
+		}
+		if got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestCountPulls(t *testing.T) {
+	t.Parallel()
+	done := transfers.PullRecord{Name: postgres, Digest: one.String(), State: transfers.PullDone, Started: now}
+	short, failed, old, own := done, done, done, done
+	short.Name, failed.State = "docker.io/postgres:17", transfers.PullFailed
+	old.Started, own.Client = earlier, transfers.SelfClient
+	got := countPulls([]transfers.PullRecord{done, short, failed, old, own}, now)
+	if diff := cmp.Diff(map[string]int64{postgres: 2}, got); diff != "" {
+		t.Error(diff)
+	}
+}

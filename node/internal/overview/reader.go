@@ -1,0 +1,201 @@
+package overview
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"fmt"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/views"
+)
+
+// Deps are the dependencies of a [Reader].
+type Deps struct {
+	Machine   string // the name that other members show
+	Transfers *transfers.Transfers
+	Site      *mirror.Site
+	Tags      *mirror.Tags
+	Cache     *mirror.Cache
+	Status    func(context.Context) (views.Status, error)
+	// Certificates returns those that the node's listeners serve, by the name of their setting.
+	Certificates func() map[string]*x509.Certificate
+	PolicyError  func() error // why trust.toml cannot be loaded
+	IsFull       func() bool  // whether images did not fit lately
+	IsPinned     func(digest.Digest) bool
+	Now          func() time.Time
+}
+
+// A Reader builds overviews on a running node, and reports to other members.
+type Reader struct {
+	deps    Deps
+	started chan struct{}
+}
+
+// NewReader returns a Reader.
+func NewReader(deps Deps) *Reader { return &Reader{deps, make(chan struct{})} }
+
+// Start lets the Reader report to members. Their requests can arrive while the node still opens its listeners.
+func (r *Reader) Start() { close(r.started) }
+
+// Overview returns the overview of this node, or of its whole site. Both count the holders of images in the site.
+func (r *Reader) Overview(ctx context.Context, wholeSite bool) (Overview, error) {
+	now := r.deps.Now()
+	state, err := r.nodeState(ctx)
+	if err != nil {
+		return Overview{}, err
+	}
+	own, err := r.report(ctx, state, now)
+	if err != nil {
+		return Overview{}, err
+	}
+	own.Problems = append(own.Problems, containerProblems(state.status)...)
+
+	sum := newSummary(now)
+	var members []mirror.MemberStatus
+	if wholeSite {
+		if members, err = r.askMembers(ctx, now, sum); err != nil {
+			return Overview{}, err
+		}
+		sum.add(nameOf(members[0].Member), own)
+	} else {
+		members = []mirror.MemberStatus{r.deps.Site.LocalStatus(ctx)}
+		sum.add("", own)
+	}
+	o := sum.overview()
+	if o.Members = members; r.deps.Site.HasSecret() {
+		o.Site = r.deps.Site.Status().Name
+	}
+	err = r.addImagesAtRisk(ctx, &o, sum.used)
+	return o, err
+}
+
+// askMembers adds the reports of the other members to sum, and returns the status of all members.
+func (r *Reader) askMembers(ctx context.Context, now time.Time, sum *summary) ([]mirror.MemberStatus, error) {
+	var members []mirror.MemberStatus
+	var g errgroup.Group
+	g.Go(func() (err error) {
+		members, err = r.deps.Site.SiteMembers(ctx)
+		return err
+	})
+	accept := func(from mirror.Member, b []byte) error {
+		got, err := decodeReport(b)
+		if err == nil {
+			sum.add(cmp.Or(got.Name, nameOf(from)), got)
+		}
+		return err
+	}
+	missed, err := r.deps.Site.AskMembers(ctx, peers.OpReport, peers.Encode(reportRequest{now}), accept)
+	sum.addMissed(missed)
+	err = cmp.Or(g.Wait(), err)
+	return members, err
+}
+
+func nameOf(m mirror.Member) string { return cmp.Or(m.Name, m.Peer) }
+
+// addImagesAtRisk asks the members which of the used images they hold, and adds the result to o.
+func (r *Reader) addImagesAtRisk(ctx context.Context, o *Overview, used []usedImage) error {
+	o.MoreImages, used = len(used) > mirror.MaxHolderQuery, firstN(used, mirror.MaxHolderQuery)
+	o.AtRisk, o.RecentImages = []ImageAtRisk{}, len(used)
+	if len(used) == 0 {
+		return nil
+	}
+	var ids []mirror.ImageID
+	for _, u := range used {
+		ids = append(ids, u.id())
+	}
+	holders, err := r.deps.Cache.Holders(ctx, ids)
+	if err != nil {
+		return fmt.Errorf("looking for the holders of images: %w", err)
+	}
+	all := imagesAtRisk(used, holders.Of, o.Site != "")
+	o.AtRiskTotal, o.Missed = len(all), max(o.Missed, holders.Unknown)
+	for _, img := range firstN(all, maxAtRisk) {
+		img.Pinned = r.deps.IsPinned(img.Digest)
+		o.AtRisk = append(o.AtRisk, img)
+	}
+	return nil
+}
+
+// HandleReport sends this node's report to a member.
+func (r *Reader) HandleReport(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+	if !r.deps.Site.HasSecret() || !r.deps.Site.IsMember(from) {
+		return nil, errdefs.ErrNotFound
+	}
+	select {
+	case <-r.started:
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	q, err := decodeReportRequest(req)
+	if err != nil {
+		return nil, err
+	}
+	state, err := r.nodeState(ctx)
+	if err != nil {
+		return nil, err
+	}
+	own, err := r.report(ctx, state, q.Now)
+	if err != nil {
+		return nil, err
+	}
+	return peers.Encode(own), nil
+}
+
+func (r *Reader) nodeState(ctx context.Context) (nodeState, error) {
+	status, err := r.deps.Status(ctx)
+	if err != nil {
+		return nodeState{}, err
+	}
+	s := nodeState{
+		status:       status,
+		certificates: r.deps.Certificates(),
+		policyErr:    r.deps.PolicyError(),
+		registries:   r.deps.Tags.Registries(),
+		isFull:       r.deps.IsFull(),
+		now:          r.deps.Now(),
+	}
+	if disk, err := diskspace.Of(status.Home); err == nil {
+		s.disk = &disk
+	}
+	return s, nil
+}
+
+// report returns this node's report for the hours and days up to end.
+func (r *Reader) report(ctx context.Context, state nodeState, end time.Time) (report, error) {
+	t := r.deps.Transfers
+	hours, days := emptyPeriods(end)
+	hourly, err := t.Savings.Hours(hours[0].Start, len(hours))
+	if err != nil {
+		return report{}, fmt.Errorf("reading the hourly statistics: %w", err)
+	}
+	month := transfers.FiguresRequest{From: dayOf(days[0].Start), To: dayOf(end), Daily: true}
+	rows, err := t.Savings.Savings(ctx, month)
+	if err != nil {
+		return report{}, fmt.Errorf("reading the daily statistics: %w", err)
+	}
+	pulls, err := t.Pulls(ctx, transfers.PullsRequest{Limit: transfers.MaxPulls})
+	if err != nil {
+		return report{}, err
+	}
+	fillPeriods(hours, hourly)
+	fillPeriods(days, sumByDay(days, rows))
+	return report{
+		Name:       r.deps.Machine,
+		Problems:   firstN(state.problems(), maxProblems),
+		Registries: registryStates(state.registries, state.status.RateLimits, rows),
+		Hours:      hours,
+		Days:       days,
+		MostPulled: mostPulled(countPulls(pulls, days[0].Start), maxCounts),
+		Used:       usedImages(t.PullList.Recent(), state.now, r.deps.Tags.Cached),
+	}, nil
+}

@@ -1,0 +1,28 @@
+package services
+
+import (
+	"context"
+
+	"github.com/dockchains/dockchain/node/internal/overview"
+	"github.com/dockchains/dockchain/node/internal/views"
+)
+
+func (s *Services) buildOverview(cfg Config, deps Deps) error {
+	if deps.Certificates == nil {
+		return nil
+	}
+	s.Overview = overview.NewReader(overview.Deps{
+		Machine:      cfg.Site.Machine,
+		Transfers:    s.Transfers,
+		Site:         s.Site,
+		Tags:         s.Tags,
+		Cache:        s.Cache,
+		Status:       func(ctx context.Context) (views.Status, error) { return deps.Node.Status(ctx, s.StatusReader) },
+		Certificates: deps.Certificates,
+		PolicyError:  s.Approver.PolicyError,
+		IsFull:       deps.Blobs.IsFull,
+		IsPinned:     s.PinState.IsPinned,
+		Now:          deps.Clock.Now,
+	})
+	return nil
+}

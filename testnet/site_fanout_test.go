@@ -80,8 +80,8 @@ func TestPeersCountCachedLayers(t *testing.T) {
 				}
 				isOneCopy := func(n int64) bool { return n >= size && n < size*11/10 }
 				testnet.AwaitNil(t, "the layer to be counted", func() error {
-					bob, _ := fixture.Services(m[0].Exchange()).ListPeers(t.Context())
-					alice, _ := fixture.Services(m[1].Exchange()).ListPeers(t.Context())
+					bob, _ := m[0].Exchange().Peers(t.Context())
+					alice, _ := m[1].Exchange().Peers(t.Context())
 					if len(alice) != 1 || len(bob) != 1 || alice[0].Name != name || alice[0].Address == "" ||
 						!isOneCopy(alice[0].BytesFrom) || !isOneCopy(bob[0].BytesTo) {
 						return fmt.Errorf("alice is %+v, bob is %+v", alice, bob)

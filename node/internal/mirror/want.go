@@ -40,6 +40,7 @@ type Want struct {
 	sampling     sampling
 	permit       *permitOffer // sent to each member before it is asked; nil for public blobs
 	hasSearched  bool         // neighbours have been asked before
+	hadSource    bool         // one of them has begun to send the blob
 
 	mu sync.Mutex
 	wantStatus

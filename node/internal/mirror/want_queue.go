@@ -29,15 +29,15 @@ func (w *Want) openFromSiteQueue(ctx context.Context, at int64) *NeighbourReader
 func (w *Want) openFromQueues(ctx context.Context, trackers []referral, name queueName, at int64) *NeighbourReader {
 	// A node ahead may have to give up on a stalled source first.
 	deadline := time.Now().Add(2 * w.site.idleTimeout())
-	scope := w.scope
-	if name.Registry && at == 0 {
+	mayFollow := w.mayFollow
+	if name.Registry && at == 0 && !w.hadSource {
 		// This node may have timed out on the first in the queue only because hung trackers held that one up.
-		scope = allNeighbours
+		mayFollow = func(p peer.ID) bool { return w.site.isInScope(p, allNeighbours) }
 	}
-	tried := map[peer.ID]bool{}
+	tried := map[peer.ID]bool{w.site.deps.Net.ID(): true}
 	for tracker, ahead := range w.site.joinQueues(ctx, trackers, trackRequest{name, w.ticket}) {
 		for range maxQueueAttempts {
-			ahead = slices.DeleteFunc(ahead, func(e queueEntry) bool { return tried[e.Peer] || !w.mayFollow(e.Peer, scope) })
+			ahead = slices.DeleteFunc(ahead, func(e queueEntry) bool { return tried[e.Peer] || !mayFollow(e.Peer) })
 			source, ok := w.site.pickSource(ctx, tracker, ahead, w.sourceQuery(at))
 			if !ok {
 				break
@@ -63,10 +63,10 @@ func (w *Want) sourceQuery(at int64) sourceQuery {
 }
 
 // mayFollow reports whether this node may ask p, which a tracker named, for the blob.
-func (w *Want) mayFollow(p peer.ID, scope neighbourScope) bool {
+func (w *Want) mayFollow(p peer.ID) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return p != w.site.deps.Net.ID() && !w.failedPeers[p] && w.site.isInScope(p, scope)
+	return !w.failedPeers[p] && w.site.isInScope(p, w.scope)
 }
 
 // follow requests the blob from a node in a queue. A node that has no source yet is not blamed for a timeout.

@@ -293,15 +293,20 @@ func TestSiteQueueRetriesAFetcherThatTimedOut(t *testing.T) {
 		all := v.ranked(v.blobKey())
 		first, second := all[len(all)-1], all[len(all)-2]
 		for _, m := range all {
-			m.idle = m != second
+			m.idle = m != first
 		}
-		pulled := make(chan error, 1)
-		go func() { pulled <- first.pull() }()
-		time.Sleep(v.readDelay)
-		second.site.health.skipFor(first.id, neighbourCooldown)
+		go func() {
+			time.Sleep(v.readDelay)
+			want := second.site.Want(v.blob, second.terms, nil)
+			defer want.End()
+			second.site.health.skipFor(first.id, neighbourCooldown)
+			want.markFailed([]peer.ID{first.id})
+			if part := want.OpenFromNeighbour(t.Context(), 0); part == nil {
+				t.Error("a second node turns to the registry")
+			} else {
+				_ = part.Close()
+			}
+		}()
 		v.pull(20*time.Second, 1)
-		if err := <-pulled; v.asked != 1 { // the end of the simulation may interrupt the first pull
-			t.Errorf("%d downloads from the registry; the first pull ended with %v", v.asked, err)
-		}
 	})
 }

@@ -36,6 +36,7 @@ func (w *Want) OpenFromNeighbour(ctx context.Context, at int64) *NeighbourReader
 	}
 	part := w.elect(ctx, at)
 	if part != nil {
+		w.hadSource = true
 		w.setSource(part.Peer, part.via)
 	}
 	return part

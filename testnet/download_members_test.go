@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
@@ -140,7 +141,7 @@ func TestDownloadBlamesOnlyTheLiar(t *testing.T) {
 				app, next := w.Registry.Push("org/app:1.0", 16<<20), w.Registry.Push("org/next:1.0", 16<<20)
 				site := startHolders(w, 4, app, next)
 				liar, honest := site[0], site[1:]
-				m := site.Add()
+				m := site.Add(func(c *node.Config) { c.EncryptLAN = true }) // wrong plaintext is blamed on nobody
 				if registry == "down" {
 					w.Registry.Fail(503)
 				}

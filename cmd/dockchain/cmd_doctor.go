@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/runtimes"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/node"
@@ -43,6 +44,9 @@ files, keys, your author's log, witnesses, ports, registry, proxy, peers, clock,
 that use a node or bypass your trust rules. Nothing is changed. If Docker or containerd starts images
 early, the command runs a tiny container there, and removes it.
 
+The command connects to the node as each client would, with that client's scheme and certificates.
+With sudo it can read all clients' files, and still examines your own node.
+
 Each line says ok, warn or fail. The lines below it explain the cause and suggest a fix. If a
 check fails, the exit code is 1. Without a running node, the command opens the data itself.`,
 		Example: `  dockchain doctor
@@ -51,6 +55,9 @@ check fails, the exit code is 1. Without a running node, the command opens the d
 		Args:        cobra.NoArgs,
 		Annotations: map[string]string{allowBadConfig: "yes"},
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := g.useSudoUser(cmd); err != nil {
+				return err
+			}
 			g.readServiceConfig(cmd)
 			return runDoctor(cmd.Context(), g, o, samples)
 		},
@@ -71,9 +78,11 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 		return g.homeErr
 	}
 	c := g.withStartPorts(ctx, o.node)
+	sources := g.editedSources(ctx)
+	file, _ := sources.read() // the check of the configuration reports the error
 	p := &doctor.Patient{
 		Home: g.home, Policy: c.Policy, ConfigErr: g.configErr, Samples: samples, Room: doctor.Room, Now: time.Now, OpenEngine: openEngine,
-		Clients: g.clients(), Installed: doctor.Installed,
+		Routes: g.routes, Files: g.settingFiles(sources, file), Installed: doctor.Installed,
 		EarlyClients: setup.EarlyClients(systemRoot),
 		RunContainer: runTestContainer,
 		InContainer:  inContainer,
@@ -93,6 +102,15 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 		}
 		p.Bypasses = g.bypasses(ctx, c)
 		lines = append(lines, doctor.Examine(ctx, p)...)
+		if c == nil && g.isForeignData() && !g.useService {
+			lines = append(lines, doctor.Line{
+				Check: "store",
+				State: doctor.Warn,
+				Text:  "cannot check the database while the node is stopped",
+				Cause: "root would leave files in " + g.home + " that its owner cannot use",
+				Mend:  "as its owner, without sudo: " + g.commandLine("doctor"),
+			})
+		}
 		return nil
 	}
 	if err := withDoctorNode(ctx, g, p, examine); err != nil {
@@ -101,8 +119,6 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	sources := g.editedSources(ctx)
-	file, _ := sources.read() // the check of the configuration reports the error
 	lines = withMissingUnits(lines, sources.missingUnits(file))
 	for i, l := range lines {
 		lines[i].Mend = g.adaptHint(ctx, l.Mend)
@@ -127,15 +143,10 @@ func checkNodeVersion(ctx context.Context, c *api.Client) []doctor.Line {
 	}}
 }
 
-// clients returns the container runtimes that "dockchain setup" has configured to use a node.
-func (g *global) clients() []doctor.Client {
-	var all []doctor.Client
-	for _, o := range g.setupEnvironment().Both(setup.Options{Root: systemRoot}) {
-		for _, s := range setup.Stands(o) {
-			all = append(all, doctor.Client{Name: s.Client, Node: s.Node, Undo: s.Command() + " --undo"})
-		}
-	}
-	return all
+// routes returns how this machine's clients connect to nodes. own are the addresses of the examined node.
+func (g *global) routes(own api.Addresses) []endpoint.Route {
+	o := setup.Options{Root: systemRoot, Look: exec.LookPath, Registry: own.Registry, Mirror: own.Mirror}
+	return g.setupEnvironment().Routes(o)
 }
 
 // bypasses returns the container runtimes on this machine that can pull an image directly from its registry even if
@@ -171,7 +182,7 @@ func withDoctorNode(ctx context.Context, g *global, p *doctor.Patient, examine f
 	if err == nil || p.Running || ctx.Err() != nil || errors.Is(err, errNotInGroup) {
 		return err
 	}
-	if g.useService && belongsToAnother(g.home) {
+	if g.isForeignData() {
 		return examine(nil)
 	}
 	if _, err := os.Stat(filepath.Join(g.home, "db")); errors.Is(err, fs.ErrNotExist) {
@@ -188,6 +199,11 @@ func withDoctorNode(ctx context.Context, g *global, p *doctor.Patient, examine f
 	}
 	p.OpenErr = err
 	return examine(nil)
+}
+
+// isForeignData reports whether the data directory is another user's, so that this process must not open it.
+func (g *global) isForeignData() bool {
+	return (g.useService || os.Geteuid() == 0) && belongsToAnother(g.home)
 }
 
 func runTestContainer(ctx context.Context, client string) error {

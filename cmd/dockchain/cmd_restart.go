@@ -75,6 +75,7 @@ func runRestart(ctx context.Context, g *global) (err error) {
 	if err != nil {
 		return err
 	}
+	g.warnCertificates(s, file)
 	res.Addresses, _ = g.runningAddresses(ctx)
 	defer g.noteMovedPorts()
 	line := "restarted the node of " + g.home

@@ -58,6 +58,7 @@ func runDetached(ctx context.Context, g *global, o *runOptions) error {
 		g.ui.note("A node is already running with this data directory. Its settings did not change.")
 		g.warnIgnoredSettings(ctx)
 	} else {
+		g.warnCertificates(g.runSources(), g.file)
 		g.ui.note("The node runs in the background. Log: %s", logPath(g.home))
 	}
 	g.warnOpenNetwork()

@@ -103,6 +103,7 @@ func (o *runOptions) openNode(ctx context.Context, g *global) (*node.Node, error
 		}
 		return nil, err
 	}
+	g.warnCertificates(g.runSources(), g.file)
 	return n, nil
 }
 

@@ -124,7 +124,7 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 	f.StringVar(&o.Registry, "registry", o.Registry, "`address`: the node's registry; detected if the node is running")
 	f.StringVar(&o.Mirror, "mirror", o.Mirror, "`address`: the node's mirror of docker.io; detected if the node is running")
 	f.StringArrayVar(&o.Hosts, "host", o.Hosts, "`registry`: registry to pull from through the node; repeatable")
-	f.StringVar(&o.CA, "ca", "", "`file`: the node's --registry-ca, to reach it over TLS (containerd, docker)")
+	f.StringVar(&o.CA, "ca", "", "`file`: the node's CA or --registry-ca, to reach it over TLS (containerd, docker)")
 	f.BoolVar(&o.Strict, "strict", false, "make the node the only source, so that images it rejects cannot be pulled elsewhere")
 	f.BoolVar(&o.early, "early", false, "start images before their layers are downloaded")
 	f.Bool("yes", false, "do not ask before --early restarts containerd and Docker")

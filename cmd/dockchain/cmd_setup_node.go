@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -11,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/probe"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
@@ -22,9 +22,6 @@ const nodeStatusTimeout = 5 * time.Second
 // queryNode fills in the registry and mirror addresses from the running node, unless they were given as flags. It
 // returns warnings for the user.
 func (o *setupOptions) queryNode(ctx context.Context, g *global, given func(flag string) bool) (notes []string) {
-	if given("registry") && given("mirror") {
-		return nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
 	defer cancel()
 	s, ok := g.statusForSetup(ctx)
@@ -40,16 +37,31 @@ func (o *setupOptions) queryNode(ctx context.Context, g *global, given func(flag
 			notes = append(notes, g.adaptHint(ctx, "the node has no registry, but clients need one: dockchain run --registry "+o.Registry))
 		} else {
 			o.Registry = localDialAddress(s.Addresses.Registry)
-			// With --registry-ca, the node accepts plain HTTP as well.
-			if name := certAddress(ctx, o.Registry); name != "" && probe.Registry(ctx, "http://"+o.Registry, nil) != nil {
-				notes = append(notes, "the node's registry uses TLS, so clients need a name from its certificate: --registry "+name)
-			}
 		}
 	}
 	if !given("mirror") && s.Addresses.Mirror != "" {
 		o.Mirror = localDialAddress(s.Addresses.Mirror)
 	}
+	if endpoint.Same(o.Registry, s.Addresses.Registry) {
+		notes = append(notes, o.detectTLS(ctx)...)
+	}
 	return notes
+}
+
+// detectTLS sets o.TLS if the node's registry accepts only TLS, and prefers a name that its certificate covers.
+func (o *setupOptions) detectTLS(ctx context.Context) (notes []string) {
+	cert, _ := endpoint.Certificate(ctx, o.Registry)
+	if cert == nil || probe.Registry(ctx, "http://"+o.Registry, nil) == nil { // with --registry-ca, it accepts both
+		return nil
+	}
+	o.TLS = true
+	covered := endpoint.Covered(o.Registry, cert)
+	if covered == "" {
+		return []string{"the node's registry uses TLS, so clients need a name from its certificate: --registry " +
+			certAddress(ctx, o.Registry)}
+	}
+	o.Registry = covered
+	return []string{"the node's registry uses TLS; dockchain doctor checks that the client trusts its certificate"}
 }
 
 // statusForSetup returns the status of the node that clients are set up for.
@@ -80,15 +92,13 @@ func (g *global) withSetupNode(ctx context.Context, do func(*api.Client) error) 
 // certAddress returns addr with its host replaced by the first DNS name in the listener's TLS certificate, or "" if
 // the listener does not use TLS.
 func certAddress(ctx context.Context, addr string) string {
-	d := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} // only reads the certificate; sends no data
-	conn, err := d.DialContext(ctx, "tcp", addr)
-	if err != nil {
+	cert, _ := endpoint.Certificate(ctx, addr)
+	if cert == nil {
 		return ""
 	}
-	defer conn.Close()
 	name, port, _ := net.SplitHostPort(addr)
-	if all := conn.(*tls.Conn).ConnectionState().PeerCertificates; len(all) > 0 && len(all[0].DNSNames) > 0 {
-		name = all[0].DNSNames[0]
+	if len(cert.DNSNames) > 0 {
+		name = cert.DNSNames[0]
 	}
 	return net.JoinHostPort(name, port)
 }

@@ -1,89 +1,113 @@
 package doctor
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"net"
+	"net/url"
 	"slices"
 	"strings"
 
+	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
+	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// checkClients warns about container runtimes whose configured node is down, since every pull tries it first, and
-// about runtimes that can bypass the trust rules.
-func checkClients(ctx context.Context, p *Patient) []Line {
-	var lines []Line
-	rule := describeRule(ctx, p, isRegistry)
+// checkClients connects to each client's node as that client would, and warns about clients that can bypass the trust
+// rules.
+func checkClients(ctx context.Context, p *Patient) (lines []Line) {
+	own := p.addresses(ctx)
+	routes := p.routes(own)
+	if !slices.ContainsFunc(routes, func(r endpoint.Route) bool { return r.Client == "docker" }) {
+		routes = append(routes, engineRoutes(ctx, p, own.Mirror)...)
+	}
+	for _, r := range routes {
+		for _, l := range routeLines(ctx, routeCheck{r, p, own}) {
+			if !slices.Contains(lines, l) {
+				lines = append(lines, l)
+			}
+		}
+	}
+	return append(lines, bypassLines(p.Bypasses, describeRule(ctx, p, isRegistry) != "")...)
+}
+
+func routeLines(ctx context.Context, c routeCheck) []Line {
+	p, check, node := c.patient, "setup", "the node"
+	if c.Addr != "" {
+		node += " at " + c.Addr
+	}
+	if (c.Mirror || c.Classic) && (c.Addr == "" || endpoint.Same(c.Addr, c.own.Mirror)) {
+		check = "mirror"
+	}
+	switch o := c.run(ctx); {
+	case o != nil && o.Unchecked:
+		return warn(check, "cannot check whether "+c.Client+" uses "+node, o.Cause, o.Fix)
+	case o != nil:
+		return warn(check, c.Client+" does not use "+node, o.Cause, o.Fix)
+	case check == "setup":
+		i := slices.IndexFunc(p.Clients, func(o Client) bool { return o.Name == c.Client && o.Only != "" })
+		if rule := describeRule(ctx, p, isRegistry); i >= 0 && rule != "" {
+			return warn(check, c.Client+" gets images from a registry that "+node+" refuses", rule, p.Clients[i].Only)
+		}
+		return ok(check, c.Client+" asks "+node)
+	}
+	if rule := describeRule(ctx, p, func(host string) bool { return host == "docker.io" }); rule != "" {
+		return warn(check, "docker gets images from docker.io that this node refuses",
+			rule+"; with its classic image store, Docker cannot be set to prevent this",
+			"docker pull "+registryName(ctx, p)+"/docker.io/library/debian follows your rules")
+	}
+	return ok(check, "docker asks this node for docker.io's images")
+}
+
+// routes returns p.Routes, or else routes for p.Clients, whose schemes and certificates are unknown.
+func (p *Patient) routes(own api.Addresses) (routes []endpoint.Route) {
+	if p.Routes != nil {
+		return p.Routes(own)
+	}
 	for _, c := range p.Clients {
-		if sameLocalAddress(c.Node, mirrorAddress(ctx, p)) {
-			continue // covered by checkMirror
-		}
-		d := net.Dialer{Timeout: probeTimeout}
-		conn, err := d.DialContext(ctx, "tcp", c.Node)
-		if err != nil {
-			lines = append(lines, warn("setup", c.Name+" asks a node before the registry, "+
-				"but that node does not answer", err.Error(), unreachableFix(ctx, p, c)+"; or: "+c.Undo)...)
-			continue
-		}
-		_ = conn.Close()
-		if other := describeNonNode(ctx, p, c.Node); other != "" {
-			lines = append(lines, warn("setup", c.Name+" asks "+c.Node+
-				" for images, but the program there is not a node", other,
-				strings.TrimSuffix(c.Undo, " --undo")+" sets it up again with the right address; or: "+c.Undo)...)
-			continue
-		}
-		if rule != "" && c.Only != "" {
-			lines = append(lines, warn("setup", c.Name+" gets images from a registry that the node at "+c.Node+" refuses", rule, c.Only)...)
-			continue
-		}
-		lines = append(lines, ok("setup", c.Name+" asks the node at "+c.Node)...)
+		r := endpoint.Route{Endpoint: endpoint.Insecure(c.Node), Client: c.Name, Undo: c.Undo}
+		r.Setup, r.Mirror = strings.TrimSuffix(c.Undo, " --undo"), endpoint.Same(c.Node, own.Mirror)
+		routes = append(routes, r)
 	}
-	return append(lines, bypassLines(p.Bypasses, rule != "")...)
+	return routes
 }
 
-// unreachableFix returns the fix for a client whose node does not answer.
-func unreachableFix(ctx context.Context, p *Patient, c Client) string {
-	host, port, _ := net.SplitHostPort(c.Node)
-	switch {
-	case !sameLocalAddress(c.Node, "localhost:"+port):
-		return "check that the node on " + host + " is running and serves this machine"
-	case !p.Running:
-		return p.startHint()
+// engineRoutes returns the route to the node's mirror for a Docker Engine whose files name no node. The mirror exists
+// only for Docker, so it is a problem if Docker does not ask it.
+func engineRoutes(ctx context.Context, p *Patient, mirror string) []endpoint.Route {
+	if mirror == "" {
+		return nil
 	}
-	if s, err := p.Node.Status(ctx); err == nil && s.Addresses.Registry == "" && c.Name != "docker" {
-		return "dockchain run --registry " + c.Node
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	e, err := p.OpenEngine(ctx)
+	if err != nil {
+		return nil // reported by checkDocker
 	}
-	return strings.TrimSuffix(c.Undo, " --undo") + " connects it to the running node" // and turns on the mirror
+	defer e.Close()
+	const command = "sudo dockchain setup docker"
+	r := endpoint.Route{Client: "docker", Source: "registry-mirrors", Mirror: true, Setup: command, Undo: command + " --undo"}
+	urls, err := e.Mirrors(ctx)
+	for _, text := range urls {
+		if u, err := url.Parse(text); err == nil && endpoint.Same(u.Host, mirror) {
+			r.Endpoint = endpoint.Endpoint{Addr: u.Host, TLS: u.Scheme == "https", SkipVerify: setup.IsLocal(u.Host)}
+			return []endpoint.Route{r}
+		}
+	}
+	r.Obstacle = obstacle("registry-mirrors of the Docker Engine does not have "+mirror, command)
+	if err != nil {
+		r.Obstacle = &endpoint.Obstacle{Cause: err.Error(), Fix: "docker info", Unchecked: true}
+	}
+	return []endpoint.Route{r}
 }
 
-// mirrorAddress returns the address of the running node's mirror, or else the configured one.
-func mirrorAddress(ctx context.Context, p *Patient) string {
+// addresses returns the addresses of the running node, or else the configured ones of its registry and mirror.
+func (p *Patient) addresses(ctx context.Context) api.Addresses {
 	if p.Running {
 		if s, err := p.Node.Status(ctx); err == nil {
-			return s.Addresses.Mirror
+			return s.Addresses
 		}
 	}
-	return p.Listeners["mirror"]
-}
-
-// describeNonNode describes the program listening on addr, or returns "" if it is a dockchain node. Older nodes do not
-// identify themselves, so the running node's own addresses are accepted without a probe.
-func describeNonNode(ctx context.Context, p *Patient, addr string) string {
-	if p.Running {
-		if s, err := p.Node.Status(ctx); err == nil && (sameLocalAddress(addr, s.Addresses.Registry) || sameLocalAddress(addr, s.Addresses.Mirror)) {
-			return ""
-		}
-	}
-	res, err := ping(ctx, addr)
-	switch {
-	case err != nil:
-		return err.Error()
-	case isNode(res):
-		return ""
-	}
-	return strings.TrimSpace("GET /v2/ returns " + res.Status + " from " + cmp.Or(res.Header.Get("Server"), "an unknown program"))
+	return api.Addresses{Registry: p.Listeners["registry"], Mirror: p.Listeners["mirror"]}
 }
 
 // describeRule returns a description of the first trust rule that restricts images from a host for which the registry

@@ -20,15 +20,9 @@ import (
 
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/filemode"
+	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-)
-
-// Thresholds of free disk space below which the doctor reports a problem.
-const (
-	lowDiskBytes = 1 << 30
-	minDiskBytes = 64 << 20
-	minInodes    = 1000
 )
 
 // ReadOnlyFix is the suggested fix for a data directory on a read-only file system.
@@ -74,7 +68,7 @@ func notWritableLines(home string, err error) []Line {
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		return fail("data", "the disk of the data directory accepts no more files", err.Error(),
 			fmt.Sprintf("df %s and df -i %[1]s show what is used up, and quota shows your own limit; ", home)+
-				freeSpaceFix)
+				health.FreeSpaceFix)
 	case errors.Is(err, fs.ErrPermission):
 		return fail("data", what, err.Error(), fmt.Sprintf("chown -R $(id -u) %s; chmod u+rwx %[1]s", home))
 	}
@@ -85,11 +79,8 @@ func readOnly(err error) []Line {
 	return fail("data", "the file system of the data directory is read-only", err.Error(), ReadOnlyFix)
 }
 
-const freeSpaceFix = "free disk space: dockchain gc removes unneeded files, " +
-	"and more after dockchain repo rm or dockchain unpin; or move the directory and choose it with --home DIR"
-
 // checkDisk checks the free space of the data directory, and of each of its folders that is on another disk.
-func checkDisk(_ context.Context, p *Patient) []Line {
+func checkDisk(ctx context.Context, p *Patient) []Line {
 	dir := p.Home
 	for dir != filepath.Dir(dir) {
 		if _, err := os.Stat(dir); err == nil {
@@ -108,21 +99,17 @@ func checkDisk(_ context.Context, p *Patient) []Line {
 			checked = append(checked, folder)
 		}
 	}
-	return lines
+	return overrule(lines, checkStorageLimits(ctx, p))
 }
 
 // checkSpace checks the free space on the disk of dir. If there is enough, suffix is appended to the result's text.
 func checkSpace(p *Patient, dir, suffix string) []Line {
 	bytes, files, err := p.Room(dir)
-	switch {
-	case err != nil:
+	if err != nil {
 		return warn("disk", "cannot read the free disk space", err.Error(), "df "+dir)
-	case bytes < minDiskBytes:
-		return fail("disk", fmt.Sprintf("the disk is full: %d MB are free", bytes>>20), "the disk of "+dir, freeSpaceFix)
-	case files < minInodes:
-		return fail("disk", fmt.Sprintf("the file system has no room for more files: %d are left", files), "its inodes are used up: df -i "+dir, freeSpaceFix)
-	case bytes < lowDiskBytes:
-		return warn("disk", fmt.Sprintf("the disk is nearly full: %d MB are free", bytes>>20), "the disk of "+dir, freeSpaceFix)
+	}
+	if problem := health.Disk(dir, bytes, files); problem != nil {
+		return problemLines("disk", problem)
 	}
 	return ok("disk", fmt.Sprintf("%d GB are free%s", bytes>>30, suffix))
 }

@@ -5,9 +5,12 @@ package doctor
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
+	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -95,6 +98,10 @@ type Patient struct {
 	RunContainer func(ctx context.Context, client string) error
 	// Clients are the container runtimes that are configured to use a node as their mirror.
 	Clients []Client
+	// Routes returns how clients connect to nodes, given the examined node's addresses. If set, it replaces Clients.
+	Routes func(api.Addresses) []endpoint.Route
+	// Files are the paths that the node's settings name, by flag name.
+	Files map[string]string
 	// Bypasses lists the container runtimes that can pull an image directly from its registry even if the node refuses
 	// it.
 	Bypasses []setup.Bypass
@@ -112,10 +119,10 @@ type Patient struct {
 func Examine(ctx context.Context, p *Patient) []Line {
 	var lines []Line
 	for _, check := range []func(context.Context, *Patient) []Line{
-		checkConfig, checkData, checkDisk, checkStorageLimits, checkStore,
+		checkConfig, checkData, checkDisk, checkStore,
 		checkBlobs, checkRevoked, checkReleases, checkKeys, checkAuthor, checkNames,
-		checkGuests, checkDates, checkReaders, checkMembers, checkWitnesses,
-		checkPorts, checkRegistry, checkProxy, checkPeers, checkSite, checkRateLimits,
+		checkDates, checkReaders, checkMembers, checkWitnesses,
+		checkPorts, checkListeners, checkProxy, checkPeers, checkSite, checkRateLimits,
 		checkClock, checkDocker, checkLoads, checkSnapshotter, checkMounts, checkClients, checkContentStore,
 	} {
 		lines = append(lines, check(ctx, p)...)
@@ -136,6 +143,24 @@ func warn(check, text, cause, mend string) []Line {
 
 func fail(check, text, cause, mend string) []Line {
 	return []Line{{Check: check, State: Fail, Text: text, Cause: cause, Mend: mend}}
+}
+
+// problemLines returns the result for p, or none if p is nil.
+func problemLines(check string, p *health.Problem) []Line {
+	switch {
+	case p == nil:
+		return nil
+	case p.Failed:
+		return fail(check, p.Text, p.Cause, p.Fix)
+	}
+	return warn(check, p.Text, p.Cause, p.Fix)
+}
+
+// overrule returns lines and problems, without the "ok" of any check that has one of those problems.
+func overrule(lines, problems []Line) []Line {
+	return append(slices.DeleteFunc(lines, func(l Line) bool {
+		return l.State == OK && slices.ContainsFunc(problems, func(p Line) bool { return p.Check == l.Check })
+	}), problems...)
 }
 
 func checkConfig(_ context.Context, p *Patient) []Line {

@@ -87,8 +87,9 @@ func well(t *testing.T) (*Patient, *fakeNode) {
 	write(t, filepath.Join(home, "db", "records", "000001.vlog"), "x", 0o600)
 	sum := sha256.Sum256([]byte("content"))
 	write(t, filepath.Join(home, "blobs", "sha256", hex.EncodeToString(sum[:])), "content", 0o400)
+	mirror := registry(t, 200, "registry/2.0")
 	n := &fakeNode{
-		status: api.Status{Site: &api.SiteStatus{Name: "office 100%", Members: 2}, RateLimits: []api.RateLimit{{Registry: "docker.io", Limit: 100, Remaining: 21}}, Addresses: api.Addresses{Registry: registry(t, 200, "registry/2.0"), Mirror: "127.0.0.1:5005", Peer: []string{"/ip4/127.0.0.1/tcp/4747/p2p/x"}}},
+		status: api.Status{Site: &api.SiteStatus{Name: "office 100%", Members: 2}, RateLimits: []api.RateLimit{{Registry: "docker.io", Limit: 100, Remaining: 21}}, Addresses: api.Addresses{Registry: registry(t, 200, "registry/2.0"), Mirror: mirror, Peer: []string{"/ip4/127.0.0.1/tcp/4747/p2p/x"}}},
 		author: api.AuthorStatus{Author: "bafk", CanSign: true, Size: 3},
 		peers:  []api.PeerStatus{{ID: "x", Connected: true, Direction: "in"}},
 		clock:  api.ClockStatus{Peers: 3, Ahead: 0.2},
@@ -99,7 +100,7 @@ func well(t *testing.T) (*Patient, *fakeNode) {
 		Home:        home, Node: n, Running: true, Samples: 100, Now: time.Now, Listeners: map[string]string{"registry": "127.0.0.1:0"},
 		Room: func(string) (uint64, uint64, error) { return 100 << 30, 1 << 20, nil },
 		OpenEngine: func(context.Context) (Engine, error) {
-			return fakeEngine{version: "20.10.24", mirrors: []string{"http://localhost:5005/"}}, nil
+			return fakeEngine{version: "20.10.24", mirrors: []string{"http://" + mirror + "/"}}, nil
 		},
 	}, n
 }
@@ -286,7 +287,12 @@ func faults() map[string]fault {
 		"a port for nodes taken": {running(func(p *Patient, n *fakeNode) {
 			p.Running, p.Listeners["peer"] = false, n.status.Addresses.Registry
 		}), "ports", Fail, "the node cannot listen"},
-		"a mirror of old": {running(func(p *Patient, _ *fakeNode) { p.Running = false; p.Listeners["mirror"] = "127.0.0.1:5005" }), "mirror", Warn, "--undo"},
+		"a mirror of old": {running(func(p *Patient, _ *fakeNode) {
+			p.Running, p.Listeners["mirror"] = false, "127.0.0.1:0"
+			p.OpenEngine = func(context.Context) (Engine, error) {
+				return fakeEngine{mirrors: []string{"http://localhost:0/"}}, nil
+			}
+		}), "mirror", Warn, "--undo"},
 	}
 }
 

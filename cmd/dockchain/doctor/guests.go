@@ -9,13 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
-
-// renewBefore is how long before a TLS certificate expires the doctor starts to warn. It applies to the public
-// registry that the node serves to people without a node (--guests).
-const renewBefore = 7 * 24 * time.Hour
 
 // checkGuests checks the listener, DNS name and certificate of the public guest registry (--guests).
 func checkGuests(ctx context.Context, p *Patient) (lines []Line) {
@@ -33,7 +30,7 @@ func checkGuests(ctx context.Context, p *Patient) (lines []Line) {
 		return append(lines, fail("guests", "guests cannot pull from "+g.Name, g.Problem, "docs/guests.md describes ports, certificates and proxies")...)
 	case g.BehindProxy:
 		return append(lines, ok("guests", "the node listens for its proxy at "+g.Listen+"; "+GuestsToday(g))...)
-	case until.Sub(p.Now()) < renewBefore:
+	case until.Sub(p.Now()) < health.RenewBefore:
 		return append(lines, warn("guests", "the certificate expires on "+until.Format(time.DateOnly),
 			"it has not been renewed", "renew the file of --guests-cert, or open port 443 to the internet")...)
 	default:

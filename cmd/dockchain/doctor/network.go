@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
 	"github.com/dockchains/dockchain/node"
 )
 
@@ -42,9 +42,12 @@ func checkPorts(_ context.Context, p *Patient) []Line {
 		}
 		switch {
 		case errors.Is(err, syscall.EADDRINUSE):
-			lines = append(lines, fail("ports", fmt.Sprintf("the %s cannot listen on %s", who, addr),
-				"it is in use by "+portOwner(addr), fmt.Sprintf("stop that program, or: dockchain run --%s %s:0",
-					name, addr[:strings.LastIndex(addr, ":")]))...)
+			owner, fix := portOwner(addr), "stop that program, or"
+			if strings.HasPrefix(owner, "dockchain") {
+				fix = "to examine that node, run dockchain doctor as its user, with its --home; for a second node"
+			}
+			lines = append(lines, fail("ports", fmt.Sprintf("the %s cannot listen on %s", who, addr), "it is in use by "+owner,
+				fmt.Sprintf("%s: dockchain run --%s %s:0", fix, name, addr[:strings.LastIndex(addr, ":")]))...)
 		case errors.Is(err, fs.ErrPermission):
 			lines = append(lines, fail("ports", fmt.Sprintf("the %s is not permitted to listen on %s", who, addr),
 				err.Error(), fmt.Sprintf("use a port from 1024 up: dockchain run --%s HOST:PORT", name))...)
@@ -85,39 +88,9 @@ func dialAddress(addr string) string {
 	return addr
 }
 
-// ping sends GET /v2/ to addr, and retries with TLS if plain HTTP is refused. The response body is already closed.
-func ping(ctx context.Context, addr string) (res *http.Response, err error) {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	// Skipping certificate verification is safe: the probe sends no credentials.
-	c := &http.Client{
-		Transport:     &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}
-	for _, scheme := range []string{"http", "https"} {
-		var req *http.Request
-		if req, err = http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+addr+"/v2/", nil); err != nil {
-			break
-		}
-		if res, err = c.Do(req); err != nil {
-			continue
-		}
-		_ = res.Body.Close()
-		if res.StatusCode != http.StatusBadRequest { // 400 means plain HTTP on a TLS port
-			break
-		}
-	}
-	return res, err
-}
-
-// isNode reports whether a ping response came from a dockchain node.
-func isNode(res *http.Response) bool {
-	return res.Header.Get("Server") == "dockchain" || strings.Contains(res.Header.Get("WWW-Authenticate"), `realm="dockchain"`)
-}
-
 func probeRegistry(ctx context.Context, addr string) []Line {
 	addr = dialAddress(addr)
-	res, err := ping(ctx, addr)
+	res, err := endpoint.Insecure(addr).Ping(ctx)
 	mend := "check the node's log, and restart it: dockchain restart"
 	switch {
 	case err != nil:
@@ -206,7 +179,7 @@ func publicAddrs(addrs []string) []string {
 	return out
 }
 
-// checkDocker checks that the Docker Engine is reachable, is recent enough, and uses the node as a mirror.
+// checkDocker checks that the Docker Engine is reachable and recent enough.
 func checkDocker(ctx context.Context, p *Patient) []Line {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -230,47 +203,7 @@ func checkDocker(ctx context.Context, p *Patient) []Line {
 	if _, err := fmt.Sscanf(version, "%d.", &major); err == nil && major < 20 {
 		lines = warn("docker", "Docker Engine "+version+" is old", "loading and pushing images needs 20.10 or newer", "install a newer Docker Engine")
 	}
-	return append(lines, checkMirror(ctx, p, e)...)
-}
-
-func checkMirror(ctx context.Context, p *Patient, e Engine) []Line {
-	mirrors, err := e.Mirrors(ctx)
-	if err != nil {
-		return warn("mirror", "cannot read the mirrors of the Docker Engine", err.Error(), "docker info")
-	}
-	addr := mirrorAddress(ctx, p)
-	ours := slices.ContainsFunc(mirrors, func(m string) bool {
-		host := strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(m, "http://"), "https://"), "/")
-		return host != "" && addr != "" && sameLocalAddress(host, addr)
-	})
-	rule := describeRule(ctx, p, func(host string) bool { return host == "docker.io" })
-	switch {
-	case ours && !p.Running:
-		return warn("mirror", "docker asks a node before docker.io, but that node is not running", addr,
-			p.startHint()+"; or: sudo dockchain setup docker --undo")
-	case ours && rule != "":
-		return warn("mirror", "docker gets images from docker.io that this node refuses",
-			rule+"; with its classic image store, Docker cannot be set to prevent this",
-			"docker pull "+registryName(ctx, p)+"/docker.io/library/debian follows your rules")
-	case ours:
-		return ok("mirror", "docker asks this node for docker.io's images")
-	case addr != "" && !slices.ContainsFunc(p.Clients, func(c Client) bool { return c.Name == "docker" && !sameLocalAddress(c.Node, addr) }):
-		return warn("mirror", "docker does not ask this node for docker.io's images",
-			"registry-mirrors of the Docker Engine does not have "+addr, "sudo dockchain setup docker --mirror "+addr)
-	}
-	return nil
-}
-
-// sameLocalAddress reports whether two host:port addresses are equal, treating localhost, loopback and wildcard hosts
-// as the same.
-func sameLocalAddress(a, b string) bool {
-	hostA, portA, errA := net.SplitHostPort(a)
-	hostB, portB, errB := net.SplitHostPort(b)
-	local := func(h string) bool {
-		ip := net.ParseIP(h)
-		return h == "localhost" || ip != nil && (ip.IsLoopback() || ip.IsUnspecified())
-	}
-	return errA == nil && errB == nil && portA == portB && (hostA == hostB || local(hostA) && local(hostB))
+	return lines
 }
 
 // registryName returns the host:port of the node's registry as used in image names, preferring localhost.
@@ -279,7 +212,7 @@ func registryName(ctx context.Context, p *Patient) string {
 	if s, err := p.Node.Status(ctx); err == nil && s.Addresses.Registry != "" {
 		addr = s.Addresses.Registry
 	}
-	if _, port, err := net.SplitHostPort(addr); err == nil && sameLocalAddress(addr, "localhost:"+port) {
+	if _, port, err := net.SplitHostPort(addr); err == nil && endpoint.Same(addr, "localhost:"+port) {
 		return "localhost:" + port
 	}
 	return addr

@@ -9,8 +9,9 @@ import (
 func TestStorageLimits(t *testing.T) {
 	for s, want := range map[*api.StorageStatus]int{
 		{Used: 3}:                  0,
-		{Used: 2, Quota: 2}:        0,
-		{Used: 3, Quota: 2}:        1,
+		{Used: 2e9, Quota: 2e9}:    0,
+		{Used: 3e9, Quota: 2e9}:    1,
+		{Quota: 50}:                1,
 		{Free: 5e9, KeepFree: 6e9}: 1,
 		{Free: 7e9, KeepFree: 6e9}: 0,
 	} {

@@ -62,10 +62,10 @@ func (b buildkitEditor) add(text []byte) ([]byte, error) {
 			return nil, err
 		}
 	}
-	if !b.plainHTTP {
+	if !b.plainHTTP && !IsLocal(b.node) { // BuildKit's default on loopback is plain HTTP
 		return text, nil
 	}
-	return setTOMLValue(text, true, "registry", b.node, "http")
+	return setTOMLValue(text, b.plainHTTP, "registry", b.node, "http")
 }
 
 func (buildkitEditor) remove(text, before []byte) ([]byte, error) {

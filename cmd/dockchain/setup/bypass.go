@@ -128,16 +128,9 @@ func (s Standing) Command() string {
 // strictCommand returns the "dockchain setup" command line with --strict, which makes the node this container
 // runtime's only image source.
 func (s Standing) strictCommand() string {
-	command := s.Command() + " --strict"
-	if s.Plain {
-		command += " --node " + s.Node
-	} else if s.Node != "" && !IsLocal(s.Node) { // a local node reports its address
-		command += " --registry " + s.Node
-	}
-	// Only podman needs --host: the other clients keep every registry that already has a directory.
-	hosts, defaults := slices.Sorted(slices.Values(s.Hosts)), slices.Sorted(slices.Values(DefaultHosts()))
-	if s.Client == "podman" && len(hosts) > 0 && !slices.Equal(hosts, defaults) {
-		command += " --host " + strings.Join(hosts, " --host ")
+	command := s.Command() + " --strict" + s.addressFlags(false)
+	if s.Client == "podman" { // the other clients keep every registry that already has a directory
+		command += s.hostFlags()
 	}
 	return command
 }

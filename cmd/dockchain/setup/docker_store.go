@@ -23,6 +23,24 @@ type engineInfo struct {
 	Containerd         struct{ Address string }
 	LiveRestoreEnabled bool
 	ContainersRunning  int
+
+	HTTPProxy, HTTPSProxy, NoProxy string
+
+	RegistryConfig struct {
+		Mirrors, InsecureRegistryCIDRs []string
+		IndexConfigs                   map[string]struct{ Secure bool }
+	}
+}
+
+// settings returns the mirrors and insecure registries that the Engine has loaded.
+func (e *engineInfo) settings() dockerSettings {
+	s := dockerSettings{Mirrors: e.RegistryConfig.Mirrors, Insecure: e.RegistryConfig.InsecureRegistryCIDRs}
+	for host, index := range e.RegistryConfig.IndexConfigs {
+		if !index.Secure {
+			s.Insecure = append(s.Insecure, host)
+		}
+	}
+	return s
 }
 
 // engineTimeout limits the GET /info request to the Docker Engine.

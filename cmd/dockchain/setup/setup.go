@@ -67,6 +67,8 @@ type Options struct {
 	Registry, Mirror string
 	// Plain is true if the node is on another machine but uses plain HTTP, as with "dockchain run --serve".
 	Plain bool
+	// TLS is true if a node on loopback accepts only TLS, as with --registry-cert.
+	TLS bool
 	// CA is the file that the node writes with --registry-ca. If it is set, hosts.toml files name the node by https,
 	// with a copy of that file.
 	CA string
@@ -408,9 +410,15 @@ func urlOf(addr string) string {
 	return "https://" + addr
 }
 
+// rootlessHost starts the addresses of this machine inside RootlessKit.
+const rootlessHost = "10.0.2.2:"
+
 // url returns the URL at which the client reaches the node's listener addr.
 func (o Options) url(addr string) string {
-	if o.Plain || o.User != nil && strings.HasPrefix(addr, "10.0.2.2:") { // the host's address inside RootlessKit
+	if o.TLS {
+		return "https://" + addr
+	}
+	if o.Plain || o.User != nil && strings.HasPrefix(addr, rootlessHost) {
 		return "http://" + addr
 	}
 	return urlOf(addr)

@@ -86,6 +86,7 @@ func engineRoutes(ctx context.Context, p *Patient, mirror string) []endpoint.Rou
 	defer e.Close()
 	const command = "sudo dockchain setup docker"
 	r := endpoint.Route{Client: "docker", Source: "registry-mirrors", Mirror: true, Setup: command, Undo: command + " --undo"}
+	r.Reload = "reload Docker, if setup says so"
 	urls, err := e.Mirrors(ctx)
 	for _, text := range urls {
 		if u, err := url.Parse(text); err == nil && endpoint.Same(u.Host, mirror) {
@@ -93,7 +94,7 @@ func engineRoutes(ctx context.Context, p *Patient, mirror string) []endpoint.Rou
 			return []endpoint.Route{r}
 		}
 	}
-	r.Obstacle = obstacle("registry-mirrors of the Docker Engine does not have "+mirror, command)
+	r.Obstacle = obstacle("registry-mirrors of the Docker Engine does not have "+mirror, r.SetupWith(""))
 	if err != nil {
 		r.Obstacle = &endpoint.Obstacle{Cause: err.Error(), Fix: "docker info", Unchecked: true}
 	}

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"maps"
 	"net/url"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -149,10 +150,18 @@ func (c clientMirrors) routes(st Standing, nodes []string) (all []endpoint.Route
 	for i := range all {
 		all[i].Setup, all[i].Undo = rest.Setup, st.Command()+" --undo"
 		if o := all[i].Obstacle; o != nil && o.Fix == "" {
-			o.Fix = rest.SetupWith(st.addressFlags(rest.Classic))
+			o.Fix = rest.SetupWith(st.addressFlags(rest.Classic) + caFlag(all[i].CAs))
 		}
 	}
 	return all
+}
+
+// caFlag returns the flag that keeps the --ca of an earlier setup, if its copy is among files.
+func caFlag(files []string) string {
+	if len(files) > 0 && filepath.Base(files[0]) == nodeCAFile {
+		return " --ca " + files[0]
+	}
+	return ""
 }
 
 // withoutSentinel returns err without the remarks about changing files, which do not apply to reading them.

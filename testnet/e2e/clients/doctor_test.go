@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -61,7 +60,7 @@ func (l doctorLab) repair(client, cause string) {
 	line := l.verdict(client)
 	fixture.WantWords(l.t, client, line.Cause, cause)
 	command, then, _ := strings.Cut(line.Mend, "; then ")
-	if l.sudo(command); strings.Contains(then, "SIGHUP to dockerd") {
+	if out := l.sudo(command); strings.Contains(then, "reload") && strings.Contains(out, "SIGHUP to dockerd") {
 		l.sudo(`mirrors() { docker info -f '{{.RegistryConfig.Mirrors}}'; }; old=$(mirrors)
 			kill -HUP $(cat /run/docker.pid); while [ "$(mirrors)" = "$old" ]; do sleep 0.1; done`)
 	}
@@ -104,7 +103,7 @@ func TestDoctorAgreesWithClients(t *testing.T) {
 	l.sudo("sed -i /insecure/d /etc/containers/registries.conf.d/50-dockchain.conf")
 	l.repair("podman", "unknown authority")
 
-	testcert.Write(t, filepath.Dir(cert), "localhost", -90, -1)
+	testcert.Write(t, "/home", "localhost", -90, -1)
 	fixture.WantWords(t, "restart", l.asAnn("dockchain restart"), "registry_cert has expired")
 	fixture.WantWords(t, "containerd", l.verdict("containerd").Cause, "expired")
 	l.verdict("docker") // the classic image store verifies nothing on loopback

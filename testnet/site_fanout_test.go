@@ -74,9 +74,12 @@ func TestPeersCountCachedLayers(t *testing.T) {
 						cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, Machine: "alice"}
 					}
 				})).Nodes()
-				o.Push(testnet.Image{Seed: 641, Layers: []int64{size}}.Lay(t), "1")
+				l := testnet.Image{Seed: 641, Layers: []int64{size}}.Lay(t)
+				o.Push(l, "1")
 				for _, n := range m {
-					fixture.NewPuller(t, n).Pull(o.Host + "/org/app:1")
+					p := fixture.NewPuller(t, n)
+					p.Pull(o.Host + "/org/app:1")
+					p.WantAllBlobs(o.Host+"/org/app", l)
 				}
 				isOneCopy := func(n int64) bool { return n >= size && n < size*11/10 }
 				testnet.AwaitNil(t, "the layer to be counted", func() error {

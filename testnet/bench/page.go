@@ -131,6 +131,8 @@ func (n *nodeProcess) cpuPercent(ctx context.Context, while time.Duration) (floa
 // appears.
 const typeAndWait = `(async () => {
 	const until = async f => { while (!f()) await new Promise(r => setTimeout(r, 1)); };
+	await until(() => document.querySelector(".answers"));
+	location.hash = "#/images";
 	await until(() => document.querySelector(".rows .open"));
 	const words = document.querySelector("#words");
 	document.querySelector(".rows").replaceChildren();

@@ -18,7 +18,7 @@ func TestPageShowsChanges(t *testing.T) {
 		img := testnet.Image{Blobs: []testnet.Blob{{MediaType: ocispec.MediaTypeImageLayer, Data: oneFile(t, tag)}}}
 		reader.AwaitSearch("app", publish(t, alice, exchange.PublishRequest{As: "me/app:" + tag}, img).Digest)
 	}
-	b := open(t, browser(t, phone), phone, link(t, reader))
+	b := openImages(t, browser(t, phone), phone, link(t, reader))
 	b.says("app:1.")
 	has[string](b, `location.hash = "#/image/alice%2Fapp%3A1.1"`)
 	b.press("Compare with 1.0")

@@ -86,6 +86,15 @@ func open(t *testing.T, browser context.Context, s size, at string) *tab {
 	return b
 }
 
+// openImages signs in with a link, and goes from the overview to the list of images.
+func openImages(t *testing.T, browser context.Context, s size, link string) *tab {
+	t.Helper()
+	b := open(t, browser, s, link)
+	b.press("Images")
+	b.holds("the list of images", `document.querySelector("h1")?.textContent === "Images"`)
+	return b
+}
+
 // do runs actions in the tab.
 func (b *tab) do(what string, actions ...chromedp.Action[chromedp.Void]) {
 	b.t.Helper()

@@ -51,7 +51,7 @@ func TestWhileFetching(t *testing.T) {
 // A fetch that completes marks the image as local without disturbing what the user is reading.
 func TestReadingUndisturbed(t *testing.T) {
 	s := newScene(t)
-	b := open(t, browser(t, phone), phone, link(t, s.reader))
+	b := openImages(t, browser(t, phone), phone, link(t, s.reader))
 	b.press("dalia/kit-arabic")
 	b.press("All checks")
 	b.holds("a choice of platforms", `document.querySelector("[aria-label=Platform]")`)

@@ -66,7 +66,7 @@ func TestGuestsShareTheme(t *testing.T) {
 		const {font, color, backgroundColor, border} = getComputedStyle(document.querySelector(selector));
 		return [selector, font, color, backgroundColor, border].join(" ");
 	}).join("\n").toLowerCase()`
-	b := open(t, browser(t, desk), desk, link(t, n))
+	b := openImages(t, browser(t, desk), desk, link(t, n))
 	b.says("me/api")
 	want := has[string](b, styles)
 	b.do("opening the guests' page", chromedp.Navigate(guests))

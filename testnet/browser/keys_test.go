@@ -65,7 +65,7 @@ func TestCopiedCommands(t *testing.T) {
 	other := publish(t, alice, exchange.PublishRequest{As: "me/pasted:2.0"}, testnet.Image{Seed: 10, Blobs: []testnet.Blob{{MediaType: ocispec.MediaTypeImageLayer, Data: oneFile(t, "other")}}})
 	reader.AwaitSearch("clipped", p.Digest)
 	reader.AwaitSearch("pasted", other.Digest)
-	b := open(t, browser(t, desk), desk, link(t, reader))
+	b := openImages(t, browser(t, desk), desk, link(t, reader))
 	b.do("typing", chromedp.Focus(chromedp.CSS("#words")), insertText("clipped"))
 	b.holds("the image alone", `document.querySelectorAll(".rows > li").length === 1`)
 	b.do("copying by a click", chromedp.Click(chromedp.CSS(".rows button")))

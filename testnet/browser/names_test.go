@@ -47,7 +47,7 @@ func TestNames(t *testing.T) {
 	if err := reader.SetAlias(t.Context(), api.Alias{Name: "alice.example", Author: string(testnet.Idler(t).ID), Force: true}); err != nil {
 		t.Fatal(err)
 	}
-	b := open(t, browser(t, phone), phone, link(t, nodes.Node(0)))
+	b := openImages(t, browser(t, phone), phone, link(t, nodes.Node(0)))
 	b.says("xn--lice-43d.example/app:1")
 	b.says("a1ice.example looks like alice.example")
 	has[bool](b, `(location.hash = "#/image/xn--lice-43d.example%2Fapp%3A1", true)`)

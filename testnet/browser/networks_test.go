@@ -27,11 +27,13 @@ func TestNetworks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := open(t, browser(t, phone), phone, link(t, n))
+	b := openImages(t, browser(t, phone), phone, link(t, n))
 	b.says("open:1")
 	const selected = `document.querySelector("header select").selectedOptions[0].text`
 	b.holds("the open network", selected+` === "public · open to anyone"`)
 	has[bool](b, `(s => !!s && (s.value = "acme", s.dispatchEvent(new Event("change")), true))(document.querySelector("header select"))`)
+	b.says("Is it working?")
+	b.press("Images")
 	b.says("inner:1")
 	b.holds("the private network", selected+` === "acme · members only"`)
 	if text := has[string](b, `document.body.innerText`); strings.Contains(text, "open:1") {

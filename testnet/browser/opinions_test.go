@@ -20,7 +20,7 @@ func TestIncompleteOpinions(t *testing.T) {
 	if _, err := reader.Exchange().Trust(t.Context(), erin); err != nil {
 		t.Fatal(err)
 	}
-	b := open(t, browser(t, phone), phone, link(t, reader))
+	b := openImages(t, browser(t, phone), phone, link(t, reader))
 	b.says("me/app:1")
 	has[bool](b, `(location.hash = "#/image/me%2Fapp%3A1", true)`)
 	b.says("May be incomplete: the network has not answered yet.")
@@ -31,7 +31,7 @@ func TestIncompleteOpinions(t *testing.T) {
 		s, err := reader.Exchange().Show(t.Context(), "me/app:1")
 		return err == nil && !s.OpinionsIncomplete
 	})
-	has[bool](b, `(location.hash = "#/", true)`)
+	has[bool](b, `(location.hash = "#/images", true)`)
 	b.holds("another view", `!document.body.innerText.includes("May be incomplete")`)
 	has[bool](b, `(location.hash = "#/image/me%2Fapp%3A1", true)`)
 	b.says("None yet.")

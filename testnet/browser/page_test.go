@@ -84,7 +84,7 @@ func TestFetch(t *testing.T) {
 		reader.AwaitSearch(name, p.Digest)
 		chromium := browser(t, s)
 		at := link(t, reader)
-		b := open(t, chromium, s, at)
+		b := openImages(t, chromium, s, at)
 		b.says("saved today")
 		b.do("typing", chromedp.SendKeys(chromedp.CSS("#words"), name))
 		b.holds("the image before all others", `document.querySelector(".rows .open")?.textContent === "alice/`+name+`:1.0"`)
@@ -109,7 +109,7 @@ func TestFetch(t *testing.T) {
 		testnet.Await(t, "the image to arrive", func() bool {
 			return slices.ContainsFunc(reader.Search(name), func(f exchange.Found) bool { return f.Digest == p.Digest && f.Local })
 		})
-		b = open(t, chromium, s, link(t, reader)+"")
+		b = openImages(t, chromium, s, link(t, reader)+"")
 		b.says("alice/" + name)
 		b.press("Storage")
 		b.press("alice/" + name + ":1.0")
@@ -124,7 +124,7 @@ func TestCounts(t *testing.T) {
 	alice, reader := pair(t)
 	p := publish(t, alice, exchange.PublishRequest{As: "me/app:1"}, testnet.Image{Seed: 9, Layers: []int64{100}})
 	reader.AwaitSearch("app", p.Digest)
-	b := open(t, browser(t, phone), phone, link(t, reader))
+	b := openImages(t, browser(t, phone), phone, link(t, reader))
 	b.says("0 images stored")
 	b.press("alice/app:1")
 	b.press("Fetch to this node")
@@ -152,7 +152,7 @@ func TestThreatStrangersWriteMarkup(t *testing.T) {
 	}, testnet.Image{Seed: 7, Layers: []int64{10, 20}, Run: ocispec.ImageConfig{User: evil, Cmd: []string{evil}}, Steps: []string{"RUN " + evil, ""}})
 	reader.AwaitSearch("evil", p.Digest)
 	chromium := browser(t, desk)
-	b := open(t, chromium, desk, link(t, reader))
+	b := openImages(t, chromium, desk, link(t, reader))
 	b.says("about " + evil)
 	b.press("alice/evil")
 	for _, text := range []string{"about " + evil, "RUN " + evil, "licence " + evil, "code " + evil} {
@@ -182,7 +182,7 @@ func TestLongAndMany(t *testing.T) {
 	last := publish(t, alice, exchange.PublishRequest{As: "me/many:1"}, testnet.Image{Seed: 4, Blobs: layers, Steps: steps})
 	reader.AwaitSearch("many", last.Digest)
 	for _, s := range []size{phone, desk} {
-		b := open(t, browser(t, s), s, link(t, reader))
+		b := openImages(t, browser(t, s), s, link(t, reader))
 		b.says(long[:50])
 		b.fits("search")
 		for _, one := range []struct{ name, says string }{{"alice/" + long[:50], "docker pull"}, {"alice/none", "Layers"}, {"alice/several", "not fetched"}, {"alice/many", "Show more of 20,000 layers"}} {
@@ -204,7 +204,7 @@ func TestLongAndMany(t *testing.T) {
 // The page reports that its node is down, and resumes the same session when the node returns.
 func TestNodeComesBack(t *testing.T) {
 	_, reader := pair(t)
-	b := open(t, browser(t, phone), phone, link(t, reader))
+	b := openImages(t, browser(t, phone), phone, link(t, reader))
 	b.says("saved today")
 	reader.Stop()
 	b.press("Peers")
@@ -221,7 +221,7 @@ func TestNodeComesBack(t *testing.T) {
 
 // When a lookup fails, its error replaces the progress message.
 func TestUnknownImage(t *testing.T) {
-	b := open(t, browser(t, desk), desk, link(t, testnet.New(t, 1).Start().Node(0)))
+	b := openImages(t, browser(t, desk), desk, link(t, testnet.New(t, 1).Start().Node(0)))
 	b.says("saved today")
 	has[string](b, `location.hash = "#/image/me%2Fnothing%3A1"`)
 	b.holds("an error", `document.querySelector("main .sheet")`)
@@ -235,7 +235,7 @@ func TestPastedLink(t *testing.T) {
 	alone := testnet.New(t, 1).Start().Node(0)
 	other := testnet.New(t, 1).Start().Node(0)
 	p := other.Publish("found:1", testnet.Image{Seed: 5, Layers: []int64{5000}})
-	b := open(t, browser(t, desk), desk, link(t, alone))
+	b := openImages(t, browser(t, desk), desk, link(t, alone))
 	b.says("No images or peers yet")
 	has[bool](b, `(() => { const e = document.querySelector("#words"); e.value = " '" + `+quote(p.Magnet)+` + "' "; return e.dispatchEvent(new Event("input")) })()`)
 	b.says("found:1")
@@ -268,7 +268,7 @@ const read = async (path, how) => { const r = await fetch("%[1]s" + path, how); 
 	}))
 	t.Cleanup(attack.Close)
 	chromium := browser(t, desk)
-	b := open(t, chromium, desk, link(t, reader))
+	b := openImages(t, chromium, desk, link(t, reader))
 	b.says("saved today")
 	f := open(t, chromium, desk, attack.URL)
 	f.holds("the attempts to end", `document.title === "done"`)
@@ -331,7 +331,7 @@ func TestRemove(t *testing.T) {
 func TestShortID(t *testing.T) {
 	alice := testnet.New(t, 1).Start().Node(0)
 	p := alice.Publish("hello:1", testnet.Image{Seed: 6, Layers: []int64{500}})
-	b := open(t, browser(t, desk), desk, link(t, alice))
+	b := openImages(t, browser(t, desk), desk, link(t, alice))
 	b.says("hello:1")
 	b.do("typing", chromedp.SendKeys(chromedp.CSS("#words"), p.Author[:8]+"…"+p.Author[55:]+"/hello:1"))
 	b.says("Matches for “" + p.Author[:8] + "…")

@@ -52,7 +52,7 @@ func TestPeerHostNames(t *testing.T) {
 
 // Peers are labelled with IPv6 and relay addresses, and with members' names. The test fakes the API responses.
 func TestPeerLabels(t *testing.T) {
-	b := open(t, browser(t, phone), phone, link(t, testnet.New(t, 1).Start().Node(0)))
+	b := openImages(t, browser(t, phone), phone, link(t, testnet.New(t, 1).Start().Node(0)))
 	b.says("No images or peers yet")
 	has[bool](b, `(() => {
 		const {fetch} = window, relay = "/ip4/192.0.2.9/tcp/4001/p2p/relay/p2p-circuit";

@@ -22,11 +22,37 @@ var (
 	screenshotDir = flag.String("screenshots", "", "save screenshots of the views in this `directory`")
 )
 
-// checkAppearance checks the current view's width, contrast and controls in light and dark mode. With -screenshots, it
-// also saves a picture of each.
+// brokenWords lists the words that continue on another line. Only those too long for a line, such as digests, may.
+const brokenWords = `(() => {
+	const found = [], texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), range = new Range();
+	while (texts.nextNode()) {
+		for (const {0: word, index} of texts.currentNode.data.matchAll(/[a-z0-9]+/gi)) {
+			range.setStart(texts.currentNode, index);
+			range.setEnd(texts.currentNode, index + word.length);
+			const lines = new Set([...range.getClientRects()].filter(r => r.width).map(r => r.top));
+			if (word.length <= 24 && lines.size > 1) found.push(word + " in " + texts.currentNode.data.slice(0, 60));
+		}
+	}
+	return found;
+})()`
+
+// checkBothSizes is checkAppearance on a phone, and then on a desktop.
+func (b *tab) checkBothSizes(view string) {
+	b.t.Helper()
+	for _, s := range []size{phone, desk} {
+		b.resize(s)
+		b.checkAppearance(view)
+	}
+}
+
+// checkAppearance checks the current view's width, line breaks, contrast and controls in light and dark mode. With
+// -screenshots, it also saves a picture of each.
 func (b *tab) checkAppearance(view string) {
 	b.t.Helper()
 	width := has[int](b, "innerWidth")
+	if found := has[[]string](b, brokenWords); len(found) > 0 {
+		b.t.Errorf("%s at %d pixels breaks words: %q", view, width, found)
+	}
 	for _, scheme := range []string{"light", "dark"} {
 		name := fmt.Sprintf("%s-%d-%s", strings.ReplaceAll(view, " ", "-"), width, scheme)
 		b.do("switching to "+scheme, theme(scheme))
@@ -91,18 +117,33 @@ func publishSamples(t *testing.T, n *testnet.Node) {
 	}
 }
 
-// The README's picture stays small. With -update, the test saves it.
+// The README's picture shows a site of three nodes that pulled synthetic images from two registries on loopback. Each
+// figure in it comes from those pulls. With -update, the test saves it.
 func TestReadmeScreenshot(t *testing.T) {
 	const maxBytes = 100_000
-	n := testnet.New(t, 3).Start().Connect().AwaitPeers(2).Node(0)
-	publishSamples(t, n)
-	pulled(t, n, "me/api", "2.0")
-	window := size{"readme", desk.width, 480}
-	b := open(t, browser(t, window), window, link(t, n))
-	b.do("switching to light", theme("light"))
-	for _, text := range []string{"public · open to anyone", "2 peers", "3 results"} {
-		b.says(text)
+	s := newOffice(t, "ci-1", "ci-2", "ci-3")
+	for _, image := range []struct {
+		name    string
+		size    int64
+		pullers []int
+	}{
+		{"registry.example/shop/api:2.4", 24 << 20, []int{0, 1, 2, 0, 1, 2}},
+		{"hub.example/base/builder:1.9", 36 << 20, []int{1, 2, 0, 1}},
+		{"registry.example/shop/web:1.12", 12 << 20, []int{2, 0, 1}},
+		{"registry.example/shop/migrate:2.4", 6 << 20, []int{1}},
+	} {
+		s.push(image.name, image.size)
+		s.pull(image.name, image.pullers...)
 	}
+	window := size{"readme", desk.width, 480}
+	b := open(t, browser(t, window), window, link(t, s.Node(0)))
+	b.do("switching to light", theme("light"))
+	b.press("All of office")
+	b.answers(survives, "1 at risk")
+	b.says("3 of 3 members answered")
+	s.startSlowPull("registry.example/shop/worker:0.7", 2)
+	b.holds("some progress", `document.querySelectorAll("progress").length === 1 &&
+		document.querySelector("progress").position > 0.1`)
 	png := b.screenshot()
 	if len(png) >= maxBytes {
 		t.Fatalf("the screenshot has %d bytes, want less than %d", len(png), maxBytes)

@@ -69,7 +69,7 @@ func TestRemoteSearch(t *testing.T) {
 	for _, s := range []size{desk, phone} {
 		t.Run(s.name, func(t *testing.T) {
 			laptop, _ := newPartialNode(t, false)
-			b := open(t, browser(t, s), s, link(t, laptop))
+			b := openImages(t, browser(t, s), s, link(t, laptop))
 			b.says("strangers see your words")
 			has[bool](b, controlRemoteSearch)
 			for i, letter := range "app" {
@@ -107,7 +107,7 @@ func TestIncompleteSearch(t *testing.T) {
 		t.Run(reason, func(t *testing.T) {
 			laptop, index := newPartialNode(t, off)
 			index.Stop()
-			b := open(t, browser(t, phone), phone, link(t, laptop))
+			b := openImages(t, browser(t, phone), phone, link(t, laptop))
 			b.says("saved today")
 			has[bool](b, controlRemoteSearch+"; retry = false")
 			b.do("searching without a pause", chromedp.SendKeys(chromedp.CSS("#words"), "app"+kb.Enter))
@@ -123,7 +123,7 @@ func TestMoreResults(t *testing.T) {
 	for i := range 26 {
 		laptop.Publish(fmt.Sprintf("apple%d:1", i), testnet.Image{Seed: 9, Layers: []int64{100}})
 	}
-	b := open(t, browser(t, desk), desk, link(t, laptop))
+	b := openImages(t, browser(t, desk), desk, link(t, laptop))
 	b.says("27 results")
 	has[bool](b, controlRemoteSearch)
 	b.do("searching", chromedp.SendKeys(chromedp.CSS("#words"), "app"+kb.Enter))

@@ -35,7 +35,7 @@ func TestSharedImage(t *testing.T) {
 	}
 	reader.AwaitSearch("known", s.Digest)
 	server.Close()
-	b := open(t, browser(t, phone), phone, link(t, reader))
+	b := openImages(t, browser(t, phone), phone, link(t, reader))
 	b.says("shared by alice")
 	b.press(at)
 	b.says("Unsigned, shared by alice.")

@@ -25,7 +25,7 @@ func TestOtherTags(t *testing.T) {
 	}
 	s.reader.AwaitSearch("kit-shared", shared.Digest)
 
-	b := open(t, browser(t, phone), phone, link(t, s.reader))
+	b := openImages(t, browser(t, phone), phone, link(t, s.reader))
 	b.says("saved today")
 	wantTags := func(ref, want string) {
 		t.Helper()

@@ -21,7 +21,7 @@ func TestTalkOnThePage(t *testing.T) {
 		b.press(button)
 	}
 	chromium := browser(t, phone)
-	asker := open(t, chromium, phone, link(t, reader))
+	asker := openImages(t, chromium, phone, link(t, reader))
 	asker.says("app:1.0")
 	has[string](asker, `location.hash = "#/image/alice%2Fapp%3A1.0"`)
 	write(asker, "a\u202eb", "Ask about")

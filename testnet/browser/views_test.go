@@ -78,13 +78,14 @@ func TestEveryView(t *testing.T) {
 	}
 	pulled(t, s.reader, "bob/kit-web", "1.5")
 	views := []struct{ name, at, says string }{
-		{"images", "#/", "saved today"}, {"a search", "#/search/kit", "kit-arabic"}, {"nothing found", "#/search/nowhere", "No image matches"},
+		{"overview", "#/", "Where pulls came from"},
+		{"images", "#/images", "saved today"}, {"a search", "#/search/kit", "kit-arabic"}, {"nothing found", "#/search/nowhere", "No image matches"},
 		{"a trusted image", "#/image/bob%2Fkit-web%3A1.5", "README, signed by its author"}, {"a stranger's", "#/image/" + strings.ReplaceAll(s.images["kit-debug:1.29"].Author+"/kit-debug:1.29", "/", "%2F"), "Endorsements"},
 		{"a shared one", "#/image/" + strings.ReplaceAll(s.shared, "/", "%2F"), "All sharers report"}, {"a revoked one", "#/image/dalia%2Fkit-bad%3A1", "Do not use it"},
 		{"activity", "#/activity", "Containers on this machine"}, {"storage", "#/storage", "Images on this node"}, {"mine", "#/mine", "kit-own"}, {"peers", "#/peers", "This node's addresses"}, {"an error", "#/image/me%2Fnothing%3A1", "me/nothing:1"},
 	}
 	for _, sz := range []size{desk, phone} {
-		b := open(t, browser(t, sz), sz, link(t, s.reader))
+		b := openImages(t, browser(t, sz), sz, link(t, s.reader))
 		b.says("saved today")
 		b.holds("both fetches to be told of", `document.querySelector("#tray").textContent.includes("and 1 more")`)
 		b.holds("the images", `document.querySelectorAll(".rows > li").length >= 7`)
@@ -112,7 +113,7 @@ func TestEveryView(t *testing.T) {
 func TestSigners(t *testing.T) {
 	s := newScene(t)
 	s.revoke(t, "it leaks keys")
-	b := open(t, browser(t, desk), desk, link(t, s.reader)+"")
+	b := openImages(t, browser(t, desk), desk, link(t, s.reader)+"")
 	for _, one := range []struct{ name, kind, list, page string }{
 		{"me/kit-own:1.29", "yes", "signed by you", "Signed by you."},
 		{"bob/kit-web:1.5", "yes", "signed by bob, whom you trust", "Signed by bob, whom you trust."},

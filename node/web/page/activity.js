@@ -47,7 +47,7 @@ async function running(box, signal) {
   box.firstChild.append(make("span", {class: "soft small"}, "last 24 hours"), make("span", {class: "end small"}, key("crash", "failed")));
   box.append(...lanes(runs));
   const worst = images.filter(i => i.bad > 0);
-  if (worst.length) box.append(make("h3", {}, "Most failures"), table(["Image", "#Days with failures", "#Days without"], worst.map(i => [make("bdi", {}, i.name || i.release || short(i.digest ?? i.config)), i.bad, i.clean])));
+  if (worst.length) box.append(make("h3", {}, "Most failures"), table(["Image^", "#Days with failures", "#Days without"], worst.map(i => [make("bdi", {}, i.name || i.release || short(i.digest ?? i.config)), i.bad, i.clean])));
 }
 
 async function pulls(box, signal, limit = 20) {
@@ -55,10 +55,10 @@ async function pulls(box, signal, limit = 20) {
   if (!list.length) return box.append(soft("No pulls yet."));
   const source = p => [["disk", p.bytes_from_disk], ["near", p.bytes_from_neighbours], ["peers", p.bytes_from_peers - p.bytes_from_neighbours], ["registry", p.bytes_from_upstream]];
   const size = p => source(p).reduce((n, [, v]) => n + v, 0), words = {disk: "this disk", near: "neighbours", peers: "other peers", registry: "registries"};
-  box.replaceChildren(heading("Pulls", make("span", {class: "end small wide line"}, Object.entries(words).map(([kind, text]) => key(kind, text)))),
-    table(["Image", "Source*", "#Size", "#Duration*", "#When"], list.map(p => [
+  box.replaceChildren(heading("Pulls", make("span", {class: "end small line"}, Object.entries(words).map(([kind, text]) => key(kind, text)))),
+    table(["Image^", "Source", "#Size", "#Duration*", "#When"], list.map(p => [
       [make("a", {href: to(p.name)}, named(p.name)), p.state === "failed" && make("span", {class: "no-word small"}, " failed: ", make("bdi", {}, p.why || "not found")), p.state === "running" && make("span", {class: "soft small"}, " running"), p.member && make("span", {class: "soft small"}, " on ", make("bdi", {}, p.member))],
-      make("span", {title: source(p).filter(([, v]) => v > 0).map(([kind, v]) => words[kind] + " " + bytes(v)).join(", ")}, share(source(p), {class: "source"})), bytes(size(p)), duration(p.seconds), ago(p.started)])));
+      make("span", {role: "img", title: source(p).filter(([, v]) => v > 0).map(([kind, v]) => words[kind] + " " + bytes(v)).join(", ")}, share(source(p), {class: "source"})), bytes(size(p)), duration(p.seconds), ago(p.started)])));
   if (list.length === limit && limit < 1000) {
     box.append(make("button", {type: "button", click: async () => {
       await pulls(box, signal, Math.min(limit * 5, 1000));

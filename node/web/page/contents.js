@@ -16,11 +16,12 @@ export function layersOf(contents, ref, signal) {
   next();
   const platforms = contents.platforms ?? [];
   const choice = platforms.length > 1 && choose("Platform", platforms.map(p => p.platform), contents.platform, async platform => {
-    const other = layersOf({...await get("contents" + query({ref, platform}), signal), platforms}, ref, signal);
+    const found = await get("contents" + query({ref, platform}), signal).catch(e => ({platform, layers: [], size: 0, error: e.message}));
+    const other = layersOf({...found, platforms}, ref, signal);
     box.replaceWith(other);
     other.querySelector("select").focus({preventScroll: true});
   });
-  const box = sheet(heading("Layers", choice, make("span", {class: "end small soft", "data-here": bytes(contents.size)}, layers.length ? `${bytes(have)} of ${bytes(contents.size)} stored` : "none")),
+  const box = sheet(heading("Layers", choice, make("span", {class: "end small soft", "data-here": bytes(contents.size)}, layers.length ? `${bytes(have)} of ${bytes(contents.size)} stored` : contents.error ?? "none")),
     layers.length > 0 && blocks(layers, contents.size, have), make("table", {class: "layers"}, body), more);
   return box;
 }

@@ -1,7 +1,10 @@
 // Elements. Whatever others wrote becomes text, never markup.
+import {withBreaks} from "./wrapping.js";
 
 export const at = id => document.getElementById(id);
 export const shown = inside => inside.flat(Infinity).filter(c => c != null && c !== false);
+
+const mayHoldNames = new Set(["a", "b", "bdi", "code", "h1", "h2", "p"]);
 
 // An attribute that is a function listens; null and false leave one out.
 function dress(e, attributes, inside) {
@@ -9,7 +12,7 @@ function dress(e, attributes, inside) {
     if (typeof value === "function") e.addEventListener(name, value);
     else if (value != null && value !== false) e.setAttribute(name, value === true ? "" : value);
   }
-  e.append(...shown(inside));
+  e.append(...mayHoldNames.has(e.localName) ? shown(inside).flatMap(withBreaks) : shown(inside));
   return e;
 }
 export const make = (tag, attributes, ...inside) => dress(document.createElement(tag), attributes, inside);
@@ -102,9 +105,10 @@ export function chips(name, choices, now, changed) {
 }
 
 // table has a header; columns whose name begins with # are figures, and "wide" ones go on a phone.
+// Columns whose name ends with ^ hold names, which get a line of their own there.
 export function table(header, rows) {
-  const cell = (tag, i, inside) => make(tag, {class: [header[i][0] === "#" && "n", /[*]$/.test(header[i]) && "wide"].filter(Boolean).join(" ") || null}, inside);
-  return make("table", {}, make("thead", {}, make("tr", {}, header.map((h, i) => cell("th", i, h.replace(/[#*]/g, ""))))),
+  const cell = (tag, i, inside) => make(tag, {class: [header[i][0] === "#" && "n", /[*]$/.test(header[i]) && "wide", header[i].endsWith("^") && "own-line"].filter(Boolean).join(" ") || null}, inside);
+  return make("table", {}, make("thead", {}, make("tr", {}, header.map((h, i) => cell("th", i, h.replace(/[#*^]/g, ""))))),
     make("tbody", {}, rows.map(row => make("tr", {}, row.map((inside, i) => cell("td", i, inside))))));
 }
 

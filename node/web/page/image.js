@@ -12,6 +12,8 @@ import {removal} from "./remove.js";
 import {haveOlder} from "./news.js";
 import {peerAddress} from "./hosts.js";
 import {tagLinks} from "./tags.js";
+import {cacheCards, cachedView, uncachedSheet} from "./cached.js";
+import {withBreaks} from "./wrapping.js";
 
 export async function imageView(box, ref, signal) {
   const title = make("h1", {tabindex: -1}, isLink(ref) ? linkName(ref) : named(ref)), head = make("div", {class: "line title"}, title), wait = soft("");
@@ -22,7 +24,19 @@ export async function imageView(box, ref, signal) {
   } catch (e) {
     if (e.code !== "not_found") throw e;
     wait.textContent = "Asking peers for this image …";
-    image = await get("show" + query({ref, look: "true"}), signal).finally(() => wait.remove());
+    const uncached = e.message.includes("is not cached") && box.appendChild(uncachedSheet(ref)); // a peer may still share it
+    try {
+      image = await get("show" + query({ref, look: "true"}), signal).finally(() => wait.remove());
+    } catch (e) {
+      if (uncached && e.code === "not_found") return;
+      throw e;
+    }
+    if (uncached) uncached.remove();
+  }
+  if (image.cached && !image.shared) {
+    wait.remove();
+    title.replaceChildren(named(image.ref));
+    return cachedView(box, image, signal);
   }
   const refused = e => {
     if (signal.aborted || lost || !token) throw e;
@@ -43,7 +57,7 @@ export async function imageView(box, ref, signal) {
       make("div", {}, later(readme, make("span", {hidden: true}), r => sheet(make("p", {class: "small soft"}, "README, signed by its author"), make("div", {class: "readme", dir: "auto"}, tree(r.nodes)))),
         !image.shared && later(talkOf(image, signal), make("span", {hidden: true}), e => e),
         later(contents, sheet(heading("Layers"), soft("Looking for peers …")), c => layersOf(c, described, signal), e => sheet(heading("Layers"), soft(e.message)))),
-      make("div", {}, later(contents, make("span", {hidden: true}), startOf), changes(image, signal), holders(image, peers), image.shared && whoShares(image), opinions(image, signal), about(image)))].filter(Boolean));
+      make("div", {}, later(contents, make("span", {hidden: true}), startOf), changes(image, signal), holders(image, peers), image.cached && cacheCards(image), image.shared && whoShares(image), opinions(image, signal), about(image)))].filter(Boolean));
 }
 
 // later puts something in the place of an element when it is known.
@@ -78,7 +92,7 @@ function getIt(image, asked, pinned, signal) {
     show();
   }}, name));
   function show() {
-    write(code, text());
+    code.replaceChildren(...withBreaks(text()));
     forms.forEach((b, i) => b.setAttribute("aria-pressed", String(i < 2 ? form !== "link" && b.textContent === tool : form === ["digest", "link"][i - 2])));
   }
   show();

@@ -7,6 +7,7 @@ import {listResults, otherTags} from "./results.js";
 import {watch} from "./tray.js";
 import {unread} from "./talk.js";
 import {newsList} from "./news.js";
+import {cachedRow} from "./cached.js";
 
 const filter = {which: "", platform: ""}, platforms = new Set(["linux/amd64", "linux/arm64"]);
 
@@ -25,7 +26,7 @@ export async function imagesView(box, words, signal, group = true) {
   async function find() {
     asking.abort();
     const own = asking = new AbortController(), either = AbortSignal.any([signal, own.signal]);
-    const request = {q: words, group, platform: filter.platform, signer: filter.which === "trusted" && "trusted", local: filter.which === "local"};
+    const request = {q: words, group, cached: true, platform: filter.platform, signer: filter.which === "trusted" && "trusted", local: filter.which === "local"};
     try {
       await listResults(request, {rows, more, total, coverage, row, empty: () => nothing(words, either)}, either);
     } catch (e) {
@@ -66,12 +67,15 @@ export async function imagesView(box, words, signal, group = true) {
 
 async function nothing(words, signal) {
   if (words || filter.which || filter.platform) return [soft("No image matches. If you have a magnet link, paste it above.")];
-  return (await look(signal)).peers ? [soft("No images yet. To publish one:"), inThis("dockchain publish IMAGE")]
+  const {peers, stored_images: stored} = await look(signal);
+  if (stored) return [soft("No published or cached images. ", make("a", {href: "#/storage"}, "Storage"), " shows what else this node holds.")];
+  return peers ? [soft("No images yet. Pull one through this node, or publish one:"), inThis("dockchain publish IMAGE")]
     : [soft("No images or peers yet. The node looks for peers automatically. To connect to a node that you know:"), inThis("dockchain peers --connect ADDRESS")];
 }
 
 function row(image) {
   image.platforms?.forEach(p => platforms.add(p));
+  if (image.cached && !image.shared) return cachedRow(image);
   const [kind, sign, by, , more] = signer(image), text = image.description || image.title, list = (image.platforms ?? []).map(p => p.replace("linux/", ""));
   const here = image.local ? "on this node" : image.local_platforms?.length ? image.local_platforms.join(", ").replaceAll("linux/", "") + " on this node" : "";
   const says = [[make("span", {class: kind + "-word"}, by), more], bytes(image.size),

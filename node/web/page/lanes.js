@@ -60,5 +60,5 @@ export function lanes(all) {
     }), (width < 500 ? [0, 2, 4] : [0, 1, 2, 3, 4]).map(i => draw("text", {x: left + i * (width - left) / 4, y: list.length * 30 + 30, "text-anchor": ["start", "middle", "middle", "middle", "end"][i]}, i === 4 ? "now" : clock(begin + i * dayLong / 4)))];
   });
   box.append(drawn(all.slice(0, atOnce)));
-  return [box, more, figures(["Container", "Image", "Started", "Stopped", "Failure"], all.flatMap(c => c.runs.map(r => [make("bdi", {}, c.name), make("bdi", {}, c.image), `${date(r.from)} ${clock(r.from)}`, r.to ? clock(r.to) : "running", r.bad || ""])))].filter(Boolean);
+  return [box, more, figures(["Container^", "Image^", "Started", "Stopped", "Failure"], all.flatMap(c => c.runs.map(r => [make("bdi", {}, c.name), make("bdi", {}, c.image), `${date(r.from)} ${clock(r.from)}`, r.to ? clock(r.to) : "running", r.bad || ""])))].filter(Boolean);
 }

@@ -12,8 +12,9 @@ import {peersView} from "./peers.js";
 import {inboxView} from "./talk.js";
 import {chooser} from "./networks.js";
 import {alikeView} from "./alike.js";
+import {overviewView} from "./overview.js";
 
-const views = [["Images", "#/"], ["Activity", "#/activity"], ["Storage", "#/storage"], ["Peers", "#/peers"]], words = at("words");
+const views = [["Overview", "#/"], ["Images", "#/images"], ["Activity", "#/activity"], ["Storage", "#/storage"], ["Peers", "#/peers"]], words = at("words");
 let leave = new AbortController(), whole = false, seek = null;
 
 function signedOut(why) {
@@ -32,7 +33,7 @@ function address() {
 }
 
 function frame(view, of) {
-  const now = views.find(([, to]) => to === "#/" + (view === "mine" ? "storage" : view)) ?? views[0];
+  const now = views.find(([, to]) => to === "#/" + (view === "mine" ? "storage" : view)) ?? views[1];
   at("words").form.hidden = !token;
   document.querySelector("nav").replaceChildren(...(token ? views : []).map(v => make("a", {href: v[1], "aria-current": v === now && "page"}, v[0])));
   document.title = (view === "image" ? isLink(of) ? linkName(of) : of : now[0]) + " · dockchain";
@@ -49,7 +50,7 @@ async function render(why) {
   seek = null;
   if (!token) return box.append(signedOut(why));
   try {
-    const found = await ({image: imageView, activity: activityView, storage: storageView, mine: (b, _, s) => storageView(b, "published", s), tags: (b, q, s) => imagesView(b, q, s, false), peers: peersView, talk: inboxView}[view] ?? (isShort(of) ? alikeView : imagesView))(box, of, signal);
+    const found = await ({"": overviewView, image: imageView, activity: activityView, storage: storageView, mine: (b, _, s) => storageView(b, "published", s), tags: (b, q, s) => imagesView(b, q, s, false), peers: peersView, talk: inboxView}[view] ?? (isShort(of) ? alikeView : imagesView))(box, of, signal);
     whole = true;
     if (!signal.aborted && view !== "image" && view !== "tags") seek = found;
   } catch (e) {
@@ -79,7 +80,7 @@ function typed() {
   typing = setTimeout(() => searching = search(text), 60);
 }
 async function search(text) {
-  const hash = text ? "#/search/" + encodeURIComponent(text) : "#/", was = location.hash;
+  const hash = text ? "#/search/" + encodeURIComponent(text) : "#/images", was = location.hash;
   if (hash === was) return searching;
   history[was.startsWith("#/search/") ? "replaceState" : "pushState"](null, "", hash);
   if (!seek || isShort(text)) return render();

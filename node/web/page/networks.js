@@ -26,5 +26,5 @@ export async function members(signal) {
   return sheet(heading("Members of " + own.name),
     own.state === "member" ? soft(`This node is a member, as ${own.member}${own.until ? ", until " + day(own.until) : ""}.`)
       : [make("p", {}, `This node is not a member: ${own.reason}. To join with a new invitation:`), command("dockchain network join")],
-    all.length > 0 && table(["Member", "Permission", "Expires*", "#Nodes", "#Last seen*"], all.map(m => [m.name, m.state === "member" ? m.may : "none", day(m.until), m.online, m.me || m.online ? "now" : m.seen ? ago(m.seen) : "never"])));
+    all.length > 0 && table(["Member^", "Permission", "Expires*", "#Nodes", "#Last seen*"], all.map(m => [m.name, m.state === "member" ? m.may : "none", day(m.until), m.online, m.me || m.online ? "now" : m.seen ? ago(m.seen) : "never"])));
 }

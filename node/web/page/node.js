@@ -98,7 +98,9 @@ export function registry() {
   return (loopback(host) || any && loopback(location.hostname) ? "localhost" : any ? location.hostname : host) + ":" + port;
 }
 // pull is the command that gets an image, and fetch the one of a node without a registry.
-export const pull = (ref, tool = localStorage.getItem("tool") ?? "docker") => registry() ? tool + " pull " + (tool === "podman" ? "--tls-verify=false " : "") + registry() + "/" + full(ref) : "dockchain fetch " + full(ref) + " --load";
+export const pull = (ref, tool) => pullCached(full(ref), tool);
+// pullCached is pull for a name outside any network, such as that of a cached image.
+export const pullCached = (ref, tool = localStorage.getItem("tool") ?? "docker") => registry() ? tool + " pull " + (tool === "podman" ? "--tls-verify=false " : "") + registry() + "/" + ref : "dockchain fetch " + ref + " --load";
 const full = ref => (status?.private ? status.private.name + "/" : "") + ref;
 // inThis makes a command one of the network that the page shows.
 export const inThis = text => command(network || status?.further_networks ? `${text} --network ${status.private?.name ?? status.network}` : text);

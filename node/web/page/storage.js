@@ -21,7 +21,7 @@ export async function storageView(box, kind, signal) {
   const show = () => {
     const left = images.filter(i => passes(i, filter));
     found.textContent = count(left.length, "image") + (total > images.length ? ` among the largest ${images.length.toLocaleString("en")} of ${total.toLocaleString("en")}` : "");
-    rows.replaceChildren(left.length ? table(["Image", "#Size", "#Peers*", "#Last used*", "Pinned", ""], left.map(i => here(i, refresh))) : soft(filter.kind === "published" ? "None yet. dockchain publish signs an image and shares it." : "No images."));
+    rows.replaceChildren(left.length ? table(["Image^", "#Size", "#Peers*", "#Last used*", "Pinned", ""], left.map(i => here(i, refresh))) : soft(filter.kind === "published" ? "None yet. dockchain publish signs and publishes an image." : "No images."));
   };
   const load = async () => {
     const answer = await get("images" + query({kind: filter.kind, limit: atMost}), signal);

@@ -1,0 +1,62 @@
+// The overview's "Would we survive an outage?": recently used images with one complete copy, or none.
+import {soft} from "./elements.js";
+import {ago, count} from "./words.js";
+import {card, entryList, imageLink, listEntry, nameList, smallPrint, toned} from "./cards.js";
+import {imageKey} from "./keeping.js";
+
+/**
+ * @typedef {import("./keeping.js").Keepable & {last_used: string, holders: string[], resolved?: boolean}} AtRisk
+ * @typedef {ReturnType<typeof import("./keeping.js").keepControls>} Controls
+ * @typedef {import("./overview.js").Overview} Overview
+ */
+
+/**
+ * @param {Overview} overview
+ * @returns {import("./cards.js").Answer}
+ */
+export function outageAnswer(overview) {
+  const {at_risk: images, at_risk_total: total, recent_images: recent, more_images: more, site, missed} = overview;
+  if (total) {
+    const tone = images.some(image => !image.holders.length) ? "no" : "mind";
+    const detail = more ? `of the ${recent} images used last` : `of ${count(recent, "image")} used in 7 days`;
+    return {tone, text: `${total} at risk`, detail};
+  }
+  if (missed) return {tone: "mind", text: "Not certain", detail: count(missed, "member") + " not checked"};
+  if (more) return {tone: "none", text: "Probably", detail: `Only the ${recent} images used last were checked`};
+  if (!recent) return {tone: "none", text: "No data", detail: "No cached image used in 7 days"};
+  const where = site ? "on 2 or more members" : "complete on this node";
+  return {tone: "yes", text: "Yes", detail: `${count(recent, "recent image")}, ${where}`};
+}
+
+/**
+ * Returns the rows to list after an update. A row whose button was pressed keeps its place and its result.
+ * @param {AtRisk[]} previous
+ * @param {AtRisk[]} current
+ * @param {Controls} controls
+ */
+export function riskRows(previous, current, controls) {
+  const rows = current.filter(image => !controls.wasPressed(image));
+  previous.forEach((old, i) => {
+    if (!controls.wasPressed(old)) return;
+    rows.splice(i, 0, current.find(image => imageKey(image) === imageKey(old)) ?? {...old, resolved: true});
+  });
+  return rows;
+}
+
+/**
+ * @param {Overview} overview
+ * @param {AtRisk[]} rows
+ * @param {Controls} controls
+ */
+export function outageCard({at_risk: images, at_risk_total: total, site}, rows, controls) {
+  const unlisted = total - images.length;
+  const entries = rows.map(image => {
+    const copies = image.resolved ? !unlisted && "no longer at risk"
+      : image.holders.length ? toned("mind", "only on ", nameList(image.holders)) : toned("no", "no complete copy");
+    const title = [imageLink(image.name), smallPrint(copies, image.platform, ["used ", ago(image.last_used)])];
+    return listEntry(imageKey(image), title, controls.buttons(image), controls.result(image));
+  });
+  return card("At risk in an outage", site ? "complete on one member or none" : "not complete on this node",
+    entries.length ? entryList(entries) : soft("No recently used image is known to be at risk."),
+    unlisted > 0 && soft(`Not listed: ${count(unlisted, "more image")}.`));
+}

@@ -99,7 +99,7 @@ export async function cachedView(box, image, signal) {
   const controls = keepControls(repaint, reload, signal);
 
   function repaint() {
-    const keepable = {name: ref, digest, pinned: image.cached.pinned, private: image.cached.private};
+    const keepable = {name: ref, digest, pinned: image.cached.pinned};
     redraw(buttons, controls.buttons(keepable));
     redraw(result, controls.result(keepable));
     redraw(details, cacheCards(image));

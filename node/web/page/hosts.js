@@ -5,13 +5,14 @@
 import {make} from "./elements.js";
 import {get, status} from "./node.js";
 
-/** @typedef {{id: string, addrs?: string[]}} Peer */
+/** @typedef {{id: string, name?: string, address?: string, addrs?: string[]}} Peer */
 
 /**
  * Returns a peer's HOST:PORT, "via HOST:PORT" if it is connected only through a relay, or "" if it has no address.
  * @param {Peer} peer
  */
-export function peerAddress({addrs = []}) {
+export function peerAddress({address, addrs = []}) {
+  if (address) return address;
   const direct = addrs.find(addr => !addr.includes("/p2p-circuit"));
   if (direct) return hostPort(direct);
   return addrs.length ? "via " + hostPort(addrs[0]) : "";
@@ -27,32 +28,24 @@ function hostPort(multiaddr) {
 }
 
 /**
- * Returns the names of peers by id: host names in the site, and otherwise member names in the private network.
+ * Returns the member names of the private network's nodes, by peer id.
  * @param {AbortSignal} signal
  * @returns {Promise<Map<string, string>>}
  */
 export async function peerNames(signal) {
-  /** @type {(path: string) => Promise<{name?: string, peer?: string, nodes?: string[]}[]>} */
-  const list = path => get(path, signal).then(response => response.members, () => []);
-  const lists = await Promise.all([
-    status?.private ? list(`networks/${status.private.name}/members`) : [],
-    status?.site?.name ? list("status?site=true") : [],
-  ]);
-  const names = new Map();
-  for (const {name, peer, nodes} of lists.flat()) {
-    if (name) (nodes ?? [peer]).forEach(id => names.set(id, name));
-  }
-  return names;
+  if (!status?.private) return new Map();
+  /** @type {{members: {name: string, nodes?: string[]}[]}} */
+  const {members} = await get(`networks/${status.private.name}/members`, signal).catch(() => ({members: []}));
+  return new Map(members.flatMap(({name, nodes}) => (nodes ?? []).map(id => [id, name])));
 }
 
 /**
- * Shows a peer's address and id at once, and adds its name later: a silent site member delays names by two seconds.
+ * Shows a peer's host name or else its member name, its address and its id.
  * @param {Peer} peer
- * @param {Promise<Map<string, string>>} names
+ * @param {Map<string, string>} names
  */
 export function peerLabel(peer, names) {
-  const name = make("b", {dir: "auto"});
-  names.then(byID => name.append(byID.get(peer.id) ?? ""));
+  const name = make("b", {dir: "auto"}, peer.name ?? names.get(peer.id));
   const id = make("code", {class: "soft", title: peer.id}, peer.id.slice(0, 4) + "…" + peer.id.slice(-6));
-  return [name, " ", peerAddress(peer), make("br"), id];
+  return [name, " ", make("bdi", {}, peerAddress(peer)), make("br"), id];
 }

@@ -14,6 +14,7 @@ import {peerAddress} from "./hosts.js";
 import {tagLinks} from "./tags.js";
 import {cacheCards, cachedView, uncachedSheet} from "./cached.js";
 import {withBreaks} from "./wrapping.js";
+import {imageLink} from "./cards.js";
 
 export async function imageView(box, ref, signal) {
   const title = make("h1", {tabindex: -1}, isLink(ref) ? linkName(ref) : named(ref)), head = make("div", {class: "line title"}, title), wait = soft("");
@@ -52,7 +53,8 @@ export async function imageView(box, ref, signal) {
       ...warnings(image), ago(image.created, !!image.shared)].filter(Boolean).map(s => make("span", {}, s))));
   haveOlder(image.ref, signal).then(e => e && head.append(e), () => {});
   const getting = verdict.accepted || verdict.unknown ? getIt(image, ref, pins.pins.some(p => p.digest === image.digest), signal) : null;
-  box.append(...[image.description && theirs("p", image.description), tags, verdictOf(verdict, image), getting,
+  box.append(...[image.description && theirs("p", image.description), tags,
+    image.cached_as && soft("This node has cached a different image under this name: ", imageLink(image.cached_as)), verdictOf(verdict, image), getting,
     make("div", {class: "two"},
       make("div", {}, later(readme, make("span", {hidden: true}), r => sheet(make("p", {class: "small soft"}, "README, signed by its author"), make("div", {class: "readme", dir: "auto"}, tree(r.nodes)))),
         !image.shared && later(talkOf(image, signal), make("span", {hidden: true}), e => e),

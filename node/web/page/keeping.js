@@ -5,7 +5,7 @@ import {count} from "./words.js";
 import {errorText, memberName, nameList, toned} from "./cards.js";
 
 /**
- * @typedef {{name: string, digest: string, platform?: string, pinned?: boolean, private?: boolean}} Keepable
+ * @typedef {{name: string, digest: string, platform?: string, pinned?: boolean}} Keepable
  * @typedef {{peer: string, name?: string, state: string, why?: string}} Preheated
  * @typedef {{tone: import("./cards.js").Tone, text: string, failures?: Preheated[], busy?: boolean}} Outcome
  * @typedef {{verb: string, hint: string, waiting: string, send: (image: Keepable) => Promise<Outcome>}} Operation
@@ -31,7 +31,7 @@ const operations = {
   },
   preheat: {
     verb: "Preheat",
-    hint: "Fetch the image to all members of the site",
+    hint: "Ask all members of the site to fetch the image",
     waiting: "Preheating on all members. Keep this tab open …",
     send: ({name, platform}) => ask("POST", "preheat", {images: [name], platform, site: true}).then(preheatOutcome),
   },
@@ -114,10 +114,10 @@ export function keepControls(repaint, reload, signal) {
   return {
     /** @param {Keepable} image */
     wasPressed: image => outcomes.has(imageKey(image)),
-    /** @param {Keepable} image Preheating sends its name to all members, so a private image has no such button. */
+    /** @param {Keepable} image */
     buttons: image => make("div", {class: "buttons"},
       button(image.pinned ? "unpin" : "pin", image),
-      !!status?.site?.name && !image.private && button("preheat", image)),
+      !!status?.site?.name && button("preheat", image)),
     /** @param {Keepable} image */
     result(image) {
       const outcome = outcomes.get(imageKey(image));

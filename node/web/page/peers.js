@@ -14,9 +14,9 @@ export async function peersView(box, _, signal) {
   box.append(make("h1", {class: "unseen"}, "Peers"), title);
   const [{peers}, status] = await Promise.all([get("peers", signal), look(signal)]), connected = peers.filter(p => p.connected).sort((a, b) => (a.latency_ms || 1e9) - (b.latency_ms || 1e9));
   const elsewhere = status.addresses.peer.filter(a => !/^\/ip(4\/127\.|6\/::1\/)/.test(a)), addresses = elsewhere.length ? elsewhere : status.addresses.peer; // the others lead to this machine alone
-  const names = peerNames(signal);
+  const names = await peerNames(signal);
   title.append(make("span", {class: "soft"}, `${connected.length} connected, ${peers.length} known`));
-  box.append(connected.length ? sheet(strip(connected), table(["Peer^", "Connection*", "#Latency", "#Received, 24 h", "#Sent", "Reputation*"], connected.slice(0, listed).map(p => [peerLabel(p, names), road(p), p.latency_ms ? duration(p.latency_ms / 1000) : "", bytes(p.bytes_from ?? 0), bytes(p.bytes_to ?? 0), make("span", {class: "small soft"}, (p.reasons ?? []).join("; ") || "no history")])),
+  box.append(connected.length ? sheet(strip(connected), table(["Peer^", "Connection*", "#Latency", "#Received, 24 h", "#Sent, 24 h", "Reputation*"], connected.slice(0, listed).map(p => [peerLabel(p, names), road(p), p.latency_ms ? duration(p.latency_ms / 1000) : "", bytes(p.bytes_from ?? 0), bytes(p.bytes_to ?? 0), make("span", {class: "small soft"}, (p.reasons ?? []).join("; ") || "no history")])),
     connected.length > listed && soft("and " + count(connected.length - listed, "more peer")))
     : sheet(make("p", {}, "No peers yet. The node looks for peers automatically. To connect to a node that you know:"), inThis("dockchain peers --connect ADDRESS")),
   await members(signal),

@@ -58,7 +58,7 @@ func TestCachedImageActions(t *testing.T) {
 
 	b := open(t, browser(t, desk), desk, link(t, s.Node(0)))
 	b.says(works)
-	b.do("searching", chromedp.KeyEvent("/"), insertText("app"))
+	b.do("searching", chromedp.KeyEvent(kb.Escape), insertText("app"))
 	b.lists("app:2 and 1 more tag")
 	b.do("copying", chromedp.KeyEvent(kb.ArrowDown), chromedp.KeyEvent("c"))
 	b.says("Copied")

@@ -65,15 +65,13 @@ func (s *office) pull(name string, nodes ...int) {
 	}
 }
 
-// startSlowPull pushes an image, and starts a pull of it that stalls halfway.
+// startSlowPull pushes an image, and starts a pull of it that takes about a minute.
 func (s *office) startSlowPull(name string, through int) {
 	s.t.Helper()
 	const size = 32 << 20
 	blob := "/blobs/" + fixture.LargestBlob(s.push(name, size)).String()
 	repository, tag, _ := strings.Cut(name, ":")
-	_, path, _ := strings.Cut(repository, "/")
-	s.origin.Throttle(2 << 20)
-	s.origin.Set(func() { s.origin.Hold["/v2/"+path+blob] = size / 2 })
+	s.origin.Throttle(size / 50)
 
 	base := "http://" + s.Node(through).Addresses().Registry + "/v2/" + repository
 	fixture.MustRequest(s.t, http.MethodGet, base+"/manifests/"+tag, "", nil)

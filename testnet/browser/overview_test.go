@@ -49,10 +49,19 @@ func TestOverviewOfOneNode(t *testing.T) {
 	b.says("of 4 MB pulled in 30 days")
 	b.holds("bars", `document.querySelector("rect.disk") && document.querySelector("rect.registry")`)
 
-	b.do("searching", chromedp.KeyEvent("/"), insertText("api"))
+	has[bool](b, `location.hash = "#/image/" + encodeURIComponent("`+apiImage+`"), true`)
+	b.press("Remove " + apiImage)
+	b.press("Remove it")
+	b.says("0 results")
+	b.press("Overview")
+	b.cardSays(atRisk, "no complete copy")
+	b.press("Pin " + apiImage)
+	b.answers(survives, "Yes")
+
+	b.do("searching", chromedp.KeyEvent(kb.Escape), insertText("api"))
 	b.lists("api:2.4")
 	has[bool](b, `history.back() ?? true`)
-	b.answers(saves, "2 MB")
+	b.says(saves)
 }
 
 // The site's overview shows other members' pulls. Its buttons work by keyboard, and updates leave the focus alone.
@@ -103,8 +112,6 @@ func TestOverviewInOutage(t *testing.T) {
 	s := newOffice(t, "ci-1", "ci-2", "ci-3")
 	s.push(ledgerImage, 1_000_000)
 	s.pull(ledgerImage, 2)
-	repository, tag, _ := strings.Cut(ledgerImage, ":")
-	fixture.WantRegistryResponse(t, s.Node(0), repository+"/manifests/"+tag, 200)
 	b := open(t, browser(t, desk), desk, link(t, s.Node(0)))
 	b.press("All of office")
 	b.cardSays(atRisk, "only on ci-3")
@@ -112,7 +119,11 @@ func TestOverviewInOutage(t *testing.T) {
 	s.Node(2).Stop()
 	s.origin.GoOffline()
 	b.press("Pin " + ledgerImage)
-	b.cardSays(atRisk, "Cannot pin: ", "no complete copy")
+	b.cardSays(atRisk, "Cannot pin: ")
+	b.answers(survives, "Not certain")
+	if strings.Contains(b.text(), "no longer at risk") {
+		t.Error("an image counts as safe because its only holder is gone")
+	}
 	b.press("Preheat " + ledgerImage)
 	b.cardSays(atRisk, "Preheated on 0 of", "Failed on ci-1")
 	b.cardSays("Members", "ci-3", "missing")

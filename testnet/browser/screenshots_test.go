@@ -3,11 +3,18 @@
 package browser_test
 
 import (
+	"bytes"
 	"context"
 	"flag"
 	"fmt"
+	"image"
+	"image/color"
+	"image/draw"
+	"image/png"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -76,11 +83,34 @@ func (b *tab) screenshot() []byte {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, patience)
 	defer cancel()
-	png, err := chromedp.Run(ctx, chromedp.FullScreenshot(100))
+	picture, err := chromedp.Run(ctx, chromedp.FullScreenshot(100))
 	if err != nil {
 		b.t.Fatalf("taking a screenshot: %v", err)
 	}
-	return png
+	return picture
+}
+
+// withPalette shrinks a PNG by reducing it to its 256 most frequent colours.
+func withPalette(t *testing.T, picture []byte) []byte {
+	t.Helper()
+	full, err := png.Decode(bytes.NewReader(picture))
+	if err != nil {
+		t.Fatal(err)
+	}
+	counts := map[color.Color]int{}
+	for y := range full.Bounds().Dy() {
+		for x := range full.Bounds().Dx() {
+			counts[full.At(x, y)]++
+		}
+	}
+	colours := slices.SortedFunc(maps.Keys(counts), func(a, b color.Color) int { return counts[b] - counts[a] })
+	reduced := image.NewPaletted(full.Bounds(), colours[:min(len(colours), 256)])
+	draw.Draw(reduced, full.Bounds(), full, image.Point{}, draw.Src)
+	var out bytes.Buffer
+	if err := png.Encode(&out, reduced); err != nil {
+		t.Fatal(err)
+	}
+	return out.Bytes()
 }
 
 func writeFile(t *testing.T, path string, data []byte) {
@@ -122,7 +152,7 @@ func publishSamples(t *testing.T, n *testnet.Node) {
 func TestReadmeScreenshot(t *testing.T) {
 	const maxBytes = 100_000
 	s := newOffice(t, "ci-1", "ci-2", "ci-3")
-	for _, image := range []struct {
+	for _, sample := range []struct {
 		name    string
 		size    int64
 		pullers []int
@@ -132,11 +162,11 @@ func TestReadmeScreenshot(t *testing.T) {
 		{"registry.example/shop/web:1.12", 12 << 20, []int{2, 0, 1}},
 		{"registry.example/shop/migrate:2.4", 6 << 20, []int{1}},
 	} {
-		s.push(image.name, image.size)
-		s.pull(image.name, image.pullers...)
+		s.push(sample.name, sample.size)
+		s.pull(sample.name, sample.pullers...)
 	}
 	window := size{"readme", desk.width, 480}
-	b := open(t, browser(t, window), window, link(t, s.Node(0)))
+	b := open(t, browser(t, window, chromedp.Flag("disable-lcd-text", true)), window, link(t, s.Node(0)))
 	b.do("switching to light", theme("light"))
 	b.press("All of office")
 	b.answers(survives, "1 at risk")
@@ -144,11 +174,11 @@ func TestReadmeScreenshot(t *testing.T) {
 	s.startSlowPull("registry.example/shop/worker:0.7", 2)
 	b.holds("some progress", `document.querySelectorAll("progress").length === 1 &&
 		document.querySelector("progress").position > 0.1`)
-	png := b.screenshot()
-	if len(png) >= maxBytes {
-		t.Fatalf("the screenshot has %d bytes, want less than %d", len(png), maxBytes)
+	picture := withPalette(t, b.screenshot())
+	if len(picture) >= maxBytes {
+		t.Fatalf("the screenshot has %d bytes, want less than %d", len(picture), maxBytes)
 	}
 	if *update {
-		writeFile(t, "../../docs/page.png", png)
+		writeFile(t, "../../docs/page.png", picture)
 	}
 }

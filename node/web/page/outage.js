@@ -5,7 +5,7 @@ import {card, entryList, imageLink, listEntry, nameList, smallPrint, toned} from
 import {imageKey} from "./keeping.js";
 
 /**
- * @typedef {import("./keeping.js").Keepable & {last_used: string, holders: string[], resolved?: boolean}} AtRisk
+ * @typedef {import("./keeping.js").Keepable & {last_used: string, holders: string[], dropped?: boolean}} AtRisk
  * @typedef {ReturnType<typeof import("./keeping.js").keepControls>} Controls
  * @typedef {import("./overview.js").Overview} Overview
  */
@@ -24,8 +24,8 @@ export function outageAnswer(overview) {
   if (missed) return {tone: "mind", text: "Not certain", detail: count(missed, "member") + " not checked"};
   if (more) return {tone: "none", text: "Probably", detail: `Only the ${recent} images used last were checked`};
   if (!recent) return {tone: "none", text: "No data", detail: "No cached image used in 7 days"};
-  const where = site ? "on 2 or more members" : "complete on this node";
-  return {tone: "yes", text: "Yes", detail: `${count(recent, "recent image")}, ${where}`};
+  const where = site ? "2+ copies each" : "fully cached";
+  return {tone: "yes", text: "Yes", detail: `${count(recent, "image")}, ${where}`};
 }
 
 /**
@@ -38,7 +38,7 @@ export function riskRows(previous, current, controls) {
   const rows = current.filter(image => !controls.wasPressed(image));
   previous.forEach((old, i) => {
     if (!controls.wasPressed(old)) return;
-    rows.splice(i, 0, current.find(image => imageKey(image) === imageKey(old)) ?? {...old, resolved: true});
+    rows.splice(i, 0, current.find(image => imageKey(image) === imageKey(old)) ?? {...old, dropped: true});
   });
   return rows;
 }
@@ -48,10 +48,11 @@ export function riskRows(previous, current, controls) {
  * @param {AtRisk[]} rows
  * @param {Controls} controls
  */
-export function outageCard({at_risk: images, at_risk_total: total, site}, rows, controls) {
+export function outageCard({at_risk: images, at_risk_total: total, more_images: more, missed, site}, rows, controls) {
   const unlisted = total - images.length;
+  const isComplete = !unlisted && !more && !missed; // otherwise an image can leave the list and still be at risk
   const entries = rows.map(image => {
-    const copies = image.resolved ? !unlisted && "no longer at risk"
+    const copies = image.dropped ? isComplete && "no longer at risk"
       : image.holders.length ? toned("mind", "only on ", nameList(image.holders)) : toned("no", "no complete copy");
     const title = [imageLink(image.name), smallPrint(copies, image.platform, ["used ", ago(image.last_used)])];
     return listEntry(imageKey(image), title, controls.buttons(image), controls.result(image));

@@ -103,7 +103,7 @@ function followOverview(box, site, signal) {
     const warning = !!failure &&
       make("p", {class: "verdict no", role: "alert"}, "Cannot update the overview: ", failure);
     if (!overview) return redraw(box, warning);
-    const pullCards = isUnused(overview) && !current?.pulls.length ? nextStepCard() : [
+    const pullCards = isUnused(overview) && !current?.pulls.length && !atRisk.length ? nextStepCard() : [
       trafficCard(overview, chosenPeriod, setPeriod),
       progressCard(current, !!overview.site),
       outageCard(overview, atRisk, controls),
@@ -135,7 +135,7 @@ function missedNotice({missed, members}) {
 const isUnused = overview => !overview.recent_images && sourceTotals(overview.days, false).every(({size}) => !size);
 
 const nextStepCard = () => card("Next step: pull an image", null,
-  soft("Nothing was pulled here in the last 30 days. Pull an image through this node to cache it:"),
+  soft("No pulls in the last 30 days. To cache an image, pull it through this node:"),
   command(pullCached("docker.io/library/alpine:latest")),
   soft("To send Docker's ordinary pulls through the node:"),
   command("sudo dockchain setup docker"),

@@ -52,5 +52,5 @@ export const brief = ref => ref.replace(/^[a-z0-9]{50,}(?=\/)/, short);
 export function named(ref) {
   const [whose, repository, end] = parts(ref), id = short(whose.slice(0, -1));
   return make("bdi", {title: ref}, id + "/" === whose ? whose : make("span", {class: "soft"}, id, whose && "/", make("wbr")), make("b", {}, repository),
-    (repository + end).length > 20 && make("wbr"), end.length > 40 ? end.slice(0, 20) + "…" : end);
+    (repository + end).length > 26 && make("wbr"), end.length > 40 ? end.slice(0, 20) + "…" : end);
 }

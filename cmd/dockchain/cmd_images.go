@@ -82,7 +82,9 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 	if slices.ContainsFunc(here.Kinds, func(k api.KindHere) bool { return k.Images > 0 }) {
 		v.emptyHint = "no images of this kind"
 	}
-	partly := slices.ContainsFunc(here.Images, func(i api.ImageHere) bool { return i.Partial })
+	partly := slices.ContainsFunc(here.Images, func(i api.ImageHere) bool {
+		return i.Partial && (i.Magnet != "" || i.Cached == nil || u.isTableOnTerminal()) // scripts count the columns
+	})
 	if partly {
 		v.header = slices.Insert(v.header, len(v.header)-1, "PLATFORMS")
 	}

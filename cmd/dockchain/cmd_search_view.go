@@ -122,6 +122,8 @@ func searchNameLines(f api.Found, width int) []ttyLine {
 func searchResultDetails(f api.Found) string {
 	text := "  " + units.Bytes(f.Size)
 	switch {
+	case f.Cached != nil && f.Cached.Blocked:
+		text += "  blocked"
 	case f.Cached != nil && !f.Cached.Complete:
 		text += "  incomplete"
 	case f.Local, f.Cached != nil:

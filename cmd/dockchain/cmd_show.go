@@ -50,10 +50,7 @@ func runShow(ctx context.Context, g *global, target string, files bool) error {
 			res, err = c.Show(ctx, res.CachedAs)
 		}
 		if err != nil {
-			if !isNotCached(err) {
-				err = g.wrapNoPeers(ctx, c, target, err)
-			}
-			return fmt.Errorf("showing %s: %w", shorten(target, 80), err)
+			return fmt.Errorf("showing %s: %w", shorten(target, 80), g.explainNotShown(ctx, c, target, err))
 		}
 		if res.OpinionsIncomplete {
 			g.ui.note("Endorsements and standing may be incomplete: the network has not answered yet. Try again.")

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // maxMemberRows limits the members that a terminal lists for an image.
@@ -20,6 +22,19 @@ func isOnlyCached(f api.Found) bool { return f.Cached != nil && f.Shared == nil 
 // isNotCached reports whether err is the node's answer for an image of a registry that it has not cached.
 func isNotCached(err error) bool {
 	return errors.Is(err, api.ErrNotFound) && strings.Contains(err.Error(), "is not cached on this node")
+}
+
+// explainNotShown adds the next step to err, with which showing target has failed.
+func (g *global) explainNotShown(ctx context.Context, c *api.Client, target string, err error) error {
+	if isNotCached(err) {
+		return err
+	}
+	_, invalid := upstream.ParseRef(hubLibrary + target)
+	isHubName := invalid == nil && !strings.Contains(target, "/") && !isImageID(target)
+	if isHubName && errors.Is(err, api.ErrBadRequest) && requireRevision(ctx, c, revision.CachedImages) == nil {
+		g.ui.note("%s is not cached on this node.", hubLibrary+target)
+	}
+	return g.wrapNoPeers(ctx, c, target, err)
 }
 
 // cachedAccess says in one word who can get an image from its registry.
@@ -59,6 +74,9 @@ func cachedRows(u *ui, s api.Shown) [][]string {
 		{"access", cachedAccess(c)},
 		{"pinned", yesNo(c.Pinned)},
 		{"signatures", signaturesText(s.SignedBy, c.Signatures)},
+	}
+	if c.Blocked {
+		rows = append(rows, []string{"blocked", "yes"})
 	}
 	for _, m := range members {
 		name := cmp.Or(m.Name, m.Peer)

@@ -25,6 +25,9 @@ func (v view) withTTYSummary(ctx context.Context, g *global, c *api.Client, s ap
 	switch {
 	case !accepted:
 		v.ttyHeader = append(v.ttyHeader, ttyLine{toneError, "refused", "  " + by + ", revoked: " + oneLine(s.Revoked)})
+	case s.Cached != nil && s.Cached.Blocked:
+		accepted = false
+		v.ttyHeader = append(v.ttyHeader, ttyLine{toneError, "refused", "  " + by + ", blocked"})
 	case !hasVerdict:
 		v.ttyHeader = append(v.ttyHeader, ttyLine{t, by, ""})
 	case checked.Verdict.Accepted:

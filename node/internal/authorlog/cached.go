@@ -12,6 +12,7 @@ type Cached struct {
 	Complete   bool      `json:"complete"`            // this node has all files of at least one platform
 	Platforms  []string  `json:"platforms,omitempty"` // the platforms that are complete on this node
 	Pinned     bool      `json:"pinned"`
+	Blocked    bool      `json:"blocked,omitempty"` // the node refuses it because of a block
 	// Signatures is the number of cosign signatures that this node has stored, valid or not. Only show sets it.
 	Signatures int `json:"signatures,omitempty"`
 	// Members are the members of the site that have a complete platform. Only show sets it.

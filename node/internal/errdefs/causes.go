@@ -32,7 +32,7 @@ func causes() []cause {
 		{ErrOtherRegistry,
 			"docker pull fetches it through this node (dockchain help registry), " +
 				"and dockchain publish docker://HOST/REPO:TAG signs it as yours"},
-		{ErrNotCached, "dockchain images lists the cached images; dockchain preheat IMAGE caches one"},
+		{ErrNotCached, "dockchain images lists the cached images; to add one, pull it through this node or pin it"},
 		{ErrOwnName, "publish as me/NAME:TAG; other authors sign with their own nodes"},
 		{image.ErrBadReference,
 			"an image is AUTHOR/REPO[:TAG][@DIGEST], such as me/app:1.0; dockchain search lists known images"},

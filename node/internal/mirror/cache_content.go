@@ -48,7 +48,12 @@ func (c *Cache) Describe(img CachedImage) (*authorlog.Cached, CachedContent) {
 		Complete:   content.Complete,
 		Platforms:  content.Here,
 		Pinned:     c.deps.IsPinned(img.Root.Digest),
+		Blocked:    c.isBlocked(img),
 	}, content
+}
+
+func (c *Cache) isBlocked(img CachedImage) bool {
+	return c.deps.BlockOf(img.pulledAs.Name(), img.Root.Digest) != nil
 }
 
 // Documents returns a getter of img's stored manifests and configs. A config may hold secrets, so it reads as empty if

@@ -140,7 +140,7 @@ func (c *Cache) held(role access.Role, keys []string) (map[int][]string, error) 
 	}
 	held := map[int][]string{}
 	for id, img := range found {
-		if content := c.inspectFor(role, *img); content.Complete && c.deps.BlockOf(img.pulledAs.Name(), id.Digest) == nil {
+		if content := c.inspectFor(role, *img); content.Complete && !c.isBlocked(*img) {
 			for _, i := range positions[id.key()] {
 				held[i] = content.Here[:min(len(content.Here), maxHeldPlatforms)]
 			}

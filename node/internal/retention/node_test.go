@@ -22,6 +22,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
@@ -110,6 +111,7 @@ func (n *testNode) restart(cfg StorageConfig) {
 	cached := mirror.NewCache(mirror.CacheDeps{
 		Records: &n.upstream, Layers: layers, Origins: origins, Seeder: seeder, IsPinned: state.IsPinned,
 		IsRestricted: func(upstream.Ref) bool { return false },
+		BlockOf:      func(string, digest.Digest) *authorlog.Block { return nil },
 	})
 	n.pinner, err = NewPinner(PinnerDeps{
 		Cache:   cached,

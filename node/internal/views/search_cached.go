@@ -88,7 +88,8 @@ func (f nameFilter) hitsOf(img mirror.CachedImage) (hits []cachedHit) {
 		if len(img.Tags) > 0 {
 			text = strings.ToLower(name)
 		}
-		isMissing := func(word string) bool { return !hasWord(text, word) }
+		short := strings.Replace(text, "docker.io/library/", "docker.io/", 1)
+		isMissing := func(word string) bool { return !hasWord(text, word) && !hasWord(short, word) }
 		if (f.tag == "" || name == img.Repository+":"+f.tag) && !slices.ContainsFunc(f.words, isMissing) {
 			hits = append(hits, cachedHit{CachedImage: img, name: name})
 		}
@@ -136,7 +137,8 @@ func (x Images) namesPrivateImage(q index.Query) bool {
 	all, err := x.deps.Cache.List()
 	return err != nil || slices.ContainsFunc(all, func(img mirror.CachedImage) bool {
 		names := func(p string) bool { return hasWord(img.Repository, p) || strings.Contains(p, img.Repository) }
-		return (img.Private || img.Intranet) && (f.digest != "" && img.HasDigest(f.digest) || slices.ContainsFunc(paths, names))
+		isNamed := f.digest != "" && img.HasDigest(f.digest) || slices.ContainsFunc(paths, names)
+		return isNamed && (img.Private || img.Intranet)
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // maxSuggestedTags limits the tags in the error for a tag that is not cached.
@@ -57,7 +58,8 @@ func (x Images) showCached(ctx context.Context, m cachedMatch) (s authorlog.Show
 	// Only stored opinions count, because a request to peers would reveal the image.
 	rec := index.Record{Digest: m.Root.Digest, Repo: m.Repository}
 	s.Standing, _ = x.deps.Rater.Of("", m.Repository)
-	if s.Opinions, err = x.deps.Catalog.OpinionsWith(rec, x.deps.Approver.People(), x.deps.Rater.RemoteEntries()); err != nil {
+	s.Opinions, err = x.deps.Catalog.OpinionsWith(rec, x.deps.Approver.People(), x.deps.Rater.RemoteEntries())
+	if err != nil {
 		return s, err
 	}
 	return s, x.addCachedDetails(ctx, s.Cached, m.ID())
@@ -119,7 +121,11 @@ func (x Images) cachedName(text string) (_ cachedName, ok bool) {
 	if prefix, ok := image.BareDigest(text); ok {
 		return cachedName{digest: prefix}, true
 	}
-	name, prefix, isShort := image.ShortDigest(x.deps.Catalog.Normalize(text))
+	name := x.deps.Catalog.Normalize(text)
+	if host, _, hasPath := strings.Cut(name, "/"); name != image.Meant(text) && (!hasPath || !upstream.IsHost(host)) {
+		return cachedName{}, false // localhost:5000/app does not mean Docker Hub
+	}
+	name, prefix, isShort := image.ShortDigest(name)
 	ref, ok, err := x.deps.Catalog.Shares.ParseUpstreamRef(name)
 	if !isShort {
 		prefix = ref.Digest.String()

@@ -85,8 +85,6 @@ func TestCachedImageInEveryView(t *testing.T) {
 
 		_, err = c.Show(ctx, app.Name+"0")
 		fixture.WantRefusal(t, "another tag", err, api.ErrNotFound, "is not cached on this node. Cached tags: 1")
-		_, err = c.Contents(ctx, api.ContentsRequest{Target: app.Name, Platform: "linux/amd64"})
-		fixture.WantRefusal(t, "another platform", err, api.ErrNotFound, "is not cached")
 		if n := w.Registry.Requests("") - requests; n > 0 {
 			t.Errorf("the registry got %d requests", n)
 		}
@@ -155,7 +153,8 @@ func TestCachedImageHolders(t *testing.T) {
 		}
 		wantCacheHolders(t, site[0], app.Name, "m0[linux/amd64] m1[linux/arm64] m2[linux/amd64] 0 unknown")
 
-		if _, err := site[2].API().Block(t.Context(), api.BlockRequest{Target: app.Root.Digest.String(), Reason: "test"}); err != nil {
+		block := api.BlockRequest{Target: app.Root.Digest.String(), Reason: "test"}
+		if _, err := site[2].API().Block(t.Context(), block); err != nil {
 			t.Fatal(err)
 		}
 		defer site[1].Freeze()()

@@ -17,7 +17,7 @@ func TestSearchDefaults(t *testing.T) {
 			u := &ui{format: format, forceTTY: terminal}
 			want := terminal && (format == formatTable || format == formatWide)
 			req := searchOptions{}.request([]string{"app"}, u.isTableOnTerminal())
-			if req.Group != want || req.Remote != want {
+			if req.Group != want || req.Remote != want || req.Cached != want {
 				t.Errorf("-o %s, terminal %v: %+v", format, terminal, req)
 			}
 		}

@@ -22,7 +22,7 @@ const maxOutlines, maxOutlineBlobs = 20_000, 128
 // CachedContent says how much of a cached image is on this node.
 type CachedContent struct {
 	Platforms []string // all that the image has
-	Pulled    []string // those whose manifest is here
+	Pulled    []string // those that are complete or, if none is, whose manifest is here
 	Here      []string // those that are complete
 	Complete  bool     // at least one platform is complete, or the artifact
 	Size      int64    // bytes of all that the stored documents list
@@ -83,6 +83,9 @@ func (c *Cache) inspectFor(role access.Role, img CachedImage) CachedContent {
 		visited:    map[listedBlob]bool{},
 	}
 	in.visit(listedBlobOf(img.Root), 0)
+	if in.Complete { // a manifest alone proves little: the node gets that of its own platform for every client
+		in.Pulled = in.Here
+	}
 	return in.CachedContent
 }
 

@@ -180,8 +180,8 @@ func (x Images) Contents(ctx context.Context, req images.ContentsRequest) (image
 		return out, err
 	}
 	content := x.deps.Cache.Inspect(m.CachedImage)
-	if pulled := slices.Concat(content.Here, content.Pulled); req.Platform == "" && len(pulled) > 0 {
-		req.Platform = pulled[0]
+	if req.Platform == "" && len(content.Pulled) > 0 {
+		req.Platform = content.Pulled[0]
 	}
 	isHere := func(l image.Descriptor) bool {
 		return slices.Contains(content.Blobs, authorlog.ShownBlob{Digest: l.Digest.String(), Size: l.Size, Local: true})

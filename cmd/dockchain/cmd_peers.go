@@ -80,9 +80,14 @@ func peerTransport(p api.PeerStatus) string {
 }
 
 func peersView(u *ui, peers []api.PeerStatus) view {
+	header := []string{"PEER", "CONNECTED", "ROAD", "LATENCY", "SCORE", "AGENT", "WHY"}
+	nameColumn := len(header) // scripts rely on the positions of these columns
+	if u.isTTY() {
+		nameColumn = 2
+	}
 	v := view{
 		value: peers, list: anyList(peers),
-		header:    []string{"PEER", "CONNECTED", "NAME", "ADDRESS", "RECEIVED", "SENT", "ROAD", "LATENCY", "SCORE", "AGENT", "WHY"},
+		header:    slices.Insert(header, nameColumn, "NAME", "ADDRESS", "RECEIVED", "SENT"),
 		dropFirst: []string{"AGENT", "CONNECTED", "LATENCY", shortReasons, "SCORE", "ROAD"},
 	}
 	for _, p := range peers {
@@ -98,11 +103,12 @@ func peersView(u *ui, peers []api.PeerStatus) view {
 			address = "relayed"
 		}
 		v.names = append(v.names, p.ID)
-		v.rows = append(v.rows, []string{
-			p.ID, yesNo(p.Connected), orDash(p.Name), orDash(address), units.Bytes(p.BytesFrom), units.Bytes(p.BytesTo),
-			peerTransport(p), latency, strconv.FormatFloat(p.Score, 'f', 2, 64),
+		row := []string{
+			p.ID, yesNo(p.Connected), peerTransport(p), latency, strconv.FormatFloat(p.Score, 'f', 2, 64),
 			u.truncateForPipe(orDash(p.Agent), 30), orDash(strings.Join(p.Reasons, "; ")),
-		})
+		}
+		received, sent := units.Bytes(p.BytesFrom), units.Bytes(p.BytesTo)
+		v.rows = append(v.rows, slices.Insert(row, nameColumn, orDash(p.Name), orDash(address), received, sent))
 	}
 	return v
 }

@@ -112,9 +112,8 @@ func (s *Site) sendPermit(ctx context.Context, p peer.ID, offer *permitOffer) {
 	}
 }
 
-// HandlePermit receives a permit from a node of this node's site. A site is a group of nodes that share a secret. A
-// permit is a node's claim that a registry lets it read a private image. The sender may then download that image's
-// blobs from this node.
+// HandlePermit receives a permit from a node of this node's site. A permit is a node's claim that a registry lets it
+// read a private image. The sender may then download that image's blobs from this node.
 func (s *Site) HandlePermit(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, ref, named, err := decodePermitMessage(req)
 	if err != nil {

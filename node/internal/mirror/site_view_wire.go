@@ -35,8 +35,8 @@ const (
 	defaultPullLimit = 20
 )
 
-// viewRequest asks another node of the same site for its pulls, statistics or status. A site is a group of nodes that
-// share a secret. Unknown fields are ignored, for compatibility between versions.
+// viewRequest asks another node of the same site for its pulls, statistics or status. Unknown fields are ignored, for
+// compatibility between versions.
 type viewRequest struct {
 	Kind  string `json:"of"`
 	Limit int    `json:"limit,omitempty"` // maximum number of pulls

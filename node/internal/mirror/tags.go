@@ -39,8 +39,8 @@ type tagSource interface {
 // each sharing author signed, and is "" if nobody shares the tag.
 type TrustedTagLookup func(tag string) (agreed *TagRecord, said string)
 
-// Members gives [Tags] access to the other nodes of this node's site, which are trusted to resolve tags to digests. A
-// site is a group of nodes that share a secret. [Site] implements it.
+// Members gives [Tags] access to the other nodes of this node's site, which are trusted to resolve tags to digests.
+// [Site] implements it.
 type Members interface {
 	HasNeighbours() bool
 	isJoining() bool
@@ -64,7 +64,7 @@ type TagsDeps struct {
 }
 
 // Tags resolves the tags of other registries to digests. When a registry is slow or unreachable, it falls back to the
-// results cached by this node or by other nodes of its site. A site is a group of nodes that share a secret.
+// results cached by this node or by other nodes of its site.
 type Tags struct {
 	deps TagsDeps
 	// Trusted resolves a tag without its registry, from the digests that trusted authors signed when they shared it.

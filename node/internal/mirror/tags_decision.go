@@ -48,7 +48,7 @@ const (
 	repeatRefusal               // the remembered refusal or deletion
 )
 
-// decideTag says what a tag is. docs/mirrors.md has the same table.
+// decideTag says what a tag is. docs/mirrors.md summarizes it for users.
 func decideTag(f tagFacts) action {
 	isDeleted := f.refusal == nil && f.registry == missing || f.refusal != nil && f.refusal.Missing
 	switch {

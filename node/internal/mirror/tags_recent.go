@@ -23,8 +23,8 @@ const (
 	maxRetryAfter = 24 * time.Hour
 )
 
-// recentRequest asks a peer for a tag's digest, as recently confirmed by the registry. It goes to the node that
-// queries the registry for the whole site. A site is a group of nodes that share a secret. Unknown fields are ignored.
+// recentRequest asks a peer for a tag's digest, as recently confirmed by the registry. It goes to the node that queries
+// the registry for the whole site. Unknown fields are ignored.
 type recentRequest struct {
 	Ref string `json:"ref"`
 	Age int64  `json:"age"` // maximum age of the result, in milliseconds
@@ -136,8 +136,8 @@ func decodeRecentRequest(b []byte) (ref upstream.Ref, age time.Duration, err err
 	return ref, time.Duration(q.Age) * time.Millisecond, nil
 }
 
-// HandleRecent resolves a tag to a digest for another node of this node's site. A site is a group of nodes that share
-// a secret. It queries the registry if the cached result is too old.
+// HandleRecent resolves a tag to a digest for another node of this node's site. It queries the registry if the cached
+// result is too old.
 func (ts *Tags) HandleRecent(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	ref, age, err := decodeRecentRequest(req)
 	if err != nil {

@@ -76,8 +76,7 @@ type tagResolver interface {
 	Head(context.Context, access.Requester, upstream.Ref) (d digest.Digest, isOpen bool, err error)
 }
 
-// A site is a group of nodes that share a secret. It decides which of them queries a registry for a tag, and who may
-// learn the result.
+//  It decides which of them queries a registry for a tag, and who may learn the result.
 type site interface {
 	Leader(context.Context, upstream.Ref) peer.ID
 	MayDisclose(peer.ID, upstream.Ref) bool

@@ -120,7 +120,7 @@ func (n *News) tagsToPoll(ctx context.Context) (all []polledTag) {
 }
 
 // queryTag returns the current digest of tag ref. It asks the peer that queries the registry for this node's whole
-// site, and falls back to querying the registry itself. A site is a group of nodes that share a secret.
+// site, and falls back to querying the registry itself.
 func (n *News) queryTag(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
 	if p := n.deps.Site.Leader(ctx, ref); p != "" {
 		asking, cancel := context.WithTimeout(ctx, queryTimeout+time.Second)
@@ -173,8 +173,8 @@ func (n *News) queryMember(ctx context.Context, p peer.ID, ref upstream.Ref) (di
 	return d, err
 }
 
-// HandleTag answers another node of this node's site with a tag's current digest (see [Op]). A site is a group of
-// nodes that share a secret. One registry request serves them all.
+// HandleTag answers another node of this node's site with a tag's current digest (see [Op]). One registry request
+// serves them all.
 func (n *News) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	var q tagRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {

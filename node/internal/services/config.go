@@ -121,8 +121,7 @@ type Deps struct {
 	NamesPrivate func(ctx context.Context, terms []string) bool
 	// EngineNames returns the id and all names of an image in the Docker Engine.
 	EngineNames func(ctx context.Context, ref string) (id string, names []string, err error)
-	// LocalStatus returns the status that this node reports to the other nodes of its site. A site is a group of nodes
-	// that share a secret.
+	// LocalStatus returns the status that this node reports to the other nodes of its site.
 	LocalStatus func(context.Context) mirror.MemberStatus
 	// Certificates returns those that the listeners serve, by setting. It is nil unless a complete node is running.
 	Certificates func() map[string]*x509.Certificate

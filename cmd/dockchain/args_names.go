@@ -45,7 +45,7 @@ const (
 	bareFetched                 // an image to fetch, author optional; unknown authors need confirmation
 	shortEither                 // an image name with a tag (author optional), or a short author id
 	bareStored                  // like bareImage, among the images on this disk
-	bareShown                   // like bareImage, but a cached image of Docker Hub precedes others' releases
+	bareShown                   // like bareImage, but on a terminal a cached image precedes others' releases
 	barePinned                  // like bareImage, among the pins and followed names
 	bareQueued                  // like bareImage, among the background fetches
 )
@@ -150,6 +150,9 @@ func (g *global) expandName(ctx context.Context, c *api.Client, kind nameKind, n
 		return name, nil
 	case err != nil:
 		return "", err
+	}
+	if kind == bareShown && !g.ui.isTableOnTerminal() {
+		kind = bareImage // a pull must not change what a script's name means
 	}
 	if found, err = kind.narrow(ctx, c, name, found); err != nil {
 		return "", err

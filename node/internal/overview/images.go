@@ -38,25 +38,33 @@ func (u usedImage) id() mirror.ImageID {
 	return mirror.ImageID{Digest: u.Digest}
 }
 
-// canonicalName returns the one spelling of a pulled name.
-func canonicalName(name string) string {
-	ref, err := upstream.ParseRef(name)
-	if err != nil {
-		return name
-	}
-	return ref.Repository() + strings.TrimPrefix(ref.String(), ref.Name())
+// An imageNamer turns the names that clients pulled into those that mean the same on all members.
+type imageNamer struct {
+	globalName func(string) string
+	cachedTag  func(upstream.Ref) (mirror.TagRecord, bool)
 }
 
-// isAttachment reports whether name has a tag under which tools store the signatures or referrers of an image.
-func isAttachment(name string) bool { return strings.Contains(name, ":sha256-") }
+// canonical returns the one spelling of a name. ok is false if it has none, and for the tags under which tools store
+// signatures and referrers.
+func (n imageNamer) canonical(name string) (_ string, ok bool) {
+	name = n.globalName(name)
+	if ref, err := upstream.ParseRef(name); err == nil {
+		name = ref.Repository() + strings.TrimPrefix(ref.String(), ref.Name())
+	}
+	return name, isImageName(name) && !strings.Contains(name, ":sha256-")
+}
 
 // countPulls counts the clients' successful pulls since the given time, by name.
-func countPulls(pulls []transfers.PullRecord, since time.Time) map[string]int64 {
-	counts := map[string]int64{}
+func (n imageNamer) countPulls(pulls []transfers.PullRecord, since time.Time) map[string]int64 {
+	asPulled, counts := map[string]int64{}, map[string]int64{}
 	for _, p := range pulls {
-		isImage := p.Digest != "" && !isAttachment(p.Name)
-		if isImage && p.State == transfers.PullDone && p.Client != transfers.SelfClient && !p.Started.Before(since) {
-			counts[canonicalName(p.Name)]++
+		if p.Digest != "" && p.State == transfers.PullDone && p.Client != transfers.SelfClient && !p.Started.Before(since) {
+			asPulled[p.Name]++
+		}
+	}
+	for name, count := range asPulled {
+		if name, ok := n.canonical(name); ok {
+			counts[name] += count
 		}
 	}
 	return counts
@@ -75,18 +83,19 @@ func mostPulled(counts map[string]int64, limit int) []PullCount {
 
 // usedImages returns the images that clients pulled lately. A tag that has moved since stands for its new image, which
 // is what a pull, a pin or a preheat would get.
-func usedImages(
-	recent []transfers.RecentImage, now time.Time, cachedTag func(upstream.Ref) (mirror.TagRecord, bool),
-) (used []usedImage) {
+func (n imageNamer) usedImages(recent []transfers.RecentImage, now time.Time) (used []usedImage) {
 	for _, img := range recent {
-		if isPull := img.Infohash == ""; isPull && now.Sub(img.At) < usedWithin && !isAttachment(img.Name) {
-			used = append(used, usedImage{canonicalName(img.Name), img.Digest, img.At})
+		if isFetch := img.Infohash != ""; isFetch || now.Sub(img.At) >= usedWithin {
+			continue
+		}
+		if name, ok := n.canonical(img.Name); ok {
+			used = append(used, usedImage{name, img.Digest, img.At})
 		}
 	}
 	used = newestUses(used)
 	for i, u := range used {
 		if ref, err := upstream.ParseRef(u.Name); err == nil && ref.Tag != "" {
-			if tag, ok := cachedTag(ref); ok {
+			if tag, ok := n.cachedTag(ref); ok {
 				used[i].Digest = tag.Root.Digest
 			}
 		}

@@ -2,6 +2,7 @@ package overview
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -22,14 +23,18 @@ var (
 	one, other = digest.FromString("one"), digest.FromString("other")
 )
 
+var namer = imageNamer{
+	globalName: strings.NewReplacer("alice/", "bafkalice/", "unknown/app:1", "").Replace,
+	cachedTag: func(ref upstream.Ref) (mirror.TagRecord, bool) {
+		return mirror.TagRecord{Root: image.Descriptor{Digest: other}}, ref.Tag == "moved"
+	},
+}
+
 func TestUsedImages(t *testing.T) {
 	t.Parallel()
 	type recent = []transfers.RecentImage
 	pull := func(name string, at time.Time) transfers.RecentImage {
 		return transfers.RecentImage{Name: name, Digest: one, At: at}
-	}
-	cachedTag := func(ref upstream.Ref) (mirror.TagRecord, bool) {
-		return mirror.TagRecord{Root: image.Descriptor{Digest: other}}, ref.Tag == "moved"
 	}
 	byDigest, byTag := "docker.io/postgres@"+one.String(), []usedImage{{postgres, one, now}}
 	for name, c := range map[string]struct {
@@ -39,12 +44,13 @@ func TestUsedImages(t *testing.T) {
 		"two spellings":  {recent{pull(postgres, earlier), pull("index.docker.io/postgres:17", now)}, byTag},
 		"tag and digest": {recent{pull(postgres, earlier), pull(byDigest, now)}, byTag},
 		"a moved tag":    {recent{pull("quay.io/a:moved", now)}, []usedImage{{"quay.io/a:moved", other, now}}},
-		"published":      {recent{pull("alice/app:1", now)}, []usedImage{{"alice/app:1", one, now}}},
+		"published":      {recent{pull("alice/app:1", now)}, []usedImage{{"bafkalice/app:1", one, now}}},
+		"a lost alias":   {recent{pull("unknown/app:1", now)}, nil},
 		"a week ago":     {recent{pull(postgres, now.Add(-usedWithin))}, nil},
 		"a signature":    {recent{pull("quay.io/a:sha256-"+one.Encoded()+".sig", now)}, nil},
 		"a fetch":        {recent{{Name: postgres, Digest: one, Infohash: "1", At: now}}, nil},
 	} {
-		if diff := cmp.Diff(c.want, usedImages(c.recent, now, cachedTag)); diff != "" {
+		if diff := cmp.Diff(c.want, namer.usedImages(c.recent, now)); diff != "" {
 			t.Errorf("%s:\n%s", name, diff)
 		}
 	}
@@ -52,7 +58,7 @@ func TestUsedImages(t *testing.T) {
 	for i := range 2 * maxUsed {
 		many = append(many, pull(fmt.Sprintf("quay.io/app%d:1", i), now))
 	}
-	if got := len(usedImages(many, now, cachedTag)); got != maxUsed {
+	if got := len(namer.usedImages(many, now)); got != maxUsed {
 		t.Errorf("a report has %d images, want %d", got, maxUsed)
 	}
 }
@@ -94,7 +100,7 @@ func TestCountPulls(t *testing.T) {
 	short, failed, old, own := done, done, done, done
 	short.Name, failed.State = "docker.io/postgres:17", transfers.PullFailed
 	old.Started, own.Client = earlier, transfers.SelfClient
-	got := countPulls([]transfers.PullRecord{done, short, failed, old, own}, now)
+	got := namer.countPulls([]transfers.PullRecord{done, short, failed, old, own}, now)
 	if diff := cmp.Diff(map[string]int64{postgres: 2}, got); diff != "" {
 		t.Error(diff)
 	}

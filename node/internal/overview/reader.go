@@ -32,7 +32,9 @@ type Deps struct {
 	PolicyError  func() error // why trust.toml cannot be loaded
 	IsFull       func() bool  // whether images did not fit lately
 	IsPinned     func(digest.Digest) bool
-	Now          func() time.Time
+	// GlobalName replaces "me", an alias or a domain in an image's name by the author's id. It returns "" if it cannot.
+	GlobalName func(name string) string
+	Now        func() time.Time
 }
 
 // A Reader builds overviews on a running node, and reports to other members.
@@ -187,6 +189,7 @@ func (r *Reader) report(ctx context.Context, state nodeState, end time.Time) (re
 	if err != nil {
 		return report{}, err
 	}
+	namer := imageNamer{r.deps.GlobalName, r.deps.Tags.Cached}
 	fillPeriods(hours, hourly)
 	fillPeriods(days, sumByDay(days, rows))
 	return report{
@@ -195,7 +198,7 @@ func (r *Reader) report(ctx context.Context, state nodeState, end time.Time) (re
 		Registries: registryStates(state.registries, state.status.RateLimits, rows),
 		Hours:      hours,
 		Days:       days,
-		MostPulled: mostPulled(countPulls(pulls, days[0].Start), maxCounts),
-		Used:       usedImages(t.PullList.Recent(), state.now, r.deps.Tags.Cached),
+		MostPulled: mostPulled(namer.countPulls(pulls, days[0].Start), maxCounts),
+		Used:       namer.usedImages(t.PullList.Recent(), state.now),
 	}, nil
 }

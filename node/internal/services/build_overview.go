@@ -2,6 +2,7 @@ package services
 
 import (
 	"context"
+	"strings"
 
 	"github.com/dockchains/dockchain/node/internal/overview"
 	"github.com/dockchains/dockchain/node/internal/views"
@@ -22,7 +23,20 @@ func (s *Services) buildOverview(cfg Config, deps Deps) error {
 		PolicyError:  s.Approver.PolicyError,
 		IsFull:       deps.Blobs.IsFull,
 		IsPinned:     s.PinState.IsPinned,
+		GlobalName:   s.globalName,
 		Now:          deps.Clock.Now,
 	})
 	return nil
+}
+
+func (s *Services) globalName(name string) string {
+	if s.Puller.IsThirdParty(name) {
+		return name
+	}
+	t, err := s.Catalog.ParseTarget(name)
+	if err != nil {
+		return ""
+	}
+	_, rest, _ := strings.Cut(name, "/")
+	return string(t.Author) + "/" + rest
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/testenv/testcert"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
@@ -140,7 +141,7 @@ func TestOverviewOfSite(t *testing.T) {
 	})
 }
 
-func TestOverviewOfPublishedImageAndRateLimit(t *testing.T) {
+func TestOverviewOfPublishedImage(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		w := world.New(t)
 		site := w.Site(2)
@@ -151,6 +152,18 @@ func TestOverviewOfPublishedImageAndRateLimit(t *testing.T) {
 		o := overviewOf(t, site[1], "site=true")
 		o.wantAtRisk()
 		o.wantMegabytes(2, 2, 0)
+	})
+}
+
+func TestOverviewOfRateLimitAndCertificate(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(2)
+		cfg := &site[1].Config
+		cfg.RegistryCert, cfg.RegistryKey = testcert.Write(t, t.TempDir(), "localhost", -90, -1)
+		site[1].Restart()
+		site.AwaitMembers()
+		overviewOf(t, site[0], "site=true").wantProblem("certificate", "m1")
 
 		w.Registry.Fail(http.StatusTooManyRequests)
 		site[0].Pull(w.Registry.Push("org/app:1", 1000).Name)

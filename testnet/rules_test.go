@@ -252,6 +252,7 @@ var groups = []struct {
 		{"internal/passphrase", 0, "normalizes passphrases and other secrets, however they were typed or saved", ""},
 		{"internal/pushredirect", 0, "how the node redirects the pushes of clients that have no other host", ""},
 		{"internal/hoststoml", 0, "the keys of containerd's `hosts.toml` that the node understands", ""},
+		{"internal/health", 0, "the rules by which `doctor` and the page find problems", ""},
 		{"internal/podcheck", 0, "how the containers of a pod find out whether containerd uses the node", ""},
 		{"internal/statusline", 0, "puts the reason for refusing a HEAD request into the status line", ""},
 		{"internal/tomlfile", 0, "forgiving parser for TOML files that people edit, and an editor that keeps their comments", ""},

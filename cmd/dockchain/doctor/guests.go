@@ -25,14 +25,12 @@ func checkGuests(ctx context.Context, p *Patient) (lines []Line) {
 		return nil
 	}
 	lines = checkGuestName(ctx, p, s)
-	switch until := g.CertificateUntil; {
-	case g.Problem != "":
-		return append(lines, fail("guests", "guests cannot pull from "+g.Name, g.Problem, "docs/guests.md describes ports, certificates and proxies")...)
+	until := g.CertificateUntil
+	switch problem := health.Guests(g.Name, g.Problem, until, p.Now()); {
+	case problem != nil:
+		return append(lines, problemLines("guests", problem)...)
 	case g.BehindProxy:
 		return append(lines, ok("guests", "the node listens for its proxy at "+g.Listen+"; "+GuestsToday(g))...)
-	case until.Sub(p.Now()) < health.RenewBefore:
-		return append(lines, warn("guests", "the certificate expires on "+until.Format(time.DateOnly),
-			"it has not been renewed", "renew the file of --guests-cert, or open port 443 to the internet")...)
 	default:
 		return append(lines, ok("guests", "the certificate is valid until "+until.Format(time.DateOnly)+"; "+GuestsToday(g))...)
 	}

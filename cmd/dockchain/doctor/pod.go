@@ -36,12 +36,8 @@ func inPod(lines []Line, report podcheck.Report) []Line {
 		lines = append(lines, warn("containerd", "has not pulled through the node yet",
 			"the pod has just started", "see kubectl logs -c containerd")...)
 	}
-	for _, p := range report.Problems {
-		line := warn
-		if p.Kind == podcheck.Ignored {
-			line = fail
-		}
-		lines = append(lines, line("containerd", "pulls on "+report.Machine+" may not use the node", p.Text, p.Fix)...)
+	for _, p := range health.Pod(report) {
+		lines = append(lines, problemLines("containerd", p)...)
 	}
 	return lines
 }

@@ -3,7 +3,8 @@ package doctor
 import (
 	"cmp"
 	"context"
-	"strings"
+
+	"github.com/dockchains/dockchain/internal/health"
 )
 
 // checkRevoked warns about local images that their authors have revoked, usually for security reasons. It fails if
@@ -21,8 +22,8 @@ func checkRevoked(ctx context.Context, p *Patient) []Line {
 	if s.News != nil {
 		for _, i := range s.News.RevokedRunning {
 			running[i.Digest] = true
-			lines = append(lines, fail("images", i.Ref+" was revoked by its author, and runs here as "+strings.Join(i.RunsAs, ", "), cmp.Or(i.Reason, i.Text),
-				"stop these containers, and start them with another image: "+i.Command)...)
+			problem := health.RevokedRunning(i.Ref, cmp.Or(i.Reason, i.Text), i.RunsAs, i.Command)
+			lines = append(lines, problemLines("images", problem)...)
 		}
 	}
 	for _, r := range s.Revoked {

@@ -166,6 +166,6 @@ func decodeHoldsResponse(b []byte, keys int) (a holdsResponse, err error) {
 	if !ok {
 		return holdsResponse{}, fmt.Errorf("%w: invalid list of held images", errdefs.ErrMalformed)
 	}
-	a.Name = cleanText(a.Name, maxHostname)
+	a.Name = peers.CleanText(a.Name, maxHostname)
 	return a, nil
 }

@@ -142,7 +142,7 @@ func FuzzCacheDecoders(f *testing.F) {
 		}
 		a, _ := decodeHoldsResponse(b, 2)
 		for i, platforms := range a.Held {
-			if text := fmt.Sprint(a.Name, platforms); i < 0 || i > 1 || cleanText(text, len(text)) != text {
+			if text := fmt.Sprint(a.Name, platforms); i < 0 || i > 1 || peers.CleanText(text, len(text)) != text {
 				t.Errorf("accepted %d: %q", i, text)
 			}
 		}

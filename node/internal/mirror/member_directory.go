@@ -76,7 +76,7 @@ func (d *memberDirectory) update(p peer.ID, change func(*memberRecord)) {
 
 // setName records the untrusted machine name of p, unless it is empty.
 func (d *memberDirectory) setName(p peer.ID, name string) {
-	if name = cleanText(name, maxHostname); name != "" && name != d.get(p).Name {
+	if name = peers.CleanText(name, maxHostname); name != "" && name != d.get(p).Name {
 		d.update(p, func(m *memberRecord) { m.Name = name })
 		d.hasNewNames.Store(true)
 	}

@@ -282,7 +282,7 @@ func FuzzFanoutMessages(f *testing.F) {
 		directory := newMemberDirectory()
 		directory.merge(a.Members, "")
 		for _, m := range directory.recent() {
-			if m.Name != cleanText(m.Name, maxHostname) || m.Contact.After(time.Now()) {
+			if m.Name != peers.CleanText(m.Name, maxHostname) || m.Contact.After(time.Now()) {
 				t.Errorf("%+v came through", m)
 			}
 		}

@@ -48,7 +48,7 @@ func decodeZoneMessage(b []byte) (m zoneMessage, err error) {
 
 // checkZone returns an error unless name is a valid zone. It rejects slashes, to catch relative paths.
 func checkZone(name string) error {
-	if name != cleanText(name, maxZone) || strings.Contains(name, "/") {
+	if name != peers.CleanText(name, maxZone) || strings.Contains(name, "/") {
 		return fmt.Errorf("%.80q is not a zone: use up to %d printable characters, without a slash", name, maxZone)
 	}
 	return nil

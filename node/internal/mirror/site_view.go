@@ -133,7 +133,7 @@ func shortNames(responses []viewResponse) map[string]string {
 }
 
 func (s *Site) localMember() Member {
-	return Member{Peer: s.deps.Net.ID().String(), Name: cleanText(s.cfg.Machine, maxHostname)}
+	return Member{Peer: s.deps.Net.ID().String(), Name: peers.CleanText(s.cfg.Machine, maxHostname)}
 }
 
 // LocalStatus returns the status of this node, which must be running.

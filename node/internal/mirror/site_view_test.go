@@ -133,7 +133,7 @@ func FuzzView(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte, daily bool) {
 		isText := func(all ...string) {
 			for _, s := range all {
-				if len(s) > maxText || s != cleanText(s, maxText) {
+				if len(s) > maxText || s != peers.CleanText(s, maxText) {
 					t.Errorf("%q came through", s)
 				}
 			}

@@ -79,7 +79,7 @@ func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
 	if err := json.Unmarshal(b, &a); err != nil {
 		return viewResponse{}, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	a.Name = cleanText(a.Name, maxHostname)
+	a.Name = peers.CleanText(a.Name, maxHostname)
 	switch q.Kind {
 	case viewStatus:
 		if a.Status == nil || !a.Status.check() {
@@ -112,47 +112,46 @@ func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
 }
 
 func (m *MemberStatus) check() bool {
-	m.Member, m.Silent, m.Version = Member{}, false, cleanText(m.Version, maxHostname)
-	m.Zone = cleanText(m.Zone, maxZone)
+	m.Member, m.Silent, m.Version = Member{}, false, peers.CleanText(m.Version, maxHostname)
+	m.Zone = peers.CleanText(m.Zone, maxZone)
 	m.Quota, m.Free = max(m.Quota, 0), max(m.Free, 0)
 	m.Problems = m.Problems[:min(len(m.Problems), maxProblems)]
 	for i := range m.Problems {
 		p := &m.Problems[i]
-		p.Kind, p.Text, p.Fix = cleanText(p.Kind, maxText), cleanText(p.Text, maxText), cleanText(p.Fix, maxFix)
+		p.Kind, p.Text, p.Fix = peers.CleanText(p.Kind, maxText), peers.CleanText(p.Text, maxText), peers.CleanText(p.Fix, maxFix)
 	}
 	for i := range m.RateLimits {
 		l := &m.RateLimits[i]
-		l.Registry = cleanText(l.Registry, maxText)
+		l.Registry = peers.CleanText(l.Registry, maxText)
 		if min(l.Limit, l.Remaining, l.Window) < 0 {
 			return false
 		}
 	}
-	return len(m.RateLimits) <= maxLimits && min(m.Peers, m.Images) >= 0 && validAmounts(m.Bytes) && (m.Today == nil || validStats(*m.Today))
+	return len(m.RateLimits) <= maxLimits && min(m.Peers, m.Images) >= 0 && peers.ValidAmounts(m.Bytes) &&
+		(m.Today == nil || validStats(*m.Today))
 }
 
 func checkPull(r *transfers.PullRecord) bool {
 	for _, s := range []*string{&r.Name, &r.Client, &r.Why} {
-		*s = cleanText(*s, maxText)
+		*s = peers.CleanText(*s, maxText)
 	}
 	r.Member = ""
 	t := r.PullTimes
 	return (r.Digest == "" || image.CheckDigest(digest.Digest(r.Digest)) == nil) &&
 		(r.State == transfers.PullRunning || r.State == transfers.PullDone || r.State == transfers.PullFailed) &&
-		validAmounts(r.FromPeers, r.FromNeighbours, r.FromUpstream, r.FromDisk, r.Done, r.Total, r.Rate) &&
+		peers.ValidAmounts(r.FromPeers, r.FromNeighbours, r.FromUpstream, r.FromDisk, r.Done, r.Total, r.Rate) &&
 		validSeconds(r.Seconds, t.Answer, t.Queue, t.Silence, t.Registry, t.Neighbours, t.Peers)
 }
 
 func checkStats(r *transfers.RegistryFigures, daily bool) bool {
-	r.Registry = cleanText(r.Registry, maxText)
+	r.Registry = peers.CleanText(r.Registry, maxText)
 	_, err := time.Parse(time.DateOnly, r.Day)
 	return r.Registry != "" && (err == nil) == daily && (daily || r.Day == "") && validStats(r.PullFigures)
 }
 
 func validStats(f transfers.PullFigures) bool {
-	return validAmounts(f.Pulls, f.Asked, f.FromPeers, f.FromNeighbours, f.FromUpstream, f.FromDisk, f.Saved)
+	return peers.ValidAmounts(f.Pulls, f.Asked, f.FromPeers, f.FromNeighbours, f.FromUpstream, f.FromDisk, f.Saved)
 }
-
-func validAmounts(all ...int64) bool { return peers.ValidAmounts(all...) }
 
 // validSeconds reports whether all durations are non-negative and small enough to sum.
 func validSeconds(all ...float64) bool {
@@ -163,5 +162,3 @@ func validSeconds(all ...float64) bool {
 	}
 	return true
 }
-
-func cleanText(s string, limit int) string { return peers.CleanText(s, limit) }

@@ -34,7 +34,7 @@ func (s *Services) globalName(name string) string {
 		return name
 	}
 	t, err := s.Catalog.ParseTarget(name)
-	if err != nil {
+	if err != nil || t.Author == "" {
 		return ""
 	}
 	_, rest, _ := strings.Cut(name, "/")

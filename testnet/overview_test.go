@@ -96,6 +96,12 @@ func TestOverviewOfSite(t *testing.T) {
 			t.Errorf("after a restart: %+v", o.Overview)
 		}
 
+		everywhere := api.PreheatRequest{Images: []string{app.Name}, Site: true}
+		if _, err := first.API().Preheat(t.Context(), everywhere, nil); err != nil || !small.Has(app) {
+			t.Fatalf("not preheated: %v", err)
+		}
+		wholeSite().wantMegabytes(4, 2, 2)
+
 		// A full cache evicts one image, and has no room for another.
 		private, huge := w.Registry.PushPrivate("org/payroll:1", "alice"), w.Registry.Push("org/huge:1", 8e6)
 		evicted, kept := w.Registry.Push("org/evicted:1", 3e6), w.Registry.Push("org/kept:1", 3e6)

@@ -176,7 +176,7 @@ func (r *Reader) nodeState(ctx context.Context) (nodeState, error) {
 func (r *Reader) report(ctx context.Context, state nodeState, end time.Time) (report, error) {
 	t := r.deps.Transfers
 	hours, days := emptyPeriods(end)
-	hourly, err := t.Savings.Hours(hours[0].Start, len(hours))
+	hourly, err := t.Savings.Hours(days[0].Start, int(end.Sub(days[0].Start)/time.Hour)+1)
 	if err != nil {
 		return report{}, fmt.Errorf("reading the hourly statistics: %w", err)
 	}
@@ -190,8 +190,8 @@ func (r *Reader) report(ctx context.Context, state nodeState, end time.Time) (re
 		return report{}, err
 	}
 	namer := imageNamer{r.deps.GlobalName, r.deps.Tags.Cached}
-	fillPeriods(hours, hourly)
-	fillPeriods(days, sumByDay(days, rows))
+	fillPeriods(hours, hourly[len(hourly)-numHours:])
+	fillPeriods(days, sumByDay(days, rows, hourly))
 	return report{
 		Name:       r.deps.Machine,
 		Problems:   firstN(state.problems(), maxProblems),

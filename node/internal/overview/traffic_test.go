@@ -20,12 +20,17 @@ func TestEachByteCountsOnce(t *testing.T) {
 		"a joined download":      {figures{{FromUpstream: 9, Saved: 9}}, periods{{FromUpstream: 9, FromDisk: 9}}},
 		"a member":               {figures{{FromPeers: 9, FromNeighbours: 9, Saved: 9}}, periods{{FromPeers: 9}}},
 		"faster than the client": {figures{{FromPeers: 9, FromDisk: 5, Saved: 9}}, periods{{FromPeers: 9}}},
-		"preheated, pulled twice": {
+		"sent in the next hour": {
 			figures{{FromPeers: 9}, {FromDisk: 18, Saved: 18}}, periods{{FromPeers: 9}, {FromDisk: 9}},
 		},
 	} {
 		got := make(periods, len(c.figures))
-		if fillPeriods(got, c.figures); !slices.Equal(got, c.want) {
+		var hourly []transfers.HourFigures
+		for _, f := range c.figures {
+			f.FromPeers += 100 // prefetching changes nothing
+			hourly = append(hourly, transfers.HourFigures{PullFigures: f, Prefetched: 100})
+		}
+		if fillPeriods(got, hourly); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
 	}

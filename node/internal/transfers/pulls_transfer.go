@@ -52,7 +52,7 @@ func (l *PullTransfer) AddPhase(phase int, last time.Duration) {
 // AddBytes records bytes that the transfer downloaded.
 func (l *PullTransfer) AddBytes(s Sources) {
 	if l.pull == nil {
-		l.list.savings.AddReceived(l.registry, dayOf(l.list.now()), s)
+		l.list.savings.addPrefetched(l.registry, s)
 	}
 	l.list.AddBytes(l.list.successorOf(l.pull), s)
 }

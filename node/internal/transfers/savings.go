@@ -116,7 +116,7 @@ func (b *Savings) account(registry string) *registryAccount {
 // add adds f to a registry's totals, to its statistics for day, and to this hour's. The caller holds mu.
 func (b *Savings) add(day, registry string, f PullFigures) {
 	b.account(registry).Add(f)
-	b.pendingHours.add(b.now(), f)
+	b.pendingHours.add(b.now(), HourFigures{PullFigures: f})
 	at := statsKey{day, registry}
 	if _, there := b.pending[at]; !there && len(b.pending) >= maxRegistries {
 		at.registry = OthersLabel
@@ -144,6 +144,11 @@ func (b *Savings) CountUpstreamPull(registry, day string) {
 func (b *Savings) AddReceived(registry, day string, s Sources) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.addReceived(registry, day, s)
+}
+
+// addReceived requires mu.
+func (b *Savings) addReceived(registry, day string, s Sources) {
 	b.account(registry).unserved += s.Upstream
 	b.add(day, registry, PullFigures{FromPeers: s.Peers + s.Neighbours, FromNeighbours: s.Neighbours, FromUpstream: s.Upstream})
 }

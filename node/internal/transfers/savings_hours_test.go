@@ -11,7 +11,7 @@ func TestHoursSurviveRestartsAndExpire(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
 	first := d.now.In(time.FixedZone("India", 5*3600+1800))
-	want := func(when string, hours ...PullFigures) {
+	want := func(when string, hours ...HourFigures) {
 		t.Helper()
 		got, err := d.Hours(first, len(hours))
 		if diff := cmp.Diff(hours, got); err != nil || diff != "" {
@@ -22,8 +22,8 @@ func TestHoursSurviveRestartsAndExpire(t *testing.T) {
 	d.store()
 	d.Came(quay, Sources{Upstream: 40})
 	d.now = d.now.Add(2 * time.Hour)
-	d.Came(hub, Sources{Peers: 7})
-	all := []PullFigures{{FromUpstream: 100}, {}, {FromPeers: 7}}
+	d.addPrefetched(hub, Sources{Peers: 7})
+	all := []HourFigures{{PullFigures{FromUpstream: 100}, 0}, {}, {PullFigures{FromPeers: 7}, 7}}
 	want("partly saved", all...)
 	d.restorePending(d.takePending())
 	want("after a failed write", all...)
@@ -33,5 +33,5 @@ func TestHoursSurviveRestartsAndExpire(t *testing.T) {
 	d.now = d.now.Add(hourRetention)
 	d.Pulled(hub)
 	d.store()
-	want("two days later", all[1], all[1], all[2])
+	want("a month later", all[1], all[1], all[2])
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -24,14 +25,16 @@ import (
 //
 // A key is the first half of the SHA-256 of HOST/REPO@DIGEST. So a request reveals neither names nor digests, and a
 // digest alone finds only published and shared images. The response has the complete platforms by the key's position.
-// Unknown fields are ignored.
+// If the request has "platforms", "offered" says which of those each held image is built for. Unknown fields are ignored.
 type (
 	holdsRequest struct {
-		Keys []string `json:"keys"`
+		Keys      []string `json:"keys"`
+		Platforms []string `json:"platforms,omitempty"`
 	}
 	holdsResponse struct {
-		Name string           `json:"name,omitempty"` // the host name
-		Held map[int][]string `json:"held"`
+		Name    string           `json:"name,omitempty"` // the host name
+		Held    map[int][]string `json:"held"`
+		Offered map[int][]string `json:"offered,omitempty"`
 	}
 )
 
@@ -47,8 +50,9 @@ type Holder = authorlog.CacheHolder
 
 // Holders is the result of [Cache.Holders].
 type Holders struct {
-	Of      [][]Holder // for each image: this node first, and then by name
-	Unknown int        // members that did not answer or are too old, and so may have any of the images
+	Of      [][]Holder       // for each image: this node first, and then by name
+	Offered map[int][]string // for each image with a holder: those of the given platforms that it is built for
+	Unknown int              // members that did not answer or are too old, and so may have any of the images
 }
 
 func (id ImageID) key() string {
@@ -61,19 +65,19 @@ func (c *Cache) HasSite() bool { return c.deps.Site.HasSecret() }
 
 // Holders returns the nodes that have each image, with one request to each member. The images need not be cached here.
 // Without a site, it looks only at this node.
-func (c *Cache) Holders(ctx context.Context, ids []ImageID) (Holders, error) {
+func (c *Cache) Holders(ctx context.Context, ids []ImageID, platforms ...string) (Holders, error) {
 	if len(ids) > MaxHolderQuery {
 		return Holders{}, fmt.Errorf("%w: more than %d images", errdefs.ErrBadRequest, MaxHolderQuery)
 	}
-	var q holdsRequest
+	q := holdsRequest{Platforms: platforms[:min(len(platforms), maxHeldPlatforms)]}
 	for _, id := range ids {
 		q.Keys = append(q.Keys, id.key())
 	}
-	own, err := c.held(access.Local, q.Keys)
+	own, err := c.held(access.Local, q)
 	if err != nil {
 		return Holders{}, err
 	}
-	all := Holders{Of: make([][]Holder, len(ids))}
+	all := Holders{Of: make([][]Holder, len(ids)), Offered: map[int][]string{}}
 	if c.HasSite() && len(ids) > 0 {
 		if all, err = c.askMembers(ctx, q); err != nil {
 			return Holders{}, err
@@ -83,16 +87,18 @@ func (c *Cache) Holders(ctx context.Context, ids []ImageID) (Holders, error) {
 	if c.deps.Site.deps.Net != nil {
 		me = c.deps.Site.localMember()
 	}
-	for i, platforms := range own {
+	maps.Copy(all.Offered, own.Offered)
+	for i, platforms := range own.Held {
 		all.Of[i] = slices.Insert(all.Of[i], 0, Holder{Peer: me.Peer, Name: me.Name, Self: true, Platforms: platforms})
 	}
 	return all, nil
 }
 
 func (c *Cache) askMembers(ctx context.Context, q holdsRequest) (Holders, error) {
-	of := make([][]Holder, len(q.Keys))
+	of, offered := make([][]Holder, len(q.Keys)), map[int][]string{}
 	missed, err := c.deps.Site.AskMembers(ctx, peers.OpHolds, peers.Encode(q), func(from Member, b []byte) error {
 		a, err := decodeHoldsResponse(b, len(q.Keys))
+		maps.Copy(offered, a.Offered)
 		for i, platforms := range a.Held {
 			of[i] = append(of[i], Holder{Peer: from.Peer, Name: a.Name, Platforms: platforms})
 		}
@@ -103,7 +109,7 @@ func (c *Cache) askMembers(ctx context.Context, q holdsRequest) (Holders, error)
 			return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Peer, b.Peer))
 		})
 	}
-	return Holders{Of: of, Unknown: len(missed)}, err
+	return Holders{Of: of, Offered: offered, Unknown: len(missed)}, err
 }
 
 // HandleHolds tells a member which of the images in its request this node can serve completely.
@@ -115,22 +121,23 @@ func (c *Cache) HandleHolds(_ context.Context, from peer.ID, req []byte) ([]byte
 	if err != nil {
 		return nil, err
 	}
-	held, err := c.held(access.Member, q.Keys)
+	a, err := c.held(access.Member, q)
 	if err != nil {
 		return nil, err
 	}
-	return peers.Encode(holdsResponse{Name: c.deps.Site.localMember().Name, Held: held}), nil
+	a.Name = c.deps.Site.localMember().Name
+	return peers.Encode(a), nil
 }
 
-// held returns the platforms that this node can serve completely to role, by the position of the image's key.
-func (c *Cache) held(role access.Role, keys []string) (map[int][]string, error) {
+// held answers q with what this node can serve completely to role.
+func (c *Cache) held(role access.Role, q holdsRequest) (holdsResponse, error) {
 	positions := map[string][]int{}
-	for i, key := range keys {
+	for i, key := range q.Keys {
 		positions[key] = append(positions[key], i)
 	}
 	found, err := c.records(func(id ImageID) bool { return positions[id.key()] != nil })
 	if err != nil {
-		return nil, fmt.Errorf("looking for cached images: %w", err)
+		return holdsResponse{}, fmt.Errorf("looking for cached images: %w", err)
 	}
 	for _, seeded := range slices.Concat(c.deps.Inventory.All(), c.deps.Inventory.Partial()) {
 		root := seeded.Record.Root
@@ -138,19 +145,24 @@ func (c *Cache) held(role access.Role, keys []string) (map[int][]string, error) 
 			found[id] = &CachedImage{Root: image.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size}}
 		}
 	}
-	held := map[int][]string{}
+	a := holdsResponse{Held: map[int][]string{}, Offered: map[int][]string{}}
+	isUnasked := func(platform string) bool { return !slices.Contains(q.Platforms, platform) }
 	for id, img := range found {
 		if content := c.inspectFor(role, *img); content.Complete && !c.isBlocked(*img) {
+			offered := slices.DeleteFunc(content.Platforms, isUnasked)
 			for _, i := range positions[id.key()] {
-				held[i] = content.Here[:min(len(content.Here), maxHeldPlatforms)]
+				a.Held[i] = content.Here[:min(len(content.Here), maxHeldPlatforms)]
+				if len(offered) > 0 {
+					a.Offered[i] = offered
+				}
 			}
 		}
 	}
-	return held, nil
+	return a, nil
 }
 
 func decodeHoldsRequest(b []byte) (q holdsRequest, err error) {
-	if json.Unmarshal(b, &q) != nil || len(q.Keys) > MaxHolderQuery {
+	if json.Unmarshal(b, &q) != nil || len(q.Keys) > MaxHolderQuery || len(q.Platforms) > maxHeldPlatforms {
 		return holdsRequest{}, fmt.Errorf("%w: invalid request for held images", errdefs.ErrMalformed)
 	}
 	return q, nil
@@ -160,8 +172,10 @@ func decodeHoldsRequest(b []byte) (q holdsRequest, err error) {
 func decodeHoldsResponse(b []byte, keys int) (a holdsResponse, err error) {
 	isMalformed := func(platform string) bool { return platform == "" || canonicalPlatform(platform) != platform }
 	ok := json.Unmarshal(b, &a) == nil && a.Held != nil
-	for i, platforms := range a.Held {
-		ok = ok && i >= 0 && i < keys && len(platforms) <= maxHeldPlatforms && !slices.ContainsFunc(platforms, isMalformed)
+	for _, list := range []map[int][]string{a.Held, a.Offered} {
+		for i, platforms := range list {
+			ok = ok && i >= 0 && i < keys && len(platforms) <= maxHeldPlatforms && !slices.ContainsFunc(platforms, isMalformed)
+		}
 	}
 	if !ok {
 		return holdsResponse{}, fmt.Errorf("%w: invalid list of held images", errdefs.ErrMalformed)

@@ -28,6 +28,8 @@ type usedImage struct {
 	Name   string        `json:"name"`
 	Digest digest.Digest `json:"digest"`
 	At     time.Time     `json:"at"`
+	// PulledOn has the platforms of the members that pulled it. A summary sets it.
+	PulledOn []string `json:"-"`
 }
 
 // id has no repository for a published image.
@@ -89,7 +91,7 @@ func (n imageNamer) usedImages(recent []transfers.RecentImage, now time.Time) (u
 			continue
 		}
 		if name, ok := n.canonical(img.Name); ok {
-			used = append(used, usedImage{name, img.Digest, img.At})
+			used = append(used, usedImage{Name: name, Digest: img.Digest, At: img.At})
 		}
 	}
 	used = newestUses(used)
@@ -107,26 +109,35 @@ func (n imageNamer) usedImages(recent []transfers.RecentImage, now time.Time) (u
 // by a tag if it can.
 func newestUses(all []usedImage) (kept []usedImage) {
 	slices.SortFunc(all, func(a, b usedImage) int { return cmp.Or(b.At.Compare(a.At), cmp.Compare(a.Name, b.Name)) })
-	seen, index := map[string]bool{}, map[mirror.ImageID]int{}
+	byName, byID := map[string]int{}, map[mirror.ImageID]int{}
 	for _, u := range all {
-		if seen[u.Name] || len(kept) == maxUsed {
-			continue
+		i, isKept := byName[u.Name]
+		if !isKept {
+			i, isKept = byID[u.id()]
 		}
-		seen[u.Name] = true
-		id := u.id()
-		if i, ok := index[id]; !ok {
-			index[id], kept = len(kept), append(kept, u)
-		} else if strings.Contains(kept[i].Name, "@") {
-			kept[i].Name = u.Name
+		switch {
+		case isKept:
+			byName[u.Name], kept[i].PulledOn = i, union(kept[i].PulledOn, u.PulledOn)
+			if strings.Contains(kept[i].Name, "@") {
+				kept[i].Name = u.Name
+			}
+		case len(kept) < maxUsed:
+			byName[u.Name], byID[u.id()] = len(kept), len(kept)
+			kept = append(kept, u)
 		}
 	}
 	return kept
 }
 
+func union(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}
+
 // imagesAtRisk returns the used images with too few holders, those with none first. holders has the order of used.
-func imagesAtRisk(used []usedImage, holders [][]mirror.Holder, hasSite bool) (all []ImageAtRisk) {
+func imagesAtRisk(used []usedImage, holders mirror.Holders, hasSite bool) (all []ImageAtRisk) {
 	for i, u := range used {
-		platform, names := scarcestPlatform(holders[i])
+		isUnused := func(platform string) bool { return !slices.Contains(u.PulledOn, platform) }
+		platform, names := scarcestPlatform(holders.Of[i], slices.DeleteFunc(slices.Clone(holders.Offered[i]), isUnused))
 		if len(names) == 0 || len(names) == 1 && hasSite {
 			all = append(all, ImageAtRisk{Name: u.Name, Digest: u.Digest, Platform: platform, LastUsed: u.At, Holders: names})
 		}
@@ -135,26 +146,26 @@ func imagesAtRisk(used []usedImage, holders [][]mirror.Holder, hasSite bool) (al
 	return all
 }
 
-// scarcestPlatform returns the platform that the fewest holders have, or "" for this node's, and their names.
-func scarcestPlatform(holders []mirror.Holder) (platform string, names []string) {
+// scarcestPlatform returns the needed or held platform with the fewest holders, or "" for this node's, and their names.
+func scarcestPlatform(holders []mirror.Holder, needed []string) (platform string, names []string) {
 	byPlatform := map[string][]string{}
+	for _, p := range needed {
+		byPlatform[p] = []string{}
+	}
 	for _, h := range holders {
-		platforms := slices.Compact(slices.Sorted(slices.Values(h.Platforms)))
+		platforms := union(h.Platforms, nil)
 		if len(platforms) == 0 { // an artifact
 			platforms = []string{ownPlatform}
 		}
 		for _, p := range platforms {
-			if p == ownPlatform {
-				p = ""
-			}
 			byPlatform[p] = append(byPlatform[p], cmp.Or(h.Name, h.Peer))
 		}
 	}
-	names = []string{}
-	for i, p := range slices.Sorted(maps.Keys(byPlatform)) {
-		if i == 0 || len(byPlatform[p]) < len(names) {
+	names = byPlatform[ownPlatform]
+	for _, p := range slices.Sorted(maps.Keys(byPlatform)) {
+		if names == nil || len(byPlatform[p]) < len(names) {
 			platform, names = p, byPlatform[p]
 		}
 	}
-	return platform, names
+	return platform, append([]string{}, names...)
 }

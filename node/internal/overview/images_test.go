@@ -36,15 +36,15 @@ func TestUsedImages(t *testing.T) {
 	pull := func(name string, at time.Time) transfers.RecentImage {
 		return transfers.RecentImage{Name: name, Digest: one, At: at}
 	}
-	byDigest, byTag := "docker.io/postgres@"+one.String(), []usedImage{{postgres, one, now}}
+	byDigest, byTag := "docker.io/postgres@"+one.String(), []usedImage{{postgres, one, now, nil}}
 	for name, c := range map[string]struct {
 		recent recent
 		want   []usedImage
 	}{
 		"two spellings":  {recent{pull(postgres, earlier), pull("index.docker.io/postgres:17", now)}, byTag},
 		"tag and digest": {recent{pull(postgres, earlier), pull(byDigest, now)}, byTag},
-		"a moved tag":    {recent{pull("quay.io/a:moved", now)}, []usedImage{{"quay.io/a:moved", other, now}}},
-		"published":      {recent{pull("alice/app:1", now)}, []usedImage{{"bafkalice/app:1", one, now}}},
+		"a moved tag":    {recent{pull("quay.io/a:moved", now)}, []usedImage{{"quay.io/a:moved", other, now, nil}}},
+		"published":      {recent{pull("alice/app:1", now)}, []usedImage{{"bafkalice/app:1", one, now, nil}}},
 		"a lost alias":   {recent{pull("unknown/app:1", now)}, nil},
 		"a week ago":     {recent{pull(postgres, now.Add(-usedWithin))}, nil},
 		"a signature":    {recent{pull("quay.io/a:sha256-"+one.Encoded()+".sig", now)}, nil},
@@ -85,7 +85,7 @@ func TestImagesAtRisk(t *testing.T) {
 		"alone, evicted":    {nil, false, "[]"},
 	} {
 		got := ""
-		for _, img := range imagesAtRisk([]usedImage{{postgres, one, now}}, []holders{c.holders}, c.hasSite) {
+		for _, img := range imagesAtRisk([]usedImage{{postgres, one, now, nil}}, mirror.Holders{Of: []holders{c.holders}}, c.hasSite) {
 			got += fmt.Sprint(img.Platform, img.Holders)
 		}
 		if got != c.want {
@@ -103,5 +103,25 @@ func TestCountPulls(t *testing.T) {
 	got := namer.countPulls([]transfers.PullRecord{done, short, failed, old, own}, now)
 	if diff := cmp.Diff(map[string]int64{postgres: 2}, got); diff != "" {
 		t.Error(diff)
+	}
+}
+
+// Two members hold their platform. A third, of another kind, has evicted the image.
+func TestEvictedPlatformIsAtRisk(t *testing.T) {
+	t.Parallel()
+	const rare = "plan9/386"
+	sum := newSummary(now)
+	sum.add("a", report{Platform: ownPlatform, Used: []usedImage{{postgres, one, now, nil}}})
+	sum.add("c", report{Platform: rare, Used: []usedImage{{postgres, one, earlier, nil}}})
+	own := []string{ownPlatform}
+	of := [][]mirror.Holder{{{Name: "a", Platforms: own}, {Name: "b", Platforms: own}}}
+	for builtFor, want := range map[string]string{rare: rare + "[]", "plan9/arm": ""} {
+		holders, got := mirror.Holders{Of: of, Offered: map[int][]string{0: {ownPlatform, builtFor}}}, ""
+		for _, img := range imagesAtRisk(sum.used, holders, true) {
+			got += fmt.Sprint(img.Platform, img.Holders)
+		}
+		if got != want {
+			t.Errorf("built for %s: got %q, want %q", builtFor, got, want)
+		}
 	}
 }

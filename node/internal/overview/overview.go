@@ -1,11 +1,12 @@
-// Package overview tells whether the cache works, what it saves, and which images an outage would affect.
+// Package overview reports whether the cache works, what it saves, and which images an outage would affect.
 //
 // Each node describes itself in a report. The overview of a site merges the reports of its members, and that of one
 // node is the same merge of a single report. A report names only images that clients pulled, which every member can
 // list anyway. It has nothing about containers or the names of pins.
 //
 // An image is at risk if a client pulled it in the last week, and at most one member holds it completely. Without a
-// site, it is at risk only if this node does not hold it.
+// site, it is at risk only if this node does not hold it. Platforms count separately: those that a member holds, and
+// those of the members that pulled the image.
 package overview
 
 import (

@@ -112,14 +112,15 @@ func (r *Reader) addImagesAtRisk(ctx context.Context, o *Overview, used []usedIm
 		return nil
 	}
 	var ids []mirror.ImageID
+	var platforms []string
 	for _, u := range used {
-		ids = append(ids, u.id())
+		ids, platforms = append(ids, u.id()), union(platforms, u.PulledOn)
 	}
-	holders, err := r.deps.Cache.Holders(ctx, ids)
+	holders, err := r.deps.Cache.Holders(ctx, ids, platforms...)
 	if err != nil {
 		return fmt.Errorf("looking for the holders of images: %w", err)
 	}
-	all := imagesAtRisk(used, holders.Of, o.Site != "")
+	all := imagesAtRisk(used, holders, o.Site != "")
 	o.AtRiskTotal, o.Missed = len(all), max(o.Missed, holders.Unknown)
 	for _, img := range firstN(all, maxAtRisk) {
 		img.Pinned = r.deps.IsPinned(img.Digest)
@@ -194,6 +195,7 @@ func (r *Reader) report(ctx context.Context, state nodeState, end time.Time) (re
 	fillPeriods(days, sumByDay(days, rows, hourly))
 	return report{
 		Name:       r.deps.Machine,
+		Platform:   ownPlatform,
 		Problems:   firstN(state.problems(), maxProblems),
 		Registries: registryStates(state.registries, state.status.RateLimits, rows),
 		Hours:      hours,

@@ -44,7 +44,13 @@ func (s *summary) add(member string, r report) {
 	for _, c := range r.MostPulled {
 		s.pulls[c.Name] += c.Pulls
 	}
-	s.used = newestUses(append(s.used, r.Used...))
+	for _, u := range r.Used {
+		if r.Platform != "" {
+			u.PulledOn = []string{r.Platform}
+		}
+		s.used = append(s.used, u)
+	}
+	s.used = newestUses(s.used)
 }
 
 func (s *summary) addProblems(member string, all []CacheProblem) {

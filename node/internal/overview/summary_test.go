@@ -34,7 +34,7 @@ func TestRegistryStates(t *testing.T) {
 func TestSummaryMergesMembers(t *testing.T) {
 	t.Parallel()
 	a, b := sampleReport(), sampleReport()
-	b.Registries[0].State, b.Registries[0].Since, b.Used[0] = registryFailing, earlier, usedImage{postgres, other, earlier}
+	b.Registries[0].State, b.Registries[0].Since, b.Used[0] = registryFailing, earlier, usedImage{postgres, other, earlier, nil}
 	s := newSummary(now)
 	s.add("b", b)
 	s.add("a", a)

@@ -32,7 +32,8 @@ type reportRequest struct {
 
 // report is the response of peers.OpReport. Unknown fields are ignored, for compatibility between versions.
 type report struct {
-	Name       string          `json:"name,omitempty"` // the machine's name
+	Name       string          `json:"name,omitempty"`     // the machine's name
+	Platform   string          `json:"platform,omitempty"` // that of the machine
 	Problems   []CacheProblem  `json:"problems,omitempty"`
 	Registries []RegistryState `json:"registries,omitempty"`
 	Hours      []PeriodBytes   `json:"hours"`
@@ -57,7 +58,7 @@ func decodeReport(b []byte) (r report, err error) {
 }
 
 func (r *report) check() bool {
-	r.Name = peers.CleanText(r.Name, maxLabel)
+	r.Name, r.Platform = peers.CleanText(r.Name, maxLabel), peers.CleanText(r.Platform, maxLabel)
 	return checkAll(r.Problems, maxProblems, (*CacheProblem).check) &&
 		checkAll(r.Registries, maxRegistries, (*RegistryState).check) &&
 		checkAll(r.Hours, numHours, (*PeriodBytes).check) &&

@@ -15,7 +15,7 @@ func sampleReport() report {
 		Registries: []RegistryState{{Host: "docker.io", State: registryOK, Pulls: 3}},
 		Hours:      []PeriodBytes{{FromDisk: 5}},
 		MostPulled: []PullCount{{postgres, 3}},
-		Used:       []usedImage{{postgres, one, now}},
+		Used:       []usedImage{{postgres, one, now, nil}},
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
@@ -87,4 +88,11 @@ func TestCachedImageActions(t *testing.T) {
 	b.press("Remove " + name)
 	b.press("Remove it")
 	b.lists("app:1")
+
+	block := api.BlockRequest{Target: repository + ":1", Reason: "it leaks keys"}
+	if _, err := fixture.APIOf(s.Node(0)).Block(t.Context(), block); err != nil {
+		t.Fatal(err)
+	}
+	b.press(block.Target)
+	b.says("because it is blocked")
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// The page opens with news about local images, and an image's page names the older version.
+// The overview leads to news about local images, and an image's page names the older version.
 func TestNews(t *testing.T) {
 	s := newScene(t)
 	s.reader.Fetch("bob/kit-web:1.4")
@@ -30,6 +30,8 @@ func TestNews(t *testing.T) {
 	})
 	for _, sz := range []size{desk, phone} {
 		b := open(t, browser(t, sz), sz, link(t, s.reader))
+		b.cardSays("Problems", "dalia/kit-bad:1 was revoked", "shop-1")
+		b.press("2 notices about your images, 1 revoked")
 		b.holds("the revoked image first", `/^dalia\/kit-bad:1 is revoked$/.test(document.querySelector(".news .name")?.textContent)`)
 		b.saysOnce("it leaks keys")
 		b.saysOnce("shop-1")
@@ -43,7 +45,7 @@ func TestNews(t *testing.T) {
 		b.says("you have 1.4")
 		b.cancel()
 	}
-	b := open(t, browser(t, desk), desk, link(t, s.reader))
+	b := openImages(t, browser(t, desk), desk, link(t, s.reader))
 	b.press("Dismiss the notice about dalia/kit-bad:1")
 	b.holds("one left", `document.querySelectorAll(".news li").length === 1`)
 }

@@ -46,7 +46,7 @@ func TestOverviewOfOneNode(t *testing.T) {
 	b.cardSays("Most pulled", apiImage)
 	b.tabTo("30 days")
 	b.do("choosing the month", chromedp.KeyEvent(kb.Enter))
-	b.says("of 4 MB pulled in 30 days")
+	b.says("of 4 MB in 30 days")
 	b.holds("bars", `document.querySelector("rect.disk") && document.querySelector("rect.registry")`)
 
 	has[bool](b, `location.hash = "#/image/" + encodeURIComponent("`+apiImage+`"), true`)

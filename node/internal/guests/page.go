@@ -33,7 +33,7 @@ var (
 var templates = sync.OnceValue(func() *template.Template {
 	// Browsers cache the style sheet for a day, so its URL changes with its content.
 	version := digest.FromString(theme.CSS + pageCSS).Encoded()[:8]
-	funcs := template.FuncMap{"styleVersion": func() string { return version }}
+	funcs := template.FuncMap{"styleVersion": func() string { return version }, "splitAfter": strings.SplitAfter}
 	return template.Must(template.New("page").Funcs(funcs).Parse(pageHTML))
 })
 

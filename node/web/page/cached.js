@@ -17,6 +17,8 @@ import {keepControls} from "./keeping.js";
  * @property {string[]} [tags]
  * @property {string} [last_pull]
  * @property {boolean} [private]
+ * @property {boolean} [intranet]
+ * @property {boolean} [blocked]
  * @property {boolean} [complete] at least one platform is complete on this node
  * @property {boolean} [pinned]
  * @property {number} [signatures] stored ones, verified or not
@@ -38,6 +40,9 @@ import {keepControls} from "./keeping.js";
 /** @param {string[]} [list] */
 const platformNames = (list = []) => list.map(platform => platform.replace("linux/", "")).join(", ");
 
+/** @param {CacheState} cached */
+const accessText = cached => cached.private ? "private" : cached.intranet ? "intranet" : "public";
+
 /** @param {CachedImage} image */
 function storedText({cached, local_platforms: stored}) {
   if (!cached.complete) return toned("mind", "partly on this node");
@@ -54,12 +59,12 @@ function signatureText(image) {
 export function cachedRow(image) {
   const {ref, cached} = image, signed = !!image.signed_by?.length;
   return make("li", {},
-    signed ? badge("yes", "✓") : badge("none", "↓"),
+    cached.blocked ? badge("no", "✗") : signed ? badge("yes", "✓") : badge("none", "↓"),
     make("p", {class: "name"}, make("a", {href: to(ref), class: "open"}, named(ref)), otherTags(image)),
     copier(["Copy", make("span", {class: "wide"}, " pull")], ref, () => pullCached(ref)),
     !!image.description && theirs("p", image.description, {class: "says"}),
-    smallPrint("cached", signed && signatureText(image), cached.private ? "private" : "public", bytes(image.size),
-      storedText(image), cached.last_pull && ["pulled ", ago(cached.last_pull)]));
+    smallPrint("cached", cached.blocked && toned("no", "blocked"), signed && signatureText(image), accessText(cached),
+      bytes(image.size), storedText(image), cached.last_pull && ["pulled ", ago(cached.last_pull)]));
 }
 
 /**
@@ -77,7 +82,7 @@ export function cacheCards(image) {
       ["Platforms", platformNames(image.platforms)],
       ["Stored", [bytes(image.size), ", ", storedText(image)]],
       ["Last pull", pulled && ago(pulled)],
-      ["Access", image.cached.private ? "private: needs a login" : "public"],
+      ["Access", accessText(image.cached)],
       ["Signatures", signatureText(image)],
       ["Digest", make("code", {}, image.digest)],
     ])),
@@ -122,7 +127,8 @@ export async function cachedView(box, image, signal) {
   box.append(...shown([
     !!image.description && theirs("p", image.description),
     await tagLinks(image, signal),
-    sheet(toolbar, result),
+    image.cached.blocked ? make("p", {class: "verdict no"}, "This node refuses the image, because it is blocked.")
+      : sheet(toolbar, result),
     make("div", {class: "two"}, contents, details),
   ]));
   await loadContents();

@@ -23,7 +23,7 @@ export function outageAnswer(overview) {
   }
   if (missed) return {tone: "mind", text: "Not certain", detail: count(missed, "member") + " not checked"};
   if (more) return {tone: "none", text: "Probably", detail: `Only the ${recent} images used last were checked`};
-  if (!recent) return {tone: "none", text: "No data", detail: "No cached image used in 7 days"};
+  if (!recent) return {tone: "none", text: "No data", detail: "No image pulled in 7 days"};
   const where = site ? "2+ copies each" : "fully cached";
   return {tone: "yes", text: "Yes", detail: `${count(recent, "image")}, ${where}`};
 }

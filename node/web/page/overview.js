@@ -3,7 +3,6 @@ import {command, make, shown, soft} from "./elements.js";
 import {get, inThis, look, pullCached, query} from "./node.js";
 import {count} from "./words.js";
 import {everywhere, extent} from "./site.js";
-import {newsList} from "./news.js";
 import {unread} from "./talk.js";
 import {poll, redraw} from "./live.js";
 import {answerTile, card, errorText, memberName, nameList} from "./cards.js";
@@ -41,7 +40,7 @@ let chosenPeriod = "hours";
  * @param {AbortSignal} signal
  */
 export async function overviewView(box, _, signal) {
-  const [{talk}, notices] = await Promise.all([look(signal), newsList(signal)]);
+  const [{talk}, notices] = await Promise.all([look(signal), newsLink(signal)]);
   if (signal.aborted) return;
   const body = make("div", {class: "overview"});
   let scope = new AbortController();
@@ -52,10 +51,21 @@ export async function overviewView(box, _, signal) {
     followOverview(body, !!everywhere, scope.signal);
   }
   signal.addEventListener("abort", () => scope.abort());
-  box.append(...shown([
-    make("h1", {class: "unseen"}, "Overview"), notices, talk && make("p", {}, unread(talk)), extent(restart), body,
-  ]));
+  const links = (notices || talk) && make("p", {class: "line small home"}, notices, unread(talk));
+  box.append(...shown([make("h1", {class: "unseen"}, "Overview"), links, extent(restart), body]));
   restart();
+}
+
+/**
+ * Returns a link to the unread news about this node's images, or false if there are none.
+ * @param {AbortSignal} signal
+ */
+async function newsLink(signal) {
+  /** @type {{news: {kind: string, read?: boolean}[]}} */
+  const {news} = await get("news", signal).catch(() => ({news: []}));
+  const fresh = news.filter(item => !item.read), revoked = fresh.filter(item => item.kind === "revoked").length;
+  return fresh.length > 0 && make("a", {href: "#/images", class: revoked > 0 && "no-word"},
+    count(fresh.length, "notice"), " about your images", revoked > 0 && `, ${revoked} revoked`);
 }
 
 /**

@@ -19,7 +19,7 @@ function steps(most) {
 
 // bars has one for each day: parts are stacked, [class, figure].
 export function bars(name, days) {
-  const high = 132, most = Math.max(...days.map(d => d.parts.reduce((n, [, v]) => n + v, 0)), 1);
+  const high = 132, most = Math.max(...days.map(d => d.parts.reduce((n, [, v]) => n + v, 0)), 1000);
   return plot(name, 180, width => {
     const left = 64, step = (width - left) / days.length, every = Math.ceil(90 / step), up = v => high * v / most;
     return [draw("line", {class: "rule", x1: 0, x2: width, y1: 158, y2: 158}), steps(most).map(v => [draw("line", {class: "rule", x1: 0, x2: width, y1: 158 - up(v), y2: 158 - up(v)}), draw("text", {x: 0, y: 154 - up(v)}, bytes(v))]),

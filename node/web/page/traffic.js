@@ -40,8 +40,8 @@ export const sourceLegend = sources =>
 export function savingsAnswer(overview, period) {
   const [disk, peers, registries] = sourceTotals(overview[period], false);
   const saved = disk.size + peers.size, total = saved + registries.size;
-  const portion = total ? `${Math.round(100 * saved / total)}% of ${bytes(total)}` : "Nothing";
-  return {tone: "none", text: bytes(saved), detail: `${portion} pulled in ${periodNames[period]}`};
+  const portion = total ? `${Math.round(100 * saved / total)}% of ${bytes(total)}` : "Nothing pulled";
+  return {tone: "none", text: bytes(saved), detail: `${portion} in ${periodNames[period]}`};
 }
 
 /**

@@ -26,7 +26,7 @@ func TestCachedImages(t *testing.T) {
 			document.querySelector("main a[href*=reconciliation]")`)
 		b.checkBothSizes("cached in " + view)
 		b.press(ledgerImage)
-		b.cardSays("In the cache", "2026.12.1", "amd64", "2 MB", "public", "Last pull", "none stored")
+		b.cardSays("In the cache", "2026.12.1", "amd64", "2 MB", "intranet", "Last pull", "none stored")
 		b.cardSays("Members that have it", "ci-1 (this node)", "buildserver")
 		b.says("RUN make install")
 	}

@@ -8,7 +8,10 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
+	"net/url"
 	"strings"
+
+	"golang.org/x/net/http/httpproxy"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
@@ -29,8 +32,8 @@ func (c routeCheck) isOwn() bool {
 
 // run returns what keeps the client from using the node, or nil.
 func (c routeCheck) run(ctx context.Context) *endpoint.Obstacle {
-	if c.Obstacle != nil {
-		return c.Obstacle
+	if o := cmp.Or(c.Obstacle, proxyObstacle(c.Route)); o != nil {
+		return o
 	}
 	res, err := c.Ping(ctx)
 	var opErr *net.OpError
@@ -58,6 +61,27 @@ func (c routeCheck) run(ctx context.Context) *endpoint.Obstacle {
 		return obstacle(err.Error(), c.tlsFix(offered.TLS.PeerCertificates))
 	}
 	return c.unreachable(err)
+}
+
+// proxyObstacle returns an obstacle if the client connects through a proxy, which this check does not use.
+func proxyObstacle(r endpoint.Route) *endpoint.Obstacle {
+	config := &httpproxy.Config{HTTPProxy: r.HTTPProxy, HTTPSProxy: r.HTTPSProxy, NoProxy: r.NoProxy}
+	if r.Shell {
+		config = httpproxy.FromEnvironment()
+	}
+	u, err := url.Parse(r.URL())
+	if err != nil {
+		return nil // connecting reports it
+	}
+	proxy, _ := config.ProxyFunc()(u) // fails only in CGI programs
+	if proxy == nil {
+		return nil
+	}
+	return &endpoint.Obstacle{
+		Cause:     "it connects through the proxy " + proxy.Host,
+		Fix:       "add " + u.Hostname() + " to its NO_PROXY",
+		Unchecked: true,
+	}
 }
 
 func obstacle(cause, fix string) *endpoint.Obstacle {

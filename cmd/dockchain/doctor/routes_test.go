@@ -212,3 +212,14 @@ func TestCertificates(t *testing.T) {
 		}
 	}
 }
+
+func TestRouteThroughProxy(t *testing.T) {
+	t.Parallel()
+	r := endpoint.Route{Endpoint: endpoint.Insecure("192.0.2.7:5005"), HTTPSProxy: "http://me:secret@p:1"}
+	if o := proxyObstacle(r); o == nil || !o.Unchecked || o.Cause != "it connects through the proxy p:1" {
+		t.Errorf("got %+v", o)
+	}
+	if r.NoProxy = "192.0.2.7"; proxyObstacle(r) != nil {
+		t.Error("NO_PROXY is ignored")
+	}
+}

@@ -5,13 +5,10 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
-	"net/url"
 	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
-
-	"golang.org/x/net/http/httpproxy"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
 )
@@ -20,8 +17,7 @@ import (
 type clientMirrors struct {
 	base    endpoint.Route              // what all its routes have in common
 	mirrors map[string][]endpoint.Route // by registry, in the order in which the client tries them
-	proxy   httpproxy.Config
-	err     error // why mirrors is incomplete
+	err     error                       // why mirrors is incomplete
 }
 
 func (c *clientMirrors) add(registry, source string, e endpoint.Endpoint) *endpoint.Route {
@@ -120,7 +116,7 @@ func (c clientMirrors) routes(st Standing, nodes []string) (all []endpoint.Route
 			continue
 		}
 		r := list[i]
-		if r.Obstacle = cmp.Or(r.Obstacle, c.detour(r.Endpoint, st)); i > 0 {
+		if r.Obstacle = cmp.Or(r.Obstacle, detour(r.Endpoint, st)); i > 0 {
 			r.Obstacle = &endpoint.Obstacle{
 				Cause: "it asks " + list[0].Addr + " first",
 				Fix:   "make the node the first mirror of " + registry + " in " + list[0].Source,
@@ -176,21 +172,10 @@ func withoutSentinel(err error) error {
 // tryAPull is the fix for a route that only the client itself can test.
 const tryAPull = "pull an image, and look for it in dockchain pulls"
 
-// detour returns an obstacle if the client reaches e through a proxy or network that this process does not use.
-func (c clientMirrors) detour(e endpoint.Endpoint, st Standing) *endpoint.Obstacle {
+// detour returns an obstacle if the client reaches e through a network that this process does not use.
+func detour(e endpoint.Endpoint, st Standing) *endpoint.Obstacle {
 	if st.User && strings.HasPrefix(e.Addr, rootlessHost) {
 		return &endpoint.Obstacle{Cause: e.Addr + " exists only in its own network", Fix: tryAPull, Unchecked: true}
-	}
-	u, err := url.Parse(e.URL())
-	if err != nil {
-		return nil // connecting reports it
-	}
-	if proxy, _ := c.proxy.ProxyFunc()(u); proxy != nil {
-		return &endpoint.Obstacle{
-			Cause:     "it connects through the proxy " + proxy.Host,
-			Fix:       "add " + u.Hostname() + " to its NO_PROXY",
-			Unchecked: true,
-		}
 	}
 	return nil
 }

@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/net/http/httpproxy"
-
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
 )
 
@@ -122,7 +120,7 @@ func (d dockerd) mirrors(o Options) clientMirrors {
 	c := clientMirrors{base: endpoint.Route{Client: "docker", Source: d.certs}}
 	if engine := queryEngine(o.engine); engine != nil {
 		c.base.Classic, d.settings = !engine.readsHosts(), engine.settings()
-		c.proxy = httpproxy.Config{HTTPProxy: engine.HTTPProxy, HTTPSProxy: engine.HTTPSProxy, NoProxy: engine.NoProxy}
+		c.base.HTTPProxy, c.base.HTTPSProxy, c.base.NoProxy = engine.HTTPProxy, engine.HTTPSProxy, engine.NoProxy
 		if o.User != nil && !versionAtLeast(engine.ServerVersion, 29, 5) {
 			c.base.Obstacle = &endpoint.Obstacle{
 				Cause: "rootless Docker before 29.5 has its own network", Fix: tryAPull, Unchecked: true,
@@ -219,8 +217,7 @@ func (d distribution) mirrors(o Options) clientMirrors {
 // podmanMirrors follows containers-registries.conf(5) and containers-certs.d(5), which also apply to CRI-O.
 func podmanMirrors(o Options) clientMirrors {
 	c := clientMirrors{
-		base:  endpoint.Route{Client: "podman", Source: "the registries.conf files that it reads"},
-		proxy: *httpproxy.FromEnvironment(),
+		base: endpoint.Route{Client: "podman", Source: "the registries.conf files that it reads"},
 	}
 	own := filepath.Join(podmanDirs(o)[0], "certs.d")
 	certs := []string{own, filepath.Join(systemDirs(o)[0], "certs.d"), filepath.Join(o.Root, dockerCerts)}

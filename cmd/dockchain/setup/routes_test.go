@@ -18,14 +18,14 @@ func TestRoutesOfRunningDocker(t *testing.T) {
 		mirrors + `}`: "skip=false CAs=1 <nil>",
 		mirrors + `, "InsecureRegistryCIDRs": ["192.0.2.0/24"]}`:             "skip=true CAs=0 <nil>",
 		mirrors + `, "IndexConfigs": {"192.0.2.7:5005": {"Secure": false}}}`: "skip=true CAs=0 <nil>",
-		mirrors + `}, "HttpsProxy": "http://me:x@p:1"`:                       "through the proxy p:1",
-		mirrors + `}, "HttpsProxy": "http://p:1", "NoProxy": "192.0.2.7"`:    "<nil>",
+		mirrors + `}, "HttpsProxy": "http://p:1", "NoProxy": "192.0.2.7"`:    "proxy=http://p:1 except=192.0.2.7",
 	} {
 		engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, "{%s}", info) }))
 		defer engine.Close()
 		st := Standing{Client: "docker", Node: "192.0.2.7:5005"}
 		r := dockerMirrors(Options{Root: root, engine: "tcp://" + hostOf(engine.URL)})[0].routes(st, []string{st.Node})[0]
-		if got := fmt.Sprintf("skip=%t CAs=%d %v", r.SkipVerify, len(r.CAs), r.Obstacle); !strings.Contains(got, want) {
+		got := fmt.Sprintf("skip=%t CAs=%d %v proxy=%s except=%s", r.SkipVerify, len(r.CAs), r.Obstacle, r.HTTPSProxy, r.NoProxy)
+		if !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", info, got, want)
 		}
 	}

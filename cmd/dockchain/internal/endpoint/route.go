@@ -12,6 +12,8 @@ type Route struct {
 	Source string // where the endpoint is configured, usually a file
 	// Mirror is true for an entry of Docker's registry-mirrors, and Classic for Docker's classic image store.
 	Mirror, Classic bool
+	// These are a daemon's proxy settings, where they are known.
+	HTTPProxy, HTTPSProxy, NoProxy string
 
 	Setup  string // the command that sets the client up again, with the same registries and --strict
 	Undo   string // the command that undoes the setup

@@ -55,10 +55,11 @@ func runShow(ctx context.Context, g *global, target string, files bool) error {
 		if res.OpinionsIncomplete {
 			g.ui.note("Endorsements and standing may be incomplete: the network has not answered yet. Try again.")
 		}
-		v := shownView(g.ui, res)
+		var layers string
 		if isOnlyCached(res.Found) {
-			v.rows = append(v.rows, layerRows(ctx, c, res)...)
+			layers = layerSummary(ctx, c, res)
 		}
+		v := shownView(g.ui, res, layers)
 		if top, err := c.Top(ctx, api.TopRequest{Image: res.Digest, Limit: 1}); err == nil && len(top.Images) == 1 {
 			v.lines = append([]string{runStatsLine(top.Images[0])}, v.lines...)
 		}
@@ -69,7 +70,7 @@ func runShow(ctx context.Context, g *global, target string, files bool) error {
 	})
 }
 
-func shownView(u *ui, s api.Shown) view {
+func shownView(u *ui, s api.Shown, layers string) view {
 	v := view{value: s, names: []string{s.Ref}}
 	add := func(name, value string) {
 		if value != "" {
@@ -87,6 +88,7 @@ func shownView(u *ui, s api.Shown) view {
 	if s.Shared == nil && (s.Cached == nil || !s.Created.IsZero()) {
 		add("created", s.Created.UTC().Format(time.RFC3339))
 	}
+	add("layers", layers)
 	add("here", hereText(s.Found))
 	add("cached as", s.CachedAs)
 	if s.Cached != nil {

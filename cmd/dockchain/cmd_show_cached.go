@@ -104,11 +104,11 @@ func signaturesText(trusted []string, stored int) string {
 	return "none known here"
 }
 
-// layerRows counts the layers of one cached platform. It returns nothing if no manifest is here.
-func layerRows(ctx context.Context, c *api.Client, s api.Shown) [][]string {
+// layerSummary returns the number of layers of a cached image, or "" if it is unknown.
+func layerSummary(ctx context.Context, c *api.Client, s api.Shown) string {
 	contents, err := c.Contents(ctx, api.ContentsRequest{Target: s.Cached.Repository + "@" + s.Digest})
 	if err != nil {
-		return nil
+		return ""
 	}
 	text, missing := fmt.Sprint(len(contents.Layers)), 0
 	if len(s.Platforms) > 1 && contents.Platform != "" {
@@ -122,5 +122,5 @@ func layerRows(ctx context.Context, c *api.Client, s api.Shown) [][]string {
 	if missing > 0 {
 		text += fmt.Sprintf(", %d missing", missing)
 	}
-	return [][]string{{"layers", text}}
+	return text
 }

@@ -76,7 +76,7 @@ type tagResolver interface {
 	Head(context.Context, access.Requester, upstream.Ref) (d digest.Digest, isOpen bool, err error)
 }
 
-//  It decides which of them queries a registry for a tag, and who may learn the result.
+// site decides which member queries a registry for a tag, and who may learn the result.
 type site interface {
 	Leader(context.Context, upstream.Ref) peer.ID
 	MayDisclose(peer.ID, upstream.Ref) bool

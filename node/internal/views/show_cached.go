@@ -96,7 +96,8 @@ func (x Images) findCached(text string, noRelease error) (m cachedMatch, _ error
 				errdefs.ErrNotFound, want, errdefs.ErrNotCached, strings.Join(tags, ", "))
 		}
 		if errors.Is(noRelease, errdefs.ErrOtherRegistry) {
-			return m, fmt.Errorf("%w: %s %w", errdefs.ErrNotFound, want, errdefs.ErrNotCached)
+			return m, fmt.Errorf("%w: %s belongs to another registry, and %w",
+				errdefs.ErrNotFound, want, errdefs.ErrNotCached)
 		}
 		return m, noRelease
 	}

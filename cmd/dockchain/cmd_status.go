@@ -146,7 +146,7 @@ func statusView(u *ui, s api.Status) view {
 	}
 	add("peers", strconv.Itoa(s.Peers))
 	add("joined by", doctor.Way(s.Joined))
-	addSite(add, s.Site)
+	addSite(add, s.Site, u.isTableOnTerminal())
 	addUnreachable(add, u, s)
 	addPodProblems(add, s)
 	for _, l := range s.RateLimits {
@@ -194,9 +194,11 @@ func statusView(u *ui, s api.Status) view {
 }
 
 // addSite adds the status row for the node's site or, without one, for its neighbours.
-func addSite(add func(name, value string), s *api.SiteStatus) {
+func addSite(add func(name, value string), s *api.SiteStatus, onTerminal bool) {
 	switch {
 	case s == nil:
+	case !onTerminal: // scripts look for this row
+		add("site", siteSummary(s))
 	case s.Off:
 		add("neighbours", "off")
 	case s.Name == "":
@@ -206,12 +208,15 @@ func addSite(add func(name, value string), s *api.SiteStatus) {
 	}
 }
 
-// siteSummary returns the name of the site, and the connected members and other neighbours.
+// siteSummary returns the name of the site, and the numbers of connected members and neighbours.
 func siteSummary(s *api.SiteStatus) string {
-	text := fmt.Sprintf("%s, %s connected", s.Name, plural(s.Members, "member"))
-	if n := s.Neighbours - s.Members; n > 0 {
-		text += ", " + plural(n, "neighbour") + " outside the site"
+	switch {
+	case s.Off:
+		return "off"
+	case s.Name == "":
+		return "the local network, " + plural(s.Neighbours, "neighbour")
 	}
+	text := fmt.Sprintf("%s, %s, %s", s.Name, plural(s.Members, "member"), plural(s.Neighbours, "neighbour"))
 	if n := len(s.Differ); n > 0 {
 		text += fmt.Sprintf("; %s another secret: dockchain doctor", map[bool]string{true: "one has", false: fmt.Sprintf("%d have", n)}[n == 1])
 	}

@@ -102,7 +102,7 @@ func TestOverviewOfSite(t *testing.T) {
 		}
 		wholeSite().wantMegabytes(4, 2, 2)
 
-		// A full cache evicts one image, and has no room for another.
+		// A full cache evicts one image, and another does not fit.
 		private, huge := w.Registry.PushPrivate("org/payroll:1", "alice"), w.Registry.Push("org/huge:1", 8e6)
 		evicted, kept := w.Registry.Push("org/evicted:1", 3e6), w.Registry.Push("org/kept:1", 3e6)
 		withLogin.Pull(private.Name).WantImage(private)

@@ -5,7 +5,7 @@
 //
 //	[{"setting":"registry","from":5000,"to":17342}]
 //
-// Only ports that another node holds are moved. The new node asks who is listening on the ports of registry, mirror,
+// Only ports that another node holds are moved. The new node probes the ports of registry, mirror,
 // API and peers. If a node answers there, the other ports in use count as that node's.
 package ports
 

@@ -24,7 +24,7 @@
 // [Syncer] keeps other authors' logs current through gossip, catch-up requests and periodic reconciliation with a
 // peer. Entries are verified before they are forwarded or stored.
 //
-// The log of an author who is offline comes from the holders of that author's images, also for a magnet link that names
+// An offline author's log comes from the holders of that author's images, also for a magnet link that names
 // no author. An endorser's or sharer's log comes from the holders of the image in question, or of the image in that
 // log's newest entry.
 //

@@ -10,6 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -20,8 +21,15 @@ const (
 	usedWithin    = 7 * 24 * time.Hour
 	maxAtRisk     = 50
 	maxMostPulled = 10
-	ownPlatform   = "linux/" + runtime.GOARCH
 )
+
+var ownPlatform = platformOf(runtime.GOARCH)
+
+// platformOf returns the platform of a machine's containers, spelled as holders report it.
+func platformOf(arch string) string {
+	p, _ := image.ParsePlatform("linux/" + arch) // every GOARCH is valid
+	return image.FormatPlatform(p)
+}
 
 // A usedImage is a name that a client pulled, and the image that it means now.
 type usedImage struct {

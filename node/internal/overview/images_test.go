@@ -125,3 +125,11 @@ func TestEvictedPlatformIsAtRisk(t *testing.T) {
 		}
 	}
 }
+
+func TestPlatformOf(t *testing.T) {
+	for arch, want := range map[string]string{"amd64": "linux/amd64", "arm64": "linux/arm64", "arm": "linux/arm/v7"} {
+		if got := platformOf(arch); got != want {
+			t.Errorf("platformOf(%s) = %s, want %s", arch, got, want)
+		}
+	}
+}

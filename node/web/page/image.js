@@ -24,15 +24,9 @@ export async function imageView(box, ref, signal) {
     image = await get("show" + query({ref}), signal);
   } catch (e) {
     if (e.code !== "not_found") throw e;
+    if (e.message.includes("is not cached")) return wait.replaceWith(uncachedSheet(ref));
     wait.textContent = "Asking peers for this image …";
-    const uncached = e.message.includes("is not cached") && box.appendChild(uncachedSheet(ref)); // a peer may still share it
-    try {
-      image = await get("show" + query({ref, look: "true"}), signal).finally(() => wait.remove());
-    } catch (e) {
-      if (uncached && e.code === "not_found") return;
-      throw e;
-    }
-    if (uncached) uncached.remove();
+    image = await get("show" + query({ref, look: "true"}), signal).finally(() => wait.remove());
   }
   if (image.cached && !image.shared) {
     wait.remove();

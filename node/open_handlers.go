@@ -76,6 +76,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 		Page:         &api.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL},
 		Looker:       n.exchange,
 		Searcher:     b,
+		CacheDetails: s.Images.CacheDetails,
 		Journal:      journalAPI{n},
 		Sealer:       s.Sealer,
 		Talk:         s.Talk,

@@ -31,12 +31,21 @@ func showCached(t testing.TB, c *api.Client, name string) api.Shown {
 
 func wantCacheHolders(t testing.TB, m *world.Member, name, want string) {
 	t.Helper()
-	c, got := showCached(t, m.API(), name).Cached, ""
-	for _, h := range c.Members {
-		got += fmt.Sprint(h.Name, h.Platforms, " ")
+	s := showCached(t, m.API(), name)
+	const others = 1700 // more than one request holds, to the node and to members
+	names := append(slices.Repeat([]string{"quay.io/other@" + s.Digest}, others), s.Cached.Repository+"@"+s.Digest)
+	listed, err := m.API().CacheDetails(t.Context(), names)
+	if err != nil || len(listed[0].Members) > 0 {
+		t.Fatalf("listing holders: %v, or another repository has some", err)
 	}
-	if got += fmt.Sprint(c.MembersUnknown, " unknown"); got != want {
-		t.Errorf("holders of %s: %s, want %s", name, got, want)
+	for view, d := range map[string]api.CacheDetails{"show": s.Cached.CacheDetails, "a list": listed[others]} {
+		got := ""
+		for _, h := range d.Members {
+			got += fmt.Sprint(h.Name, h.Platforms, " ")
+		}
+		if got += fmt.Sprint(d.MembersUnknown, " unknown"); got != want {
+			t.Errorf("holders of %s in %s: %s, want %s", name, view, got, want)
+		}
 	}
 }
 
@@ -152,6 +161,8 @@ func TestCachedImageHolders(t *testing.T) {
 			site[i].Containerd().On(arch).Pull(app.Name).WantImage(app)
 		}
 		wantCacheHolders(t, site[0], app.Name, "m0[linux/amd64] m1[linux/arm64] m2[linux/amd64] 0 unknown")
+		_, err := site[0].API().CacheDetails(t.Context(), []string{app.Name})
+		fixture.WantRefusal(t, "a tag", err, api.ErrBadRequest, "is not HOST/REPO@DIGEST")
 
 		block := api.BlockRequest{Target: app.Root.Digest.String(), Reason: "test"}
 		if _, err := site[2].API().Block(t.Context(), block); err != nil {

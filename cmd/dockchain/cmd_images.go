@@ -32,7 +32,8 @@ that several images use count once in the totals. The last line has the number o
 size of all image files, as in dockchain status, and then the size of the whole data directory.
 
 Revoked images are marked, with the reason. A terminal also marks cached images that are private
-or incomplete. If some images are here for a few of their platforms only, a column names these.`,
+or incomplete, counts their signatures, and names the members of the site that have them. If some
+images are here for a few of their platforms only, a column names these.`,
 		Example: `  dockchain images
   dockchain images --kind fetched
   dockchain images -q`,
@@ -42,6 +43,10 @@ or incomplete. If some images are here for a few of their platforms only, a colu
 				here, err := allImages(cmd.Context(), c, kind)
 				if err != nil {
 					return fmt.Errorf("listing images: %w", err)
+				}
+				if !quiet {
+					addCacheDetails(cmd.Context(), g.ui, c, here.Images,
+						func(i api.ImageHere) (string, *api.Cached) { return i.Digest, i.Cached })
 				}
 				return g.ui.print(localImagesView(g.ui, here, quiet))
 			})
@@ -88,7 +93,9 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 	if partly {
 		v.header = slices.Insert(v.header, len(v.header)-1, "PLATFORMS")
 	}
+	var states []*api.Cached
 	for _, i := range here.Images {
+		states = append(states, i.Cached)
 		holders := "-"
 		if i.Holders != nil {
 			holders = strconv.Itoa(*i.Holders)
@@ -112,6 +119,9 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 			row := v.rows[len(v.rows)-1]
 			v.rows[len(v.rows)-1] = slices.Insert(row, len(row)-1, localPlatforms(i))
 		}
+	}
+	if u.isTableOnTerminal() {
+		addCacheColumns(&v, states)
 	}
 	v.lines = append(v.lines, diskUsageLines(here)...)
 	return v

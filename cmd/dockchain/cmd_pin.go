@@ -199,6 +199,7 @@ func runPinList(ctx context.Context, g *global) error {
 		if err != nil {
 			return fmt.Errorf("listing pins: %w", err)
 		}
-		return g.ui.print(pinListView(all, time.Now()))
+		addCacheDetails(ctx, g.ui, c, all.Pins, func(p api.Pin) (string, *api.Cached) { return p.Digest, p.Cached })
+		return g.ui.print(pinListView(g.ui, all, time.Now()))
 	})
 }

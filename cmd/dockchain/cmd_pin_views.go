@@ -29,15 +29,21 @@ func pinsView(pins []api.Pin, now time.Time) view {
 	return v
 }
 
-func pinListView(all api.Pins, now time.Time) view {
+func pinListView(u *ui, all api.Pins, now time.Time) view {
+	var states []*api.Cached
 	var byName []api.Pin
 	for _, p := range all.Pins {
 		for name := range strings.SplitSeq(cmp.Or(p.Names, p.Ref), ",") {
 			p.Ref = name
-			byName = append(byName, p)
+			byName, states = append(byName, p), append(states, p.Cached)
 		}
 	}
 	v := pinsView(byName, now)
+	if u.isTableOnTerminal() {
+		addCacheColumn(&v, states, "ACCESS", cachedAccess)
+		addCacheColumn(&v, states, "USED", func(c *api.Cached) string { return formatTimestamp(c.LastPull) })
+		addCacheColumns(&v, states)
+	}
 	v.value, v.list = all, anyList(all.Pins)
 	for _, f := range all.Follows {
 		v.lines = append(v.lines, followLine(f, now))

@@ -11,6 +11,7 @@ import (
 // searchClient is the part of the API that printSearch uses.
 type searchClient interface {
 	api.Searcher
+	cacheDetailer
 	Status(context.Context) (api.Status, error)
 }
 
@@ -23,15 +24,19 @@ func printSearch(ctx context.Context, u *ui, c searchClient, req api.SearchReque
 	if err != nil {
 		return page, err
 	}
+	show := func(found []api.Found) error {
+		addCacheDetails(ctx, u, c, found, func(f api.Found) (string, *api.Cached) { return f.Digest, f.Cached })
+		return u.print(searchView(u, found))
+	}
 	if !req.Remote || page.Remote == nil || page.Remote.State != api.RemoteAvailable {
-		return page, u.print(searchView(u, page.Results))
+		return page, show(page.Results)
 	}
 
 	// An offset counts rows of the merged list, so later pages wait for it.
 	var printed []api.Found
 	if req.Offset == 0 && len(page.Results) > 0 {
 		printed = page.Results
-		if err := u.print(searchView(u, printed)); err != nil {
+		if err := show(printed); err != nil {
 			return page, err
 		}
 	}
@@ -48,7 +53,7 @@ func printSearch(ctx context.Context, u *ui, c searchClient, req api.SearchReque
 	if len(added) == 0 {
 		return page, nil
 	}
-	return page, u.print(searchView(u, added))
+	return page, show(added)
 }
 
 // noteSearchAudience prints a notice of who will receive the query.

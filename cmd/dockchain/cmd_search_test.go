@@ -36,6 +36,10 @@ type fakeSearchClient struct {
 
 func (c fakeSearchClient) Status(context.Context) (api.Status, error) { return c.status, nil }
 
+func (c fakeSearchClient) CacheDetails(_ context.Context, names []string) ([]api.CacheDetails, error) {
+	return make([]api.CacheDetails, len(names)), nil
+}
+
 func (c fakeSearchClient) SearchPage(_ context.Context, req api.SearchRequest) (api.SearchPage, error) {
 	page := api.SearchPage{Results: []api.Found{{Ref: "me/apple:2", Signer: signerMe, OtherTags: 1}}}
 	if c.state != "" {

@@ -16,8 +16,9 @@ func searchView(u *ui, found []api.Found) view {
 		value: found, list: anyList(found), tty: searchTTYLines(u, found),
 		header: []string{"IMAGE", "DIGEST", "SIZE", "PLATFORMS", "AGE", "HERE", "DESCRIPTION"},
 	}
+	var states []*api.Cached
 	for _, f := range found {
-		v.names = append(v.names, f.Ref)
+		v.names, states = append(v.names, f.Ref), append(states, f.Cached)
 		text := f.Description
 		if text == "" {
 			text = f.Title
@@ -46,6 +47,9 @@ func searchView(u *ui, found []api.Found) view {
 			f.Ref, shortItem(f.Digest), units.Bytes(f.Size), shorten(orDash(strings.Join(f.Platforms, ",")), 30),
 			age, here, text,
 		})
+	}
+	if u.isTableOnTerminal() {
+		addCacheColumns(&v, states)
 	}
 	// These columns follow IMAGE, in reverse order, if any result has a value for them.
 	addColumn := func(title string, cell func(api.Found) string) {
@@ -94,6 +98,9 @@ func searchTTYLines(u *ui, found []api.Found) []ttyLine {
 			rest += "  " + truncateWidth(sanitize(text), room)
 		}
 		lines = append(lines, ttyLine{t, by, rest})
+		if f.Cached != nil && len(f.Cached.Members) > 0 {
+			lines = append(lines, ttyLine{tonePlain, truncateWidth("  held by "+holderNames(f.Cached), width), ""})
+		}
 		if text := cmp.Or(shareWarnings(f.Shared), lookalikeWarnings(f.Names)); text != "" {
 			for _, line := range fitLine("  "+sanitize(text), width) {
 				lines = append(lines, ttyLine{toneWarn, line, ""})

@@ -44,7 +44,7 @@ func fullViews(u *ui) map[string]view {
 		"news":             full(newsView),
 		"peers":            fullFor(u, peersView),
 		"pin":              pinsView(filled[[]api.Pin](), u.now()),
-		"pin ls":           pinListView(filled[api.Pins](), u.now()),
+		"pin ls":           pinListView(u, filled[api.Pins](), u.now()),
 		"preheat":          fullFor(u, preheatedView),
 		"publish":          full(publishedView),
 		"pulls":            fullFor(u, pullsView),

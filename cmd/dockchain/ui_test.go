@@ -96,9 +96,9 @@ func goldenViews(u *ui) map[string]view {
 			Transfers: []api.Transfer{{Target: "alice/debian:12" + hostile, Done: 10_000_000, Total: 40_000_000, Rate: 1_000_000, Peers: 2, Started: created}, {Target: magnet, Started: created}},
 		}),
 		"pin": pinsView([]api.Pin{pin, {Digest: d, Size: 10, Added: created}}, created),
-		"pin-ls": pinListView(api.Pins{Pins: []api.Pin{pin}, Follows: []api.Followed{
+		"pin-ls": pinListView(u, api.Pins{Pins: []api.Pin{pin}, Follows: []api.Followed{
 			{Name: "alice/debian", Added: created, Digest: d}, {Name: "bob/app:1", Added: created, Error: "no peer has it" + hostile}}}, created),
-		"pin-ls-docker": pinListView(loadedPins(pin, created), created),
+		"pin-ls-docker": pinListView(u, loadedPins(pin, created), created),
 		"gc": collectedView(u, api.Collected{Freed: 124_000_000, Used: 1_000_000_000, Quota: 50_000_000_000, Images: 1, Files: 2, Seconds: 0.5, Items: []api.CollectedItem{
 			{Kind: "image", Name: "alice/debian:12" + hostile, Digest: d, Bytes: 124_000_000, Why: "fetched, last used 2026-11-20T12:00:00Z, 4 others hold it"},
 			{Kind: "link", Name: "team/app", Digest: d, Why: "no manifest of the repository needs it"},

@@ -52,6 +52,8 @@ type Options struct {
 	Searcher Searcher
 	// Overview serves /api/v1/overview. If it is nil, that route returns 404.
 	Overview func(ctx context.Context, wholeSite bool) (Overview, error)
+	// CacheDetails serves /api/v1/cache/details. If it is nil, that route returns 404.
+	CacheDetails func(ctx context.Context, names []string) ([]CacheDetails, error)
 
 	Images     Images       // verifies images in archives or Docker; if nil, only releases are verified
 	Trust      Trust        // serves /api/v1/trust; if nil, that route returns 404
@@ -157,6 +159,7 @@ func (s *server) router() *router {
 	s.statsRoutes(mux)
 	s.savingsRoutes(mux)
 	s.overviewRoutes(mux)
+	s.cacheDetailsRoutes(mux)
 	s.fetchesRoutes(mux)
 	s.preheatRoutes(mux)
 	s.loadsRoutes(mux)

@@ -20,6 +20,13 @@ func storageRouteDocs() []Route {
 			Answer: RemovedImage{},
 		},
 		{
+			Pattern: "POST /api/v1/cache/details",
+			Does: "Counts the stored signatures of up to 1,000 cached images, and asks the site which members have " +
+				"them. The lists of images, pins and search results leave both out.",
+			Body:   cacheDetailsRequest{},
+			Answer: cacheDetailsResponse{},
+		},
+		{
 			Pattern: "GET /api/v1/blocks",
 			Does: "Lists the images, repositories and authors that the node neither serves nor fetches, newest " +
 				"first.",

@@ -39,6 +39,7 @@ func TestRoutesAreDocumented(t *testing.T) {
 		MemberImages: &Client{},
 		Locator:      &Client{},
 		Networks:     &Client{},
+		CacheDetails: (&Client{}).CacheDetails,
 		Overview:     func(context.Context, bool) (Overview, error) { return Overview{}, nil },
 		Shelf:        &Client{}, Trust: &Client{}, Statistics: &Client{}, Savings: &Client{}, Readmes: &Client{}, Fetches: &Client{}, Shares: &Client{}, News: &Client{}, Top: &Client{}, Stock: &Client{}, Remover: &Client{}, FullNames: &Client{}, Backups: noBackups{}, Stop: func() {}, Metrics: found, Events: found, Witness: found, Logs: ledger.NewMem(), WebSeed: oneFile{}, Looker: noLooker{}, Page: &Page{Files: found},
 	}}

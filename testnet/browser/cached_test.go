@@ -24,6 +24,9 @@ func TestCachedImages(t *testing.T) {
 		b.press(view)
 		b.holds("a link in "+view, `document.title.startsWith("`+view+`") &&
 			document.querySelector("main a[href*=reconciliation]")`)
+		if view == "Images" || view == "Storage" {
+			b.says("held by ci-1, buildserver")
+		}
 		b.checkBothSizes("cached in " + view)
 		b.press(ledgerImage)
 		b.cardSays("In the cache", "2026.12.1", "amd64", "2 MB", "intranet", "Last pull", "none stored")
@@ -95,4 +98,22 @@ func TestCachedImageActions(t *testing.T) {
 	}
 	b.press(block.Target)
 	b.says("because it is blocked")
+}
+
+// The list and the image's own view name a trusted signer.
+func TestCachedImageSignature(t *testing.T) {
+	s := newOffice(t, "laptop")
+	name := s.origin.Host + "/org/app:1"
+	c, key := fixture.APIOf(s.Node(0)), s.origin.Sign(s.push(name, 1000))
+	if _, err := c.Trust(t.Context(), api.TrustRequest{Name: "carol", Keys: []string{key}}); err != nil {
+		t.Fatal(err)
+	}
+	fixture.Trust(t, s.Node(0), nil).Require(1, s.origin.Host+"/*")
+	s.pull(name, 0)
+
+	b := open(t, browser(t, desk), desk, link(t, s.Node(0)))
+	b.press("Images")
+	b.says("signed by carol")
+	b.press(name)
+	b.cardSays("In the cache", "signed by carol")
 }

@@ -13,9 +13,14 @@ type Cached struct {
 	Platforms  []string  `json:"platforms,omitempty"` // the platforms that are complete on this node
 	Pinned     bool      `json:"pinned"`
 	Blocked    bool      `json:"blocked,omitempty"` // the node refuses it because of a block
-	// Signatures is the number of cosign signatures that this node has stored, valid or not. Only show sets it.
+	CacheDetails
+}
+
+// CacheDetails are the facts about a cached image that cost too much for every list. Show includes them.
+type CacheDetails struct {
+	// Signatures is the number of cosign signatures that this node has stored, valid or not.
 	Signatures int `json:"signatures,omitempty"`
-	// Members are the members of the site that have a complete platform. Only show sets it.
+	// Members are the members of the site that have a complete platform.
 	Members []CacheHolder `json:"members,omitempty"`
 	// MembersUnknown is the number of members that did not answer, or are too old to. They may have the image too.
 	MembersUnknown int `json:"members_unknown,omitempty"`

@@ -9,7 +9,6 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
@@ -65,15 +64,10 @@ func (x Images) showCached(ctx context.Context, m cachedMatch) (s authorlog.Show
 	return s, x.addCachedDetails(ctx, s.Cached, m.ID())
 }
 
-// addCachedDetails adds the signatures and the members, which cost too much for a list.
 func (x Images) addCachedDetails(ctx context.Context, c *authorlog.Cached, id mirror.ImageID) error {
-	signatures, err := x.deps.Signatures.CachedSignatures(ctx, access.As(access.Local), id.Repository, id.Digest)
-	if c.Signatures = len(signatures); err != nil || !x.deps.Cache.HasSite() {
-		return err
-	}
-	holders, err := x.deps.Cache.Holders(ctx, []mirror.ImageID{id})
+	details, err := x.detailsOf(ctx, id)
 	if err == nil {
-		c.Members, c.MembersUnknown = holders.Of[0], holders.Unknown
+		c.CacheDetails = details[0]
 	}
 	return err
 }

@@ -9,6 +9,7 @@ import {tagLinks} from "./tags.js";
 import {removal} from "./remove.js";
 import {redraw} from "./live.js";
 import {card, entryList, errorText, listEntry, memberName, smallPrint, toned} from "./cards.js";
+import {holderNote} from "./holders.js";
 import {keepControls} from "./keeping.js";
 
 /**
@@ -20,6 +21,7 @@ import {keepControls} from "./keeping.js";
  * @property {boolean} [intranet]
  * @property {boolean} [blocked]
  * @property {boolean} [complete] at least one platform is complete on this node
+ * @property {string[]} [platforms] those that are complete on this node
  * @property {boolean} [pinned]
  * @property {number} [signatures] stored ones, verified or not
  * @property {{peer: string, name?: string, self?: boolean, platforms?: string[]}[]} [members]
@@ -64,8 +66,15 @@ export function cachedRow(image) {
     copier(["Copy", make("span", {class: "wide"}, " pull")], ref, () => pullCached(ref)),
     !!image.description && theirs("p", image.description, {class: "says"}),
     smallPrint("cached", cached.blocked && toned("no", "blocked"), signed && signatureText(image), accessText(cached),
-      bytes(image.size), storedText(image), cached.last_pull && ["pulled ", ago(cached.last_pull)]));
+      bytes(image.size), storedText(image), cached.last_pull && ["pulled ", ago(cached.last_pull)], holderNote(image)));
 }
+
+/**
+ * Returns the small print of a cached image in the list of stored images.
+ * @param {{digest: string, cached: CacheState}} image
+ */
+export const cachedSummary = image =>
+  smallPrint(accessText(image.cached), platformNames(image.cached.platforms), holderNote(image));
 
 /**
  * Returns what the cache knows about an image, and the members that have it.

@@ -48,11 +48,11 @@ export const listEntry = (id, title, aside, ...below) => make("li", {"data-key":
   make("div", {class: "line"}, make("div", {class: "name"}, title), make("div", {class: "small"}, aside)), below);
 
 /**
- * Returns a line of small print, without the empty items.
+ * Returns a line of small print, without the empty items. A hidden item gets its separator when it appears.
  * @param {unknown[]} items
  */
-export const smallPrint = (...items) =>
-  make("p", {class: "meta small soft"}, items.filter(Boolean).map(item => make("span", {}, item)));
+export const smallPrint = (...items) => make("p", {class: "meta small soft"},
+  items.filter(Boolean).map(item => item instanceof HTMLElement && item.hidden ? item : make("span", {}, item)));
 
 /** @type {(tone: Tone, ...text: unknown[]) => HTMLElement} */
 export const toned = (tone, ...text) => make("span", {class: tone === "none" ? "soft" : tone + "-word"}, text);

@@ -4,6 +4,7 @@ import {ask, get, look, query} from "./node.js";
 import {ago, bytes, count, dayLong, named, short, to} from "./words.js";
 import {key, share} from "./plots.js";
 import {no, question, removal} from "./remove.js";
+import {cachedSummary} from "./cached.js";
 
 const kinds = {published: ["Published by you", "near"], pinned: ["Pinned", "yes-fill"], fetched: ["Fetched", "peers"], registry: ["From other registries", "registry"], lent: ["Stored for others", "mind-fill"], spare: ["Cached in spare space", "disk"],
   pushed: ["Pushed here", "disk"], unfinished: ["Unfinished downloads", "disk"], unneeded: ["Unused files", "disk"], database: ["Database", "disk"], index: ["Search index", "disk"]};
@@ -69,6 +70,6 @@ function here(image, refresh) {
     pin.setAttribute("aria-checked", String(image.pinned));
   }, {role: "switch", "aria-checked": String(!!image.pinned)});
   pin.setAttribute("aria-label", "Pin " + name);
-  return [[image.ref ? make("a", {href: to(image.ref)}, named(image.ref)) : make("code", {title: name}, name.slice(0, 19)), image.revoked && make("span", {class: "no-word small"}, " revoked: ", make("bdi", {}, image.revoked))],
+  return [[image.ref ? make("a", {href: to(image.ref)}, named(image.ref)) : make("code", {title: name}, name.slice(0, 19)), image.revoked && make("span", {class: "no-word small"}, " revoked: ", make("bdi", {}, image.revoked)), image.cached && cachedSummary(image)],
     bytes(image.size), image.holders ?? "", ago(image.used), pin, removal(image, name, image.digest, () => image.pinned, refresh)];
 }

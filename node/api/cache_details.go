@@ -1,0 +1,50 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/views"
+)
+
+// CacheDetails are the signatures of a cached image, and the members that have it.
+type CacheDetails = authorlog.CacheDetails
+
+type cacheDetailsRequest struct {
+	Images []string `json:"images"` // HOST/REPO@DIGEST
+}
+
+type cacheDetailsResponse struct {
+	Details []CacheDetails `json:"details"` // in the order of the request
+}
+
+func (s *server) cacheDetailsRoutes(mux *router) {
+	if s.CacheDetails == nil {
+		return
+	}
+	mux.HandleFunc("POST /api/v1/cache/details", func(w http.ResponseWriter, r *http.Request) {
+		handleJSON(w, r, func(ctx context.Context, req cacheDetailsRequest) (cacheDetailsResponse, error) {
+			all, err := s.CacheDetails(ctx, req.Images)
+			return cacheDetailsResponse{orEmpty(all)}, err
+		})
+	})
+}
+
+// CacheDetails returns the details of each HOST/REPO@DIGEST in names. The node asks all members of its site.
+func (c *Client) CacheDetails(ctx context.Context, names []string) ([]CacheDetails, error) {
+	var all []CacheDetails
+	for batch := range slices.Chunk(names, views.MaxCacheDetails) {
+		var res cacheDetailsResponse
+		if err := c.call(ctx, http.MethodPost, "cache/details", cacheDetailsRequest{batch}, &res); err != nil {
+			return nil, err
+		}
+		if len(res.Details) != len(batch) {
+			return nil, fmt.Errorf("the node described %d of %d images", len(res.Details), len(batch))
+		}
+		all = append(all, res.Details...)
+	}
+	return all, nil
+}

@@ -78,6 +78,9 @@ func cachedRows(u *ui, s api.Shown) [][]string {
 	if c.Blocked {
 		rows = append(rows, []string{"blocked", "yes"})
 	}
+	if c.UnmetRules != "" {
+		rows = append(rows, []string{"unmet rules", oneLine(c.UnmetRules)})
+	}
 	for _, m := range members {
 		name := cmp.Or(m.Name, m.Peer)
 		if m.Self {

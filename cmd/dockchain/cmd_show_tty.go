@@ -28,6 +28,11 @@ func (v view) withTTYSummary(ctx context.Context, g *global, c *api.Client, s ap
 	case s.Cached != nil && s.Cached.Blocked:
 		accepted = false
 		v.ttyHeader = append(v.ttyHeader, ttyLine{toneError, "refused", "  " + by + ", blocked"})
+	case !hasVerdict && s.Cached != nil && s.Cached.UnmetRules != "":
+		v.ttyHeader = append(v.ttyHeader,
+			ttyLine{toneError, "rules not met", "  " + by},
+			ttyLine{toneError, "  FAIL", "  " + s.Cached.UnmetRules},
+			ttyLine{tonePlain, "  A pull looks for more signatures, and fails without them.", ""})
 	case !hasVerdict:
 		v.ttyHeader = append(v.ttyHeader, ttyLine{t, by, ""})
 	case checked.Verdict.Accepted:
@@ -43,7 +48,7 @@ func (v view) withTTYSummary(ctx context.Context, g *global, c *api.Client, s ap
 	}
 	v.ttyHeader = append(v.ttyHeader, ttyLine{})
 	v.rows = slices.DeleteFunc(v.rows, func(row []string) bool {
-		return row[0] == "image" || row[0] == "revoked" || row[0] == "file" && !files
+		return row[0] == "image" || row[0] == "revoked" || row[0] == "unmet rules" || row[0] == "file" && !files
 	})
 	if accepted {
 		v.ttyFooter = []ttyLine{{}, {tonePlain, g.pullCommand(ctx, c, s), ""}}

@@ -100,7 +100,7 @@ func TestCachedImageActions(t *testing.T) {
 	b.says("because it is blocked")
 }
 
-// The list and the image's own view name a trusted signer.
+// The list and the image's own view name a trusted signer. The view warns if the rules need more.
 func TestCachedImageSignature(t *testing.T) {
 	s := newOffice(t, "laptop")
 	name := s.origin.Host + "/org/app:1"
@@ -116,4 +116,15 @@ func TestCachedImageSignature(t *testing.T) {
 	b.says("signed by carol")
 	b.press(name)
 	b.cardSays("In the cache", "signed by carol")
+	b.holds("no warning", `!document.querySelector(".verdict")`)
+
+	other := api.TrustRequest{Name: "dave", Keys: []string{s.origin.Sign(s.push(name+"0", 2000))}}
+	if _, err := c.Trust(t.Context(), other); err != nil {
+		t.Fatal(err)
+	}
+	fixture.Trust(t, s.Node(0), nil).Require(2, s.origin.Host+"/*")
+	b.press("Images")
+	b.press(name)
+	b.says("Your rules are not met. Signed by carol, but the rule requires 2 signatures: dave did not sign.")
+	b.checkBothSizes("cached image under a rule")
 }

@@ -13,6 +13,9 @@ type Cached struct {
 	Platforms  []string  `json:"platforms,omitempty"` // the platforms that are complete on this node
 	Pinned     bool      `json:"pinned"`
 	Blocked    bool      `json:"blocked,omitempty"` // the node refuses it because of a block
+	// UnmetRules says how the signatures on this node fall short of the user's rules. A pull looks for more, and fails
+	// without them. Only show sets it.
+	UnmetRules string `json:"unmet_rules,omitempty"`
 	CacheDetails
 }
 

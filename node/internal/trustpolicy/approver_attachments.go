@@ -42,6 +42,12 @@ func (ap *Approver) checkAttachment(ctx context.Context, u Use, root image.Descr
 	return true, nil
 }
 
+// tagOf returns the text after the colon in the last element of a reference.
+func tagOf(ref string) string {
+	_, tag, _ := strings.Cut(ref[strings.LastIndexByte(ref, '/')+1:], ":")
+	return tag
+}
+
 // attachment returns the stored manifest or index root, and the digest of the image that it is attached to. ok is
 // false unless root looks like an attached artifact, such as a signature or SBOM.
 func (ap *Approver) attachment(

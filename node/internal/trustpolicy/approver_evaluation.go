@@ -94,6 +94,15 @@ func matchingRules(t *people.Trust, u Use) (all []people.Rule) {
 // Evaluate applies the user's rules to an image; reason.OK says whether it is allowed. ok is false if no rule matches
 // and no trusted person signed the image.
 func (ap *Approver) Evaluate(ctx context.Context, u Use) (reason ledger.Reason, ok bool) {
+	return ap.evaluate(ctx, u, func(trust *people.Trust, changes int, r people.Rule) people.Answer {
+		return ap.evaluateRule(ctx, trust, changes, r, u)
+	})
+}
+
+// evaluate is Evaluate with the function that checks one rule. changes is the policy's version number.
+func (ap *Approver) evaluate(
+	ctx context.Context, u Use, check func(trust *people.Trust, changes int, r people.Rule) people.Answer,
+) (reason ledger.Reason, ok bool) {
 	trust, changes, broken := ap.file.read()
 	if trust == nil {
 		return ledger.Reason{Rule: RuleTrusted, Text: fmt.Sprintf("Cannot tell whose signatures it needs: %v.", broken)}, true
@@ -104,7 +113,7 @@ func (ap *Approver) Evaluate(ctx context.Context, u Use) (reason ledger.Reason, 
 	}
 	reason = ledger.Reason{Rule: RuleTrusted, OK: true}
 	for _, r := range asked {
-		a := ap.evaluateRule(ctx, trust, changes, r, u)
+		a := check(trust, changes, r)
 		if reason.Text != "" {
 			reason.Text += " "
 		}

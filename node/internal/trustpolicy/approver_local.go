@@ -7,6 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/people"
 )
 
@@ -23,6 +24,26 @@ func (ap *Approver) CheckLocal(ctx context.Context, name string, digests []diges
 		return reason, false, context.Cause(ctx)
 	}
 	return reason, ok, nil
+}
+
+// UnmetRules describes how the stored signatures of image d, called ref, fall short of the user's rules. It returns ""
+// if they do not, and for attachments, which need none. It uses no network, so a pull may still find more signatures.
+func (ap *Approver) UnmetRules(ctx context.Context, ref string, d digest.Digest) (string, error) {
+	u, ok, err := ap.localUse(ctx, ref, []digest.Digest{d})
+	if err != nil || !ok || !ap.hasRuleFor(u) {
+		return "", err
+	}
+	if _, _, isAttached := ap.attachment(u, image.Descriptor{Digest: d}, tagOf(ref)); isAttached {
+		return "", nil
+	}
+	reason, _ := ap.evaluate(ctx, u, func(trust *people.Trust, _ int, r people.Rule) people.Answer {
+		said, _ := ap.cosignSignatures(ctx, trust.PeopleOf(r), u, Signatures.CachedSignatures) // best effort
+		return trust.Answer(r, append(ap.localSignatures(ctx, trust, r, u), said...), ap.deps.Clock.Now())
+	})
+	if reason.OK {
+		return "", nil
+	}
+	return reason.Text, nil
 }
 
 // localUse describes the image with the given name and digests. ok is false for the user's own images.

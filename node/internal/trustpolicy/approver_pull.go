@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/opencontainers/go-digest"
@@ -51,8 +50,7 @@ func (ap *Approver) hasRuleFor(u Use) bool {
 // target is the reference that the client requested, and u describes its repository.
 func (ap *Approver) checkPull(ctx context.Context, target string, u Use, root image.Descriptor) error {
 	state, children := ap.state(), ap.childrenOf(root)
-	_, tag, _ := strings.Cut(target[strings.LastIndexByte(target, '/')+1:], ":")
-	attached, attachmentErr := ap.checkAttachment(ctx, u, root, tag)
+	attached, attachmentErr := ap.checkAttachment(ctx, u, root, tagOf(target))
 	if !attached {
 		if err := ap.checkSigned(ctx, target, u, root.Digest); err != nil {
 			return cmp.Or(attachmentErr, err)

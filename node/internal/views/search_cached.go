@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 )
@@ -78,9 +79,12 @@ func newNameFilter(q index.Query, normalize func(string) string) nameFilter {
 	return f
 }
 
-// hitsOf returns a hit for each matching name of img.
+// hitsOf returns a hit for each matching name of img. Signatures and attestations match only by tag or digest.
 func (f nameFilter) hitsOf(img mirror.CachedImage) (hits []cachedHit) {
 	if !img.HasDigest(f.digest) || f.repo != "" && !strings.HasSuffix("/"+img.Repository, "/"+f.repo) {
+		return nil
+	}
+	if f.tag == "" && f.digest == "" && isAttachment(img) {
 		return nil
 	}
 	for _, name := range img.Names() {
@@ -95,6 +99,11 @@ func (f nameFilter) hitsOf(img mirror.CachedImage) (hits []cachedHit) {
 		}
 	}
 	return hits
+}
+
+// isAttachment reports whether img has only tags under which tools store signatures, attestations or SBOMs.
+func isAttachment(img mirror.CachedImage) bool {
+	return len(img.Tags) > 0 && !slices.ContainsFunc(img.Tags, func(tag string) bool { return !image.IsBesideTag(tag) })
 }
 
 // hasWord reports whether name contains word, at its start or after a separator.

@@ -41,7 +41,7 @@ func (x Images) showUnreleased(ctx context.Context, text string, noRelease error
 	case err != nil || notCached != nil:
 	case s.Digest != "" && m.HasDigest(s.Digest):
 		s.Cached, _ = x.deps.Cache.Describe(m.CachedImage)
-		err = x.addCachedDetails(ctx, s.Cached, m.ID())
+		err = x.addCachedDetails(ctx, s.Cached, m)
 	case m.byDigest:
 		return x.showCached(ctx, m)
 	default:
@@ -61,14 +61,16 @@ func (x Images) showCached(ctx context.Context, m cachedMatch) (s authorlog.Show
 	if err != nil {
 		return s, err
 	}
-	return s, x.addCachedDetails(ctx, s.Cached, m.ID())
+	return s, x.addCachedDetails(ctx, s.Cached, m)
 }
 
-func (x Images) addCachedDetails(ctx context.Context, c *authorlog.Cached, id mirror.ImageID) error {
-	details, err := x.detailsOf(ctx, id)
-	if err == nil {
-		c.CacheDetails = details[0]
+func (x Images) addCachedDetails(ctx context.Context, c *authorlog.Cached, m cachedMatch) error {
+	details, err := x.detailsOf(ctx, m.ID())
+	if err != nil {
+		return err
 	}
+	c.CacheDetails = details[0]
+	c.UnmetRules, err = x.deps.Approver.UnmetRules(ctx, m.name, m.Root.Digest)
 	return err
 }
 
@@ -156,7 +158,7 @@ func (n cachedName) among(all []mirror.CachedImage) (found []mirror.CachedImage)
 
 func tagsOf(all []mirror.CachedImage, repository string) (tags []string) {
 	for _, img := range all {
-		if img.Repository == repository {
+		if img.Repository == repository && !isAttachment(img) {
 			tags = append(tags, img.Tags...)
 		}
 	}

@@ -20,6 +20,7 @@ import {keepControls} from "./keeping.js";
  * @property {boolean} [private]
  * @property {boolean} [intranet]
  * @property {boolean} [blocked]
+ * @property {string} [unmet_rules] how the stored signatures fall short of the user's rules
  * @property {boolean} [complete] at least one platform is complete on this node
  * @property {string[]} [platforms] those that are complete on this node
  * @property {boolean} [pinned]
@@ -101,6 +102,11 @@ export function cacheCards(image) {
   ];
 }
 
+/** @param {CacheState} cached */
+const rulesWarning = ({unmet_rules: unmet}) => !!unmet && make("div", {class: "verdict no"}, badge("no", "✗"),
+  make("p", {}, make("b", {}, "Your rules are not met. "), theirs("span", unmet),
+    " A pull looks for more signatures, and fails without them."));
+
 /**
  * Draws a cached image below its title.
  * @param {HTMLElement} box
@@ -136,6 +142,7 @@ export async function cachedView(box, image, signal) {
   box.append(...shown([
     !!image.description && theirs("p", image.description),
     await tagLinks(image, signal),
+    rulesWarning(image.cached),
     image.cached.blocked ? make("p", {class: "verdict no"}, "This node refuses the image, because it is blocked.")
       : sheet(toolbar, result),
     make("div", {class: "two"}, contents, details),

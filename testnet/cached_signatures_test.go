@@ -43,11 +43,11 @@ func TestCachedImageUnderRule(t *testing.T) {
 		}
 		want("bare", "")
 
-		const unsigned = "No trusted signature, but the rule requires 1 signature: ci did not sign."
+		const unsigned = "No trusted signature, but the rule requires 1 signature: "
 		user := fixture.Trust(t, n, nil)
 		user.Require(1, o.Host+"/*")
-		user.WantRefusal("an unsigned image", name+":bare", unsigned)
-		want("bare", unsigned)
+		user.WantRefusal("an unsigned image", name+":bare", unsigned+"ci did not sign.")
+		want("bare", unsigned+"this node has no signature by ci.")
 		fixture.PullThrough(t, n, name+":signed")
 		want("signed", "")
 		want(signature, "")

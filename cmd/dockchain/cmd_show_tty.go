@@ -30,9 +30,8 @@ func (v view) withTTYSummary(ctx context.Context, g *global, c *api.Client, s ap
 		v.ttyHeader = append(v.ttyHeader, ttyLine{toneError, "refused", "  " + by + ", blocked"})
 	case !hasVerdict && s.Cached != nil && s.Cached.UnmetRules != "":
 		v.ttyHeader = append(v.ttyHeader,
-			ttyLine{toneError, "rules not met", "  " + by},
-			ttyLine{toneError, "  FAIL", "  " + s.Cached.UnmetRules},
-			ttyLine{tonePlain, "  A pull looks for more signatures, and fails without them.", ""})
+			ttyLine{toneWarn, "signatures missing", "  " + by},
+			ttyLine{tonePlain, "  " + s.Cached.UnmetRules + " A pull looks for more, and fails without them.", ""})
 	case !hasVerdict:
 		v.ttyHeader = append(v.ttyHeader, ttyLine{t, by, ""})
 	case checked.Verdict.Accepted:

@@ -125,6 +125,6 @@ func TestCachedImageSignature(t *testing.T) {
 	fixture.Trust(t, s.Node(0), nil).Require(2, s.origin.Host+"/*")
 	b.press("Images")
 	b.press(name)
-	b.says("Your rules are not met. Signed by carol, but the rule requires 2 signatures: dave did not sign.")
+	b.says("Signed by carol, but the rule requires 2 signatures: this node has no signature by dave.")
 	b.checkBothSizes("cached image under a rule")
 }

@@ -37,13 +37,24 @@ func (ap *Approver) UnmetRules(ctx context.Context, ref string, d digest.Digest)
 		return "", nil
 	}
 	reason, _ := ap.evaluate(ctx, u, func(trust *people.Trust, _ int, r people.Rule) people.Answer {
-		said, _ := ap.cosignSignatures(ctx, trust.PeopleOf(r), u, Signatures.CachedSignatures) // best effort
-		return trust.Answer(r, append(ap.localSignatures(ctx, trust, r, u), said...), ap.deps.Clock.Now())
+		return ap.storedAnswer(ctx, trust, r, u)
 	})
 	if reason.OK {
 		return "", nil
 	}
 	return reason.Text, nil
+}
+
+// storedAnswer checks the signatures on this node against r. It never claims that somebody did not sign.
+func (ap *Approver) storedAnswer(ctx context.Context, trust *people.Trust, r people.Rule, u Use) people.Answer {
+	said, _ := ap.cosignSignatures(ctx, trust.PeopleOf(r), u, Signatures.CachedSignatures) // best effort
+	a := trust.Answer(r, append(ap.localSignatures(ctx, trust, r, u), said...), ap.deps.Clock.Now())
+	for i, s := range a.Signers {
+		if s.Word == people.Missing && s.Why == "" {
+			a.Signers[i].Why = "this node has no signature by " + s.Name
+		}
+	}
+	return a
 }
 
 // localUse describes the image with the given name and digests. ok is false for the user's own images.

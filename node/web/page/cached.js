@@ -103,9 +103,9 @@ export function cacheCards(image) {
 }
 
 /** @param {CacheState} cached */
-const rulesWarning = ({unmet_rules: unmet}) => !!unmet && make("div", {class: "verdict no"}, badge("no", "✗"),
-  make("p", {}, make("b", {}, "Your rules are not met. "), theirs("span", unmet),
-    " A pull looks for more signatures, and fails without them."));
+const rulesWarning = ({unmet_rules: unmet}) => !!unmet && make("div", {class: "verdict mind"}, badge("mind", "?"),
+  make("p", {}, make("b", {}, "Signatures are missing. "), theirs("span", unmet),
+    " A pull looks for more, and fails without them."));
 
 /**
  * Draws a cached image below its title.

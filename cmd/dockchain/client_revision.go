@@ -116,6 +116,16 @@ func olderNodeError(has int) error {
 	return &nameError{fmt.Errorf("%w, and cannot do this", errOlderNode), restartHint(has)}
 }
 
+// noteCacheLeftOut warns on a terminal if the node is too old to search and show cached images.
+func noteCacheLeftOut(ctx context.Context, u *ui, c *api.Client) {
+	if !u.isTableOnTerminal() {
+		return
+	}
+	if has, err := c.Revision(ctx); err == nil && has < revision.CachedImages {
+		u.note("cached images are left out, because %v; %s", errOlderNode, restartHint(has))
+	}
+}
+
 // isUnsupported reports whether the node rejected a request because it does not know the route or one of the fields.
 // Released nodes have no error code for that.
 func isUnsupported(err error) bool {

@@ -50,16 +50,21 @@ func serveRevision(t *testing.T, has int) string {
 	return home
 }
 
+// homeEnv returns an environment in which commands use the data directory home.
+func homeEnv(home string) func(string) (string, bool) {
+	return func(name string) (string, bool) {
+		if name == "HOME" || name == "DOCKCHAIN_HOME" {
+			return home, true
+		}
+		return "", false
+	}
+}
+
 func TestOlderNode(t *testing.T) {
 	t.Parallel()
 	for has := range revision.Current + 2 {
 		home, root := serveRevision(t, has), " --root "+t.TempDir()
-		env := func(name string) (string, bool) {
-			if name == "HOME" || name == "DOCKCHAIN_HOME" {
-				return home, true
-			}
-			return "", false
-		}
+		env := homeEnv(home)
 		for line, need := range map[string]int{
 			"stop":                             revision.Any,
 			"status":                           revision.Current,
@@ -84,6 +89,24 @@ func TestOlderNode(t *testing.T) {
 			says := strings.Contains(out.String(), errOlderNode.Error()) && strings.Contains(out.String(), "dockchain restart")
 			if says != (has < need) || says && (code == 0) != (line == "status") {
 				t.Errorf("%s with revision %d, needs %d: exit code %d\n%s", line, has, need, code, &out)
+			}
+		}
+	}
+}
+
+// On a terminal, an older node's answer must not suggest that an image is not cached.
+func TestOlderNodeLeavesOutCache(t *testing.T) {
+	t.Parallel()
+	for has := range revision.Current + 1 {
+		home := serveRevision(t, has)
+		env := homeEnv(home)
+		for _, line := range []string{"search postgres", "show postgres:17"} {
+			var out strings.Builder
+			u := newUI(&out, &out)
+			u.forceTTY = true
+			execute(t.Context(), strings.Fields(line), u, env)
+			if strings.Contains(out.String(), "cached images are left out") != (has < revision.CachedImages) {
+				t.Errorf("%s with revision %d:\n%s", line, has, &out)
 			}
 		}
 	}

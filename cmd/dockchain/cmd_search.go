@@ -79,6 +79,9 @@ func runSearch(ctx context.Context, g *global, o searchOptions, words []string) 
 	}
 	req := o.request(words, g.ui.isTableOnTerminal())
 	return g.withData(ctx, func(c *api.Client) error {
+		if req.Cached {
+			noteCacheLeftOut(ctx, g.ui, c)
+		}
 		page, err := printSearch(ctx, g.ui, c, req)
 		if err != nil {
 			return fmt.Errorf("searching: %w", err)

@@ -29,6 +29,7 @@ func (g *global) explainNotShown(ctx context.Context, c *api.Client, target stri
 	if isNotCached(err) {
 		return err
 	}
+	noteCacheLeftOut(ctx, g.ui, c)
 	_, invalid := upstream.ParseRef(hubLibrary + target)
 	isHubName := invalid == nil && !strings.Contains(target, "/") && !isImageID(target)
 	if isHubName && errors.Is(err, api.ErrBadRequest) && requireRevision(ctx, c, revision.CachedImages) == nil {

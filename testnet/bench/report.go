@@ -7,7 +7,9 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"strconv"
+	"strings"
 	"text/tabwriter"
 )
 
@@ -65,10 +67,13 @@ func markdown(rows []Row, m machine) []byte {
 		mine, peer, ratio, _, _ := r.cells()
 		fmt.Fprintf(&b, "| %s | %s (%s–%s) | %s | %s |\n", r.What, mine, number(r.Min), number(r.Max), peer, ratio)
 	}
-	fmt.Fprintf(&b, "\nMedians of interleaved rounds, two node processes on one machine, random bytes over loopback; memory is peak resident.\n"+
-		"The ledger's rows: a process for each workload; logs that are read have %d entries of %d authors.\n"+
-		"%s, %d × %s, %s, %s; load average before: %s. Repeat: `%s` (%d s).\n",
-		m.Entries, m.Entries/perAuthor, m.Date, m.Cores, m.CPU, m.Kernel, m.Go, m.Load, m.Command, m.Seconds)
+	fmt.Fprintf(&b, "\nMedians of interleaved rounds, two node processes on one machine, random bytes over loopback; memory is peak resident.\n")
+	if slices.ContainsFunc(rows, func(r Row) bool { return strings.HasPrefix(r.Name, "ledger/") }) {
+		fmt.Fprintf(&b, "The ledger's rows: a process for each workload; logs that are read have %d entries of %d authors.\n",
+			m.Entries, m.Entries/perAuthor)
+	}
+	fmt.Fprintf(&b, "%s, %d × %s, %s, %s; load average before: %s. Repeat: `%s` (%d s).\n",
+		m.Date, m.Cores, m.CPU, m.Kernel, m.Go, m.Load, m.Command, m.Seconds)
 	return b.Bytes()
 }
 

@@ -73,6 +73,7 @@ func fullViews(u *ui) map[string]view {
 		"trust":            full(trustView),
 		"verify":           fullFor(u, verifiedView),
 		"verify --all":     full(imagesView),
+		"verify --file":    full(verifiedImagesView),
 		"witness check":    full(witnessCheckView),
 		"witness key":      full(witnessKeyView),
 		"witness list":     full(cosignedView),
@@ -88,12 +89,16 @@ func fullFor[T any](u *ui, viewOf func(*ui, T) view) view { return viewOf(u, fil
 // filled returns a T in which no exported field is empty. Lists and maps have one element.
 func filled[T any]() T {
 	var v T
-	fill(reflect.ValueOf(&v).Elem(), nil)
+	fill(reflect.ValueOf(&v).Elem(), "", nil)
 	return v
 }
 
-// fill sets v and everything in it. The types in outer enclose v; they are left empty, to end recursion.
-func fill(v reflect.Value, outer []reflect.Type) {
+// filler begins every filled string, because some views shorten digests.
+const filler = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+
+// fill sets v and everything in it. A string ends with the name of its field. The types in outer enclose v; they are
+// left empty, to end recursion.
+func fill(v reflect.Value, field string, outer []reflect.Type) {
 	t := v.Type()
 	if slices.Contains(outer, t) || !v.CanSet() && v.Kind() != reflect.Struct {
 		return
@@ -115,21 +120,21 @@ func fill(v reflect.Value, outer []reflect.Type) {
 	case t.Kind() == reflect.Bool:
 		v.SetBool(true)
 	case t.Kind() == reflect.String:
-		v.SetString("sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855") // some views shorten digests
+		v.SetString(filler + field)
 	case t.Kind() == reflect.Pointer:
 		v.Set(reflect.New(t.Elem()))
-		fill(v.Elem(), outer)
+		fill(v.Elem(), field, outer)
 	case t.Kind() == reflect.Slice:
 		v.Set(reflect.MakeSlice(t, 1, 1))
-		fill(v.Index(0), outer)
+		fill(v.Index(0), field, outer)
 	case t.Kind() == reflect.Map && t.Key().Kind() == reflect.String:
 		element := reflect.New(t.Elem()).Elem()
-		fill(element, outer)
+		fill(element, field, outer)
 		v.Set(reflect.MakeMap(t))
 		v.SetMapIndex(reflect.ValueOf("KEY").Convert(t.Key()), element)
 	case t.Kind() == reflect.Struct:
 		for i := range t.NumField() {
-			fill(v.Field(i), outer)
+			fill(v.Field(i), t.Field(i).Name, outer)
 		}
 	}
 }

@@ -114,10 +114,15 @@ var requests = map[string][]string{"8170be9/a": {
 }, "76728a5/p": {
 	`GET /api/v1/networks/locate?target=sha256:6ef513810255f7dc8a9bc104306b3ed915fd9cb92aaf2dc9237b4779615e6b87`,
 	`GET /api/v1/networks/acme/members/bob/missing`,
+}, "6e7a6d8/c": {
+	`GET /api/v1/overview`,
+	`GET /api/v1/search?q=pinned&cached=true`,
+	`GET /api/v1/show?ref=registry.example/open/app:1`,
+	`POST /api/v1/cache/details {"images":["registry.example/open/app@sha256:1a069a9a39984c93822176273c375bcb370d561af2379f76cfe3b4993be2743e"]}`,
 }}
 
 // partners maps a data directory to another one of the same release and network.
-var partners = map[string]string{"a": "b", "b": "a", "p": "q"}
+var partners = map[string]string{"a": "b", "b": "a", "c": "a", "p": "q"}
 
 // What the API answers has every field that it had, with the same type.
 func TestReleasedAnswers(t *testing.T) {

@@ -30,6 +30,15 @@ type registryCache struct {
 	Public, Pinned cachedImage // pulled without a login
 	NodeLogin      cachedImage `json:"node_login"`   // pulled with the node's login
 	ClientLogin    cachedImage `json:"client_login"` // pulled with a login that the node relayed
+
+	// The data of 6e7a6d8 has these in place of ClientLogin.
+	RegistryFiles              string `json:"registry_files"` // an OCI layout with all of Partial
+	Followed, Deleted, Refused cachedImage
+	Remembered                 cachedImage // its tag has since moved to an image that is not cached
+	Partial                    struct {    // half of its layer is downloaded
+		cachedImage
+		Size int64
+	}
 }
 
 // cachedImage is an image with the tag 1.

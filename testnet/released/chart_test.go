@@ -6,6 +6,8 @@ import (
 	"path"
 	"strings"
 	"testing"
+
+	"github.com/dockchains/dockchain/testnet/released"
 )
 
 // The Helm chart accepts every released value, with the same type and choices. Helm refuses values that the chart's
@@ -16,7 +18,7 @@ func TestReleasedChartValues(t *testing.T) {
 	if err := json.Unmarshal(readFile(t, "../../cmd/release/chart/values.schema.json"), &root); err != nil {
 		t.Fatal(err)
 	}
-	checkLines(t, "testdata/chart.txt", root.values("", root.Definitions))
+	released.CompareLines(t, "testdata/chart.txt", *update, root.values("", root.Definitions))
 }
 
 // schema is the part of JSON Schema that gives values their names and types.

@@ -96,7 +96,7 @@ func TestReleasedData(t *testing.T) {
 			if want.Backup.File != "" {
 				checkBackup(t, dir, want)
 			}
-			if want.Cache.Home != "" {
+			if want.Cache.ClientLogin.Repo != "" { // TestReleasedCacheInOutage checks the other cache
 				checkCache(t, filepath.Dir(file), want.Cache)
 			}
 			if want.Private.Network != "" {

@@ -1,11 +1,14 @@
 // Package released checks backward compatibility. Its tests, and those named Released in
-// cmd/dockchain, fail when the program breaks a released API. Commits 8170be9, e6f5ef7,
-// 79119c3 and 76728a5 count as released.
+// other packages, fail when the program breaks a released API. Commits 8170be9, e6f5ef7,
+// 79119c3, 76728a5 and 6e7a6d8 count as released.
 //
 //	testdata/names.txt       exported Go names with their types, see [Names]
 //	testdata/packages.txt    the public packages; any other must be below an internal directory
 //	testdata/commands.txt    each command with its flags
 //	testdata/output.txt      the fields that -o json prints, with their types
+//	testdata/name_output.txt what -o name prints; for pin ls, 76728a5 counts
+//	testdata/codes.txt       the error codes, with their HTTP status and exit code
+//	testdata/failures.txt    the error codes of requests that a real node refuses
 //	testdata/routes.txt      the routes of the API and of docker search
 //	testdata/answers.txt     the fields in the answers of the API
 //	testdata/metrics.txt     the metrics, with their types and labels
@@ -17,6 +20,7 @@
 //
 // The data of 76728a5 includes c, a site member that has cached four images of registry.example: a public one, a pinned
 // one, one behind the node's login, and one behind a client's login that the node relayed.
+// The c of 6e7a6d8 also has a followed tag, a moved, a deleted and a refused one, and a partial download.
 //
 // # Internal types
 //
@@ -33,7 +37,7 @@
 // Check out the commit to be released, and run:
 //
 //	go run ./testnet/released/keep HEAD
-//	go test ./testnet/released ./cmd/dockchain -run Released -update
+//	go test ./testnet/released ./cmd/dockchain ./node/internal/errdefs -run Released -update
 //	git diff testnet/released/testdata
 //
 // The diff may only add names, flags, routes, fields, metrics and values. If a test fails, fix the program and not the

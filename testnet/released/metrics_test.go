@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/dockchains/dockchain/testnet/released"
 )
 
 var metricLabel = regexp.MustCompile(`(\w+)="[^"]*"`)
@@ -24,5 +26,5 @@ func TestReleasedMetrics(t *testing.T) {
 			}
 		}
 	}
-	checkLines(t, "testdata/metrics.txt", current)
+	released.CompareLines(t, "testdata/metrics.txt", *update, current)
 }

@@ -41,6 +41,7 @@ func start(t *testing.T, home string, configure ...func(*node.Config)) *running 
 	}
 	cfg.Pull.Patience = time.Second // with peers who might have what is refused here
 	cfg.FindDocker = func() (engine.Place, error) { return engine.Place{}, errors.New("no Docker in this test") }
+	cfg.Upstream.Transport = fakeRegistry{} // which is down
 	for _, change := range configure {
 		change(&cfg)
 	}
@@ -145,4 +146,13 @@ func (r *running) try(ctx context.Context, method, path, body string) (status in
 	defer res.Body.Close()
 	answer, err = io.ReadAll(res.Body)
 	return res.StatusCode, answer, err
+}
+
+func readFile(t testing.TB, file string) []byte {
+	t.Helper()
+	b, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
 }

@@ -171,26 +171,27 @@ func (f *authorState) release(index uint64, r *Release) {
 }
 
 func (f *authorState) revoke(index uint64, s *Revoke) {
-	var key string
-	switch {
-	case s.Digest != "":
-		key = itemRevokedDigest + string(s.Digest)
-	case s.Key != "":
+	if s.Key != "" {
 		if !f.keys.canRevoke(s.Key) {
 			return
 		}
 		if f.keys.revoke(s.Key) {
 			f.set(itemKeys, f.keys.encode())
 		}
-		key = itemRevokedKey + s.Key
-	default:
-		key = itemRevokedTag + s.Repo + ":" + s.Tag
 	}
-	r := revocation{index, s.LastValid}
-	if before, ok := f.revocation(key); ok {
-		r.lastValid = min(r.lastValid, before.lastValid)
+	before, _ := f.revocation(s.item())
+	f.set(s.item(), before.add(revocation{index, s.LastValid}).encode())
+}
+
+// item returns the key under which the state records s.
+func (s *Revoke) item() string {
+	switch {
+	case s.Digest != "":
+		return itemRevokedDigest + string(s.Digest)
+	case s.Key != "":
+		return itemRevokedKey + s.Key
 	}
-	f.set(key, r.encode())
+	return itemRevokedTag + s.Repo + ":" + s.Tag
 }
 
 func (f *authorState) changeKeys(index uint64, s keyEvent, past entryIterator) error {

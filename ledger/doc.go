@@ -109,6 +109,15 @@
 // Every node that has the preceding entries rejects an entry with a wrong state root. Such an entry
 // proves that its author broke the rules, and freezes the log.
 //
+// # Restrictions
+//
+// A restriction is an entry that takes something away: a revocation, a recover that voids entries,
+// a release or transfer that moves a tag, a member's removal, a withdrawal, or the end of a claim.
+// It counts even where it is not part of the state: in each history of a frozen log, and where only
+// its proof has arrived. There it grants nothing, so a moved tag names no image at all. A freeze
+// thus never turns a refusal into an acceptance. A history that a key event has superseded counts
+// for nothing.
+//
 // # Checkpoint
 //
 // A C2SP checkpoint (https://c2sp.org/tlog-checkpoint), which is a signed note

@@ -8,8 +8,9 @@ import (
 )
 
 // A log is frozen while a fault is recorded against its author. Only its first Fault.Common entries are then valid,
-// and they determine its state. A later key event, signed by the pre-committed next keys, selects the valid history
-// and unfreezes the log. The fault stays on record but has no effect. A Final fault is permanent.
+// and they determine its state. The others count only as restrictions. A later key event, signed by the pre-committed
+// next keys, selects the valid history and unfreezes the log. The fault stays on record but has no effect. A Final
+// fault is permanent.
 //
 // Among several faults, a Final one takes precedence, then the one with the smallest Common. Nodes that know the same
 // faults therefore freeze the log at the same size.
@@ -173,6 +174,7 @@ func (l *Ledger) freeze(ctx context.Context, s *logState, f Fault) error {
 	if err := l.store.SetFault(ctx, s.author, f); err != nil {
 		return fmt.Errorf("freezing log of %s: %w", s.author, err)
 	}
+	l.freezes.Add(1)
 	s.loaded = false
 	if err := l.unstage(ctx, s); err != nil {
 		return err

@@ -143,7 +143,11 @@ func (l *Ledger) CheckLatest(p *Latest) (*Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	if now.Revoked != "" || now.Latest != e.Index {
+	moved, err := l.movedReason(e)
+	if err != nil {
+		return nil, err
+	}
+	if now.Revoked != "" || moved != "" || now.Latest != e.Index {
 		return nil, fmt.Errorf("checking the latest %s of %s: %w: it was the latest of %d entries", e.Release.Tag, e.Author, ErrShrunk, c.Size)
 	}
 	return e, nil

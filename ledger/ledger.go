@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/dockchains/dockchain/internal/cache"
 )
 
 // Ledger manages this node's copies of the author logs of one network, including its own. It verifies everything
@@ -27,6 +29,10 @@ type Ledger struct {
 	items          int                    // number of key-value pairs cached for idle logs, to limit memory use
 	sweepScheduled bool                   // a call of evictIdle is pending
 
+	tails   *cache.LRU[tailKey, []*Entry] // see frozenTail
+	freezes atomic.Uint64                 // grows after a fault is saved, and before the state is rolled back
+
+	proven    atomic.Pointer[func(AuthorID) []*Entry]
 	guard     atomic.Pointer[signGuard]
 	noticed   atomic.Pointer[func(*Entry, []string) string]
 	withdrawn atomic.Pointer[func(*Entry) string] // says why a release was withdrawn; nil in a public network
@@ -56,7 +62,12 @@ const (
 
 // New returns a Ledger for the named network. s must not hold logs of any other network.
 func New(s Store, network string) *Ledger {
-	return &Ledger{store: s, network: network, states: map[AuthorID]*logState{}}
+	return &Ledger{
+		store:   s,
+		network: network,
+		states:  map[AuthorID]*logState{},
+		tails:   cache.New[tailKey, []*Entry](maxTails),
+	}
 }
 
 // Network returns the name of the ledger's network, which the first entry of each author's log must contain.

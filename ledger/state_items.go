@@ -244,6 +244,14 @@ func (v revocation) covers(index uint64, isTag bool) bool {
 	return index > v.lastValid && (!isTag || index < v.index)
 }
 
+// add returns the effect of v, which may be zero, together with another revocation of the same thing.
+func (v revocation) add(w revocation) revocation {
+	if v.index == 0 {
+		return w
+	}
+	return revocation{max(v.index, w.index), min(v.lastValid, w.lastValid)}
+}
+
 func (v revocation) encode() []byte {
 	b := appendNumber(nil, "index", v.index)
 	b[0] = '{'

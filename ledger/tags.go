@@ -45,10 +45,14 @@ func (l *Ledger) tags(author AuthorID, repo, after string, limit int) ([]Tag, er
 	if err != nil {
 		return nil, err
 	}
+	restrictions, err := l.Restrictions(author)
+	if err != nil {
+		return nil, err
+	}
 	tags := make([]Tag, len(items))
 	for i, it := range items {
 		tags[i].Name = it.Key
-		if len(revoked) == 0 && l.withdrawn.Load() == nil {
+		if len(revoked)+len(restrictions) == 0 && l.withdrawn.Load() == nil {
 			continue // common case: nothing is revoked
 		}
 		if tags[i].Revoked, err = l.isTagRevoked(author, it.Value); err != nil {
@@ -119,7 +123,8 @@ func (l *Ledger) TagsOf(author AuthorID, repo string, d digest.Digest) ([]string
 	}
 }
 
-// isTagRevoked reports whether the release named in value, a tag's encoded state, is revoked.
+// isTagRevoked reports whether the release named in value, a tag's encoded state, is revoked, or a
+// restriction has moved the tag.
 func (l *Ledger) isTagRevoked(author AuthorID, value []byte) (bool, error) {
 	at, err := decodeTagValue(value)
 	if err != nil {
@@ -130,7 +135,11 @@ func (l *Ledger) isTagRevoked(author AuthorID, value []byte) (bool, error) {
 		return false, err
 	}
 	s, err := l.standing(e)
-	return s.Revoked != "", err
+	if s.Revoked != "" || err != nil {
+		return s.Revoked != "", err
+	}
+	moved, err := l.movedReason(e)
+	return moved != "", err
 }
 
 // Repos returns up to limit of the author's repositories that sort after after, in byte order. It includes transferred

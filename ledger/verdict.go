@@ -208,6 +208,12 @@ func (t *evaluation) checkLatest() (bool, string) {
 	case t.standing.Latest > t.entry.Index:
 		return !t.claim.Tagged, fmt.Sprintf("The author released the tag again, in entry %d.", t.standing.Latest)
 	}
+	if why, err := t.ledger.movedReason(t.entry); err != nil {
+		return !t.claim.Tagged, fmt.Sprintf("Cannot check whether the author released the tag again: %v.", err)
+	} else if why != "" {
+		return !t.claim.Tagged, fmt.Sprintf("The tag moved after the point at which its author's log is frozen: %s. "+
+			"Until the author recovers the log, name the image by its digest.", why)
+	}
 	if old, err := t.isOutOfDate(); err != nil {
 		return !t.claim.Tagged, fmt.Sprintf("Cannot check whether the author released the tag again: %v.", err)
 	} else if old {

@@ -54,6 +54,12 @@ func (h *Host) IsClosest(key []byte) bool {
 	return slices.Index(kbucket.SortClosestPeers(append(nearest, h.ID()), position), h.ID()) < replicas+closestMargin
 }
 
+// Nearest returns up to n peers of the routing table, the closest to key first.
+func (h *Host) Nearest(key []byte, n int) []peer.ID {
+	table := h.dht.RoutingTable()
+	return table.NearestPeers(positionOf(key), min(n, table.Size()))
+}
+
 // positionOf returns the place of key's provider records in the Kademlia keyspace.
 func positionOf(key []byte) kbucket.ID {
 	c, _ := providerKey(key) // SHA-256 is always supported

@@ -73,7 +73,7 @@ func TestHoldersRepublishRevocations(t *testing.T) {
 		alice.Stop()
 		erin.Stop()
 		custodian := net.Add(bob.Restart())
-		time.Sleep(noticeInterval / 2) // before Bob's turn as a custodian
+		time.Sleep(3 * time.Second) // before Bob, as a custodian of both, hands them over
 		for author, want := range map[string]bool{held.Author: true, trusted.Author: false} {
 			list, err := bob.Host().Request(ctx, custodian.ID(), "notices", fmt.Appendf(nil, `{"author":%q}`, author))
 			if err != nil || strings.Contains(string(list), `"2":`) != want {

@@ -35,6 +35,8 @@ recover unfreezes it on every node: the history that next.key signs counts, and 
 Without --void-from, your own entries after the common ones are also revoked, because nobody can
 tell who signed them. They are listed, and you have to publish them again. To keep entries that
 are yours, name the first one to revoke, or the number of entries to revoke none.
+Revocations and removals in the other history are offered too, with numbers such as 1003 for its
+entry 3.
 
 Replace the keys in one place only. Two changes cancel each other, and the log is frozen for good.
 

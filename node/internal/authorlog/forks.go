@@ -289,33 +289,41 @@ func (forks *Forks) HandleFrozen(_ context.Context, _ peer.ID, req []byte) ([]by
 	return peers.Encode(a), nil
 }
 
-// SyncEvidence fetches from a peer the evidence for logs that the peer has frozen and this node has not.
-func (forks *Forks) SyncEvidence(ctx context.Context, from peer.ID) error {
+// SyncEvidence fetches from a peer the evidence for logs that the peer has frozen and this node has not. It returns
+// their authors, and those whose logs both had frozen before.
+func (forks *Forks) SyncEvidence(ctx context.Context, from peer.ID) (fresh, old []ledger.AuthorID, _ error) {
 	after := ""
 	for range maxFrozenPages {
 		b, err := forks.deps.Net.Request(ctx, from, peers.OpFrozen, peers.Encode(peers.FrozenRequest{After: after}))
 		if err != nil {
-			return fmt.Errorf("asking for frozen logs: %w", err)
+			return fresh, old, fmt.Errorf("asking for frozen logs: %w", err)
 		}
 		authors, err := peers.DecodeFrozen(b, after)
 		if err != nil {
 			forks.deps.Peers.Penalize(from, reputation.BrokenPromise)
-			return fmt.Errorf("asking for frozen logs: %w", err)
+			return fresh, old, fmt.Errorf("asking for frozen logs: %w", err)
 		}
 		for _, author := range authors {
 			after = string(author)
-			if _, known := forks.deps.Catalog.headOf(author); !known || forks.deps.Validator.IsFrozen(author) {
+			if _, known := forks.deps.Catalog.headOf(author); !known {
 				continue
 			}
-			if err := forks.fetchEvidence(ctx, author, from); err != nil {
-				return fmt.Errorf("asking for evidence: %w", err)
+			if forks.deps.Validator.IsFrozen(author) {
+				old = append(old, author)
+				continue
+			}
+			switch err := forks.fetchEvidence(ctx, author, from); {
+			case err == nil:
+				fresh = append(fresh, author)
+			case !errdefs.IsNotFound(err): // the list includes logs that have recovered
+				return fresh, old, fmt.Errorf("asking for evidence: %w", err)
 			}
 		}
 		if len(authors) < peers.MaxFrozen {
-			return nil
+			break
 		}
 	}
-	return nil
+	return fresh, old, nil
 }
 
 // fetchEvidence requests a peer's evidence against author, and freezes the log if it is valid.

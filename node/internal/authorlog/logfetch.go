@@ -80,8 +80,10 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 	if ierr := syncer.indexChanged(context.WithoutCancel(ctx), author, head, wasFrozen); ierr != nil {
 		err = errors.Join(err, fmt.Errorf("indexing the log of %s: %w", author, ierr))
 	}
-	if head.Size == 0 && err == nil && syncer.deps.Quotas.Partial() { // evidence was dropped while the log was left out
+	// Evidence about an unknown log is dropped. A comparison of all logs asks for it at its end, but a fetch cannot wait.
+	if head.Size == 0 && err == nil && (syncer.deps.Quotas.Partial() || syncer.deps.Catalog.IsPrivate()) {
 		_ = syncer.deps.Forks.fetchEvidence(ctx, author, from) // usually there is none
+		syncer.Notices.AddFromPeer(ctx, author, from)
 	}
 	if author == syncer.deps.Me.ID {
 		if now, herr := syncer.deps.Ledger.Head(author); herr == nil && now.Root != head.Root {

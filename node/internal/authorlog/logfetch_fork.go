@@ -55,6 +55,9 @@ func (p *LogFetch) compareFork(ctx context.Context, why error, fallback func() e
 		p.Syncer.deps.Forks.Convict(ctx, p.Author, func() (*evidence.Proof, error) {
 			return evidence.FromRange(ctx, p.Syncer.deps.Ledger, p.Author, 0, leaves, checkpoint)
 		})
+		fallthrough
+	case errors.Is(err, ledger.ErrFrozen):
+		p.Syncer.Notices.AddHistory(ctx, p.Author, leaves, checkpoint)
 	default:
 		p.assignBlame(ctx, err)
 	}

@@ -21,7 +21,8 @@ func (q *Quotas) VouchesFor(author ledger.AuthorID) (n int, err error) {
 		if err != nil {
 			return n, err
 		}
-		if trusted && expires.After(q.deps.Clock.Now()) {
+		// A frozen log may have ended the vouch in its invalid part.
+		if trusted && expires.After(q.deps.Clock.Now()) && !q.deps.Validator.IsFrozen(by) {
 			n++
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/notices"
 )
 
 // RecoverRequest is a request to replace the author's keys after the signing key was stolen or the author's log has
@@ -34,7 +35,7 @@ type Recovered struct {
 	VoidFrom uint64     `json:"void_from"`
 	Dropped  []LogEntry `json:"dropped"` // entries that no longer count, the first 1,000 of them
 	// Protective lists the log entries invalidated by the recovery that had withdrawn trust or access, such as
-	// revocations and removals of members.
+	// revocations and removals of members. Those of another history have an index beyond the end of the log.
 	Protective []LogEntry `json:"protective,omitempty"`
 	// SignedAgain are the indexes of the voided entries that the new key has signed again.
 	SignedAgain []uint64 `json:"signed_again,omitempty"`
@@ -89,6 +90,20 @@ func (signer *Signer) planRecovery(ctx context.Context, req RecoverRequest) (Rec
 	out, plan := Recovered{VoidFrom: from, Dropped: []LogEntry{}}, rekeyPlan{voidFrom: &from}
 	granted := map[grant]time.Time{}
 	invited := map[string]bool{} // member keys listed before the first voided entry
+	// offer lists e under the number in shown, and plans to sign it again if req selects it.
+	offer := func(e *ledger.Entry, shown LogEntry) error {
+		again := signer.deps.FounderKey != nil && signer.deps.FounderKey.RemovesFounderKey(e) // never optional
+		if !again && isProtective(e, granted) {
+			out.Protective = append(out.Protective, shown)
+			again = req.SignAgain == nil || slices.Contains(*req.SignAgain, shown.Index)
+		}
+		if !again {
+			return nil
+		}
+		st, err := protectivePart(e, invited)
+		out.SignedAgain, plan.signAgain = append(out.SignedAgain, shown.Index), append(plan.signAgain, st)
+		return err
+	}
 	err = signer.deps.Ledger.EntriesOf(ctx, signer.deps.Me.ID, 0, func(e *ledger.Entry) error {
 		if e.Index < from {
 			if m, ok := ledger.MemberIn(e); ok {
@@ -103,21 +118,11 @@ func (signer *Signer) planRecovery(ctx context.Context, req RecoverRequest) (Rec
 		if entry.Statement = nil; len(out.Dropped) < maxDropped {
 			out.Dropped = append(out.Dropped, entry)
 		}
-		again := signer.deps.FounderKey != nil && signer.deps.FounderKey.RemovesFounderKey(e) // never optional
-		if !again && isProtective(e, granted) {
-			out.Protective = append(out.Protective, entry)
-			again = req.SignAgain == nil || slices.Contains(*req.SignAgain, e.Index)
-		}
-		if !again {
-			return nil
-		}
-		st, err := protectivePart(e, invited)
-		if err != nil {
-			return err
-		}
-		out.SignedAgain, plan.signAgain = append(out.SignedAgain, e.Index), append(plan.signAgain, st)
-		return nil
+		return offer(e, entry)
 	})
+	if err == nil {
+		err = signer.eachForeignRestriction(offer)
+	}
 	if err != nil || req.SignAgain == nil {
 		return out, plan, err
 	}
@@ -128,6 +133,47 @@ func (signer *Signer) planRecovery(ctx context.Context, req RecoverRequest) (Rec
 		}
 	}
 	return out, plan, nil
+}
+
+// eachForeignRestriction calls f for each restriction that only another history of this author's log has. Users select
+// entries by number, so shown.Index is one that no other entry has: 1003 for entry 3.
+func (signer *Signer) eachForeignRestriction(f func(e *ledger.Entry, shown LogEntry) error) error {
+	l, me := signer.deps.Ledger, signer.deps.Me.ID
+	head, headErr := l.Head(me)
+	valid, validErr := l.StandingSize(me)
+	all, err := l.Restrictions(me)
+	if err := errors.Join(headErr, validErr, err); err != nil {
+		return err
+	}
+	offset, isTaken := uint64(1000), map[uint64]bool{}
+	for offset < head.Size {
+		offset *= 10
+	}
+	for _, e := range all {
+		if e.Release != nil || notices.IsLogged(l, e) {
+			continue
+		}
+		shown, err := EntryOf(e)
+		if err != nil {
+			return err
+		}
+		shown.Index, shown.Statement = e.Index+offset, nil
+		for isTaken[shown.Index] {
+			shown.Index += offset
+		}
+		isTaken[shown.Index] = true
+		shown.About += fmt.Sprintf(" (entry %d of another history)", e.Index)
+		adopted := *e
+		if r, ok := e.Statement.(*ledger.Revoke); ok {
+			revoke := *r
+			revoke.LastValid = min(r.LastValid, valid-1) // later indexes mean other entries here
+			adopted.Statement = &revoke
+		}
+		if err := f(&adopted, shown); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // recordGrant adds the permission that the log entry e grants to granted, with its expiry time. It does nothing if e

@@ -33,7 +33,9 @@ func (syncer *Syncer) ValidateGossip(ctx context.Context, from peer.ID, data []b
 		return Accept // already stored, but other peers may lack it
 	case err == nil:
 		return Ignore
-	case errors.As(err, &behind) && !behind.Keys && syncer.deps.Validator.IsFrozen(behind.Author):
+	case errors.As(err, &behind) && !behind.Keys && syncer.deps.Validator.IsFrozen(behind.Author),
+		errors.Is(err, ledger.ErrFork):
+		syncer.Notices.AddEntry(p)
 		return Ignore
 	case errors.As(err, &behind):
 		if err := syncer.deps.Quotas.ChargeAuthor(ctx, p); err != nil {
@@ -42,7 +44,7 @@ func (syncer *Syncer) ValidateGossip(ctx context.Context, from peer.ID, data []b
 			return Ignore
 		}
 		return Accept
-	case errors.Is(err, ledger.ErrFork), errors.Is(err, ledger.ErrSuperseded):
+	case errors.Is(err, ledger.ErrSuperseded):
 		return Ignore // the sender may not know of the other history
 	case !errdefs.IsForgery(err):
 		syncer.log.Warn("cannot check an entry", "err", err)

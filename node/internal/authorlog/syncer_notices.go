@@ -26,7 +26,7 @@ const (
 	maxLookingUp = 16
 )
 
-// newNoticeService returns the service for syncer. A private network needs none, because its nodes keep all logs.
+// newNoticeService returns the service for syncer. The nodes of a private network keep all logs, and need no DHT.
 func (syncer *Syncer) newNoticeService() *notices.Service {
 	deps := syncer.deps
 	if deps.Catalog.IsPrivate() {
@@ -50,7 +50,11 @@ func (syncer *Syncer) newNoticeService() *notices.Service {
 
 // onNotices applies new notices to verdicts at once, and to the log and the index a little later.
 func (syncer *Syncer) onNotices(author ledger.AuthorID) {
-	if st := syncer.deps.Validator.notices.Status(author); st.Log.Rank > 0 && (st.Pending || st.Evidence != nil) {
+	st := syncer.deps.Validator.notices.Status(author)
+	if st.Log.Rank == 0 {
+		return
+	}
+	if isPending, _ := syncer.deps.Validator.notices.Pending(author); isPending || st.Evidence != nil {
 		syncer.deps.Validator.InvalidateAuthor(author)
 		syncer.noticed.Set(author, true)
 		wake(syncer.hasNoticed)
@@ -62,7 +66,11 @@ func (syncer *Syncer) applyNoticesLoop(ctx context.Context) {
 	for awaitSignal(ctx, syncer.hasNoticed) && retry.Sleep(ctx, noticeDelay) {
 		for author := range syncer.noticed.All() {
 			syncer.noticed.Delete(author)
-			if !syncer.applyNotices(ctx, author).Pending {
+			isPending := syncer.applyNotices(ctx, author)
+			if syncer.deps.Validator.IsFrozen(author) && (author == syncer.deps.Me.ID || syncer.deps.Publishers()[author]) {
+				syncer.Notices.Offer(ctx, author) // the custodians may know only one history
+			}
+			if !isPending {
 				continue
 			}
 			size, err := syncer.deps.Ledger.StandingSize(author)
@@ -85,20 +93,25 @@ func awaitSignal(ctx context.Context, c <-chan struct{}) bool {
 	}
 }
 
-// applyNotices freezes author's stored log if it is forked, and schedules its download if it is behind.
-func (syncer *Syncer) applyNotices(ctx context.Context, author ledger.AuthorID) notices.Status {
+// applyNotices freezes author's stored log if it is forked, and schedules its download if it is behind. It reports
+// whether the log lacks a restriction or a key change.
+func (syncer *Syncer) applyNotices(ctx context.Context, author ledger.AuthorID) bool {
 	st := syncer.deps.Validator.notices.Status(author)
 	if st.Log.Rank == 0 {
-		return st
+		return false
 	}
 	if st.Evidence != nil && !syncer.deps.Forks.hasEvidence(author, st.Evidence) {
 		syncer.deps.Forks.Convict(ctx, author, func() (*evidence.Proof, error) { return evidence.Decode(st.Evidence) })
+	}
+	isPending, conflict := syncer.deps.Validator.notices.Pending(author)
+	if conflict != nil {
+		_, _ = syncer.deps.Forks.Check(ctx, conflict) // freezes the log
 	}
 	if st.Head.After(st.Log) {
 		head, _ := ledger.DecodeProved(st.Proof) // the store has decoded it
 		syncer.enqueueAnywhere(syncJob{author: author, size: st.Head.Rank, keys: st.Head.Keys, gossip: head})
 	}
-	return st
+	return isPending
 }
 
 // StartLookUp starts to ask the DHT for author's notices. After wait has returned, verdicts reflect them. Evidence of
@@ -187,6 +200,7 @@ func (syncer *Syncer) ValidateEvidence(ctx context.Context, from peer.ID, data [
 		if proof, err := evidence.Decode(data); err == nil {
 			syncer.Notices.Hear(proof.Proved.Author(), data)
 		}
+		syncer.enqueueAfter(syncJob{from: from}, recompareDelay) // for the restrictions of the other history
 	}
 	return judgement
 }

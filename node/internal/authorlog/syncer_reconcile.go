@@ -22,6 +22,9 @@ const (
 	compareTimeout = 10 * time.Minute
 	// maxFailures is how many log fetches from a peer may fail in a row before the sync with that peer is abandoned.
 	maxFailures = 8
+	// maxFrozenCompared limits the logs, frozen earlier, whose notices one comparison covers. The choice is random, so
+	// that it does not reveal whom the user trusts.
+	maxFrozenCompared = 8
 	// MultiPartSize is the byte limit of a request for entries of several logs.
 	MultiPartSize = 256 << 10
 )
@@ -59,14 +62,19 @@ func (syncer *Syncer) HandleReconcile(_ context.Context, from peer.ID, req []byt
 }
 
 // compare syncs with one peer. It fetches the logs of which the peer has a longer or different version than this node,
-// and then the peer's evidence of misbehaving authors.
+// and then the peer's evidence of misbehaving authors, with the restrictions of their logs.
 func (syncer *Syncer) compare(ctx context.Context, from peer.ID) error {
 	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
 	defer cancel()
 	if err := syncer.compareHeads(ctx, from); err != nil {
 		return err
 	}
-	return syncer.deps.Forks.SyncEvidence(ctx, from)
+	fresh, old, err := syncer.deps.Forks.SyncEvidence(ctx, from)
+	rand.Shuffle(len(old), func(i, j int) { old[i], old[j] = old[j], old[i] })
+	for _, author := range append(fresh, old[:min(len(old), maxFrozenCompared)]...) {
+		syncer.Notices.AddFromPeer(ctx, author, from)
+	}
+	return err
 }
 
 func (syncer *Syncer) compareHeads(ctx context.Context, from peer.ID) error {

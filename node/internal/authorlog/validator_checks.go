@@ -59,7 +59,8 @@ func (j *Validator) IsFinal(author ledger.AuthorID, v ledger.Verdict) bool {
 	if v.Accepted || failed[ledger.RuleSigned] {
 		return false // any peer can send a bad signature
 	}
-	return failed[ledger.RuleUnrevoked] || failed[errdefs.RuleAllowed] || failed[ledger.RuleGrown] && author != "" && j.IsFrozen(author)
+	return failed[ledger.RuleUnrevoked] || failed[errdefs.RuleAllowed] ||
+		(failed[ledger.RuleGrown] || failed[ledger.RuleLatest]) && author != "" && j.IsFrozen(author)
 }
 
 // CheckNotRevoked returns ledger.ErrRevoked, with the reason, if author has released image and revoked every such

@@ -13,9 +13,7 @@ import (
 // openNotices opens the saved notices, and has the ledger apply them.
 func (j *Validator) openNotices() (err error) {
 	deps := notices.StoreDeps{Records: j.deps.Store.Storage(), Ledger: j.deps.Ledger, Concerns: j.concernsLog}
-	if j.notices, err = notices.OpenStore(deps, j.log); err == nil {
-		j.deps.Ledger.ApplyNotices(j.notices.Revoked)
-	}
+	j.notices, err = notices.OpenStore(deps, j.log)
 	return err
 }
 

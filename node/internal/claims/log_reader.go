@@ -92,7 +92,10 @@ func (r *Resolver) read(author ledger.AuthorID) (all []claim, err error) {
 		return nil, err
 	}
 	places = slices.DeleteFunc(places, func(at store.EntryAt) bool { return at.Index >= stands })
-	seen := map[string]bool{}
+	seen, err := r.endedAfterFork(author)
+	if err != nil {
+		return nil, err
+	}
 	for _, at := range slices.Backward(places[max(0, len(places)-maxRead):]) {
 		e, void, err := authorlog.ReadEntry(r.deps.Ledger, at)
 		if err != nil {
@@ -115,6 +118,20 @@ func (r *Resolver) read(author ledger.AuthorID) (all []claim, err error) {
 	}
 	slices.Reverse(all)
 	return all, nil
+}
+
+// endedAfterFork returns the names whose claims any history of author's frozen log has ended.
+func (r *Resolver) endedAfterFork(author ledger.AuthorID) (map[string]bool, error) {
+	ended := map[string]bool{}
+	restrictions, err := r.deps.Ledger.Restrictions(author)
+	for _, e := range restrictions {
+		if a, ok := e.Statement.(*ledger.Attest); ok {
+			if c, err := ledger.NameClaimIn(a); err == nil {
+				ended[c.Name] = true
+			}
+		}
+	}
+	return ended, err
 }
 
 // replace sets author's claims and schedules checks for the new ones. The caller must hold mu.

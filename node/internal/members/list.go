@@ -174,11 +174,15 @@ func (l *List) OnEntries(entries []*ledger.Entry) {
 		case *ledger.Recover, *ledger.Revoke:
 			return e.Author == founder
 		}
-		return false
+		return e.Author == founder && e.Index == 0 // a log is indexed again when its restrictions change
 	}
-	if !slices.ContainsFunc(entries, matters) {
-		return
+	if slices.ContainsFunc(entries, matters) {
+		l.Reload()
 	}
+}
+
+// Reload reads the list again, and notifies the subscribers if it has changed.
+func (l *List) Reload() {
 	changed, err := l.reload()
 	if err != nil {
 		l.log.Error("cannot read the list of members; the earlier one stays in use", "err", err)

@@ -72,6 +72,13 @@ func readSnapshot(index subjectIndex, c *entryCache, l *ledger.Ledger, founder l
 			since[keyID(m.Key)] = append(since[keyID(m.Key)], author{e.Author, m.Since.Unix()})
 		}
 	}
+	restrictions, err := l.Restrictions(founder)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range restrictions {
+		out.restrict(listEntryOf(e, true))
+	}
 	for _, m := range out.members {
 		m.authors = slices.SortedFunc(slices.Values(since[keyID(m.Key)]), func(a, b author) int {
 			return cmp.Or(cmp.Compare(a.since, b.since), cmp.Compare(a.id, b.id))
@@ -107,6 +114,30 @@ func (s *snapshot) add(e listEntry, isFrozen bool) {
 	case m.Removed && !known.Removed:
 		known.Removed, known.Logs = true, m.Logs
 	}
+}
+
+// restrict applies a removal or withdrawal from any history of the founder's frozen log. It gives nobody a name, and
+// admits no further entry of a member's log.
+func (s *snapshot) restrict(e listEntry) {
+	if e.withdrawal != nil {
+		s.addWithdrawal(e, true)
+	}
+	if e.member == nil {
+		return
+	}
+	switch known := s.member(e.member.Key); {
+	case known == nil:
+		e.member.Logs, e.Index = nil, 0 // the local log has no invitation
+	case known.Removed:
+		logs := map[ledger.AuthorID]uint64{}
+		for id, size := range known.Logs {
+			if other, ok := e.member.Logs[id]; ok {
+				logs[id] = min(size, other)
+			}
+		}
+		known.Logs = logs
+	}
+	s.add(e, true)
 }
 
 // suffixSize is how many characters of an author id are appended to a network member's name, if that member publishes

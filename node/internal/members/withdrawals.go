@@ -72,7 +72,7 @@ func (l *List) AffectedAuthors(entries []*ledger.Entry) []ledger.AuthorID {
 		if e.Author != founder {
 			continue
 		}
-		if mayVoidWithdrawals(e.Statement) {
+		if e.Index == 0 || mayVoidWithdrawals(e.Statement) {
 			return slices.Sorted(maps.Keys(l.snapshot.Load().withdrawals))
 		}
 		if w, ok := ledger.WithdrawalIn(e); ok && !slices.Contains(authors, w.Author) {

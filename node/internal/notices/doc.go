@@ -6,6 +6,10 @@
 //	 0  the head: the newest entry, as a ledger.Proved, which includes all key changes
 //	 N  the revocation in entry N, as a ledger.Proved
 //	-1  evidence of a fork, as an evidence.Proof
+//	-H  a restriction of a forked log, as a ledger.Proved; H is 2 plus the first 62 bits of the entry's SHA-256
+//
+// Package ledger defines restrictions. The histories of a log can differ in entry N, so the revocations of a forked log
+// are listed under both numbers. Nodes that store a frozen log also compare its notices when they compare their logs.
 //
 // A notice replaces another only if its [Version] is higher. So a key change beats all that a thief has signed.
 //
@@ -18,7 +22,8 @@
 // sum is a hash of the sender's list, and the response has no list if it is the same. log is the responder's copy of
 // the log. With "offer":true, a custodian first requests what it lacks from the sender. Authors and the holders of
 // their images make such offers. So does a custodian that has had none for a while, as in Kademlia (Maymounkov and
-// Mazières, 2002, section 2.5). Earlier releases refuse the request, at no cost to either side.
+// Mazières, 2002, section 2.5). A custodian also makes an offer within seconds to each node that has become one of the
+// 20 closest in its routing table. Earlier releases refuse the request, at no cost to either side.
 //
 // A node that is not among the closest adds "far":true. Its answer does not confirm that there is no revocation.
 //
@@ -26,10 +31,10 @@
 // fetch waits at most 5 seconds for that. The node looks up its own author before the first signature after a start, a
 // suspend or a time without peers.
 //
-// A node stores up to 2 MiB of revocations for each author, about 700, and 24 MiB for all strangers. Those of authors
+// A node stores up to 2 MiB of restrictions for each author, about 700, and 24 MiB for all strangers. Those of authors
 // whom the user trusts or fetches from never give way to strangers'. Beyond an author's limit, the node keeps those
-// that concern its copy of the log, and then the newest. Private networks store no notices, because their nodes keep
-// all logs.
+// that concern its copy of the log, and then the newest. Private networks store only the notices of frozen logs,
+// because their nodes keep all logs.
 //
 // The bucket store.Storage has all notices but heads without a key change:
 //

@@ -70,16 +70,26 @@ func (s *Service) LookUpAgain(author ledger.AuthorID) *Lookup {
 // Offer is like LookUp, but always asks, and offers the custodians what this node and its copy of the log know.
 func (s *Service) Offer(ctx context.Context, author ledger.AuthorID) *Lookup {
 	if s.isOnline() {
-		var since Version
-		s.reschedule(author, func(sc *schedule) { since = sc.imported })
-		now, err := s.deps.Store.importLog(ctx, author, since)
-		if err != nil {
-			s.log.Debug("cannot prove the notices of a log", "author", author, "err", err)
-		}
-		s.reschedule(author, func(sc *schedule) { sc.imported = now })
+		s.importLog(ctx, author)
 		s.takeCustody(author, true)
 	}
 	return s.start(author, true)
+}
+
+// importLog adds the notices that author's log has gained since the last call.
+func (s *Service) importLog(ctx context.Context, author ledger.AuthorID) {
+	var since Version
+	s.reschedule(author, func(sc *schedule) { since = sc.imported })
+	before := s.deps.Store.get(author)
+	now, err := s.deps.Store.importLog(ctx, author, since)
+	if err != nil {
+		s.log.Debug("cannot prove the notices of a log", "author", author, "err", err)
+	}
+	s.reschedule(author, func(sc *schedule) { sc.imported = now })
+	if s.deps.Store.localLog(author).isFrozen && !maps.Equal(before, s.deps.Store.get(author)) {
+		s.enforceLimit()
+		s.deps.OnChange(author) // the evidence may prove a restriction of the other history
+	}
 }
 
 func (s *Service) start(author ledger.AuthorID, isOffer bool) *Lookup {

@@ -2,6 +2,8 @@ package notices
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
 	"maps"
 	"math"
 	"slices"
@@ -11,13 +13,19 @@ import (
 	"github.com/dockchains/dockchain/ledger/evidence"
 )
 
-// A Slot is the place of a notice among those of its author. A positive one is the index of a revocation.
+// A Slot is the place of a notice among those of its author. See the package comment.
 type Slot int64
 
 const (
 	headSlot Slot = 0
 	forkSlot Slot = -1
 )
+
+// hashSlot returns the slot that depends on e's content, and so differs between the histories of a log.
+func hashSlot(e *ledger.Entry) Slot {
+	sum := sha256.Sum256(e.Leaf)
+	return forkSlot - 1 - Slot(binary.BigEndian.Uint64(sum[:])>>2)
+}
 
 // A Version orders the notices for one slot, and copies of a log.
 type Version struct {
@@ -39,15 +47,30 @@ type notice struct {
 	origin  string
 	work    int            // the author's proof of work, in bits
 	periods []keyPeriod    // from the first entry on
-	revoke  *ledger.Revoke // nil unless the slot is a revocation's
-	entry   *ledger.Entry  // likewise
+	entry   *ledger.Entry  // the restriction; nil for a head and for evidence
+	hash    Slot           // the hashSlot of entry
+	revoke  *ledger.Revoke // nil unless entry is a revocation
 }
+
+// inHashSlot returns a copy of the restriction n for its hashSlot.
+func (n notice) inHashSlot() *notice {
+	n.slot = n.hash
+	return &n
+}
+
+// keysID identifies the key changes in n's history.
+func (n *notice) keysID() periodID { return n.periods[len(n.periods)-1].id }
+
+// A periodID is a hash of the entries that have set the keys of a history so far.
+type periodID [sha256.Size]byte
 
 // A keyPeriod is the part of a log from one key change to the next.
 type keyPeriod struct {
 	from     uint64
 	voidFrom uint64 // the key change voids the entries [voidFrom, from)
 	keys     ledger.KeyState
+	event    *ledger.Entry // at from
+	id       periodID
 }
 
 // verify checks a proof from a peer, and returns the notices that it amounts to.
@@ -60,7 +83,7 @@ func verify(data []byte) ([]*notice, error) {
 	return decode(data)
 }
 
-// decode is like verify for a proof whose signatures have been checked. A revocation may be the head too.
+// decode is like verify for a proof whose signatures have been checked. A restriction may be the head too.
 func decode(data []byte) (all []*notice, err error) {
 	p, err := ledger.DecodeProved(data)
 	if err != nil {
@@ -75,13 +98,18 @@ func decode(data []byte) (all []*notice, err error) {
 		head.slot, head.version.Rank = headSlot, size
 		all = append(all, &head)
 	}
-	if r, ok := e.Statement.(*ledger.Revoke); ok {
-		n.slot, n.revoke, n.entry = Slot(e.Index), r, e
+	if e.IsRestriction() {
+		n.entry, n.hash = e, hashSlot(e)
+		n.slot = n.hash
+		if r, ok := e.Statement.(*ledger.Revoke); ok {
+			n.slot, n.revoke = Slot(e.Index), r
+		}
 		all = append(all, &n)
 	}
 	return all, nil
 }
 
+// decodeEvidence returns the notice of a fork, and then those of the restrictions that its sides prove.
 func decodeEvidence(data []byte) ([]*notice, error) {
 	proof, err := evidence.Decode(data)
 	if err != nil {
@@ -99,7 +127,18 @@ func decodeEvidence(data []byte) ([]*notice, error) {
 	if fork.Final {
 		n.version.Keys = math.MaxInt32 // no key change resolves it
 	}
-	return []*notice{&n}, nil
+	all := []*notice{&n}
+	for _, side := range []*ledger.Proved{proof.Proved, proof.Other} {
+		if side != nil {
+			proven, _ := decode(side.Encode()) // it has been verified
+			all = append(all, withoutHeads(proven)...)
+		}
+	}
+	return all, nil
+}
+
+func withoutHeads(all []*notice) []*notice {
+	return slices.DeleteFunc(all, func(n *notice) bool { return n.slot == headSlot })
 }
 
 // describe returns what p says about its author, its entry, and the size of its checkpoint.
@@ -130,7 +169,7 @@ func describe(p *ledger.Proved) (n notice, e *ledger.Entry, size uint64, err err
 
 // addPeriod adds the period that e begins, if it sets the keys.
 func (n *notice) addPeriod(e *ledger.Entry) {
-	period := keyPeriod{from: e.Index, voidFrom: e.Index}
+	period := keyPeriod{from: e.Index, voidFrom: e.Index, event: e}
 	switch s := e.Statement.(type) {
 	case *ledger.Rotate:
 		period.keys = s.State()
@@ -145,5 +184,9 @@ func (n *notice) addPeriod(e *ledger.Entry) {
 		}
 		period.keys, n.work = ledger.KeyState{Keys: in.Keys, Threshold: in.Threshold}, in.Work.Bits
 	}
+	if len(n.periods) > 0 {
+		period.id = n.keysID()
+	}
+	period.id = sha256.Sum256(slices.Concat(period.id[:], e.Leaf))
 	n.periods = append(n.periods, period)
 }

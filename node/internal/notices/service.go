@@ -35,6 +35,8 @@ type Router interface {
 	Walk(ctx context.Context, key []byte, visit func(p peer.ID, isProvider bool))
 	// IsClosest reports whether this node is among those that store the records for key.
 	IsClosest(key []byte) bool
+	// Nearest returns up to n peers of the routing table, the closest to key first.
+	Nearest(key []byte, n int) []peer.ID
 }
 
 type requester interface {
@@ -45,7 +47,7 @@ type requester interface {
 // Deps are the dependencies of a [Service].
 type Deps struct {
 	Store  *Store
-	Router Router // nil turns the exchange off
+	Router Router // nil limits the exchange to frozen logs
 	Net    requester
 	Now    func() time.Time
 	// Kept returns the authors whose notices neither expire nor count against the limit.
@@ -75,6 +77,7 @@ type schedule struct {
 	offerAt  time.Time // zero unless this node is a custodian
 	offered  time.Time // when this node last made an offer, or became a custodian
 	imported Version   // how much of the local log they cover
+	holders  []peer.ID // the nearest nodes that should have them already
 }
 
 // New returns a Service. Custodians make an offer about once per interval, which defaults to 12 hours.
@@ -117,7 +120,7 @@ func (s *Service) takeCustody(author ledger.AuthorID, isRepublished bool) {
 	s.reschedule(author, func(sc *schedule) {
 		now := time.Now()
 		if sc.offerAt.IsZero() {
-			sc.offered, isRepublished = now, true
+			sc.offered, sc.holders, isRepublished = now, s.nearest(author), true
 		}
 		if isRepublished && now.Sub(sc.offered) < 4*lifetimes*s.interval {
 			sc.offerAt = now.Add(retry.Jitter(s.interval, 1.1, 1.9))
@@ -177,6 +180,9 @@ func (s *Service) Hear(author ledger.AuthorID, data []byte) {
 // Run does a custodian's work until ctx ends, and then stops all lookups.
 func (s *Service) Run(ctx context.Context) {
 	defer s.tasks.StopAll()
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { s.handoverLoop(ctx) })
 	for retry.Sleep(ctx, retry.Jitter(s.interval/scansPerInterval, 0.5, 1.5)) {
 		if s.isOnline() {
 			s.scan(ctx)
@@ -209,8 +215,8 @@ func (s *Service) scan(ctx context.Context) {
 			}
 			g.Go(func() error { s.start(author, true).Wait(ctx); return nil })
 		case isExpired && !kept[author]:
-			// A revocation that a stored log lacks must stay.
-			if st := s.deps.Store.Status(author); !st.Pending || st.Log.Rank == 0 {
+			// A restriction that a stored log lacks must stay.
+			if isPending, _ := s.deps.Store.Pending(author); !isPending || s.deps.Store.localLog(author).Rank == 0 {
 				s.deps.Store.remove(author)
 				s.reschedule(author, func(*schedule) {})
 			}

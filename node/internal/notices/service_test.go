@@ -48,6 +48,13 @@ func (n *fakeNode) runFor(t *testing.T, d time.Duration) {
 func (n *fakeNode) IsClosest([]byte) bool { return !n.isFar }
 func (*fakeNode) Connected() []peer.ID    { return []peer.ID{"0"} }
 
+func (n *fakeNode) Nearest([]byte, int) (all []peer.ID) {
+	for i := range n.route {
+		all = append(all, peer.ID(strconv.Itoa(i)))
+	}
+	return all
+}
+
 func (n *fakeNode) Walk(ctx context.Context, _ []byte, visit func(peer.ID, bool)) {
 	for i := range n.route {
 		visit(peer.ID(strconv.Itoa(i)), false)
@@ -94,8 +101,9 @@ func TestLookupWaitsForACustodian(t *testing.T) {
 			n := (&fakeNode{route: c.route, hop: time.Second}).start(s, "")
 			n.LookUp(local.author).Wait(t.Context())
 			st, took := s.Status(local.author), time.Since(began)
-			if st.Pending != c.want || st.LookedUp.IsZero() == c.want || took != c.wait || n.penalties.Load() > 0 {
-				t.Errorf("%s: revoked %v as of %v, after %v", c.name, st.Pending, st.LookedUp, took)
+			isPending, _ := s.Pending(local.author)
+			if isPending != c.want || st.LookedUp.IsZero() == c.want || took != c.wait || n.penalties.Load() > 0 {
+				t.Errorf("%s: revoked %v as of %v, after %v", c.name, isPending, st.LookedUp, took)
 			}
 			n.runFor(t, 0)
 		}
@@ -126,6 +134,29 @@ func TestRepublishingIgnoresTrust(t *testing.T) {
 			n.start(local.open(records), kept).runFor(t, 2*time.Hour)
 			if got := n.offers.Load(); (got > 0) != wasOffered {
 				t.Errorf("trusted %v, offered %v, far %v: %d offers", isTrusted, wasOffered, isFarNow, got)
+			}
+		}
+	})
+}
+
+// A custodian makes one offer to a new node, and soon gives up on an earlier release. A mere lookup causes none.
+func TestHandover(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		newcomer := new(fakeNode).start(write(t, 200, "").open(&kv.Mem{}), "")
+		for _, c := range []struct {
+			joins      *fakeNode
+			hasCustody bool
+			want       int32
+		}{{newcomer, true, 1}, {nil, true, 1 + maxHandoverRetries}, {newcomer, false, 0}} {
+			n, local := newCustodian(t)
+			if c.hasCustody {
+				n.takeCustody(local.author, true)
+			}
+			n.route = append(n.route, c.joins)
+			n.runFor(t, 10*time.Minute)
+			if got := n.offers.Load(); got != c.want {
+				t.Errorf("%+v: %d offers", c, got)
 			}
 		}
 	})

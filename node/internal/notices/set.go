@@ -3,14 +3,10 @@ package notices
 import (
 	"cmp"
 	"crypto/sha256"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
 
-	"github.com/opencontainers/go-digest"
-
-	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
@@ -20,7 +16,22 @@ type set map[Slot]*notice
 // A list names the notices of a set.
 type list map[Slot]Version
 
+// withAliases returns s with each revocation also in its hashSlot.
+func (s set) withAliases() set {
+	all := maps.Clone(s)
+	for _, n := range s {
+		if n.slot > 0 {
+			all[n.hash] = n
+		}
+	}
+	return all
+}
+
+// list names revocations by their index. Once s shows two histories, it also names them by their hash.
 func (s set) list() list {
+	if slices.ContainsFunc(slices.Collect(maps.Keys(s)), func(slot Slot) bool { return slot <= forkSlot }) {
+		s = s.withAliases()
+	}
 	l := make(list, len(s))
 	for slot, n := range s {
 		l[slot] = n.version
@@ -35,6 +46,28 @@ func (s set) sum() []byte {
 }
 
 func (s set) lacks(slot Slot, v Version) bool { return s[slot] == nil || v.After(s[slot].version) }
+
+// put adds n, unless s has it in the same or a newer version. Of the revocations with one index, that with the newest
+// keys has the index slot, and the others have their hashSlot.
+func (s set) put(n *notice) {
+	if old := s[n.slot]; n.slot > 0 && old != nil && old.hash != n.hash {
+		if n.version.After(old.version) {
+			s[old.hash] = old.inHashSlot()
+		} else {
+			n = n.inHashSlot()
+		}
+	}
+	if !s.lacks(n.slot, n.version) {
+		return
+	}
+	if n.slot > 0 {
+		if !s.lacks(n.hash, n.version) {
+			return
+		}
+		delete(s, n.hash)
+	}
+	s[n.slot] = n
+}
 
 func (s set) size() (bytes int) {
 	for _, n := range s {
@@ -58,127 +91,34 @@ func (s set) isUrgent() bool {
 	return len(s) > 1 || s[headSlot] == nil && len(s) > 0 || len(s.periods()) > 1
 }
 
-// A localLog describes this node's copy of a log. It is zero if there is none.
-type localLog struct {
-	Version
-	keys     ledger.KeyState
-	isFrozen bool
-}
-
-// lacks reports whether the notice for slot with version v can say something that the log does not.
-func (l localLog) lacks(slot Slot, v Version) bool {
-	switch {
-	case slot == forkSlot:
-		return v.Keys >= l.Keys
-	case l.isFrozen:
-		return v.Keys > l.Keys
-	case slot > 0:
-		v.Rank = uint64(slot) + 1
-	}
-	return v.After(l.Version)
-}
-
-// isVoid reports whether a recovery has voided the entry at index.
-func isVoid(periods []keyPeriod, index uint64) bool {
-	return slices.ContainsFunc(periods, func(p keyPeriod) bool { return p.voidFrom <= index && index < p.from })
-}
-
-// pending returns the revocations that stand and are not in the local log, oldest first.
-func (s set) pending(log localLog) (all []*notice) {
-	periods := s.periods()
-	for slot, n := range s {
-		next := n.version.Keys + 1
-		switch {
-		case n.revoke == nil, !log.lacks(slot, n.version), isVoid(periods, n.entry.Index):
-		case next < len(periods) && n.entry.Index >= periods[next].from: // signed with keys that were replaced by then
-		case next < len(periods) && log.Rank == 0:
-			// Replaced keys can also sign an earlier entry. The log, which every fetch needs, may show that.
-		default:
-			all = append(all, n)
-		}
-	}
-	slices.SortFunc(all, func(a, b *notice) int { return cmp.Compare(a.slot, b.slot) })
-	return all
-}
-
-// revoked returns why s invalidates the entry e, or "". signers are the fingerprints of the keys that signed e. What
-// the local log covers is left to the log.
-func (s set) revoked(log localLog, e *ledger.Entry, signers []string) string {
-	periods := s.periods()
-	var keys ledger.KeyState
-	for _, p := range periods {
-		if p.from <= e.Index {
-			keys = p.keys
-		}
-	}
-	isSigner := func(k ledger.PublicKey) bool { return slices.Contains(signers, k.Fingerprint()) }
-	hasSigned := func(p keyPeriod) bool { return slices.ContainsFunc(p.keys.Keys, isSigner) }
-	switch {
-	case !slices.ContainsFunc(periods, hasSigned):
-		return "" // e has newer keys than s
-	case len(periods)-1 > log.Keys && (isVoid(periods, e.Index) || !slices.ContainsFunc(keys.Keys, isSigner)):
-		return "it was signed with compromised keys"
-	}
-	for _, n := range s.pending(log) {
-		r, what := n.revoke, ""
-		switch {
-		case e.Index <= r.LastValid:
-		case r.Digest != "" && r.Digest == subjectOf(e):
-			if what = "it"; e.Release != nil {
-				what = "the image"
-			}
-		case e.Release != nil && r.Repo == e.Release.Repo && r.Tag == e.Release.Tag && e.Index < n.entry.Index:
-			what = r.Repo + ":" + r.Tag
-		case slices.Contains(signers, r.Key):
-			signers = slices.DeleteFunc(slices.Clone(signers), func(key string) bool { return key == r.Key })
-			if len(signers) < keys.Threshold {
-				what = "the key that signed it"
-			}
-		}
-		// The log may know that one of several keys is revoked.
-		if what == "" || log.Rank > 0 && n.version.Keys == log.Keys && n.entry.VerifySignatures(log.keys) != nil {
-			continue
-		}
-		if r.Reason != "" {
-			what += fmt.Sprintf(", saying %q", r.Reason)
-		}
-		return fmt.Sprintf("entry %d revokes %s", n.entry.Index, what)
-	}
-	return ""
-}
-
-// subjectOf returns the digest whose revocation invalidates e, or "".
-func subjectOf(e *ledger.Entry) digest.Digest {
-	switch s := e.Statement.(type) {
-	case *ledger.Release:
-		return s.Image.Digest
-	case *ledger.Endorse:
-		return s.Digest
-	case *ledger.Attest:
-		return s.Subject
-	}
-	return ""
-}
-
-// trim drops revocations until they take at most limit bytes. It keeps the oldest of those that are needed, which a
-// later flood thus cannot displace, and then the newest of the others.
-func (s set) trim(limit int, needed func() map[Slot]bool) {
-	if s.size() <= limit {
+// trim drops restrictions until they take at most limit bytes, and fit into a list. It first keeps those that are
+// needed, beginning with the ones that old has, which a later flood thus cannot displace. Then it keeps the newest of
+// the others. Moved tags come last.
+func (s set) trim(limit int, old set, needed func() map[Slot]bool) {
+	left := maxRestrictions
+	if s.size() <= limit && len(s) <= left {
 		return
 	}
-	isNeeded := needed()
+	isNeeded, stored := needed(), old.withAliases()
 	rank := func(n *notice) []int64 {
-		if isNeeded[n.slot] {
-			return []int64{0, int64(-n.version.Keys), int64(n.slot)}
+		keys, index := int64(n.version.Keys), int64(n.entry.Index)
+		switch {
+		case n.entry.Release != nil:
+			return []int64{2, -keys, index}
+		case !isNeeded[n.slot]:
+			return []int64{1, -keys, -index}
+		case stored[n.hash] == nil:
+			return []int64{0, -keys, 1, index}
 		}
-		return []int64{1, int64(-n.version.Keys), int64(-n.slot)}
+		return []int64{0, -keys, 0, index}
 	}
-	byRank := func(a, b *notice) int { return slices.Compare(rank(a), rank(b)) }
-	for _, n := range slices.SortedFunc(maps.Values(s), byRank) {
-		if n.revoke == nil {
-			continue
-		}
-		if limit -= len(n.data); limit < 0 {
+	all := slices.DeleteFunc(slices.Collect(maps.Values(s)), func(n *notice) bool { return n.entry == nil })
+	slices.SortFunc(all, func(a, b *notice) int {
+		return cmp.Or(slices.Compare(rank(a), rank(b)), cmp.Compare(a.hash, b.hash))
+	})
+	for _, n := range all {
+		limit, left = limit-len(n.data), left-1
+		if limit < 0 || left < 0 {
 			delete(s, n.slot)
 		}
 	}

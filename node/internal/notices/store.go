@@ -19,7 +19,7 @@ import (
 const (
 	recordKey  = "notice/"
 	custodyKey = "custody/"
-	// maxPerAuthor limits the bytes of an author's revocations, each about 3 kB.
+	// maxPerAuthor limits the bytes of an author's restrictions, each about 3 kB.
 	maxPerAuthor = 2 << 20
 	// maxStrangers limits the bytes of all notices of authors that the user does not use.
 	maxStrangers = 24 << 20
@@ -51,7 +51,7 @@ type Store struct {
 	bytes int
 }
 
-// OpenStore returns a Store with the saved notices.
+// OpenStore returns a Store with the saved notices, and has the ledger apply them.
 func OpenStore(deps StoreDeps, log *slog.Logger) (*Store, error) {
 	s := &Store{
 		deps:     deps,
@@ -64,6 +64,9 @@ func OpenStore(deps StoreDeps, log *slog.Logger) (*Store, error) {
 		for key, data := range tx.Each(recordKey, "") {
 			all, _ := decode(bytes.Clone(data)) // the next lookup replaces a damaged one
 			for _, n := range all {
+				if n.slot > 0 && keyOf(n) != recordKey+key {
+					n = n.inHashSlot()
+				}
 				if keyOf(n) != recordKey+key {
 					continue
 				}
@@ -81,6 +84,8 @@ func OpenStore(deps StoreDeps, log *slog.Logger) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the saved notices: %w", err)
 	}
+	deps.Ledger.ApplyRestrictions(s.provenEntries)
+	deps.Ledger.ApplyNotices(s.abandonedReason)
 	return s, nil
 }
 
@@ -104,35 +109,32 @@ func (s *Store) size() int {
 	return s.bytes
 }
 
-func (s *Store) localLog(author ledger.AuthorID) (l localLog) {
-	head, err := s.deps.Ledger.Head(author)
-	if err != nil {
-		return l
-	}
-	l.Rank = head.Size
-	l.Keys, _ = s.deps.Ledger.KeyChanges(author) // a log that cannot be read fails the verdict by itself
-	l.keys, _ = s.deps.Ledger.Keys(author)
-	_, err = s.deps.Ledger.Fault(author)
-	l.isFrozen = err == nil
-	return l
-}
-
 // add stores those of the notices that are about author in this network, and newer than the stored ones. It reports
-// whether there were any.
+// whether there were any. Unless the log is forked, the only restrictions that it stores are revocations.
 func (s *Store) add(author ledger.AuthorID, all []*notice) bool {
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
 	old, next := s.get(author), set{}
 	maps.Copy(next, old)
+	all = slices.DeleteFunc(slices.Clone(all), func(n *notice) bool {
+		return n.origin != ledger.Origin(s.deps.Ledger.Network(), author)
+	})
+	isOnlyForForks := func(n *notice) bool { return n.entry != nil && n.revoke == nil }
 	for _, n := range all {
-		if n.origin == ledger.Origin(s.deps.Ledger.Network(), author) && next.lacks(n.slot, n.version) {
-			next[n.slot] = n
+		if !isOnlyForForks(n) {
+			next.put(n)
 		}
 	}
-	next.trim(maxPerAuthor, func() map[Slot]bool {
+	log, fork := s.localLog(author), next[forkSlot]
+	for _, n := range all {
+		if isOnlyForForks(n) && (log.isFrozen || fork != nil && fork.version.Keys >= n.version.Keys) {
+			next.put(n)
+		}
+	}
+	next.trim(maxPerAuthor, old, func() map[Slot]bool {
 		needed := map[Slot]bool{}
-		for _, n := range next.pending(s.localLog(author)) {
-			needed[n.slot] = s.deps.Concerns(author, n.revoke)
+		for _, n := range s.missing(next, log) {
+			needed[n.slot] = n.revoke == nil && log.isFrozen || n.revoke != nil && s.deps.Concerns(author, n.revoke)
 		}
 		return needed
 	})
@@ -234,28 +236,19 @@ func (s *Store) evict(limit int, kept map[ledger.AuthorID]bool) {
 	}
 }
 
-// Revoked returns why notices invalidate the entry e, or "". It is for [ledger.Ledger.ApplyNotices].
-func (s *Store) Revoked(e *ledger.Entry, signers []string) string {
-	if set := s.get(e.Author); set.isUrgent() {
-		return set.revoked(s.localLog(e.Author), e, signers)
-	}
-	return ""
-}
-
 // Status compares an author's notices with the local log.
 type Status struct {
 	Log      Version   // zero if the log is not stored
 	Head     Version   // zero if no head is known
 	Proof    []byte    // of the head
 	Evidence []byte    // of a fork; may be nil
-	Pending  bool      // the log lacks a revocation or a key change
 	LookedUp time.Time // when a node near the key last answered a lookup; zero if none has since the start
 }
 
 // Status returns what is known about author.
 func (s *Store) Status(author ledger.AuthorID) Status {
 	set, log := s.get(author), s.localLog(author)
-	st := Status{Log: log.Version, Pending: len(set.periods())-1 > log.Keys || len(set.pending(log)) > 0}
+	st := Status{Log: log.Version}
 	st.LookedUp, _ = s.lookedUp.Peek(author)
 	if n := set[headSlot]; n != nil {
 		st.Head, st.Proof = n.version, n.data

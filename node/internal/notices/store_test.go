@@ -82,7 +82,6 @@ func (h *history) open(records kv.Bucket) *Store {
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	h.ledger.ApplyNotices(s.Revoked)
 	return s
 }
 
@@ -207,7 +206,7 @@ func FuzzDecode(f *testing.F) {
 		f.Fatal(err)
 	}
 	data, _ := fork.Encode()
-	if all, err := decodeEvidence(data); len(all) != 1 {
+	if all, err := decodeEvidence(data); len(all) == 0 || all[0].slot != forkSlot {
 		f.Fatal(err)
 	}
 	f.Add(data)

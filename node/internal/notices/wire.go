@@ -62,23 +62,27 @@ func (s *Service) Handle(ctx context.Context, from peer.ID, req []byte) ([]byte,
 	if err != nil {
 		return nil, err
 	}
-	if s.deps.Router == nil {
+	log := s.deps.Store.localLog(q.Author)
+	if log.isFrozen {
+		s.importLog(ctx, q.Author)
+	} else if s.deps.Router == nil {
 		return nil, errdefs.ErrNotFound
 	}
-	a := response{Far: !s.deps.Router.IsClosest(peers.LogKey(q.Author))}
+	a := response{Far: s.deps.Router == nil || !s.deps.Router.IsClosest(peers.LogKey(q.Author))}
 	if q.Offer && !a.Far {
 		s.acceptOffer(ctx, from, q)
 	}
 	set, size := s.deps.Store.get(q.Author), 0
-	if log := s.deps.Store.localLog(q.Author); log.Rank > 1 {
+	if log.Rank > 1 {
 		a.Log = log.Version
 	}
 	if q.Want == nil && !bytes.Equal(q.Sum, set.sum()) {
 		a.List = set.list()
 	}
-	for _, slot := range slices.Compact(slices.Sorted(slices.Values(q.Want))) {
-		if n := set[slot]; n != nil && size+len(n.data) <= maxData {
-			a.Data, size = append(a.Data, n.data), size+len(n.data)
+	named, isSent := set.withAliases(), map[*notice]bool{}
+	for _, slot := range slices.Sorted(slices.Values(q.Want)) {
+		if n := named[slot]; n != nil && !isSent[n] && size+len(n.data) <= maxData {
+			a.Data, size, isSent[n] = append(a.Data, n.data), size+len(n.data), true
 		}
 	}
 	return peers.Encode(a), nil
@@ -111,7 +115,7 @@ func (s *Service) request(ctx context.Context, p peer.ID, q request) (response, 
 
 // fetch gets those of p's listed notices that this node lacks, and returns how many bytes p sent.
 func (s *Service) fetch(ctx context.Context, p peer.ID, author ledger.AuthorID, listed list) (size int, err error) {
-	q, set := request{Author: author}, s.deps.Store.get(author)
+	q, set := request{Author: author}, s.deps.Store.get(author).withAliases()
 	for slot, v := range listed {
 		if set.lacks(slot, v) {
 			q.Want = append(q.Want, slot)

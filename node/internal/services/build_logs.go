@@ -42,6 +42,9 @@ func (s *Services) buildCatalog(cfg Config, deps Deps) (err error) {
 	if err != nil {
 		return err
 	}
+	if deps.Members != nil {
+		deps.Members.Reload() // the validator has opened the notices, which may remove members
+	}
 	s.Dates = authorlog.NewDates(cfg.Dates, authorlog.DatesDeps{
 		Me:        deps.Me,
 		Store:     deps.Store,

@@ -234,6 +234,9 @@ func (v *request) send(scheme string) (*http.Response, error) {
 		if err != nil {
 			return nil, err
 		}
+		if redirects > 0 && v.sent != 0 && login.SameOrigin(u, v.url(scheme)) {
+			v.sent |= login.SentRedirected
+		}
 		switch res.StatusCode {
 		case http.StatusMovedPermanently, http.StatusFound, http.StatusSeeOther, http.StatusTemporaryRedirect, http.StatusPermanentRedirect:
 		default:

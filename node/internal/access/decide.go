@@ -35,8 +35,7 @@ func allows(o Origin, who Requester, repository string) bool {
 		return false
 	}
 
-	// A registry that has sent a blob is trusted to say which logins may read it, also in its other repositories.
-	approved := who.Approved && o.IsConfirmed() && sameHost
+	// An approval counts only in the repository that has sent the blob. Any other can answer with any bytes.
 	switch who.Role {
 	case Guest, Served:
 		// Their listeners decide which registries they may name.
@@ -44,11 +43,11 @@ func allows(o Origin, who Requester, repository string) bool {
 	case Neighbour:
 		return o.Source >= FromNeighbour && (o.Scope > Intranet || o.Scope == Intranet && who.SameMachine)
 	case Member:
-		return !o.NeedsLogin() || approved || o.IsConfirmed() && sameRepository
+		return !o.NeedsLogin() || o.IsConfirmed() && sameRepository
 	case User:
 		return !o.NeedsLogin() || o.Source == FromOldMark && sameRepository
 	case Local:
-		return !o.NeedsLogin() || approved || sameRepository && (o.Scope == NodeLogin || who.Approved)
+		return !o.NeedsLogin() || sameRepository && (o.Scope == NodeLogin || who.Approved)
 	}
 	return false
 }

@@ -29,11 +29,11 @@ func TestDecide(t *testing.T) {
 		"neighbour public":      "---- -PPP -PPP AAAA AAAA AAAA AAAA AAAA AAAA AAAA",
 		"registry intranet":     "---- -AAP -AAP ---- AAAA AAAA AAAA AAAA AAAA AAAA",
 		"old intranet":          "---- -PPP -PPP ---- ---- AAAA AAAA AAAA AAAA AAAA",
-		"registry node-login":   "---- -PPP -PPP ---- ---- PAPP -PPP -APP PAAP -AAP",
+		"registry node-login":   "---- -PPP -PPP ---- ---- PAPP -PPP -APP PAPP -APP",
 		"redirect node-login":   "---- -PPP -PPP ---- ---- PPPP -PPP -APP PPPP -APP",
 		"old node-login":        "---- -PPP -PPP ---- ---- PPPP -PPP -APP PPPP -APP",
 		"old-mark node-login":   "---- -PPP -PPP ---- ---- PPPP -APP -APP PPPP -APP",
-		"registry client-login": "---- -PPP -PPP ---- ---- PAPP -PPP -PPP PAAP -AAP",
+		"registry client-login": "---- -PPP -PPP ---- ---- PAPP -PPP -PPP PAPP -APP",
 		"old client-login":      "---- -PPP -PPP ---- ---- PPPP -PPP -PPP PPPP -APP",
 	} {
 		var got []byte

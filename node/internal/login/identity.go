@@ -22,10 +22,11 @@ type Sent uint32
 
 // The facts in a Sent.
 const (
-	SentNode      Sent = 1 << iota // credentials of the node
-	SentClient                     // credentials of a client
-	SentToMirror                   // they went to one of the machine's mirrors
-	SentElsewhere                  // they went to another host, after a redirect, or the content is a private network's
+	SentNode       Sent = 1 << iota // credentials of the node
+	SentClient                      // credentials of a client
+	SentToMirror                    // they went to one of the machine's mirrors
+	SentElsewhere                   // they went to another host, after a redirect, or the content is a private network's
+	SentRedirected                  // they followed a redirect on the same host, perhaps to another repository
 )
 
 // A Trace collects what requests have sent. It is safe for concurrent use. A nil Trace collects nothing.

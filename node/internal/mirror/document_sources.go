@@ -56,7 +56,7 @@ func (p *Puller) documentFromNeighbours(ctx context.Context, ref upstream.Ref, w
 		return fetchedDocument{}, false
 	}
 	p.deps.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Neighbours: d.Size})
-	return fetchedDocument{d, b, origin}, true
+	return fetchedDocument{Descriptor: d, data: b, origin: origin}, true
 }
 
 // maxCorruptAttempts is how many neighbours may fail to send a manifest or index before the registry is asked.

@@ -21,7 +21,7 @@ import (
 //
 // A member that wants a layer uses its own login to request the layer's manifest and one byte of the layer. If the
 // registry serves both, the member has a permit. It sends the permit to each member that it asks. These then
-// serve it that one blob, if they got it from the same registry. Without the byte, it must be from the same repository.
+// serve it that one blob, if they got it from the same repository. Otherwise they ask for a [sample].
 //
 // While the registry is unreachable, a permit stays valid for [Config.LoginValid], unless a refusal has withdrawn it.
 // Permits are stored in the bucket store.Upstream:
@@ -97,7 +97,11 @@ func (p *Puller) approvalPermit(
 		p.log.Debug("no permit for a blob behind a login", "ref", ref, "err", err)
 		return nil
 	}
-	return &permitOffer{permitMessage{Name: ref.Name(), Digest: ref.Digest, Blob: true}, loginOrigin(who, ref), time.Now()}
+	return &permitOffer{
+		message: permitMessage{Name: ref.Name(), Digest: ref.Digest, Blob: true},
+		origin:  loginOrigin(who, ref),
+		checked: time.Now(),
+	}
 }
 
 // usesNodePermits reports whether members serve ref's blobs to who on the strength of this node's own login. Restricted
@@ -128,9 +132,8 @@ func (p *Puller) offerPermit(ctx context.Context, ref upstream.Ref, q blobAccess
 		Digest: q.blob.Digest,
 		Age:    p.permitAge(got).Milliseconds(),
 		Blob:   true,
-		Listed: !isApproved,
 	}
-	return &permitOffer{shown, loginOrigin(access.As(access.Local), ref), time.Now()}
+	return &permitOffer{shown, loginOrigin(access.As(access.Local), ref), time.Now(), !isApproved}
 }
 
 var errNoPermit = errors.New("the registry has not recently granted this node access to the image")

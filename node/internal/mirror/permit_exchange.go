@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -43,7 +42,7 @@ type permitMessage struct {
 	Document []byte        `json:"document,omitempty"` // from earlier versions: the manifest or index
 	Age      int64         `json:"age"`                // milliseconds since the registry granted access
 	Blob     bool          `json:"blob,omitempty"`     // the permit is only for Digest, which may be a layer
-	Listed   bool          `json:"listed,omitempty"`   // the registry has served only a manifest that lists Digest
+	Listed   bool          `json:"listed,omitempty"`   // without it, 6e7a6d8 also sends other repositories' blobs
 }
 
 func decodePermitMessage(b []byte) (q permitMessage, ref upstream.Ref, named []digest.Digest, err error) {
@@ -85,6 +84,8 @@ type permitOffer struct {
 	message permitMessage
 	origin  access.Origin // what the blob would get from the registry itself
 	checked time.Time
+	// isOnlyListed means that the registry has served a manifest that lists the blob, but no byte of it.
+	isOnlyListed bool
 }
 
 // sendPermit sends offer, which may be nil, to p and waits for the response. It does nothing if p is not a member, or
@@ -96,7 +97,8 @@ func (s *Site) sendPermit(ctx context.Context, p peer.ID, offer *permitOffer) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
 	defer cancel()
 	a := offer.message
-	key := a.Name + "@" + a.Digest.String() + strconv.FormatBool(a.Listed)
+	a.Listed = true
+	key := a.Name + "@" + a.Digest.String()
 	unlock, err := s.permits.sending.Lock(ctx, string(p)+key) // requests for other layers must not overtake the permit
 	if err != nil {
 		return
@@ -132,7 +134,6 @@ func (s *Site) HandlePermit(_ context.Context, from peer.ID, req []byte) ([]byte
 		repository: ref.Repository(),
 		root:       q.Digest,
 		blobs:      map[digest.Digest]bool{q.Digest: true},
-		isApproved: q.Blob && !q.Listed && len(named) == 0,
 		until:      time.Now().Add(min(left, peerPermitTTL)),
 	}
 	for _, d := range named {

@@ -18,7 +18,6 @@ type peerPermit struct {
 	repository string
 	root       digest.Digest
 	blobs      map[digest.Digest]bool
-	isApproved bool // the registry has approved the blob itself, and not just a manifest that lists it
 	until      time.Time
 }
 
@@ -29,7 +28,7 @@ type permitTable struct {
 	mu       sync.Mutex
 	received map[peer.ID][]peerPermit
 	sent     map[peer.ID]map[string]time.Time                // when each permit last went to each peer
-	byBlob   *cache.LRU[digest.Digest, map[string]time.Time] // until when members honour each registry's permit
+	byBlob   *cache.LRU[digest.Digest, map[string]time.Time] // until when members honour each repository's permit
 }
 
 func newPermitTable() *permitTable {
@@ -45,8 +44,7 @@ func (t *permitTable) add(p peer.ID, a peerPermit) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	all := slices.DeleteFunc(t.received[p], func(old peerPermit) bool {
-		return old.root == a.root && old.repository == a.repository && old.isApproved == a.isApproved ||
-			time.Now().After(old.until)
+		return old.root == a.root && old.repository == a.repository || time.Now().After(old.until)
 	})
 	t.received[p] = append(all[max(0, len(all)+1-maxPermitsPerPeer):], a)
 }
@@ -84,13 +82,13 @@ func (t *permitTable) markSent(p peer.ID, key string, offer *permitOffer) bool {
 	}
 	t.sent[p][key] = now
 
-	hosts, ok := t.byBlob.Get(offer.message.Digest)
+	repositories, ok := t.byBlob.Get(offer.message.Digest)
 	if !ok {
-		hosts = map[string]time.Time{}
-		t.byBlob.Set(offer.message.Digest, hosts)
+		repositories = map[string]time.Time{}
+		t.byBlob.Set(offer.message.Digest, repositories)
 	}
-	maps.DeleteFunc(hosts, func(_ string, until time.Time) bool { return now.After(until) })
-	hosts[offer.origin.Host()] = now.Add(permitOfferTTL + peerPermitTTL)
+	maps.DeleteFunc(repositories, func(_ string, until time.Time) bool { return now.After(until) })
+	repositories[offer.origin.Repository] = now.Add(permitOfferTTL + peerPermitTTL)
 	return true
 }
 
@@ -104,9 +102,9 @@ func (t *permitTable) unmarkSent(p peer.ID, key string) {
 func (t *permitTable) hasSentOther(d digest.Digest, own *permitOffer) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	hosts, _ := t.byBlob.Get(d)
-	for host, until := range hosts {
-		if time.Now().Before(until) && (own == nil || host != own.origin.Host()) {
+	repositories, _ := t.byBlob.Get(d)
+	for repository, until := range repositories {
+		if time.Now().Before(until) && (own == nil || repository != own.origin.Repository) {
 			return true
 		}
 	}

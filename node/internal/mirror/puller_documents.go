@@ -94,7 +94,7 @@ func (p *Puller) downloadDocument(
 	if err != nil {
 		return fetchedDocument{}, err
 	}
-	if doc.origin.Source == access.FromRegistry && doc.origin.NeedsLogin() && openDigest() == doc.Digest {
+	if doc.isFromNamedRepository() && doc.origin.NeedsLogin() && openDigest() == doc.Digest {
 		doc.origin = access.OriginOf(ctx, p.deps.Registries, ref, 0)
 	}
 	return doc, p.storeDocument(ctx, doc)

@@ -12,7 +12,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/login"
@@ -183,35 +182,6 @@ func (p *Puller) requestBlob(
 		return nil, origin, err
 	}
 	return body, access.OriginOf(ctx, p.deps.Registries, ref, sent), nil
-}
-
-// A fetchedDocument is a verified manifest or index that is not stored yet.
-type fetchedDocument struct {
-	image.Descriptor
-	data   []byte
-	origin access.Origin
-}
-
-// requestDocument downloads a manifest or index from ref's registry on behalf of who.
-func (p *Puller) requestDocument(
-	ctx context.Context, who access.Requester, ref upstream.Ref,
-) (doc fetchedDocument, err error) {
-	sent, err := p.ask(ctx, p.identities(who, ref), ref, func(ctx context.Context, r access.Registry) (err error) {
-		doc.Descriptor, doc.data, err = r.Manifest(ctx, ref)
-		return err
-	})
-	if ref.Digest != "" && p.usesNodePermits(who, ref) {
-		p.recordAccess(ref, err)
-	}
-	if err != nil {
-		return doc, errdefs.UpstreamError(err)
-	}
-	if sent == 0 {
-		p.forgetPrivate(ref)
-	}
-	p.countUpstream(ref, doc.Size)
-	doc.origin = access.OriginOf(ctx, p.deps.Registries, ref, sent)
-	return doc, nil
 }
 
 // countUpstream counts n bytes from ref's registry that are not part of a layer's download.

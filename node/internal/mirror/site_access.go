@@ -31,7 +31,7 @@ func (s *Site) requesterOf(q peerRequest, origins ...access.Origin) (who access.
 		return who, "", true
 	}
 	for _, permit := range s.permits.of(q.peer, q.digest) {
-		who.Approved, repository = permit.isApproved, permit.repository
+		repository = permit.repository
 		if (q.repository == "" || q.repository == repository) && allows() {
 			return who, repository, true
 		}
@@ -100,7 +100,7 @@ func (w *Want) originFrom(p peer.ID, q downloadRequest, said string) (o access.O
 		return atMember(q.Sample.origin), true
 	case !theirs.NeedsLogin() && theirs.Source >= access.FromOldVersion:
 		return atMember(theirs), true
-	case w.permit != nil && isOld && w.permit.message.Listed: // it does not compare the repository
+	case w.permit != nil && isOld && w.permit.isOnlyListed: // it does not compare the repository
 		o.Source, o.Scope = access.FromOldVersion, w.permit.origin.Scope
 		return o, true
 	case w.permit != nil:

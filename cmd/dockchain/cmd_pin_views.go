@@ -44,7 +44,7 @@ func pinListView(u *ui, all api.Pins, now time.Time) view {
 		addCacheColumn(&v, states, "USED", func(c *api.Cached) string { return formatTimestamp(c.LastPull) })
 		addCacheColumns(&v, states)
 	}
-	v.value, v.list = all, anyList(all.Pins)
+	v.value, v.list, v.names = all, anyList(all.Pins), unpinNames(all.Pins)
 	for _, f := range all.Follows {
 		v.lines = append(v.lines, followLine(f, now))
 	}
@@ -52,6 +52,24 @@ func pinListView(u *ui, all api.Pins, now time.Time) view {
 		v.lines = append(v.lines, "nothing can be loaded into Docker: "+p.Why+"; to fix it: "+p.Fix)
 	}
 	return v
+}
+
+// unpinNames returns a name for each pin with which unpin removes that pin and no other. A registry's tag moves, so it
+// stands only for a pin that follows it.
+func unpinNames(pins []api.Pin) (names []string) {
+	uses := map[string]int{}
+	for _, p := range pins {
+		for name := range strings.SplitSeq(cmp.Or(p.Names, p.Ref), ",") {
+			uses[name]++
+		}
+	}
+	for _, p := range pins {
+		if isCached := p.Infohash == "" && p.Follows == ""; isCached || p.Names != "" || uses[p.Ref] > 1 {
+			p.Ref = ""
+		}
+		names = append(names, pinName(p))
+	}
+	return names
 }
 
 func followLine(f api.Followed, now time.Time) string {

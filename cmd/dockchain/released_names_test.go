@@ -13,7 +13,7 @@ import (
 var namingCommands = map[string][]string{
 	"a": {"images", "search five", "show me/five:1", "verify me/five:1", "share", "author show", "ledger log me"},
 	"b": {"images", "pin ls", "pin --no-fetch maker/five:1", "alias ls", "block", "trust"},
-	"c": {"images", "search --cached pinned", "show registry.example/open/app:1"},
+	"c": {"images", "pin ls", "search --cached pinned", "show registry.example/open/app:1"},
 }
 
 // -o name prints the same fields of each view, and the same lines for the data of a release.

@@ -125,6 +125,9 @@ type Error struct {
 func (e *Error) Error() string { return e.Message }
 
 func (e *Error) Unwrap() error {
+	if e.Hint == errdefs.NotCachedHint {
+		return errdefs.ErrNotCached
+	}
 	for _, p := range errdefs.Problems() {
 		if p.Code != e.Code || e.Code == "" {
 			continue

@@ -2,6 +2,7 @@ package released_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -65,4 +66,21 @@ func TestReleasedFailures(t *testing.T) {
 		n.stop()
 	}
 	released.CompareLines(t, "testdata/failures.txt", *update, current)
+}
+
+// For an image that is not cached, 76728a5 returned one sentinel and 6e7a6d8 another.
+func TestReleasedUncachedSentinels(t *testing.T) {
+	t.Parallel()
+	n := start(t, filepath.Join(released.Unpack(t, "testdata/6e7a6d8"), "c"))
+	c := api.NewTCPClient(n.Addresses().API, n.token)
+	defer c.Close()
+	for _, name := range []string{"registry.example/open/app:9", "quay.io/org/uncached:1"} {
+		_, remote := c.Show(t.Context(), name)
+		_, local := n.Exchange().Show(t.Context(), name)
+		for _, err := range []error{remote, local} {
+			if !errors.Is(err, api.ErrNoAlias) || !errors.Is(err, api.ErrNotFound) {
+				t.Errorf("showing %s: %v does not match both", name, err)
+			}
+		}
+	}
 }

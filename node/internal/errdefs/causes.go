@@ -15,8 +15,17 @@ import (
 // ErrOtherRegistry means that a name refers to an upstream registry where an author's image is required.
 var ErrOtherRegistry = errors.New("a name that begins with a host belongs to another registry")
 
-// ErrNotCached means that an image of another registry was never pulled through this node, or has been removed.
-var ErrNotCached = errors.New("is not cached on this node")
+// ErrNotCached means that an image of another registry was never pulled through this node, or has been removed. It
+// has the code of ErrNotFound, and also matches ErrNoAlias, which earlier releases returned.
+var ErrNotCached error = notCachedError{}
+
+// NotCachedHint is the hint for ErrNotCached. A client of the API recognizes the error by it.
+const NotCachedHint = "dockchain images lists the cached images; to add one, pull it through this node or pin it"
+
+type notCachedError struct{}
+
+func (notCachedError) Error() string   { return "is not cached on this node" }
+func (notCachedError) Unwrap() []error { return []error{ErrNotFound, ErrNoAlias} }
 
 // ErrOwnName means that the user tried to publish under an unknown author name instead of "me".
 var ErrOwnName = errors.New("you publish under your own name, which is me")
@@ -32,7 +41,6 @@ func causes() []cause {
 		{ErrOtherRegistry,
 			"docker pull fetches it through this node (dockchain help registry), " +
 				"and dockchain publish docker://HOST/REPO:TAG signs it as yours"},
-		{ErrNotCached, "dockchain images lists the cached images; to add one, pull it through this node or pin it"},
 		{ErrOwnName, "publish as me/NAME:TAG; other authors sign with their own nodes"},
 		{image.ErrBadReference,
 			"an image is AUTHOR/REPO[:TAG][@DIGEST], such as me/app:1.0; dockchain search lists known images"},
@@ -57,7 +65,7 @@ func withCauseHint(p Problem, err error) Problem {
 	if p.Hint == loginHint && errors.Is(err, upstream.ErrPrivateAddress) {
 		p.Hint = privateAddressHint
 	}
-	if p.Err != ErrBadRequest && p.Err != ErrNoAlias && p.Err != transport.ErrIncomplete && !errors.Is(err, ErrNotCached) {
+	if p.Err != ErrBadRequest && p.Err != ErrNoAlias && p.Err != transport.ErrIncomplete {
 		return p
 	}
 	for _, c := range causes() {

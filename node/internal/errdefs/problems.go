@@ -245,6 +245,11 @@ func Problems() []Problem {
 
 // Lookup returns the Problem that matches err, if there is one.
 func Lookup(err error) (Problem, bool) {
+	if errors.Is(err, ErrNotCached) {
+		p, _ := Lookup(ErrNotFound)
+		p.Hint = NotCachedHint
+		return p, true
+	}
 	for _, p := range Problems() {
 		if errors.Is(err, p.Err) {
 			return withCauseHint(p, err), true

@@ -4,8 +4,9 @@
 # Compilers and linters need a quarter less time with one thread each, and with fewer garbage collections.
 thrifty='env GOMAXPROCS=1 GOGC=400 GOMEMLIMIT=3GiB'
 
-# With -trimpath, all copies of the source share one build cache. No debugger runs here, and go vet has its own step.
-export CGO_ENABLED=0 GOFLAGS="-trimpath -gcflags=all=-dwarf=false -vet=off '-toolexec=$thrifty'"
+# These share one build cache with the README's commands, so add no flag that changes what the compiler writes. go vet
+# has its own step.
+export CGO_ENABLED=0 GOFLAGS="-trimpath -vet=off '-toolexec=$thrifty'"
 
 # go.mod keeps the benchmarks out of ./..., because they take long to compile.
 benchmarks=(./testnet/bench ./testnet/herdsim)
@@ -72,5 +73,6 @@ summarized() {
 # race_test is go test -race. The race detector needs cgo, with which the torrent library would add SQLite to the
 # program. By default it also makes each process sleep for a second before it exits.
 race_test() {
-	CGO_ENABLED=1 GOFLAGS="-tags=nosqlite $GOFLAGS" GORACE=atexit_sleep_ms=0 summarized go test -race "$@"
+	CGO_ENABLED=1 GOFLAGS="-tags=nosqlite $GOFLAGS" GORACE=atexit_sleep_ms=0 \
+		summarized go test -race -gcflags=all=-dwarf=false "$@"
 }

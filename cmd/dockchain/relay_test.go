@@ -15,6 +15,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 	"golang.org/x/sys/unix"
+
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 // relayServer is the name under which the tests' binary runs what internal/relay sends.
@@ -24,7 +26,8 @@ const relayServer = "dockchain-relayed"
 func buildRelay(t *testing.T) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
-	if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", filepath.Join(dir, "dockchain"), "./internal/relay").CombinedOutput(); err != nil {
+	args := append([]string{"build", "-buildvcs=false", "-o", filepath.Join(dir, "dockchain")}, testenv.BuildFlags()...)
+	if out, err := exec.Command("go", append(args, "./internal/relay")...).CombinedOutput(); err != nil {
 		t.Fatalf("building the relay: %v\n%s", err, out)
 	}
 	program, err := exec.LookPath("dockchain")

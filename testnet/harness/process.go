@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"syscall"
 	"testing"
@@ -25,23 +24,18 @@ import (
 func Build(dir string) (binary string, err error) {
 	binary = filepath.Join(dir, "dockchain")
 	// Unlike go build, go run keeps the linked program in the build cache. -exec copies it instead of starting it.
-	args := []string{"run", "-exec", "cp"}
-	if testenv.E2E || builtWithTrimpath() {
-		args = append(args, "-trimpath") // shares compiled packages with this test and with the builds of releases
+	args := append([]string{"run", "-exec", "cp"}, testenv.BuildFlags()...)
+	if testenv.E2E {
+		args = append(args, "-trimpath") // shares compiled packages with the builds of releases
 	}
 	cmd := exec.Command("go", append(args, "github.com/dockchains/dockchain/cmd/dockchain", binary)...)
-	if testenv.E2E || os.Getenv("CGO_ENABLED") != "" {
+	if testenv.E2E || testenv.Race() {
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("building the program: %w\n%s", err, out)
 	}
 	return binary, nil
-}
-
-func builtWithTrimpath() bool {
-	info, ok := debug.ReadBuildInfo()
-	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-trimpath", Value: "true"})
 }
 
 // Process is a node in a process of its own.

@@ -12,6 +12,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 const module = "github.com/dockchains/dockchain"
@@ -42,7 +44,8 @@ func LoadNames(dir string) (*Names, error) {
 	if err != nil {
 		return nil, err
 	}
-	compiled, err := list(dir, append([]string{"-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, ours...)...)
+	flags := append(testenv.BuildFlags(), "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}")
+	compiled, err := list(dir, append(flags, ours...)...)
 	if err != nil {
 		return nil, err
 	}

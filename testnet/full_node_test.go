@@ -15,6 +15,9 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
 
+// streamedLayer is the size of a layer that a full node does not hold in memory at once.
+const streamedLayer = 36 << 20
+
 // withoutSpace has the settings with which a node can store nothing.
 func withoutSpace() map[string]world.Setting {
 	return map[string]world.Setting{

@@ -148,7 +148,7 @@ func (r rule) forbidsOurs(name, ours string, test bool) string {
 		return ""
 	case test && to.layer <= r.layer && to.layer < 4:
 		return "" // a test may build what its package only has an interface to
-	case test && (r.layer == 6 || to.name == "testnet/netns"): // it stands on nothing of ours
+	case test && (r.layer == 6 || to.name == "testnet/netns" || to.name == "testnet/released"): // they stand on nothing of ours
 		return ""
 	}
 	return fmt.Sprintf("%s (layer %d) imports %s (layer %d), which the table does not have", name, r.layer, ours, to.layer)

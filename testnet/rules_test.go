@@ -260,6 +260,8 @@ var groups = []struct {
 	{"Tests and benchmarks", []rule{
 		{"testnet", 6, "scenarios, and the import rules", `
 			node node/exchange testnet/harness`},
+		{"testnet/access", 6, "scenarios about who gets which image", ""},
+		{"testnet/cache", 6, "scenarios about downloads, eviction and outages", ""},
 		{"testnet/e2e", 6, "scenarios that need root, other programs or much time", ""},
 		{"testnet/browser", 6, "the page in a real browser, against real nodes", ""},
 		{"testnet/released", 6, "names, output and data of earlier releases", ""},

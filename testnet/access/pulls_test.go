@@ -1,4 +1,4 @@
-package main_test
+package access
 
 // Rightful pulls work, with registries that behave like the real ones.
 

@@ -1,4 +1,4 @@
-package main_test
+package access
 
 // Private images stay private while logins, repositories and downloads change. TestAccessTable has the steady state.
 

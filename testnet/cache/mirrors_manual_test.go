@@ -1,4 +1,4 @@
-package main_test
+package cache
 
 // Each scenario here checks a promise of docs/mirrors.md, or of the comments of packages mirror and registry.
 

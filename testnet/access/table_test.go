@@ -1,4 +1,4 @@
-package main_test
+package access
 
 // The table of docs/privacy.md. One node, the holder, gets an image in each way, and every requester asks for each.
 

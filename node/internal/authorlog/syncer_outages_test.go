@@ -84,3 +84,5 @@ func TestSignerAsksAgainAfterASuspend(t *testing.T) {
 		}
 	}
 }
+
+func (*wakingNet) Nearest([]byte, int) []peer.ID { return nil }

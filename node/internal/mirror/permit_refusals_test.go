@@ -22,7 +22,7 @@ func TestRefusalLastsUntilAccessSucceeds(t *testing.T) {
 	for _, m := range []ocispec.Manifest{r.manifest("a/b", nil, other), r.manifest("a/b", nil, refused, sibling)} {
 		root = r.put("", m)
 		b, err := json.Marshal(m)
-		err = errors.Join(err, p.storeDocument(t.Context(), fetchedDocument{root, b, publicOrigin}), p.deps.Grants.add(ref.Name(), root))
+		err = errors.Join(err, p.storeDocument(t.Context(), fetchedDocument{Descriptor: root, data: b, origin: publicOrigin}), p.deps.Grants.add(ref.Name(), root))
 		if err != nil {
 			t.Fatal(err)
 		}

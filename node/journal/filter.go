@@ -37,9 +37,10 @@ func (f Filter) span() (since, until int64) {
 // matcher is a compiled Filter.
 type matcher struct {
 	Filter
-	image imageName
-	hex   string   // Filter.Image as hex digits, if it could be a digest
-	ids   []string // IDs of containers renamed to or from Filter.Container
+	image   imageName
+	hex     string     // Filter.Image as hex digits, if it could be a digest
+	ids     []string   // IDs of containers renamed to or from Filter.Container
+	related relatedIDs // the images and containers that other entries connect with Filter.Image
 	// needles is a prefilter: every matching entry contains at least one of these substrings. nil disables it.
 	needles [][]byte
 }
@@ -48,9 +49,16 @@ type matcher struct {
 // With more substrings, decoding every entry is cheaper.
 const maxNeedles = 16
 
-// compile returns a matcher for f that also follows the container renames recorded in j.
-func (f Filter) compile(ctx context.Context, j *Journal) (matcher, error) {
-	w := f.compileSimple()
+// compile returns a matcher for f that also follows the container renames and the IDs of images recorded in j. It
+// knows at least the entries that j had before the call.
+func (f Filter) compile(ctx context.Context, j *Journal) (w matcher, err error) {
+	w = f.compileSimple()
+	if f.Image != "" {
+		if w.related, err = j.relatedTo(ctx, w); err != nil {
+			return w, err
+		}
+		w.needles = w.related.addNeedles(w.needles)
+	}
 	if f.Container == "" {
 		return w, nil
 	}
@@ -66,7 +74,7 @@ func (f Filter) compile(ctx context.Context, j *Journal) (matcher, error) {
 	return w, err
 }
 
-// compileSimple returns a matcher for f that ignores container renames.
+// compileSimple returns a matcher for f that judges each entry alone.
 func (f Filter) compileSimple() matcher {
 	w := matcher{Filter: f}
 	var needle []byte
@@ -101,7 +109,23 @@ func (w matcher) matches(e runs.Event) bool {
 	case w.Container != "" && !w.isContainer(e):
 		return false
 	}
-	return w.Filter.Image == "" || w.isImage(e)
+	return w.Filter.Image == "" || w.isImage(e) || w.isRelated(e)
+}
+
+// byDigest reports whether the filter selects an image by its content, rather than by a name.
+func (w matcher) byDigest() bool { return w.hex != "" || w.image.digest != "" }
+
+// isRelated reports whether e is about the filter's image, although it lacks the name or digest that was asked for.
+func (w matcher) isRelated(e runs.Event) bool {
+	if e.Kind != runs.Image {
+		return w.related.containers[e.ID]
+	}
+	return w.related.images[e.ID] && (e.Name == "" || w.byDigest() && w.mayBeDigest(e, e.Name))
+}
+
+// mayBeDigest reports whether e, which calls its image ref, has no digest or repository that contradicts the filter.
+func (w matcher) mayBeDigest(e runs.Event, ref string) bool {
+	return e.Digest == "" && (w.hex != "" || parseImageName(ref).repo == w.image.repo)
 }
 
 func (w matcher) isContainer(e runs.Event) bool {

@@ -92,6 +92,7 @@ type Journal struct {
 
 	subtrees     *subtreeCache
 	names        renameIndex
+	images       imageIndex
 	predecessors predecessorState // this node's earlier journals; guarded by mu
 	cosigned     cosignState      // witness cosignatures
 }

@@ -20,11 +20,12 @@ type Entry struct {
 // Last returns the last limit entries that match f and have numbers below before (0 means no bound), oldest first. It
 // reads backwards and stops as soon as it has enough.
 func (j *Journal) Last(ctx context.Context, f Filter, before uint64, limit int) ([]Entry, error) {
+	v := j.view()
 	w, err := f.compile(ctx, j)
 	if err != nil {
 		return nil, err
 	}
-	v, q := j.view(), query{matcher: w, before: before, limit: limit}
+	q := query{matcher: w, before: before, limit: limit}
 	q.ciphers = v.ciphers
 	if before == 0 {
 		q.before = math.MaxUint64
@@ -98,15 +99,16 @@ var errStopIteration = errors.New("enough")
 // After returns up to limit entries that match f, starting at number from, and the number to continue from. If there
 // are none yet, it blocks for up to wait.
 func (j *Journal) After(ctx context.Context, f Filter, from uint64, limit int, wait time.Duration) (found []Entry, next uint64, err error) {
-	w, err := f.compile(ctx, j)
-	if err != nil {
-		return nil, from, err
-	}
 	end := time.NewTimer(wait)
 	defer end.Stop()
 	for {
 		grown := j.Grown()
-		err := j.Read(ctx, from, func(n uint64, e runs.Event) error {
+		v := j.view()
+		w, err := f.compile(ctx, j)
+		if err != nil {
+			return nil, from, err
+		}
+		err = v.read(ctx, from, func(n uint64, e runs.Event) error {
 			from = n + 1
 			if w.matches(e) {
 				found = append(found, Entry{n, e})

@@ -139,7 +139,11 @@ func (v *view) walk(ctx context.Context, from uint64, since, until int64, f func
 // Read calls f with each entry from number from to the current end. It skips pruned entries, and corrupted ones, which
 // Verify reports.
 func (j *Journal) Read(ctx context.Context, from uint64, f func(n uint64, e runs.Event) error) error {
-	return j.view().walk(ctx, from, math.MinInt64, math.MaxInt64, func(n uint64, r record) error {
+	return j.view().read(ctx, from, f)
+}
+
+func (v *view) read(ctx context.Context, from uint64, f func(n uint64, e runs.Event) error) error {
+	return v.walk(ctx, from, math.MinInt64, math.MaxInt64, func(n uint64, r record) error {
 		e, err := DecodeEntry(r.leaf)
 		if err != nil || !r.isIntact() {
 			return nil //nolint:nilerr // Verify reports corrupt entries

@@ -159,6 +159,7 @@ func (c *Copy) Unlock(keys Keys) {
 	j.ciphers = keys.ciphers()
 	j.mu.Unlock()
 	if isOther {
+		j.images.reset()
 		j.names.mu.Lock()
 		defer j.names.mu.Unlock()
 		j.names.next, j.names.byName = 0, nil

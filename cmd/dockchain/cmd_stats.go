@@ -25,7 +25,8 @@ func newStatsCommand(g *global) *cobra.Command {
 		Short: "Show pushes, pulls and stars of repositories",
 		Long: `Show pushes, pulls and stars of repositories: those of this node's registry, and those of
 registries that notify this node (dockchain run --events). REPO shows one repository by day, tag
-and user.
+and user. If registries have equal repository names, the first keeps the name, and the others are
+listed as REGISTRY/REPO.
 
 A push counts once for each tag. A pull counts once for each image that a client got, however many
 requests that took. Checking for a newer image (HEAD) does not count.
@@ -166,6 +167,9 @@ func repositoryView(d api.RepositoryDetail) view {
 	}
 	for _, h := range d.History {
 		row("day", h.Day, formatPullsPushes(h.Pulls, h.Pushes), "")
+	}
+	if d.Registry != "" {
+		row("registry", d.Registry)
 	}
 	return v
 }

@@ -1,17 +1,20 @@
 package notify
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/kv"
 )
 
 // count adds an event to its repository's statistics. key is the hash by which the event is deduplicated.
 func (b *batch) count(it item, key string) error {
 	e := it.event
-	r, err := b.repository(e.Target.Repository)
+	r, err := b.repositoryOf(it)
 	if err != nil {
 		return err
 	}
@@ -226,14 +229,37 @@ func (b *batch) adjustPulls(r *repoRecord, c pullDelta) error {
 	return b.actor(r, c.request.Actor, c.request.Time, 0, c.delta)
 }
 
+// noteDeletion records the deletion of a manifest. It reports false if e only names a tag that went with a manifest
+// whose deletion was counted. Distribution sends these with the ID of the same request, and Harbor and ECR with the
+// same digest and time.
+func (b *batch) noteDeletion(r *repoRecord, e Event) (isNew bool, err error) {
+	cause := cmp.Or(e.Request.ID, e.Target.Digest+e.Timestamp.String())
+	key := hashKey("deletion", r.Name, cause)
+	switch _, err := b.tx.Get(idPrefix + key); {
+	case err == nil:
+		return e.Target.Tag == "", nil
+	case !errors.Is(err, kv.ErrNotFound):
+		return false, fmt.Errorf("reading a deletion: %w", err)
+	case e.Target.Digest == "":
+		return true, nil
+	}
+	return true, b.markSeen(key, b.s.cfg.Now())
+}
+
 // countDelete counts a deletion and marks the affected tags as deleted. Earlier push and pull counts are kept.
 func (b *batch) countDelete(r *repoRecord, e Event) error {
 	d, err := b.day(r, e.Timestamp)
 	if err != nil {
 		return err
 	}
-	r.Deletes++
-	d.Deletes++
+	isNew, err := b.noteDeletion(r, e)
+	if err != nil {
+		return err
+	}
+	if isNew {
+		r.Deletes++
+		d.Deletes++
+	}
 	if e.Target.Tag != "" {
 		t, err := b.tag(r, e.Target.Tag)
 		if err != nil {

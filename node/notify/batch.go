@@ -47,17 +47,19 @@ type batch struct {
 	windows changedRecords[pullWindow]
 	// queued holds, for each client with new requests, its timestamp in the queue that evicts the least recently seen
 	// clients. It is zero for a client that is not in the queue.
-	queued   map[string]time.Time
-	outboxes changedRecords[outbox]
-	full     map[string]bool // repositories that may have too many per-day, per-tag or per-user records
-	size     int             // approximate bytes written
+	queued     map[string]time.Time
+	outboxes   changedRecords[outbox]
+	full       map[string]bool     // repositories that may have too many per-day, per-tag or per-user records
+	registries *knownRegistries    // nil until an event of another registry needs them
+	rows       map[rowOwner]string // the names of the rows that this batch has used
+	size       int                 // approximate bytes written
 
 	fresh, duplicates, odds int // numbers of new, duplicate and quarantined events
 }
 
 func (s *Service) newBatch(tx kv.Txn) (*batch, error) {
 	b := &batch{
-		s: s, tx: tx, full: map[string]bool{}, queued: map[string]time.Time{},
+		s: s, tx: tx, full: map[string]bool{}, queued: map[string]time.Time{}, rows: map[rowOwner]string{},
 		repos:    newChangedRecords[repoRecord](repoPrefix),
 		days:     newChangedRecords[dayRecord](dayPrefix),
 		tags:     newChangedRecords[tagRecord](tagPrefix),
@@ -217,7 +219,7 @@ var errFull = errors.New("there is no room for the statistics of another reposit
 // finish writes the changed records and evicts those beyond the limits.
 func (b *batch) finish() error {
 	err := errors.Join(
-		b.queueWindows(),
+		b.queueWindows(), b.saveRegistries(),
 		b.days.flush(b.tx), b.tags.flush(b.tx), b.actors.flush(b.tx), b.windows.flush(b.tx), b.outboxes.flush(b.tx),
 	)
 	if err != nil {

@@ -27,7 +27,7 @@
 //
 // A push is a tagged manifest or index. A pull is one image that a client downloaded, however many requests that took
 // (pull_window.go). HEAD requests do not count, and blobs count by size. Deletions are counted, but do not reduce
-// other counts. Times are taken from the events.
+// other counts. A manifest and its tags are one deletion. Times are taken from the events.
 //
 // # Records
 //
@@ -38,6 +38,8 @@
 //	id/HASH                N of a seen event; HASH covers its ID, or the whole event if it has none
 //	idq/N                  eviction queue of IDs: Unix seconds, a space, and HASH
 //	repo/REPO              views.RepositoryStats
+//	owner/REPO             the registry and repository that REPO counts (rows.go)
+//	registries             the host names and processes of registries (registries.go)
 //	day/REPO 2026-11-20    views.StatsDay
 //	tag/REPO TAG           views.StatsTag
 //	actor/REPO NAME        views.StatsActor

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/dockchains/dockchain/node/internal/views"
@@ -18,6 +19,8 @@ const (
 	idPrefix         = "id/"
 	idQueuePrefix    = "idq/"
 	repoPrefix       = "repo/"
+	ownerPrefix      = "owner/"
+	registriesKey    = "registries"
 	dayPrefix        = "day/"
 	tagPrefix        = "tag/"
 	actorPrefix      = "actor/"
@@ -52,12 +55,16 @@ func repoSubkey(repo, what string) string { return repo + " " + what }
 
 // idKey returns an event's deduplication key: a hash of its ID, or of the whole event if it has none.
 func idKey(e Event) string {
-	b := []byte("id\x00" + e.ID)
-	if e.ID == "" {
-		b, _ = json.Marshal(e) // cannot fail: it was checked
-		b = append([]byte("event\x00"), b...)
+	if e.ID != "" {
+		return hashKey("id", e.ID)
 	}
-	sum := sha256.Sum256(b)
+	b, _ := json.Marshal(e) // cannot fail: it was checked
+	return hashKey("event", string(b))
+}
+
+// hashKey returns 32 hex digits that identify parts.
+func hashKey(parts ...string) string {
+	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	return hex.EncodeToString(sum[:16])
 }
 

@@ -140,6 +140,9 @@ func (s *Service) Repository(_ context.Context, name string) (views.RepositoryDe
 	s.flushForRead()
 	d := views.RepositoryDetail{History: []views.StatsDay{}, ByTag: []views.StatsTag{}, ByActor: []views.StatsActor{}}
 	err := s.bucket.View(func(tx kv.Txn) (err error) {
+		if name, err = resolveRow(tx, name); err != nil {
+			return err
+		}
 		if d.RepositoryStats, err = repositoryIn(tx, name); err != nil {
 			return err
 		}
@@ -187,8 +190,12 @@ func (s *Service) Star(_ context.Context, name string, on bool) error {
 		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	return s.bucket.Update(func(tx kv.Txn) error {
+		name, err := resolveRow(tx, name)
+		if err != nil {
+			return err
+		}
 		key := starPrefix + repoSubkey(name, localUser)
-		_, err := tx.Get(key)
+		_, err = tx.Get(key)
 		has := err == nil
 		if err != nil && !errors.Is(err, kv.ErrNotFound) {
 			return fmt.Errorf("reading a star: %w", err)

@@ -132,6 +132,7 @@ type harborData struct {
 	Resources []struct {
 		Digest string `json:"digest"`
 		Tag    string `json:"tag"`
+		URL    string `json:"resource_url"`
 	} `json:"resources"`
 	Repository struct {
 		Name      string `json:"name"`
@@ -162,7 +163,7 @@ func (d harborData) events(kind, operator string, at time.Time) ([]Event, error)
 	var events []Event
 	for _, r := range d.Resources {
 		e := webhookEvent(action, name, r.Tag, r.Digest)
-		e.Actor.Name, e.Timestamp = operator, at
+		e.Actor.Name, e.Timestamp, e.Request.Host = operator, at, hostIn(r.URL)
 		events = append(events, e)
 	}
 	return events, nil
@@ -241,13 +242,14 @@ func readDockerHub(body []byte) ([]Event, error) {
 		return nil, err
 	}
 	e := webhookEvent(views.ActionPush, n.Repository.Name, n.Push.Tag, "")
-	e.Actor.Name, e.Timestamp = n.Push.Pusher, unixTime(n.Push.Time)
+	e.Actor.Name, e.Timestamp, e.Request.Host = n.Push.Pusher, unixTime(n.Push.Time), "docker.io"
 	return []Event{e}, nil
 }
 
 func readQuay(body []byte) ([]Event, error) {
 	var n struct {
 		Repository string          `json:"repository"`
+		URL        string          `json:"docker_url"`
 		Tags       json.RawMessage `json:"updated_tags"` // a list, or an object by tag
 	}
 	if err := json.Unmarshal(body, &n); err != nil {
@@ -266,17 +268,21 @@ func readQuay(body []byte) ([]Event, error) {
 	}
 	var events []Event
 	for _, tag := range names {
-		events = append(events, webhookEvent(views.ActionPush, n.Repository, tag, ""))
+		e := webhookEvent(views.ActionPush, n.Repository, tag, "")
+		e.Request.Host = hostIn(n.URL)
+		events = append(events, e)
 	}
 	return events, nil
 }
 
 func readECR(body []byte) ([]Event, error) {
 	var n struct {
-		ID     string    `json:"id"`
-		Kind   string    `json:"detail-type"`
-		Time   time.Time `json:"time"`
-		Detail struct {
+		ID      string    `json:"id"`
+		Kind    string    `json:"detail-type"`
+		Time    time.Time `json:"time"`
+		Account string    `json:"account"`
+		Region  string    `json:"region"`
+		Detail  struct {
 			Result     string `json:"result"`
 			Repository string `json:"repository-name"`
 			Digest     string `json:"image-digest"`
@@ -296,6 +302,7 @@ func readECR(body []byte) ([]Event, error) {
 	}
 	e := webhookEvent(action, n.Detail.Repository, n.Detail.Tag, n.Detail.Digest)
 	e.ID, e.Timestamp = n.ID, n.Time
+	e.Request.Host = n.Account + ".dkr.ecr." + n.Region + ".amazonaws.com"
 	return []Event{e}, nil
 }
 

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"strings"
@@ -21,6 +22,7 @@ type packagePayload struct {
 
 	Type    string    `json:"type"` // Gitea only
 	Version string    `json:"version"`
+	Page    string    `json:"html_url"`
 	Created time.Time `json:"created_at"`
 
 	PackageType string `json:"package_type"` // GitHub only
@@ -83,6 +85,7 @@ func (p *packagePayload) event(action string) Event {
 	if p.Type != "" {
 		e := webhookEvent(action, name, p.Version, "")
 		e.ID, e.Timestamp = idOf(p.ID.String(), "gitea", action, p.Created.Format(time.RFC3339)), p.Created
+		e.Request.Host = hostIn(p.Page)
 		return e
 	}
 	v := p.Latest
@@ -93,6 +96,7 @@ func (p *packagePayload) event(action string) Event {
 		name, _, _ = strings.Cut(path, ":")
 	}
 	e := webhookEvent(action, name, v.Metadata.Tag.Name, v.Metadata.Tag.Digest)
+	e.Request.Host = cmp.Or(hostIn(v.URL), "ghcr.io")
 	switch byDigest := strings.Contains(v.Version, ":"); {
 	case byDigest && e.Target.Digest == "":
 		e.Target.Digest = v.Version

@@ -39,7 +39,7 @@ type RepositoryStats struct {
 	Pushes    int64     `json:"pushes"`
 	Pulls     int64     `json:"pulls"`
 	Stars     int64     `json:"stars"`
-	Deletes   int64     `json:"deletes"` // deleted tags, manifests and blobs
+	Deletes   int64     `json:"deletes"` // deleted tags, manifests and blobs; a manifest with its tags counts once
 	Mounts    int64     `json:"mounts"`
 	Untagged  int64     `json:"untagged_pushes"` // manifests pushed by digest, such as those of an index
 	FirstPush time.Time `json:"first_push,omitzero"`
@@ -53,6 +53,8 @@ type RepositoryStats struct {
 	Actors      int       `json:"actors"`
 	Tags        int       `json:"tags"`
 	ActorNames  []string  `json:"actor_names,omitempty"`
+	// Registry is the host of the repository's registry, or "this-node". It is left out if no event has named one.
+	Registry string `json:"registry,omitempty"`
 }
 
 // RepositoryDetail breaks a repository's statistics down by day, tag and user, newest first.

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -15,10 +16,14 @@ func newTransferCommand(g *global) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "transfer me/REPO --to AUTHOR",
 		Short: "Transfer a repository to another author",
-		Long: `Transfer a repository with all its tags to another author, who accepts it with dockchain accept.
-From then on, the old name leads to the new author, and your new releases under it do not count.
-Your earlier releases stay valid until the new author releases the tag again. Only the first
-transfer counts, and you cannot undo it. The new author can transfer the repository back to you.`,
+		Long: `Transfer a repository's name to another author, who accepts it with dockchain accept. From then
+on, the old name leads to the new author, and your new releases under it do not count.
+
+The tags do not move. Your earlier releases stay valid under the old name, and only you can revoke
+them. The new author takes a tag over by releasing it again.
+
+Only the first transfer counts, and you cannot undo it. The new author can transfer the repository
+back to you.`,
 		Example: `  dockchain transfer me/app --to alice`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -42,15 +47,35 @@ func newAcceptCommand(g *global) *cobra.Command {
 		Use:   "accept AUTHOR/REPO",
 		Short: "Accept a repository from another author",
 		Long: `Accept a repository that its author gave you with dockchain transfer. It keeps its name under
-yours: alice/app becomes me/app. Anyone who asks for alice/app is led to you.`,
+yours: alice/app becomes me/app. Anyone who asks for alice/app is led to you.
+
+The tags do not move: they remain the former owner's releases, which you cannot revoke. To take a
+tag over, fetch it, and publish the digest that fetch prints:
+
+  dockchain fetch alice/app:1.0
+  dockchain publish blobs:DIGEST --as me/app:1.0
+
+Both names then lead to your release.`,
 		Example: `  dockchain accept alice/app`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return g.appendOrPropose(cmd.Context(), p, "accepting "+shorten(args[0], 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
+			err := g.appendOrPropose(cmd.Context(), p, "accepting "+shorten(args[0], 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
 				return c.AcceptRepository(ctx, api.AcceptRequest{Name: args[0], Way: p.mode()})
 			})
+			if err == nil {
+				noteTagTakeover(g.ui, args[0])
+			}
+			return err
 		},
 	}
 	p.addFlag(cmd)
 	return cmd
+}
+
+// noteTagTakeover prints how to release the tags of the accepted repository name, AUTHOR/REPO, again.
+func noteTagTakeover(u *ui, name string) {
+	_, repo, _ := strings.Cut(name, "/")
+	u.note("its tags remain the former owner's releases; to take one over:")
+	u.note("  dockchain fetch %s:TAG", name)
+	u.note("  dockchain publish blobs:DIGEST --as me/%s:TAG", repo)
 }

@@ -35,7 +35,7 @@ func (c *Catalog) ParseRepo(name string) (ledger.AuthorID, string, error) {
 		return "", "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	if name != ref.Name() {
-		return "", "", fmt.Errorf("%w: a repository is transferred with all its tags; leave out the tag: %s", errdefs.ErrBadRequest, ref.Name())
+		return "", "", fmt.Errorf("%w: only a whole repository can be transferred; leave out the tag: %s", errdefs.ErrBadRequest, ref.Name())
 	}
 	author, err := c.ResolveAuthor(ref.Author)
 	return author, ref.Repo, err

@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/opencontainers/go-digest"
 
@@ -25,6 +24,9 @@ type Passed struct {
 	// Indexes are the indexes in the archive or layout that list Root as a platform. docker save writes the whole index
 	// even if only one platform was pulled.
 	Indexes []digest.Digest
+	// DigestOnly is set if Configs do not determine all content, as for an artifact. Another image with the same
+	// configs may then be a different one.
+	DigestOnly bool
 }
 
 // Check verifies that the hashed layers of root match the diff ids in its configs. On a mismatch, the error satisfies
@@ -70,8 +72,12 @@ func (h *Hasher) check(
 			return err
 		}
 	}
-	if doc.Config == nil || !slices.ContainsFunc(doc.Layers, func(l image.Descriptor) bool { return image.IsLayer(l.MediaType) }) && len(doc.Layers) > 0 {
-		return nil // an artifact
+	if doc.Config == nil {
+		return nil
+	}
+	if !hasLayers(doc) && len(doc.Layers) > 0 { // an artifact
+		p.DigestOnly = true
+		return nil
 	}
 	if !slices.Contains(p.Configs, doc.Config.Digest) {
 		p.Configs = append(p.Configs, doc.Config.Digest)
@@ -81,11 +87,15 @@ func (h *Hasher) check(
 		return err
 	}
 	if !hasRootFS(config) {
+		p.DigestOnly = true
 		return nil
 	}
 	diffIDs, err := parseDiffIDs(config)
 	if err != nil {
 		return err
+	}
+	if slices.ContainsFunc(diffIDs, func(d digest.Digest) bool { return d.Algorithm() != digest.SHA256 }) {
+		p.DigestOnly = true // checkLayers cannot compare these
 	}
 	return h.checkLayers(doc.Layers, diffIDs)
 }
@@ -131,6 +141,8 @@ func (h *Hasher) HashPath(ctx context.Context, path, refName string, p Progress)
 	got, err := o.Image(ctx, refName)
 	if err != nil {
 		err = fmt.Errorf("reading %s: %w", path, withSourceName(err, path))
+	} else {
+		got = o.withPartialPlatforms(ctx, got, refName)
 	}
 	return got, errors.Join(err, o.close())
 }
@@ -215,29 +227,11 @@ func (o *Opened) Image(ctx context.Context, refName string) (Passed, error) {
 	}
 	entries, _ := readIndex(o) // older archives have no index.json
 	p.Indexes = indexesListing(ctx, o, entries, p.Root.Digest)
-	p.Names = o.names(p, entries)
+	p.Names = o.names(p, entries, refName)
 	if refName == "" {
-		err = checkOnlyImage(p, entries)
+		err = o.checkOnlyImage(ctx, p, entries)
 	}
 	return p, err
-}
-
-// isEntry reports whether d, an entry of index.json, stands for the image p.
-func (p Passed) isEntry(d image.Descriptor) bool {
-	return d.Digest == p.Root.Digest || slices.Contains(p.Indexes, d.Digest)
-}
-
-// checkOnlyImage returns an error if an entry of index.json other than p has an image name. Docker loads such an entry
-// under that name even if it is marked as an attestation or a referrer.
-func checkOnlyImage(p Passed, entries []image.Descriptor) error {
-	for _, d := range entries {
-		name := nameInLayout(d.Annotations).full
-		isAttachmentTag := strings.HasPrefix(nameAsSaved(name).ref, "sha256-")
-		if name != "" && !p.isEntry(d) && !isAttachmentTag {
-			return fmt.Errorf("%w: an attachment is named like the image %.100q", ErrSeveral, name)
-		}
-	}
-	return nil
 }
 
 func (o *Opened) root(ctx context.Context, refName string) (image.Descriptor, error) {
@@ -256,31 +250,4 @@ func (o *Opened) root(ctx context.Context, refName string) (image.Descriptor, er
 		}
 	}
 	return readTree(ctx, o, refName, o.h, o.m)
-}
-
-// names returns the image's names from manifest.json and from the entries of index.json, ignoring parse errors.
-func (o *Opened) names(p Passed, entries []image.Descriptor) (all []string) {
-	add := func(name string) {
-		if name, err := DockerName(name); err == nil && !slices.Contains(all, name) {
-			all = append(all, name)
-		}
-	}
-	if b, err := readText(o, archiveFile); err == nil {
-		items, err := parseArchive(b)
-		for _, it := range items {
-			if config, cerr := readFile(o, it.Config); err == nil && cerr == nil && slices.Contains(p.Configs, digest.FromBytes(config)) {
-				for _, tag := range it.RepoTags {
-					add(tag)
-				}
-			}
-		}
-	}
-	for _, d := range entries {
-		if p.isEntry(d) {
-			for name := range strings.SplitSeq(nameInLayout(d.Annotations).full, ",") { // BuildKit writes a list
-				add(name)
-			}
-		}
-	}
-	return all
 }

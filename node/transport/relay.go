@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
@@ -136,7 +137,7 @@ func (l *relay) names() (all []string, err error) {
 			return nil, fmt.Errorf("reading %s: %w", archiveFile, err)
 		}
 		for _, it := range items {
-			all = append(all, it.RepoTags...)
+			all = append(all, familiarNames(it.RepoTags)...)
 		}
 	}
 	if b, ok := l.documents[indexFile]; ok {
@@ -145,21 +146,19 @@ func (l *relay) names() (all []string, err error) {
 			return nil, fmt.Errorf("reading %s: %w: %w", indexFile, ErrBadArchive, err)
 		}
 		for _, d := range index.Manifests {
-			if n := nameInLayout(d.Annotations); n != (imageName{}) {
-				all = append(all, n.short())
+			names := entryNames(d.Annotations)
+			if ref := d.Annotations[ocispec.AnnotationRefName]; len(names) == 0 && ref != "" {
+				names = []string{ref}
 			}
+			all = append(all, names...)
 		}
 	}
 	if b, ok := l.documents[legacyFile]; ok {
-		var repositories map[string]map[string]string
-		if err := decodeJSON(b, &repositories); err != nil {
-			return nil, fmt.Errorf("reading %s: %w: %w", legacyFile, ErrBadArchive, err)
+		names, err := legacyNames(b)
+		if err != nil {
+			return nil, err
 		}
-		for repository, tags := range repositories {
-			for tag := range tags {
-				all = append(all, repository+":"+tag)
-			}
-		}
+		all = slices.AppendSeq(all, maps.Keys(names))
 	}
 	slices.Sort(all)
 	return slices.Compact(all), nil

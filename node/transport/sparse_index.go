@@ -2,9 +2,7 @@ package transport
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
@@ -25,7 +23,7 @@ func (e *sparseIndexError) Error() string {
 	return "it has several platforms, and others are missing (docker save --platform saves one): " + ErrIncomplete.Error()
 }
 
-// readIndexBlob reads the index d from a layout, and checks its digest.
+// readIndexBlob reads the index or manifest d from a layout, and checks its digest.
 func readIndexBlob(ctx context.Context, t tree, d image.Descriptor) (*image.Document, error) {
 	b, err := treeGetter(t)(ctx, d)
 	if err != nil {
@@ -65,6 +63,7 @@ func (o *Opened) checkSparse(ctx context.Context, sparse *sparseIndexError, refN
 			return Passed{}, err
 		}
 		all.Configs = append(all.Configs, p.Configs...)
+		all.DigestOnly = all.DigestOnly || p.DigestOnly
 	}
 	return all, checkListed(o, refName, all.Configs)
 }
@@ -72,16 +71,9 @@ func (o *Opened) checkSparse(ctx context.Context, sparse *sparseIndexError, refN
 // checkListed returns an error if t has a manifest.json in which the image refName has none of configs. Docker's
 // classic store loads the image that this file lists.
 func checkListed(t tree, refName string, configs []digest.Digest) error {
-	b, err := readText(t, archiveFile)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
+	items, err := readItems(t)
+	if len(items) == 0 {
 		return err
-	}
-	items, err := parseArchive(b)
-	if err != nil {
-		return fmt.Errorf("reading %s: %w", archiveFile, err)
 	}
 	if it, err := selectItem(items, refName); err == nil {
 		items = []archiveItem{it}

@@ -41,15 +41,16 @@ func TestHashSparseIndex(t *testing.T) {
 		forged, isIndex  bool
 		err              error
 	}{
-		"one platform":            {entries: list{index}, present: list{amd}, isIndex: true},
-		"two platforms":           {entries: list{index}, present: list{amd, arm}, isIndex: true},
-		"no platform":             {entries: list{index}, present: list{other}, err: ErrIncomplete},
-		"beside another image":    {entries: list{index, other}, present: list{amd, other}, err: ErrSeveral},
-		"attached to another":     {entries: list{unnamed, other}, present: list{amd, other}},
-		"an image as attachment":  {entries: list{index, attachment(other)}, present: list{amd, other}, err: ErrSeveral},
-		"one, and another listed": {entries: list{index}, present: list{amd}, extra: listsOther, err: ErrAmbiguous},
-		"two, and another listed": {entries: list{index}, present: list{amd, arm}, extra: listsOther, err: ErrAmbiguous},
-		"a forged index":          {entries: list{other, index}, present: list{other}, forged: true},
+		"one platform":             {entries: list{index}, present: list{amd}, isIndex: true},
+		"two platforms":            {entries: list{index}, present: list{amd, arm}, isIndex: true},
+		"no platform":              {entries: list{index}, present: list{other}, err: ErrIncomplete},
+		"beside another image":     {entries: list{index, other}, present: list{amd, other}, err: ErrSeveral},
+		"attached to another":      {entries: list{unnamed, other}, present: list{other}},
+		"attached with a platform": {entries: list{unnamed, other}, present: list{amd, other}, err: ErrSeveral},
+		"an image as attachment":   {entries: list{index, attachment(other)}, present: list{amd, other}, err: ErrSeveral},
+		"one, and another listed":  {entries: list{index}, present: list{amd}, extra: listsOther, err: ErrAmbiguous},
+		"two, and another listed":  {entries: list{index}, present: list{amd, arm}, extra: listsOther, err: ErrAmbiguous},
+		"a forged index":           {entries: list{other, index}, present: list{other}, forged: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			files := append([]tarFile{

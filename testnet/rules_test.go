@@ -123,7 +123,7 @@ var groups = []struct {
 		{"node/engine", 4, "the Docker Engine, and below it the watcher of its events", `
 			node/image node/transport reputation/runs`},
 		{"node/archive", 4, "signed archives of images: save and sign, check and load", `
-			ledger node/engine node/gpg node/people node/transport`},
+			ledger node/engine node/gpg node/people node/transport ~authorlog ~trustpolicy`},
 		{"node/lent", 2, "files that a command opens and passes to the node over its unix socket", `
 			node/transport`},
 		{"node/internal/imageio", 5, "connects the services to layouts, archives, registries and the Docker Engine", `
@@ -164,7 +164,7 @@ var groups = []struct {
 	}},
 	{"Trust and privacy", []rule{
 		{"node/internal/trustpolicy", 3, "whether the user's rules allow an image; the standing of images", base + `
-			~authorlog ~images ~mirror ~pull ~remotesearch`},
+			node/transport ~authorlog ~images ~mirror ~pull ~remotesearch`},
 		{"node/people", 1, "`trust.toml`: people, their keys, and rules for signatures", `
 			ledger node/image node/upstream typed`},
 		{"node/gpg", 1, "signs with the user's own GnuPG, in the user's terminal", `

@@ -101,12 +101,17 @@ func runLedgerProve(ctx context.Context, g *global, target string, o proveOption
 		if err != nil {
 			return fmt.Errorf("proving %s: %w", shorten(target, 80), err)
 		}
+		if o.format == "dockchain" && res.Manifests == "" {
+			g.ui.note("the proof lacks the image's manifests, so it fits only copies with the signed digest; " +
+				"to add them, prove it on a running node that can get the image")
+		}
 		return g.ui.print(proofView(res))
 	})
 }
 
 func proofView(p api.LedgerProof) view {
-	return view{value: p, names: []string{p.Ref}, lines: strings.Split(strings.TrimSpace(strings.TrimSuffix(p.Proof, "\n")+"\n"+p.Dates), "\n")}
+	file := strings.TrimSuffix(p.Proof, "\n") + "\n" + p.Dates + p.Manifests
+	return view{value: p, names: []string{p.Ref}, lines: strings.Split(strings.TrimSpace(file), "\n")}
 }
 
 func runLedgerAttach(ctx context.Context, g *global, target string) error {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/archive"
 	"github.com/dockchains/dockchain/node/people"
 )
 
@@ -37,11 +38,13 @@ func newLedgerVerifyCommand(g *global) *cobra.Command {
 formats; - is standard input. If the proof is invalid, the exit code is 12. A proof cannot show
 what an author said after its checkpoint. Its dates mean "not later than", never "not earlier".
 
-IMAGE is the image that you have, as an OCI layout or an archive. It must match the proof byte for
-byte. If the proof is stored beside the image, IMAGE alone is enough.
+IMAGE is the image that you have, as an OCI layout or an archive. It is checked as by dockchain
+verify, with the signatures in the proof. If it has several images, IMAGE:NAME checks only that
+one. If the proof is stored beside the image, IMAGE alone is enough.
 
 The people and rules in trust.toml of the data directory decide whose signatures the image needs
-(dockchain trust). If signatures are missing, the exit code is 12 as well.`,
+(dockchain trust), for every name under which it would load. If signatures are missing, the exit
+code is 12 as well.`,
 		Example: `  dockchain ledger verify debian.proof
   dockchain ledger verify debian.proof debian.tar
   dockchain ledger verify oci:./debian --trust ./trust.toml
@@ -114,24 +117,22 @@ func runLedgerVerify(ctx context.Context, g *global, stdin io.Reader, by api.Che
 	if err != nil {
 		return err
 	}
-	res, err := checkProof(proof, by)
+	res, err := api.CheckSignatures(proof, by)
 	if err != nil {
-		return explainFile(args[0], proof, err)
+		return explainFile(args[0], proof, classifyProofError(err))
 	}
 	if len(args) == 2 {
-		if err := checkProvedImage(ctx, args[1], res.Digest); err != nil {
-			return err
-		}
+		return verifyImage(ctx, g, by, args[1], proof)
 	}
 	return g.printProof(res)
 }
 
-func checkProof(proof []byte, by api.Checking) (api.CheckedSignatures, error) {
-	res, err := api.CheckSignatures(proof, by)
-	if err != nil && !errors.Is(err, api.ErrNoProof) && !errors.Is(err, api.ErrBadPolicy) {
-		err = fmt.Errorf("%w: %w", errBadProof, err)
+// classifyProofError wraps err in errBadProof, unless it has a more specific cause.
+func classifyProofError(err error) error {
+	if errors.Is(err, api.ErrNoProof) || errors.Is(err, api.ErrBadPolicy) || errors.Is(err, archive.ErrOtherImage) {
+		return err
 	}
-	return res, err
+	return fmt.Errorf("%w: %w", errBadProof, err)
 }
 
 // printProof prints a verified proof. It returns an error if the user's trust rules reject the image.

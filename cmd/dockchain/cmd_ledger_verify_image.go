@@ -5,88 +5,91 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/archive"
+	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/node/transport"
 )
-
-// errImageMismatch means that an image does not match the digest in its proof.
-var errImageMismatch = errors.New("this is not the image that was signed")
 
 // errNoAttachedProof means that a layout or archive contains no proof for its image.
 var errNoAttachedProof = errors.New("there is no proof with this image")
 
-// checkProvedImage verifies that the image in the layout or archive source is complete and has the digest want.
-func checkProvedImage(ctx context.Context, source, want string) error {
-	scratch, err := transport.NewScratch()
+// hashImage hashes the image in the layout or archive source, as dockchain verify does.
+func hashImage(ctx context.Context, source string) (transport.Passed, error) {
+	h, err := transport.NewHasher()
+	if err != nil {
+		return transport.Passed{}, err
+	}
+	defer h.Close()
+	_, path, ref, _ := splitPath(source)
+	img, err := h.HashPath(ctx, path, ref, nil)
+	return img, classifyImageError(ctx, err)
+}
+
+// verifyImage judges the image in source with each of the proofs. It prints the first result that accepts the image,
+// or else a refusal.
+func verifyImage(ctx context.Context, g *global, by api.Checking, source string, proofs ...[]byte) error {
+	img, err := hashImage(ctx, source)
 	if err != nil {
 		return err
 	}
-	defer scratch.Close()
-	_, path, ref, _ := splitPath(source)
-	return sameImage(ctx, scratch, path, ref, want)
+	var refused *api.CheckedSignatures
+	failure := errNoAttachedProof
+	for _, proof := range proofs {
+		res, err := archive.CheckProof(ctx, img, proof, by)
+		switch {
+		case err != nil:
+			failure = classifyProofError(err)
+		case res.Refusal() != nil:
+			refused = &res
+		default:
+			return g.printAccepted(res)
+		}
+	}
+	if refused != nil {
+		return g.printProof(*refused)
+	}
+	return failure
 }
 
-// sameImage verifies that the image ref in the layout or archive at path has the digest want. A single platform of a
-// multi-platform image counts as a match.
-func sameImage(ctx context.Context, scratch *transport.Scratch, path, ref, want string) error {
-	read := func(ref string) (string, error) {
-		d, err := transport.ReadArchive(ctx, path, ref, scratch, nil)
-		return d.Digest.String(), classifyImageError(ctx, err)
-	}
-	found, err := read(want)
-	if err != nil && !errors.Is(err, transport.ErrNoSuchImage) {
+// printAccepted prints the proof of an accepted image, and warns if only strangers signed it.
+func (g *global) printAccepted(res api.CheckedSignatures) error {
+	if err := g.printProof(res); err != nil {
 		return err
 	}
-	if err == nil && ref == "" {
-		return nil
+	vouches := func(s api.CheckedSignature) bool { return s.Trusted && s.State == people.Good }
+	if !slices.ContainsFunc(res.Signatures, vouches) {
+		g.ui.note("nobody you trust vouches for this image, and anyone can use any name; " +
+			"to trust a signer: dockchain trust add NAME AUTHOR")
 	}
-	named, nerr := read(ref)
-	switch {
-	case nerr != nil:
-		return nerr
-	case named == want, err == nil && named == found:
-		return nil
-	}
-	return fmt.Errorf("%w: the image is %s, but the proof is about %s", errImageMismatch, named, want)
+	return nil
 }
 
-// verifyAttached verifies the release proofs stored with the image in source, an OCI layout or archive. It prints the
-// first proof that satisfies the user's trust rules, which the by argument holds.
+// verifyAttached judges the image in source, an OCI layout or archive, with the proofs that are stored beside it.
 func verifyAttached(ctx context.Context, g *global, by api.Checking, source string) error {
 	scratch, err := transport.NewScratch()
 	if err != nil {
 		return err
 	}
 	defer scratch.Close()
-	_, path, ref, _ := splitPath(source)
+	_, path, _, _ := splitPath(source)
 	all, err := transport.ReadBeside(ctx, path, api.ProofType, api.MaxSignaturesFile, scratch)
 	if err != nil {
 		return err
 	}
-	found, err := api.CheckedSignatures{}, errNoAttachedProof
+	if len(all) == 0 {
+		return errNoAttachedProof
+	}
+	var proofs [][]byte
 	for _, one := range all {
-		res, cerr := checkProof(one.Content, by)
-		if cerr == nil && res.Digest != one.Subject.String() {
-			cerr = fmt.Errorf("%w: it is about another image", errBadProof)
-		}
-		if cerr == nil {
-			cerr = sameImage(ctx, scratch, path, ref, res.Digest)
-		}
-		switch {
-		case cerr == nil && (err != nil || found.Refusal() != nil):
-			found, err = res, nil
-		case cerr != nil && err != nil:
-			err = cerr
-		}
+		proofs = append(proofs, one.Content)
 	}
-	if err != nil {
-		return err
-	}
-	return g.printProof(found)
+	return verifyImage(ctx, g, by, source, proofs...)
 }
 
-// classifyImageError wraps err in errImageMismatch if it indicates altered content. Errors for missing, unreadable or
+// classifyImageError wraps err in archive.ErrOtherImage if it indicates altered content. Errors for missing, unreadable or
 // incomplete images are returned unchanged.
 func classifyImageError(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() != nil {
@@ -94,11 +97,11 @@ func classifyImageError(ctx context.Context, err error) error {
 	}
 	for _, other := range []error{
 		transport.ErrNoSuchImage, transport.ErrSeveral, transport.ErrBadArchive, transport.ErrIncomplete,
-		transport.ErrUnreadable, fs.ErrNotExist,
+		transport.ErrUnreadable, transport.ErrAmbiguous, fs.ErrNotExist,
 	} {
 		if errors.Is(err, other) {
 			return err
 		}
 	}
-	return fmt.Errorf("%w: %w", errImageMismatch, err)
+	return fmt.Errorf("%w: %w", archive.ErrOtherImage, err)
 }

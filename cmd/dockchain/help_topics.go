@@ -110,7 +110,7 @@ index rebuild  entries
 ledger log     author size root [frozen] entries; each entry has author index
                type about signed_by
 ledger show    author index type about signed_by statement
-ledger prove   ref author entry kind proof
+ledger prove   ref author entry kind proof [dates manifests]
 ledger verify  kind [ref digest infohash] entry origin size root; the entry is
                that of ledger show
 ledger export  author dir size

@@ -94,7 +94,7 @@ func exitCode(err error) int {
 		return 2
 	case is(errPartial), is(errUnwitnessedJournal), is(errOnlyLogs):
 		return 3
-	case is(errBadProof), is(errImageMismatch), is(errNoAttachedProof), is(api.ErrNoProof), is(errNoQuorum),
+	case is(errBadProof), is(archive.ErrOtherImage), is(errNoAttachedProof), is(api.ErrNoProof), is(errNoQuorum),
 		is(errBadImages), is(errChangedJournal), is(api.ErrBadJournalProof):
 		return 12
 	case is(archive.ErrTooFew), is(backup.ErrDamaged), is(errDifferent):

@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/archive"
 	"github.com/dockchains/dockchain/node/backup"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -31,7 +32,7 @@ func TestExitCodes(t *testing.T) {
 		4:   {api.ErrNotYours, api.ErrAliasTaken, api.ErrUnauthorized, api.ErrRefused, api.ErrOverQuota, api.ErrPaused, errServiceNeedsRoot, errDataDirOwner, fs.ErrPermission, syscall.EACCES},
 		10:  {api.ErrNotFound, api.ErrNotGiven, api.ErrTimeout, api.ErrNoAlias, fs.ErrNotExist},
 		11:  {api.ErrNotRunning, api.ErrOffline},
-		12:  {api.ErrRejected, &api.RejectedError{}, errBadProof, errImageMismatch, errNoAttachedProof, api.ErrNoProof, errNoQuorum},
+		12:  {api.ErrRejected, &api.RejectedError{}, errBadProof, archive.ErrOtherImage, errNoAttachedProof, api.ErrNoProof, errNoQuorum},
 		130: {errInterrupted},
 	} {
 		for _, err := range errs {
@@ -83,7 +84,7 @@ func TestEverySentinelHasAHint(t *testing.T) {
 			}
 		}
 	}
-	for _, err := range []error{errServiceNeedsRoot, errRootConfig, errUnknownKey, errNotSaved, errInvalidConfig, errCannotRestart, errNotPublished, errStopService, errRootNode, errServiceRunning, errUserNodeStopped, errMountNotWritable, errDataDirOwner, errForeignDataDir, node.ErrLocked, node.ErrNewerData, errPartial, errDifferent, errOnlyLogs, errChecksFailed, errBadProof, errImageMismatch, errNoAttachedProof, api.ErrNoProof, errNoQuorum, errChangedJournal, errUnwitnessedJournal, errNoJournal, api.ErrBadJournalProof, errPredicateTooLarge, errReadmeTooLarge, typed.ErrEncrypted, typed.ErrNotText, setup.ErrNotAllowed, setup.ErrUnreadable, setup.ErrWouldFail, setup.ErrElsewhere, setup.ErrNotHeld, setup.ErrBuildersAskOthers, errNoNode, setup.ErrNothing, setup.ErrOthersData, setup.ErrBadAddress, node.ErrExposed, node.ErrHasData, node.ErrHalfRestored, backup.ErrPassphrase, backup.ErrDamaged, backup.ErrNoBackup, backup.ErrNewer, errExists, errNoPassphrase, errWeakPassphrase, node.ErrProposed, node.ErrBadKey, fs.ErrPermission, fs.ErrNotExist, syscall.EADDRINUSE, &api.RejectedError{}} {
+	for _, err := range []error{errServiceNeedsRoot, errRootConfig, errUnknownKey, errNotSaved, errInvalidConfig, errCannotRestart, errNotPublished, errStopService, errRootNode, errServiceRunning, errUserNodeStopped, errMountNotWritable, errDataDirOwner, errForeignDataDir, node.ErrLocked, node.ErrNewerData, errPartial, errDifferent, errOnlyLogs, errChecksFailed, errBadProof, archive.ErrOtherImage, errNoAttachedProof, api.ErrNoProof, errNoQuorum, errChangedJournal, errUnwitnessedJournal, errNoJournal, api.ErrBadJournalProof, errPredicateTooLarge, errReadmeTooLarge, typed.ErrEncrypted, typed.ErrNotText, setup.ErrNotAllowed, setup.ErrUnreadable, setup.ErrWouldFail, setup.ErrElsewhere, setup.ErrNotHeld, setup.ErrBuildersAskOthers, errNoNode, setup.ErrNothing, setup.ErrOthersData, setup.ErrBadAddress, node.ErrExposed, node.ErrHasData, node.ErrHalfRestored, backup.ErrPassphrase, backup.ErrDamaged, backup.ErrNoBackup, backup.ErrNewer, errExists, errNoPassphrase, errWeakPassphrase, node.ErrProposed, node.ErrBadKey, fs.ErrPermission, fs.ErrNotExist, syscall.EADDRINUSE, &api.RejectedError{}} {
 		if hint(err) == "" {
 			t.Errorf("%v has no hint", err)
 		}

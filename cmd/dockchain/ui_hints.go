@@ -156,8 +156,8 @@ func hints() []errorHint {
 		{errReadmeTooLarge, "shorten it, and link to the rest; pictures are left out anyway. Nothing was signed"},
 		{errPredicateTooLarge, "refer to the file by its digest with --by-digest"},
 		{api.ErrNoProof, "use the complete output of dockchain ledger prove TARGET; send it as an attachment, not in the text of a mail"},
-		{errImageMismatch, "this proof does not cover it. Older versions of docker save write another manifest; " +
-			"dockchain fetch --export and skopeo copy keep the signed one"},
+		{archive.ErrOtherImage, "do not use this image. If the proof has no manifests, or is of another tag, " +
+			"ask for a new one: dockchain ledger prove TARGET --signatures"},
 		{errNoAttachedProof, "name the file with the proof first: dockchain ledger verify FILE IMAGE; oras cp -r copies proofs together with an image"},
 		{errBadProof, "do not rely on it; anyone who runs a node can create a new one with dockchain ledger prove TARGET"},
 		{errChangedJournal, "somebody with root access changed it or restored an old copy: " +

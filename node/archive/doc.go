@@ -8,6 +8,8 @@
 // A signature covers the archive's bytes, before or after compression, and so also its image names. The archive is
 // read once, and hashed while it streams to the Engine. The tar trailer, without which the Engine creates no image, is
 // sent only after the signatures are verified.
+//
+// [CheckProof] judges an archive by the signatures in a proof from authors' logs instead.
 package archive
 
 import (

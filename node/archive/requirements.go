@@ -2,14 +2,11 @@ package archive
 
 import (
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 
-	"github.com/distribution/reference"
-
-	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/openpgp"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/node/people"
 )
 
@@ -119,7 +116,7 @@ func (l *Loading) rules(names []string) (all []people.Rule) {
 		}
 	}
 	for _, name := range names {
-		for _, repository := range l.repositories(name) {
+		for _, repository := range trustpolicy.RepositoriesOf(l.Trust, name) {
 			add(repository)
 		}
 	}
@@ -127,38 +124,6 @@ func (l *Loading) rules(names []string) (all []people.Rule) {
 		add("") // the rule for all images
 	}
 	return all
-}
-
-// repositories returns the repositories that a Docker image name may refer to: one in a registry (alice/app on Docker
-// Hub), one by a trusted person with that name, or one pulled through a node.
-func (l *Loading) repositories(name string) (all []string) {
-	if full, err := reference.ParseDockerRef(name); err == nil {
-		if r, err := (people.Names{}).Repository(full.Name()); err == nil {
-			all = append(all, r)
-		}
-	}
-	r, err := people.Names{Author: l.author, Here: isLoopback}.Repository(name)
-	if err == nil && !slices.Contains(all, r) {
-		all = append(all, r)
-	}
-	return all
-}
-
-func (l *Loading) author(name string) (ledger.AuthorID, bool) {
-	if p := l.Trust.Person(name); p != nil {
-		if all := p.Authors(); len(all) > 0 {
-			return all[0], true
-		}
-	}
-	return "", false
-}
-
-func isLoopback(host string) bool {
-	if h, _, err := net.SplitHostPort(host); err == nil {
-		host = h
-	}
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
 // checkRoles returns an error if a trust rule for one of the image names requires signatures made in a specific role.

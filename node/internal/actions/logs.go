@@ -4,16 +4,18 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // LogsDeps are the services that Logs uses.
 type LogsDeps struct {
-	Node   Node
-	Syncer *authorlog.Syncer
-	Reader *authorlog.Reader
-	Dates  *authorlog.Dates
-	Prover *views.Prover
+	Node     Node
+	Syncer   *authorlog.Syncer
+	Reader   *authorlog.Reader
+	Dates    *authorlog.Dates
+	Prover   *views.Prover
+	Verifier *trustpolicy.Verifier
 }
 
 // Logs reads authors' logs, and proves their entries.
@@ -43,22 +45,23 @@ func (l *Logs) ExportLog(ctx context.Context, name, dir string) (authorlog.Expor
 // ProveRelease returns a proof that the release named by target is in its author's log, with its timestamps.
 func (l *Logs) ProveRelease(ctx context.Context, target string) (authorlog.LedgerProof, error) {
 	l.deps.Syncer.RequireImage(ctx, target)
-	return l.withDates(ctx, target, l.deps.Reader.ProveRelease)
+	return l.withDatesAndManifests(ctx, target, l.deps.Reader.ProveRelease)
 }
 
 // ProveSignatures returns a proof that the signatures of the image target are in their signers' logs, with the
 // timestamps of all signers.
 func (l *Logs) ProveSignatures(ctx context.Context, target string) (authorlog.LedgerProof, error) {
 	l.deps.Syncer.RequireImage(ctx, target)
-	return l.withDates(ctx, target, l.deps.Prover.ProveSignatures)
+	return l.withDatesAndManifests(ctx, target, l.deps.Prover.ProveSignatures)
 }
 
-func (l *Logs) withDates(
+func (l *Logs) withDatesAndManifests(
 	ctx context.Context, target string, prove func(context.Context, string) (authorlog.LedgerProof, error),
 ) (authorlog.LedgerProof, error) {
 	p, err := prove(ctx, target)
 	if err == nil {
 		l.deps.Dates.AddTo(ctx, &p)
+		l.deps.Verifier.AddManifests(ctx, &p)
 	}
 	return p, err
 }

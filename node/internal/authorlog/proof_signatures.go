@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
@@ -321,31 +320,7 @@ func (by Checking) applyRule(out *CheckedSignatures) {
 		return 2
 	}
 	slices.SortStableFunc(out.Signatures, func(a, b CheckedSignature) int { return rank(a) - rank(b) })
-	if by.Trust == nil {
-		return
+	if by.Trust != nil {
+		out.Rule = ApplyRules(by, RulesOf(by.Trust, out.Repository), *out)
 	}
-	for _, rule := range by.Trust.RulesFor(out.Repository) {
-		a := by.Trust.Answer(rule, by.ruleSignatures(rule, *out), by.Now)
-		if out.Rule == nil {
-			out.Rule = &CheckedRule{Images: rule.Images, OK: true}
-		}
-		out.Rule.OK, out.Rule.Text = out.Rule.OK && a.Enough(), strings.TrimSpace(out.Rule.Text+" "+a.Text())
-	}
-}
-
-// ruleSignatures converts the signatures in proof to the input for evaluating rule.
-func (by Checking) ruleSignatures(rule people.Rule, proof CheckedSignatures) (all []people.Said) {
-	for _, s := range proof.Signatures {
-		name, _, _ := by.Trust.Owner(s.Key)
-		switch p := by.Trust.Person(name); {
-		case s.State == stateUnknown, s.State == openpgp.Altered: // unverified: anyone could have forged it
-		case rule.As != "" && p != nil && p.Owns(proof.Repository):
-			all = append(all, p.AsPublisher(rule))
-		case s.State == people.Good:
-			all = append(all, people.Said{Key: s.Key, Role: s.Role, Outlived: s.Why == people.BeforeExpiry})
-		default:
-			all = append(all, people.Said{Key: s.Key, Role: s.Role, Fault: &people.Fault{Word: s.State, Why: s.Why}})
-		}
-	}
-	return all
 }

@@ -29,10 +29,10 @@ func (p LedgerProof) In(format string) (LedgerProof, error) {
 	case "", formatOwn:
 		return p, nil
 	case formatSigstore:
-		p.Dates = ""
+		p.Dates, p.Manifests = "", ""
 		return p.sigstore()
 	case formatTlog:
-		p.Dates = ""
+		p.Dates, p.Manifests = "", ""
 		if p.Kind == ProofSignatures {
 			return LedgerProof{}, fmt.Errorf("%w: a tlog-proof covers only the release; leave out the signatures", errdefs.ErrBadRequest)
 		}

@@ -65,6 +65,8 @@ type LedgerProof struct {
 	Kind   string `json:"kind"`
 	Proof  string `json:"proof"`           // the encoded proof, in dockchain's JSON format or as a C2SP tlog-proof
 	Dates  string `json:"dates,omitempty"` // timestamp lines; in a file they follow the proof
+	// Manifests is one line for each manifest of the image. In a file these follow the dates.
+	Manifests string `json:"manifests,omitempty"`
 }
 
 // CheckedProof holds the facts that a verified proof establishes.

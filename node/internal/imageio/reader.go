@@ -50,6 +50,7 @@ func (r Reader) Read(
 	case kind == "oci" || kind == "docker-archive" || kind == "oci-archive":
 		ctx, path, name := resolvePath(ctx, rest)
 		img, err = hashResult(h.HashPath(ctx, path, name, report))
+		img.InFile = true
 	default:
 		img, err = r.fromEngine(ctx, strings.TrimPrefix(source, images.EngineTransport+":"), report)
 	}
@@ -62,7 +63,7 @@ func hashResult(p transport.Passed, err error) (trustpolicy.Image, error) {
 	if transport.IsAltered(err) {
 		return trustpolicy.Image{Altered: err}, nil
 	}
-	return trustpolicy.Image{Names: p.Names, Root: p.Root.Digest, Configs: p.Configs, Indexes: p.Indexes}, err
+	return trustpolicy.ImageOf(p), err
 }
 
 func (r Reader) fromRegistry(

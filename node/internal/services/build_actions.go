@@ -28,11 +28,12 @@ func (s *Services) buildActions(deps Deps, log *slog.Logger) {
 	}, log)
 	s.Actions.Keys = actions.NewKeys(actions.KeysDeps{Node: deps.Node, Signer: s.Signer})
 	s.Actions.Logs = actions.NewLogs(actions.LogsDeps{
-		Node:   deps.Node,
-		Syncer: s.Syncer,
-		Reader: s.Reader,
-		Dates:  s.Dates,
-		Prover: s.Prover,
+		Node:     deps.Node,
+		Syncer:   s.Syncer,
+		Reader:   s.Reader,
+		Dates:    s.Dates,
+		Prover:   s.Prover,
+		Verifier: s.Verifier,
 	})
 	s.Actions.People = actions.NewPeople(actions.PeopleDeps{
 		Node:     deps.Node,

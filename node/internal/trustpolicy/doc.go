@@ -16,7 +16,7 @@
 // that, the signatures found so far count, and a refusal says that there may be others.
 //
 // [Verifier] checks images that the user already has: releases by name or magnet link, and images in other places by
-// hashing their content.
+// hashing their content. [VerifyOffline] checks a file without a node, with the signatures in a proof.
 //
 // One image can have many digests, because docker save and docker push write different manifests and may compress the
 // layers. The config lists the digests of the uncompressed layers. So two images are the same if they have the same

@@ -133,7 +133,7 @@ func (vf *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger
 	if c.release, err = vf.namespaceRelease(ctx, ref, author, repo, c.root); err != nil {
 		return c, err
 	}
-	c.configs, _ = vf.configs(ctx, c.root, func(ctx context.Context, d digest.Digest) ([]byte, error) { // else the digest decides
+	c.configs, _ = configsOf(ctx, c.root, func(ctx context.Context, d digest.Digest) ([]byte, error) { // else the digest decides
 		if _, err := vf.deps.Puller.DigestOf(ctx, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: d}); err != nil {
 			return nil, err
 		}

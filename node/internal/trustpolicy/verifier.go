@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/transport"
 )
 
 // Image is the result of hashing an image in the Docker Engine, an archive or a registry.
@@ -25,10 +26,20 @@ type Image struct {
 	Root    digest.Digest   // manifest or index digest; "" if unreadable
 	Configs []digest.Digest // config digest of each platform
 	Indexes []digest.Digest // indexes that are stored with the image, and list Root as a platform
+	InFile  bool            // the image is in an archive or layout, so its sender chose Names
 	// Altered is set if the image's content does not match its config and manifest.
 	Altered error
 	// Unread is set if the image could not be read.
 	Unread error
+}
+
+// ImageOf returns the Image for a result of [transport.Hasher]. It leaves out configs that do not identify the content.
+func ImageOf(p transport.Passed) Image {
+	img := Image{Names: p.Names, Root: p.Root.Digest, Indexes: p.Indexes}
+	if !p.DigestOnly {
+		img.Configs = p.Configs
+	}
+	return img
 }
 
 // Reader hashes images in place, without importing them.

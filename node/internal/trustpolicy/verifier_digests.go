@@ -31,13 +31,13 @@ func (vf *Verifier) equivalentDigests(ctx context.Context, img Image) []digest.D
 	for _, origin := range img.Origins {
 		_, d, _ := strings.Cut(origin, "@")
 		// Docker verified this digest during the pull. Accept it unless the local manifest contradicts it.
-		configs, _ := vf.configs(ctx, digest.Digest(d), vf.localDocument)
+		configs, _ := configsOf(ctx, digest.Digest(d), vf.localDocument)
 		if len(configs) == 0 || covers(configs, img.Configs) {
 			add(digest.Digest(d))
 		}
 	}
 	addIfCovers := func(root digest.Digest) {
-		if configs, err := vf.configs(ctx, root, vf.localDocument); err == nil && covers(configs, img.Configs) {
+		if configs, err := configsOf(ctx, root, vf.localDocument); err == nil && covers(configs, img.Configs) {
 			add(root)
 		}
 	}
@@ -75,8 +75,8 @@ func (vf *Verifier) localDocument(_ context.Context, d digest.Digest) ([]byte, e
 	return vf.deps.Seeder.ReadBlob(d, image.MaxManifest)
 }
 
-// configs returns the config digests of all available platforms of the image root.
-func (vf *Verifier) configs(ctx context.Context, root digest.Digest, get manifestGetter) (all []digest.Digest, err error) {
+// configsOf returns the config digests of all available platforms of the image root.
+func configsOf(ctx context.Context, root digest.Digest, get manifestGetter) (all []digest.Digest, err error) {
 	todo := []digest.Digest{root}
 	for n := 0; n < len(todo); n++ {
 		if n == maxManifests {
@@ -112,7 +112,7 @@ const documentTimeout = 5 * time.Second
 // configs in wanted.
 func (vf *Verifier) releaseConfigs(ctx context.Context, rec index.Record, wanted []digest.Digest) ([]digest.Digest, error) {
 	complete := true
-	configs, err := vf.configs(ctx, rec.Digest, func(ctx context.Context, d digest.Digest) ([]byte, error) {
+	configs, err := configsOf(ctx, rec.Digest, func(ctx context.Context, d digest.Digest) ([]byte, error) {
 		b, err := vf.localDocument(ctx, d)
 		complete = complete && err == nil
 		return b, err
@@ -122,20 +122,37 @@ func (vf *Verifier) releaseConfigs(ctx context.Context, rec index.Record, wanted
 	}
 	ctx, cancel := context.WithTimeout(ctx, documentTimeout)
 	defer cancel()
-	name := string(rec.Author) + "/" + rec.Repo
-	req := transfers.PullRequest{Target: name + "@" + rec.Digest.String(), Peek: true}
-	opts := pull.Options{Requester: access.As(access.Local), SkipRules: pull.InspectOnly}
-	if _, err := vf.deps.Pulls.Pull(ctx, req, opts); err != nil {
+	get, err := vf.pulledDocuments(ctx, string(rec.Author)+"/"+rec.Repo, rec.Digest)
+	if err != nil {
 		return nil, err
 	}
-	return vf.configs(ctx, rec.Digest, func(ctx context.Context, d digest.Digest) ([]byte, error) {
+	return configsOf(ctx, rec.Digest, get)
+}
+
+// pulledDocuments returns a getter for the manifests of the image root in the repository name, AUTHOR-ID/REPO or
+// HOST/REPO. It downloads missing ones, but no layers.
+func (vf *Verifier) pulledDocuments(ctx context.Context, name string, root digest.Digest) (manifestGetter, error) {
+	opts := pull.Options{Requester: access.As(access.Local), SkipRules: pull.InspectOnly}
+	peek := func(ctx context.Context, d digest.Digest) error {
+		_, err := vf.deps.Pulls.Pull(ctx, transfers.PullRequest{Target: name + "@" + d.String(), Peek: true}, opts)
+		return err
+	}
+	if err := peek(ctx, root); err != nil {
+		return nil, err
+	}
+	return func(ctx context.Context, d digest.Digest) ([]byte, error) {
+		if d != root && !isAuthors(name) { // registries do not serve manifests as blobs
+			if err := peek(ctx, d); err != nil {
+				return nil, err
+			}
+		}
 		c, err := vf.deps.Pulls.Open(ctx, pull.Blob{Name: name, Digest: d, Resolved: true, Peek: true}, opts)
 		if err != nil {
 			return nil, err
 		}
 		defer c.Close()
 		return io.ReadAll(io.LimitReader(c, image.MaxManifest))
-	})
+	}, nil
 }
 
 // imageLocation is the repository and tag that a Docker image name resolves to.

@@ -133,10 +133,18 @@ func (vf *Verifier) checkName(ctx context.Context, img Image, name string, same 
 	case p.author == "":
 		return vf.checkRegistryName(ctx, img, name, p.full, same)
 	}
-	return vf.checkAuthorName(ctx, img, name, p, same)
+	f, err := vf.checkAuthorName(ctx, img, name, p, same)
+	if err != nil || !img.InFile || f.state != Unknown {
+		return f, err
+	}
+	// The rules for an author's repository also protect the tags that it does not have.
+	if ruled, err := vf.checkRegistryName(ctx, img, name, p.target(), same); err != nil || ruled.state == Refused {
+		return ruled, err
+	}
+	return f, nil
 }
 
-// checkRegistryName applies the user's signature rules for full, a HOST/REPO:TAG in another registry, to img. same
+// checkRegistryName applies the user's signature rules for full, a HOST/REPO:TAG or AUTHOR-ID/REPO, to img. same
 // lists the digests that identify img. name is full as Docker displays it.
 func (vf *Verifier) checkRegistryName(ctx context.Context, img Image, name, full string, same []digest.Digest) (finding, error) {
 	f := finding{state: Unknown, reason: reasonUnknown}

@@ -94,7 +94,7 @@ func (vf *Verifier) verify(ctx context.Context, req VerifyRequest, report func(t
 	if len(f.Verdict.Reasons) == 0 {
 		return Verified{}, &img, fmt.Errorf("%w: %s: %s", errdefs.ErrNotFound, img.displayName(), f.reason)
 	}
-	if img.ID == "" && len(img.Configs) == 0 {
+	if img.ID == "" && !img.InFile && len(img.Configs) == 0 {
 		f.Local = false
 	}
 	return f.Verified, &img, nil

@@ -1,0 +1,48 @@
+package trustpolicy
+
+import (
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/people"
+)
+
+// RepositoriesOf returns the repositories that a Docker image name may refer to, using only the trust file: one in a
+// registry (alice/app on Docker Hub), one by a trusted person with that name, or one pulled through a node. For an
+// invalid name it returns the repository "", which only the rule for all images matches.
+func RepositoriesOf(trust *people.Trust, name string) (all []string) {
+	author := func(name string) (ledger.AuthorID, bool) {
+		if p := trust.Person(name); p != nil && len(p.Authors()) > 0 {
+			return p.Authors()[0], true
+		}
+		return "", false
+	}
+	if r, err := (people.Names{}).Repository(qualifyName(name)); err == nil {
+		all = append(all, r)
+	}
+	r, err := people.Names{Author: author, Here: isLoopback}.Repository(name)
+	if err == nil && !slices.Contains(all, r) {
+		all = append(all, r)
+	}
+	if len(all) == 0 {
+		return []string{""}
+	}
+	return all
+}
+
+// isAuthors reports whether a canonical repository name is AUTHOR-ID/REPO.
+func isAuthors(repository string) bool {
+	first, _, _ := strings.Cut(repository, "/")
+	_, err := ledger.ParseAuthorID(first)
+	return err == nil
+}
+
+func isLoopback(host string) bool {
+	if h, _, err := net.SplitHostPort(host); err == nil {
+		host = h
+	}
+	ip := net.ParseIP(host)
+	return host == "localhost" || ip != nil && ip.IsLoopback()
+}

@@ -60,8 +60,8 @@ func TestDockerRegistryNotifies(t *testing.T) {
 	got := sums{d.Pushes, d.Pulls, d.Untagged, d.Deletes, d.BytesPushed, d.BytesPulled}
 	// Pushed: 1.0, 1.0 again, and the index many with two images by digest before it.
 	// Pulled: 1.0 by tag, 1.0 as Docker does, and many with one image of it.
-	// Deleted: a manifest, and with it its tag.
-	want := sums{Pushes: 3, Pulls: 3, Untagged: 2, Deletes: 2, BytesPushed: pushed, BytesPulled: layers}
+	// Deleted: a manifest, whose tag does not count again.
+	want := sums{Pushes: 3, Pulls: 3, Untagged: 2, Deletes: 1, BytesPushed: pushed, BytesPulled: layers}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("-want +got\n%s", diff)
 	}

@@ -83,6 +83,9 @@ func rulesForName(trust *people.Trust, name string, signed authorlog.CheckedSign
 			return nil, fmt.Errorf("%w: it would load as %s, but the proof is about %s", ErrOtherImage, name, signed.Repository)
 		}
 	}
+	if !hasTrustedSigner(signed) {
+		repositories = append(repositories, aliasedRepositories(trust, name)...)
+	}
 	var all []authorlog.NamedRule
 	for _, repository := range repositories {
 		all = append(all, authorlog.RulesOf(trust, repository)...)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // RepositoriesOf returns the repositories that a Docker image name may refer to, using only the trust file: one in a
@@ -28,6 +29,23 @@ func RepositoriesOf(trust *people.Trust, name string) (all []string) {
 	}
 	if len(all) == 0 {
 		return []string{""}
+	}
+	return all
+}
+
+// aliasedRepositories returns what name would mean if it began with an alias, which only a node can resolve. Any author
+// whom a rule names by id, and who has no name in the trust file, could have that alias.
+func aliasedRepositories(trust *people.Trust, name string) (all []string) {
+	for _, rule := range trust.Rules {
+		if !isAuthors(rule.Images) || slices.ContainsFunc(trust.People, func(p people.Person) bool { return p.Owns(rule.Images) }) {
+			continue
+		}
+		id, _, _ := strings.Cut(rule.Images, "/")
+		author := func(first string) (ledger.AuthorID, bool) { return ledger.AuthorID(id), !upstream.IsHost(first) }
+		r, err := people.Names{Author: author, Here: isLoopback}.Repository(name)
+		if err == nil && isAuthors(r) && !slices.Contains(all, r) {
+			all = append(all, r)
+		}
 	}
 	return all
 }

@@ -51,3 +51,23 @@ func TestRulesForName(t *testing.T) {
 		}
 	}
 }
+
+// A rule for an author's id also holds under an alias, although the trust file has none.
+func TestRulesForAlias(t *testing.T) {
+	t.Parallel()
+	const (
+		alice  = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku"
+		vendor = "bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy"
+	)
+	trust, err := people.Read(fmt.Appendf(nil, "[[person]]\nname = 'alice'\nkeys = [%q]\n[[rule]]\nimages = %q\nsignatures = 1\n",
+		alice, vendor+"/app"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]int{"acme/app:1": 1, "localhost:5000/acme/app:1": 1, "acme/db:1": 0, "quay.io/acme/app:1": 0, "app:1": 0} {
+		rules, err := rulesForName(trust, name, authorlog.CheckedSignatures{Repository: "quay.io/stranger/app"})
+		if err != nil || len(rules) != want {
+			t.Errorf("%s: %d rules, error %v; want %d", name, len(rules), err, want)
+		}
+	}
+}

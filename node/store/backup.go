@@ -82,7 +82,7 @@ func (s *Store) Copy(images bool, begin func() error, yield func(key string, val
 				return err
 			}
 		}
-		return nil
+		return s.Verify()
 	})
 	return c, err
 }

@@ -62,14 +62,20 @@ type bucket struct {
 
 // View implements kv.Bucket.
 func (b bucket) View(fn func(kv.Txn) error) error {
-	return b.s.view(func(txn *badger.Txn) error { return b.run(txn, fn) })
+	return b.s.view(func(txn *badger.Txn) error {
+		_, err := b.run(txn, fn)
+		return err
+	})
 }
 
 // Update implements kv.Bucket.
 func (b bucket) Update(fn func(kv.Txn) error) error {
 	b.writing.Lock()
 	defer b.writing.Unlock()
-	return b.s.update(func(txn *badger.Txn) error { return b.run(txn, fn) })
+	return b.s.transact(func(txn *badger.Txn) (bool, error) {
+		t, err := b.run(txn, fn)
+		return t.records > 0, err
+	})
 }
 
 // MakeRoom is like Update, but may use the reserved space on a full disk. See kv.MakeRoom.
@@ -77,18 +83,19 @@ func (b bucket) MakeRoom(fn func(kv.Txn) error) error {
 	b.writing.Lock()
 	defer b.writing.Unlock()
 	return b.s.updateWithReserve(func(txn *badger.Txn) (int64, int64, error) {
-		t := &bucketTxn{txn: txn, prefix: b.prefix}
-		err := errors.Join(fn(t), t.err)
+		t, err := b.run(txn, fn)
 		return t.records, t.values, err
 	})
 }
 
-func (b bucket) run(txn *badger.Txn, fn func(kv.Txn) error) error {
-	t := &bucketTxn{txn: txn, prefix: b.prefix}
-	return errors.Join(fn(t), t.err)
+func (b bucket) run(txn *badger.Txn, fn func(kv.Txn) error) (*bucketTxn, error) {
+	t := &bucketTxn{store: b.s, txn: txn, prefix: b.prefix}
+	err := fn(t)
+	return t, errors.Join(err, t.err)
 }
 
 type bucketTxn struct {
+	store  *Store
 	txn    *badger.Txn
 	prefix string
 	err    error
@@ -105,6 +112,9 @@ func (t *bucketTxn) Get(key string) ([]byte, error) {
 }
 
 func (t *bucketTxn) Set(key string, value []byte) error {
+	if err := t.store.beforeSet(t.prefix+key, value); err != nil {
+		return err
+	}
 	t.count(key, value)
 	return t.txn.Set([]byte(t.prefix+key), value)
 }

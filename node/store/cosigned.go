@@ -19,7 +19,7 @@ func (s *Store) PutCosigned(author ledger.AuthorID, signed []byte) error {
 	if len(signed) == 0 || len(signed) > ledger.MaxNote {
 		return fmt.Errorf("storing a cosigned checkpoint: %w: %d bytes", ErrInvalid, len(signed))
 	}
-	return s.update(func(txn *badger.Txn) error { return txn.Set([]byte(cosignedPrefix+author), signed) })
+	return s.updateDisposable(func(txn *badger.Txn) error { return txn.Set([]byte(cosignedPrefix+author), signed) })
 }
 
 // Cosigned returns the checkpoint stored by PutCosigned, or ErrNotFound.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
+	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/durable"
 )
 
@@ -76,7 +77,11 @@ func checkFiles(dir string, known int) error {
 	default:
 		found, err := strconv.Atoi(strings.TrimSpace(string(b)))
 		if err != nil {
-			return fmt.Errorf("%w: format of %s: %w", ErrCorrupt, dir, err)
+			return &damage.Error{
+				Path:  filepath.Join(dir, formatFile),
+				Cause: fmt.Errorf("%w: it holds no number", ErrCorrupt),
+				Fix:   "delete the file; the database also records its format",
+			}
 		}
 		if found > known {
 			return newerFormatError(dir, found, known)
@@ -105,7 +110,7 @@ func versionOfRecords(records string) (int, error) {
 	defer f.Close()
 	var head [8]byte
 	if _, err := io.ReadFull(f, head[:]); err != nil || string(head[:4]) != "Bdgr" {
-		return 0, nil // Badger will report the damage
+		return 0, nil // package fsck reports the damage
 	}
 	return int(binary.BigEndian.Uint16(head[6:])), nil
 }
@@ -145,7 +150,12 @@ type versionRecord struct {
 
 // MarkPrivate sets the data's format version to the one for private networks. Older programs that do not support
 // private networks then refuse to open it.
-func (s *Store) MarkPrivate() error { return s.setFormat(privateFormat) }
+func (s *Store) MarkPrivate() error {
+	if err := s.UnmarkPureCache(); err != nil {
+		return err
+	}
+	return s.setFormat(privateFormat)
+}
 
 // DataFormat returns the format version of the data directory.
 func (s *Store) DataFormat() (int, error) { return s.format() }
@@ -172,7 +182,7 @@ func (s *Store) setFormat(format int) error {
 			return fmt.Errorf("writing the format: %w", err)
 		}
 	}
-	return s.update(func(txn *badger.Txn) error { return putJSON(txn, versionKey, versionRecord{format}) })
+	return s.updateDisposable(func(txn *badger.Txn) error { return putJSON(txn, versionKey, versionRecord{format}) })
 }
 
 // writeFormat atomically replaces the format file.

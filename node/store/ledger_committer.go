@@ -119,7 +119,7 @@ func (c *committer) close() {
 // partial commit visible.
 func (c *committer) write(group []*commit) {
 	defer c.store.acquire()()
-	g := newGroupWrite(c.store.db)
+	g := newGroupWrite(c.store)
 	g.sizes = &c.sizes
 	defer func() { g.txn.Discard() }()
 	if err := c.store.disk.checkSpace(); err != nil {
@@ -149,7 +149,7 @@ func (c *committer) write(group []*commit) {
 
 // groupWrite holds the state for writing one group of commits.
 type groupWrite struct {
-	db           *badger.DB
+	store        *Store
 	txn          *badger.Txn
 	used         int // approximate bytes written in the current database transaction
 	count        int
@@ -161,9 +161,9 @@ type groupWrite struct {
 	reserve      *diskReserve             // set if the disk is full
 }
 
-func newGroupWrite(db *badger.DB) *groupWrite {
+func newGroupWrite(s *Store) *groupWrite {
 	return &groupWrite{
-		db: db, txn: db.NewTransaction(true),
+		store: s, txn: s.db.NewTransaction(true),
 		heads: map[ledger.AuthorID]ledger.Head{}, changes: map[ledger.AuthorID]map[string][]byte{},
 		adoptsStaged: map[ledger.AuthorID]bool{}, spilled: map[ledger.AuthorID]bool{},
 	}
@@ -341,6 +341,9 @@ func (g *groupWrite) finishAuthor(author ledger.AuthorID) error {
 
 // set writes one record, starting a new transaction if the current one is full.
 func (g *groupWrite) set(key string, value []byte) error {
+	if err := g.store.beforeSet(key, value); err != nil {
+		return err
+	}
 	return g.do(len(key)+len(value), func() error { return g.txn.Set([]byte(key), value) })
 }
 
@@ -366,6 +369,6 @@ func (g *groupWrite) flush() error {
 	if err := g.commit(); err != nil {
 		return err
 	}
-	g.txn, g.used, g.count = g.db.NewTransaction(true), 0, 0
+	g.txn, g.used, g.count = g.store.db.NewTransaction(true), 0, 0
 	return nil
 }

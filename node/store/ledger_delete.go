@@ -106,7 +106,7 @@ func (s *Store) updateWithReserve(fn func(*badger.Txn) (records, values int64, e
 		return err
 	}
 	defer end()
-	return txn.Commit()
+	return s.commit(txn)
 }
 
 // finishForgetting deletes a log's remaining records, then its deletion marker.

@@ -170,7 +170,7 @@ func (g *groupWrite) resumeSwap(author ledger.AuthorID) (uint64, error) {
 
 // finishSwaps completes every [Ledgers.Replace] that a crash interrupted, and deletes leftover temporary records.
 func (s *Store) finishSwaps() error {
-	g := newGroupWrite(s.db)
+	g := newGroupWrite(s)
 	defer func() { g.txn.Discard() }()
 	authors, err := g.keys(swappingPrefix)
 	if err != nil {

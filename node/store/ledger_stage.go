@@ -60,7 +60,7 @@ func (l Ledgers) beginExclusive(ctx context.Context, author ledger.AuthorID) (g 
 		return nil, nil, ErrClosed
 	}
 	l.s.commits.sizes.invalidate(author)
-	g = newGroupWrite(l.s.db)
+	g = newGroupWrite(l.s)
 	g.reserve = reserve
 	return g, func() { g.txn.Discard(); release() }, nil
 }

@@ -248,7 +248,7 @@ func (l Ledgers) SetFault(ctx context.Context, author ledger.AuthorID, f ledger.
 	l.s.writeMu.Lock()
 	defer l.s.writeMu.Unlock()
 	key := faultPrefix + string(author)
-	err := l.s.update(func(txn *badger.Txn) error {
+	err := l.s.updateDisposable(func(txn *badger.Txn) error {
 		return txn.Set([]byte(key), append(fmt.Appendf(nil, "%s\n%d\n", f.Kind, f.Common), f.Evidence...))
 	})
 	if err != nil {

@@ -144,7 +144,7 @@ func closed(t *testing.T, s *Store) string {
 
 func recordsUnder(t *testing.T, s *Store, prefix string) int {
 	t.Helper()
-	g := newGroupWrite(s.db)
+	g := newGroupWrite(s)
 	defer func() { g.txn.Discard() }()
 	keys, err := g.keys(prefix)
 	if err != nil {

@@ -38,7 +38,7 @@ func (s *Store) PutHeld(h Held) error {
 	if err := h.validate(); err != nil {
 		return fmt.Errorf("storing image %s: %w", h.Infohash, err)
 	}
-	return s.update(func(txn *badger.Txn) error { return putJSON(txn, localImagePrefix+h.Infohash, h) })
+	return s.updateDisposable(func(txn *badger.Txn) error { return putJSON(txn, localImagePrefix+h.Infohash, h) })
 }
 
 // DeleteHeld deletes the record of a local image, if it exists.

@@ -13,3 +13,7 @@ func lockDir(string) (*dirLock, error) { return &dirLock{}, nil }
 func (*dirLock) writePID() error { return nil }
 
 func (*dirLock) release() error { return nil }
+
+func (*dirLock) isStamped() bool { return false }
+
+func (*dirLock) sync() error { return nil }

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"syscall"
+
+	"github.com/dockchains/dockchain/internal/durable"
 )
 
 // dirLock is an flock on the file "lock". The kernel lets go of it when the
@@ -19,6 +21,14 @@ type dirLock struct {
 	f        *os.File
 	wrotePID bool
 }
+
+const (
+	// pidSize is the length of the lock file's first line, which is all that older programs read.
+	pidSize = 20
+	// lockStamp is the second line. Programs that do not maintain the pureCacheFile truncate the lock file before they
+	// write a record, and so remove the stamp.
+	lockStamp = "maintains pure-cache\n"
+)
 
 // locks is true because lockDir excludes other processes on this platform.
 const locks = true
@@ -41,17 +51,28 @@ func lockDir(dir string) (*dirLock, error) {
 // writePID writes this process's pid to the lock file, for LockedError. Taking the lock alone writes nothing.
 func (l *dirLock) writePID() error {
 	l.wrotePID = true
-	if err := l.f.Truncate(0); err != nil {
-		return fmt.Errorf("writing lock: %w", err)
-	}
-	if _, err := l.f.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0); err != nil {
+	if err := l.write(strconv.Itoa(os.Getpid())); err != nil {
 		return fmt.Errorf("writing lock: %w", err)
 	}
 	return nil
 }
 
+func (l *dirLock) write(pid string) error {
+	_, err := l.f.WriteAt(fmt.Appendf(nil, "%-*s\n%s", pidSize-1, pid, lockStamp), 0)
+	return err
+}
+
+// isStamped reports whether the last program that opened the database has left the lockStamp.
+func (l *dirLock) isStamped() bool {
+	b := make([]byte, len(lockStamp))
+	n, _ := l.f.ReadAt(b, pidSize)
+	return string(b[:n]) == lockStamp
+}
+
+func (l *dirLock) sync() error { return durable.Sync(l.f) }
+
 func readPID(f *os.File) int {
-	b := make([]byte, 20)
+	b := make([]byte, pidSize)
 	n, _ := f.ReadAt(b, 0)
 	pid, err := strconv.Atoi(string(bytes.TrimSpace(b[:n])))
 	if err != nil || pid < 1 {
@@ -63,11 +84,10 @@ func readPID(f *os.File) int {
 // release unlocks the lock file and then closes it. Closing alone is not enough: a child process that is being forked
 // has a copy of the descriptor, and would hold the lock until it execs.
 func (l *dirLock) release() error {
-	var err error
 	if l.wrotePID {
-		err = l.f.Truncate(0)
+		_ = l.write("") // the pid is advisory, and the disk may be full
 	}
-	if err := errors.Join(err, syscall.Flock(int(l.f.Fd()), syscall.LOCK_UN), l.f.Close()); err != nil {
+	if err := errors.Join(syscall.Flock(int(l.f.Fd()), syscall.LOCK_UN), l.f.Close()); err != nil {
 		return fmt.Errorf("releasing lock: %w", err)
 	}
 	return nil

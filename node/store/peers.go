@@ -40,7 +40,7 @@ type peerRecord struct {
 func (s *Store) SavePeers(peers ...Peer) error {
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
-	return s.update(func(txn *badger.Txn) error {
+	return s.updateDisposable(func(txn *badger.Txn) error {
 		known, err := allPeers(txn)
 		if err != nil {
 			return err

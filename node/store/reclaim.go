@@ -35,16 +35,28 @@ const (
 	idleWaitTimeout = 10 * time.Second
 )
 
-// Run periodically compacts the database and regrows the file that reserves disk space, until ctx is done.
+// Run periodically verifies and compacts the database, and regrows the file that reserves disk space, until ctx is
+// done. It returns [ErrCorrupt] as soon as any call finds damage.
 func (s *Store) Run(ctx context.Context) error {
 	next := time.NewTimer(time.Minute) // compact soon after start: another version may have left garbage
 	defer next.Stop()
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
+	verify := time.NewTimer(s.verifyInterval())
+	defer verify.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-s.failed:
+			return s.damage
+		case <-verify.C:
+			verify.Reset(s.verifyInterval())
+			if err := s.Verify(); err != nil {
+				s.log.Warn("cannot verify the database", "err", err)
+			}
+			s.expireSetAside()
+			continue
 		case <-ticker.C:
 			ticker.Reset(time.Minute)
 			s.refillReserve()
@@ -93,6 +105,9 @@ func (s *Store) reclaim(ctx context.Context) error {
 	}
 	// Compaction needs space for a second copy of the tables, and for part of one value log.
 	if err := s.disk.checkSpaceFor(min(size, s.disk.tableBytes()+valueLogSize)); err != nil {
+		return err
+	}
+	if err := s.Verify(); err != nil { // a compaction would hide the damage
 		return err
 	}
 	if deleted {
@@ -171,7 +186,7 @@ func (s *Store) openRecords() (*badger.DB, error) {
 	if err := removeEmptyFiles(s.disk.records()); err != nil {
 		return nil, fmt.Errorf("opening records: %w", err)
 	}
-	options := badgerOptions(s.disk.records(), s.log)
+	options := badgerOptions(s.disk.records(), s.log).WithLogger(valueWatcher{badgerLog{s.log}, s})
 	options.MemTableSize = max(options.MemTableSize, s.memTable)
 	if s.disk.tight {
 		options = options.WithNumCompactors(0).WithNumLevelZeroTablesStall(math.MaxInt32)

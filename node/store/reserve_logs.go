@@ -37,7 +37,10 @@ func (d *diskReserve) ensureLogSpace(n int64) (end func(), err error) {
 
 // commit commits the current transaction.
 func (g *groupWrite) commit() error {
-	if g.reserve != nil && g.count > 0 {
+	if g.count == 0 {
+		return g.txn.Commit()
+	}
+	if g.reserve != nil {
 		const overhead = 64 // of each record, at most
 		end, err := g.reserve.ensureLogSpace(int64(g.used + overhead*(g.count+1)))
 		if err != nil {
@@ -45,5 +48,5 @@ func (g *groupWrite) commit() error {
 		}
 		defer end()
 	}
-	return g.txn.Commit()
+	return g.store.commit(g.txn)
 }

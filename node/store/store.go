@@ -5,6 +5,8 @@
 //	lock        held while a node or an offline command has the directory open; the pid inside is advisory
 //	format      the format version; 1 if the file is missing
 //	records/    Badger's own files
+//	committed   how far the database has been written; see watermark
+//	pure-cache  marks a database whose records are all disposable; see pureCacheFile
 //	put-back    marks a pre-upgrade copy of the database; see migration
 //	reserve     space set aside for deletions on a full disk; see diskReserve
 //
@@ -15,10 +17,14 @@
 //	torrent/32ba7b976f9e753b…         -> {"digest":"sha256:…","kind":"layer","size":1048576}
 //
 // Writes are synced before they return, so they survive a crash of the machine. Methods documented as atomic use a
-// single Badger transaction. Reading a damaged record returns [ErrCorrupt].
+// single Badger transaction.
+//
+// [Open] verifies all checksums. It replaces the damaged database of a pure cache with an empty one, and returns
+// [ErrCorrupt] for any other. [Store.Verify] finds later damage.
 package store
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -31,6 +37,8 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 
 	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/store/internal/fsck"
 )
 
 // Errors of the store, other than I/O errors.
@@ -74,6 +82,15 @@ type Store struct {
 	lock *dirLock
 	db   *badger.DB // the open database; replaced under useMu when it is reopened for compaction
 
+	self      ledger.AuthorID // the node's own author, once it is known
+	marker    pureCacheMarker
+	watermark watermark
+	checker   *fsck.Checker
+
+	failOnce sync.Once
+	failed   chan struct{} // closed when damage is set
+	damage   error
+
 	memTable int64 // least size of a memtable, in bytes
 
 	commits   *committer            // batches ledger commits
@@ -111,6 +128,7 @@ func openAs(dir string, memTable int64, log *slog.Logger, l schema) (_ *Store, e
 	}
 	split := dirtree.OnDifferentMounts(dir, filepath.Join(dir, "records"))
 	s := &Store{disk: diskReserve{dir: dir, logs: new(sync.Map), split: split}, log: log, memTable: memTable}
+	s.checker, s.failed = fsck.New(s.disk.records()), make(chan struct{})
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.Close())
@@ -120,6 +138,16 @@ func openAs(dir string, memTable int64, log *slog.Logger, l schema) (_ *Store, e
 		return nil, err
 	}
 	if err := s.disk.releaseForOpen(); err != nil { // on some file systems, even reading needs free space
+		return nil, fmt.Errorf("opening records: %w", err)
+	}
+	if err := s.readMarker(); err != nil {
+		return nil, err
+	}
+	if err := s.verifyOrSetAside(); err != nil {
+		return nil, err
+	}
+	s.expireSetAside()
+	if err := removeBadAuxiliaryFiles(s.disk.records()); err != nil {
 		return nil, fmt.Errorf("opening records: %w", err)
 	}
 	// After a crash, Badger cannot open read-only, and the attempt would leak its goroutines and caches.
@@ -133,6 +161,9 @@ func openAs(dir string, memTable int64, log *slog.Logger, l schema) (_ *Store, e
 	}
 	if s.db, err = s.openRecords(); err != nil {
 		return nil, err
+	}
+	if err := s.watermark.open(dir); err != nil {
+		log.Warn("cannot record how far the database is written", "err", err)
 	}
 	if err := s.migrate(l); err != nil {
 		return nil, err
@@ -149,12 +180,27 @@ func openAs(dir string, memTable int64, log *slog.Logger, l schema) (_ *Store, e
 		}
 	}
 	s.commits = newCommitter(s)
-	s.witnessed = newGroupCommitter(func(group []*swap) { writeSwaps(s.update, group) })
+	s.witnessed = newGroupCommitter(func(group []*swap) { writeSwaps(s.updateWitnessed, group) })
 	return s, nil
 }
 
-// update runs a read-write transaction, unless the disk is nearly full.
+// update runs a read-write transaction, unless the disk is nearly full. The node is then no pure cache any more.
 func (s *Store) update(fn func(*badger.Txn) error) error {
+	return s.updateDisposable(func(txn *badger.Txn) error {
+		if err := fn(txn); err != nil {
+			return err
+		}
+		return s.UnmarkPureCache()
+	})
+}
+
+// updateDisposable is update for records that are among the disposablePrefixes.
+func (s *Store) updateDisposable(fn func(*badger.Txn) error) error {
+	return s.transact(func(txn *badger.Txn) (bool, error) { return true, fn(txn) })
+}
+
+// transact runs a read-write transaction, and commits it if fn has written something.
+func (s *Store) transact(fn func(*badger.Txn) (wrote bool, err error)) error {
 	if err := s.disk.checkSpace(); err != nil {
 		return err
 	}
@@ -162,7 +208,24 @@ func (s *Store) update(fn func(*badger.Txn) error) error {
 	if s.closed {
 		return ErrClosed
 	}
-	return s.db.Update(fn)
+	if s.db.IsClosed() { // a reopen failed
+		return badger.ErrDBClosed
+	}
+	txn := s.db.NewTransaction(true)
+	defer txn.Discard()
+	wrote, err := fn(txn)
+	if err != nil || !wrote {
+		return cmp.Or(s.failure(), err)
+	}
+	return s.commit(txn)
+}
+
+// commit commits txn, unless it may have read damaged records.
+func (s *Store) commit(txn *badger.Txn) error {
+	if err := s.failure(); err != nil {
+		return err
+	}
+	return s.watermark.commit(txn)
 }
 
 // view reads in one transaction.
@@ -171,7 +234,11 @@ func (s *Store) view(fn func(*badger.Txn) error) error {
 	if s.closed {
 		return ErrClosed
 	}
-	return s.db.View(fn)
+	if err := s.failure(); err != nil {
+		return err
+	}
+	err := s.db.View(fn)
+	return cmp.Or(s.failure(), err)
 }
 
 // acquire keeps the database open until release is called. Calls must not nest, or a concurrent Close would deadlock.
@@ -200,6 +267,8 @@ func badgerOptions(dir string, log *slog.Logger) badger.Options {
 		WithBlockCacheSize(32 << 20).
 		WithIndexCacheSize(16 << 20).
 		WithCompression(options.Snappy).
+		WithChecksumVerificationMode(options.OnBlockRead).
+		WithVerifyValueChecksum(true).
 		WithMetricsEnabled(false).
 		WithBypassLockGuard(locks). // a forked child could keep Badger's lock; see dirLock.release
 		WithLogger(badgerLog{log})
@@ -220,6 +289,7 @@ func (s *Store) Close() error {
 		errs = append(errs, s.closeRecords())
 	}
 	s.closed = true
+	s.watermark.close()
 	if s.lock != nil && s.closing == nil { // else the end of the process releases it
 		errs = append(errs, s.lock.release())
 		s.lock = nil
@@ -228,8 +298,12 @@ func (s *Store) Close() error {
 }
 
 // closeRecords closes Badger. If the disk is full or not writable, it leaves the write-ahead logs for the next Open to
-// replay.
+// replay. It also leaves a damaged database, because closing compacts it, which would hide the damage.
 func (s *Store) closeRecords() error {
+	if err := s.Verify(); errors.Is(err, ErrCorrupt) {
+		s.log.Error("the database is damaged", "err", err)
+		return nil
+	}
 	err := s.disk.releaseForClose()
 	if err == nil {
 		err = s.disk.checkWritable()

@@ -48,7 +48,7 @@ func (s *Store) PutTorrent(t Torrent) error {
 	if err := t.validate(); err != nil {
 		return fmt.Errorf("storing torrent %s: %w", t.Infohash, err)
 	}
-	return s.update(func(txn *badger.Txn) error {
+	return s.updateDisposable(func(txn *badger.Txn) error {
 		return errors.Join(
 			putJSON(txn, torrentPrefix+t.Infohash, torrentRecord{t.Digest, t.Kind, t.Size}),
 			txn.Set([]byte(infoPrefix+t.Infohash), t.Info),

@@ -104,6 +104,11 @@ func (w Witness) Records(ctx context.Context, after string, limit int) ([]witnes
 	return all, err
 }
 
+// updateWitnessed runs a transaction of writeSwaps. A witness that overlooked a damaged record could cosign a fork.
+func (s *Store) updateWitnessed(fn func(*badger.Txn) error) error {
+	return s.updateDisposable(func(txn *badger.Txn) error { return errors.Join(fn(txn), s.Verify()) })
+}
+
 // maxSwapped limits the bytes of cosigned checkpoints that one transaction writes. It is well below Badger's limit.
 const maxSwapped = 512 << 10
 

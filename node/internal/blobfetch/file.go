@@ -17,9 +17,9 @@ import (
 //
 //	"dockchain ranges"  blob size (8)  count (8)  count × (from (8), to (8))  zeros  CRC-32 of all before (4)
 //
-// The table follows the data without an fsync, so a power cut can make it list bytes that were lost. Its ranges are
-// therefore untrusted. A file of the blob's full size without a table is BitTorrent's, and counts as empty. Earlier
-// releases treat a file with a table in the same way.
+// Nothing is synced, so after a power cut both the table and the length can cover bytes that were lost. All bytes that
+// a file has when it is opened are therefore untrusted. A file of the blob's full size without a table is BitTorrent's,
+// and counts as empty. Earlier releases treat a file with a table in the same way.
 type File struct {
 	f        *os.File
 	size     int64
@@ -49,7 +49,7 @@ func OpenFile(path string, size int64) (*File, Progress, error) {
 	if err != nil {
 		return nil, Progress{}, fmt.Errorf("opening partial download: %w", errors.Join(err, f.Close()))
 	}
-	return &File{f: f, size: size, have: saved.Have, hasTable: len(saved.Have) > len(saved.Trusted)}, saved, nil
+	return &File{f: f, size: size, have: saved.Have, hasTable: len(saved.Have) > 0 && length > size}, saved, nil
 }
 
 // Saved returns the ranges in the partial download at path, or none if it cannot be read.
@@ -78,7 +78,6 @@ func readProgress(f *os.File, size int64) (saved Progress, length int64, err err
 		saved.Have = decodeTable(table, size)
 	case length < size && !bytes.HasPrefix(table, []byte(tableMagic)): // another manifest may claim another size
 		saved.Have = Set(nil).With(Range{0, length})
-		saved.Trusted = saved.Have
 	}
 	return saved, length, nil
 }

@@ -16,7 +16,7 @@ func TestFileSurvivesACrash(t *testing.T) {
 		written, want Progress
 		claimedSize   int64
 	}{
-		"the registry's bytes in order": {Progress{prefix, prefix}, Progress{prefix, prefix}, size},
+		"the registry's bytes in order": {Progress{prefix, prefix}, Progress{Have: prefix}, size},
 		"a neighbour's":                 {Progress{Have: prefix}, Progress{Have: prefix}, size},
 		"out of order":                  {Progress{scattered, scattered}, Progress{Have: scattered}, size},
 		"a larger size is claimed":      {Progress{Have: prefix}, Progress{}, 2 * size},

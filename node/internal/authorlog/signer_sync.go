@@ -119,7 +119,7 @@ func (signer *Signer) syncOwnLog(ctx context.Context, opts checkOptions) error {
 		if signer.requiresQuorum() {
 			return fmt.Errorf("%w: only a running node can ask them", errdefs.ErrUnwitnessed)
 		}
-		return nil
+		return signer.fetchRest(ctx)
 	}
 	if err := signer.fetchRest(ctx); err != nil {
 		return err
@@ -159,8 +159,14 @@ func (signer *Signer) requiresQuorum() bool {
 // node knows no peers yet, and its first append would fork the log.
 func (signer *Signer) fetchRest(ctx context.Context) error {
 	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
-	if err != nil || !signer.deps.Me.Again || head.Size > 1 || signer.deps.Syncer.FetchRest(ctx, signer.deps.Me.ID) {
+	if err != nil || !signer.deps.Me.Again || head.Size > 1 {
 		return err
+	}
+	if signer.deps.Net == nil {
+		return fmt.Errorf("%w: the database was lost, and only a running node can ask for the rest of the log", errdefs.ErrBehind)
+	}
+	if answered := signer.deps.Syncer.FetchRest(ctx, signer.deps.Me.ID); answered {
+		return nil
 	}
 	return fmt.Errorf("%w: the data directory was lost, and no node that may have the rest of the log answers", errdefs.ErrBehind)
 }

@@ -217,7 +217,7 @@ func catchCorruption(f func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("%w: reading it panicked: %v", ErrRebuild, r)
+			err = fmt.Errorf("%w: its files are damaged: %v", ErrRebuild, r)
 		}
 	}()
 	return f()

@@ -103,6 +103,18 @@ func TestWhatIsNotDamage(t *testing.T) {
 			succeed(t, s.view(func(*badger.Txn) error { return nil }), s.Close())
 			return dir
 		},
+		"an interrupted compaction": func(t *testing.T, dir string) string {
+			succeed(t, copyFile(damagetest.Largest(t, dir, "records/*.sst"), filepath.Join(dir, "records", "000099.sst")))
+			return dir
+		},
+		"an interrupted flush": func(t *testing.T, dir string) string {
+			s := openAt(t, dir)
+			succeed(t, setRecord(s.Upstream(), "new", "value"))
+			crashed := damagetest.Copy(t, dir)
+			succeed(t, s.Close())
+			succeed(t, copyFile(damagetest.Largest(t, dir, "records/*.sst"), filepath.Join(crashed, "records", "000099.sst")))
+			return crashed
+		},
 		"a torn write": func(t *testing.T, dir string) string {
 			s := openAt(t, dir)
 			before := encodeWatermark(readWatermark(dir))

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -33,6 +34,9 @@ func New(dir string) *Checker { return &Checker{dir: dir, sums: map[uint64]uint3
 // A visitor receives one version of a record. The key ends with the version. The arguments are valid only in the call.
 type visitor func(key []byte, meta byte, value []byte)
 
+// versions describes the versions of the records that Badger would load.
+type versions struct{ newest, newestInTables, oldestInLogs uint64 }
+
 // All verifies a database that is not open. committed is a version that the database is known to have reached. Without
 // it, a log that lost its end would look like one that a crash interrupted.
 func (c *Checker) All(committed uint64) error {
@@ -46,23 +50,33 @@ func (c *Checker) All(committed uint64) error {
 	if err != nil {
 		return err
 	}
-	var newest uint64
+	seen := versions{oldestInLogs: math.MaxUint64}
 	dangling := map[string]uint64{} // by key, the newest version whose value is unreadable
-	err = c.walk(files[".mem"], func(key []byte, meta byte, value []byte) {
+	note := func(key []byte, meta byte, value []byte) {
 		version := y.ParseTs(key)
-		newest = max(newest, version)
+		seen.newest = max(seen.newest, version)
 		if !values.has(meta, value) {
 			name := string(y.ParseKey(key))
 			dangling[name] = max(dangling[name], version)
+		}
+	}
+	if err := c.walkTables(note); err != nil {
+		return err
+	}
+	seen.newestInTables = seen.newest
+	err = walkWriteAheadLogs(files[".mem"], func(key []byte, meta byte, value []byte) {
+		note(key, meta, value)
+		if meta&metaInTxn != 0 { // the others are old values that were moved
+			seen.oldestInLogs = min(seen.oldestInLogs, y.ParseTs(key))
 		}
 	})
 	switch {
 	case err != nil:
 		return err
-	case newest == 0 && len(files[".sst"]) > 0:
-		return &damage.Error{Path: c.manifestPath(), Cause: errors.New("it is missing, or lists no table")}
-	case newest < committed:
-		return &damage.Error{Path: c.dir, Cause: fmt.Errorf("it has only %d of %d writes", newest, committed)}
+	case c.hasForgottenTable(files[".sst"], seen):
+		return &damage.Error{Path: c.manifestPath(), Cause: errors.New("it is missing, or has lost its end")}
+	case seen.newest < committed:
+		return &damage.Error{Path: c.dir, Cause: fmt.Errorf("it has only %d of %d writes", seen.newest, committed)}
 	case len(dangling) == 0:
 		return nil
 	}
@@ -71,12 +85,13 @@ func (c *Checker) All(committed uint64) error {
 
 // checkReplaced verifies that the dangling versions are obsolete. Badger deletes such values before their keys.
 func (c *Checker) checkReplaced(dangling map[string]uint64, logs []string, values valueLogs) error {
-	err := c.walk(logs, func(key []byte, meta byte, value []byte) {
+	clearReplaced := func(key []byte, meta byte, value []byte) {
 		version, isDangling := dangling[string(y.ParseKey(key))]
 		if isDangling && y.ParseTs(key) >= version && values.has(meta, value) {
 			delete(dangling, string(y.ParseKey(key)))
 		}
-	})
+	}
+	err := errors.Join(c.walkTables(clearReplaced), walkWriteAheadLogs(logs, clearReplaced))
 	if err != nil || len(dangling) == 0 {
 		return err
 	}
@@ -84,8 +99,8 @@ func (c *Checker) checkReplaced(dangling map[string]uint64, logs []string, value
 	return &damage.Error{Path: c.dir, Cause: fmt.Errorf("a value log has lost the record %.60q", first)}
 }
 
-// walk visits all records in the tables, and in the given write-ahead logs.
-func (c *Checker) walk(logs []string, visit visitor) error {
+// walkTables visits all records in the tables that the manifest lists.
+func (c *Checker) walkTables(visit visitor) error {
 	tables, err := c.readManifest()
 	if err != nil {
 		return err
@@ -95,6 +110,10 @@ func (c *Checker) walk(logs []string, visit visitor) error {
 			return err
 		}
 	}
+	return nil
+}
+
+func walkWriteAheadLogs(logs []string, visit visitor) error {
 	for _, path := range logs {
 		if _, err := walkLog(path, onlyCommitted(visit)); err != nil {
 			return err

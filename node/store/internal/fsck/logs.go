@@ -30,6 +30,7 @@ const (
 	pointerSize    = 12
 	versionSize    = 8 // at the end of a key
 
+	metaDeleted   = 1 << 0
 	metaPointer   = 1 << 1 // the value is a pointer
 	metaInTxn     = 1 << 6
 	metaCommitted = 1 << 7 // the entry only ends a transaction

@@ -65,6 +65,23 @@ func (c *Checker) isUnchanged(id uint64) bool {
 	return err == nil && sum.Sum32() == want
 }
 
+// hasForgottenTable reports whether a table that the manifest does not list has records that are nowhere else. A crash
+// leaves unlisted tables too, but those only repeat other tables or a write-ahead log. It must run after walkTables.
+func (c *Checker) hasForgottenTable(paths []string, seen versions) (found bool) {
+	for _, path := range paths {
+		id, _ := table.ParseFileID(path)
+		if _, isListed := c.sums[id]; isListed {
+			continue
+		}
+		data, _ := os.ReadFile(path)
+		_ = decodeTable(data, options.Snappy, func(key []byte, meta byte, _ []byte) { // it may be half written
+			version := y.ParseTs(key)
+			found = found || meta&metaDeleted == 0 && seen.newestInTables < version && version < seen.oldestInLogs
+		})
+	}
+	return found
+}
+
 func (c *Checker) manifestPath() string { return filepath.Join(c.dir, badger.ManifestFilename) }
 
 // readManifest returns the tables of the database by their IDs. A new database has no manifest.

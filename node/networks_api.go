@@ -232,6 +232,9 @@ func (all networksAPI) checkName(ctx context.Context, name string) error {
 }
 
 func (all networksAPI) add(ctx context.Context, i members.Invitation, localName string) (_ *Node, err error) {
+	if err := all.primary.store.UnmarkPureCache(); err != nil {
+		return nil, err
+	}
 	home := FurtherHome(all.primary.cfg.Home, localName)
 	if !dirtree.IsEmpty(home) { // leftovers of an interrupted add or removal
 		if err := dirtree.Remove(home); err != nil {

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/dockchains/dockchain/internal/damage"
+	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/listeners"
@@ -46,12 +48,19 @@ func secondaryNames(home string) ([]string, error) {
 	}
 	var names []string
 	for _, e := range entries {
-		_, err := os.Stat(filepath.Join(FurtherHome(home, e.Name()), invitationFile))
-		if err == nil && members.CheckName(e.Name()) == nil {
+		if holdsNetwork(FurtherHome(home, e.Name())) && members.CheckName(e.Name()) == nil {
 			names = append(names, e.Name())
 		}
 	}
 	return names, err
+}
+
+// holdsNetwork reports whether dir has a private network's invitation or records. A network that has lost its
+// invitation keeps its name. Otherwise its pushes would reach the primary network, and joining again would delete it.
+func holdsNetwork(dir string) bool {
+	_, noInvitation := os.Stat(filepath.Join(dir, invitationFile))
+	_, notPrivate := os.Stat(filepath.Join(dir, "db", "format"))
+	return noInvitation == nil || notPrivate == nil && !dirtree.IsEmpty(filepath.Join(dir, "db", "records"))
 }
 
 // secondaries manages the networks that a node has joined in addition to its primary one.
@@ -144,6 +153,9 @@ func (f *secondaries) open(name string) (*Node, error) {
 			cfg.Peer[i] = listeners.WithPort(cfg.Peer[i], 0)
 		}
 		n, err = open(cfg, f.primary.log.With("network", name), true, f.primary)
+	}
+	if found := damage.In(err); found != nil { // only the text reaches the log and the API
+		err = fmt.Errorf("%w; %s", err, found.Fix)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -111,6 +111,7 @@ func (n *Node) servicesDeps() services.Deps {
 		Engine:          imageio.Engine{},
 		EngineNames:     imageio.Engine{}.Names,
 		ImageReader:     imageio.NewReader(n.blobs, n.upstream),
+		MustKeep:        n.mustKeep,
 		Pushed:          pushed,
 		LocalRegistry:   pushed,
 		IsRegistry:      n.isRegistry,
@@ -153,7 +154,7 @@ func (n *Node) features() (*services.Features, error) {
 			KeyFile: n.cfg.authorDir().ReaderKeyFile(),
 			Journal: n.cfg.journalTrustees(),
 		},
-		Talk:    talk.Config{Home: n.cfg.Home},
+		Talk:    talk.Config{Home: n.cfg.Home, MustKeep: n.mustKeep},
 		TalkKey: n.keyring.Local,
 		Claims:  n.cfg.Names,
 		ClaimsEnv: claims.Environment{

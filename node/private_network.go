@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/datadir"
@@ -24,6 +25,8 @@ const (
 	networkNameFile = "called"
 	leftFile        = "left"
 )
+
+const invitationFix = "put the file " + invitationFile + " back from a backup, or save this member's invitation in it"
 
 // ErrClosedDoor means that a setting is not allowed in a private network, because it would expose images to
 // non-members.
@@ -48,7 +51,7 @@ func readPrivate(home string) (*privateState, error) {
 	}
 	i, err := members.Parse(string(b))
 	if err != nil {
-		return nil, fmt.Errorf("reading %s: %w", path, err)
+		return nil, &damage.Error{Path: path, Cause: err, Fix: invitationFix}
 	}
 	localName, _ := os.ReadFile(filepath.Join(home, networkNameFile)) // the name defaults to i.Network
 	_, absent := os.Stat(filepath.Join(home, leftFile))
@@ -133,8 +136,11 @@ func (n *Node) markPrivate() error {
 	}
 	is, err := n.store.IsPrivate()
 	if is {
-		return fmt.Errorf("%w: %s belongs to a private network, and its file %s is gone; restore it from a backup",
-			errdefs.ErrBadInvitation, n.cfg.Home, invitationFile)
+		return &damage.Error{
+			Path:  n.cfg.Home,
+			Cause: fmt.Errorf("%w: it belongs to a private network, and its file %s is gone", errdefs.ErrBadInvitation, invitationFile),
+			Fix:   invitationFix,
+		}
 	}
 	return err
 }

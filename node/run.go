@@ -3,15 +3,18 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"slices"
 
+	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/services"
 )
 
 // Run serves until ctx ends or an essential component fails. It returns nil if the node is stopped through its API.
+// After [ErrRestart], close the node and open it again.
 func (n *Node) Run(ctx context.Context) error {
 	serving, end := context.WithCancel(ctx)
 	defer end()
@@ -19,6 +22,9 @@ func (n *Node) Run(ctx context.Context) error {
 	err := n.services.Run(serving, slices.Concat(n.tasks(), n.httpTasks(), n.remoteTasks())...)
 	if n.stopSignal.Err() != nil && ctx.Err() == nil && errors.Is(err, context.Canceled) {
 		return nil
+	}
+	if damage.In(err) != nil {
+		return fmt.Errorf("%w: %w", ErrRestart, err)
 	}
 	return err
 }
@@ -35,6 +41,7 @@ func (n *Node) tasks() []services.Task {
 	}
 	tasks = append(tasks,
 		n.host.Run,
+		n.leaveSharedPeerID,
 		n.swarm.Run,
 		n.bandwidth.Run,
 		n.notify.Run,

@@ -35,6 +35,7 @@ func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (view
 		s.Talk, err = n.services.Talk.Unread()
 	}
 	s.ChangedNames, s.Guests = n.services.Names.Changed(), n.services.Guests.Status()
+	s.Lost, s.Unclaimed = n.healing().Report(), n.healing().UnclaimedFile()
 	s.JournalEndpoints = n.journalEndpoints()
 	s.JournalCopiedTo, s.JournalCopies = r.JournalCopies(n.journal.Size())
 	if s.Storage != nil {

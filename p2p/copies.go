@@ -201,6 +201,9 @@ func (h *Host) verifyCopies(as Copy, said challenge, observations []observation)
 		if h.copies.add(s.instance, as) {
 			h.log.Warn("another node runs with this node's key: one of them has a copy of the other's data directory",
 				"addr", as.Addr, "seen_by", as.By)
+			if h.cfg.CopyFound != nil {
+				h.cfg.CopyFound()
+			}
 		}
 	}
 	return nil

@@ -44,7 +44,7 @@ var groups = []struct {
 			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/journal node/kv
 			node/notify node/registry node/store node/upstream node/web p2p p2p/swarm p2p/swarm/metainfo
 			node/image reputation typed ~access ~authorkeys ~authorlog ~claims ~clock ~datadir ~errdefs ~guests ~identity ~imageio
-			~images ~journalcopies ~lazypull ~leakcheck ~linkhints ~listeners ~machine ~members ~metrics ~mirror ~multinet ~news
+			~healing ~images ~journalcopies ~lazypull ~leakcheck ~linkhints ~listeners ~machine ~members ~metrics ~mirror ~multinet ~news
 			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
 			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~guests ~imagediff ~images ~journalcopies ~lazypull
@@ -206,13 +206,15 @@ var groups = []struct {
 		{"node/internal/contentstore", 2, "uses the layers in containerd's content store instead of the node's own copies", `
 			node/blobs node/kv`},
 		{"node/blobs", 0, "content files: stage, verify, sync, rename; quota, garbage collection", ""},
-		{"node/store", 2, "the Badger database; each owner has a key prefix and a file", `
+		{"node/store", 2, "the Badger database; each owner has a key prefix and a file; below it the check of its checksums", `
 			ledger node/kv reputation`},
 		{"node/kv", 0, "the part of the database that other packages see", ""},
 		{"node/backup", 2, "writes data directories to encrypted files, and restores them", `
 			node/blobs node/store`},
 		{"node/internal/datadir", 4, "creates and restores data directories", `
 			node/backup ~authorkeys`},
+		{"node/internal/healing", 4, "what a node does about damaged files and a lost database", `
+			ledger node/blobs p2p typed ~authorkeys`},
 	}},
 	{"Events", []rule{
 		{"node/journal", 3, "the journal of containers and images, which witnesses cosign", `
@@ -238,6 +240,7 @@ var groups = []struct {
 		{"internal/ports", 0, "tests listen addresses, and finds free ports for a second node", ""},
 		{"internal/tlsbatch", 0, "reads and writes several TLS records per system call", ""},
 		{"internal/durable", 0, "replaces whole files so that they survive a power cut", ""},
+		{"internal/damage", 0, "the error for a damaged file, with the way back", ""},
 		{"internal/dirtree", 0, "walks and clears directories whose folders may be on other disks", ""},
 		{"internal/filemode", 0, "file permissions, also on file systems that have none", ""},
 		{"internal/diskspace", 0, "the size and free space of a file system", ""},

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/nodectl"
+	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
@@ -59,10 +60,16 @@ func runRun(ctx context.Context, g *global, o *runOptions) (err error) {
 	if running.Err() != nil && errors.Is(err, context.Canceled) {
 		err = nil // cancellation is a normal shutdown
 	}
+	mustRestart := errors.Is(err, node.ErrRestart)
+	if mustRestart {
+		g.ui.note("dockchain: %v", err)
+		err = nil
+	}
 	stop()
 	next := awaitRestart()
 	waiter = cmp.Or(next, waiter)
-	if err := errors.Join(err, n.Close(), removeReadyFile(o.readyFile)); err != nil || next == nil || ctx.Err() != nil {
+	err = errors.Join(err, n.Close(), removeReadyFile(o.readyFile))
+	if err != nil || next == nil && !mustRestart || ctx.Err() != nil {
 		return err
 	}
 	g.ui.note("Restarting the node.")
@@ -98,7 +105,7 @@ func (o *runOptions) openNode(ctx context.Context, g *global) (*node.Node, error
 	n, err := o.newNodeOnFreePorts(ctx, g, log)
 	if err != nil {
 		err = fmt.Errorf("starting the node: %w", g.wrapOwnerError(err))
-		if isPermanent(err) {
+		if isPermanent(err) || damage.In(err) != nil {
 			err = permanentError{err}
 		}
 		return nil, err

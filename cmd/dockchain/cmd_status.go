@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -226,6 +227,9 @@ func siteSummary(s *api.SiteStatus) string {
 // addAuthorProblems adds status rows for problems with signing: a pending restore, a frozen log, replaced keys or a
 // cloned node.
 func addAuthorProblems(add func(name, value string), s api.Status) {
+	if problem := health.Loss(s.Lost, s.Unclaimed); problem != nil {
+		add("damage", problem.Text+"; dockchain doctor shows more")
+	}
 	if s.Restored != "" && !s.Replaced {
 		add("restored", "this node does not sign yet: "+s.Restored+"; "+doctor.RestoredFix)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/mounts"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
@@ -18,6 +19,9 @@ import (
 
 // hint returns the suggested next step for err, or "" if there is none.
 func hint(err error) string {
+	if found := damage.In(err); found != nil && found.Fix != "" {
+		return found.Fix
+	}
 	if errors.Is(err, node.ErrExposed) && inContainer() {
 		return "if its port is published only on this machine, as by docker run -p 127.0.0.1:5000:5000, " +
 			"add --only-this-machine; for other machines, create a certificate and a file of users (htpasswd -Bc " +

@@ -56,6 +56,25 @@ func ContentStore(fault string, damaged int) *Problem {
 	}
 }
 
+// Loss reports what a node has recently lost to damage. unclaimed is the path of the list of files that it keeps since.
+func Loss(lost, unclaimed string) *Problem {
+	switch {
+	case unclaimed != "":
+		return &Problem{
+			Text:  "the node keeps files whose records it has lost",
+			Cause: cmp.Or(lost, "the database was missing"),
+			Fix:   "push, publish or pin the images that you need again, then delete " + unclaimed + " to free the space",
+		}
+	case lost != "":
+		return &Problem{
+			Text:  "the node has continued after damage to its data",
+			Cause: lost,
+			Fix:   "check the disk; this warning ends after a week",
+		}
+	}
+	return nil
+}
+
 // RevokedRunning describes a revoked image that containers run. command finds a replacement.
 func RevokedRunning(ref, reason string, containers []string, command string) *Problem {
 	return &Problem{

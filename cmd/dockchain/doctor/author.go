@@ -36,6 +36,10 @@ const ReplacedFix = "publish there; if this machine should replace it, stop both
 // KeysReplaced is the problem text for a node whose keys were rotated on another machine.
 const KeysReplaced = "the keys here can no longer sign for your author"
 
+// cloneFix is for clones that keep their peer ID, because a membership or a signature depends on it.
+const cloneFix = "The two also share a peer id: stop the clone, and delete its peer.key and witness.key. " +
+	"In a private network, give it an empty data directory and its own invitation"
+
 const newAuthorFix = "to start with a new author, choose another directory with --home DIR"
 
 // checkAuthor checks that this node can sign its author's log, and that no other node uses the same keys.
@@ -106,6 +110,8 @@ func copyLines(copies []api.Copy) []Line {
 		switch {
 		case c.Decided:
 			lines = append(lines, fail("copies", KeysReplaced, cause+"; the keys were changed there", ReplacedFix)...)
+		case c.Signs && c.Peer == "":
+			lines = append(lines, fail("copies", "another node signs with your keys, but only one may", cause, CopyFix+". "+cloneFix)...)
 		case c.Signs:
 			lines = append(lines, fail("copies", "another node signs with your keys, but only one may", cause, CopyFix)...)
 		case c.Peer != "":

@@ -18,6 +18,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/filemode"
 	"github.com/dockchains/dockchain/internal/health"
@@ -127,6 +128,8 @@ func checkStore(ctx context.Context, p *Patient) []Line {
 	case errors.Is(p.OpenErr, node.ErrNewerData):
 		return fail("store", "a newer version of dockchain wrote this data; the data is fine", p.OpenErr.Error(),
 			"run the newer program, or restore an older copy of "+p.Home+"; nothing was changed")
+	case damage.In(p.OpenErr) != nil:
+		return fail("store", "the data directory is damaged", damage.In(p.OpenErr).Error(), damage.In(p.OpenErr).Fix)
 	case p.OpenErr != nil && NotYours(p.Home) != "":
 		if _, err := os.Stat(p.Home); err != nil {
 			return nil // reported by checkData
@@ -139,10 +142,13 @@ func checkStore(ctx context.Context, p *Patient) []Line {
 	case p.Node == nil:
 		return nil // no database yet
 	}
+	s, err := p.Node.Status(ctx)
+	if problem := health.Loss(s.Lost, s.Unclaimed); problem != nil {
+		return problemLines("store", problem)
+	}
 	if len(p.Notes) > 0 {
 		return warn("store", "the database had errors that were repaired", strings.Join(p.Notes, "; "), "dockchain index rebuild")
 	}
-	s, err := p.Node.Status(ctx)
 	if err != nil {
 		return fail("store", "cannot read the database", err.Error(), "check the node's log, and restart it: dockchain restart")
 	}

@@ -44,6 +44,9 @@ func (d Dir) Open(ctx context.Context, network string, bits int, l *ledger.Ledge
 	if err := os.MkdirAll(d.dir, 0o700); err != nil {
 		return identity.Author{}, err
 	}
+	if err := d.checkFiles(); err != nil {
+		return identity.Author{}, err
+	}
 	id, err := d.id()
 	if errors.Is(err, fs.ErrNotExist) {
 		id, err = d.initLog(ctx, network, bits, l)

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 
+	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
 )
@@ -16,6 +18,11 @@ import (
 func (d Dir) initLog(ctx context.Context, network string, bits int, l *ledger.Ledger) (ledger.AuthorID, error) {
 	if _, err := os.Stat(d.path(proposedFile)); err == nil {
 		return "", ErrProposed
+	}
+	if key, found, _ := loadKey(d.path(signingKeyFile)); found { // initialKeys reports the error
+		if err := d.checkIDIsNotLost(key, l); err != nil {
+			return "", err
+		}
 	}
 	next, key, err := d.initialKeys()
 	if err != nil {
@@ -73,12 +80,12 @@ func (d Dir) reinitLog(ctx context.Context, id ledger.AuthorID, network string, 
 		return err
 	}
 	leaf, err := ledger.EncodeInception(in, key)
-	if err != nil {
-		return err
-	}
-	if ledger.AuthorIDOf(leaf) != id {
-		return fmt.Errorf("the log of this author, %s, is missing, and its keys are not the first ones: "+
-			"restore the database that belongs to %s", id, d.dir)
+	if err != nil || ledger.AuthorIDOf(leaf) != id { // the proof of work fits only the first keys
+		return &damage.Error{
+			Path:  filepath.Dir(d.dir),
+			Cause: fmt.Errorf("the log of this author, %s, is missing, and its keys are not the first ones", id),
+			Fix:   "restore a backup, or move " + d.dir + " away to get a new author (docs/damage.md)",
+		}
 	}
 	if err := durable.Write(d.path(restartedFile), nil, 0o600); err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/durable"
 )
 
@@ -42,6 +43,20 @@ func Network(home, requested string) (string, error) {
 		return "", fmt.Errorf("%w: %s belongs to %q, not to %q", ErrOtherNetwork, home, known, requested)
 	}
 	return known, nil
+}
+
+// CheckNetwork returns an error unless home names the network of the logs in its database. [Network] would otherwise
+// move the node to another one. A missing file is written again.
+func CheckNetwork(home, ofLogs string) error {
+	path := filepath.Join(home, "network")
+	b, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return durable.Write(path, []byte(ofLogs+"\n"), 0o600)
+	}
+	if err == nil && strings.TrimSpace(string(b)) != ofLogs {
+		err = fmt.Errorf("the database belongs to the network %q", ofLogs)
+	}
+	return damage.Classify(path, err, "delete the file, and the node takes the name from its database")
 }
 
 // MainlineFile returns the path of the marker that turns on announcements to the mainline DHT by default.

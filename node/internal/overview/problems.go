@@ -54,6 +54,7 @@ func (n nodeState) problems() (all problemList) {
 			all.add("content", health.ContentStore(c.Fault, c.Damaged))
 		}
 	}
+	all.add("store", health.Loss(s.Lost, s.Unclaimed))
 	for _, setting := range slices.Sorted(maps.Keys(n.certificates)) {
 		all.add("certificate", health.Certificate(setting, n.certificates[setting], n.now))
 	}

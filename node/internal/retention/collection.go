@@ -106,6 +106,9 @@ func (gc *Collector) Discard(ctx context.Context, files []digest.Digest) error {
 	if err := gc.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
 		return err
 	}
+	if err := gc.confirm(s); err != nil {
+		return err
+	}
 	needed := s.needed()
 	stays := func(d digest.Digest) bool { return needed[d] || s.leased[d] || !slices.Contains(files, d) }
 	return gc.deps.Blobs.Collect(before, false, stays, func(_ digest.Digest, size int64) { gc.disk.collected.Add(size) })
@@ -155,6 +158,9 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	sweep := Sweep{Before: before, DryRun: c.req.DryRun, Untagged: c.req.Untagged || c.gc.deps.PinState.Cfg.Untagged}
 	s, err := c.gc.buildLiveSet(ctx, sweep, c.add)
 	if err != nil {
+		return err
+	}
+	if err := c.gc.confirm(s); err != nil {
 		return err
 	}
 	c.dropStale(s)

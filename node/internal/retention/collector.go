@@ -35,6 +35,7 @@ type CollectorDeps struct {
 	Net           peers.Network // the peer-to-peer network; nil if the node is offline
 	Swarm         images.Swarm  // transfers images between peers; nil if the node is offline
 	LocalRegistry Shelf         // nil without a local registry
+	MustKeep      KeepList      // may be nil
 	Clients       activePulls
 	Reads         *transfers.ReadLog
 	Validator     validator

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -140,6 +141,19 @@ func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone
 		}
 	}
 	return nil
+}
+
+// A KeepList returns the files that must stay although no record needs them. It fails if the database is damaged.
+type KeepList func() (map[digest.Digest]bool, error)
+
+// confirm must succeed after s is built, and before a file is deleted because s lacks it.
+func (gc *Collector) confirm(s *liveSet) error {
+	if gc.deps.MustKeep == nil {
+		return nil
+	}
+	kept, err := gc.deps.MustKeep()
+	maps.Copy(s.loose, kept)
+	return err
 }
 
 // markLeased adds the files of the images roots to s.leased.

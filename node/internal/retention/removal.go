@@ -99,7 +99,10 @@ func (r *removal) run(ctx context.Context) (out Removed, err error) {
 func (r *removal) buildLiveSet(ctx context.Context) (*liveSet, error) {
 	s := newLiveSet()
 	s.brief = true
-	return s, r.gc.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {})
+	if err := r.gc.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
+		return s, err
+	}
+	return s, r.gc.confirm(s)
 }
 
 func (r *removal) unshare(ctx context.Context) error {

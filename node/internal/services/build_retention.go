@@ -95,6 +95,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Net:           deps.Net,
 		Swarm:         deps.Swarm,
 		Reads:         s.Transfers.Reads,
+		MustKeep:      deps.MustKeep,
 		LocalRegistry: deps.LocalRegistry,
 		Clients:       s.Transfers.PullList,
 		Validator:     s.Validator,

@@ -73,6 +73,8 @@ type Config struct {
 
 // Deps are the stores, networks and adapters that the services use. The fields declared below Reputation are optional.
 type Deps struct {
+	MustKeep retention.KeepList // may be nil
+
 	Me         *identity.Author
 	Store      *store.Store
 	Blobs      *blobs.Store

@@ -110,12 +110,24 @@ func (t *Talk) prune() ([]boardView, error) {
 		}
 		stays[x.Text] = stays[x.Text] || isRead
 	}
-	for _, d := range here {
-		if !stays[d] && !t.flags.has(ownKey+d.String()) {
+	unused := slices.DeleteFunc(here, func(d digest.Digest) bool { return stays[d] || t.flags.has(ownKey+d.String()) })
+	return all, errors.Join(t.removeUnused(unused), t.deleteTakenBack())
+}
+
+// removeUnused deletes public texts, except those whose records were lost.
+func (t *Talk) removeUnused(texts []digest.Digest) (err error) {
+	var kept map[digest.Digest]bool
+	if len(texts) > 0 && t.cfg.MustKeep != nil {
+		if kept, err = t.cfg.MustKeep(); err != nil {
+			return err
+		}
+	}
+	for _, d := range texts {
+		if !kept[d] {
 			err = errors.Join(err, t.public.Remove(d))
 		}
 	}
-	return all, errors.Join(err, t.deleteTakenBack())
+	return err
 }
 
 // Prune immediately deletes the stored bodies of messages that were retracted or are no longer visible. [Talk.Run]

@@ -42,10 +42,13 @@ const (
 // Config holds the settings of a [Talk].
 type Config struct {
 	Home string // the data directory
+	// MustKeep returns the texts that stay although no record needs them. It may be nil.
+	MustKeep func() (map[digest.Digest]bool, error)
 }
 
 // A Talk reads, writes and moderates discussion threads about repositories, and exchanges their messages with peers.
 type Talk struct {
+	cfg                    Config
 	deps                   Deps
 	log                    *slog.Logger
 	public, private        *attachments.Store
@@ -69,6 +72,7 @@ type Talk struct {
 // New returns a Talk with the messages stored in cfg.Home, and subscribes it to new log entries.
 func New(cfg Config, deps Deps, log *slog.Logger) (t *Talk, err error) {
 	t = &Talk{
+		cfg:          cfg,
 		deps:         deps,
 		log:          log.With("component", "talk"),
 		wakeSync:     make(chan struct{}, 1),

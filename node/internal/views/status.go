@@ -91,6 +91,10 @@ type Status struct {
 	Started       time.Time     `json:"started"`
 	Frozen        string        `json:"frozen,omitempty"` // why the log of the node's author is frozen
 	Thaws         bool          `json:"thaws,omitempty"`  // dockchain author recover can unfreeze the log
+	// Lost says what the node has lost to damaged files. It is cleared after a week.
+	Lost string `json:"lost,omitempty"`
+	// Unclaimed is the path of the list of files that the node keeps because it has lost their records.
+	Unclaimed string `json:"unclaimed,omitempty"`
 	// Restored is why a node that was restored from a backup cannot sign yet.
 	Restored string `json:"restored,omitempty"`
 	// Replaced is true if another node has rotated the author's keys, so that this node can no longer sign.

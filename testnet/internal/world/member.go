@@ -97,6 +97,11 @@ func (m *Member) String() string { return m.name }
 // Start starts a stopped node. As after a reboot, it has not met its site yet: see [Site.AwaitMembers].
 func (m *Member) Start() {
 	m.w.t.Helper()
+	m.w.must(m.TryStart())
+}
+
+// TryStart is like Start, but returns the error.
+func (m *Member) TryStart() error {
 	cfg := m.Config
 	if login := cfg.Upstream.Credentials; login != nil {
 		cfg.Upstream.Credentials = func(host string) (string, string) {
@@ -107,11 +112,27 @@ func (m *Member) Start() {
 		}
 	}
 	n, err := node.New(cfg, m.w.logger(m.name))
-	m.w.must(err)
+	if err != nil {
+		return err
+	}
 	m.w.Logf("%s starts as %s", m, n.Host().ID())
 	ctx, cancel := context.WithCancel(context.Background())
 	m.Node, m.cancel, m.done = n, cancel, make(chan error, 1)
 	go func() { m.done <- n.Run(ctx) }()
+	return nil
+}
+
+// Supervise waits up to d for the node to ask for a restart, and then restarts it, as "dockchain run" does.
+func (m *Member) Supervise(d time.Duration) {
+	select {
+	case <-time.After(d):
+	case err := <-m.done:
+		if errors.Is(err, node.ErrRestart) {
+			err = nil
+		}
+		m.done <- err
+		m.Restart()
+	}
 }
 
 // Stop shuts the node down, as SIGTERM does.

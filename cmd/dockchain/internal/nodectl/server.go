@@ -63,8 +63,12 @@ func serveConn(conn *net.UnixConn, handle func(Request) Response) *Waiter {
 // A Waiter is a client that waits for the result of a restart.
 type Waiter struct{ conn *os.File }
 
-// Exec replaces this process with program, which finds w with [Inherited]. It returns only if that fails.
+// Exec replaces this process with program, which finds w with [Inherited]. It returns only if that fails. w is
+// nil if no client asked for the restart.
 func (w *Waiter) Exec(program string, args, env []string) error {
+	if w == nil {
+		return fmt.Errorf("executing %s: %w", program, syscall.Exec(program, args, env))
+	}
 	fd, err := syscall.Dup(int(w.conn.Fd())) // the copy is not closed on exec
 	if err == nil {
 		err = syscall.Exec(program, args, append(slices.Clip(env), waiterEnv+"="+strconv.Itoa(fd)))

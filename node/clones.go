@@ -1,0 +1,71 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/retry"
+)
+
+// A node that meets its clone waits as long as it has been running, within these limits, and then looks again. So the
+// newcomer gives way, and the node that others already know keeps its peer ID.
+const (
+	minCloneWait = time.Second
+	maxCloneWait = time.Minute
+)
+
+// onCopy wakes leaveSharedPeerID.
+func (n *Node) onCopy() {
+	select {
+	case n.copyFound <- struct{}{}:
+	default:
+	}
+}
+
+// leaveSharedPeerID waits until another node runs with this node's peer ID. It then deletes the key and returns
+// [ErrRestart], unless something depends on the ID.
+func (n *Node) leaveSharedPeerID(ctx context.Context) error {
+	started := time.Now()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-n.copyFound:
+		}
+		if n.needsPeerID(ctx) {
+			continue
+		}
+		retry.Sleep(ctx, min(minCloneWait+time.Since(started), maxCloneWait))
+		if !n.hasRunningClone(ctx) || n.needsPeerID(ctx) {
+			continue
+		}
+		if err := n.healing().RetireIdentity(); err != nil {
+			n.log.Warn("cannot take a new peer id", "err", err)
+			continue
+		}
+		return fmt.Errorf("%w: a clone has the same peer id, so this node takes a new one", ErrRestart)
+	}
+}
+
+// hasRunningClone reports whether another node answers with this node's peer ID right now.
+func (n *Node) hasRunningClone(ctx context.Context) bool {
+	asked := time.Now()
+	for _, c := range n.host.SeekCopies(ctx) {
+		if !c.Seen.Before(asked) {
+			return true
+		}
+	}
+	return false
+}
+
+// needsPeerID reports whether the node is a member of a private network, has signed or cosigned, or keeps journals for
+// machines that name it. It also returns true if it cannot tell.
+func (n *Node) needsPeerID(ctx context.Context) bool {
+	head, headErr := n.ledger.Head(n.me.ID)
+	cosigned, witnessErr := n.store.Witness().Records(ctx, "", 1)
+	return headErr != nil || witnessErr != nil || n.private != nil || head.Size > 1 || len(cosigned) > 0 ||
+		!dirtree.IsEmpty(filepath.Join(n.cfg.Home, "journal-copies"))
+}

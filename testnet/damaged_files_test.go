@@ -58,6 +58,13 @@ var damagedFiles = map[string][]damagedFile{
 		{"author/next.key", "NRRR.", ""},
 		{"author/work", ".....", ""},
 	},
+	"private": {
+		{"networks/acme/invitation", "", "?RRRR"},
+		{"networks/acme/db/format", "", "RRRR."},
+		{"networks/acme/db/records/*.sst", "", "?RRRR"},
+		{"networks/acme/called", "", "....."},
+		{"networks/acme.layers", "", "....."},
+	},
 	"content": {
 		{"blobs/sha256/*", ".....", ""},
 		{"staging/fetch/*", ".....", ""},
@@ -80,7 +87,7 @@ func TestThreatDamagedFiles(t *testing.T) {
 				for _, f := range files {
 					n.try(t, f.pattern, f.cache)
 				}
-				n.becomeAuthor(t)
+				n.becomeAuthor(t, group == "private")
 				for _, f := range files {
 					n.try(t, f.pattern, f.author)
 				}
@@ -119,9 +126,12 @@ func newCrashedCache(t *sim.T) *crashedNode {
 	return n
 }
 
-func (n *crashedNode) becomeAuthor(t *sim.T) {
+func (n *crashedNode) becomeAuthor(t *sim.T, withNetwork bool) {
 	n.Config.Home = n.intact
 	n.Start()
+	if withNetwork {
+		wantNoError(t, onlyError(n.API().AddNetwork(t.Context(), api.NetworkRequest{Name: "acme"})))
+	}
 	n.own = append(n.own, n.Publish("own:1", 200))
 	wantNoError(t, n.Node.Journal().Append(t.Context(), ran(0, 5)))
 	time.Sleep(time.Second)
@@ -165,6 +175,10 @@ func (n *crashedNode) outcome(t *sim.T, pattern string) (byte, error) {
 	case "blobs": // the first client may be the one that notices
 		n.Pull(n.cached.Name)
 		time.Sleep(time.Minute)
+	case "networks":
+		if _, err := n.API().In("acme").Status(t.Context()); err != nil {
+			return 'R', err
+		}
 	case "staging":
 		n.Pull(n.partial.Name).WantImage(n.partial)
 	}

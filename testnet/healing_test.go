@@ -85,6 +85,9 @@ func TestHealingOpensNothing(t *testing.T) {
 		if _, err := os.Stat(partial); err == nil {
 			t.Error("a partial download has outlived its origin")
 		}
+		if _, err := os.Stat(filepath.Join(m.Config.Home, "blobs", "sha256", private.Root.Digest.Encoded())); err == nil {
+			t.Error("a manifest has outlived its origin, and could be published as an import")
+		}
 		if m.Node.WitnessKey().SameKey(witness) {
 			t.Error("the witness has kept its key")
 		}

@@ -214,7 +214,7 @@ var groups = []struct {
 		{"node/internal/datadir", 4, "creates and restores data directories", `
 			node/backup ~authorkeys`},
 		{"node/internal/healing", 4, "what a node does about damaged files and a lost database", `
-			ledger node/blobs p2p typed ~authorkeys`},
+			ledger node/blobs node/image p2p typed ~authorkeys`},
 	}},
 	{"Events", []rule{
 		{"node/journal", 3, "the journal of containers and images, which witnesses cosign", `

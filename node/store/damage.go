@@ -72,6 +72,19 @@ func (s *Store) setAside() error {
 	return errors.Join(os.Rename(part, done), durable.SyncDir(records))
 }
 
+// releaseForHealing frees reserved space on a full disk, so that a cache can write the first records of its new
+// database. Run takes back what is left.
+func (s *Store) releaseForHealing() {
+	const need = 2 * minFreeBytes
+	if free, known := s.disk.freeBytes(); !known || free >= need || !s.IsPureCache() {
+		return
+	}
+	if heads, err := s.Ledgers().Heads("", 1); err == nil && len(heads) == 0 {
+		s.disk.tight = true
+		_ = s.disk.release(need) // less may be enough
+	}
+}
+
 // expireSetAside deletes the database that was set aside, once it is old or its space is needed.
 func (s *Store) expireSetAside() {
 	dir := filepath.Join(s.disk.records(), setAsideDir)

@@ -204,3 +204,13 @@ func TestLogsUseHalfOfReserve(t *testing.T) {
 		t.Errorf("%d of %d entries after a restart: %v", head.Size, size, err)
 	}
 }
+
+func TestCacheHealsOnAFullDisk(t *testing.T) {
+	t.Parallel()
+	dir := smallDisk(t, 128)
+	s := openAt(t, dir)
+	succeed(t, s.MarkIfPureCache(ledger.AuthorIDOf(nil), true), s.Close())
+	succeed(t, os.Remove(filepath.Join(dir, "records", "MANIFEST")))
+	fillDisk(t, dir)
+	succeed(t, openAt(t, dir).PutTorrent(someTorrent(0)))
+}

@@ -97,6 +97,8 @@ type mark struct {
 	values span // of the log of large values
 	script *ledgertest.Script
 	told   uint64 // by the witness, before the step
+
+	watermark uint64 // before the step
 }
 
 // span is what a step wrote of a file, in bytes.
@@ -124,7 +126,7 @@ func newCutter(t *testing.T) *cutter {
 	c := &cutter{twins: newTwins(t, 97, script.Steps()+2)}
 	end, valuesEnd := logEnd(t, dir, wal), logEnd(t, dir, values)
 	for step := range script.Steps() {
-		m := mark{step: step, script: script.Over(t, s.Ledgers()), told: uint64(step)}
+		m := mark{step: step, script: script.Over(t, s.Ledgers()), told: uint64(step), watermark: readWatermark(dir)}
 		m.begin, m.values.begin = end, valuesEnd
 		c.do(t, s, script, step)
 		end, valuesEnd = logEnd(t, dir, wal), logEnd(t, dir, values)
@@ -163,6 +165,7 @@ func (c *cutter) do(t *testing.T, s *Store, script *ledgertest.Script, step int)
 func (c *cutter) resume(t *testing.T, m mark, disk image) {
 	t.Helper()
 	dir := disk.write(t)
+	write(t, filepath.Join(dir, watermarkFile), string(encodeWatermark(m.watermark)))
 	s, err := Open(dir, testLog(t))
 	if err != nil {
 		t.Fatalf("step %d: %v", m.step, err)

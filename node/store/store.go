@@ -162,6 +162,7 @@ func openAs(dir string, memTable int64, log *slog.Logger, l schema) (_ *Store, e
 	if s.db, err = s.openRecords(); err != nil {
 		return nil, err
 	}
+	s.releaseForHealing()
 	if err := s.watermark.open(dir); err != nil {
 		log.Warn("cannot record how far the database is written", "err", err)
 	}

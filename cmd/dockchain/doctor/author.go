@@ -59,7 +59,11 @@ func checkAuthor(ctx context.Context, p *Patient) []Line {
 		return copyLines(s.Copies) // a clone already changed the keys; do not suggest a second recovery
 	}
 	if s.Restored != "" && a.Frozen == "" && !s.Replaced {
-		return append(warn("author", "restored from a backup, and does not sign yet", s.Restored, RestoredFix), copyLines(s.Copies)...)
+		state := "restored from a backup"
+		if s.Lost != "" {
+			state = "recovering from damage"
+		}
+		return append(warn("author", state+", and does not sign yet", s.Restored, RestoredFix), copyLines(s.Copies)...)
 	}
 	return append(authorLine(p, a), copyLines(s.Copies)...)
 }

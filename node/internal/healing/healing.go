@@ -18,9 +18,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"time"
-
-	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/dirtree"
@@ -78,14 +75,13 @@ func (d Dir) OnEmptyDatabase(isPureCache bool, content *blobs.Store) error {
 	case !authorkeys.In(d.home).HasAuthor():
 		return nil // the directory is new
 	}
-	if !isPureCache {
-		if err := d.keepUnclaimed(content); err != nil {
-			return fmt.Errorf("listing the files to keep: %w", err)
-		}
+	if err := errors.Join(dropPartials(content), d.RetireWitness()); err != nil {
+		return err
 	}
-	// Nothing says any more who may read the partial downloads. Their times may be wrong, so the cutoff is far ahead.
-	all := time.Now().AddDate(100, 0, 0)
-	return errors.Join(content.CollectPartials(all, false, func(digest.Digest, int64) {}), d.RetireWitness())
+	if isPureCache {
+		return dropManifests(content)
+	}
+	return d.keepUnclaimed(content)
 }
 
 // CheckAuthorExists returns an error if a node that has run before has lost all of its author's files. It would

@@ -60,7 +60,7 @@ var damagedFiles = map[string][]damagedFile{
 	},
 	"private": {
 		{"networks/acme/invitation", "", "?RRRR"},
-		{"networks/acme/db/format", "", "RRRR."},
+		{"networks/acme/db/format", "", "?R.R."},
 		{"networks/acme/db/records/*.sst", "", "?RRRR"},
 		{"networks/acme/called", "", "....."},
 		{"networks/acme.layers", "", "....."},
@@ -131,6 +131,7 @@ func (n *crashedNode) becomeAuthor(t *sim.T, withNetwork bool) {
 	n.Start()
 	if withNetwork {
 		wantNoError(t, onlyError(n.API().AddNetwork(t.Context(), api.NetworkRequest{Name: "acme"})))
+		n.own = append(n.own, n.Push("acme/team/app:1", n.w.Registry.Push("org/secret:1", 5000)))
 	}
 	n.own = append(n.own, n.Publish("own:1", 200))
 	wantNoError(t, n.Node.Journal().Append(t.Context(), ran(0, 5)))

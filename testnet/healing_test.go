@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -135,6 +136,10 @@ func TestAuthorContinuesWithoutBackup(t *testing.T) {
 		site.AwaitMembers()
 		m.Publish("app:2", 100)
 		site[1].AwaitLog(m)
+		stored := api.PublishRequest{Source: "blobs:" + pushed.Root.Digest.String(), As: "me/app:3"}
+		if _, err := m.API().Publish(t.Context(), stored, nil); err == nil || !strings.Contains(err.Error(), "was lost") {
+			t.Errorf("publishing a manifest of unknown origin: %v", err)
+		}
 		wantNoError(t, os.Remove(nodeStatus(t, m).Unclaimed))
 		collectNow(t, m)
 		if m.Has(pushed) {

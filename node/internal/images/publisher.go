@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
@@ -17,12 +19,14 @@ import (
 
 // PublisherDeps are the dependencies of [Publisher].
 type PublisherDeps struct {
-	Me        *identity.Author
-	Store     *store.Store
-	Blobs     *blobs.Store
-	Ledger    *ledger.Ledger
-	Clock     clock.Source
-	Pushed    Pushed                     // finds pushed signatures and SBOMs; nil without a local registry
+	Me     *identity.Author
+	Store  *store.Store
+	Blobs  *blobs.Store
+	Ledger *ledger.Ledger
+	Clock  clock.Source
+	Pushed Pushed // finds pushed signatures and SBOMs; nil without a local registry
+	// Unclaimed returns the blobs whose records were lost to damage. It may be nil.
+	Unclaimed func() (map[digest.Digest]bool, error)
 	Importers map[string]LeasingImporter // read images to publish; keyed by transport name, such as "oci"
 	Blocks    *authorlog.Blocks
 	Catalog   *authorlog.Catalog

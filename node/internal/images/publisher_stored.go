@@ -27,8 +27,11 @@ func (p *Publisher) checkStored(ctx context.Context, named digest.Digest, root i
 	seeder := p.deps.Seeder
 	from := seeder.deps.Origins.Of(named)
 	releases, err := seeder.releasesOf(named)
-	if err != nil || len(from)+len(releases) == 0 {
-		return err // so must an import
+	if err != nil {
+		return err
+	}
+	if len(from)+len(releases) == 0 {
+		return p.checkImported(named) // so must an import
 	}
 	proven := seeder.gateOfAny(releases)
 	gate := seeder.gateTo(func(ctx context.Context, d digest.Digest) bool {
@@ -44,6 +47,19 @@ func (p *Publisher) checkStored(ctx context.Context, named digest.Digest, root i
 		}
 	}
 	return nil
+}
+
+// checkImported returns an error if the manifest d lacks an origin only because that was lost.
+func (p *Publisher) checkImported(d digest.Digest) error {
+	if p.deps.Unclaimed == nil {
+		return nil
+	}
+	unclaimed, err := p.deps.Unclaimed()
+	if unclaimed[d] {
+		return fmt.Errorf("%w: the record of where %s came from was lost, and it may list private layers; push or fetch it again",
+			errdefs.ErrNotFound, d)
+	}
+	return err
 }
 
 // cameAlong reports whether a blob came from its manifest's repository, or is open to all who can reach that.

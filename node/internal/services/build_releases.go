@@ -95,6 +95,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Clock:     deps.Clock,
 		Pushed:    deps.Pushed,
 		Importers: deps.Importers,
+		Unclaimed: deps.MustKeep,
 		Blocks:    s.Validator.Blocks,
 		Catalog:   s.Catalog,
 		Signer:    s.Signer,

@@ -64,16 +64,24 @@ func TestHoldersRepublishRevocations(t *testing.T) {
 		held, trusted := alice.Publish("app:1", fixture.TinyImage(1)), erin.Publish("app:1", fixture.TinyImage(2))
 		bob.Fetch(held.Magnet)
 		err := errorOf(bob.Exchange().Trust(ctx, exchange.TrustRequest{Name: "erin", Keys: []string{trusted.Author}}))
+		bob.Stop() // so that he does not become a custodian
 		for _, n := range []*testnet.Node{alice, erin} {
 			err = errors.Join(err, errorOf(n.Exchange().Revoke(ctx, exchange.RevokeRequest{Target: "me/app:1"})))
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
+		bob = bob.Restart()
+		for _, link := range []string{held.Magnet, trusted.Magnet} {
+			testnet.Await(t, "Bob to learn of the revocation", func() bool {
+				_, err := bob.Exchange().Fetch(ctx, exchange.FetchRequest{Target: link}, nil)
+				return errors.Is(err, exchange.ErrRevoked)
+			})
+		}
 		alice.Stop()
 		erin.Stop()
 		custodian := net.Add(bob.Restart())
-		time.Sleep(3 * time.Second) // before Bob, as a custodian of both, hands them over
+		time.Sleep(noticeInterval / 2)
 		for author, want := range map[string]bool{held.Author: true, trusted.Author: false} {
 			list, err := bob.Host().Request(ctx, custodian.ID(), "notices", fmt.Appendf(nil, `{"author":%q}`, author))
 			if err != nil || strings.Contains(string(list), `"2":`) != want {

@@ -32,6 +32,7 @@ var rawBlobExceptions = []exception{
 	{"node/internal/retention", `.`, "finds the blobs to keep, and their sizes"},
 	{"node/registry", `^(addReferences|childrenOf|describeManifest):`, "list what was pushed"},
 	{"node/registry", `^(storedReferences|hasLostContent|checkLimits):`, "check pushed images"},
+	{"node/internal/healing", `^dropManifests:`, "finds manifests to delete"},
 	{"node/internal/leakcheck", `.`, "lists layers"},
 	{"node/internal/trustpolicy", `^(document|storedDocument|localDocument|hashContent):`, "verify images"},
 	{"node/internal/transfers", `^document:`, "attributes reads to pulls"},

@@ -75,7 +75,7 @@ func TestHoldersRepublishRevocations(t *testing.T) {
 		for _, link := range []string{held.Magnet, trusted.Magnet} {
 			testnet.Await(t, "Bob to learn of the revocation", func() bool {
 				_, err := bob.Exchange().Fetch(ctx, exchange.FetchRequest{Target: link}, nil)
-				return errors.Is(err, exchange.ErrRevoked)
+				return errors.Is(err, ledger.ErrRevoked)
 			})
 		}
 		alice.Stop()

@@ -39,13 +39,15 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 	_, isStored := c.(*os.File)
 	x.trackRead(size, isStored)
 	x.w.clearDeadlines()
-	from, to := responseRange(x.req, d, size)
+	ranges := responseRanges(x.req, d, size)
 	if arriving, ok := c.(rangeExpecter); ok {
-		arriving.ExpectRange(from, to)
+		for _, want := range ranges {
+			arriving.ExpectRange(want.from, want.to)
+		}
 	}
 	who := newReaderKey(x.req.RemoteAddr, x.repo.name, d)
 	if !isStored && !isSizeProbe(x.req, c) {
-		if err := r.rangeReaders.begin(client, who, c, from, r.Now(), idle); err != nil {
+		if err := r.rangeReaders.begin(client, who, c, ranges[0].from, r.Now(), idle); err != nil {
 			return err
 		}
 	}

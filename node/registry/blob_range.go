@@ -11,31 +11,37 @@ import (
 
 // rangeExpecter is a downloading blob that fetches first what its client waits for.
 type rangeExpecter interface {
-	// ExpectRange announces, before the first read, that the bytes [from, to) will be read.
+	// ExpectRange announces, before the first read, that the bytes [from, to) will be read. It is called for each range.
 	ExpectRange(from, to int64)
 }
 
-// responseRange returns the bytes [from, to) of blob d that http.ServeContent sends in response to req. Of several
-// ranges it returns the first, and without a valid one the whole blob. A HEAD needs one byte, which shows that the blob
-// is available.
-func responseRange(req *http.Request, d digest.Digest, size int64) (from, to int64) {
+// maxExpectedRanges limits the ranges of one request that are announced one by one.
+const maxExpectedRanges = 2048
+
+// A byteRange is the bytes [from, to) of a blob.
+type byteRange struct{ from, to int64 }
+
+// responseRanges returns the ranges of blob d that http.ServeContent sends in response to req, and without a valid one
+// the whole blob. A HEAD needs one byte, which shows that the blob is available.
+func responseRanges(req *http.Request, d digest.Digest, size int64) []byteRange {
 	if req.Method == http.MethodHead {
-		return 0, min(1, size)
+		return []byteRange{{0, min(1, size)}}
 	}
-	if tag := req.Header.Get("If-Range"); tag != "" && !strings.HasPrefix(tag, strconv.Quote(d.String())) {
-		return 0, size
+	if tag := req.Header.Get("If-Range"); tag == "" || strings.HasPrefix(tag, strconv.Quote(d.String())) {
+		if ranges := parseRanges(req.Header.Get("Range"), size); len(ranges) > 0 {
+			return ranges[:min(len(ranges), maxExpectedRanges)]
+		}
 	}
-	return firstRange(req.Header.Get("Range"), size)
+	return []byteRange{{0, size}}
 }
 
-// firstRange returns the first range of a Range header that overlaps a blob of size bytes. It returns the whole blob if
-// there is none, if the header is malformed, or if the ranges add up to more than the blob.
-func firstRange(header string, size int64) (from, to int64) {
+// parseRanges returns the ranges of a Range header that overlap a blob of size bytes. It returns none if the header is
+// malformed, or if the ranges add up to more than the blob.
+func parseRanges(header string, size int64) (ranges []byteRange) {
 	specs, ok := strings.CutPrefix(header, "bytes=")
 	if !ok {
-		return 0, size
+		return nil
 	}
-	from, to = 0, size
 	var total int64
 	for spec := range strings.SplitSeq(specs, ",") {
 		if textproto.TrimString(spec) == "" {
@@ -43,14 +49,14 @@ func firstRange(header string, size int64) (from, to int64) {
 		}
 		start, end, ok := rangeBounds(spec, size)
 		if !ok || end-start > size-total {
-			return 0, size
+			return nil
 		}
-		if total == 0 && start < end {
-			from, to = start, end
+		if start < end {
+			ranges = append(ranges, byteRange{start, end})
 		}
 		total += end - start
 	}
-	return from, to
+	return ranges
 }
 
 // rangeBounds returns the part of a blob that a range such as "0-499", "500-" or "-500" covers. It may be empty.

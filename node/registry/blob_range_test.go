@@ -65,23 +65,27 @@ func TestRangeIsAnnouncedBeforeFirstRead(t *testing.T) {
 		req.Header.Set("If-Range", tt.ifRange)
 		h.ServeHTTP(httptest.NewRecorder(), req)
 		want := []string{fmt.Sprint("expect ", tt.from, tt.to), fmt.Sprint("read ", tt.from)}
-		if len(blob.calls) < 2 || !slices.Equal(blob.calls[:2], want) {
+		if tt.ranges == "bytes=50-59,0-9" {
+			want = slices.Insert(want, 1, "expect 0 10")
+		}
+		if len(blob.calls) < len(want) || !slices.Equal(blob.calls[:len(want)], want) {
 			t.Errorf("%+v: calls = %q, want %q first", tt, blob.calls, want)
 		}
 	}
 }
 
-// firstRange agrees with http.ServeContent.
-func FuzzFirstRange(f *testing.F) {
+// parseRanges agrees with http.ServeContent.
+func FuzzParseRanges(f *testing.F) {
 	seeds := []string{"5", "-", "--5", "-0", "-500", " 1 - 2 ,", "200-x,5-6", "1-,2-", "1-9223372036854775807"}
 	for _, s := range seeds {
 		f.Add("bytes=" + s)
 	}
 	const size = 100
 	f.Fuzz(func(t *testing.T, header string) {
-		from, to := firstRange(header, size)
+		first := append(parseRanges(header, size), byteRange{0, size})[0]
+		from, to := first.from, first.to
 		if from < 0 || from >= to || to > size {
-			t.Fatalf("firstRange(%q) = %d, %d", header, from, to)
+			t.Fatalf("parseRanges(%q) = %d, %d", header, from, to)
 		}
 		w, req := httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil)
 		req.Header.Set("Range", header)
@@ -89,7 +93,7 @@ func FuzzFirstRange(f *testing.F) {
 		got, sent := fmt.Sprintf("bytes %d-%d/%d", from, to-1, size), w.Header().Get("Content-Range")
 		isSingle := w.Code == http.StatusPartialContent && sent != "" && w.Body.Len() > 0
 		if isSingle && got != sent || w.Code == http.StatusOK && to-from != size {
-			t.Errorf("firstRange(%q) = %s, but the response is %d %s", header, got, w.Code, sent)
+			t.Errorf("parseRanges(%q) = %s, but the response is %d %s", header, got, w.Code, sent)
 		}
 	})
 }

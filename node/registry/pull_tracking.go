@@ -33,8 +33,8 @@ func (x *requestState) finishRead(err error) {
 	if x.w.status == http.StatusOK || x.w.status == http.StatusPartialContent {
 		whole = whole && x.sent >= x.contentLength()
 		var from int64
-		if x.w.status == http.StatusPartialContent {
-			from, _ = firstRange(x.req.Header.Get("Range"), x.size)
+		if ranges := parseRanges(x.req.Header.Get("Range"), x.size); x.w.status == http.StatusPartialContent && len(ranges) > 0 {
+			from = ranges[0].from
 		}
 		x.client.SetRange(from, min(from+x.sent, x.size), min(from+x.contentLength(), x.size))
 	}

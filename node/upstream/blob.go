@@ -75,6 +75,10 @@ func (c *Client) requestBlob(
 	ctx context.Context, ref Ref, d digest.Digest, from, to int64, ranged *rangeCall,
 ) (*http.Response, error) {
 	call := apiCall{method: http.MethodGet, kind: "blobs", what: d.String(), ranged: ranged}
+	if ranged != nil && ranged.isWhole(from, to) {
+		call.header = http.Header{}
+		return c.doCall(ctx, ref, call)
+	}
 	call.header = rangeHeader(from, to)
 	res, err := c.doCall(ctx, ref, call)
 	var statusErr *response.Error

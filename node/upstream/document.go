@@ -1,34 +1,42 @@
 package upstream
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 )
 
 // Document downloads and verifies a small blob of at most max bytes. Unlike Blob, it does not queue behind running
 // layer downloads.
 func (c *Client) Document(ctx context.Context, ref Ref, d digest.Digest, max int64) ([]byte, error) {
-	for tries := 1; ; tries++ {
-		b, err := c.document(ctx, ref, d, max)
-		final := errors.Is(err, ErrNotFound) || errors.Is(err, ErrDenied) || errors.Is(err, ErrRateLimited) || errors.Is(err, image.ErrTooLarge)
-		if err == nil || final || tries >= maxTries || ctx.Err() != nil {
+	var firstFailure time.Time
+	for {
+		res, err := c.do(ctx, http.MethodGet, ref, "blobs", d.String(), http.Header{})
+		if err != nil {
+			return nil, err
+		}
+		b, err := readDocument(res, d, max)
+		firstFailure = cmp.Or(firstFailure, time.Now())
+		pause, mayRetry := retry.Within(retry.RequestBudget, time.Since(firstFailure))
+		if err == nil || errors.Is(err, image.ErrTooLarge) || !mayRetry {
 			return b, err
+		}
+		if !retry.Sleep(ctx, pause) {
+			return nil, err
 		}
 	}
 }
 
-func (c *Client) document(ctx context.Context, ref Ref, d digest.Digest, max int64) ([]byte, error) {
-	res, err := c.do(ctx, http.MethodGet, ref, "blobs", d.String(), http.Header{})
-	if err != nil {
-		return nil, err
-	}
+func readDocument(res *http.Response, d digest.Digest, max int64) ([]byte, error) {
 	defer res.Body.Close()
 	if err := webPage(res); err != nil {
 		return nil, err

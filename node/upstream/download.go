@@ -56,7 +56,8 @@ func (c *Client) MaxConnections() int { return min(c.cfg.PerHost, c.cfg.InAll) }
 
 // BlobRange is like [Client.Blob], for a blob that is downloaded in many ranges. Concurrent ranges of a large blob use
 // separate connections. If the registry redirects, later ranges go straight to that address until it fails. If the
-// registry ignores or rejects ranges, isWhole is true and body is the entire blob.
+// registry ignores or rejects ranges, isWhole is true and body is the entire blob. A request for all of the blob
+// has no Range header, so that proxies can cache it.
 func (c *Client) BlobRange(
 	ctx context.Context, d *Download, from, to int64,
 ) (body io.ReadCloser, isWhole bool, err error) {
@@ -70,13 +71,15 @@ func (c *Client) BlobRange(
 		release()
 		return nil, false, err
 	}
-	if isWhole = res.StatusCode == http.StatusOK; isWhole {
+	if isWhole = res.StatusCode == http.StatusOK && !d.isWhole(from, to); isWhole {
 		from, to = 0, d.Size
 	}
 	res.Body = storageBody{res.Body, ctx, call}
 	body, err = c.openBody(ctx, res, from, to, release)
 	return body, isWhole, err
 }
+
+func (d *Download) isWhole(from, to int64) bool { return from == 0 && to == d.Size }
 
 func (d *Download) nextKind() bodyKind {
 	switch {
@@ -93,7 +96,7 @@ func (c *Client) requestRange(ctx context.Context, call *rangeCall, from, to int
 	identity := login.Identity{Node: !c.anonymous, Client: c.identity.Client}.Key()
 	for range 2 {
 		a := call.addressFor(ctx, identity)
-		if a == nil {
+		if a == nil || call.isWhole(from, to) {
 			break
 		}
 		v := a.request
@@ -116,7 +119,7 @@ func (c *Client) requestRange(ctx context.Context, call *rangeCall, from, to int
 		}
 	}
 	res, err := c.requestBlob(ctx, call.Ref, call.Ref.Digest, from, to, call)
-	if err == nil && call.target != nil && hasRange(res, from, to) {
+	if err == nil && call.target != nil && (hasRange(res, from, to) || call.isWhole(from, to)) {
 		call.target.identity = identity
 		call.save(call.target)
 	}

@@ -182,9 +182,13 @@ func TestRangeConnections(t *testing.T) {
 				if _, ok := seen.LoadOrStore(r.RemoteAddr, true); !ok {
 					conns.Add(1)
 				}
-				w.Header().Set("Content-Range", "bytes 0-0/*")
+				w.Header().Set("Content-Range", "bytes 0-1/*")
 				w.WriteHeader(http.StatusPartialContent)
-				if fmt.Fprint(w, "0"); tt.isChunked {
+				body := "0"
+				if r.Header.Get("Range") == "bytes=0-1" { // BlobRange itself reads the first byte
+					body = "01"
+				}
+				if fmt.Fprint(w, body); tt.isChunked {
 					w.(http.Flusher).Flush()
 				}
 			}))
@@ -203,14 +207,14 @@ func TestRangeConnections(t *testing.T) {
 			for range 3 {
 				var bodies []io.ReadCloser
 				for range parallel {
-					body, _, err := c.BlobRange(t.Context(), d, 0, 1)
+					body, _, err := c.BlobRange(t.Context(), d, 0, 2)
 					if err != nil {
 						t.Fatal(err)
 					}
 					bodies = append(bodies, body)
 				}
 				for _, body := range bodies {
-					if _, err := io.ReadFull(body, make([]byte, 1)); err != nil {
+					if _, err := io.ReadFull(body, make([]byte, 2)); err != nil {
 						t.Error(err)
 					}
 					body.Close()

@@ -38,8 +38,10 @@ type hostClient struct {
 	guard                        *addressGuard
 	limits                       rateLimits
 
-	mu         sync.Mutex
-	lastScheme string // the scheme that last worked
+	mu          sync.Mutex
+	lastScheme  string        // the scheme that last worked
+	slowStart   time.Duration // how long a blob took to start, at slowStartAt
+	slowStartAt time.Time
 }
 
 func newHostClient(c *Client, scheme, host string, settings machine.Host) *hostClient {

@@ -5,24 +5,17 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
 	"strconv"
 	"strings"
-	"syscall"
-	"time"
 
 	"github.com/dockchains/dockchain/node/internal/login"
 )
 
-const (
-	maxRedirects = 5
-	// maxTries limits the attempts to download a manifest or small blob after transient errors.
-	maxTries = 3
-)
+const maxRedirects = 5
 
 // errInvalidURL omits the URL, which may have a signature.
 var errInvalidURL = errors.New("invalid URL or redirect location")
@@ -91,54 +84,9 @@ func unreachable(ctx context.Context, err error) error {
 	return fmt.Errorf("%w: %w", ErrUnreachable, err)
 }
 
-// doWithRetry sends the request, waiting out short rate limits and retrying transient errors, unless the context comes
-// from Promptly.
-func (v *request) doWithRetry() (*http.Response, error) {
-	if v.client != nil && v.ranged == nil {
-		return v.trySchemes() // a client's login has its own rate limits, and the client retries
-	}
-	deadline := v.c.cfg.Now().Add(maxInlineWait)
-	if IsPrompt(v.ctx) {
-		deadline = v.c.cfg.Now()
-	}
-	for tries := 1; ; tries++ {
-		if err := v.awaitRateLimit(deadline, tries == 1); err != nil {
-			return nil, err
-		}
-		sentAt := v.c.cfg.Now()
-		res, err := v.trySchemes()
-		said := res
-		var te *login.TokenError
-		if errors.As(err, &te) {
-			said = te.Response
-		}
-		if said != nil && v.updateLimits(said, sentAt) {
-			discard(res)
-			continue
-		}
-		if tries >= maxTries || IsPrompt(v.ctx) || !v.isRetryable(said, err) {
-			return res, err
-		}
-		discard(res)
-		if !v.c.pause(v.ctx, time.Duration(tries*tries)*200*time.Millisecond) {
-			return nil, context.Cause(v.ctx)
-		}
-	}
-}
-
-// isRetryable reports whether a manifest GET failed transiently. Blob requests are not retried here, because callers
-// resume them at the last offset.
-func (v *request) isRetryable(res *http.Response, err error) bool {
-	if v.method != http.MethodGet || !v.isForManifest() || v.ctx.Err() != nil {
-		return false
-	}
-	if res == nil {
-		return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET)
-	}
-	return res.StatusCode >= http.StatusInternalServerError && res.StatusCode != http.StatusNotImplemented
-}
-
 func (v *request) isForManifest() bool { return strings.HasSuffix(v.limitKey.kind, "manifests") }
+
+func (v *request) isForBlob() bool { return strings.HasSuffix(v.limitKey.kind, "blobs") }
 
 func isDial(err error) bool {
 	var oe *net.OpError
@@ -202,8 +150,9 @@ func (v *request) trySchemes() (*http.Response, error) {
 // isWrongScheme reports whether a result suggests that the server expects HTTP instead of HTTPS, or the reverse.
 func (v *request) isWrongScheme(scheme string, res *http.Response, err error) bool {
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	_, hasAnswered := errors.AsType[*bodyError](err)
 	switch {
-	case v.ctx.Err() != nil, untrusted, errors.Is(err, ErrDenied):
+	case v.ctx.Err() != nil, untrusted, hasAnswered, errors.Is(err, ErrDenied):
 		return false
 	case err != nil:
 		var te *login.TokenError
@@ -221,6 +170,7 @@ func (v *request) send(scheme string) (*http.Response, error) {
 	}
 	untimed := func(req *http.Request) (*http.Response, error) { return v.roundTrip(scheme, req) }
 	timed := func(req *http.Request) (*http.Response, error) { return v.timeouts().roundTrip(req, untimed) }
+	hedged := func(req *http.Request) (*http.Response, error) { return v.hedge(req, timed) }
 	for redirects := range maxRedirects {
 		req, err := http.NewRequestWithContext(v.ctx, v.method, u.String(), nil)
 		if err != nil {
@@ -230,7 +180,7 @@ func (v *request) send(scheme string) (*http.Response, error) {
 		if v.c.cfg.UserAgent != "" {
 			req.Header.Set("User-Agent", v.c.cfg.UserAgent)
 		}
-		res, err := v.sendAuthorized(req, login.SameOrigin(u, v.url(scheme)), timed)
+		res, err := v.sendAuthorized(req, login.SameOrigin(u, v.url(scheme)), hedged)
 		if err != nil {
 			return nil, err
 		}

@@ -43,6 +43,8 @@ type fake struct {
 	pauses  []time.Duration // before each of the first reads
 	maxOpen int64           // beyond it, requests are rate-limited
 
+	onOpen func(ctx context.Context, request int64, r Range) error // may delay or fail a request
+
 	faultAt                  int64
 	lies, stalls, vanishes   bool
 	ignoresRanges, isTrusted bool
@@ -62,7 +64,11 @@ func (f *fake) Report(v Verdict)   { f.verdicts = append(f.verdicts, v) }
 func (f *fake) was(v Verdict) bool { return slices.Contains(f.verdicts, v) }
 
 func (f *fake) Open(ctx context.Context, r Range) (Stream, error) {
-	f.requests.Add(1)
+	if n := f.requests.Add(1); f.onOpen != nil {
+		if err := f.onOpen(ctx, n, r); err != nil {
+			return Stream{}, err
+		}
+	}
 	if !retry.Sleep(ctx, f.latency) {
 		return Stream{}, ctx.Err()
 	}

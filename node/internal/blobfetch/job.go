@@ -97,6 +97,8 @@ type Stream struct {
 	Range Range
 	// IgnoresRanges means that each response of this source is the whole blob.
 	IgnoresRanges bool
+	// Latency is how long the response took, if it was requested before Open.
+	Latency time.Duration
 	// BeforeWrite must succeed before the first of these bytes is stored.
 	BeforeWrite func() error
 }
@@ -140,9 +142,10 @@ var (
 // A SourceError is the failure of a source. Sources return one to control retries. [Run] returns the registry's if no
 // peer could stand in for it.
 type SourceError struct {
-	Err        error
-	Permanent  bool          // another request would fail too
-	RetryAfter time.Duration // positive for a rate limit
+	Err         error
+	Permanent   bool          // another request would fail too
+	Unavailable bool          // the source is down or overloaded, which says nothing about the request
+	RetryAfter  time.Duration // positive for a rate limit
 }
 
 func (e *SourceError) Error() string { return e.Err.Error() }

@@ -121,14 +121,15 @@ func (d *download) readSize(t *transfer) int64 {
 
 func (d *download) start(ctx context.Context, a action) {
 	t := &transfer{
-		source:   a.source,
-		purpose:  a.purpose,
-		claim:    a.claim,
-		stream:   cmp.Or(a.request, a.claim),
-		began:    d.now,
-		round:    d.registry.round,
-		timeouts: d.registry.timeouts,
-		worker:   worker{reads: make(chan int64, 1), done: make(chan struct{})},
+		source:  a.source,
+		purpose: a.purpose,
+		claim:   a.claim,
+		stream:  cmp.Or(a.request, a.claim),
+		began:   d.now,
+		round:   d.registry.round,
+		backups: d.registry.backups,
+		isExtra: a.isExtra,
+		worker:  worker{reads: make(chan int64, 1), done: make(chan struct{})},
 	}
 	if a.purpose == shortRead {
 		d.shortReads += a.claim.Len()

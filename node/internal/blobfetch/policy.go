@@ -13,6 +13,7 @@ type action struct {
 	purpose  purpose
 	claim    Range
 	request  Range // if it is more than claim
+	isExtra  bool
 	search   Search
 }
 
@@ -23,7 +24,8 @@ const (
 	start          // a transfer from source
 	trim           // the claim of transfer
 	timeOut        // transfer, which counts as its source's failure
-	replace        // the silent registry connection of transfer
+	backUp         // the silent transfer with a second one
+	abandon        // transfer, and extra connections to its registry
 	cancel         // transfer, which is not at fault
 	find           // peers
 	winTrial       // transfer was much faster than the peers
@@ -40,7 +42,7 @@ func (p *Policy) next(s *state) action {
 		return action{}
 	}
 	for _, rule := range []func(*state) action{
-		p.endTransfers, p.findPeers, p.assignPeers, p.comparePeers, p.assignRegistry, p.unblockReaders,
+		p.endTransfers, p.findPeers, p.assignPeers, p.comparePeers, p.backUp, p.assignRegistry, p.unblockReaders,
 	} {
 		if a := rule(s); a.do != wait {
 			return a
@@ -75,12 +77,15 @@ func (p *Policy) endTransfers(s *state) action {
 	for _, t := range s.transfers {
 		isPeer, frozen := t.source != s.registry.source, p.Frozen+4*t.source.latency
 		switch {
-		case t.silence >= p.Stall && (isPeer || t.isOpen || t.purpose != fill),
+		case t.silence >= p.Stall && (isPeer || t.purpose != fill),
+			t.silence >= 2*p.Stall && t.isOpen,
 			isPeer && t.silence >= frozen && len(s.peers) > 1:
 			return action{do: timeOut, transfer: t}
 		case isPeer:
-		case t.purpose == fill && p.splitsRegistry(s) && s.registry.isAnswering && t.silence >= frozen<<t.timeouts:
-			return action{do: replace, transfer: t}
+		case p.isLate(s, t, p.Frozen) && s.streaming() > 0:
+			return action{do: abandon, transfer: t}
+		case p.mustTakeTurns(s, t):
+			return action{do: cancel, transfer: t}
 		case t.purpose > trial && t.claim.From-t.stream.From > p.MaxConfirm: // the registry ignores the range
 			return action{do: cancel, transfer: t}
 		}
@@ -89,6 +94,13 @@ func (p *Policy) endTransfers(s *state) action {
 		return action{do: cancel, transfer: fills[len(fills)-1]}
 	}
 	return action{}
+}
+
+// mustTakeTurns reports whether the long transfer t gives its connection to a download that has none.
+func (p *Policy) mustTakeTurns(s *state, t *transfer) bool {
+	r := &s.registry
+	canResume := p.splits(s) && !r.noRanges && !r.fewRequests && !s.grant.hasCostlyRanges
+	return s.usesRegistry() && s.grant.connections == 0 && canResume && t.speed.time >= p.RangeTime && t.timeLeft() > p.RangeTime
 }
 
 // findPeers starts searches, and gives up when neither the registry nor the last resort can help.
@@ -107,7 +119,7 @@ func (p *Policy) findPeers(s *state) action {
 		return action{do: giveUp}
 	case isFutile:
 	case r.err != nil,
-		r.failures > 0 && f.lastResort == 0,
+		r.isFailing && f.lastResort == 0,
 		s.grant.connections > 0 && s.now-max(r.lastData, f.lastResort) >= p.Silence<<min(f.rescues, 8):
 		return action{do: find, search: LastResort}
 	}
@@ -181,10 +193,7 @@ func (p *Policy) claimTime(s *state, src *source) time.Duration {
 
 // claimOf returns the start of gap, with about n bytes. It leaves no remainder that is not worth a request.
 func (p *Policy) claimOf(s *state, gap Range, n int64) Range {
-	if s.window > 0 && s.window < s.want.Len() {
-		n = min(n, s.window/int64(2*max(s.grant.connections, 1)))
-	}
-	if n = max(n, p.MinClaim); gap.Len() < n+n/4 {
+	if n = max(min(n, s.windowShare()), p.MinClaim); gap.Len() < n+n/4 {
 		return gap
 	}
 	return gap.head(n)
@@ -195,16 +204,8 @@ func (p *Policy) shorten(s *state, t *transfer, idle *source) action {
 	target := p.claimTime(s, idle)
 	keep := max(bytesIn(target, t.speed.rate()), 1)
 	if !p.isMeasured(t.speed) || t.claim.Len() <= keep ||
-		timeFor(t.claim.Len(), t.speed.rate()) <= 2*target+4*idle.latency+p.MinClaimTime {
+		t.timeLeft() <= 2*target+4*idle.latency+p.MinClaimTime {
 		return action{}
 	}
 	return action{do: trim, transfer: t, claim: t.claim.head(keep)}
-}
-
-// extension returns the gap with which t continues after its claim, without a new request. It may be empty.
-func (p *Policy) extension(s *state, t *transfer) Range {
-	if gap := s.gaps().within(t.stream).first(); t.purpose == fill && gap.From == t.stream.From {
-		return gap
-	}
-	return Range{}
 }

@@ -2,13 +2,9 @@ package blobfetch
 
 import (
 	"cmp"
-	"errors"
-	"net"
 	"slices"
 	"time"
 )
-
-func (p *Policy) splitsRegistry(s *state) bool { return p.splits(s) && !s.registry.noRanges }
 
 // assignRegistry gives a free connection its range: first where a reader waits, then ahead of the readers, then the
 // rest of the blob.
@@ -21,25 +17,22 @@ func (p *Policy) assignRegistry(s *state) action {
 		return action{}
 	case r.noRanges:
 		return action{do: start, source: r.source, claim: Range{s.firstMissing(), s.want.To}, request: Range{0, s.size}}
+	case p.splits(s) && !r.hasQuickRanges && len(fills) > s.streaming(): // each range might cost the whole blob
+		return action{}
 	}
 	for _, need := range needs {
 		if t := p.delaying(s, need); t != nil {
 			return action{do: trim, transfer: t, claim: Range{t.claim.From, need.From}}
 		}
 	}
-	if gap := p.nextGap(s, needs); gap.Len() > 0 {
-		return p.request(s, gap)
-	}
-	if !p.splits(s) || r.fewRequests || len(s.gaps()) > 0 {
-		return action{}
-	}
-	for _, t := range fills {
-		// Ending a response early wastes the bytes in flight, and gains nothing if the link is the limit.
-		isLate := t.speed.time >= p.ClaimTime && timeFor(t.claim.Len(), t.speed.rate()) > p.MaxReaderWait
-		couldGain := s.grant.scales || t.speed.rate() < r.speed.rate()/3
-		if a := p.shorten(s, t, r.source); a.do != wait && isLate && couldGain {
-			return a
-		}
+	gap := p.nextGap(s, needs)
+	isExtra := len(fills) > 0 && !slices.ContainsFunc(needs, func(need Range) bool { return gap.Contains(need.From) })
+	switch {
+	case isExtra && !s.grant.allowsExtra:
+	case gap.Len() > 0:
+		return p.request(s, gap, isExtra)
+	case p.splits(s) && len(s.gaps()) == 0:
+		return p.split(s)
 	}
 	return action{}
 }
@@ -68,9 +61,18 @@ func (p *Policy) delaying(s *state, need Range) *transfer {
 		if t.stream.Len() <= p.InFlight && s.now-t.began < p.KeepAlive {
 			continue
 		}
-		distance := need.From - t.claim.From
-		if t.claim.Contains(need.From) && distance > p.MinClaim && p.isMeasured(t.speed) &&
-			timeFor(distance, t.speed.rate()) > p.MaxReaderWait+4*t.source.latency {
+		distance, speed, patience := need.From-t.claim.From, t.speed, p.MaxReaderWait
+		if p.splits(s) {
+			patience = p.ClaimTime
+		}
+		if !p.isMeasured(speed) {
+			speed = t.source.speed
+		}
+		isFar := distance > p.ShortRead
+		if p.isMeasured(speed) {
+			isFar = distance > p.MinClaim && timeFor(distance, speed.rate()) > patience+4*t.source.latency
+		}
+		if t.claim.Contains(need.From) && isFar {
 			return t
 		}
 	}
@@ -97,20 +99,16 @@ func (p *Policy) nextGap(s *state, needs []Range) (best Range) {
 }
 
 // request starts a transfer at the beginning of gap.
-func (p *Policy) request(s *state, gap Range) action {
-	r := &s.registry
-	a := action{do: start, source: r.source, claim: gap}
+func (p *Policy) request(s *state, gap Range, isExtra bool) action {
+	r, gaps := &s.registry, s.gaps()
+	a := action{do: start, source: r.source, claim: gap, isExtra: isExtra}
 	switch {
-	case !p.splits(s):
-		return a
-	case r.fewRequests && s.now >= p.LongClaimsAfter && s.window == 0:
-		a.claim, a.request = p.claimOf(s, gap, s.missing()/int64(s.grant.connections)), gap
-	case p.isMeasured(r.speed):
-		a.claim = p.claimOf(s, gap, min(bytesIn(p.claimTime(s, r.source), r.speed.rate()), 8*r.received))
-	default:
-		a.claim = p.claimOf(s, gap, min(max(s.size/int64(2*p.MaxConnections), p.MinFirstClaim), p.MaxFirstClaim))
+	case p.handsOut(s) && p.isMeasured(r.speed):
+		a.claim = p.claimOf(s, gap, min(p.rangeSize(s, gaps.Len(), r.speed.rate()), 8*r.received))
+	case gap.From == s.firstMissing() && p.splits(s):
+		a.request = gaps.first() // as a plain client would
 	}
-	if a.claim.To > s.horizon {
+	if isExtra && a.claim.head(s.windowShare()).To > s.horizon {
 		return action{} // it would occupy a connection while it waits for the reader
 	}
 	return a
@@ -119,24 +117,28 @@ func (p *Policy) request(s *state, gap Range) action {
 // usage returns how many connections to the registry the download asks for.
 func (p *Policy) usage(s *state) usage {
 	r := &s.registry
-	u := usage{background: s.Background, streaming: s.streaming(), received: r.received}
+	running := len(s.fills(r.source))
+	u := usage{
+		background:     s.Background,
+		running:        running,
+		streaming:      s.streaming(),
+		received:       r.received,
+		hasQuickRanges: r.hasQuickRanges,
+	}
 	if !s.usesRegistry() {
 		return u
 	}
 	if u.needed, u.useful, u.isRelayed = 1, 1, s.IsRelayed; !r.isAnswering || r.noRanges || s.MaxRate > 0 {
 		return u
 	}
-	needs, gaps, running := p.needs(s), s.gaps(), len(s.fills(r.source))
+	needs, gaps := p.needs(s), s.gaps()
 	if slices.ContainsFunc(needs, func(n Range) bool { return gaps.End(n.From) > n.From || p.delaying(s, n) != nil }) {
 		u.needed = running + 1
 	}
 	u.needed = max(u.needed, len(needs))
-	switch u.useful = u.needed; {
-	case !p.splits(s), p.holdsUpRelays(s):
-	case len(gaps) > 0 && gaps[0].From < s.horizon:
-		u.useful = max(u.needed, p.MaxConnections)
-	default:
-		u.useful = max(u.needed, running+1)
+	u.useful = max(u.needed, running)
+	if p.splits(s) && (len(gaps) > 0 && gaps[0].From < s.horizon || p.longest(s) != nil) {
+		u.useful = max(u.useful, p.MaxConnections)
 	}
 	if s.now < r.ceilingUntil {
 		u.needed, u.useful = min(u.needed, r.ceiling), min(u.useful, r.ceiling)
@@ -144,47 +146,11 @@ func (p *Policy) usage(s *state) usage {
 	return u
 }
 
-// holdsUpRelays reports whether another connection might slow down a long first claim, for which relays wait.
-func (p *Policy) holdsUpRelays(s *state) bool {
-	fills := s.fills(s.registry.source)
-	if !s.IsRelayed || s.grant.scales || len(fills) == 0 {
-		return false
-	}
-	speed := s.registry.speed
-	return speed.time < p.SampleTime || timeFor(fills[0].claim.Len(), speed.rate()) > p.claimTime(s, s.registry.source)*3/2
-}
-
-// afterFailure returns the registry's health after its transfer t ended with err, and without a new byte.
-func (p *Policy) afterFailure(s *state, t *transfer, err error) registry {
-	r := s.registry
-	failure, ok := errors.AsType[*SourceError](err)
-	if !ok {
-		failure = &SourceError{Err: err}
-	}
-	isLimited, maxWait := failure.RetryAfter > 0, p.MaxRetryWait
-	if len(r.stored) > 0 {
-		maxWait = p.MaxResumeWait
-	}
-	r.fewRequests = r.fewRequests || isLimited
-	if others := s.streaming(); others > 0 { // it may only refuse more connections
-		r.ceiling, r.ceilingUntil = others, s.now+p.RampPause
-		r.retryAt = s.now + min(max(failure.RetryAfter, p.RetryStep), p.MaxRetryWait)
-		return r
-	}
-	if t.round != r.round {
-		return r
-	}
-	r.round, r.failures, r.isAnswering = r.round+1, r.failures+1, false
-	if late, ok := errors.AsType[net.Error](err); ok && late.Timeout() || errors.Is(err, ErrStalled) {
-		r.failures++ // timeouts take long
-	}
-	switch {
-	case r.failures < p.Tries && !failure.Permanent && failure.RetryAfter <= maxWait:
-		r.retryAt = s.now + max(failure.RetryAfter, time.Duration(r.failures)*p.RetryStep)
-	case !isLimited && !r.noRanges && t.claim.From > 0: // some proxies refuse ranges
-		r.noRanges = true
-	default:
-		r.err = failure
-	}
+// afterResponse returns r with what a response, which took that long, says about it.
+func (p *Policy) afterResponse(r registry, s Stream, took time.Duration) registry {
+	r.isAnswering = true
+	r.noRanges = r.noRanges || s.IgnoresRanges
+	r.hasRanges = r.hasRanges || s.Range.From > 0
+	r.hasQuickRanges = r.hasQuickRanges || s.Range.From > p.SampleSize && took < p.Frozen+2*r.latency
 	return r
 }

@@ -24,6 +24,10 @@ type link struct {
 	used      time.Time
 	trialRate float64
 	trialTime time.Time
+
+	hasQuickRanges bool
+	pioneer        *Share    // the only download with an extra connection, until hasQuickRanges
+	costlyUntil    time.Time // see avoidRanges
 }
 
 // A Share is one download's part of a Pool.
@@ -41,16 +45,22 @@ type usage struct {
 	isRelayed  bool
 	needed     int // connections without which a reader would wait
 	useful     int // connections that it could keep busy
+	running    int // connections in use
 	streaming  int // connections that are delivering
 	received   int64
+
+	hasQuickRanges bool
 }
 
 // A grant is what a download may use, and what is known about its registry.
 type grant struct {
-	connections int
-	scales      bool // more connections have been faster
-	hasTrial    bool // it has lost a trial recently, at trialRate
-	trialRate   float64
+	connections     int
+	allowsExtra     bool
+	hasGained       bool // extra connections have been faster
+	scales          bool // each time that they were added
+	hasCostlyRanges bool
+	hasTrial        bool // it has lost a trial recently, at trialRate
+	trialRate       float64
 }
 
 // NewPool returns a Pool that grants at most perRegistry connections to each registry.
@@ -64,11 +74,11 @@ func (p *Pool) Join(registry, pull string) *Share {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	maps.DeleteFunc(p.links, func(_ string, l *link) bool {
-		return len(l.shares) == 0 && time.Since(l.used) > p.policy.Memory
+		return len(l.shares) == 0 && time.Since(l.used) > p.policy.HostMemory
 	})
 	l := p.links[registry]
 	if l == nil {
-		l = &link{ramp: ramp{limit: p.policy.FirstConnections}, used: time.Now()}
+		l = &link{ramp: ramp{limit: 1}, used: time.Now()}
 		p.links[registry] = l
 	}
 	s := &Share{pool: p, link: l, wake: make(chan struct{}, 1), usage: usage{pull: pull}}
@@ -81,6 +91,9 @@ func (s *Share) Leave() {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
 	s.link.shares = slices.DeleteFunc(s.link.shares, func(other *Share) bool { return other == s })
+	if s.link.pioneer == s {
+		s.link.pioneer = nil
+	}
 	for _, other := range s.link.shares {
 		if s.usage.needed > 0 && other.usage.streaming < other.usage.useful {
 			signal(other.wake)
@@ -101,10 +114,17 @@ func (s *Share) update(u usage) grant {
 	defer s.pool.mu.Unlock()
 	l, policy, now := s.link, &s.pool.policy, time.Now()
 	l.ramp = l.ramp.after(policy, now.Sub(l.used), u.received-s.usage.received, l.total())
+	l.hasQuickRanges = l.hasQuickRanges || u.hasQuickRanges && !s.usage.hasQuickRanges
 	u.pull = s.usage.pull
 	s.usage, l.used = u, now
 
-	g := grant{scales: l.ramp.scales, hasTrial: now.Sub(l.trialTime) < policy.Memory, trialRate: l.trialRate}
+	g := grant{
+		hasGained:       l.ramp.proven > 0,
+		scales:          l.ramp.scales,
+		hasCostlyRanges: now.Before(l.costlyUntil),
+		hasTrial:        now.Sub(l.trialTime) < policy.Memory,
+		trialRate:       l.trialRate,
+	}
 	if u.needed > 0 {
 		all := make([]usage, len(l.shares))
 		for i, other := range l.shares {
@@ -112,12 +132,20 @@ func (s *Share) update(u usage) grant {
 		}
 		g.connections = divide(all, l.ramp.limit, s.pool.max)[slices.Index(l.shares, s)]
 	}
+	g.allowsExtra = g.connections > u.needed && l.total().running < l.ramp.limit &&
+		(l.hasQuickRanges || l.pioneer == nil || l.pioneer == s)
+	if g.allowsExtra {
+		l.pioneer = s
+	} else if l.pioneer == s && u.running <= u.needed {
+		l.pioneer = nil
+	}
 	return g
 }
 
 func (l *link) total() (sum usage) {
 	for _, s := range l.shares {
 		sum.streaming, sum.useful = sum.streaming+s.usage.streaming, sum.useful+s.usage.useful
+		sum.running += s.usage.running
 		sum.isRelayed = sum.isRelayed || s.usage.isRelayed
 	}
 	return sum
@@ -129,7 +157,15 @@ func (s *Share) backOff() {
 	defer s.pool.mu.Unlock()
 	l := s.link
 	limit := min(l.ramp.limit, max(l.total().streaming, 1))
-	l.ramp = ramp{limit: limit, proven: l.ramp.proven, pause: s.pool.policy.RampPause}
+	l.ramp = l.ramp.settled(&s.pool.policy, limit)
+}
+
+// avoidRanges records that a range costs the registry as much as the whole blob.
+func (s *Share) avoidRanges() {
+	s.pool.mu.Lock()
+	defer s.pool.mu.Unlock()
+	l, memory := s.link, s.pool.policy.HostMemory
+	l.ramp, l.hasQuickRanges, l.costlyUntil = ramp{limit: 1, pause: memory}, false, time.Now().Add(memory)
 }
 
 // recordTrial records the registry's rate in a trial that it lost.

@@ -1,6 +1,7 @@
 package blobfetch
 
 import (
+	"cmp"
 	"math"
 	"time"
 )
@@ -8,11 +9,12 @@ import (
 // A ramp finds the number of connections beyond which a registry gets no faster. It measures all downloads together,
 // because on a full link one of them gains only what the others lose.
 type ramp struct {
-	limit  int
-	proven int           // the highest limit that has helped fully
-	scales bool          // doubling has helped fully, and never failed since
-	pause  time.Duration // until the next doubling
-	now    sample
+	limit     int
+	proven    int           // the highest limit that has helped fully
+	scales    bool          // doubling has helped fully, and never failed since
+	pause     time.Duration // until the next doubling
+	failures  int           // tests in a row, before any has helped
+	now, last sample
 
 	// These are set while a doubling is on test.
 	before      sample
@@ -36,6 +38,7 @@ func (r ramp) after(p *Policy, d time.Duration, n int64, total usage) ramp {
 	}
 	r.pause = max(r.pause-d, 0)
 	if streaming == 0 {
+		r.last = sample{}
 		return r
 	}
 	r.now = sample{meter{r.now.bytes + n, r.now.time + d}, r.now.busy + d*time.Duration(streaming)}
@@ -43,27 +46,41 @@ func (r ramp) after(p *Policy, d time.Duration, n int64, total usage) ramp {
 	if s.time < p.RampStep || s.time < p.MaxRampStep && s.bytes < 2*p.MinClaim*int64(streaming) {
 		return r
 	}
-	r.now = sample{}
+	isSteady := s.rate() < 1.2*r.last.rate() // or TCP's own start would count as a gain
+	r.now, r.last = sample{}, s
 	if r.limitBefore > 0 {
 		added, gained := s.connections()/r.before.connections()-1, s.rate()/r.before.rate()-1
 		switch {
-		case added < 0.5: // the new connections have not answered yet
+		case s.connections() < (r.before.connections()+float64(r.limit))/2: // the new connections have not answered yet
 			return r
 		case gained >= p.FullGain*added:
 			r = ramp{limit: r.limit, proven: r.limit, scales: true}
 		case r.samples+1 < p.RampSamples: // TCP may still be speeding up
 			r.samples++
 			return r
-		case gained >= p.MinGain*added:
+		case gained >= p.MinGain*max(added, 1):
 			return ramp{limit: r.limit, proven: r.proven, scales: r.scales, pause: p.RampPause}
 		default:
-			return ramp{limit: r.limitBefore, proven: r.proven, pause: p.RampPause}
+			return r.settled(p, r.limitBefore)
 		}
 	}
 	inUse := max(r.limit, int(math.Round(s.connections())))
+	more := inUse
+	if r.proven == 0 {
+		more = max(inUse/3, 1) // each is a wasted request if the link is full
+	}
 	if r.pause == 0 && inUse < min(total.useful, p.MaxConnections) && s.connections() > 0.6*float64(r.limit) &&
-		s.rate() >= p.MinConnectionRate*s.connections() {
-		r.before, r.limitBefore, r.limit = s, r.limit, min(2*inUse, p.MaxConnections)
+		s.rate() >= p.MinConnectionRate*s.connections() && (isSteady || r.proven > 0) {
+		r.before, r.limitBefore, r.limit = s, r.limit, min(inUse+more, p.MaxConnections)
 	}
 	return r
+}
+
+// settled returns r after connections beyond limit have not helped.
+func (r ramp) settled(p *Policy, limit int) ramp {
+	if r.proven > 0 {
+		return ramp{limit: limit, proven: r.proven, pause: p.RampPause}
+	}
+	pause := max(r.pause, min(p.Memory<<min(r.failures, 8), p.HostMemory))
+	return ramp{limit: min(limit, cmp.Or(r.limitBefore, r.limit)), failures: r.failures + 1, pause: pause}
 }

@@ -68,7 +68,7 @@ func randomLab(t *testing.T, r *rand.Rand) *lab {
 	l := newLab(t, int(size), source(Registry), peers...)
 	p := &l.policy
 	for _, n := range []*int64{
-		&p.SampleSize, &p.MinSplit, &p.MinClaim, &p.MinFirstClaim, &p.MaxFirstClaim, &p.MinRatedSize, &p.KeepAliveSize,
+		&p.SampleSize, &p.MinSplit, &p.MinClaim, &p.InFlight, &p.MinRatedSize, &p.KeepAliveSize,
 		&p.MaxConfirm, &p.ShortRead, &p.Holders.TrialSize, &p.Relays.TrialSize, &p.Swarms.TrialSize,
 	} {
 		*n /= 100

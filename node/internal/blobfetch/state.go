@@ -60,9 +60,14 @@ type registry struct {
 	noRanges    bool          // it sends the blob only from its start
 	fewRequests bool          // see Job.LoginExpires; also set by a rate limit
 	lastData    time.Duration // or when it became the only source
-	timeouts    int           // how often the patience with silent transfers has doubled
+	backups     int           // how often the patience with silent responses has doubled
 
-	failures     int // in a row, without a new byte
+	hasRanges      bool // it has sent a range
+	hasQuickRanges bool // it has sent one from far into the blob without a delay
+
+	hasFailed    bool // in any request of this download
+	isFailing    bool // no new byte has come since a request failed, at failingSince
+	failingSince time.Duration
 	round        int // requests of the same round count as one failure
 	retryAt      time.Duration
 	ceiling      int // the most connections that it accepted before it refused one
@@ -87,8 +92,9 @@ type transfer struct {
 	claim   Range // From follows the bytes that arrive
 	stream  Range // what it can still deliver
 	began   time.Duration
+	isExtra bool // it is an extra connection
 
-	round, timeouts int // the registry's at the start
+	round, backups int // the registry's at the start
 
 	isOpen           bool
 	speed            meter
@@ -96,6 +102,21 @@ type transfer struct {
 	received, stored int64
 
 	worker
+}
+
+func (t *transfer) timeLeft() time.Duration { return timeFor(t.claim.Len(), t.speed.rate()) }
+
+// isRival reports whether t and other expect the same byte from the same source.
+func (t *transfer) isRival(other *transfer) bool {
+	return other != t && other.source == t.source && other.purpose == t.purpose && other.claim.From == t.claim.From
+}
+
+// windowShare returns the most that one of several connections should claim.
+func (s *state) windowShare() int64 {
+	if s.window == 0 || s.window >= s.want.Len() {
+		return s.size
+	}
+	return s.window / int64(2*max(s.grant.connections, 1))
 }
 
 // gaps returns the missing bytes that no transfer has claimed.

@@ -20,40 +20,37 @@ type Policy struct {
 	ClaimTime, MinClaimTime time.Duration
 	RoundTrips              int
 	MinClaim                int64
-	// The registry's claims lie between these sizes until its rate is known.
-	MinFirstClaim, MaxFirstClaim int64
-	// A transfer that takes longer than MaxReaderWait to reach a reader, or its end, may be cut.
+	// The range of an extra connection is to take up to RangeTime.
+	RangeTime time.Duration
+	// A transfer is cut if it takes longer than ClaimTime to reach a reader, or MaxReaderWait in a blob up to MinSplit.
 	MaxReaderWait time.Duration
 	// The last InFlight bytes of a response may have left the registry already, so a cut would have them sent twice.
 	// Readers wait up to KeepAlive for them.
 	InFlight int64
-	// LongClaimsAfter is when the rest of a blob is divided for good, if requests must be few.
-	LongClaimsAfter time.Duration
 
-	// A registry gets FirstConnections for all its downloads. They double, up to MaxConnections, while each new one
+	// Each download gets one connection. A registry's connections then double, up to MaxConnections, while each new one
 	// adds FullGain of an old one's rate within RampSamples measurements. With less, it may only have taken bandwidth
 	// from other machines. It stays if it adds MinGain and nothing is relayed, but no more follow. Readers get
 	// connections beyond that.
-	FirstConnections, MaxConnections int
-	FullGain, MinGain                float64
-	RampSamples                      int
-	MinConnectionRate                float64       // below it, more connections would make relays look stalled
-	RampStep, MaxRampStep            time.Duration // how long one measurement takes
-	RampPause                        time.Duration // how long no connection is added after one that did not help
-	Memory                           time.Duration // how long a registry's measurements count
+	MaxConnections        int
+	FullGain, MinGain     float64
+	RampSamples           int
+	MinConnectionRate     float64       // below it, more connections would make relays look stalled
+	RampStep, MaxRampStep time.Duration // how long one measurement takes
+	RampPause             time.Duration // how long no connection is added after one that did not help
+	Memory                time.Duration // how long a registry's rate counts
+	HostMemory            time.Duration // how long the result of extra connections counts
 
 	MaxHolders  int
 	MaxSlowness float64       // a holder that many times slower than the best gets no claims
 	SearchAgain time.Duration // the first pause between searches for more holders; it doubles
 	MaxSearches int           // searches in a row that bring less than MinClaim
 
-	// Frozen is how long a transfer may be silent if another can take over, and Stall if none can.
+	// Frozen is how long a transfer may be silent if another can take over, and Stall if none can. The registry
+	// gets twice as long.
 	Frozen, Stall time.Duration
 	// Silence is how long the registry may send nothing before the last resort is tried.
 	Silence time.Duration
-	// Tries limits failed registry requests in a row. The pause between them grows by RetryStep.
-	Tries     int
-	RetryStep time.Duration
 	// A rate limit is waited out for MaxRetryWait, or for MaxResumeWait once the registry has sent a part.
 	MaxRetryWait, MaxResumeWait time.Duration
 	// After MaxMismatches, peers are only the last resort, so each node takes its own copy. One liar can cause two:
@@ -99,18 +96,15 @@ func DefaultPolicy() Policy {
 		SampleTime: 200 * ms,
 		SampleSize: 1 << 20,
 
-		MinSplit:        8 << 20,
-		ClaimTime:       time.Second,
-		MinClaimTime:    250 * ms,
-		RoundTrips:      10,
-		MinClaim:        128 << 10,
-		MinFirstClaim:   2 << 20,
-		MaxFirstClaim:   16 << 20,
-		MaxReaderWait:   3 * time.Second,
-		InFlight:        512 << 10,
-		LongClaimsAfter: 10 * time.Second,
+		MinSplit:      8 << 20,
+		ClaimTime:     time.Second,
+		MinClaimTime:  250 * ms,
+		RoundTrips:    10,
+		MinClaim:      128 << 10,
+		RangeTime:     4 * time.Second,
+		MaxReaderWait: 3 * time.Second,
+		InFlight:      512 << 10,
 
-		FirstConnections:  2,
 		MaxConnections:    16,
 		FullGain:          0.8,
 		RampSamples:       3,
@@ -120,6 +114,7 @@ func DefaultPolicy() Policy {
 		MaxRampStep:       2 * time.Second,
 		RampPause:         15 * time.Second,
 		Memory:            time.Minute,
+		HostMemory:        10 * time.Minute,
 
 		MaxHolders:  6,
 		MaxSlowness: 16,
@@ -129,8 +124,6 @@ func DefaultPolicy() Policy {
 		Frozen:           1500 * ms,
 		Stall:            15 * time.Second,
 		Silence:          10 * time.Second,
-		Tries:            4,
-		RetryStep:        200 * ms,
 		MaxRetryWait:     10 * time.Second,
 		MaxResumeWait:    2 * time.Minute,
 		MaxMismatches:    8,

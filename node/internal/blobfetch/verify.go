@@ -48,7 +48,7 @@ func (d *download) write(t *transfer, b []byte, r Range) error {
 		d.Trusted = d.Trusted.With(r)
 	}
 	if src == d.registry.source {
-		d.registry.failures = 0
+		d.registry.isFailing = false
 	}
 	if n := d.Have.Len(); n >= d.search.mostBytes+d.policy.MinClaim {
 		d.search.mostBytes, d.search.fruitless = n, 0

@@ -24,7 +24,7 @@ type blobReader struct {
 	blobRequest
 	ctx      context.Context
 	off      int64
-	expected blobfetch.Range
+	expected blobfetch.Set
 	isHeldUp func() bool // see layerDownload.isHeldUp; nil after the first byte
 
 	mu     sync.Mutex // guards changes of the following against Unseen
@@ -43,9 +43,10 @@ type arrivingBlob interface {
 
 func (r *blobReader) Size() int64 { return r.desc.Size }
 
-// ExpectRange says that only the bytes [from, to) will be read.
+// ExpectRange adds [from, to) to the ranges that will be read.
 func (r *blobReader) ExpectRange(from, to int64) {
-	if r.expected = (blobfetch.Range{From: from, To: to}); r.shared != nil {
+	r.expected = r.expected.With(blobfetch.Range{From: from, To: to})
+	if r.shared != nil {
 		r.shared.ExpectRange(from, to)
 	}
 }
@@ -148,8 +149,8 @@ func (r *blobReader) readOwn(ctx context.Context, b []byte) (int, error) {
 	if r.own == nil || !r.own.window.Continues(r.off) {
 		_ = r.Close() // read-only
 		wanted := blobfetch.Range{From: r.off, To: r.desc.Size}
-		if r.expected.Contains(r.off) {
-			wanted.To = r.expected.To
+		if end := r.expected.End(r.off); end > r.off {
+			wanted.To = end
 		}
 		own := r.startInMemory(r.ctx, wanted)
 		r.mu.Lock()

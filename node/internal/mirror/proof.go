@@ -80,7 +80,7 @@ func (p *Puller) awaitCommit(ctx context.Context, d digest.Digest) {
 func (p *Puller) shareProof(
 	ctx context.Context, who access.Requester, ref upstream.Ref, prove func(context.Context) error,
 ) error {
-	task, leave, err := p.startProof(ref.String()+who.Identity().Key(), prove)
+	task, leave, err := p.startProof(downloadKey(who, ref), prove)
 	if err != nil {
 		return err
 	}

@@ -149,7 +149,7 @@ func (p *Puller) proveOnce(ctx context.Context, who access.Requester, ref upstre
 		return nil //nolint:nilerr // a download records its own origin
 	}
 	ref.Digest = blob.Digest
-	key, now := ref.String()+who.Identity().Key(), p.deps.Clock.Now()
+	key, now := downloadKey(who, ref), p.deps.Clock.Now()
 	if at, ok := p.failedProofs.Get(key); ok && now.Sub(at).Abs() < proofRetry ||
 		!who.Identity().Node && p.isKnownPrivate(ref) {
 		return upstream.ErrDenied

@@ -69,6 +69,7 @@ type Puller struct {
 	heads         headCache
 	upstreamStats upstreamStats
 	probedLayers  *cache.LRU[string, struct{}] // private layers that the registry let this node read
+	probes        *transfers.Tasks[*layerProbe]
 	arrivals      chan image.Descriptor
 	documentLocks transfers.KeyedMutex
 
@@ -101,6 +102,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		failedProofs:     cache.New[string, time.Time](maxHints),
 		refusedAnonymous: cache.New[string, time.Time](maxHints),
 		mirrorLogins:     cache.New[string, bool](maxHints),
+		probes:           transfers.NewTasks[*layerProbe](perRegistry/4, probeLinger), // each holds a connection
 		arrivals:         make(chan image.Descriptor, maxArrivals),
 	}
 	p.tags = newTags(TagsDeps{
@@ -124,4 +126,5 @@ func (p *Puller) Tags() *Tags { return p.tags }
 func (p *Puller) Stop() {
 	p.proofs.StopAll()
 	p.layers.StopAll()
+	p.probes.StopAll()
 }

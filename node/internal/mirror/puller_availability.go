@@ -16,7 +16,6 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -223,9 +222,8 @@ func (p *Puller) probeNeighbours(
 	return ok && p.deps.Site.hasSource(ctx, q, scope)
 }
 
-// probeLayer checks that a layer can be obtained. It asks responsive nearby nodes, then requests one byte from the
-// registry, and finally asks slow nearby nodes and BitTorrent peers. unreachable means that the registry is known to
-// be down, so it is skipped.
+// probeLayer checks that a layer can be obtained. It asks responsive nearby nodes, then the registry, and finally slow
+// nearby nodes and BitTorrent peers. unreachable means that the registry is known to be down, so it is skipped.
 func (p *Puller) probeLayer(
 	ctx context.Context, who access.Requester, name string, l image.Descriptor, unreachable bool,
 ) error {
@@ -249,22 +247,4 @@ func (p *Puller) probeLayer(
 		return context.Cause(ctx)
 	}
 	return fmt.Errorf("%s: %w", l.Digest, errdefs.UpstreamError(err))
-}
-
-// probeRegistry checks that ref's registry serves layer l, by requesting one byte. It returns errRegistrySilent if the
-// registry takes long to respond and another node has l.
-func (p *Puller) probeRegistry(ctx context.Context, who access.Requester, ref upstream.Ref, l image.Descriptor) error {
-	ctx, stop := p.untilOtherSource(ctx, who, ref, l)
-	defer stop()
-	next := p.resumeOffset(l)
-	body, _, err := p.requestBlob(ctx, who, ref, l.Digest, next, next+1)
-	if err != nil {
-		return wrapTimeout(ctx, err)
-	}
-	return body.Close()
-}
-
-// resumeOffset returns the offset at which a download of layer l would resume.
-func (p *Puller) resumeOffset(l image.Descriptor) int64 {
-	return min(blobfetch.Saved(p.deps.Blobs.Partial(l.Digest), l.Size).End(0), max(l.Size-1, 0))
 }

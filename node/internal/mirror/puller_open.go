@@ -104,7 +104,7 @@ func (p *Puller) openBlob(
 		return nil, errdefs.ErrOffline
 	}
 	// Each login has its own task. They take turns at one file, so the next continues if a login expires.
-	e, leave, err := p.layers.Join(ref.String()+who.Identity().Key(),
+	e, leave, err := p.layers.Join(downloadKey(who, ref),
 		func() *layerDownload {
 			l := &layerDownload{blobRequest: r.blobRequest}
 			l.background.Store(background)

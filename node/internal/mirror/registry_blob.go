@@ -6,8 +6,10 @@ import (
 	"io"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -30,29 +32,36 @@ func (p *Puller) newRegistryBlob(who access.Requester, ref upstream.Ref, size in
 	return &registryBlob{puller: p, who: who, download: upstream.Download{Ref: ref, Size: size}}
 }
 
-// open requests the range [from, to). If the registry ignores or rejects ranges, isWhole is true and body is the entire
-// blob.
-func (b *registryBlob) open(
-	ctx context.Context, from, to int64,
-) (body io.ReadCloser, origin access.Origin, isWhole bool, err error) {
+// A blobResponse is a registry's response with a range of a blob.
+type blobResponse struct {
+	body    io.ReadCloser
+	origin  access.Origin
+	isWhole bool // the registry ignores or rejects ranges, so body is the entire blob
+	took    time.Duration
+}
+
+// open requests a range of the blob.
+func (b *registryBlob) open(ctx context.Context, want blobfetch.Range) (res blobResponse, err error) {
+	began := time.Now()
 	p, ref := b.puller, b.download.Ref
 	sent, err := b.ask(ctx, func(ctx context.Context, r access.Registry) (err error) {
-		body, isWhole, err = r.BlobRange(ctx, &b.download, from, to)
+		res.body, res.isWhole, err = r.BlobRange(ctx, &b.download, want.From, want.To)
 		return err
 	})
 	if worked := b.lastWorked.Swap(err == nil); !worked || err != nil { // it may write to disk
 		p.noteBlobAnswer(b.who, ref, ref.Digest, err)
 	}
 	if err != nil {
-		return nil, origin, false, err
+		return res, err
 	}
-	origin = access.OriginOf(ctx, p.deps.Registries, ref, sent)
+	origin := access.OriginOf(ctx, p.deps.Registries, ref, sent)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.isIntranet = b.isIntranet || origin.Scope == access.Intranet; b.isIntranet && origin.Scope == access.Public {
 		origin.Scope = access.Intranet
 	}
-	return body, origin, isWhole, nil
+	res.origin, res.took = origin, time.Since(began)
+	return res, nil
 }
 
 // ask is like [Puller.ask], but keeps to the identity that worked until it is refused, or limited for long. Otherwise

@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -45,12 +46,12 @@ func TestRegistryBlobKeepsIdentity(t *testing.T) {
 		{needsLogin: true},
 	} {
 		refusal.Store(step.refusal)
-		body, origin, isWhole, err := b.open(upstream.Promptly(t.Context()), 1, 2)
-		if (err != nil) != step.fails || isWhole || err == nil && origin.NeedsLogin() != step.needsLogin {
-			t.Errorf("step %d: %+v, whole: %t, %v", i, origin, isWhole, err)
+		res, err := b.open(upstream.Promptly(t.Context()), blobfetch.Range{From: 1, To: 2})
+		if (err != nil) != step.fails || res.isWhole || err == nil && res.origin.NeedsLogin() != step.needsLogin {
+			t.Errorf("step %d: %+v, whole: %t, %v", i, res.origin, res.isWhole, err)
 		}
 		if err == nil {
-			body.Close()
+			res.body.Close()
 		}
 	}
 }

@@ -1,16 +1,17 @@
 package mirror
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
+	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/internal/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/response"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -18,7 +19,13 @@ import (
 // A registrySource is the [blobfetch.Source] for a blob's registry.
 type registrySource struct {
 	download *blobSources
-	blob     *registryBlob
+	blob     atomic.Pointer[registryBlob]
+}
+
+func newRegistrySource(s *blobSources) *registrySource {
+	r := &registrySource{download: s}
+	r.blob.Store(s.puller.newRegistryBlob(s.who, s.ref, s.desc.Size))
+	return r
 }
 
 func (*registrySource) Info() blobfetch.Info {
@@ -27,7 +34,7 @@ func (*registrySource) Info() blobfetch.Info {
 func (*registrySource) Report(blobfetch.Verdict) {}
 func (*registrySource) Close()                   {}
 
-// Open waits for the first byte, because some registries send the header long before it.
+// Open returns once the first byte has arrived.
 func (r *registrySource) Open(ctx context.Context, want blobfetch.Range) (blobfetch.Stream, error) {
 	d, sent := r.download, time.Now()
 	ctx = upstream.WithQueue(upstream.Promptly(ctx), func() func() {
@@ -37,26 +44,32 @@ func (r *registrySource) Open(ctx context.Context, want blobfetch.Range) (blobfe
 			sent = time.Now()
 		}
 	})
-	body, origin, isWhole, err := r.blob.open(ctx, want.From, want.To)
+	res, err := r.request(ctx, want)
 	if err != nil {
 		return blobfetch.Stream{}, r.failure(err)
-	}
-	buffered := bufio.NewReader(body)
-	if _, err := buffered.Peek(1); err != nil {
-		return blobfetch.Stream{}, errors.Join(err, body.Close())
 	}
 	if waited := time.Since(sent); waited > d.puller.deps.Transfers.PullConfig.Soon {
 		d.note(fmt.Sprintf("the registry needed %s for the first byte", units.Duration(waited)))
 	}
-	if isWhole {
+	if res.isWhole {
 		want = blobfetch.Range{To: d.desc.Size}
 	}
-	s := d.stream(readCloser{buffered, body}, want, origin, transfers.PhaseRegistry, func(n int64) {
+	s := d.stream(res.body, want, res.origin, transfers.PhaseRegistry, func(n int64) {
 		d.stats.AddBytes(transfers.Sources{Upstream: n})
 		d.puller.upstreamStats.bytes.Add(n)
 	})
-	s.IgnoresRanges = isWhole
+	s.IgnoresRanges, s.Latency = res.isWhole, res.took
 	return s, nil
+}
+
+// request continues the layer's probe, if there is one, with its identity and storage address.
+func (r *registrySource) request(ctx context.Context, want blobfetch.Range) (blobResponse, error) {
+	d := r.download
+	if probe := d.puller.takeProbe(ctx, downloadKey(d.who, d.ref), want); probe != nil {
+		r.blob.Store(probe.blob)
+		return probe.response, nil
+	}
+	return r.blob.Load().open(ctx, want)
 }
 
 // failure says whether and when a request that failed with err may be repeated.
@@ -69,6 +82,7 @@ func (r *registrySource) failure(err error) error {
 		f.RetryAfter = time.Second + rand.N(time.Second/2)
 	default:
 		f.Permanent = isPermanent(err)
+		f.Unavailable = response.Of(err).Status >= http.StatusInternalServerError || upstream.IsAway(err)
 	}
 	return f
 }
@@ -77,10 +91,4 @@ func (r *registrySource) failure(err error) error {
 func isPermanent(err error) bool {
 	return errors.Is(err, upstream.ErrNotFound) || errors.Is(err, upstream.ErrDenied) ||
 		errors.Is(err, upstream.ErrRateLimited)
-}
-
-// readCloser combines a Reader with the Closer of its underlying stream.
-type readCloser struct {
-	io.Reader
-	io.Closer
 }

@@ -65,8 +65,8 @@ type readState struct {
 	isStored bool     // f is the complete blob, and the reader may see it
 	attempt  int      // the download attempt that f belongs to
 	off      int64
-	expected blobfetch.Range // see ExpectRange
-	read     bool            // the reader has returned bytes of the blob
+	expected blobfetch.Set // see ExpectRange
+	read     bool          // the reader has returned bytes of the blob
 }
 
 // OpenPartial returns a reader for blob d while another goroutine downloads it. done closes when that download ends,
@@ -89,7 +89,7 @@ func (t *Transfers) OpenPartial(
 		release:    leave,
 		prioritize: true,
 	}
-	a.setWanted(c, blobfetch.Range{})
+	a.setWanted(c, blobfetch.Set{{}})
 	return c
 }
 
@@ -99,8 +99,10 @@ func (c *partialReader) DisablePriority() {
 	c.blob.removeReader(c)
 }
 
-// ExpectRange says that only the bytes [from, to) will be read, so that they can be downloaded first.
-func (c *partialReader) ExpectRange(from, to int64) { c.expected = blobfetch.Range{From: from, To: to} }
+// ExpectRange adds [from, to) to the ranges that will be read, so that they can be downloaded first.
+func (c *partialReader) ExpectRange(from, to int64) {
+	c.expected = c.expected.With(blobfetch.Range{From: from, To: to})
+}
 
 // OnFirstRead registers begin, which starts the download, to be called when a read first waits for data.
 func (c *partialReader) OnFirstRead(begin func()) { c.onFirstRead = sync.OnceFunc(begin) }
@@ -197,11 +199,7 @@ func (c *partialReader) await(ctx context.Context) (int64, error) {
 	if c.onFirstRead != nil {
 		c.onFirstRead()
 	}
-	wanted := blobfetch.Range{From: c.off, To: c.blob.size}
-	isPart := c.expected.Contains(c.off) && c.expected.Len() < c.blob.size
-	if isPart {
-		wanted.To = c.expected.To
-	}
+	wanted, isPart := nextRanges(c.expected, c.off, c.blob.size)
 	if c.prioritize {
 		c.blob.setWanted(c, wanted)
 	}

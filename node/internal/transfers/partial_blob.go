@@ -26,9 +26,9 @@ type PartialBlob struct {
 	changed chan struct{} // closed and replaced when verification advances, or the download restarts or completes
 	grown   chan struct{} // like changed, but also for unverified bytes, which need not wake registry clients
 
-	readers   map[*partialReader]blobfetch.Range // what each reader still wants; empty before its first read
-	newReader chan struct{}                      // receives a value when a reader wants a new range
-	last      Progress                           // the download's latest progress
+	readers   map[*partialReader]blobfetch.Set // what each reader still wants; empty before its first read
+	newReader chan struct{}                    // receives a value when a reader wants a new range
+	last      Progress                         // the download's latest progress
 }
 
 // attempts tracks the restarts of a blob's download after it received wrong data.
@@ -63,7 +63,7 @@ func (bs *PartialBlobs) Acquire(d digest.Digest, size int64) *PartialBlob {
 		refs:      1,
 		changed:   make(chan struct{}),
 		grown:     make(chan struct{}),
-		readers:   map[*partialReader]blobfetch.Range{},
+		readers:   map[*partialReader]blobfetch.Set{},
 		newReader: make(chan struct{}, 1),
 	}
 	bs.live[d] = append(bs.live[d], b)
@@ -136,10 +136,10 @@ func (b *PartialBlob) Progress() (p Progress, ok bool) {
 }
 
 // setWanted records the range that reader c needs next.
-func (b *PartialBlob) setWanted(c *partialReader, r blobfetch.Range) {
+func (b *PartialBlob) setWanted(c *partialReader, r blobfetch.Set) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.readers[c].To != r.To {
+	if before, ok := b.readers[c]; ok && before[0].To != r[0].To {
 		select {
 		case b.newReader <- struct{}{}:
 		default:
@@ -171,8 +171,8 @@ func (b *PartialBlob) ReadOffset() (off int64, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, r := range b.readers {
-		if !ok || r.From < off {
-			off, ok = r.From, true
+		if !ok || r[0].From < off {
+			off, ok = r[0].From, true
 		}
 	}
 	return off, ok

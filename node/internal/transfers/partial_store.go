@@ -68,7 +68,7 @@ func (s *PartialStore) Demand() (d blobfetch.Demand) {
 	defer s.blob.mu.Unlock()
 	for _, r := range s.blob.readers {
 		if r.Len() > 0 {
-			d.Readers = append(d.Readers, r)
+			d.Readers = append(d.Readers, r...)
 		}
 	}
 	return d

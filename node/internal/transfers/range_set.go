@@ -1,6 +1,8 @@
 package transfers
 
 import (
+	"slices"
+
 	"github.com/dockchains/dockchain/node/internal/blobfetch"
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
@@ -24,3 +26,18 @@ func (s *rangeSet) add(e swarm.Extent) (added int64) {
 
 // covers reports whether s has every byte of other.
 func (s rangeSet) covers(other rangeSet) bool { return len(blobfetch.Set(s).Missing(other...)) == 0 }
+
+// maxReadAhead limits the ranges of one reader that are downloaded at once.
+const maxReadAhead = 8
+
+// nextRanges returns what a reader at off reads next, given the ranges that it has announced. isPart means that those
+// are less than the blob.
+func nextRanges(expected blobfetch.Set, off, size int64) (next blobfetch.Set, isPart bool) {
+	i := slices.IndexFunc(expected, func(r blobfetch.Range) bool { return r.Contains(off) })
+	if i < 0 || expected.Len() >= size {
+		return blobfetch.Set{{From: off, To: size}}, false
+	}
+	next = slices.Clone(expected[i:min(i+maxReadAhead, len(expected))])
+	next[0].From = off
+	return next, true
+}

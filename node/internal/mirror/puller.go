@@ -51,7 +51,8 @@ type PullerDeps struct {
 	Access       *access.Checker
 	Restricted   *access.Repositories
 	IsPinned     func(tag upstream.Ref, d digest.Digest) bool
-	ServesOthers bool // guests or machines without a node pull from the cache
+	ServesOthers bool  // guests or machines without a node pull from the cache
+	Scale        int64 // if above 1, it divides the sizes and rates of the download policy, for simulations
 }
 
 // A Puller is the pull-through cache for other registries. It takes layers from peers where it can, and downloads
@@ -61,6 +62,7 @@ type Puller struct {
 	tags          *Tags
 	log           *slog.Logger
 	layers        *transfers.Tasks[*layerDownload]
+	policy        blobfetch.Policy
 	connections   *blobfetch.Pool
 	windows       *semaphore.Weighted // the bytes of windowBudget
 	checksums     *checksumCache
@@ -87,12 +89,15 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 	if deps.Registries != nil {
 		perRegistry = deps.Registries.MaxConnections()
 	}
+	defaults := blobfetch.DefaultPolicy()
+	policy := defaults.ScaledDown(max(deps.Scale, 1))
 	p := &Puller{
 		deps:             deps,
 		log:              log,
 		layers:           transfers.NewTasks[*layerDownload](maxLayers, deps.Transfers.PullConfig.Linger),
 		available:        availabilityCache{at: cache.New[digest.Digest, time.Time](maxAvailableImages)},
-		connections:      blobfetch.NewPool(blobfetch.DefaultPolicy(), perRegistry),
+		policy:           policy,
+		connections:      blobfetch.NewPool(policy, perRegistry),
 		windows:          semaphore.NewWeighted(windowBudget),
 		checksums:        newChecksumCache(),
 		probedLayers:     cache.New[string, struct{}](maxPermits),

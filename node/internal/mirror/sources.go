@@ -71,7 +71,7 @@ func (s *blobSources) run(ctx context.Context, job blobfetch.Job) error {
 	job.Share = p.connections.Join(hostOf(s.ref), pull)
 	defer job.Share.Leave()
 
-	policy, cfg := blobfetch.DefaultPolicy(), p.deps.Transfers.PullConfig
+	policy, cfg := p.policy, p.deps.Transfers.PullConfig
 	policy.Stall, policy.Silence, policy.Swarms.After = cfg.Patience/2, p.searchInterval(s.ref), cfg.SwarmBudget
 	policy.Holders.Lag, policy.Relays.After = p.deps.Site.cfg.AnswerWithin/3, p.deps.Site.idleTimeout()
 	policy.Frozen = p.deps.Site.idleTimeout() / 2

@@ -5,6 +5,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/retention"
@@ -66,6 +67,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Pause:        deps.Pause,
 		Registries:   deps.Registries,
 		ServesOthers: cfg.ServesOthers,
+		Scale:        sockets.ScaleOf(deps.Sockets),
 		Peers:        s.Peers,
 		Transfers:    s.Transfers,
 		Catalog:      s.Catalog,

@@ -92,9 +92,9 @@ func (c *conn) Write(b []byte) (n int, err error) {
 		c.writing = false
 		c.writable.Broadcast()
 	}()
-	limit := sendBuffer
+	limit := c.host.shrunk(sendBuffer)
 	if len(b) <= smallWrite {
-		limit *= 2
+		limit = 2 * sendBuffer
 	}
 	for n < len(b) {
 		switch {
@@ -158,7 +158,7 @@ func (c *conn) take(b []byte) (n int) {
 			*first, c.unread = segment{}, c.unread[1:]
 		}
 	}
-	if c.unreadSize >= receiveWindow {
+	if c.unreadSize >= c.peer.host.shrunk(receiveWindow) {
 		c.peer.sendable.Broadcast()
 	}
 	c.unreadSize -= n

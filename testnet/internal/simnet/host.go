@@ -22,6 +22,7 @@ type Host struct {
 	ackTimeouts      map[uint16]time.Duration // by listening port
 	portsUsed        int
 	sent             int64
+	bufferDivisor    int
 }
 
 // IP returns the host's address.
@@ -29,6 +30,12 @@ func (h *Host) IP() netip.Addr { return h.ip }
 
 // SetLink changes the host's link, also for open connections.
 func (h *Host) SetLink(l Link) { h.net.change(func() { h.link = l }) }
+
+// ShrinkBuffers divides the send buffer and the receive window by n, for all data that the host sends.
+func (h *Host) ShrinkBuffers(n int) { h.net.change(func() { h.bufferDivisor = n }) }
+
+// shrunk returns the size of a buffer for data that the host sends. It needs the network's lock.
+func (h *Host) shrunk(size int) int { return size / max(h.bufferDivisor, 1) }
 
 // SetAckTimeout sets TCP_USER_TIMEOUT at both ends of the connections that port accepts from now on.
 func (h *Host) SetAckTimeout(port uint16, timeout time.Duration) {

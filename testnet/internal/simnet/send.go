@@ -49,7 +49,7 @@ func (c *conn) send() {
 			c.sleep(2 * n.route(c.host, c.peer.host).Latency)
 			c.fail(syscall.ECONNRESET)
 			c.peer.fail(syscall.ECONNRESET) // its kernel drops what it had left to send
-		case c.peer.unreadSize >= receiveWindow:
+		case c.peer.unreadSize >= c.host.shrunk(receiveWindow):
 			c.sendable.Wait()
 		default:
 			c.sendSegment()

@@ -14,14 +14,15 @@ import (
 // PullTimeout is when clients give up. It is longer than any timeout of the node.
 const PullTimeout = 15 * time.Minute
 
-// A Client pulls images for linux/amd64 over HTTP. It stores nothing, and does not retry, so no error stays hidden. Its
-// methods return changed copies.
+// A Client pulls images for linux/amd64 over HTTP. It stores nothing, and by default does not retry, so no error stays
+// hidden. Its methods return changed copies.
 type Client struct {
 	machine     *Member
 	node        *Member // nil: it uses only the registry
 	program     string
 	listener    string // its address, unless it is the registry's
 	fallback    bool
+	retries     bool
 	user        string
 	arch        string // "" is amd64
 	ranges      int64
@@ -53,6 +54,9 @@ func (c Client) OnMirror() Client { c.listener = "127.0.0.1:5005"; return c }
 
 // WithFallback repeats at the registry each request that the node refuses, as containerd does by default.
 func (c Client) WithFallback() Client { c.fallback = true; return c }
+
+// WithRetries repeats requests, resumes responses and times out as containerd does.
+func (c Client) WithRetries() Client { c.retries = true; return c }
 
 // WithoutNode pulls straight from the registry.
 func (c Client) WithoutNode() Client { c.node = nil; return c }

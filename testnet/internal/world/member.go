@@ -12,6 +12,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
@@ -50,7 +51,7 @@ func (w *World) addMember(lan int, settings []Setting) *Member {
 	m.Host = w.t.Network.AddHost(ip, memberLink(125e6))
 	m.Host.SetAckTimeout(peerPort, peerAckTimeout)
 	m.Config = node.Config{
-		Sockets:    m.Host,
+		Sockets:    sockets.Scaled{Stack: m.Host, Scale: w.scale},
 		Home:       filepath.Join(w.dir, m.name),
 		Version:    "dev",
 		Registry:   "127.0.0.1:5000",
@@ -108,7 +109,11 @@ func (m *Member) TryStart() error {
 			if m.loggedOut.Load() {
 				return "", ""
 			}
-			return login(host)
+			user, secret := login(host)
+			if secret == password {
+				secret = m.w.currentPassword()
+			}
+			return user, secret
 		}
 	}
 	n, err := node.New(cfg, m.w.logger(m.name))

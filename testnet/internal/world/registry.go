@@ -48,7 +48,8 @@ type Registry struct {
 	addressLifetime time.Duration            // 0: the registry sends blobs itself
 	addresses       map[string]signedAddress // by signature
 	downloads       map[digest.Digest]Downloads
-	downloadLimit   int // for each blob; 0 is unlimited
+	downloadLimit   int     // for each blob; 0 is unlimited
+	origin          *origin // nil: the registry stores blobs itself
 }
 
 type repository struct {
@@ -73,6 +74,7 @@ func (w *World) AddRegistry(name, ip string) *Registry {
 		addresses: map[string]signedAddress{},
 		downloads: map[digest.Digest]Downloads{},
 	}
+	r.Host.ShrinkBuffers(int(w.scale))
 	l, err := r.Host.Listen(net.ListenConfig{}, "tcp", ":443")
 	w.must(err)
 	r.server = &http.Server{

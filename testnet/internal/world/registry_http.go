@@ -1,7 +1,6 @@
 package world
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/rand"
 	"encoding/base64"
@@ -18,7 +17,7 @@ import (
 )
 
 const (
-	password      = "right" // of every user
+	password      = "right" // of every user, until World.RotatePasswords
 	tokenLifetime = 5 * time.Minute
 )
 
@@ -95,7 +94,7 @@ func (r *Registry) serveToken(w http.ResponseWriter, req *http.Request) {
 	if !ok {
 		user, given = req.FormValue("username"), req.FormValue("password")
 	}
-	if user != "" && given != password {
+	if user != "" && given != r.w.currentPassword() {
 		writeError(w, req, http.StatusUnauthorized)
 		return
 	}
@@ -112,7 +111,11 @@ func (r *Registry) blobHandler(d digest.Digest, mediaType string) http.HandlerFu
 	return func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Content-Type", mediaType)
 		w.Header().Set("Docker-Content-Digest", d.String())
-		http.ServeContent(r.recordResponse(w, req, d), req, "", time.Time{}, bytes.NewReader(r.w.blob(d)))
+		w = r.recordResponse(w, req, d)
+		if r.w.scale > 1 {
+			w = smallRecordWriter{w}
+		}
+		http.ServeContent(w, req, "", time.Time{}, r.open(req, d))
 	}
 }
 

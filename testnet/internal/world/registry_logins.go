@@ -48,3 +48,22 @@ func (r *Registry) Redirect(from, to *Image) (undo func()) {
 		return ok
 	})
 }
+
+// ExpireTokens makes all tokens invalid before their time.
+func (r *Registry) ExpireTokens() {
+	r.w.Logf("the registry's tokens expire")
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	clear(r.tokens)
+}
+
+// RotatePasswords makes all passwords expire, as those of ECR do. Clients, and nodes with a [Login], get the new
+// password when they next look it up.
+func (w *World) RotatePasswords() {
+	w.Logf("all passwords change")
+	w.rotations.Add(1)
+}
+
+func (w *World) currentPassword() string {
+	return password + strings.Repeat("+", int(w.rotations.Load()))
+}

@@ -45,6 +45,9 @@ func (w countingWriter) Write(b []byte) (int, error) {
 	return n, err
 }
 
+// Unwrap is for [http.ResponseController].
+func (w countingWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
 // Responses lists when the registry sent which bytes of img to whom, for the end of a failure's message.
 func (r *Registry) Responses(img *Image) string {
 	names := map[string]string{}

@@ -39,10 +39,14 @@ func newSession(c Client, p *Pull, name string) *session {
 	repo, ref := splitName(name)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(c.machine.w.Registry.certificate)
-	s := &session{Client: c, pull: p, ref: ref, http: &http.Client{Transport: &http.Transport{
+	transport := &http.Transport{
 		DialContext:     sockets.DialFunc(c.machine.Host, net.Dialer{}),
 		TLSClientConfig: &tls.Config{RootCAs: roots},
-	}}}
+	}
+	if c.retries {
+		transport.ResponseHeaderTimeout = headerTimeout
+	}
+	s := &session{Client: c, pull: p, ref: ref, http: &http.Client{Transport: transport}}
 	s.registry = cmp.Or(hostOf(name), RegistryName)
 	if c.node != nil {
 		e := endpoint{server: "http://127.0.0.1:5000", repo: repo}
@@ -65,8 +69,18 @@ func newSession(c Client, p *Pull, name string) *session {
 	return s
 }
 
-// request returns the first successful response for a path in the repository, or the last error.
-func (s *session) request(ctx context.Context, method, path, byteRange string) (res *http.Response, err error) {
+// request is open, with a body that resumes if the client retries.
+func (s *session) request(ctx context.Context, method, path, byteRange string) (*http.Response, error) {
+	open := func(byteRange string) (*http.Response, error) { return s.open(ctx, method, path, byteRange) }
+	res, err := open(byteRange)
+	if err == nil && s.retries {
+		res.Body = &resumingBody{ReadCloser: res.Body, reopen: open, offset: rangeStart(res)}
+	}
+	return res, err
+}
+
+// open returns the first successful response for a path in the repository, or the last error.
+func (s *session) open(ctx context.Context, method, path, byteRange string) (res *http.Response, err error) {
 	for _, e := range s.endpoints {
 		url := e.server + "/v2/" + e.repo + "/" + path + e.query
 		header := http.Header{"Accept": {ocispec.MediaTypeImageManifest, ocispec.MediaTypeImageIndex, "*/*"}}
@@ -76,7 +90,7 @@ func (s *session) request(ctx context.Context, method, path, byteRange string) (
 		if e.query != "" && !s.fallback {
 			header.Set("Dockchain-Only", "1")
 		}
-		if res, err = s.sendWithToken(ctx, e, method, url, header); err == nil {
+		if res, err = s.sendWithRetries(ctx, e, method, url, header); err == nil {
 			return res, nil
 		}
 	}
@@ -94,7 +108,7 @@ func (s *session) sendWithToken(ctx context.Context, e endpoint, method, url str
 	}
 	token, err := s.newToken(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("getting a token: %w", err)
+		return nil, fmt.Errorf("%w: %w", errToken, err)
 	}
 	s.tokens.Store(e, token)
 	header.Set("Authorization", token)
@@ -104,7 +118,7 @@ func (s *session) sendWithToken(ctx context.Context, e endpoint, method, url str
 func (s *session) newToken(ctx context.Context) (string, error) {
 	login := http.Request{Header: http.Header{}}
 	if s.user != "" {
-		login.SetBasicAuth(s.user, password)
+		login.SetBasicAuth(s.user, s.machine.w.currentPassword())
 	}
 	res, err := s.send(ctx, http.MethodGet, "https://"+s.registry+"/token", login.Header)
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -40,12 +41,14 @@ type World struct {
 	images     uint64
 	blobs      sync.Map // the bytes of all images, by digest
 	pulls      sync.WaitGroup
+	scale      int64
+	rotations  atomic.Int64 // of the passwords
 }
 
 // New returns a world with an empty registry. It ends with the scenario.
 func New(t *sim.T) *World {
 	t.Helper()
-	w := &World{t: t, began: time.Now()}
+	w := &World{t: t, began: time.Now(), scale: 1}
 	var err error
 	w.dir, err = os.MkdirTemp("", "w") // t.TempDir is too long for Unix sockets
 	w.must(err)

@@ -28,7 +28,10 @@ func TestRobustness(t *testing.T) {
 			t.Fatalf("-seeds: %q is not a number or a range such as 1-200", part)
 		}
 		for seed := first; seed <= last; seed++ {
-			t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Run(fmt.Sprint("direct-", seed), func(t *testing.T) {
+				sim.Run(t, func(t *sim.T) { robustness.CompareWithDirect(t, seed) })
+			})
+			t.Run(fmt.Sprint("site-", seed), func(t *testing.T) {
 				sim.Run(t, func(t *sim.T) { robustness.Run(t, seed) })
 			})
 		}

@@ -80,6 +80,9 @@ func (r *run) checkBurst(b *burst) {
 			sources = append(sources, p.member)
 		}
 	}
+	if r.had(nil, flaky, b.period) {
+		allowed *= maxWorkRatio
+	}
 	samples := r.samplesAround(b.period)
 	sent := samples[len(samples)-1].copies[img] - samples[0].copies[img]
 	r.check(sent <= allowed, violation{rule: oneCopy, pull: b.pulls[0]},

@@ -66,8 +66,10 @@ func (r *run) checkAnswer(p *pull) {
 	}
 	// After an outage, the node gives the registry only 0.3 s until it has answered once.
 	countsAsDown := p.Warning != "" && r.had(nil, delaying, p.period()) &&
-		r.had(p.member, outage|frozen, p.period().andBefore(time.Minute))
-	if !r.had(p.member, outage|frozen|down, p.period()) && !countsAsDown {
+		r.had(p.member, outage|frozen|flaky, p.period().andBefore(time.Minute))
+	// If the answer for a tag is missing or late, the node serves the cached one with a warning.
+	missedAnswer := p.Warning != "" && r.had(nil, flaky, p.period())
+	if !r.had(p.member, outage|frozen|down, p.period()) && !countsAsDown && !missedAnswer {
 		r.check(p.answer() >= p.tag.versionAt(p.Began), violation{rule: currentTag, pull: p}, "the tag has changed")
 	}
 	if earlier := r.newestAnswer(p.member, p.tag, p.Began); earlier != nil {

@@ -16,6 +16,7 @@ const (
 	silent
 	delaying
 	throttled
+	flaky // a single request is lost, late, cut or refused
 	frozen
 	stopped
 	killed
@@ -23,7 +24,7 @@ const (
 	partitioned
 
 	outage     = failing | limiting | silent
-	ofRegistry = outage | delaying | throttled
+	ofRegistry = outage | delaying | throttled | flaky
 	down       = stopped | killed | wiped
 	ofMembers  = down | frozen | partitioned
 )
@@ -73,7 +74,8 @@ func (r *run) changeFaults() {
 }
 
 func (r *run) breakRegistry(f *fault) {
-	switch f.kind = pick(r, failing, failing, limiting, silent, silent, delaying, throttled, throttled); f.kind {
+	f.kind = pick(r, failing, failing, limiting, silent, silent, delaying, throttled, throttled, flaky, flaky, flaky)
+	switch f.kind {
 	case failing:
 		f.undo = r.w.Registry.Fail(pick(r, 500, 502, 503))
 	case limiting:
@@ -84,6 +86,9 @@ func (r *run) breakRegistry(f *fault) {
 		f.undo = r.w.Registry.Delay(500 * time.Millisecond)
 	case throttled:
 		f.undo = r.w.Registry.Throttle(50_000)
+	case flaky:
+		request := pick(r, world.TagRequest, world.ManifestRequest, world.BlobRequest)
+		f.undo = r.w.Registry.BreakRequest(request, 1+r.dice.Int64N(3), r.pickRequestFault(500, 503, 504))
 	}
 }
 
@@ -107,4 +112,9 @@ func (r *run) breakMembers(f *fault, healthy world.Site) {
 		f.members = healthy[:1+r.dice.IntN(len(healthy)/2)]
 		f.undo = r.w.Partition(f.members...)
 	}
+}
+
+func (r *run) pickRequestFault(statuses ...int) world.RequestFault {
+	late, wrong := world.Late(pick(r, 2*time.Second, 7*time.Second, 20*time.Second)), world.WrongStatus(pick(r, statuses...))
+	return pick(r, world.Lost(), late, world.Cut(), wrong, wrong)
 }

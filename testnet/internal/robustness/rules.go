@@ -9,6 +9,9 @@ const (
 	rightBytes     rule = "right-bytes"     // no client gets a wrong byte
 	privacy        rule = "privacy"         // a client without the login gets no private byte
 	pullWorks      rule = "pull-works"      // a pull that would work without the node works
+	boundedDelay   rule = "bounded-delay"   // such a pull takes little longer than without the node
+	boundedWork    rule = "bounded-work"    // it costs the registry at most twice the work
+	layersSplit    rule = "layers-split"    // a large layer comes over several connections if each is limited
 	outageWorks    rule = "outage-works"    // a pull that a reachable member can serve works in an outage
 	currentTag     rule = "current-tag"     // a tag is current while the registry answers
 	noRollback     rule = "no-rollback"     // a node never gives an older answer than it gave before

@@ -1,4 +1,5 @@
-// Package robustness runs random work and faults on a site, and checks its history against the manual's rules.
+// Package robustness runs random work and faults on a site, and checks its history against the manual's rules. It
+// also compares pulls through a node with direct ones.
 //
 // A seed fixes the members, the images and the order of steps. Keys, jitter and goroutine scheduling still vary, so
 // repeat a seed to see a rare failure again. A broken rule fails the test.
@@ -21,6 +22,7 @@ const (
 	settle     = 3 * time.Second
 	quota      = 800_000 // about four images
 	user       = "alice" // may pull the private tag
+	scale      = 128     // one byte stands for so many, so nodes split layers from 64 KiB
 )
 
 // A run is one seed's world and history. Only the scenario's goroutine uses it.
@@ -42,8 +44,7 @@ type run struct {
 	judged map[rule]int
 }
 
-// Run runs one seed, on 3 + seed%7 members.
-func Run(t *sim.T, seed uint64) {
+func newRun(t *sim.T, seed uint64) *run {
 	r := &run{
 		t:      t,
 		w:      world.New(t),
@@ -51,6 +52,13 @@ func Run(t *sim.T, seed uint64) {
 		kept:   map[*world.Member][]*world.Image{},
 		judged: map[rule]int{},
 	}
+	r.w.ScaleDown(scale)
+	return r
+}
+
+// Run runs one seed, on 3 + seed%7 members.
+func Run(t *sim.T, seed uint64) {
+	r := newRun(t, seed)
 	r.addMembers(3 + int(seed%7))
 	r.addImages()
 	before := r.restingResources()

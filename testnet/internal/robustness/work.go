@@ -30,6 +30,8 @@ func (r *run) work() {
 		r.pullRelease(m, pick(r, r.release, r.revoked))
 	case n < 22:
 		r.askForPrivateLayer(m)
+	case n < 24:
+		r.w.Registry.ExpireTokens()
 	default:
 		r.pullSomehow(m, t)
 	}

@@ -41,8 +41,19 @@ install_packages() {
 		util-linux xz-utils zstd "$@"
 	)
 	apt_get update || return # sandboxes find their mirror in apt's lists
-	dpkg -s "${packages[@]}" >/dev/null 2>&1 || apt_get install -y --no-install-recommends "${packages[@]}" >/dev/null
+	dpkg -s "${packages[@]}" >/dev/null 2>&1 || apt_get install -y --no-install-recommends "${packages[@]}" >/dev/null ||
+		return
+	command -v nginx >/dev/null || install_nginx
 }
+
+# install_nginx installs only the program, because Debian's package would enable a web server on port 80. The packages
+# above bring its libraries.
+install_nginx() (
+	dir=$(mktemp -d) || exit
+	trap 'rm -rf "$dir"' EXIT
+	cd "$dir" && chown _apt . && apt_get download nginx && dpkg -x nginx_*.deb files &&
+		install files/usr/sbin/nginx /usr/local/bin/
+)
 
 download_modules() {
 	go list -tags e2e -deps -test ./... "${benchmarks[@]}" tool >/dev/null &&

@@ -21,6 +21,9 @@
 // The rows download/… need root and 12 GB of disk, and take five minutes a round. Their registry is 30 ms away, and
 // redirects to storage that limits each connection. Docker and containerd run in a sandbox.
 //
+// The rows direct/… need root and nginx, and take two minutes a round. More connections gain nothing at their
+// registries, so they show what the node costs.
+//
 // The rows scale/index/… and scale/newcomer/… also need root. Their first run signs and indexes a million releases,
 // which takes about ten minutes. The result, 3 GB, stays in dockchain-bench in the user's cache directory. The flag
 // -scale divides the number of releases, the newcomer's budget and its ten minutes.

@@ -10,12 +10,14 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// downloads measures the planned rows download/… and cache/…, each round with new nodes and images.
+// downloads measures the planned rows download/…, direct/… and cache/…, each round with new nodes and images.
 func (r *rig) downloads(ctx context.Context, plan []plannedRow, s series) error {
 	for _, row := range []struct {
 		name    string
 		measure func(*downloadLab)
 	}{
+		{"direct/nginx", (*downloadLab).behindNginx},
+		{"direct/full-link", (*downloadLab).fullLink},
 		{"download/docker", (*downloadLab).docker},
 		{"download/containerd", (*downloadLab).containerd},
 		{"download/holders", (*downloadLab).holders},

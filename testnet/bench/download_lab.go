@@ -28,10 +28,12 @@ type downloadLab struct {
 	place    *netns.Place
 	registry *cloudRegistry
 	client   *nethttp.Client
+
+	directURL string // where clients without a node pull
 }
 
 func (r *rig) openDownloadLab(t testing.TB, row string, s series) *downloadLab {
-	l := &downloadLab{r: r, t: tempDirTB{t, r.dir}, row: row, samples: s}
+	l := &downloadLab{r: r, t: tempDirTB{t, r.dir}, row: row, samples: s, directURL: "https://" + cloudHost}
 	lab, err := netns.New()
 	l.check(err)
 	t.Cleanup(func() { l.check(lab.Close()) })
@@ -124,7 +126,7 @@ func (l *downloadLab) startSite(members int, args ...string) (site mesh) {
 
 // get downloads a path of the image's repository, and checks its size. It uses n as a mirror, unless n is nil.
 func (l *downloadLab) get(n *nodeProcess, img *cloudImage, path, byteRange string, size int64) error {
-	url := fmt.Sprintf("https://%s/v2/%s/%s", cloudHost, img.repo, path)
+	url := fmt.Sprintf("%s/v2/%s/%s", l.directURL, img.repo, path)
 	if n != nil {
 		url = fmt.Sprintf("http://%s/v2/%s/%s?ns=%s", n.addresses.Registry, img.repo, path, cloudHost)
 	}

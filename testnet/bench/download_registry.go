@@ -24,6 +24,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+	ratelimit "golang.org/x/time/rate"
 )
 
 const (
@@ -53,6 +54,10 @@ type cloudImage struct {
 	down     atomic.Bool  // all requests get 503
 	// These count the bytes that storage has sent.
 	toNodes, toClients atomic.Int64
+	// With a link, the registry sends blobs itself, and all responses share that limit.
+	link atomic.Pointer[ratelimit.Limiter]
+	// These count all requests for the image, and the GETs of its first layer.
+	requests, layerGets atomic.Int64
 }
 
 func (i *cloudImage) name() string              { return cloudHost + "/" + i.repo + ":1" }
@@ -129,6 +134,10 @@ func (c *cloudRegistry) ServeHTTP(w nethttp.ResponseWriter, req *nethttp.Request
 
 func (i *cloudImage) serve(w nethttp.ResponseWriter, req *nethttp.Request, kind, ref string) {
 	d, mediaType := digest.Digest(ref), "application/octet-stream"
+	i.requests.Add(1)
+	if req.Method == nethttp.MethodGet && d == i.layer().Digest {
+		i.layerGets.Add(1)
+	}
 	switch {
 	case i.down.Load():
 		w.WriteHeader(nethttp.StatusServiceUnavailable)
@@ -138,6 +147,8 @@ func (i *cloudImage) serve(w nethttp.ResponseWriter, req *nethttp.Request, kind,
 	case kind != "blobs" || i.blobs[d] == nil:
 		nethttp.NotFound(w, req)
 		return
+	case i.link.Load() != nil:
+		w = sharedLinkWriter{w, i.link.Load()}
 	case req.Host == storageHost:
 		time.Sleep(storageDelay)
 		sent := &i.toClients
@@ -153,6 +164,17 @@ func (i *cloudImage) serve(w nethttp.ResponseWriter, req *nethttp.Request, kind,
 	w.Header().Set("Content-Type", mediaType)
 	w.Header().Set("Docker-Content-Digest", d.String())
 	nethttp.ServeContent(w, req, "", time.Time{}, io.NewSectionReader(i.blobs[d].Outer()))
+}
+
+// A sharedLinkWriter takes turns with other responses on a link.
+type sharedLinkWriter struct {
+	nethttp.ResponseWriter
+	link *ratelimit.Limiter
+}
+
+func (w sharedLinkWriter) Write(b []byte) (int, error) {
+	time.Sleep(w.link.ReserveN(time.Now(), len(b)).Delay())
+	return w.ResponseWriter.Write(b)
 }
 
 // A pacedWriter limits and counts the bytes of one response.

@@ -135,6 +135,7 @@ func (c comparison) pull(client world.Client, attempts int) (o outcome) {
 	o.took = time.Since(began)
 	undo()
 	time.Sleep(afterPull)
+	c.registry.AwaitIdleOrigin()
 	o.work, o.lastWork = c.work()-beforeFirst, c.work()-beforeLast
 	return o
 }

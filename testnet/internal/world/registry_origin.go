@@ -5,12 +5,14 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/time/rate"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
 // An origin is where a registry that is a proxy gets its blobs.
@@ -18,6 +20,8 @@ type origin struct {
 	link  *rate.Limiter // shared by all downloads
 	delay time.Duration
 	read  map[digest.Digest]int64 // guarded by Registry.mu
+
+	running atomic.Int64 // downloads
 }
 
 // UseOrigin makes a range cost as much as the whole blob, as at nginx with a cold proxy_cache. Each GET of a blob
@@ -27,7 +31,16 @@ func (r *Registry) UseOrigin(bytesPerSecond float64, delay time.Duration) {
 	r.w.Logf("the registry gets a whole blob for each request, after %v at %.0f bytes a second", delay, bytesPerSecond)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.origin = &origin{rate.NewLimiter(rate.Limit(bytesPerSecond), scaledRecordSize), delay, map[digest.Digest]int64{}}
+	r.origin = &origin{
+		link:  rate.NewLimiter(rate.Limit(bytesPerSecond), scaledRecordSize),
+		delay: delay,
+		read:  map[digest.Digest]int64{},
+	}
+}
+
+// AwaitIdleOrigin waits until the registry downloads nothing from an origin.
+func (r *Registry) AwaitIdleOrigin() {
+	testnet.Await(r.w.t, "the origin to be idle", func() bool { return r.origin == nil || r.origin.running.Load() == 0 })
 }
 
 // Work returns how many bytes of a blob the registry had to read, or its origin if it has one.
@@ -60,7 +73,9 @@ func (r *Registry) open(req *http.Request, d digest.Digest) io.ReadSeeker {
 func (o *origin) download(ctx context.Context, size int64) <-chan int64 {
 	step := int64(o.link.Burst())
 	arrivals := make(chan int64, size/step+1)
+	o.running.Add(1)
 	go func() {
+		defer o.running.Add(-1)
 		defer close(arrivals)
 		retry.Sleep(ctx, o.delay)
 		for at := int64(0); at < size && o.link.WaitN(ctx, int(min(step, size-at))) == nil; at += step {

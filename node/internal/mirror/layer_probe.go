@@ -44,7 +44,7 @@ func (p *Puller) probeRegistry(ctx context.Context, who access.Requester, ref up
 		return nil
 	}
 	// Neighbours that pull at once all probe, but only one downloads. Each would receive most of a small layer.
-	if isDownloading || l.Size == 0 || p.deps.Site.HasNeighbours() && l.Size <= blobfetch.DefaultPolicy().MinSplit {
+	if isDownloading || l.Size == 0 || p.deps.Site.HasNeighbours() && l.Size <= p.policy.MinSplit {
 		return p.probeByte(ctx, who, ref, from)
 	}
 	probe := &layerProbe{

@@ -3,6 +3,7 @@ package upstream
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"time"
@@ -65,6 +66,10 @@ func (v *request) hedge(req *http.Request, send login.Send) (*http.Response, err
 			cancel := pending[a.n]
 			delete(pending, a.n)
 			switch {
+			case v.isUsedUp(req, a) && time.Since(began) >= 4*hedgeDelay:
+				cancel()
+				discard(a.res)
+				return nil, &bodyError{errUsedUp}
 			case len(pending) > 0 && !v.isFinal(req, a):
 				cancel()
 				discard(a.res)
@@ -88,8 +93,17 @@ func (v *request) isFinal(req *http.Request, a attempt) bool {
 	if a.err != nil {
 		return a.n == 0 && IsAway(a.err)
 	}
-	isUsedUp := a.res.StatusCode == http.StatusForbidden && req.URL.Host != v.host && v.isForBlob() // a signed address
-	return a.n == 0 || !isUsedUp && !isTransient(a.res, nil) && a.res.StatusCode != http.StatusTooManyRequests
+	isBusy := isTransient(a.res, nil) || a.res.StatusCode == http.StatusTooManyRequests
+	return a.n == 0 || !isBusy && !v.isUsedUp(req, a)
+}
+
+var errUsedUp = errors.New("its storage does not answer, and refuses a second request")
+
+// isUsedUp reports whether a signed address has refused a repeated request. That says nothing about the blob, and only
+// the registry can name another address.
+func (v *request) isUsedUp(req *http.Request, a attempt) bool {
+	isSigned := v.isForBlob() && (req.URL.Host != v.host || req.URL.Path != v.url("").Path)
+	return a.n > 0 && a.err == nil && a.res.StatusCode == http.StatusForbidden && isSigned
 }
 
 // awaitAnswer sends req, and waits for the start of its content. Some registries send the header long before that.
@@ -121,7 +135,7 @@ type prefetchedBody struct {
 	io.Closer
 }
 
-// A bodyError is the failure of a response after its header.
+// A bodyError means that a host has sent a header, but not the content.
 type bodyError struct{ error }
 
 func (e *bodyError) Unwrap() error { return e.error }

@@ -35,6 +35,7 @@ func (s *scriptedRegistry) RoundTrip(req *http.Request) (*http.Response, error) 
 		return nil, req.Context().Err()
 	}
 	res := &http.Response{StatusCode: r.status, Body: io.NopCloser(strings.NewReader(emptyIndex)), Request: req}
+	res.Header = http.Header{"Location": {"https://storage.example/signed"}}
 	if r.status == 0 {
 		res.StatusCode, res.Body = http.StatusOK, io.NopCloser(iotest.ErrReader(io.ErrUnexpectedEOF))
 	}
@@ -90,6 +91,19 @@ func TestSlowMirrorGetsOneSecondRequest(t *testing.T) {
 		}
 		if n := registry.requests.Load(); n != 6 {
 			t.Errorf("%d requests for 5 blobs, want 6", n)
+		}
+	})
+}
+
+func TestLostRequestToExpiredAddress(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		redirect, expired := reply{307, 0}, reply{403, 0}
+		replies := []reply{redirect, {200, time.Hour}, expired, expired, expired, redirect, {200, 0}}
+		began := time.Now()
+		err := getOne(t, New(Config{Transport: &scriptedRegistry{replies: replies}}), "blob")
+		if err != nil || time.Since(began) > 13*time.Second {
+			t.Errorf("%v after %s", err, time.Since(began))
 		}
 	})
 }

@@ -35,7 +35,7 @@ func TestDownloadForClientWithRanges(t *testing.T) {
 		w, app := throttledWorld(t)
 		client := w.Site(1)[0].Containerd().InRanges(8)
 		p := client.Pull(app.Name).WantImage(app)
-		w.Registry.WantCopies(app, 1.05)
+		w.Registry.WantCopies(app, 1.1) // each of the long responses is cut, with bytes in flight
 		p.WantWithin(client.WithoutNode().Pull(app.Name).WantImage(app).Took * 11 / 10)
 	})
 }
@@ -49,7 +49,7 @@ func TestDownloadForClientsWithRangesOnColdSite(t *testing.T) {
 			pulls = append(pulls, m.Containerd().InRanges(8).StartPull(app.Name))
 		}
 		pulls.WantImage(app).WantWithin(oneStream / 4)
-		w.Registry.WantCopies(app, 1.05)
+		w.Registry.WantCopies(app, 1.1)
 	})
 }
 

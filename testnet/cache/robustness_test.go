@@ -76,6 +76,7 @@ func TestStoppingNodeIsUnavailable(t *testing.T) {
 		m := w.Site(1)[0]
 		app := w.Registry.Push("org/app:1.0", 100_000)
 		m.Skopeo().HangUpAfter(1).Pull(app.Name)
+		time.Sleep(time.Minute) // the node has closed the layer's probe
 		w.Registry.Silence()
 		p := m.Skopeo().StartPullBlob(app.Name, fixture.LargestBlob(app.Layout))
 		time.Sleep(time.Second)

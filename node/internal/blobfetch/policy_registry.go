@@ -68,11 +68,8 @@ func (p *Policy) delaying(s *state, need Range) *transfer {
 		if !p.isMeasured(speed) {
 			speed = t.source.speed
 		}
-		isFar := distance > p.ShortRead
-		if p.isMeasured(speed) {
-			isFar = distance > p.MinClaim && timeFor(distance, speed.rate()) > patience+4*t.source.latency
-		}
-		if t.claim.Contains(need.From) && isFar {
+		if t.claim.Contains(need.From) && distance > p.MinClaim && p.isMeasured(speed) &&
+			timeFor(distance, speed.rate()) > patience+4*t.source.latency {
 			return t
 		}
 	}

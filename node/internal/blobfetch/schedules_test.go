@@ -66,17 +66,8 @@ func randomLab(t *testing.T, r *rand.Rand) *lab {
 		peers = append(peers, source([]Kind{Holder, Holder, Holder, Relay, Swarm}[r.IntN(5)]))
 	}
 	l := newLab(t, int(size), source(Registry), peers...)
-	p := &l.policy
-	for _, n := range []*int64{
-		&p.SampleSize, &p.MinSplit, &p.MinClaim, &p.InFlight, &p.MinRatedSize, &p.KeepAliveSize,
-		&p.MaxConfirm, &p.ShortRead, &p.Holders.TrialSize, &p.Relays.TrialSize, &p.Swarms.TrialSize,
-	} {
-		*n /= 100
-	}
-	for _, rate := range []*float64{&p.MinConnectionRate, &p.Holders.Rate, &p.Relays.Rate} {
-		*rate /= 100
-	}
-	l.pool = NewPool(*p, 1<<r.IntN(6))
+	l.policy = l.policy.ScaledDown(100)
+	l.pool = NewPool(l.policy, 1<<r.IntN(6))
 
 	someRange := func() Range { return Range{r.Int64N(size), size}.head(1 + r.Int64N(size)>>r.IntN(6)) }
 	l.demand = Demand{IsRelayed: r.IntN(3) == 0, Background: r.IntN(9) == 0}

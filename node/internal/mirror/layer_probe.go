@@ -34,7 +34,9 @@ func downloadKey(who access.Requester, ref upstream.Ref) string {
 
 // probeRegistry checks that ref's registry serves layer l. It returns errRegistrySilent if the registry takes long to
 // respond and another node has l.
-func (p *Puller) probeRegistry(ctx context.Context, who access.Requester, ref upstream.Ref, l image.Descriptor) error {
+func (p *Puller) probeRegistry(
+	ctx context.Context, who access.Requester, ref upstream.Ref, l, config image.Descriptor,
+) error {
 	ctx, stop := p.untilOtherSource(ctx, who, ref, l)
 	defer stop()
 	key := downloadKey(who, ref)
@@ -43,9 +45,9 @@ func (p *Puller) probeRegistry(ctx context.Context, who access.Requester, ref up
 	if isDownloading && from > 0 {
 		return nil
 	}
-	// Neighbours that pull at once all probe, but only one downloads. Each would receive most of a small layer.
-	if isDownloading || l.Size == 0 || p.deps.Site.HasNeighbours() && l.Size <= p.policy.MinSplit {
-		return p.probeByte(ctx, who, ref, from)
+	// Neighbours that pull at once all probe, but only one downloads. The others would waste the bytes in flight.
+	if isDownloading || l.Size == 0 || p.deps.Site.HasNeighbours() {
+		return p.probeByte(ctx, who, ref, l, config, from)
 	}
 	probe := &layerProbe{
 		key:      key,
@@ -55,7 +57,7 @@ func (p *Puller) probeRegistry(ctx context.Context, who access.Requester, ref up
 	}
 	task, leave, err := p.probes.Join(key, func() *layerProbe { return probe }, probe.run)
 	if err != nil { // too many responses are waiting
-		return p.probeByte(ctx, who, ref, from)
+		return p.probeByte(ctx, who, ref, l, config, from)
 	}
 	defer leave()
 	select {
@@ -68,7 +70,13 @@ func (p *Puller) probeRegistry(ctx context.Context, who access.Requester, ref up
 	}
 }
 
-func (p *Puller) probeByte(ctx context.Context, who access.Requester, ref upstream.Ref, off int64) error {
+// probeByte requests the byte at off of layer l. The image's config stands in for a large layer.
+func (p *Puller) probeByte(
+	ctx context.Context, who access.Requester, ref upstream.Ref, l, config image.Descriptor, off int64,
+) error {
+	if l.Size > p.policy.MinSplit {
+		ref.Digest, off = config.Digest, 0
+	}
 	body, _, err := p.requestBlob(ctx, who, ref, ref.Digest, off, off+1)
 	if err != nil {
 		return wrapTimeout(ctx, err)

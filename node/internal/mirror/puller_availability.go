@@ -169,7 +169,7 @@ func (p *Puller) checkBlobs(
 	asked := 0
 	for _, l := range doc.Layers {
 		if !image.IsForeign(l.MediaType) && !p.hasLayer(l) && (unreachable || asked == 0) {
-			g.Go(func() error { return p.probeLayer(ctx, who, name, l, unreachable) })
+			g.Go(func() error { return p.probeLayer(ctx, who, name, l, *doc.Config, unreachable) })
 			asked++ // a registry serves all layers or none; neighbours may have only some
 		}
 	}
@@ -225,7 +225,7 @@ func (p *Puller) probeNeighbours(
 // probeLayer checks that a layer can be obtained. It asks responsive nearby nodes, then the registry, and finally slow
 // nearby nodes and BitTorrent peers. unreachable means that the registry is known to be down, so it is skipped.
 func (p *Puller) probeLayer(
-	ctx context.Context, who access.Requester, name string, l image.Descriptor, unreachable bool,
+	ctx context.Context, who access.Requester, name string, l, config image.Descriptor, unreachable bool,
 ) error {
 	ref, err := upstream.ParseRef(name + "@" + l.Digest.String())
 	if err != nil {
@@ -236,7 +236,7 @@ func (p *Puller) probeLayer(
 		if p.neighboursHave(ctx, who, ref, l, healthyNeighbours) {
 			return nil
 		}
-		if err = p.probeRegistry(ctx, who, ref, l); err == nil || errors.Is(err, errRegistrySilent) {
+		if err = p.probeRegistry(ctx, who, ref, l, config); err == nil || errors.Is(err, errRegistrySilent) {
 			return nil
 		}
 	}

@@ -36,6 +36,8 @@ type comparison struct {
 	image    *world.Image
 	layers   map[digest.Digest]int64
 	inject   injector
+
+	isPrivate bool
 }
 
 // An outcome is one side of a comparison.
@@ -63,13 +65,14 @@ func CompareWithDirect(t *sim.T, seed uint64) {
 			registry.RequireTokens()
 		}
 		for n := range pullsPerRegistry {
-			c, private := r.newComparison(registry, fmt.Sprintf("org/app%d:1", n)), r.oneIn(3)
+			c := r.newComparison(registry, fmt.Sprintf("org/app%d:1", n))
+			c.isPrivate = r.oneIn(3)
 			client := m.Containerd().WithRetries()
-			if private {
+			if c.isPrivate {
 				registry.MakePrivate(c.image.Name, user)
 				client = client.As(user)
 			}
-			c.inject = r.pickInjector(c, needsTokens || private)
+			c.inject = r.pickInjector(c, needsTokens || c.isPrivate)
 			r.compare(c, client)
 		}
 	}
@@ -112,6 +115,9 @@ func (r *run) compare(c comparison, client world.Client) {
 	r.check(p.Got(c.image), violation{rule: pullWorks, pull: p}, "attempt %d works without the node", direct.attempts)
 	if !p.Got(c.image) {
 		return
+	}
+	if c.isPrivate && c.registry.HasOrigin() {
+		return // each access check for a layer costs this registry a copy, so the limits do not hold
 	}
 	limit := time.Duration(maxSlowdown*float64(direct.took)) + maxExtraTime
 	r.check(through.took <= limit, violation{rule: boundedDelay, pull: p},

@@ -41,7 +41,7 @@ var rawBlobExceptions = []exception{
 	{"node/internal/images", `^(ReadMap|HasPlatform|readSubset|ExportLocal):`, "list an image's blobs"},
 	{"node/internal/images", `^(fetchTorrent|partialPath|Fill):`, "write downloads"},
 	{"node/internal/mirror", `^(readDocument|listedBy|holdIfReleased|HandlePermit):`, "list an image's blobs"},
-	{"node/internal/mirror", `^(claimPartial|job|resumeOffset):`, "write downloads"},
+	{"node/internal/mirror", `^(claimPartial|job|probeRegistry):`, "write downloads"},
 	{"node/internal/transfers", `^OpenStore:`, "writes a download"},
 	{"node/internal/mirror", `^pruneOrigins:`, "looks for partial files"},
 	{"node/internal/mirror", `^(OpenArrival|ownRead):`, "read layers to index them"},

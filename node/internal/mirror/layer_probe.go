@@ -46,7 +46,7 @@ func (p *Puller) probeRegistry(
 		return nil
 	}
 	// Neighbours that pull at once all probe, but only one downloads. The others would waste the bytes in flight.
-	if isDownloading || l.Size == 0 || p.deps.Site.HasNeighbours() {
+	if isDownloading || l.Size == 0 || p.isInContainerd(l) || p.deps.Site.HasNeighbours() {
 		return p.probeByte(ctx, who, ref, l, config, from)
 	}
 	probe := &layerProbe{

@@ -1,6 +1,7 @@
 package login
 
 import (
+	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -26,6 +27,9 @@ import (
 //	/run/containers/UID/auth.json                                             podman login without a session
 //	$XDG_CONFIG_HOME/containers/auth.json, or ~/.config/containers/auth.json
 //
+// It runs a credential helper again only after one of these has changed, after an [Authorizer] has seen the helper's
+// login refused, or after a short time.
+//
 // The error lists the sources that could not be read. The returned credentials are usable even then.
 func (r *Reader) Lookup(host, repo string) ([]Secret, error) {
 	var files []authFile
@@ -43,8 +47,18 @@ func (r *Reader) Lookup(host, repo string) ([]Secret, error) {
 		}
 		errs = append(errs, wrapError(path, err))
 	}
-	got, err := findSecrets(files, host, repo, r.queryHelper)
+	state := r.stateOf(host, versionOf(files))
+	got, err := findSecrets(files, host, repo, state.queryHelper)
+	for i := range got {
+		got[i].state = state
+	}
 	return got, errors.Join(append(errs, err)...)
+}
+
+// versionOf returns a value that changes whenever one of files is saved, even with the same contents.
+func versionOf(files []authFile) string {
+	sum := sha256.Sum256(fmt.Append(nil, files))
+	return string(sum[:])
 }
 
 func wrapError(what string, err error) error {
@@ -82,6 +96,8 @@ type authFile struct {
 	Auths       map[string]authEntry `json:"auths"`
 	CredHelpers map[string]string    `json:"credHelpers"`
 	CredsStore  string               `json:"credsStore"`
+
+	modified int64 // Unix time in nanoseconds
 }
 
 type authEntry struct {
@@ -112,7 +128,9 @@ func readFile(path string) (authFile, error) {
 	if err != nil {
 		return authFile{}, err
 	}
-	return decodeFile(b)
+	f, err := decodeFile(b)
+	f.modified = info.ModTime().UnixNano()
+	return f, err
 }
 
 func decodeFile(b []byte) (authFile, error) {

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 )
 
@@ -301,7 +300,7 @@ func TestWrongPasswordIsNotRepeated(t *testing.T) {
 		case 2:
 			password = "other"
 		case 3:
-			now = now.Add(refusalTTL)
+			now = now.Add(minLockout)
 		}
 		for range 2 {
 			var te *TokenError
@@ -399,28 +398,4 @@ func TestChallengeOnlyAtBaseEndpoint(t *testing.T) {
 	if code, err := w.do(t, New(Config{Registry: "registry.example"}), "https://registry.example/base/v2/org/app/manifests/1"); err != nil || code != http.StatusOK {
 		t.Errorf("%d, %v", code, err)
 	}
-}
-
-// The result of a slow credential helper is cached across pulls.
-func TestSlowHelper(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		for takes, want := range map[time.Duration]int{time.Millisecond: 12, 10 * time.Second: 2} {
-			asked := 0
-			r := Reader{run: func(string, string) (Secret, error) {
-				asked++
-				time.Sleep(takes)
-				return Secret{Identity: "x"}, nil
-			}}
-			for range 12 {
-				if s, err := r.queryHelper("one", "x.io"); s.Identity != "x" || err != nil {
-					t.Errorf("%v, %v", s, err)
-				}
-				time.Sleep(30 * time.Second)
-			}
-			if asked != want {
-				t.Errorf("a helper that takes %v was asked %d times, want %d", takes, asked, want)
-			}
-		}
-	})
 }

@@ -18,7 +18,6 @@ package login
 import (
 	"encoding/base64"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -51,6 +50,9 @@ type Secret struct {
 	User, Password string
 	Identity       string // OAuth refresh token, used instead of a password
 	Bearer         string // token that is sent directly to the registry
+
+	// state is set if a Reader found the secret. A login that is saved again has another, so it counts as untried.
+	state *registryState
 }
 
 func (s Secret) isSet() bool {
@@ -87,25 +89,9 @@ type Authorizer struct {
 	cfg Config
 
 	tokens     *cache.LRU[tokenKey, token]
-	refused    *cache.LRU[loginKey, refusal]
+	lockouts   *cache.LRU[loginKey, lockout]
 	challenges *cache.LRU[string, string] // the registry's last challenge, by scope
 }
-
-// loginKey identifies credentials that a token server has rejected for one scope. Some answer 401 to a valid login
-// that lacks only that repository.
-type loginKey struct {
-	tokenKey
-	Secret
-}
-
-type refusal struct {
-	err   error
-	until time.Time
-}
-
-// refusalTTL is how long to stop sending credentials that a token server rejected. Repeated failures could lock the
-// account.
-const refusalTTL = 10 * time.Minute
 
 // New returns an Authorizer with no cached tokens.
 func New(cfg Config) *Authorizer {
@@ -115,7 +101,7 @@ func New(cfg Config) *Authorizer {
 	return &Authorizer{
 		cfg:        cfg,
 		tokens:     cache.New[tokenKey, token](maxTokens),
-		refused:    cache.New[loginKey, refusal](maxTokens),
+		lockouts:   cache.New[loginKey, lockout](maxTokens),
 		challenges: cache.New[string, string](maxTokens),
 	}
 }
@@ -163,8 +149,9 @@ func (k *Authorizer) Do(req *http.Request, scope string, send Send) (_ *http.Res
 	if err != nil || res.StatusCode < http.StatusBadRequest {
 		return res, sent.secret != Secret{}, err
 	}
-	logins, lookupErr := k.Logins(req.URL)
-	if !shouldTryNextLogin(res.StatusCode, sent, logins) {
+	found := &candidates{lookUp: func() ([]Secret, error) { return k.Logins(req.URL) }}
+	found.refresh()
+	if !shouldTryNextLogin(res.StatusCode, sent, found.logins) {
 		return res, false, nil
 	}
 	offered, err := challengesOf(req, res, send)
@@ -179,10 +166,12 @@ func (k *Authorizer) Do(req *http.Request, scope string, send Send) (_ *http.Res
 			offered = append(offered, old)
 		}
 	}
-	res, loggedIn, err = k.logIn(req, u, sent, offered, logins, res, send)
-	if err == nil && res.StatusCode == http.StatusUnauthorized && lookupErr != nil {
-		discard(res)
-		return nil, false, fmt.Errorf("%w: %w", ErrDenied, lookupErr)
+	res, loggedIn, err = k.logIn(req, u, sent, offered, found, res, send)
+	if reason := found.explain(res, err); reason != nil {
+		if res != nil {
+			discard(res)
+		}
+		return nil, false, reason
 	}
 	return res, loggedIn, err
 }
@@ -203,10 +192,9 @@ func shouldTryNextLogin(code int, sent token, logins []Secret) bool {
 }
 
 // logIn retries req, which carried the token sent and was refused with res. It answers the offered challenges with
-// each of logins, and finally anonymously, and caches the first accepted token under u. If all attempts fail, it
-// returns the first rejection.
+// each candidate, and caches the first accepted token under u. If all attempts fail, it returns the first rejection.
 func (k *Authorizer) logIn(
-	req *http.Request, u tokenKey, sent token, offered []challenge, logins []Secret, res *http.Response, send Send,
+	req *http.Request, u tokenKey, sent token, offered []challenge, found *candidates, res *http.Response, send Send,
 ) (_ *http.Response, loggedIn bool, _ error) {
 	var first error
 	tried := []string{"", sent.header}
@@ -218,8 +206,8 @@ func (k *Authorizer) logIn(
 		discard(res)
 		return nil, false, err
 	}
-	for _, secret := range append(slices.Clip(logins), Secret{}) {
-		t, err := k.authorizeUnlessRefused(req, u, offered, secret, send)
+	for secret := range found.untilAccepted {
+		t, err := k.authorizeUnlessLockedOut(req, u, offered, secret, send)
 		var te *TokenError
 		switch {
 		case errors.As(err, &te) && te.isRefusal():
@@ -238,7 +226,8 @@ func (k *Authorizer) logIn(
 		}
 		if next.StatusCode != http.StatusUnauthorized && next.StatusCode != http.StatusForbidden {
 			discard(res)
-			t.challenges, t.secret, t.logins = offered, secret, logins
+			t.challenges, t.secret, t.logins = offered, secret, found.logins
+			t.expires = k.expiryOf(u, t)
 			k.tokens.Set(u, t)
 			return next, secret != Secret{}, nil
 		}
@@ -330,21 +319,6 @@ func (s Secret) basic() string {
 		return ""
 	}
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte(s.User+":"+s.Password))
-}
-
-// authorizeUnlessRefused returns the Authorization header that answers a registry's challenges with secret. It fails
-// at once if the token server rejected secret for this scope within the last refusalTTL.
-func (k *Authorizer) authorizeUnlessRefused(req *http.Request, u tokenKey, offered []challenge, secret Secret, send Send) (token, error) {
-	l := loginKey{u, secret}
-	if before, ok := k.refused.Get(l); ok && k.cfg.Now().Before(before.until) {
-		return token{}, before.err
-	}
-	t, err := k.authorize(req, u, offered, secret, send)
-	var te *TokenError
-	if errors.As(err, &te) && te.Response.StatusCode == http.StatusUnauthorized && secret.isSet() {
-		k.refused.Set(l, refusal{err, k.cfg.Now().Add(refusalTTL)})
-	}
-	return t, err
 }
 
 // authorize returns the Authorization header that answers the offered challenges with secret. It prefers a bearer

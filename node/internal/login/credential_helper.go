@@ -8,10 +8,7 @@ import (
 	"fmt"
 	"os/exec"
 	"strings"
-	"sync"
 	"time"
-
-	"github.com/dockchains/dockchain/internal/cache"
 )
 
 // helperTimeout limits the run time of a credential helper. Some helpers call cloud APIs.
@@ -20,42 +17,8 @@ const helperTimeout = 10 * time.Second
 // identityUser is the user name that marks the password as an identity token.
 const identityUser = "<token>"
 
-// Reader reads registry credentials from auth files and credential helpers. The zero value is ready to use.
-type Reader struct {
-	run func(name, server string) (Secret, error) // queries a credential helper; nil runs the real program
-
-	mu          sync.Mutex
-	slowResults *cache.LRU[[2]string, cachedSecret] // cached answers of slow credential helpers, by helper and server
-}
-
-type cachedSecret struct {
-	secret Secret
-	err    error
-	until  time.Time
-}
-
-// queryHelper runs a credential helper; calls are serialized. If the helper takes a second or more, for example to
-// unlock a keyring, its result is cached for 30 times that duration, so that a pull does not wait twice.
-func (r *Reader) queryHelper(name, server string) (Secret, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.slowResults == nil {
-		r.slowResults = cache.New[[2]string, cachedSecret](maxTokens)
-	}
-	key, begin := [2]string{name, server}, time.Now()
-	if a, ok := r.slowResults.Get(key); ok && begin.Before(a.until) {
-		return a.secret, a.err
-	}
-	run := r.run
-	if run == nil {
-		run = runHelper
-	}
-	s, err := run(name, server)
-	if took := time.Since(begin); took >= time.Second {
-		r.slowResults.Set(key, cachedSecret{s, err, time.Now().Add(30 * took)})
-	}
-	return s, err
-}
+// errHelper marks the errors of credential helpers, and begins their messages.
+var errHelper = errors.New("the credential helper")
 
 // runHelper runs a credential helper of Docker
 // (https://github.com/docker/docker-credential-helpers#development):
@@ -78,15 +41,15 @@ func runHelper(name, server string) (Secret, error) {
 	case strings.HasPrefix(said, "credentials not found"): // the helper has no login for this server
 		return Secret{}, nil
 	case errors.Is(err, exec.ErrNotFound):
-		return Secret{}, fmt.Errorf("the credential helper docker-credential-%s is not in the PATH of this node", name)
+		return Secret{}, fmt.Errorf("%w docker-credential-%s is not in the PATH of this node", errHelper, name)
 	}
-	return Secret{}, fmt.Errorf("the credential helper docker-credential-%s fails: %w: %.200q", name, err, said)
+	return Secret{}, fmt.Errorf("%w docker-credential-%s fails: %w: %.200q", errHelper, name, err, said)
 }
 
 func decodeHelper(b []byte) (Secret, error) {
 	var a struct{ Username, Secret string }
 	if err := json.Unmarshal(b, &a); err != nil {
-		return Secret{}, fmt.Errorf("a credential helper does not answer with JSON: %w", err)
+		return Secret{}, fmt.Errorf("%w does not answer with JSON: %w", errHelper, err)
 	}
 	return NewSecret(a.Username, a.Secret), nil
 }

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"sync"
 
+	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/p2p/reach"
 )
 
@@ -14,9 +15,10 @@ import (
 var ErrPrivateAddress = errors.New("the registry leads to a private address")
 
 // IsAccessDenied reports whether err says that this node may not read an image. That excludes ErrPrivateAddress, where
-// the node itself ended the request and so never got the registry's decision.
+// the node itself ended the request and so never got the registry's decision. It also excludes a failed credential
+// helper, where the registry never saw the login.
 func IsAccessDenied(err error) bool {
-	return errors.Is(err, ErrDenied) && !errors.Is(err, ErrPrivateAddress)
+	return errors.Is(err, ErrDenied) && !errors.Is(err, ErrPrivateAddress) && !errors.Is(err, login.ErrHelperFailed)
 }
 
 // An addressGuard decides which addresses the requests to one registry may connect to. It prevents server-side request

@@ -197,7 +197,7 @@ func (c *Checker) isWithin(t time.Time, ttl time.Duration) bool {
 // Challenge returns the WWW-Authenticate header with which to answer who, whose request failed with err. It
 // returns "" if logging in would not help.
 func (c *Checker) Challenge(who Requester, err error) string {
-	denied := upstream.IsAccessDenied(err)
+	denied := upstream.IsAccessDenied(err) || errors.Is(err, login.ErrHelperFailed)
 	// Some registries hide private images behind 404, and logins have higher rate limits.
 	if !denied && !errors.Is(err, upstream.ErrNotFound) && !errors.Is(err, upstream.ErrRateLimited) {
 		return ""

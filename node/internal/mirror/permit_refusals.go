@@ -37,7 +37,7 @@ func setRefusal(tx kv.Txn, ref upstream.Ref, what string, at time.Time) error {
 func (p *Puller) recordBlobAccess(ref upstream.Ref, d digest.Digest, answer error) error {
 	records, now := p.deps.Store.Upstream(), p.deps.Clock.Now()
 	switch {
-	case errors.Is(answer, upstream.ErrDenied):
+	case errors.Is(answer, upstream.ErrDenied) && isRefusal(answer):
 		return records.Update(func(tx kv.Txn) error {
 			return errors.Join(setRefusal(tx, ref, d.String(), now), setRefusal(tx, ref, allBlobs, now))
 		})

@@ -125,7 +125,7 @@ func (ts *Tags) rejectingFor(ref upstream.Ref) time.Duration {
 // recordHealth updates the state of ref's registry with the result of a request.
 func (ts *Tags) recordHealth(who access.Requester, ref upstream.Ref, sentAt time.Time, r result) {
 	switch r.outcome {
-	case localFault:
+	case localFault, helperFailed:
 	case down, limited:
 		ts.recordFailure(who, ref, symptomOf(r.err, time.Since(sentAt)), sentAt, r.err)
 	case rejecting:

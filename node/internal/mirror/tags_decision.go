@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/response"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -25,6 +26,7 @@ const (
 	rejecting          // 401 to its own tokens, for all public repositories
 	refused
 	missing
+	helperFailed // it requires a login, and the credential helper gave none
 )
 
 // tagFacts are all that decides what a pull by tag gets.
@@ -56,7 +58,7 @@ func decideTag(f tagFacts) action {
 		return passOn
 	case f.registry == rejecting && f.rejectingFor > maxRejection:
 		return passOn
-	case f.mayLogIn && (f.registry == limited || f.registry == rejecting):
+	case f.mayLogIn && (f.registry == limited || f.registry == rejecting || f.registry == helperFailed):
 		return passOn
 	case isDeleted && f.hasImage && f.isPinned:
 		return servePinned
@@ -71,7 +73,9 @@ func decideTag(f tagFacts) action {
 }
 
 // isOutage reports whether the registry has said nothing about the tag.
-func (o outcome) isOutage() bool { return o == down || o == limited || o == rejecting }
+func (o outcome) isOutage() bool {
+	return o == down || o == limited || o == rejecting || o == helperFailed
+}
 
 // outcomeOf classifies the result of one request. [Tags.classify] adds what only further requests can show.
 func outcomeOf(err error) outcome {
@@ -81,6 +85,8 @@ func outcomeOf(err error) outcome {
 		return answered
 	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE), errors.Is(err, errdefs.ErrOffline):
 		return localFault
+	case errors.Is(err, login.ErrHelperFailed):
+		return helperFailed
 	case res.Status == http.StatusPreconditionFailed:
 		return refused
 	case res.Form == response.Page, res.Form == response.Text && res.Status == http.StatusNotFound:
@@ -99,5 +105,6 @@ func outcomeOf(err error) outcome {
 }
 
 func isRefusal(err error) bool {
-	return errors.Is(err, upstream.ErrNotFound) || errors.Is(err, upstream.ErrDenied)
+	return errors.Is(err, upstream.ErrNotFound) ||
+		errors.Is(err, upstream.ErrDenied) && !errors.Is(err, login.ErrHelperFailed)
 }

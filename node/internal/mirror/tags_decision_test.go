@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"errors"
 	"fmt"
 	"net/url"
 	"syscall"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/response"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -22,6 +24,10 @@ func TestDecideTag(t *testing.T) {
 		"answers":                 {tagFacts{registry: answered, hasImage: true, isPinned: true}, passOn},
 		"answers after a refusal": {tagFacts{registry: answered, refusal: denial}, passOn},
 		"local problem":           {tagFacts{registry: localFault, hasImage: true}, passOn},
+
+		"helper fails":              {tagFacts{registry: helperFailed, hasImage: true}, serveOld},
+		"helper fails, login first": {tagFacts{registry: helperFailed, hasImage: true, mayLogIn: true}, passOn},
+		"helper fails, was refused": {tagFacts{registry: helperFailed, hasImage: true, refusal: denial}, repeatRefusal},
 
 		"down":                 {tagFacts{registry: down, hasImage: true, mayLogIn: true}, serveOld},
 		"down, unknown tag":    {tagFacts{registry: down}, passOn},
@@ -54,9 +60,10 @@ func TestOutcomeOf(t *testing.T) {
 		return errdefs.UpstreamError(&response.Error{Status: code, Form: form, Err: err})
 	}
 	for want, errs := range map[outcome][]error{
-		answered:   {nil},
-		localFault: {errdefs.ErrNoSpace, errdefs.ErrStorageQuota, syscall.EIO, errdefs.UpstreamError(syscall.EMFILE)},
-		limited:    {&upstream.RateError{}},
+		answered:     {nil},
+		localFault:   {errdefs.ErrNoSpace, errdefs.ErrStorageQuota, syscall.EIO, errdefs.UpstreamError(syscall.EMFILE)},
+		limited:      {&upstream.RateError{}},
+		helperFailed: {errdefs.UpstreamError(errors.Join(login.ErrHelperFailed, upstream.ErrDenied))},
 		down: {
 			&upstream.RateError{Busy: true}, errRegistrySilent, upstream.ErrPrivateAddress,
 			status(403, response.Page, upstream.ErrDenied), status(404, response.Page, upstream.ErrNotFound),

@@ -183,7 +183,8 @@ func (ts *Tags) coalesce(ctx context.Context, q *tagQuery) {
 
 // isBusy reports whether err comes from a reachable registry and may go away with retries.
 func isBusy(ctx context.Context, err error) bool {
-	return outcomeOf(err).isOutage() && ctx.Err() == nil && !isRefusal(err) && !upstream.IsAway(err)
+	o := outcomeOf(err)
+	return o.isOutage() && o != helperFailed && ctx.Err() == nil && !isRefusal(err) && !upstream.IsAway(err)
 }
 
 // queryOnce resolves the tag and sets q.root. It normally starts with HEAD, which does not count against rate limits,

@@ -76,6 +76,7 @@ type Tags struct {
 	queue       queryQueue
 	recent      transfers.KeyedMutex // serializes calls that refresh the same tag's cached digest
 	memory      *answerMemory
+	limit       *tagLimit
 	health      *registryHealth
 	probes      *transfers.Tasks[any] // of unreachable registries
 	polls       *transfers.Tasks[any] // of members
@@ -98,6 +99,7 @@ func newTags(deps TagsDeps, log *slog.Logger) *Tags {
 		log:        log,
 		queries:    transfers.NewTasks[*tagQuery](maxQueries, queryLinger),
 		memory:     loadAnswers(deps.Records, log),
+		limit:      &tagLimit{records: deps.Records, keep: maxCachedTags, batch: tagsPerTrim},
 		health:     newRegistryHealth(log),
 		probes:     transfers.NewTasks[any](maxRegistries, outageIdleTTL),
 		polls:      transfers.NewTasks[any](maxPolls, lastResortTimeout),

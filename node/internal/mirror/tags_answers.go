@@ -68,7 +68,7 @@ func (ts *Tags) rememberImage(who access.Requester, ref upstream.Ref, rec TagRec
 	ts.setImage(ref, rec)
 	ts.lift(who, ref, rec.Anonymous, canonicalTag(ref), ref.Repository(), imageName(ref, rec.Root.Digest))
 	isNodeLogin := isNode(who, ref) && ts.deps.Source.hasLogin(ref)
-	ts.memory.save(putTag(ref, rec), func(tx kv.Txn) error {
+	ts.saveTag(ref, rec, func(tx kv.Txn) error {
 		if !isNodeLogin {
 			return nil
 		}

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/opencontainers/go-digest"
-
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/kv"
@@ -18,9 +16,6 @@ import (
 //
 //	tag/quay.io/org/app:1.0  -> {"root":DESCRIPTOR,"checked":TIME}: the last successful resolution
 const TagKey = "tag/"
-
-// maxCachedTags limits the upstream tags whose last known digest is stored.
-const maxCachedTags = 10_000
 
 // TagRecord is the result of resolving a tag: the manifest or index, and when it was confirmed.
 type TagRecord struct {
@@ -96,14 +91,30 @@ func (ts *Tags) cachedTags(prefix string) map[upstream.Ref]TagRecord {
 	return all
 }
 
-func putTag(ref upstream.Ref, rec TagRecord) func(kv.Txn) error {
-	return func(tx kv.Txn) error { return PutRecord(tx, TagKey, canonicalTag(ref), rec, maxCachedTags) }
+// saveTag stores rec as the cached tag ref, and runs also in the same transaction.
+func (ts *Tags) saveTag(ref upstream.Ref, rec TagRecord, also ...func(kv.Txn) error) {
+	key, isNew := TagKey+canonicalTag(ref), false
+	ts.memory.save(append(also, func(tx kv.Txn) error {
+		b, err := json.Marshal(rec)
+		if err != nil {
+			return fmt.Errorf("encoding a cache record: %w", err)
+		}
+		_, err = tx.Get(key)
+		isNew = err != nil
+		return tx.Set(key, b)
+	})...)
+	if !isNew {
+		return
+	}
+	if err := ts.limit.noteNewTag(); err != nil {
+		ts.log.Warn("cannot remove the oldest cached tags", "err", err)
+	}
 }
 
 // cache lists rec among the cached tags. It is missing there if a member supplied it, or if its image was removed.
 func (ts *Tags) cache(ref upstream.Ref, rec TagRecord) {
 	if last, _ := ts.Cached(ref); last.Checked.Before(rec.Checked) {
-		ts.memory.save(putTag(ref, rec))
+		ts.saveTag(ref, rec)
 	}
 }
 
@@ -113,47 +124,17 @@ func deleteTag(ref upstream.Ref) func(kv.Txn) error {
 	}
 }
 
-// PutRecord stores a under prefix+key. If that would exceed max records under prefix, it deletes the oldest.
-func PutRecord(tx kv.Txn, prefix, key string, a TagRecord, max int) error {
-	b, err := json.Marshal(a)
+// deleteTagIf deletes the record of tag (HOST/REPO:TAG) if it matches or is corrupt.
+func deleteTagIf(tx kv.Txn, tag string, matches func(TagRecord) bool) error {
+	b, err := tx.Get(TagKey + tag)
+	if errors.Is(err, kv.ErrNotFound) {
+		return nil
+	}
 	if err != nil {
-		return fmt.Errorf("encoding a cache record: %w", err)
-	}
-	if _, err := tx.Get(prefix + key); err == nil {
-		return tx.Set(prefix+key, b)
-	} else if !errors.Is(err, kv.ErrNotFound) {
 		return err
 	}
-	n, oldest, at := 0, "", time.Time{}
-	for k, v := range tx.Each(prefix, "") {
-		n++
-		if w, err := DecodeTagRecord(v); err != nil || oldest == "" || w.Checked.Before(at) {
-			oldest, at = k, w.Checked
-		}
+	if rec, err := DecodeTagRecord(b); err == nil && !matches(rec) {
+		return nil
 	}
-	if err := tx.Err(); err != nil {
-		return err
-	}
-	if n >= max {
-		if err := tx.Delete(prefix + oldest); err != nil {
-			return err
-		}
-	}
-	return tx.Set(prefix+key, b)
-}
-
-// TagKeysOf returns the keys of the cached tags of name (HOST/REPO) that point to image d.
-func TagKeysOf(tx kv.Txn, name string, d digest.Digest) (keys []string) {
-	names := []string{name}
-	if ref, err := upstream.ParseRef(name); err == nil && ref.Repository() != name {
-		names = append(names, ref.Repository())
-	}
-	for _, name := range names {
-		for tag, b := range tx.Each(TagKey+name+":", "") {
-			if a, err := DecodeTagRecord(b); err == nil && a.Root.Digest == d {
-				keys = append(keys, TagKey+name+":"+tag)
-			}
-		}
-	}
-	return keys
+	return tx.Delete(TagKey + tag)
 }

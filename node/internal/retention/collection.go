@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
@@ -74,6 +75,7 @@ type collection struct {
 	grace     time.Duration
 	wantBytes int64 // bytes that a blocked writer needs; 0 if none is waiting
 	res       Collected
+	tags      mirror.TagIndex // nil until the first cached image is evicted
 }
 
 // Collect deletes unused files, and evicts images if the disk usage is over its limits.

@@ -46,7 +46,7 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 	stays := func(u *storedImage) bool { return !evicted[u] }
 	for _, v := range victims {
 		// A pull may have begun since the plan was made.
-		if slices.ContainsFunc(v.parents, stays) || c.isInUse(s, v, before) || !c.req.DryRun && !c.gc.evict(ctx, v) {
+		if slices.ContainsFunc(v.parents, stays) || c.isInUse(s, v, before) || !c.req.DryRun && !c.evict(ctx, v) {
 			continue
 		}
 		evicted[v] = true
@@ -80,7 +80,7 @@ func (c *collection) dropEmpty(ctx context.Context, s *liveSet, before time.Time
 			return false
 		}
 		_, err := c.gc.deps.Seeder.ReadBlob(u.root, image.MaxManifest)
-		return errdefs.IsNotFound(err) && c.gc.evict(ctx, u)
+		return errdefs.IsNotFound(err) && c.evict(ctx, u)
 	})
 }
 
@@ -98,14 +98,15 @@ func (c *collection) evictionReason(u *storedImage) string {
 
 // evict removes image u and reports whether it did. It keeps an image that has been pinned, used or pulled since u was
 // listed. After a crash, the next garbage collection finishes the removal.
-func (gc *Collector) evict(ctx context.Context, u *storedImage) bool {
+func (c *collection) evict(ctx context.Context, u *storedImage) bool {
+	gc := c.gc
 	if gc.deps.PinState.IsPinned(u.root) || gc.deps.Seeder.LastAccess(u.root, u.lastUsed).After(u.lastUsed) ||
 		slices.Contains(gc.deps.Clients.LeasedImages(0), u.root) {
 		return false
 	}
 	var err error
 	if u.infohash == "" {
-		err = gc.evictUpstream(u)
+		err = c.evictUpstream(u)
 	} else {
 		err = gc.evictLocal(ctx, u)
 	}
@@ -143,27 +144,32 @@ func (gc *Collector) evictLocal(ctx context.Context, u *storedImage) error {
 }
 
 // evictUpstream deletes the database records of u, an image pulled from another registry, and of its tags.
-func (gc *Collector) evictUpstream(u *storedImage) error {
-	err := kv.MakeRoom(gc.deps.Upstream, func(tx kv.Txn) error {
-		var keys []string
+func (c *collection) evictUpstream(u *storedImage) error {
+	c.indexTags()
+	err := kv.MakeRoom(c.gc.deps.Upstream, func(tx kv.Txn) (err error) {
 		for _, name := range u.names {
-			keys = append(keys, mirror.ImageKey+name+"@"+u.root.String())
-			keys = append(keys, mirror.TagKeysOf(tx, name, u.root)...)
+			err = errors.Join(err, c.tags.DeleteImage(tx, name, u.root))
 		}
-		if err := tx.Err(); err != nil {
-			return err
-		}
-		for _, key := range keys {
-			if err := tx.Delete(key); err != nil {
-				return err
-			}
-		}
-		return nil
+		return err
 	})
 	for _, name := range u.names {
-		gc.deps.Grants.Forget(name, u.root)
+		c.gc.deps.Grants.Forget(name, u.root)
 	}
 	return err
+}
+
+// indexTags fills c.tags, once. A tag that it misses outlasts its image, which the next pull downloads again.
+func (c *collection) indexTags() {
+	if c.tags != nil {
+		return
+	}
+	err := c.gc.deps.Upstream.View(func(tx kv.Txn) error {
+		c.tags = mirror.ReadTagIndex(tx)
+		return tx.Err()
+	})
+	if err != nil {
+		c.gc.log.Warn("cannot read the cached tags", "err", err)
+	}
 }
 
 // reclaim tries to free need bytes of disk space. The blob store calls it, as its blobs.MakeRoom callback, when a

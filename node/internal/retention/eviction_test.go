@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 // storage.md, "What is deleted, and what stays": fetched and pulled images are deleted when space is short. Pinned
@@ -186,4 +187,29 @@ func TestRecordsWithoutFilesAreDropped(t *testing.T) {
 			advance(time.Hour)
 		}
 	})
+}
+
+func TestEachRecordIsScannedOnce(t *testing.T) {
+	t.Parallel()
+	const count = 20
+	for name, run := range map[string]func(*testNode) (images int){
+		"eviction": func(n *testNode) int { return n.collect(CollectRequest{To: new(int64)}).Images },
+		"selection for removal": func(n *testNode) int {
+			all, err := n.gc.pulledImages()
+			n.check(err)
+			return len(all)
+		},
+	} {
+		runNode(t, name, StorageConfig{}, func(t *testing.T, n *testNode) {
+			for i := range count {
+				n.add(fmt.Sprint(upstreamTag, i))
+			}
+			advance(time.Hour)
+			records := &nodetest.ScanCounter{Bucket: &n.upstream}
+			n.gc.deps.Upstream = records
+			expect(t, "images", run(n), count)
+			expect(t, "scanned tags and images", records.InViews.Load(), 2*count)
+			expect(t, "scanned under the write lock", records.InUpdates.Load(), 0)
+		})
+	}
 }

@@ -194,10 +194,9 @@ func (gc *Collector) pulledImages() (all []pulledImage, err error) {
 				all = append(all, pulledImage{name: name, root: a.Root.Digest})
 			}
 		}
+		tags := mirror.ReadTagIndex(tx)
 		for i, p := range all {
-			for _, key := range mirror.TagKeysOf(tx, p.name, p.root) {
-				all[i].otherTags = append(all[i].otherTags, strings.TrimPrefix(key, mirror.TagKey))
-			}
+			all[i].otherTags = tags.Of(p.name, p.root)
 		}
 		return tx.Err()
 	})

@@ -6,6 +6,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/images"
 )
 
 // IndexesWith returns the indexes that were pulled as name (HOST/REPO) and list manifest d.
@@ -19,6 +20,25 @@ func (g *Grants) IndexesWith(name string, d digest.Digest) (all []digest.Digest)
 // ManifestsWith returns the manifests that were pulled as name (HOST/REPO) and have d as their config or a layer.
 func (g *Grants) ManifestsWith(name string, d digest.Digest) []image.Descriptor {
 	return g.pulledWith(name, d, image.IsManifest)
+}
+
+// imagesWith returns those of [Grants.imagesOf] that contain blob d, at any depth.
+func (g *Grants) imagesWith(name string, d digest.Digest) []image.Descriptor {
+	r := g.lock(name)
+	defer g.unlock(name, r)
+	isBlob := func(p images.Part) bool { return p.Digest == d }
+	known := map[images.Part]bool{} // nested indexes may list a document many times
+	var contains func(images.Part) bool
+	contains = func(p images.Part) bool {
+		found, ok := known[p]
+		if o := r.parsed[p].outline; !ok && o != nil {
+			found = slices.ContainsFunc(o.Blobs, isBlob) || slices.ContainsFunc(o.Documents, contains)
+			known[p] = found
+		}
+		return found || isBlob(p)
+	}
+	lacks := func(root image.Descriptor) bool { return !contains(images.PartOf(root)) }
+	return slices.DeleteFunc(slices.Clone(r.roots), lacks)
 }
 
 func containsBlob(doc *image.Document, d digest.Digest) bool {

@@ -250,6 +250,17 @@ func TestGrantsKeepOldBuilds(t *testing.T) {
 	}
 }
 
+func TestGrantsFindImagesWithBlob(t *testing.T) {
+	f := newGrantsFixture(t)
+	m := f.manifest(f.blob(1), f.blob(2))
+	f.must(f.pull(f.index(m), m, f.manifest(f.blob(1), f.blob(3))))
+	for blob, want := range map[int64]int{1: 3, 2: 2, 3: 1, 4: 0} {
+		if got := len(f.imagesWith(grantsRepo, f.blob(blob).Digest)); got != want {
+			t.Errorf("blob %d is in %d images, want %d", blob, got, want)
+		}
+	}
+}
+
 func TestGrantsForget(t *testing.T) {
 	f := newGrantsFixture(t)
 	base, own := f.blob(1), f.blob(2)

@@ -231,7 +231,7 @@ func (p *Puller) holdIfReleased(ctx context.Context, name string, d digest.Diges
 	if p.deps.Net == nil {
 		return
 	}
-	for _, root := range p.deps.Grants.imagesOf(name) {
+	for _, root := range p.deps.Grants.imagesWith(name, d) {
 		records, err := p.deps.Index.ByDigest(root.Digest)
 		if err != nil || len(records) == 0 {
 			continue

@@ -179,11 +179,10 @@ func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) 
 // there is one for each manifest that contains it; for a manifest or index, one for the blob itself. Each records when
 // the registry last served that manifest, or its parent index, to this node's login.
 func (p *Puller) candidatePermits(ref upstream.Ref, q blobAccess) (all []permit) {
-	kept := p.storedPermits(ref)
 	add := func(root digest.Digest) {
-		a := permit{root, kept[root]}
+		a := permit{root, p.permittedAt(ref, root)}
 		for _, index := range p.deps.Grants.IndexesWith(ref.Name(), root) {
-			if at := kept[index]; at.After(a.at) {
+			if at := p.permittedAt(ref, index); at.After(a.at) {
 				a.at = at
 			}
 		}

@@ -12,22 +12,19 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// storedPermits returns when the registry last let this node's login read each manifest or index of ref's repository,
-// keyed by digest.
-func (p *Puller) storedPermits(ref upstream.Ref) map[digest.Digest]time.Time {
-	all := map[digest.Digest]time.Time{}
-	err := p.deps.Store.Upstream().View(func(tx kv.Txn) error {
-		for d, b := range tx.Each(permitPrefix(ref), "") {
-			if at, err := decodePermit(b); err == nil {
-				all[digest.Digest(d)] = at
-			}
-		}
-		return tx.Err()
+// permittedAt returns when the registry last let this node's login read the manifest or index root of ref's
+// repository, or the zero time.
+func (p *Puller) permittedAt(ref upstream.Ref, root digest.Digest) time.Time {
+	var b []byte
+	err := p.deps.Store.Upstream().View(func(tx kv.Txn) (err error) {
+		b, err = tx.Get(permitPrefix(ref) + root.String())
+		return err
 	})
-	if err != nil {
+	if err != nil && !errors.Is(err, kv.ErrNotFound) {
 		p.log.Warn("cannot read saved registry access checks", "err", err)
 	}
-	return all
+	at, _ := decodePermit(b) // a missing or corrupt record permits nothing
+	return at
 }
 
 func permitPrefix(ref upstream.Ref) string { return permitKey + ref.Repository() + "@" }

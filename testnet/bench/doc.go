@@ -68,9 +68,13 @@
 //
 // download: the storage takes 50 ms more for the first byte.
 //
-// cache: one client pulls 100 images of 0.2 to 0.8 MB without common layers, half of them by digest. Their popularity
+// cache/zipf: a client pulls 100 images of 0.2 to 0.8 MB without common layers, half of them by digest. Popularity
 // follows Zipf's law with exponent 1.01. Both caches get the same 700 pulls, of which the last 600 count. The trace
 // stands for days, so gc_settle is 1 ms.
+//
+// cache/10000-tags: each tag has its own manifest, in one repository. Only the measured pulls fetch layers. A
+// collection reads all images, so its cost grows with the cache. A full node evicts 2 % of its quota in each, and the
+// row evict divides the cost among those images.
 //
 // site: each node has its own network namespace, behind one router. The kill follows the freeze, on the same nodes. A
 // silent registry gets five seconds on the first pull.

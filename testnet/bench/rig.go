@@ -135,6 +135,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 	if err := r.downloads(ctx, plan, s); err != nil {
 		return nil, cause(ctx, err)
 	}
+	if needs(plan, cacheSizeRow) {
+		if err := r.cacheSize(ctx, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("many cached tags: %w", err))
+		}
+	}
 	if needs(plan, "page") {
 		if err := r.page(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("the page: %w", err))

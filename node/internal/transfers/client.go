@@ -107,6 +107,10 @@ func (p *PullList) clientPulls(who clientID, repo string) (out []*TrackedPull) {
 	return out
 }
 
+// maxCheckedImages limits the images in which pickByBlob looks for a blob. A client that walks through a repository's
+// tags has more open pulls than there are cached listings.
+const maxCheckedImages = 64
+
 // pickByBlob returns the first pull whose image contains blob d, or else the first pull. The caller holds mu.
 func (p *PullList) pickByBlob(all []*TrackedPull, d digest.Digest) *TrackedPull {
 	if len(all) == 0 {
@@ -122,6 +126,9 @@ func (p *PullList) pickByBlob(all []*TrackedPull, d digest.Digest) *TrackedPull 
 			return o
 		}
 		checked[o.Digest] = true
+		if len(checked) == maxCheckedImages {
+			break
+		}
 	}
 	return all[0]
 }

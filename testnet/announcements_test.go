@@ -71,7 +71,7 @@ func TestHoldersRepublishRevocations(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		bob = bob.Restart()
+		bob = bob.Start()
 		for _, link := range []string{held.Magnet, trusted.Magnet} {
 			testnet.Await(t, "Bob to learn of the revocation", func() bool {
 				_, err := bob.Exchange().Fetch(ctx, exchange.FetchRequest{Target: link}, nil)

@@ -82,6 +82,8 @@ func (r *run) checkBurst(b *burst) {
 	}
 	if r.had(nil, flaky, b.period) {
 		allowed *= maxWorkRatio
+	} else if r.had(nil, throttled, b.period) {
+		allowed *= 1.5 // the layer is split, and each response that is cut has a fifth of it in flight
 	}
 	samples := r.samplesAround(b.period)
 	sent := samples[len(samples)-1].copies[img] - samples[0].copies[img]

@@ -72,12 +72,8 @@ func TestHoldersRepublishRevocations(t *testing.T) {
 			t.Fatal(err)
 		}
 		bob = bob.Start()
-		for _, link := range []string{held.Magnet, trusted.Magnet} {
-			testnet.Await(t, "Bob to learn of the revocation", func() bool {
-				_, err := bob.Exchange().Fetch(ctx, exchange.FetchRequest{Target: link}, nil)
-				return errors.Is(err, ledger.ErrRevoked)
-			})
-		}
+		bob.Refuses(held.Magnet, ledger.RuleUnrevoked)
+		bob.Refuses(trusted.Magnet, ledger.RuleUnrevoked)
 		alice.Stop()
 		erin.Stop()
 		custodian := net.Add(bob.Restart())

@@ -109,7 +109,7 @@ func TestDownloadBacksOffOn429(t *testing.T) {
 		w, app := throttledWorld(t)
 		w.Registry.LimitDownloads(3)
 		w.Site(1).Pull(app.Name).WantImage(app).WantWithin(oneStream * 6 / 10)
-		w.Registry.WantCopies(app, 1.05)
+		w.Registry.WantCopies(app, 1.15) // after a refusal, the first response reads past stored bytes to stay open
 		if got := layerDownloads(w, app); got.Refused == 0 || got.Refused > 16 {
 			t.Errorf("downloads: %+v, want 1 to 16 refused", got)
 		}

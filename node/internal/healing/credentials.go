@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/dockchains/dockchain/internal/damage"
+	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorkeys"
 	"github.com/dockchains/dockchain/p2p"
@@ -45,7 +46,7 @@ func (d Dir) CheckCredentials(isPureCache, isOnline bool) error {
 		if !isPureCache {
 			return err
 		}
-		if err := os.Rename(path, path+".damaged"); err != nil {
+		if err := errors.Join(os.Rename(path, path+".damaged"), durable.SyncDir(d.home)); err != nil {
 			return fmt.Errorf("setting a damaged file aside: %w", err)
 		}
 		d.report(c.file + " was damaged, so the node has a new " + c.what)

@@ -72,8 +72,12 @@ func TestHoldersRepublishRevocations(t *testing.T) {
 			t.Fatal(err)
 		}
 		bob = bob.Start()
-		bob.Refuses(held.Magnet, ledger.RuleUnrevoked)
-		bob.Refuses(trusted.Magnet, ledger.RuleUnrevoked)
+		for _, link := range []string{held.Magnet, trusted.Magnet} {
+			testnet.Await(t, "Bob to catch up", func() bool {
+				return errorOf(bob.Exchange().Fetch(ctx, exchange.FetchRequest{Target: link}, nil)) != nil
+			})
+			bob.Refuses(link, ledger.RuleUnrevoked)
+		}
 		alice.Stop()
 		erin.Stop()
 		custodian := net.Add(bob.Restart())

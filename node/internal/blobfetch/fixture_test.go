@@ -40,6 +40,7 @@ type fake struct {
 	rate    float64 // of each connection
 	shared  bool    // the connections share that rate
 	latency time.Duration
+	mu      sync.Mutex      // guards pauses
 	pauses  []time.Duration // before each of the first reads
 	maxOpen int64           // beyond it, requests are rate-limited
 
@@ -114,9 +115,11 @@ func (b *fakeBody) Read(p []byte) (int, error) {
 		rate /= float64(b.open.Load())
 	}
 	r := b.left.head(min(int64(len(p)), bytesIn(20*ms, rate)))
+	b.mu.Lock()
 	if len(b.pauses) > 0 {
 		pause, b.pauses, r = b.pauses[0], b.pauses[1:], r.head(2000)
 	}
+	b.mu.Unlock()
 	if !retry.Sleep(b.ctx, pause+timeFor(r.Len(), rate)) {
 		return 0, b.ctx.Err()
 	}

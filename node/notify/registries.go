@@ -11,7 +11,7 @@ const (
 	ownRegistry = "this-node"
 	// maxAliases limits each list of knownRegistries.
 	maxAliases = 128
-	// maxRegistryName leaves room for a repository in the name of a row.
+	// maxRegistryName leaves space for a repository in the name of a row.
 	maxRegistryName = 128
 )
 

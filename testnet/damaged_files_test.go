@@ -3,6 +3,7 @@ package main_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -33,6 +34,8 @@ type damagedFile struct {
 	cache, author string
 }
 
+// damagedFiles lacks the files that need real sockets or mounts: ports.json, mainline.nodes, guests/ and chunks/tars/.
+// Their packages damage or fuzz them.
 var damagedFiles = map[string][]damagedFile{
 	"records": {
 		{"db/records/*.sst", "?HHHH", "?RRRR"},
@@ -63,6 +66,7 @@ var damagedFiles = map[string][]damagedFile{
 		{"networks/acme/db/format", "", "?R.R."},
 		{"networks/acme/db/records/*.sst", "", "?RRRR"},
 		{"networks/acme/called", "", "....."},
+		{"networks/acme/port", "", "?R?R."},
 		{"networks/acme.layers", "", "....."},
 	},
 	"content": {
@@ -76,6 +80,14 @@ var damagedFiles = map[string][]damagedFile{
 		{"journal/*/*.entries", "", "....."},
 		{"tally", "", "....."},
 	},
+	"documents": {
+		{"sealed/*", "", "....."},
+		{"talk/*", "", "....."},
+		{"author/reader.key", "", "HHHHH"},
+		{"chunks/sha256-*", "", "....."},
+		{"journal-copies/*/*/*/*.entries", "", "....."},
+		{"journal-copies/*/*/*/checkpoint", "", "....."},
+	},
 }
 
 func TestThreatDamagedFiles(t *testing.T) {
@@ -87,7 +99,7 @@ func TestThreatDamagedFiles(t *testing.T) {
 				for _, f := range files {
 					n.try(t, f.pattern, f.cache)
 				}
-				n.becomeAuthor(t, group == "private")
+				n.becomeAuthor(t, group)
 				for _, f := range files {
 					n.try(t, f.pattern, f.author)
 				}
@@ -104,12 +116,15 @@ type crashedNode struct {
 	cached, partial *world.Image
 	own             []*world.Image
 	before          api.Status
+	peer            *world.Member
+	sealed          api.OpenRequest
+	chunked         *world.Image
 }
 
 func newCrashedCache(t *sim.T) *crashedNode {
 	w := world.New(t)
 	site := w.Site(2, world.NoSecret, world.ClientLogins)
-	n := &crashedNode{Member: site[0], w: w, intact: site[0].Config.Home}
+	n := &crashedNode{Member: site[0], peer: site[1], w: w, intact: site[0].Config.Home}
 	n.cached, n.partial = w.Registry.Push("org/app:1", 50_000), w.Registry.Push("org/partial:1", 400_000)
 	release := site[1].Publish("app:1", 100)
 	n.Skopeo().Pull(release.Name).WantImage(release)
@@ -126,19 +141,55 @@ func newCrashedCache(t *sim.T) *crashedNode {
 	return n
 }
 
-func (n *crashedNode) becomeAuthor(t *sim.T, withNetwork bool) {
+func (n *crashedNode) becomeAuthor(t *sim.T, group string) {
 	n.Config.Home = n.intact
 	n.Start()
-	if withNetwork {
+	if group == "private" {
 		wantNoError(t, onlyError(n.API().AddNetwork(t.Context(), api.NetworkRequest{Name: "acme"})))
 		n.own = append(n.own, n.Push("acme/team/app:1", n.w.Registry.Push("org/secret:1", 5000)))
 	}
 	n.own = append(n.own, n.Publish("own:1", 200))
+	if group == "documents" {
+		n.exchangeDocuments(t)
+	}
 	wantNoError(t, n.Node.Journal().Append(t.Context(), ran(0, 5)))
 	time.Sleep(time.Second)
 	n.Restart()
 	n.own = append(n.own, n.Push("team/app:1", n.w.Registry.Push("org/source:1", 300)))
 	n.Kill()
+}
+
+// exchangeDocuments leaves the peer running, with the originals.
+func (n *crashedNode) exchangeDocuments(t *sim.T) {
+	n.peer.Config.JournalCopy = []string{n.Node.Host().ID().String()}
+	n.peer.Start()
+	ctx, peer := t.Context(), n.peer.API()
+	wantNoError(t, n.API().SetAlias(ctx, api.Alias{Name: "peer", Author: nodeStatus(t, n.peer).Author}))
+	wantNoError(t, onlyError(n.API().ReaderKey(ctx, api.ReaderKeyRequest{})))
+	n.peer.AwaitLog(n.Member)
+	secret := api.AttestRequest{Target: "me/app:1", PredicateType: "https://example.com/a", Predicate: []byte(`{"a":1}`)}
+	said, err := peer.Seal(ctx, api.SealRequest{AttestRequest: secret, For: []string{n.before.Author}})
+	wantNoError(t, err)
+	n.sealed = api.OpenRequest{Author: "peer", Entry: said.Entry}
+	wantNoError(t, onlyError(peer.Say(ctx, api.SayRequest{Repo: n.before.Author + "/own", Text: "Does it run?"})))
+	wantNoError(t, n.peer.Node.Journal().Append(ctx, ran(0, 5)))
+	n.chunked = n.PublishImage("tar:1", n.w.BuildTar().Layout)
+	wantNoError(t, n.readDocuments(t))
+}
+
+func (n *crashedNode) readDocuments(t *sim.T) error {
+	time.Sleep(3 * time.Minute) // until the peer has offered its journal again
+	ctx := t.Context()
+	if got, err := n.API().Threads(ctx, api.TalkRequest{Repo: "me/own"}); !strings.Contains(fmt.Sprint(got), "it run?") {
+		t.Errorf("the question is gone: %+v, %v", got, err)
+	}
+	if got, err := n.API().AllJournals(ctx, api.JournalRequest{}); len(got.Entries) < 5*len(n.own) {
+		t.Errorf("the journals have %d entries: %v", len(got.Entries), err)
+	}
+	if !slices.Contains(n.peer.ProbePeer(n.Member, n.chunked), world.Delta) {
+		t.Error("it serves no chunk list")
+	}
+	return onlyError(n.API().Open(ctx, n.sealed))
 }
 
 // try damages a file in each way, and compares the outcomes with want.
@@ -154,7 +205,7 @@ func (n *crashedNode) try(t *sim.T, pattern, want string) {
 		if strings.IndexByte(allowed, got) < 0 {
 			t.Errorf("%s is %s: got %c, want %c: %v", pattern, way, got, want[i], err)
 		}
-		mustStay := got == 'R' || slices.Contains([]string{"trust.toml", "author/signing.key", "author/next.key"}, pattern)
+		mustStay := got == 'R' || pattern == "trust.toml" || strings.HasPrefix(pattern, "author/") && filepath.Ext(path) == ".key"
 		if after, _ := os.ReadFile(path); mustStay && !bytes.Equal(before, after) {
 			t.Errorf("%s is %s, and the node has changed it", pattern, way)
 		}
@@ -182,6 +233,11 @@ func (n *crashedNode) outcome(t *sim.T, pattern string) (byte, error) {
 		}
 	case "staging":
 		n.Pull(n.partial.Name).WantImage(n.partial)
+	}
+	if n.peer.Node != nil {
+		if err := n.readDocuments(t); err != nil {
+			return 'H', err
+		}
 	}
 	n.Pull(n.cached.Name).WantImage(n.cached)
 	collectNow(t, n.Member)

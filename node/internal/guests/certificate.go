@@ -40,8 +40,10 @@ func (d *Server) newCertSource() certSource {
 	a := &acmeCerts{server: d, lastErr: errors.New("there is no certificate yet; the node is asking for one")}
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	a.manager = &autocert.Manager{
-		Prompt: autocert.AcceptTOS, Cache: autocert.DirCache(d.Dir), HostPolicy: autocert.HostWhitelist(d.host),
-		Client: &acme.Client{DirectoryURL: cmp.Or(d.ACME, autocert.DefaultACMEDirectory), UserAgent: "dockchain", HTTPClient: &http.Client{Transport: a}},
+		Prompt:     autocert.AcceptTOS,
+		Cache:      checkedCache{autocert.DirCache(d.Dir)},
+		HostPolicy: autocert.HostWhitelist(d.host),
+		Client:     &acme.Client{DirectoryURL: cmp.Or(d.ACME, autocert.DefaultACMEDirectory), UserAgent: "dockchain", HTTPClient: &http.Client{Transport: a}},
 	}
 	return a
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"hash/crc32"
 	"io"
 	"os"
 	"path/filepath"
@@ -26,8 +27,9 @@ import (
 func MaxTarSize(size int64) int64 { return 50*size + 64<<20 }
 
 // Tar describes the uncompressed content of a layer. Computing it takes a full decompression, so it is cached in
-// a file that may be deleted at any time. The file has three parts: the deflate windows that package gzipat needs to
-// seek in the layer, the Tar as JSON, and the JSON's offset (8 bytes).
+// a file that may be deleted at any time. The file has four parts: the deflate windows that package gzipat needs to
+// seek in the layer, the Tar as JSON, the CRC-32 of both (4 bytes), and the JSON's offset (8 bytes). Files of earlier
+// releases lack the checksum.
 type Tar struct {
 	Digest digest.Digest      `json:"digest"`
 	Size   int64              `json:"size"`
@@ -101,15 +103,20 @@ func (s *Seeder) TarFrom(ctx context.Context, layer digest.Digest, size int64, r
 		return nil, err
 	}
 	var t *Tar
-	err = durable.WriteFunc(s.TarFile(layer), 0o600, func(windows io.Writer) (err error) {
-		scan := &layerScan{ctx: ctx, layer: layer, size: size, source: r, out: windows}
+	err = durable.WriteFunc(s.TarFile(layer), 0o600, func(file io.Writer) (err error) {
+		sum := crc32.NewIEEE()
+		summed := io.MultiWriter(file, sum)
+		scan := &layerScan{ctx: ctx, layer: layer, size: size, source: r, out: summed}
 		if t, err = s.scanLayer(scan); err == nil && t.Info == nil {
 			t.Info, err = s.hashPieces(ctx, layer, t)
 		}
 		if err != nil {
 			return err
 		}
-		_, err = windows.Write(binary.BigEndian.AppendUint64(peers.Encode(t), uint64(scan.windowBytes)))
+		if _, err := summed.Write(peers.Encode(t)); err != nil {
+			return err
+		}
+		_, err = file.Write(binary.BigEndian.AppendUint64(sum.Sum(nil), uint64(scan.windowBytes)))
 		return err
 	})
 	return t, errdefs.SpaceError(err)
@@ -132,8 +139,22 @@ func readTar(path string) (*Tar, error) {
 	if err := errors.Join(err, binary.Read(f, binary.BigEndian, &begin)); err != nil {
 		return nil, err
 	}
-	t := &Tar{}
-	return t, json.NewDecoder(io.NewSectionReader(f, begin, end-begin)).Decode(t)
+	t, decoder := &Tar{}, json.NewDecoder(io.NewSectionReader(f, begin, end-begin))
+	if err := decoder.Decode(t); err != nil || begin+decoder.InputOffset() == end {
+		return t, err
+	}
+	return t, checkCRC(io.NewSectionReader(f, 0, end))
+}
+
+// checkCRC returns an error unless r ends with the CRC-32 of its other bytes. Members ban a node that signs a wrong Tar.
+func checkCRC(r *io.SectionReader) error {
+	var want uint32
+	sum := crc32.NewIEEE()
+	_, err := io.CopyN(sum, r, r.Size()-crc32.Size)
+	if err = errors.Join(err, binary.Read(r, binary.BigEndian, &want)); err == nil && sum.Sum32() != want {
+		return errors.New("wrong checksum")
+	}
+	return err
 }
 
 // hashPieces decompresses a stored layer a second time, and returns the info dictionary of its tar t.

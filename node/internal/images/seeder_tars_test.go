@@ -3,11 +3,13 @@ package images
 import (
 	"bytes"
 	"compress/gzip"
+	"os"
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/damage/damagetest"
 	"github.com/dockchains/dockchain/node/blobs"
 )
 
@@ -45,6 +47,31 @@ func TestAuthorsSignOnlyWhatEarlierReleasesServe(t *testing.T) {
 		if _, _, err := s.indexLayer(t.Context(), d); (err == nil) != (name == "tar" || name == "gzip") {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+func TestDamagedTarIsComputedAgain(t *testing.T) {
+	t.Parallel()
+	s := newTarSeeder(t)
+	d, err := s.PutBytes(t.Context(), emptyLayers()["gzip"])
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, way := range damagetest.Ways() {
+		_, err := s.TarOf(t.Context(), d)
+		if _, ok := s.SavedTar(d); !ok {
+			t.Fatalf("it was not saved: %v", err)
+		}
+		damagetest.Apply(t, way, s.TarFile(d))
+		if _, ok := s.SavedTar(d); ok {
+			t.Errorf("a file that is %s counts", way)
+		}
+	}
+	if err := os.WriteFile(s.TarFile(d), append([]byte(`{"size":1}`), make([]byte, 8)...), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, ok := s.SavedTar(d); !ok {
+		t.Error("a file of an earlier release does not count")
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/sockets"
 )
@@ -34,7 +35,11 @@ func SecondaryPort(home string) (int, error) {
 	}
 	port, err := strconv.ParseUint(strings.TrimSpace(string(b)), 10, 16)
 	if err != nil {
-		return 0, fmt.Errorf("%s does not hold a port: %w", filepath.Join(home, portFile), err)
+		return 0, &damage.Error{
+			Path:  filepath.Join(home, portFile),
+			Cause: errors.New("it does not hold a port"),
+			Fix:   "write the network's port into it, or delete it to get a new port",
+		}
 	}
 	return int(port), nil
 }

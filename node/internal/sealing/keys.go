@@ -10,6 +10,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
@@ -32,7 +33,11 @@ func (s *Sealer) identity() (*age.X25519Identity, error) {
 	}
 	id, err := age.ParseX25519Identity(strings.TrimSpace(string(b)))
 	if err != nil {
-		return nil, fmt.Errorf("%s is damaged", s.cfg.KeyFile) // age's error could quote the private key
+		return nil, &damage.Error{
+			Path:  s.cfg.KeyFile,
+			Cause: errors.New("it holds no key"), // age's error could quote the private key
+			Fix:   "put the file back from a backup, or move it away and run dockchain author reader-key --replace",
+		}
 	}
 	return id, nil
 }

@@ -8,8 +8,10 @@ import (
 	"net/url"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/internal/response"
 )
 
 const (
@@ -26,6 +28,7 @@ type Download struct {
 	Size int64 // of the whole blob, in bytes
 
 	hasBegun atomic.Bool
+	latency  atomic.Int64 // how long the first response took, in nanoseconds
 	// These rate limits concern no other download: those of the storage address, and of a client's login.
 	storageLimits, clientLimits rateLimits
 
@@ -65,12 +68,13 @@ func (c *Client) BlobRange(
 	if err != nil {
 		return nil, false, err
 	}
-	call := &rangeCall{Download: d, kind: d.nextKind()}
+	call, began := &rangeCall{Download: d, kind: d.nextKind()}, time.Now()
 	res, err := c.sender(ctx).requestRange(ctx, call, from, to)
 	if err != nil {
 		release()
 		return nil, false, err
 	}
+	d.latency.CompareAndSwap(0, int64(time.Since(began)))
 	if isWhole = res.StatusCode == http.StatusOK && !d.isWhole(from, to); isWhole {
 		from, to = 0, d.Size
 	}
@@ -119,6 +123,9 @@ func (c *Client) requestRange(ctx context.Context, call *rangeCall, from, to int
 		}
 	}
 	res, err := c.requestBlob(ctx, call.Ref, call.Ref.Digest, from, to, call)
+	if call.target != nil && response.Of(err).Status == http.StatusUnauthorized { // containerd gets a new address too
+		res, err = c.requestBlob(ctx, call.Ref, call.Ref.Digest, from, to, call)
+	}
 	if err == nil && call.target != nil && (hasRange(res, from, to) || call.isWhole(from, to)) {
 		call.target.identity = identity
 		call.save(call.target)

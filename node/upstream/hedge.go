@@ -143,10 +143,14 @@ func (e *bodyError) Unwrap() error { return e.error }
 func (v *request) hedgeDelay() time.Duration {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if !v.isForBlob() || time.Since(v.slowStartAt) > slowStartMemory {
-		return hedgeDelay
+	delay := hedgeDelay
+	if v.ranged != nil { // a download gives up its trial of a second connection sooner than this
+		delay += 2 * time.Duration(v.ranged.latency.Load())
 	}
-	return min(2*v.slowStart, maxHedgeDelay)
+	if v.isForBlob() && time.Since(v.slowStartAt) <= slowStartMemory {
+		delay = max(delay, 2*v.slowStart)
+	}
+	return min(delay, maxHedgeDelay)
 }
 
 func (v *request) recordSlowStart(took time.Duration) {

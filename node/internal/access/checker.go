@@ -143,24 +143,43 @@ func (c *Checker) approve(
 		ask = c.askPromptly
 	}
 	d, err := ask(ctx, id, ref, kind)
+	if a, isAnswer := c.record(id, ref, d, err); isAnswer || ctx.Err() != nil {
+		return a, err
+	}
+	// Look again: the token may have expired during the wait, or another request may have been refused.
+	if last, ok := c.approvals.find(id, ref, c.deps.Now()); ok {
+		last.Stale = true
+		return last, nil
+	}
+	return Approval{}, err
+}
+
+// record remembers the result of id's request for ref, which resolved to d. isAnswer is false for an outage.
+func (c *Checker) record(id login.Identity, ref upstream.Ref, d digest.Digest, err error) (a Approval, isAnswer bool) {
 	switch isOwn := response.Of(err).Form != response.Page; {
 	case err == nil:
-		a := Approval{Digest: d, Time: c.deps.Now()}
+		a = Approval{Digest: d, Time: c.deps.Now()}
 		c.approvals.add(id, ref, a)
 		c.silent.Delete(ref.Host)
-		return a, nil
 	case isOwn && upstream.IsAccessDenied(err):
 		c.approvals.removeAll(id, ref)
 	case isOwn && errors.Is(err, upstream.ErrNotFound):
 		c.approvals.remove(id, ref)
-	case ctx.Err() == nil:
-		// Look again: the token may have expired during the wait, or another request may have been refused.
-		if last, ok := c.approvals.find(id, ref, c.deps.Now()); ok {
-			last.Stale = true
-			return last, nil
-		}
+	default:
+		return a, false
 	}
-	return Approval{}, err
+	return a, true
+}
+
+// RecordDownload counts the registry's answer to id's download of the blob ref as a check.
+func (c *Checker) RecordDownload(id login.Identity, ref upstream.Ref, answer error) {
+	c.record(id, ref, ref.Digest, answer)
+}
+
+// WasApproved reports whether the registry has approved who's login for ref, and has not refused it since.
+func (c *Checker) WasApproved(who Requester, ref upstream.Ref) bool {
+	last, _ := c.approvals.find(who.Identity(), ref, c.deps.Now())
+	return last.Digest != ""
 }
 
 func (c *Checker) ask(ctx context.Context, id login.Identity, ref upstream.Ref, kind Kind) (digest.Digest, error) {

@@ -19,9 +19,9 @@ import (
 // Permits let members exchange images that require a login. A member is a node of the same site, a group of nodes
 // with a shared secret.
 //
-// A member that wants a layer uses its own login to request the layer's manifest and one byte of the layer. If the
-// registry serves both, the member has a permit. It sends the permit to each member that it asks. These then
-// serve it that one blob, if they got it from the same repository. Otherwise they ask for a [sample].
+// A member that wants a layer uses its own login to request the layer's manifest, and sends the permit to each member
+// that it asks. These then serve it that one blob, if they got it from the same repository. Otherwise they ask for a
+// [sample]. Before it accepts their bytes, it confirms the permit: the registry must serve it one byte of the layer.
 //
 // While the registry is unreachable, a permit stays valid for [Config.LoginValid], unless a refusal has withdrawn it.
 // Permits are stored in the bucket store.Upstream:
@@ -76,7 +76,7 @@ func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Des
 			return nil, false
 		case len(p.deps.Site.membersIn(scope)) == 0:
 			return nil, !t.expected.NeedsLogin()
-		case who.Login.IsFor(ref.Repository()) || who.Approved:
+		case who.Login.IsFor(ref.Repository()) || who.Approved || p.deps.Restricted.Has(ref):
 			offer = p.approvalPermit(ctx, who, ref, q)
 		case p.usesNodePermits(who, ref) && (t.expected.NeedsLogin() || q.upstreamDown):
 			offer = p.offerPermit(ctx, ref, q)
@@ -93,15 +93,22 @@ func (p *Puller) approvalPermit(
 	if q.isDocument || !p.hasCredentials(who, ref) {
 		return nil
 	}
-	if _, err := p.deps.Access.Approve(ctx, who, ref, access.ReadBlob); err != nil {
-		p.log.Debug("no permit for a blob behind a login", "ref", ref, "err", err)
-		return nil
-	}
-	return &permitOffer{
+	offer := permitOffer{
 		message: permitMessage{Name: ref.Name(), Digest: ref.Digest, Blob: true},
 		origin:  loginOrigin(who, ref),
 		checked: time.Now(),
 	}
+	confirm := func(ctx context.Context) *permitOffer {
+		if _, err := p.deps.Access.Approve(ctx, who, ref, access.ReadBlob); err != nil {
+			p.log.Debug("no permit for a blob behind a login", "ref", ref, "err", err)
+			return nil
+		}
+		return &offer
+	}
+	if q.upstreamDown {
+		return confirm(ctx)
+	}
+	return offer.pending(confirm)
 }
 
 // usesNodePermits reports whether members serve ref's blobs to who on the strength of this node's own login. Restricted
@@ -116,24 +123,32 @@ func (p *Puller) offerPermit(ctx context.Context, ref upstream.Ref, q blobAccess
 		return nil // checking access costs as much as downloading the manifest
 	}
 	got, err := p.permitFor(ctx, ref, q)
-	isApproved := false
-	if err == nil && !q.upstreamDown {
-		isApproved, err = p.checkLayerAccess(ctx, ref, q.blob, got)
-	}
-	if err == nil && p.isWithdrawn(ref, q.blob.Digest) {
-		err = errNoPermit
-	}
 	if err != nil {
 		p.log.Debug("no permit for an image behind a login", "ref", ref, "digest", q.blob.Digest, "err", err)
 		return nil
 	}
-	shown := permitMessage{
-		Name:   ref.Name(),
-		Digest: q.blob.Digest,
-		Age:    p.permitAge(got).Milliseconds(),
-		Blob:   true,
+	offer := permitOffer{
+		message: permitMessage{Name: ref.Name(), Digest: q.blob.Digest, Age: p.permitAge(got).Milliseconds(), Blob: true},
+		origin:  loginOrigin(access.As(access.Local), ref),
+		checked: time.Now(),
 	}
-	return &permitOffer{shown, loginOrigin(access.As(access.Local), ref), time.Now(), !isApproved}
+	confirm := func(ctx context.Context) *permitOffer {
+		var isApproved bool
+		var err error
+		if !q.upstreamDown {
+			isApproved, err = p.checkLayerAccess(ctx, ref, q.blob, got)
+		}
+		if err != nil || p.isWithdrawn(ref, q.blob.Digest) {
+			p.log.Debug("no permit for a blob behind a login", "ref", ref, "digest", q.blob.Digest, "err", err)
+			return nil
+		}
+		offer.isOnlyListed = !isApproved
+		return &offer
+	}
+	if q.upstreamDown || p.isWithdrawn(ref, q.blob.Digest) {
+		return confirm(ctx)
+	}
+	return offer.pending(confirm)
 }
 
 var errNoPermit = errors.New("the registry has not recently granted this node access to the image")

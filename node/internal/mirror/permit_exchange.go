@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -86,6 +87,28 @@ type permitOffer struct {
 	checked time.Time
 	// isOnlyListed means that the registry has served a manifest that lists the blob, but no byte of it.
 	isOnlyListed bool
+	// confirm is set if the permit serves only to find sources. See [permitOffer.confirmed].
+	confirm func(context.Context) *permitOffer
+}
+
+// pending returns a copy of o that needs confirm, which runs at most once. A confirmation costs some mirrors a copy of
+// the layer, so it waits until a member has the bytes.
+func (o permitOffer) pending(confirm func(context.Context) *permitOffer) *permitOffer {
+	var once sync.Once
+	var result *permitOffer
+	o.confirm = func(ctx context.Context) *permitOffer {
+		once.Do(func() { result = confirm(ctx) })
+		return result
+	}
+	return &o
+}
+
+// confirmed returns the permit under which a member's bytes may be accepted, or nil. o may be nil.
+func (o *permitOffer) confirmed(ctx context.Context) *permitOffer {
+	if o == nil || o.confirm == nil {
+		return o
+	}
+	return o.confirm(ctx)
 }
 
 // sendPermit sends offer, which may be nil, to p and waits for the response. It does nothing if p is not a member, or

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,8 +37,28 @@ func (p *Puller) CheckAccess(ctx context.Context, who access.Requester, name str
 		return nil //nolint:nilerr // OpenUpstream reports an invalid name
 	}
 	want, _ := p.deps.Grants.Granted(name, d)
+	if p.isCheckedByDownload(who, ref, want) {
+		return nil
+	}
 	_, _, err = p.checkAccess(ctx, who, ref, accessKind(want))
 	return err
+}
+
+// isCheckedByDownload reports whether who may start the download of a missing layer without a check of its own, which
+// would cost some mirrors a copy. Until bytes pass [Puller.readCheck], who learns only what its manifest says.
+func (p *Puller) isCheckedByDownload(who access.Requester, ref upstream.Ref, blob image.Descriptor) bool {
+	isRestricted := p.deps.Restricted.Has(ref)
+	needsCheck := isRestricted || who.Login.IsFor(ref.Repository())
+	if !needsCheck || isDocument(blob) || blob.Size == 0 || p.hasLayer(blob) || p.isInContainerd(blob) {
+		return false
+	}
+	if !isRestricted {
+		return !p.expectsLogin(who, ref, blob.Digest)
+	}
+	return slices.ContainsFunc(p.deps.Grants.ManifestsWith(ref.Name(), blob.Digest), func(m image.Descriptor) bool {
+		ref.Digest = m.Digest
+		return p.deps.Access.WasApproved(who, ref)
+	})
 }
 
 func accessKind(d image.Descriptor) access.Kind {

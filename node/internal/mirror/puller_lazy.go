@@ -55,6 +55,7 @@ func (p *Puller) authorizeLayer(
 		// Pieces come without an origin, so no other permit may be able to open the layer.
 		t := p.termsFor(who, ref, want)
 		permit, ok := t.authorize(ctx, false, allNeighbours)
+		permit = permit.confirmed(ctx)
 		if ok && !p.deps.Site.permits.hasSentOther(d, permit) {
 			return permit, p.saveConsent(ref, t, permit)
 		}

@@ -48,6 +48,10 @@ func (p *Puller) OpenUpstream(
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
+	if p.isCheckedByDownload(who, ref, want) {
+		who.Approved = false
+		return p.joinDownload(ctx, p.newBlobReader(ctx, who, ref, want))
+	}
 	kind := accessKind(want)
 	if who, _, err = p.checkAccess(ctx, who, ref, kind); err != nil {
 		return nil, err
@@ -83,16 +87,11 @@ func (p *Puller) openDocument(
 func (p *Puller) openBlob(
 	ctx context.Context, who access.Requester, ref upstream.Ref, want image.Descriptor,
 ) (transfers.Content, error) {
-	var o *transfers.TrackedPull
-	background := transfers.IsBackground(ctx)
-	if !background {
-		o = p.deps.Transfers.PullList.BeginRead(ctx, ref.Name(), want.Digest)
-	}
-	r := &blobReader{blobRequest: blobRequest{puller: p, who: who, ref: ref, desc: want, pull: o}, ctx: ctx}
+	r := p.newBlobReader(ctx, who, ref, want)
 	if isStored := p.hasLayer(want); isStored || p.isInContainerd(want) {
 		switch f, err := p.openStored(ctx, who, ref, want); {
 		case err == nil:
-			p.deps.Transfers.PullList.AddDiskBytes(ctx, o, want)
+			p.deps.Transfers.PullList.AddDiskBytes(ctx, r.pull, want)
 			return transfers.FileContent(f, want.Size), nil
 		case isStored && errors.Is(err, access.ErrWithheld):
 			return r, nil
@@ -100,6 +99,22 @@ func (p *Puller) openBlob(
 			return nil, err
 		}
 	}
+	return p.joinDownload(ctx, r)
+}
+
+func (p *Puller) newBlobReader(
+	ctx context.Context, who access.Requester, ref upstream.Ref, want image.Descriptor,
+) *blobReader {
+	r := &blobReader{blobRequest: blobRequest{puller: p, who: who, ref: ref, desc: want}, ctx: ctx}
+	if !transfers.IsBackground(ctx) {
+		r.pull = p.deps.Transfers.PullList.BeginRead(ctx, ref.Name(), want.Digest)
+	}
+	return r
+}
+
+// joinDownload lets r follow the download of its blob, which it starts if necessary.
+func (p *Puller) joinDownload(ctx context.Context, r *blobReader) (transfers.Content, error) {
+	who, ref, want, background := r.who, r.ref, r.desc, transfers.IsBackground(ctx)
 	if p.deps.Registries == nil {
 		return nil, errdefs.ErrOffline
 	}
@@ -120,8 +135,8 @@ func (p *Puller) openBlob(
 	if !background {
 		e.Value.background.Store(false)
 	}
-	if e.Value.pull != o {
-		p.deps.Transfers.PullList.JoinTransfer(o, e.Value.pull)
+	if e.Value.pull != r.pull {
+		p.deps.Transfers.PullList.JoinTransfer(r.pull, e.Value.pull)
 	}
 	check := p.readCheck(ctx, who, ref, want)
 	result := func() error { return e.Err }
@@ -141,9 +156,19 @@ func (p *Puller) readCheck(
 ) transfers.ReadCheck {
 	var last access.Origin
 	var ok bool
+	checkRestricted := func() (err error) {
+		if !who.Approved && p.deps.Restricted.Has(ref) {
+			who, _, err = p.checkAccess(ctx, who, ref, access.ReadBlob)
+		}
+		return err
+	}
 	return transfers.ReadCheck{
 		Arriving: func(o access.Origin) bool {
 			if o != last {
+				if err := checkRestricted(); err != nil {
+					last, ok = o, false
+					return false
+				}
 				who = p.approve(ctx, who, ref, access.ReadBlob, o)
 				// Another registry could spoil the pull of a private image with wrong bytes.
 				isForeign := o.Source == access.FromRegistry && o.Host() != hostOf(ref) &&
@@ -152,6 +177,11 @@ func (p *Puller) readCheck(
 			}
 			return ok
 		},
-		Stored: func() (*os.File, error) { return p.openStored(ctx, who, ref, blob) },
+		Stored: func() (*os.File, error) {
+			if err := checkRestricted(); err != nil {
+				return nil, err
+			}
+			return p.openStored(ctx, who, ref, blob)
+		},
 	}
 }

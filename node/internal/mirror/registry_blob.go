@@ -8,11 +8,15 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/upstream"
 )
+
+// maxAnonymousWait is how long a download waits out a rate limit before it uses a login.
+const maxAnonymousWait = 2 * time.Second
 
 // A registryBlob requests the ranges of one download from a registry. It is safe for concurrent use.
 type registryBlob struct {
@@ -85,12 +89,32 @@ func (b *registryBlob) ask(ctx context.Context, send func(context.Context, acces
 	tried := 0
 	sent, err := p.ask(ctx, ids, ref, func(ctx context.Context, r access.Registry) error {
 		tried++
-		return send(ctx, r)
+		if ids[tried-1].Node || tried == len(ids) {
+			return send(ctx, r)
+		}
+		return p.tryTwice(ctx, func() error { return send(ctx, r) })
 	})
+	if tried == len(ids) && (b.who.Login.IsFor(ref.Repository()) || p.deps.Restricted.Has(ref)) {
+		p.deps.Access.RecordDownload(ids[tried-1], ref, err)
+	}
 	if err == nil {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.ids = ids[tried-1:]
 	}
 	return sent, err
+}
+
+// tryTwice repeats an anonymous request for a layer of a public image, if the registry turns it down. A login would
+// make the layer private, and the proof that opens it again costs some mirrors a copy.
+func (p *Puller) tryTwice(ctx context.Context, send func() error) error {
+	err := send()
+	var wait time.Duration
+	if limit, ok := errors.AsType[*upstream.RateError](err); ok {
+		wait = limit.Until.Sub(p.deps.Clock.Now())
+	}
+	if err == nil || upstream.IsAway(err) || wait > maxAnonymousWait || !retry.Sleep(ctx, wait) {
+		return err
+	}
+	return send()
 }

@@ -85,7 +85,7 @@ func atMember(o access.Origin) access.Origin {
 
 // originFrom returns the origin of the bytes with which p answers q. said is the origin that p names, or "". ok is
 // false if p sends them because of a permit that this download does not have.
-func (w *Want) originFrom(p peer.ID, q downloadRequest, said string) (o access.Origin, ok bool) {
+func (w *Want) originFrom(p peer.ID, q downloadRequest, said string, permit *permitOffer) (o access.Origin, ok bool) {
 	o = access.Origin{Source: access.FromNeighbour, Scope: access.Intranet, Repository: w.terms.expected.Repository}
 	isOld, theirs := q.Repository == "", access.ParseOrigin(said)
 	switch {
@@ -94,17 +94,17 @@ func (w *Want) originFrom(p peer.ID, q downloadRequest, said string) (o access.O
 			o.Scope = access.Public
 		}
 		return o, true
-	case isOld && w.site.permits.hasSentOther(q.Digest, w.permit):
+	case isOld && w.site.permits.hasSentOther(q.Digest, permit):
 		return o, false
 	case q.Sample != nil:
 		return atMember(q.Sample.origin), true
 	case !theirs.NeedsLogin() && theirs.Source >= access.FromOldVersion:
 		return atMember(theirs), true
-	case w.permit != nil && isOld && w.permit.isOnlyListed: // it does not compare the repository
-		o.Source, o.Scope = access.FromOldVersion, w.permit.origin.Scope
+	case permit != nil && isOld && permit.isOnlyListed: // it does not compare the repository
+		o.Source, o.Scope = access.FromOldVersion, permit.origin.Scope
 		return o, true
-	case w.permit != nil:
-		return atMember(w.permit.origin), true
+	case permit != nil:
+		return atMember(permit.origin), true
 	}
 	o.Source = access.FromOldVersion
 	return o, isOld

@@ -127,7 +127,7 @@ func (w *Want) openFrom(
 	if w.membersOnly && !w.site.IsMember(p) {
 		return nil, nil, nil
 	}
-	w.site.sendPermit(ctx, p, w.permit)
+	w.site.sendPermit(ctx, p, w.permit.confirmed(ctx))
 	ctx, cancel := context.WithTimeoutCause(ctx, w.site.idleTimeout(), errNeighbourStalled)
 	defer cancel()
 	old := downloadRequest{Digest: w.blob.Digest, From: r.From, Redirected: sent, Sample: w.sampling.sampleFor(p)}
@@ -158,7 +158,7 @@ func (w *Want) openStream(ctx context.Context, p peer.ID, q downloadRequest) (*N
 	if !attend() {
 		err = context.Cause(ctx)
 	}
-	if origin, ok := w.originFrom(p, q, got.said); ok && err == nil && got.size != 0 && w.accepts(origin) {
+	if origin, ok := w.originFrom(p, q, got.said, w.permit.confirmed(ctx)); ok && err == nil && got.size != 0 && w.accepts(origin) {
 		return &NeighbourReader{
 			Peer:      p,
 			Size:      got.size,

@@ -228,7 +228,7 @@ func TestPrivateLayerNeedsAPermitInQueues(t *testing.T) {
 		outsider := v.ranked(v.blobKey())[0] // a member without a login, and the first tracker
 		for _, m := range v.all {
 			origin := access.Origin{Source: access.FromRegistry, Scope: access.NodeLogin, Repository: permit.Name}
-			m.terms = termsWith(&permitOffer{permit, origin, time.Now(), false})
+			m.terms = termsWith(&permitOffer{message: permit, origin: origin, checked: time.Now()})
 		}
 		outsider.idle = true
 		go func() {

@@ -116,9 +116,6 @@ func (r *run) compare(c comparison, client world.Client) {
 	if !p.Got(c.image) {
 		return
 	}
-	if c.isPrivate && c.registry.HasOrigin() {
-		return // each access check for a layer costs this registry a copy, so the limits do not hold
-	}
 	limit := time.Duration(maxSlowdown*float64(direct.took)) + maxExtraTime
 	r.check(through.took <= limit, violation{rule: boundedDelay, pull: p},
 		"it took %v in all, and %v without the node", through.took, direct.took)

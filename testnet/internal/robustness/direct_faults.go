@@ -56,10 +56,6 @@ func (r *run) pickInjector(c comparison, usesTokens bool) injector {
 	case n >= 8: // a request to storage, or on an extra connection
 		kind, nth = layer, 2+r.dice.Int64N(3)
 	}
-	statuses := []int{408, 429, 500, 502, 503, 504}
-	if !c.registry.HasOrigin() || c.isPrivate { // a refusal makes a node treat a public image as private
-		statuses = append(statuses, 401, 403, 404)
-	}
-	fault := r.pickRequestFault(statuses...)
+	fault := r.pickRequestFault(401, 403, 404, 408, 429, 500, 502, 503, 504)
 	return func() func() { return c.registry.BreakRequest(kind, nth, fault) }
 }

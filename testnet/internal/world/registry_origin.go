@@ -38,9 +38,6 @@ func (r *Registry) UseOrigin(bytesPerSecond float64, delay time.Duration) {
 	}
 }
 
-// HasOrigin reports whether UseOrigin was called.
-func (r *Registry) HasOrigin() bool { return r.origin != nil }
-
 // AwaitIdleOrigin waits until the registry downloads nothing from an origin.
 func (r *Registry) AwaitIdleOrigin() {
 	testnet.Await(r.w.t, "the origin to be idle", func() bool { return r.origin == nil || r.origin.running.Load() == 0 })

@@ -23,10 +23,20 @@ func (l *Ledger) Incept(ctx context.Context, in Inception, key Key) (AuthorID, e
 	if err != nil {
 		return "", fmt.Errorf("starting log: %w", err)
 	}
+	return l.Resume(ctx, leaf, key)
+}
+
+// Resume is like [Ledger.Incept], for a first entry that was signed before. If key has replaced the author's first one,
+// the log cannot be appended to or proved until [Ledger.Extend] has added that change.
+func (l *Ledger) Resume(ctx context.Context, leaf []byte, key Key) (AuthorID, error) {
 	author := AuthorIDOf(leaf)
 	entry, err := DecodeEntry(author, 0, leaf)
 	if err != nil {
 		return "", fmt.Errorf("starting log: %w", err)
+	}
+	in := entry.Inception
+	if in.Network != l.network {
+		return "", fmt.Errorf("starting log: %w: this is %q", ErrWrongNetwork, l.network)
 	}
 	if err := entry.VerifySignatures(in.KeyState()); err != nil {
 		return "", fmt.Errorf("starting log: %w", err)
@@ -38,7 +48,7 @@ func (l *Ledger) Incept(ctx context.Context, in Inception, key Key) (AuthorID, e
 		if s.frozen {
 			return ErrFrozen
 		}
-		b := &batch{authorState: inceptionState(&in), leaves: [][]byte{leaf}}
+		b := &batch{authorState: inceptionState(in), leaves: [][]byte{leaf}}
 		b.hashes = b.frontier.push(tlog.RecordHash(leaf))
 		signed, err := SignCheckpoint(Checkpoint{Origin: Origin(l.network, author), Size: 1, Root: b.frontier.root()}, key)
 		if err != nil {

@@ -14,16 +14,27 @@ type Draft struct {
 // AppendAll is like [Ledger.Append], but atomically adds several entries under one checkpoint. If the log is frozen,
 // for example after a fork, it succeeds only if the first draft changes the author's keys.
 func (l *Ledger) AppendAll(ctx context.Context, author AuthorID, drafts []Draft) ([]*Proved, error) {
-	return l.appendDrafts(ctx, author, drafts, l.guard.Load())
+	return l.appendDrafts(ctx, author, drafts, l.guard.Load(), l.storeBatch)
 }
 
 // AppendUnguarded is [Ledger.AppendAll] without the [Ledger.Guard] check. It is for the owner of that check, which runs
 // it beforehand and may make exceptions.
 func (l *Ledger) AppendUnguarded(ctx context.Context, author AuthorID, drafts []Draft) ([]*Proved, error) {
-	return l.appendDrafts(ctx, author, drafts, nil)
+	return l.appendDrafts(ctx, author, drafts, nil, l.storeBatch)
 }
 
-func (l *Ledger) appendDrafts(ctx context.Context, author AuthorID, drafts []Draft, g *signGuard) ([]*Proved, error) {
+// SignAll is [Ledger.AppendUnguarded], but stores nothing. [Ledger.Extend] adds the entries later. Whoever sees two
+// results for the same position can prove a fork.
+func (l *Ledger) SignAll(ctx context.Context, author AuthorID, drafts []Draft) ([]*Proved, error) {
+	return l.appendDrafts(ctx, author, drafts, nil, func(context.Context, *logState, *batch, []byte) error { return nil })
+}
+
+// A storeFunc gets a signed batch for the log s, whose lock is held.
+type storeFunc func(ctx context.Context, s *logState, b *batch, signed []byte) error
+
+func (l *Ledger) appendDrafts(
+	ctx context.Context, author AuthorID, drafts []Draft, g *signGuard, save storeFunc,
+) ([]*Proved, error) {
 	if len(drafts) == 0 {
 		return nil, nil
 	}
@@ -35,7 +46,7 @@ func (l *Ledger) appendDrafts(ctx context.Context, author AuthorID, drafts []Dra
 		jobs[i] = &appendJob{statement: d.Statement, keys: d.Keys}
 	}
 	err := l.withGuard(ctx, author, g, func(s *logState) error {
-		return l.appendAtomically(context.WithoutCancel(ctx), s, jobs)
+		return l.appendAtomically(context.WithoutCancel(ctx), s, jobs, save)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("appending %s: %w", drafts[0].Statement.Type(), err)
@@ -59,7 +70,7 @@ func (l *Ledger) withGuard(ctx context.Context, author AuthorID, g *signGuard, f
 
 // appendAtomically appends the statements in jobs to the log s, one entry each. If any entry is refused, it appends
 // none. The caller holds the log's lock.
-func (l *Ledger) appendAtomically(ctx context.Context, s *logState, jobs []*appendJob) (err error) {
+func (l *Ledger) appendAtomically(ctx context.Context, s *logState, jobs []*appendJob, save storeFunc) (err error) {
 	if s.head.Size == 0 {
 		return fmt.Errorf("%w: %s", ErrUnknownAuthor, s.author)
 	}
@@ -82,6 +93,10 @@ func (l *Ledger) appendAtomically(ctx context.Context, s *logState, jobs []*appe
 			return j.err
 		}
 	}
+	return save(ctx, s, b, signed)
+}
+
+func (l *Ledger) storeBatch(ctx context.Context, s *logState, b *batch, signed []byte) error {
 	if s.frozen {
 		return l.rewrite(ctx, s, s.head.Size, b, signed)
 	}

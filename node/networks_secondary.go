@@ -172,7 +172,7 @@ func (f *secondaries) open(name string) (*Node, error) {
 // and the settings that send data to third parties.
 func (f *secondaries) config(name string) (c Config, err error) {
 	c = f.primary.cfg
-	c.Home, c.Network, c.Invitation = FurtherHome(c.Home, name), "", ""
+	c.Home, c.Network, c.Invitation, c.CIKey = FurtherHome(c.Home, name), "", "", ""
 	c.Registry, c.Mirror, c.API, c.GroupSocket, c.Metrics, c.Events, c.BitTorrent = "", "", "", "", "", "", ""
 	c.EventsCert, c.EventsKey, c.EventsTokenFile = "", "", ""
 	c.Serve, c.Announce, c.Bootstrap, c.Trackers, c.WebSeeds = nil, nil, nil, nil, nil

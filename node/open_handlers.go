@@ -93,6 +93,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 		Trust:        b,
 		Images:       s.Verifier,
 		Restored:     s.Signer.Restoration,
+		Sync:         s.Publisher.Sync,
 		Backups:      n,
 		Stop:         n.stopSignal.stopper(n.online),
 		Limits:       n.apiLimits(),

@@ -66,6 +66,7 @@ func (n *Node) servicesConfig() (cfg services.Config, err error) {
 		Site:      n.siteConfig(),
 		Storage:   n.cfg.Storage,
 		TrustFile: n.cfg.trustFile(),
+		Keeper:    n.keeperConfig(),
 		CacheDir:  n.cfg.chunksDir(),
 
 		WasStrict:      n.cfg.RegistryCA != "" || n.cfg.Storage.ContainerdContent != "",
@@ -128,7 +129,7 @@ func (n *Node) servicesDeps() services.Deps {
 	if n.online {
 		deps.Net = networkAdapter{n.host, n}
 		deps.Router, deps.Reannounce = n.host, n.cfg.Reannounce
-		deps.Swarm = n.swarm
+		deps.Swarm, deps.KeeperNet = n.swarm, keeperNetwork{n.host, n.swarm}
 		deps.SiteNetwork, deps.IsHere = neighbourAdapter{n}, neighbourAdapter{n}.IsHere
 		deps.Copies = copiesAdapter{n.host}
 		deps.Upstream, deps.Registries = n.upstream, access.RegistriesOf(n.upstream)

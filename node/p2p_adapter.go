@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/keeper"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/news"
@@ -113,7 +114,7 @@ func (a neighbourAdapter) OpenStream(ctx context.Context, p peer.ID) (net.Conn, 
 }
 
 // routeSideStream dispatches a non-BitTorrent stream from the peer with ID from by its first byte.
-// lazypull.StreamMagic selects the lazy-pull service; anything else selects the service that shares cached blobs
+// A StreamMagic selects the service of its package; anything else selects the service that shares cached blobs
 // between nodes. On error it closes the stream.
 func (n *Node) routeSideStream(from string, c net.Conn) {
 	p, err := peer.Decode(from)
@@ -127,6 +128,8 @@ func (n *Node) routeSideStream(from string, c net.Conn) {
 	switch {
 	case err != nil:
 		_ = c.Close()
+	case first[0] == keeper.StreamMagic:
+		n.services.Keeper.ServeStream(p, c)
 	case first[0] == lazypull.StreamMagic:
 		n.services.Starter.ServeStream(p, c)
 	default:

@@ -269,7 +269,7 @@ type peerDialError struct{ error }
 func (e *peerDialError) Unwrap() error { return e.error }
 
 // probePeerID discovers the peer ID at an address. It dials a random ID and takes the real ID from the mismatch error.
-func (h *Host) probePeerID(ctx context.Context, a ma.Multiaddr) (peer.ID, error) {
+func (h *Host) probePeerID(ctx context.Context, addrs ...ma.Multiaddr) (peer.ID, error) {
 	_, key, err := crypto.GenerateEd25519Key(rand.Reader)
 	if err != nil {
 		return "", err
@@ -282,7 +282,7 @@ func (h *Host) probePeerID(ctx context.Context, a ma.Multiaddr) (peer.ID, error)
 		h.base.Peerstore().ClearAddrs(nobody)
 		h.base.Peerstore().RemovePeer(nobody)
 	}()
-	err = h.base.Connect(ctx, peer.AddrInfo{ID: nobody, Addrs: []ma.Multiaddr{a}})
+	err = h.base.Connect(ctx, peer.AddrInfo{ID: nobody, Addrs: addrs})
 	var other sec.ErrPeerIDMismatch
 	if errors.As(err, &other) {
 		return other.Actual, nil

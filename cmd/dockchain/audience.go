@@ -62,7 +62,7 @@ func (a audience) subject() string {
 
 // announceAudience prints on stderr who can read data published in the command's network, and returns that
 // description. Every command that appends to an author's log or offers an image to peers calls it first, mostly
-// through confirmAudience.
+// through confirmAudience. So it also calls beforeSigning.
 func (g *global) announceAudience(ctx context.Context, c *api.Client) (audience, error) {
 	networks, err := c.Networks(ctx)
 	if err != nil { // nodes of early releases have one open network, and lack the route
@@ -73,10 +73,11 @@ func (g *global) announceAudience(ctx context.Context, c *api.Client) (audience,
 		networks = []api.Network{{Name: s.Network, First: true}}
 	}
 	a, err := newAudience(networks, g.network)
-	if err == nil {
-		g.ui.noteAudience(a)
+	if err != nil {
+		return a, err
 	}
-	return a, err
+	g.ui.noteAudience(a)
+	return a, g.beforeSigning(ctx, c)
 }
 
 func (u *ui) noteAudience(a audience) {

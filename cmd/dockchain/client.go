@@ -31,6 +31,11 @@ func (g *global) withNode(ctx context.Context, do func(*api.Client) error) error
 	if g.homeErr != nil {
 		return g.homeErr
 	}
+	if g.signing.needsNode {
+		if err := g.ensureNode(ctx); err != nil {
+			return err
+		}
+	}
 	c := api.NewSocketClient(g.socket())
 	defer c.Close()
 	if _, err := c.Version(ctx); err != nil {
@@ -48,7 +53,15 @@ func (g *global) withNode(ctx context.Context, do func(*api.Client) error) error
 			return explainUnsupported(ctx, c, fmt.Errorf("%w: --network: %w", api.ErrNoNetwork, err))
 		}
 	}
-	return withProxyHint(ctx, c, explainUnsupported(ctx, c, do(c.In(g.network))))
+	return withProxyHint(ctx, c, explainUnsupported(ctx, c, g.use(ctx, c, do)))
+}
+
+// use calls do with a client for the command's network, and then confirms what it has signed.
+func (g *global) use(ctx context.Context, c *api.Client, do func(*api.Client) error) error {
+	if err := do(c.In(g.network)); err != nil {
+		return err
+	}
+	return g.afterSigning(ctx, c)
 }
 
 // errRootNode means that a command run with sudo looked for root's node. The user probably meant their own.
@@ -164,6 +177,7 @@ func (g *global) offlineWith(log *slog.Logger, policy, network string, work int,
 	o := &runOptions{node: node.DefaultConfig()}
 	settings := &cobra.Command{}
 	o.addWitnessFlags(settings)
+	addKeeperSetting(settings.Flags(), &o.node)
 	addQuotaFlags(settings, &o.node)
 	addDateFlags(settings, &o.node.Dates)
 	addStorageFlags(settings, &o.node.Storage)
@@ -184,5 +198,5 @@ func (g *global) offlineWith(log *slog.Logger, policy, network string, work int,
 	defer func() { err = errors.Join(err, n.Close()) }()
 	c := api.NewLocalClient(n.Handler())
 	defer c.Close()
-	return do(c.In(g.network))
+	return g.use(context.Background(), c, do)
 }

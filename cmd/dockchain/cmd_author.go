@@ -35,7 +35,7 @@ and add them with dockchain ledger append.`,
   dockchain author recover --void-from 12`,
 	}, newAuthorCreateCommand(g), newAuthorShowCommand(g), newAuthorClaimCommand(g), newReaderKeyCommand(g),
 		newAuthorKeyCommand(g), newAuthorSignCommand(g), newAuthorRotateCommand(g), newAuthorRecoverCommand(g),
-		newAuthorRetireCommand(g))
+		newAuthorRetireCommand(g), newAuthorCIKeyCommand(g))
 }
 
 func newAuthorShowCommand(g *global) *cobra.Command {

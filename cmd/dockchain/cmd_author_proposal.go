@@ -9,20 +9,31 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 )
 
 // proposeFlag is the --propose flag, which writes a log entry to a file for several people to sign.
-type proposeFlag struct{ file string }
+type proposeFlag struct {
+	file  string
+	flags *pflag.FlagSet // of its command
+}
 
 func (p *proposeFlag) addFlag(cmd *cobra.Command) {
+	p.flags = cmd.Flags()
 	cmd.Flags().StringVar(&p.file, "propose", "", "`file`: new file for a proposal that others sign; changes nothing yet")
 	_ = cmd.MarkFlagFilename("propose")
 }
 
-func (p proposeFlag) mode() api.Way { return api.Way{Propose: p.file != ""} }
+func (p proposeFlag) mode() api.Way {
+	way := api.Way{Propose: p.file != ""}
+	if p.flags != nil {
+		way.Keeper, _ = p.flags.GetString("keeper")
+	}
+	return way
+}
 
 // appendOrPropose tells the user who will be able to read a new log entry, asks for confirmation if needed, and calls
 // do to create the entry. It prints the appended entry or, with --propose, saves it to a file for others to sign. The

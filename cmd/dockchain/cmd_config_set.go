@@ -62,6 +62,9 @@ func runConfigSet(ctx context.Context, g *global, stdin io.Reader, args []string
 		if value == "-" {
 			value, err = g.readValue(stdin, k)
 		}
+		if k.String() == "keeper" {
+			value = g.withPeerID(ctx, value)
+		}
 		if k.isPath() {
 			value = g.absPath(value)
 		}

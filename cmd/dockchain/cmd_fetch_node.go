@@ -29,7 +29,11 @@ func (g *global) withNodeOrTemp(ctx context.Context, do func(c *api.Client, own 
 		return err
 	}
 	g.ui.note("No node is running: starting one for this fetch. To keep one running, use dockchain run.")
-	return g.withTempNode(ctx, func(c *api.Client) error { return do(c, true) })
+	stop, err := g.startTempNode(ctx, func(*node.Config) {})
+	if err != nil {
+		return err
+	}
+	return errors.Join(g.withNode(ctx, func(c *api.Client) error { return do(c, true) }), stop())
 }
 
 // lacksNode reports whether err means that there is no node at all, as opposed to a stopped service or a node that
@@ -42,14 +46,14 @@ func (g *global) lacksNode(err error) bool {
 // isInteractive reports whether stdin and stdout are both terminals.
 func isInteractive() bool { return isTerminal(os.Stdin) && isTerminal(os.Stdout) }
 
-// withTempNode runs an in-process node until do returns. The node uses the settings of "dockchain run", but serves
-// only this command and peers.
-func (g *global) withTempNode(ctx context.Context, do func(*api.Client) error) (err error) {
-	n, err := g.nodeForFetch(ctx)
+// startTempNode runs an in-process node until stop is called. The node uses the settings of "dockchain run" as changed
+// by adjust, but serves only this command and peers.
+func (g *global) startTempNode(ctx context.Context, adjust func(*node.Config)) (stop func() error, _ error) {
+	n, err := g.newTempNode(ctx, adjust)
 	if err != nil {
-		return fmt.Errorf("starting a node: %w", g.wrapOwnerError(err))
+		return nil, fmt.Errorf("starting a node: %w", g.wrapOwnerError(err))
 	}
-	life, end := context.WithCancel(context.WithoutCancel(ctx)) // the node must outlive an interrupted fetch
+	life, end := context.WithCancel(context.WithoutCancel(ctx)) // the node must outlive an interrupted request
 	answering, failed := context.WithCancelCause(ctx)
 	defer failed(nil)
 	ended := make(chan error, 1)
@@ -58,20 +62,20 @@ func (g *global) withTempNode(ctx context.Context, do func(*api.Client) error) (
 		failed(err)
 		ended <- err
 	}()
-	defer func() {
+	stop = func() error {
 		end()
-		if rerr := <-ended; !errors.Is(rerr, context.Canceled) {
-			err = errors.Join(err, rerr)
+		if err := <-ended; !errors.Is(err, context.Canceled) {
+			return errors.Join(err, n.Close())
 		}
-		err = errors.Join(err, n.Close())
-	}()
-	if err := waitForSocket(answering, n.Addresses().Socket); err != nil {
-		return fmt.Errorf("starting a node: %w", context.Cause(answering))
+		return n.Close()
 	}
-	return g.withNode(ctx, do)
+	if err := waitForSocket(answering, n.Addresses().Socket); err != nil {
+		return nil, errors.Join(fmt.Errorf("starting a node: %w", context.Cause(answering)), stop())
+	}
+	return stop, nil
 }
 
-func (g *global) nodeForFetch(ctx context.Context) (*node.Node, error) {
+func (g *global) newTempNode(ctx context.Context, adjust func(*node.Config)) (*node.Node, error) {
 	o := &runOptions{node: node.DefaultConfig()}
 	settings := &cobra.Command{}
 	o.addFlags(settings)
@@ -83,6 +87,7 @@ func (g *global) nodeForFetch(ctx context.Context) (*node.Node, error) {
 	cfg.News = node.NewsConfig{From: "off"}
 	cfg.Registry, cfg.Mirror, cfg.API, cfg.Events, cfg.GroupSocket, cfg.WatchDocker = "", "", "", "", "", false
 	cfg.Serve, cfg.Metrics = nil, ""
+	adjust(&cfg)
 	log := slog.New(slog.NewTextHandler(g.ui.err, &slog.HandlerOptions{Level: slog.LevelError}))
 	n, err := g.newNode(ctx, cfg, log)
 	if errors.Is(err, syscall.EADDRINUSE) { // another node has the ports; a temporary node can use any

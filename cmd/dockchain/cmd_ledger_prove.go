@@ -116,6 +116,9 @@ func proofView(p api.LedgerProof) view {
 
 func runLedgerAttach(ctx context.Context, g *global, target string) error {
 	return g.withData(ctx, func(c *api.Client) error {
+		if err := g.beforeSigning(ctx, c); err != nil {
+			return err
+		}
 		res, err := c.AttachProof(ctx, target)
 		if err != nil {
 			return fmt.Errorf("attaching a proof to %s: %w", shorten(target, 80), err)

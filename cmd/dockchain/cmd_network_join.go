@@ -15,6 +15,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/typed"
@@ -135,6 +136,9 @@ var errSecretInArgs = errors.New("an invitation is a secret, and other users of 
 // can echo the secret.
 func rejectSecretInArgs(args []string) error {
 	for _, arg := range args {
+		if strings.Contains(arg, keepers.KeyPrefix+"eyJ") { // the start of its JSON
+			return &usageError{err: errors.New("a key for CI is a secret: put it into " + ciKeyEnv), command: "dockchain author ci-key"}
+		}
 		if strings.Contains(strings.ToLower(arg), "dockchain:") && strings.Contains(arg, "?member=") {
 			return &usageError{err: errSecretInArgs, command: "dockchain network join"}
 		}

@@ -52,12 +52,17 @@ On the public network, everybody can see what you publish, for good. With --as N
 --network NETWORK or the setting default_network, only the members of that private network can.
 
 The command names its audience on standard error. On a terminal it asks before your first public
-release, and before every one if the node has a private network. --yes skips the question.`,
+release, and before every one if the node has a private network. --yes skips the question.
+
+Only this node has the image until another one fetches it. A keeper is a node that follows you. With
+--keeper or that setting, the command needs no running node, and succeeds only once the keeper has
+everything. Machines that name the same keeper can sign at the same time. See also author ci-key.`,
 		Example: `  dockchain publish debian:12 --as me/debian:12
   dockchain publish me/app:1.0
   dockchain publish oci:./layout --as me/tools/app:1.0 --title "My app" --label team=blue
   dockchain publish docker://ghcr.io/org/app:1.0 --platform linux/arm64
-  dockchain publish me/app:1.0 --readme README.md`,
+  dockchain publish me/app:1.0 --readme README.md
+  dockchain publish app.tar --as me/app:2 --keeper server.example`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return runPublish(cmd.Context(), g, o, cmd.InOrStdin(), args[0])
@@ -114,6 +119,7 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 		if err = o.confirmPublish(ctx, g, c, req.As, req.Source); err != nil {
 			return fmt.Errorf("publishing %s: %w", source, err)
 		}
+		req.Keeper = g.signing.keeper // now with its peer id
 		err = withFiles(ctx, c, req.Source, false, func(c *api.Client) error {
 			return withEngine(ctx, c, isInEngine(req.Source), publish)
 		})
@@ -138,6 +144,7 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 		if res.QuotaWarning != "" {
 			g.ui.note("%s", res.QuotaWarning)
 		}
+		defer g.noteCopies(ctx, c, res)
 		v := publishedView(res)
 		v.tty = publishedTTYLines(res)
 		return g.ui.print(v)

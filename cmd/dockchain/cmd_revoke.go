@@ -75,7 +75,7 @@ Your only key cannot be revoked; replace it with dockchain author rotate or reco
 
 func runRevoke(ctx context.Context, g *global, p proposeFlag, req api.RevokeRequest) error {
 	req.Way = p.mode()
-	return g.withData(ctx, func(c *api.Client) error {
+	err := g.withData(ctx, func(c *api.Client) error {
 		if err := g.confirmRevoke(ctx, c, req); err != nil {
 			return err
 		}
@@ -91,6 +91,10 @@ func runRevoke(ctx context.Context, g *global, p proposeFlag, req api.RevokeRequ
 		}
 		return g.ui.print(revokedView(res))
 	})
+	if errors.Is(err, api.ErrKeeperAbsent) {
+		return &nameError{err, "to revoke without it, stop your CI jobs, start your own node, and add --keeper none"}
+	}
+	return err
 }
 
 // confirmRevoke prints who will see the revocation, and asks a user at a terminal to confirm it. It does not ask with

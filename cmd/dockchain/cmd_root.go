@@ -41,6 +41,12 @@ type global struct {
 	configSet bool
 	file      fileConfig // the parsed configuration file, for settings without a flag
 	started   bool       // the command line was parsed, so later errors are not usage errors
+
+	signing signing
+	ciKey   string // the key for CI, if the command uses one
+	// isHomeTemporary and hasTempNode say what exists only for this command, until cleanups have run.
+	isHomeTemporary, hasTempNode bool
+	cleanups                     []func() error
 }
 
 func newRootCommand(g *global) *cobra.Command {
@@ -66,11 +72,17 @@ for a whole team, and publish signed images. Every image is verified before it i
 			if err := checkArgs(cmd, args); err != nil {
 				return err
 			}
+			if err := g.prepareSigning(cmd); err != nil {
+				return err
+			}
 			if err := g.checkNodeRevision(cmd, args); err != nil {
 				return err
 			}
 			g.networkFlag = g.network
-			return g.selectNetwork(cmd, args)
+			if err := g.selectNetwork(cmd, args); err != nil {
+				return err
+			}
+			return g.chooseKeeper(cmd.Context())
 		},
 	}
 	root.SetVersionTemplate("dockchain {{.Version}}\n")
@@ -114,6 +126,7 @@ for a whole team, and publish signed images. Every image is verified before it i
 	configureHelpCommand(root)
 	addCompletions(root)
 	normalizeFlags(root)
+	addKeeperFlags(root)
 	root.SetFlagErrorFunc(flagError)
 	return root
 }

@@ -81,6 +81,7 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f, c := cmd.Flags(), &o.node
 	f.StringArrayVar(&c.Bootstrap, "bootstrap", c.Bootstrap, "`multiaddr`: node to join the network through, or HOST:PORT; repeatable")
 	f.StringVar(&c.Network, "network", "", "`name`: open network to join (default: the data directory's, else public)")
+	addKeeperSetting(f, c)
 	f.StringVar(&c.Invitation, "invitation", "", "`file`: invitation to a private network (dockchain network --help)")
 	f.StringVar(&c.Site.Name, "site", "",
 		"`name`: site to join, with --site-secret; off stops the exchange of cached images, also with neighbours")

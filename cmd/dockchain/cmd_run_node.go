@@ -128,7 +128,7 @@ func (o *runOptions) complete(g *global) error {
 		return err
 	}
 	o.node.NoRelaying, o.node.Site.NoPreheat, o.node.NoLoader = !o.relay, !o.preheat, !o.loader
-	o.node.Home, o.node.Version, o.node.File = g.home, version(), g.file.path
+	o.node.Home, o.node.Version, o.node.File, o.node.CIKey = g.home, version(), g.file.path, g.ciKey
 	var err error
 	if o.node.Notify, err = g.file.Notifications.config(); err != nil {
 		return fmt.Errorf("reading the configuration: notifications: %w", err)

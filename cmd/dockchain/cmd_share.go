@@ -88,6 +88,9 @@ their space is needed. Pinned images are still offered to others.`,
 }
 
 func runUnshare(ctx context.Context, g *global, c *api.Client, names []string) error {
+	if err := g.beforeSigning(ctx, c); err != nil {
+		return err
+	}
 	before, err := c.Shares(ctx)
 	if err != nil {
 		return fmt.Errorf("listing your shared images: %w", err)

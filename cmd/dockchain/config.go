@@ -57,6 +57,7 @@ type fileConfig struct {
 	NoProxy          []string `toml:"no_proxy"`
 	BitTorrent       *string  `toml:"bittorrent"`
 	Bootstrap        []string `toml:"bootstrap"`
+	Keeper           []string `toml:"keeper"`
 	MDNS             *bool    `toml:"mdns"`
 	FindPeers        *bool    `toml:"find_peers"`
 	Site             *string  `toml:"site"`
@@ -174,6 +175,7 @@ func (c fileConfig) settings() []setting {
 		{"no_proxy", c.NoProxy},
 		{"bittorrent", text(c.BitTorrent)},
 		{"bootstrap", c.Bootstrap},
+		{"keeper", c.Keeper},
 		{"mdns", truth(c.MDNS)},
 		{"find_peers", truth(c.FindPeers)},
 		{"site", text(c.Site)},

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -77,6 +78,8 @@ func normalizerFor(f *pflag.Flag) normalizer {
 		switch f.Name {
 		case "peer":
 			return commaSeparated(typed.List, typed.PeerListen)
+		case "keeper":
+			return eachValue(keepers.Normalize)
 		case "bootstrap", "at":
 			return eachValue(typed.JoinAddress)
 		}

@@ -39,6 +39,9 @@ func execute(ctx context.Context, args []string, ui *ui, env func(string) (strin
 	root := newRootCommand(g)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
+	if failed := g.cleanUp(); failed != nil {
+		g.warn("%s", oneLine(failed.Error()))
+	}
 	ui.stopSpinner()
 	if err == nil {
 		return 0

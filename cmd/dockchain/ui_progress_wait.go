@@ -19,7 +19,8 @@ type waitMessage func(since time.Duration) string
 func stepWaitMessage(p api.Progress) string {
 	doing := map[string]string{
 		"find": "looking for", "import": "reading", "hash": "hashing", "verify": "verifying", "announce": "announcing",
-		"load": "loading", "export": "writing", "index": "indexing", "look": "looking for unneeded files", "remove": "removing",
+		"upload": "uploading",
+		"load":   "loading", "export": "writing", "index": "indexing", "look": "looking for unneeded files", "remove": "removing",
 	}[p.Step]
 	if doing == "" {
 		doing = p.Step

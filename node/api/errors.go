@@ -52,6 +52,8 @@ var (
 	ErrReplaced  = errdefs.ErrReplaced
 	ErrRestored  = errdefs.ErrRestored
 	ErrOwnFrozen = errdefs.ErrOwnFrozen
+	// ErrKeeperAbsent means that the author's keeper cannot be reached.
+	ErrKeeperAbsent = errdefs.ErrKeeperAbsent
 	// ErrUnwitnessed means that the node refuses to sign a log entry, because none of the required witnesses has
 	// confirmed that the local copy of the author's log is up to date.
 	ErrUnwitnessed = errdefs.ErrUnwitnessed

@@ -52,6 +52,8 @@ type Options struct {
 	Searcher Searcher
 	// Overview serves /api/v1/overview. If it is nil, that route returns 404.
 	Overview func(ctx context.Context, wholeSite bool) (Overview, error)
+	// Sync serves /api/v1/author/sync. If it is nil, that route returns 404.
+	Sync func(context.Context, SyncRequest) (Synced, error)
 	// CacheDetails serves /api/v1/cache/details. If it is nil, that route returns 404.
 	CacheDetails func(ctx context.Context, names []string) ([]CacheDetails, error)
 
@@ -144,6 +146,7 @@ func (s *server) router() *router {
 	mux.HandleFunc("POST /api/v1/author/rotate", s.rotate)
 	mux.HandleFunc("POST /api/v1/author/recover", s.recoverKeys)
 	mux.HandleFunc("POST /api/v1/author/restored", s.confirmSoleWriter)
+	mux.HandleFunc("POST /api/v1/author/sync", s.sync)
 	mux.HandleFunc("POST /api/v1/author/retire", s.retire)
 	mux.HandleFunc("POST /api/v1/revoke", s.revoke)
 	mux.HandleFunc("POST /api/v1/author/propose", s.proposeKeys)

@@ -42,6 +42,12 @@ func authorRouteDocs() []Route {
 			Answer:  Recovered{},
 		},
 		{
+			Pattern: "POST /api/v1/author/sync",
+			Does:    "Exchanges the entries of your log with your keeper. Without one, it asks whether a peer has them.",
+			Body:    SyncRequest{},
+			Answer:  Synced{},
+		},
+		{
 			Pattern: "POST /api/v1/author/restored",
 			Does: "Confirms that no other node has the author's log, so that a restored node can sign without " +
 				"checking for newer entries.",

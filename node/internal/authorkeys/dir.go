@@ -56,6 +56,7 @@ func (d Dir) Open(ctx context.Context, network string, bits int, l *ledger.Ledge
 	if err != nil {
 		return identity.Author{}, err
 	}
+	d.saveFirstEntry(id, l)
 	keys, err := l.Keys(id)
 	if err != nil {
 		return identity.Author{}, err
@@ -76,6 +77,9 @@ func (d Dir) Open(ctx context.Context, network string, bits int, l *ledger.Ledge
 	a.Again = err == nil
 	_, err = os.Stat(d.path(sharedFile))
 	a.Given = err == nil || a.Again || restored
+	if a.Again && !keys.Has(key.Public()) {
+		a.Given = false // peers would take the checkpoint of a resumed log for a forgery
+	}
 	return a, nil
 }
 

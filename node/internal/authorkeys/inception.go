@@ -58,8 +58,7 @@ func (d Dir) initialKeys() (next, signing ledger.Key, err error) {
 	return next, signing, err
 }
 
-// reinitLog recreates the first entry of author id's log if l has lost the log. It needs the keys with which the
-// author was created.
+// reinitLog recreates the first entry of author id's log if l has lost the log.
 func (d Dir) reinitLog(ctx context.Context, id ledger.AuthorID, network string, l *ledger.Ledger) error {
 	if _, err := l.Head(id); !errors.Is(err, ledger.ErrUnknownAuthor) {
 		return err
@@ -67,31 +66,42 @@ func (d Dir) reinitLog(ctx context.Context, id ledger.AuthorID, network string, 
 	if begun, err := d.initMultisigLog(ctx, l); begun || err != nil {
 		return err
 	}
-	next, err := d.Next()
-	if err != nil {
-		return err
-	}
 	key, found, err := loadKey(d.path(signingKeyFile))
 	if err != nil || !found {
 		return errors.Join(err, fmt.Errorf("neither the log of this author, %s, nor its signing key is here", id))
 	}
-	in := inception(network, next, key)
-	if in.Work, _, err = d.readWork(); err != nil {
-		return err
-	}
-	leaf, err := ledger.EncodeInception(in, key)
-	if err != nil || ledger.AuthorIDOf(leaf) != id { // the proof of work fits only the first keys
-		return &damage.Error{
-			Path:  filepath.Dir(d.dir),
-			Cause: fmt.Errorf("the log of this author, %s, is missing, and its keys are not the first ones", id),
-			Fix:   "restore a backup, or move " + d.dir + " away to get a new author (docs/damage.md)",
+	leaf := d.firstEntry(id)
+	if leaf == nil {
+		if leaf, err = d.signFirstEntry(id, network, key); err != nil {
+			return err
 		}
 	}
 	if err := durable.Write(d.path(restartedFile), nil, 0o600); err != nil {
 		return err
 	}
-	_, err = l.Incept(ctx, in, key)
+	_, err = l.Resume(ctx, leaf, key)
 	return err
+}
+
+// signFirstEntry rebuilds the first entry of author id, which earlier releases did not save. It needs the first keys.
+func (d Dir) signFirstEntry(id ledger.AuthorID, network string, key ledger.Key) ([]byte, error) {
+	next, err := d.Next()
+	if err != nil {
+		return nil, err
+	}
+	in := inception(network, next, key)
+	if in.Work, _, err = d.readWork(); err != nil {
+		return nil, err
+	}
+	leaf, err := ledger.EncodeInception(in, key)
+	if err != nil || ledger.AuthorIDOf(leaf) != id { // the proof of work fits only the first keys
+		return nil, &damage.Error{
+			Path:  filepath.Dir(d.dir),
+			Cause: fmt.Errorf("the log of this author, %s, is missing, and its keys are not the first ones", id),
+			Fix:   "restore a backup, or move " + d.dir + " away to get a new author (docs/damage.md)",
+		}
+	}
+	return leaf, nil
 }
 
 // inception returns the first log entry of an author who signs with key alone, and declares next as its successor.

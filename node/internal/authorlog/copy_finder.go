@@ -36,9 +36,10 @@ const (
 
 // CopyFinderDeps are the dependencies of [CopyFinder].
 type CopyFinderDeps struct {
-	Me     *identity.Author
-	Net    peers.Network   // the connection to the peer network; nil if the node is offline
-	Copies identity.Copies // detects other nodes with this node's peer ID; nil if the node is offline
+	HasKeeper bool // so other nodes of this author are expected
+	Me        *identity.Author
+	Net       peers.Network   // the connection to the peer network; nil if the node is offline
+	Copies    identity.Copies // detects other nodes with this node's peer ID; nil if the node is offline
 }
 
 // CopyFinder detects other nodes that run with this node's keys. It implements identity.Copies.
@@ -175,7 +176,7 @@ func (f *CopyFinder) verifyPeer(mine *copyCredential, from peer.ID, theirs peers
 	_, known := f.seen[from]
 	f.seen[from] = c
 	f.mu.Unlock()
-	if !known {
+	if !known && !f.deps.HasKeeper {
 		f.log.Warn("another node runs with this node's author: one of them has a copy of the other's data directory",
 			"peer", from, "addr", c.Addr, "signs", c.Signs)
 	}
@@ -246,4 +247,9 @@ func (f *CopyFinder) LogProviders(ctx context.Context) []peer.ID {
 		}
 	}
 	return ids
+}
+
+// Unexpected returns the copies that the user should know of.
+func (f *CopyFinder) Unexpected() []identity.Copy {
+	return slices.DeleteFunc(f.Copies(), func(c identity.Copy) bool { return f.deps.HasKeeper && c.Peer != "" })
 }

@@ -48,5 +48,6 @@
 // copy counts as stopped.
 //
 // [Signer] appends key changes, revocations, endorsements and other statements to this node's log. Before signing, it
-// asks peers whether the local log is complete and whether another node signs with the same key.
+// asks peers whether the local log is complete and whether another node signs with the same key. With a
+// keeper, it takes turns with such nodes instead; see package keeper.
 package authorlog

@@ -125,7 +125,7 @@ func (syncer *Syncer) indexGrown(ctx context.Context, author ledger.AuthorID, fr
 	syncer.deps.Validator.SaveCosignedHead(author)
 	n, err := syncer.deps.Catalog.IndexLog(ctx, author, from, head.Size)
 	syncer.log.Debug("log extended", "author", author, "entries", n)
-	if author == syncer.deps.Me.ID {
+	if author == syncer.deps.Me.ID && !syncer.deps.CopyFinder.deps.HasKeeper {
 		syncer.log.Warn("entries of this author's own log were missing here: "+
 			"it was restored from a backup, or somebody else signs with its key",
 			"from", from, "entries", n)

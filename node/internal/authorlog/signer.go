@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/keeper"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/reputation"
@@ -31,6 +32,8 @@ type SignerDeps struct {
 	CopyFinder *CopyFinder
 	Syncer     *Syncer
 	Witnesses  *Witnesses
+	Keeper     KeeperConfig
+	KeeperNet  keeper.Network // nil if the node is offline
 	// Membership returns the membership statement that this author must append to its log before anything else, if one
 	// is needed. It returns an error if the private network's other members would reject the log. The field is nil in
 	// an open network.

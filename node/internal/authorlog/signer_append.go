@@ -1,10 +1,13 @@
 package authorlog
 
 import (
+	"cmp"
 	"context"
 
+	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/keeper"
 )
 
 // Appended is an entry that was added to this author's log, or a proposal for one.
@@ -22,6 +25,8 @@ type Appended struct {
 // SignOptions are the options common to all signing requests.
 type SignOptions struct {
 	Propose bool `json:"propose,omitempty"` // makes a proposal for others to sign, and adds nothing to the log
+	// Keeper is the address of the node that must store the entry first, or "none". The default is the node's setting.
+	Keeper string `json:"keeper,omitempty"`
 }
 
 // Way is an alias of SignOptions. Requests embed it under this name, which is part of the public API.
@@ -53,16 +58,57 @@ func (signer *Signer) appendAndProve(
 	return out, p, err
 }
 
+// A Pending is a statement for [Signer.AppendAll].
+type Pending struct {
+	Statement ledger.Statement
+	// FindExisting returns the index of an equivalent entry, if the log has one.
+	FindExisting func() (uint64, bool, error)
+
+	Proved  *ledger.Proved // the entry, once it is in the log
+	Existed bool
+}
+
+// AppendAll appends the statements that the log lacks, through the keeper of s unless that is nil. The caller
+// announces the releases among them, once it can seed their images.
+func (signer *Signer) AppendAll(ctx context.Context, s *keeper.Session, all []*Pending) error {
+	if s != nil {
+		return signer.appendBatches(ctx, s, all)
+	}
+	for _, p := range all {
+		out, proved, err := signer.appendAndProve(ctx, p.Statement, SignOptions{Keeper: keepers.None}, p.FindExisting)
+		if err != nil {
+			return err
+		}
+		p.Proved, p.Existed = proved, out.Existed
+		if !out.Existed && out.Type != ledger.TypeRelease {
+			signer.Gossip(ctx, proved)
+		}
+	}
+	return nil
+}
+
 // appendIfNew appends a statement to this node's log without announcing it to peers. Once the entry is in the log it is
 // returned, even with an error.
 func (signer *Signer) appendIfNew(
 	ctx context.Context, st ledger.Statement, opts SignOptions, findExisting func() (uint64, bool, error),
 ) (Appended, *ledger.Proved, error) {
+	out := Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.deps.Me.ID)}
+	s, err := signer.OpenKeeper(ctx, opts)
+	if err != nil {
+		return out, nil, err
+	}
+	if s != nil {
+		defer s.Close()
+		p := &Pending{Statement: st, FindExisting: findExisting}
+		if err := signer.appendBatches(ctx, s, []*Pending{p}); err != nil {
+			return out, nil, err
+		}
+		out.Entry, out.Existed = p.Proved.Index, p.Existed
+		return out, p.Proved, nil
+	}
 	signer.appendMu.Lock()
 	defer signer.appendMu.Unlock()
-	out := Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.deps.Me.ID)}
-	err := signer.ensureReady(ctx, checkOptions{})
-	if err != nil {
+	if err := signer.ensureReady(ctx, checkOptions{}); err != nil {
 		return out, nil, err
 	}
 	if out.Entry, out.Existed, err = findExisting(); err != nil || out.Existed {
@@ -82,7 +128,7 @@ func (signer *Signer) appendIfNew(
 // commit signs, appends and indexes st. Once the entry is in the log it is returned, even with an error. The caller
 // holds appendMu, and has checked that the log is complete.
 func (signer *Signer) commit(ctx context.Context, st ledger.Statement) (*ledger.Proved, error) {
-	if err := signer.CheckSingleKey(false); err != nil {
+	if err := cmp.Or(signer.CheckSingleKey(false), signer.checkAnswered(ctx)); err != nil {
 		return nil, err
 	}
 	proved, err := signer.deps.Ledger.AppendUnguarded(ctx, signer.deps.Me.ID, signedBy(signer.deps.Me.Key, st))

@@ -8,13 +8,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// Release appends r to this node's log. If the tag's latest release is identical and not revoked, it returns that
-// release with existed set. The caller announces the release once it can seed the image.
-func (signer *Signer) Release(ctx context.Context, r ledger.Release) (proved *ledger.Proved, existed bool, err error) {
-	out, proved, err := signer.appendAndProve(ctx, &r, SignOptions{}, func() (uint64, bool, error) {
-		return signer.findRelease(ctx, r)
-	})
-	return proved, out.Existed, err
+// PlanRelease returns r for [Signer.AppendAll], which skips it if the tag's latest release is identical and not revoked.
+func (signer *Signer) PlanRelease(ctx context.Context, r ledger.Release) *Pending {
+	return &Pending{Statement: &r, FindExisting: func() (uint64, bool, error) { return signer.findRelease(ctx, r) }}
 }
 
 // ProposeRelease returns r as a proposal for the author's other key holders to sign.

@@ -46,8 +46,19 @@ func Problems() []Problem {
 		{ErrCopied, "copied", http.StatusConflict, 1,
 			"stop the other node, or run dockchain author rotate on the node that should continue, " +
 				"so that the other can no longer sign. " +
-				"To publish from two machines, give each its own data directory and let both sign for one author: " +
-				"dockchain author key --help"},
+				"To publish from several machines, name the same keeper on each: dockchain publish --help"},
+		{ErrKeeperAbsent, "keeper_absent", http.StatusBadGateway, 1,
+			"check that its node runs and its peer port is open, and run the command again"},
+		{ErrKeeperOld, "keeper_old", http.StatusBadGateway, 1, "upgrade dockchain on the keeper, and restart its node"},
+		{ErrKeeperFull, "keeper_full", http.StatusInsufficientStorage, 1,
+			"on the keeper, free space, raise --storage-quota, or follow with a smaller --keep"},
+		{ErrKeeperRefused, "keeper_refused", http.StatusBadGateway, 1, "run dockchain doctor on the keeper"},
+		{ErrNotFollowed, "not_followed", http.StatusForbidden, 4,
+			"on the keeper, run dockchain pin --follow 'AUTHOR/*', with the id from dockchain author show"},
+		{ErrOldKey, "old_key", http.StatusForbidden, 4,
+			"on the machine that changed the keys, run dockchain author ci-key again, or copy its folder author/"},
+		{ErrUnanswered, "unanswered", http.StatusConflict, 1,
+			"run the command with that keeper; if it stays away, first run dockchain author rotate --keeper none"},
 		{ErrBehind, "behind", http.StatusConflict, 1,
 			"this copy is older than the log: connect to a node that has the missing entries, " +
 				"and they are fetched automatically; " +

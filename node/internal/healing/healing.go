@@ -58,7 +58,7 @@ func (d Dir) OnOpenError(err error) error {
 		return err
 	}
 	fix := fmt.Sprintf("nothing was deleted, because this node may be more than a cache. Move %s away, "+
-		"and run dockchain restore FILE. Without a backup, and if your keys never changed, move only %s away: "+
+		"and run dockchain restore FILE. Without a backup, move only %s away: "+
 		"the node keeps its keys and files, but loses pushed tags, pins, blocks and aliases (docs/damage.md)",
 		d.home, d.path("db"))
 	return errors.Join(&damage.Error{Path: found.Path, Cause: found.Cause, Fix: fix}, authorkeys.In(d.home).MarkRestored())

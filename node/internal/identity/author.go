@@ -8,7 +8,7 @@ type Author struct {
 	ID    ledger.AuthorID
 	Key   ledger.Key // the current signing key; only authorlog.Signer may use it, under its lock
 	Files AuthorFiles
-	// Again is set if this node lost the author's log and recreated its first entry from the author's original keys.
+	// Again is set if this node lost the author's log and recreated its first entry.
 	// The remaining entries must come from peers.
 	Again bool
 	// Given is set if peers may already have a copy of this author's log, even if it has only its first entry, because

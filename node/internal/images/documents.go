@@ -31,11 +31,10 @@ type DocumentsDeps struct {
 	Peers     *peers.Peers
 	Validator *authorlog.Validator
 	Catalog   *authorlog.Catalog
-	Signer    *authorlog.Signer
 	Seeder    *Seeder
 }
 
-// Documents signs, stores, fetches and serves the documents that authors attach to their images, such as READMEs.
+// Documents stores, fetches and serves the documents that authors attach to their images, such as READMEs.
 type Documents struct {
 	deps       DocumentsDeps
 	log        *slog.Logger

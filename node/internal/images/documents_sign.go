@@ -64,21 +64,19 @@ func ValidateReadme(text string) error {
 	return nil
 }
 
-// Sign stores document and appends a log entry that attaches it to image, unless it is already attached. name is the
-// image's display name.
-func (r *Documents) Sign(
+// plan stores document, and returns the entry that attaches it to image. name is the image's display name.
+func (r *Documents) plan(
 	ctx context.Context, kind *DocumentKind, image digest.Digest, name string, document []byte,
-) (ledger.Descriptor, error) {
+) (*authorlog.Pending, error) {
 	st := kind.statement(image, name, document)
 	if err := r.save(ctx, SignedDocument{Kind: kind, Author: r.deps.Me.ID, Image: image, Document: *st.Content}, document); err != nil {
-		return *st.Content, fmt.Errorf("storing it: %w", err)
+		return nil, fmt.Errorf("storing the %s: %w", kind.name, err)
 	}
-	_, err := r.deps.Signer.AppendStatement(ctx, st, authorlog.Way{}, func() (uint64, bool, error) {
+	return &authorlog.Pending{Statement: st, FindExisting: func() (uint64, bool, error) {
 		last, err := r.Of(kind, r.deps.Me.ID, image)
 		if err != nil || last == nil {
 			return 0, false, err
 		}
 		return last.Entry, last.Document == *st.Content, nil
-	})
-	return *st.Content, err
+	}}, nil
 }

@@ -13,8 +13,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // PublisherDeps are the dependencies of [Publisher].
@@ -34,6 +36,9 @@ type PublisherDeps struct {
 	Seeder    *Seeder
 	Updater   *Updater
 	Documents *Documents
+	Fetcher   *Fetcher
+	Net       peers.Network           // nil if the node is offline
+	OnKept    func(metainfo.Infohash) // called for each image that a keeper has confirmed
 }
 
 // A Publisher imports an image, derives its torrents, and signs and announces its release.

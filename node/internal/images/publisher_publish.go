@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/opencontainers/go-digest"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
@@ -24,7 +24,7 @@ import (
 const EngineTransport = "docker-daemon"
 
 // Publish imports an image, derives its torrents, releases it in this node's log
-// and announces it. When it returns without error the release is durable.
+// and announces it. When it returns without error the release is durable, also at the keeper if there is one.
 func (p *Publisher) Publish(
 	ctx context.Context, req PublishRequest, report func(transfers.Progress),
 ) (Published, error) {
@@ -36,71 +36,107 @@ func (p *Publisher) Publish(
 	if err := checkReadme(req); err != nil {
 		return Published{}, err
 	}
-	if p.deps.Me.Restored.Unsure() { // fail before the import; signing checks again
+	pub, err := p.begin(ctx, ref, req.Way, report)
+	if err != nil {
+		return Published{}, err
+	}
+	defer pub.close()                                     // once the image is registered
+	if pub.keeper == nil && p.deps.Me.Restored.Unsure() { // fail before the import; signing checks again
 		if err := p.deps.Signer.EnsureReady(ctx); err != nil {
 			return Published{}, fmt.Errorf("signing the release: nothing was read yet: %w", err)
 		}
 	}
-	lease := p.deps.Blobs.NewLease()
-	defer lease.Release() // once the image is registered
-	imported := newImportedReferrers(&req, lease)
-	root, err := p.importImage(ctx, lease, req, report)
+	imported := newImportedReferrers(&req, pub.lease)
+	img, err := p.readSource(ctx, pub, req)
 	if err != nil {
-		return Published{}, fmt.Errorf("importing %s: %w", req.Source, errdefs.SpaceError(err))
-	}
-	lease.AddImage(root.Digest) // with the documents that are attached to it
-	img, err := image.Walk(ctx, root, p.deps.Seeder.ReadDocument)
-	if err != nil {
-		return Published{}, fmt.Errorf("reading the image: %w", err)
-	}
-	if err := image.CheckLayers(ctx, root, p.deps.Seeder.ReadDocument); err != nil {
 		return Published{}, err
 	}
-	if err := p.checkNotBlocked(ref.Repo, root.Digest); err != nil {
-		return Published{}, err
-	}
-	if err := p.deps.Seeder.CheckLeak(ctx, root.Digest, req.FromPrivate, req.PrivateLayers); err != nil {
-		return Published{}, err
-	}
+	root := img.Root
 	toUpdate, stop := p.startCostEstimate(ctx, ref, img)
 	defer stop()
-	indexing := p.startIndexing(ctx, img)
-	d, mapDigest, err := p.deriveTorrents(ctx, lease, img, report)
-	indexes := indexing(report)
+	d, err := p.prepare(ctx, pub, img, req.Propose)
 	if err != nil {
 		return Published{}, err
 	}
+	release := releaseOf(req, ref, img, d, digest.FromBytes(d.MapBytes), p.deps.Clock.Now())
 	if req.Propose {
-		if err := p.RetainProposed(root.Digest, mapDigest); err != nil {
+		if err := p.RetainProposed(root.Digest, release.Torrents.Digest); err != nil {
 			return Published{}, errdefs.SpaceError(err)
 		}
-		return p.proposeRelease(ctx, ref, releaseOf(req, ref, img, d, mapDigest, p.deps.Clock.Now()))
+		return p.proposeRelease(ctx, ref, release)
 	}
-	if indexes != nil { // sign them first, so that peers who see the release find them
-		if _, err := p.deps.Documents.Sign(ctx, IndexesKind, root.Digest, ref.Repo+":"+ref.Tag, indexes); err != nil {
-			return Published{}, fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
-		}
-	}
-	var announcing sync.WaitGroup
-	defer announcing.Wait()
-	said, err := p.sign(ctx, lease, req, ref, img, d, mapDigest, imported, &announcing)
+	var entry *authorlog.Pending
+	referrers, err := p.commitWithReferrers(ctx, pub, referrerSources{req.Pushed, imported}, documentsOf(img), func() error {
+		err := pub.addDocument(ctx, ReadmeKind, root.Digest, []byte(req.Readme))
+		entry = pub.addRelease(ctx, release, d)
+		return err
+	})
 	if err != nil {
 		return Published{}, err
 	}
+	p.deps.Seeder.RecordName(NamedImage{Author: p.deps.Me.ID, Release: &release})
 	report(transfers.Progress{Step: "announce", Item: d.Infohash.String()})
-	p.deps.Seeder.Announce(ctx, d.Infohash, d.Map, said.proved)
-	return Published{
+	pub.announce(ctx)
+	out := Published{
 		Ref:    ref.String(),
 		Digest: root.Digest.String(),
 		Author: string(p.deps.Me.ID),
-		Magnet: p.deps.Seeder.LinkTo(d.Infohash, p.deps.Me.ID, ref.Repo+":"+ref.Tag, d.Map.Size).String(),
+		Magnet: pub.link(d).String(),
 		Size:   d.Map.Size,
 		Layers: img.Layers(),
-		Beside: Beside{Foreign: len(img.Foreign), Referrers: said.referrers},
+		Beside: Beside{Foreign: len(img.Foreign), Referrers: referrers},
 		Update: Update{ToUpdate: toUpdate()},
-		Entry:  said.proved.Index, Existed: said.existed, Readme: said.readme,
+		Entry:  entry.Proved.Index, Existed: entry.Existed, Readme: describeReadme(req.Readme),
 		QuotaWarning: p.deps.Signer.QuotaWarning(ctx),
-	}, nil
+	}
+	if pub.keeper != nil {
+		out.Keeper, out.Displaced = pub.keeper.Address, strings.Join(pub.keeper.Displaced, ",")
+	}
+	return out, nil
+}
+
+// readSource imports the image of req, and checks that it may be published.
+func (p *Publisher) readSource(ctx context.Context, pub *publication, req PublishRequest) (*image.Image, error) {
+	root, err := p.importImage(ctx, pub.lease, req, pub.report)
+	if err != nil {
+		return nil, fmt.Errorf("importing %s: %w", req.Source, errdefs.SpaceError(err))
+	}
+	pub.lease.AddImage(root.Digest) // with the documents that are attached to it
+	img, err := image.Walk(ctx, root, p.deps.Seeder.ReadDocument)
+	if err != nil {
+		return nil, fmt.Errorf("reading the image: %w", err)
+	}
+	if err := image.CheckLayers(ctx, root, p.deps.Seeder.ReadDocument); err != nil {
+		return nil, err
+	}
+	if err := p.checkNotBlocked(pub.ref.Repo, root.Digest); err != nil {
+		return nil, err
+	}
+	return img, p.deps.Seeder.CheckLeak(ctx, root.Digest, req.FromPrivate, req.PrivateLayers)
+}
+
+// prepare uploads, hashes and indexes img at the same time. It adds the indexes to pub, unless that is only proposed.
+func (p *Publisher) prepare(
+	ctx context.Context, pub *publication, img *image.Image, isProposed bool,
+) (d *DerivedTorrents, _ error) {
+	report := pub.report
+	if pub.keeper != nil {
+		report = transfers.Reporter(nil) // the upload's progress stands for all
+	}
+	pub.addContent(img)
+	var indexes []byte
+	g, working := errgroup.WithContext(ctx)
+	g.Go(func() error { return pub.upload(working) })
+	g.Go(func() (err error) {
+		indexing := p.startIndexing(working, img)
+		d, _, err = p.deps.Seeder.storeTorrents(working, pub.lease, img, report)
+		indexes = indexing(report)
+		return err
+	})
+	if err := g.Wait(); err != nil || isProposed {
+		return d, err
+	}
+	return d, pub.addDocument(ctx, IndexesKind, img.Root.Digest, indexes)
 }
 
 // startCostEstimate estimates in the background how many bytes a user of ref's previous release must download to get
@@ -126,65 +162,6 @@ func (p *Publisher) startCostEstimate(
 		<-done
 		return n
 	}, stop
-}
-
-// deriveTorrents computes and stores the torrents of an image. It also returns the digest of the document that lists
-// the image's blobs and their torrents.
-func (p *Publisher) deriveTorrents(
-	ctx context.Context, lease *blobs.Lease, img *image.Image, report func(transfers.Progress),
-) (*DerivedTorrents, digest.Digest, error) {
-	d, err := p.deps.Seeder.DeriveTorrents(ctx, img, nil, func(done, total int64) {
-		report(transfers.Progress{Step: "hash", Item: img.Root.Digest.String(), Done: done, Total: total})
-	})
-	if err != nil {
-		return nil, "", fmt.Errorf("deriving torrents: %w", err)
-	}
-	lease.Add(digest.FromBytes(d.MapBytes))
-	mapDigest, err := p.deps.Seeder.PutBytes(ctx, d.MapBytes)
-	if err != nil {
-		return nil, "", fmt.Errorf("storing the torrent map: %w", err)
-	}
-	return d, mapDigest, errdefs.SpaceError(p.deps.Seeder.RecordTorrent(d))
-}
-
-// signResult describes what the author's log holds for a just-published image: its release, README and referrers.
-type signResult struct {
-	proved    *ledger.Proved
-	existed   bool
-	referrers int
-	readme    *authorlog.AttestedContent
-}
-
-// sign appends log entries for img's referrers (such as signatures), README and release, in that order, and then
-// records the image as stored. mapDigest is the digest of the blob list in d. The caller must wait on announcing for
-// the referrers to be announced in the background.
-func (p *Publisher) sign(
-	ctx context.Context, lease *blobs.Lease, req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents,
-	mapDigest digest.Digest, imported *importedReferrers, announcing *sync.WaitGroup,
-) (s signResult, err error) {
-	p.referrersMu.Lock()
-	defer p.referrersMu.Unlock()
-	if p.deps.Pushed != nil {
-		others := referrerSources{req.Pushed, imported}
-		if s.referrers, err = p.releaseAttached(ctx, lease, ref, others, documentsOf(img), announcing); err != nil {
-			return s, err
-		}
-	}
-	if s.readme, err = p.signReadme(ctx, req, ref, img.Root.Digest); err != nil { // must precede the release
-		return s, fmt.Errorf("signing the README: %w", err)
-	}
-	release := releaseOf(req, ref, img, d, mapDigest, p.deps.Clock.Now())
-	if s.proved, s.existed, err = p.deps.Signer.Release(ctx, release); err != nil {
-		return s, fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
-	}
-	// Register after signing, so that unsigned content is never seeded. After a crash in between, RestoreOwnReleases
-	// registers the image at the next start.
-	p.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
-	p.deps.Seeder.RecordName(NamedImage{
-		Author:  p.deps.Me.ID,
-		Release: &ledger.Release{Repo: ref.Repo, Tag: ref.Tag, Infohash: d.Infohash.String()},
-	})
-	return s, nil
 }
 
 // ownRef parses a tagged name that must belong to this node's author. A name without a slash gets the prefix "me/".

@@ -1,12 +1,10 @@
 package images
 
 import (
-	"context"
 	"fmt"
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
@@ -22,13 +20,14 @@ func checkReadme(req PublishRequest) error {
 	return ValidateReadme(req.Readme)
 }
 
-// signReadme signs the README of a request, if it has one.
-func (p *Publisher) signReadme(
-	ctx context.Context, req PublishRequest, ref image.Ref, root digest.Digest,
-) (*authorlog.AttestedContent, error) {
-	if req.Readme == "" {
-		return nil, nil
+// describeReadme returns nil for an empty text.
+func describeReadme(text string) *authorlog.AttestedContent {
+	if text == "" {
+		return nil
 	}
-	d, err := p.deps.Documents.Sign(ctx, ReadmeKind, root, ref.Repo+":"+ref.Tag, []byte(req.Readme))
-	return &authorlog.AttestedContent{MediaType: d.MediaType, Digest: d.Digest.String(), Size: d.Size}, err
+	return &authorlog.AttestedContent{
+		MediaType: ReadmeKind.mediaType,
+		Digest:    digest.FromString(text).String(),
+		Size:      int64(len(text)),
+	}
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/opencontainers/go-digest"
 	"github.com/opencontainers/image-spec/specs-go"
@@ -13,8 +12,9 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // Signatures, SBOMs and attestations are published with their image, as separate releases. The referrers of each
@@ -73,17 +73,39 @@ func (p *Publisher) PublishReferrers(ctx context.Context, name string, subject d
 	if err != nil || p.deps.Pushed == nil {
 		return err
 	}
-	lease := p.deps.Blobs.NewLease()
-	defer lease.Release()
-	var announcing sync.WaitGroup
-	defer announcing.Wait()
-	p.referrersMu.Lock()
-	defer p.referrersMu.Unlock()
-	if covered, err := p.isManifestReleased(ctx, ref, subject); err != nil || !covered {
+	p.referrersMu.Lock() // waits for a publish that may have missed the referrer
+	covered, err := p.isManifestReleased(ctx, ref, subject)
+	p.referrersMu.Unlock()
+	if err != nil || !covered {
 		return err
 	}
-	_, err = p.releaseAttached(ctx, lease, ref, referrerSources{}, []digest.Digest{subject}, &announcing)
+	pub, err := p.begin(ctx, ref, authorlog.SignOptions{}, transfers.Reporter(nil))
+	if err != nil {
+		return err
+	}
+	defer pub.close()
+	_, err = p.commitWithReferrers(ctx, pub, referrerSources{}, []digest.Digest{subject}, func() error { return nil })
+	if err == nil {
+		pub.announce(ctx)
+	}
 	return err
+}
+
+// commitWithReferrers adds the referrers of subjects to pub, calls addRest, and commits. It returns their number.
+func (p *Publisher) commitWithReferrers(
+	ctx context.Context, pub *publication, others referrerSources, subjects []digest.Digest, addRest func() error,
+) (n int, err error) {
+	p.referrersMu.Lock()
+	defer p.referrersMu.Unlock()
+	if p.deps.Pushed != nil {
+		if n, err = p.addAttached(ctx, pub, others, subjects); err != nil {
+			return 0, err
+		}
+	}
+	if err := addRest(); err != nil {
+		return 0, err
+	}
+	return n, pub.commit(ctx)
 }
 
 // isManifestReleased reports whether a manifest is in an image that was released in a repository.
@@ -101,12 +123,10 @@ func (p *Publisher) isManifestReleased(ctx context.Context, ref image.Ref, d dig
 	return false, nil
 }
 
-// releaseAttached publishes the referrers of subjects, such as signatures, and their referrers in turn. It collects
-// them from ref's repository and the other given sources, and returns their number. The caller must hold referrersMu,
-// and must wait on announcing for the background announcements.
-func (p *Publisher) releaseAttached(
-	ctx context.Context, lease *blobs.Lease, ref image.Ref, others referrerSources, subjects []digest.Digest,
-	announcing *sync.WaitGroup,
+// addAttached adds the referrers of subjects to pub, and their referrers in turn. It collects them from pub's
+// repository and the other given sources, and returns their number.
+func (p *Publisher) addAttached(
+	ctx context.Context, pub *publication, others referrerSources, subjects []digest.Digest,
 ) (n int, err error) {
 	var all []attachment // each follows its subject
 	seen := map[digest.Digest]bool{}
@@ -117,7 +137,7 @@ func (p *Publisher) releaseAttached(
 			continue
 		}
 		seen[subject] = true
-		more, err := p.attachedTo(ctx, lease, ref, others, subject)
+		more, err := p.attachedTo(ctx, pub, others, subject)
 		if err != nil {
 			return 0, fmt.Errorf("reading the referrers of %s: %w", subject, err)
 		}
@@ -128,41 +148,41 @@ func (p *Publisher) releaseAttached(
 	}
 	for _, a := range slices.Backward(all) {
 		n += a.referrers
+		pub.addContent(a.img) // a new keeper may lack it
 		if a.existed {
 			continue
 		}
-		r := ref
+		r := pub.ref
 		r.Tag = a.Tag
-		if err := p.releaseOne(ctx, lease, r, a.img, announcing); err != nil {
+		d, mapDigest, err := p.deps.Seeder.storeTorrents(ctx, pub.lease, a.img, transfers.Reporter(nil))
+		if err != nil {
 			return 0, fmt.Errorf("publishing %s: %w", r, err)
 		}
+		pub.addRelease(ctx, releaseOf(PublishRequest{}, r, a.img, d, mapDigest, p.deps.Clock.Now()), d)
 	}
 	return n, nil
 }
 
-// releaseOne signs a release of img as ref, records the image as stored, and announces it in a goroutine that
-// announcing tracks.
-func (p *Publisher) releaseOne(
-	ctx context.Context, lease *blobs.Lease, ref image.Ref, img *image.Image, announcing *sync.WaitGroup,
-) error {
-	d, mapDigest, err := p.deriveTorrents(ctx, lease, img, transfers.Reporter(nil))
-	if err != nil {
-		return err
+// fetchReferrersIndex downloads the list of subject's referrers that another machine has released, if there is one.
+// The next list would drop them otherwise.
+func (p *Publisher) fetchReferrersIndex(ctx context.Context, pub *publication, subject digest.Digest) {
+	rec, err := p.deps.Catalog.Resolve(ctx, p.deps.Me.ID, pub.ref.Repo, image.ReferrersTag(subject))
+	if err != nil || rec.Revoked != "" || pub.keeper == nil || p.deps.Seeder.Inventory.HasComplete(rec.Infohash) {
+		return
 	}
-	proved, _, err := p.deps.Signer.Release(ctx, releaseOf(PublishRequest{}, ref, img, d, mapDigest, p.deps.Clock.Now()))
-	if err != nil {
-		return fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
-	}
-	p.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
-	announcing.Go(func() { p.deps.Seeder.Announce(ctx, d.Infohash, d.Map, proved) })
-	return nil
+	ih, _ := metainfo.ParseInfohash(rec.Infohash) // the ledger has checked it
+	link := metainfo.Magnet{Infohash: ih, Author: string(rec.Author), Addrs: []string{pub.keeper.Address}}
+	pub.lease.AddImage(rec.Digest)
+	req := FetchRequest{Target: link.String(), Timeout: documentFetchTimeout}
+	_, _ = p.deps.Fetcher.FetchReleased(ctx, req, ApproveAll, nil) // lastReferrersIndex warns
 }
 
 // attachedTo returns the cosign tags and the OCI referrers index to release with the manifest subject. It collects
-// them from ref's repository and from the sources in others.
+// them from pub's repository and from the sources in others.
 func (p *Publisher) attachedTo(
-	ctx context.Context, lease *blobs.Lease, ref image.Ref, others referrerSources, subject digest.Digest,
+	ctx context.Context, pub *publication, others referrerSources, subject digest.Digest,
 ) ([]attachment, error) {
+	lease, ref := pub.lease, pub.ref
 	pushed, err := p.collectReferrers(ctx, lease, ref, others, subject)
 	if err != nil {
 		return nil, err
@@ -179,6 +199,7 @@ func (p *Publisher) attachedTo(
 	if len(pushed.Referrers) == 0 && !pushed.Deleted {
 		return all, nil
 	}
+	p.fetchReferrersIndex(ctx, pub, subject)
 	l, err := p.buildReferrersIndex(ctx, lease, ref, subject, pushed.Referrers)
 	if err != nil || l.Root.Digest == "" {
 		return all, err

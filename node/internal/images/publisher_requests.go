@@ -65,6 +65,10 @@ type Published struct {
 	Proposal string `json:"proposal,omitempty"`
 	// QuotaWarning says that your log is close to the quota that other nodes give it.
 	QuotaWarning string `json:"quota_warning,omitempty"`
+	// Keeper is the address of the keeper that has stored the release.
+	Keeper string `json:"keeper,omitempty"`
+	// Displaced lists the tags that the keeper no longer keeps because of this release, separated by commas.
+	Displaced string `json:"displaced,omitempty"`
 	// Guests describes how users without a node can pull the image, if this node serves guests.
 	Guests *ForGuests `json:"guests,omitempty"`
 }

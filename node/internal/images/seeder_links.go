@@ -72,13 +72,19 @@ func (s *Seeder) LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name strin
 	if _, here := s.Inventory.Complete(ih); here {
 		m.WebSeeds = s.Links.WebSeeds
 		m.Addrs = slices.Concat(m.Addrs, others)
-		if len(m.Trackers) == 0 && len(m.Peers) > 0 { // many clients ignore the x.pe parameter
-			m.Trackers = []string{"http://" + m.Peers[0] + swarm.AnnouncePath}
-		}
+		m = withTracker(m)
 	} else {
 		m.Peers = nil
 		m.Addrs = slices.Concat(others, m.Addrs)
 	}
 	m.Addrs = m.Addrs[:min(len(m.Addrs), maxLinkNodes)]
+	return m
+}
+
+// withTracker makes m's first peer its tracker if it has none, because many clients ignore the x.pe parameter.
+func withTracker(m metainfo.Magnet) metainfo.Magnet {
+	if len(m.Trackers) == 0 && len(m.Peers) > 0 {
+		m.Trackers = []string{"http://" + m.Peers[0] + swarm.AnnouncePath}
+	}
 	return m
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -203,13 +204,15 @@ func (s *Seeder) RecordTorrent(d *DerivedTorrents) error {
 	return nil
 }
 
+func (s *Seeder) recordOf(m image.TorrentMap, mapDigest digest.Digest) store.Held {
+	return store.Held{Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: s.deps.Clock.Now().UTC()}
+}
+
 // Register records a verified image as stored, in memory and in the database, and seeds it. m lists its blobs and
 // torrents, which must be stored, and mapDigest is m's digest. If the database write fails, Register returns both the
 // image and an error, and the image stays registered until the node restarts.
 func (s *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest) (*LocalImage, error) {
-	hold := &LocalImage{Map: m, Record: store.Held{
-		Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: s.deps.Clock.Now().UTC(),
-	}}
+	hold := &LocalImage{Map: m, Record: s.recordOf(m, mapDigest)}
 	ih, err := metainfo.ParseInfohash(m.Infohash)
 	if err != nil {
 		return nil, err
@@ -268,4 +271,23 @@ func WantsOf(m image.TorrentMap) []blobs.Want {
 		out[i] = blobs.Want{Digest: b.Digest, Size: b.Size}
 	}
 	return out
+}
+
+// storeTorrents computes and stores the torrents of an image. It also returns the digest of the document that lists
+// the image's blobs and their torrents.
+func (s *Seeder) storeTorrents(
+	ctx context.Context, lease *blobs.Lease, img *image.Image, report func(transfers.Progress),
+) (*DerivedTorrents, digest.Digest, error) {
+	d, err := s.DeriveTorrents(ctx, img, nil, func(done, total int64) {
+		report(transfers.Progress{Step: "hash", Item: img.Root.Digest.String(), Done: done, Total: total})
+	})
+	if err != nil {
+		return nil, "", fmt.Errorf("deriving torrents: %w", err)
+	}
+	lease.Add(digest.FromBytes(d.MapBytes))
+	mapDigest, err := s.PutBytes(ctx, d.MapBytes)
+	if err != nil {
+		return nil, "", fmt.Errorf("storing the torrent map: %w", err)
+	}
+	return d, mapDigest, errdefs.SpaceError(s.RecordTorrent(d))
 }

@@ -3,6 +3,7 @@ package services
 import (
 	"context"
 
+	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
@@ -109,9 +110,10 @@ func (s *Services) buildReplication(cfg Config, deps Deps) (err error) {
 		Quotas:     s.Quotas,
 	}, s.Log)
 	s.CopyFinder = authorlog.NewCopyFinder(authorlog.CopyFinderDeps{
-		Me:     deps.Me,
-		Net:    deps.Net,
-		Copies: deps.Copies,
+		Me:        deps.Me,
+		Net:       deps.Net,
+		Copies:    deps.Copies,
+		HasKeeper: cfg.Keeper.Address != "" && cfg.Keeper.Address != keepers.None,
 	}, s.Log)
 	s.Syncer = authorlog.NewSyncer(authorlog.SyncerDeps{
 		Me:         deps.Me,
@@ -163,6 +165,8 @@ func (s *Services) buildReplication(cfg Config, deps Deps) (err error) {
 		CopyFinder: s.CopyFinder,
 		Syncer:     s.Syncer,
 		Witnesses:  s.Witnesses,
+		Keeper:     cfg.Keeper,
+		KeeperNet:  deps.KeeperNet,
 		Membership: membership(deps),
 		FounderKey: founderKey(deps),
 	}, s.Log)

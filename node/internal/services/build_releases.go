@@ -5,6 +5,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // buildImages builds the services that seed, fetch and publish signed images.
@@ -47,7 +48,6 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Peers:     s.Peers,
 		Validator: s.Validator,
 		Catalog:   s.Catalog,
-		Signer:    s.Signer,
 		Seeder:    s.Seeder,
 	}, s.Log)
 	s.Fetcher = images.NewFetcher(images.FetcherDeps{
@@ -102,6 +102,9 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Seeder:    s.Seeder,
 		Updater:   s.Updater,
 		Documents: s.Documents,
+		Fetcher:   s.Fetcher,
+		Net:       deps.Net,
+		OnKept:    func(ih metainfo.Infohash) { s.Pinner.RecordCopy(ih) },
 	}, s.Log)
 	return nil
 }

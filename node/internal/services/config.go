@@ -25,6 +25,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
+	"github.com/dockchains/dockchain/node/internal/keeper"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
 	"github.com/dockchains/dockchain/node/internal/machine"
 	"github.com/dockchains/dockchain/node/internal/members"
@@ -65,6 +66,7 @@ type Config struct {
 	NoRemoteSearch bool
 	// TrustFile is the path of trust.toml. If it is empty, there are no rules.
 	TrustFile string
+	Keeper    authorlog.KeeperConfig
 	// CacheDir is for chunk lists and unpacked layers, which can be recreated. If it is empty, none are kept.
 	CacheDir string
 	// Features configures the optional services of a full node. It is nil if the services back a standalone Exchange.
@@ -91,6 +93,7 @@ type Deps struct {
 	Swarm       images.Swarm
 	Router      notices.Router
 	Reannounce  time.Duration // how often records in the DHT are republished
+	KeeperNet   keeper.Network
 	SiteNetwork mirror.SiteNetwork
 	IsHere      func(peer.ID) bool // reports whether a peer runs on this machine; may be nil
 	Copies      identity.Copies

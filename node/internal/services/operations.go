@@ -52,6 +52,9 @@ func (s *Services) Operations() []peers.Operation {
 	if s.Config.Features != nil {
 		ops = slices.Concat(ops, s.Sealer.Operations(), s.Talk.Operations())
 	}
+	if s.Deps.KeeperNet != nil {
+		ops = append(ops, s.Keeper.Operation())
+	}
 	if s.Overview != nil {
 		ops = append(ops, peers.Operation{Name: peers.OpReport, MaxAnswer: overview.MaxReport, Answer: s.Overview.HandleReport})
 	}

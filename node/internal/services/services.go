@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/imagediff"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
+	"github.com/dockchains/dockchain/node/internal/keeper"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/mirror"
@@ -72,6 +73,7 @@ type Services struct {
 	Fetcher        *images.Fetcher
 	ContentsReader *images.ContentsReader
 	Publisher      *images.Publisher
+	Keeper         *keeper.Server
 
 	Grants          *mirror.Grants
 	Site            *mirror.Site
@@ -145,6 +147,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
 		s.buildPulls,
 		s.buildVerification,
 		s.buildRetention,
+		s.buildKeeper,
 		s.buildScrubber,
 		s.buildViews,
 		s.buildOverview,

@@ -42,7 +42,7 @@ func Reporter(report func(Progress)) func(Progress) {
 // and exported while it arrives. Items within a step interleave.
 type Progress struct {
 	// Step is one of "find", "import", "hash", "fetch", "verify", "load",
-	// "export", "index", "announce".
+	// "export", "index", "upload", "announce".
 	Step  string  `json:"step"`
 	Item  string  `json:"item,omitempty"` // digest of the blob, or what the node is looking for
 	Done  int64   `json:"done"`           // bytes processed so far

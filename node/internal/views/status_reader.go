@@ -80,7 +80,7 @@ func (r *StatusReader) Status(ctx context.Context) (Status, error) {
 		return s, err
 	}
 	s.Thaws = s.Frozen != "" && s.Frozen != ledger.FaultKeys
-	s.Copies = r.deps.CopyFinder.Copies()
+	s.Copies = r.deps.CopyFinder.Unexpected()
 	s.Restored = r.deps.Me.Restored.Lacks()
 	s.Replaced = r.deps.Signer.Restoration.Replaced()
 	if r.deps.Net != nil {

@@ -1,0 +1,120 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/typed"
+)
+
+const (
+	ciKeyEnv = "DOCKCHAIN_CI_KEY"
+	maxCIKey = 64 << 10
+)
+
+func newAuthorCIKeyCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use:   "ci-key",
+		Short: "Print a secret with which a CI job publishes",
+		Long: `Print one line with your signing key, your network, and your keeper's address and peer id. Save it
+as a secret of your CI. In the job, set DOCKCHAIN_CI_KEY to that line, or to the name of a file that
+has it. Then dockchain publish and the other signing commands need nothing else.
+
+Anyone with the line can sign as you, until you run dockchain author rotate. It lacks your next key,
+so they cannot change your keys. In a private network, it also has your invitation.`,
+		Example: `  dockchain author ci-key --keeper server.example | gh secret set DOCKCHAIN_CI_KEY`,
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return g.withData(cmd.Context(), func(c *api.Client) error { return runCIKey(cmd.Context(), g, c) })
+		},
+	}
+}
+
+func runCIKey(ctx context.Context, g *global, c *api.Client) error {
+	synced, err := g.signing.sync(ctx, c, api.SyncRequest{})
+	if err != nil {
+		return err
+	}
+	if synced.Keeper == "" {
+		return &usageError{err: errors.New("a job needs a keeper: name it with --keeper HOST"), command: "dockchain author ci-key"}
+	}
+	if author, err := c.Author(ctx, "me"); err != nil || author.Threshold > 1 {
+		return cmp.Or(err, errors.New("your author needs several signatures, so a job cannot sign alone"))
+	}
+	home := g.home
+	if all := g.networks(ctx); g.network != "" && len(all) > 0 && all[0].Name != g.network {
+		home = node.FurtherHome(home, g.network)
+	}
+	key, err := node.ExportCIKey(home, synced)
+	if err != nil {
+		return fmt.Errorf("reading your key: %w", err)
+	}
+	g.ui.note("Keep this line secret. It signs as you until you run dockchain author rotate.")
+	value := map[string]string{"key": key, "keeper": synced.Keeper}
+	return g.ui.print(view{value: value, names: []string{key}, lines: []string{key}, noWrap: true})
+}
+
+// readCIKey sets g.ciKey from the environment. No error quotes the value, which may be a part of a key.
+func (g *global) readCIKey() (k keepers.CIKey, _ error) {
+	text, isSet := g.env(ciKeyEnv)
+	if !isSet {
+		return k, nil
+	}
+	if strings.TrimSpace(text) == "" {
+		return k, &usageError{err: errors.New(ciKeyEnv + " is empty; jobs for forks and unprotected branches get no secrets")}
+	}
+	if !strings.Contains(text, keepers.KeyPrefix) {
+		b, err := typed.ReadFile(typed.Word(text), maxCIKey)
+		if err == nil {
+			text, err = typed.Document(b)
+		}
+		if err != nil {
+			return k, &usageError{err: errors.New(ciKeyEnv + " is neither a key for CI nor the name of a readable text file")}
+		}
+	}
+	k, err := keepers.ParseCIKey(text)
+	if err != nil {
+		return k, &usageError{err: fmt.Errorf("%s: %w", ciKeyEnv, err)}
+	}
+	g.ciKey = text
+	return k, nil
+}
+
+// useCIKey starts the node of a job that has a key for CI. Its data directory is temporary, unless the user has named a
+// new one, or it comes from an earlier command with that key. So jobs can share a machine, also with another node.
+func (g *global) useCIKey(ctx context.Context) error {
+	k, err := g.readCIKey()
+	if err != nil || g.ciKey == "" {
+		return err
+	}
+	s := &g.signing
+	if s.keeper = cmp.Or(s.keeper, k.Keeper); !s.hasKeeper() {
+		return &usageError{err: errors.New("a key for CI signs only with a keeper; use a machine that has your log")}
+	}
+	if strings.HasPrefix(k.Keeper, s.keeper+"/p2p/") {
+		s.keeper = k.Keeper
+	}
+	cfg := node.Config{Home: g.home, CIKey: g.ciKey}
+	if isUsable := g.homeErr == nil && cfg.AcceptsCIKey() && (g.homeSet || cfg.HasAuthor()); !isUsable {
+		dir, err := os.MkdirTemp("", "dockchain-job-")
+		if err != nil {
+			return fmt.Errorf("making a data directory for the job: %w", err)
+		}
+		g.cleanups = append(g.cleanups, func() error { return os.RemoveAll(dir) })
+		g.home, g.isHomeTemporary = dir, true
+	}
+	g.homeErr, g.homeSet, g.useService = nil, true, false
+	if err := os.MkdirAll(g.home, 0o700); err != nil {
+		return fmt.Errorf("making the data directory: %w", err)
+	}
+	return g.ensureNode(ctx)
+}

@@ -1,0 +1,250 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// keyChangePatience is how long a change of keys waits for a keeper, before and after.
+const keyChangePatience = 10 * time.Second
+
+// signingCommands returns the commands that may append to the user's log, or need the keeper.
+func signingCommands() []string {
+	others := []string{"unshare", "network invite", "network rm", "ledger prove", "author ci-key"}
+	return slices.DeleteFunc(append(logWriters(), others...), func(name string) bool {
+		return name == "repo set" || name == "journal share" // the node signs later, with its own setting
+	})
+}
+
+func addKeeperFlags(root *cobra.Command) {
+	for _, path := range signingCommands() {
+		cmd, _, _ := root.Find(strings.Fields(path))
+		cmd.Flags().String("keeper", "", "`host`: node that must store the result first, or none (default: the setting)")
+	}
+}
+
+func addKeeperSetting(f *pflag.FlagSet, c *node.Config) {
+	f.StringArrayVar(&c.Keeper, "keeper", nil, "`multiaddr`: node that stores all that you sign, or HOST:PORT; or NETWORK=ADDRESS")
+}
+
+// signing is the state of a command that may append to the user's log. It is zero for other commands.
+type signing struct {
+	cmd       *cobra.Command
+	name      string
+	keeper    string // an address, keepers.None, or "" for the node's setting
+	needsNode bool   // a node must be started if none runs
+	from      uint64 // the log's size before the command signs; 0 until then
+}
+
+func (s signing) has(flag string) bool { return s.cmd.Flags().Changed(flag) }
+func (s signing) hasKeeper() bool      { return s.keeper != "" && s.keeper != keepers.None }
+
+func (s signing) changesKeys() bool {
+	return slices.Contains([]string{"author rotate", "author recover", "author retire"}, s.name)
+}
+
+// leavesContent reports whether the entry names a text or an image that keepers do not store.
+func (s signing) leavesContent() bool {
+	return s.name == "talk" || s.name == "share" || s.name == "author reader-key" ||
+		s.name == "disclose" && s.has("to") || s.name == "attest" && (s.has("for") || s.has("trustees"))
+}
+
+// prepareSigning reads the flag --keeper and the key for CI. It must precede any use of the data directory.
+func (g *global) prepareSigning(cmd *cobra.Command) (err error) {
+	s := signing{cmd: cmd}
+	if _, s.name, _ = strings.Cut(cmd.CommandPath(), " "); s.name == "run" {
+		_, err := g.readCIKey()
+		return err
+	}
+	if !slices.Contains(signingCommands(), s.name) || s.name == "ledger prove" && !s.has("attach") {
+		return nil
+	}
+	if s.has("keeper") {
+		value, _ := cmd.Flags().GetString("keeper")
+		if s.keeper, err = keepers.Normalize(value); err != nil {
+			return &usageError{err: fmt.Errorf("--keeper: %w", err), command: cmd.CommandPath()}
+		}
+	}
+	g.signing = s
+	return g.useCIKey(cmd.Context())
+}
+
+// chooseKeeper applies the setting keeper, once the command's network is known.
+func (g *global) chooseKeeper(ctx context.Context) error {
+	s := &g.signing
+	if s.cmd == nil || s.has("propose") {
+		return nil
+	}
+	var cfg node.Config
+	settings := &cobra.Command{}
+	addKeeperSetting(settings.Flags(), &cfg)
+	bindAllSettings(settings.Flags())
+	normalizeFlags(settings)
+	if err := cmp.Or(g.applySettings(settings), keepers.Check(cfg.Keeper)); err != nil {
+		return &usageError{err: err}
+	}
+	all, network, isFirst := g.networks(ctx), g.network, true
+	if len(all) > 0 {
+		network = cmp.Or(network, all[0].Name)
+		isFirst = network == all[0].Name
+	}
+	if strings.HasPrefix(s.name, "network ") && g.network == "" && len(all) > 1 { // it picks a network later
+		s.needsNode = len(cfg.Keeper) > 0
+	} else {
+		s.keeper = cmp.Or(s.keeper, keepers.For(cfg.Keeper, network, isFirst))
+	}
+	s.needsNode = s.needsNode || s.hasKeeper()
+	return s.cmd.Flags().Set("keeper", s.keeper) // for proposeFlag.mode
+}
+
+// ensureNode starts a node for the rest of the command, unless one is running. Other commands that need one wait.
+func (g *global) ensureNode(ctx context.Context) error {
+	if g.signing.needsNode = false; g.hasTempNode {
+		return nil
+	}
+	unlock, err := lockDir(ctx, g.home)
+	if err != nil {
+		return err
+	}
+	if err := g.withNode(ctx, func(*api.Client) error { return nil }); !g.lacksNode(err) {
+		unlock()
+		return nil
+	}
+	g.cleanups = append(g.cleanups, func() error { unlock(); return nil })
+	if g.ciKey == "" && !(node.Config{Home: g.home}).HasAuthor() {
+		return &nameError{fmt.Errorf("%s has no author", g.home),
+			"in a job, set " + ciKeyEnv + " to what dockchain author ci-key prints; for a new author, run dockchain author create"}
+	}
+	stop, err := g.startTempNode(ctx, func(cfg *node.Config) {
+		cfg.FindPeers, cfg.MDNS, cfg.PortMapping, cfg.MainlineDHT, cfg.MainlineByHome = false, false, false, false, false
+		if g.signing.hasKeeper() {
+			cfg.Keeper = []string{keepers.Join(g.network, g.signing.keeper)}
+		}
+		if g.ciKey != "" {
+			*cfg = withFreePorts(*cfg)
+			cfg.BitTorrent, cfg.Invitation, cfg.Guests = "", "", node.GuestsConfig{}
+		}
+	})
+	if err == nil {
+		g.cleanups, g.hasTempNode = append(g.cleanups, stop), true
+	}
+	return err
+}
+
+// cleanUp stops the node and deletes the directory that exist only for this command.
+func (g *global) cleanUp() (err error) {
+	for _, f := range slices.Backward(g.cleanups) {
+		err = errors.Join(err, f())
+	}
+	g.cleanups, g.hasTempNode = nil, false
+	return err
+}
+
+// beforeSigning gets the keeper's entries, on which the command may depend.
+func (g *global) beforeSigning(ctx context.Context, c *api.Client) error {
+	s := &g.signing
+	if s.cmd == nil || s.from > 0 || s.has("propose") {
+		return nil
+	}
+	if s.leavesContent() && g.isHomeTemporary {
+		return &nameError{errors.New("a keeper stores only the entry, so its content would end with this job"),
+			"run this command on a machine whose node keeps running"}
+	}
+	c = c.In(g.network)
+	if s.hasKeeper() {
+		synced, err := s.sync(ctx, c, api.SyncRequest{})
+		if err != nil && !s.changesKeys() {
+			return err
+		}
+		s.keeper = cmp.Or(synced.Keeper, s.keeper)
+	}
+	s.from = logSize(ctx, c)
+	return nil
+}
+
+// afterSigning returns nil once the keeper has the command's entries. Without one, it warns if no peer has them.
+func (g *global) afterSigning(ctx context.Context, c *api.Client) error {
+	s := g.signing
+	if s.from == 0 || s.name == "publish" { // see noteCopies
+		return nil
+	}
+	c = c.In(g.network)
+	if g.signing.from = logSize(ctx, c); g.signing.from == s.from && !strings.HasPrefix(s.name, "revoke") {
+		return nil
+	}
+	switch synced, err := s.sync(ctx, c, api.SyncRequest{From: s.from}); {
+	case isUnsupported(err) && !s.hasKeeper():
+	case err != nil:
+		return &nameError{fmt.Errorf("%w: it is signed, but the keeper has not confirmed it: %v", errPartial, err),
+			"do not repeat the command; the keeper gets the entries when it meets your running node, or when you sign again"}
+	case !synced.Copied:
+		g.ui.note("No other node has confirmed this entry yet. Keep your node running (dockchain run), or use --keeper.")
+	case synced.Keeper != "" && s.leavesContent():
+		g.ui.note("%s has the entry. Only this node has its content, so keep it running.", keepers.Host(synced.Keeper))
+	case synced.Keeper != "":
+		g.ui.note("Kept by %s.", keepers.Host(synced.Keeper))
+	}
+	return nil
+}
+
+func (s signing) sync(ctx context.Context, c *api.Client, req api.SyncRequest) (api.Synced, error) {
+	if s.changesKeys() {
+		limited, cancel := context.WithTimeout(ctx, keyChangePatience)
+		defer cancel()
+		ctx = limited
+	}
+	req.Keeper = s.keeper
+	return c.Sync(ctx, req)
+}
+
+// noteCopies says who has a published image.
+func (g *global) noteCopies(ctx context.Context, c *api.Client, p api.Published) {
+	if p.Keeper != "" {
+		g.ui.note("Kept by %s.", keepers.Host(p.Keeper))
+		if p.Displaced != "" {
+			g.ui.note("It no longer keeps %s.", strings.ReplaceAll(p.Displaced, ",", ", "))
+		}
+		return
+	}
+	if synced, err := c.Sync(ctx, api.SyncRequest{Keeper: keepers.None, Image: p.Digest}); err == nil && !synced.Copied {
+		g.ui.note("No other node has this image yet. Keep your node running, or publish with --keeper.")
+	}
+}
+
+// logSize returns the number of entries in the user's log, or 0 if it cannot be read.
+func logSize(ctx context.Context, c *api.Client) uint64 {
+	log, _ := c.Log(ctx, api.LogRequest{Author: "me", Limit: 1})
+	return log.Size
+}
+
+// withPeerID returns a value of the setting keeper with the keeper's peer id, if it confirms that it follows the user.
+func (g *global) withPeerID(ctx context.Context, value string) string {
+	normal, err := keepers.Normalize(value)
+	network, address := keepers.Split(normal)
+	if err != nil || address == keepers.None || strings.Contains(address, "/p2p/") {
+		return value // saving reports the error
+	}
+	var synced api.Synced
+	g.signing.needsNode = true
+	err = g.withNode(ctx, func(c *api.Client) (err error) {
+		synced, err = c.In(network).Sync(ctx, api.SyncRequest{Keeper: address})
+		return err
+	})
+	if err = errors.Join(err, g.cleanUp()); err != nil {
+		g.warn("%s; until you set it again, any node at that address counts as your keeper", oneLine(err.Error()))
+		return value
+	}
+	return keepers.Join(network, synced.Keeper)
+}

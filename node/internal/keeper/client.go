@@ -1,0 +1,206 @@
+package keeper
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+const (
+	// dialTimeout is how long a keeper may be silent before it counts as absent.
+	dialTimeout = 10 * time.Second
+	// reconnectTimeout is how long a session waits for a keeper that has answered before, such as one that restarts.
+	reconnectTimeout = time.Minute
+	// maxAttempts limits how often one request is sent.
+	maxAttempts = 8
+)
+
+// Network reaches keepers.
+type Network interface {
+	ID() peer.ID
+	// ConnectAt connects to the node at a multiaddr, whose peer ID is optional.
+	ConnectAt(ctx context.Context, address string) (peer.ID, error)
+	OpenStream(context.Context, peer.ID) (net.Conn, error)
+	// Lacks reports whether a peer answers that it does not know the direct request op.
+	Lacks(ctx context.Context, p peer.ID, op string) bool
+}
+
+// A Signer describes the machine that opens a session.
+type Signer struct {
+	Author ledger.AuthorID
+	Key    ledger.Key
+	Ledger *ledger.Ledger
+	// OnConnect is called before the keeper may ask for the log.
+	OnConnect func(keeper peer.ID)
+}
+
+// A Session is a signer's connection to its keeper. Its methods must not be called concurrently.
+type Session struct {
+	Peer       peer.ID
+	Address    string   // with the peer ID
+	Head       Head     // of the keeper's log, at the last connection or lease
+	BitTorrent []string // the keeper's addresses for ordinary clients
+	Displaced  []string // the tags that the keeper no longer keeps because of this session's release
+
+	net      Network
+	signer   Signer
+	conn     *conn                         // nil after an error
+	uploaded []func(context.Context) error // repeats the uploads on a new stream
+}
+
+// Open connects to the keeper at address, and proves the signer's key.
+func Open(ctx context.Context, network Network, address string, signer Signer) (*Session, error) {
+	s := &Session{Address: address, net: network, signer: signer}
+	if err := s.dial(ctx); err != nil {
+		return nil, s.explain(ctx, err)
+	}
+	err := s.greet(ctx)
+	if errors.Is(err, errdefs.ErrKeeperAbsent) {
+		if isOld := network.Lacks(ctx, s.Peer, Op); !isOld {
+			return s, s.Retry(ctx, func(context.Context) error { return nil })
+		}
+		err = errdefs.ErrKeeperOld
+	}
+	return s, s.explain(ctx, err)
+}
+
+// Close ends the session, and its lease. s may be nil.
+func (s *Session) Close() {
+	if s != nil && s.conn != nil {
+		_ = s.conn.Close() // nothing is in flight that still matters
+		s.conn = nil
+	}
+}
+
+func (s *Session) explain(ctx context.Context, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("asking %s: %w", keepers.Host(s.Address), cmp.Or(context.Cause(ctx), err))
+}
+
+func (s *Session) dial(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	id, err := s.net.ConnectAt(ctx, s.Address)
+	if err != nil {
+		return fmt.Errorf("%w: %v", errdefs.ErrKeeperAbsent, err)
+	}
+	suffix := "/p2p/" + id.String()
+	s.Peer, s.Address = id, strings.TrimSuffix(s.Address, suffix)+suffix
+	s.signer.OnConnect(id)
+	return nil
+}
+
+// greet opens a new stream, and brings it to the state of the last one.
+func (s *Session) greet(ctx context.Context) error {
+	head, err := s.signer.Ledger.Head(s.signer.Author)
+	if err != nil {
+		return err
+	}
+	key := s.signer.Key.Public()
+	signature, err := signHello(s.signer.Key, helloText(s.signer.Author, s.net.ID(), s.Peer))
+	if err != nil {
+		return err
+	}
+	stream, err := s.net.OpenStream(ctx, s.Peer)
+	if err != nil {
+		return fmt.Errorf("%w: %v", errdefs.ErrKeeperAbsent, err)
+	}
+	s.conn = newConn(stream)
+	_, _ = stream.Write([]byte{StreamMagic}) // the request fails too
+	res, err := s.call(ctx, request{Hello: &hello{s.signer.Author, key[:], signature, Head{head.Size, head.Root}}}, nil)
+	s.Head, s.BitTorrent = res.Head, res.BitTorrent
+	for _, upload := range s.uploaded {
+		if err == nil {
+			err = upload(ctx)
+		}
+	}
+	return err
+}
+
+// call sends q, and then calls writeBody, which may be nil. It reads the response meanwhile, because a refusal may come
+// early.
+func (s *Session) call(ctx context.Context, q request, writeBody func(io.Writer)) (res response, err error) {
+	c := s.conn
+	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
+	var sending sync.WaitGroup
+	defer sending.Wait()
+	sending.Go(func() {
+		if err := c.send(q); err == nil && writeBody != nil { // after an error, the read fails too
+			writeBody(c)
+		}
+	})
+	if err = receive(c.r, maxLine, &res); err != nil {
+		err = fmt.Errorf("%w: %v", errdefs.ErrKeeperAbsent, err)
+	}
+	if err = cmp.Or(err, res.err()); err != nil && !errors.Is(err, ErrMoved) {
+		s.Close()
+	}
+	return res, err
+}
+
+// Retry calls do again while it returns [errdefs.ErrKeeperAbsent]. It connects again if the session is closed.
+func (s *Session) Retry(ctx context.Context, do func(context.Context) error) (err error) {
+	for range maxAttempts {
+		if err = s.reconnect(ctx); err != nil {
+			break
+		}
+		if err = do(ctx); !errors.Is(err, errdefs.ErrKeeperAbsent) {
+			break
+		}
+	}
+	return s.explain(ctx, err)
+}
+
+func (s *Session) reconnect(ctx context.Context) (err error) {
+	for began := time.Now(); s.conn == nil; {
+		if err = s.dial(ctx); err == nil {
+			err = s.greet(ctx)
+		}
+		if !errors.Is(err, errdefs.ErrKeeperAbsent) || time.Since(began) > reconnectTimeout || !retry.Sleep(ctx, time.Second) {
+			break
+		}
+	}
+	return err
+}
+
+// Lease waits for this signer's turn, and updates s.Head.
+func (s *Session) Lease(ctx context.Context) error {
+	return s.Retry(ctx, func(ctx context.Context) error {
+		res, err := s.call(ctx, request{Lease: &struct{}{}}, nil)
+		s.Head = res.Head
+		return err
+	})
+}
+
+// Append returns nil once the keeper has b and the session's uploads durably. Unless an error is [ErrUnsure], b is not
+// in the log.
+func (s *Session) Append(ctx context.Context, b Batch) error {
+	isUnsure := false
+	err := s.Retry(ctx, func(ctx context.Context) error {
+		res, err := s.call(ctx, request{Append: &b}, nil)
+		isUnsure = isUnsure || errors.Is(err, errdefs.ErrKeeperAbsent) || errors.Is(err, errFailed)
+		for _, tag := range res.Displaced {
+			s.Displaced = append(s.Displaced, printable(tag))
+		}
+		return err
+	})
+	if err != nil && isUnsure && len(b.Leaves) > 0 && !errors.Is(err, ErrMoved) {
+		return fmt.Errorf("%w; %w", err, ErrUnsure)
+	}
+	return err
+}

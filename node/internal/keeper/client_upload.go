@@ -1,0 +1,138 @@
+package keeper
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http/httputil"
+	"os"
+	"slices"
+
+	"github.com/klauspost/compress/zstd"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/chunks"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// A Source has the blobs of an offer.
+type Source struct {
+	Open func(digest.Digest) (*os.File, error)
+	// Chunks returns the chunk list of a large uncompressed layer, and an error for other blobs.
+	Chunks func(context.Context, digest.Digest) (chunks.List, error)
+	Report func(done, total int64)
+}
+
+// A part is the bytes of one blob that the keeper lacks.
+type part struct {
+	blob digest.Digest
+	runs []chunks.Run
+}
+
+// Upload sends what the keeper lacks of o.
+func (s *Session) Upload(ctx context.Context, o Offer, from Source) error {
+	usesBases := true
+	upload := func(ctx context.Context) error {
+		parts, err := s.negotiate(ctx, o, from, usesBases)
+		if err != nil {
+			return err
+		}
+		var readErr error
+		_, err = s.call(ctx, request{Upload: &struct{}{}}, func(w io.Writer) { readErr = from.write(w, parts) })
+		if _, isLocal := errors.AsType[*fs.PathError](readErr); isLocal {
+			return readErr
+		}
+		return err
+	}
+	err := s.Retry(ctx, upload)
+	if errors.Is(err, errdefs.ErrDamaged) { // perhaps an earlier layer on the keeper's disk
+		usesBases = false
+		err = s.Retry(ctx, upload)
+	}
+	if err == nil {
+		s.uploaded = append(s.uploaded, upload)
+	}
+	return err
+}
+
+// negotiate returns the bytes to send. The keeper can ask only for offered blobs.
+func (s *Session) negotiate(ctx context.Context, o Offer, from Source, usesBases bool) (parts []part, _ error) {
+	offered, err := s.call(ctx, request{Offer: &o}, nil)
+	if err != nil {
+		return nil, err
+	}
+	for _, d := range offered.Missing {
+		i := slices.IndexFunc(o.Blobs, func(b image.Descriptor) bool { return b.Digest == d })
+		if i < 0 {
+			return nil, fmt.Errorf("%w: it asks for a blob that was not offered", errdefs.ErrMalformed)
+		}
+		res := response{Runs: []chunks.Run{{To: o.Blobs[i].Size}}}
+		var list chunks.List
+		if usesBases && offered.HasBases {
+			list, _ = from.Chunks(ctx, d) // without it, the whole blob is sent
+		}
+		if list != nil {
+			if res, err = s.call(ctx, request{Match: &match{d, list.Encode()}}, nil); err != nil {
+				return nil, err
+			}
+		}
+		parts = append(parts, part{d, res.Runs})
+	}
+	return parts, nil
+}
+
+// write ends the body even after an error, so that the keeper answers.
+func (from Source) write(w io.Writer, parts []part) (err error) {
+	buffered := bufio.NewWriterSize(w, 64<<10)
+	framed := httputil.NewChunkedWriter(buffered)
+	z, err := zstd.NewWriter(framed,
+		zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(zstdWindow), zstd.WithEncoderCRC(false))
+	if err != nil {
+		return err
+	}
+	counted := &progressWriter{w: z, report: from.Report}
+	for _, p := range parts {
+		for _, run := range p.runs {
+			counted.total += run.To - run.From
+		}
+	}
+	for _, p := range parts {
+		if err == nil {
+			err = from.copyPart(counted, p)
+		}
+	}
+	return cmp.Or(err, z.Close(), framed.Close(), buffered.Flush())
+}
+
+func (from Source) copyPart(w io.Writer, p part) error {
+	f, err := from.Open(p.blob)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	buffer := make([]byte, 128<<10)
+	for _, run := range p.runs {
+		if _, err := io.CopyBuffer(w, io.NewSectionReader(f, run.From, run.To-run.From), buffer); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+type progressWriter struct {
+	w           io.Writer
+	done, total int64
+	report      func(done, total int64)
+}
+
+func (p *progressWriter) Write(b []byte) (int, error) {
+	n, err := p.w.Write(b)
+	p.done += int64(n)
+	p.report(p.done, p.total)
+	return n, err
+}

@@ -1,0 +1,22 @@
+// Package keeper is the protocol between an author's machines and the node that keeps their releases.
+//
+// A keeper is a node that follows an author. It has none of the author's keys. A signer is a machine with the current
+// key, such as a CI job. It signs a batch of log entries in memory, and stores it only once the keeper has. The keeper
+// appends a batch only at the end of its copy of the log, and drops any other without a trace. So signers cannot fork
+// the log. A lease merely tells them whose turn it is.
+//
+// A session is one stream, which the signer opens with [StreamMagic]. Each request and each response is a line of JSON.
+// The keeper sends empty lines while it works.
+//
+//	hello    proves the key; the keeper first fetches any entries that only the signer has
+//	offer    lists blobs; the response names the missing ones, once the keeper has made space for them
+//	match    has the chunk list of a missing layer; the response has the ranges that earlier releases lack
+//	upload   is followed by the missing bytes, as one zstd stream in HTTP's chunked encoding
+//	lease    waits for the signer's turn; the response has the log's head
+//	append   has a batch, and ends the turn; the response is the receipt for entries and uploads
+//
+// Uploads get no origin, so nobody can read them until a release lists them. When their session ends, they are
+// unused files, which garbage collection deletes.
+//
+// After a broken stream, [Session] connects again and repeats its request. That is safe for all of them.
+package keeper

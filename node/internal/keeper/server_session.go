@@ -1,0 +1,224 @@
+package keeper
+
+import (
+	"cmp"
+	"context"
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"sync"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// A serverSession is a keeper's side of a session.
+type serverSession struct {
+	server  *Server
+	deps    *ServerDeps
+	from    peer.ID
+	conn    *conn
+	key     ledger.PublicKey
+	uploads Uploads // its Author is set once the key is proved
+	offered *pendingUpload
+	endTurn func()
+}
+
+// run answers requests until the signer closes the stream, or one fails.
+func (s *serverSession) run(nodeCtx context.Context) {
+	var announcing sync.WaitGroup
+	defer announcing.Wait()
+	ctx, cancel := context.WithCancel(nodeCtx)
+	defer cancel()
+	context.AfterFunc(ctx, func() { _ = s.conn.Close() })
+	s.uploads = Uploads{
+		Lease:  s.deps.Blobs.NewLease(),
+		Blobs:  map[digest.Digest]bool{},
+		Images: map[digest.Digest]image.TorrentMap{},
+	}
+	defer s.uploads.Lease.Release()
+	defer func() { s.endTurn() }()
+	for limit := maxHello; ; limit = maxLine {
+		var q request
+		if err := receive(s.conn.r, limit, &q); err != nil {
+			return
+		}
+		s.conn.timeout = stallTimeout
+		stop := s.startHeartbeat(ctx, cancel)
+		res, err := s.answer(ctx, q)
+		if err == nil && q.Append != nil {
+			announcing.Go(func() { s.deps.Logs.Spread(nodeCtx, s.uploads.Author) })
+			for _, m := range s.uploads.Images {
+				announcing.Go(func() { s.deps.Images.Announce(nodeCtx, s.uploads.Author, m) })
+			}
+		}
+		if stop(); ctx.Err() != nil || errors.Is(err, os.ErrDeadlineExceeded) {
+			return // the signer will ask again
+		}
+		if err != nil {
+			s.server.log.Debug("a signer's request failed", "peer", s.from, "author", s.uploads.Author, "err", err)
+			res = errorResponse(err)
+		}
+		_ = s.conn.send(res) // the next read fails too
+		if err != nil && !errors.Is(err, ErrMoved) {
+			_, _ = io.CopyN(io.Discard, s.conn.r, 4*maxLine) // closing at once would discard the response
+			return
+		}
+		s.conn.timeout = idleTimeout
+	}
+}
+
+func (s *serverSession) startHeartbeat(ctx context.Context, onBroken func()) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for retry.Sleep(ctx, heartbeatInterval) {
+			if _, err := io.WriteString(s.conn, "\n"); err != nil {
+				onBroken()
+			}
+		}
+	})
+	return func() {
+		cancel()
+		wg.Wait()
+	}
+}
+
+func (s *serverSession) answer(ctx context.Context, q request) (response, error) {
+	if s.uploads.Author == "" && q.Hello != nil {
+		return s.greet(ctx, *q.Hello)
+	}
+	if err := s.checkKey(s.uploads.Author); err != nil {
+		return response{}, err
+	}
+	switch {
+	case q.Offer != nil:
+		return s.offer(ctx, *q.Offer)
+	case q.Match != nil && s.offered != nil:
+		return s.match(ctx, *q.Match)
+	case q.Upload != nil && s.offered != nil:
+		return response{}, explainFull(s.upload(ctx))
+	case q.Lease != nil:
+		return s.lease(ctx)
+	case q.Append != nil:
+		return s.append(ctx, *q.Append)
+	}
+	return response{}, fmt.Errorf("%w: it does not know this request", errdefs.ErrKeeperRefused)
+}
+
+func (s *serverSession) greet(ctx context.Context, h hello) (response, error) {
+	text := helloText(h.Author, s.from, s.deps.Net.ID())
+	if len(h.Key) != ed25519.PublicKeySize || !ed25519.Verify(h.Key, text, h.Signature) || !s.follows(h.Author) {
+		return response{}, errdefs.ErrNotFollowed
+	}
+	s.key = ledger.PublicKey(h.Key)
+	var behind error
+	if root, err := s.deps.Ledger.RootAt(h.Author, h.Head.Size); err != nil || root != h.Head.Root {
+		behind = s.deps.Logs.CatchUp(ctx, h.Author, s.from)
+	}
+	head, err := s.deps.Ledger.Head(h.Author)
+	if err != nil {
+		return response{}, fmt.Errorf("%w: it cannot get your log: %v", errdefs.ErrKeeperRefused, cmp.Or(behind, err))
+	}
+	if err := s.checkKey(h.Author); err != nil {
+		return response{}, err
+	}
+	if errors.Is(behind, errdefs.ErrOverQuota) {
+		return response{}, explainFull(behind)
+	}
+	s.uploads.Author = h.Author
+	_, bitTorrent := s.deps.Hints()
+	return response{Head: Head{head.Size, head.Root}, BitTorrent: bitTorrent}, nil
+}
+
+func (s *serverSession) follows(author ledger.AuthorID) bool {
+	return slices.Contains(s.deps.Rules.FollowedAuthors(), author)
+}
+
+// checkKey returns an error unless the signer has a current key of author. A stranger does not learn whom this node
+// follows.
+func (s *serverSession) checkKey(author ledger.AuthorID) error {
+	if !s.follows(author) {
+		return errdefs.ErrNotFollowed
+	}
+	if keys, err := s.deps.Ledger.Keys(author); err != nil || keys.Has(s.key) {
+		return err
+	}
+	sets, err := s.deps.Ledger.KeySets(author)
+	if slices.ContainsFunc(sets, func(set ledger.KeySet) bool { return slices.Contains(set.Keys, s.key) }) {
+		return errdefs.ErrOldKey
+	}
+	return cmp.Or(err, errdefs.ErrNotFollowed)
+}
+
+func (s *serverSession) lease(ctx context.Context) (_ response, err error) {
+	s.endTurn()
+	if s.endTurn, err = s.server.leases.take(ctx, s.uploads.Author); err != nil {
+		return response{}, err
+	}
+	if err := s.deps.Logs.EnsureCurrent(ctx, s.uploads.Author); err != nil {
+		return response{}, err
+	}
+	head, err := s.deps.Ledger.Head(s.uploads.Author)
+	return response{Head: Head{head.Size, head.Root}}, err
+}
+
+// append needs no lease: the log's size decides.
+func (s *serverSession) append(ctx context.Context, b Batch) (res response, _ error) {
+	defer s.endTurn()
+	author := s.uploads.Author
+	if len(b.Leaves) > MaxBatch {
+		return res, fmt.Errorf("%w: a batch may have %d entries", errdefs.ErrKeeperRefused, MaxBatch)
+	}
+	for i, leaf := range b.Leaves {
+		e, err := ledger.DecodeEntry(author, b.First+uint64(i), leaf)
+		if err == nil {
+			err = s.deps.Images.Prepare(&s.uploads, e)
+		}
+		if err != nil {
+			return res, fmt.Errorf("%w: %w", errdefs.ErrKeeperRefused, err)
+		}
+		if r := e.Release; r != nil && !image.IsBesideTag(r.Tag) {
+			if res.Displaced, err = s.checkKept(ctx, r.Repo, r.Tag); err != nil {
+				return res, err
+			}
+		}
+	}
+	ctx = context.WithoutCancel(ctx) // a signer that dies now must not leave a tag without its image
+	if len(b.Leaves) > 0 {
+		if err := s.deps.Logs.AppendAt(ctx, author, b); err != nil {
+			return res, explainFull(err)
+		}
+	}
+	if err := errors.Join(s.deps.Images.Adopt(ctx, &s.uploads), s.deps.Rules.KeepNow(ctx, author)); err != nil {
+		return res, errors.New(err.Error()) // the log has changed, so this is none of the refusals
+	}
+	return res, nil
+}
+
+func (s *serverSession) checkKept(ctx context.Context, repo, tag string) (displaced []string, _ error) {
+	isKept, displaced, err := s.deps.Rules.WouldKeep(ctx, s.uploads.Author, repo, tag)
+	if err == nil && !isKept {
+		err = fmt.Errorf("%w for %s:%s", errdefs.ErrNotFollowed, repo, tag)
+	}
+	return displaced, err
+}
+
+// explainFull keeps a signer from taking the keeper's lack of space for its own.
+func explainFull(err error) error {
+	switch err = errdefs.SpaceError(err); {
+	case errors.Is(err, errdefs.ErrNoSpace), errors.Is(err, errdefs.ErrStorageQuota):
+		return fmt.Errorf("%w: %w", errdefs.ErrKeeperFull, err)
+	case errors.Is(err, errdefs.ErrOverQuota):
+		return fmt.Errorf("%w: %w; an alias for you there lifts that limit", errdefs.ErrKeeperRefused, err)
+	}
+	return err
+}

@@ -1,0 +1,206 @@
+package keeper
+
+import (
+	"bufio"
+	"crypto/ed25519"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/chunks"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+const (
+	// StreamMagic is the first byte of a session.
+	StreamMagic = 'k'
+	// Op is a direct request that only nodes with this protocol answer.
+	Op = "keeper"
+	// MaxBatch limits the entries of one batch.
+	MaxBatch = 128
+
+	// maxHello limits the bytes of the first request, and maxLine those of all other messages.
+	maxHello, maxLine = 1 << 10, 16 << 20
+	// heartbeatInterval is the time between empty lines. After stallTimeout without a byte, a stream counts as broken.
+	heartbeatInterval, stallTimeout = 2 * time.Second, 30 * time.Second
+	// zstdWindow limits the memory of an upload.
+	zstdWindow = 4 << 20
+)
+
+// A request has exactly one field set.
+type request struct {
+	Hello  *hello    `json:"hello,omitempty"`
+	Offer  *Offer    `json:"offer,omitempty"`
+	Match  *match    `json:"match,omitempty"`
+	Upload *struct{} `json:"upload,omitempty"`
+	Lease  *struct{} `json:"lease,omitempty"`
+	Append *Batch    `json:"append,omitempty"`
+}
+
+type hello struct {
+	Author    ledger.AuthorID `json:"author"`
+	Key       []byte          `json:"key"`
+	Signature []byte          `json:"signature"` // of helloText
+	Head      Head            `json:"head"`
+}
+
+// A Head identifies the state of a log.
+type Head struct {
+	Size uint64    `json:"size"`
+	Root tlog.Hash `json:"root"`
+}
+
+// An Offer is content that a release will need.
+type Offer struct {
+	Repo   string             `json:"repo"`
+	Tag    string             `json:"tag"`
+	Images []image.Descriptor `json:"images"` // their roots
+	Blobs  []image.Descriptor `json:"blobs"`  // all blobs of the images, and documents such as a README
+}
+
+type match struct {
+	Digest digest.Digest `json:"digest"`
+	Chunks []byte        `json:"chunks"`
+}
+
+// A Batch is consecutive entries of a log. An empty one asks only for the receipt.
+type Batch struct {
+	First      uint64   `json:"first"`
+	Leaves     [][]byte `json:"leaves"`
+	Checkpoint []byte   `json:"checkpoint"`
+}
+
+type response struct {
+	Code string `json:"code,omitempty"` // see refusals
+	Text string `json:"text,omitempty"`
+
+	Head       Head            `json:"head,omitzero"`
+	BitTorrent []string        `json:"bittorrent,omitempty"` // addresses for ordinary clients
+	Missing    []digest.Digest `json:"missing,omitempty"`
+	HasBases   bool            `json:"has_bases,omitempty"` // match is worth asking
+	Runs       []chunks.Run    `json:"runs,omitempty"`
+	Displaced  []string        `json:"displaced,omitempty"`
+}
+
+var (
+	// ErrMoved means that another batch has taken the position.
+	ErrMoved = errors.New("the log has grown meanwhile")
+	// ErrUnsure means that the keeper may have appended a batch, but gave no receipt.
+	ErrUnsure = errors.New("it may have stored the entry")
+)
+
+// refusals are the errors that keep their identity on the wire. After any of them, the log is unchanged.
+var refusals = []struct {
+	code string
+	err  error
+}{
+	{"moved", ErrMoved},
+	{"not-following", errdefs.ErrNotFollowed},
+	{"old-key", errdefs.ErrOldKey},
+	{"full", errdefs.ErrKeeperFull},
+	{"behind", errdefs.ErrBehind},
+	{"frozen", errdefs.ErrOwnFrozen},
+	{"damaged", errdefs.ErrDamaged},
+	{"refused", errdefs.ErrKeeperRefused},
+}
+
+var errFailed = errors.New("the keeper failed")
+
+func errorResponse(err error) response {
+	for _, r := range refusals {
+		if errors.Is(err, r.err) {
+			_, detail, _ := strings.Cut(err.Error(), r.err.Error())
+			return response{Code: r.code, Text: detail}
+		}
+	}
+	return response{Code: "failed", Text: ": " + err.Error()}
+}
+
+func (r response) err() error {
+	if r.Code == "" {
+		return nil
+	}
+	err := errFailed
+	for _, known := range refusals {
+		if known.code == r.Code {
+			err = known.err
+		}
+	}
+	return fmt.Errorf("%w%s", err, printable(r.Text))
+}
+
+// printable shortens a keeper's text, and drops all but visible ASCII and spaces.
+func printable(text string) string {
+	return strings.Map(func(r rune) rune {
+		if r < ' ' || r > '~' {
+			return -1
+		}
+		return r
+	}, text[:min(len(text), 400)])
+}
+
+// helloText is what a signer signs. Streams are authenticated, so no other peer can replay the signature.
+func helloText(author ledger.AuthorID, signer, keeper peer.ID) []byte {
+	return fmt.Appendf(nil, "dockchain keeper hello\x00%s\x00%s\x00%s", author, signer, keeper)
+}
+
+func signHello(key ledger.Key, text []byte) ([]byte, error) {
+	encoded, err := key.MarshalPrivate()
+	if err != nil {
+		return nil, err
+	}
+	block, _ := pem.Decode(encoded)
+	private, err := x509.ParsePKCS8PrivateKey(block.Bytes)
+	if err != nil {
+		return nil, err
+	}
+	return ed25519.Sign(private.(ed25519.PrivateKey), text), nil
+}
+
+// A conn is the stream of a session.
+type conn struct {
+	net.Conn
+	r       *bufio.Reader
+	timeout time.Duration // of each read
+}
+
+func newConn(stream net.Conn) *conn {
+	c := &conn{Conn: stream, timeout: stallTimeout}
+	c.r = bufio.NewReaderSize(c, 64<<10)
+	return c
+}
+
+func (c *conn) Read(b []byte) (int, error) {
+	_ = c.SetReadDeadline(time.Now().Add(c.timeout)) // the read fails too
+	return c.Conn.Read(b)
+}
+
+func (c *conn) send(message any) error { return json.NewEncoder(c).Encode(message) }
+
+// receive decodes the next line that is not empty. Unknown fields are ignored, for later versions.
+func receive(r *bufio.Reader, limit int, message any) error {
+	var line []byte
+	for {
+		part, isPrefix, err := r.ReadLine()
+		line = append(line, part...)
+		switch {
+		case err != nil:
+			return err
+		case len(line) > limit:
+			return fmt.Errorf("%w: a message has over %d bytes", errdefs.ErrMalformed, limit)
+		case !isPrefix && len(line) > 0:
+			return json.Unmarshal(line, message)
+		}
+	}
+}

@@ -1,0 +1,27 @@
+package services
+
+import (
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/keeper"
+)
+
+// buildKeeper builds the service that takes uploads from the authors whom this node follows.
+func (s *Services) buildKeeper(cfg Config, deps Deps) error {
+	s.Keeper = keeper.NewServer(keeper.ServerDeps{
+		Net:    deps.Net,
+		Ledger: deps.Ledger,
+		Blobs:  deps.Blobs,
+		Logs:   s.Syncer,
+		Rules:  s.Pinner,
+		Hints:  cfg.Links.Peers,
+		Images: images.NewReceiver(images.ReceiverDeps{
+			Store:     deps.Store,
+			Ledger:    deps.Ledger,
+			Blocks:    s.Validator.Blocks,
+			Seeder:    s.Seeder,
+			Updater:   s.Updater,
+			Documents: s.Documents,
+		}),
+	}, s.Log)
+	return nil
+}

@@ -1,0 +1,94 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/authorkeys"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/datadir"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/members"
+	"github.com/dockchains/dockchain/p2p"
+)
+
+// ExportCIKey returns a value for [Config.CIKey] that signs as the author of the data directory home, with the keeper
+// that has just confirmed the log.
+func ExportCIKey(home string, confirmed api.Synced) (string, error) {
+	k, err := authorkeys.In(home).CIKey()
+	if err != nil {
+		return "", err
+	}
+	k.Keeper, k.LogSize = confirmed.Keeper, confirmed.Size
+	private, err := readPrivate(home)
+	if err != nil {
+		return "", err
+	}
+	if private != nil {
+		k.Network, k.Invitation = private.localName, private.Encode()
+	} else {
+		k.Network, err = datadir.Network(home, "")
+	}
+	return k.Encode(), err
+}
+
+// AcceptsCIKey reports whether c.Home is new, or belongs to an earlier job of the author of c.CIKey.
+func (c Config) AcceptsCIKey() bool {
+	k, err := keepers.ParseCIKey(c.CIKey)
+	return err == nil && c.authorDir().Accepts(k)
+}
+
+// applyCIKey takes the network and the keeper from Config.CIKey, if that is set.
+func (n *Node) applyCIKey() error {
+	c := &n.cfg
+	if c.CIKey == "" {
+		return nil
+	}
+	k, err := keepers.ParseCIKey(c.CIKey)
+	if err != nil {
+		return err
+	}
+	if !c.authorDir().Accepts(k) {
+		return fmt.Errorf("%w: %s has an author of its own; a key for CI needs another data directory", errdefs.ErrBadRequest, c.Home)
+	}
+	n.ciKey, c.Network, c.Bootstrap = &k, k.Network, slices.Concat(c.Bootstrap, []string{k.Keeper})
+	if k.Invitation == "" {
+		return nil
+	}
+	invitation, err := members.Parse(k.Invitation)
+	if err != nil {
+		return err
+	}
+	return writePrivate(c.Home, invitation, k.Network)
+}
+
+func (n *Node) keeperConfig() authorlog.KeeperConfig {
+	cfg := authorlog.KeeperConfig{Address: keepers.For(n.cfg.Keeper, cmp.Or(n.prefix(), n.cfg.Network), n.primary == nil)}
+	if n.ciKey != nil {
+		cfg.Address, cfg.MinSize = cmp.Or(cfg.Address, n.ciKey.Keeper), n.ciKey.LogSize
+	}
+	return cfg
+}
+
+// keeperNetwork implements keeper.Network.
+type keeperNetwork struct {
+	*p2p.Host
+	swarm bitTorrent
+}
+
+func (k keeperNetwork) OpenStream(ctx context.Context, p peer.ID) (net.Conn, error) {
+	return k.swarm.OpenBeside(ctx, p.String())
+}
+
+func (k keeperNetwork) Lacks(ctx context.Context, p peer.ID, op string) bool {
+	_, err := k.Request(ctx, p, op, nil)
+	return errors.Is(err, p2p.ErrUnknownOp)
+}

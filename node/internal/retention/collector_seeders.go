@@ -3,10 +3,10 @@ package retention
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
-	"github.com/opencontainers/go-digest"
-
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -16,39 +16,26 @@ const (
 	unpinnedCountsPerRound = 16
 )
 
-// runReplication keeps pinned images available until ctx is done. It downloads their missing files and counts the
-// nodes that have them. An image with too few copies is checked more often, announced again and offered to peers.
+// runReplication keeps the wanted images available until ctx is done. The checks run apart from the loop that fills
+// the queue, because they wait for peers.
 func (gc *Collector) runReplication(ctx context.Context) {
-	cfg := gc.deps.PinState.Cfg
-	tries := map[metainfo.Infohash]int{}
-	next := map[digest.Digest]time.Time{}
-	wait := min(time.Second, cfg.CheckEvery)
-	for {
-		timer := time.NewTimer(wait)
+	pn, every := gc.deps.Pinner, gc.deps.PinState.Cfg.recheckEvery()
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { pn.keepWanted(ctx, gc.deps.Fetches) })
+	retry.Sleep(ctx, min(time.Second, every)) // for the first peers to connect
+	var counted time.Time
+	for schedule := (checkSchedule{}); ctx.Err() == nil; {
+		wait := schedule.runDue(ctx, pn.checks(ctx), every)
+		if time.Since(counted) >= every {
+			counted = time.Now()
+			gc.countUnpinned(ctx)
+		}
 		select {
 		case <-ctx.Done():
-			timer.Stop()
-			return
-		case <-gc.deps.PinState.Pins.Changed:
-			timer.Stop()
-		case <-timer.C:
+		case <-pn.wantedChanged:
+		case <-time.After(wait):
 		}
-		gc.deps.Pinner.SyncFollowed(ctx)
-		for _, rec := range gc.deps.PinState.Pins.List() {
-			if ctx.Err() != nil {
-				return
-			}
-			if time.Now().Before(next[rec.Digest]) {
-				continue
-			}
-			every := cfg.CheckEvery
-			if gc.deps.Pinner.MaintainPin(ctx, rec, tries) {
-				every /= scarceSpeedup
-			}
-			next[rec.Digest] = time.Now().Add(every)
-		}
-		gc.countUnpinned(ctx)
-		wait = max(cfg.CheckEvery/scarceSpeedup, 10*time.Millisecond)
 	}
 }
 

@@ -1,6 +1,6 @@
 // Package retention decides which images stay on the disk.
 //
-//   - [Pinner] keeps pinned images, the newest releases of followed names, and replicas for peers.
+//   - [Pinner] keeps pinned images, the releases of followed names, and replicas for peers.
 //   - [Collector] deletes unused files, and evicts the least valuable images when space is short. It also drops the
 //     node's copies of cached layers that containerd has.
 //   - [Fetches] is the queue of background fetches.
@@ -21,6 +21,8 @@
 //	pinnames/sha256:… pinNames
 //	follow/bafk…/app  followRecord
 //	followtag/HOST/…  followRecord for a tag of another registry
+//	followset/bafk…/* followRecord for a pattern
+//	copied/2f72…      another node holds this release of the user's
 //	platforms/KEY     the platforms of a pin or follow, unless it has all
 //	load/KEY          loadRecord for a follow
 //	lent/2f72…        the time at which a replica was accepted
@@ -28,6 +30,13 @@
 //	fetching/ID       storedFetch, from before the request is answered until a day after the fetch ends
 //
 // Package images uses the same bucket, for example for access times (used/) and proposed releases (proposed/).
+//
+// # The wanted set
+//
+// The pure function wantedImages maps pins, follow rules, replicas and the authors' logs to the images that the node
+// should have, with their referrers. The set is not saved: each collection computes it before it evicts anything. One
+// loop, keepWanted, hands the missing images to [Fetches], where they have three slots of their own. Periodic checks
+// find lost files and READMEs, and count the holders of pins and of the user's releases.
 //
 // # Eviction
 //

@@ -68,7 +68,8 @@ func (d *Donor) prune(ctx context.Context) {
 // drop removes image ih from donated disk space, and reports whether it did. The image stays seeded if the user has
 // pinned it.
 func (d *Donor) drop(ctx context.Context, ih metainfo.Infohash) bool {
-	if img, ok := d.deps.Inventory.Get(ih); ok && !d.deps.PinState.IsPinned(img.Record.Root.Digest) {
+	img, ok := d.deps.Inventory.Get(ih)
+	if ok && !d.deps.PinState.IsPinned(img.Record.Root.Digest) && !d.deps.PinState.isKept(ih.String()) {
 		if err := d.deps.Seeder.Unregister(ctx, ih); err != nil {
 			d.log.Warn("cannot remove an image from donated space", "infohash", ih, "err", err)
 			return false

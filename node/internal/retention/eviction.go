@@ -100,7 +100,8 @@ func (c *collection) evictionReason(u *storedImage) string {
 // listed. After a crash, the next garbage collection finishes the removal.
 func (c *collection) evict(ctx context.Context, u *storedImage) bool {
 	gc := c.gc
-	if gc.deps.PinState.IsPinned(u.root) || gc.deps.Seeder.LastAccess(u.root, u.lastUsed).After(u.lastUsed) ||
+	if gc.deps.PinState.IsPinned(u.root) || gc.deps.PinState.isKept(u.infohash) ||
+		gc.deps.Seeder.LastAccess(u.root, u.lastUsed).After(u.lastUsed) ||
 		slices.Contains(gc.deps.Clients.LeasedImages(0), u.root) {
 		return false
 	}

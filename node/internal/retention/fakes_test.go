@@ -38,6 +38,7 @@ type fakeImage struct {
 	infohash        metainfo.Infohash
 	manifest, layer []byte
 
+	dead      bool  // nobody sends it
 	rejection error // from the validator
 	untrusted bool  // the user's rules reject it
 	removed   bool  // by the user
@@ -92,6 +93,9 @@ func (fakeStore) DeleteHeld(string) error                     { return nil }
 func (fakeStore) AllTorrents() ([]store.Torrent, error)       { return nil, nil }
 func (fakeStore) DeleteTorrents(...store.Torrent) error       { return nil }
 func (fakeStore) Proposed() ([]images.ProposedRelease, error) { return nil, nil }
+
+func (fakeStore) ReleasesOfDigest(digest.Digest) ([]store.ReleaseAt, error) { return nil, nil }
+func (fakeStore) Prefetch(ledger.AuthorID, digest.Digest, string) func()    { return func() {} }
 
 func (fakeStore) Referenced(func(digest.Digest) bool) (map[digest.Digest][]digest.Digest, error) {
 	return nil, nil
@@ -398,6 +402,9 @@ func (f *fakeFetcher) Fetch(ctx context.Context, req images.FetchRequest, opts p
 	switch {
 	case !retry.Sleep(ctx, f.delay):
 		return images.Fetched{}, ctx.Err()
+	case img.dead:
+		retry.Sleep(ctx, time.Minute)
+		return images.Fetched{}, errdefs.ErrTimeout
 	case f.err != nil:
 		return images.Fetched{}, f.err
 	case img.Digest == "":

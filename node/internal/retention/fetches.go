@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -45,7 +46,8 @@ type Fetches struct {
 
 	mu     sync.Mutex
 	runCtx context.Context // the context passed to Run; nil unless Run is running
-	list   []*fetchEntry   // all background fetches, in the order requested
+	list   []*fetchEntry   // the user's fetches, in the order requested
+	wanted []*fetchEntry   // see wantedFetch
 	next   uint64          // sequence number of the next entry
 }
 
@@ -86,7 +88,7 @@ func (f *Fetches) Run(ctx context.Context) {
 func (f *Fetches) Connected() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, e := range f.list {
+	for _, e := range slices.Concat(f.list, f.wanted) {
 		if e.isWaiting() {
 			e.backoff = max(e.backoff/4, minFetchBackoff)
 			if soon := e.lastAttempt.Add(e.backoff); soon.Before(e.due) {

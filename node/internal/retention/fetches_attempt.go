@@ -23,10 +23,17 @@ func (f *Fetches) schedule() time.Duration {
 	if f.runCtx == nil || f.runCtx.Err() != nil || f.deps.Net == nil {
 		return maxFetchBackoff
 	}
+	wait := min(f.startDue(f.list), f.startDue(f.wanted))
+	f.preemptStalled()
+	return wait
+}
+
+// startDue is schedule for one list of fetches, which has its own slots.
+func (f *Fetches) startDue(list []*fetchEntry) time.Duration {
 	now, wait := time.Now(), maxFetchBackoff
 	busy, all := 0, 0
 	var waiting []*fetchEntry
-	for _, e := range f.list {
+	for _, e := range list {
 		switch {
 		case e.isWaiting():
 			waiting = append(waiting, e)
@@ -78,6 +85,10 @@ func (f *Fetches) start(e *fetchEntry, now time.Time) {
 	e.stop, e.lastProgress, e.sum = stop, now, transfers.ProgressSum{}
 	if e.lastAttempt.IsZero() { // a retry stays Waiting until data arrives
 		e.State = Running
+	}
+	if e.run != nil {
+		f.startWanted(ctx, e)
+		return
 	}
 	f.wg.Go(func() {
 		defer stop()

@@ -71,6 +71,10 @@ type fetchEntry struct {
 	order uint64
 	key   string // canonical image name or link, for detecting duplicates
 
+	// These two are set only for a wantedFetch.
+	run    func(context.Context, func(transfers.Progress)) error
+	isDone bool
+
 	stop         context.CancelFunc    // cancels the running attempt; nil if there is none
 	due          time.Time             // time of the next attempt
 	lastAttempt  time.Time             // when the last attempt ended; zero before the first

@@ -68,6 +68,8 @@ type ImageHere struct {
 	Revoked   string    `json:"revoked,omitempty"`   // why its author revoked it
 	// Cached is set if the image was pulled from another registry.
 	Cached *authorlog.Cached `json:"cached,omitempty"`
+	// OnlyHere marks the current release of one of your tags, if no other node is known to hold it.
+	OnlyHere bool `json:"only_here,omitempty"`
 }
 
 // KindHere is the disk usage of one kind of content. Files that several images share count once.
@@ -261,6 +263,10 @@ func (gc *Collector) Images(ctx context.Context, req ImagesRequest) (ImagesHere,
 	if err != nil {
 		return ImagesHere{}, fmt.Errorf("listing the images: %w", err)
 	}
+	onlyHere, err := gc.deps.Pinner.onlyHere(ctx)
+	if err != nil {
+		return ImagesHere{}, err
+	}
 	out := inv.sums
 	out.Kinds, out.Images = slices.Clone(out.Kinds), []ImageHere{}
 	page := inv.images
@@ -270,7 +276,9 @@ func (gc *Collector) Images(ctx context.Context, req ImagesRequest) (ImagesHere,
 	out.Total = len(page)
 	page = page[min(req.Offset, len(page)):]
 	for _, u := range page[:min(cmp.Or(req.Limit, defaultPageSize), maxPageSize, len(page))] {
-		out.Images = append(out.Images, gc.describeImage(ctx, u, inv.cached[u.root]))
+		i := gc.describeImage(ctx, u, inv.cached[u.root])
+		i.OnlyHere = slices.ContainsFunc(onlyHere, func(r release) bool { return r.digest == u.root })
+		out.Images = append(out.Images, i)
 	}
 	return out, ctx.Err()
 }

@@ -185,6 +185,9 @@ func (gc *Collector) markImages(ctx context.Context, s *liveSet) error {
 // markLocalImages adds the files of the seeded images to s, the set of files in use. It lists images that have lost
 // files in s.stale.
 func (gc *Collector) markLocalImages(ctx context.Context, s *liveSet) error {
+	if _, err := gc.deps.Pinner.updateWanted(ctx); err != nil {
+		return err
+	}
 	records, err := gc.deps.Store.AllHeld()
 	if err != nil {
 		return err
@@ -275,6 +278,9 @@ func (gc *Collector) retentionReason(ih metainfo.Infohash, root digest.Digest) (
 	}
 	if slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == gc.deps.Me }) {
 		return ownImage, nil
+	}
+	if gc.deps.PinState.isKept(ih.String()) {
+		return pinnedImage, nil
 	}
 	if gc.deps.Sharer.IsShared(ih.String()) {
 		return sharedImage, nil

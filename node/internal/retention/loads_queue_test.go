@@ -18,7 +18,7 @@ func (n *testNode) followAndLoad(name string) {
 // update releases a new image of a followed repository and lets the node pin it.
 func (n *testNode) update(name string) *fakeImage {
 	img := n.release(name)
-	n.pinner.SyncFollowed(n.t.Context())
+	n.runFor(0, n.keep)
 	return img
 }
 

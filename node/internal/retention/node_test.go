@@ -114,6 +114,7 @@ func (n *testNode) restart(cfg StorageConfig) {
 		BlockOf:      func(string, digest.Digest) *authorlog.Block { return nil },
 	})
 	n.pinner, err = NewPinner(PinnerDeps{
+		Store: db, Documents: db,
 		Cache:   cached,
 		Layers:  layers,
 		Records: &n.records, Upstream: &n.upstream, Blobs: n.blobs, Ledger: n.alice.Ledger, Net: net, Peers: net,
@@ -160,6 +161,14 @@ func (n *testNode) start(run func(context.Context)) (stop func()) {
 	return stop
 }
 
+// keep runs the services that keep the wanted images.
+func (n *testNode) keep(ctx context.Context) {
+	var wg sync.WaitGroup
+	wg.Go(func() { n.fetches.Run(ctx) })
+	n.gc.runReplication(ctx)
+	wg.Wait()
+}
+
 // runFor runs a service for d.
 func (n *testNode) runFor(d time.Duration, run func(context.Context)) {
 	stop := n.start(run)
@@ -190,7 +199,12 @@ func (n *testNode) releaseLayer(name string, layer []byte) *fakeImage {
 		img.Author, img.Repo, img.Tag = t.Author, t.Ref.Repo, t.Ref.Tag
 	}
 	if img.Author == n.alice.ID {
-		n.alice.Release(n.t, img.Tag, img.Infohash)
+		_, err := n.alice.Ledger.AppendRelease(n.t.Context(), img.Author, n.alice.Key, ledger.Release{
+			Repo: img.Repo, Tag: img.Tag, Infohash: img.Infohash, Size: img.Size, Layers: 1, Created: time.Now(),
+			Image:    ledger.Descriptor{MediaType: manifestType, Digest: img.Digest, Size: 100},
+			Torrents: ledger.Descriptor{MediaType: "application/vnd.dockchain.torrents.v1+json", Digest: img.Digest, Size: 100},
+		}.Fit())
+		n.check(err)
 	}
 	n.images = append(n.images, img)
 	return img

@@ -2,6 +2,7 @@ package retention
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"sync"
 	"time"
@@ -27,6 +28,7 @@ import (
 
 // PinnerDeps are the dependencies of [Pinner].
 type PinnerDeps struct {
+	Me         ledger.AuthorID
 	Store      digestIndex
 	Records    kv.Bucket
 	Upstream   kv.Bucket // tags and images of other registries
@@ -44,6 +46,7 @@ type PinnerDeps struct {
 	Syncer     *authorlog.Syncer
 	Seeder     pinnerSeeder
 	Inventory  *images.Inventory
+	Documents  documentFetcher
 	Fetcher    releaseFinder
 	Puller     upstreamCache
 	Cache      *mirror.Cache
@@ -68,12 +71,18 @@ type pinnerSeeder interface {
 
 // A digestIndex finds the releases of an image. [store.Store] implements it.
 type digestIndex interface {
+	ReleasesOf(infohash string) ([]store.ReleaseAt, error)
 	ReleasesOfDigest(digest.Digest) ([]store.ReleaseAt, error)
 }
 
 // A releaseFinder finds a release without downloading it. [images.Fetcher] implements it.
 type releaseFinder interface {
 	Find(context.Context, authorlog.Target) (*images.Candidate, error)
+}
+
+// A documentFetcher downloads the README of an image, if it is missing. [images.Documents] implements it.
+type documentFetcher interface {
+	Prefetch(author ledger.AuthorID, image digest.Digest, infohash string) (wait func())
 }
 
 // A tagResolver resolves tags of other registries. [mirror.Tags] implements it.
@@ -93,18 +102,28 @@ type Pinner struct {
 	deps     PinnerDeps
 	log      *slog.Logger
 	replicas replicaState
+	copies   copyState
+	releases releaseCache
+	damaged  sync.Map // the infohashes of wanted images that have lost files
+
+	wantedMu      sync.Mutex    // held during updateWanted, so that an older result never replaces a newer one
+	wantedChanged chan struct{} // wakes the loop that runs the checks
 }
 
 // NewPinner returns a Pinner, and loads the images that this node holds for peers.
 func NewPinner(deps PinnerDeps, log *slog.Logger) (*Pinner, error) {
-	pn := &Pinner{deps: deps, log: log}
-	return pn, pn.loadReplicas()
+	pn := &Pinner{
+		deps: deps,
+		log:  log,
+		releases: releaseCache{
+			ledger: deps.Ledger,
+			ttl:    deps.PinState.Cfg.CheckEvery,
+			logs:   map[ledger.AuthorID]cachedLog{},
+		},
+		wantedChanged: make(chan struct{}, 1),
+	}
+	return pn, errors.Join(pn.loadReplicas(), pn.loadCopies())
 }
 
-// Run accepts replica requests and polls followed tags of other registries until ctx is done.
-func (pn *Pinner) Run(ctx context.Context) {
-	var wg sync.WaitGroup
-	wg.Go(func() { pn.acceptReplicas(ctx) })
-	wg.Go(func() { pn.pollTags(ctx) })
-	wg.Wait()
-}
+// Run polls followed tags of other registries until ctx is done.
+func (pn *Pinner) Run(ctx context.Context) { pn.pollTags(ctx) }

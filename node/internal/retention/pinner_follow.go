@@ -19,10 +19,12 @@ import (
 )
 
 // followRecord is a repository, or one tag of it, whose newest release is kept
-// pinned. Its key is AUTHOR-ID/REPO[:TAG], or HOST/REPO:TAG for a tag of another registry.
+// pinned. Its key is AUTHOR-ID/REPO[:TAG], or HOST/REPO:TAG for a tag of another registry. It may also be a
+// pattern, which needs no pins; see followRule.
 type followRecord struct {
 	Added  time.Time     `json:"added"`
 	Digest digest.Digest `json:"digest,omitempty"` // the currently pinned image
+	Keep   int           `json:"keep,omitempty"`   // only for patterns
 
 	// The following fields are used only for tags of upstream registries.
 	Checked    time.Time     `json:"checked,omitzero"`  // when the registry last resolved the tag
@@ -47,6 +49,9 @@ func decodeFollow(b []byte) (f followRecord, err error) {
 // parseFollow returns the canonical form of a repository or tag to follow, given as AUTHOR/REPO[:TAG] or
 // HOST/REPO[:TAG].
 func (pn *Pinner) parseFollow(name string) (key string, err error) {
+	if isPattern(name) {
+		return pn.parsePattern(name)
+	}
 	if name = pn.normalizeName(name); pn.deps.Puller.IsThirdParty(name) {
 		return parseFollowedTag(name)
 	}
@@ -95,6 +100,9 @@ func (pn *Pinner) pinFollowed(ctx context.Context, req PinRequest, report func(t
 	if err != nil {
 		return Pin{}, err
 	}
+	if isPattern(key) {
+		return pn.followPattern(ctx, key, req)
+	}
 	pin := pn.pinFollowedRepo
 	if host, _, _ := strings.Cut(key, "/"); isThirdPartyKey(key) {
 		if req.Load && strings.Contains(host, ":") {
@@ -139,7 +147,7 @@ func (pn *Pinner) pinFollowedRepo(
 	}
 	wanted, err := parsePlatforms(req.Platform)
 	if err == nil {
-		err = pn.follow(key, wanted)
+		err = pn.follow(key, wanted, 0)
 	}
 	if err == nil && req.Load { // enable now, in case the first fetch is interrupted
 		err = pn.deps.Loads.enable(key)
@@ -154,7 +162,7 @@ func (pn *Pinner) pinFollowedRepo(
 	return rec, err
 }
 
-// FollowedAuthors returns the authors of the followed repositories and tags.
+// FollowedAuthors returns the authors of the followed repositories, tags and patterns.
 func (pn *Pinner) FollowedAuthors() (authors []ledger.AuthorID) {
 	for key := range pn.deps.PinState.Pins.allFollowed() {
 		first, _, _ := strings.Cut(key, "/")
@@ -199,8 +207,8 @@ func (pn *Pinner) checkReleased(ctx context.Context, key, typed string) error {
 }
 
 // follow records that the newest release of the repository or tag key is to be kept pinned for the wanted platforms.
-// If key is already followed, it adds those platforms.
-func (pn *Pinner) follow(key string, wanted platforms) error {
+// If key is already followed, it adds those platforms. keep replaces the limit of a pattern.
+func (pn *Pinner) follow(key string, wanted platforms, keep int) error {
 	p := &pn.deps.PinState.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -213,6 +221,7 @@ func (pn *Pinner) follow(key string, wanted platforms) error {
 	default:
 		f = followRecord{Added: pn.deps.Clock.Now().UTC().Truncate(time.Second), platforms: wanted}
 	}
+	f.Keep = keep
 	return pn.putFollow(key, f)
 }
 
@@ -268,9 +277,9 @@ func (pn *Pinner) unfollow(key string) error {
 // only hold signatures of other images.
 func newestRelease(ctx context.Context, catalog releaseCatalog, key string) (index.Record, error) {
 	author, rest, _ := strings.Cut(key, "/")
-	repo, tag, tagged := strings.Cut(rest, ":")
-	r, err := catalog.Newest(ctx, ledger.AuthorID(author), repo, func(t string) bool {
-		return t == tag || !tagged && !image.IsBesideTag(t)
+	repo, _, _ := strings.Cut(rest, ":")
+	r, err := catalog.Newest(ctx, ledger.AuthorID(author), repo, func(tag string) bool {
+		return followRule{key: key}.matches(repo, tag)
 	})
 	if errdefs.IsNotFound(err) {
 		return r, fmt.Errorf("%w: a release of %s", errdefs.ErrNotFound, followName(catalog, key))
@@ -283,27 +292,16 @@ func newestRelease(ctx context.Context, catalog releaseCatalog, key string) (ind
 func (pn *Pinner) pinNewest(
 	ctx context.Context, key string, req PinRequest, asked bool, report func(transfers.Progress),
 ) (rec pinRecord, err error) {
-	defer func() {
-		p := &pn.deps.PinState.Pins
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		if f, ok := p.follows[key]; ok {
-			if f.failed = ""; err != nil {
-				f.failed = err.Error()
-			}
-			p.follows[key] = f
-		}
-	}()
+	defer func() { pn.deps.PinState.Pins.setFailure(key, err) }()
 	r, err := newestRelease(ctx, pn.deps.Catalog, key)
 	if err != nil {
 		return rec, err
 	}
-	have, known := pn.deps.PinState.Pins.pin(r.Digest)
 	f, followed := pn.deps.PinState.Pins.followed(key)
 	if !followed {
 		return rec, fmt.Errorf("%w: %s is not followed", errdefs.ErrNotFound, followName(pn.deps.Catalog, key))
 	}
-	if known && f.Digest == r.Digest && have.platforms.cover(f.platforms) {
+	if have, ok := pn.deps.PinState.Pins.followedPin(key, r.Digest); ok {
 		return have, nil
 	}
 	if !asked && pn.deps.Seeder.IsRemoved(r.Infohash) { // checked after the pin, because Remove marks first and then unpins
@@ -368,43 +366,4 @@ func (pn *Pinner) dropFollowPins(key string, except digest.Digest) error {
 		}
 	}
 	return nil
-}
-
-// OnEntries schedules an update of the pins if the new log entries include a release of a followed repository or tag.
-func (pn *Pinner) OnEntries(entries []*ledger.Entry) {
-	p := &pn.deps.PinState.Pins
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, e := range entries {
-		if e.Release == nil {
-			continue
-		}
-		name := string(e.Author) + "/" + e.Release.Repo
-		_, repo := p.follows[name]
-		_, tag := p.follows[name+":"+e.Release.Tag]
-		if repo || tag {
-			p.wake()
-			return
-		}
-	}
-}
-
-// SyncFollowed fetches and pins the newest releases of followed repositories.
-func (pn *Pinner) SyncFollowed(ctx context.Context) {
-	for key := range pn.deps.PinState.Pins.allFollowed() {
-		if isThirdPartyKey(key) {
-			continue // pollTags asks their registries
-		}
-		if ctx.Err() != nil {
-			return
-		}
-		unlock, ok := pn.deps.PinState.Pins.fetchLocks.TryLock(key)
-		if !ok {
-			continue // a user's request is fetching it; a second fetch could undo a later removal
-		}
-		_, err := pn.pinNewest(ctx, key, PinRequest{}, false, nil)
-		if unlock(); err != nil && !errors.Is(err, errdefs.ErrNotFound) {
-			pn.log.Warn("cannot pin the newest release of a followed repository", "name", key, "err", err)
-		}
-	}
 }

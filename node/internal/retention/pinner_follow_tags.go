@@ -32,6 +32,9 @@ func followStoreKey(key string) string {
 	if isThirdPartyKey(key) {
 		return followTagKey + key
 	}
+	if isPattern(key) {
+		return followPatternKey + key
+	}
 	return followKey + key
 }
 
@@ -84,7 +87,7 @@ func (pn *Pinner) pinFollowedTag(
 	if err != nil {
 		return rec, cmp.Or(context.Cause(ctx), err)
 	}
-	if err := pn.follow(key, wanted); err != nil {
+	if err := pn.follow(key, wanted, 0); err != nil {
 		return rec, err
 	}
 	if rec, err = pn.movePin(key, rec); err != nil {
@@ -162,7 +165,7 @@ func (pn *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, 
 		return now.Checked, nil
 	}
 	if f.Digest == now.Root.Digest {
-		return now.Checked, nil // MaintainPin fetches lost files
+		return now.Checked, nil // checkUpstream fetches lost files
 	}
 	defer pn.deps.Blobs.NewLease().AddImage(now.Root.Digest).Release()
 	rec, err := pn.fetchTag(ctx, ref, now.Root, f.platforms, false, nil)

@@ -31,7 +31,8 @@ type PinRequest struct {
 	// Target is a magnet link, a reference, or the digest of a local image.
 	Target string `json:"target"`
 	// Follow keeps the newest image pinned. The target is a repository ("alice/app"), one of its tags ("alice/app:1"),
-	// or a tag in another registry ("quay.io/org/app:1").
+	// or a tag in another registry ("quay.io/org/app:1"). A pattern ("alice/*" or "alice/app:*") keeps every tag, and
+	// fetches them in the background.
 	Follow bool `json:"follow,omitempty"`
 	// Load makes Docker pull each new release of the followed name.
 	Load    bool          `json:"load,omitempty"`
@@ -40,6 +41,8 @@ type PinRequest struct {
 	// Platform pins only this platform, as os/arch[/variant]. The default is all platforms of an author's image, and the
 	// node's platform of another registry's. Pins for several platforms accumulate.
 	Platform string `json:"platform,omitempty"`
+	// Keep limits a followed pattern to latest and this many other tags of each repository, those released last.
+	Keep int `json:"keep,omitempty"`
 }
 
 // Pin is a pinned image.
@@ -68,15 +71,19 @@ type Pin struct {
 	Loader *LoadProblem `json:"loader,omitempty"`
 }
 
-// Followed is a repository whose newest release is kept pinned.
+// Followed is a repository whose newest release is kept pinned, or a pattern whose tags are kept.
 type Followed struct {
-	Name   string    `json:"name"` // AUTHOR/REPO[:TAG] or HOST/REPO:TAG
+	Name   string    `json:"name"` // AUTHOR/REPO[:TAG], HOST/REPO:TAG or a pattern
 	Added  time.Time `json:"added"`
 	Digest string    `json:"digest,omitempty"` // the currently pinned image
 	Error  string    `json:"error,omitempty"`  // why the newest release is not pinned
 	// Checked is when the tag was last resolved. It is set only for tags in other registries.
 	Checked time.Time `json:"checked,omitzero"`
 	Docker  *InDocker `json:"docker,omitempty"` // if its releases are loaded into Docker
+
+	Keep    int `json:"keep,omitempty"`    // a pattern's limit, as in the request
+	Images  int `json:"images,omitempty"`  // number of images that a pattern keeps, including signatures and SBOMs
+	Missing int `json:"missing,omitempty"` // how many of those are not here yet
 }
 
 // Pins is everything that is pinned or followed.
@@ -89,6 +96,12 @@ type Pins struct {
 
 // Pin protects an image from eviction, fetching it first if necessary. The pin is durable when Pin returns.
 func (pn *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
+	if req.Keep < 0 || req.Keep > 0 && !isPattern(req.Target) {
+		return Pin{}, fmt.Errorf("%w: keep needs a positive number, and a pattern such as alice/*", errdefs.ErrBadRequest)
+	}
+	if isPattern(req.Target) && !req.Follow {
+		return Pin{}, fmt.Errorf("%w: a pattern can only be followed; add --follow", errdefs.ErrBadRequest)
+	}
 	if req.Follow {
 		return pn.pinFollowed(ctx, req, report)
 	}
@@ -236,6 +249,7 @@ func (pn *Pinner) pinDigest(
 
 // Unpin unpins the image target, or stops following the repository or tag target. The image stays until it is evicted.
 func (pn *Pinner) Unpin(_ context.Context, target string) error {
+	defer pn.deps.PinState.Pins.wake()
 	match, err := pn.pinMatcher(target)
 	if err != nil {
 		return err
@@ -258,14 +272,25 @@ func (pn *Pinner) Unpin(_ context.Context, target string) error {
 			n++
 		}
 	}
-	if n == 0 && !isFollow {
-		return fmt.Errorf("%w: %s is not pinned", errdefs.ErrNotFound, target)
+	if n > 0 || isFollow {
+		return nil
 	}
-	return nil
+	for _, w := range pn.deps.PinState.wanted.Load().images {
+		rec := pinRecord{Digest: w.digest, Infohash: w.infohash.String(), Author: w.author, Name: w.name()}
+		if w.rule.isPattern() && match(rec) {
+			return fmt.Errorf("%w: %s has no pin of its own; it is kept because you follow %s",
+				errdefs.ErrNotFound, target, followName(pn.deps.Catalog, w.rule.key))
+		}
+	}
+	return fmt.Errorf("%w: %s is not pinned", errdefs.ErrNotFound, target)
 }
 
 // pinMatcher returns a function that matches pins by digest, link or name.
 func (pn *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
+	if isPattern(target) {
+		_, err := pn.parsePattern(target)
+		return func(pinRecord) bool { return false }, err
+	}
 	if d, ok := image.MeantDigest(target); ok {
 		return func(p pinRecord) bool { return p.Digest == d }, nil
 	}
@@ -303,11 +328,22 @@ func (pn *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 func (pn *Pinner) Pins(ctx context.Context) (Pins, error) {
 	all := Pins{Pins: []Pin{}, Follows: []Followed{}, Loader: pn.deps.Loads.probeEngine(ctx)}
 	follows, inDocker := pn.deps.PinState.Pins.allFollowed(), map[digest.Digest]*InDocker{}
+	wanted, err := pn.updateWanted(ctx)
+	if err != nil {
+		return Pins{}, err
+	}
 	for _, key := range slices.Sorted(maps.Keys(follows)) {
 		f := follows[key]
 		d := pn.deps.Loads.describe(key, f.Digest)
 		if d != nil {
 			inDocker[f.Digest] = d
+		}
+		var sum ruleSum
+		if isPattern(key) {
+			sum = pn.sumRule(ctx, wanted, key)
+			if sum.missing == 0 {
+				f.failed = ""
+			}
 		}
 		all.Follows = append(all.Follows, Followed{
 			Name:    followName(pn.deps.Catalog, key),
@@ -316,6 +352,9 @@ func (pn *Pinner) Pins(ctx context.Context) (Pins, error) {
 			Error:   cmp.Or(f.failed, f.Failed),
 			Checked: f.Checked,
 			Docker:  d,
+			Keep:    f.Keep,
+			Images:  sum.images,
+			Missing: sum.missing,
 		})
 	}
 	cached, err := pn.deps.Cache.ByDigest()

@@ -10,41 +10,40 @@ import (
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/pull"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // A node that lends space (--lend) keeps replicas of under-replicated images at its peers' request, and evicts them
-// like other fetched images. The space is fixed and one replica downloads at a time, which bounds abuse.
+// like other fetched images. The space is fixed and each download gets one attempt, which bounds abuse.
 
 const (
-	// replicaRequestInterval is the least time between one peer's requests that this node store a copy of an image.
+	// replicaRequestInterval is how long a peer must wait after it asked for a replica in vain.
 	replicaRequestInterval = 5 * time.Second
-	// replicaIdleTimeout is how long the download of an image that a peer asked this node to store may stall before it
-	// is abandoned.
-	replicaIdleTimeout = time.Minute
-	// maxReplicaRequesters bounds the peers for which this node remembers when they last asked it to store an image.
+	// maxReplicaRequesters bounds the peers for which this node remembers that.
 	maxReplicaRequesters = 1024
+	// maxReplicaLookups bounds the requests that are handled at a time.
+	maxReplicaLookups = 2 * maxParallelChecks
+	// maxPendingReplicas bounds the accepted replicas that are not here yet.
+	maxPendingReplicas = 64
 )
 
 type replicaState struct {
 	mu          sync.Mutex
-	busy        bool                        // a replica request or download is in progress
-	sizes       map[metainfo.Infohash]int64 // size of each replica in bytes
-	lastRequest *cache.LRU[peer.ID, time.Time]
-	wg          sync.WaitGroup  // Add is called under mu, and only while ctx is live
-	ctx         context.Context // the context of Run; nil if it is not running
+	lookups     int                           // requests in progress
+	sizes       map[metainfo.Infohash]int64   // size of each replica in bytes
+	pending     map[metainfo.Infohash]release // replicas that are not here yet
+	lastRefusal *cache.LRU[peer.ID, time.Time]
 }
 
 // loadReplicas reads from the database which images this node stores at the request of peers.
 func (pn *Pinner) loadReplicas() error {
 	l := &pn.replicas
-	l.sizes, l.lastRequest = map[metainfo.Infohash]int64{}, cache.New[peer.ID, time.Time](maxReplicaRequesters)
+	l.pending = map[metainfo.Infohash]release{}
+	l.sizes, l.lastRefusal = map[metainfo.Infohash]int64{}, cache.New[peer.ID, time.Time](maxReplicaRequesters)
 	return pn.deps.Records.View(func(tx kv.Txn) error {
 		for key := range tx.Each(replicaKey, "") {
 			ih, err := metainfo.ParseInfohash(key)
@@ -67,11 +66,14 @@ func (pn *Pinner) IsReplica(ih metainfo.Infohash) bool {
 }
 
 // ReplicaBytes returns the total size of the images that this node stores at the request of peers.
-func (pn *Pinner) ReplicaBytes() (n int64) {
-	l := &pn.replicas
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for ih, size := range l.sizes {
+func (pn *Pinner) ReplicaBytes() int64 {
+	pn.replicas.mu.Lock()
+	defer pn.replicas.mu.Unlock()
+	return pn.replicaBytesLocked()
+}
+
+func (pn *Pinner) replicaBytesLocked() (n int64) {
+	for ih, size := range pn.replicas.sizes {
 		if hold, ok := pn.deps.Inventory.Complete(ih); ok {
 			size = hold.Map.Size
 		}
@@ -88,6 +90,7 @@ func (pn *Pinner) ForgetReplica(ih metainfo.Infohash) {
 	l := &pn.replicas
 	l.mu.Lock()
 	delete(l.sizes, ih)
+	delete(l.pending, ih)
 	l.mu.Unlock()
 	err := kv.MakeRoom(pn.deps.Records, func(tx kv.Txn) error { return tx.Delete(replicaKey + ih.String()) })
 	if err != nil {
@@ -114,96 +117,119 @@ func (pn *Pinner) HandleKeep(ctx context.Context, from peer.ID, req []byte) ([]b
 	if pn.deps.Seeder.IsRemoved(ih.String()) {
 		return nil, errReplicaRefused
 	}
-	lending, done, err := pn.acquireReplicaSlot(from)
+	done, err := pn.admitReplicaRequest(from)
 	if err != nil {
 		return nil, err
 	}
-	t, err := pn.deps.Catalog.ParseTarget(metainfo.Magnet{Infohash: ih, Author: q.Author}.String())
-	var c *images.Candidate
+	r, err := pn.resolveReplica(ctx, ih, ledger.AuthorID(q.Author))
 	if err == nil {
-		c, err = pn.resolveReplica(ctx, t)
+		err = pn.reserveReplica(r, true)
 	}
+	done(err)
 	if err != nil {
-		done()
 		return nil, errReplicaRefused
 	}
-	go func() {
-		defer done()
-		if err := pn.fetchReplica(lending, ih, t, c.Release.Size); err != nil {
-			pn.log.Debug("cannot fetch a replica for a peer", "infohash", ih, "err", err)
-		}
-	}()
+	pn.deps.PinState.Pins.wake()
 	return peers.Encode(keepResponse{New: true}), nil
 }
 
-// acquireReplicaSlot admits a peer's request that this node store a copy of an image. It fails if the peer has a poor
-// reputation or asks too often, or if another such request is in progress. The caller must do the work under ctx, and
-// then call done.
-func (pn *Pinner) acquireReplicaSlot(from peer.ID) (ctx context.Context, done func(), err error) {
+// admitReplicaRequest fails if the peer has a poor reputation or was just refused, or if too many requests are in
+// progress. Otherwise the caller must call done with the outcome.
+func (pn *Pinner) admitReplicaRequest(from peer.ID) (done func(error), err error) {
 	l := &pn.replicas
-	now := time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	last, known := l.lastRequest.Get(from)
+	refused, _ := l.lastRefusal.Get(from)
 	switch {
-	case pn.deps.PinState.Cfg.Lend <= 0 || l.ctx == nil || l.ctx.Err() != nil || pn.deps.Peers.PeerScore(from) < 0:
-		return nil, nil, errReplicaRefused
-	case l.busy || known && now.Sub(last) < replicaRequestInterval:
-		return nil, nil, errTooBusy
+	case pn.deps.PinState.Cfg.Lend <= 0 || pn.deps.Peers.PeerScore(from) < 0:
+		return nil, errReplicaRefused
+	case l.lookups >= maxReplicaLookups, l.lookups+len(l.pending) >= maxPendingReplicas,
+		time.Since(refused) < replicaRequestInterval:
+		return nil, errTooBusy
 	}
-	l.busy = true
-	l.lastRequest.Set(from, now)
-	l.wg.Add(1)
-	return l.ctx, func() {
+	l.lookups++
+	return func(err error) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.busy = false
-		l.wg.Done()
+		l.lookups--
+		if err != nil {
+			l.lastRefusal.Set(from, time.Now())
+		}
 	}, nil
 }
 
-// resolveReplica finds the release t that a peer asked this node to store, and checks that it fits into the disk space
-// lent to peers.
-func (pn *Pinner) resolveReplica(ctx context.Context, t authorlog.Target) (*images.Candidate, error) {
+// resolveReplica finds the release that a peer asked this node to store.
+func (pn *Pinner) resolveReplica(ctx context.Context, ih metainfo.Infohash, author ledger.AuthorID) (release, error) {
 	ctx, cancel := context.WithTimeout(ctx, peers.QueryTimeout/2)
 	defer cancel()
-	c, err := pn.deps.Fetcher.Find(ctx, t)
-	if err == nil && c.Release.Size > pn.deps.PinState.Cfg.Lend-pn.ReplicaBytes() {
-		err = errReplicaRefused
+	t, err := pn.deps.Catalog.ParseTarget(metainfo.Magnet{Infohash: ih, Author: string(author)}.String())
+	if err != nil {
+		return release{}, err
 	}
-	return c, err
+	c, err := pn.deps.Fetcher.Find(ctx, t)
+	if err != nil {
+		return release{}, err
+	}
+	return release{author: author, digest: c.Release.Image.Digest, infohash: ih, size: c.Release.Size}, nil
 }
 
-// fetchReplica downloads an image that a peer asked this node to store. It records the image first, so that files left
-// by a crash count against the space lent to peers.
-func (pn *Pinner) fetchReplica(ctx context.Context, ih metainfo.Infohash, t authorlog.Target, size int64) error {
+// reserveReplica records r as a replica, if it fits into the lent space. isRequested is false for the referrer of a
+// replica, which is wanted only together with that.
+func (pn *Pinner) reserveReplica(r release, isRequested bool) error {
 	l := &pn.replicas
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if r.size-l.sizes[r.infohash] > pn.deps.PinState.Cfg.Lend-pn.replicaBytesLocked() {
+		return errReplicaRefused
+	}
 	if err := pn.deps.Records.Update(func(tx kv.Txn) error {
-		return tx.Set(replicaKey+ih.String(), pn.deps.Clock.Now().UTC().AppendFormat(nil, time.RFC3339))
+		return tx.Set(replicaKey+r.infohash.String(), pn.deps.Clock.Now().UTC().AppendFormat(nil, time.RFC3339))
 	}); err != nil {
 		return err
 	}
-	l.mu.Lock()
-	l.sizes[ih] = size
-	l.mu.Unlock()
-	req := images.FetchRequest{Target: t.Text, Timeout: replicaIdleTimeout}
-	_, err := pn.deps.Pulls.Fetch(ctx, req, pull.Options{SkipRules: pull.StoreOnly})
-	if err != nil {
-		pn.ForgetReplica(ih)
+	l.sizes[r.infohash] = r.size
+	if isRequested {
+		l.pending[r.infohash] = r
+	}
+	return nil
+}
+
+// fetchReplica downloads a replica or its referrer. If that fails, it frees the space, and the peer must ask again.
+func (pn *Pinner) fetchReplica(ctx context.Context, w wantedImage, report func(transfers.Progress)) (err error) {
+	if w.isReferrer {
+		err = pn.reserveReplica(w.release, false)
+	}
+	if err == nil && pn.IsReplica(w.infohash) {
+		err = pn.fetchImage(ctx, w, report)
+	}
+	if !pn.hasPlatforms(ctx, w.infohash, nil) {
+		pn.ForgetReplica(w.infohash)
 	}
 	return err
 }
 
-// acceptReplicas lets peers ask this node to store copies of images until ctx is done. It then waits for any such
-// download to end.
-func (pn *Pinner) acceptReplicas(ctx context.Context) {
+// replicaImages returns the replicas that are here or pending. Those that have arrived cease to be pending.
+func (pn *Pinner) replicaImages() (all []wantedImage, _ error) {
 	l := &pn.replicas
 	l.mu.Lock()
-	l.ctx = ctx
-	l.mu.Unlock()
-	<-ctx.Done()
-	l.mu.Lock()
-	l.ctx = nil // refuses further requests
-	l.mu.Unlock()
-	l.wg.Wait()
+	defer l.mu.Unlock()
+	for ih := range l.sizes {
+		hold, ok := pn.deps.Inventory.Complete(ih)
+		if !ok {
+			continue
+		}
+		delete(l.pending, ih)
+		places, err := pn.deps.Store.ReleasesOf(ih.String())
+		if err != nil {
+			return nil, fmt.Errorf("looking up the author of a replica: %w", err)
+		}
+		for _, at := range places {
+			r := release{author: at.Author, digest: hold.Record.Root.Digest, infohash: ih}
+			all = append(all, wantedImage{release: r, isLent: true})
+		}
+	}
+	for _, r := range l.pending {
+		all = append(all, wantedImage{release: r, isLent: true})
+	}
+	return all, nil
 }

@@ -12,11 +12,10 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -114,70 +113,35 @@ func holderOrderKey(ih metainfo.Infohash, p peer.ID) [sha256.Size]byte {
 	return sha256.Sum256([]byte(ih.String() + "/" + string(p)))
 }
 
-// MaintainPin downloads the missing files of a pinned image, and asks peers to store copies if too few nodes have it.
-// It reports whether the image needs another check soon. It updates tries, which counts each image's consecutive
-// checks that found too few copies.
-func (pn *Pinner) MaintainPin(ctx context.Context, rec pinRecord, tries map[metainfo.Infohash]int) (soon bool) {
-	if !pn.deps.PinState.IsPinned(rec.Digest) {
-		return false // unpinned meanwhile
-	}
-	ih, err := metainfo.ParseInfohash(rec.Infohash)
-	if err != nil { // it has no torrent
-		if err = pn.repairUpstream(ctx, rec); err != nil && ctx.Err() == nil {
-			pn.log.Warn("a pinned image is incomplete here", "digest", rec.Digest, "err", err)
-		}
-		return false // frequent retries would use up the registry's rate limit
-	}
-	if err := pn.fetchMissing(ctx, ih, rec); err != nil {
-		pn.log.Warn("a pinned image is incomplete here", "infohash", ih, "err", err)
-		soon = true
-	}
-	want := pn.deps.PinState.Cfg.KeepSeeders
-	n := pn.CountHolders(ctx, ih, rec.Digest)
+// checkHolders counts the nodes that have r, and asks peers to store copies if there are too few. It is a check.
+func (pn *Pinner) checkHolders(ctx context.Context, r release, tries *int) time.Duration {
+	cfg, ih := pn.deps.PinState.Cfg, r.infohash
+	n := pn.CountHolders(ctx, ih, r.digest)
 	hold, whole := pn.deps.Inventory.Complete(ih)
-	if want <= 0 || !whole {
-		return soon
+	if cfg.KeepSeeders <= 0 || !whole || ctx.Err() != nil {
+		return cfg.CheckEvery
 	}
-	if n.others+1 >= want {
-		delete(tries, ih)
-		pn.deps.Swarm.Keep(ih, false)
-		return soon
+	need := cfg.KeepSeeders - n.others - 1
+	pn.deps.Swarm.Keep(ih, need > 0)
+	if need <= 0 {
+		*tries = 0
+		return cfg.CheckEvery
 	}
-	if tries[ih]++; tries[ih] == 1 {
-		pn.log.Info("too few nodes hold a pinned image", "infohash", ih, "holders", n.others+1, "wanted", want)
+	*tries++
+	if *tries == 1 {
+		pn.log.Info("too few nodes hold an image", "infohash", ih, "holders", n.others+1, "wanted", cfg.KeepSeeders)
 	}
-	pn.deps.Swarm.Keep(ih, true)
 	pn.deps.Seeder.Announce(ctx, ih, hold.Map, pn.deps.Seeder.OwnRelease(ctx, ih))
-	if tries[ih] > n.rank { // higher-ranked holders have had their rounds to request replicas
-		pn.requestReplicas(ctx, ih, rec, want-n.others-1)
+	if *tries > n.rank { // higher-ranked holders have had their rounds to request replicas
+		pn.requestReplicas(ctx, ih, r.author, need)
 	}
-	return true
-}
-
-// fetchMissing fetches what is missing of a pinned image.
-func (pn *Pinner) fetchMissing(ctx context.Context, ih metainfo.Infohash, rec pinRecord) error {
-	if hold, held := pn.deps.Inventory.Complete(ih); held && pn.deps.Seeder.IsIntact(ctx, ih, hold) {
-		return nil
-	}
-	if !pn.deps.PinState.IsPinned(rec.Digest) {
-		return nil // it is missing because the user has just removed it
-	}
-	for _, platform := range rec.platforms.each() {
-		if platform != "" && pn.deps.Seeder.HasPlatform(ctx, ih, platform) && pn.deps.Seeder.IsSubsetIntact(ctx, ih) {
-			continue
-		}
-		req := images.FetchRequest{Target: rec.target(), Platform: platform}
-		if _, err := pn.deps.Pulls.Fetch(ctx, req, pull.Options{SkipRules: pull.StoreOnly}); err != nil {
-			return err
-		}
-	}
-	return nil
+	return cfg.recheckEvery()
 }
 
 // requestReplicas asks connected peers, best reputation first, to store a copy of image ih. need is the number of
 // additional copies wanted; it stops once that many peers agree.
-func (pn *Pinner) requestReplicas(ctx context.Context, ih metainfo.Infohash, rec pinRecord, need int) {
-	req := peers.Encode(keepRequest{Infohash: ih.String(), Author: string(rec.Author)})
+func (pn *Pinner) requestReplicas(ctx context.Context, ih metainfo.Infohash, author ledger.AuthorID, need int) {
+	req := peers.Encode(keepRequest{Infohash: ih.String(), Author: string(author)})
 	for _, s := range pn.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(pn.deps.Net.Connected())) {
 		p, err := peer.Decode(s)
 		if err != nil || need <= 0 || ctx.Err() != nil {

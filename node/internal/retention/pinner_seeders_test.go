@@ -104,6 +104,8 @@ func TestKeepSeedersAsksLenders(t *testing.T) {
 		penalties     int
 	}{
 		"off":                {0, pinned, roles{lends}, roles{lends}, 0},
+		"own release":        {2, own, roles{lends}, roles{holds}, 0},
+		"pattern":            {2, followedAll, roles{lends}, roles{holds}, 0},
 		"not pinned":         {3, plain, roles{lends}, roles{lends}, 0},
 		"one platform":       {3, onePlatform, roles{lends}, roles{lends}, 0},
 		"enough holders":     {3, pinned, roles{lends, holds, holds}, roles{lends, holds, holds}, 0},
@@ -115,7 +117,7 @@ func TestKeepSeedersAsksLenders(t *testing.T) {
 		runNode(t, name, StorageConfig{KeepSeeders: tt.keepSeeders}, func(t *testing.T, n *testNode) {
 			s := n.joinSwarm(tt.before...)
 			tt.is(n, n.add("alice/app:1"))
-			n.runFor(time.Hour, n.gc.runReplication)
+			n.runFor(time.Hour, n.keep)
 			expect(t, "roles", s.roles, tt.after)
 			expect(t, "penalties", s.penalties, tt.penalties)
 		})
@@ -139,7 +141,7 @@ func TestKeepSeedersSchedule(t *testing.T) {
 		runNode(t, name, StorageConfig{KeepSeeders: 2, CheckEvery: tt.every}, func(t *testing.T, n *testNode) {
 			s := n.joinSwarm(tt.peer)
 			pinned(n, n.add("alice/app:1"))
-			n.runFor(59*time.Minute, n.gc.runReplication)
+			n.runFor(59*time.Minute, n.keep)
 			expect(t, "checks", s.checks, tt.checks)
 			expect(t, "announcements", s.announcements, tt.announcements)
 			expect(t, "kept in the swarm", s.kept, tt.kept)
@@ -159,7 +161,7 @@ func TestKeepSeedersRepairs(t *testing.T) {
 	}{
 		"intact":      {pinned, false, nil, 0, true},
 		"layer lost":  {pinned, true, nil, 1, true},
-		"fetch fails": {pinned, true, errdefs.ErrOffline, 5, false},
+		"fetch fails": {pinned, true, errdefs.ErrOffline, 10, false},
 		"not pinned":  {plain, true, nil, 0, false},
 	} {
 		runNode(t, name, StorageConfig{KeepSeeders: 2}, func(t *testing.T, n *testNode) {
@@ -170,7 +172,7 @@ func TestKeepSeedersRepairs(t *testing.T) {
 				n.check(os.Remove(n.blobs.Path(digest.FromBytes(img.layer))))
 			}
 			n.fetcher.calls, n.fetcher.err = nil, tt.err
-			n.runFor(9*time.Minute, n.gc.runReplication)
+			n.runFor(9*time.Minute, n.keep)
 			expect(t, "fetches", len(n.fetcher.attempts()), tt.fetches)
 			expect(t, "stored", n.hasLayer(img), tt.stored)
 		})

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -65,7 +66,7 @@ type pinList struct {
 	byRoot  map[digest.Digest]pinRecord
 	named   map[string]int          // how many pins have each of the pinNames
 	follows map[string]followRecord // followed names, keyed by AUTHOR-ID/REPO[:TAG] or HOST/REPO:TAG
-	Changed chan struct{}           // wakes the loop that downloads and replicates pinned images
+	Changed chan struct{}           // wakes the loop that keeps the wanted images
 }
 
 // List returns all pins, oldest first.
@@ -89,6 +90,27 @@ func (p *pinList) followed(key string) (followRecord, bool) {
 	return f, ok
 }
 
+// followedPin returns the pin of root, and whether the followed repository or tag key has already moved to it.
+func (p *pinList) followedPin(key string, root digest.Digest) (pinRecord, bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	rec, ok := p.byRoot[root]
+	return rec, ok && p.follows[key].Digest == root && rec.platforms.cover(p.follows[key].platforms)
+}
+
+// setFailure records why the last fetch for the followed name key failed. A nil error clears that.
+func (p *pinList) setFailure(key string, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if f, ok := p.follows[key]; ok {
+		f.failed = ""
+		if err != nil {
+			f.failed = err.Error()
+		}
+		p.follows[key] = f
+	}
+}
+
 // allFollowed returns a copy of the records of all followed repositories and tags, by canonical name.
 func (p *pinList) allFollowed() map[string]followRecord {
 	p.mu.Lock()
@@ -109,6 +131,7 @@ type PinState struct {
 	Cfg    StorageConfig
 	Pins   pinList
 	counts *cache.LRU[metainfo.Infohash, holderCount]
+	wanted atomic.Pointer[wantedSet]
 }
 
 // IsPinned reports whether the image with this root digest is pinned.
@@ -120,6 +143,7 @@ func (s *PinState) IsPinned(root digest.Digest) bool {
 // OpenPinState loads the pins and followed names from records.
 func OpenPinState(cfg StorageConfig, records kv.Bucket) (*PinState, error) {
 	state := &PinState{Cfg: cfg.withDefaults(), counts: cache.New[metainfo.Infohash, holderCount](maxCounts)}
+	state.wanted.Store(&wantedSet{})
 	p := &state.Pins
 	p.Changed, p.named = make(chan struct{}, 1), map[string]int{}
 	p.byRoot, p.follows = map[digest.Digest]pinRecord{}, map[string]followRecord{}
@@ -132,7 +156,7 @@ func OpenPinState(cfg StorageConfig, records kv.Bucket) (*PinState, error) {
 			rec.platforms, rec.names = readPlatforms(tx, pinKey+key), readPinNames(tx, rec)
 			p.set(rec)
 		}
-		for _, prefix := range []string{followKey, followTagKey} {
+		for _, prefix := range []string{followKey, followTagKey, followPatternKey} {
 			for key, b := range tx.Each(prefix, "") {
 				rec, err := decodeFollow(b)
 				if err != nil {

@@ -80,7 +80,7 @@ func TestFollowRepository(t *testing.T) {
 			n.pin(PinRequest{Target: tt.follow, Follow: true, Platform: "linux/s390x"})
 			tt.is(n, n.release(tt.next))
 			n.restart(StorageConfig{})
-			n.pinner.SyncFollowed(t.Context())
+			n.runFor(0, n.keep)
 			expect(t, "pinned images", n.which(n.isPinned), tt.pinned)
 			for _, call := range n.fetcher.attempts() {
 				expect(t, "fetched platform", call.Platform, "linux/s390x")
@@ -140,7 +140,8 @@ func TestLend(t *testing.T) {
 		"off":                 {0, "0", time.Minute, plain, nil},
 		"up to the limit":     {2 * imageSize, "0", time.Minute, plain, []int{0, 1}},
 		"too large":           {imageSize * 3 / 2, "0", time.Minute, large, []int{1}},
-		"too frequent":        {9 * imageSize, "0", 3 * time.Second, plain, []int{0, 2}},
+		"all at once":         {9 * imageSize, "0", 0, plain, []int{0, 1, 2}},
+		"just refused":        {imageSize, "0", 3 * time.Second, large, []int{2}},
 		"bad reputation":      {9 * imageSize, "penalized", time.Minute, plain, nil},
 		"removed by the user": {9 * imageSize, "0", time.Minute, removed, []int{1, 2}},
 	} {
@@ -148,7 +149,7 @@ func TestLend(t *testing.T) {
 			tt.first(n, n.release("alice/app:0"))
 			n.release("alice/app:1")
 			n.release("alice/app:2")
-			n.start(n.pinner.Run)
+			n.start(n.keep)
 			for i, img := range n.images {
 				req := peers.Encode(keepRequest{Infohash: img.Infohash, Author: string(img.Author)})
 				_, err := n.pinner.HandleKeep(t.Context(), tt.from, req)
@@ -212,7 +213,7 @@ func TestEarlierPinIsCompleted(t *testing.T) {
 		rec, err := n.pinner.putPin(pinRecord{Digest: img.Digest})
 		n.check(err)
 		n.check(os.Remove(n.blobs.Path(digest.FromBytes(img.layer))))
-		n.pinner.MaintainPin(t.Context(), rec, nil)
+		n.pinner.checkUpstream(t.Context(), rec)
 		n.restart(StorageConfig{})
 		expect(t, "stored", n.hasLayer(img), true)
 		expect(t, "name", n.pins().Pins[0].Ref, upstreamTag)

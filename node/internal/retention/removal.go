@@ -218,6 +218,9 @@ func (r *removal) describe(has *liveSet) Removed {
 				"dockchain repo rm REPOSITORY removes that.")
 	}
 	for _, name := range compacted(r.followed) {
+		if isPattern(name) {
+			name = "'" + name + "'" // for the shell
+		}
 		out.Notes = append(out.Notes,
 			"You follow "+name+", so the node fetches its next release. To stop that: dockchain unpin "+name)
 	}

@@ -32,6 +32,9 @@ type removal struct {
 
 func (gc *Collector) newRemoval(ctx context.Context, c selection) (*removal, error) {
 	r := &removal{gc: gc, selection: c, digest: c.root()}
+	if _, err := gc.deps.Pinner.updateWanted(ctx); err != nil {
+		return nil, err
+	}
 	for _, rec := range c.local {
 		if err := r.inspect(ctx, rec); err != nil {
 			return nil, err
@@ -86,6 +89,10 @@ func (r *removal) inspect(ctx context.Context, rec store.Held) error {
 		}
 	}
 	r.removed = append(r.removed, rec)
+	rules, _ := r.gc.deps.PinState.keptBy(rec.Infohash)
+	for _, key := range rules {
+		r.followed = append(r.followed, followName(r.gc.deps.Catalog, key))
+	}
 	r.seederNames = append(r.seederNames, noted...)
 	r.shared = append(r.shared, shared...)
 	r.names = append(r.names, r.gc.namesOf(ctx, rec)...)
@@ -210,6 +217,8 @@ func (r *removal) keepReason() string {
 	}
 	if len(r.pinned) > 0 {
 		parts = append(parts, "you pinned it")
+	} else if len(r.followed) > 0 {
+		parts = append(parts, "you follow "+strings.Join(compacted(r.followed), ", "))
 	}
 	return strings.Join(parts, ", and ") + lost
 }

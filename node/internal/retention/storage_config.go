@@ -35,7 +35,8 @@ type StorageConfig struct {
 	Untagged bool
 	// Settle is how long an image is safe from eviction after it was used. Default: one minute.
 	Settle time.Duration
-	// KeepSeeders is how many nodes, including this one, should have each pinned image. Default 0: no replication.
+	// KeepSeeders is how many nodes, including this one, should have each pinned or followed image, and each of
+	// the user's releases. Default 0: no replication.
 	KeepSeeders int
 	// CheckEvery is how often the nodes that have each pinned image are counted. Under-replicated images are checked
 	// five times as often. Default: ten minutes.
@@ -67,6 +68,11 @@ func (c StorageConfig) withDefaults() StorageConfig {
 	c.FollowEvery = max(c.FollowEvery, 100*time.Millisecond)
 	c.Grace, c.Settle = max(c.Grace, 0), max(c.Settle, 0)
 	return c
+}
+
+// recheckEvery is the interval between checks of something that was not in order.
+func (c StorageConfig) recheckEvery() time.Duration {
+	return max(c.CheckEvery/scarceSpeedup, 10*time.Millisecond)
 }
 
 // Limits returns the blob store's limits for a disk of the given size in bytes.

@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/contentstore"
 )
 
@@ -47,6 +48,8 @@ type StorageStatus struct {
 
 	// Containerd is set if the node uses containerd's content store.
 	Containerd *contentstore.ContainerdStatus `json:"containerd,omitempty"`
+	// OnlyHere names your tags whose current release no other node is known to hold, newest first.
+	OnlyHere []string `json:"only_here,omitempty"`
 }
 
 // SpareRoom is the usage of the disk space donated to images that others share.
@@ -104,6 +107,13 @@ func (gc *Collector) StorageStatus(ctx context.Context) (*StorageStatus, error) 
 		Collected: st.collected.Load(),
 		Evicted:   st.evicted.Load(),
 		Refused:   st.refused.Load(),
+	}
+	onlyHere, err := gc.deps.Pinner.onlyHere(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range onlyHere {
+		s.OnlyHere = append(s.OnlyHere, authorlog.SelfAuthor+"/"+r.name())
 	}
 	s.Containerd = gc.deps.Layers.Status()
 	s.Spare.Images, s.Spare.Bytes = gc.deps.Donor.Usage()

@@ -24,6 +24,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		return err
 	}
 	s.Pinner, err = retention.NewPinner(retention.PinnerDeps{
+		Me:         deps.Me.ID,
 		Store:      deps.Store,
 		Records:    deps.Store.Storage(),
 		Upstream:   deps.Store.Upstream(),
@@ -41,6 +42,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Syncer:     s.Syncer,
 		Seeder:     s.Seeder,
 		Inventory:  s.Seeder.Inventory,
+		Documents:  s.Documents,
 		Fetcher:    s.Fetcher,
 		Puller:     s.Puller,
 		Cache:      s.Cache,

@@ -1,0 +1,82 @@
+package retention
+
+import (
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+// A wantedFetch gets an image of the wanted set. The queue repeats it, with backoff, until it is done or no longer
+// wanted. Such fetches are neither saved nor listed, and have their own slots, so they never hold up the user's.
+type wantedFetch struct {
+	key    string
+	isDone bool // no attempt is needed, but a running one may finish
+	run    func(context.Context, func(transfers.Progress)) error
+}
+
+// setWanted replaces the wanted fetches. New ones go first, and the others keep their backoff.
+func (f *Fetches) setWanted(all []wantedFetch) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	queued, jobs := map[string]bool{}, map[string]wantedFetch{}
+	for _, e := range f.wanted {
+		queued[e.key] = true
+	}
+	var next []*fetchEntry
+	for _, job := range all {
+		jobs[job.key] = job
+		if !job.isDone && !queued[job.key] {
+			queued[job.key], next = true, append(next, &fetchEntry{key: job.key, run: job.run})
+		}
+	}
+	for _, e := range f.wanted {
+		switch job, isWanted := jobs[e.key]; {
+		case isWanted && (!job.isDone || e.stop != nil):
+			e.run, e.isDone, next = job.run, job.isDone, append(next, e)
+		case e.stop != nil:
+			e.stop()
+		}
+	}
+	f.wanted = next
+	f.wakeUp()
+}
+
+// startWanted makes one attempt at the wanted fetch e. The caller holds mu.
+func (f *Fetches) startWanted(ctx context.Context, e *fetchEntry) {
+	run := e.run
+	e.Total = math.MaxInt64 // progress only tells whether it stalls
+	f.wg.Go(func() {
+		err := run(ctx, func(p transfers.Progress) { f.progress(e, p) })
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		if err != nil && ctx.Err() == nil && e.lastAttempt.IsZero() {
+			f.log.Warn("cannot fetch an image to keep", "key", e.key, "err", err)
+		}
+		if e.isDone {
+			f.wanted = slices.DeleteFunc(f.wanted, func(other *fetchEntry) bool { return other == e })
+		}
+		e.stop()
+		e.stop, e.lastAttempt = nil, time.Now()
+		e.backoff = retry.Backoff{Min: minFetchBackoff, Max: maxFetchBackoff}.Next(e.backoff)
+		e.due = e.lastAttempt.Add(e.backoff)
+		f.wakeUp()
+	})
+}
+
+// preemptStalled cancels the wanted fetch that has stalled longest, if a new one waits for its slot. So releases that
+// nobody has do not hold up the others until they time out. The caller holds mu.
+func (f *Fetches) preemptStalled() {
+	running := slices.DeleteFunc(slices.Clone(f.wanted), (*fetchEntry).isWaiting)
+	isNew := func(e *fetchEntry) bool { return e.isWaiting() && e.lastAttempt.IsZero() }
+	if len(running) < maxRunningFetches || !slices.ContainsFunc(f.wanted, isNew) {
+		return
+	}
+	e := slices.MinFunc(running, func(a, b *fetchEntry) int { return a.lastProgress.Compare(b.lastProgress) })
+	if time.Since(e.lastProgress) >= 2*stallThreshold {
+		e.stop()
+	}
+}

@@ -1,0 +1,109 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// followPatternKey is the key prefix for followed patterns, which earlier releases must not read as repositories.
+const followPatternKey = "followset/"
+
+// wildcard stands for all repositories of an author, or for all tags of a repository.
+const wildcard = "*"
+
+// A followRule selects releases of one author:
+//
+//	AUTHOR/REPO      the release that was made last
+//	AUTHOR/REPO:TAG  the current release of that tag
+//	AUTHOR/REPO:*    every tag (a pattern)
+//	AUTHOR/*         every tag of every repository (a pattern)
+type followRule struct {
+	key       string // one of the forms above, with the author's id
+	keep      int    // limits a pattern to latest and this many other tags of each repository; 0 for all
+	platforms platforms
+}
+
+func isPattern(name string) bool {
+	return strings.HasSuffix(name, "/"+wildcard) || strings.HasSuffix(name, ":"+wildcard)
+}
+
+func (r followRule) isPattern() bool { return isPattern(r.key) }
+
+// matches reports whether r covers repo:tag. The tag of a signature matches only if r spells it out.
+func (r followRule) matches(repo, tag string) bool {
+	_, name, _ := strings.Cut(r.key, "/")
+	ruleRepo, ruleTag, _ := strings.Cut(name, ":")
+	if ruleRepo != wildcard && ruleRepo != repo {
+		return false
+	}
+	return ruleTag == tag || (ruleTag == "" || ruleTag == wildcard) && !image.IsBesideTag(tag)
+}
+
+// parsePattern returns the canonical form of AUTHOR/* or AUTHOR/REPO:*.
+func (pn *Pinner) parsePattern(pattern string) (key string, err error) {
+	const placeholder = "x" // valid as a repository and as a tag
+	key, err = pn.parseFollow(strings.TrimSuffix(pattern, wildcard) + placeholder)
+	if err != nil && !errors.Is(err, errdefs.ErrBadRequest) {
+		return "", err
+	}
+	isNested := strings.Count(key, "/") > 1 && !strings.Contains(key, ":")
+	if err != nil || isNested || isThirdPartyKey(key) {
+		return "", fmt.Errorf("%w: a pattern is AUTHOR/* or AUTHOR/REPO:*, and cannot name another registry",
+			errdefs.ErrBadRequest)
+	}
+	return strings.TrimSuffix(key, placeholder) + wildcard, nil
+}
+
+// followPattern saves the rule key. The author's log and images are fetched in the background, and need not exist yet.
+func (pn *Pinner) followPattern(ctx context.Context, key string, req PinRequest) (Pin, error) {
+	if req.Load {
+		return Pin{}, fmt.Errorf("%w: a pattern cannot be loaded into Docker; follow one repository or tag",
+			errdefs.ErrBadRequest)
+	}
+	wanted, err := parsePlatforms(req.Platform)
+	if err == nil {
+		err = pn.follow(key, wanted, req.Keep)
+	}
+	if err != nil {
+		return Pin{}, err
+	}
+	pn.deps.PinState.Pins.wake()
+	all, err := pn.updateWanted(ctx)
+	sum := pn.sumRule(ctx, all, key)
+	f, _ := pn.deps.PinState.Pins.followed(key)
+	return Pin{
+		Follows:   followName(pn.deps.Catalog, key),
+		Added:     f.Added,
+		Size:      sum.bytes,
+		Whole:     sum.images > 0 && sum.missing == 0,
+		Platforms: f.platforms.String(),
+	}, err
+}
+
+// A ruleSum counts the images that a rule wants, with their referrers.
+type ruleSum struct {
+	images, missing int
+	bytes           int64
+}
+
+func (pn *Pinner) sumRule(ctx context.Context, wanted []wantedImage, key string) (sum ruleSum) {
+	seen := map[metainfo.Infohash]bool{}
+	for _, w := range wanted {
+		if w.rule.key != key || seen[w.infohash] {
+			continue
+		}
+		seen[w.infohash] = true
+		sum.images++
+		sum.bytes += w.size
+		if !pn.hasPlatforms(ctx, w.infohash, w.platforms) {
+			sum.missing++
+		}
+	}
+	return sum
+}

@@ -1,0 +1,158 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dockchains/dockchain/ledger"
+)
+
+const (
+	// maxParallelChecks is how many images are checked at a time.
+	maxParallelChecks = 4
+	// maxChecksPerRound and checkPause limit the load that counting puts on peers.
+	maxChecksPerRound, checkPause = 16, time.Second
+	// firstCountDelay is the time that other nodes get to fetch a new release before its author counts them.
+	firstCountDelay = 5 * time.Second
+)
+
+// A check is periodic work for one kept image or log. Missing releases are left to the queue.
+type check struct {
+	delay time.Duration // before the first run
+	// run returns the time until its next run. tries counts the consecutive runs that found too few copies.
+	run func(ctx context.Context, tries *int) time.Duration
+	end func() // called if the check is dropped while there are too few copies
+}
+
+type checkState struct {
+	due   time.Time
+	tries int
+	end   func()
+}
+
+// A checkSchedule holds the state of each check, by key.
+type checkSchedule map[string]*checkState
+
+// runDue runs the checks that are due, new ones first. It returns the time until the next one, and at most limit.
+func (s checkSchedule) runDue(ctx context.Context, checks map[string]check, limit time.Duration) time.Duration {
+	for key, state := range s {
+		if _, ok := checks[key]; ok {
+			continue
+		}
+		delete(s, key)
+		if state.tries > 0 {
+			state.end()
+		}
+	}
+	var due []string
+	for key, c := range checks {
+		if s[key] == nil {
+			s[key] = &checkState{end: c.end}
+			if c.delay > 0 {
+				s[key].due = time.Now().Add(c.delay)
+			}
+		}
+		if !s[key].due.After(time.Now()) {
+			due = append(due, key)
+		}
+	}
+	slices.SortFunc(due, func(a, b string) int { return s[a].due.Compare(s[b].due) })
+	var g errgroup.Group
+	g.SetLimit(maxParallelChecks)
+	for _, key := range due[:min(len(due), maxChecksPerRound)] {
+		g.Go(func() error {
+			wait := checks[key].run(ctx, &s[key].tries)
+			s[key].due = time.Now().Add(wait)
+			return nil
+		})
+	}
+	_ = g.Wait() // checks log their errors
+	for _, state := range s {
+		limit = min(limit, max(time.Until(state.due), checkPause))
+	}
+	return limit
+}
+
+// checks returns a check for each wanted image, own release, pin of another registry's image and missing log.
+func (pn *Pinner) checks(ctx context.Context) map[string]check {
+	cfg, all := pn.deps.PinState.Cfg, map[string]check{}
+	for _, w := range pn.deps.PinState.wanted.Load().images {
+		isPin := w.pin != nil && !w.isReferrer
+		if isPin || pn.hasPlatforms(ctx, w.infohash, w.platforms) {
+			all["files/"+w.infohash.String()] = check{run: func(ctx context.Context, _ *int) time.Duration {
+				pn.checkFiles(ctx, w.release)
+				return cfg.CheckEvery
+			}}
+		}
+		isHere := pn.deps.Inventory.HasComplete(w.infohash.String())
+		if isPin || isHere && cfg.KeepSeeders > 0 && w.rule.isPattern() && !w.isReferrer {
+			all["holders/"+w.infohash.String()] = pn.holdersCheck(w.release)
+		}
+	}
+	own, err := pn.ownReleases(ctx)
+	if err != nil && ctx.Err() == nil {
+		pn.log.Warn("cannot list your releases", "err", err)
+	}
+	for _, r := range own {
+		all["holders/"+r.infohash.String()] = pn.ownCheck(r)
+	}
+	for _, rec := range pn.deps.PinState.Pins.List() {
+		if rec.Infohash == "" {
+			all["upstream/"+rec.Digest.String()] = check{run: func(ctx context.Context, _ *int) time.Duration {
+				pn.checkUpstream(ctx, rec)
+				return cfg.CheckEvery // frequent retries would use up the registry's rate limit
+			}}
+		}
+	}
+	for _, author := range pn.FollowedAuthors() {
+		if _, err := pn.deps.Ledger.Head(author); errors.Is(err, ledger.ErrUnknownAuthor) {
+			all["log/"+string(author)] = check{run: func(ctx context.Context, _ *int) time.Duration {
+				pn.deps.Syncer.FetchLog(ctx, author)
+				return cfg.recheckEvery()
+			}}
+		}
+	}
+	return all
+}
+
+func (pn *Pinner) holdersCheck(r release) check {
+	return check{
+		run: func(ctx context.Context, tries *int) time.Duration { return pn.checkHolders(ctx, r, tries) },
+		end: func() { pn.deps.Swarm.Keep(r.infohash, false) },
+	}
+}
+
+// checkFiles has the queue fetch r again if it lost files, and fetches its README if that is missing.
+func (pn *Pinner) checkFiles(ctx context.Context, r release) {
+	hold, ok := pn.deps.Inventory.Get(r.infohash)
+	if !ok {
+		return
+	}
+	var isIntact bool
+	if hold.Subset == nil {
+		isIntact = pn.deps.Seeder.IsIntact(ctx, r.infohash, hold)
+	} else {
+		isIntact = pn.deps.Seeder.IsSubsetIntact(ctx, r.infohash)
+	}
+	if !isIntact {
+		pn.damaged.Store(r.infohash, true)
+		pn.deps.PinState.Pins.wake()
+	} else if r.author != "" {
+		wait := pn.deps.Documents.Prefetch(r.author, r.digest, r.infohash.String())
+		wait()
+	}
+}
+
+// checkUpstream fetches the missing files of a pinned image that has no torrent.
+func (pn *Pinner) checkUpstream(ctx context.Context, rec pinRecord) {
+	if !pn.deps.PinState.IsPinned(rec.Digest) {
+		return // unpinned meanwhile
+	}
+	if err := pn.repairUpstream(ctx, rec); err != nil && ctx.Err() == nil {
+		pn.log.Warn("a pinned image is incomplete here", "digest", rec.Digest, "err", err)
+	}
+}

@@ -1,0 +1,110 @@
+package retention
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// copiedKey is the key prefix for the user's releases that another node had when it was last asked. They are saved so
+// that commands know them without a running node.
+const copiedKey = "copied/"
+
+type copyState struct {
+	mu        sync.Mutex
+	confirmed map[string]time.Time // by infohash; zero if that was before the node started
+}
+
+func (pn *Pinner) loadCopies() error {
+	pn.copies.confirmed = map[string]time.Time{}
+	return pn.deps.Records.View(func(tx kv.Txn) error {
+		for infohash := range tx.Each(copiedKey, "") {
+			pn.copies.confirmed[infohash] = time.Time{}
+		}
+		return tx.Err()
+	})
+}
+
+// RecordCopy records that another node has just confirmed that it holds the user's release ih.
+func (pn *Pinner) RecordCopy(ih metainfo.Infohash) {
+	if others, _ := pn.deps.PinState.otherHolders(ih); others == 0 {
+		pn.deps.PinState.counts.Set(ih, holderCount{others: 1, At: pn.deps.Clock.Now().UTC()})
+	}
+	pn.setCopied(ih, true, time.Now())
+}
+
+// setCopied saves whether another node had ih at the time asked, unless a later confirmation is known.
+func (pn *Pinner) setCopied(ih metainfo.Infohash, isCopied bool, asked time.Time) {
+	c, key := &pn.copies, ih.String()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	last, wasCopied := c.confirmed[key]
+	if last.After(asked) {
+		return
+	}
+	write := func(tx kv.Txn) error { return tx.Set(copiedKey+key, []byte("1")) }
+	c.confirmed[key] = asked
+	if !isCopied {
+		write = func(tx kv.Txn) error { return tx.Delete(copiedKey + key) }
+		delete(c.confirmed, key)
+	}
+	if isCopied == wasCopied {
+		return
+	}
+	if err := pn.deps.Records.Update(write); err != nil {
+		pn.log.Warn("cannot save whether another node holds a release", "infohash", ih, "err", err)
+	}
+}
+
+func (pn *Pinner) isCopied(r release) bool {
+	pn.copies.mu.Lock()
+	defer pn.copies.mu.Unlock()
+	_, ok := pn.copies.confirmed[r.infohash.String()]
+	return ok
+}
+
+// ownReleases returns the current releases of the user's tags that are here, newest first. It leaves out signatures,
+// which other nodes keep with their subject.
+func (pn *Pinner) ownReleases(ctx context.Context) (own []release, _ error) {
+	all, err := pn.releases.of(ctx, pn.deps.Me)
+	for _, h := range tagHistories(all) {
+		if !image.IsBesideTag(h[0].tag) && pn.hasPlatforms(ctx, h[0].infohash, nil) {
+			own = append(own, h[0])
+		}
+	}
+	return own, err
+}
+
+// onlyHere returns those of ownReleases that no other node is known to hold.
+func (pn *Pinner) onlyHere(ctx context.Context) ([]release, error) {
+	own, err := pn.ownReleases(ctx)
+	return slices.DeleteFunc(own, pn.isCopied), err
+}
+
+// ownCheck counts the holders of the user's release r. While r is new and has none, it does so more often.
+func (pn *Pinner) ownCheck(r release) check {
+	delay := pn.deps.PinState.Cfg.recheckEvery() // after a start, the node must first find its peers
+	if !pn.isCopied(r) {
+		delay = min(delay, firstCountDelay)
+	}
+	return check{delay: delay, end: pn.holdersCheck(r).end, run: func(ctx context.Context, tries *int) time.Duration {
+		if pn.deps.Pause.Active() {
+			return delay
+		}
+		asked := time.Now()
+		wait := pn.checkHolders(ctx, r, tries)
+		others, _ := pn.deps.PinState.otherHolders(r.infohash)
+		if ctx.Err() == nil {
+			pn.setCopied(r.infohash, others > 0, asked)
+		}
+		if others > 0 {
+			return wait
+		}
+		return min(wait, max(firstCountDelay, pn.deps.Clock.Now().Sub(r.created).Abs()/2))
+	}}
+}

@@ -1,0 +1,145 @@
+package retention
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// A wantedSet is the last result of wantedImages for all authors. It is never changed.
+type wantedSet struct {
+	images  []wantedImage
+	authors map[ledger.AuthorID]bool
+	// kept has the images that are safe from eviction without a pin of their own, with the keys of their rules.
+	kept map[metainfo.Infohash][]string
+}
+
+// keptBy reports whether a follow rule keeps an image, or a pin keeps it as a referrer. It also returns those rules.
+func (s *PinState) keptBy(infohash string) (rules []string, ok bool) {
+	ih, err := metainfo.ParseInfohash(infohash)
+	rules, ok = s.wanted.Load().kept[ih]
+	return rules, ok && err == nil
+}
+
+func (s *PinState) isKept(infohash string) bool {
+	_, ok := s.keptBy(infohash)
+	return ok
+}
+
+// updateWanted computes the wanted images, and protects them from eviction. It uses no network.
+func (pn *Pinner) updateWanted(ctx context.Context) ([]wantedImage, error) {
+	pn.wantedMu.Lock()
+	defer pn.wantedMu.Unlock()
+	reasons, err := pn.reasonsByAuthor()
+	if err != nil {
+		return nil, err
+	}
+	set := &wantedSet{authors: map[ledger.AuthorID]bool{}, kept: map[metainfo.Infohash][]string{}}
+	lendable := pn.deps.PinState.Cfg.Lend - pn.ReplicaBytes()
+	for author, f := range reasons {
+		f.lendable = lendable
+		if f, err = pn.completeFacts(ctx, author, f); err != nil {
+			return nil, err
+		}
+		set.authors[author], set.images = true, append(set.images, wantedImages(f)...)
+	}
+	for _, w := range set.images {
+		switch rules := set.kept[w.infohash]; {
+		case w.rule.key != "":
+			set.kept[w.infohash] = append(rules, w.rule.key)
+		case w.pin != nil && w.isReferrer:
+			set.kept[w.infohash] = rules
+		}
+	}
+	pn.deps.PinState.wanted.Store(set)
+	return set.images, nil
+}
+
+// reasonsByAuthor returns facts that hold only the rules, pins and replicas. Pins of shared images have the author "".
+func (pn *Pinner) reasonsByAuthor() (map[ledger.AuthorID]wantedFacts, error) {
+	named, err := pn.replicaImages()
+	for _, rec := range pn.deps.PinState.Pins.List() {
+		if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil {
+			r := release{author: rec.Author, digest: rec.Digest, infohash: ih}
+			named = append(named, wantedImage{release: r, platforms: rec.platforms, pin: &rec})
+		}
+	}
+	all := map[ledger.AuthorID]wantedFacts{}
+	for _, w := range named {
+		f := all[w.author]
+		f.named = append(f.named, w)
+		all[w.author] = f
+	}
+	for key, rec := range pn.deps.PinState.Pins.allFollowed() {
+		if author, _, _ := strings.Cut(key, "/"); !isThirdPartyKey(key) {
+			f := all[ledger.AuthorID(author)]
+			f.rules = append(f.rules, followRule{key: key, keep: rec.Keep, platforms: rec.platforms})
+			all[ledger.AuthorID(author)] = f
+		}
+	}
+	return all, err
+}
+
+// completeFacts adds the author's log and the state of the disk to f.
+func (pn *Pinner) completeFacts(ctx context.Context, author ledger.AuthorID, f wantedFacts) (_ wantedFacts, err error) {
+	f.isHere = func(r release, p platforms) bool { return pn.hasPlatforms(ctx, r.infohash, p) }
+	f.isRemoved = func(r release) bool { return pn.deps.Seeder.IsRemoved(r.infohash.String()) }
+	f.blobsOf = func(r release) (all []digest.Digest) {
+		if hold, ok := pn.deps.Inventory.Get(r.infohash); ok {
+			for _, b := range hold.Map.Blobs {
+				all = append(all, b.Digest)
+			}
+		}
+		return all
+	}
+	f.releases, err = pn.releases.of(ctx, author)
+	return f, err
+}
+
+// WouldKeep reports whether a follow rule would keep all platforms of a release of repo:tag that author made now. The
+// tag of a signature is kept if its subject is kept already. displaced has the other tags, as REPO:TAG, whose images
+// would no longer be kept.
+func (pn *Pinner) WouldKeep(
+	ctx context.Context, author ledger.AuthorID, repo, tag string,
+) (isKept bool, displaced []string, err error) {
+	reasons, err := pn.reasonsByAuthor()
+	if err != nil {
+		return false, nil, err
+	}
+	f, err := pn.completeFacts(ctx, author, reasons[author])
+	if err != nil {
+		return false, nil, err
+	}
+	isKept, displaced = forecast(f, repo, tag)
+	return isKept, displaced, nil
+}
+
+// KeepNow protects the author's wanted images from eviction, also by a collection that is running. It need not save
+// anything, because each collection starts by computing them from the rules and the log.
+func (pn *Pinner) KeepNow(ctx context.Context, author ledger.AuthorID) error {
+	if _, err := pn.updateWanted(ctx); err != nil {
+		return fmt.Errorf("keeping the images of %s: %w", author, err)
+	}
+	pn.deps.PinState.Pins.wake()
+	return nil
+}
+
+// OnEntries schedules an update of the wanted images if the new log entries may change them.
+func (pn *Pinner) OnEntries(entries []*ledger.Entry) {
+	// During an update, the set may lack the author of a new rule.
+	if !pn.wantedMu.TryLock() {
+		pn.deps.PinState.Pins.wake()
+		return
+	}
+	defer pn.wantedMu.Unlock()
+	authors := pn.deps.PinState.wanted.Load().authors
+	if slices.ContainsFunc(entries, func(e *ledger.Entry) bool { return authors[e.Author] || e.Author == pn.deps.Me }) {
+		pn.deps.PinState.Pins.wake()
+	}
+}

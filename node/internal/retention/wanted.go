@@ -1,0 +1,182 @@
+package retention
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// A release is the part of a log entry that decides whether its image is kept.
+type release struct {
+	author    ledger.AuthorID
+	repo, tag string
+	digest    digest.Digest
+	infohash  metainfo.Infohash
+	size      int64
+	created   time.Time
+	revoked   bool
+}
+
+func (r release) name() string { return r.repo + ":" + r.tag }
+
+// wantedFacts are the input of wantedImages, for one author.
+type wantedFacts struct {
+	releases []release // the author's log, oldest first
+	rules    []followRule
+	named    []wantedImage // pins and replicas, which name their image themselves
+	lendable int64         // bytes left of the space lent to peers
+
+	isHere    func(release, platforms) bool
+	isRemoved func(release) bool            // by the user
+	blobsOf   func(release) []digest.Digest // nil until the image is here
+}
+
+// A wantedImage is an image that the node should have, for one reason. An image may be wanted several times.
+type wantedImage struct {
+	release
+	platforms platforms
+
+	// One of these three is set.
+	rule   followRule
+	pin    *pinRecord
+	isLent bool // it may be evicted
+
+	isReferrer bool // the reason applies to its subject
+}
+
+// wantedImages returns the images that the pins, follow rules and replicas of one author name, and their referrers.
+func wantedImages(f wantedFacts) []wantedImage {
+	tags := tagHistories(f.releases)
+	wanted := slices.Clone(f.named)
+	for _, rule := range f.rules {
+		for _, r := range f.selectReleases(rule, tags) {
+			wanted = append(wanted, wantedImage{release: r, platforms: rule.platforms, rule: rule})
+		}
+	}
+	return f.withReferrers(wanted, tags)
+}
+
+// A tagHistory holds the releases of one tag, newest first.
+type tagHistory []release
+
+// tagHistories returns the tags whose current release is not revoked. The one that was released last comes first.
+func tagHistories(releases []release) (tags []tagHistory) {
+	position := map[string]int{}
+	for _, r := range slices.Backward(releases) {
+		if i, ok := position[r.name()]; ok {
+			tags[i] = append(tags[i], r)
+		} else {
+			position[r.name()], tags = len(tags), append(tags, tagHistory{r})
+		}
+	}
+	return slices.DeleteFunc(tags, func(h tagHistory) bool { return h[0].revoked })
+}
+
+// selectReleases returns the releases that rule keeps. With a limit, older tags stay until enough newer ones are here.
+func (f wantedFacts) selectReleases(rule followRule, tags []tagHistory) (kept []release) {
+	newer, newerHere := map[string]int{}, map[string]int{} // numbers of tags, by repository
+	for _, h := range tags {
+		repo, tag := h[0].repo, h[0].tag
+		isLimited := rule.keep > 0 && tag != image.DefaultTag
+		if !rule.matches(repo, tag) || isLimited && newerHere[repo] >= rule.keep {
+			continue
+		}
+		missing, here := f.imagesOf(h, rule.platforms)
+		if !rule.isPattern() { // its pin keeps the previous image
+			return h[:min(1, len(missing)+len(here))]
+		}
+		if !isLimited || newer[repo] < rule.keep {
+			kept = append(kept, missing...)
+		}
+		kept = append(kept, here...)
+		if isLimited {
+			newer[repo]++
+			newerHere[repo] += len(here)
+		}
+	}
+	return kept
+}
+
+// imagesOf returns a tag's current release if that must be fetched, and its newest release that is here. So the old
+// image stays until the new one is complete. Both are empty if the user removed the current one.
+func (f wantedFacts) imagesOf(h tagHistory, p platforms) (missing, here []release) {
+	if f.isHere(h[0], p) {
+		return nil, h[:1]
+	}
+	if f.isRemoved(h[0]) {
+		return nil, nil
+	}
+	if i := slices.IndexFunc(h, func(r release) bool { return !r.revoked && f.isHere(r, p) }); i >= 0 {
+		here = h[i : i+1]
+	}
+	return h[:1], here
+}
+
+// withReferrers appends the signatures and SBOMs of the wanted images, of their platforms, and of those referrers in
+// turn. Those of replicas must fit into the lent space.
+func (f wantedFacts) withReferrers(wanted []wantedImage, tags []tagHistory) []wantedImage {
+	bySubject := map[string][]tagHistory{}
+	for _, h := range tags {
+		if image.IsBesideTag(h[0].tag) {
+			subject, _, _ := strings.Cut(h[0].tag, ".")
+			bySubject[subject] = append(bySubject[subject], h)
+		}
+	}
+	type visit struct {
+		subject digest.Digest
+		rule    string
+		isLent  bool
+	}
+	seen := map[visit]bool{}
+	for i := 0; i < len(wanted) && len(bySubject) > 0; i++ {
+		w := wanted[i]
+		var referrers []tagHistory
+		for _, d := range append(f.blobsOf(w.release), w.digest) {
+			if v := (visit{d, w.rule.key, w.isLent}); !seen[v] {
+				seen[v], referrers = true, append(referrers, bySubject[image.ReferrersTag(d)]...)
+			}
+		}
+		for _, h := range referrers {
+			missing, here := f.imagesOf(h, nil)
+			if w.isLent && missing != nil {
+				if h[0].size > f.lendable {
+					continue
+				}
+				f.lendable -= h[0].size
+			}
+			for _, r := range slices.Concat(missing, here) {
+				wanted = append(wanted, wantedImage{release: r, rule: w.rule, pin: w.pin, isLent: w.isLent, isReferrer: true})
+			}
+		}
+	}
+	return wanted
+}
+
+// forecast reports whether a follow rule would keep all platforms of a new release of repo:tag, and which other tags
+// would no longer be kept once that is here.
+func forecast(f wantedFacts, repo, tag string) (isKept bool, displaced []string) {
+	f.named = slices.DeleteFunc(slices.Clone(f.named), func(w wantedImage) bool {
+		return w.isLent || w.pin.Follows != "" // such a pin moves with its rule
+	})
+	before := wantedImages(f)
+	next, isHere := release{repo: repo, tag: tag}, f.isHere
+	f.releases = append(slices.Clip(f.releases), next)
+	f.isHere = func(r release, p platforms) bool { return r == next || isHere(r, p) }
+	stays := map[metainfo.Infohash]bool{}
+	for _, w := range wantedImages(f) {
+		stays[w.infohash] = true
+		isKept = isKept || w.release == next && w.rule.key != "" && w.rule.platforms == nil
+	}
+	for _, w := range before {
+		if !stays[w.infohash] && !w.isReferrer && w.name() != next.name() {
+			displaced = append(displaced, w.name())
+		}
+	}
+	return isKept, compacted(displaced)
+}

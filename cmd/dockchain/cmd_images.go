@@ -33,7 +33,9 @@ size of all image files, as in dockchain status, and then the size of the whole 
 
 Revoked images are marked, with the reason. A terminal also marks cached images that are private
 or incomplete, counts their signatures, and names the members of the site that have them. If some
-images are here for a few of their platforms only, a column names these.`,
+images are here for a few of their platforms only, a column names these.
+
+"only here" marks your releases that no other node is known to hold.`,
 		Example: `  dockchain images
   dockchain images --kind fetched
   dockchain images -q`,
@@ -93,6 +95,7 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 	if partly {
 		v.header = slices.Insert(v.header, len(v.header)-1, "PLATFORMS")
 	}
+	var onlyHere []string
 	var states []*api.Cached
 	for _, i := range here.Images {
 		states = append(states, i.Cached)
@@ -109,6 +112,12 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 				kind += ", incomplete"
 			}
 		}
+		if i.OnlyHere {
+			onlyHere = append(onlyHere, i.Ref)
+			if u.isTableOnTerminal() {
+				kind += ", only here"
+			}
+		}
 		if i.Revoked != "" {
 			kind += ", revoked"
 			v.lines = append(v.lines, fmt.Sprintf("revoked: %s: %s", i.Ref, i.Revoked))
@@ -123,8 +132,21 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 	if u.isTableOnTerminal() {
 		addCacheColumns(&v, states)
 	}
+	if len(onlyHere) > 0 {
+		v.lines = append(v.lines, "only here: "+onlyHereText(onlyHere))
+	}
 	v.lines = append(v.lines, diskUsageLines(here)...)
 	return v
+}
+
+// onlyHereText names the first few of the user's releases that no other node holds, and says what to do.
+func onlyHereText(refs []string) string {
+	const shown = 3
+	names := strings.Join(refs[:min(len(refs), shown)], ", ")
+	if len(refs) > shown {
+		names += fmt.Sprintf(" and %d more", len(refs)-shown)
+	}
+	return "no other node is known to hold " + names + "; on a server, run dockchain pin --follow 'AUTHOR-ID/*'"
 }
 
 // diskUsageLines lists the space that no image uses, and ends with the totals. The number and size of the images are

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 type pinOptions struct {
 	files    imageFiles
 	follow   bool
+	keep     int
 	load     bool
 	noFetch  bool
 	platform string
@@ -33,7 +35,8 @@ func newPinCommand(g *global) *cobra.Command {
 
 TARGET is a magnet link, AUTHOR/REPO[:TAG], or the digest of an image on this disk. Images that
 you released or pushed need no pin. For an image of another registry, such as quay.io/org/app:1.0,
-the node fetches this machine's platform. It also keeps other platforms that clients pull.
+the node fetches this machine's platform. It also keeps other platforms that clients pull. An
+author's image is kept with its signatures, SBOMs and README, which arrive in the background.
 
 ` + fileHelp + `
 
@@ -44,13 +47,17 @@ With --load too, Docker pulls each new release from the node in the background, 
 docker pull has nothing left to do. dockchain pin ls shows the progress. Run the same command again
 to load the newest release at once.
 
+--follow also takes the patterns 'AUTHOR/*' and 'AUTHOR/REPO:*', even before the first release. The
+node fetches every tag in the background, and keeps it. With --keep N, it keeps latest and the N
+other tags of each repository that were released last. Signatures do not count.
+
 With --platform, the node fetches an image for one platform only, and with --follow its new
 releases for the same platform. Pins for several platforms add up.
 
-A node that runs with --keep-seeders N counts how many nodes hold each pinned image. If there are
-fewer than N, it announces the image again, keeps offering it, and asks nodes that run with --lend
-to keep a copy. Pins for one platform are left out of this. Lost parts of a pinned image are fetched
-again.
+A node that runs with --keep-seeders N counts how many nodes hold each pinned image, and each of your
+releases. If there are fewer than N, it announces the image again, keeps offering it, and asks nodes
+that run with --lend to keep a copy. Pins for one platform are left out of this. Lost parts of a
+pinned image are fetched again.
 
 If only some of the targets were pinned, or Docker cannot be reached for --load, the exit code is 3.`,
 		Example: `  dockchain pin alice/app:1.0
@@ -58,11 +65,17 @@ If only some of the targets were pinned, or Docker cannot be reached for --load,
   dockchain pin postgres:17
   dockchain pin --file compose.yaml
   dockchain pin --follow alice/app
+  dockchain pin --follow 'alice/*' --keep 10
   dockchain pin --follow --load quay.io/org/app:1
   dockchain pin alice/app:1.0 --platform linux/arm64
   dockchain pin ls`,
 		Args: o.files.requireImages,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			isNoPattern := func(name string) bool { return !isFollowPattern(name) }
+			if cmd.Flags().Changed("keep") && (o.keep < 1 || !o.follow || slices.ContainsFunc(args, isNoPattern)) {
+				err := errors.New("--keep needs a number above 0, --follow and a pattern such as 'alice/app:*'")
+				return &usageError{err: err, command: "dockchain pin"}
+			}
 			if err := readTorrents(args); err != nil {
 				return err
 			}
@@ -70,7 +83,8 @@ If only some of the targets were pinned, or Docker cannot be reached for --load,
 		},
 	}
 	f := cmd.Flags()
-	f.BoolVar(&o.follow, "follow", false, "keep the newest release of a repository pinned")
+	f.BoolVar(&o.follow, "follow", false, "keep the newest release of a repository, or every tag of a pattern")
+	f.IntVar(&o.keep, "keep", 0, "`number`: tags of each repository that a pattern keeps besides latest (default: all)")
 	f.BoolVar(&o.load, "load", false, "with --follow: have Docker pull each new release")
 	f.BoolVar(&o.noFetch, "no-fetch", false, "pin only images that are already complete here")
 	f.StringVar(&o.platform, "platform", "",
@@ -101,7 +115,8 @@ func newUnpinCommand(g *global) *cobra.Command {
 		Long: `Unpin images, by the name you pinned, by digest or by magnet link, or stop following a repository.
 The images stay until their space is needed (dockchain gc).`,
 		Example: `  dockchain unpin alice/app:1.0
-  dockchain unpin alice/app`,
+  dockchain unpin alice/app
+  dockchain unpin 'alice/*'`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return runUnpin(cmd.Context(), g, args) },
 	}
@@ -132,6 +147,9 @@ func runPin(ctx context.Context, g *global, o pinOptions, images []namedImage) e
 			}
 		}
 		err := cmp.Or(joinPartial(errs, len(images)), context.Cause(ctx))
+		if slices.ContainsFunc(pinned, func(p api.Pin) bool { return isFollowPattern(p.Follows) && !p.Whole }) {
+			g.ui.note("the node fetches matching releases in the background; dockchain pin ls shows how many are here")
+		}
 		if len(pinned) > 0 {
 			err = errors.Join(err, g.ui.print(pinsView(pinned, time.Now())), notLoadedError(pinned[len(pinned)-1].Loader))
 		}
@@ -146,6 +164,7 @@ func (o pinOptions) pin(ctx context.Context, g *global, c *api.Client, img named
 	p, err := c.Pin(ctx, api.PinRequest{
 		Target:   img.name,
 		Follow:   o.follow && !isFixed,
+		Keep:     o.keep,
 		Load:     o.load,
 		NoFetch:  o.noFetch,
 		Timeout:  o.timeout,

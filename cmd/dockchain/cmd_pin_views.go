@@ -47,6 +47,9 @@ func pinListView(u *ui, all api.Pins, now time.Time) view {
 	v.value, v.list, v.names = all, anyList(all.Pins), unpinNames(all.Pins)
 	for _, f := range all.Follows {
 		v.lines = append(v.lines, followLine(f, now))
+		if isFollowPattern(f.Name) {
+			v.names, v.emptyHint = append(v.names, f.Name), ""
+		}
 	}
 	if p := all.Loader; p != nil {
 		v.lines = append(v.lines, "nothing can be loaded into Docker: "+p.Why+"; to fix it: "+p.Fix)
@@ -72,9 +75,16 @@ func unpinNames(pins []api.Pin) (names []string) {
 	return names
 }
 
+func isFollowPattern(name string) bool { return strings.HasSuffix(name, "*") }
+
 func followLine(f api.Followed, now time.Time) string {
 	line := "follows " + f.Name
-	if f.Digest == "" {
+	if f.Keep > 0 {
+		line += " (latest and the last " + plural(f.Keep, "tag") + ")"
+	}
+	if f.Images > 0 {
+		line += ": " + strconv.Itoa(f.Images-f.Missing) + " of " + plural(f.Images, "image") + " here"
+	} else if f.Digest == "" {
 		line += ": no release yet"
 	}
 	if f.Error != "" {

@@ -51,6 +51,7 @@ func statusSummaryView(u *ui, s api.Status) view {
 	addPodProblems(add, s)
 	addRevoked(add, s)
 	addMissingReleases(add, s)
+	addOnlyHere(add, s)
 	addGuests(add, s)
 	addTimestamps(add, s, u.now(), false)
 	addChangedNames(add, s)
@@ -113,6 +114,12 @@ func addRevoked(add func(name, value string), s api.Status) {
 func addMissingReleases(add func(name, value string), s api.Status) {
 	if problem, fix := doctor.MissingReleases(s.MissingReleases); problem != "" {
 		add("missing", problem+"; "+fix)
+	}
+}
+
+func addOnlyHere(add func(name, value string), s api.Status) {
+	if s.Storage != nil && len(s.Storage.OnlyHere) > 0 {
+		add("only here", onlyHereText(s.Storage.OnlyHere))
 	}
 }
 

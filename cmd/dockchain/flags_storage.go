@@ -95,7 +95,7 @@ func addStorageFlags(cmd *cobra.Command, s *node.Storage) {
 	f.Var((*durationValue)(&s.Grace), "gc-grace", "`time`: minimum age of unneeded files (default 24h)")
 	f.Var((*durationValue)(&s.Settle), "gc-settle", "`time`: how long an image stays after use, regardless of the quota (default 1m)")
 	f.BoolVar(&s.Untagged, "gc-untagged", false, "also remove untagged images that were pushed")
-	f.IntVar(&s.KeepSeeders, "keep-seeders", 0, "`number`: nodes that should hold each pinned image (dockchain pin --help)")
+	f.IntVar(&s.KeepSeeders, "keep-seeders", 0, "`number`: nodes that should hold each pin and release of yours (dockchain pin --help)")
 	f.Var((*durationValue)(&s.CheckEvery), "check-every", "`time`: interval between counts of the nodes that hold pinned images (default 10m)")
 	f.Var((*durationValue)(&s.FollowEvery), "follow-every", "`time`: interval between checks of followed tags in other registries (default 15m)")
 	f.Var((*byteCount)(&s.Lend), "lend", "`size`: disk space for images that other nodes ask to keep (default none)")

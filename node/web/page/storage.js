@@ -70,6 +70,7 @@ function here(image, refresh) {
     pin.setAttribute("aria-checked", String(image.pinned));
   }, {role: "switch", "aria-checked": String(!!image.pinned)});
   pin.setAttribute("aria-label", "Pin " + name);
-  return [[image.ref ? make("a", {href: to(image.ref)}, named(image.ref)) : make("code", {title: name}, name.slice(0, 19)), image.revoked && make("span", {class: "no-word small"}, " revoked: ", make("bdi", {}, image.revoked)), image.cached && cachedSummary(image)],
+  return [[image.ref ? make("a", {href: to(image.ref)}, named(image.ref)) : make("code", {title: name}, name.slice(0, 19)), image.revoked && make("span", {class: "no-word small"}, " revoked: ", make("bdi", {}, image.revoked)),
+    image.only_here && make("span", {class: "mind-word small", title: "No other node is known to hold this release."}, " only here"), image.cached && cachedSummary(image)],
     bytes(image.size), image.holders ?? "", ago(image.used), pin, removal(image, name, image.digest, () => image.pinned, refresh)];
 }

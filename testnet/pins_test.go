@@ -173,3 +173,31 @@ func TestFollowNewestRelease(t *testing.T) {
 		}
 	})
 }
+
+// A pattern can be followed before its author is known. The follower keeps every tag, and the author sees the copies.
+func TestFollowPattern(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Start()
+		author, server := net.Node(0), net.Node(1)
+		onlyHere := func() int {
+			s, err := author.Exchange().Status(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			return len(s.Storage.OnlyHere)
+		}
+		first := author.Publish("app:1", small(1, 100))
+		if n := onlyHere(); n != 1 {
+			t.Errorf("%d releases are marked, want 1", n)
+		}
+		pin(t, server, exchange.PinRequest{Target: first.Author + "/*", Follow: true})
+		net.Connect().AwaitPeers(1)
+		second := author.Publish("db:1", small(2, 100))
+		testnet.Await(t, "the author to see both copies", func() bool { return onlyHere() == 0 })
+		author.Stop()
+		fixture.Collect(t, server.Restart(), 0)
+		if !fixture.Holds(t, server, first) || !fixture.Holds(t, server, second) {
+			t.Error("a followed tag was evicted")
+		}
+	})
+}

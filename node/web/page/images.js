@@ -51,7 +51,7 @@ export async function imagesView(box, words, signal, group = true) {
     const s = await look(signal);
     home.replaceChildren(...unread(s.talk), make("a", {href: "#/peers"}, count(s.peers, "peer")), make("a", {href: "#/storage"}, `${count(s.stored_images ?? s.images, "image")} stored, ${bytes(s.bytes)}`),
       make("a", {href: "#/activity"}, bytes(s.today?.bytes_saved ?? 0) + " saved today"));
-    if (s.storage?.only_here) home.append(make("a", {href: "#/storage/published", class: "mind-word"}, count(s.storage.only_here.length, "release") + " of yours only here"));
+    if (s.storage?.only_here) home.append(make("a", {href: "#/mine", class: "mind-word"}, count(s.storage.only_here.length, "release") + " of yours only here"));
   };
   await Promise.all([glance(), find()]);
   let ended = null; // fetches: the line above counts what they brought

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/internal/login"
-	"github.com/dockchains/dockchain/node/internal/response"
 )
 
 const (
@@ -52,6 +51,8 @@ type rangeCall struct {
 	*Download
 	kind   bodyKind
 	target *storageAddress // where the last response came from; nil without a redirect
+	// isStorageLocked means that another host than the registry has asked for a login.
+	isStorageLocked bool
 }
 
 // MaxConnections returns how many blobs or ranges may be open at one registry at once.
@@ -123,7 +124,7 @@ func (c *Client) requestRange(ctx context.Context, call *rangeCall, from, to int
 		}
 	}
 	res, err := c.requestBlob(ctx, call.Ref, call.Ref.Digest, from, to, call)
-	if call.target != nil && response.Of(err).Status == http.StatusUnauthorized { // containerd gets a new address too
+	if err != nil && call.isStorageLocked { // containerd gets a new address too
 		res, err = c.requestBlob(ctx, call.Ref, call.Ref.Digest, from, to, call)
 	}
 	if err == nil && call.target != nil && (hasRange(res, from, to) || call.isWhole(from, to)) {

@@ -170,7 +170,13 @@ func (v *request) send(scheme string) (*http.Response, error) {
 	}
 	untimed := func(req *http.Request) (*http.Response, error) { return v.roundTrip(scheme, req) }
 	timed := func(req *http.Request) (*http.Response, error) { return v.timeouts().roundTrip(req, untimed) }
-	hedged := func(req *http.Request) (*http.Response, error) { return v.hedge(req, timed) }
+	hedged := func(req *http.Request) (*http.Response, error) {
+		res, err := v.hedge(req, timed)
+		if err == nil && v.ranged != nil && res.StatusCode == http.StatusUnauthorized && !login.SameOrigin(u, v.url(scheme)) {
+			v.ranged.isStorageLocked = true
+		}
+		return res, err
+	}
 	for redirects := range maxRedirects {
 		req, err := http.NewRequestWithContext(v.ctx, v.method, u.String(), nil)
 		if err != nil {

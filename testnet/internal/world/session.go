@@ -98,21 +98,27 @@ func (s *session) open(ctx context.Context, method, path, byteRange string) (res
 }
 
 // sendWithToken is send with the endpoint's token. After a 401, it gets a new token and tries once more.
+// containerd does so a second time if that token is called invalid.
 func (s *session) sendWithToken(ctx context.Context, e endpoint, method, url string, header http.Header) (*http.Response, error) {
 	if token, ok := s.tokens.Load(e); ok {
 		header.Set("Authorization", token.(string))
 	}
 	res, err := s.send(ctx, method, url, header)
-	if refusal, ok := errors.AsType[*statusError](err); !ok || !strings.HasPrefix(refusal.challenge, "Bearer ") {
-		return res, err
+	for _, reason := range []string{"Bearer ", "invalid_token"} {
+		if refusal, ok := errors.AsType[*statusError](err); !ok || !strings.Contains(refusal.challenge, reason) {
+			break
+		}
+		token, tokenErr := s.newToken(ctx)
+		if tokenErr != nil {
+			return nil, fmt.Errorf("%w: %w", errToken, tokenErr)
+		}
+		s.tokens.Store(e, token)
+		header.Set("Authorization", token)
+		if res, err = s.send(ctx, method, url, header); s.program != containerd {
+			break
+		}
 	}
-	token, err := s.newToken(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errToken, err)
-	}
-	s.tokens.Store(e, token)
-	header.Set("Authorization", token)
-	return s.send(ctx, method, url, header)
+	return res, err
 }
 
 func (s *session) newToken(ctx context.Context) (string, error) {

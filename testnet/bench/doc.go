@@ -24,6 +24,8 @@
 // The rows direct/… need root and nginx, and take two minutes a round. More connections gain nothing at their
 // registries, so they show what the node costs.
 //
+// The rows keeper/… need root, mmdebstrap, skopeo and docker-registry. A job behind NAT publishes over 100 Mbit/s.
+//
 // The rows scale/index/… and scale/newcomer/… also need root. Their first run signs and indexes a million releases,
 // which takes about ten minutes. The result, 3 GB, stays in dockchain-bench in the user's cache directory. The flag
 // -scale divides the number of releases, the newcomer's budget and its ten minutes.

@@ -87,6 +87,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("guests: %w", err))
 		}
 	}
+	if needs(plan, "keeper") {
+		if err := r.keeper(ctx, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("keeper: %w", err))
+		}
+	}
 	if needs(plan, "dates") {
 		if err := r.dates(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("dates: %w", err))

@@ -31,6 +31,9 @@ func TestRobustness(t *testing.T) {
 			t.Run(fmt.Sprint("direct-", seed), func(t *testing.T) {
 				sim.Run(t, func(t *sim.T) { robustness.CompareWithDirect(t, seed) })
 			})
+			t.Run(fmt.Sprint("authors-", seed), func(t *testing.T) {
+				sim.Run(t, func(t *sim.T) { robustness.RunAuthors(t, seed) })
+			})
 			t.Run(fmt.Sprint("site-", seed), func(t *testing.T) {
 				sim.Run(t, func(t *sim.T) { robustness.Run(t, seed) })
 			})

@@ -83,8 +83,11 @@ func (pub *publication) handOver(ctx context.Context, from uint64) error {
 		}
 		pub.ref.Repo, pub.ref.Tag = r.Repo, r.Tag
 		pub.addContent(img)
-		return pub.upload(ctx)
+		return nil
 	})
+	if err == nil {
+		err = pub.upload(ctx) // under the last name, because referrers precede their image
+	}
 	if err != nil {
 		return err
 	}

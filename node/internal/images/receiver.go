@@ -25,6 +25,7 @@ type ReceiverDeps struct {
 	Store     *store.Store
 	Ledger    *ledger.Ledger
 	Blocks    *authorlog.Blocks
+	Quotas    *authorlog.Quotas
 	Seeder    *Seeder
 	Updater   *Updater
 	Documents *Documents
@@ -99,6 +100,7 @@ func (r *Receiver) Adopt(ctx context.Context, u *keeper.Uploads) error {
 	for mapDigest, m := range u.Images {
 		_, isReleased, err := r.releaseOf(u.Author, m)
 		if isReleased {
+			r.deps.Quotas.Touch(u.Author, true)
 			_, err = r.deps.Seeder.Register(ctx, m, mapDigest)
 			err = errors.Join(err, r.adoptDocuments(ctx, u, m.Image.Digest))
 		}

@@ -18,6 +18,7 @@ func (s *Services) buildKeeper(cfg Config, deps Deps) error {
 			Store:     deps.Store,
 			Ledger:    deps.Ledger,
 			Blocks:    s.Validator.Blocks,
+			Quotas:    s.Quotas,
 			Seeder:    s.Seeder,
 			Updater:   s.Updater,
 			Documents: s.Documents,

@@ -17,6 +17,7 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
+	"github.com/dockchains/dockchain/testnet/netns"
 )
 
 // A tutorialCommand is a "$ " line of a tutorial.
@@ -39,7 +40,7 @@ func readTutorial(t *testing.T, page string) (commands []tutorialCommand) {
 	for line := range strings.SplitSeq(string(text), "\n") {
 		switch {
 		case strings.HasPrefix(line, "```"):
-			inBlock = !inBlock
+			inBlock = line == "```console"
 		case strings.HasPrefix(line, "$ "):
 			commands = append(commands, tutorialCommand{step: step, machine: machine, line: line[2:]})
 		case inBlock:
@@ -134,6 +135,12 @@ func (tut *tutorial) addMachine(name string) *tutorialMachine {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return tut.addMachineAt(name, place)
+}
+
+func (tut *tutorial) addMachineAt(name string, place *netns.Place) *tutorialMachine {
+	t := tut.t
+	t.Helper()
 	const mount = `mkdir -p /etc/docker && mount --bind "$0" /etc/docker && exec "$@"`
 	within := slices.Concat(place.WithinNet(), []string{"unshare", "--mount", "sh", "-c", mount, t.TempDir()})
 	m := &tutorialMachine{t: t, addr: place.Inside, within: within, dir: tut.dir, env: []string{

@@ -20,6 +20,8 @@ const (
 	quotaHolds     rule = "quota-holds"     // blobs and unfinished downloads fit into the quota
 	evictionRuns   rule = "eviction-runs"   // a full cache evicts old images
 	keptImagesStay rule = "kept-images"     // pinned and published images stay
+	noFreeze       rule = "no-freeze"       // jobs with one keeper never fork their log
+	publishWorks   rule = "publish-works"   // a job that has reached its keeper outlasts short faults
 	releaseWorks   rule = "release-works"   // a release can be pulled while its author is reachable
 	revokedRefused rule = "revoked-refused" // a revoked release is refused
 	noLeak         rule = "no-leak"         // goroutines, connections and files return to their base line

@@ -1,0 +1,70 @@
+//go:build e2e
+
+package network
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/testenv"
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/netns"
+)
+
+func TestPublishFromCI(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	const page = "publish-from-ci.md"
+	tut := newTutorial(t, page)
+	must := func(p *netns.Place, err error) *netns.Place {
+		if err != nil {
+			t.Fatal(err)
+		}
+		return p
+	}
+	runner := must(tut.Home(netns.Symmetric, netns.Link{Delay: 20 * time.Millisecond}))
+	alice, job := tut.addMachine("Alice"), tut.addMachineAt("The job", runner)
+	server := tut.addMachineAt("The server", must(tut.Public(netns.Link{})))
+	bob := tut.addMachineAt("Bob", must(tut.Home(netns.Cone, netns.Link{})))
+	server.env = append(server.env, "DOCKCHAIN_GUESTS_LISTEN=127.0.0.1:8080") // in place of a certificate
+	job.env = append(job.env, "DOCKCHAIN_CI_KEY=ci.key", "DOCKCHAIN_HOME=", "COSIGN_PASSWORD=",
+		"GITHUB_SHA=abc", "GITHUB_REF_NAME=github", "CI_COMMIT_SHA=def", "CI_COMMIT_TAG=gitlab")
+	job.run(`echo '# The app' > README.md && printf 'FROM scratch\nCOPY README.md /\n' > Dockerfile && cosign generate-key-pair`)
+	tut.pushToHub("old:1.9")
+	tut.pushToHub("old:1.10")
+	tut.placeholders = []string{
+		"bafkrei…", strings.TrimSpace(alice.run("dockchain author create -o name 2>/dev/null")),
+		"server.example", server.addr.String(),
+		"registry.example/org/app", tut.open + "/library/old",
+		"list-tags", "list-tags --tls-verify=false",
+	}
+
+	tut.step("1. Set up the server")
+	tut.step("2. Make a key for CI")
+	wantOutput(t, alice.run("dockchain config list"), "/p2p/12D3")
+	tut.step("3. Publish")
+	job.run(`sed -nE 's/^ +- (run: )?(dock.*)/\2/p' ` + testenv.ModulePath("docs", page) + " > workflows && bash -ex workflows")
+	tut.step("4. Add a signature of cosign")
+	job.run(`! grep -rF "$(cut -c 100-160 ci.key)" "$HOME" && ! test -e "$HOME"/.local/share/dockchain/author/signing.key`)
+	runner.Cut()
+	job.run(`dockchain stop && rm -r "$HOME"/.local`)
+
+	tut.step("5. Pull")
+	server.run("skopeo inspect --tls-verify=false docker://127.0.0.1:8080/alice/app:3")
+	tut.step("6. Move an existing repository")
+	for _, tag := range []string{"2", "github", "gitlab", "1.9", "1.10"} {
+		bob.await("docker pull localhost:5000/alice/app:" + tag)
+	}
+
+	runner.Heal()
+	wantOutput(t, job.run("dockchain revoke me/app:2"), "Kept by")
+	bob.await("! dockchain verify alice/app:2")
+	wantOutput(t, alice.run("dockchain author rotate"), "Kept by")
+	wantOutput(t, job.run("dockchain publish app --as me/app:4; test $? = 4"), "has replaced this key")
+	alice.run("dockchain author ci-key > ci.key")
+	job.run("dockchain publish app --as me/app:4")
+}

@@ -48,6 +48,10 @@ func TestThreatWithheldRevocation(t *testing.T) {
 		if v := fmt.Sprint(bob.Fetch(good.Magnet).Verdict); !strings.Contains(v, "no revocation as of 2026-") {
 			t.Errorf("the verdict has no time: %s", v)
 		}
+		testnet.AwaitNil(t, "the release's record, which waits for Bob's copy of the log", func() error {
+			infohash := testnet.InfohashOf(t, bad.Magnet).String()
+			return errorOf(entry.Host().GetValue(t.Context(), "/release/"+infohash+"/"+bad.Author))
+		})
 		bob.Stop()
 		release, err := alice.Exchange().Ledger.Prove(t.Context(), ledger.AuthorID(bad.Author), 1)
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -138,7 +139,7 @@ func TestThreatRestoreFromBackupWithoutHolder(t *testing.T) {
 	}
 }
 
-// A laptop is offline while a copy of it signs and leaves. No node stores the log.
+// A laptop is offline while a copy of it signs, revokes and leaves. No node stores the log.
 func TestSignerAsksAgainAfterBeingOffline(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net := startWithoutLogSpace(t, 2)
@@ -149,7 +150,12 @@ func TestSignerAsksAgainAfterBeingOffline(t *testing.T) {
 		net.CutPeer(alice, sender.ID())
 		net.Cut(alice, entry)
 		other.Release(testnet.Invent("app", "2"))
-		sender.Connect(entry).Gossip(other.Release(testnet.Invent("app", "3")).Encode())
+		me := alice.Exchange().Me
+		revocation, err := other.Append(t.Context(), me.ID, []ledger.Key{me.Key}, &ledger.Revoke{Repo: "app", Tag: "2"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		sender.Connect(entry).Gossip(revocation.Encode())
 		time.Sleep(20 * time.Second) // until gossip has forgotten it
 		net.Heal(alice, entry)
 		alice.AwaitPeers(1)
@@ -157,5 +163,26 @@ func TestSignerAsksAgainAfterBeingOffline(t *testing.T) {
 		if _, err := alice.Exchange().Vouch(t.Context(), vouch); !errors.Is(err, exchange.ErrBehind) {
 			t.Errorf("signing: %v", err)
 		}
+	})
+}
+
+// A job publishes, and its machine is destroyed. No other node has stored the entries. The next job signs the same image
+// in their place, and nothing in the DHT blocks it or proves a fork.
+func TestLostEntriesDoNotBlockTheAuthor(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		net := startWithoutLogSpace(t, 3)
+		entry, job, bob := net.Node(0), net.Node(1), net.Node(2)
+		job.Publish("app:1", fixture.TinyImage(1))
+		job.Publish("app:2", fixture.TinyImage(2))
+		time.Sleep(2 * time.Minute) // past the offers that follow a start
+		job.Stop()
+		if err := outdatedCopies["lost database"](job.Home(), ""); err != nil {
+			t.Fatal(err)
+		}
+		job.Start().Connect(entry)
+		again := job.Publish("app:1", fixture.TinyImage(1))
+		bob.Fetch(again.Magnet)
+		time.Sleep(time.Minute) // evidence would spread
+		bob.Fetch(job.Publish("app:2", fixture.TinyImage(2)).Magnet)
 	})
 }

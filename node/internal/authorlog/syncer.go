@@ -62,8 +62,11 @@ type Syncer struct {
 	holdersAsked *cache.LRU[string, time.Time] // when FetchFromHolders last asked, by author and keys
 	outages      outages
 
-	Notices    *notices.Service
-	ownLogGrew chan struct{}
+	Notices       *notices.Service
+	ownLogReaders chan peer.ID // peers that may have copied this node's log
+	ownLogCopied  chan struct{}
+	// OwnHeads signals, to a single receiver, that IsCopied may have become true for more entries.
+	OwnHeads   chan struct{}
 	hasNoticed chan struct{}
 	noticed    *cache.LRU[ledger.AuthorID, bool] // the authors whose new notices await applyNoticesLoop
 }
@@ -85,9 +88,11 @@ func NewSyncer(deps SyncerDeps, log *slog.Logger) *Syncer {
 
 		holdersAsked: cache.New[string, time.Time](maxRefreshStates),
 
-		ownLogGrew: make(chan struct{}, 1),
-		hasNoticed: make(chan struct{}, 1),
-		noticed:    cache.New[ledger.AuthorID, bool](maxRefreshStates),
+		ownLogReaders: make(chan peer.ID, maxOwnLogReaders),
+		ownLogCopied:  make(chan struct{}, 1),
+		OwnHeads:      make(chan struct{}, 1),
+		hasNoticed:    make(chan struct{}, 1),
+		noticed:       cache.New[ledger.AuthorID, bool](maxRefreshStates),
 	}
 	syncer.Notices = syncer.newNoticeService()
 	return syncer
@@ -104,6 +109,7 @@ func (syncer *Syncer) Run(ctx context.Context) {
 	wg.Go(func() { syncer.watchOutages(ctx) })
 	wg.Go(func() { syncer.Notices.Run(ctx) })
 	wg.Go(func() { syncer.applyNoticesLoop(ctx) })
+	wg.Go(func() { syncer.confirmCopiesLoop(ctx) })
 	wg.Go(func() { syncer.offerOwnLoop(ctx) })
 	wg.Wait()
 }

@@ -116,6 +116,9 @@ func (syncer *Syncer) process(ctx context.Context, c syncJob) {
 			err = syncer.fetchJob(ctx, c, from)
 		}
 		syncer.deps.Validator.AdoptCosignatures(ctx, c.author, c.signed)
+		if c.size > 0 {
+			syncer.Notices.OnLogStored(ctx, c.author)
+		}
 		if syncer.localSize(ctx, c.author) > before {
 			c.tries = 0
 		}

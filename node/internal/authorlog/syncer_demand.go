@@ -169,13 +169,17 @@ func (syncer *Syncer) fetchForPeer(author ledger.AuthorID, from peer.ID) {
 }
 
 // OnLogRequest fetches a left-out log if a peer asks for a revocation in it that this node has forwarded. Nodes of
-// earlier releases get entries only from their connected peers, and retry for some seconds.
-func (syncer *Syncer) OnLogRequest(req []byte) {
+// earlier releases get entries only from their connected peers, and retry for some seconds. It also notes who
+// downloads this node's own log.
+func (syncer *Syncer) OnLogRequest(from peer.ID, req []byte) {
 	pull, err := reconcile.DecodePull(req)
 	if err != nil {
 		return
 	}
 	for _, w := range pull.Wants {
+		if w.Author == syncer.deps.Me.ID {
+			syncer.expectCopyAt(from)
+		}
 		if source, ok := syncer.relayedRevocations.Peek(w.Author); ok && w.From > 0 {
 			syncer.relayedRevocations.Delete(w.Author)
 			syncer.fetchForPeer(w.Author, source)

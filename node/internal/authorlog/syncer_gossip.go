@@ -93,6 +93,7 @@ func (syncer *Syncer) Receive(ctx context.Context, from peer.ID, data []byte) {
 			}
 		} else if p.Index < head.Size {
 			syncer.deps.Validator.AdoptCosignatures(ctx, author, p.Checkpoint)
+			syncer.Notices.OnLogStored(ctx, author)
 			return
 		}
 		c.gossip = p

@@ -18,8 +18,6 @@ import (
 )
 
 const (
-	// offerPause is the least time between two offers of this node's own head. Gossip carries those in between.
-	offerPause = 30 * time.Second
 	// noticeDelay is how long gossip has to deliver the entries that a notice has announced.
 	noticeDelay = 2 * time.Second
 	// maxLookingUp limits the lookups of one refresh that run at once.
@@ -32,11 +30,6 @@ func (syncer *Syncer) newNoticeService() *notices.Service {
 	if deps.Catalog.IsPrivate() {
 		deps.Router = nil
 	}
-	deps.Catalog.Subscribe(func(entries []*ledger.Entry) {
-		if slices.ContainsFunc(entries, func(e *ledger.Entry) bool { return e.Author == deps.Me.ID }) {
-			wake(syncer.ownLogGrew)
-		}
-	})
 	return notices.New(deps.Reannounce, notices.Deps{
 		Store:     deps.Validator.notices,
 		Router:    deps.Router,
@@ -50,6 +43,9 @@ func (syncer *Syncer) newNoticeService() *notices.Service {
 
 // onNotices applies new notices to verdicts at once, and to the log and the index a little later.
 func (syncer *Syncer) onNotices(author ledger.AuthorID) {
+	if author == syncer.deps.Me.ID {
+		wake(syncer.OwnHeads)
+	}
 	st := syncer.deps.Validator.notices.Status(author)
 	if st.Log.Rank == 0 {
 		return
@@ -133,25 +129,15 @@ func (syncer *Syncer) catchUpAfter(ctx context.Context, author ledger.AuthorID, 
 	l.Wait(ctx)
 	store := syncer.deps.Validator.notices
 	syncer.catchUpFrom(ctx, author, staticPeers(l.Sources(store.Status(author).Log)))
-	if st := store.Status(author); st.Head.After(st.Log) && syncer.deps.Net != nil {
+	switch st := store.Status(author); {
+	case syncer.deps.Net == nil:
+	case st.Head.After(st.Log):
 		syncer.searchLog(ctx, author, syncer.logHolders(author))
+	case author == syncer.deps.Me.ID && syncer.usesDHT() && syncer.hasPeers() && !l.FoundLog():
+		// Custodians without the log learn of a head late, if its signer has left at once.
+		syncer.searchLog(ctx, author, syncer.logHolders(author), syncer.indexNodes)
 	}
 	syncer.applyNotices(ctx, author)
-}
-
-// offerOwnLoop offers this node's head to the DHT whenever its log has grown, until ctx ends.
-func (syncer *Syncer) offerOwnLoop(ctx context.Context) {
-	for awaitSignal(ctx, syncer.ownLogGrew) && retry.Sleep(ctx, noticeDelay) {
-		syncer.offerOwn(ctx)
-		retry.Sleep(ctx, offerPause)
-	}
-}
-
-// offerOwn gives the DHT the notices of this node's own log, once that has a signature.
-func (syncer *Syncer) offerOwn(ctx context.Context) {
-	if syncer.localSize(ctx, syncer.deps.Me.ID) > 1 {
-		syncer.Notices.Offer(ctx, syncer.deps.Me.ID).Wait(ctx)
-	}
 }
 
 // refreshKept looks up the user's authors, and republishes the notices of those whose releases it holds. Authors

@@ -293,7 +293,7 @@ func TestFullNodeFetchesWhatItIsAskedFor(t *testing.T) {
 	x.wantSize(t, "a stranger's revocation", revoker, 0)
 	req, err := reconcile.Pull{MaxBytes: 1, Wants: []reconcile.Want{{Author: revoker.ID, From: 2}}}.Encode()
 	must(t, err)
-	x.Syncer.OnLogRequest(req)
+	x.Syncer.OnLogRequest("", req)
 	x.runJobs(t)
 	x.wantSize(t, "a peer needs the revocation", revoker, 3)
 

@@ -12,7 +12,12 @@ import (
 
 // openNotices opens the saved notices, and has the ledger apply them.
 func (j *Validator) openNotices() (err error) {
-	deps := notices.StoreDeps{Records: j.deps.Store.Storage(), Ledger: j.deps.Ledger, Concerns: j.concernsLog}
+	deps := notices.StoreDeps{
+		Self:     j.deps.Me.ID,
+		Records:  j.deps.Store.Storage(),
+		Ledger:   j.deps.Ledger,
+		Concerns: j.concernsLog,
+	}
 	j.notices, err = notices.OpenStore(deps, j.log)
 	return err
 }

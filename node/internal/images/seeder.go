@@ -44,6 +44,7 @@ type SeederDeps struct {
 	Validator *authorlog.Validator
 	Catalog   *authorlog.Catalog
 	Quotas    *authorlog.Quotas
+	Syncer    *authorlog.Syncer
 	OnUpload  func(to peer.ID, d digest.Digest) // see Seeder.RecordUpload; may be nil
 	// LeakCheck returns an error if publishing image root would expose a layer from a private network. allowed lists
 	// the digests of exempt layers, separated by commas. LeakCheck may be nil.
@@ -62,17 +63,11 @@ type Seeder struct {
 	overflow      *overflow
 	hashes        hashCache
 	accessTimes   accessTimes
-	dhtRecords    dhtRecordKeys
+	dhtRecords    dhtRecords
 	logs          *logAnnouncer
 	suspects      suspectBlobs
 	tars          tarCache
 	subsetMu      sync.Mutex // serializes adding platforms to partially stored images
-}
-
-// dhtRecordKeys holds the keys of the release records that this node maintains in the DHT, oldest first.
-type dhtRecordKeys struct {
-	sync.Mutex
-	keys []string
 }
 
 // Links holds the peer, tracker and web seed addresses for magnet links.
@@ -94,6 +89,7 @@ func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, er
 		Links:         cfg.Links,
 		Inventory:     NewInventory(),
 		AnnounceQueue: make(chan *LocalImage, maxAnnounceQueue),
+		dhtRecords:    dhtRecords{waiting: map[string]waitingRecord{}},
 		overflow:      newOverflow(maxOverflowBytes),
 		logs:          newLogAnnouncer(deps.Store, deps.Quotas, deps.Net, log),
 		hashes:        hashCache{maxBytes: maxHashCacheBytes},
@@ -115,6 +111,7 @@ func (s *Seeder) Run(ctx context.Context) {
 	wg.Go(func() { s.announceAll(ctx) })
 	wg.Go(func() { s.announceLoop(ctx) })
 	wg.Go(func() { s.reviewLoop(ctx) })
+	wg.Go(func() { s.putRecordsLoop(ctx) })
 	wg.Go(func() { s.logs.run(ctx) })
 	wg.Wait()
 }

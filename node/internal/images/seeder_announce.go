@@ -109,25 +109,6 @@ func (s *Seeder) provide(ctx context.Context, ih metainfo.Infohash, m image.Torr
 	}
 }
 
-// maxDHTRecords is how many of this author's newest releases have DHT records. Older releases are requested from the
-// nodes that hold the image.
-const maxDHTRecords = 1000
-
-// putRecord stores a release record in the DHT. Beyond maxDHTRecords, it stops renewing the oldest record.
-func (s *Seeder) putRecord(ctx context.Context, ih metainfo.Infohash, p *ledger.Proved) error {
-	key := peers.RecordKey(ih, ledger.AuthorIDOf(p.Inception))
-	s.dhtRecords.Lock()
-	if !slices.Contains(s.dhtRecords.keys, key) {
-		s.dhtRecords.keys = append(s.dhtRecords.keys, key)
-	}
-	if len(s.dhtRecords.keys) > maxDHTRecords {
-		s.deps.Net.StopValue(s.dhtRecords.keys[0])
-		s.dhtRecords.keys = s.dhtRecords.keys[1:]
-	}
-	s.dhtRecords.Unlock()
-	return s.deps.Net.PutValue(ctx, key, p.Encode())
-}
-
 // announceAll seeds and announces the stored images at startup.
 func (s *Seeder) announceAll(ctx context.Context) {
 	var given []*LocalImage
@@ -176,8 +157,6 @@ func (s *Seeder) announceOwn(ctx context.Context, given []*LocalImage) {
 			continue
 		}
 		g.Go(func() error {
-			ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
-			defer cancel()
 			if err := s.putRecord(ctx, ih, p); err != nil {
 				s.log.Debug("not announced", "what", "record", "infohash", ih, "err", err)
 			}

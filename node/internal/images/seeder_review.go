@@ -120,7 +120,7 @@ func (s *Seeder) Unseed(ctx context.Context, ih metainfo.Infohash, hold *LocalIm
 	s.deps.Swarm.Unseed(ih)
 	s.deps.Net.StopProvide(peers.InfohashKey(ih))
 	s.logs.removeImage(ih)
-	s.deps.Net.StopValue(peers.RecordKey(ih, s.deps.Me.ID))
+	s.stopRecord(ih)
 	for _, b := range hold.Map.Blobs {
 		if s.MayServeBlob(ctx, b.Digest) {
 			continue

@@ -25,6 +25,11 @@
 // Mazières, 2002, section 2.5). A custodian also makes an offer within seconds to each node that has become one of the
 // 20 closest in its routing table. Earlier releases refuse the request, at no cost to either side.
 //
+// An author never signs past a head, so a head whose entries are lost blocks her until she changes her keys. A head
+// therefore enters the DHT only once another node than the signer has its entries. Custodians and holders take it from
+// their own copy of the log, and the signer offers one that a peer has proved to it. A head that is a revocation, or
+// has new keys, does not wait. Earlier releases keep and offer every head.
+//
 // A node that is not among the closest adds "far":true. Its answer does not confirm that there is no revocation.
 //
 // A node looks an author up at the first fetch of a release, for verify, when it comes online, and every 12 hours. A

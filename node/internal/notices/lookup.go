@@ -232,3 +232,10 @@ func (l *Lookup) Sources(have Version) (all []peer.ID) {
 	slices.SortFunc(all, func(a, b peer.ID) int { return cmp.Compare(l.logs[b].Rank, l.logs[a].Rank) })
 	return all[:min(len(all), peers.MaxParallelQueries)]
 }
+
+// FoundLog reports whether a node has answered that it stores the log.
+func (l *Lookup) FoundLog() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.ContainsFunc(slices.Collect(maps.Values(l.logs)), func(v Version) bool { return v.Rank > 0 })
+}

@@ -15,7 +15,6 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -165,18 +164,6 @@ func (s *Service) kept() map[ledger.AuthorID]bool {
 	return kept
 }
 
-// Hear stores a gossiped entry or evidence about author, if this node is a custodian. So the notices of earlier
-// releases reach the DHT too. The caller has verified data.
-func (s *Service) Hear(author ledger.AuthorID, data []byte) {
-	if s.deps.Router == nil || !s.deps.Router.IsClosest(peers.LogKey(author)) {
-		return
-	}
-	if all, err := decode(data); err == nil {
-		s.add(author, all)
-		s.takeCustody(author, false)
-	}
-}
-
 // Run does a custodian's work until ctx ends, and then stops all lookups.
 func (s *Service) Run(ctx context.Context) {
 	defer s.tasks.StopAll()
@@ -208,7 +195,7 @@ func (s *Service) scan(ctx context.Context) {
 		switch {
 		case ctx.Err() != nil:
 		case isDue:
-			if s.deps.Router.IsClosest(peers.LogKey(author)) {
+			if s.isNear(author) {
 				s.takeCustody(author, false)
 			} else { // this offer hands them over
 				s.deps.Store.saveCustody(author, false)

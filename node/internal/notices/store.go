@@ -31,6 +31,7 @@ const (
 
 // StoreDeps are the dependencies of a [Store].
 type StoreDeps struct {
+	Self    ledger.AuthorID // this node's author
 	Records kv.Bucket
 	Ledger  *ledger.Ledger
 	// Concerns reports whether r may revoke something in the local copy of author's log.

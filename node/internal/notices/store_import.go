@@ -32,7 +32,10 @@ func (s *Store) importLog(ctx context.Context, author ledger.AuthorID, since Ver
 	if err != nil {
 		return since, err
 	}
-	all, err := prove(ctx, l, author, append(indexes, log.Rank-1))
+	if author != s.deps.Self { // nobody else may have the signer's entries
+		indexes = append(indexes, log.Rank-1)
+	}
+	all, err := prove(ctx, l, author, indexes)
 	if err != nil {
 		return since, err
 	}

@@ -68,7 +68,7 @@ func (s *Service) Handle(ctx context.Context, from peer.ID, req []byte) ([]byte,
 	} else if s.deps.Router == nil {
 		return nil, errdefs.ErrNotFound
 	}
-	a := response{Far: s.deps.Router == nil || !s.deps.Router.IsClosest(peers.LogKey(q.Author))}
+	a := response{Far: !s.isNear(q.Author)}
 	if q.Offer && !a.Far {
 		s.acceptOffer(ctx, from, q)
 	}

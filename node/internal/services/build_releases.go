@@ -23,6 +23,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Validator: s.Validator,
 		Catalog:   s.Catalog,
 		Quotas:    s.Quotas,
+		Syncer:    s.Syncer,
 		OnUpload:  s.recordUpload,
 		LeakCheck: deps.LeakCheck,
 	}, s.Log)

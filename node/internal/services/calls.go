@@ -59,6 +59,6 @@ func (s *Services) enforceLogBudget(ctx context.Context) {
 
 // handleLog serves a peer's request for log entries.
 func (s *Services) handleLog(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-	s.Syncer.OnLogRequest(req)
+	s.Syncer.OnLogRequest(from, req)
 	return s.Reader.HandleLog(ctx, from, req)
 }

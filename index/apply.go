@@ -23,7 +23,8 @@ type logCursor struct {
 const maxBatch = 1000
 
 // Apply indexes verified entries. It is idempotent and accepts any order. l must contain the entries, and decides
-// which release of a tag is the latest and whether it is revoked. If l is nil, the highest entry index wins.
+// which release of a tag is the latest and whether it is revoked. If l is nil, the highest entry index wins. If l has
+// a method Describe(*Record) error, that may fill in the title and description of each release.
 //
 // Apply does not wait for the disk. A crash may lose the last batches of up to 1,000 entries each, so after Open,
 // apply the ledger's entries beyond [Index.Applied].
@@ -75,10 +76,28 @@ func (index *Index) applyBatch(l Ledger, entries []*ledger.Entry) error {
 	if err := index.refreshAffected(c, l, scopes); err != nil {
 		return err
 	}
+	if err := describe(c.newest, l); err != nil {
+		return err
+	}
 	if err := index.updateNames(c); err != nil {
 		return err
 	}
 	return index.write(c)
+}
+
+// describe lets l complete the records, if it can.
+func describe(records map[string]Record, l Ledger) error {
+	describer, ok := l.(interface{ Describe(*Record) error })
+	if !ok {
+		return nil
+	}
+	for id, r := range records {
+		if err := describer.Describe(&r); err != nil {
+			return err
+		}
+		records[id] = r
+	}
+	return nil
 }
 
 // changeSet collects the document changes of one batch, by document ID.

@@ -2,9 +2,11 @@ package main_test
 
 import (
 	"bytes"
+	"net/http"
 	"strings"
 	"testing"
 
+	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -72,6 +74,47 @@ func TestReadmeFromLiars(t *testing.T) {
 		r, err := bob.Exchange().Readme(t.Context(), p.Magnet)
 		if err != nil || strings.TrimSpace(r.Text) != text {
 			t.Errorf("got %q, %v", r.Text, err)
+		}
+	})
+}
+
+// A later release shows the title, description and README of the first, also where the first has never been.
+func TestRepositoryKeepsItsDescription(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		nodes, ctx := testnet.New(t, 3).Configure(func(_ int, cfg *node.Config) { forGuests(cfg) }).Start(), t.Context()
+		alice, bob, carol := nodes.Node(0), nodes.Node(1), nodes.Node(2)
+		first, err := alice.Exchange().Publish(ctx, exchange.PublishRequest{
+			Source: "oci:" + fixture.TinyImage(1).Lay(t).Dir, As: "me/app:latest",
+			Title: "Clock", Description: "Shows the time", Readme: "# Clock",
+		}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		second := alice.Publish("app:latest", testnet.Image{Seed: 2, Layers: []int64{100}})
+		proxyOf{t, alice}.gets("/app:latest", http.StatusOK, "Shows the time", ">Clock</h")
+		bob.Connect(alice)
+		bob.Fetch(second.Magnet)
+		alice.Stop()
+		bob.Restart()
+		fixture.Collect(t, bob, -1)
+
+		carol.Connect(bob)
+		carol.AwaitSearch("time", second.Digest)
+		s, err := carol.Exchange().Show(ctx, second.Magnet)
+		if err != nil || s.Title != "Clock" || s.Description != "Shows the time" || s.Readme == nil {
+			t.Errorf("shown: %+v, %v", s, err)
+		}
+		if r, err := carol.Exchange().Readme(ctx, second.Magnet); err != nil || r.Text != "# Clock" {
+			t.Errorf("the README: %+v, %v", r, err)
+		}
+
+		alice.Start().Connect(carol)
+		if _, err := alice.Exchange().Revoke(ctx, exchange.RevokeRequest{Target: first.Digest}); err != nil {
+			t.Fatal(err)
+		}
+		testnet.Await(t, "search to drop the revoked text", func() bool { return !carol.Finds("time", second.Digest) })
+		if s, err := carol.Exchange().Show(ctx, second.Magnet); err != nil || s.Title != "" || s.Readme != nil {
+			t.Errorf("after the revocation: %+v, %v", s, err)
 		}
 	})
 }

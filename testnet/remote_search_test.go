@@ -216,3 +216,16 @@ func TestThreatSearchDisclosesWords(t *testing.T) {
 		wantState(req, api.RemoteOff)
 	})
 }
+
+// The newest tag only inherits the words, which the index node cannot prove. It also sends the release that has them.
+func TestRemoteSearchByInheritedDescription(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		n := newIndexedNet(t)
+		req := api.PublishRequest{Source: "oci:" + smallImage(t, 6504).Dir, As: "me/app:3", Description: "clock"}
+		if _, err := n.alice.Exchange().Publish(t.Context(), req, nil); err != nil {
+			t.Fatal(err)
+		}
+		n.index.AwaitSearch("clock", n.alice.PublishLayout("app:4", smallImage(t, 6505)).Digest)
+		n.awaitRemote(api.SearchRequest{Query: "clock", Group: true}, 1)
+	})
+}

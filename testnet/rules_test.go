@@ -94,7 +94,7 @@ var groups = []struct {
 		{"node/internal/pull", 3, "the entry for every pull and fetch: name, blocks, rules, source", base + `
 			~authorlog ~images ~mirror`},
 		{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", base + `
-			node/chunks p2p/press p2p/swarm ~authorlog ~contentstore ~docfetch ~remotesearch`},
+			node/chunks p2p/press p2p/swarm ~authorlog ~descriptions ~contentstore ~docfetch ~remotesearch`},
 		{"node/internal/mirror", 3, "the pull-through cache for other registries: tags, neighbours, sites, signatures, sharing", base + `
 			p2p/swarm ~authorlog ~blobfetch ~contentstore ~docfetch ~images ~login ~machine ~response`},
 		{"node/internal/blobfetch", 0, "schedules the ranges of a download between registry connections and peers", ""},
@@ -136,12 +136,13 @@ var groups = []struct {
 	{"Authors and their logs", []rule{
 		{"ledger", 0, "Merkle logs, checkpoints, proofs and the verdict; below it witnesses, tiles, timestamps, quotas", ""},
 		{"node/internal/authorlog", 3, "logs of all authors: verdict, names, quotas, gossip, forks, witnesses, and signing for this node's author", base + `
-			~notices ~sealed`},
+			~descriptions ~notices ~sealed`},
+		{"node/internal/descriptions", 3, "finds the title, description and README that a release inherits", base},
 		{"node/internal/notices", 3, "keeps heads, revocations and evidence of forks in the DHT", base},
 		{"index", 1, "catalogue and full-text search; can be rebuilt", `
 			ledger typed`},
 		{"node/internal/remotesearch", 3, "asks index nodes about the logs that this node left out, and answers as one", `
-			index ledger node/upstream p2p reputation ~authorlog ~errdefs ~peers`},
+			index ledger node/upstream p2p reputation ~authorlog ~descriptions ~errdefs ~peers`},
 		{"node/internal/identity", 3, "this node's author, and other nodes that run with its keys", `
 			ledger`},
 		{"node/internal/authorkeys", 4, "the author's key files, also for several key holders", `

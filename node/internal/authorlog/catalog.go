@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/descriptions"
 	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
@@ -40,6 +41,8 @@ type Catalog struct {
 	deps CatalogDeps
 	// Shares looks up the upstream images that authors share.
 	Shares Shares
+	// Descriptions finds what releases inherit from their repositories.
+	Descriptions *descriptions.Finder
 
 	log             *slog.Logger
 	Heads           *reconcile.Index // heads of the local logs, as advertised to peers
@@ -59,7 +62,7 @@ func NewCatalog(deps CatalogDeps, log *slog.Logger) (*Catalog, error) {
 		Heads:    reconcile.NewIndex(),
 		audience: logAudience{all: deps.Me.Given},
 	}
-	x.Shares = Shares{x}
+	x.Shares, x.Descriptions = Shares{x}, descriptions.NewFinder(deps.Ledger)
 	x.Subscribe(deps.Dates.onEntries)
 	return x, x.LoadAliases()
 }

@@ -54,7 +54,7 @@ func (c *Catalog) apply(entries []*ledger.Entry) error {
 	if err := c.applyWithdrawals(entries); err != nil {
 		return err
 	}
-	if err := c.deps.Index.Apply(c.deps.Ledger, entries...); err != nil {
+	if err := c.indexDescribed(entries); err != nil {
 		return err
 	}
 	var errs []error

@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -30,22 +29,25 @@ type catalogue struct {
 // repoReleases indexes the releases of one repository. It is append-only, and guarded by catalogue.mu.
 type repoReleases struct {
 	all        []*release // the repository's releases, in log order
-	about      string     // title and description of the newest release, in lower case
+	newest     *release   // the last one that is not a signature or another referrer; may be nil
 	tags       map[string]*release
 	byInfohash map[metainfo.Infohash][]*release
 	byDigest   map[digest.Digest][]*release
 }
 
 type release struct {
-	index      uint64
-	tag, about string
-	root       image.Descriptor
-	infohash   metainfo.Infohash
-	size       int64
-	created    time.Time
+	index    uint64
+	tag      string
+	root     image.Descriptor
+	infohash metainfo.Infohash
+	size     int64
+	created  time.Time
 
-	mu       sync.Mutex
-	verdicts map[bool]cachedVerdict // whether the release may be pulled by tag (key true) and by digest (false)
+	mu         sync.Mutex
+	verdicts   map[bool]cachedVerdict // whether the release may be pulled by tag (key true) and by digest (false)
+	own        texts                  // as signed
+	shown      texts                  // with the inherited ones
+	shownEpoch int                    // of the verdicts when shown was set; -1 before
 }
 
 // catalogueOf returns the index of author's releases by repository, updated with any new log entries.
@@ -121,14 +123,12 @@ func (c *catalogue) add(index uint64, r *ledger.Release) {
 		c.repos[r.Repo] = repo
 	}
 	one := &release{
-		index: index, tag: r.Tag, about: r.Description, infohash: infohash, size: r.Size, created: r.Created,
+		index: index, tag: r.Tag, infohash: infohash, size: r.Size, created: r.Created,
+		own: texts{r.Title, r.Description}, shownEpoch: -1,
 		root: image.Descriptor{MediaType: r.Image.MediaType, Digest: r.Image.Digest, Size: r.Image.Size},
 	}
-	if one.about == "" {
-		one.about = r.Title
-	}
 	if !image.IsBesideTag(r.Tag) {
-		repo.about = strings.ToLower(r.Title + " " + r.Description)
+		repo.newest = one
 	}
 	repo.all, repo.tags[r.Tag] = append(repo.all, one), one
 	repo.byInfohash[infohash] = append(repo.byInfohash[infohash], one)

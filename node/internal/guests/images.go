@@ -40,6 +40,8 @@ type Repository interface {
 
 // Image is an image that this node's public, read-only registry offers.
 type Image struct {
+	entry uint64 // the index of the release in its author's log
+
 	Name, Tag string
 	Root      image.Descriptor
 	About     string          // one-line description

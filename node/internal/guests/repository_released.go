@@ -59,9 +59,15 @@ func (s *VisibleImages) listReleased(
 		}
 		c.mu.RLock()
 		releases := c.repos[repo]
-		fits := releases != nil && p.matches(repo) && matchesAllWords(words, prefix+repo, releases.about)
+		var last *release
+		if releases != nil {
+			last = releases.newest
+		}
 		c.mu.RUnlock()
-		if fits {
+		if releases == nil || !p.matches(repo) {
+			continue
+		}
+		if matchesAllWords(words, prefix+repo, s.textsOf(author, repo, last).searchable()) {
 			newest, _ := (&releasedRepo{s, c, releases, author, repo, prefix + repo}).Newest(ctx, 1) // repositories without a visible image are omitted
 			found = append(found, newest...)
 		}
@@ -202,7 +208,8 @@ func (r *releasedRepo) visibleImage(ctx context.Context, one *release, byTag boo
 		Repo:    r.repo,
 		Tag:     one.tag,
 		Root:    one.root,
-		About:   one.about,
+		About:   r.textsOf(r.author, r.repo, one).summary(),
+		entry:   one.index,
 		Created: one.created,
 		Author:  r.author,
 		IsOwn:   r.author == r.deps.Me.ID,

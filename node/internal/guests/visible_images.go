@@ -137,7 +137,8 @@ func (s *VisibleImages) About(img Image) (a About, err error) {
 	if img.Author == "" {
 		return a, nil
 	}
-	if a.Readme, err = s.deps.Documents.LocalReadme(img.Author, img.Root.Digest); err != nil {
+	rec := index.Record{Author: img.Author, Repo: img.Repo, Tag: img.Tag, Index: img.entry, Digest: img.Root.Digest}
+	if a.Readme, err = s.deps.Documents.LocalReadme(rec); err != nil {
 		return a, err
 	}
 	a.Signers = []Signer{s.signer(img.Author, "publisher")}

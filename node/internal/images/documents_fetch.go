@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
@@ -31,7 +32,7 @@ type Readme struct {
 
 // Readme returns the README of a release, from disk or from peers.
 func (r *Documents) Readme(ctx context.Context, rec index.Record) (Readme, error) {
-	s, err := r.Of(ReadmeKind, rec.Author, rec.Digest)
+	s, err := r.readmeOf(rec)
 	if err != nil {
 		return Readme{}, fmt.Errorf("looking up the README: %w", err)
 	}
@@ -53,8 +54,8 @@ func (r *Documents) Readme(ctx context.Context, rec index.Record) (Readme, error
 }
 
 // LocalReadme returns the README of a release if it is on disk, and "" otherwise. It contacts no peers.
-func (r *Documents) LocalReadme(author ledger.AuthorID, image digest.Digest) (string, error) {
-	s, err := r.Of(ReadmeKind, author, image)
+func (r *Documents) LocalReadme(rec index.Record) (string, error) {
+	s, err := r.readmeOf(rec)
 	if s == nil || err != nil {
 		return "", err
 	}
@@ -64,7 +65,7 @@ func (r *Documents) LocalReadme(author ledger.AuthorID, image digest.Digest) (st
 
 // ReadmeRef returns the descriptor of a release's README, or nil if it has none.
 func (r *Documents) ReadmeRef(rec index.Record) (*authorlog.AttestedContent, error) {
-	s, err := r.Of(ReadmeKind, rec.Author, rec.Digest)
+	s, err := r.readmeOf(rec)
 	if s == nil || err != nil {
 		return nil, err
 	}
@@ -135,7 +136,9 @@ func (r *Documents) fetch(ctx context.Context, s SignedDocument, ih metainfo.Inf
 		Penalty: reputation.BadPiece,
 		Reward:  true,
 	}
-	doc, err := docfetch.New(r.deps.Net, r.deps.Peers).Search(ctx, req, docfetch.UntilAsked, peers.InfohashKey(ih))
+	// The holders of the image that an inherited README is attached to have it too.
+	keys := authorlog.InfohashKeys(slices.Compact([]string{ih.String(), r.releasedInfohash(s.Author, s.Image)})...)
+	doc, err := docfetch.New(r.deps.Net, r.deps.Peers).Search(ctx, req, docfetch.UntilAsked, keys...)
 	if err != nil {
 		return nil, err
 	}

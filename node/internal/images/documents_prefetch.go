@@ -21,6 +21,9 @@ func (r *Documents) Prefetch(author ledger.AuthorID, image digest.Digest, infoha
 			waits = append(waits, r.prefetch(*s, infohash))
 		}
 	}
+	for s := range r.inheritedBy(author, image) {
+		waits = append(waits, r.prefetch(s, infohash))
+	}
 	return func() {
 		for _, wait := range waits {
 			wait()
@@ -63,6 +66,8 @@ func (r *Documents) OnEntries(entries []*ledger.Entry) {
 			}
 			if infohash, held := r.localImage(s.Image); held {
 				r.prefetch(*s, infohash)
+			} else if r.hasRecord(*s) { // a local image may inherit it
+				r.prefetch(*s, r.releasedInfohash(s.Author, s.Image))
 			}
 			break
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/opencontainers/go-digest"
@@ -117,6 +118,26 @@ func (r *Documents) load(kind *DocumentKind, author ledger.AuthorID, image, docu
 	return b, ignoreMissing(err)
 }
 
+// hasRecord reports whether any version of the document s has been stored.
+func (r *Documents) hasRecord(s SignedDocument) bool {
+	return r.deps.Store.Storage().View(func(tx kv.Txn) error {
+		_, err := tx.Get(s.Kind.recordKey(s.Author, s.Image))
+		return err
+	}) == nil
+}
+
+// readmeAuthors returns the authors of the stored READMEs.
+func (r *Documents) readmeAuthors() (map[ledger.AuthorID]bool, error) {
+	authors := map[ledger.AuthorID]bool{}
+	return authors, r.deps.Store.Storage().View(func(tx kv.Txn) error {
+		for key := range tx.Each(ReadmeKind.name+"/", "") {
+			_, author, _ := strings.Cut(key, "/")
+			authors[ledger.AuthorID(author)] = true
+		}
+		return tx.Err()
+	})
+}
+
 func ignoreMissing(err error) error {
 	if errdefs.IsNotFound(err) {
 		return nil
@@ -124,12 +145,23 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// Referenced maps each image for which isKept returns true to the digests of its attached documents, such as READMEs.
+// Referenced maps each image for which isKept returns true to the digests of its attached and inherited documents.
 // For all other images, it deletes the database records of documents whose blobs no longer exist.
 func (r *Documents) Referenced(isKept func(image digest.Digest) bool) (map[digest.Digest][]digest.Digest, error) {
+	heirs, err := r.heirs()
+	if err != nil {
+		return nil, err
+	}
 	needs := map[digest.Digest][]digest.Digest{}
 	for _, kind := range documentKinds {
-		if err := r.addReferenced(kind, isKept, needs); err != nil {
+		keptWith := func(image digest.Digest) []digest.Digest {
+			images := []digest.Digest{image}
+			if kind == ReadmeKind {
+				images = append(images, heirs[image]...)
+			}
+			return slices.DeleteFunc(images, func(d digest.Digest) bool { return !isKept(d) })
+		}
+		if err := r.addReferenced(kind, keptWith, needs); err != nil {
 			return needs, err
 		}
 	}
@@ -137,15 +169,17 @@ func (r *Documents) Referenced(isKept func(image digest.Digest) bool) (map[diges
 }
 
 func (r *Documents) addReferenced(
-	kind *DocumentKind, isKept func(image digest.Digest) bool, needs map[digest.Digest][]digest.Digest,
+	kind *DocumentKind, keptWith func(image digest.Digest) []digest.Digest, needs map[digest.Digest][]digest.Digest,
 ) error {
 	var stale []string
 	err := r.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, document := range tx.Each(kind.name+"/", "") {
 			image, _, _ := strings.Cut(key, "/")
 			d := digest.Digest(bytes.Clone(document))
-			if isKept(digest.Digest(image)) {
-				needs[digest.Digest(image)] = append(needs[digest.Digest(image)], d)
+			if kept := keptWith(digest.Digest(image)); len(kept) > 0 {
+				for _, image := range kept {
+					needs[image] = append(needs[image], d)
+				}
 			} else if _, err := r.deps.Blobs.Stat(d); errdefs.IsNotFound(err) {
 				stale = append(stale, kind.name+"/"+key, kind.backupKey(digest.Digest(image)))
 			}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/descriptions"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/p2p"
@@ -35,12 +38,13 @@ type ServerConfig struct {
 
 // ServerDeps are the dependencies of a [Server].
 type ServerDeps struct {
-	Net    announcer
-	Ledger *ledger.Ledger
-	Index  searcher
-	Shares sharerLister
-	Blocks blocklist
-	Lag    func() authorlog.Lag // returns the progress of indexing
+	Net          announcer
+	Ledger       *ledger.Ledger
+	Index        searcher
+	Shares       sharerLister
+	Blocks       blocklist
+	Descriptions *descriptions.Finder
+	Lag          func() authorlog.Lag // returns the progress of indexing
 }
 
 type announcer interface {
@@ -193,6 +197,9 @@ func (s *Server) proofsOf(ctx context.Context, q index.Query, h index.Hit) (proo
 	}
 	if h.Author != "" {
 		add(h.Author, h.Index)
+		for _, entry := range s.describedBy(q, h) {
+			add(h.Author, entry)
+		}
 		return proofs
 	}
 	sharers, _, err := s.deps.Shares.Of(h.Ref())
@@ -205,6 +212,21 @@ func (s *Server) proofsOf(ctx context.Context, q index.Query, h index.Hit) (proo
 		}
 	}
 	return proofs
+}
+
+// describedBy returns the releases from which h inherits a text that q may have matched. The client matches only signed
+// texts, so it would drop h, and a grouped search has no other hit of that repository.
+func (s *Server) describedBy(q index.Query, h index.Hit) (entries []uint64) {
+	if !q.Group || h.Title+h.Description == "" || strings.Contains(h.Repo, strings.ToLower(q.Text)) {
+		return nil
+	}
+	for _, part := range []descriptions.Part{descriptions.Title, descriptions.Description} {
+		e, _ := s.deps.Descriptions.Source(h.Record, part) // the hit itself is still sent
+		if e != nil && e.Index != h.Index {
+			entries = append(entries, e.Index)
+		}
+	}
+	return slices.Compact(entries)
 }
 
 func (s *Server) prove(ctx context.Context, author ledger.AuthorID, entry uint64) ([]byte, error) {

@@ -5,12 +5,13 @@ import "github.com/dockchains/dockchain/node/internal/remotesearch"
 // buildRemoteSearch builds the services that ask index nodes, and that answer as one.
 func (s *Services) buildRemoteSearch(cfg Config, deps Deps) error {
 	s.IndexServer = remotesearch.NewServer(remotesearch.ServerConfig{FullIndex: cfg.FullIndex}, remotesearch.ServerDeps{
-		Net:    deps.Net,
-		Ledger: deps.Ledger,
-		Index:  deps.Index,
-		Shares: s.Catalog.Shares,
-		Blocks: s.Validator.Blocks,
-		Lag:    s.Catalog.Lag,
+		Net:          deps.Net,
+		Ledger:       deps.Ledger,
+		Index:        deps.Index,
+		Shares:       s.Catalog.Shares,
+		Blocks:       s.Validator.Blocks,
+		Lag:          s.Catalog.Lag,
+		Descriptions: s.Catalog.Descriptions,
 	}, s.Log)
 	client := remotesearch.ClientDeps{
 		Net:       deps.Net,

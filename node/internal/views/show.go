@@ -38,6 +38,9 @@ func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) 
 	if err != nil {
 		return authorlog.Shown{}, err
 	}
+	if err := x.deps.Catalog.Descriptions.Describe(&rec); err != nil {
+		return authorlog.Shown{}, err
+	}
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil {
 		return authorlog.Shown{}, err

@@ -3,6 +3,7 @@ package images
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -55,6 +56,37 @@ func (u *Updater) Cost(
 		return 0
 	}
 	return n
+}
+
+// CompressedCost returns the part of Cost that is in large compressed layers, of which an update reuses nothing.
+func (u *Updater) CompressedCost(
+	ctx context.Context, author ledger.AuthorID, repo, tag string, img *image.Image, before time.Time,
+) (n int64) {
+	last := u.previousImage(ctx, author, repo, tag, img.Root.Digest, before)
+	if last == nil {
+		return 0
+	}
+	had := map[digest.Digest]bool{}
+	for _, b := range last.Map.Blobs {
+		had[b.Digest] = true
+	}
+	for _, b := range img.Blobs {
+		isPacked := strings.HasSuffix(b.MediaType, "gzip") || strings.HasSuffix(b.MediaType, "zstd")
+		if isPacked && !had[b.Digest] && b.Size >= minChunkedLayerSize && u.isCompressedBlob(b.Digest) {
+			n += b.Size
+		}
+	}
+	return n
+}
+
+// isCompressedBlob looks at the content, because some archives give plain layers the media type of gzip.
+func (u *Updater) isCompressedBlob(d digest.Digest) bool {
+	f, err := u.deps.Blobs.Open(d)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return isCompressed(f)
 }
 
 // previousImage returns the local image that current most likely replaces: the newest other image with the same tag,

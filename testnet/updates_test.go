@@ -79,7 +79,11 @@ func TestCompressedUpdateComesWhole(t *testing.T) {
 				t.Fatal(err)
 			}
 			img.Blobs[0] = testnet.Blob{MediaType: ocispec.MediaTypeImageLayerGzip, Data: b.Bytes(), DiffID: digest.FromBytes(img.Blobs[0].Data)}
-			if got := bob.Fetch(alice.Publish("app:1", img).Magnet); got.BytesFromPeers < int64(b.Len()) {
+			p := alice.Publish("app:1", img)
+			if want := int64(i * b.Len()); p.CompressedToUpdate != want {
+				t.Errorf("release %d changes %d compressed bytes, want %d", i, p.CompressedToUpdate, want)
+			}
+			if got := bob.Fetch(p.Magnet); got.BytesFromPeers < int64(b.Len()) {
 				t.Errorf("%d of %d bytes came from peers", got.BytesFromPeers, b.Len())
 			}
 		}

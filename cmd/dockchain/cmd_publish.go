@@ -138,6 +138,7 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 		if res.QuotaWarning != "" {
 			g.ui.note("%s", res.QuotaWarning)
 		}
+		g.ui.adviseUncompressed(res.CompressedToUpdate, res.Size)
 		v := publishedView(res)
 		v.tty = publishedTTYLines(res)
 		return g.ui.print(v)

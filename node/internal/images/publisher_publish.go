@@ -97,7 +97,7 @@ func (p *Publisher) Publish(
 		Size:   d.Map.Size,
 		Layers: img.Layers(),
 		Beside: Beside{Foreign: len(img.Foreign), Referrers: said.referrers},
-		Update: Update{ToUpdate: toUpdate()},
+		Update: toUpdate(),
 		Entry:  said.proved.Index, Existed: said.existed, Readme: said.readme,
 		QuotaWarning: p.deps.Signer.QuotaWarning(ctx),
 	}, nil
@@ -108,19 +108,20 @@ func (p *Publisher) Publish(
 // if that is longer. stop cancels the estimate.
 func (p *Publisher) startCostEstimate(
 	ctx context.Context, ref image.Ref, img *image.Image,
-) (wait func() int64, stop func()) {
+) (wait func() Update, stop func()) {
 	began, before := time.Now(), p.deps.Clock.Now()
 	ctx, cancel := context.WithCancel(ctx)
-	n, done := int64(0), make(chan struct{})
+	n, done := Update{}, make(chan struct{})
 	go func() {
 		defer close(done)
-		n = p.deps.Updater.Cost(ctx, p.deps.Me.ID, ref.Repo, ref.Tag, img, before)
+		n.CompressedToUpdate = p.deps.Updater.CompressedCost(ctx, p.deps.Me.ID, ref.Repo, ref.Tag, img, before)
+		n.ToUpdate = p.deps.Updater.Cost(ctx, p.deps.Me.ID, ref.Repo, ref.Tag, img, before)
 	}()
 	stop = func() {
 		cancel()
 		<-done
 	}
-	return func() int64 {
+	return func() Update {
 		enough := time.AfterFunc(max(time.Second, time.Since(began)/4), cancel)
 		defer enough.Stop()
 		<-done

@@ -79,5 +79,6 @@ func (syncer *Syncer) Spread(ctx context.Context, author ledger.AuthorID) {
 	if err != nil {
 		syncer.log.Debug("not announced", "what", "entry", "author", author, "err", err)
 	}
+	syncer.Notices.OnLogStored(ctx, author)
 	syncer.Notices.Offer(ctx, author).Wait(ctx)
 }

@@ -65,6 +65,7 @@ func (p *Publisher) Publish(
 		}
 		return p.proposeRelease(ctx, ref, release)
 	}
+	earlier, _ := p.deps.Ledger.Tags(p.deps.Me.ID, ref.Repo, "", 1) // only for advice
 	var entry *authorlog.Pending
 	referrers, err := p.commitWithReferrers(ctx, pub, referrerSources{req.Pushed, imported}, documentsOf(img), func() error {
 		err := pub.addDocument(ctx, ReadmeKind, root.Digest, []byte(req.Readme))
@@ -85,12 +86,15 @@ func (p *Publisher) Publish(
 		Size:   d.Map.Size,
 		Layers: img.Layers(),
 		Beside: Beside{Foreign: len(img.Foreign), Referrers: referrers},
-		Update: Update{ToUpdate: toUpdate()},
+		Update: toUpdate(),
 		Entry:  entry.Proved.Index, Existed: entry.Existed, Readme: describeReadme(req.Readme),
 		QuotaWarning: p.deps.Signer.QuotaWarning(ctx),
 	}
 	if pub.keeper != nil {
 		out.Keeper, out.Displaced = pub.keeper.Address, strings.Join(pub.keeper.Displaced, ",")
+		if len(earlier) > 0 { // a job lacks the previous image
+			out.CompressedToUpdate = p.deps.Updater.compressedBytes(img, func(d digest.Digest) bool { return pub.keeper.Lacked[d] })
+		}
 	}
 	return out, nil
 }
@@ -144,19 +148,20 @@ func (p *Publisher) prepare(
 // if that is longer. stop cancels the estimate.
 func (p *Publisher) startCostEstimate(
 	ctx context.Context, ref image.Ref, img *image.Image,
-) (wait func() int64, stop func()) {
+) (wait func() Update, stop func()) {
 	began, before := time.Now(), p.deps.Clock.Now()
 	ctx, cancel := context.WithCancel(ctx)
-	n, done := int64(0), make(chan struct{})
+	n, done := Update{}, make(chan struct{})
 	go func() {
 		defer close(done)
-		n = p.deps.Updater.Cost(ctx, p.deps.Me.ID, ref.Repo, ref.Tag, img, before)
+		n.CompressedToUpdate = p.deps.Updater.CompressedCost(ctx, p.deps.Me.ID, ref.Repo, ref.Tag, img, before)
+		n.ToUpdate = p.deps.Updater.Cost(ctx, p.deps.Me.ID, ref.Repo, ref.Tag, img, before)
 	}()
 	stop = func() {
 		cancel()
 		<-done
 	}
-	return func() int64 {
+	return func() Update {
 		enough := time.AfterFunc(max(time.Second, time.Since(began)/4), cancel)
 		defer enough.Stop()
 		<-done

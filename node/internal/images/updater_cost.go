@@ -3,6 +3,7 @@ package images
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -55,6 +56,42 @@ func (u *Updater) Cost(
 		return 0
 	}
 	return n
+}
+
+// CompressedCost returns the part of Cost that is in large compressed layers, of which an update reuses nothing.
+func (u *Updater) CompressedCost(
+	ctx context.Context, author ledger.AuthorID, repo, tag string, img *image.Image, before time.Time,
+) (n int64) {
+	last := u.previousImage(ctx, author, repo, tag, img.Root.Digest, before)
+	if last == nil {
+		return 0
+	}
+	had := map[digest.Digest]bool{}
+	for _, b := range last.Map.Blobs {
+		had[b.Digest] = true
+	}
+	return u.compressedBytes(img, func(d digest.Digest) bool { return !had[d] })
+}
+
+// compressedBytes returns the size of img's large compressed layers that are new.
+func (u *Updater) compressedBytes(img *image.Image, isNew func(digest.Digest) bool) (n int64) {
+	for _, b := range img.Blobs {
+		isPacked := strings.HasSuffix(b.MediaType, "gzip") || strings.HasSuffix(b.MediaType, "zstd")
+		if isPacked && isNew(b.Digest) && b.Size >= minChunkedLayerSize && u.isCompressedBlob(b.Digest) {
+			n += b.Size
+		}
+	}
+	return n
+}
+
+// isCompressedBlob looks at the content, because some archives give plain layers the media type of gzip.
+func (u *Updater) isCompressedBlob(d digest.Digest) bool {
+	f, err := u.deps.Blobs.Open(d)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return isCompressed(f)
 }
 
 // previousImage returns the local image that current most likely replaces: the newest other image with the same tag,

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/retry"
@@ -50,10 +51,11 @@ type Signer struct {
 // A Session is a signer's connection to its keeper. Its methods must not be called concurrently.
 type Session struct {
 	Peer       peer.ID
-	Address    string   // with the peer ID
-	Head       Head     // of the keeper's log, at the last connection or lease
-	BitTorrent []string // the keeper's addresses for ordinary clients
-	Displaced  []string // the tags that the keeper no longer keeps because of this session's release
+	Address    string                 // with the peer ID
+	Head       Head                   // of the keeper's log, at the last connection or lease
+	BitTorrent []string               // the keeper's addresses for ordinary clients
+	Displaced  []string               // the tags that the keeper no longer keeps because of this session's release
+	Lacked     map[digest.Digest]bool // the offered blobs that the keeper did not have
 
 	net      Network
 	signer   Signer
@@ -63,7 +65,7 @@ type Session struct {
 
 // Open connects to the keeper at address, and proves the signer's key.
 func Open(ctx context.Context, network Network, address string, signer Signer) (*Session, error) {
-	s := &Session{Address: address, net: network, signer: signer}
+	s := &Session{Address: address, Lacked: map[digest.Digest]bool{}, net: network, signer: signer}
 	if err := s.dial(ctx); err != nil {
 		return nil, s.explain(ctx, err)
 	}

@@ -81,7 +81,7 @@ func (s *Session) negotiate(ctx context.Context, o Offer, from Source, usesBases
 				return nil, err
 			}
 		}
-		parts = append(parts, part{d, res.Runs})
+		parts, s.Lacked[d] = append(parts, part{d, res.Runs}), true
 	}
 	return parts, nil
 }

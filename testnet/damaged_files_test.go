@@ -59,6 +59,7 @@ var damagedFiles = map[string][]damagedFile{
 		{"author/id", "RRRR.", ""},
 		{"author/signing.key", "NRRR.", ""},
 		{"author/next.key", "NRRR.", ""},
+		{"author/first-entry", ".....", ""},
 		{"author/work", ".....", ""},
 	},
 	"private": {

@@ -42,13 +42,13 @@ var groups = []struct {
 			cmd/dockchain`},
 		{"node", 5, "Config, New, Run, Close: wiring only", `
 			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/journal node/kv
-			node/notify node/registry node/store node/upstream node/web p2p p2p/swarm p2p/swarm/metainfo
+			node/notify node/registry node/store node/upstream node/web p2p p2p/swarm p2p/swarm/metainfo ~keeper
 			node/image reputation typed ~access ~authorkeys ~authorlog ~claims ~clock ~datadir ~errdefs ~guests ~identity ~imageio
 			~healing ~images ~journalcopies ~lazypull ~leakcheck ~linkhints ~listeners ~machine ~members ~metrics ~mirror ~multinet ~news
 			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
 			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~guests ~imagediff ~images ~journalcopies ~lazypull
-			~machine ~members ~mirror ~news ~notices ~overview ~pull ~remotesearch ~retention ~scrub
+			~keeper ~machine ~members ~mirror ~news ~notices ~overview ~pull ~remotesearch ~retention ~scrub
 			~sealing ~talk ~timestamps ~trustpolicy ~views`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
 			node/journal p2p/swarm ~authorlog ~images ~journalcopies ~login ~mirror ~pull ~retention ~services
@@ -94,7 +94,7 @@ var groups = []struct {
 		{"node/internal/pull", 3, "the entry for every pull and fetch: name, blocks, rules, source", base + `
 			~authorlog ~images ~mirror`},
 		{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", base + `
-			node/chunks p2p/press p2p/swarm ~authorlog ~descriptions ~contentstore ~docfetch ~remotesearch`},
+			node/chunks p2p/press p2p/swarm ~authorlog ~descriptions ~contentstore ~docfetch ~keeper ~remotesearch`},
 		{"node/internal/mirror", 3, "the pull-through cache for other registries: tags, neighbours, sites, signatures, sharing", base + `
 			p2p/swarm ~authorlog ~blobfetch ~contentstore ~docfetch ~images ~login ~machine ~response`},
 		{"node/internal/blobfetch", 0, "schedules the ranges of a download between registry connections and peers", ""},
@@ -136,7 +136,10 @@ var groups = []struct {
 	{"Authors and their logs", []rule{
 		{"ledger", 0, "Merkle logs, checkpoints, proofs and the verdict; below it witnesses, tiles, timestamps, quotas", ""},
 		{"node/internal/authorlog", 3, "logs of all authors: verdict, names, quotas, gossip, forks, witnesses, and signing for this node's author", base + `
-			~descriptions ~notices ~sealed`},
+			~descriptions ~keeper ~notices ~sealed`},
+		{"node/internal/keeper", 3, "uploads to the node that keeps an author's releases, and turns at signing", base + `
+			node/chunks`},
+		{"internal/keepers", 0, "the setting keeper, and the key for CI", "typed"},
 		{"node/internal/descriptions", 3, "finds the title, description and README that a release inherits", base},
 		{"node/internal/notices", 3, "keeps heads, revocations and evidence of forks in the DHT", base},
 		{"index", 1, "catalogue and full-text search; can be rebuilt", `

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
@@ -17,20 +16,20 @@ import (
 
 // proposeFlag is the --propose flag, which writes a log entry to a file for several people to sign.
 type proposeFlag struct {
-	file  string
-	flags *pflag.FlagSet // of its command
+	file string
+	cmd  *cobra.Command
 }
 
 func (p *proposeFlag) addFlag(cmd *cobra.Command) {
-	p.flags = cmd.Flags()
+	p.cmd = cmd
 	cmd.Flags().StringVar(&p.file, "propose", "", "`file`: new file for a proposal that others sign; changes nothing yet")
 	_ = cmd.MarkFlagFilename("propose")
 }
 
 func (p proposeFlag) mode() api.Way {
 	way := api.Way{Propose: p.file != ""}
-	if p.flags != nil {
-		way.Keeper, _ = p.flags.GetString("keeper")
+	if p.cmd != nil {
+		way.Keeper, _ = p.cmd.Flags().GetString("keeper")
 	}
 	return way
 }

@@ -132,8 +132,8 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 	if u.isTableOnTerminal() {
 		addCacheColumns(&v, states)
 	}
-	if len(onlyHere) > 0 {
-		v.lines = append(v.lines, "only here: "+onlyHereText(onlyHere))
+	if len(onlyHere) > 0 && u.isTable() {
+		u.note("only here: %s", onlyHereText(onlyHere))
 	}
 	v.lines = append(v.lines, diskUsageLines(here)...)
 	return v

@@ -145,7 +145,7 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 			g.ui.note("%s", res.QuotaWarning)
 		}
 		g.ui.adviseUncompressed(res.CompressedToUpdate, res.Size)
-		defer g.noteCopies(ctx, c, res)
+		g.noteCopies(ctx, c, res)
 		v := publishedView(res)
 		v.tty = publishedTTYLines(res)
 		return g.ui.print(v)

@@ -145,6 +145,9 @@ func TestEveryCommandWithEverySetting(t *testing.T) {
 	for source, env := range everySetting(t, t.TempDir()) {
 		for _, name := range commandNames(newTestRoot(t, nil)) {
 			want := append([]string{"home", "output"}, sharedSettings[name]...)
+			if slices.Contains(signingCommands(), name) && name != "ledger prove" {
+				want = append(want, "keeper")
+			}
 			if name == "run" {
 				want = nil
 				for _, s := range (fileConfig{}).settings() {

@@ -202,7 +202,7 @@ On a node with several networks, default_network = "NAME" or $DOCKCHAIN_DEFAULT_
 one that commands such as publish and search use without --network.
 
 Lists in the environment are separated by commas. DOCKER_HOST names the Docker Engine, as it
-does for docker.
+does for docker. DOCKCHAIN_CI_KEY holds the secret of a job; see dockchain author ci-key --help.
 
 Flag, environment, and key in the file:
 ` + list.String() + `

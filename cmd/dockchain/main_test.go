@@ -54,6 +54,7 @@ func TestEverySentinelHasAHint(t *testing.T) {
 		"ErrNotFound": api.ErrNotFound, "ErrTimeout": api.ErrTimeout, "ErrNotYours": api.ErrNotYours,
 		"ErrNeedsOthers": api.ErrNeedsOthers, "ErrUnsigned": api.ErrUnsigned, "ErrOutdated": api.ErrOutdated,
 		"ErrDownloading":  api.ErrDownloading,
+		"ErrKeeperAbsent": api.ErrKeeperAbsent,
 		"ErrNotGiven":     api.ErrNotGiven,
 		"ErrEngineDenied": api.ErrEngineDenied, "ErrNameTaken": api.ErrNameTaken, "ErrNotLoaded": api.ErrNotLoaded, "ErrElsewhere": api.ErrElsewhere,
 		"ErrBadRequest": api.ErrBadRequest, "ErrUnknownHash": api.ErrUnknownHash, "ErrNoAlias": api.ErrNoAlias, "ErrAliasTaken": api.ErrAliasTaken, "ErrNoEngine": api.ErrNoEngine,

@@ -41,7 +41,7 @@ func (s *server) claimsRoutes(mux *router) {
 	mux.HandleFunc("POST /api/v1/author/claims", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Claims.Claim) })
 	mux.HandleFunc("DELETE /api/v1/author/claims/{name...}", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(ctx context.Context) (Said, error) {
-			return s.Claims.EndClaim(ctx, ClaimRequest{Name: r.PathValue("name"), Way: Way{Propose: r.URL.Query().Get("propose") == "true"}})
+			return s.Claims.EndClaim(ctx, ClaimRequest{Name: r.PathValue("name"), Way: wayOf(r)})
 		})
 	})
 }
@@ -70,9 +70,7 @@ func (c *Client) EndClaim(ctx context.Context, req ClaimRequest) (Said, error) {
 	if err != nil {
 		return res, err
 	}
-	if req.Propose {
-		path += "?propose=true"
-	}
+	path += wayQuery(req.Way)
 	err = c.call(ctx, http.MethodDelete, "author/claims/"+path, nil, &res)
 	return res, err
 }

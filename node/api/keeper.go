@@ -3,6 +3,8 @@ package api
 import (
 	"context"
 	"net/http"
+	"net/url"
+	"strings"
 
 	"github.com/dockchains/dockchain/node/internal/images"
 )
@@ -25,4 +27,21 @@ func (s *server) sync(w http.ResponseWriter, r *http.Request) {
 func (c *Client) Sync(ctx context.Context, req SyncRequest) (res Synced, err error) {
 	err = c.call(ctx, http.MethodPost, "author/sync", req, &res)
 	return res, err
+}
+
+// wayQuery returns the query that carries way in a request without a body.
+func wayQuery(way Way) string {
+	q := url.Values{}
+	if way.Propose {
+		q.Set("propose", "true")
+	}
+	if way.Keeper != "" {
+		q.Set("keeper", way.Keeper)
+	}
+	return strings.TrimSuffix("?"+q.Encode(), "?")
+}
+
+func wayOf(r *http.Request) Way {
+	q := r.URL.Query()
+	return Way{Propose: q.Get("propose") == "true", Keeper: q.Get("keeper")}
 }

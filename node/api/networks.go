@@ -146,7 +146,7 @@ func (s *server) networksRoutes(mux *router) {
 	})
 	mux.HandleFunc("DELETE /api/v1/networks/{name}/members/{member}", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(ctx context.Context) (Said, error) {
-			req := RemoveMemberRequest{Name: r.PathValue("member"), Way: Way{Propose: r.URL.Query().Get("propose") == "true"}}
+			req := RemoveMemberRequest{Name: r.PathValue("member"), Way: wayOf(r)}
 			return s.Networks.RemoveMember(ctx, r.PathValue("name"), req)
 		})
 	})
@@ -217,9 +217,7 @@ func (c *Client) RemoveMember(ctx context.Context, network string, req RemoveMem
 	if err != nil {
 		return res, err
 	}
-	if req.Propose {
-		path += "?propose=true"
-	}
+	path += wayQuery(req.Way)
 	err = c.callNetwork(ctx, http.MethodDelete, network, "/members/"+path, nil, &res)
 	return res, err
 }

@@ -26,7 +26,7 @@ func authorRouteDocs() []Route {
 		{
 			Pattern: "DELETE /api/v1/author/claims/{name...}",
 			Does:    "Withdraws the claim to a name.",
-			Query:   "propose=true",
+			Query:   "propose=true&keeper=ADDRESS",
 			Answer:  Said{},
 		},
 		{

@@ -175,7 +175,7 @@ func talkRouteDocs() []Route {
 		{
 			Pattern: "DELETE /api/v1/talk/{thread}",
 			Does:    "Retracts your messages in a thread.",
-			Query:   "propose=true",
+			Query:   "propose=true&keeper=ADDRESS",
 			Answer:  TalkDone{},
 		},
 	}

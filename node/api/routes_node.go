@@ -48,7 +48,7 @@ func networkRouteDocs() []Route {
 		{
 			Pattern: "DELETE /api/v1/networks/{name}/members/{member}",
 			Does:    "Removes a member. Only the founder's node can do this.",
-			Query:   "propose=true",
+			Query:   "propose=true&keeper=ADDRESS",
 			Answer:  Said{},
 		},
 	}

@@ -59,7 +59,7 @@ func (s *server) talkRoutes(mux *router) {
 	})
 	mux.HandleFunc("DELETE /api/v1/talk/{thread}", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(ctx context.Context) (TalkDone, error) {
-			return s.Talk.TakeBack(ctx, r.PathValue("thread"), Way{Propose: r.URL.Query().Get("propose") == "true"})
+			return s.Talk.TakeBack(ctx, r.PathValue("thread"), wayOf(r))
 		})
 	})
 }
@@ -110,6 +110,6 @@ func (c *Client) Reply(ctx context.Context, thread string, req ReplyRequest) (re
 // TakeBack retracts the user's messages in a thread. Nodes delete the messages when they receive the retraction. If
 // way.Propose is set, the retraction is only drafted, for the author's other key holders to sign.
 func (c *Client) TakeBack(ctx context.Context, thread string, way Way) (res TalkDone, err error) {
-	err = c.call(ctx, http.MethodDelete, "talk/"+url.PathEscape(thread)+"?propose="+strconv.FormatBool(way.Propose), nil, &res)
+	err = c.call(ctx, http.MethodDelete, "talk/"+url.PathEscape(thread)+wayQuery(way), nil, &res)
 	return res, err
 }

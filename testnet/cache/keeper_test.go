@@ -63,7 +63,7 @@ func TestKeeperRefusalsComeAtOnce(t *testing.T) {
 		x := newTeam(t, world.Quota(1_000_000))
 		job, blocked := x.w.Job(x.laptop.CIKey()), x.image(100)
 		job.LimitLink(100_000)
-		x.must(x.server.API().Block(t.Context(), api.BlockRequest{Target: blocked.Root.Digest.String()}))
+		x.must(x.server.API().Block(t.Context(), api.BlockRequest{Target: blocked.Root.Digest.String(), Reason: "spam"}))
 		for _, c := range []struct {
 			prepare func()
 			by      *world.Member

@@ -46,15 +46,7 @@ func (signer *Signer) OpenKeeper(ctx context.Context, opts SignOptions) (*keeper
 		return nil, fmt.Errorf("asking the keeper: %w", errdefs.ErrOffline)
 	}
 	me := signer.deps.Me
-	if signer.deps.Membership != nil && !me.Again && signer.deps.Syncer.localSize(ctx, me.ID) == 1 {
-		if err := signer.EnsureReady(ctx); err != nil { // no member accepts a log without its proof of membership
-			return nil, err
-		}
-	}
-	own := keeper.Signer{Author: me.ID, Ledger: signer.deps.Ledger, OnConnect: func(peer.ID) {}}
-	if !me.Again {
-		own.OnConnect = signer.deps.Catalog.ExposeLogTo
-	}
+	own := keeper.Signer{Author: me.ID, Ledger: signer.deps.Ledger, OnConnect: signer.offerNewLog}
 	signer.appendMu.Lock()
 	own.Key = me.Key
 	signer.appendMu.Unlock()
@@ -67,6 +59,18 @@ func (signer *Signer) OpenKeeper(ctx context.Context, opts SignOptions) (*keeper
 		return nil, err
 	}
 	return s, nil
+}
+
+// offerNewLog lets a keeper fetch this node's log while that has only its first entry.
+func (signer *Signer) offerNewLog(ctx context.Context, to peer.ID) error {
+	if me := signer.deps.Me; me.Again || signer.deps.Syncer.localSize(ctx, me.ID) > 1 {
+		return nil
+	}
+	signer.deps.Catalog.ExposeLogTo(to)
+	if signer.deps.Membership == nil {
+		return nil
+	}
+	return signer.EnsureReady(ctx) // no member accepts a log without its proof of membership
 }
 
 func (signer *Signer) catchUpWithKeeper(ctx context.Context, s *keeper.Session) (err error) {

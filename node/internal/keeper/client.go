@@ -45,7 +45,7 @@ type Signer struct {
 	Key    ledger.Key
 	Ledger *ledger.Ledger
 	// OnConnect is called before the keeper may ask for the log.
-	OnConnect func(keeper peer.ID)
+	OnConnect func(ctx context.Context, keeper peer.ID) error
 }
 
 // A Session is a signer's connection to its keeper. Its methods must not be called concurrently.
@@ -95,16 +95,15 @@ func (s *Session) explain(ctx context.Context, err error) error {
 }
 
 func (s *Session) dial(ctx context.Context) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	id, err := s.net.ConnectAt(ctx, s.Address)
+	id, err := s.net.ConnectAt(dialing, s.Address)
 	if err != nil {
 		return fmt.Errorf("%w: %v", errdefs.ErrKeeperAbsent, err)
 	}
 	suffix := "/p2p/" + id.String()
 	s.Peer, s.Address = id, strings.TrimSuffix(s.Address, suffix)+suffix
-	s.signer.OnConnect(id)
-	return nil
+	return s.signer.OnConnect(ctx, id)
 }
 
 // greet opens a new stream, and brings it to the state of the last one.

@@ -96,6 +96,18 @@ func TestRefusalsKeepTheirIdentity(t *testing.T) {
 	}
 }
 
+func TestErrorsHaveHints(t *testing.T) {
+	all := []error{errdefs.ErrKeeperAbsent, errdefs.ErrKeeperOld, errdefs.ErrUnanswered}
+	for _, r := range refusals {
+		all = append(all, r.err)
+	}
+	for _, err := range all {
+		if p, _ := errdefs.Lookup(err); p.Hint == "" && err != ErrMoved {
+			t.Errorf("%v has no hint", err)
+		}
+	}
+}
+
 func FuzzReceive(f *testing.F) {
 	f.Add("\n\n" + `{"code":"full","text":"\u001b[2J"}` + "\n")
 	f.Add(`{"hello":{"key":"AA==","head":{"size":1,"root":"x"}},"append":{"leaves":[""]}}` + "\n")

@@ -57,7 +57,7 @@ func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none authorlog.Appe
 	if err != nil {
 		return none, err
 	}
-	own, err := s.ensureOwnKey(ctx)
+	own, err := s.ensureOwnKey(ctx, req.Keeper)
 	if err != nil {
 		return none, err
 	}

@@ -95,7 +95,7 @@ func (s *Sealer) sealJournal(ctx context.Context) (seal, []byte, error) {
 	if err != nil {
 		return seal{}, nil, err
 	}
-	own, err := s.ensureOwnKey(ctx)
+	own, err := s.ensureOwnKey(ctx, "")
 	if err != nil {
 		return seal{}, nil, err
 	}

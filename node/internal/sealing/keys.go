@@ -94,8 +94,8 @@ func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (authorlog
 
 // ensureOwnKey returns the private key with which this node's author decrypts documents. On first use it creates the
 // key and announces the public key.
-func (s *Sealer) ensureOwnKey(ctx context.Context) (*age.X25519Identity, error) {
-	if _, err := s.ReaderKey(ctx, ReaderKeyRequest{}); err != nil {
+func (s *Sealer) ensureOwnKey(ctx context.Context, keeper string) (*age.X25519Identity, error) {
+	if _, err := s.ReaderKey(ctx, ReaderKeyRequest{Way: authorlog.Way{Keeper: keeper}}); err != nil {
 		return nil, fmt.Errorf("announcing your reader's key (dockchain author reader-key): %w", err)
 	}
 	return s.identity()

@@ -30,7 +30,6 @@ func TestPublishFromCI(t *testing.T) {
 	alice, job := tut.addMachine("Alice"), tut.addMachineAt("The job", runner)
 	server := tut.addMachineAt("The server", must(tut.Public(netns.Link{})))
 	bob := tut.addMachineAt("Bob", must(tut.Home(netns.Cone, netns.Link{})))
-	server.env = append(server.env, "DOCKCHAIN_GUESTS_LISTEN=127.0.0.1:8080") // in place of a certificate
 	job.env = append(job.env, "DOCKCHAIN_CI_KEY=ci.key", "DOCKCHAIN_HOME=", "COSIGN_PASSWORD=",
 		"GITHUB_SHA=abc", "GITHUB_REF_NAME=github", "CI_COMMIT_SHA=def", "CI_COMMIT_TAG=gitlab")
 	job.run(`echo '# The app' > README.md && printf 'FROM scratch\nCOPY README.md /\n' > Dockerfile && cosign generate-key-pair`)
@@ -40,6 +39,7 @@ func TestPublishFromCI(t *testing.T) {
 		"bafkrei…", strings.TrimSpace(alice.run("dockchain author create -o name 2>/dev/null")),
 		"server.example", server.addr.String(),
 		"registry.example/org/app", tut.open + "/library/old",
+		"guests=", "guests_listen=127.0.0.1:8080 guests=", // in place of a certificate
 		"list-tags", "list-tags --tls-verify=false",
 	}
 

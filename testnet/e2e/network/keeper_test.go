@@ -39,7 +39,7 @@ func TestPublishFromCI(t *testing.T) {
 		"bafkrei…", strings.TrimSpace(alice.run("dockchain author create -o name 2>/dev/null")),
 		"server.example", server.addr.String(),
 		"registry.example/org/app", tut.open + "/library/old",
-		"guests=", "guests_listen=127.0.0.1:8080 guests=", // in place of a certificate
+		"guests=images.alice.example", "guests_listen=127.0.0.1:8080 guests=localhost", // in place of a certificate
 		"list-tags", "list-tags --tls-verify=false",
 	}
 
@@ -54,7 +54,7 @@ func TestPublishFromCI(t *testing.T) {
 	job.run(`dockchain stop && rm -r "$HOME"/.local`)
 
 	tut.step("5. Pull")
-	server.run("skopeo inspect --tls-verify=false docker://127.0.0.1:8080/alice/app:3")
+	server.run("skopeo inspect --tls-verify=false docker://localhost:8080/alice/app:3")
 	tut.step("6. Move an existing repository")
 	for _, tag := range []string{"2", "github", "gitlab", "1.9", "1.10"} {
 		bob.await("docker pull localhost:5000/alice/app:" + tag)

@@ -50,6 +50,9 @@ images are here for a few of their platforms only, a column names these.
 					addCacheDetails(cmd.Context(), g.ui, c, here.Images,
 						func(i api.ImageHere) (string, *api.Cached) { return i.Digest, i.Cached })
 				}
+				if g.ui.isTable() && !quiet {
+					defer noteOnlyHere(g.ui, here.Images)
+				}
 				return g.ui.print(localImagesView(g.ui, here, quiet))
 			})
 		},
@@ -95,7 +98,6 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 	if partly {
 		v.header = slices.Insert(v.header, len(v.header)-1, "PLATFORMS")
 	}
-	var onlyHere []string
 	var states []*api.Cached
 	for _, i := range here.Images {
 		states = append(states, i.Cached)
@@ -112,11 +114,8 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 				kind += ", incomplete"
 			}
 		}
-		if i.OnlyHere {
-			onlyHere = append(onlyHere, i.Ref)
-			if u.isTableOnTerminal() {
-				kind += ", only here"
-			}
+		if i.OnlyHere && u.isTableOnTerminal() {
+			kind += ", only here"
 		}
 		if i.Revoked != "" {
 			kind += ", revoked"
@@ -132,11 +131,21 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 	if u.isTableOnTerminal() {
 		addCacheColumns(&v, states)
 	}
-	if len(onlyHere) > 0 && u.isTable() {
-		u.note("only here: %s", onlyHereText(onlyHere))
-	}
 	v.lines = append(v.lines, diskUsageLines(here)...)
 	return v
+}
+
+// noteOnlyHere warns on stderr, because scripts count the lines of the table.
+func noteOnlyHere(u *ui, images []api.ImageHere) {
+	var refs []string
+	for _, i := range images {
+		if i.OnlyHere {
+			refs = append(refs, i.Ref)
+		}
+	}
+	if len(refs) > 0 {
+		u.note("only here: %s", onlyHereText(refs))
+	}
 }
 
 // onlyHereText names the first few of the user's releases that no other node holds, and says what to do.

@@ -35,7 +35,7 @@ func (r Release) packages() []string {
 		"openssl", "procps", "tini", "xz-utils", "zstd",
 	}
 	if r == Sid {
-		return append(packages, "docker-cli", "docker-buildx", "docker-compose", "cosign", "prometheus", "promtool")
+		return append(packages, "docker-cli", "docker-buildx", "docker-compose", "cosign", "jq", "prometheus", "promtool")
 	}
 	return append(packages, "aria2", "qbittorrent-nox", "transmission-cli", "transmission-daemon")
 }

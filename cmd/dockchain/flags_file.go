@@ -140,6 +140,7 @@ func (g *global) resolveListed(cmd *cobra.Command, l imagelist.Image) (namedImag
 
 // readImageFiles parses files, and prints what it skips. It fails only if a file cannot be read.
 func (g *global) readImageFiles(files imageFiles) (all []imagelist.Image, problems []error, err error) {
+	var inputs []imagelist.Input
 	for _, path := range files {
 		var content []byte
 		switch path = g.expandPath(path); {
@@ -154,19 +155,19 @@ func (g *global) readImageFiles(files imageFiles) (all []imagelist.Image, proble
 		if err != nil {
 			return nil, nil, fmt.Errorf("reading --file: %w", err)
 		}
-		found := imagelist.Parse(path, content, imagelist.Deps{LookupEnv: g.env, ReadFile: readImageFile})
 		if len(bytes.TrimSpace(content)) == 0 { // as after a failed helm template
 			problems = append(problems, fmt.Errorf("%s is empty", path))
 		}
-		for _, m := range found.Skipped {
-			g.ui.note("%s: skipped: %s", m.Position, m.Text)
-		}
-		for _, m := range found.Problems {
-			problems = append(problems, m)
-		}
-		all = append(all, found.Images...)
+		inputs = append(inputs, imagelist.Input{Path: path, Content: content})
 	}
-	return all, problems, nil
+	found := imagelist.Parse(imagelist.Deps{LookupEnv: g.env, ReadFile: readImageFile}, inputs...)
+	for _, m := range found.Skipped {
+		g.ui.note("%s: skipped: %s", m.Position, m.Text)
+	}
+	for _, m := range found.Problems {
+		problems = append(problems, m)
+	}
+	return found.Images, problems, nil
 }
 
 func readImageFile(path string) ([]byte, error) {

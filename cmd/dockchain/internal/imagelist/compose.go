@@ -19,28 +19,24 @@ func isUnknownToCompose(e field) bool {
 		!slices.Contains([]string{"version", "name", "networks", "volumes", "configs", "secrets"}, e.key.Value)
 }
 
-// compose adds the images of all services, whatever their profiles. parents are the files that include this one.
-func (f *file) compose(doc *yaml.Node, parents ...string) {
-	for _, entry := range items(get(doc, "include")) {
-		f.include(entry, append(slices.Clip(parents), filepath.Clean(f.path)))
-	}
-	services := get(doc, "services")
-	if !isNull(services) && services.Kind != yaml.MappingNode {
-		f.problem(services.Line, "services must be a mapping")
-	}
-	first, built := len(f.result.Images), map[string]bool{}
-	for _, e := range fields(services) {
-		if s, ok := f.service(doc, e.value); ok {
-			s.addImage(e.key, built)
+// compose adds the images of all services, whatever their profiles. parents are the files that include the project.
+func (p *parser) compose(project project, parents ...string) {
+	for _, doc := range project {
+		for _, entry := range items(get(doc.node, "include")) {
+			doc.include(entry, append(slices.Clip(parents), filepath.Clean(doc.path)))
 		}
 	}
-	for i := first; i < len(f.result.Images); i++ { // a service may run what another one builds
-		img := &f.result.Images[i]
+	first, built := len(p.result.Images), map[string]bool{}
+	for _, s := range project.services() {
+		s.addImage(s.name, built)
+	}
+	for i := first; i < len(p.result.Images); i++ { // a service may run what another one builds
+		img := &p.result.Images[i]
 		img.Local = img.Local || built[img.Name]
 	}
 }
 
-// A service is the definition of a service, followed by those that it extends.
+// A service is the definition of a service, followed by those that it extends or overrides.
 type service []definition
 
 type definition struct {
@@ -130,6 +126,7 @@ func (f *file) include(entry *yaml.Node, parents []string) {
 	if dir, _ := f.value(get(entry, "project_directory")); dir != "" && envFiles == nil {
 		envFiles = []string{filepath.Join(f.resolve(dir), ".env")}
 	}
+	var included project
 	for _, n := range items(cmp.Or(get(entry, "path"), entry)) {
 		other, doc, ok := f.open(n)
 		if !ok {
@@ -142,8 +139,9 @@ func (f *file) include(entry *yaml.Node, parents []string) {
 		if envFiles == nil {
 			envFiles = []string{other.resolve(".env")}
 		}
-		other.withEnvFiles(envFiles...).compose(doc, parents...)
+		included = included.with(other, doc, envFiles...)
 	}
+	f.compose(included, parents...)
 }
 
 // open reads the compose file whose path is n, or records a problem.
@@ -152,7 +150,7 @@ func (f *file) open(n *yaml.Node) (_ *file, doc *yaml.Node, ok bool) {
 	if !ok {
 		return nil, nil, false
 	}
-	other := &file{parser: f.parser, path: f.resolve(path), vars: f.vars}
+	other := &file{parser: f.parser, path: f.resolve(path), dir: filepath.Dir(f.resolve(path)), vars: f.vars}
 	text, err := f.read(other.path)
 	if err != nil {
 		f.problem(n.Line, "%v", err)
@@ -170,7 +168,7 @@ func (f *file) resolve(path string) string {
 	if filepath.IsAbs(path) {
 		return filepath.Clean(path)
 	}
-	return filepath.Join(filepath.Dir(f.path), path)
+	return filepath.Join(f.dir, path)
 }
 
 func (p *parser) read(path string) (string, error) {

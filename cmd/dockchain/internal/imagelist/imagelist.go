@@ -7,6 +7,7 @@ package imagelist
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -43,7 +44,7 @@ type Message struct {
 
 func (m Message) Error() string { return m.Position.String() + ": " + m.Text }
 
-// A Result is the content of a file, in the file's order.
+// A Result is the content of some files.
 type Result struct {
 	Images   []Image
 	Problems []Message // places that need an image, but cannot be resolved
@@ -56,33 +57,46 @@ type Deps struct {
 	ReadFile  func(path string) ([]byte, error) // for compose's .env, include and extends
 }
 
-// Parse returns the images in content. Other files are looked up relative to path.
-func Parse(path string, content []byte, deps Deps) Result {
+// An Input is a file that the user has named. The files that it refers to are looked up relative to Path.
+type Input struct {
+	Path    string
+	Content []byte
+}
+
+// Parse returns the images in inputs. Those of compose files come last, because later files override earlier ones.
+func Parse(deps Deps, inputs ...Input) Result {
 	p := &parser{deps: deps}
-	f := &file{parser: p, path: path, vars: processVariables(deps.LookupEnv)}
-	switch text, err := decode(content); {
-	case err != nil:
-		f.problem(0, "%v", err)
-	case isYAML(text):
-		for doc := range f.documents(text) {
-			f.document(doc)
+	for _, in := range inputs {
+		f := &file{parser: p, path: in.Path, dir: filepath.Dir(in.Path), vars: processVariables(deps.LookupEnv)}
+		switch text, err := decode(in.Content); {
+		case err != nil:
+			f.problem(0, "%v", err)
+		case isYAML(text):
+			for doc := range f.documents(text) {
+				f.document(doc)
+			}
+		default:
+			f.list(text)
 		}
-	default:
-		f.list(text)
+	}
+	for _, project := range p.projects {
+		p.compose(project)
 	}
 	return p.result
 }
 
 type parser struct {
-	deps   Deps
-	result Result
-	opened int // compose files that others refer to
+	deps     Deps
+	result   Result
+	projects []project
+	opened   int // compose files that others refer to
 }
 
 // A file is one of the files that a parser reads.
 type file struct {
 	*parser
 	path string
+	dir  string // where its relative paths begin
 	vars variables
 }
 

@@ -20,19 +20,19 @@ func lookupEnv(name string) (string, bool) {
 	return value, ok
 }
 
-func parse(text string) Result {
+func parse(text string, more ...Input) Result {
 	files := map[string]string{
 		"f":          text,
 		".env":       "\ufeff# tags\r\nSET=0\nexport A = 1 # one\nB=\"${A}.2\"\nKEY='x\nA=9\n'\nPASSWORD=a$b\n",
 		"sub/c.yaml": "services:\n  base:\n    image: base:${A}${C:-}\n",
 		"sub/.env":   "A=8\nC=3",
 	}
-	return Parse("f", []byte(text), Deps{LookupEnv: lookupEnv, ReadFile: func(path string) ([]byte, error) {
+	return Parse(Deps{LookupEnv: lookupEnv, ReadFile: func(path string) ([]byte, error) {
 		if text, ok := files[filepath.ToSlash(path)]; ok {
 			return []byte(text), nil
 		}
 		return nil, fs.ErrNotExist
-	}})
+	}}, append([]Input{{"f", []byte(text)}}, more...)...)
 }
 
 // summary lists the images by line, with ~ for docker.io/library/, and then the lines of the messages.
@@ -194,7 +194,8 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text, others string) {
 		read := func(string) ([]byte, error) { return []byte(others), nil }
-		for _, img := range Parse("f", []byte(text), Deps{LookupEnv: lookupEnv, ReadFile: read}).Images {
+		inputs := []Input{{"f", []byte(text)}, {"g", []byte(others)}, {"h", []byte(text)}}
+		for _, img := range Parse(Deps{LookupEnv: lookupEnv, ReadFile: read}, inputs...).Images {
 			if img.Name == "" || img.Line < 1 {
 				t.Errorf("found %q at %s", img.Name, img.Position)
 			}

@@ -136,5 +136,5 @@ func (f *file) withEnvFiles(paths ...string) *file {
 			defined[name] = v
 		}
 	}
-	return &file{parser: f.parser, path: f.path, vars: vars}
+	return &file{parser: f.parser, path: f.path, dir: f.dir, vars: vars}
 }

@@ -86,7 +86,7 @@ func (f *file) document(doc *yaml.Node) {
 	case get(doc, "kind") != nil:
 		f.kubernetes(doc, map[*yaml.Node]bool{})
 	case get(doc, "services") != nil || get(doc, "include") != nil:
-		f.withEnvFiles(f.resolve(".env")).compose(doc)
+		f.addToProject(doc)
 	case get(doc, "Pulled") != nil: // helm prints this before a chart from a registry
 	case doc.Kind == yaml.MappingNode && !slices.ContainsFunc(fields(doc), isUnknownToCompose):
 	default:

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/machine"
+	"github.com/dockchains/dockchain/node/internal/response"
 )
 
 const (
@@ -198,6 +199,9 @@ func (c *Client) askMirrors(ctx context.Context, mirrors []endpoint, ref Ref, ca
 // without the library/ prefix.
 func (c *Client) askServer(ctx context.Context, r route, ref Ref, call apiCall) (*http.Response, error) {
 	res, err := c.doAt(ctx, r.server, ref.path(), call)
+	if e, ok := errors.AsType[*response.Error](err); ok {
+		e.FromMirror = r.instead || r.server.ns != ""
+	}
 	switch bare, official := strings.CutPrefix(ref.path(), hubLibrary); {
 	case r.instead:
 		if official && ref.isHub() && errors.Is(err, ErrNotFound) {

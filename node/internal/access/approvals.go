@@ -51,7 +51,9 @@ func (as *approvals) add(c login.Identity, ref upstream.Ref, a Approval) {
 		s = session{firstUse: a.Time, byReference: cache.New[string, Approval](maxSessionApprovals)}
 		as.sessions.Set(key, s)
 	}
-	s.byReference.Set(referenceOf(ref), a)
+	if last, _ := s.byReference.Peek(referenceOf(ref)); !last.SentAt.After(a.SentAt) {
+		s.byReference.Set(referenceOf(ref), a)
+	}
 	s.byReference.Set(a.Digest.String(), a)
 }
 

@@ -44,6 +44,7 @@ const (
 type Approval struct {
 	Digest digest.Digest // the content that the caller may read
 	Time   time.Time     // when the registry agreed
+	SentAt time.Time     // when it was asked, as a result of time.Now
 	Stale  bool          // the registry is down, and this is an earlier answer
 }
 
@@ -142,8 +143,10 @@ func (c *Checker) approve(
 	if hasFallback || outlastsOutage {
 		ask = c.askPromptly
 	}
+	sentAt := time.Now()
 	d, err := ask(ctx, id, ref, kind)
-	if a, isAnswer := c.record(id, ref, d, err); isAnswer || ctx.Err() != nil {
+	a, isAnswer := c.record(id, ref, sentAt, d, err)
+	if isAnswer || ctx.Err() != nil {
 		return a, err
 	}
 	// Look again: the token may have expired during the wait, or another request may have been refused.
@@ -155,10 +158,12 @@ func (c *Checker) approve(
 }
 
 // record remembers the result of id's request for ref, which resolved to d. isAnswer is false for an outage.
-func (c *Checker) record(id login.Identity, ref upstream.Ref, d digest.Digest, err error) (a Approval, isAnswer bool) {
+func (c *Checker) record(
+	id login.Identity, ref upstream.Ref, sentAt time.Time, d digest.Digest, err error,
+) (a Approval, isAnswer bool) {
 	switch isOwn := response.Of(err).Form != response.Page; {
 	case err == nil:
-		a = Approval{Digest: d, Time: c.deps.Now()}
+		a = Approval{Digest: d, Time: c.deps.Now(), SentAt: sentAt}
 		c.approvals.add(id, ref, a)
 		c.silent.Delete(ref.Host)
 	case isOwn && upstream.IsAccessDenied(err):
@@ -173,7 +178,7 @@ func (c *Checker) record(id login.Identity, ref upstream.Ref, d digest.Digest, e
 
 // RecordDownload counts the registry's answer to id's download of the blob ref as a check.
 func (c *Checker) RecordDownload(id login.Identity, ref upstream.Ref, answer error) {
-	c.record(id, ref, ref.Digest, answer)
+	c.record(id, ref, time.Now(), ref.Digest, answer)
 }
 
 // WasApproved reports whether the registry has approved who's login for ref, and has not refused it since.

@@ -46,3 +46,6 @@ func (s Source) Observe(theirs time.Time) {
 		s.Tracker.Heard(theirs)
 	}
 }
+
+// At converts t, a result of time.Now, to this clock. It keeps the age of t, even if the clock was corrected since.
+func (s Source) At(t time.Time) time.Time { return s.Now().Add(-time.Since(t)).UTC() }

@@ -123,7 +123,8 @@
 //   - 401 to the registry's own fresh token is an outage for up to 24 hours, if two more public repositories get it too
 //     and none is served. A client with its own login gets its chance first.
 //   - The registry's own 403, and Harbor's 412, are always refusals. The node then refuses the image's digest too.
-//   - 404 is a deletion if it has a registry's error or no body, and /v2/ answers as a registry.
+//   - 404 is a deletion if it has a registry's error or no body, and /v2/ answers as a registry. A mirror's 404 is
+//     none, because it may stand for an outage of the registry behind it.
 //
 // A node never serves an older answer than one that it remembers, even if nobody has the newer image. Answers outlive
 // evictions, removals and restarts. In an outage, an index is served if any of its platforms is available.

@@ -138,6 +138,6 @@ func (p *Puller) pullApprovedTag(
 		return transfers.Pulled{Root: root, Stale: a.Time.UTC()}, nil
 	}
 	p.tags.health.succeed(ref)
-	p.tags.rememberImage(who, ref, TagRecord{Root: root, Checked: a.Time.UTC()})
+	p.tags.rememberImage(who, ref, TagRecord{Root: root, Checked: p.deps.Clock.At(a.SentAt)})
 	return transfers.Pulled{Root: root}, nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
@@ -98,7 +99,7 @@ func newTags(deps TagsDeps, log *slog.Logger) *Tags {
 		pullConfig: deps.Transfers.PullConfig,
 		log:        log,
 		queries:    transfers.NewTasks[*tagQuery](maxQueries, queryLinger),
-		memory:     loadAnswers(deps.Records, log),
+		memory:     loadAnswers(deps.Records, deps.Clock.Now, log),
 		limit:      &tagLimit{records: deps.Records, keep: maxCachedTags, batch: tagsPerTrim},
 		health:     newRegistryHealth(log),
 		probes:     transfers.NewTasks[any](maxRegistries, outageIdleTTL),
@@ -108,11 +109,22 @@ func newTags(deps TagsDeps, log *slog.Logger) *Tags {
 	return ts
 }
 
-// Stop cancels all requests for tags.
+// flushInterval is how often unsaved answers are tried again.
+const flushInterval = 10 * time.Second
+
+// Run saves the answers that a full disk has refused, once it has space. It returns when ctx ends.
+func (ts *Tags) Run(ctx context.Context) {
+	for retry.Sleep(ctx, flushInterval) {
+		ts.memory.flush(kv.Bucket.Update)
+	}
+}
+
+// Stop cancels all requests for tags, and saves the answers even on a full disk.
 func (ts *Tags) Stop() {
 	ts.probes.StopAll()
 	ts.queries.StopAll()
 	ts.polls.StopAll()
+	ts.memory.flush(kv.MakeRoom)
 }
 
 // Unreachable returns the registries that are currently unreachable or failing, sorted by host.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
@@ -47,15 +48,18 @@ func (ts *Tags) storedImage(who access.Requester, ref upstream.Ref) (TagRecord, 
 	return TagRecord{}, false
 }
 
-// lift removes the refusals that the registry's consent to who's request has outdated.
-func (ts *Tags) lift(who access.Requester, ref upstream.Ref, wasAnonymous bool, names ...string) {
+// lift removes the refusals that the registry's consent to who's request of sentAt has outdated.
+func (ts *Tags) lift(who access.Requester, ref upstream.Ref, sentAt time.Time, wasAnonymous bool, names ...string) {
 	if who.Login.IsFor(ref.Repository()) && !wasAnonymous {
 		return
 	}
 	wasAnonymous = wasAnonymous || !ts.usesLogin(who, ref)
 	for _, name := range names {
 		ts.memory.change(name, func(a *answer) {
-			a.Node, a.Heard = nil, nil
+			a.Node = nil
+			if a.Heard != nil && !isBetween(sentAt, a.Heard.At, ts.deps.Clock.Now()) {
+				a.Heard = nil
+			}
 			if wasAnonymous {
 				a.Anonymous = nil
 			}
@@ -65,8 +69,10 @@ func (ts *Tags) lift(who access.Requester, ref upstream.Ref, wasAnonymous bool, 
 
 // rememberImage records that the registry has resolved tag ref for who.
 func (ts *Tags) rememberImage(who access.Requester, ref upstream.Ref, rec TagRecord) {
-	ts.setImage(ref, rec)
-	ts.lift(who, ref, rec.Anonymous, canonicalTag(ref), ref.Repository(), imageName(ref, rec.Root.Digest))
+	if isNewest := ts.setImage(ref, rec); !isNewest {
+		return
+	}
+	ts.lift(who, ref, rec.Checked, rec.Anonymous, canonicalTag(ref), ref.Repository(), imageName(ref, rec.Root.Digest))
 	isNodeLogin := isNode(who, ref) && ts.deps.Source.hasLogin(ref)
 	ts.saveTag(ref, rec, func(tx kv.Txn) error {
 		if !isNodeLogin {
@@ -76,12 +82,13 @@ func (ts *Tags) rememberImage(who access.Requester, ref upstream.Ref, rec TagRec
 	})
 }
 
-func (ts *Tags) setImage(ref upstream.Ref, rec TagRecord) {
+func (ts *Tags) setImage(ref upstream.Ref, rec TagRecord) (isNewest bool) {
 	rec.Anonymous = ts.isOpen(ref, rec) // the origins that show it go with the image
 	ts.memory.change(canonicalTag(ref), func(a *answer) {
 		// A new public image shows that the tag exists again. The same one may have been hidden behind a login.
 		isNew := a.Image == nil || a.Image.Root.Digest != rec.Root.Digest
-		if a.Image = &rec; isNew && rec.Anonymous && a.Anonymous != nil && a.Anonymous.Missing {
+		isNewest = a.mergeImage(rec, ts.deps.Clock.Now())
+		if isNewest && isNew && rec.Anonymous && a.Anonymous != nil && a.Anonymous.Missing {
 			a.Anonymous = nil
 		}
 	})
@@ -90,13 +97,16 @@ func (ts *Tags) setImage(ref upstream.Ref, rec TagRecord) {
 			a.PublicTag = cmp.Or(ref.Tag, image.DefaultTag)
 		}
 	})
+	return isNewest
 }
 
 // rememberCachedTags adds the tags that earlier releases have cached.
 func (ts *Tags) rememberCachedTags() {
 	isChanged := false
 	for ref, rec := range ts.cachedTags("") {
-		if ts.memory.get(canonicalTag(ref)).time().Before(rec.Checked) {
+		a := ts.memory.get(canonicalTag(ref))
+		isKnown := a.Image != nil && a.Image.Root.Digest == rec.Root.Digest // only the memory has corrected times
+		if !isKnown && a.time().Before(rec.Checked) {
 			ts.setImage(ref, rec)
 			isChanged = true
 		}
@@ -107,19 +117,23 @@ func (ts *Tags) rememberCachedTags() {
 }
 
 // rememberRefusal records that the registry has refused tag ref to who, or does not have it.
-func (ts *Tags) rememberRefusal(who access.Requester, ref upstream.Ref, got result) {
+func (ts *Tags) rememberRefusal(who access.Requester, ref upstream.Ref, sentAt time.Time, got result) {
 	if who.Login.IsFor(ref.Repository()) {
 		return // package access remembers what a client's login may do
 	}
 	res, hasLogin := response.Of(got.err), ts.deps.Source.hasLogin(ref)
 	withLogin := hasLogin && who.Identity().Node
 	concernsNode := withLogin || !hasLogin // what others are refused, the node's login may still get
-	r := &refusal{At: ts.deps.Clock.Now().UTC(), Missing: got.outcome == missing, Shared: !got.isDoubtful}
+	r := &refusal{At: sentAt, Missing: got.outcome == missing, Shared: !got.isDoubtful}
 	if !withLogin {
 		r.Reason = res.Reason
 	}
 	last, names := ts.memory.get(canonicalTag(ref)).Image, []string{canonicalTag(ref)}
 	switch {
+	case r.Missing && res.FromMirror:
+		return // its own upstream may be down
+	case r.Missing && last != nil && last.Anonymous && isBetween(sentAt, last.Checked, ts.deps.Clock.Now()):
+		return // the tag was pushed again
 	case res.Status == http.StatusUnauthorized, res.FromTokenServer:
 		names = append(names, ref.Repository())
 	case res.Forbids() && last != nil:
@@ -161,7 +175,7 @@ func (ts *Tags) checkForbidden(ctx context.Context, who access.Requester, ref up
 	case err != nil:
 		return r.err()
 	}
-	ts.lift(who, ref, false, name)
+	ts.lift(who, ref, ts.deps.Clock.Now(), false, name)
 	ts.memory.save()
 	return nil
 }

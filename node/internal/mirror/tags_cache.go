@@ -113,7 +113,10 @@ func (ts *Tags) saveTag(ref upstream.Ref, rec TagRecord, also ...func(kv.Txn) er
 
 // cache lists rec among the cached tags. It is missing there if a member supplied it, or if its image was removed.
 func (ts *Tags) cache(ref upstream.Ref, rec TagRecord) {
-	if last, _ := ts.Cached(ref); last.Checked.Before(rec.Checked) {
+	last, _ := ts.Cached(ref)
+	newest := ts.memory.get(canonicalTag(ref)).Image
+	isNewest := newest != nil && newest.Root.Digest == rec.Root.Digest
+	if isNewest && (last.Root.Digest != rec.Root.Digest || last.Checked.Before(rec.Checked)) {
 		ts.saveTag(ref, rec)
 	}
 }

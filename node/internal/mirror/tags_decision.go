@@ -33,6 +33,7 @@ const (
 type tagFacts struct {
 	registry     outcome
 	rejectingFor time.Duration
+	isFromMirror bool // a mirror has answered, whose own upstream may be down
 	mayLogIn     bool // the client has sent no credentials yet, and returns with a token if it is challenged
 
 	hasImage bool     // this node or a member remembers an image that the client may know
@@ -60,6 +61,8 @@ func decideTag(f tagFacts) action {
 		return passOn
 	case f.mayLogIn && (f.registry == limited || f.registry == rejecting || f.registry == helperFailed):
 		return passOn
+	case f.registry == missing && f.isFromMirror && f.refusal == nil && f.hasImage:
+		return serveOld
 	case isDeleted && f.hasImage && f.isPinned:
 		return servePinned
 	case f.registry == missing:

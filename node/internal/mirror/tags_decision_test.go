@@ -42,6 +42,10 @@ func TestDecideTag(t *testing.T) {
 		"refused, down":    {tagFacts{registry: down, hasImage: true, isPinned: true, refusal: denial}, repeatRefusal},
 		"refused, rejects": {tagFacts{registry: rejecting, hasImage: true, refusal: denial}, repeatRefusal},
 
+		"mirror lacks it":     {tagFacts{registry: missing, isFromMirror: true, hasImage: true}, serveOld},
+		"mirror never had it": {tagFacts{registry: missing, isFromMirror: true}, passOn},
+		"mirror refused it":   {tagFacts{registry: missing, isFromMirror: true, hasImage: true, refusal: denial}, passOn},
+
 		"deleted":           {tagFacts{registry: missing, hasImage: true}, passOn},
 		"deleted, down":     {tagFacts{registry: down, hasImage: true, refusal: deletion}, repeatRefusal},
 		"deleted pin":       {tagFacts{registry: missing, hasImage: true, isPinned: true}, servePinned},

@@ -110,14 +110,15 @@ func (ts *Tags) askMember(p peer.ID, ref upstream.Ref, refresh bool) (done <-cha
 			// An age counts from the request, so that a delay cannot make an answer look newer. After a long delay,
 			// a second request gets a closer time.
 			for range 2 {
-				sentAt := ts.deps.Clock.Now()
+				sentAt := time.Now()
 				a, err := requestAnswer(ctx, ts.deps.Net, p, q)
 				if err != nil {
 					break
 				}
-				took := ts.deps.Clock.Now().Sub(sentAt)
+				took := time.Since(sentAt)
 				ts.lateMembers.Set(string(p), time.Time{})
-				if ts.hear(p, ref, a, sentAt.Add(-a.age()).UTC()); took < memberTimeout || !a.isKnown() {
+				ts.hear(p, ref, a, sentAt)
+				if took < memberTimeout || !a.isKnown() {
 					break
 				}
 			}
@@ -130,14 +131,15 @@ func (ts *Tags) askMember(p peer.ID, ref upstream.Ref, refresh bool) (done <-cha
 	return task.Done
 }
 
-// hear adds the answer for tag ref that member p got at the given time.
-func (ts *Tags) hear(p peer.ID, ref upstream.Ref, said answerResponse, at time.Time) {
+// hear adds the answer for tag ref that member p gave to a request of sentAt, a result of time.Now.
+func (ts *Tags) hear(p peer.ID, ref upstream.Ref, said answerResponse, sentAt time.Time) {
 	if said.Renamed != ts.deps.Machine.Renamed(ref.Repository()) {
 		return // the tag stands for other images on that machine
 	}
+	at, now := ts.deps.Clock.At(sentAt).Add(-said.age()), ts.deps.Clock.Now()
 	isNews := ts.memory.change(canonicalTag(ref), func(a *answer) {
 		if said.Root != nil {
-			a.hearImage(TagRecord{Root: *said.Root, Checked: at, FromMember: p.String(), Anonymous: true})
+			a.hearImage(TagRecord{Root: *said.Root, Checked: at, FromMember: p.String(), Anonymous: true}, now)
 		} else if said.isKnown() {
 			a.hearRefusal(refusal{At: at, Missing: said.Missing, Reason: response.OneLine(said.Reason), Shared: true})
 		}

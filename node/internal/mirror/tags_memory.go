@@ -61,6 +61,8 @@ type answer struct {
 	Heard     *refusal   `json:"heard,omitempty"`     // to a member
 	PublicTag string     `json:"public_tag,omitempty"`
 	Rejecting time.Time  `json:"rejecting,omitzero"`
+
+	clockOffset time.Duration // that of the memory when these times were set
 }
 
 func decodeAnswer(b []byte) (a answer, err error) {
@@ -100,13 +102,35 @@ func (a answer) refusalFor(withLogin bool) (newest *refusal) {
 	return newest
 }
 
-// hearImage adds a member's image, if it is newer. That ends a deletion, but only the registry itself lifts a refusal
-// to this node, because the member may have another login.
-func (a *answer) hearImage(rec TagRecord) {
-	if a.Image != nil && !rec.Checked.After(a.Image.Checked) {
-		return
+// isEmpty reports whether a says nothing.
+func (a answer) isEmpty() bool { return a == answer{clockOffset: a.clockOffset} }
+
+// mergeImage makes rec the image of a, unless that would move the tag back, and reports whether it did.
+func (a *answer) mergeImage(rec TagRecord, now time.Time) bool {
+	switch last := a.Image; {
+	case last == nil, rec.Checked.After(last.Checked):
+	case rec.FromMember != "":
+		return false
+	case !isBetween(rec.Checked, last.Checked, now):
+	case rec.Root.Digest == last.Root.Digest:
+		rec.Checked = last.Checked
+	default:
+		return false
 	}
 	a.Image = &rec
+	return true
+}
+
+// isBetween reports whether t is after a request was sent. A time in the future stems from a wrong clock, and must
+// not outrank what the registry says now.
+func isBetween(sentAt, t, now time.Time) bool { return t.After(sentAt) && !t.After(now) }
+
+// hearImage adds a member's image, if it is newer. That ends a deletion, but only the registry itself lifts a refusal
+// to this node, because the member may have another login.
+func (a *answer) hearImage(rec TagRecord, now time.Time) {
+	if isNewer := a.mergeImage(rec, now); !isNewer {
+		return
+	}
 	for _, r := range []**refusal{&a.Node, &a.Anonymous, &a.Heard} {
 		if *r != nil && (*r).At.Before(rec.Checked) && ((*r).Missing || r == &a.Heard) {
 			*r = nil
@@ -124,20 +148,28 @@ func (a *answer) hearRefusal(r refusal) {
 // answerMemory holds the newest answers. Reads use no disk, and changes that a full disk refuses are saved later.
 type answerMemory struct {
 	records kv.Bucket
+	now     func() time.Time
+	loaded  time.Time
 	log     *slog.Logger
 
-	mu      sync.Mutex
-	byName  map[string]answer
-	unsaved map[string]bool
-	pruneAt int // the number of answers at which the limits are next applied
+	mu        sync.Mutex
+	byName    map[string]answer
+	unsaved   map[string]bool
+	maxOffset time.Duration // no answer has a higher clockOffset
+	pruneAt   int           // the number of answers at which the limits are next applied
 }
 
 // loadAnswers reads the saved answers.
-func loadAnswers(records kv.Bucket, log *slog.Logger) *answerMemory {
-	m := &answerMemory{records: records, log: log, byName: map[string]answer{}, unsaved: map[string]bool{}}
+func loadAnswers(records kv.Bucket, now func() time.Time, log *slog.Logger) *answerMemory {
+	m := &answerMemory{
+		records: records, now: now, loaded: time.Now(), log: log,
+		byName: map[string]answer{}, unsaved: map[string]bool{},
+	}
+	m.maxOffset = m.clockOffset()
 	err := records.View(func(tx kv.Txn) error {
 		for name, b := range tx.Each(answerKey, "") {
 			if a, err := decodeAnswer(b); err == nil {
+				a.clockOffset = m.maxOffset
 				m.byName[name] = a
 			}
 		}
@@ -152,6 +184,7 @@ func loadAnswers(records kv.Bucket, log *slog.Logger) *answerMemory {
 func (m *answerMemory) get(name string) answer {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.followClock()
 	return m.byName[name]
 }
 
@@ -159,12 +192,15 @@ func (m *answerMemory) get(name string) answer {
 func (m *answerMemory) change(name string, f func(*answer)) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	offset := m.followClock()
 	a := m.byName[name]
-	if f(&a); a == m.byName[name] {
+	f(&a)
+	if a == m.byName[name] {
 		return false
 	}
+	a.clockOffset = offset
 	m.byName[name], m.unsaved[name] = a, true
-	if a == (answer{}) {
+	if a.isEmpty() {
 		delete(m.byName, name)
 	}
 	if len(m.byName) > m.pruneAt {
@@ -200,13 +236,29 @@ func (m *answerMemory) prune() {
 }
 
 // save writes the changed answers, and runs also in the first transaction. A failure must not fail a pull.
-func (m *answerMemory) save(also ...func(kv.Txn) error) {
+func (m *answerMemory) save(also ...func(kv.Txn) error) { m.write(kv.Bucket.Update, also...) }
+
+// An updater runs a write transaction, with or without the database's reserve.
+type updater func(kv.Bucket, func(kv.Txn) error) error
+
+// flush writes the answers that a full disk has refused, or whose times were corrected.
+func (m *answerMemory) flush(update updater) {
+	m.mu.Lock()
+	m.followClock()
+	isSaved := len(m.unsaved) == 0
+	m.mu.Unlock()
+	if !isSaved {
+		m.write(update)
+	}
+}
+
+func (m *answerMemory) write(update updater, also ...func(kv.Txn) error) {
 	for {
 		var batch map[string]answer
-		err := m.records.Update(func(tx kv.Txn) (err error) {
+		err := update(m.records, func(tx kv.Txn) (err error) {
 			batch = m.nextBatch()
 			for name, a := range batch {
-				if a == (answer{}) {
+				if a.isEmpty() {
 					err = errors.Join(err, tx.Delete(answerKey+name))
 				} else {
 					err = errors.Join(err, tx.Set(answerKey+name, peers.Encode(a)))

@@ -216,17 +216,18 @@ func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, silent
 // recordResult updates the memory and the registry's health with the result of q.
 func (ts *Tags) recordResult(t *querySlot, q *tagQuery) {
 	ts.recordHealth(q.who, q.ref, q.at, q.result)
+	sentAt := ts.deps.Clock.At(q.at) // a slow answer is no newer than its request
 	switch q.result.outcome {
 	case answered:
 		if !ts.queue.markAnswered(t) {
-			rec := TagRecord{Root: q.root, Checked: ts.deps.Clock.Now().UTC(), Anonymous: q.isOpen}
+			rec := TagRecord{Root: q.root, Checked: sentAt, Anonymous: q.isOpen}
 			ts.rememberImage(q.who, q.ref, rec)
 		}
 	case refused, missing:
 		// A refusal to others neither outdates the node's own queries, nor is outdated by them.
 		isOwn := isNode(q.who, q.ref) || !ts.deps.Source.hasLogin(q.ref) && q.hasLast
 		if !isOwn || !ts.queue.markAnswered(t) {
-			ts.rememberRefusal(q.who, q.ref, q.result)
+			ts.rememberRefusal(q.who, q.ref, sentAt, q.result)
 		}
 	}
 }

@@ -81,8 +81,9 @@ func (ts *Tags) recentFromRegistry(
 	if last, ok := ts.cachedWithin(who, ref, age); ok {
 		return last, nil
 	}
+	sentAt := time.Now()
 	root, err := ts.ResolveUpstream(ctx, who, ref)
-	return TagRecord{Root: root, Checked: ts.deps.Clock.Now().UTC()}, err
+	return TagRecord{Root: root, Checked: ts.deps.Clock.At(sentAt)}, err
 }
 
 func (ts *Tags) recentFromMember(
@@ -90,6 +91,7 @@ func (ts *Tags) recentFromMember(
 ) (TagRecord, error) {
 	asking, cancel := context.WithTimeout(ctx, recentTimeout+memberTimeout)
 	defer cancel()
+	sentAt := time.Now()
 	b, err := ts.deps.Net.Request(asking, p, peers.OpRecent, peers.Encode(recentRequest{canonicalTag(ref), age.Milliseconds()}))
 	if err != nil {
 		return TagRecord{}, err
@@ -102,7 +104,7 @@ func (ts *Tags) recentFromMember(
 		return TagRecord{}, errdefs.UpstreamError(&upstream.RateError{Until: ts.deps.Clock.Now().Add(time.Duration(said.RetryAfter) * time.Millisecond)})
 	}
 	a := answerResponse{Root: said.Root, Age: said.Age}
-	ts.hear(p, ref, a, ts.deps.Clock.Now().Add(-a.age()).UTC())
+	ts.hear(p, ref, a, sentAt)
 	rec, refusal := ts.recall(who, ref) // a local pull may have a newer answer
 	if refusal != nil || rec == nil || rec.Checked.After(ts.deps.Clock.Now()) {
 		return TagRecord{}, errors.New("this node has another answer")

@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/response"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -52,6 +53,9 @@ func (ts *Tags) resolve(ctx context.Context, who access.Requester, ref upstream.
 	r, _ := resultSoFar(q)
 	if r.outcome == answered {
 		return transfers.Pulled{Root: q.Value.root}, nil
+	}
+	if r.outcome == missing && response.Of(r.err).FromMirror {
+		ts.pollMembers(ctx, ref, memberShortTimeout) // only once, because most such tags never existed
 	}
 	return ts.apply(ctx, who, ref, r)
 }
@@ -140,7 +144,7 @@ func (ts *Tags) apply(ctx context.Context, who access.Requester, ref upstream.Re
 	if last != nil {
 		images, facts.isPinned = append(images, *last), ts.deps.IsPinned(ref, last.Root.Digest)
 	}
-	facts.hasImage, facts.refusal = images != nil, refusal
+	facts.hasImage, facts.refusal, facts.isFromMirror = images != nil, refusal, response.Of(r.err).FromMirror
 	action := decideTag(facts)
 	switch action {
 	case passOn:

@@ -42,6 +42,8 @@ type Error struct {
 	HadToken bool
 	// FromTokenServer means that the registry's token server responded.
 	FromTokenServer bool
+	// FromMirror means that a mirror responded in place of the registry.
+	FromMirror bool
 }
 
 func (e *Error) Error() string { return e.Err.Error() }

@@ -51,7 +51,7 @@ func (s *Services) loops() []func(context.Context) {
 		s.enforceLogBudget, s.IndexServer.Announce, s.IndexClient.Run,
 		s.Seeder.Run, s.Updater.Run, s.Keeper.Run,
 		func(ctx context.Context) { s.Collector.WatchSpace(ctx, s.SpaceLog) },
-		s.Site.Run, s.Puller.Run, s.Sharer.Run,
+		s.Site.Run, s.Puller.Run, s.Tags.Run, s.Sharer.Run,
 		s.Fetches.Run, s.Pinner.Run, s.Donor.Run, s.Scrubber.Run,
 	)
 	if s.Members != nil {

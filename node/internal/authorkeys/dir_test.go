@@ -132,12 +132,15 @@ func TestLostFiles(t *testing.T) {
 		lose    []string
 		loseLog bool
 		rotated bool
+		resumes bool
 	}{
 		"next key before the log began": {lose: []string{nextKeyFile, authorIDFile}, loseLog: true},
-		"next key and log":              {lose: []string{nextKeyFile}, loseLog: true},
+		"next key and log":              {lose: []string{nextKeyFile}, loseLog: true, resumes: true},
+		"next key, log and first entry": {lose: []string{nextKeyFile, firstEntryFile}, loseLog: true},
 		"signing key and log":           {lose: []string{signingKeyFile}, loseLog: true},
 		"both keys and log":             {lose: []string{nextKeyFile, signingKeyFile}, loseLog: true},
-		"log after a rotation":          {rotated: true, loseLog: true},
+		"log after a rotation":          {rotated: true, loseLog: true, resumes: true},
+		"first entry after a rotation":  {lose: []string{firstEntryFile}, rotated: true, loseLog: true},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -155,7 +158,14 @@ func TestLostFiles(t *testing.T) {
 			if tt.loseLog {
 				h.log = ledger.New(ledger.NewMem(), "test")
 			}
-			if got, err := (Dir{h.dir}).Open(t.Context(), "test", testBits, h.log); err == nil {
+			got, err := (Dir{h.dir}).Open(t.Context(), "test", testBits, h.log)
+			if tt.resumes {
+				if err != nil || got.ID != a.ID || !got.Again {
+					t.Errorf("opened as %s, was %s; waits for its log: %v, %v", got.ID, a.ID, got.Again, err)
+				}
+				return
+			}
+			if err == nil {
 				t.Errorf("opened as %s, was %s", got.ID, a.ID)
 			}
 			if heads, _ := h.log.Heads("", 1); len(heads) > 0 {

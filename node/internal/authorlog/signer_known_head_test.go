@@ -75,7 +75,7 @@ func TestKnownHead(t *testing.T) {
 				t.Errorf("without the missing entries: got %v, want %v", err, tt.withoutMissing)
 			}
 			r := ledgertest.Release("app", "3", 3)
-			_, _, released := signer.Release(t.Context(), r)
+			released := signer.AppendAll(t.Context(), nil, []*Pending{signer.PlanRelease(t.Context(), r)})
 			_, proposed := signer.ProposeRelease(t.Context(), r)
 			_, direct := stores.Ledger.AppendRelease(t.Context(), me.ID, me.Key, r)
 			for what, err := range map[string]error{"release": released, "proposal": proposed, "direct append": direct} {

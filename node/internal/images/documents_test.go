@@ -50,7 +50,6 @@ func newTestDocuments(t testing.TB) testDocuments {
 		Peers:     l.Peers,
 		Validator: l.Validator,
 		Catalog:   l.Catalog,
-		Signer:    l.Signer,
 		Seeder:    newTestSeeder(t, l),
 	}, nodetest.DiscardLogger), l.Ledger}
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -21,6 +22,7 @@ type fetchOptions struct {
 	platform string
 	timeout  time.Duration
 	detach   bool
+	tempNode bool
 }
 
 func newFetchCommand(g *global) *cobra.Command {
@@ -35,6 +37,9 @@ short name (dockchain alias) or an author id. It can also be an image of another
 somebody shares, HOST/REPO[:TAG] (dockchain share --help). An interrupted fetch continues where it
 stopped. If nobody has the image within --timeout, the exit code is 10. If the image is rejected,
 it is 12.
+
+If no node is running, fetch starts a temporary one on a terminal. In a script it exits with 11,
+unless you add --temp-node.
 
 With --platform, only the layers for that platform are downloaded, kept and served. A later fetch
 adds what another platform needs, or everything if you leave --platform out.
@@ -62,6 +67,12 @@ docker-archive:FILE:NAME:TAG, as with skopeo.`,
 			if err := readTorrents(args); err != nil {
 				return err
 			}
+			if o.detach && o.tempNode {
+				return &usageError{
+					err:     errors.New("--detach needs a node that keeps running, and cannot be combined with --temp-node"),
+					command: "dockchain fetch",
+				}
+			}
 			if o.detach {
 				return o.detachFetch(cmd.Context(), g, args[0])
 			}
@@ -80,6 +91,7 @@ func (o *fetchOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.export, "export", "", "`oci:DIR`: write the image there, or to oci-archive:FILE or docker-archive:FILE; add :NAME to name it")
 	f.StringVar(&o.platform, "platform", "", "`os/arch[/variant]`: the only platform to fetch")
 	f.BoolVarP(&o.detach, "detach", "d", false, "fetch in the background (dockchain fetches lists these)")
+	f.BoolVar(&o.tempNode, "temp-node", false, "start a node for this fetch if none is running (always done on a terminal)")
 	f.DurationVar(&o.timeout, "timeout", time.Minute, "`time`: longest wait without progress")
 }
 
@@ -100,7 +112,7 @@ func runFetch(ctx context.Context, g *global, o fetchOptions, target string) err
 	if _, path, _, ok := splitPath(req.Export); ok && path == stdoutPath {
 		g.ui.out = g.ui.err // reserve stdout for the image
 	}
-	return g.withNodeOrTemp(ctx, func(c *api.Client, own bool) error {
+	return g.withNodeOrTemp(ctx, o.tempNode, func(c *api.Client, own bool) error {
 		if target, err = g.expandName(ctx, c, bareFetched, target); err != nil {
 			return err
 		}

@@ -16,19 +16,34 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// withNodeOrTemp calls do with a client of the running node. If no node is running and the session is interactive, it
-// starts a temporary in-process node and passes own=true. Scripts, and users whose system service is stopped, get the
-// "not running" error instead.
-func (g *global) withNodeOrTemp(ctx context.Context, do func(c *api.Client, own bool) error) error {
+// withNodeOrTemp calls do with a client of the running node. If no node is running, and wantTemp is set or the session
+// is interactive, it starts a temporary in-process node and passes own=true. Other scripts, and users whose system
+// service is stopped, get the "not running" error instead.
+func (g *global) withNodeOrTemp(ctx context.Context, wantTemp bool, do func(c *api.Client, own bool) error) (err error) {
+	unlock := func() {}
+	if wantTemp && !g.useService && g.rejectForeignDataDir() == nil {
+		// Parallel jobs take turns, or one would stop the node that another uses.
+		_ = os.MkdirAll(g.home, 0o700) // starting the node explains a failure
+		if unlock, err = lockDir(ctx, g.home); err != nil {
+			return err
+		}
+	}
+	defer unlock()
 	asked := false
-	err := g.withNode(ctx, func(c *api.Client) error {
+	err = g.withNode(ctx, func(c *api.Client) error {
 		asked = true
+		unlock()
 		return do(c, false)
 	})
-	if asked || !g.lacksNode(err) || !isInteractive() {
+	switch {
+	case asked || !g.lacksNode(err):
 		return err
+	case wantTemp:
+	case isInteractive():
+		g.ui.note("No node is running: starting one for this fetch. To keep one running, use dockchain run.")
+	default:
+		return &nameError{err, "add --temp-node to start a node for this fetch only, or keep one running: dockchain run"}
 	}
-	g.ui.note("No node is running: starting one for this fetch. To keep one running, use dockchain run.")
 	stop, err := g.startTempNode(ctx, func(*node.Config) {})
 	if err != nil {
 		return err

@@ -52,7 +52,7 @@ may let others in, because some engines forward all traffic from the machine's o
 
 The node reaches peers by the cheapest route that works: TCP on the local network, TCP, QUIC, a
 hole punched through NAT, and at last a relay, which is slow. Any node that others can connect to
-(--reach public) is a relay. dockchain peers shows the routes.
+is a relay. dockchain peers shows the routes.
 
 Each flag can also be set in the environment or the configuration file: dockchain help
 environment. To limit the traffic with peers while the node runs, use dockchain limits. For the

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -43,6 +44,8 @@ func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (view
 	}
 	if n.host != nil {
 		s.Joined = string(n.host.CameBy())
+		stats := n.host.Stats()
+		s.Reach, s.Relaying = cmp.Or(string(stats.Reach), "unknown"), stats.Relaying
 		s.Saved = n.swarm.Stats().Saved() + n.registry.Saved()
 		s.Found = n.services.Updater.ReusedBytes.Load()
 	}

@@ -1,6 +1,7 @@
 package p2p
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"path/filepath"
@@ -13,16 +14,44 @@ import (
 )
 
 // Hints returns up to n (at least 1) of this node's most widely reachable addresses. It prefers public addresses that
-// are not known to be unreachable, then LAN addresses plus one relay address. Container bridges and loopback are the
-// last resort.
+// are not known to be unreachable, then LAN addresses. Container bridges and loopback are the last resort. If the node
+// seems to be behind a router, the last address leads through a reachable peer.
 func (h *Host) Hints(n int) []string {
 	all := h.addrs()
 	open := slices.DeleteFunc(filterAddrs(all, func(a ma.Multiaddr) bool { return !isRelayed(a) }), h.isUnreachable)
 	direct := mostReachable(open, outboundAddr(h.cfg.Sockets), sockets.SystemOnly(h.cfg.Sockets, bridgeAddrs)())
-	if relayed := filterAddrs(all, isRelayed); len(relayed) > 0 && !slices.ContainsFunc(direct, isPublic) {
+	relayed := filterAddrs(all, isRelayed)
+	if len(relayed) == 0 {
+		relayed = h.expectedRelayAddrs()
+	}
+	if len(relayed) > 0 && !h.seemsReachableAt(direct) {
 		direct = append(direct[:min(len(direct), n-1)], relayed[0])
 	}
 	return fullAddrs(h.ID(), direct[:min(len(direct), n)])
+}
+
+// seemsReachableAt reports whether strangers can probably dial one of this node's addrs. A public IPv6 address alone
+// needs proof, because home routers block it.
+func (h *Host) seemsReachableAt(addrs []ma.Multiaddr) bool {
+	reach := cmp.Or(h.cfg.Reach, h.policy.reach.status())
+	return reach != ReachPrivate && slices.ContainsFunc(addrs, func(a ma.Multiaddr) bool {
+		return isPublic(a) && (reach == ReachPublic || a[0].Code() != ma.P_IP6)
+	})
+}
+
+// expectedRelayAddrs returns relay addresses through reachable peers, those that already relay first. A link may be
+// printed seconds before this node has its slot. Even without a slot, dialling such an address joins the network.
+func (h *Host) expectedRelayAddrs() []ma.Multiaddr {
+	var relays, others []ma.Multiaddr
+	for _, c := range h.serverConns() {
+		a := c.RemoteMultiaddr().Encapsulate(ma.StringCast("/p2p/" + c.RemotePeer().String() + "/p2p-circuit"))
+		if h.offersRelay(c.RemotePeer()) {
+			relays = append(relays, a)
+		} else {
+			others = append(others, a)
+		}
+	}
+	return append(relays, others...)
 }
 
 // isUnreachable reports whether a is a public address of this node that peers failed to dial.

@@ -17,6 +17,7 @@ type addrPolicy struct {
 	fixed        []ma.Multiaddr
 	allowPrivate bool
 	public       atomic.Bool // the node has a public address
+	reach        reachability
 }
 
 // newAddrPolicy returns the policy for which addresses the node announces and accepts from peers. cfg must already be
@@ -37,10 +38,20 @@ func (p *addrPolicy) announced(all []ma.Multiaddr) []ma.Multiaddr {
 	if len(p.fixed) > 0 {
 		return slices.Clone(p.fixed)
 	}
+	own := p.selectOwn(all)
+	if a := p.reach.missingAddr(own); a != nil { // only a claim of peers, so it displaces nothing
+		return append(slices.Clip(own), a)
+	}
+	return own
+}
+
+// selectOwn selects among the addresses that libp2p knows. They include relay addresses only while no public address
+// is confirmed, as with IPv6 behind a router's firewall.
+func (p *addrPolicy) selectOwn(all []ma.Multiaddr) []ma.Multiaddr {
 	public := slices.ContainsFunc(all, isPublicDirect)
 	p.public.Store(public)
 	if public && !p.allowPrivate {
-		return filterAddrs(all, isPublicDirect)
+		return filterAddrs(all, isPublic)
 	}
 	if beyond := filterAddrs(all, func(a ma.Multiaddr) bool { return !manet.IsIPLoopback(a) }); len(beyond) > 0 {
 		return beyond

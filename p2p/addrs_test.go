@@ -57,6 +57,7 @@ func TestAddressPolicy(t *testing.T) {
 		"fixed":          {fixed: []string{name}, own: loop + " " + private, announced: name, believed: public + " " + name},
 		"fixed, private": {fixed: []string{private}, own: loop, announced: private, believed: told},
 		"at a relay":     {own: strings.Join([]string{loop, private, relayed}, " "), announced: private + " " + relayed, believed: told},
+		"firewalled":     {own: public + " " + relayed, announced: public + " " + relayed, believed: public + " " + name},
 		"nothing":        {own: "", announced: "", believed: told},
 	}
 	for label, tt := range tests {

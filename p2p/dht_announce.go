@@ -20,6 +20,7 @@ const (
 	announceInterval = 5 * time.Second // how often to look for DHT records that need republishing
 	minAnnounceRetry = 5 * time.Second
 	maxAnnounceRetry = 10 * time.Minute
+	tableEntryDelay  = 2 * time.Second // time for a new peer to enter the routing table
 )
 
 // staleValue is kad-dht's error text for a value older than the stored one.
@@ -127,6 +128,17 @@ func (p *announcements) remove(key string, isValue bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.items, announcementID(key, isValue))
+}
+
+// repeatBy makes all records due at t, or earlier.
+func (p *announcements) repeatBy(t time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, a := range p.items {
+		if a.next.After(t) {
+			a.next = t
+		}
+	}
 }
 
 // due returns up to n DHT provider records to republish, sorted by Kademlia ID, and marks them as in progress. table

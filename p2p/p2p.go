@@ -28,6 +28,9 @@
 // rate-limited and within [Config.RelayBytes]. They are reset once a direct connection exists, so that the caller
 // redials.
 //
+// A reachable node relays. AutoNAT needs a second public node, so until it has a verdict, a member that dials in from
+// the internet counts as proof. Such members also tell a server behind 1:1 NAT its address (reachability.go).
+//
 // Outside the LAN, TCP uses BBR if the kernel has it, because 1% packet loss reduces the default congestion control to
 // a few per cent of a link's capacity.
 //

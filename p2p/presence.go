@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/event"
 	"github.com/libp2p/go-libp2p/core/network"
@@ -59,19 +60,22 @@ func (h *Host) OnDisconnect(f func(peer.ID)) {
 	h.presence.onDisconnect = append(h.presence.onDisconnect, f)
 }
 
-// watchPeers tracks connect and disconnect events until the host is closed.
+// watchPeers tracks peers and this node's reachability until the host is closed.
 func (h *Host) watchPeers() error {
 	events, err := h.base.EventBus().Subscribe([]any{
 		new(event.EvtPeerIdentificationCompleted), new(event.EvtPeerConnectednessChanged),
+		new(event.EvtLocalReachabilityChanged), new(event.EvtLocalAddressesUpdated),
 	}, eventbus.BufSize(1024), eventbus.Name("dockchain/p2p"))
 	if err != nil {
 		return fmt.Errorf("subscribing to events: %w", err)
 	}
+	h.onClose(h.stopRelayService)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		for e := range events.Out() { // must not block, or the event bus stalls
 			h.onEvent(e)
+			h.updateRelayService()
 		}
 	}()
 	h.onClose(func() error {
@@ -90,6 +94,9 @@ func (h *Host) onEvent(e any) {
 			go h.dialIfSameNAT(e.Peer)
 		} else if isPublicDirect(e.Conn.RemoteMultiaddr()) && !e.Conn.IsClosed() {
 			h.publicIPs.observe(e.Peer, e.ObservedAddr)
+			if e.Conn.Stat().Direction == network.DirInbound && h.isUnaided(e.Conn) {
+				h.policy.reach.addCaller(e.Peer, e.Conn.RemoteMultiaddr(), e.ObservedAddr)
+			}
 		}
 		switch {
 		case h.base.Network().Connectedness(e.Peer) != network.Connected:
@@ -98,7 +105,14 @@ func (h *Host) onEvent(e any) {
 		default:
 			h.presence.mark(e.Peer, roleNonMember)
 		}
+	case event.EvtLocalReachabilityChanged:
+		if h.cfg.Reach != ReachPublic { // libp2p repeats the setting, which proves nothing
+			h.policy.reach.setVerdict(e.Reachability)
+		}
 	case event.EvtPeerConnectednessChanged:
+		if e.Connectedness != network.Connected {
+			h.policy.reach.forget(e.Peer)
+		}
 		if e.Connectedness == network.NotConnected {
 			h.relays.forget(e.Peer)
 			h.publicIPs.forget(e.Peer)
@@ -182,6 +196,9 @@ func (h *Host) dispatchPresence(ctx context.Context) error {
 // peers. It passes the peer's addresses to Config.Seen if this node dialled the peer or knows few others.
 func (h *Host) onPeerJoined(id peer.ID) {
 	h.log.Debug("peer connected", "peer", id)
+	if h.isOnlyServer(id) { // if it has restarted, nobody has this node's DHT records
+		h.announcements.repeatBy(time.Now().Add(tableEntryDelay))
+	}
 	if h.isMember(id) {
 		h.presence.joined.broadcast()
 		h.copies.enqueue(id)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -44,7 +45,8 @@ const (
 // relayManager handles NAT traversal: it relays for unreachable peers, finds relays for this node and tracks hole
 // punching.
 type relayManager struct {
-	host     atomic.Pointer[Host] // nil until the host is constructed
+	host     atomic.Pointer[Host]        // nil until the host is constructed
+	service  atomic.Pointer[relay.Relay] // nil while this node does not relay
 	observer *addrObserver
 	ports    *portMapper
 
@@ -70,9 +72,6 @@ func (r *relayManager) options(cfg Config) []libp2p.Option {
 	}
 	if cfg.Reach != ReachPrivate { // libp2p would not start the service, and never close its dialer
 		opts = append(opts, libp2p.EnableNATService()) // tells others whether they can be reached
-	}
-	if !cfg.NoRelaying {
-		opts = append(opts, libp2p.EnableRelayService(relay.WithResources(relayResources()), relay.WithACL(r)))
 	}
 	if cfg.PortMapping {
 		opts = append(opts, libp2p.NATManager(r.ports.open))
@@ -119,22 +118,30 @@ func (r *relayManager) source(ctx context.Context, n int) <-chan peer.AddrInfo {
 	return out
 }
 
-// relayCandidates returns the members that offer relaying and are connected at a public address.
+// relayCandidates returns the members that offer relaying and are connected at a public address. It leaves out
+// a server behind 1:1 NAT until that announces its IPv4 address, because a slot would lack the address for good.
 func (h *Host) relayCandidates() []peer.AddrInfo {
 	var out []peer.AddrInfo
 	for _, id := range h.base.Network().Peers() {
-		spoken, err := h.base.Peerstore().SupportsProtocols(id, proto.ProtoIDv2Hop)
-		if err != nil || len(spoken) == 0 || !h.isMember(id) || h.bans.has(id) {
+		if !h.offersRelay(id) || !h.isMember(id) || h.bans.has(id) {
 			continue
 		}
+		addrs := filterAddrs(h.base.Peerstore().Addrs(id), isPublicDirect)
 		for _, c := range h.base.Network().ConnsToPeer(id) {
-			if isPublicDirect(c.RemoteMultiaddr()) {
-				out = append(out, peer.AddrInfo{ID: id, Addrs: filterAddrs(h.base.Peerstore().Addrs(id), isPublicDirect)})
+			remote := c.RemoteMultiaddr()
+			isUsable := func(a ma.Multiaddr) bool { return a[0].Code() != ma.P_IP6 || remote[0].Code() == ma.P_IP6 }
+			if isPublicDirect(remote) && slices.ContainsFunc(addrs, isUsable) {
+				out = append(out, peer.AddrInfo{ID: id, Addrs: addrs})
 				break
 			}
 		}
 	}
 	return out
+}
+
+func (h *Host) offersRelay(id peer.ID) bool {
+	spoken, err := h.base.Peerstore().SupportsProtocols(id, proto.ProtoIDv2Hop)
+	return err == nil && len(spoken) > 0
 }
 
 // AllowReserve implements relay.ACLFilter. Only network members may reserve relay slots.

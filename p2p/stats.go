@@ -32,6 +32,10 @@ type Stats struct {
 	Roads map[Road]RoadStats
 	// Punched is the number of peers currently connected by NAT hole punching.
 	Punched int
+	// Reach says whether peers on the internet can dial this node. It is ReachAuto while that is unknown.
+	Reach Reach
+	// Relaying is true while this node offers to relay for others.
+	Relaying bool
 
 	Announced, AnnounceFailed uint64 // successful and failed announcements of DHT records
 	RecordsRefused            uint64 // DHT records that failed validation
@@ -111,5 +115,7 @@ func (h *Host) Stats() Stats {
 		DeadConns: c.deadConns.Load(), Roads: roads, Punched: punched,
 		Announced: c.announced.Load(), AnnounceFailed: c.announceFailed.Load(), RecordsRefused: c.badRecords.Load(),
 		StrangersRefused: strangers,
+		Reach:            h.policy.reach.status(),
+		Relaying:         h.relays.service.Load() != nil,
 	}
 }

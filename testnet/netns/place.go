@@ -191,6 +191,15 @@ table ip refusal {
 `)
 }
 
+// ForwardAll makes p's router forward all inbound traffic to p, like the 1:1 NAT of a cloud provider.
+func (p *Place) ForwardAll() error {
+	return p.nft(`
+table ip cloud {
+	chain to { type nat hook prerouting priority -100; iifname "wan" dnat to ` + p.Inside.String() + `; }
+}
+`)
+}
+
 // Sent returns the number of bytes that p has sent to the internet.
 func (p *Place) Sent() uint64 {
 	p.up.mu.Lock()

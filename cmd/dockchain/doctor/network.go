@@ -114,13 +114,10 @@ func checkPeers(ctx context.Context, p *Patient) []Line {
 	if err != nil {
 		return fail("peers", "cannot list them", err.Error(), "check the node's log")
 	}
-	connected, inbound := 0, 0
+	connected := 0
 	for _, peer := range peers {
 		if peer.Connected {
 			connected++
-		}
-		if peer.Connected && peer.Direction == "in" {
-			inbound++
 		}
 	}
 	if connected == 0 {
@@ -133,18 +130,7 @@ func checkPeers(ctx context.Context, p *Patient) []Line {
 	if s.Joined != "" {
 		text += "; joined the network through " + Way(s.Joined)
 	}
-	lines := ok("peers", text)
-	public := publicAddrs(s.Addresses.Peer)
-	switch {
-	case inbound > 0:
-		return append(lines, ok("reach", plural(inbound, "one peer connected to this node", "%d peers connected to this node"))...)
-	case len(public) == 0:
-		return append(lines, warn("reach", "this node cannot be reached from outside",
-			"it has no public address, and no peer has connected to it yet: a router or firewall is in between",
-			"forward TCP and UDP port 4747 and TCP port 4748 to this machine, or turn UPnP on")...)
-	}
-	return append(lines, warn("reach", "no peer has connected to this node yet", "others see its address as "+public[0]+", which a firewall may block",
-		"open TCP and UDP port 4747 and TCP port 4748 in the firewall")...)
+	return append(ok("peers", text), reachLines(s, peers)...)
 }
 
 // Way returns a readable label for api.Status.Joined, the discovery method through which the node joined the network.

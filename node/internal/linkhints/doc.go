@@ -3,5 +3,5 @@
 //
 // A link names up to three nodes that are known to hold the image; show and verify search for them for half a second.
 // Public addresses are preferred, including a forwarding router's, then the local network's, then loopback and
-// container bridges.
+// container bridges. A node behind a router adds an address that leads through a reachable peer.
 package linkhints

@@ -31,7 +31,10 @@ type Status struct {
 	// Joined is how a running node joined the network, or "" while it has no peers: "known" (saved peers),
 	// "local-network", "bittorrent" (the mainline DHT), "dns", "bootstrap" (--bootstrap), "address" (from the user or
 	// a magnet link), or "called" (another node connected to this one).
-	Joined   string `json:"joined,omitempty"`
+	Joined string `json:"joined,omitempty"`
+	// Reach says whether peers on the internet can connect directly to a running node: "public", "private" or "unknown".
+	Reach    string `json:"reach,omitempty"`
+	Relaying bool   `json:"relaying,omitempty"` // the node offers to relay for nodes behind NAT
 	Authors  int    `json:"authors"`
 	Entries  uint64 `json:"entries"`
 	Releases int    `json:"releases"` // number of releases in the catalogue

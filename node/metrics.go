@@ -10,7 +10,7 @@ import (
 func (n *Node) metrics() http.Handler {
 	src := metrics.Sources{
 		Now:           n.cfg.Now,
-		Status:        n.statusWithPod,
+		Status:        n.statusForMetrics,
 		News:          n.newsCounts,
 		StorageFull:   n.isStorageFull,
 		Mounts:        n.services.Starter.Mounts,

@@ -1,12 +1,10 @@
 package node
 
 import (
-	"context"
 	"net/http"
 
 	"github.com/dockchains/dockchain/internal/podcheck"
 	"github.com/dockchains/dockchain/node/internal/machine"
-	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // withPod adds to the registry's handler what a node in a pod serves.
@@ -26,11 +24,4 @@ func (n *Node) podReport() *podcheck.Report {
 		report.Machine = n.siteConfig().Machine
 	}
 	return report
-}
-
-// statusWithPod returns the part of the status that metrics need.
-func (n *Node) statusWithPod(ctx context.Context) (views.Status, error) {
-	s, err := n.services.StatusReader.Status(ctx)
-	s.Pod = n.podReport()
-	return s, err
 }

@@ -13,7 +13,8 @@ import (
 
 func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (views.Status, error) {
 	s, err := r.Status(ctx)
-	s.Version, s.Network, s.Home, s.Addresses = n.cfg.Version, n.cfg.Network, n.cfg.Home, n.Addresses()
+	s = n.withProblems(s)
+	s.Version, s.Network, s.Addresses = n.cfg.Version, n.cfg.Network, n.Addresses()
 	if err == nil {
 		s.Revoked, err = n.services.Collector.Revoked(ctx)
 	}
@@ -28,20 +29,15 @@ func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (view
 		s.Private = &private
 	}
 	s.Timestamps, s.MissingKeys = n.services.Stamper.Status(), n.services.Sealer.Problems()
-	s.RateLimits, s.Proxy, s.Pod = n.rateLimits(), upstream.Proxy(), n.podReport()
 	if err == nil {
 		s.News, err = n.newsCounts(ctx)
 	}
 	if err == nil {
 		s.Talk, err = n.services.Talk.Unread()
 	}
-	s.ChangedNames, s.Guests = n.services.Names.Changed(), n.services.Guests.Status()
-	s.Lost, s.Unclaimed = n.healing().Report(), n.healing().UnclaimedFile()
+	s.ChangedNames, s.Proxy = n.services.Names.Changed(), upstream.Proxy()
 	s.JournalEndpoints = n.journalEndpoints()
 	s.JournalCopiedTo, s.JournalCopies = r.JournalCopies(n.journal.Size())
-	if s.Storage != nil {
-		s.Storage.Fault = n.diskFault()
-	}
 	if n.host != nil {
 		s.Joined = string(n.host.CameBy())
 		stats := n.host.Stats()
@@ -50,6 +46,25 @@ func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (view
 		s.Found = n.services.Updater.ReusedBytes.Load()
 	}
 	return s, err
+}
+
+// withProblems adds the node's problems to s, and the facts from which they follow.
+func (n *Node) withProblems(s views.Status) views.Status {
+	s.Home, s.RateLimits, s.Pod, s.Guests = n.cfg.Home, n.rateLimits(), n.podReport(), n.services.Guests.Status()
+	s.Lost, s.Unclaimed = n.healing().Report(), n.healing().UnclaimedFile()
+	if s.Storage != nil {
+		s.Storage.Fault = n.diskFault()
+	}
+	if n.services.Overview != nil {
+		s.Problems = n.services.Overview.Problems(s)
+	}
+	return s
+}
+
+// statusForMetrics returns the part of the status that metrics need.
+func (n *Node) statusForMetrics(ctx context.Context) (views.Status, error) {
+	s, err := n.services.StatusReader.Status(ctx)
+	return n.withProblems(s), err
 }
 
 // readinessChecks returns the checks that the API's readiness probe runs.

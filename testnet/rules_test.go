@@ -103,7 +103,8 @@ var groups = []struct {
 		{"node/internal/lazypull", 3, "early starts: which layers are mounted, and the pieces that containers wait for", base + `
 			~authorlog ~blobfetch ~images ~login ~pull`},
 		{"node/internal/transfers", 3, "downloads that clients share; the lists of fetches and pulls; saved traffic", `
-			node/blobs node/image node/kv node/store node/upstream p2p/swarm ~access ~blobfetch ~clock ~errdefs`},
+			node/blobs node/image node/kv node/store node/upstream p2p/swarm ~access ~blobfetch ~clock ~errdefs
+			~login`},
 		{"node/internal/docfetch", 3, "requests a small document from its holders, and verifies its digest", `
 			reputation ~errdefs`},
 		{"node/upstream", 1, "requests manifests and blobs from other registries, in ranges", `

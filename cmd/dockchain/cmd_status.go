@@ -149,7 +149,7 @@ func statusView(u *ui, s api.Status) view {
 	add("joined by", doctor.Way(s.Joined))
 	addSite(add, s.Site, u.isTableOnTerminal())
 	addUnreachable(add, u, s)
-	addPodProblems(add, s)
+	addProblems(add, s)
 	for _, l := range s.RateLimits {
 		add("rate limit", rateLimitText(l))
 	}

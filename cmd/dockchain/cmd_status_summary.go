@@ -48,7 +48,7 @@ func statusSummaryView(u *ui, s api.Status) view {
 	add("today", today)
 	addAuthorProblems(add, s)
 	addUnreachable(add, u, s)
-	addPodProblems(add, s)
+	addProblems(add, s)
 	addRevoked(add, s)
 	addMissingReleases(add, s)
 	addOnlyHere(add, s)
@@ -97,7 +97,13 @@ func addUnreachable(add func(name, value string), u *ui, s api.Status) {
 	}
 }
 
-func addPodProblems(add func(name, value string), s api.Status) {
+// addProblems adds the node's problems, except those that have rows of their own.
+func addProblems(add func(name, value string), s api.Status) {
+	for _, p := range s.Problems {
+		if !slices.Contains([]string{"containerd", "guests", "store", "upstream"}, p.Check) {
+			add("problem", p.Text+"; dockchain doctor shows the fix")
+		}
+	}
 	if s.Pod != nil {
 		for _, p := range s.Pod.Problems {
 			add("problem", p.Text+"; dockchain doctor shows the fix")

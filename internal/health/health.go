@@ -33,8 +33,9 @@ const RenewBefore = 7 * 24 * time.Hour
 const FreeSpaceFix = "free disk space: dockchain gc removes unneeded files, " +
 	"and more after dockchain repo rm or dockchain unpin; or move the directory and choose it with --home DIR"
 
-// Disk checks the free bytes and inodes on the disk of dir.
-func Disk(dir string, bytes, inodes uint64) *Problem {
+// Disk checks the free bytes and inodes on the disk of dir. keepFree is storage.keep_free, or 0. A full cache leaves
+// about that much, so it causes no warning.
+func Disk(dir string, bytes, inodes uint64, keepFree int64) *Problem {
 	p := &Problem{Cause: "the disk of " + dir, Fix: FreeSpaceFix, Failed: true}
 	switch {
 	case bytes < minDiskBytes:
@@ -42,7 +43,7 @@ func Disk(dir string, bytes, inodes uint64) *Problem {
 	case inodes < minInodes:
 		p.Text = fmt.Sprintf("the file system has no room for more files: %d are left", inodes)
 		p.Cause = "its inodes are used up: df -i " + dir
-	case bytes < lowDiskBytes:
+	case bytes < lowDiskBytes && (keepFree <= 0 || int64(bytes) < keepFree-keepFree/10):
 		p.Text, p.Failed = fmt.Sprintf("the disk is nearly full: %d MB are free", bytes>>20), false
 	default:
 		return nil

@@ -71,7 +71,7 @@ func (c *Client) askAs(
 	}
 	call.client = &client
 	res, err := c.doAt(ctx, r.server, ref.path(), call)
-	if e := response.Of(err); IsAccessDenied(err) && (!e.Forbids() || e.Reason == "") {
+	if e := response.Of(err); IsAccessDenied(err) && !response.HostOf(err).IsStorage && (!e.Forbids() || e.Reason == "") {
 		e.Err = fmt.Errorf("%w: %s does not accept the client's login for %s", ErrDenied, ref.Host, ref.Repo)
 		return nil, &e
 	}

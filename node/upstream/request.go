@@ -1,6 +1,7 @@
 package upstream
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/internal/response"
 )
 
 const maxRedirects = 5
@@ -34,8 +36,13 @@ type request struct {
 	// byDigest is set for content-addressed requests, whose responses can be verified regardless of their source.
 	byDigest bool
 	sent     login.Sent
-	ranged   *rangeCall      // nil except in BlobRange
-	storage  *storageAddress // if set, it is asked instead of the registry
+
+	// These describe the last HTTP request.
+	lastHost      string
+	isAskingToken bool
+
+	ranged  *rangeCall      // nil except in BlobRange
+	storage *storageAddress // if set, it is asked instead of the registry
 }
 
 // doAt sends call for a repository to endpoint p. It authenticates, follows redirects, and converts error statuses to
@@ -66,10 +73,16 @@ func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall
 	}
 	if err != nil {
 		discard(res)
-		return nil, unreachable(ctx, fmt.Errorf("asking %s: %w", v.host, v.withCertHint(v.tokenError(err))))
+		return nil, unreachable(ctx, fmt.Errorf("asking %s: %w", v.host, v.withHost(v.withCertHint(v.tokenError(err)))))
 	}
 	c.trace.Add(v.sent)
 	return res, nil
+}
+
+// withHost adds the server that has failed to err.
+func (v *request) withHost(err error) error {
+	isStorage := v.lastHost != v.host && v.lastHost != "" && v.isForBlob() && !v.isAskingToken
+	return &response.HostError{Host: cmp.Or(v.lastHost, v.host), IsStorage: isStorage, Err: err}
 }
 
 func unreachable(ctx context.Context, err error) error {
@@ -171,6 +184,7 @@ func (v *request) send(scheme string) (*http.Response, error) {
 	untimed := func(req *http.Request) (*http.Response, error) { return v.roundTrip(scheme, req) }
 	timed := func(req *http.Request) (*http.Response, error) { return v.timeouts().roundTrip(req, untimed) }
 	hedged := func(req *http.Request) (*http.Response, error) {
+		v.lastHost, v.isAskingToken = req.URL.Host, req.URL.Host != u.Host
 		res, err := v.hedge(req, timed)
 		if err == nil && v.ranged != nil && res.StatusCode == http.StatusUnauthorized && !login.SameOrigin(u, v.url(scheme)) {
 			v.ranged.isStorageLocked = true

@@ -89,27 +89,28 @@ func checkDisk(ctx context.Context, p *Patient) []Line {
 		}
 		dir = filepath.Dir(dir)
 	}
-	lines := checkSpace(p, dir, "")
+	storage := storageOf(ctx, p)
+	lines := checkSpace(p, dir, storage.KeepFree, "")
 	checked := []string{dir}
 	folders, _ := fs.Glob(os.DirFS(p.Home), "*") // the pattern is well-formed
 	for _, name := range append(folders, "blobs/sha256", "db/records") {
 		folder := filepath.Join(p.Home, name)
 		sameDisk := func(other string) bool { return !dirtree.OnDifferentMounts(folder, other) }
 		if info, err := os.Stat(folder); err == nil && info.IsDir() && !slices.ContainsFunc(checked, sameDisk) {
-			lines = append(lines, checkSpace(p, folder, " for "+name+"/")...)
+			lines = append(lines, checkSpace(p, folder, storage.KeepFree, " for "+name+"/")...)
 			checked = append(checked, folder)
 		}
 	}
-	return overrule(lines, checkStorageLimits(ctx, p))
+	return overrule(lines, storageLimitLines(storage))
 }
 
 // checkSpace checks the free space on the disk of dir. If there is enough, suffix is appended to the result's text.
-func checkSpace(p *Patient, dir, suffix string) []Line {
+func checkSpace(p *Patient, dir string, keepFree int64, suffix string) []Line {
 	bytes, files, err := p.Room(dir)
 	if err != nil {
 		return warn("disk", "cannot read the free disk space", err.Error(), "df "+dir)
 	}
-	if problem := health.Disk(dir, bytes, files); problem != nil {
+	if problem := health.Disk(dir, bytes, files, keepFree); problem != nil {
 		return problemLines("disk", problem)
 	}
 	return ok("disk", fmt.Sprintf("%d GB are free%s", bytes>>30, suffix))

@@ -128,9 +128,9 @@ func Examine(ctx context.Context, p *Patient) []Line {
 		lines = append(lines, check(ctx, p)...)
 	}
 	if report := podReport(ctx, p); report != nil {
-		return inPod(lines, *report)
+		lines = inPod(lines, *report)
 	}
-	return lines
+	return overrule(lines, nodeProblems(ctx, p, lines))
 }
 
 func (p *Patient) startHint() string { return cmp.Or(p.Start, "dockchain run") }

@@ -1,24 +1,23 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// checkStorageLimits warns if the quota or the setting keep_free prevents caching.
-func checkStorageLimits(ctx context.Context, p *Patient) []Line {
-	if p.Node == nil {
-		return nil
+// storageOf returns the node's usage and limits, which are zero if they are unknown.
+func storageOf(ctx context.Context, p *Patient) *api.StorageStatus {
+	var s api.Status
+	if p.Node != nil {
+		s, _ = p.Node.Status(ctx) // checkStore reports the error
 	}
-	s, err := p.Node.Status(ctx)
-	if err != nil || s.Storage == nil {
-		return nil // reported by checkStore
-	}
-	return storageLimitLines(s.Storage)
+	return cmp.Or(s.Storage, &api.StorageStatus{})
 }
 
+// storageLimitLines warns if the quota or the setting keep_free prevents caching.
 func storageLimitLines(s *api.StorageStatus) []Line {
 	return problemLines("disk", health.Storage(s.Used, s.Quota, s.Free, s.KeepFree))
 }

@@ -34,6 +34,16 @@ func statusTable(status func(context.Context) (views.Status, error)) prometheus.
 			func(s views.Status) float64 { return float64(s.Entries) }),
 		gauge("transfers", "Fetches in progress.",
 			func(s views.Status) float64 { return float64(len(s.Transfers)) }),
+		gaugeVec("problems", "Problems that the node's page and dockchain doctor list.",
+			labels{"check", "state"}, func(s views.Status, emit emitFunc) {
+				counts := map[[2]string]float64{{"pulls", "fail"}: 0}
+				for _, p := range s.Problems {
+					counts[[2]string{p.Check, p.State}]++
+				}
+				for key, n := range counts {
+					emit(n, key[:]...)
+				}
+			}),
 		gaugeVec("containerd_problem", "1 for each reason why pulls bypass a node in Kubernetes.",
 			labels{"machine", "kind", "problem", "fix"}, func(s views.Status, emit emitFunc) {
 				if s.Pod != nil {

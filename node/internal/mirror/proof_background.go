@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -37,7 +38,7 @@ func (p *Puller) Run(ctx context.Context) {
 	var pruned time.Time
 	// The first round assumes a neighbour, because none has connected yet.
 	for audience := p.audience(true); ctx.Err() == nil; audience = p.audience(p.deps.Site.hasMereNeighbours()) {
-		p.proveHearsay(ctx, audience)
+		p.unchecked.Store(new(p.proveHearsay(ctx, audience)))
 		if !retry.Sleep(ctx, upkeepInterval) {
 			return
 		}
@@ -60,8 +61,9 @@ func (p *Puller) audience(hasMereNeighbours bool) access.Requester {
 	return access.As(access.User) // gets what a member without a permit does
 }
 
-// proveHearsay proves the images with blobs that may be public, but are withheld from audience.
-func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) {
+// proveHearsay proves the images with blobs that may be public, but are withheld from audience. It returns the
+// registries that have not answered.
+func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) (silent []string) {
 	repositories := map[string]access.Requester{} // for whom to prove each
 	for _, origins := range p.origins.All() {
 		for _, o := range origins {
@@ -78,7 +80,7 @@ func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) {
 		}
 	}
 	if len(repositories) == 0 {
-		return
+		return nil
 	}
 	all, _ := p.pulledImages() // the next round tries again
 	for _, a := range all {
@@ -89,15 +91,21 @@ func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) {
 		}
 		if err := p.proveAll(ctx, who, ref, a.Root); err != nil && !isRefusal(err) {
 			delete(repositories, ref.Repository())
+			silent = append(silent, hostOf(ref))
 		}
 		if !retry.Sleep(ctx, proofPause) {
-			return
+			return nil
 		}
 	}
 	if err := p.origins.DropOldMarks(slices.Collect(maps.Keys(repositories))...); err != nil { // they have answered
 		p.log.Warn("cannot save which images of an earlier version are private", "err", err)
 	}
+	slices.Sort(silent)
+	return slices.Compact(silent)
 }
+
+// Unchecked returns the registries whose answer is needed before others can get some of their cached images.
+func (p *Puller) Unchecked() []string { return *cmp.Or(p.unchecked.Load(), new([]string)) }
 
 // proveLater starts proofs for a pulled blob, and for the stored layers that it lists. Clients skip the
 // layers that they have, and may need them in an outage.

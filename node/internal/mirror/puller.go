@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -78,6 +79,7 @@ type Puller struct {
 	gate             *access.Gate
 	origins          *access.Origins
 	proofs           *transfers.Tasks[any]
+	unchecked        atomic.Pointer[[]string]
 	failedProofs     *cache.LRU[string, time.Time] // by blob and identity
 	refusedAnonymous *cache.LRU[string, time.Time] // by repository
 	mirrorLogins     *cache.LRU[string, bool]      // registries whose mirror takes credentials

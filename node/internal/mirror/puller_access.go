@@ -95,7 +95,8 @@ func (p *Puller) challenge(who access.Requester, err error) string {
 // explainDenial says why the node's logins did not help who.
 func explainDenial(who access.Requester, name string, err error) error {
 	res := response.Of(err)
-	if who.Role == access.Local || !upstream.IsAccessDenied(err) || res.Forbids() && res.Reason != "" {
+	isAboutLogin := upstream.IsAccessDenied(err) && !response.HostOf(err).IsStorage
+	if who.Role == access.Local || !isAboutLogin || res.Forbids() && res.Reason != "" {
 		return err
 	}
 	why := "this node gives other machines only images that need none"

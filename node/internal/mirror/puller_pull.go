@@ -32,7 +32,11 @@ func (p *Puller) PullUpstream(
 	}
 	endPhase()
 	err = p.explainOutage(ctx, ref, explainDenial(who, name, err))
-	if canLogIn && p.challenge(who, err) == "" {
+	switch {
+	case canLogIn && p.challenge(who, err) != "":
+	case req.Peek && req.Client != transfers.SelfClient && err != nil && transfers.CauseOf("", err).IsFault():
+		o = p.deps.Transfers.PullList.Begin(req, name) // containerd's pull ends with this HEAD
+	case canLogIn:
 		o = p.deps.Fetcher.TrackPull(req, name)
 	}
 	if err == nil {

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -80,7 +82,8 @@ type outage struct {
 	lastWanted    time.Time // when a client last needed the registry
 	staleServed   int       // pulls that got an old answer
 	isLogged      bool
-	isRateLimited bool // the last failure was a 429
+	isRateLimited bool                // the last failure was a 429
+	cause         transfers.PullCause // of the last failure
 }
 
 func newRegistryHealth(log *slog.Logger) *registryHealth {
@@ -136,6 +139,7 @@ func (h *registryHealth) fail(ref upstream.Ref, how symptom, sentAt time.Time, e
 			s.since, s.lastWanted = now, now
 		}
 		s.symptom, s.isRateLimited = how, errors.Is(err, upstream.ErrRateLimited)
+		s.cause = transfers.CauseOf(hostOf(ref), errdefs.UpstreamError(err))
 		if !s.isLogged && now.Sub(s.lastWarning) >= outageLogInterval {
 			s.isLogged, s.lastWarning = true, now
 			h.log.Warn("a registry does not answer; using older answers", "registry", hostOf(ref), "err", err)
@@ -190,6 +194,7 @@ type RegistryContact struct {
 	// These are zero unless the registry has an outage.
 	Symptom       string
 	IsRateLimited bool
+	Cause         transfers.PullCause
 	FailingSince  time.Time
 	OldAnswers    int
 }
@@ -207,7 +212,7 @@ func (h *registryHealth) contacts(now time.Time) (all []RegistryContact) {
 			c.LastAnswer, c.AnsweredLately = onClock(s.lastSuccess), time.Since(s.lastSuccess) < recentSuccessTTL
 		}
 		if s.symptom != healthy && time.Since(s.lastWanted) <= outageIdleTTL {
-			c.Symptom, c.IsRateLimited = s.symptom.text(), s.isRateLimited
+			c.Symptom, c.IsRateLimited, c.Cause = s.symptom.text(), s.isRateLimited, s.cause
 			c.FailingSince, c.OldAnswers = onClock(s.since), s.staleServed
 		}
 		if c.Symptom != "" || !c.LastAnswer.IsZero() {

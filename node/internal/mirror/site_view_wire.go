@@ -132,7 +132,7 @@ func (m *MemberStatus) check() bool {
 }
 
 func checkPull(r *transfers.PullRecord) bool {
-	for _, s := range []*string{&r.Name, &r.Client, &r.Why} {
+	for _, s := range []*string{&r.Name, &r.Client, &r.Why, &r.Cause.Kind, &r.Cause.Host, &r.Cause.Text} {
 		*s = peers.CleanText(*s, maxText)
 	}
 	r.Member = ""

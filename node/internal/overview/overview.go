@@ -15,12 +15,13 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // Overview describes the cache of one node or of its site.
 type Overview struct {
 	Site       string                `json:"site,omitempty"` // the name of the node's site
-	Problems   []CacheProblem        `json:"problems"`       // failures first
+	Problems   []views.CacheProblem  `json:"problems"`       // failures first
 	Registries []RegistryState       `json:"registries"`     // the worst state first
 	Members    []mirror.MemberStatus `json:"members"`        // this node first
 	// Missed is the number of members whose figures or images are left out, because they did not answer.
@@ -32,16 +33,6 @@ type Overview struct {
 	AtRiskTotal  int           `json:"at_risk_total"`
 	RecentImages int           `json:"recent_images"`         // how many of the last week's images were checked
 	MoreImages   bool          `json:"more_images,omitempty"` // there were too many, so only the newest were checked
-}
-
-// A CacheProblem is something that needs attention, with its fix.
-type CacheProblem struct {
-	Check   string   `json:"check"` // the subject, such as disk
-	State   string   `json:"state"` // fail, warn
-	Text    string   `json:"text"`
-	Cause   string   `json:"cause,omitempty"`
-	Fix     string   `json:"fix"`
-	Members []string `json:"members,omitempty"` // the members that have it, in the overview of a site
 }
 
 // RegistryState describes a registry that clients pull from.

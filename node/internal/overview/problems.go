@@ -11,13 +11,14 @@ import (
 	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// Values of CacheProblem.State.
+// Values of views.CacheProblem.State.
 const stateFail, stateWarn = "fail", "warn"
 
-type problemList []CacheProblem
+type problemList []views.CacheProblem
 
 // add adds those of found that are not nil.
 func (l *problemList) add(check string, found ...*health.Problem) {
@@ -29,7 +30,7 @@ func (l *problemList) add(check string, found ...*health.Problem) {
 		if p.Failed {
 			state = stateFail
 		}
-		*l = append(*l, CacheProblem{Check: check, State: state, Text: p.Text, Cause: p.Cause, Fix: p.Fix})
+		*l = append(*l, views.CacheProblem{Check: check, State: state, Text: p.Text, Cause: p.Cause, Fix: p.Fix})
 	}
 }
 
@@ -41,6 +42,8 @@ type nodeState struct {
 	certificates map[string]*x509.Certificate
 	policyErr    error
 	registries   []mirror.RegistryContact
+	failures     []transfers.Failure
+	unchecked    []string
 	now          time.Time
 }
 
@@ -85,7 +88,8 @@ func (n nodeState) diskProblem() *health.Problem {
 	s := n.status.Storage
 	var space *health.Problem
 	if n.disk != nil {
-		space = health.Disk(n.status.Home, min(n.disk.Free, uint64(s.Free)), n.disk.Files) // blobs may have their own disk
+		free := min(n.disk.Free, uint64(s.Free)) // blobs may have their own disk
+		space = health.Disk(n.status.Home, free, n.disk.Files, s.KeepFree)
 	}
 	if s.Fault != "" && (space == nil || !space.Failed) {
 		return &health.Problem{
@@ -114,33 +118,6 @@ func pinProblem(pins []retention.Pin) *health.Problem {
 		Cause: "the node has not been able to download their missing files yet",
 		Fix:   "find them with dockchain pin ls, and pin them again to see the error",
 	}
-}
-
-func (n nodeState) registryProblems() (all problemList) {
-	hasLowLimit := map[string]bool{}
-	for _, l := range n.status.RateLimits {
-		p := rateLimitProblem(l)
-		all.add("rate limit", p)
-		hasLowLimit[l.Registry] = p != nil
-	}
-	for _, c := range n.registries {
-		switch state := stateOf(c); {
-		case state == registryFailing:
-			all.add("upstream", &health.Problem{
-				Text:   c.Host + " is failing, so only its cached images can be pulled",
-				Cause:  c.Symptom,
-				Fix:    "check the registry's status page, and the machine's network and proxy; the node's log has the error",
-				Failed: true,
-			})
-		case state == registryLimited && !hasLowLimit[c.Host]:
-			all.add("rate limit", &health.Problem{
-				Text:  c.Host + " limits pulls, so new images may have to wait",
-				Cause: "it answers 429 Too Many Requests",
-				Fix:   "wait, or log in, which usually allows more: docker login " + c.Host,
-			})
-		}
-	}
-	return all
 }
 
 // containerProblems returns the problems that name containers, which other members must not see.

@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/internal/podcheck"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
@@ -51,6 +52,14 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 		"warn docker.io allows 0": func(n *nodeState) {
 			n.registries[0].IsRateLimited, n.status.RateLimits[0].Remaining = true, 0
 		},
+		"warn cached images of quay.io wait": func(n *nodeState) { n.unchecked = []string{"quay.io"} },
+		"allow files in the proxy": func(n *nodeState) {
+			n.failures = []transfers.Failure{{Registry: "quay.io", Kind: transfers.CauseBlocked, Host: "files", Pulls: 3}}
+		},
+		"add its authority": func(n *nodeState) {
+			n.registries[0].Symptom, n.registries[0].Cause.Kind = "errors", transfers.CauseCertificate
+			n.failures = []transfers.Failure{{Registry: "docker.io", Kind: transfers.CauseCertificate, Pulls: 1}}
+		},
 		"fail pulls on a": func(n *nodeState) {
 			n.status.Pod = &podcheck.Report{Machine: "a", Problems: []podcheck.Problem{{Kind: podcheck.Ignored, Fix: "fix"}}}
 		},
@@ -61,5 +70,14 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 		if len(got) != 1 || got[0].Fix == "" || !strings.Contains(got[0].State+" "+got[0].Text+got[0].Fix, want) {
 			t.Errorf("got %+v, want %q", got, want)
 		}
+	}
+}
+
+func TestFullCacheIsNoProblem(t *testing.T) {
+	t.Parallel()
+	n := healthyNode()
+	n.disk.Free, n.status.Storage.Free, n.status.Storage.KeepFree = 99e7, 99e7, 1e9
+	if got := n.problems(); got != nil {
+		t.Errorf("got %+v", got)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/x509"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -29,8 +30,9 @@ type Deps struct {
 	Status    func(context.Context) (views.Status, error)
 	// Certificates returns those that the node's listeners serve, by the name of their setting.
 	Certificates func() map[string]*x509.Certificate
-	PolicyError  func() error // why trust.toml cannot be loaded
-	IsFull       func() bool  // whether images did not fit lately
+	PolicyError  func() error    // why trust.toml cannot be loaded
+	IsFull       func() bool     // whether images did not fit lately
+	Unchecked    func() []string // see mirror.Puller.Unchecked
 	IsPinned     func(digest.Digest) bool
 	// GlobalName replaces "me", an alias or a domain in an image's name by the author's id. It returns "" if it cannot.
 	GlobalName func(name string) string
@@ -52,15 +54,15 @@ func (r *Reader) Start() { close(r.started) }
 // Overview returns the overview of this node, or of its whole site. Both count the holders of images in the site.
 func (r *Reader) Overview(ctx context.Context, wholeSite bool) (Overview, error) {
 	now := r.deps.Now()
-	state, err := r.nodeState(ctx)
+	status, err := r.deps.Status(ctx)
 	if err != nil {
 		return Overview{}, err
 	}
-	own, err := r.report(ctx, state, now)
+	own, err := r.report(ctx, status, now)
 	if err != nil {
 		return Overview{}, err
 	}
-	own.Problems = append(own.Problems, containerProblems(state.status)...)
+	own.Problems = append(own.Problems, containerProblems(status)...)
 
 	sum := newSummary(now)
 	var members []mirror.MemberStatus
@@ -143,38 +145,42 @@ func (r *Reader) HandleReport(ctx context.Context, from peer.ID, req []byte) ([]
 	if err != nil {
 		return nil, err
 	}
-	state, err := r.nodeState(ctx)
+	status, err := r.deps.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	own, err := r.report(ctx, state, q.Now)
+	own, err := r.report(ctx, status, q.Now)
 	if err != nil {
 		return nil, err
 	}
 	return peers.Encode(own), nil
 }
 
-func (r *Reader) nodeState(ctx context.Context) (nodeState, error) {
-	status, err := r.deps.Status(ctx)
-	if err != nil {
-		return nodeState{}, err
-	}
+// Problems returns what needs attention on the node with this status. The page, status, doctor and the metrics all
+// show this list.
+func (r *Reader) Problems(status views.Status) []views.CacheProblem {
 	s := nodeState{
 		status:       status,
 		certificates: r.deps.Certificates(),
 		policyErr:    r.deps.PolicyError(),
-		registries:   r.deps.Tags.Registries(),
+		registries:   r.registries(),
+		failures:     r.deps.Transfers.PullList.Failures(),
+		unchecked:    r.deps.Unchecked(),
 		isFull:       r.deps.IsFull(),
 		now:          r.deps.Now(),
 	}
 	if disk, err := diskspace.Of(status.Home); err == nil {
 		s.disk = &disk
 	}
-	return s, nil
+	return firstN(s.problems(), maxProblems)
+}
+
+func (r *Reader) registries() []mirror.RegistryContact {
+	return slices.DeleteFunc(r.deps.Tags.Registries(), mayBeMistyped)
 }
 
 // report returns this node's report for the hours and days up to end.
-func (r *Reader) report(ctx context.Context, state nodeState, end time.Time) (report, error) {
+func (r *Reader) report(ctx context.Context, status views.Status, end time.Time) (report, error) {
 	t := r.deps.Transfers
 	hours, days := emptyPeriods(end)
 	hourly, err := t.Savings.Hours(days[0].Start, int(end.Sub(days[0].Start)/time.Hour)+1)
@@ -196,11 +202,11 @@ func (r *Reader) report(ctx context.Context, state nodeState, end time.Time) (re
 	return report{
 		Name:       r.deps.Machine,
 		Platform:   ownPlatform,
-		Problems:   firstN(state.problems(), maxProblems),
-		Registries: registryStates(state.registries, state.status.RateLimits, rows),
+		Problems:   status.Problems,
+		Registries: registryStates(r.registries(), status.RateLimits, rows),
 		Hours:      hours,
 		Days:       days,
 		MostPulled: mostPulled(namer.countPulls(pulls, days[0].Start), maxCounts),
-		Used:       namer.usedImages(t.PullList.Recent(), state.now),
+		Used:       namer.usedImages(t.PullList.Recent(), r.deps.Now()),
 	}, nil
 }

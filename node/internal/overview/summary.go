@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // maxSiteProblems limits the distinct problems in an overview.
@@ -13,7 +14,7 @@ const maxSiteProblems = 100
 
 // A summary merges reports as they arrive.
 type summary struct {
-	problems    map[problemKey]CacheProblem
+	problems    map[problemKey]views.CacheProblem
 	registries  registryTable
 	hours, days []PeriodBytes
 	pulls       map[string]int64
@@ -25,7 +26,7 @@ type summary struct {
 type problemKey struct{ state, text, cause, fix string }
 
 func newSummary(now time.Time) *summary {
-	s := &summary{problems: map[problemKey]CacheProblem{}, registries: registryTable{}, pulls: map[string]int64{}}
+	s := &summary{problems: map[problemKey]views.CacheProblem{}, registries: registryTable{}, pulls: map[string]int64{}}
 	s.hours, s.days = emptyPeriods(now)
 	return s
 }
@@ -53,7 +54,7 @@ func (s *summary) add(member string, r report) {
 	s.used = newestUses(s.used)
 }
 
-func (s *summary) addProblems(member string, all []CacheProblem) {
+func (s *summary) addProblems(member string, all []views.CacheProblem) {
 	for _, p := range all {
 		key := problemKey{p.State, p.Text, p.Cause, p.Fix}
 		if member != "" {
@@ -75,12 +76,12 @@ func (s *summary) addMissed(members []mirror.Member) {
 
 // overview returns the parts of an Overview that come from reports alone.
 func (s *summary) overview() Overview {
-	problems := []CacheProblem{}
+	problems := []views.CacheProblem{}
 	for _, p := range s.problems {
 		slices.Sort(p.Members)
 		problems = append(problems, p)
 	}
-	slices.SortFunc(problems, func(a, b CacheProblem) int {
+	slices.SortFunc(problems, func(a, b views.CacheProblem) int {
 		return cmp.Or(
 			cmp.Compare(a.State, b.State), // stateFail sorts first
 			cmp.Compare(len(b.Members), len(a.Members)),

@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -32,14 +33,14 @@ type reportRequest struct {
 
 // report is the response of peers.OpReport. Unknown fields are ignored, for compatibility between versions.
 type report struct {
-	Name       string          `json:"name,omitempty"`     // the machine's name
-	Platform   string          `json:"platform,omitempty"` // that of the machine
-	Problems   []CacheProblem  `json:"problems,omitempty"`
-	Registries []RegistryState `json:"registries,omitempty"`
-	Hours      []PeriodBytes   `json:"hours"`
-	Days       []PeriodBytes   `json:"days"`
-	MostPulled []PullCount     `json:"most_pulled,omitempty"`
-	Used       []usedImage     `json:"used,omitempty"`
+	Name       string               `json:"name,omitempty"`     // the machine's name
+	Platform   string               `json:"platform,omitempty"` // that of the machine
+	Problems   []views.CacheProblem `json:"problems,omitempty"`
+	Registries []RegistryState      `json:"registries,omitempty"`
+	Hours      []PeriodBytes        `json:"hours"`
+	Days       []PeriodBytes        `json:"days"`
+	MostPulled []PullCount          `json:"most_pulled,omitempty"`
+	Used       []usedImage          `json:"used,omitempty"`
 }
 
 func decodeReportRequest(b []byte) (q reportRequest, err error) {
@@ -59,7 +60,7 @@ func decodeReport(b []byte) (r report, err error) {
 
 func (r *report) check() bool {
 	r.Name, r.Platform = peers.CleanText(r.Name, maxLabel), peers.CleanText(r.Platform, maxLabel)
-	return checkAll(r.Problems, maxProblems, (*CacheProblem).check) &&
+	return checkAll(r.Problems, maxProblems, checkProblem) &&
 		checkAll(r.Registries, maxRegistries, (*RegistryState).check) &&
 		checkAll(r.Hours, numHours, (*PeriodBytes).check) &&
 		checkAll(r.Days, numDays, (*PeriodBytes).check) &&
@@ -76,7 +77,7 @@ func checkAll[T any](all []T, limit int, check func(*T) bool) bool {
 	return true
 }
 
-func (p *CacheProblem) check() bool {
+func checkProblem(p *views.CacheProblem) bool {
 	p.Check, p.Members = peers.CleanText(p.Check, maxLabel), nil
 	p.Text, p.Cause = peers.CleanText(p.Text, maxText), peers.CleanText(p.Cause, maxText)
 	p.Fix = peers.CleanText(p.Fix, maxFix)

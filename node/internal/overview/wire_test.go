@@ -7,11 +7,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 func sampleReport() report {
 	return report{
-		Problems:   []CacheProblem{{Check: "disk", State: stateFail, Text: "the disk is full"}},
+		Problems:   []views.CacheProblem{{Check: "disk", State: stateFail, Text: "the disk is full"}},
 		Registries: []RegistryState{{Host: "docker.io", State: registryOK, Pulls: 3}},
 		Hours:      []PeriodBytes{{FromDisk: 5}},
 		MostPulled: []PullCount{{postgres, 3}},

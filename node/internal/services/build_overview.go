@@ -22,6 +22,7 @@ func (s *Services) buildOverview(cfg Config, deps Deps) error {
 		Certificates: deps.Certificates,
 		PolicyError:  s.Approver.PolicyError,
 		IsFull:       deps.Blobs.IsFull,
+		Unchecked:    s.Puller.Unchecked,
 		IsPinned:     s.PinState.IsPinned,
 		GlobalName:   s.globalName,
 		Now:          deps.Clock.Now,

@@ -176,8 +176,7 @@ func (o *TrackedPull) beginRead(d digest.Digest) *blobProgress {
 
 func (o *TrackedPull) endRead(c *Client, d digest.Digest, whole bool, err error, now time.Time) {
 	if err != nil && !errors.Is(err, context.Canceled) {
-		o.hasError = true
-		o.AddReason(err.Error())
+		o.noteError(err)
 	}
 	r := &o.progress
 	r.requests--

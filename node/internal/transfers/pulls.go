@@ -2,7 +2,6 @@ package transfers
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -47,6 +46,8 @@ type PullRecord struct {
 	FromDisk       int64   `json:"bytes_from_disk"`
 	Seconds        float64 `json:"seconds"` // from the first request to the last byte
 	Why            string  `json:"why,omitempty"`
+	// Cause is set if the pull failed.
+	Cause PullCause `json:"cause,omitzero"`
 	PullTimes
 	Member string `json:"member,omitempty"` // the node that served the pull; set in site-wide lists
 	// Done of Total bytes have reached the client, of the blobs that it has asked for so far. Only lists of running
@@ -79,7 +80,6 @@ type TrackedPull struct {
 	machine        string       // the client's IP address
 	remoteAddr     string       // host:port of the connection that started the pull
 	wantsContent   bool         // the client requested blobs, not only manifests
-	hasError       bool         // the pull's explanation (PullRecord.Why) contains an error message
 	successor      *TrackedPull // the pull that took over the downloads after the client left
 	progress       clientProgress
 	samples        []progressSample // the newest last
@@ -253,7 +253,9 @@ func (p *PullList) SetResolved(o *TrackedPull, got Pulled, err error) {
 			o.recordError(err)
 			return
 		}
-		o.Failed = false
+		if o.Failed {
+			o.Failed, o.Cause = false, PullCause{}
+		}
 		if o.Digest == "" {
 			o.Digest = got.Root.Digest.String()
 		}
@@ -263,12 +265,8 @@ func (p *PullList) SetResolved(o *TrackedPull, got Pulled, err error) {
 
 // recordError marks the pull as failed because of err.
 func (o *TrackedPull) recordError(err error) {
-	o.Failed, o.hasError = true, true
-	if errors.Is(err, context.Canceled) {
-		o.AddReason(clientLeft)
-		return
-	}
-	o.AddReason(err.Error())
+	o.Failed = true
+	o.noteError(err)
 }
 
 // latest is the newest pull of a repository.

@@ -15,8 +15,9 @@ func (p *PullList) FailDamaged(d digest.Digest, since time.Time) {
 		if end, ok := o.progress.readEnds[d]; !ok || !end.IsZero() && end.Before(since) {
 			continue
 		}
-		o.Failed, o.hasError, o.State = true, true, PullFailed
+		o.Failed, o.State = true, PullFailed
 		o.Why = fmt.Sprintf("%.19s was damaged on this disk; pull again", d)
+		o.Cause = PullCause{Kind: CauseDamaged, Text: o.Why}
 		p.dirty[o.ID] = true
 	}
 }

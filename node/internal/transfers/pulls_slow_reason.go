@@ -32,8 +32,18 @@ func (o *TrackedPull) record(now time.Time) PullRecord {
 		r.Seconds = max(r.Seconds, now.Sub(r.Started).Seconds())
 	}
 	why := r.slowReason()
-	if o.progress.isAborted() && !o.hasError {
-		why = append([]string{"the client left before it had everything"}, why...)
+	switch {
+	case r.State != PullFailed:
+		r.Cause = PullCause{}
+	case r.Cause.Kind != "":
+	case o.progress.isAborted():
+		r.Cause = PullCause{Kind: CauseLeft, Text: "the client left before it had everything"}
+	default:
+		r.Cause = PullCause{Kind: CauseOther, Text: r.Why}
+	}
+	if r.Cause.Text != "" { // it comes first, so that it is never cut off
+		why = slices.Insert(why, 0, r.Cause.Text)
+		r.Why = strings.Trim(strings.Replace("; "+r.Why, "; "+r.Cause.Text, "", 1), "; ")
 	}
 	if r.Why != "" {
 		why = append(why, r.Why)

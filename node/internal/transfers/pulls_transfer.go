@@ -95,8 +95,7 @@ func (l *PullTransfer) End(why string, err error) {
 		switch {
 		case err == nil, o.progress.tracked && errors.Is(err, errNoWaiters):
 		case o.progress.tracked:
-			o.hasError = true
-			o.AddReason(err.Error())
+			o.noteError(err)
 		default:
 			o.recordError(err)
 		}

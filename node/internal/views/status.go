@@ -53,6 +53,8 @@ type Status struct {
 	Today *transfers.PullFigures `json:"today,omitempty"`
 	// Site describes the nodes with which a running node exchanges cached registry images.
 	Site *mirror.Status `json:"site,omitempty"`
+	// Problems lists what needs attention on a running node, as its page does.
+	Problems []CacheProblem `json:"problems,omitempty"`
 	// RegistriesAway lists the upstream registries that clients use and that are currently unreachable.
 	RegistriesAway []mirror.UnreachableRegistry `json:"registries_away,omitempty"`
 	// Pod describes how the machine's containerd uses the node; absent outside of Kubernetes.
@@ -139,4 +141,14 @@ type TimestampService struct {
 	Pending      int       `json:"pending,omitempty"` // timestamps that are waiting for a Bitcoin block
 	FailingSince time.Time `json:"failing_since,omitzero"`
 	Problem      string    `json:"problem,omitempty"` // why the service is failing
+}
+
+// A CacheProblem is something that needs attention, with its fix.
+type CacheProblem struct {
+	Check   string   `json:"check"` // the subject, such as disk
+	State   string   `json:"state"` // fail, warn
+	Text    string   `json:"text"`
+	Cause   string   `json:"cause,omitempty"`
+	Fix     string   `json:"fix"`
+	Members []string `json:"members,omitempty"` // the members that have it, in the overview of a site
 }

@@ -57,7 +57,7 @@ async function pulls(box, signal, limit = 20) {
   const size = p => source(p).reduce((n, [, v]) => n + v, 0), words = {disk: "this disk", near: "neighbours", peers: "other peers", registry: "registries"};
   box.replaceChildren(heading("Pulls", make("span", {class: "end small line"}, Object.entries(words).map(([kind, text]) => key(kind, text)))),
     table(["Image^", "Source", "#Size", "#Duration*", "#When"], list.map(p => [
-      [make("a", {href: to(p.name)}, named(p.name)), p.state === "failed" && make("span", {class: "no-word small"}, " failed: ", make("bdi", {}, p.why || "not found")), p.state === "running" && make("span", {class: "soft small"}, " running"), p.member && make("span", {class: "soft small"}, " on ", make("bdi", {}, p.member))],
+      [make("a", {href: to(p.name)}, named(p.name)), p.state === "failed" && make("span", {class: "no-word small"}, " failed: ", make("bdi", {}, p.cause?.text || p.why || "not found")), p.state === "running" && make("span", {class: "soft small"}, " running"), p.member && make("span", {class: "soft small"}, " on ", make("bdi", {}, p.member))],
       make("span", {role: "img", title: source(p).filter(([, v]) => v > 0).map(([kind, v]) => words[kind] + " " + bytes(v)).join(", ")}, share(source(p), {class: "source"})), bytes(size(p)), duration(p.seconds), ago(p.started)])));
   if (list.length === limit && limit < 1000) {
     box.append(make("button", {type: "button", click: async () => {

@@ -47,6 +47,8 @@ func TestAlerts(t *testing.T) {
 	registry := "http://" + n.Addresses().Registry + "/v2/"
 	origin, layout := fixture.NewOrigin(t), testnet.Image{Seed: 6110, Layers: []int64{5000}}.Lay(t)
 	origin.Push(layout, "1")
+	blocked := testnet.Image{Seed: 6112, Layers: []int64{5000}}.Lay(t)
+	origin.Push(blocked, "blocked")
 	app := n.PublishLayout("app:1", layout)
 
 	faults := []struct {
@@ -64,6 +66,22 @@ func TestAlerts(t *testing.T) {
 		{"DockchainPullsFail", func() {
 			fixture.Get(t, registry+origin.Host+"/org/app/manifests/missing")
 			advance(time.Minute)
+		}},
+		{"DockchainProblem", func() {
+			origin.Set(func() {
+				origin.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
+					isBlob := strings.Contains(r.URL.Path, "/blobs/")
+					if isBlob {
+						http.Error(w, "<html>blocked</html>", http.StatusForbidden)
+					}
+					return isBlob
+				}
+			})
+			for range 3 {
+				fixture.Get(t, registry+origin.Host+"/org/app/manifests/blocked")
+				fixture.Get(t, registry+origin.Host+"/org/app/blobs/"+fixture.LargestBlob(blocked).String())
+				advance(time.Minute)
+			}
 		}},
 		{"DockchainRateLimit", func() {
 			origin.Set(func() {

@@ -15,6 +15,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "On {{ $labels.machine }}, {{ $labels.problem }}. Fix: {{ $labels.fix }}."
+      - alert: DockchainProblem
+        expr: dockchain_problems{state="fail", check!~"containerd|upstream"} > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The check "{{ $labels.check }}" fails on {{ $labels.instance }}. See dockchain doctor.
       - alert: DockchainPullsFail
         expr: >-
           sum by (instance) (increase(dockchain_pulls_ended_total{state="failed"}[30m]))

@@ -284,7 +284,8 @@ var groups = []struct {
 			ledger node node/api node/exchange p2p/swarm testnet/harness testnet/internal/sim testnet/internal/simnet
 			testnet/netns`},
 		{"testnet/internal/robustness", 6, "random work and faults, checked against the manual", `
-			node node/api testnet/harness testnet/internal testnet/internal/sim testnet/internal/world`},
+			node node/api testnet/harness testnet/internal testnet/internal/sim testnet/internal/simnet
+			testnet/internal/world`},
 		{"testnet/internal/sim", 6, "runs a scenario in virtual time", "testnet/internal/simnet"},
 		{"testnet/internal/simnet", 6, "TCP in memory, with latency, bandwidth and partitions", ""},
 		{"testnet/internal/world", 6, "simulated sites, a registry and clients, with their faults", `

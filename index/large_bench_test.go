@@ -39,6 +39,9 @@ var typicalQueries = []string{
 func BenchmarkSearchLarge(b *testing.B) {
 	x := openAt(b, filepath.Join(b.TempDir(), "index"))
 	x.Shuffle([]byte("secret"))
+	if err := x.Prefer([]ledger.AuthorID{author("author1"), author("author500"), author("author999")}); err != nil {
+		b.Fatal(err)
+	}
 	for n := range 1000 {
 		apply(b, x, typicalLog(n)...)
 	}

@@ -38,18 +38,22 @@ func simplifyClauses(qs []query, all query) query {
 type textField struct {
 	name  string
 	boost float64
+	raw   string // the field with its unstemmed words, if typos are tolerated
 }
 
 // Sets of text fields to search, most significant field first.
 var (
-	anywhere = []textField{{fieldName, 6}, {fieldTitle, 3}, {fieldText, 1}, {fieldExtra, 1}}
-	inTitle  = anywhere[:2]
-	inName   = anywhere[:1]
+	anywhere = []textField{
+		{fieldName, 6, fieldRawName}, {fieldTitle, 3, fieldRawTitle}, {fieldText, 1, ""}, {fieldExtra, 0.25, ""},
+	}
+	inTitle = anywhere[:2]
+	inName  = anywhere[:1]
 )
 
-// literalIn returns a function that builds an exact query for a word in any of the fields.
+// literalIn returns a function that builds a query for the forms of a word in any of the fields.
 func literalIn(fields []textField) func(w string) query {
 	return func(w string) query {
+		w = stem(w)
 		qs := make([]query, len(fields))
 		for i, f := range fields {
 			qs[i] = term(f.name, w, f.boost)
@@ -69,21 +73,40 @@ func fuzzyIn(fields []textField) func(w string) query {
 		qs := []query{literalIn(fields)(w), exact(fieldPrefixes, wordPrefixMark+w)}
 		if utf8.RuneCountInString(w) >= minFuzzyLen {
 			for _, f := range fields[:min(len(fields), len(inTitle))] {
-				qs = append(qs, fuzzy(f.name, w))
+				qs = append(qs, fuzzy(f.raw, w))
 			}
 		}
 		return anyOf(qs...)
 	}
 }
 
-// fuzzyName matches repositories whose name or last path element starts with the user's search text, typed, or is one
-// typo away from it.
-func fuzzyName(typed string) query {
-	begins := exact(fieldPrefixes, namePrefixMark+typed)
-	if utf8.RuneCountInString(typed) < minFuzzyLen {
-		return begins
+// misspelledName matches repositories whose name or last path element is at most one typo away from name.
+func misspelledName(name string) query {
+	if utf8.RuneCountInString(name) < minFuzzyLen {
+		return exact(fieldWords, name)
 	}
-	return anyOf(begins, fuzzy(fieldWords, typed))
+	return fuzzy(fieldWords, name)
+}
+
+// otherEnding matches repositories whose name adds a short ending to name, or lacks one.
+func otherEnding(name string) query {
+	qs := []query{exact(fieldShortened, name)}
+	for _, shorter := range withoutEndings(name) {
+		qs = append(qs, exact(fieldWords, shorter))
+	}
+	return anyOf(qs...)
+}
+
+// matchAllTokens matches documents that have the words of each token in the fields, apart or as a compound.
+func matchAllTokens(tokens [][]string, fields []textField) query {
+	qs := make([]query, len(tokens))
+	for i, words := range tokens {
+		qs[i] = matchAllWords(words, literalIn(fields))
+		if len(words) > 1 {
+			qs[i] = anyOf(qs[i], literalIn(fields)(compound(words)))
+		}
+	}
+	return allOf(qs...)
 }
 
 func fuzzy(field, s string) query {

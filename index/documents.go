@@ -16,6 +16,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/internal/tags"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -84,6 +85,13 @@ const (
 	fieldText     = "text"     // words of the description
 	fieldExtra    = "more"     // searchable words from the image's tag, labels and platforms
 
+	fieldLine          = "line"      // the version lines of the tag
+	fieldShortened     = "short"     // the last path element without its ending; see withoutEndings
+	fieldRawName       = "rawname"   // unstemmed words of the repository, for typos
+	fieldRawTitle      = "rawtitle"  // unstemmed words of the title, for typos
+	fieldPreferredRepo = "preferred" // only of preferred images: Repo.term
+	fieldShape         = "shape"     // only of preferred images: typed.Shape of the last path element
+
 	kindRelease = "release"
 	kindRevoked = "revoked"
 	// kindReferrers marks a release that holds an image's referrers, such as signatures. Only a search for its exact
@@ -93,6 +101,8 @@ const (
 	// kindSearchable is an extra value of fieldKind that marks the documents a search may return: releases, and images
 	// shared from other registries.
 	kindSearchable = "found"
+	// kindPreferred is a further value for the searchable images that a preferred author publishes or shares.
+	kindPreferred = "preferred"
 )
 
 // kinds returns the fieldKind value for a document of the given kind. It adds kindSearchable for releases and for
@@ -131,6 +141,7 @@ func newMapping() mapping.IndexMapping {
 	for _, name := range []string{
 		fieldKind, fieldRepo, fieldShareKeys, fieldPreferredBy,
 		fieldWords, fieldPrefixes, fieldName, fieldTitle, fieldText, fieldExtra,
+		fieldLine, fieldShortened, fieldRawName, fieldRawTitle, fieldPreferredRepo, fieldShape,
 	} {
 		field(name, wordsAnalyzer, false)
 	}
@@ -168,21 +179,28 @@ func (r Record) document(x *Index) (map[string]any, error) {
 		more = append(more, k, v)
 	}
 	doc := map[string]any{
-		fieldKind:     kinds(kind),
-		fieldAuthor:   string(r.Author),
-		fieldRepo:     r.Repo,
-		fieldTag:      r.Tag,
-		fieldWords:    joinTerms(phraseTerm(r.Repo), phraseTerm(base)),
-		fieldDigest:   r.Digest.String(),
-		fieldInfohash: r.Infohash,
-		fieldPlatform: platformTerms(r.Platforms),
-		fieldLabel:    labelTerms(r.Labels),
-		fieldPrefixes: joinTerms(prefixTerms(r.Repo, base)...),
-		fieldName:     distinctWords(r.Repo),
-		fieldTitle:    distinctWords(r.Title),
-		fieldText:     distinctWords(r.Description),
-		fieldExtra:    distinctWords(more...),
-		fieldRec:      string(stored),
+		fieldKind:      kinds(kind),
+		fieldAuthor:    string(r.Author),
+		fieldRepo:      r.Repo,
+		fieldTag:       r.Tag,
+		fieldWords:     joinTerms(nameTerm(r.Repo), nameTerm(base)),
+		fieldShortened: joinTerms(withoutEndings(nameTerm(base))...),
+		fieldLine:      joinTerms(tags.Lines(r.Tag)...),
+		fieldDigest:    r.Digest.String(),
+		fieldInfohash:  r.Infohash,
+		fieldPlatform:  platformTerms(r.Platforms),
+		fieldLabel:     labelTerms(r.Labels),
+		fieldPrefixes:  joinTerms(prefixTerms(r.Repo, base)...),
+		fieldName:      wordForms(r.Repo),
+		fieldRawName:   distinctWords(r.Repo),
+		fieldTitle:     wordForms(r.Title),
+		fieldRawTitle:  distinctWords(r.Title),
+		fieldText:      wordForms(r.Description),
+		fieldExtra:     wordForms(distinctWords(more...)),
+		fieldRec:       string(stored),
+	}
+	if kind == kindRelease && x.prefers(r.Author) {
+		markPreferred(doc, kind, Repo{r.Author, r.Repo})
 	}
 	sortKey{x.prefers(r.Author), x.standing(r)}.put(doc, len(r.Repo))
 	return doc, nil
@@ -286,13 +304,15 @@ func truncateWord(s string) string {
 	return s[:n]
 }
 
+// nameTerm returns a name without its punctuation.
+func nameTerm(name string) string { return compound(splitWords(name)) }
+
 // phraseTerm joins the words of s into a single term.
 func phraseTerm(s string) string { return joinWords(splitWords(s)) }
 
 func joinWords(ws []string) string { return strings.Join(ws, ".") }
 
-// distinctWords returns the unique words of texts, joined by spaces, so that repeating a word cannot raise a release's
-// rank.
+// distinctWords returns the unique words of texts, joined by spaces.
 func distinctWords(texts ...string) string {
 	var ws []string
 	for _, s := range texts {

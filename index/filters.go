@@ -13,10 +13,11 @@ import (
 // not filtered by platform; [Index.Known] returns their platforms, and grouped searches add withSharedPlatform.
 func (index *Index) filters(ctx context.Context, q Query) ([]query, error) {
 	both := []query{}
-	for field, value := range map[string]string{fieldRepo: q.Repo, fieldTag: q.Tag} {
-		if value != "" {
-			both = append(both, exact(field, value))
-		}
+	if q.Repo != "" {
+		both = append(both, exact(fieldRepo, q.Repo))
+	}
+	if q.Tag != "" {
+		both = append(both, q.tagClause())
 	}
 	releases := q.releaseClauses()
 	if len(releases) == 0 {

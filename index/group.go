@@ -1,6 +1,11 @@
 package index
 
-import "context"
+import (
+	"bytes"
+	"context"
+
+	"github.com/dockchains/dockchain/internal/tags"
+)
 
 // repoSlots is the size of the small tables that save most documents a map lookup, which would be the main cost of
 // grouping.
@@ -39,9 +44,9 @@ func (r *reader) countTags(ctx context.Context, set docSet) (map[repoHash]int, e
 	return counts, err
 }
 
-// pickNewest points each result at its repository's latest release in set. The tags of shared images have no common
-// log that would order them, so it only lists them for Index.pickNewestShared.
-func (r *reader) pickNewest(ctx context.Context, set docSet, results []*result) error {
+// pickTags points each result at its repository's best tag in set. The tags of shared images have no common
+// log that would order them, so it only lists them for Index.pickSharedTags.
+func (r *reader) pickTags(ctx context.Context, set docSet, results []*result) error {
 	byRepo := make(map[repoHash]*result, len(results))
 	var wanted [repoSlots]bool
 	for _, res := range results {
@@ -66,7 +71,7 @@ func (r *reader) pickNewest(ctx context.Context, set docSet, results []*result) 
 	})
 }
 
-// consider offers doc, a tag of the result's repository, as the newest one.
+// consider offers doc, a tag of the result's repository, as the one to show.
 func (res *result) consider(doc docAddress) error {
 	id, err := doc.id()
 	if err != nil {
@@ -76,9 +81,16 @@ func (res *result) consider(doc docAddress) error {
 		res.sharedNames = append(res.sharedNames, name)
 		return nil
 	}
+	tag, order := string(id[bytes.LastIndexByte(id, ':')+1:]), 1
+	if res.hit.Tag != "" {
+		order = tags.Compare(tag, res.hit.Tag)
+	}
+	if order < 0 {
+		return nil
+	}
 	n, err := doc.logIndex()
-	if n >= res.hit.Index {
-		res.doc, res.hit.Index = doc, n
+	if order > 0 || n >= res.hit.Index {
+		res.doc, res.hit.Tag, res.hit.Index = doc, tag, n
 	}
 	return err
 }

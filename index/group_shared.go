@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/blevesearch/bleve/v2"
+
+	"github.com/dockchains/dockchain/internal/tags"
 )
 
 // sharedNameOf is the inverse of nameID. It reports false for the ID of another kind of document.
@@ -18,9 +20,9 @@ func sharedNameOf(id []byte) (string, bool) {
 	return "", false
 }
 
-// pickNewestShared sets the tag of each shared image on a page to the one that got its present digest last. If
-// platform is set, it picks a tag with that platform where there is one.
-func (index *Index) pickNewestShared(ctx context.Context, page []*result, platform string) (err error) {
+// pickSharedTags sets the tag of each shared image on a page to the best one, and of equal ones to the last to get its
+// present digest. If platform is set, it picks a tag with that platform where there is one.
+func (index *Index) pickSharedTags(ctx context.Context, page []*result, platform string) (err error) {
 	var names []string
 	for _, res := range page {
 		if len(res.sharedNames) > 1 {
@@ -40,10 +42,18 @@ func (index *Index) pickNewestShared(ctx context.Context, page []*result, platfo
 			since[name] = c.sorted[0].first
 		}
 	}
-	byAge := func(a, b string) int { return cmp.Or(strings.Compare(since[a], since[b]), strings.Compare(a, b)) }
+	compare := func(a, b string) int {
+		_, tagA := splitName(a)
+		_, tagB := splitName(b)
+		byAge := strings.Compare(since[a], since[b])
+		if since[a] == "" || since[b] == "" { // one lacks the platform, or only an index node knows it
+			return cmp.Or(byAge, tags.Compare(tagA, tagB), strings.Compare(a, b))
+		}
+		return cmp.Or(tags.Compare(tagA, tagB), byAge, strings.Compare(a, b))
+	}
 	for _, res := range page {
 		if len(res.sharedNames) > 1 {
-			_, res.hit.Tag = splitName(slices.MaxFunc(res.sharedNames, byAge))
+			_, res.hit.Tag = splitName(slices.MaxFunc(res.sharedNames, compare))
 		}
 	}
 	return nil

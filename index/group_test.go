@@ -44,18 +44,18 @@ func TestGroup(t *testing.T) {
 		apply(t, x, first, entry("a", 2, "nginx", "alpine", arm), entry("a", 3, "nginx", "1"))
 		trust(t, x, "b")
 		for _, text := range []string{"", "nginx", "ngi", "ngnix", "repo:nginx"} {
-			expectGroups(t, x, Query{Text: text}, "nginx:b+0", "nginx:5+3")
+			expectGroups(t, x, Query{Text: text}, "nginx:b+0", "nginx:9+3")
 		}
 		expectGroups(t, x, Query{Text: "nginx alpine"}, "nginx:alpine+3", "nginx:b+0")
 		expectGroups(t, x, Query{Text: "nginx:1"}, "nginx:1+0")
-		expectGroups(t, x, Query{Text: "label:index"}, "nginx:alpine+1")
-		expectGroups(t, x, Query{Platform: "linux/arm64"}, "nginx:alpine+1")
+		expectGroups(t, x, Query{Text: "label:index"}, "nginx:9+1")
+		expectGroups(t, x, Query{Platform: "linux/arm64"}, "nginx:9+1")
 		expectGroups(t, x, Query{Digest: first.Release.Image.Digest.String()}, "nginx:9+0")
 		expectGroups(t, x, Query{Among: &Among{Infohashes: []string{first.Release.Infohash}}}, "nginx:9+0")
 		expectGroups(t, x, Query{Authors: []ledger.AuthorID{}})
 
-		apply(t, x, entry("a", 11, "nginx", "1")) // a tag that moves is the newest
-		expectGroups(t, x, Query{Author: string(author("a"))}, "nginx:1+3")
+		apply(t, x, entry("a", 11, "nginx", "1")) // a backport
+		expectGroups(t, x, Query{Author: string(author("a"))}, "nginx:9+3")
 	})
 }
 

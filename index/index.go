@@ -21,7 +21,8 @@
 //	l/bafkrei…
 //		A log cursor, written in the same batch as its entries. kind: log. rec: {"next":7,"top":9}.
 //
-// Words are lower-case runs of letters and digits. Every Han, Hiragana and Katakana character is a word.
+// Words are lower-case runs of letters and digits. Every Han, Hiragana and Katakana character is a word. Word
+// fields hold their English stems, and also join words that only punctuation separates (word_forms.go).
 //
 // # Queries
 //
@@ -65,8 +66,9 @@ var (
 
 // version is the index format version. Increase it when documents or their analysis change, or when other data derived
 // from log entries must be rebuilt. Version 3 added OpenPGP signature keys; 4, images shared from other registries; 5,
-// one document per name of such an image; 6, reputation scores and run reports; and 7, several terms per field.
-const version = "7"
+// one document per name of such an image; 6, reputation scores and run reports; 7, several terms per field; and 8,
+// stems, version lines, preferred names and inherited descriptions.
+const version = "8"
 
 var (
 	versionKey = []byte("dockchain/version")

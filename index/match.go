@@ -44,7 +44,7 @@ func (r *reader) matchSegment(ctx context.Context, s *segmentReader, q query) (*
 	}
 	switch q := q.(type) {
 	case *blevequery.TermQuery:
-		return s.withAnyTerm(q.Field(), q.Term)
+		return s.withTerm(fieldTerm{q.Field(), q.Term})
 	case *blevequery.DocIDQuery:
 		return s.withAnyTerm("_id", q.IDs...)
 	case *blevequery.FuzzyQuery:
@@ -54,13 +54,25 @@ func (r *reader) matchSegment(ctx context.Context, s *segmentReader, q query) (*
 		}
 		return s.withAnyTerm(q.Field(), terms...)
 	case *blevequery.ConjunctionQuery:
-		sets, err := r.matchEach(ctx, s, q.Conjuncts)
-		return roaring.FastAnd(sets...), err
+		return r.matchAll(ctx, s, q.Conjuncts)
 	case *blevequery.DisjunctionQuery:
 		sets, err := r.matchEach(ctx, s, q.Disjuncts)
 		return roaring.FastOr(sets...), err
 	}
 	return nil, fmt.Errorf("cannot match a %T", q)
+}
+
+// matchAll intersects the matches of qs, and stops at the first that has none.
+func (r *reader) matchAll(ctx context.Context, s *segmentReader, qs []query) (*roaring.Bitmap, error) {
+	sets := make([]*roaring.Bitmap, len(qs))
+	for i, q := range qs {
+		docs, err := r.matchSegment(ctx, s, q)
+		if err != nil || docs.IsEmpty() {
+			return docs, err
+		}
+		sets[i] = docs
+	}
+	return roaring.FastAnd(sets...), nil
 }
 
 func (r *reader) matchEach(ctx context.Context, s *segmentReader, qs []query) (sets []*roaring.Bitmap, err error) {
@@ -96,6 +108,14 @@ func (r *reader) expand(q *blevequery.FuzzyQuery) ([]string, error) {
 		}
 		terms = append(terms, entry.Term)
 	}
+}
+
+// withTerm returns the documents with a term. Several tiers share the bitmap, so callers must not change it.
+func (s *segmentReader) withTerm(t fieldTerm) (_ *roaring.Bitmap, err error) {
+	if s.terms[t] == nil {
+		s.terms[t], err = s.withAnyTerm(t.field, t.term)
+	}
+	return s.terms[t], err
 }
 
 // withAnyTerm returns the documents whose field has at least one of the terms.

@@ -3,6 +3,7 @@ package index
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -29,6 +30,7 @@ type Query struct {
 	Author   string            // id of the author to match; the caller resolves aliases
 	Repo     string            // the exact repository
 	Tag      string            // the exact tag
+	Line     bool              // in a repository without Tag, its versions match: 17 finds 17.6
 	Platform string            // os/arch[/variant] to match; without a variant, all variants match
 	Labels   map[string]string // labels that must match exactly; an empty value matches any value
 	Digest   string            // digest of the root manifest or index
@@ -52,7 +54,7 @@ type Among struct {
 //	platform:OS/ARCH       a platform
 //	label:KEY=VALUE        a label; label:KEY matches any value
 //	repo:NAME tag:TAG      an exact repository or tag
-//	NAME:TAG               the search word NAME and an exact tag
+//	NAME:TAG               the search word NAME and a tag; in a grouped search, it implies [Query.Line]
 //	ID/NAME                an author ID and the search word NAME
 //	sha256:… sha512:…      a digest
 //	magnet:?xt=urn:btih:…  an infohash; so are 40 hex digits
@@ -172,6 +174,9 @@ func (q Query) read() (Query, []string, error) {
 	typed, err := Parse(q.Text)
 	if err != nil {
 		return q, nil, err
+	}
+	if q.Group && q.Tag == "" && !slices.Contains(strings.Fields(q.Text), "tag:"+typed.Tag) {
+		q.Line = true
 	}
 	q.Text = typed.Text
 	for _, f := range []struct {

@@ -20,7 +20,8 @@ type rankCache struct {
 
 // segmentRanks holds the sort keys of one segment, by document number.
 type segmentRanks struct {
-	sortBits []uint16 // packed ranking key; higher ranks first
+	sortBits       []uint16 // packed ranking key; higher ranks first
+	preferredNames []spelling
 
 	mu         sync.Mutex // held by load, which writes each element once; loaded elements can be read without it
 	tiebreaker tiebreaker
@@ -97,7 +98,8 @@ func (r *rankCache) read(s *scorch.SegmentSnapshot) (*segmentRanks, error) {
 			made.sortBits[doc.Number()] = place
 		}
 	}
-	return made, nil
+	made.preferredNames, err = readPreferredNames(s)
+	return made, err
 }
 
 // load fills in the keys of docs that derive from their IDs. Reading all IDs at once would page in most of the segment,

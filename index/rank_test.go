@@ -45,7 +45,7 @@ func TestRankForeignHits(t *testing.T) {
 	}
 	for group, want := range map[bool][]string{
 		false: {"your-app:1+0", "my-app:1+0", "my-app:2+0"},
-		true:  {"your-app:1+0", "my-app:1+7"},
+		true:  {"your-app:1+0", "my-app:2+7"},
 	} {
 		got := rank(t, x, Query{Text: "app", Group: group, Offset: 1, Limit: 1}, hits)
 		if diff := cmp.Diff(want, rows(got)); diff != "" {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/RoaringBitmap/roaring/v2"
 	"github.com/blevesearch/bleve/v2"
 	"github.com/blevesearch/bleve/v2/index/scorch"
 	segmentapi "github.com/blevesearch/scorch_segment_api/v2"
@@ -37,7 +38,7 @@ func (index *Index) view(f func(*reader) error) error {
 		defer snapshot.Close()
 		r := &reader{snapshot: snapshot, ranks: index.ranks.Load(), typos: map[fieldTerm][]string{}}
 		for _, s := range snapshot.Segments() {
-			r.segments = append(r.segments, &segmentReader{s, map[string]segmentapi.TermDictionary{}})
+			r.segments = append(r.segments, &segmentReader{s, map[string]segmentapi.TermDictionary{}, map[fieldTerm]*roaring.Bitmap{}})
 		}
 		return f(r)
 	})
@@ -59,6 +60,7 @@ func (r *reader) docFrequency(field, term string) (n int, err error) {
 type segmentReader struct {
 	*scorch.SegmentSnapshot
 	dictionaries map[string]segmentapi.TermDictionary // by field; opened on first use
+	terms        map[fieldTerm]*roaring.Bitmap        // caches withTerm
 }
 
 // postings returns the documents that have a term and are not deleted.

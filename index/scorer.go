@@ -19,6 +19,7 @@ func (index *Index) weigh(words []string) (termWeights, error) {
 			return err
 		}
 		for _, word := range words {
+			word = stem(word)
 			for _, field := range anywhere {
 				n, err := r.docFrequency(field.name, word)
 				if err != nil {
@@ -33,7 +34,7 @@ func (index *Index) weigh(words []string) (termWeights, error) {
 }
 
 // A scorer computes Bleve's tf-idf score, up to a constant factor, for the documents of one segment. The term frequency
-// is always 1; see distinctWords.
+// is always 1; see wordForms.
 type scorer interface {
 	// score sets scores[i] to the score of docs[i], or to 0 if that has none of the terms. The documents ascend, also
 	// from call to call.

@@ -9,21 +9,32 @@ import (
 type Hit struct {
 	Record
 	// Score is the relevance: 1 for an exact name match, less for weaker matches, and 0 if the query has no words.
+	// It never exceeds that of an earlier hit.
 	Score float64
 	// OtherTags is the number of further matching tags in the repository. It is 0 unless [Query.Group] is set.
 	OtherTags int
+	// LooksLike is a repository of a preferred author whose name this one's could be mistaken for. It is zero if there is
+	// none, and for the images of preferred authors.
+	LooksLike Repo
 }
 
 // Search runs a query and ranks the results in these tiers:
 //
 //  1. The repository equals the query text.
-//  2. The repository, or its last path element, has the same words.
-//  3. All words are in the name; then in name or title; then anywhere, including description, labels, tag and
-//     platforms.
+//  2. The repository, or its last path element, has the same letters and digits; then nearly: it has or lacks an
+//     ending of two characters, or is one typo away and mentions the query.
+//  3. All words match: in a preferred image's name; then anywhere, if the name starts with the query; then anywhere
+//     in a preferred image; then in the name; then in name or title; then anywhere, including description, labels,
+//     tag and platforms.
 //  4. The name starts with the query or is one typo away.
 //  5. Every word matches a word of the name exactly, as a prefix or with one typo (from four letters); then the title
 //     and exact matches anywhere count too.
 //  6. Some words are in the name; then anywhere.
+//
+// Words match by their English stems, and punctuation and stop words do not matter.
+//
+// Preferred authors' images of tiers 1 and 2 precede all others. So do those whose name has similar-looking characters,
+// or is one typo away from a query that no preferred image mentions.
 //
 // Within a tier, images of preferred authors come first, then higher standing (see [Index.Stand]), which tier 6
 // ignores. Tiers 3 and 6 then sort by tf-idf, counting repeated words once, and the others by shorter name. Ties
@@ -33,9 +44,9 @@ type Hit struct {
 // of all matches. An invalid query returns ErrBadQuery.
 //
 // With [Query.Group], hits, total, offset and limit count repositories. Each ranks as its best tag does, and its hit is
-// the newest tag in that tier, so "nginx alpine" gives nginx:alpine even if nginx:latest is newer. The newest release
-// is the last in its author's log. The newest shared tag is the last to get its present digest, among those that
-// preferred authors share, if there are any.
+// a tag in that tier, so "nginx alpine" gives nginx:alpine. That is latest, or else the highest stable version, plain
+// before its variants. Of equal tags, the newest wins: the last in its author's log, or the last shared tag to get its
+// present digest. If preferred authors share some tags, only those count.
 //
 // The platform filter applies to shared images only in a grouped search that matches at most 2,000 of them. So check
 // their hits with [Index.Known].
@@ -57,12 +68,17 @@ func (index *Index) search(ctx context.Context, source *Index, q Query, words []
 		return nil, 0, err
 	}
 	if len(words) > 0 {
-		clauses = append(clauses, anyTier(words))
+		clauses = append(clauses, anyTier(q.Text, words))
 	}
 	s := searcher{query: q, matching: allOf(clauses...), tiers: tiers(q.Text, words), seen: map[resultKey]bool{}}
 	if q.Group && q.Platform != "" {
 		if s.matching, err = index.withSharedPlatform(ctx, source, s.matching, q.Platform); err != nil {
 			return nil, 0, err
+		}
+	}
+	for _, token := range queryTokens(q.Text) {
+		if len(token) > 1 {
+			words = append(words, compound(token))
 		}
 	}
 	if s.weights, err = index.weigh(words); err != nil {
@@ -71,7 +87,10 @@ func (index *Index) search(ctx context.Context, source *Index, q Query, words []
 	if err := source.view(func(r *reader) error { return s.run(ctx, r) }); err != nil {
 		return nil, 0, err
 	}
-	if err := index.pickNewestShared(ctx, s.page, q.Platform); err != nil {
+	if err := index.pickSharedTags(ctx, s.page, q.Platform); err != nil {
+		return nil, 0, err
+	}
+	if err := index.view(func(r *reader) error { return r.markLookalikes(s.page) }); err != nil {
 		return nil, 0, err
 	}
 	hits := make([]Hit, len(s.page))
@@ -88,25 +107,29 @@ type searcher struct {
 	tiers    []tier
 	weights  termWeights
 
-	seen  map[resultKey]bool // the results so far, including those before the offset
-	page  []*result
-	total int
+	seen     map[resultKey]bool // the results so far, including those before the offset
+	page     []*result
+	total    int
+	maxScore float64 // keeps the scores descending where trust outranks a closer match
 }
 
 // result is a candidate on the requested page.
 type result struct {
 	candidate
 	hit         Hit
-	sharedNames []string // in a grouped search, the shared images among which the newest is yet to be picked
+	sharedNames []string // in a grouped search, the shared images among which the best is yet to be picked
 }
 
 // run sets s.page and s.total.
 func (s *searcher) run(ctx context.Context, r *reader) error {
 	matches, err := r.match(ctx, s.matching, nil)
+	if err == nil && s.query.Line && s.query.Tag != "" {
+		matches, err = r.preferExactTag(ctx, matches, s.query.Tag)
+	}
 	if err != nil {
 		return err
 	}
-	s.total = matches.len()
+	s.total, s.maxScore = matches.len(), 1
 	var tags map[repoHash]int
 	if s.query.Group {
 		if tags, err = r.countTags(ctx, matches); err != nil {
@@ -137,11 +160,10 @@ func (s *searcher) run(ctx context.Context, r *reader) error {
 func (s *searcher) missing() int { return min(s.query.Offset+s.query.Limit, s.total) - len(s.seen) }
 
 // addTier adds the best results of t that no higher tier has.
-func (s *searcher) addTier(ctx context.Context, r *reader, t tier, matches docSet) (err error) {
-	if t.q != nil {
-		if matches, err = r.match(ctx, t.q, matches); err != nil {
-			return err
-		}
+func (s *searcher) addTier(ctx context.Context, r *reader, t tier, matches docSet) error {
+	matches, err := r.matchTier(ctx, t, matches)
+	if err != nil || matches.len() == 0 {
+		return err
 	}
 	best, highest, err := s.collect(ctx, r, t, matches)
 	if err != nil {
@@ -149,6 +171,7 @@ func (s *searcher) addTier(ctx context.Context, r *reader, t tier, matches docSe
 	}
 	var added []*result
 	for _, c := range best {
+		s.maxScore = min(s.maxScore, t.hi)
 		s.seen[c.key(s.query.Group)] = true
 		if len(s.seen) <= s.query.Offset {
 			continue
@@ -157,13 +180,28 @@ func (s *searcher) addTier(ctx context.Context, r *reader, t tier, matches docSe
 		if highest > 0 {
 			score += (t.hi - t.lo) * t.relativeScore(sortKeyFromBits(c.sortBits), c.score/highest)
 		}
-		added = append(added, &result{candidate: c, hit: Hit{Score: score}})
+		added = append(added, &result{candidate: c, hit: Hit{Score: min(score, s.maxScore)}})
 	}
 	s.page = append(s.page, added...)
 	if !s.query.Group || len(added) == 0 {
 		return nil
 	}
-	return r.pickNewest(ctx, matches, added)
+	return r.pickTags(ctx, matches, added)
+}
+
+// matchTier returns the matches that belong to t.
+func (r *reader) matchTier(ctx context.Context, t tier, matches docSet) (docSet, error) {
+	if t.q == nil {
+		return matches, nil
+	}
+	set, err := r.match(ctx, t.q, matches)
+	if err != nil || t.unless == nil || set.len() == 0 {
+		return set, err
+	}
+	if against, err := r.match(ctx, t.unless, matches); err != nil || against.len() > 0 {
+		return nil, err
+	}
+	return set, nil
 }
 
 // collect returns the best new results in set, in the order of t, and the highest tf-idf score in the whole set.

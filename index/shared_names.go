@@ -10,6 +10,7 @@ import (
 
 	"github.com/blevesearch/bleve/v2"
 
+	"github.com/dockchains/dockchain/internal/tags"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -53,11 +54,17 @@ func (n *sharedName) document(x *Index) (map[string]any, error) {
 		fieldPreferredBy: joinTerms(by...),
 		fieldRepo:        joinTerms(repo, known),
 		fieldTag:         tag,
-		fieldWords:       joinTerms(phraseTerm(repo), phraseTerm(known), phraseTerm(base)),
+		fieldWords:       joinTerms(nameTerm(repo), nameTerm(known), nameTerm(base)),
+		fieldShortened:   joinTerms(withoutEndings(nameTerm(base))...),
+		fieldLine:        joinTerms(tags.Lines(tag)...),
 		fieldPrefixes:    joinTerms(prefixTerms(known, base)...),
-		fieldName:        distinctWords(known),
-		fieldExtra:       distinctWords(repo, tag),
+		fieldName:        wordForms(known),
+		fieldRawName:     distinctWords(known),
+		fieldExtra:       wordForms(distinctWords(repo, tag)),
 		fieldRec:         string(stored),
+	}
+	if len(by) > 0 {
+		markPreferred(doc, kindShared, Repo{Name: repo})
 	}
 	sortKey{len(by) > 0, x.standing(Record{Repo: repo})}.put(doc, len(known))
 	return doc, nil

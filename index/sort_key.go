@@ -140,7 +140,7 @@ func (index *Index) standing(r Record) int {
 func (index *Index) saveStandings() error {
 	all := map[string]int{}
 	for repo, n := range *index.standings.Load() {
-		all[string(repo.Author)+"/"+repo.Name] = n
+		all[repo.term()] = n
 	}
 	stored, err := json.Marshal(all)
 	if err != nil {

@@ -1,8 +1,15 @@
 package index
 
+import (
+	"slices"
+
+	"github.com/dockchains/dockchain/typed"
+)
+
 // tier is one ranking level of search results; see Index.Search.
 type tier struct {
 	q        query
+	unless   query   // skip the tier if any match also matches this; may be nil
 	sortMask uint16  // selects the sort criteria: trusted author, reputation, name length
 	scored   bool    // break ties by match score
 	lo, hi   float64 // range of Hit.Score in this tier
@@ -14,30 +21,64 @@ func tiers(text string, ws []string) []tier {
 	if len(ws) == 0 {
 		return []tier{{sortMask: byPreferred | byStanding}}
 	}
-	typed := joinWords(ws)
 	whole := func(q query, score float64) tier {
 		return tier{q: q, sortMask: byPreferred | byStanding | byLength, lo: score, hi: score}
 	}
 	scored := func(by uint16, q query, lo, hi float64) tier {
 		return tier{q: q, sortMask: by, scored: true, lo: lo, hi: hi}
 	}
+	preferred := func(q query) query { return allOf(exact(fieldKind, kindPreferred), q) }
+	name, tokens := compound(ws), queryTokens(text)
+	words := slices.Concat(tokens...)
+	mentioned, misspelled := matchAllTokens(tokens, anywhere), misspelledName(name)
+	near := anyOf(otherEnding(name), exact(fieldShape, typed.Shape(name)), allOf(misspelled, mentioned))
+	corrected := whole(preferred(misspelled), 0.85)
+	corrected.unless = preferred(mentioned) // a word that preferred authors use is not a typo
+	if len(tokens) > 1 {                    // the last word of "app 16" is neither an ending nor a typo
+		near, corrected.q = exact(fieldWords, name), preferred(exact(fieldWords, name))
+	}
+	named, titled := matchAllTokens(tokens, inName), matchAllTokens(tokens, inTitle)
+	begins := exact(fieldPrefixes, namePrefixMark+joinWords(ws))
 	return []tier{
+		whole(preferred(exact(fieldRepo, text)), 1),
+		whole(preferred(exact(fieldWords, name)), 0.9),
+		whole(preferred(near), 0.85),
+		corrected,
 		whole(exact(fieldRepo, text), 1),
-		whole(exact(fieldWords, typed), 0.9),
-		scored(byPreferred|byStanding, matchAllWords(ws, literalIn(inName)), 0.7, 0.8),
-		scored(byPreferred|byStanding, matchAllWords(ws, literalIn(inTitle)), 0.6, 0.7),
-		scored(byPreferred|byStanding, matchAllWords(ws, literalIn(anywhere)), 0.5, 0.6),
-		whole(fuzzyName(typed), 0.45),
-		whole(matchAllWords(ws, fuzzyIn(inName)), 0.4),
-		whole(matchAllWords(ws, fuzzyIn(anywhere)), 0.35),
-		scored(byPreferred, matchAnyWord(ws, inName), 0.2, 0.3),
-		scored(byPreferred, matchAnyWord(ws, anywhere), 0.1, 0.2),
+		whole(exact(fieldWords, name), 0.9),
+		whole(near, 0.85),
+		scored(byPreferred|byStanding, preferred(named), 0.75, 0.8),
+		scored(byPreferred|byStanding, allOf(begins, mentioned), 0.7, 0.75),
+		scored(byPreferred|byStanding, preferred(mentioned), 0.65, 0.7),
+		scored(byPreferred|byStanding, named, 0.6, 0.65),
+		scored(byPreferred|byStanding, titled, 0.55, 0.6),
+		scored(byPreferred|byStanding, mentioned, 0.5, 0.55),
+		whole(anyOf(begins, misspelled), 0.45),
+		whole(matchAllWords(words, fuzzyIn(inName)), 0.4),
+		whole(matchAllWords(words, fuzzyIn(anywhere)), 0.35),
+		scored(byPreferred, matchAnyWord(words, inName), 0.2, 0.3),
+		scored(byPreferred, matchAnyWord(words, anywhere), 0.1, 0.2),
 	}
 }
 
 // anyTier matches the documents of all tiers. ws must not be empty.
-func anyTier(ws []string) query {
-	return anyOf(fuzzyName(joinWords(ws)), matchAllWords(ws, fuzzyIn(anywhere)), matchAnyWord(ws, anywhere))
+func anyTier(text string, ws []string) query {
+	name, tokens := compound(ws), queryTokens(text)
+	words := slices.Concat(tokens...)
+	qs := []query{
+		misspelledName(name), exact(fieldPrefixes, namePrefixMark+joinWords(ws)),
+		matchAllWords(words, fuzzyIn(anywhere)),
+	}
+	if len(tokens) == 1 {
+		qs = append(qs, otherEnding(name), exact(fieldShape, typed.Shape(name)))
+	}
+	if len(words) > 1 {
+		qs = append(qs, matchAnyWord(words, anywhere))
+	}
+	if len(words) > len(tokens) {
+		qs = append(qs, matchAllTokens(tokens, anywhere))
+	}
+	return anyOf(qs...)
 }
 
 // relativeScore rates a search result from 0 to 1 among the results of the ranking level t. It combines the trust and

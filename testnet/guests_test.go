@@ -154,6 +154,11 @@ func TestThreatGuestReachesFurther(t *testing.T) {
 		guest.gets("/v2/bob/app/tags/list", 200, `"tags":["1"]`)
 		guest.gets("/v2/_catalog", 200, `["`+public.Host+`/org/app","app","bob/app"]`)
 		guest.gets("/v2/_catalog?n=1&last=app", 200, `["bob/app"]`)
+		guest.gets("/v1/search?q=apps", 200, `"name":"app"`, `"name":"bob/app"`)
+		guest.gets("/?q=me/app:1", 200, `href="/app"`)
+		guest.gets("/?q=bob/app", 200, `href="/bob/app"`, `!href="/app"`, "!app:2")
+		guest.gets("/v1/search?q=app:2", 200, `"num_results":0`)
+		guest.gets("/v1/search?q=tools", 200, `"num_results":0`)
 		guest.gets("/?q=BOB", 200, `href="/bob/app"`, `!href="/app"`, "!tool")
 		if shown, err := fixture.APIOf(alice).Show(t.Context(), "bob/app:2"); err != nil || shown.Local {
 			t.Errorf("a guest made the node fetch an image: %v", err)

@@ -3,6 +3,7 @@ package main_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -226,6 +227,30 @@ func TestRemoteSearchByInheritedDescription(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.index.AwaitSearch("clock", n.alice.PublishLayout("app:4", smallImage(t, 6505)).Digest)
-		n.awaitRemote(api.SearchRequest{Query: "clock", Group: true}, 1)
+		for _, query := range []string{"clocks", "app"} {
+			f := n.awaitRemote(api.SearchRequest{Query: query, Group: true}, 1)[0]
+			if !strings.HasSuffix(f.Ref, "/app:4") || f.Description != "clock" {
+				t.Errorf("%s finds %s with the description %q", query, f.Ref, f.Description)
+			}
+		}
+	})
+}
+
+func TestRemoteSearchRanksLikeLocal(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		n := newIndexedNet(t)
+		for i, ref := range []string{"ngnix:17.6", "ngnix:17.5", "ngnix:13.22"} {
+			n.index.AwaitSearch("ngnix", n.alice.PublishLayout(ref, smallImage(t, 6510+uint64(i))).Digest)
+		}
+		n.laptop.PublishLayout("nginx:1", smallImage(t, 6515))
+		for query, total := range map[string]int{"ngnix": 2, "ngnix:17": 1} {
+			last := n.awaitRemote(api.SearchRequest{Query: query, Group: true}, total)[total-1]
+			if !strings.HasSuffix(last.Ref, "/ngnix:17.6") || last.LooksLike != "me/nginx" {
+				t.Errorf("%s: the last row is %s, and looks like %q", query, last.Ref, last.LooksLike)
+			}
+		}
+		n.awaitRemote(api.SearchRequest{Query: "ngnix:17", Line: true}, 2)
+		n.awaitRemote(api.SearchRequest{Query: "ngnix:17"}, 0)
+		n.awaitRemote(api.SearchRequest{Query: "ngnix tag:17", Group: true}, 0)
 	})
 }

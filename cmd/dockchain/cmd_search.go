@@ -34,8 +34,9 @@ func newSearchCommand(g *global) *cobra.Command {
 		Long: `Search for images. Images that this node has cached from registries come first, then exact names,
 images of people you trust, and images with a good standing (dockchain standing).
 
-A terminal shows one row for each repository, with its newest matching tag. A node that keeps only
-part of the network also asks up to three index nodes, and adds up to --limit verified results.
+A terminal shows one row for each repository, with the tag latest or else its highest version.
+There, NAME:17 finds 17.6 if the repository has no tag 17. A node that keeps only part of the
+network also asks up to three index nodes, and adds up to --limit verified results.
 Those nodes see your query. To never ask them, set remote_search = false for the node.
 
 Pipes, -o name and JSON list every published or shared tag that this node knows. To change that,
@@ -109,6 +110,7 @@ func (o searchOptions) request(words []string, onTerminal bool) api.SearchReques
 		Limit:    o.limit,
 		Offset:   o.offset,
 		Group:    o.group || onTerminal && !o.allTags,
+		Line:     onTerminal && o.allTags,
 		Remote:   o.remote,
 		Cached:   o.cached || onTerminal && !o.cachedSet,
 	}

@@ -27,7 +27,7 @@ func searchView(u *ui, found []api.Found) view {
 			text = "[seen by " + f.Unwitnessed + "] " + text
 		}
 		text = shorten(oneLine(text), 60)
-		if alike := lookalikeWarnings(f.Names); alike != "" {
+		if alike := cmp.Or(lookalikeWarnings(f.Names), imitationWarning(f)); alike != "" {
 			text = "[" + alike + "] " + text
 		}
 		if f.Talk > 0 {
@@ -101,7 +101,7 @@ func searchTTYLines(u *ui, found []api.Found) []ttyLine {
 		if f.Cached != nil && len(f.Cached.Members) > 0 {
 			lines = append(lines, ttyLine{tonePlain, truncateWidth("  held by "+holderNames(f.Cached), width), ""})
 		}
-		if text := cmp.Or(shareWarnings(f.Shared), lookalikeWarnings(f.Names)); text != "" {
+		if text := cmp.Or(shareWarnings(f.Shared), lookalikeWarnings(f.Names), imitationWarning(f)); text != "" {
 			for _, line := range fitLine("  "+sanitize(text), width) {
 				lines = append(lines, ttyLine{toneWarn, line, ""})
 			}

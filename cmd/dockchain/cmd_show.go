@@ -119,6 +119,9 @@ func shownView(u *ui, s api.Shown, layers string) view {
 	}
 	v.lines = slices.Concat(nameLines(s.Names), transferLines(s.Moved), standingLines(u, s.Standing, s.AuthorStanding), opinionLines(s.Opinions))
 	v.lines = append(v.lines, sharedLines(u, s.Shared)...)
+	if warning := imitationWarning(s.Found); warning != "" {
+		v.lines = append(v.lines, "The name "+warning+".")
+	}
 	if s.Magnet != "" {
 		v.lines = append(v.lines, s.Magnet)
 	}

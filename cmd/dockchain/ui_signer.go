@@ -129,6 +129,14 @@ func joinWithAnd(names []string) string {
 	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
+// imitationWarning returns a warning if the name of f resembles a repository that the user trusts, or "".
+func imitationWarning(f api.Found) string {
+	if f.LooksLike == "" {
+		return ""
+	}
+	return "looks like " + shortIDs(f.LooksLike) + ", which you trust"
+}
+
 // shareWarnings returns warnings about a shared upstream image with a lookalike name or conflicting digests, or "".
 func shareWarnings(s *api.Shared) string {
 	var out []string

@@ -7,11 +7,12 @@ func imageRouteDocs() []Route {
 			Does: "Searches the images that this node knows. Without `q`, it lists them all. `signer=trusted` " +
 				"finds only images signed by you or by people you trust, `local=true` only images that are " +
 				"stored on this node, for at least one platform. `group=true` returns one result for each " +
-				"repository. With `remote=true`, a node that has left logs out also sends the query to up to " +
+				"repository. With it or `line=true`, `NAME:17` finds `17.6` in a repository without the tag `17`. " +
+				"With `remote=true`, a node that has left logs out also sends the query to up to " +
 				"three index nodes, and adds their verified results within two seconds. With `cached=true`, the " +
 				"images that this node has pulled from other registries come first.",
 			Query: "q=WORDS platform=OS/ARCH author=AUTHOR signer=trusted local=true group=true remote=true " +
-				"cached=true limit=25 offset=0",
+				"cached=true line=true limit=25 offset=0",
 			Answer: SearchPage{},
 		},
 		{

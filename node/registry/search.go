@@ -84,8 +84,7 @@ func (s *search) search(w http.ResponseWriter, req *http.Request) {
 		writeSearchResponse(w, http.StatusBadRequest, map[string]string{"error": "the term is too long"})
 		return
 	}
-	// Request the maximum, because several tags collapse into one repository.
-	found, _, err := s.x.Search(req.Context(), authorlog.SearchRequest{Query: term, Limit: maxResults})
+	found, _, err := s.x.Search(req.Context(), authorlog.SearchRequest{Query: term, Limit: maxResults, Group: true})
 	switch {
 	case errors.Is(err, errdefs.ErrNoAlias), errors.Is(err, errdefs.ErrNotFound):
 		found = nil
@@ -117,6 +116,9 @@ func (s *search) repositories(ctx context.Context, found []authorlog.Found, n in
 		}
 		if f.Shared != nil {
 			about = f.Shared.Summary(time.Now())
+		}
+		if f.LooksLike != "" { // replaces the description, which may imitate too
+			about = "looks like " + f.LooksLike
 		}
 		results = append(results, searchResult{Name: sanitizeLine(name), Description: sanitizeLine(about), Stars: s.stars(ctx, name)})
 	}

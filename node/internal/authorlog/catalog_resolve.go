@@ -148,8 +148,10 @@ type SearchRequest struct {
 	Signer string `json:"signer,omitempty"`
 	// Local finds only images of which all or some platforms are on this node.
 	Local bool `json:"local,omitempty"`
-	// Group returns one result for each repository: its newest matching tag.
+	// Group returns one result for each repository: its tag latest, or else its highest matching version.
 	Group bool `json:"group,omitempty"`
+	// Line lets NAME:17 find 17.6 in a repository that has no tag 17. Group implies it.
+	Line bool `json:"line,omitempty"`
 	// Remote also sends the query to index nodes, if this node has left out logs that could match.
 	Remote bool `json:"remote,omitempty"`
 	// Cached also finds the images that this node has pulled from other registries, and lists them first.
@@ -189,6 +191,8 @@ type Found struct {
 	// LocalPlatforms are the platforms on this node, if only some of them are.
 	LocalPlatforms []string `json:"local_platforms,omitempty"`
 	Score          float64  `json:"score"`
+	// LooksLike is a repository of yours, or of someone you trust, whose name this image's could be mistaken for.
+	LooksLike string `json:"looks_like,omitempty"`
 	// Unwitnessed says how many witnesses have cosigned the release, if this node's policy requires more.
 	Unwitnessed string `json:"unwitnessed,omitempty"`
 	// Shared describes an image from another registry, and is nil for releases. Ref is then its name in that registry,

@@ -10,12 +10,13 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // Images is the guest server's only view of the node. Its methods take repository names as guests write them.
 type Images interface {
-	// List returns the newest image of each of up to n repositories, sorted by name and starting after the name after.
-	// It includes only repositories whose name or description contains all of words.
+	// List returns one image of each of up to n repositories, starting after the name after. They are the best matches
+	// of words or, without words, all repositories by name.
 	List(ctx context.Context, words []string, after string, n int) ([]Image, error)
 	// Repository returns the named repository, or errHidden if guests may not see it.
 	Repository(ctx context.Context, name string) (Repository, error)
@@ -40,7 +41,8 @@ type Repository interface {
 
 // Image is an image that this node's public, read-only registry offers.
 type Image struct {
-	entry uint64 // the index of the release in its author's log
+	entry    uint64 // the index of the release in its author's log
+	infohash metainfo.Infohash
 
 	Name, Tag string
 	Root      image.Descriptor

@@ -204,17 +204,18 @@ func (r *releasedRepo) visibleImage(ctx context.Context, one *release, byTag boo
 		local = r.deps.Catalog.NameOf(r.author)
 	}
 	return Image{
-		Name:    r.name,
-		Repo:    r.repo,
-		Tag:     one.tag,
-		Root:    one.root,
-		About:   r.textsOf(r.author, r.repo, one).summary(),
-		entry:   one.index,
-		Created: one.created,
-		Author:  r.author,
-		IsOwn:   r.author == r.deps.Me.ID,
-		Local:   local + "/" + r.repo,
-		Magnet:  metainfo.Magnet{Infohash: one.infohash, Name: r.repo + ":" + one.tag, Size: one.size, Author: string(r.author)}.String(),
+		Name:     r.name,
+		Repo:     r.repo,
+		Tag:      one.tag,
+		Root:     one.root,
+		About:    r.textsOf(r.author, r.repo, one).summary(),
+		entry:    one.index,
+		infohash: one.infohash,
+		Created:  one.created,
+		Author:   r.author,
+		IsOwn:    r.author == r.deps.Me.ID,
+		Local:    local + "/" + r.repo,
+		Magnet:   metainfo.Magnet{Infohash: one.infohash, Name: r.repo + ":" + one.tag, Size: one.size, Author: string(r.author)}.String(),
 	}, nil
 }
 

@@ -30,6 +30,7 @@ type Deps struct {
 	Gate       *access.Gate
 	CheckLater func(digest.Digest) // schedules a check of a blob for disk corruption
 	Ledger     *ledger.Ledger
+	Index      *index.Index
 	Clock      clock.Source
 	Validator  *authorlog.Validator
 	Blocks     *authorlog.Blocks
@@ -83,9 +84,20 @@ func (s *VisibleImages) showsPulled(name string) bool {
 	return slices.ContainsFunc(s.patterns, func(p pattern) bool { return p.first == host && p.matches(repo) }) && s.deps.Puller.IsThirdParty(name)
 }
 
-// List returns the newest image of each of up to n repositories that guests may pull, sorted by name and starting
-// after the name after. A repository's name or description must contain all of words.
+// List implements [Images]. If the index finds nothing for words, it matches them as substrings, which also finds the
+// names under which guests know authors, and works while the index is rebuilt.
 func (s *VisibleImages) List(ctx context.Context, words []string, after string, n int) ([]Image, error) {
+	if len(words) > 0 {
+		if found, ok, err := s.search(ctx, words, after, n); ok || err != nil {
+			return found, err
+		}
+	}
+	return s.listByName(ctx, words, after, n)
+}
+
+// listByName returns the newest image of each of up to n repositories that guests may pull, sorted by name and starting
+// after the name after. A repository's name or description must contain all of words.
+func (s *VisibleImages) listByName(ctx context.Context, words []string, after string, n int) ([]Image, error) {
 	all, err := s.listReleased(ctx, s.deps.Me.ID, "", pattern{isPrefix: true}, words, after, n)
 	if err != nil {
 		return nil, err
@@ -104,9 +116,14 @@ func (s *VisibleImages) List(ctx context.Context, words []string, after string, 
 		}
 		all = append(all, more...)
 	}
-	slices.SortStableFunc(all, func(a, b Image) int { return strings.Compare(a.Name, b.Name) })
-	all = slices.CompactFunc(all, func(a, b Image) bool { return a.Name == b.Name })
+	all = sortedByName(all)
 	return all[:min(n, len(all))], nil
+}
+
+// sortedByName sorts all, and keeps the first image of each name.
+func sortedByName(all []Image) []Image {
+	slices.SortStableFunc(all, func(a, b Image) int { return strings.Compare(a.Name, b.Name) })
+	return slices.CompactFunc(all, func(a, b Image) bool { return a.Name == b.Name })
 }
 
 // matchesAllWords reports whether each word occurs in name or about. All arguments must be in lower case.

@@ -1,6 +1,7 @@
 package remotesearch
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
@@ -30,6 +32,28 @@ func (r Result) Hit() index.Hit {
 		return index.Hit{Record: index.Record{Repo: s.Registry + "/" + s.Repo, Tag: s.Tag}, OtherTags: r.OtherTags}
 	}
 	return index.Hit{Record: index.RecordOf(r.Entry), OtherTags: r.OtherTags}
+}
+
+// DescribedHit is Hit with the title and description that r inherits from the earlier releases among proven. The author
+// signed these texts for this repository, but an index node can withhold newer ones.
+func (r Result) DescribedHit(proven []Result) index.Hit {
+	h := r.Hit()
+	if r.Entry.Release == nil || image.IsBesideTag(h.Tag) {
+		return h
+	}
+	var sources []*ledger.Entry
+	for _, p := range proven {
+		e := p.Entry
+		if e.Author == h.Author && e.Index < h.Index && e.Release != nil && e.Release.Repo == h.Repo &&
+			!image.IsBesideTag(e.Release.Tag) {
+			sources = append(sources, e)
+		}
+	}
+	slices.SortFunc(sources, func(a, b *ledger.Entry) int { return cmp.Compare(b.Index, a.Index) })
+	for _, e := range sources {
+		h.Title, h.Description = cmp.Or(h.Title, e.Release.Title), cmp.Or(h.Description, e.Release.Description)
+	}
+	return h
 }
 
 // verify checks one result. An error means that the sender lied. ok is false if the result is unusable for a reason

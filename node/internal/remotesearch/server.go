@@ -169,14 +169,15 @@ func (s *Server) search(ctx context.Context, q index.Query, due time.Time) (sear
 		return searchResponse{}, err
 	}
 	res, space := searchResponse{More: total > len(hits)}, maxProofBytes
-	for _, h := range hits {
-		if ctx.Err() != nil || len(res.Results) > 0 && time.Now().After(due) {
-			res.More = true
+	needed, optional := s.withSources(q, hits)
+	for i, h := range slices.Concat(needed, optional) {
+		if ctx.Err() != nil || len(res.Results) == q.Limit || len(res.Results) > 0 && time.Now().After(due) {
+			res.More = res.More || i < len(needed)
 			break
 		}
 		for _, proof := range s.proofsOf(ctx, q, h) {
 			if len(res.Results) == q.Limit || len(proof) > space {
-				res.More = true
+				res.More = res.More || i < len(needed)
 				continue
 			}
 			space -= len(proof)
@@ -197,9 +198,6 @@ func (s *Server) proofsOf(ctx context.Context, q index.Query, h index.Hit) (proo
 	}
 	if h.Author != "" {
 		add(h.Author, h.Index)
-		for _, entry := range s.describedBy(q, h) {
-			add(h.Author, entry)
-		}
 		return proofs
 	}
 	sharers, _, err := s.deps.Shares.Of(h.Ref())
@@ -214,10 +212,27 @@ func (s *Server) proofsOf(ctx context.Context, q index.Query, h index.Hit) (proo
 	return proofs
 }
 
-// describedBy returns the releases from which h inherits a text that q may have matched. The client matches only signed
-// texts, so it would drop h, and a grouped search has no other hit of that repository.
+// withSources adds the releases from which hits inherit texts. They are optional if q matches the name, because the
+// client then lists the hit without them.
+func (s *Server) withSources(q index.Query, hits []index.Hit) (needed, optional []index.Hit) {
+	for _, h := range hits {
+		needed = append(needed, h)
+		for _, entry := range s.describedBy(q, h) {
+			source := index.Hit{Record: index.Record{Author: h.Author, Index: entry}, OtherTags: h.OtherTags}
+			if strings.Contains(h.Repo, strings.ToLower(q.Text)) {
+				optional = append(optional, source)
+			} else {
+				needed = append(needed, source)
+			}
+		}
+	}
+	return needed, optional
+}
+
+// describedBy returns the releases from which h inherits a text. The client matches and shows only signed texts, and a
+// grouped search has no other hit of that repository.
 func (s *Server) describedBy(q index.Query, h index.Hit) (entries []uint64) {
-	if !q.Group || h.Title+h.Description == "" || strings.Contains(h.Repo, strings.ToLower(q.Text)) {
+	if !q.Group || h.Title+h.Description == "" {
 		return nil
 	}
 	for _, part := range []descriptions.Part{descriptions.Title, descriptions.Description} {

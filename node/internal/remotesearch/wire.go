@@ -40,6 +40,12 @@ type searchRequest struct {
 const minResults = 50
 
 func newSearchRequest(q index.Query) searchRequest {
+	// A version line travels as NAME:TAG. Earlier releases read that as an exact tag, but would reject a new field.
+	if text := q.Text + ":" + q.Tag; q.Line {
+		if parsed, err := index.Parse(text); err == nil && parsed.Text == q.Text && parsed.Tag == q.Tag {
+			q.Text, q.Tag = text, ""
+		}
+	}
 	return searchRequest{
 		Text:     q.Text,
 		Author:   q.Author,
@@ -62,7 +68,8 @@ func decodeSearchRequest(b []byte) (index.Query, error) {
 	if r.Limit < 1 || r.Limit > maxResults {
 		return index.Query{}, fmt.Errorf("%w: the limit must be 1 to %d", errdefs.ErrMalformed, maxResults)
 	}
-	if parsed, err := index.Parse(r.Text); err != nil || parsed.Author != "" {
+	parsed, err := index.Parse(r.Text)
+	if err != nil || parsed.Author != "" {
 		return index.Query{}, fmt.Errorf("%w: the text is invalid, or names an author", errdefs.ErrMalformed)
 	}
 	return index.Query{
@@ -70,6 +77,7 @@ func decodeSearchRequest(b []byte) (index.Query, error) {
 		Author:   r.Author,
 		Repo:     r.Repo,
 		Tag:      r.Tag,
+		Line:     r.Tag == "" && parsed.Tag != "",
 		Platform: r.Platform,
 		Labels:   r.Labels,
 		Digest:   r.Digest,

@@ -86,6 +86,7 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		Gate:       access.NewGate(deps.Blobs, s.Transfers.Origins.Lookup, s.Seeder.Origins),
 		CheckLater: deps.Blobs.CheckLater,
 		Ledger:     deps.Ledger,
+		Index:      deps.Index,
 		Clock:      deps.Clock,
 		Validator:  s.Validator,
 		Blocks:     s.Validator.Blocks,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/dockchains/dockchain/index"
@@ -116,6 +117,7 @@ func (x Images) query(ctx context.Context, req authorlog.SearchRequest) (index.Q
 		return q, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	q.Group = req.Group
+	q.Line = (req.Group || req.Line) && q.Tag != "" && !slices.Contains(strings.Fields(req.Query), "tag:"+q.Tag)
 	q.Offset, q.Limit = max(req.Offset, 0), authorlog.DefaultResults
 	if req.Limit > 0 {
 		q.Limit = min(req.Limit, authorlog.MaxResults)
@@ -168,6 +170,9 @@ func (x Images) page(
 		}
 		if err != nil {
 			return SearchPage{}, err
+		}
+		if f.Shared == nil || f.Shared.LooksLike == nil {
+			f.LooksLike = x.resembledName(h)
 		}
 		f.Score, f.OtherTags, f.Standing = h.Score, h.OtherTags, x.standingOf(h.Record)
 		page.Results = append(page.Results, f)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/tags"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/mirror"
@@ -30,6 +31,9 @@ func (x Images) searchCache(q index.Query) ([]cachedHit, error) {
 		return nil, err
 	}
 	filter := newNameFilter(q, x.deps.Catalog.Normalize)
+	if q.Line {
+		filter.lineIn = repositoriesWithout(all, q.Tag)
+	}
 	var exact, others []cachedHit
 	for _, img := range all {
 		hits := filter.hitsOf(img)
@@ -63,6 +67,23 @@ func (x Images) hasContent(q index.Query, img mirror.CachedImage) bool {
 type nameFilter struct {
 	words             []string
 	repo, tag, digest string
+	lineIn            map[string]bool // the repositories in which tag stands for a version line
+}
+
+// repositoriesWithout returns the repositories of which no image has tag.
+func repositoriesWithout(all []mirror.CachedImage, tag string) map[string]bool {
+	without := map[string]bool{}
+	for _, img := range all {
+		soFar, seen := without[img.Repository]
+		without[img.Repository] = (soFar || !seen) && !slices.Contains(img.Tags, tag)
+	}
+	return without
+}
+
+// matchesTag reports whether name, an image of repository, passes the tag filter.
+func (f nameFilter) matchesTag(repository, name string) bool {
+	tag := strings.TrimPrefix(name, repository+":")
+	return f.tag == "" || tag == f.tag || f.lineIn[repository] && slices.Contains(tags.Lines(tag), tags.Line(f.tag))
 }
 
 func newNameFilter(q index.Query, normalize func(string) string) nameFilter {
@@ -94,7 +115,7 @@ func (f nameFilter) hitsOf(img mirror.CachedImage) (hits []cachedHit) {
 		}
 		short := strings.Replace(text, "docker.io/library/", "docker.io/", 1)
 		isMissing := func(word string) bool { return !hasWord(text, word) && !hasWord(short, word) }
-		if (f.tag == "" || name == img.Repository+":"+f.tag) && !slices.ContainsFunc(f.words, isMissing) {
+		if f.matchesTag(img.Repository, name) && !slices.ContainsFunc(f.words, isMissing) {
 			hits = append(hits, cachedHit{CachedImage: img, name: name})
 		}
 	}

@@ -126,7 +126,7 @@ func (x Images) newHits(
 ) (hits []index.Hit, byRef remoteResults, err error) {
 	byRef = remoteResults{}
 	for _, r := range results {
-		h := r.Hit()
+		h := r.DescribedHit(results)
 		if !q.Group {
 			h.OtherTags = 0
 		} else if slices.ContainsFunc(local, func(l index.Hit) bool { return l.Author == h.Author && l.Repo == h.Repo }) {

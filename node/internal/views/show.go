@@ -59,6 +59,7 @@ func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) 
 		return authorlog.Shown{}, err
 	}
 	s.LogSize = head.Size
+	s.LooksLike = x.looksLike(ctx, rec)
 	if s.Tags, err = x.siblingTags(rec); err != nil {
 		return authorlog.Shown{}, err
 	}

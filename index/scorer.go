@@ -3,6 +3,7 @@ package index
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	blevequery "github.com/blevesearch/bleve/v2/search/query"
 	segmentapi "github.com/blevesearch/scorch_segment_api/v2"
@@ -55,11 +56,14 @@ func newScorer(s *segmentReader, q query, weights termWeights) (scorer, error) {
 			doc:      -1,
 		}, nil
 	case *blevequery.ConjunctionQuery:
-		clauses = q.Conjuncts
+		clauses = slices.DeleteFunc(slices.Clone(q.Conjuncts), isFilter)
 	case *blevequery.DisjunctionQuery:
 		clauses = q.Disjuncts
 	default:
 		return nil, fmt.Errorf("cannot score a %T", q)
+	}
+	if len(clauses) == 1 {
+		return newScorer(s, clauses[0], weights)
 	}
 	sum := &sumScorer{}
 	for _, clause := range clauses {
@@ -70,6 +74,12 @@ func newScorer(s *segmentReader, q query, weights termWeights) (scorer, error) {
 		sum.parts = append(sum.parts, part)
 	}
 	return sum, nil
+}
+
+// isFilter reports whether q selects documents without scoring them.
+func isFilter(q query) bool {
+	term, ok := q.(*blevequery.TermQuery)
+	return ok && term.Boost() == 0
 }
 
 type termScorer struct {

@@ -23,9 +23,9 @@ type Hit struct {
 //  1. The repository equals the query text.
 //  2. The repository, or its last path element, has the same letters and digits; then nearly: it has or lacks an
 //     ending of two characters, or is one typo away and mentions the query.
-//  3. All words match: in a preferred image's name; then anywhere, if the name starts with the query; then anywhere
-//     in a preferred image; then in the name; then in name or title; then anywhere, including description, labels,
-//     tag and platforms.
+//  3. All words match: in a preferred image's name; then, if the name starts with the query, in the name or
+//     elsewhere; then anywhere in a preferred image; then in the name; then in name or title; then anywhere, including
+//     description, labels, tag and platforms.
 //  4. The name starts with the query or is one typo away.
 //  5. Every word matches a word of the name exactly, as a prefix or with one typo (from four letters); then the title
 //     and exact matches anywhere count too.

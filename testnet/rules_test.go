@@ -248,6 +248,7 @@ var groups = []struct {
 		{"internal/dirtree", 0, "walks and clears directories whose folders may be on other disks", ""},
 		{"internal/filemode", 0, "file permissions, also on file systems that have none", ""},
 		{"internal/diskspace", 0, "the size and free space of a file system", ""},
+		{"internal/tags", 0, "orders image tags as versions", ""},
 		{"internal/units", 0, "formats sizes and durations", ""},
 		{"internal/mountpaths", 0, "the names and paths of the mount service", ""},
 		{"internal/filetype", 0, "recognizes saved error pages, Git LFS pointers and other wrong files", ""},

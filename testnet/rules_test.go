@@ -145,7 +145,7 @@ var groups = []struct {
 		{"index", 1, "catalogue and full-text search; can be rebuilt", `
 			ledger typed`},
 		{"node/internal/remotesearch", 3, "asks index nodes about the logs that this node left out, and answers as one", `
-			index ledger node/upstream p2p reputation ~authorlog ~descriptions ~errdefs ~peers`},
+			index ledger node/image node/upstream p2p reputation ~authorlog ~descriptions ~errdefs ~peers`},
 		{"node/internal/identity", 3, "this node's author, and other nodes that run with its keys", `
 			ledger`},
 		{"node/internal/authorkeys", 4, "the author's key files, also for several key holders", `

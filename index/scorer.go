@@ -3,6 +3,7 @@ package index
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	blevequery "github.com/blevesearch/bleve/v2/search/query"
 	segmentapi "github.com/blevesearch/scorch_segment_api/v2"
@@ -19,6 +20,7 @@ func (index *Index) weigh(words []string) (termWeights, error) {
 			return err
 		}
 		for _, word := range words {
+			word = stem(word)
 			for _, field := range anywhere {
 				n, err := r.docFrequency(field.name, word)
 				if err != nil {
@@ -33,7 +35,7 @@ func (index *Index) weigh(words []string) (termWeights, error) {
 }
 
 // A scorer computes Bleve's tf-idf score, up to a constant factor, for the documents of one segment. The term frequency
-// is always 1; see distinctWords.
+// is always 1; see wordForms.
 type scorer interface {
 	// score sets scores[i] to the score of docs[i], or to 0 if that has none of the terms. The documents ascend, also
 	// from call to call.
@@ -54,11 +56,14 @@ func newScorer(s *segmentReader, q query, weights termWeights) (scorer, error) {
 			doc:      -1,
 		}, nil
 	case *blevequery.ConjunctionQuery:
-		clauses = q.Conjuncts
+		clauses = slices.DeleteFunc(slices.Clone(q.Conjuncts), isFilter)
 	case *blevequery.DisjunctionQuery:
 		clauses = q.Disjuncts
 	default:
 		return nil, fmt.Errorf("cannot score a %T", q)
+	}
+	if len(clauses) == 1 {
+		return newScorer(s, clauses[0], weights)
 	}
 	sum := &sumScorer{}
 	for _, clause := range clauses {
@@ -69,6 +74,12 @@ func newScorer(s *segmentReader, q query, weights termWeights) (scorer, error) {
 		sum.parts = append(sum.parts, part)
 	}
 	return sum, nil
+}
+
+// isFilter reports whether q selects documents without scoring them.
+func isFilter(q query) bool {
+	term, ok := q.(*blevequery.TermQuery)
+	return ok && term.Boost() == 0
 }
 
 type termScorer struct {

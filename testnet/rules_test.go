@@ -146,7 +146,7 @@ var groups = []struct {
 		{"index", 1, "catalogue and full-text search; can be rebuilt", `
 			ledger typed`},
 		{"node/internal/remotesearch", 3, "asks index nodes about the logs that this node left out, and answers as one", `
-			index ledger node/upstream p2p reputation ~authorlog ~descriptions ~errdefs ~peers`},
+			index ledger node/image node/upstream p2p reputation ~authorlog ~descriptions ~errdefs ~peers`},
 		{"node/internal/identity", 3, "this node's author, and other nodes that run with its keys", `
 			ledger`},
 		{"node/internal/authorkeys", 4, "the author's key files, also for several key holders", `
@@ -249,6 +249,7 @@ var groups = []struct {
 		{"internal/dirtree", 0, "walks and clears directories whose folders may be on other disks", ""},
 		{"internal/filemode", 0, "file permissions, also on file systems that have none", ""},
 		{"internal/diskspace", 0, "the size and free space of a file system", ""},
+		{"internal/tags", 0, "orders image tags as versions", ""},
 		{"internal/units", 0, "formats sizes and durations", ""},
 		{"internal/mountpaths", 0, "the names and paths of the mount service", ""},
 		{"internal/filetype", 0, "recognizes saved error pages, Git LFS pointers and other wrong files", ""},

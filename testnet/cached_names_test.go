@@ -55,7 +55,8 @@ func TestCachedImageNamesStayPrivate(t *testing.T) {
 		}
 
 		views := func(c *api.Client) string {
-			return fmt.Sprint(c.SearchPage(ctx, api.SearchRequest{Cached: true, Remote: true})) + fmt.Sprint(c.Show(ctx, d))
+			everywhere := api.SearchRequest{Cached: true, Remote: true, Site: true}
+			return fmt.Sprint(c.SearchPage(ctx, everywhere)) + fmt.Sprint(c.Show(ctx, d))
 		}
 		holds := func(m *world.Member, name string) string {
 			key := sha256.Sum256([]byte(name))

@@ -28,8 +28,7 @@ a release of yours, use dockchain revoke. A block frees no disk space; dockchain
   dockchain block docker.io/library/redis --reason 'not licensed for us'
   dockchain block mallory --reason malware
   dockchain block`,
-		ValidArgsFunction: g.completeImages,
-		RunE:              func(cmd *cobra.Command, args []string) error { return runBlock(cmd.Context(), g, reason, args) },
+		RunE: func(cmd *cobra.Command, args []string) error { return runBlock(cmd.Context(), g, reason, args) },
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "`text`: why it is blocked, which guests and other clients can read")
 	return cmd

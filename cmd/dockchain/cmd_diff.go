@@ -43,8 +43,7 @@ and the worst one decides the exit code.`,
 		Example: `  dockchain diff alice/app:1.0 alice/app:1.1
   dockchain diff alice/app:1.1 docker-daemon:app:rebuilt
   dockchain diff quay.io/org/app:1.0 oci:./layout --platform linux/arm64 --all`,
-		Args:              cobra.ExactArgs(2),
-		ValidArgsFunction: g.completeImages,
+		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if req.From, req.To = args[0], args[1]; !all && g.ui.isTable() {
 				req.Limit = maxListedFiles

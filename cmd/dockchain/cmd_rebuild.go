@@ -28,8 +28,7 @@ If the images are the same, tell others with dockchain endorse IMAGE --rebuilt Y
 		Example: `  dockchain rebuild alice/app:1.1
   dockchain rebuild quay.io/org/app:1.0 --with buildah
   dockchain rebuild alice/app:1.1 --source https://example.org/app.git --revision v1.1`,
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: g.completeImages,
+		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			req.Target = args[0]
 			return runRebuild(cmd.Context(), g, req)

@@ -7,7 +7,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -38,9 +37,8 @@ Exit code 3 means that only some of the images were removed, 10 that none was fo
 		Example: `  dockchain rm alice/app:1.0
   dockchain rm quay.io/org/app:1.0 sha256:9a6baf4a709f
   dockchain rm me/app:1.0 --yes`,
-		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: g.completeImages,
-		RunE:              func(cmd *cobra.Command, args []string) error { return runRemove(cmd.Context(), g, yes, args) },
+		Args: cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error { return runRemove(cmd.Context(), g, yes, args) },
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask about images that you published, shared or pinned")
 	return cmd
@@ -131,26 +129,4 @@ func removedView(all []api.RemovedImage) view {
 		v.lines = append(v.lines, line+"; freed "+units.Bytes(r.Freed))
 	}
 	return v
-}
-
-// completionTimeout limits how long shell completion waits for the node.
-const completionTimeout = time.Second
-
-// completeImages returns shell completions for begun, a partly typed name of a local image. It needs a running node.
-func (g *global) completeImages(cmd *cobra.Command, args []string, begun string) (names []string, _ cobra.ShellCompDirective) {
-	ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
-	defer cancel()
-	if err := g.prepare(cmd); err != nil {
-		return nil, cobra.ShellCompDirectiveNoFileComp
-	}
-	_ = g.withNode(ctx, func(c *api.Client) error { // no node, no completions
-		here, err := allImages(ctx, c, "")
-		for _, i := range here.Images {
-			if strings.HasPrefix(i.Ref, begun) {
-				names = append(names, i.Ref)
-			}
-		}
-		return err
-	})
-	return names, cobra.ShellCompDirectiveNoFileComp
 }

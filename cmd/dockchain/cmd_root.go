@@ -120,6 +120,7 @@ for a whole team, and publish signed images. Every image is verified before it i
 			c.ValidArgsFunction = cobra.NoFileCompletions
 		}
 	}
+	g.addImageCompletions(root)
 	addYesFlags(root)
 	addYesShorthand(root)
 	g.acceptShortNames(root)

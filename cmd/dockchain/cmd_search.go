@@ -66,7 +66,7 @@ its magnet link from -o json.`,
 	f.BoolVar(&o.allTags, "all-tags", false, "list every tag (default in scripts)")
 	f.BoolVar(&o.group, "group", false, "list one row for each repository (default on a terminal)")
 	f.BoolVar(&o.remote, "remote", false, "also ask index nodes, which see the query (default on a terminal)")
-	f.BoolVar(&o.cached, "cached", false, "also list cached images (default on a terminal)")
+	f.BoolVar(&o.cached, "cached", false, "also list the cached images of this node and its site (default on a terminal)")
 	return cmd
 }
 
@@ -78,6 +78,7 @@ func runSearch(ctx context.Context, g *global, o searchOptions, words []string) 
 		return &usageError{err: errors.New("use either --all-tags or --group"), command: "dockchain search"}
 	}
 	req := o.request(words, g.ui.isTableOnTerminal())
+	req.Site = req.Cached && (o.remote || !o.remoteSet)
 	return g.withData(ctx, func(c *api.Client) error {
 		if req.Cached {
 			noteCacheLeftOut(ctx, g.ui, c)

@@ -11,6 +11,9 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
+// noHolderMark is in the past tense, because a search only repeats what the node found out earlier.
+const noHolderMark = "no holder answered"
+
 func searchView(u *ui, found []api.Found) view {
 	v := view{
 		value: found, list: anyList(found), tty: searchTTYLines(u, found),
@@ -19,10 +22,7 @@ func searchView(u *ui, found []api.Found) view {
 	var states []*api.Cached
 	for _, f := range found {
 		v.names, states = append(v.names, f.Ref), append(states, f.Cached)
-		text := f.Description
-		if text == "" {
-			text = f.Title
-		}
+		text := u.quoteInline(oneLine(cmp.Or(f.Description, f.Title)))
 		if f.Unwitnessed != "" {
 			text = "[seen by " + f.Unwitnessed + "] " + text
 		}
@@ -36,6 +36,9 @@ func searchView(u *ui, found []api.Found) view {
 		age := u.age(f.Created)
 		if f.Shared != nil { // never show text chosen by untrusted sharers
 			text, age = f.Shared.Summary(u.now()), u.ageInDays(f.Created)
+		}
+		if f.NoHolder {
+			text = "[" + noHolderMark + "] " + text
 		}
 		here := yesNo(f.Local)
 		if f.Cached != nil {
@@ -87,17 +90,13 @@ func searchTTYLines(u *ui, found []api.Found) []ttyLine {
 		by, t := signedOrSharedBy(f)
 		rest := searchResultDetails(f)
 		by = truncateWidth("  "+sanitize(by), width-displayWidth(rest))
-		text := cmp.Or(oneLine(f.Description), oneLine(f.Title))
-		if f.Shared != nil { // never show text chosen by untrusted sharers
-			text = ""
-		}
-		if f.Cached != nil {
-			text = "pulled " + units.Ago(f.Cached.LastPull, u.now())
-		}
-		if room := width - displayWidth(by+rest) - columnGap; text != "" && room >= minLastColumnWidth {
-			rest += "  " + truncateWidth(sanitize(text), room)
+		if left := width - displayWidth(by+rest) - columnGap; f.Cached != nil && left >= minLastColumnWidth {
+			rest += "  " + truncateWidth("pulled "+units.Ago(f.Cached.LastPull, u.now()), left)
 		}
 		lines = append(lines, ttyLine{t, by, rest})
+		if f.NoHolder {
+			lines = append(lines, ttyLine{toneWarn, "  " + noHolderMark, ""})
+		}
 		if f.Cached != nil && len(f.Cached.Members) > 0 {
 			lines = append(lines, ttyLine{tonePlain, truncateWidth("  held by "+holderNames(f.Cached), width), ""})
 		}
@@ -105,6 +104,10 @@ func searchTTYLines(u *ui, found []api.Found) []ttyLine {
 			for _, line := range fitLine("  "+sanitize(text), width) {
 				lines = append(lines, ttyLine{toneWarn, line, ""})
 			}
+		}
+		// Text that untrusted sharers chose is never shown.
+		if text := cmp.Or(oneLine(f.Description), oneLine(f.Title)); text != "" && f.Shared == nil {
+			lines = append(lines, ttyLine{tonePlain, truncateWidth("  "+quoteBar+sanitize(text), width), ""})
 		}
 	}
 	return lines
@@ -131,7 +134,9 @@ func searchResultDetails(f api.Found) string {
 	switch {
 	case f.Cached != nil && f.Cached.Blocked:
 		text += "  blocked"
-	case f.Cached != nil && !f.Cached.Complete:
+	case f.Cached != nil && f.Cached.OnlyMembers && !f.Local:
+		text += "  on other members"
+	case f.Cached != nil && !f.Cached.Complete && !f.Local:
 		text += "  incomplete"
 	case f.Local, f.Cached != nil:
 		text += "  here"

@@ -20,7 +20,8 @@ func newShowCommand(g *global) *cobra.Command {
 		Use:   "show TARGET",
 		Short: "Show an image's details, files and holders",
 		Long: `Show a published, shared or cached image. Name a cached image as you would for docker pull. The
-node asks no registry, and does not count this as a pull.`,
+node asks no registry, and does not count this as a pull. If the image is not here, it checks
+that a holder answers. In a site, it also finds the images that only other members have cached.`,
 		Example: `  dockchain show alice/debian:12
   dockchain show postgres:17
   dockchain show me/app:1.0 -o json
@@ -78,8 +79,8 @@ func shownView(u *ui, s api.Shown, layers string) view {
 		}
 	}
 	add("image", s.Ref)
-	add("title", oneLine(s.Title))
-	add("description", oneLine(s.Description))
+	add("title", u.quote(oneLine(s.Title)))
+	add("description", u.quote(oneLine(s.Description)))
 	add("author", s.Author)
 	add("digest", s.Digest)
 	add("media type", s.MediaType)
@@ -105,10 +106,14 @@ func shownView(u *ui, s api.Shown, layers string) view {
 		add("readme", units.Bytes(s.Readme.Size)+", shown by --readme")
 	}
 	for _, key := range slices.Sorted(maps.Keys(s.Labels)) {
-		add("label", key+"="+s.Labels[key])
+		add("label", u.quote(key+"="+s.Labels[key]))
 	}
-	for _, h := range s.Holders {
-		add("holder", h)
+	if s.NoHolder {
+		add("available", "no holder answers")
+	} else {
+		for _, h := range s.Holders {
+			add("holder", h)
+		}
 	}
 	for _, b := range s.Blobs {
 		here := ""
@@ -117,7 +122,7 @@ func shownView(u *ui, s api.Shown, layers string) view {
 		}
 		add("file", b.Digest+"  "+units.Bytes(b.Size)+here)
 	}
-	v.lines = slices.Concat(nameLines(s.Names), transferLines(s.Moved), standingLines(u, s.Standing, s.AuthorStanding), opinionLines(s.Opinions))
+	v.lines = slices.Concat(nameLines(s.Names), transferLines(s.Moved), standingLines(u, s.Standing, s.AuthorStanding), opinionLines(u, s.Opinions))
 	v.lines = append(v.lines, sharedLines(u, s.Shared)...)
 	if s.Magnet != "" {
 		v.lines = append(v.lines, s.Magnet)

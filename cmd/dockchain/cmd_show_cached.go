@@ -54,7 +54,7 @@ func hereText(f api.Found) string {
 	switch {
 	case len(f.LocalPlatforms) > 0:
 		return "only " + strings.Join(f.LocalPlatforms, ", ")
-	case f.Local || f.Cached == nil:
+	case f.Local || f.Cached == nil || f.Cached.OnlyMembers:
 		return yesNo(f.Local)
 	case !f.Cached.Complete:
 		return "incomplete"

@@ -45,11 +45,17 @@ func (v view) withTTYSummary(ctx context.Context, g *global, c *api.Client, s ap
 			}
 		}
 	}
+	if s.NoHolder {
+		v.ttyHeader = append(v.ttyHeader, ttyLine{toneWarn, "no holder answers", ": peers cannot send this image now"})
+	}
 	v.ttyHeader = append(v.ttyHeader, ttyLine{})
 	v.rows = slices.DeleteFunc(v.rows, func(row []string) bool {
-		return row[0] == "image" || row[0] == "revoked" || row[0] == "unmet rules" || row[0] == "file" && !files
+		return slices.Contains([]string{"image", "revoked", "unmet rules", "available"}, row[0]) || row[0] == "file" && !files
 	})
-	if accepted {
+	switch {
+	case accepted && s.NoHolder && s.Shared == nil:
+		v.ttyFooter = []ttyLine{{}, {tonePlain, "To keep trying:", ""}, {tonePlain, g.commandLine("fetch " + s.Ref + " --detach"), ""}}
+	case accepted:
 		v.ttyFooter = []ttyLine{{}, {tonePlain, g.pullCommand(ctx, c, s), ""}}
 	}
 	return v

@@ -64,7 +64,7 @@ func inboxView(u *ui, list api.Threads) view {
 			th.About,
 			text.Name,
 			u.age(text.At),
-			shorten(cmp.Or(oneLine(text.Text), notArrivedText), 60) + inBrackets(threadNotes(th)),
+			cmp.Or(u.quoteInline(shorten(oneLine(text.Text), 60)), notArrivedText) + inBrackets(threadNotes(th)),
 		})
 	}
 	if len(list.Muted) > 0 {
@@ -89,11 +89,7 @@ func quoteLines(th api.Thread, t api.TalkText) []string {
 	if t.Text == "" {
 		return []string{head, "  " + notArrivedText}
 	}
-	lines := []string{head}
-	for line := range strings.SplitSeq(t.Text, "\n") {
-		lines = append(lines, "  | "+strings.ReplaceAll(line, "\t", "    "))
-	}
-	return lines
+	return append([]string{head}, quoteDocument("  ", t.Text)...)
 }
 
 func threadsView(list api.Threads, name string) view {

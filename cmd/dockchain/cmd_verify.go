@@ -184,7 +184,7 @@ func verifiedView(u *ui, v api.Verified) view {
 	if v.Shared == nil && !slices.ContainsFunc(v.Endorsements, func(e api.Endorsement) bool { return e.Name == "me" }) {
 		lines = append(lines, untrustedAuthorLines(u, v.Ref, v.Verdict)...)
 	}
-	lines = append(lines, opinionLines(v.Opinions)...)
+	lines = append(lines, opinionLines(u, v.Opinions)...)
 	lines = append(lines, sharedLines(u, v.Shared)...)
 	if u.isTTY() {
 		lines = append(lines, copyCheckedLines(v)...)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/node/api"
@@ -71,7 +72,11 @@ func runReadme(ctx context.Context, g *global, target string) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		res, err := c.Readme(ctx, target)
 		if err == nil {
-			return g.ui.print(view{value: res, names: []string{res.Digest}, text: res.Text})
+			v := view{value: res, names: []string{res.Digest}, text: res.Text}
+			if g.ui.isTableOnTerminal() {
+				v.text, v.lines = "", quoteDocument("", strings.TrimSuffix(res.Text, "\n"))
+			}
+			return g.ui.print(v)
 		}
 		if s, serr := c.Show(ctx, target); isOnlyCached(s.Found) {
 			err = &nameError{

@@ -25,7 +25,7 @@ func transferLines(moves []api.Move) []string {
 }
 
 // opinionLines formats an image's timestamp, endorsements and attestations.
-func opinionLines(o api.Opinions) []string {
+func opinionLines(u *ui, o api.Opinions) []string {
 	var lines []string
 	if o.Dated != nil {
 		lines = append(lines, o.Dated.String())
@@ -41,10 +41,14 @@ func opinionLines(o api.Opinions) []string {
 		if e.Unconfirmed {
 			line += " (not checked for revocation)"
 		}
-		if e.Comment != "" {
-			line += ": " + oneLine(e.Comment)
+		switch comment := u.quote(oneLine(e.Comment)); {
+		case comment == "":
+			lines = append(lines, line)
+		case u.isTableOnTerminal():
+			lines = append(lines, line+":", "    "+comment)
+		default:
+			lines = append(lines, line+": "+comment)
 		}
-		lines = append(lines, line)
 	}
 	if len(o.Attestations) > 0 {
 		lines = append(lines, "attested:")

@@ -48,16 +48,16 @@ func (g *global) warnNoPeers(ctx context.Context, c *api.Client, target string) 
 	if strings.HasPrefix(strings.ToLower(target), "magnet:") { // a magnet link can carry peer addresses
 		return false
 	}
-	shown, err := c.Show(ctx, target)
+	s, err := c.Status(ctx)
+	notes := noPeersHint(g.ui, s)
+	if err != nil || notes == nil || isOwnName(target) {
+		return false
+	}
+	shown, err := c.Show(ctx, target)                  // only now, because it would wait for peers
 	if isOnlyCached(shown.Found) || isNotCached(err) { // its registry has it
 		return false
 	}
 	if err == nil && shown.Local || err != nil && !errors.Is(err, api.ErrNotFound) {
-		return false
-	}
-	s, err := c.Status(ctx)
-	notes := noPeersHint(g.ui, s)
-	if err != nil || notes == nil || isOwnName(target) {
 		return false
 	}
 	for _, n := range notes {

@@ -263,7 +263,7 @@ func TestFirstMinutes(t *testing.T) {
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
-	want("search", b.sees(t, 80, "search", "hello"), `(?m)^bafkrei.…\w{4}/hello:1\n  signed by a stranger  [\d.]+ kB  dockchain\n`)
+	want("search", b.sees(t, 80, "search", "hello"), `(?m)^bafkrei.…\w{4}/hello:1\n  signed by a stranger  [\d.]+ kB\n  \| dockchain\n`)
 	ref := strings.TrimSpace(b.output(t, "search", "hello", "-o", "name"))
 	want("fetch --load without Docker", b.sees(t, 80, "fetch", ref, "--load"), `cannot\s+reach the Docker Engine`)
 	want("images", b.output(t, "images"), `(?m)^0 images, `) // it was said before the download

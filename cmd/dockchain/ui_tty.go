@@ -58,32 +58,34 @@ func (u *ui) writeFitted(v view, width int, paints bool) string {
 	if len(v.rows) > 0 && v.header != nil {
 		out.WriteString(u.newTable(v, width).render(paints))
 	}
-	var lines []string
+	var paragraphs [][]string
 	if v.header == nil {
-		lines = u.writeKeyValues(v, width)
+		paragraphs = u.writeKeyValues(v, width)
 	}
 	for _, line := range v.lines {
 		if v.shortIDs || v.header != nil {
 			line = briefDigest(shortIDs(line))
 		}
-		if line = sanitize(line); v.noWrap || v.header == nil && v.rows == nil && !v.shortIDs {
-			lines = append(lines, line)
-			continue
+		switch line = sanitize(line); {
+		case isQuoted(line):
+			paragraphs = append(paragraphs, wrapQuoted(line, width))
+		case v.noWrap || v.header == nil && v.rows == nil && !v.shortIDs:
+			paragraphs = append(paragraphs, []string{line})
+		default:
+			paragraphs = append(paragraphs, fitLine(line, width))
 		}
-		lines = append(lines, fitLine(line, width)...)
 	}
-	text := ""
-	if len(lines) > 0 {
-		text = strings.Join(lines, "\n") + "\n"
+	for _, lines := range paragraphs {
+		if paints { // a continuation line may begin with a stranger's "accepted"
+			lines[0] = colourizeStates(lines[0])
+		}
+		out.WriteString(strings.Join(lines, "\n") + "\n")
 	}
-	if paints {
-		text = colourizeStates(text)
-	}
-	return out.String() + text
+	return out.String()
 }
 
-// writeKeyValues renders rows without a header as aligned lines. A long last cell wraps with a hanging indent.
-func (u *ui) writeKeyValues(v view, width int) (lines []string) {
+// writeKeyValues returns the aligned lines of each row, without a header. A long last cell wraps with a hanging indent.
+func (u *ui) writeKeyValues(v view, width int) (rows [][]string) {
 	widths := map[int]int{}
 	for _, row := range v.rows {
 		for i, cell := range row[:len(row)-1] {
@@ -91,6 +93,7 @@ func (u *ui) writeKeyValues(v view, width int) (lines []string) {
 		}
 	}
 	for _, row := range v.rows {
+		var lines []string
 		begin := ""
 		for i, cell := range row[:len(row)-1] {
 			cell = sanitize(cell)
@@ -108,16 +111,21 @@ func (u *ui) writeKeyValues(v view, width int) (lines []string) {
 		words := strings.TrimLeft(last, " ")
 		begin += last[:len(last)-len(words)]
 		if displayWidth(begin+words) <= width {
-			lines = append(lines, strings.TrimRight(begin+words, " "))
+			rows = append(rows, append(lines, strings.TrimRight(begin+words, " ")))
 			continue
 		}
 		if displayWidth(begin) > width/2 {
 			lines = append(lines, strings.TrimRight(begin, " "))
 			begin = strings.Repeat(" ", widths[0]+columnGap)
 		}
-		lines = append(lines, hangingIndent{strings.TrimRight(begin, " "), words, displayWidth(begin)}.lines(width)...)
+		if isQuoted(words) {
+			lines = append(lines, wrapQuoted(begin+words, width)...)
+		} else {
+			lines = append(lines, hangingIndent{strings.TrimRight(begin, " "), words, displayWidth(begin)}.lines(width)...)
+		}
+		rows = append(rows, lines)
 	}
-	return lines
+	return rows
 }
 
 // columnsRegexp matches a line's indentation and up to three leading columns, each followed by two or more spaces.

@@ -9,9 +9,10 @@ func imageRouteDocs() []Route {
 				"stored on this node, for at least one platform. `group=true` returns one result for each " +
 				"repository. With `remote=true`, a node that has left logs out also sends the query to up to " +
 				"three index nodes, and adds their verified results within two seconds. With `cached=true`, the " +
-				"images that this node has pulled from other registries come first.",
+				"images that this node has pulled from other registries come first. With `site=true` too, " +
+				"members of the site see the query, and add the images that only they have.",
 			Query: "q=WORDS platform=OS/ARCH author=AUTHOR signer=trusted local=true group=true remote=true " +
-				"cached=true limit=25 offset=0",
+				"cached=true site=true limit=25 offset=0",
 			Answer: SearchPage{},
 		},
 		{

@@ -52,7 +52,9 @@ func (s *server) search(w http.ResponseWriter, r *http.Request) {
 
 func searchRequest(q url.Values) (SearchRequest, error) {
 	req := SearchRequest{Query: q.Get("q"), Platform: q.Get("platform"), Author: q.Get("author"), Signer: q.Get("signer")}
-	switches := map[string]*bool{"local": &req.Local, "group": &req.Group, "remote": &req.Remote, "cached": &req.Cached}
+	switches := map[string]*bool{
+		"local": &req.Local, "group": &req.Group, "remote": &req.Remote, "cached": &req.Cached, "site": &req.Site,
+	}
 	for name, into := range switches {
 		switch text := q.Get(name); text {
 		case "", "false":
@@ -92,7 +94,9 @@ func (c *Client) SearchPage(ctx context.Context, req SearchRequest) (SearchPage,
 			q.Set(name, value)
 		}
 	}
-	switches := map[string]bool{"local": req.Local, "group": req.Group, "remote": req.Remote, "cached": req.Cached}
+	switches := map[string]bool{
+		"local": req.Local, "group": req.Group, "remote": req.Remote, "cached": req.Cached, "site": req.Site,
+	}
 	for name, value := range switches {
 		if value {
 			q.Set(name, "true")

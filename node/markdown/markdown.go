@@ -16,6 +16,11 @@
 // any input.
 package markdown
 
+import (
+	"strings"
+	"unicode"
+)
+
 // Kinds of nodes, with the children that each has: first blocks, then inline nodes.
 const (
 	Heading   = "heading"   // a heading of level 1 to 6; children are inline nodes
@@ -64,5 +69,23 @@ const (
 func Parse(document string) []Node {
 	source := sourceOf(document)
 	t := treeBuilder{source: source, nodes: MaxNodes, text: MaxText}
-	return t.blocks(parse(source), 0)
+	nodes := t.blocks(parse(source), 0)
+	replaceOverrides(nodes)
+	return nodes
+}
+
+// replaceOverrides replaces the characters that override, embed or isolate a direction of writing with U+FFFD. It
+// runs on the tree, because the source can spell them as entities.
+func replaceOverrides(nodes []Node) {
+	replace := func(r rune) rune {
+		if r >= '\u202a' && r <= '\u202e' || r >= '\u2066' && r <= '\u2069' {
+			return unicode.ReplacementChar
+		}
+		return r
+	}
+	for i := range nodes {
+		n := &nodes[i]
+		n.Text, n.Link = strings.Map(replace, n.Text), strings.Map(replace, n.Link)
+		replaceOverrides(n.Children)
+	}
 }

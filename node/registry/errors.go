@@ -137,13 +137,25 @@ func (r *Registry) writeError(x *requestState, err error) {
 	})
 	x.w.Header().Set("Content-Type", "application/json")
 	x.w.Header().Set("Content-Length", strconv.Itoa(len(body)))
-	if (e.Status == http.StatusForbidden || e.Status == http.StatusBadGateway) &&
-		statusline.Send(x.w.ResponseWriter, x.req, e.Status, e.Message, x.w.stall) {
-		x.w.wroteHeader, x.w.status = true, e.Status
-		return
+	if status, ok := x.statusWithReason(e, err); ok {
+		if sent := statusline.Send(x.w.ResponseWriter, x.req, status, e.Message, x.w.stall); sent {
+			x.w.wroteHeader, x.w.status = true, status
+			return
+		}
 	}
 	x.w.WriteHeader(e.Status)
 	if x.req.Method != http.MethodHead {
 		_, _ = x.w.Write(body)
 	}
+}
+
+// statusWithReason returns the status under which a HEAD request gets e's message in the status line, if it does.
+//
+// containerd reports every 404 as "not found", and clients retry a 5xx. So another author's release without a holder
+// gets 424. The 404 stays where clients act on it: before a push, and when they can fall back to a registry.
+func (ex *requestState) statusWithReason(e *Error, err error) (status int, ok bool) {
+	if errors.Is(err, errdefs.ErrNoHolderAnswers) && ex.repo.owner == ownAuthor && !ex.isMirrorClient() {
+		return http.StatusFailedDependency, true
+	}
+	return e.Status, e.Status == http.StatusForbidden || e.Status == http.StatusBadGateway
 }

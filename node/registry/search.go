@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -111,16 +112,25 @@ func (s *search) repositories(ctx context.Context, found []authorlog.Found, n in
 			continue
 		}
 		seen[name] = true
-		about := f.Title
-		if f.Description != "" {
-			about = f.Description
-		}
-		if f.Shared != nil {
-			about = f.Shared.Summary(time.Now())
-		}
-		results = append(results, searchResult{Name: sanitizeLine(name), Description: sanitizeLine(about), Stars: s.stars(ctx, name)})
+		results = append(results, searchResult{Name: sanitizeLine(name), Description: describeResult(f), Stars: s.stars(ctx, name)})
 	}
 	return results
+}
+
+// describeResult returns the only text that docker search shows. The node's words come first, and the author's are
+// quoted.
+func describeResult(f authorlog.Found) string {
+	text := sanitizeLine(cmp.Or(f.Description, f.Title))
+	switch {
+	case f.Shared != nil:
+		text = sanitizeLine(f.Shared.Summary(time.Now()))
+	case text != "":
+		text = strconv.Quote(text)
+	}
+	if f.NoHolder {
+		return strings.TrimSpace("[no holder answered] " + text)
+	}
+	return text
 }
 
 // repositoryIn returns the image reference ref without its tag and digest.

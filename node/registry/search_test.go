@@ -41,7 +41,7 @@ func TestSearch(t *testing.T) {
 	t.Parallel()
 	catalogue := &fakeCatalogue{found: []authorlog.Found{
 		{Ref: "alice/debian:12", Description: "bookworm"}, {Ref: "alice/debian:11", Description: "bullseye"},
-		{Ref: "bafkreix/org/app:1@sha256:ab", Title: "An app"}, {Ref: "me/x:1"},
+		{Ref: "bafkreix/org/app:1@sha256:ab", Title: `An " app`, NoHolder: true}, {Ref: "me/x:1"},
 		{Ref: "docker.io/library/debian:12", Title: "a stranger's word", Shared: &authorlog.Shared{People: 3, Since: time.Date(2020, 12, 3, 0, 0, 0, 0, time.UTC)}},
 	}}
 	stars := func(_ context.Context, name string) int { return len(name) }
@@ -52,10 +52,10 @@ func TestSearch(t *testing.T) {
 		want        []searchResult
 	}{
 		{"docker's", "q=debian&n=25", nil, 200, []searchResult{
-			{Name: "alice/debian", Description: "bookworm", Stars: 12}, {Name: "bafkreix/org/app", Description: "An app", Stars: 16}, {Name: "me/x", Stars: 4},
+			{Name: "alice/debian", Description: `"bookworm"`, Stars: 12}, {Name: "bafkreix/org/app", Description: `[no holder answered] "An \" app"`, Stars: 16}, {Name: "me/x", Stars: 4},
 			{Name: "docker.io/library/debian", Description: "shared by 3 people; same digest since 3 December 2020", Stars: 24},
 		}},
-		{"bounded", "q=debian&n=1", nil, 200, []searchResult{{Name: "alice/debian", Description: "bookworm", Stars: 12}}},
+		{"bounded", "q=debian&n=1", nil, 200, []searchResult{{Name: "alice/debian", Description: `"bookworm"`, Stars: 12}}},
 		{"an author that nobody knows", "q=nobody/x", errdefs.ErrNoAlias, 200, []searchResult{}},
 		{"CVE-2023-2253 an endless page", "q=x&n=1000000000", nil, 400, nil},
 		{"no number", "q=x&n=x", nil, 400, nil},
@@ -105,7 +105,7 @@ func TestSearchIsHarmlessCVE202246165CVE202026283(t *testing.T) {
 	if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.HasPrefix(got.Results[0].Description, "evil [31m 2J gnp <script>x") || utf8.RuneCountInString(got.Results[0].Description) > maxDescription+1 {
+	if !strings.HasPrefix(got.Results[0].Description, `"evil [31m 2J gnp <script>x`) || utf8.RuneCountInString(got.Results[0].Description) > maxDescription+3 {
 		t.Errorf("description %q", got.Results[0].Description)
 	}
 	if strings.Contains(w.Body.String(), "<script>") {

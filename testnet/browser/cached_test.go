@@ -46,7 +46,11 @@ func TestCachedImages(t *testing.T) {
 	b.press("All of office")
 	b.press(apiImage) // only the other member has it
 	b.says("This image is not cached on this node.")
+	b.says("Members that have it")
 	b.checkBothSizes("uncached image")
+	has[bool](b, `(location.hash = "#/search/" + encodeURIComponent("`+apiImage+`"), true)`)
+	b.says("1 result")
+	b.says("on other members")
 }
 
 // A user finds a cached image with two platforms by keyboard, then pins, unpins and removes it.

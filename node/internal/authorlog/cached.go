@@ -2,7 +2,7 @@ package authorlog
 
 import "time"
 
-// Cached describes an image that this node has pulled from another registry.
+// Cached describes an image that this node, or a member of its site, has pulled from another registry.
 type Cached struct {
 	Repository string    `json:"repository"`          // HOST/REPO
 	Tags       []string  `json:"tags,omitempty"`      // the tags that pointed to it when they were last pulled
@@ -13,6 +13,8 @@ type Cached struct {
 	Platforms  []string  `json:"platforms,omitempty"` // the platforms that are complete on this node
 	Pinned     bool      `json:"pinned"`
 	Blocked    bool      `json:"blocked,omitempty"` // the node refuses it because of a block
+	// OnlyMembers is set if this node has not cached the image under this name. Other members have described it.
+	OnlyMembers bool `json:"only_members,omitempty"`
 	// UnmetRules says how the signatures on this node fall short of the user's rules. A pull looks for more, and fails
 	// without them. Only show sets it.
 	UnmetRules string `json:"unmet_rules,omitempty"`

@@ -154,6 +154,8 @@ type SearchRequest struct {
 	Remote bool `json:"remote,omitempty"`
 	// Cached also finds the images that this node has pulled from other registries, and lists them first.
 	Cached bool `json:"cached,omitempty"`
+	// Site, with Cached, also sends the query to the members of the site, and finds the images that only they have.
+	Site bool `json:"site,omitempty"`
 }
 
 // Values of Found.Signer, which says how the signer of a search result relates to the user.
@@ -189,12 +191,14 @@ type Found struct {
 	// LocalPlatforms are the platforms on this node, if only some of them are.
 	LocalPlatforms []string `json:"local_platforms,omitempty"`
 	Score          float64  `json:"score"`
+	// NoHolder is set if no node with the image answered the last show, fetch or pull, at most ten minutes ago.
+	NoHolder bool `json:"no_holder,omitempty"`
 	// Unwitnessed says how many witnesses have cosigned the release, if this node's policy requires more.
 	Unwitnessed string `json:"unwitnessed,omitempty"`
 	// Shared describes an image from another registry, and is nil for releases. Ref is then its name in that registry,
 	// and Digest and Magnet belong to the first shared digest.
 	Shared *Shared `json:"shared,omitempty"`
-	// Cached is set for an image that this node has pulled from another registry. Ref is then its name there.
+	// Cached is set for an image that this node or a member has pulled from another registry. Ref is then its name there.
 	Cached *Cached `json:"cached,omitempty"`
 	// Standing is the image's score from run reports by people you trust. It is nil if there are none.
 	Standing *runs.Standing `json:"standing,omitempty"`

@@ -2,6 +2,7 @@ package errdefs
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
@@ -26,6 +27,12 @@ type notCachedError struct{}
 
 func (notCachedError) Error() string   { return "is not cached on this node" }
 func (notCachedError) Unwrap() []error { return []error{ErrNotFound, ErrNoAlias} }
+
+// ErrNoHolderAnswers is the ErrTimeout of an image that no reachable node has.
+var ErrNoHolderAnswers = fmt.Errorf("%w: no holder answers", ErrTimeout)
+
+const noHolderHint = "ask the image's author to start a node that has it, or keep trying with dockchain fetch --detach; " +
+	"dockchain peers lists your connections"
 
 // ErrOwnName means that the user tried to publish under an unknown author name instead of "me".
 var ErrOwnName = errors.New("you publish under your own name, which is me")
@@ -64,6 +71,9 @@ func causes() []cause {
 func withCauseHint(p Problem, err error) Problem {
 	if p.Hint == loginHint && errors.Is(err, upstream.ErrPrivateAddress) {
 		p.Hint = privateAddressHint
+	}
+	if p.Err == ErrTimeout && errors.Is(err, ErrNoHolderAnswers) {
+		p.Hint = noHolderHint
 	}
 	if p.Err != ErrBadRequest && p.Err != ErrNoAlias && p.Err != transport.ErrIncomplete {
 		return p

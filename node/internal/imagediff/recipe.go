@@ -162,14 +162,20 @@ func (r recipe) validate() error {
 
 // String returns a one-line description of the source that the image was built from.
 func (r recipe) String() string {
-	text := r.url
+	word := func(s string) string { // several words of the author could pass for the rest of the sentence
+		if strings.ContainsFunc(s, func(c rune) bool { return c <= ' ' || c > '~' }) {
+			return fmt.Sprintf("%q", s)
+		}
+		return s
+	}
+	text := word(r.url)
 	if r.dir != "" {
-		text += ", directory " + r.dir + ","
+		text += ", directory " + word(r.dir) + ","
 	}
 	if commitRegexp().MatchString(r.revision) {
 		text += " at " + r.revision[:7]
 	} else if r.revision != "" {
-		text += " at " + r.revision
+		text += " at " + word(r.revision)
 	}
 	if text = strings.TrimSuffix(text, ",") + ", says " + r.claimedBy; r.isHint {
 		text += "; this is only a hint: it was built from a local directory"

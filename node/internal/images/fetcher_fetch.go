@@ -198,7 +198,13 @@ func (f *Fetcher) download(
 			errors.Is(cause, errdefs.ErrStorageQuota)) {
 		return cause
 	}
+	if err != nil && dl.lacksHolders(ctx, err) {
+		f.log.Debug("no holder answers", "infohash", ih, "err", err)
+		f.deps.Seeder.availability.record(ih, false)
+		return errdefs.ErrNoHolderAnswers
+	}
 	if err == nil {
+		f.deps.Seeder.availability.record(ih, true)
 		dl.close()
 		if err := f.deps.Blobs.DropPartial(dl.flatKey()); err != nil {
 			f.log.Warn("cannot remove the partial download of the image torrent", "err", err)

@@ -284,6 +284,8 @@ func (f *Fetcher) findAmongPeers(
 		return nil, refused
 	case errors.Is(context.Cause(whole), context.Canceled):
 		return nil, context.Canceled
+	case t.Magnet != nil:
+		return nil, errdefs.ErrNoHolderAnswers
 	default:
 		return nil, errdefs.ErrTimeout
 	}

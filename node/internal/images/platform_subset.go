@@ -87,9 +87,11 @@ func (li *LocalImage) hasManifest(manifest digest.Digest) bool {
 	return li.Subset == nil || slices.Contains(li.Subset.manifests, manifest)
 }
 
-// FillLocalStatus sets f.Local if image ih is complete, or f.LocalPlatforms if it is partially stored.
+// FillLocalStatus sets f.Local if image ih is complete, or f.LocalPlatforms if it is partially stored. Otherwise it
+// sets f.NoHolder from what the node remembers. It sends no request.
 func (s *Seeder) FillLocalStatus(ih metainfo.Infohash, f *authorlog.Found) {
 	hold, ok := s.Inventory.Get(ih)
+	f.NoHolder = !ok && s.availability.isUnanswered(ih)
 	if f.Local = ok && hold.Subset == nil; ok && hold.Subset != nil {
 		f.LocalPlatforms = hold.Subset.Platforms
 	}

@@ -61,6 +61,7 @@ type Seeder struct {
 	released      *access.Gate     // opens the blobs of valid releases
 	reusable      *access.Gate     // opens the layers from which downloads may copy chunks
 	overflow      *overflow
+	availability  availability
 	hashes        hashCache
 	accessTimes   accessTimes
 	dhtRecords    dhtRecords
@@ -91,6 +92,7 @@ func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, er
 		AnnounceQueue: make(chan *LocalImage, maxAnnounceQueue),
 		dhtRecords:    dhtRecords{waiting: map[string]waitingRecord{}},
 		overflow:      newOverflow(maxOverflowBytes),
+		availability:  newAvailability(),
 		logs:          newLogAnnouncer(deps.Store, deps.Quotas, deps.Net, log),
 		hashes:        hashCache{maxBytes: maxHashCacheBytes},
 	}

@@ -81,6 +81,7 @@ type CachedImage struct {
 	pulledAs    upstream.Ref    // the repository, as a client spelled it
 	manifests   []digest.Digest // those that Root lists and that have a record
 	isAnonymous bool            // one of its tags was resolved without a login
+	atMembers   *memberCopies   // set if only other members have it
 }
 
 // ID returns the image's repository and digest.

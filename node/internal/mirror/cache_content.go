@@ -34,12 +34,17 @@ type CachedContent struct {
 func (c CachedContent) HasAllPlatforms() bool { return c.Complete && len(c.Here) == len(c.Platforms) }
 
 // Inspect looks for the files of img. A file counts only if a pull of img would get it without a download.
-func (c *Cache) Inspect(img CachedImage) CachedContent { return c.inspectFor(access.Local, img) }
+func (c *Cache) Inspect(img CachedImage) CachedContent {
+	if img.atMembers != nil {
+		return img.atMembers.content
+	}
+	return c.inspectFor(access.Local, img)
+}
 
 // Describe returns the API's form of img, and the result of [Cache.Inspect].
 func (c *Cache) Describe(img CachedImage) (*authorlog.Cached, CachedContent) {
 	content := c.Inspect(img)
-	return &authorlog.Cached{
+	cached := &authorlog.Cached{
 		Repository: img.Repository,
 		Tags:       img.Tags,
 		LastPull:   img.LastPull,
@@ -49,7 +54,11 @@ func (c *Cache) Describe(img CachedImage) (*authorlog.Cached, CachedContent) {
 		Platforms:  content.Here,
 		Pinned:     c.deps.IsPinned(img.Root.Digest),
 		Blocked:    c.isBlocked(img),
-	}, content
+	}
+	if img.atMembers != nil {
+		cached.OnlyMembers, cached.Members = true, img.atMembers.holders
+	}
+	return cached, content
 }
 
 func (c *Cache) isBlocked(img CachedImage) bool {

@@ -105,11 +105,19 @@ func (c *Cache) askMembers(ctx context.Context, q holdsRequest) (Holders, error)
 		return err
 	})
 	for _, holders := range of {
-		slices.SortFunc(holders, func(a, b Holder) int {
-			return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Peer, b.Peer))
-		})
+		slices.SortFunc(holders, compareHolders)
 	}
 	return Holders{Of: of, Offered: offered, Unknown: len(missed)}, err
+}
+
+func compareHolders(a, b Holder) int {
+	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Peer, b.Peer))
+}
+
+// validPlatforms reports whether a member's list of platforms is short and canonical.
+func validPlatforms(all []string) bool {
+	isMalformed := func(platform string) bool { return platform == "" || canonicalPlatform(platform) != platform }
+	return len(all) <= maxHeldPlatforms && !slices.ContainsFunc(all, isMalformed)
 }
 
 // HandleHolds tells a member which of the images in its request this node can serve completely.
@@ -170,11 +178,10 @@ func decodeHoldsRequest(b []byte) (q holdsRequest, err error) {
 
 // decodeHoldsResponse decodes and validates the response to a request with the given number of keys.
 func decodeHoldsResponse(b []byte, keys int) (a holdsResponse, err error) {
-	isMalformed := func(platform string) bool { return platform == "" || canonicalPlatform(platform) != platform }
 	ok := json.Unmarshal(b, &a) == nil && a.Held != nil
 	for _, list := range []map[int][]string{a.Held, a.Offered} {
 		for i, platforms := range list {
-			ok = ok && i >= 0 && i < keys && len(platforms) <= maxHeldPlatforms && !slices.ContainsFunc(platforms, isMalformed)
+			ok = ok && i >= 0 && i < keys && validPlatforms(platforms)
 		}
 	}
 	if !ok {

@@ -6,6 +6,7 @@ import "github.com/dockchains/dockchain/node/internal/peers"
 // sender, so the handler must treat all members alike.
 var forwardedOps = []string{
 	peers.OpHolds,
+	peers.OpCached,
 	peers.OpRoster,
 	peers.OpView,
 	peers.OpReport,

@@ -13,6 +13,7 @@ func (s *Services) buildViews(cfg Config, deps Deps) error {
 		Quotas:     s.Quotas,
 		Syncer:     s.Syncer,
 		Seeder:     s.Seeder,
+		Fetcher:    s.Fetcher,
 		Documents:  s.Documents,
 		Approver:   s.Approver,
 		Rater:      s.Rater,

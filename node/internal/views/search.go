@@ -34,6 +34,7 @@ type ImagesDeps struct {
 	Quotas     *authorlog.Quotas
 	Syncer     *authorlog.Syncer
 	Seeder     *images.Seeder
+	Fetcher    *images.Fetcher
 	Documents  *images.Documents
 	Approver   *trustpolicy.Approver
 	Rater      *trustpolicy.Rater
@@ -61,7 +62,7 @@ func (x Images) Search(ctx context.Context, req authorlog.SearchRequest) ([]auth
 	return page.Results, page.Total, err
 }
 
-// SearchPage returns a page of matching images. It uses the network only if req.Remote is set.
+// SearchPage returns a page of matching images. It uses the network only if req.Remote or req.Site is set.
 func (x Images) SearchPage(ctx context.Context, req authorlog.SearchRequest) (SearchPage, error) {
 	q, err := x.query(ctx, req)
 	if err != nil {
@@ -69,7 +70,7 @@ func (x Images) SearchPage(ctx context.Context, req authorlog.SearchRequest) (Se
 	}
 	var cached []cachedHit
 	if req.Cached {
-		if cached, err = x.searchCache(q); err != nil {
+		if cached, err = x.searchCache(ctx, q, req.Site); err != nil {
 			return SearchPage{}, err
 		}
 	}

@@ -21,11 +21,11 @@ type cachedHit struct {
 }
 
 // searchCache returns all cached images that match q: exact names first, and then the most recently pulled.
-func (x Images) searchCache(q index.Query) ([]cachedHit, error) {
+func (x Images) searchCache(ctx context.Context, q index.Query, site bool) ([]cachedHit, error) {
 	if q.Author != "" || q.Authors != nil || q.Infohash != "" || len(q.Labels) > 0 {
 		return nil, nil
 	}
-	all, err := x.deps.Cache.List()
+	all, err := x.listCached(ctx, q, site)
 	if err != nil {
 		return nil, err
 	}
@@ -168,6 +168,10 @@ func (x Images) mergedPage(
 	for i, h := range window(cached, q.Offset, q.Limit) {
 		f, _ := x.cachedResult(ctx, h)
 		if k := shared[h.name]; k != nil {
+			if f.Cached.OnlyMembers { // this node may have fetched the shared copy
+				fetched := x.sharedResult(ctx, h.name, k)
+				f.Local, f.LocalPlatforms = fetched.Local, fetched.LocalPlatforms
+			}
 			f.Shared = k.View(h.name, x.deps.Seeder.LinkTo)
 			f.Magnet, f.Standing = f.Shared.Digests[0].Magnet, x.standingOf(index.Record{Repo: h.Repository})
 		}

@@ -2,6 +2,7 @@ package views
 
 import (
 	"context"
+	"sync"
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
@@ -62,7 +63,7 @@ func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) 
 	if s.Tags, err = x.siblingTags(rec); err != nil {
 		return authorlog.Shown{}, err
 	}
-	if err := x.showReputation(ctx, &s, rec, ih); err != nil {
+	if err := x.askNetwork(ctx, &s, rec, ih); err != nil {
 		return authorlog.Shown{}, err
 	}
 	if s.Unwitnessed, err = x.deps.Validator.UnwitnessedReason(rec.Author, rec.Index); err != nil {
@@ -144,7 +145,7 @@ func (x Images) showShared(ctx context.Context, name string, k *authorlog.KnownI
 		return s, err
 	}
 	rec := index.Record{Digest: k.Said[0].Digest, Infohash: k.Said[0].Infohash, Repo: ref.Repository()}
-	return s, x.showReputation(ctx, &s, rec, ih)
+	return s, x.askNetwork(ctx, &s, rec, ih)
 }
 
 // standingOf returns the score of r's repository, which rates how reliably its images ran for people, or nil if it has
@@ -155,6 +156,18 @@ func (x Images) standingOf(r index.Record) *runs.Standing {
 		return nil
 	}
 	return &runs.Standing{Score: s.Score, People: s.People}
+}
+
+// askNetwork adds to s what others say about image ih, and whether a holder answers.
+func (x Images) askNetwork(ctx context.Context, s *authorlog.Shown, r index.Record, ih metainfo.Infohash) error {
+	var probe sync.WaitGroup
+	if r.Revoked == "" { // nobody serves a revoked image
+		probe.Go(func() { x.deps.Fetcher.ProbeHolders(ctx, ih, r.Digest) })
+	}
+	err := x.showReputation(ctx, s, r, ih)
+	probe.Wait()
+	x.deps.Seeder.FillLocalStatus(ih, &s.Found)
+	return err
 }
 
 // showReputation adds the opinions of image ih to s, and the reliability scores of the image and of its author.

@@ -28,7 +28,7 @@ type cachedMatch struct {
 
 // showUnreleased describes a shared or cached image. noRelease says why text names no release.
 func (x Images) showUnreleased(ctx context.Context, text string, noRelease error) (authorlog.Shown, error) {
-	m, notCached := x.findCached(text, noRelease)
+	m, notCached := x.findCached(ctx, text, true, noRelease)
 	name, k, notShared := x.deps.Catalog.Shares.Lookup(ctx, x.deps.Approver.People(), text)
 	switch {
 	case notShared != nil && notCached != nil:
@@ -42,6 +42,7 @@ func (x Images) showUnreleased(ctx context.Context, text string, noRelease error
 	case s.Digest != "" && m.HasDigest(s.Digest):
 		s.Cached, _ = x.deps.Cache.Describe(m.CachedImage)
 		err = x.addCachedDetails(ctx, s.Cached, m)
+		s.NoHolder = s.NoHolder && !s.Cached.Complete && len(s.Cached.Members) == 0
 	case m.byDigest:
 		return x.showCached(ctx, m)
 	default:
@@ -75,8 +76,8 @@ func (x Images) addCachedDetails(ctx context.Context, c *authorlog.Cached, m cac
 }
 
 // findCached returns the cached image that text names, as Docker reads names. If there is none, and text may as well
-// mean an author's image, the error is noRelease.
-func (x Images) findCached(text string, noRelease error) (m cachedMatch, _ error) {
+// mean an author's image, the error is noRelease. If site is set, members are asked for an image that is not here.
+func (x Images) findCached(ctx context.Context, text string, site bool, noRelease error) (m cachedMatch, _ error) {
 	want, ok := x.cachedName(text)
 	if !ok {
 		return m, noRelease
@@ -86,6 +87,13 @@ func (x Images) findCached(text string, noRelease error) (m cachedMatch, _ error
 		return m, err
 	}
 	found := want.among(all)
+	if len(found) == 0 && site {
+		others, err := x.lookUpAtMembers(ctx, all, want)
+		if err != nil {
+			return m, err
+		}
+		found, all = want.among(others), append(all, others...)
+	}
 	if len(found) == 0 {
 		if tags := window(tagsOf(all, want.repo), 0, maxSuggestedTags); len(tags) > 0 {
 			return m, fmt.Errorf("%w: %s %w. Cached tags: %s",
@@ -172,7 +180,7 @@ func (x Images) Contents(ctx context.Context, req images.ContentsRequest) (image
 	if !errdefs.IsNoRelease(err) {
 		return out, err
 	}
-	m, err := x.findCached(req.Target, err)
+	m, err := x.findCached(ctx, req.Target, false, err)
 	if err != nil {
 		return out, err
 	}

@@ -1,5 +1,5 @@
 // Cached images of other registries: their rows in lists, and their own view.
-import {command, copier, facts, heading, make, sheet, shown, soft, theirs} from "./elements.js";
+import {command, copier, facts, heading, make, quoted, sheet, shown, soft, theirs} from "./elements.js";
 import {get, pullCached, query, status} from "./node.js";
 import {ago, bytes, count, named, to} from "./words.js";
 import {badge, signer} from "./signer.js";
@@ -20,6 +20,7 @@ import {keepControls} from "./keeping.js";
  * @property {boolean} [private]
  * @property {boolean} [intranet]
  * @property {boolean} [blocked]
+ * @property {boolean} [only_members] other members have it, and this node does not
  * @property {string} [unmet_rules] how the stored signatures fall short of the user's rules
  * @property {boolean} [complete] at least one platform is complete on this node
  * @property {string[]} [platforms] those that are complete on this node
@@ -48,6 +49,7 @@ const accessText = cached => cached.private ? "private" : cached.intranet ? "int
 
 /** @param {CachedImage} image */
 function storedText({cached, local_platforms: stored}) {
+  if (cached.only_members) return "on other members";
   if (!cached.complete) return toned("mind", "partly on this node");
   return `${platformNames(stored)} on this node`.trim();
 }
@@ -65,7 +67,7 @@ export function cachedRow(image) {
     cached.blocked ? badge("no", "✗") : signed ? badge("yes", "✓") : badge("none", "↓"),
     make("p", {class: "name"}, make("a", {href: to(ref), class: "open"}, named(ref)), otherTags(image)),
     copier(["Copy", make("span", {class: "wide"}, " pull")], ref, () => pullCached(ref)),
-    !!image.description && theirs("p", image.description, {class: "says"}),
+    !!image.description && quoted("p", image.description, "says"),
     smallPrint("cached", cached.blocked && toned("no", "blocked"), signed && signatureText(image), accessText(cached),
       bytes(image.size), storedText(image), cached.last_pull && ["pulled ", ago(cached.last_pull)], holderNote(image)));
 }
@@ -117,14 +119,20 @@ export async function cachedView(box, image, signal) {
   const {ref, digest} = image, exact = `${image.cached.repository}@${digest}`;
   const buttons = make("div"), result = make("div"), details = make("div"), contents = make("div");
   const controls = keepControls(repaint, reload, signal);
+  const remove = removal(image, ref, digest, () => image.cached.pinned, () => location.replace("#/images"));
 
   function repaint() {
+    remove.hidden = !!image.cached.only_members;
     const keepable = {name: ref, digest, pinned: image.cached.pinned};
     redraw(buttons, controls.buttons(keepable));
     redraw(result, controls.result(keepable));
     redraw(details, cacheCards(image));
   }
   async function loadContents() {
+    if (image.cached.only_members) {
+      contents.replaceChildren(sheet(heading("Layers"), soft("This image is not cached on this node. Pull or pin it to see its layers.")));
+      return;
+    }
     contents.replaceChildren(...await get("contents" + query({ref: exact}), signal).then(
       found => [layersOf(found, exact, signal), startOf(found)],
       error => [sheet(heading("Layers"), soft(errorText(error)))]));
@@ -137,10 +145,10 @@ export async function cachedView(box, image, signal) {
   }
 
   const toolbar = command(pullCached(ref));
-  toolbar.append(buttons, removal(image, ref, digest, () => image.cached.pinned, () => location.replace("#/images")));
+  toolbar.append(buttons, remove);
   repaint();
   box.append(...shown([
-    !!image.description && theirs("p", image.description),
+    !!image.description && quoted("p", image.description),
     await tagLinks(image, signal),
     rulesWarning(image.cached),
     image.cached.blocked ? make("p", {class: "verdict no"}, "This node refuses the image, because it is blocked.")
@@ -151,7 +159,7 @@ export async function cachedView(box, image, signal) {
 }
 
 /**
- * Returns the view of an image that this node has not cached, such as one that only another member pulled.
+ * Returns the view of an image that this node has not cached, and that no member lists.
  * @param {string} ref
  */
 export const uncachedSheet = ref =>

@@ -2,7 +2,13 @@
 import {withBreaks} from "./wrapping.js";
 
 export const at = id => document.getElementById(id);
-export const shown = inside => inside.flat(Infinity).filter(c => c != null && c !== false);
+/**
+ * Replaces the characters that could reverse a text, or the words after it.
+ * @param {string} text
+ */
+export const withoutOverrides = text => text.replace(/[\u202a-\u202e\u2066-\u2069]/g, "\ufffd");
+const harmless = c => typeof c === "string" ? withoutOverrides(c) : c;
+export const shown = inside => inside.flat(Infinity).filter(c => c != null && c !== false).map(harmless);
 
 const mayHoldNames = new Set(["a", "b", "bdi", "code", "h1", "h2", "p"]);
 
@@ -10,7 +16,7 @@ const mayHoldNames = new Set(["a", "b", "bdi", "code", "h1", "h2", "p"]);
 function dress(e, attributes, inside) {
   for (const [name, value] of Object.entries(attributes ?? {})) {
     if (typeof value === "function") e.addEventListener(name, value);
-    else if (value != null && value !== false) e.setAttribute(name, value === true ? "" : value);
+    else if (value != null && value !== false) e.setAttribute(name, value === true ? "" : harmless(value));
   }
   e.append(...mayHoldNames.has(e.localName) ? shown(inside).flatMap(withBreaks) : shown(inside));
   return e;
@@ -23,10 +29,17 @@ export const soft = (...inside) => make("p", {class: "soft"}, ...inside);
 export const heading = (text, ...beside) => make("div", {class: "line"}, make("h2", {}, text), ...beside);
 // theirs is a text of a stranger, in the direction of its own script.
 export const theirs = (tag, text, attributes) => make(tag, {dir: "auto", ...attributes}, text);
+/**
+ * Returns free text that somebody else wrote, in a style that the page's own words never have.
+ * @param {string} tag
+ * @param {string} text
+ * @param {string} [classes]
+ */
+export const quoted = (tag, text, classes = "") => theirs(tag, text, {class: `quoted ${classes}`.trim()});
 
 // write changes a text only if it is another one, so that readers and screen readers are left alone.
 export function write(e, text) {
-  if (e.textContent !== text) e.textContent = text;
+  if (e.textContent !== harmless(text)) e.textContent = harmless(text);
 }
 
 export function trouble(...inside) {

@@ -1,5 +1,5 @@
 // One image: whose it is, how to get it, what it consists of, and what others say of it.
-import {make, sheet, heading, soft, theirs, action, copier, facts, label, write} from "./elements.js";
+import {make, quoted, sheet, heading, soft, theirs, action, copier, facts, label, write} from "./elements.js";
 import {ask, get, look, lost, query, pull, token} from "./node.js";
 import {ago, bytes, count, date, duration, isLink, linkName, named, parts, short} from "./words.js";
 import {badge, signer, stands, warnings} from "./signer.js";
@@ -17,7 +17,7 @@ import {withBreaks} from "./wrapping.js";
 import {imageLink} from "./cards.js";
 
 export async function imageView(box, ref, signal) {
-  const title = make("h1", {tabindex: -1}, isLink(ref) ? linkName(ref) : named(ref)), head = make("div", {class: "line title"}, title), wait = soft("");
+  const title = make("h1", {tabindex: -1}, isLink(ref) ? quoted("span", linkName(ref)) : named(ref)), head = make("div", {class: "line title"}, title), wait = soft("");
   box.append(head, wait);
   let image;
   try {
@@ -47,8 +47,8 @@ export async function imageView(box, ref, signal) {
       ...warnings(image), ago(image.created, !!image.shared)].filter(Boolean).map(s => make("span", {}, s))));
   haveOlder(image.ref, signal).then(e => e && head.append(e), () => {});
   const getting = verdict.accepted || verdict.unknown ? getIt(image, ref, pins.pins.some(p => p.digest === image.digest), signal) : null;
-  box.append(...[image.description && theirs("p", image.description), tags,
-    image.cached_as && soft("This node has cached a different image under this name: ", imageLink(image.cached_as)), verdictOf(verdict, image), getting,
+  box.append(...[image.description && quoted("p", image.description), tags,
+    image.cached_as && soft("The cache has a different image under this name: ", imageLink(image.cached_as)), verdictOf(verdict, image), image.no_holder && noHolderWarning(), getting,
     make("div", {class: "two"},
       make("div", {}, later(readme, make("span", {hidden: true}), r => sheet(make("p", {class: "small soft"}, "README, signed by its author"), make("div", {class: "readme", dir: "auto"}, tree(r.nodes)))),
         !image.shared && later(talkOf(image, signal), make("span", {hidden: true}), e => e),
@@ -68,7 +68,7 @@ function verdictOf(verdict, image) {
   const visible = known ? [] : failed.filter(r => !image.revoked || !r.text.includes(image.revoked)); // the headline has the revocation
   const line = r => make("li", {class: r.ok ? null : "no"}, theirs("span", r.text)), rest = make("ul", {class: "reasons", hidden: true}, [...verdict.unknown ? [] : failed.filter(r => !visible.includes(r)), ...verdict.reasons.filter(r => r.ok)].map(line));
   const revoked = /^the network.s founder withdrew it/.exec(image.revoked)?.[0] ?? "its author revoked it";
-  const reason = /saying "(.*)"$/s.exec(image.revoked)?.[1].replace(/\\(["\\])/g, "$1"), why = image.revoked ? [revoked, reason ? [", saying “", make("bdi", {}, reason), "”."] : "."] : [failed.length > 1 ? `it failed ${failed.length} checks.` : "it failed a check."];
+  const reason = /saying "(.*)"$/s.exec(image.revoked)?.[1].replace(/\\(["\\])/g, "$1"), why = image.revoked ? [revoked, reason ? [", saying “", make("i", {dir: "auto"}, reason), "”."] : "."] : [failed.length > 1 ? `it failed ${failed.length} checks.` : "it failed a check."];
   const every = !verdict.unknown && make("button", {type: "button", class: "plain", "aria-expanded": "false", click: e => {
     rest.hidden = !rest.hidden;
     e.target.setAttribute("aria-expanded", String(!rest.hidden));
@@ -129,7 +129,12 @@ function getIt(image, asked, pinned, signal) {
   return sheet(make("div", {class: "get"}, code, copier("Copy", image.ref, text, {class: "first"}), go, remove), make("p", {class: "small soft forms"}, forms));
 }
 
+/** Returns the warning for an image that cannot be fetched now. */
+const noHolderWarning = () => make("div", {class: "verdict mind"}, badge("mind", "?"),
+  make("p", {}, make("b", {}, "No holder answers. "), "Peers can send this image only while a node that has it is online."));
+
 function holders(image, peers) {
+  if (image.no_holder) return sheet(heading("Available from"), make("p", {}, "No node at the moment."));
   const list = (image.holders ?? []).map(a => a.split("/p2p/").pop()).map(id => peers.find(p => p.id === id) ?? {id}), near = list.map(p => p.latency_ms).filter(Boolean).sort((a, b) => a - b)[0];
   return sheet(heading("Available from"), make("p", {}, list.length ? count(list.length, "node") + (near ? `, the nearest ${duration(near / 1000)} away` : "") : image.local ? "This node. No known peer has it." : "No known peer has it. A fetch searches the network."),
     list.length > 0 && make("details", {}, make("summary", {class: "small soft"}, "Show nodes"), list.map(p => make("p", {class: "small"}, make("code", {title: p.id}, peerAddress(p) || short(p.id)), " ", (p.reasons ?? []).join("; ") || "no history"))));
@@ -141,7 +146,7 @@ function about(image) {
     ["Author", image.author && make("code", {title: image.author}, short(image.author))],
     ["Names", image.names && make("div", {}, image.names.map(n => make("div", {}, `${n.name} (verified ${date(n.checked)})`)))], ["Log", image.author && `entry ${image.entry} of ${image.log_size}`],
     ["Timestamp", image.dated && theirs("span", `signed before ${new Date(image.dated.before).toUTCString()}, according to ${image.dated.by}`)],
-    ["Source", source && (/^https?:\/\//i.test(source) ? make("a", {href: source, rel: "noopener noreferrer nofollow", target: "_blank"}, source) : theirs("span", source))],
-    ["Revision", said("revision") && theirs("span", said("revision"))], ["Licence", said("licenses") && theirs("span", said("licenses"))], ["Platforms", (image.platforms ?? []).join(", ")], ["Digest", make("code", {}, image.digest)],
+    ["Source", source && (/^https?:\/\//i.test(source) ? make("a", {href: source, rel: "noopener noreferrer nofollow", target: "_blank"}, source) : quoted("span", source))],
+    ["Revision", said("revision") && quoted("span", said("revision"))], ["Licence", said("licenses") && quoted("span", said("licenses"))], ["Platforms", (image.platforms ?? []).join(", ")], ["Digest", make("code", {}, image.digest)],
   ]));
 }

@@ -1,5 +1,5 @@
 // The images that this node has heard of: filters, and a row for each repository.
-import {make, soft, theirs, chips, choose, copier} from "./elements.js";
+import {make, quoted, soft, chips, choose, copier} from "./elements.js";
 import {inThis, look, pull} from "./node.js";
 import {ago, bytes, count, named, to} from "./words.js";
 import {badge, signer, stands, warnings} from "./signer.js";
@@ -82,10 +82,11 @@ function row(image) {
   const says = [[make("span", {class: kind + "-word"}, by), more], bytes(image.size),
     list.length > 0 && make("span", {class: "wide"}, list.slice(0, 2).join(", ") + (list.length > 2 ? ` and ${list.length - 2} more` : "")), stands(image.standing),
     image.via && make("span", {title: image.via.join(", ")}, "from " + count(image.via.length, "index node")),
+    image.no_holder && make("span", {class: "mind-word"}, "no holder answered"),
     image.unwitnessed && "seen by " + image.unwitnessed, ...warnings(image), here || make("span", {hidden: true, "data-digest": image.digest}, "on this node"), ago(image.created, !!image.shared)];
   return make("li", {}, badge(kind, sign),
     make("p", {class: "name"}, make("a", {href: to(image.ref), class: "open"}, named(image.ref)), otherTags(image)),
     copier(["Copy", make("span", {class: "wide"}, " pull")], image.ref, () => pull(image.ref)),
-    text ? theirs("p", text, {class: "says"}) : make("p", {class: "says soft"}, image.shared ? "From another registry" : "No description"),
+    text ? quoted("p", text, "says") : make("p", {class: "says soft"}, image.shared ? "From another registry" : "No description"),
     make("p", {class: "meta small soft"}, says.filter(Boolean).map(s => s instanceof Element ? s : make("span", {}, s))));
 }

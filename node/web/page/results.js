@@ -1,6 +1,6 @@
-// Search results: local ones at once, and those of index nodes when the user has stopped typing.
+// Search results: local ones at once, and those of members and index nodes when the user has stopped typing.
 import {action, make, soft, write} from "./elements.js";
-import {get, query, status} from "./node.js";
+import {get, look, query, status} from "./node.js";
 import {allTagsURL} from "./tags.js";
 import {count, short} from "./words.js";
 
@@ -18,7 +18,7 @@ import {count, short} from "./words.js";
  * @property {() => Promise<HTMLElement[]>} empty
  */
 
-// A query must stay unchanged for this many milliseconds before index nodes see it.
+// A query must stay unchanged for this many milliseconds before members and index nodes see it.
 const typingPause = 800;
 
 /** Starts the pending remote search, if any, and resolves when its results are listed. */
@@ -36,13 +36,13 @@ export async function listResults(request, view, signal) {
 
   /**
    * Adds a page of results. Rows that are already listed stay, so that they keep the focus.
-   * @param {boolean} remote
+   * @param {boolean} remote also asks members and index nodes
    * @param {number} offset
    * @param {HTMLElement} [previous] the last row of the page before
    */
   async function addPage(remote, offset, previous) {
     /** @type {SearchPage} */
-    const page = await get("search" + query({...request, remote, offset}), signal);
+    const page = await get("search" + query({...request, remote, site: remote, offset}), signal);
     if (!listed.size) view.rows.replaceChildren();
     for (const image of page.results) {
       const item = listed.get(image.ref) ?? view.row(image);
@@ -55,7 +55,8 @@ export async function listResults(request, view, signal) {
     view.more.replaceChildren();
 
     const end = offset + page.results.length;
-    if (request.q && page.remote?.state === "available") afterPause(addRemote);
+    if (request.q && page.remote?.state === "available") afterPause(() => addRemote("index nodes"));
+    else if (request.q && !remote && (status ?? await look(signal)).site?.name) afterPause(() => addRemote("members"));
     else if (!listed.size) view.more.replaceChildren(...await view.empty());
     else if (offset < end && end < page.total) view.more.append(action("More", "", () => next(remote, end, previous)));
     else if (page.remote?.more) view.more.append("Index nodes have more matches. Add words to narrow the search.");
@@ -66,9 +67,10 @@ export async function listResults(request, view, signal) {
     if (!signal.aborted) write(view.coverage, "The search is incomplete: " + e.message);
   });
 
-  async function addRemote() {
+  /** @param {string} whom */
+  async function addRemote(whom) {
     if (signal.aborted) return;
-    const waiting = view.more.appendChild(soft("Asking index nodes …"));
+    const waiting = view.more.appendChild(soft(`Asking ${whom} …`));
     await next(true, 0);
     waiting.remove();
   }

@@ -1,5 +1,5 @@
 // What others say of an image.
-import {make, sheet, heading, soft, table, theirs} from "./elements.js";
+import {make, quoted, sheet, heading, soft, table, theirs} from "./elements.js";
 import {get, query} from "./node.js";
 import {ago, count, displayName, to} from "./words.js";
 import {sharers} from "./signer.js";
@@ -7,11 +7,11 @@ import {sharers} from "./signer.js";
 const saysWhat = [[/slsa\.dev\/provenance/, "its provenance"], [/spdx/i, "its SBOM (SPDX)"], [/cyclonedx/i, "its SBOM (CycloneDX)"], [/vuln/i, "a vulnerability report"], [/test/i, "test results"]];
 
 export function opinions(image, signal) {
-  const said = (image.endorsements ?? []).map(e => make("p", {}, make("b", {title: e.author}, e.person || displayName(e.name)), e.role && [" as ", theirs("span", e.role)], ": ", theirs("span", e.comment || "endorses it"), !e.trusted && !e.person && make("span", {class: "mind-word small"}, " (a stranger)"),
+  const said = (image.endorsements ?? []).map(e => make("p", {}, make("b", {title: e.author}, e.person || displayName(e.name)), e.role && [" as ", theirs("span", e.role)], ": ", e.comment ? quoted("span", e.comment) : "endorses it", !e.trusted && !e.person && make("span", {class: "mind-word small"}, " (a stranger)"),
     e.unconfirmed && make("span", {class: "mind-word small"}, " (not checked for revocation)")));
   const attested = (image.attestations ?? []).filter(a => !a.predicate_type.endsWith("/readme/v1")).map(a => {
     if (a.sealed) return sealedBy(a);
-    const line = make("p", {}, make("b", {title: a.author}, displayName(a.name)), " attests to ", saysWhat.find(([type]) => type.test(a.predicate_type))?.[1] ?? a.predicate_type);
+    const line = make("p", {}, make("b", {title: a.author}, displayName(a.name)), " attests to ", saysWhat.find(([type]) => type.test(a.predicate_type))?.[1] ?? quoted("span", a.predicate_type));
     if (/slsa\.dev\/provenance/.test(a.predicate_type) && !a.content) builtFrom(a, signal).then(found => line.append(...found), () => {});
     return line;
   });

@@ -1,5 +1,5 @@
 // Sizes, times and names, written as the commands write them.
-import {make} from "./elements.js";
+import {make, withoutOverrides} from "./elements.js";
 
 export function bytes(n) {
   if (n < 1000) return Math.round(n) + " B";
@@ -37,7 +37,7 @@ export const short = id => /^[a-z0-9]{50,}$/i.test(id) ? id.slice(0, 8) + "…" 
 export const displayName = name => name === "me" ? "you" : short(name);
 export const to = ref => "#/image/" + encodeURIComponent(ref);
 export const isLink = text => /^\s*['"]?magnet:\?/i.test(text);
-export const linkName = link => new URLSearchParams(link.trim().slice(8)).get("dn") || "a magnet link";
+export const linkName = link => withoutOverrides(new URLSearchParams(link.trim().slice(8)).get("dn") || "a magnet link");
 
 // parts of a name: whose it is or where, the repository, and tag or digest.
 export function parts(ref) {

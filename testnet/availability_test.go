@@ -79,7 +79,7 @@ func TestCachedImageOfMembers(t *testing.T) {
 		w, ctx := world.New(t), t.Context()
 		site := w.Site(4)
 		pull := func(img *world.Image, on ...int) *world.Image {
-			time.Sleep(time.Hour)
+			time.Sleep(time.Minute)
 			for _, i := range on {
 				site[i].Containerd().On("amd64").Pull(img.Name).WantImage(img)
 			}

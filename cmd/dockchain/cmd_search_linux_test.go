@@ -45,13 +45,15 @@ func TestSearchThroughIndexNode(t *testing.T) {
 	}
 	name := await("", `^me/app:2  and 1 more tag
   signed by you .*
+  \| dockchain
 asking index nodes: strangers see your query .*
 (bafkrei.…\w{4}/app:2)  and about 1 more tag
-  signed by a stranger .* remote .*
+  signed by a stranger .* remote
+  \| dockchain
 for the other tags: --all-tags
 1 of 1 index node answered: 12D3KooW…\w{4}
 $`)[1]
-	await("--all-tags --remote=false", `^(me/app:\d\n.*\n){2}the search is incomplete`)
+	await("--all-tags --remote=false", `^(me/app:\d\n.*\n.*\n){2}the search is incomplete`)
 	await("-o name", `^(me/app:\d\n){2}the search is incomplete`)
 	await("-o name --group --remote", `^me/app:2\nbafkrei\w{52}/app:2\n1 of 1 `)
 	if piped := laptop.output(t, "search", "app"); !regexp.MustCompile(`^IMAGE +DIGEST.*\n(me/.*\n){2}$`).MatchString(piped) {

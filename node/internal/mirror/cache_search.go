@@ -131,11 +131,12 @@ func (q cachedRequest) matches(img CachedImage) bool {
 }
 
 func memberImageOf(img CachedImage, content CachedContent) memberImage {
+	mediaType, _, _ := strings.Cut(img.Root.MediaType, ";")
 	return memberImage{
 		Repository: img.Repository,
 		Tags:       img.Tags[:min(len(img.Tags), maxMemberTags)],
 		Digest:     img.Root.Digest,
-		MediaType:  img.Root.MediaType,
+		MediaType:  mediaType,
 		Manifests:  img.manifests[:min(len(img.manifests), maxHeldPlatforms)],
 		Size:       content.Size,
 		LastPull:   img.LastPull,

@@ -80,7 +80,7 @@ func (m memberImage) isValid() bool {
 	isBadDigest := func(d digest.Digest) bool { return image.CheckDigest(d) != nil }
 	return !isBadTag("latest") && len(m.Tags) <= maxMemberTags && !slices.ContainsFunc(m.Tags, isBadTag) &&
 		!isBadDigest(m.Digest) && len(m.Manifests) <= maxHeldPlatforms && !slices.ContainsFunc(m.Manifests, isBadDigest) &&
-		(image.IsIndex(m.MediaType) || image.IsManifest(m.MediaType)) &&
+		(image.IsIndex(m.MediaType) || image.IsManifest(m.MediaType)) && !strings.ContainsAny(m.MediaType, "; \n") &&
 		validPlatforms(m.Platforms) && validPlatforms(m.Held) &&
 		peers.ValidAmounts(m.Size) && m.LastPull.Year() > 0 && m.LastPull.Year() < 9999
 }

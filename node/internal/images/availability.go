@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// probeTimeout is how long a probe waits for a holder.
-	probeTimeout = 3 * time.Second
+	// probeTimeout is how long a probe waits for a holder. With findHoldersTimeout, show stays under three seconds.
+	probeTimeout = 2400 * time.Millisecond
 	// unansweredTTL is how long lists repeat that no holder of an image answered.
 	unansweredTTL = 10 * time.Minute
 	maxUnanswered = 4096

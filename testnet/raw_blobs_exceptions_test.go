@@ -23,7 +23,7 @@ var rawBlobExceptions = []exception{
 	{"node/backup", `^addBlob:`, "copies the data directory"},
 	{"node/internal/imagediff", `^openLocalBlob:`, "reads an image that was just imported"},
 	{"node/internal/imageio", `^(storedRoot|fromEngine|ReadEngine):`, "import and hash images"},
-	{"node/internal/images", `^(Publish|selectPlatform|attachedTo|readSignatureManifest):`, "read what is published"},
+	{"node/internal/images", `^(readSource|handOver|selectPlatform|attachedTo|readSignatureManifest):`, "read what is published"},
 	{"node/internal/images", `^(buildReferrersIndex|lastReferrersIndex|backUpOwn):`, "read the author's own documents"},
 	{"node/internal/images/publication.go", `^upload:`, "sends the keeper what is published"},
 	{"node/internal/mirror/cache_content.go", `^(Documents|outline|config):`, "describe cached images, as the gate allows"},

@@ -54,6 +54,7 @@ func searchRequest(q url.Values) (SearchRequest, error) {
 	req := SearchRequest{Query: q.Get("q"), Platform: q.Get("platform"), Author: q.Get("author"), Signer: q.Get("signer")}
 	switches := map[string]*bool{
 		"local": &req.Local, "group": &req.Group, "remote": &req.Remote, "cached": &req.Cached, "line": &req.Line,
+		"site": &req.Site,
 	}
 	for name, into := range switches {
 		switch text := q.Get(name); text {
@@ -96,6 +97,7 @@ func (c *Client) SearchPage(ctx context.Context, req SearchRequest) (SearchPage,
 	}
 	switches := map[string]bool{
 		"local": req.Local, "group": req.Group, "remote": req.Remote, "cached": req.Cached, "line": req.Line,
+		"site": req.Site,
 	}
 	for name, value := range switches {
 		if value {

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf16"
@@ -165,6 +166,8 @@ func TestGeneratedDocuments(t *testing.T) {
 				got = append(got, img.Name)
 			}
 		}
+		slices.Sort(got)
+		slices.Sort(want)
 		if !cmp.Equal(got, want) || r.Problems != nil {
 			t.Fatalf("got %s %v from\n%s", summary(r), r.Problems, text)
 		}

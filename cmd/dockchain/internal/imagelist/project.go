@@ -42,16 +42,18 @@ type namedService struct {
 
 // services returns the merged services of p. One that cannot be resolved is recorded as a problem, and left out.
 func (p project) services() (all []namedService) {
-	position := map[string]int{}
-	for _, doc := range p {
+	position, earlier := map[string]int{}, 0
+	for n, doc := range p {
+		if n > 0 && doc.path != p[n-1].path { // the documents of one file add up, as in a pipe from several projects
+			earlier = len(all)
+		}
 		services := get(doc.node, "services")
 		if !isNull(services) && services.Kind != yaml.MappingNode {
 			doc.problem(services.Line, "services must be a mapping")
 		}
 		if replacesEarlier(services) {
-			all, position = nil, map[string]int{}
+			all, position, earlier = nil, map[string]int{}, 0
 		}
-		earlier := len(all)
 		for _, e := range fields(services) {
 			s, ok := doc.service(doc.node, e.value)
 			i, isKnown := position[e.key.Value]

@@ -24,7 +24,6 @@ var trusted = map[string]string{
 	"index.DecodeValue":                    "gives it back as it is",
 	"node/exchange.Readme":                 "finds the release of a name",
 	"p2p/swarm.ParseMagnet":                "hands on to metainfo",
-	"p2p/swarm.handlePreamble":             "forwards to readPreamble",
 }
 
 // TestEveryDecoderIsFuzzed checks that every parser of bytes, text or streams is reachable from a fuzz target.

@@ -155,9 +155,11 @@ func TestLostFilesChangeNoIdentity(t *testing.T) {
 		wantNoError(t, onlyError(m.API().RotateKeys(t.Context())))
 		m.Stop()
 		intact := m.Config.Home
-		for _, name := range []string{"author", "author/id", "db", "networks/acme/invitation"} {
+		for _, name := range []string{"author", "author/id", "db author/first-entry", "networks/acme/invitation"} {
 			m.Config.Home = damagetest.Copy(t, intact)
-			wantNoError(t, os.RemoveAll(filepath.Join(m.Config.Home, name)))
+			for _, file := range strings.Fields(name) {
+				wantNoError(t, os.RemoveAll(filepath.Join(m.Config.Home, file)))
+			}
 			err := m.TryStart()
 			if damage.In(err) == nil && len(m.Logged("invitation back from a backup")) == 0 {
 				t.Errorf("without %s: got %v, want damage", name, err)
@@ -169,15 +171,23 @@ func TestLostFilesChangeNoIdentity(t *testing.T) {
 
 func TestLostDatabaseSignsNothingOffline(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		m := world.New(t).Site(1)[0]
-		m.Publish("app:1", 100)
-		m.Stop()
-		wantNoError(t, os.RemoveAll(filepath.Join(m.Config.Home, "db")))
-		n, err := node.OpenOffline(m.Config, slog.New(slog.DiscardHandler))
-		wantNoError(t, err)
-		defer n.Close()
-		if _, err := n.Exchange().RotateKeys(t.Context()); !errors.Is(err, api.ErrBehind) {
-			t.Errorf("got %v, want ErrBehind", err)
+		for rotations, m := range world.New(t).Site(2) {
+			m.Publish("app:1", 100)
+			for range rotations {
+				wantNoError(t, onlyError(m.API().RotateKeys(t.Context())))
+			}
+			me := m.Node.Exchange().Me.ID
+			m.Stop()
+			wantNoError(t, os.RemoveAll(filepath.Join(m.Config.Home, "db")))
+			n, err := node.OpenOffline(m.Config, slog.New(slog.DiscardHandler))
+			wantNoError(t, err)
+			if got := n.Exchange().Me.ID; got != me {
+				t.Errorf("the author is %s, and was %s", got, me)
+			}
+			if _, err := n.Exchange().RotateKeys(t.Context()); !errors.Is(err, api.ErrBehind) {
+				t.Errorf("got %v, want ErrBehind", err)
+			}
+			wantNoError(t, n.Close())
 		}
 	})
 }

@@ -104,7 +104,7 @@ var groups = []struct {
 			~authorlog ~blobfetch ~images ~login ~pull`},
 		{"node/internal/transfers", 3, "downloads that clients share; the lists of fetches and pulls; saved traffic", `
 			node/blobs node/image node/kv node/store node/upstream p2p/swarm ~access ~blobfetch ~clock ~errdefs
-			~login`},
+			~login ~response`},
 		{"node/internal/docfetch", 3, "requests a small document from its holders, and verifies its digest", `
 			reputation ~errdefs`},
 		{"node/upstream", 1, "requests manifests and blobs from other registries, in ranges", `

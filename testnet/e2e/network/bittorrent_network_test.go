@@ -16,8 +16,11 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/anacrolix/dht/v2"
+
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/p2p/swarm"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
@@ -140,4 +143,24 @@ func startMainline(t *testing.T) {
 			}
 		})
 	}
+	testnet.Await(t, "the DHT's nodes to know each other", func() bool { return reachableInMainline(t) >= mainlines/2 })
+}
+
+// reachableInMainline counts the nodes that a newcomer finds. If it announced to too few, later lookups would miss them.
+func reachableInMainline(t *testing.T) int {
+	t.Helper()
+	conn, err := net.ListenPacket("udp4", "10.77.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg := dht.NewDefaultServerConfig()
+	cfg.Conn, cfg.Passive = conn, true
+	cfg.StartingNodes = func() ([]dht.Addr, error) { return dht.ResolveHostPorts([]string{mainline(0).String()}) }
+	newcomer, err := dht.NewServer(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer newcomer.Close()
+	stats, _ := newcomer.BootstrapContext(t.Context())
+	return int(stats.NumResponses)
 }

@@ -23,7 +23,7 @@ func (l *Ledger) AppendUnguarded(ctx context.Context, author AuthorID, drafts []
 	return l.appendDrafts(ctx, author, drafts, nil, l.storeBatch)
 }
 
-// SignAll is [Ledger.AppendUnguarded], but stores nothing. [Ledger.Extend] adds the entries later. Whoever sees two
+// SignAll is [Ledger.AppendUnguarded], but stores nothing. [Ledger.Extend] adds the entries later. Anyone who sees two
 // results for the same position can prove a fork.
 func (l *Ledger) SignAll(ctx context.Context, author AuthorID, drafts []Draft) ([]*Proved, error) {
 	return l.appendDrafts(ctx, author, drafts, nil, func(context.Context, *logState, *batch, []byte) error { return nil })

@@ -209,7 +209,7 @@ func (s signing) sync(ctx context.Context, c *api.Client, req api.SyncRequest) (
 	return c.Sync(ctx, req)
 }
 
-// noteCopies says who has a published image.
+// noteCopies prints which nodes store a published image.
 func (g *global) noteCopies(ctx context.Context, c *api.Client, p api.Published) {
 	if p.Keeper != "" {
 		g.ui.note("Kept by %s.", keepers.Host(p.Keeper))

@@ -48,7 +48,7 @@ func (f *Fetches) setWanted(all []wantedFetch) {
 // startWanted makes one attempt at the wanted fetch e. The caller holds mu.
 func (f *Fetches) startWanted(ctx context.Context, e *fetchEntry) {
 	run := e.run
-	e.Total = math.MaxInt64 // progress only tells whether it stalls
+	e.Total = math.MaxInt64 // progress is used only to detect stalls
 	f.wg.Go(func() {
 		err := run(ctx, func(p transfers.Progress) { f.progress(e, p) })
 		f.mu.Lock()

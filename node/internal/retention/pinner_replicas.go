@@ -21,7 +21,7 @@ import (
 // like other fetched images. The space is fixed and each download gets one attempt, which bounds abuse.
 
 const (
-	// replicaRequestInterval is how long a peer must wait after it asked for a replica in vain.
+	// replicaRequestInterval is how long a peer must wait after a failed request for a replica.
 	replicaRequestInterval = 5 * time.Second
 	// maxReplicaRequesters bounds the peers for which this node remembers that.
 	maxReplicaRequesters = 1024

@@ -89,6 +89,8 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&c.Site.Zone, "site-zone", "", "`zone` of this member, or the absolute path of a file with it")
 	f.Var((*durationOrNever)(&c.Site.LoginValid), "login-valid",
 		"`time`: how long site members pass on a private image while its registry is down; 0 for never (default 24h)")
+	f.StringArrayVar(&c.OpenInOutage, "open-in-outage", nil, "`pattern`: private repositories that every user and pod "+
+		"on this machine and the site's members may pull without a login while the registry is down; repeatable")
 	f.IntVar(&c.Early.Holders, "early-holders", 2, "`number`: nodes that must have an image before it starts early")
 	f.BoolVar(&c.Early.Site, "early-site", false, "start images of other registries early, trusting each member of the site")
 	f.BoolVar(&o.loader, "loader", true, "load followed images into Docker; false leaves that to dockchain loader")

@@ -64,6 +64,7 @@ type fileConfig struct {
 	SiteSecret       *string  `toml:"site_secret"`
 	SiteZone         *string  `toml:"site_zone"`
 	LoginValid       *string  `toml:"login_valid"`
+	OpenInOutage     []string `toml:"open_in_outage"`
 	AcceptPreheat    *bool    `toml:"accept_preheat"`
 	OfflineTags      *string  `toml:"offline_tags"`
 	MainlineDHT      *bool    `toml:"mainline_dht"`
@@ -182,6 +183,7 @@ func (c fileConfig) settings() []setting {
 		{"site_secret", text(c.SiteSecret)},
 		{"site_zone", text(c.SiteZone)},
 		{"login_valid", text(c.LoginValid)},
+		{"open_in_outage", c.OpenInOutage},
 		{"accept_preheat", truth(c.AcceptPreheat)},
 		{"offline_tags", text(c.OfflineTags)},
 		{"mainline_dht", truth(c.MainlineDHT)},

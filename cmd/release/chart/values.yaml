@@ -37,6 +37,10 @@ except: []
 # machine, and every pod there with hostNetwork, can then pull all images that these logins open.
 machineLogins: false
 
+# Private repositories, such as ["registry.example/team/*"], whose cached images need no login while their registry is
+# down. Every pod of every namespace, and every user of a machine, can then pull them.
+openInOutage: []
+
 # A Secret with the site's secret under the key "secret". Without one, a Job creates it.
 existingSecret: ""
 # An invitation to a private network, which takes the place of the site's secret.

@@ -4,6 +4,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -12,13 +14,25 @@ import (
 const (
 	// maxSessions limits the pairs of login and repository. Each token counts as a login.
 	maxSessions = 512
-	// maxSessionApprovals limits the tags and digests of one session.
+	// maxSessionApprovals limits the digests of one session.
 	maxSessionApprovals = 512
 )
 
-// approvals remembers what registries have let each login read.
-type approvals struct {
-	loginValid time.Duration
+// A Kind says what a caller wants to do with a reference.
+type Kind int
+
+const (
+	// Resolve begins a pull, by tag or by digest. It never reuses an answer while the registry is up.
+	Resolve Kind = iota
+	// ReadManifest reads a manifest or an index.
+	ReadManifest
+	// ReadBlob reads a layer or a config.
+	ReadBlob
+)
+
+// Approvals remembers which digests registries have let each login read. It is safe for concurrent use.
+type Approvals struct {
+	now func() time.Time
 
 	mu       sync.Mutex // makes finding and creating a session atomic
 	sessions *cache.LRU[sessionKey, session]
@@ -28,54 +42,50 @@ type sessionKey struct{ login, repository string }
 
 // A session holds the approvals of one login for one repository.
 type session struct {
-	firstUse    time.Time
-	byReference *cache.LRU[string, Approval] // by tag and by digest
+	firstUse time.Time
+	byDigest *cache.LRU[digest.Digest, time.Time]
 }
 
-func newApprovals(loginValid time.Duration) *approvals {
-	return &approvals{loginValid: loginValid, sessions: cache.New[sessionKey, session](maxSessions)}
+// NewApprovals returns an empty Approvals.
+func NewApprovals(now func() time.Time) *Approvals {
+	return &Approvals{now: now, sessions: cache.New[sessionKey, session](maxSessions)}
 }
 
-func keyOf(c login.Identity, ref upstream.Ref) sessionKey {
-	return sessionKey{c.Key(), ref.Repository()}
+func keyOf(id login.Identity, ref upstream.Ref) sessionKey {
+	return sessionKey{id.Key(), ref.Repository()}
 }
 
-func referenceOf(ref upstream.Ref) string { return ref.Tag + ref.Digest.String() }
-
-func (as *approvals) add(c login.Identity, ref upstream.Ref, a Approval) {
-	key := keyOf(c, ref)
+// Add records that id may read ref.Digest.
+func (as *Approvals) Add(id login.Identity, ref upstream.Ref) {
+	key := keyOf(id, ref)
 	as.mu.Lock()
 	defer as.mu.Unlock()
 	s, ok := as.sessions.Get(key)
 	if !ok {
-		s = session{firstUse: a.Time, byReference: cache.New[string, Approval](maxSessionApprovals)}
+		s = session{firstUse: as.now(), byDigest: cache.New[digest.Digest, time.Time](maxSessionApprovals)}
 		as.sessions.Set(key, s)
 	}
-	if last, _ := s.byReference.Peek(referenceOf(ref)); !last.SentAt.After(a.SentAt) {
-		s.byReference.Set(referenceOf(ref), a)
-	}
-	s.byReference.Set(a.Digest.String(), a)
+	s.byDigest.Set(ref.Digest, as.now())
 }
 
-// find returns c's last approval for ref, and reports whether it still counts during an outage. The approval is zero
-// if there is none, or if c's token has expired.
-func (as *approvals) find(c login.Identity, ref upstream.Ref, now time.Time) (_ Approval, outlastsOutage bool) {
-	s, ok := as.sessions.Get(keyOf(c, ref))
-	if !ok || c.Client.HasToken() && !now.Before(c.Client.TokenExpiry(s.firstUse)) {
-		return Approval{}, false
+// Has reports whether id got an approval for ref.Digest less than maxAge ago, and its token has not expired.
+func (as *Approvals) Has(id login.Identity, ref upstream.Ref, maxAge time.Duration) bool {
+	s, ok := as.sessions.Get(keyOf(id, ref))
+	if !ok || id.Client.HasToken() && !as.now().Before(id.Client.TokenExpiry(s.firstUse)) {
+		return false
 	}
-	a, ok := s.byReference.Get(referenceOf(ref))
-	return a, ok && now.Sub(a.Time).Abs() < as.loginValid
+	at, ok := s.byDigest.Get(ref.Digest)
+	return ok && as.now().Sub(at).Abs() < maxAge
 }
 
-// remove forgets c's approval for ref, and for the digest that it resolved to.
-func (as *approvals) remove(c login.Identity, ref upstream.Ref) {
-	if s, ok := as.sessions.Get(keyOf(c, ref)); ok {
-		a, _ := s.byReference.Peek(referenceOf(ref))
-		s.byReference.Delete(referenceOf(ref))
-		s.byReference.Delete(a.Digest.String())
+// Remove forgets id's approval for ref.Digest.
+func (as *Approvals) Remove(id login.Identity, ref upstream.Ref) {
+	if s, ok := as.sessions.Get(keyOf(id, ref)); ok {
+		s.byDigest.Delete(ref.Digest)
 	}
 }
 
-// removeAll forgets c's approvals for ref's repository.
-func (as *approvals) removeAll(c login.Identity, ref upstream.Ref) { as.sessions.Delete(keyOf(c, ref)) }
+// RemoveAll forgets id's approvals for ref's repository.
+func (as *Approvals) RemoveAll(id login.Identity, ref upstream.Ref) {
+	as.sessions.Delete(keyOf(id, ref))
+}

@@ -26,6 +26,7 @@ func Decide(who Requester, repository string, origins ...Origin) Verdict {
 
 func allows(o Origin, who Requester, repository string) bool {
 	sameRepository, sameHost := repository != "" && o.Repository == repository, o.isOnHostOf(repository)
+	needsNoLogin := (who.Waived || who.Copy) && (who.Role == Member || who.Role == Local)
 	switch {
 	case o.Source == FromPush:
 		return (who.Role == Local || who.Role == User) && sameRepository
@@ -33,6 +34,8 @@ func allows(o Origin, who Requester, repository string) bool {
 		return o.Scope == Public || o.Scope == Network && who.Role != Guest && who.Role != Served
 	case o.Source < FromOldVersion, o.Scope == 0:
 		return false
+	case needsNoLogin && sameRepository && o.Source != FromRedirect:
+		return true
 	}
 
 	// An approval counts only in the repository that has sent the blob. Any other can answer with any bytes.

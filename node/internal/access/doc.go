@@ -8,7 +8,7 @@
 //
 // # Clients with their own logins
 //
-// A [Checker] lets a registry decide which clients may read its private images, even if they are cached.
+// A registry decides which clients may read its private images, even if they are cached. [Approvals] has its answers.
 //
 // The node relays the registry's challenge, and passes the client's answer back to that registry:
 //
@@ -23,6 +23,8 @@
 // manifest and blob of it, for every caller. While the registry is down, a login may read only what the registry has
 // recently let the same login read. That needs the same password, or the same token before it expires. A token without
 // a readable expiry counts for a minute. A refusal by the registry, or a restart of the node, ends this access.
+//
+// The restriction ends when the registry serves a manifest without a login. Earlier images keep their private origins.
 //
 // Only the names of restricted repositories are stored. Credentials live as long as their requests and downloads.
 package access

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -9,10 +10,13 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// restrictedKey is the key prefix of restricted repositories. The keys have no values:
+// restrictedKey is the key prefix of restricted repositories:
 //
-//	restricted/HOST/REPO    spelled as in the pull
+//	restricted/HOST/REPO    spelled as in the pull; no value, or liftedMark
 const restrictedKey = "restricted/"
+
+// liftedMark ends a restriction. Versions without origins ignore it, and so keep the earlier images private.
+const liftedMark = "lifted"
 
 // maxRepositories limits the restricted names. The node refuses further ones, because it must not forget any.
 const maxRepositories = 10_000
@@ -34,7 +38,9 @@ func LoadRepositories(records kv.Bucket, isCached func(kv.Txn, upstream.Ref) boo
 	err := records.View(func(tx kv.Txn) error {
 		for _, name := range slices.Collect(kv.Keys(tx, restrictedKey, "")) {
 			if ref, err := upstream.ParseRef(name); err == nil && isCached(tx, ref) {
-				r.insert(ref)
+				mark, _ := tx.Get(restrictedKey + name) // without one, the restriction stands
+				r.names = append(r.names, ref)
+				r.canonical[ref.Repository()] = r.canonical[ref.Repository()] || string(mark) != liftedMark
 			} else if restrictedKey+name != restrictedSentinel {
 				unused = append(unused, name)
 			}
@@ -57,22 +63,23 @@ func (r *Repositories) Has(ref upstream.Ref) bool {
 	return r.canonical[ref.Repository()]
 }
 
-// All returns the restricted repositories, once for each spelling. The caller must not modify the slice.
+// All returns the repositories that are or were restricted, once for each spelling. The caller must not modify them.
 func (r *Repositories) All() []upstream.Ref {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.names
 }
 
-// add restricts ref's repository. The record is written before any content, so that a restart exposes nothing.
-func (r *Repositories) add(ref upstream.Ref) error {
+// Add restricts ref's repository. The record is written before any content, so that a restart exposes nothing.
+func (r *Repositories) Add(ref upstream.Ref) error {
 	ref.Tag, ref.Digest = "", ""
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if slices.Contains(r.names, ref) {
+	isKnown := slices.Contains(r.names, ref)
+	if isKnown && r.canonical[ref.Repository()] {
 		return nil
 	}
-	if len(r.names) >= maxRepositories {
+	if !isKnown && len(r.names) >= maxRepositories {
 		return fmt.Errorf("this node already caches %d private repositories", maxRepositories)
 	}
 	// These few small records may use the database's reserve, so that private images can be pulled on a full disk.
@@ -80,11 +87,27 @@ func (r *Repositories) add(ref upstream.Ref) error {
 	if err != nil {
 		return fmt.Errorf("saving that %s needs a login: %w", ref, err)
 	}
-	r.insert(ref)
+	if r.canonical[ref.Repository()] = true; !isKnown {
+		r.names = append(r.names, ref)
+	}
 	return nil
 }
 
-func (r *Repositories) insert(ref upstream.Ref) {
-	r.names = append(r.names, ref)
-	r.canonical[ref.Repository()] = true
+// Lift ends the restriction of ref's repository. After an error, it stands.
+func (r *Repositories) Lift(ref upstream.Ref) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.canonical[ref.Repository()] {
+		return nil
+	}
+	err := kv.MakeRoom(r.records, func(tx kv.Txn) (err error) {
+		for _, name := range r.names {
+			if name.Repository() == ref.Repository() {
+				err = errors.Join(err, tx.Set(restrictedKey+name.Name(), []byte(liftedMark)))
+			}
+		}
+		return err
+	})
+	r.canonical[ref.Repository()] = err != nil
+	return err
 }

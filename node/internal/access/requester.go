@@ -23,6 +23,10 @@ type Requester struct {
 	Login login.Client
 	// Approved means that the registry lets this requester's login read the requested blob in the requested repository.
 	Approved bool
+	// Waived means that the holder asks for no login for the requested blob, because its registry is down.
+	Waived bool
+	// Copy is like Waived, for a member that stores the blob ahead of an outage, and gives it to no client.
+	Copy bool
 	// SameMachine is set for a Neighbour on this machine, which can reach the same intranet.
 	SameMachine bool
 }

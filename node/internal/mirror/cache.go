@@ -236,7 +236,7 @@ func (c *Cache) addTags(byID map[ImageID]*CachedImage) error {
 				}
 			}
 			if img := byID[ImageID{repository, rec.Root.Digest}]; img != nil {
-				img.isAnonymous = img.isAnonymous || rec.Anonymous || rec.FromMember != ""
+				img.isAnonymous = img.isAnonymous || rec.Anonymous || rec.FromMember != "" && !rec.Waived
 				if at, found := slices.BinarySearch(img.Tags, tag); !found {
 					img.Tags = slices.Insert(img.Tags, at, tag)
 				}

@@ -92,8 +92,8 @@
 //	survey  {"tag":"quay.io/org/app:1.0"} or {"signed":"sha256:…"}  → {"peers":["12D3K…"],"asked":39}
 //
 // Responses carry an age instead of a time because clocks differ. Only members exchange tags: otherwise anyone on the
-// local network who can delay the registry could choose which image runs. Only tags of public repositories are
-// revealed.
+// local network who can delay the registry could choose which image runs. Tags of private repositories are
+// revealed only under a waiver.
 //
 // Authors who share an image record the tag's digest in their logs (ledger.Share). If the user opts in, these records
 // resolve tags while a registry is unreachable, provided that all trusted authors agree and the record is newer than
@@ -140,6 +140,13 @@
 //
 // Layers that containerd had before the node came may be private, so they need a sample. None can be taken in an
 // outage, or of an uncompressed layer. The manifests and configs of such images come from the registry.
+//
+// # Waivers
+//
+// A waiver lets members and local clients read a private blob without a login. A holder gives one if its patterns match
+// the blob's origin, the registry has not forbidden the image, and its own probes show an outage. A member asks with
+// "waive":true, in a download or an answer request. It stores the bytes as private, and gives them to its client only
+// if its own probes fail too.
 //
 // # Membership
 //

@@ -68,6 +68,8 @@ func newFixture(t testing.TB) fixture {
 		Seeder:     seeder,
 		Grants:     grants,
 		Site:       site,
+		Answers:    LoadAnswers(l.Store.Upstream(), time.Now, log),
+		Waivers:    site.deps.Waivers,
 		Restricted: new(access.Repositories),
 	}, log)
 	return fixture{l, puller, NewSharer(SharerDeps{

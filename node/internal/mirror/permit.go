@@ -63,6 +63,7 @@ func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Des
 	ref.Tag, ref.Digest = "", blob.Digest
 	t := terms{
 		expected:   access.Origin{Source: access.FromRegistry, Scope: access.Public, Repository: ref.Repository()},
+		mayWaive:   who.Role == access.Local,
 		takeSample: func(ctx context.Context) (*sample, error) { return p.takeSample(ctx, who, ref, blob) },
 	}
 	if isDocument(blob) && who.Identity().Node && p.isKnownPrivate(ref) ||
@@ -81,7 +82,9 @@ func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Des
 		case p.usesNodePermits(who, ref) && (t.expected.NeedsLogin() || q.upstreamDown):
 			offer = p.offerPermit(ctx, ref, q)
 		}
-		return offer, offer != nil || !t.expected.NeedsLogin() || !q.isDocument
+		hasFailed := scope == allNeighbours || p.deps.Waivers.outages.isDown(ref)
+		return offer, offer != nil || !t.expected.NeedsLogin() || !q.isDocument ||
+			hasFailed && p.deps.Waivers.concern(who, ref)
 	}
 	return t
 }
@@ -99,7 +102,7 @@ func (p *Puller) approvalPermit(
 		checked: time.Now(),
 	}
 	confirm := func(ctx context.Context) *permitOffer {
-		if _, err := p.deps.Access.Approve(ctx, who, ref, access.ReadBlob); err != nil {
+		if err := p.tags.approve(ctx, who, ref, access.ReadBlob, p.deps.Waivers.outages.isDown(ref)); err != nil {
 			p.log.Debug("no permit for a blob behind a login", "ref", ref, "err", err)
 			return nil
 		}

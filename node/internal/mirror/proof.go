@@ -98,13 +98,14 @@ func (p *Puller) startProof(key string, prove func(context.Context) error) (*tra
 		func(ctx context.Context, _ *transfers.Task[any]) error { return prove(ctx) })
 }
 
-// approve asks ref's registry to approve who, if that would let who read a blob with these origins.
+// approve gets who a waiver or the registry's approval, if that would let who read a blob with these origins.
 func (p *Puller) approve(
 	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind, origins ...access.Origin,
 ) access.Requester {
+	who = p.deps.Waivers.apply(ctx, who, ref, origins...)
 	if access.Decide(who, ref.Repository(), origins...) == access.Prove &&
 		access.Decide(who.WithApproval(), ref.Repository(), origins...) == access.Allow && p.hasCredentials(who, ref) {
-		_, err := p.deps.Access.Approve(ctx, who, ref, kind)
+		err := p.tags.approve(ctx, who, ref, kind, p.deps.Waivers.outages.isDown(ref))
 		who.Approved = err == nil
 	}
 	return who
@@ -175,9 +176,10 @@ func (p *Puller) confirmDocument(ctx context.Context, who access.Requester, ref 
 		return who, true
 	}
 	if p.isUnreachable(ref) {
-		return who, false
+		who = p.deps.Waivers.apply(ctx, who, ref, p.origins.Of(ref.Digest)...)
+		return who, p.mayRead(ctx, who, ref, ref.Digest)
 	}
-	if who = p.approveStored(ctx, who, ref, access.ReadManifest); !who.Approved {
+	if who = p.approveStored(ctx, who, ref, access.ReadManifest); !who.Approved && !who.Waived {
 		_ = p.confirmOpen(ctx, ref) // the download that follows reports the error
 	}
 	return who, p.mayRead(ctx, who, ref, ref.Digest)

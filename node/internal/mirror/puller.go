@@ -49,7 +49,9 @@ type PullerDeps struct {
 	Grants       *Grants
 	Site         *Site
 	HolderFinder *HolderFinder
-	Access       *access.Checker
+	Answers      *Answers
+	Waivers      *Waivers
+	LoginValid   time.Duration // see [Config.LoginValid]
 	Restricted   *access.Repositories
 	IsPinned     func(tag upstream.Ref, d digest.Digest) bool
 	ServesOthers bool  // guests or machines without a node pull from the cache
@@ -113,15 +115,19 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		arrivals:         make(chan image.Descriptor, maxArrivals),
 	}
 	p.tags = newTags(TagsDeps{
-		IsPinned:  deps.IsPinned,
-		Clock:     deps.Clock,
-		Net:       deps.Net,
-		Transfers: deps.Transfers,
-		Catalog:   deps.Catalog,
-		Site:      deps.Site,
-		Source:    p,
-		Machine:   deps.Machine,
-		Records:   deps.Store.Upstream(),
+		IsPinned:   deps.IsPinned,
+		Clock:      deps.Clock,
+		Net:        deps.Net,
+		Transfers:  deps.Transfers,
+		Catalog:    deps.Catalog,
+		Site:       deps.Site,
+		Source:     p,
+		Answers:    deps.Answers,
+		Waivers:    deps.Waivers,
+		Restricted: deps.Restricted,
+		LoginValid: deps.LoginValid,
+		Machine:    deps.Machine,
+		Records:    deps.Store.Upstream(),
 	}, log)
 	return p
 }

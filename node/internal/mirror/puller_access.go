@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/opencontainers/go-digest"
 
@@ -14,7 +13,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/response"
-	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -40,7 +38,7 @@ func (p *Puller) CheckAccess(ctx context.Context, who access.Requester, name str
 	if p.isCheckedByDownload(who, ref, want) {
 		return nil
 	}
-	_, _, err = p.checkAccess(ctx, who, ref, accessKind(want))
+	_, err = p.checkAccess(ctx, who, ref, accessKind(want))
 	return err
 }
 
@@ -57,7 +55,7 @@ func (p *Puller) isCheckedByDownload(who access.Requester, ref upstream.Ref, blo
 	}
 	return slices.ContainsFunc(p.deps.Grants.ManifestsWith(ref.Name(), blob.Digest), func(m image.Descriptor) bool {
 		ref.Digest = m.Digest
-		return p.deps.Access.WasApproved(who, ref)
+		return p.tags.approvals.Has(who.Identity(), ref, MaxLoginValid)
 	})
 }
 
@@ -68,28 +66,28 @@ func accessKind(d image.Descriptor) access.Kind {
 	return access.ReadBlob
 }
 
-// checkAccess calls [access.Checker.Check], and refuses a digest that the registry has forbidden.
+// checkAccess calls [Tags.admit], and refuses a digest that the registry has forbidden.
 func (p *Puller) checkAccess(
 	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind,
-) (access.Requester, access.Approval, error) {
-	who, approval, err := p.deps.Access.Check(ctx, who, ref, kind)
+) (access.Requester, error) {
+	who, err := p.tags.admit(ctx, who, ref, kind)
 	if err != nil && !p.deps.Restricted.Has(ref) && p.isPartOfOutage(ref, err) && response.Of(err).RejectsToken() {
 		who, err = access.As(who.Role), nil // the login has had its chance, and the client gets what it would without
 	}
 	if err != nil {
-		return who, approval, wrapTimeout(ctx, errdefs.UpstreamError(err))
+		return who, wrapTimeout(ctx, errdefs.UpstreamError(err))
 	}
-	if kind == access.Resolve && ref.Digest != "" && !who.Approved {
+	if kind == access.Resolve && !who.Approved && !who.Waived {
 		for _, d := range append([]digest.Digest{ref.Digest}, p.deps.Grants.IndexesWith(ref.Name(), ref.Digest)...) {
-			err = cmp.Or(err, p.tags.checkForbidden(ctx, who, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: d}))
+			err = cmp.Or(err, p.tags.checkForbidden(ctx, who, withDigest(ref, d)))
 		}
 	}
-	return who, approval, err
+	return who, err
 }
 
-// challenge returns the header that asks who, whose request failed with err, to log in and try again, or "".
-func (p *Puller) challenge(who access.Requester, err error) string {
-	return p.deps.Access.Challenge(who, err)
+// Challenge returns the header that asks who, whose request failed with err, to log in and try again, or "".
+func (p *Puller) Challenge(who access.Requester, err error) string {
+	return access.Challenge(p.deps.Registries, who, err)
 }
 
 // explainDenial says why the node's logins did not help who.
@@ -120,25 +118,4 @@ func (p *Puller) explainOutage(ctx context.Context, ref upstream.Ref, err error)
 	}
 	return fmt.Errorf("%w; nearby nodes may have the image, but they share %s only with a common site secret "+
 		"(set site and site_secret on each)", err, what)
-}
-
-// pullApprovedTag returns the image to which the registry has resolved the tag ref for this caller. It bypasses
-// [Tags.Resolve], whose queries and results all callers share.
-func (p *Puller) pullApprovedTag(
-	ctx context.Context, who access.Requester, ref upstream.Ref, a access.Approval,
-) (transfers.Pulled, error) {
-	root, err := p.Document(ctx, who, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: a.Digest})
-	if err != nil {
-		return transfers.Pulled{}, err
-	}
-	if a.Stale {
-		if p.tags.health.state(ref).symptom == healthy {
-			p.tags.health.fail(ref, sendsErrors, time.Now(), upstream.ErrUnreachable)
-		}
-		p.tags.health.countStale(ref)
-		return transfers.Pulled{Root: root, Stale: a.Time.UTC()}, nil
-	}
-	p.tags.health.succeed(ref)
-	p.tags.rememberImage(who, ref, TagRecord{Root: root, Checked: p.deps.Clock.At(a.SentAt)})
-	return transfers.Pulled{Root: root}, nil
 }

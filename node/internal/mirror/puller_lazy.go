@@ -48,7 +48,7 @@ func (p *Puller) authorizeLayer(
 	if err != nil {
 		return nil, err
 	}
-	if who, _, err = p.checkAccess(ctx, who, ref, access.ReadBlob); err != nil {
+	if who, err = p.checkAccess(ctx, who, ref, access.ReadBlob); err != nil {
 		return nil, err
 	}
 	if want, ok := p.deps.Grants.Granted(name, d); ok && (!p.hasLayer(want) || p.mayRead(ctx, who, ref, d)) {

@@ -53,7 +53,7 @@ func (p *Puller) OpenUpstream(
 		return p.joinDownload(ctx, p.newBlobReader(ctx, who, ref, want))
 	}
 	kind := accessKind(want)
-	if who, _, err = p.checkAccess(ctx, who, ref, kind); err != nil {
+	if who, err = p.checkAccess(ctx, who, ref, kind); err != nil {
 		return nil, err
 	}
 	if kind == access.ReadManifest {
@@ -157,8 +157,8 @@ func (p *Puller) readCheck(
 	var last access.Origin
 	var ok bool
 	checkRestricted := func() (err error) {
-		if !who.Approved && p.deps.Restricted.Has(ref) {
-			who, _, err = p.checkAccess(ctx, who, ref, access.ReadBlob)
+		if !who.Approved && !who.Waived && p.deps.Restricted.Has(ref) {
+			who, err = p.checkAccess(ctx, who, ref, access.ReadBlob)
 		}
 		return err
 	}

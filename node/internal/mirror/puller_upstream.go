@@ -49,10 +49,6 @@ func (p *Puller) pullUpstream(
 	if err := p.deps.Grants.checkBlocked(ref.Name(), ref.Digest); err != nil {
 		return transfers.Pulled{}, err
 	}
-	who, approval, err := p.checkAccess(ctx, who, ref, access.Resolve)
-	if err != nil {
-		return transfers.Pulled{}, err
-	}
 	if ref.Digest != "" {
 		got, err := p.pullByDigest(ctx, who, ref)
 		if was, ok := p.heads.find(req, ref); ok && err == nil {
@@ -60,18 +56,12 @@ func (p *Puller) pullUpstream(
 		}
 		return got, err
 	}
-	isRestricted := approval.Digest != ""
-	if !req.Peek && !isRestricted {
+	if !req.Peek && !p.deps.Restricted.Has(ref) {
 		if got, ok := p.heads.take(req, ref); ok && p.mayRead(ctx, who, ref, got.Root.Digest) {
 			return got, nil
 		}
 	}
-	var got transfers.Pulled
-	if isRestricted {
-		got, err = p.pullApprovedTag(ctx, who, ref, approval)
-	} else {
-		got, err = p.tags.Resolve(ctx, who, ref)
-	}
+	got, err := p.tags.Resolve(ctx, who, ref)
 	if err != nil {
 		return transfers.Pulled{}, err
 	}
@@ -88,6 +78,10 @@ func (p *Puller) pullUpstream(
 }
 
 func (p *Puller) pullByDigest(ctx context.Context, who access.Requester, ref upstream.Ref) (transfers.Pulled, error) {
+	who, err := p.checkAccess(ctx, who, ref, access.Resolve)
+	if err != nil {
+		return transfers.Pulled{}, err
+	}
 	root, err := p.Document(ctx, who, ref)
 	if err != nil {
 		return transfers.Pulled{}, err

@@ -95,7 +95,7 @@ func (b *registryBlob) ask(ctx context.Context, send func(context.Context, acces
 		return p.tryTwice(ctx, func() error { return send(ctx, r) })
 	})
 	if tried == len(ids) && (b.who.Login.IsFor(ref.Repository()) || p.deps.Restricted.Has(ref)) {
-		p.deps.Access.RecordDownload(ids[tried-1], ref, err)
+		p.tags.recordApproval(b.who, ref, err)
 	}
 	if err == nil {
 		b.mu.Lock()

@@ -31,7 +31,6 @@ func TestRegistryBlobKeepsIdentity(t *testing.T) {
 	defer c.Close()
 	p := newFixture(t).Puller
 	p.deps.Registries = access.RegistriesOf(c)
-	p.deps.Access = access.NewChecker(0, access.Deps{Now: time.Now})
 	ref := upstream.Ref{Host: s.Listener.Addr().String(), Repo: "app", Digest: digest.FromString("blob")}
 	who := local
 	who.Login = login.NewClient(ref.Repository(), "Bearer ann")

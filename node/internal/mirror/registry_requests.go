@@ -3,6 +3,7 @@ package mirror
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"slices"
@@ -86,7 +87,7 @@ func (p *Puller) retryLimited(ctx context.Context, who access.Requester, try fun
 	for began := time.Now(); ; {
 		err := try()
 		limit, ok := errors.AsType[*upstream.RateError](err)
-		if !ok || upstream.IsPrompt(ctx) || strings.HasPrefix(p.challenge(who, err), "Bearer ") {
+		if !ok || upstream.IsPrompt(ctx) || strings.HasPrefix(p.Challenge(who, err), "Bearer ") {
 			return err
 		}
 		wait := max(limit.Until.Sub(p.deps.Clock.Now()), time.Second)
@@ -116,11 +117,23 @@ func (p *Puller) ping(ctx context.Context, ref upstream.Ref) error {
 	return p.deps.Registries.As(login.Identity{Node: true}, nil).Ping(ctx, ref) // with the client certificate
 }
 
-// checkManifest returns nil if ref's registry lets who read the manifest.
-func (p *Puller) checkManifest(ctx context.Context, who access.Requester, ref upstream.Ref) error {
-	_, err := p.deps.Registries.As(who.Identity(), nil).CheckManifest(ctx, ref)
-	return err
+// check asks ref's registry whether id may read ref, and returns its digest. isOpen means that it took no credentials.
+func (p *Puller) check(
+	ctx context.Context, id login.Identity, ref upstream.Ref, kind access.Kind,
+) (d digest.Digest, isOpen bool, err error) {
+	if p.deps.Registries == nil {
+		return "", false, fmt.Errorf("%w: the node is offline", upstream.ErrUnreachable)
+	}
+	var trace login.Trace
+	if registry := p.deps.Registries.As(id, &trace); kind == access.ReadBlob {
+		d, err = ref.Digest, registry.CheckBlob(ctx, ref)
+	} else {
+		d, err = registry.CheckManifest(ctx, ref)
+	}
+	return d, err == nil && trace.Sent() == 0, err
 }
+
+func (p *Puller) hasOrigin(d digest.Digest) bool { return p.origins.Of(d) != nil }
 
 // isOpenIn reports whether ref's repository has served blob d without credentials, as far as this node knows.
 func (p *Puller) isOpenIn(ref upstream.Ref, d digest.Digest) bool {

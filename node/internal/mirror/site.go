@@ -50,6 +50,7 @@ type SiteDeps struct {
 	Transfers   *transfers.Transfers
 	Seeder      *images.Seeder
 	Grants      *Grants
+	Waivers     *Waivers // nil for none
 	// Credit records verified bytes from a neighbour. It may be nil.
 	Credit func(from peer.ID, bytes int64)
 	// IsHere reports whether a connected peer runs on this machine. If it is nil, none does.
@@ -90,6 +91,9 @@ type Site struct {
 func NewSite(cfg Config, deps SiteDeps, log *slog.Logger) (_ *Site, err error) {
 	if deps.IsHere == nil {
 		deps.IsHere = func(peer.ID) bool { return false }
+	}
+	if deps.Waivers == nil {
+		deps.Waivers = NewWaivers(nil, WaiversDeps{})
 	}
 	if deps.Credit == nil {
 		deps.Credit = func(peer.ID, int64) {}

@@ -18,6 +18,7 @@ type peerRequest struct {
 	peer       peer.ID
 	digest     digest.Digest
 	repository string // if set, only permits for this repository count
+	isWaived   bool   // a waiver for that repository counts instead
 }
 
 // requesterOf returns the requester and repository with which q may read a blob that has these origins.
@@ -29,6 +30,12 @@ func (s *Site) requesterOf(q peerRequest, origins ...access.Origin) (who access.
 	}
 	if who = access.As(access.Member); allows() {
 		return who, "", true
+	}
+	if q.isWaived {
+		if who.Waived, repository = true, q.repository; allows() {
+			return who, repository, true
+		}
+		return access.Requester{}, "", false
 	}
 	for _, permit := range s.permits.of(q.peer, q.digest) {
 		repository = permit.repository
@@ -100,6 +107,8 @@ func (w *Want) originFrom(p peer.ID, q downloadRequest, said string, permit *per
 		return atMember(q.Sample.origin), true
 	case !theirs.NeedsLogin() && theirs.Source >= access.FromOldVersion:
 		return atMember(theirs), true
+	case q.Waive:
+		return waivedOrigin(theirs), theirs.Repository == q.Repository && theirs.Source >= access.FromOldVersion
 	case permit != nil && isOld && permit.isOnlyListed: // it does not compare the repository
 		o.Source, o.Scope = access.FromOldVersion, permit.origin.Scope
 		return o, true

@@ -181,9 +181,14 @@ func (s *Site) hasSlotFor(p peer.ID, downloaders map[peer.ID]int) bool {
 // findSource returns the stored or partly downloaded blob that peer to requests in q. If this node cannot serve it,
 // findSource returns nil, possibly with other peers for the requester to try.
 func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*uploadSource, []peer.ID) {
-	asked := peerRequest{to, q.Digest, q.Repository}
+	asked := peerRequest{peer: to, digest: q.Digest, repository: q.Repository}
 	if q.Sample != nil {
 		return s.sampledSource(asked, *q.Sample), nil
+	}
+	if q.Waive {
+		if asked.isWaived = s.waive(ctx, asked); !asked.isWaived {
+			return nil, nil
+		}
 	}
 	w := s.findWant(q.Digest) // before the store, so that a download that ends now is seen in one of them
 	if size, ok := s.canServe(asked); ok {

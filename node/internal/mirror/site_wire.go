@@ -70,6 +70,8 @@ type downloadRequest struct {
 	Sample *sample `json:"sample,omitempty"`
 	// Repository is the canonical HOST/REPO for which a member wants the blob. It asks for the blob's origin.
 	Repository string `json:"repository,omitempty"`
+	// Waive asks for the blob under a waiver, and under no permit.
+	Waive bool `json:"waive,omitempty"`
 }
 
 // downloadResponse is the line that precedes a blob's bytes on a stream. Size is the size of the whole blob, or 0 if

@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/machine"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -24,7 +25,8 @@ import (
 type tagSource interface {
 	Document(ctx context.Context, who access.Requester, ref upstream.Ref) (image.Descriptor, error)
 	head(ctx context.Context, who access.Requester, ref upstream.Ref) (d digest.Digest, isOpen bool, err error)
-	checkManifest(ctx context.Context, who access.Requester, ref upstream.Ref) error
+	check(context.Context, login.Identity, upstream.Ref, access.Kind) (d digest.Digest, isOpen bool, err error)
+	hasOrigin(d digest.Digest) bool
 	ping(ctx context.Context, ref upstream.Ref) error
 	HasBlob(d image.Descriptor) bool
 	mayRead(ctx context.Context, who access.Requester, ref upstream.Ref, d digest.Digest) bool
@@ -32,7 +34,7 @@ type tagSource interface {
 	isKnownPrivate(ref upstream.Ref) bool
 	forgetPrivate(ref upstream.Ref)
 	hasLogin(ref upstream.Ref) bool
-	challenge(who access.Requester, err error) string
+	Challenge(who access.Requester, err error) string
 }
 
 // TrustedTagLookup resolves a tag (HOST/REPO:TAG) without its registry, from the digests that trusted authors signed
@@ -53,15 +55,19 @@ type Members interface {
 
 // TagsDeps are the dependencies of [Tags].
 type TagsDeps struct {
-	Records   kv.Bucket
-	Clock     clock.Source
-	Net       peers.Network // the peer-to-peer network; nil if the node is offline
-	Transfers *transfers.Transfers
-	Catalog   *authorlog.Catalog
-	Source    tagSource
-	Site      Members
-	Machine   machine.Dir
-	IsPinned  func(tag upstream.Ref, d digest.Digest) bool
+	Records    kv.Bucket
+	Answers    *Answers
+	Waivers    *Waivers
+	Restricted *access.Repositories
+	LoginValid time.Duration // how long an approval counts in an outage
+	Clock      clock.Source
+	Net        peers.Network // the peer-to-peer network; nil if the node is offline
+	Transfers  *transfers.Transfers
+	Catalog    *authorlog.Catalog
+	Source     tagSource
+	Site       Members
+	Machine    machine.Dir
+	IsPinned   func(tag upstream.Ref, d digest.Digest) bool
 }
 
 // Tags resolves the tags of other registries to digests. When a registry is slow or unreachable, it falls back to the
@@ -76,7 +82,8 @@ type Tags struct {
 	queries     *transfers.Tasks[*tagQuery]
 	queue       queryQueue
 	recent      transfers.KeyedMutex // serializes calls that refresh the same tag's cached digest
-	memory      *answerMemory
+	memory      *Answers
+	approvals   *access.Approvals
 	limit       *tagLimit
 	health      *registryHealth
 	probes      *transfers.Tasks[any] // of unreachable registries
@@ -99,7 +106,8 @@ func newTags(deps TagsDeps, log *slog.Logger) *Tags {
 		pullConfig: deps.Transfers.PullConfig,
 		log:        log,
 		queries:    transfers.NewTasks[*tagQuery](maxQueries, queryLinger),
-		memory:     loadAnswers(deps.Records, deps.Clock.Now, log),
+		memory:     deps.Answers,
+		approvals:  access.NewApprovals(deps.Clock.Now),
 		limit:      &tagLimit{records: deps.Records, keep: maxCachedTags, batch: tagsPerTrim},
 		health:     newRegistryHealth(log),
 		probes:     transfers.NewTasks[any](maxRegistries, outageIdleTTL),

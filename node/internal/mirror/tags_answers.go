@@ -24,8 +24,17 @@ func (ts *Tags) usesLogin(who access.Requester, ref upstream.Ref) bool {
 // recall returns the newest image of tag ref if who may know it, and the refusal that stands for who. Each may be nil.
 func (ts *Tags) recall(who access.Requester, ref upstream.Ref) (*TagRecord, *refusal) {
 	a := ts.memory.get(canonicalTag(ref))
+	isRestricted := ts.deps.Restricted.Has(ref)
+	switch {
+	case who.Approved:
+		return a.Image, nil
+	case who.Waived:
+		return ts.recallWaived(ref)
+	case isRestricted && who.Login.IsFor(ref.Repository()):
+		return nil, nil
+	}
 	r := cmp.Or(ts.refusalIn(who, ref, ts.memory.get(ref.Repository())), ts.refusalIn(who, ref, a))
-	if a.Image == nil || !who.Identity().Node && !ts.isOpen(ref, *a.Image) {
+	if a.Image == nil || isRestricted && !ts.usesLogin(who, ref) || !who.Identity().Node && !ts.isOpen(ref, *a.Image) {
 		return nil, r
 	}
 	return a.Image, cmp.Or(ts.refusalIn(who, ref, ts.memory.get(imageName(ref, a.Image.Root.Digest))), r)
@@ -72,6 +81,7 @@ func (ts *Tags) rememberImage(who access.Requester, ref upstream.Ref, rec TagRec
 	if isNewest := ts.setImage(ref, rec); !isNewest {
 		return
 	}
+	ts.recordBan(who, withDigest(ref, rec.Root.Digest), nil)
 	ts.lift(who, ref, rec.Checked, rec.Anonymous, canonicalTag(ref), ref.Repository(), imageName(ref, rec.Root.Digest))
 	isNodeLogin := isNode(who, ref) && ts.deps.Source.hasLogin(ref)
 	ts.saveTag(ref, rec, func(tx kv.Txn) error {
@@ -118,8 +128,9 @@ func (ts *Tags) rememberCachedTags() {
 
 // rememberRefusal records that the registry has refused tag ref to who, or does not have it.
 func (ts *Tags) rememberRefusal(who access.Requester, ref upstream.Ref, sentAt time.Time, got result) {
-	if who.Login.IsFor(ref.Repository()) {
-		return // package access remembers what a client's login may do
+	if ts.recordTagBan(who, ref, sentAt, got); who.Login.IsFor(ref.Repository()) {
+		ts.memory.flush(kv.Bucket.Update)
+		return // it has lost its approvals, and other logins keep theirs
 	}
 	res, hasLogin := response.Of(got.err), ts.deps.Source.hasLogin(ref)
 	withLogin := hasLogin && who.Identity().Node
@@ -136,6 +147,8 @@ func (ts *Tags) rememberRefusal(who access.Requester, ref upstream.Ref, sentAt t
 		return // the tag was pushed again
 	case res.Status == http.StatusUnauthorized, res.FromTokenServer:
 		names = append(names, ref.Repository())
+	case last != nil && !last.Anonymous && !hasLogin && (last.Waived || ts.deps.Restricted.Has(ref)):
+		last = nil // a private image is hidden from requests without a login
 	case res.Forbids() && last != nil:
 		names = append(names, imageName(ref, last.Root.Digest))
 	}
@@ -151,9 +164,10 @@ func (ts *Tags) rememberRefusal(who access.Requester, ref upstream.Ref, sentAt t
 	}
 	switch {
 	case withLogin && !r.Missing:
-		ts.memory.save(func(tx kv.Txn) error { return dropPermits(tx, ref, "", r.At) })
+		ts.memory.write(kv.MakeRoom, func(tx kv.Txn) error { return dropPermits(tx, ref, "", r.At) })
 	case concernsNode && r.Missing && last != nil && !ts.deps.IsPinned(ref, last.Root.Digest):
-		ts.memory.save(deleteTag(ref), func(tx kv.Txn) error { return dropPermits(tx, ref, last.Root.Digest, r.At) })
+		ts.memory.write(kv.MakeRoom, deleteTag(ref),
+			func(tx kv.Txn) error { return dropPermits(tx, ref, last.Root.Digest, r.At) })
 	default:
 		ts.memory.save()
 	}
@@ -169,12 +183,13 @@ func (ts *Tags) checkForbidden(ctx context.Context, who access.Requester, ref up
 	}
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), ts.pullConfig.Patience)
 	defer cancel()
-	switch err := ts.deps.Source.checkManifest(ctx, who, ref); {
+	switch err := ts.checkManifest(ctx, who, ref); {
 	case isRefusal(err):
 		return errdefs.UpstreamError(err)
 	case err != nil:
 		return r.err()
 	}
+	ts.recordBan(who, ref, nil)
 	ts.lift(who, ref, ts.deps.Clock.Now(), false, name)
 	ts.memory.save()
 	return nil

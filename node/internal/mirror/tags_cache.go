@@ -25,6 +25,8 @@ type TagRecord struct {
 	FromMember string `json:"whose,omitempty"`
 	// Anonymous means that resolving the tag took no credentials.
 	Anonymous bool `json:"anonymous,omitempty"`
+	// Waived means that the member has revealed a private tag, under a waiver.
+	Waived bool `json:"waived,omitempty"`
 	// By lists the trusted authors who supplied the record, if it is not from the registry. Such records are never
 	// stored, because the authors may revoke their statements.
 	By []string `json:"-"`
@@ -70,7 +72,7 @@ func isNode(who access.Requester, ref upstream.Ref) bool {
 
 // isOpen reports whether those who may not use the node's logins may know a, the record of a tag in ref's repository.
 func (ts *Tags) isOpen(ref upstream.Ref, a TagRecord) bool {
-	return a.Anonymous || a.FromMember != "" || ts.deps.Source.isOpenIn(ref, a.Root.Digest)
+	return a.Anonymous || a.FromMember != "" && !a.Waived || ts.deps.Source.isOpenIn(ref, a.Root.Digest)
 }
 
 // cachedTags returns the cached tags whose names begin with prefix.

@@ -21,7 +21,7 @@ func newTagStore(records kv.Bucket) tagStore {
 	return tagStore{&Tags{
 		deps:   TagsDeps{Records: records},
 		log:    nodetest.DiscardLogger,
-		memory: loadAnswers(records, time.Now, nodetest.DiscardLogger),
+		memory: LoadAnswers(records, time.Now, nodetest.DiscardLogger),
 		limit:  &tagLimit{records: records, keep: 100, batch: 10},
 	}}
 }

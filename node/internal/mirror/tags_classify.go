@@ -104,7 +104,7 @@ func chooseControls(ref upstream.Ref, tags []upstream.Ref) (controls []upstream.
 func (ts *Tags) askControls(ctx context.Context, controls []upstream.Ref) (served, rejected int) {
 	results := make(chan error, len(controls))
 	for _, ref := range controls {
-		go func() { results <- ts.deps.Source.checkManifest(ctx, access.As(access.Local), ref) }()
+		go func() { results <- ts.checkManifest(ctx, access.As(access.Local), ref) }()
 	}
 	for range controls {
 		switch err := <-results; {
@@ -124,6 +124,9 @@ func (ts *Tags) rejectingFor(ref upstream.Ref) time.Duration {
 
 // recordHealth updates the state of ref's registry with the result of a request.
 func (ts *Tags) recordHealth(who access.Requester, ref upstream.Ref, sentAt time.Time, r result) {
+	if r.outcome != down && r.outcome != localFault && !showsOutage(r.err) {
+		ts.deps.Waivers.outages.noteAnswer(ref)
+	}
 	switch r.outcome {
 	case localFault, helperFailed:
 	case down, limited:

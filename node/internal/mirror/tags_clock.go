@@ -6,14 +6,14 @@ import "time"
 const minClockStep = 100 * time.Millisecond
 
 // clockOffset returns how far the wall clock is ahead of the monotonic one.
-func (m *answerMemory) clockOffset() time.Duration {
+func (m *Answers) clockOffset() time.Duration {
 	steady := m.loaded.Add(time.Since(m.loaded))
 	return m.now().Round(0).Sub(steady)
 }
 
 // followClock moves the times of answers back with the wall clock, so that no answer looks newer than it is. A step
 // forward moves none, because the machine may have slept. It returns the clock's offset. The caller holds mu.
-func (m *answerMemory) followClock() time.Duration {
+func (m *Answers) followClock() time.Duration {
 	offset := m.clockOffset()
 	if m.maxOffset-offset < minClockStep {
 		m.maxOffset = max(m.maxOffset, offset)
@@ -35,7 +35,7 @@ func (a answer) shifted(step time.Duration) answer {
 		a.Image = new(*a.Image)
 		a.Image.Checked = a.Image.Checked.Add(step)
 	}
-	for _, r := range []**refusal{&a.Node, &a.Anonymous, &a.Heard} {
+	for _, r := range []**refusal{&a.Node, &a.Anonymous, &a.Heard, &a.Ban} {
 		if *r != nil {
 			*r = new(**r)
 			(*r).At = (*r).At.Add(step)

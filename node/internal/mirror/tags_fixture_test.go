@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -149,16 +150,18 @@ func (*node) mayRead(context.Context, access.Requester, upstream.Ref, digest.Dig
 func (n *node) isOpenIn(upstream.Ref, digest.Digest) bool { return !n.registry.closed }
 func (n *node) isKnownPrivate(upstream.Ref) bool          { return n.registry.closed }
 func (n *node) hasLogin(upstream.Ref) bool                { return n.registry.closed }
-func (*node) challenge(access.Requester, error) string    { return "" }
+func (*node) Challenge(access.Requester, error) string    { return "" }
 
 func (*node) isJoining() bool                          { return false }
 func (*node) forgetPrivate(upstream.Ref)               {}
 func (*node) ping(context.Context, upstream.Ref) error { return nil }
 
-func (n *node) checkManifest(ctx context.Context, _ access.Requester, ref upstream.Ref) error {
-	_, err := n.registry.Head(ctx, ref)
-	return err
+func (n *node) check(ctx context.Context, _ login.Identity, ref upstream.Ref, _ access.Kind) (digest.Digest, bool, error) {
+	d, err := n.registry.Head(ctx, ref)
+	return cmp.Or(ref.Digest, d), err == nil && !n.registry.closed, err
 }
+
+func (*node) hasOrigin(digest.Digest) bool { return true }
 
 func (n *node) HasBlob(d image.Descriptor) bool {
 	_, err := n.blobs.Stat(d.Digest)
@@ -205,13 +208,22 @@ func world(t testing.TB, n int, r *registry) []*node {
 			t.Fatal(err)
 		}
 		x := &node{blobs: b, registry: r, net: &directNet{id: peer.ID(fmt.Sprintf("node %d", i)), all: all}}
+		records := new(kv.Mem)
+		restricted, err := access.LoadRepositories(records, IsCached)
+		if err != nil {
+			t.Fatal(err)
+		}
 		x.Tags = newTags(TagsDeps{
-			Net:       x.net,
-			IsPinned:  func(upstream.Ref, digest.Digest) bool { return false },
-			Transfers: &transfers.Transfers{PullConfig: transfers.PullConfig{}.Filled()},
-			Site:      x,
-			Source:    x,
-			Records:   &kv.Mem{},
+			Net:        x.net,
+			IsPinned:   func(upstream.Ref, digest.Digest) bool { return false },
+			Transfers:  &transfers.Transfers{PullConfig: transfers.PullConfig{}.Filled()},
+			Site:       x,
+			Source:     x,
+			Records:    records,
+			Answers:    LoadAnswers(records, time.Now, nodetest.DiscardLogger),
+			Waivers:    NewWaivers(nil, WaiversDeps{}),
+			Restricted: restricted,
+			LoginValid: time.Hour,
 		}, nodetest.DiscardLogger)
 		x.Trusted = func(string) (*TagRecord, string) { return nil, "" }
 		all[x.net.id] = x

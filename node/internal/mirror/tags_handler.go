@@ -34,6 +34,13 @@ func (ts *Tags) HandleAnswer(ctx context.Context, from peer.ID, req []byte) ([]b
 		return peers.Encode(answerResponse{Tags: ts.listForMember(ref, q.List)}), nil
 	}
 	a := ts.answerForMember(ctx, ref, q.Refresh)
+	if q.Waive && a.Root == nil {
+		if private := ts.waivedAnswer(ref); private.isKnown() {
+			if isDown := ts.deps.Waivers.outages.confirm(ctx, ref); isDown {
+				a = ts.waivedAnswer(ref) // it has aged meanwhile
+			}
+		}
+	}
 	a.Renamed = ts.deps.Machine.Renamed(ref.Repository())
 	return peers.Encode(a), nil
 }
@@ -62,17 +69,37 @@ func (ts *Tags) answerForMember(ctx context.Context, ref upstream.Ref, refresh b
 		defer cancel()
 		_, _ = ts.ResolveUpstream(ctx, forMember(), ref) // the query records its own result
 	}
+	rec, r := ts.recall(forMember(), ref)
+	if r != nil && !r.Shared || r == nil && isPrivate {
+		return answerResponse{}
+	}
+	return ts.responseOf(rec, r)
+}
+
+// waivedAnswer returns what a member may know of the private tag ref under a waiver.
+func (ts *Tags) waivedAnswer(ref upstream.Ref) answerResponse {
+	rec, r := ts.recallWaived(ref)
+	isPublicRefusal := r != nil && (rec != nil && rec.Anonymous || r.Shared) && !ts.deps.Source.isKnownPrivate(ref)
+	if isPublicRefusal || !ts.deps.Waivers.patterns.Match(ref.Repository()) {
+		return answerResponse{}
+	}
+	a := ts.responseOf(rec, r)
+	a.Waived = true
+	return a
+}
+
+// responseOf returns the response for refusal r, or else for image rec. A time in the future gives an empty one.
+func (ts *Tags) responseOf(rec *TagRecord, r *refusal) answerResponse {
 	now := ts.deps.Clock.Now()
 	age := func(t time.Time) int64 { return (min(now.Sub(t)+time.Millisecond-1, maxAge)).Milliseconds() }
-	switch rec, r := ts.recall(forMember(), ref); {
-	case r != nil && r.Shared && !r.At.After(now):
+	switch {
+	case r != nil && !r.At.After(now):
 		return answerResponse{Missing: r.Missing, Refused: !r.Missing, Reason: r.Reason, Age: age(r.At)}
-	case r != nil, rec == nil, isPrivate, rec.Checked.After(now):
+	case r != nil, rec == nil, rec.Checked.After(now):
 		return answerResponse{}
-	default:
-		root := image.Descriptor{MediaType: rec.Root.MediaType, Digest: rec.Root.Digest, Size: rec.Root.Size}
-		return answerResponse{Root: &root, Age: age(rec.Checked)}
 	}
+	root := image.Descriptor{MediaType: rec.Root.MediaType, Digest: rec.Root.Digest, Size: rec.Root.Size}
+	return answerResponse{Root: &root, Age: age(rec.Checked)}
 }
 
 func (ts *Tags) listForMember(ref upstream.Ref, list string) (names []string) {

@@ -25,7 +25,7 @@ const (
 	lastResortTimeout = 5 * time.Second
 )
 
-// mayQueryMembers reports whether members are worth asking for tag ref. They reveal only public tags.
+// mayQueryMembers reports whether members are worth asking for tag ref without a waiver.
 func (ts *Tags) mayQueryMembers(ref upstream.Ref) bool { return !ts.deps.Source.isKnownPrivate(ref) }
 
 // rankedMembers returns this node and the responsive members in an order that is the same on every node. The first is
@@ -42,12 +42,12 @@ func (ts *Tags) isLate(p peer.ID) bool { return ts.lateMembers.Active(string(p),
 // pollMembers adds the members' answers for tag ref to the memory. It waits up to timeout for those that have not been
 // late, and the others' answers are added when they arrive.
 func (ts *Tags) pollMembers(ctx context.Context, ref upstream.Ref, timeout time.Duration) {
-	if len(ts.deps.Site.Members()) == 0 || !ts.mayQueryMembers(ref) {
+	if len(ts.deps.Site.Members()) == 0 {
 		return
 	}
 	waiting, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if leader := ts.rankedMembers(hostOf(ref))[0]; leader != ts.deps.Net.ID() {
+	if leader := ts.rankedMembers(hostOf(ref))[0]; leader != ts.deps.Net.ID() && ts.mayQueryMembers(ref) {
 		defer awaitClose(waiting, ts.askMember(leader, ref, true)) // it may reach the registry
 	}
 	surveying, cancel := context.WithTimeout(ctx, timeout/2)
@@ -68,9 +68,6 @@ func (ts *Tags) pollMembers(ctx context.Context, ref upstream.Ref, timeout time.
 // pollAllMembers is like pollMembers, but relies on no tracker, and waits for late members too. It reports whether all
 // have responded.
 func (ts *Tags) pollAllMembers(ctx context.Context, ref upstream.Ref) (isComplete bool) {
-	if !ts.mayQueryMembers(ref) {
-		return true
-	}
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
 	isComplete = !ts.deps.Site.isJoining()
@@ -104,7 +101,7 @@ func isClosed(c <-chan struct{}) bool {
 
 // askMember adds p's answer for tag ref to the memory, in the background. With refresh, p first tries the registry.
 func (ts *Tags) askMember(p peer.ID, ref upstream.Ref, refresh bool) (done <-chan struct{}) {
-	q := answerRequest{Ref: canonicalTag(ref), Refresh: refresh}
+	q := answerRequest{Ref: canonicalTag(ref), Refresh: refresh, Waive: true}
 	task, leave, err := ts.polls.Join(fmt.Sprint(p, q), func() any { return nil },
 		func(ctx context.Context, _ *transfers.Task[any]) error {
 			// An age counts from the request, so that a delay cannot make an answer look newer. After a long delay,
@@ -117,7 +114,12 @@ func (ts *Tags) askMember(p peer.ID, ref upstream.Ref, refresh bool) (done <-cha
 				}
 				took := time.Since(sentAt)
 				ts.lateMembers.Set(string(p), time.Time{})
-				ts.hear(p, ref, a, sentAt)
+				if a.Waived && a.Root != nil {
+					ts.deps.Waivers.receive(ref.Repository(), a.Root.Digest)
+				}
+				if a.Waived || ts.mayQueryMembers(ref) {
+					ts.hear(p, ref, a, sentAt)
+				}
 				if took < memberTimeout || !a.isKnown() {
 					break
 				}
@@ -138,10 +140,16 @@ func (ts *Tags) hear(p peer.ID, ref upstream.Ref, said answerResponse, sentAt ti
 	}
 	at, now := ts.deps.Clock.At(sentAt).Add(-said.age()), ts.deps.Clock.Now()
 	isNews := ts.memory.change(canonicalTag(ref), func(a *answer) {
-		if said.Root != nil {
-			a.hearImage(TagRecord{Root: *said.Root, Checked: at, FromMember: p.String(), Anonymous: true}, now)
-		} else if said.isKnown() {
+		switch {
+		case said.Root != nil:
+			rec := TagRecord{Root: *said.Root, Checked: at, FromMember: p.String()}
+			rec.Anonymous, rec.Waived = !said.Waived, said.Waived
+			a.hearImage(rec, now)
+		case !said.isKnown():
+		case !said.Waived:
 			a.hearRefusal(refusal{At: at, Missing: said.Missing, Reason: response.OneLine(said.Reason), Shared: true})
+		case a.Ban == nil || at.After(a.Ban.At):
+			a.Ban = &refusal{At: at, Missing: said.Missing}
 		}
 	})
 	if isNews {

@@ -59,6 +59,7 @@ type answer struct {
 	Node      *refusal   `json:"node,omitempty"`      // to this node, with its login if it has one
 	Anonymous *refusal   `json:"anonymous,omitempty"` // to this node without a login
 	Heard     *refusal   `json:"heard,omitempty"`     // to a member
+	Ban       *refusal   `json:"ban,omitempty"`       // see tags_bans.go
 	PublicTag string     `json:"public_tag,omitempty"`
 	Rejecting time.Time  `json:"rejecting,omitzero"`
 
@@ -78,7 +79,7 @@ func (a answer) time() time.Time {
 	if a.Image != nil {
 		all = append(all, a.Image.Checked)
 	}
-	for _, r := range []*refusal{a.Node, a.Anonymous, a.Heard} {
+	for _, r := range []*refusal{a.Node, a.Anonymous, a.Heard, a.Ban} {
 		if r != nil {
 			all = append(all, r.At)
 		}
@@ -145,8 +146,8 @@ func (a *answer) hearRefusal(r refusal) {
 	}
 }
 
-// answerMemory holds the newest answers. Reads use no disk, and changes that a full disk refuses are saved later.
-type answerMemory struct {
+// Answers holds what registries last said. Reads use no disk, and changes that a full disk refuses are saved later.
+type Answers struct {
 	records kv.Bucket
 	now     func() time.Time
 	loaded  time.Time
@@ -159,9 +160,9 @@ type answerMemory struct {
 	pruneAt   int           // the number of answers at which the limits are next applied
 }
 
-// loadAnswers reads the saved answers.
-func loadAnswers(records kv.Bucket, now func() time.Time, log *slog.Logger) *answerMemory {
-	m := &answerMemory{
+// LoadAnswers reads the saved answers.
+func LoadAnswers(records kv.Bucket, now func() time.Time, log *slog.Logger) *Answers {
+	m := &Answers{
 		records: records, now: now, loaded: time.Now(), log: log,
 		byName: map[string]answer{}, unsaved: map[string]bool{},
 	}
@@ -181,7 +182,7 @@ func loadAnswers(records kv.Bucket, now func() time.Time, log *slog.Logger) *ans
 	return m
 }
 
-func (m *answerMemory) get(name string) answer {
+func (m *Answers) get(name string) answer {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.followClock()
@@ -189,7 +190,7 @@ func (m *answerMemory) get(name string) answer {
 }
 
 // change applies f to the answer about name, and reports whether that changed it. Call save afterwards.
-func (m *answerMemory) change(name string, f func(*answer)) bool {
+func (m *Answers) change(name string, f func(*answer)) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	offset := m.followClock()
@@ -210,7 +211,7 @@ func (m *answerMemory) change(name string, f func(*answer)) bool {
 }
 
 // prune forgets the oldest answers above the limits. The caller holds mu.
-func (m *answerMemory) prune() {
+func (m *Answers) prune() {
 	type entry struct {
 		name string
 		at   time.Time
@@ -218,7 +219,8 @@ func (m *answerMemory) prune() {
 	byLimit := map[int][]entry{}
 	for name, a := range m.byName {
 		limit := maxAnswers
-		if a.Image == nil && a.Rejecting.IsZero() {
+		isBannedBlob := a.Ban != nil && strings.Contains(name, "@")
+		if a.Image == nil && a.Rejecting.IsZero() && !isBannedBlob {
 			limit = maxEmptyAnswers
 		}
 		byLimit[limit] = append(byLimit[limit], entry{name, a.time()})
@@ -236,13 +238,13 @@ func (m *answerMemory) prune() {
 }
 
 // save writes the changed answers, and runs also in the first transaction. A failure must not fail a pull.
-func (m *answerMemory) save(also ...func(kv.Txn) error) { m.write(kv.Bucket.Update, also...) }
+func (m *Answers) save(also ...func(kv.Txn) error) { m.write(kv.Bucket.Update, also...) }
 
 // An updater runs a write transaction, with or without the database's reserve.
 type updater func(kv.Bucket, func(kv.Txn) error) error
 
 // flush writes the answers that a full disk has refused, or whose times were corrected.
-func (m *answerMemory) flush(update updater) {
+func (m *Answers) flush(update updater) {
 	m.mu.Lock()
 	m.followClock()
 	isSaved := len(m.unsaved) == 0
@@ -252,7 +254,7 @@ func (m *answerMemory) flush(update updater) {
 	}
 }
 
-func (m *answerMemory) write(update updater, also ...func(kv.Txn) error) {
+func (m *Answers) write(update updater, also ...func(kv.Txn) error) {
 	for {
 		var batch map[string]answer
 		err := update(m.records, func(tx kv.Txn) (err error) {
@@ -280,7 +282,7 @@ func (m *answerMemory) write(update updater, also ...func(kv.Txn) error) {
 	}
 }
 
-func (m *answerMemory) nextBatch() map[string]answer {
+func (m *Answers) nextBatch() map[string]answer {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	batch := map[string]answer{}
@@ -292,7 +294,7 @@ func (m *answerMemory) nextBatch() map[string]answer {
 	return batch
 }
 
-func (m *answerMemory) markSaved(batch map[string]answer) {
+func (m *Answers) markSaved(batch map[string]answer) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for name, a := range batch {
@@ -304,7 +306,7 @@ func (m *answerMemory) markSaved(batch map[string]answer) {
 
 // setRejecting records that ref's registry rejects all tokens, unless it has since an earlier time. The zero time
 // means that it does not.
-func (m *answerMemory) setRejecting(ref upstream.Ref, since time.Time) {
+func (m *Answers) setRejecting(ref upstream.Ref, since time.Time) {
 	isChanged := m.change(hostOf(ref), func(a *answer) {
 		if since.IsZero() != a.Rejecting.IsZero() {
 			a.Rejecting = since.UTC()
@@ -316,7 +318,7 @@ func (m *answerMemory) setRejecting(ref upstream.Ref, since time.Time) {
 }
 
 // publicTags returns a tag of each public repository at ref's registry.
-func (m *answerMemory) publicTags(ref upstream.Ref) (tags []upstream.Ref) {
+func (m *Answers) publicTags(ref upstream.Ref) (tags []upstream.Ref) {
 	host := hostOf(ref)
 	m.mu.Lock()
 	defer m.mu.Unlock()

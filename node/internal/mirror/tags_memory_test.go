@@ -54,7 +54,7 @@ func (b *fullBucket) Update(f func(kv.Txn) error) error {
 func TestAnswerSurvivesFullDiskAndFlood(t *testing.T) {
 	t.Parallel()
 	disk := &fullBucket{&kv.Mem{}, true}
-	m := loadAnswers(disk, time.Now, nodetest.DiscardLogger)
+	m := LoadAnswers(disk, time.Now, nodetest.DiscardLogger)
 	m.change("app", func(a *answer) { a.Image = imageAt("app", 1) })
 	m.save()
 	for i := range 2 * maxEmptyAnswers {
@@ -62,7 +62,7 @@ func TestAnswerSurvivesFullDiskAndFlood(t *testing.T) {
 	}
 	disk.isFull = false
 	m.save()
-	m = loadAnswers(disk, time.Now, nodetest.DiscardLogger)
+	m = LoadAnswers(disk, time.Now, nodetest.DiscardLogger)
 	if m.get("app").Image == nil || len(m.byName) > maxEmptyAnswers*12/10 {
 		t.Errorf("got %+v among %d answers", m.get("app"), len(m.byName))
 	}

@@ -91,7 +91,7 @@ func (n *node) runFor(t *testing.T, d time.Duration) {
 
 // reload keeps only the saved answers, as a crash does.
 func (n *node) reload() {
-	n.memory = loadAnswers(n.deps.Records, n.deps.Clock.Now, nodetest.DiscardLogger)
+	n.memory = LoadAnswers(n.deps.Records, n.deps.Clock.Now, nodetest.DiscardLogger)
 	n.rememberCachedTags()
 }
 

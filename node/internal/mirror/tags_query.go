@@ -141,7 +141,8 @@ func (ts *Tags) runQuery(ctx context.Context, t *querySlot, q *tagQuery) error {
 	close(q.sent)
 	defer ts.failAfter(q, ts.pullConfig.Patience).Stop()
 	var err error
-	hasFallback := q.hasLast || len(ts.deps.Site.Members()) > 0 || ts.hasTrustedRecord(q.ref)
+	hasFallback := q.hasLast || len(ts.deps.Site.Members()) > 0 || ts.hasTrustedRecord(q.ref) ||
+		ts.deps.Restricted.Has(q.ref)
 	if hasFallback {
 		err = ts.queryOnce(upstream.Promptly(ctx), t, q, ts.health.timeout(q.ref, ts.pullConfig.Soon))
 	}
@@ -192,6 +193,21 @@ func isBusy(ctx context.Context, err error) bool {
 func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, silentAfter time.Duration) (err error) {
 	ref, timer := q.ref, ts.failAfter(q, silentAfter) // until the first response
 	defer timer.Stop()
+	if isNeeded := ts.needsApproval(ctx, q.who, ref, access.Resolve); isNeeded {
+		d, isOpen, err := ts.askApproval(ctx, q.who, ref, access.Resolve)
+		timer.Stop()
+		if err != nil {
+			return errdefs.UpstreamError(err)
+		}
+		if err := ts.restrict(q.who, ref); err != nil {
+			return err
+		}
+		q.hasDigest.Store(true)
+		who := q.who
+		q.isOpen, who.Approved = isOpen, ts.deps.Restricted.Has(ref)
+		q.root, err = ts.deps.Source.Document(ctx, who, withDigest(ref, d))
+		return err
+	}
 	if q.byTag != t.task {
 		d, isOpen, err := ts.deps.Source.head(ctx, q.who, ref)
 		timer.Stop()
@@ -219,7 +235,7 @@ func (ts *Tags) recordResult(t *querySlot, q *tagQuery) {
 	sentAt := ts.deps.Clock.At(q.at) // a slow answer is no newer than its request
 	switch q.result.outcome {
 	case answered:
-		if !ts.queue.markAnswered(t) {
+		if isOvertaken := ts.queue.markAnswered(t); !isOvertaken || q.who.Login.IsFor(q.ref.Repository()) {
 			rec := TagRecord{Root: q.root, Checked: sentAt, Anonymous: q.isOpen}
 			ts.rememberImage(q.who, q.ref, rec)
 		}

@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,11 @@ const minPollPause, maxPollPause = 250 * time.Millisecond, 4 * time.Second
 
 // Resolve returns what tag ref is for who, as [decideTag] says.
 func (ts *Tags) Resolve(ctx context.Context, who access.Requester, ref upstream.Ref) (transfers.Pulled, error) {
+	who.Approved, who.Waived = false, false // they hold for one digest
 	got, err := ts.resolve(ctx, who, ref)
+	if err != nil && ctx.Err() == nil {
+		err = cmp.Or(ts.loginRequest(who, ref), err)
+	}
 	return got, ts.withSharersHint(ctx, ref, err)
 }
 
@@ -90,6 +95,9 @@ func (ts *Tags) resolveInOutage(
 	}
 	ts.pollMembers(ctx, ref, timeout)
 	for pause, heardAll := time.Duration(0), false; ; pause = min(max(2*pause, minPollPause), maxPollPause) {
+		if !who.Waived {
+			who.Waived = ts.awaitWaiver(ctx, who, ref)
+		}
 		r, isFinal := resultSoFar(q)
 		if !ts.allowsOld(who, ref, r) {
 			return transfers.Pulled{}, errOutageOver
@@ -99,6 +107,8 @@ func (ts *Tags) resolveInOutage(
 		case ctx.Err() != nil:
 			return transfers.Pulled{}, context.Cause(ctx)
 		case err == nil, isFinal && (heardAll || time.Since(began) >= lastResortTimeout):
+			return got, err
+		case ts.loginRequest(who, ref) != nil && (heardAll || time.Since(began) >= outageProbeTime):
 			return got, err
 		case isFinal:
 			retry.Sleep(ctx, min(pause, minPollPause))
@@ -111,13 +121,49 @@ func (ts *Tags) resolveInOutage(
 	}
 }
 
+// awaitWaiver reports whether who needs and gets a waiver for tag ref. It then has the members' private answers too.
+func (ts *Tags) awaitWaiver(ctx context.Context, who access.Requester, ref upstream.Ref) bool {
+	waivers := ts.deps.Waivers
+	if !waivers.concern(who, ref) {
+		return false
+	}
+	if last, r := ts.recall(who, ref); last != nil && r == nil && last.Anonymous && !ts.deps.Source.isKnownPrivate(ref) {
+		return false
+	}
+	if isDown := waivers.outages.confirm(ctx, ref); !isDown {
+		return false
+	}
+	ts.pollAllMembers(ctx, ref) // they have probed meanwhile
+	return true
+}
+
+// withAccess returns who with the approval and the waiver that count for the newest image of tag ref, and that image.
+func (ts *Tags) withAccess(who access.Requester, ref upstream.Ref) (access.Requester, *TagRecord, *refusal) {
+	var newest upstream.Ref
+	if last := ts.memory.get(canonicalTag(ref)).Image; last != nil {
+		newest = withDigest(ref, last.Root.Digest)
+	}
+	isRestricted := ts.deps.Restricted.Has(ref)
+	who.Approved = isRestricted && ts.isApproved(who, newest)
+	who.Waived = who.Waived && newest.Digest != "" && ts.deps.Waivers.cover(who.Role, newest)
+	last, refusal := ts.recall(who, ref)
+	if who.Approved || who.Waived {
+		if last != nil && last.Root.Digest != newest.Digest { // it has just moved
+			last = nil
+		}
+	} else if isRestricted {
+		last = nil
+	}
+	return who, last, refusal
+}
+
 // registryFacts returns the facts that do not depend on earlier answers.
 func (ts *Tags) registryFacts(who access.Requester, ref upstream.Ref, r result) tagFacts {
 	return tagFacts{
 		registry:     r.outcome,
 		rejectingFor: ts.rejectingFor(ref),
 		mayLogIn: r.outcome.isOutage() && !who.Login.IsFor(ref.Repository()) &&
-			strings.HasPrefix(ts.deps.Source.challenge(who, r.err), "Bearer "),
+			strings.HasPrefix(ts.deps.Source.Challenge(who, r.err), "Bearer "),
 	}
 }
 
@@ -131,10 +177,10 @@ func (ts *Tags) allowsOld(who access.Requester, ref upstream.Ref, r result) bool
 // apply carries out the decision for r, a failed query, with the answers that are in the memory now.
 func (ts *Tags) apply(ctx context.Context, who access.Requester, ref upstream.Ref, r result) (transfers.Pulled, error) {
 	facts := ts.registryFacts(who, ref, r)
-	last, refusal := ts.recall(who, ref)
+	who, last, refusal := ts.withAccess(who, ref)
 	var images []TagRecord
 	var said string
-	if r.outcome.isOutage() && refusal == nil {
+	if r.outcome.isOutage() && refusal == nil && !ts.deps.Restricted.Has(ref) {
 		var agreed *TagRecord
 		agreed, said = ts.fallBackToTrusted(ref)
 		if agreed != nil && agreed.Checked.After(ts.memory.get(canonicalTag(ref)).time()) {
@@ -165,6 +211,9 @@ func (ts *Tags) apply(ctx context.Context, who access.Requester, ref upstream.Re
 		got.Deleted = action == servePinned
 		return got, nil
 	}
+	if images[0].By == nil && !ts.isOpen(ref, images[0]) && !ts.usesLogin(who, ref) && !who.Approved && !who.Waived {
+		return transfers.Pulled{}, r.err
+	}
 	newest := images[0].Root.Digest
 	return transfers.Pulled{}, fmt.Errorf("%w; the tag was last %s, which no reachable node has", r.err, newest)
 }
@@ -192,7 +241,7 @@ func (ts *Tags) query(ctx context.Context, who access.Requester, ref upstream.Re
 // fresh returns the image of ref, if this node got it from the registry within PullConfig.Fresh.
 func (ts *Tags) fresh(who access.Requester, ref upstream.Ref) (TagRecord, bool) {
 	last, ok := ts.cachedWithin(who, ref, ts.pullConfig.Fresh)
-	return last, ok && last.FromMember == ""
+	return last, ok && last.FromMember == "" && !ts.deps.Restricted.Has(ref)
 }
 
 // hasDocument reports whether this node has the manifest or index d, and who may read it.
@@ -211,8 +260,7 @@ func (ts *Tags) fetchDocument(
 	if rec.FromMember != "" || rec.By != nil || !ts.hasDocument(who, ref, rec.Root) {
 		ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), oldDocumentTimeout)
 		defer cancel()
-		byDigest := upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: rec.Root.Digest}
-		rec.Root, err = ts.deps.Source.Document(ctx, who, byDigest)
+		rec.Root, err = ts.deps.Source.Document(ctx, who, withDigest(ref, rec.Root.Digest))
 	}
 	if err == nil && rec.By == nil {
 		ts.cache(ref, rec)

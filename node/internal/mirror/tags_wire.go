@@ -34,6 +34,7 @@ type answerRequest struct {
 	Ref     string `json:"ref"`           // HOST/REPO:TAG
 	Refresh bool   `json:"ask,omitempty"` // first try the registry briefly
 	List    string `json:"list,omitempty"`
+	Waive   bool   `json:"waive,omitempty"` // the sender understands answers under a waiver
 }
 
 func (q answerRequest) validate() error {
@@ -50,6 +51,7 @@ type answerResponse struct {
 	Reason  string            `json:"reason,omitempty"`
 	Age     int64             `json:"age,omitempty"` // milliseconds since the registry said so
 	Tags    []string          `json:"tags,omitempty"`
+	Waived  bool              `json:"waived,omitempty"`  // the tag is private, and a refusal is a ban
 	Renamed string            `json:"renamed,omitempty"` // see machine.Dir.Renamed
 }
 

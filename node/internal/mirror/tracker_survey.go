@@ -141,7 +141,7 @@ func (s *Site) survey(ctx context.Context, q surveyRequest) (surveyResponse, err
 	if q.Tag != "" {
 		asking, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
 		defer cancel()
-		a.Peers = newestTagHolders(requestAnswers(asking, s.deps.Net, members, answerRequest{Ref: q.Tag}))
+		a.Peers = newestTagHolders(requestAnswers(asking, s.deps.Net, members, answerRequest{Ref: q.Tag, Waive: true}))
 	} else {
 		answers := s.requestAll(ctx, members, peers.OpSigned, peers.Encode(signaturesRequest{q.Signed}))
 		a.Peers = signatureHolders(answers, q.Signed)

@@ -56,6 +56,8 @@ type terms struct {
 	expected access.Origin
 	// authorize reports whether neighbours may be asked, and returns the permit for members, if any.
 	authorize func(ctx context.Context, upstreamDown bool, scope neighbourScope) (*permitOffer, bool)
+	// mayWaive means that members are asked for a waiver if they do not send the blob otherwise.
+	mayWaive bool
 	// takeSample requests a sample of the blob from its registry.
 	takeSample func(context.Context) (*sample, error)
 }

@@ -138,10 +138,15 @@ func (w *Want) openFrom(
 	if r.To < w.blob.Size {
 		q.To = r.To
 	}
-	if part, redirects, err = w.openStream(ctx, p, q); err == nil || ctx.Err() != nil || q == old {
-		return part, redirects, err
+	part, redirects, err = w.openStream(ctx, p, q)
+	switch {
+	case err != nil && ctx.Err() == nil && q != old:
+		return w.openStream(ctx, p, old) // earlier versions close the stream
+	case err == nil && part == nil && len(redirects) == 0 && q.Repository != "" && w.terms.mayWaive:
+		q.Waive, q.Sample = true, nil
+		part, redirects, _ = w.openStream(ctx, p, q) // the first answer stands
 	}
-	return w.openStream(ctx, p, old) // earlier versions close the stream
+	return part, redirects, err
 }
 
 func (w *Want) openStream(ctx context.Context, p peer.ID, q downloadRequest) (*NeighbourReader, []peer.ID, error) {
@@ -158,7 +163,11 @@ func (w *Want) openStream(ctx context.Context, p peer.ID, q downloadRequest) (*N
 	if !attend() {
 		err = context.Cause(ctx)
 	}
-	if origin, ok := w.originFrom(p, q, got.said, w.permit.confirmed(ctx)); ok && err == nil && got.size != 0 && w.accepts(origin) {
+	origin, ok := w.originFrom(p, q, got.said, w.permit.confirmed(ctx))
+	if ok = ok && err == nil && got.size != 0; ok && q.Waive {
+		w.site.deps.Waivers.receive(q.Repository, q.Digest)
+	}
+	if ok && w.accepts(origin) {
 		return &NeighbourReader{
 			Peer:      p,
 			Size:      got.size,

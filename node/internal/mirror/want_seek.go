@@ -225,6 +225,8 @@ func (s *Site) blobState(p peer.ID, d digest.Digest, ofWant func(*Want) seekResp
 		a.State = blobComplete
 	} else if w != nil && w.mayServe(q) {
 		a = ofWant(w)
+	} else if isOffered := s.offersWaiver(p, d); isOffered {
+		a.State = blobComplete
 	} else if f, _, ok := s.openUnproven(q); ok {
 		_ = f.Close() // read-only
 		a.Offset = needsSample

@@ -65,7 +65,8 @@ func (n nodeState) registryProblems() (all problemList) {
 		all.add("unchecked", &health.Problem{
 			Text:  "cached images of " + host + " wait for a check, so other machines may not get them",
 			Cause: "they came from an earlier version or a neighbour, and the registry has not confirmed that they are public",
-			Fix:   "let the node reach " + host + " once; it tries every minute",
+			Fix: "let the node reach " + host + " once; it tries every minute. In an air gap, open them to the site: " +
+				"dockchain config set open_in_outage '" + host + "/*'",
 		})
 	}
 	return all

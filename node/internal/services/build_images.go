@@ -22,6 +22,17 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Blocks: s.Validator.Blocks,
 		Seeder: s.Seeder,
 	}, s.Log)
+	answers := mirror.LoadAnswers(deps.Store.Upstream(), deps.Clock.Now, s.Log)
+	patterns, err := access.ParsePatterns(cfg.OpenInOutage)
+	if err != nil {
+		return err
+	}
+	s.Waivers = mirror.NewWaivers(patterns, mirror.WaiversDeps{
+		Registries: deps.Registries,
+		Restricted: s.Restricted,
+		Answers:    answers,
+		Grants:     s.Grants,
+	})
 	s.Site, err = mirror.NewSite(cfg.Site, mirror.SiteDeps{
 		Store:       deps.Store,
 		Blobs:       deps.Blobs,
@@ -33,6 +44,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Transfers:   s.Transfers,
 		Seeder:      s.Seeder,
 		Grants:      s.Grants,
+		Waivers:     s.Waivers,
 		IsHere:      deps.IsHere,
 		Credit:      s.Peers.Credit,
 		LocalStatus: deps.LocalStatus,
@@ -76,7 +88,9 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Grants:       s.Grants,
 		Site:         s.Site,
 		HolderFinder: s.HolderFinder,
-		Access:       s.Access,
+		Answers:      answers,
+		Waivers:      s.Waivers,
+		LoginValid:   mirror.LoginValid(cfg.Site),
 		Restricted:   s.Restricted,
 		IsPinned:     s.PinState.IsTagPinned,
 	}, s.Log)

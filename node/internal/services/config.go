@@ -60,6 +60,8 @@ type Config struct {
 	WasStrict bool
 	// ServesOthers means that guests or machines without a node pull from the cache.
 	ServesOthers bool
+	// OpenInOutage has the patterns of [mirror.Waivers].
+	OpenInOutage []string
 	// FullIndex makes this node answer other nodes' searches.
 	FullIndex bool
 	// NoRemoteSearch keeps this node from sending searches to index nodes.

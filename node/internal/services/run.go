@@ -71,6 +71,7 @@ func (s *Services) stopRequests() {
 	s.Preheater.Stop()
 	s.Fetcher.Stop()
 	s.Tags.Stop()
+	s.Waivers.Stop()
 	s.Puller.Stop()
 	s.SignatureFinder.Stop()
 	s.Approver.Stop()

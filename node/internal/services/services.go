@@ -79,7 +79,7 @@ type Services struct {
 	Site            *mirror.Site
 	HolderFinder    *mirror.HolderFinder
 	Restricted      *access.Repositories
-	Access          *access.Checker // nil if every client may read everything in the cache
+	Waivers         *mirror.Waivers // nil if every client may read everything in the cache
 	Puller          *mirror.Puller
 	Cache           *mirror.Cache
 	Tags            *mirror.Tags

@@ -35,6 +35,9 @@
 {{- if .Values.zones }}
   {{- $_ := set $config "site_zone" "/run/machine/zone" }}
 {{- end }}
+{{- with .Values.openInOutage }}
+  {{- $_ := set $config "open_in_outage" . }}
+{{- end }}
 {{- with .Values.proxy.noProxy }}
   {{- $_ := set $config "no_proxy" . }}
 {{- end }}

@@ -253,7 +253,7 @@ func (h *Host) dialMember(ctx context.Context, a ma.Multiaddr, way Way) error {
 	if err := h.connectBy(ctx, *info, way); err != nil {
 		return &peerDialError{err}
 	}
-	if h.isMember(info.ID) {
+	if isMember := h.confirmMember(ctx, info.ID); isMember {
 		return nil
 	}
 	h.joinState.setNamed(info.ID, wasNamed)
@@ -261,6 +261,19 @@ func (h *Host) dialMember(ctx context.Context, a ma.Multiaddr, way Way) error {
 		return errWrongNetwork
 	}
 	return errors.Join(errWrongNetwork, h.Disconnect(info.ID))
+}
+
+// confirmMember is isMember for a connected peer, but asks one that has not listed this network's protocols. libp2p
+// updates that list in the background, so it may be incomplete just after the peer's start.
+func (h *Host) confirmMember(ctx context.Context, id peer.ID) bool {
+	if h.isMember(id) {
+		return true
+	}
+	stream, err := h.base.NewStream(network.WithNoDial(allowRelay(ctx, "join"), "join"), id, h.syncProto)
+	if err == nil {
+		_ = stream.Reset() // only the negotiation mattered
+	}
+	return err == nil
 }
 
 // peerDialError means that the peer at an address was identified, but connecting to it failed.

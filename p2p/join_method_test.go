@@ -11,6 +11,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/libp2p/go-libp2p/core/protocol"
+	ma "github.com/multiformats/go-multiaddr"
 )
 
 func TestJoinMethod(t *testing.T) {
@@ -118,5 +120,17 @@ func TestLateMemberIsRemembered(t *testing.T) {
 	}
 	if len(met) > 0 {
 		t.Error("it is told of twice")
+	}
+}
+
+func TestMemberWithIncompleteProtocolList(t *testing.T) {
+	t.Parallel()
+	h, late := startHost(t, nil), stranger(t)
+	late.SetStreamHandlerMatch("/unlisted", func(id protocol.ID) bool { return id == h.syncProto }, func(s network.Stream) { s.Close() })
+	if err := late.Connect(t.Context(), infoOf(h)); err != nil {
+		t.Fatal(err)
+	}
+	if err := h.dialMember(t.Context(), ma.StringCast("/p2p/"+late.ID().String()), ByBootstrap); err != nil {
+		t.Error(err)
 	}
 }

@@ -21,6 +21,8 @@ const TagKey = "tag/"
 type TagRecord struct {
 	Root    image.Descriptor `json:"root"`
 	Checked time.Time        `json:"checked"`
+	// Slack is how much later than Checked that may have been, because a clock has stepped forward.
+	Slack time.Duration `json:"slack,omitempty"`
 	// FromMember is the ID of the peer that resolved the tag for this node, or "" if this node queried the registry.
 	FromMember string `json:"whose,omitempty"`
 	// Anonymous means that resolving the tag took no credentials.

@@ -2,6 +2,10 @@ package mirror
 
 import "time"
 
+// A step back of the wall clock moves the times of answers with it. A step forward may be a correction, or the end of
+// a virtual machine's pause. So it moves no time, and adds slack: an answer may be that much newer than its time says.
+// A member's answer replaces another only if it is newer for certain.
+
 // minClockStep is the smallest step of the wall clock that changes the times of answers.
 const minClockStep = 100 * time.Millisecond
 
@@ -11,38 +15,54 @@ func (m *Answers) clockOffset() time.Duration {
 	return m.now().Round(0).Sub(steady)
 }
 
-// followClock moves the times of answers back with the wall clock, so that no answer looks newer than it is. A step
-// forward moves none, because the machine may have slept. It returns the clock's offset. The caller holds mu.
-func (m *Answers) followClock() time.Duration {
-	offset := m.clockOffset()
-	if m.maxOffset-offset < minClockStep {
-		m.maxOffset = max(m.maxOffset, offset)
-		return offset
+// followClock applies any step of the wall clock to all answers. The caller holds mu.
+func (m *Answers) followClock() {
+	if (m.clockOffset() - m.offset).Abs() < minClockStep {
+		return
+	}
+	offset, slept := min(m.clockOffset(), m.clockOffset()), m.suspended() // preemption can spoil a reading
+	step := offset - m.offset - (slept - m.slept)
+	if m.offset, m.slept = offset, slept; step.Abs() < minClockStep {
+		return
 	}
 	for name, a := range m.byName {
-		if a.clockOffset > offset {
-			m.byName[name], m.unsaved[name] = a.shifted(offset-a.clockOffset), true
+		if !a.isAhead {
+			m.byName[name], m.unsaved[name] = a.afterStep(step), true
 		}
 	}
-	m.maxOffset = offset
-	return offset
 }
 
-// shifted returns a with step added to its times.
-func (a answer) shifted(step time.Duration) answer {
-	a.clockOffset += step
+// current returns the answer about name. If that was dated in the future when the node started, either the clock was
+// wrong then, or when the answer came. Once its time has come, it shows which. The caller holds mu.
+func (m *Answers) current(name string) answer {
+	m.followClock()
+	a := m.byName[name]
+	if a.isAhead && !a.time().After(m.now()) {
+		started := m.loaded.Add(m.offset)
+		a = a.afterStep(min(started.Sub(a.time()), 0))
+		a.isAhead = false
+		m.byName[name], m.unsaved[name] = a, true
+	}
+	return a
+}
+
+// afterStep returns a as it is after a step of the clock.
+func (a answer) afterStep(step time.Duration) answer {
+	follow := func(at *time.Time, slack *time.Duration) {
+		*at, *slack = at.Add(min(*slack+step, 0)), max(*slack+step, 0)
+	}
 	if a.Image != nil {
 		a.Image = new(*a.Image)
-		a.Image.Checked = a.Image.Checked.Add(step)
+		follow(&a.Image.Checked, &a.Image.Slack)
 	}
 	for _, r := range []**refusal{&a.Node, &a.Anonymous, &a.Heard, &a.Ban} {
 		if *r != nil {
 			*r = new(**r)
-			(*r).At = (*r).At.Add(step)
+			follow(&(*r).At, &(*r).Slack)
 		}
 	}
 	if !a.Rejecting.IsZero() {
-		a.Rejecting = a.Rejecting.Add(step)
+		a.Rejecting = a.Rejecting.Add(min(step, 0))
 	}
 	return a
 }

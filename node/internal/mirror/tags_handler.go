@@ -90,16 +90,22 @@ func (ts *Tags) waivedAnswer(ref upstream.Ref) answerResponse {
 
 // responseOf returns the response for refusal r, or else for image rec. A time in the future gives an empty one.
 func (ts *Tags) responseOf(rec *TagRecord, r *refusal) answerResponse {
-	now := ts.deps.Clock.Now()
-	age := func(t time.Time) int64 { return (min(now.Sub(t)+time.Millisecond-1, maxAge)).Milliseconds() }
-	switch {
-	case r != nil && !r.At.After(now):
-		return answerResponse{Missing: r.Missing, Refused: !r.Missing, Reason: r.Reason, Age: age(r.At)}
-	case r != nil, rec == nil, rec.Checked.After(now):
+	var a answerResponse
+	var at time.Time
+	var slack time.Duration
+	if r != nil {
+		a, at, slack = answerResponse{Missing: r.Missing, Refused: !r.Missing, Reason: r.Reason}, r.At, r.Slack
+	} else if rec != nil {
+		a.Root = &image.Descriptor{MediaType: rec.Root.MediaType, Digest: rec.Root.Digest, Size: rec.Root.Size}
+		at, slack = rec.Checked, rec.Slack
+	}
+	age := min(ts.deps.Clock.Now().Sub(at), maxAge)
+	if !a.isKnown() || age < 0 {
 		return answerResponse{}
 	}
-	root := image.Descriptor{MediaType: rec.Root.MediaType, Digest: rec.Root.Digest, Size: rec.Root.Size}
-	return answerResponse{Root: &root, Age: age(rec.Checked)}
+	a.Age = (age + time.Millisecond - 1).Milliseconds()
+	a.Slack = min(slack.Milliseconds(), a.Age)
+	return a
 }
 
 func (ts *Tags) listForMember(ref upstream.Ref, list string) (names []string) {

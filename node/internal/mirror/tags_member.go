@@ -139,15 +139,17 @@ func (ts *Tags) hear(p peer.ID, ref upstream.Ref, said answerResponse, sentAt ti
 		return // the tag stands for other images on that machine
 	}
 	at, now := ts.deps.Clock.At(sentAt).Add(-said.age()), ts.deps.Clock.Now()
+	slack := time.Duration(said.Slack) * time.Millisecond
 	isNews := ts.memory.change(canonicalTag(ref), func(a *answer) {
 		switch {
 		case said.Root != nil:
-			rec := TagRecord{Root: *said.Root, Checked: at, FromMember: p.String()}
+			rec := TagRecord{Root: *said.Root, Checked: at, Slack: slack, FromMember: p.String()}
 			rec.Anonymous, rec.Waived = !said.Waived, said.Waived
 			a.hearImage(rec, now)
 		case !said.isKnown():
 		case !said.Waived:
-			a.hearRefusal(refusal{At: at, Missing: said.Missing, Reason: response.OneLine(said.Reason), Shared: true})
+			reason := response.OneLine(said.Reason)
+			a.hearRefusal(refusal{At: at, Slack: slack, Missing: said.Missing, Reason: reason, Shared: true})
 		case a.Ban == nil || at.After(a.Ban.At):
 			a.Ban = &refusal{At: at, Missing: said.Missing}
 		}

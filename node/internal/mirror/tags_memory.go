@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/kv"
@@ -36,10 +37,11 @@ const (
 
 // A refusal is a registry's negative answer.
 type refusal struct {
-	At      time.Time `json:"at"`
-	Missing bool      `json:"missing,omitempty"` // the tag does not exist
-	Reason  string    `json:"reason,omitempty"`  // the registry's words, if the request had no credentials
-	Shared  bool      `json:"shared,omitempty"`  // members may rely on it
+	At      time.Time     `json:"at"`
+	Missing bool          `json:"missing,omitempty"` // the tag does not exist
+	Reason  string        `json:"reason,omitempty"`  // the registry's words, if the request had no credentials
+	Shared  bool          `json:"shared,omitempty"`  // members may rely on it
+	Slack   time.Duration `json:"slack,omitempty"`   // see tags_clock.go
 }
 
 func (r *refusal) err() error {
@@ -63,7 +65,7 @@ type answer struct {
 	PublicTag string     `json:"public_tag,omitempty"`
 	Rejecting time.Time  `json:"rejecting,omitzero"`
 
-	clockOffset time.Duration // that of the memory when these times were set
+	isAhead bool // it was dated in the future when the node started
 }
 
 func decodeAnswer(b []byte) (a answer, err error) {
@@ -104,12 +106,12 @@ func (a answer) refusalFor(withLogin bool) (newest *refusal) {
 }
 
 // isEmpty reports whether a says nothing.
-func (a answer) isEmpty() bool { return a == answer{clockOffset: a.clockOffset} }
+func (a answer) isEmpty() bool { return a == answer{} }
 
 // mergeImage makes rec the image of a, unless that would move the tag back, and reports whether it did.
 func (a *answer) mergeImage(rec TagRecord, now time.Time) bool {
 	switch last := a.Image; {
-	case last == nil, rec.Checked.After(last.Checked):
+	case last == nil, rec.Checked.After(last.Checked.Add(last.Slack)):
 	case rec.FromMember != "":
 		return false
 	case !isBetween(rec.Checked, last.Checked, now):
@@ -133,7 +135,7 @@ func (a *answer) hearImage(rec TagRecord, now time.Time) {
 		return
 	}
 	for _, r := range []**refusal{&a.Node, &a.Anonymous, &a.Heard} {
-		if *r != nil && (*r).At.Before(rec.Checked) && ((*r).Missing || r == &a.Heard) {
+		if *r != nil && (*r).At.Add((*r).Slack).Before(rec.Checked) && ((*r).Missing || r == &a.Heard) {
 			*r = nil
 		}
 	}
@@ -141,36 +143,37 @@ func (a *answer) hearImage(rec TagRecord, now time.Time) {
 
 // hearRefusal adds a member's refusal, if it is newer than all else.
 func (a *answer) hearRefusal(r refusal) {
-	if r.At.After(a.time()) {
+	if r.At.After(a.time()) && (a.Image == nil || r.At.After(a.Image.Checked.Add(a.Image.Slack))) {
 		a.Heard = &r
 	}
 }
 
 // Answers holds what registries last said. Reads use no disk, and changes that a full disk refuses are saved later.
 type Answers struct {
-	records kv.Bucket
-	now     func() time.Time
-	loaded  time.Time
-	log     *slog.Logger
+	records   kv.Bucket
+	now       func() time.Time
+	suspended func() time.Duration
+	loaded    time.Time
+	log       *slog.Logger
 
-	mu        sync.Mutex
-	byName    map[string]answer
-	unsaved   map[string]bool
-	maxOffset time.Duration // no answer has a higher clockOffset
-	pruneAt   int           // the number of answers at which the limits are next applied
+	mu            sync.Mutex
+	byName        map[string]answer
+	unsaved       map[string]bool
+	offset, slept time.Duration // the results of clockOffset and suspended at the last step
+	pruneAt       int           // the number of answers at which the limits are next applied
 }
 
 // LoadAnswers reads the saved answers.
 func LoadAnswers(records kv.Bucket, now func() time.Time, log *slog.Logger) *Answers {
 	m := &Answers{
-		records: records, now: now, loaded: time.Now(), log: log,
+		records: records, now: now, suspended: clock.Suspended, loaded: time.Now(), log: log,
 		byName: map[string]answer{}, unsaved: map[string]bool{},
 	}
-	m.maxOffset = m.clockOffset()
+	m.offset, m.slept = m.clockOffset(), m.suspended()
 	err := records.View(func(tx kv.Txn) error {
 		for name, b := range tx.Each(answerKey, "") {
 			if a, err := decodeAnswer(b); err == nil {
-				a.clockOffset = m.maxOffset
+				a.isAhead = a.time().After(now())
 				m.byName[name] = a
 			}
 		}
@@ -185,21 +188,19 @@ func LoadAnswers(records kv.Bucket, now func() time.Time, log *slog.Logger) *Ans
 func (m *Answers) get(name string) answer {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.followClock()
-	return m.byName[name]
+	return m.current(name)
 }
 
 // change applies f to the answer about name, and reports whether that changed it. Call save afterwards.
 func (m *Answers) change(name string, f func(*answer)) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	offset := m.followClock()
-	a := m.byName[name]
+	a := m.current(name)
 	f(&a)
 	if a == m.byName[name] {
 		return false
 	}
-	a.clockOffset = offset
+	a.isAhead = a.isAhead && a.time().After(m.now())
 	m.byName[name], m.unsaved[name] = a, true
 	if a.isEmpty() {
 		delete(m.byName, name)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/response"
@@ -72,6 +73,9 @@ func TestClockStepMovesNoTagBack(t *testing.T) {
 				nodes[1].pull(t, app, "two")
 				for _, d := range c.offsets[1:] {
 					offset.Store(int64(d))
+					if name == "sleeps" {
+						x.memory.suspended = func() time.Duration { return clock.Suspended() + d }
+					}
 					x.runFor(t, time.Hour)
 				}
 				x.reload()
@@ -125,5 +129,42 @@ func TestMirrorLacksTag(t *testing.T) {
 		nodes[0].fails(t, upstream.Ref{Host: app.Host, Repo: app.Repo, Tag: "typo"}, errdefs.ErrNotFound)
 		r.set(func(r *registry) { r.fails = refuses })
 		nodes[0].pull(t, app, "one")
+	})
+}
+
+func TestClockThatWasBehindMovesNoTagBack(t *testing.T) {
+	play(t, 2, func(t *testing.T, r *registry, nodes []*node) {
+		var offset atomic.Int64
+		x, now := nodes[1], func() time.Time { return time.Now().Add(time.Duration(offset.Load())) }
+		x.deps.Clock.Time, x.memory.now = now, now
+		offset.Store(int64(-time.Hour))
+		nodes[0].pull(t, app, "one")
+		time.Sleep(time.Minute)
+		r.set(func(r *registry) { r.means = "two" })
+		x.pull(t, app, "two")
+		offset.Store(0)
+		x.runFor(t, time.Minute)
+		x.reload()
+		r.set(func(r *registry) { r.fails = refuses })
+		x.pull(t, app, "two")
+	})
+}
+
+func TestClockCorrectedWhileStopped(t *testing.T) {
+	play(t, 2, func(t *testing.T, r *registry, nodes []*node) {
+		var offset atomic.Int64
+		x, now := nodes[0], func() time.Time { return time.Now().Add(time.Duration(offset.Load())) }
+		x.deps.Clock.Time, x.memory.now = now, now
+		offset.Store(int64(time.Hour))
+		x.pull(t, app, "one")
+		offset.Store(0)
+		x.reload()
+		time.Sleep(time.Minute)
+		r.set(func(r *registry) { r.means = "two" })
+		nodes[1].pull(t, app, "two")
+		time.Sleep(2 * time.Hour)
+		r.set(func(r *registry) { r.fails = refuses })
+		nodes[1].pull(t, app, "two")
+		x.pull(t, app, "two")
 	})
 }

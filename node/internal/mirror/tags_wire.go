@@ -49,14 +49,15 @@ type answerResponse struct {
 	Missing bool              `json:"missing,omitempty"`
 	Refused bool              `json:"refused,omitempty"`
 	Reason  string            `json:"reason,omitempty"`
-	Age     int64             `json:"age,omitempty"` // milliseconds since the registry said so
+	Age     int64             `json:"age,omitempty"`   // milliseconds since the registry said so
+	Slack   int64             `json:"slack,omitempty"` // milliseconds by which Age may be too high
 	Tags    []string          `json:"tags,omitempty"`
 	Waived  bool              `json:"waived,omitempty"`  // the tag is private, and a refusal is a ban
 	Renamed string            `json:"renamed,omitempty"` // see machine.Dir.Renamed
 }
 
 func (a answerResponse) validate() error {
-	if a.Age < 0 || a.Age > maxAge.Milliseconds() {
+	if a.Age < 0 || a.Age > maxAge.Milliseconds() || a.Slack < 0 || a.Slack > a.Age {
 		return fmt.Errorf("invalid age of %d ms", a.Age)
 	}
 	if a.Root != nil {

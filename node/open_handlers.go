@@ -114,7 +114,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 	}
 	if n.online {
 		options.Turn = n.awaitWebSeed
-		options.Overview = s.Overview.Overview
+		options.Overview, options.Forecast = s.Overview.Overview, s.Overview.Forecast
 	}
 	return options
 }

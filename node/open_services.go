@@ -70,6 +70,7 @@ func (n *Node) servicesConfig() (cfg services.Config, err error) {
 		CacheDir:  n.cfg.chunksDir(),
 
 		WasStrict:      n.cfg.RegistryCA != "" || n.cfg.Storage.ContainerdContent != "",
+		ClientRole:     n.cfg.clientRole(),
 		OpenInOutage:   n.cfg.OpenInOutage,
 		ServesOthers:   len(n.cfg.Serve) > 0 || len(n.cfg.Guests.Show) > 0,
 		FullIndex:      n.cfg.FullIndex,

@@ -56,7 +56,7 @@ const (
 func nameArgs() map[string][]nameKind {
 	return map[string][]nameKind{
 		"show": {bareShown}, "rm": {bareStored}, "verify": {shortImage}, "pin": {bareFetched},
-		"preheat": {bareFetched}, "unpin": {barePinned}, "fetches stop": {bareQueued},
+		"preheat": {bareFetched}, "status": {bareFetched}, "unpin": {barePinned}, "fetches stop": {bareQueued},
 		"endorse": {shortImage}, "attest": {shortImage}, "revoke": {shortImage}, "accept": {shortImage},
 		"ledger prove": {bareImage}, "ledger log": {shortAuthor}, "ledger show": {shortAuthor, plainName}, "ledger export": {shortAuthor, plainName},
 		"witness check": {shortEither}, "author show": {shortAuthor}, "standing": {shortAuthor}, "vouch": {shortAuthor}, "judgement": {shortAuthor},

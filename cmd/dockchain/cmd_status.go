@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,7 +18,10 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-type statusOptions struct{ watch, all, site bool }
+type statusOptions struct {
+	watch, all, site, outage bool
+	files                    imageFiles
+}
 
 func newStatusCommand(g *global) *cobra.Command {
 	var o statusOptions
@@ -30,19 +34,34 @@ func newStatusCommand(g *global) *cobra.Command {
 --site lists all members of the node's site, with the pulls of today. A missing member stays listed
 for an hour after the last contact.
 
+--outage says whether all members could pull the last week's images, or those of --file, while the
+registries are down. It exits with 3 if an image is at risk, or if the answer is incomplete.
+
 --watch shows current traffic with peers and running fetches, updated every second until you press
 Ctrl-C; with -o jsonl, one line each time.`,
 		Example: `  dockchain status
   dockchain status --all
   dockchain status --site
+  dockchain status --outage --file compose.yaml
   dockchain status -o json
   dockchain status --watch`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return runStatus(cmd.Context(), g, o) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if o.outage {
+				return runForecast(cmd, g, o.files)
+			}
+			if len(o.files) > 0 {
+				return &usageError{command: cmd.CommandPath(), err: errors.New("--file needs --outage")}
+			}
+			return runStatus(cmd.Context(), g, o)
+		},
 	}
 	cmd.Flags().BoolVar(&o.all, "all", false, "show everything, as in a pipe")
 	cmd.Flags().BoolVarP(&o.watch, "watch", "w", false, "show current traffic until you press Ctrl-C")
 	cmd.Flags().BoolVar(&o.site, "site", false, "list all members of the site")
+	cmd.Flags().BoolVar(&o.outage, "outage", false, "check which images would survive an outage of their registries")
+	o.files.addFlag(cmd)
+	cmd.MarkFlagsMutuallyExclusive("watch", "outage")
 	cmd.MarkFlagsMutuallyExclusive("watch", "site")
 	return cmd
 }

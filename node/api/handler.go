@@ -52,6 +52,8 @@ type Options struct {
 	Searcher Searcher
 	// Overview serves /api/v1/overview. If it is nil, that route returns 404.
 	Overview func(ctx context.Context, wholeSite bool) (Overview, error)
+	// Forecast serves /api/v1/outage. If it is nil, that route returns 404.
+	Forecast func(context.Context, ForecastRequest) (Forecast, error)
 	// Sync serves /api/v1/author/sync. If it is nil, that route returns 404.
 	Sync func(context.Context, SyncRequest) (Synced, error)
 	// CacheDetails serves /api/v1/cache/details. If it is nil, that route returns 404.

@@ -10,7 +10,23 @@ import (
 // Overview describes the cache of one node or of its site.
 type Overview = overview.Overview
 
+// ForecastRequest selects the images of a [Forecast].
+type ForecastRequest = overview.ForecastRequest
+
+// Forecast says which images all members could pull while their registries are down.
+type Forecast = overview.Forecast
+
+// Forecast returns the forecast for the node and its site. It contacts no registry.
+func (c *Client) Forecast(ctx context.Context, req ForecastRequest) (Forecast, error) {
+	var res Forecast
+	err := c.call(ctx, http.MethodPost, "outage", req, &res)
+	return res, err
+}
+
 func (s *server) overviewRoutes(mux *router) {
+	if s.Forecast != nil {
+		mux.HandleFunc("POST /api/v1/outage", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Forecast) })
+	}
 	if s.Overview == nil {
 		return
 	}

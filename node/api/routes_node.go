@@ -107,9 +107,15 @@ func nodeRouteDocs() []Route {
 		{
 			Pattern: "GET /api/v1/overview",
 			Does: "Returns what the page opens on: problems, registries, members, traffic by source, and the images " +
-				"of the last week that at most one member holds. With `site=true`, it covers all members.",
+				"of the last week that are at risk in an outage. With `site=true`, it covers all members.",
 			Query:  "site=true",
 			Answer: Overview{},
+		},
+		{
+			Pattern: "POST /api/v1/outage",
+			Does:    "Says which images all members could pull while their registries are down, and why not the others.",
+			Body:    ForecastRequest{},
+			Answer:  Forecast{},
 		},
 		{
 			Pattern: "GET /api/v1/journal/reports",

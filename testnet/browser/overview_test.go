@@ -179,7 +179,7 @@ func TestThreatStrangersWriteMarkupInOverview(t *testing.T) {
 				problems: [{state: "fail", text: name, cause: name, fix: name, members: members.map(m => m.name)}],
 				registries: [{host: name, state: "limited", members: [name], rate_limit: {limit: 100, remaining: 3}}],
 				most_pulled: [{name, pulls: 1234}], at_risk_total: 70, recent_images: 200, more_images: true,
-				at_risk: [{name, platform: name, last_used: now, holders: [name]}],
+				at_risk: [{name, platform: name, last_used: now, holders: [name], fails: true, reason: name, fix: name}],
 			},
 			pulls: {pulls: [{id: 1, name, member: name, seconds: 1, ...sources(1)}]},
 			preheat: {members},

@@ -111,7 +111,7 @@ func TestOverviewOfSite(t *testing.T) {
 			small.Pull(img.Name).WantImage(img)
 		}
 		o = wholeSite()
-		o.wantAtRisk(huge.Name+"[]", evicted.Name+"[]", kept.Name+"[m2]", private.Name+"[m1]")
+		o.wantAtRisk(huge.Name+"[]", evicted.Name+"[]", private.Name+"[m1]", kept.Name+"[m2]")
 		o.wantProblem("disk", "m2")
 		overviewOf(t, first, "").wantAtRisk()
 
@@ -123,8 +123,8 @@ func TestOverviewOfSite(t *testing.T) {
 			t.Fatal(err)
 		}
 		o = wholeSite()
-		if o.wantAtRisk(evicted.Name+"[]", huge.Name+"[m0]", private.Name+"[m1]"); !o.AtRisk[1].Pinned {
-			t.Errorf("not pinned: %+v", o.AtRisk[1])
+		if o.wantAtRisk(evicted.Name+"[]", private.Name+"[m1]", huge.Name+"[m0]"); !o.AtRisk[2].Pinned {
+			t.Errorf("not pinned: %+v", o.AtRisk[2])
 		}
 
 		neighbour := site.Add(world.NoSecret)
@@ -140,7 +140,7 @@ func TestOverviewOfSite(t *testing.T) {
 		o = wholeSite()
 		o.wantProblem("members", "m1")
 		o.wantProblem("upstream", "m0")
-		o.wantAtRisk(evicted.Name+"[]", app.Name+"[m0]", huge.Name+"[m0]")
+		o.wantAtRisk(evicted.Name+"[]", private.Name+"[]", app.Name+"[m0]", huge.Name+"[m0]")
 		if o.Missed != 1 || o.Registries[0].State != "failing" {
 			t.Errorf("in the outage: %d missed, %+v", o.Missed, o.Registries)
 		}
@@ -196,5 +196,26 @@ func TestOverviewOfRunningPulls(t *testing.T) {
 			t.Errorf("halfway: %+v", p)
 		}
 		pull.WantImage(app)
+	})
+}
+
+// Nobody looks at the page until all machines have been replaced.
+func TestOverviewRemembersLostMembers(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(2)
+		app := w.Registry.Push("org/app:1", 1e6)
+		site[0].Pull(app.Name).WantImage(app)
+		time.Sleep(time.Minute)
+		site[0].Pull(app.Name).WantImage(app)
+		time.Sleep(time.Minute)
+		site[0].Kill()
+		last := site.Add()
+		time.Sleep(time.Minute)
+		site[1].Stop()
+		last.Restart()
+		o := overviewOf(t, last, "site=true")
+		o.wantAtRisk(app.Name + "[]")
+		o.wantMegabytes(1, 0, 1)
 	})
 }

@@ -47,3 +47,6 @@ func (p *LoginPolicy) IsGuest(req *http.Request) bool {
 func (*LoginPolicy) AdmitGuest(ctx context.Context, _, _ string) (context.Context, error) {
 	return ctx, nil
 }
+
+// DeniesAll reports whether no client may use this node's logins.
+func (p *LoginPolicy) DeniesAll() bool { return p.denyAll }

@@ -69,7 +69,7 @@ func (c *Cache) isBlocked(img CachedImage) bool {
 // it needs a client's login. So does a missing one.
 func (c *Cache) Documents(img CachedImage) image.Getter {
 	return func(ctx context.Context, d image.Descriptor) ([]byte, error) {
-		who := access.Requester{Role: access.Local, Approved: isDocument(d) && c.deps.IsRestricted(img.pulledAs)}
+		who := access.Requester{Role: access.Local, Approved: isDocument(d)}
 		if c.gate.Allows(ctx, who, img.Repository, d.Digest) {
 			if b, err := c.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest); err == nil {
 				return b, nil
@@ -84,14 +84,18 @@ func (c *Cache) Documents(img CachedImage) image.Getter {
 
 // inspectFor is Inspect for a requester that has the repository's login, if it needs one.
 func (c *Cache) inspectFor(role access.Role, img CachedImage) CachedContent {
+	return c.inspectAs(access.As(role).WithApproval(), img.Repository, img.Root)
+}
+
+func (c *Cache) inspectAs(who access.Requester, repository string, root image.Descriptor) CachedContent {
 	in := inspection{
 		cache:      c,
-		who:        access.Requester{Role: role, Approved: c.deps.IsRestricted(img.pulledAs)},
-		repository: img.Repository,
+		who:        who,
+		repository: repository,
 		isHere:     map[digest.Digest]bool{},
 		visited:    map[listedBlob]bool{},
 	}
-	in.visit(listedBlobOf(img.Root), 0)
+	in.visit(listedBlobOf(root), 0)
 	if in.Complete { // a manifest alone proves little: the node gets that of its own platform for every client
 		in.Pulled = in.Here
 	}

@@ -5,6 +5,7 @@ import "github.com/dockchains/dockchain/node/internal/peers"
 // forwardedOps are the requests that members forward for each other. The recipient takes the last forwarder for the
 // sender, so the handler must treat all members alike.
 var forwardedOps = []string{
+	peers.OpOutlook,
 	peers.OpHolds,
 	peers.OpCached,
 	peers.OpRoster,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -77,7 +78,7 @@ func decodeSignaturesResponse(b []byte, d digest.Digest) ([]cosign.Signature, er
 	return a.Signatures, nil
 }
 
-// HandleSignatures responds to a neighbour with the cached signatures of a public image.
+// HandleSignatures responds to a neighbour with the cached signatures that it may have.
 func (s *SignatureFinder) HandleSignatures(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	var q signaturesRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
@@ -90,7 +91,7 @@ func (s *SignatureFinder) HandleSignatures(_ context.Context, from peer.ID, req 
 	if s.deps.Site == nil || !s.deps.Site.IsNeighbour(from) {
 		return peers.Encode(a), nil
 	}
-	known, err := s.publicSignatures(q.Digest)
+	known, err := s.signaturesFor(from, q.Digest)
 	if err != nil {
 		return nil, err
 	}
@@ -104,8 +105,10 @@ func (s *SignatureFinder) HandleSignatures(_ context.Context, from peer.ID, req 
 	return peers.Encode(a), nil
 }
 
-// publicSignatures returns the cached signatures of image d from all public repositories.
-func (s *SignatureFinder) publicSignatures(d digest.Digest) (signatureRecord, error) {
+// signaturesFor returns the cached signatures of image d from all public repositories, and from those of which p may
+// keep a copy.
+func (s *SignatureFinder) signaturesFor(p peer.ID, d digest.Digest) (signatureRecord, error) {
+	private := map[string]signatureRecord{} // by repository
 	all := newSignatureRecord()
 	err := s.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for key := range kv.Keys(tx, signatureKey, "") {
@@ -120,14 +123,18 @@ func (s *SignatureFinder) publicSignatures(d digest.Digest) (signatureRecord, er
 				return err
 			}
 			a, err := decodeSignatureRecord(b)
-			if err != nil || !a.Public {
-				continue
-			}
-			for from, more := range a.ByManifest {
-				all.ByManifest[from] = more
+			if err == nil && a.Public {
+				maps.Copy(all.ByManifest, a.ByManifest)
+			} else if err == nil {
+				private[strings.TrimSuffix(key, "@"+d.String())] = a
 			}
 		}
 		return tx.Err()
 	})
+	for repository, a := range private {
+		if _, ok := s.deps.Site.waivable(peerRequest{peer: p, digest: d, repository: repository}); ok {
+			maps.Copy(all.ByManifest, a.ByManifest)
+		}
+	}
 	return all, err
 }

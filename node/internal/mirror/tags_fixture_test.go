@@ -150,7 +150,13 @@ func (*node) mayRead(context.Context, access.Requester, upstream.Ref, digest.Dig
 func (n *node) isOpenIn(upstream.Ref, digest.Digest) bool { return !n.registry.closed }
 func (n *node) isKnownPrivate(upstream.Ref) bool          { return n.registry.closed }
 func (n *node) hasLogin(upstream.Ref) bool                { return n.registry.closed }
-func (*node) Challenge(access.Requester, error) string    { return "" }
+
+func (*node) Challenge(who access.Requester, err error) string {
+	if who.Login.Repository() != "" && upstream.IsAccessDenied(err) {
+		return "Basic"
+	}
+	return ""
+}
 
 func (*node) isJoining() bool                          { return false }
 func (*node) forgetPrivate(upstream.Ref)               {}

@@ -59,6 +59,9 @@ type imageNamer struct {
 func (n imageNamer) canonical(name string) (_ string, ok bool) {
 	name = n.globalName(name)
 	if ref, err := upstream.ParseRef(name); err == nil {
+		if ref.Digest == "" {
+			ref.Tag = cmp.Or(ref.Tag, image.DefaultTag)
+		}
 		name = ref.Repository() + strings.TrimPrefix(ref.String(), ref.Name())
 	}
 	return name, isImageName(name) && !strings.Contains(name, ":sha256-")
@@ -139,19 +142,6 @@ func newestUses(all []usedImage) (kept []usedImage) {
 
 func union(a, b []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
-}
-
-// imagesAtRisk returns the used images with too few holders, those with none first. holders has the order of used.
-func imagesAtRisk(used []usedImage, holders mirror.Holders, hasSite bool) (all []ImageAtRisk) {
-	for i, u := range used {
-		isUnused := func(platform string) bool { return !slices.Contains(u.PulledOn, platform) }
-		platform, names := scarcestPlatform(holders.Of[i], slices.DeleteFunc(slices.Clone(holders.Offered[i]), isUnused))
-		if len(names) == 0 || len(names) == 1 && hasSite {
-			all = append(all, ImageAtRisk{Name: u.Name, Digest: u.Digest, Platform: platform, LastUsed: u.At, Holders: names})
-		}
-	}
-	slices.SortStableFunc(all, func(a, b ImageAtRisk) int { return cmp.Compare(len(a.Holders), len(b.Holders)) })
-	return all
 }
 
 // scarcestPlatform returns the needed or held platform with the fewest holders, or "" for this node's, and their names.

@@ -133,3 +133,41 @@ func TestPlatformOf(t *testing.T) {
 		}
 	}
 }
+
+// imagesAtRisk judges images that no member has an objection to.
+func imagesAtRisk(used []usedImage, holders mirror.Holders, hasSite bool) (all []ImageAtRisk) {
+	for i, u := range used {
+		if img := (evidence{u, holders.Of[i], holders.Offered[i], nil, hasSite}).judge(); img.Reason != "" {
+			all = append(all, img)
+		}
+	}
+	return all
+}
+
+func TestObstacles(t *testing.T) {
+	t.Parallel()
+	whole := mirror.Whole{ownPlatform}
+	of := func(o mirror.Outlook) outlook { return outlook{Outlook: o} }
+	public, waived := of(mirror.Outlook{ToMembers: whole}), of(mirror.Outlook{ToMembers: whole, Waived: true})
+	own, unsigned := of(mirror.Outlook{ToClients: whole, Obstacle: mirror.NeedsLogin}), outlook{HasRule: true, Unsigned: true}
+	for name, c := range map[string]struct {
+		outlooks []outlook
+		want     string
+	}{
+		"public":               {[]outlook{public, public, {}}, ""},
+		"waived":               {[]outlook{waived, waived, {}}, ""},
+		"waived by one":        {[]outlook{waived, own, {}}, "only one member"},
+		"logins for nobody":    {[]outlook{waived, waived, of(mirror.Outlook{NoWaivers: true})}, "it needs a login"},
+		"all have their own":   {[]outlook{own, own}, ""},
+		"one has not":          {[]outlook{own, own, {}}, "it needs a login"},
+		"one was refused":      {[]outlook{public, public, of(mirror.Outlook{Obstacle: mirror.Refused})}, "the registry has refused"},
+		"no signatures":        {[]outlook{public, public, unsigned}, "the cached signatures"},
+		"another's signatures": {[]outlook{public, public, unsigned, {HasRule: true}}, ""},
+	} {
+		holders := []mirror.Holder{{Name: "a", Platforms: whole}, {Name: "b", Platforms: whole}}
+		got := evidence{usedImage{Name: postgres, Digest: one}, holders, nil, c.outlooks, true}.judge()
+		if !strings.HasPrefix(got.Reason, c.want) || (got.Fix == "") != (c.want == "") {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}

@@ -6,7 +6,10 @@
 //
 // An image is at risk if a client pulled it in the last week, and at most one member holds it completely. Without a
 // site, it is at risk only if this node does not hold it. Platforms count separately: those that a member holds, and
-// those of the members that pulled the image.
+// those of the members that pulled the image. It is also at risk if a member's pull would fail in an outage. Each member
+// works that out with [mirror.Forecaster].
+//
+// Members remember each other's images and totals in a history, which stands in for the reports of those that are gone.
 package overview
 
 import (
@@ -61,14 +64,17 @@ type PullCount struct {
 	Pulls int64  `json:"pulls"`
 }
 
-// ImageAtRisk is a recently pulled image that at most one member holds completely.
+// ImageAtRisk is an image that could not be pulled in an outage, or depends on one member.
 type ImageAtRisk struct {
 	Name     string        `json:"name"` // a target for pins and preheating
 	Digest   digest.Digest `json:"digest"`
 	Platform string        `json:"platform,omitempty"` // the platform at risk, unless it is this node's
 	LastUsed time.Time     `json:"last_used"`
-	Holders  []string      `json:"holders"` // the name of the member that holds it, if one does
+	Holders  []string      `json:"holders"` // the names of the members that hold it
 	Pinned   bool          `json:"pinned"`  // on this node
+	Fails    bool          `json:"fails"`   // a pull would fail in an outage, even if no member is lost
+	Reason   string        `json:"reason"`
+	Fix      string        `json:"fix"`
 }
 
 func firstN[T any](all []T, n int) []T { return all[:min(len(all), n)] }

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -18,16 +19,20 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/kv"
 )
 
 // Deps are the dependencies of a [Reader].
 type Deps struct {
-	Machine   string // the name that other members show
-	Transfers *transfers.Transfers
-	Site      *mirror.Site
-	Tags      *mirror.Tags
-	Cache     *mirror.Cache
-	Status    func(context.Context) (views.Status, error)
+	Machine    string // the name that other members show
+	Transfers  *transfers.Transfers
+	Site       *mirror.Site
+	Tags       *mirror.Tags
+	Cache      *mirror.Cache
+	Forecaster *mirror.Forecaster
+	Net        peers.Network
+	Records    kv.Bucket // store.Upstream
+	Status     func(context.Context) (views.Status, error)
 	// Certificates returns those that the node's listeners serve, by the name of their setting.
 	Certificates func() map[string]*x509.Certificate
 	PolicyError  func() error    // why trust.toml cannot be loaded
@@ -36,6 +41,10 @@ type Deps struct {
 	IsPinned     func(digest.Digest) bool
 	// GlobalName replaces "me", an alias or a domain in an image's name by the author's id. It returns "" if it cannot.
 	GlobalName func(name string) string
+	// Released returns the digest that the name of a published image means, or "".
+	Released func(ctx context.Context, name string) digest.Digest
+	// CheckRules reports whether an image needs signatures, and whether the stored ones are too few.
+	CheckRules func(ctx context.Context, name string, d digest.Digest) (hasRule, isUnsigned bool)
 	Now        func() time.Time
 }
 
@@ -43,44 +52,57 @@ type Deps struct {
 type Reader struct {
 	deps    Deps
 	started chan struct{}
+
+	mu      sync.Mutex
+	history history
 }
 
 // NewReader returns a Reader.
-func NewReader(deps Deps) *Reader { return &Reader{deps, make(chan struct{})} }
+func NewReader(deps Deps) *Reader { return &Reader{deps: deps, started: make(chan struct{})} }
 
 // Start lets the Reader report to members. Their requests can arrive while the node still opens its listeners.
 func (r *Reader) Start() { close(r.started) }
 
 // Overview returns the overview of this node, or of its whole site. Both count the holders of images in the site.
 func (r *Reader) Overview(ctx context.Context, wholeSite bool) (Overview, error) {
-	now := r.deps.Now()
-	status, err := r.deps.Status(ctx)
+	sum, members, err := r.summarize(ctx, wholeSite)
 	if err != nil {
 		return Overview{}, err
-	}
-	own, err := r.report(ctx, status, now)
-	if err != nil {
-		return Overview{}, err
-	}
-	own.Problems = append(own.Problems, containerProblems(status)...)
-
-	sum := newSummary(now)
-	var members []mirror.MemberStatus
-	if wholeSite {
-		if members, err = r.askMembers(ctx, now, sum); err != nil {
-			return Overview{}, err
-		}
-		sum.add(nameOf(members[0].Member), own)
-	} else {
-		members = []mirror.MemberStatus{r.deps.Site.LocalStatus(ctx)}
-		sum.add("", own)
 	}
 	o := sum.overview()
 	if o.Members = members; r.deps.Site.HasSecret() {
 		o.Site = r.deps.Site.Status().Name
 	}
-	err = r.addImagesAtRisk(ctx, &o, sum.used)
+	f, err := r.forecast(ctx, sum.used)
+	o.AtRisk, o.AtRiskTotal, o.RecentImages = firstN(f.AtRisk, maxAtRisk), len(f.AtRisk), len(f.AtRisk)+len(f.Safe)
+	o.Missed, o.MoreImages = max(o.Missed, f.Missed), f.MoreImages
 	return o, err
+}
+
+// summarize merges the reports of this node or of its whole site, and returns the status of those members.
+func (r *Reader) summarize(ctx context.Context, wholeSite bool) (*summary, []mirror.MemberStatus, error) {
+	now := r.deps.Now()
+	status, err := r.deps.Status(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	own, err := r.report(ctx, status, now)
+	if err != nil {
+		return nil, nil, err
+	}
+	own.Problems = append(own.Problems, containerProblems(status)...)
+
+	sum := newSummary(now)
+	if !wholeSite {
+		sum.add("", own)
+		return sum, []mirror.MemberStatus{r.deps.Site.LocalStatus(ctx)}, nil
+	}
+	members, err := r.askMembers(ctx, now, sum)
+	if err != nil {
+		return nil, nil, err
+	}
+	sum.add(nameOf(members[0].Member), own)
+	return sum, members, nil
 }
 
 // askMembers adds the reports of the other members to sum, and returns the status of all members.
@@ -91,56 +113,49 @@ func (r *Reader) askMembers(ctx context.Context, now time.Time, sum *summary) ([
 		members, err = r.deps.Site.SiteMembers(ctx)
 		return err
 	})
+	var news history
+	present := map[string]bool{memberKey(r.deps.Net.ID().String()): true}
 	accept := func(from mirror.Member, b []byte) error {
 		got, err := decodeReport(b)
 		if err == nil {
 			sum.add(cmp.Or(got.Name, nameOf(from)), got)
+			news, present[memberKey(from.Peer)] = news.merge(historyOf(from.Peer, got), now), true
 		}
 		return err
 	}
 	missed, err := r.deps.Site.AskMembers(ctx, peers.OpReport, peers.Encode(reportRequest{now}), accept)
 	sum.addMissed(missed)
+	sum.addAbsent(r.remember(news), present)
 	err = cmp.Or(g.Wait(), err)
 	return members, err
 }
 
 func nameOf(m mirror.Member) string { return cmp.Or(m.Name, m.Peer) }
 
-// addImagesAtRisk asks the members which of the used images they hold, and adds the result to o.
-func (r *Reader) addImagesAtRisk(ctx context.Context, o *Overview, used []usedImage) error {
-	o.MoreImages, used = len(used) > mirror.MaxHolderQuery, firstN(used, mirror.MaxHolderQuery)
-	o.AtRisk, o.RecentImages = []ImageAtRisk{}, len(used)
-	if len(used) == 0 {
-		return nil
+// Operations returns the requests that a Reader answers, to members only.
+func (r *Reader) Operations() []peers.Operation {
+	all := []peers.Operation{
+		{Name: peers.OpReport, MaxAnswer: MaxReport, Answer: r.handleReport},
+		{Name: peers.OpOutlook, MaxAnswer: MaxReport, Answer: r.handleOutlook},
+		{Name: peers.OpHistory, MaxAnswer: MaxReport, Answer: r.handleHistory},
 	}
-	var ids []mirror.ImageID
-	var platforms []string
-	for _, u := range used {
-		ids, platforms = append(ids, u.id()), union(platforms, u.PulledOn)
+	for i, op := range all {
+		all[i].Answer = func(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+			if !r.deps.Site.HasSecret() || !r.deps.Site.IsMember(from) {
+				return nil, errdefs.ErrNotFound
+			}
+			select {
+			case <-r.started:
+				return op.Answer(ctx, from, req)
+			case <-ctx.Done():
+				return nil, context.Cause(ctx)
+			}
+		}
 	}
-	holders, err := r.deps.Cache.Holders(ctx, ids, platforms...)
-	if err != nil {
-		return fmt.Errorf("looking for the holders of images: %w", err)
-	}
-	all := imagesAtRisk(used, holders, o.Site != "")
-	o.AtRiskTotal, o.Missed = len(all), max(o.Missed, holders.Unknown)
-	for _, img := range firstN(all, maxAtRisk) {
-		img.Pinned = r.deps.IsPinned(img.Digest)
-		o.AtRisk = append(o.AtRisk, img)
-	}
-	return nil
+	return all
 }
 
-// HandleReport sends this node's report to a member.
-func (r *Reader) HandleReport(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-	if !r.deps.Site.HasSecret() || !r.deps.Site.IsMember(from) {
-		return nil, errdefs.ErrNotFound
-	}
-	select {
-	case <-r.started:
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
-	}
+func (r *Reader) handleReport(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	q, err := decodeReportRequest(req)
 	if err != nil {
 		return nil, err
@@ -181,32 +196,37 @@ func (r *Reader) registries() []mirror.RegistryContact {
 
 // report returns this node's report for the hours and days up to end.
 func (r *Reader) report(ctx context.Context, status views.Status, end time.Time) (report, error) {
+	own, rows, err := r.usage(ctx, end)
+	if err != nil {
+		return report{}, err
+	}
+	pulls, err := r.deps.Transfers.Pulls(ctx, transfers.PullsRequest{Limit: transfers.MaxPulls})
+	if err != nil {
+		return report{}, err
+	}
+	own.Name, own.Problems = r.deps.Machine, status.Problems
+	own.Registries = registryStates(r.registries(), status.RateLimits, rows)
+	own.MostPulled = mostPulled(r.namer().countPulls(pulls, own.Days[0].Start), maxCounts)
+	return own, nil
+}
+
+func (r *Reader) namer() imageNamer { return imageNamer{r.deps.GlobalName, r.deps.Tags.Cached} }
+
+// usage returns the part of a report that goes into the history, and the daily statistics behind it.
+func (r *Reader) usage(ctx context.Context, end time.Time) (report, []transfers.RegistryFigures, error) {
 	t := r.deps.Transfers
 	hours, days := emptyPeriods(end)
 	hourly, err := t.Savings.Hours(days[0].Start, int(end.Sub(days[0].Start)/time.Hour)+1)
 	if err != nil {
-		return report{}, fmt.Errorf("reading the hourly statistics: %w", err)
+		return report{}, nil, fmt.Errorf("reading the hourly statistics: %w", err)
 	}
 	month := transfers.FiguresRequest{From: dayOf(days[0].Start), To: dayOf(end), Daily: true}
 	rows, err := t.Savings.Savings(ctx, month)
 	if err != nil {
-		return report{}, fmt.Errorf("reading the daily statistics: %w", err)
+		return report{}, nil, fmt.Errorf("reading the daily statistics: %w", err)
 	}
-	pulls, err := t.Pulls(ctx, transfers.PullsRequest{Limit: transfers.MaxPulls})
-	if err != nil {
-		return report{}, err
-	}
-	namer := imageNamer{r.deps.GlobalName, r.deps.Tags.Cached}
 	fillPeriods(hours, hourly[len(hourly)-numHours:])
 	fillPeriods(days, sumByDay(days, rows, hourly))
-	return report{
-		Name:       r.deps.Machine,
-		Platform:   ownPlatform,
-		Problems:   status.Problems,
-		Registries: registryStates(r.registries(), status.RateLimits, rows),
-		Hours:      hours,
-		Days:       days,
-		MostPulled: mostPulled(namer.countPulls(pulls, days[0].Start), maxCounts),
-		Used:       namer.usedImages(t.PullList.Recent(), r.deps.Now()),
-	}, nil
+	used := r.namer().usedImages(t.PullList.Recent(), r.deps.Now())
+	return report{Platform: ownPlatform, Hours: hours, Days: days, Used: used}, rows, nil
 }

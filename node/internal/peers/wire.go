@@ -72,6 +72,8 @@ const (
 	OpNotices   = "notices" // compares the heads, revocations and evidence that the DHT keeps for an author
 	OpRecent    = "recent"  // gets the recent digest of a tag that a site member follows
 	OpView      = "view"    // gets a site member's activity
+	OpOutlook   = "outlook" // asks a member what it would do in an outage
+	OpHistory   = "history" // exchanges what the members of a site have used
 	OpReport    = "report"  // gets a member's part of the overview
 	OpSeek      = "seek"    // looks for a blob within the site
 	OpSite      = "site"    // proves that sender and receiver know the same site secret

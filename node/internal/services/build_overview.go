@@ -1,9 +1,15 @@
 package services
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/overview"
 	"github.com/dockchains/dockchain/node/internal/views"
 )
@@ -17,6 +23,11 @@ func (s *Services) buildOverview(cfg Config, deps Deps) error {
 		Transfers:    s.Transfers,
 		Site:         s.Site,
 		Tags:         s.Tags,
+		Forecaster:   mirror.NewForecaster(s.Tags, s.Cache, cfg.ClientRole),
+		Net:          deps.Net,
+		Records:      deps.Store.Upstream(),
+		Released:     s.releasedDigest,
+		CheckRules:   s.checkStoredSignatures,
 		Cache:        s.Cache,
 		Status:       func(ctx context.Context) (views.Status, error) { return deps.Node.Status(ctx, s.StatusReader) },
 		Certificates: deps.Certificates,
@@ -40,4 +51,21 @@ func (s *Services) globalName(name string) string {
 	}
 	_, rest, _ := strings.Cut(name, "/")
 	return string(t.Author) + "/" + rest
+}
+
+func (s *Services) releasedDigest(ctx context.Context, name string) digest.Digest {
+	t, err := s.Catalog.ParseTarget(name)
+	if err != nil || t.Ref.Digest != "" {
+		return t.Ref.Digest
+	}
+	rec, _ := s.Catalog.Resolve(ctx, t.Author, t.Ref.Repo, cmp.Or(t.Ref.Tag, image.DefaultTag)) // zero if there is none
+	return rec.Digest
+}
+
+func (s *Services) checkStoredSignatures(ctx context.Context, name string, d digest.Digest) (hasRule, isUnsigned bool) {
+	if _, hasRule = s.Approver.CheckPull(access.As(access.Local), name); !hasRule {
+		return false, false
+	}
+	refusal, err := s.Approver.UnmetRules(ctx, name, d)
+	return true, refusal != "" || err != nil
 }

@@ -62,6 +62,8 @@ type Config struct {
 	ServesOthers bool
 	// OpenInOutage has the patterns of [mirror.Waivers].
 	OpenInOutage []string
+	// ClientRole is the highest role among the clients of the node's registry.
+	ClientRole access.Role
 	// FullIndex makes this node answer other nodes' searches.
 	FullIndex bool
 	// NoRemoteSearch keeps this node from sending searches to index nodes.

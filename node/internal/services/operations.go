@@ -11,7 +11,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/notices"
-	"github.com/dockchains/dockchain/node/internal/overview"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/retention"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -57,7 +56,7 @@ func (s *Services) Operations() []peers.Operation {
 		ops = append(ops, s.Keeper.Operation())
 	}
 	if s.Overview != nil {
-		ops = append(ops, peers.Operation{Name: peers.OpReport, MaxAnswer: overview.MaxReport, Answer: s.Overview.HandleReport})
+		ops = append(ops, s.Overview.Operations()...)
 	}
 	return ops
 }

@@ -54,6 +54,9 @@ func (s *Services) loops() []func(context.Context) {
 		s.Site.Run, s.Puller.Run, s.Tags.Run, s.Sharer.Run,
 		s.Fetches.Run, s.Pinner.Run, s.Donor.Run, s.Scrubber.Run,
 	)
+	if s.Overview != nil {
+		loops = append(loops, s.Overview.Run)
+	}
 	if s.Members != nil {
 		loops = append(loops, s.Members.Run)
 	}

@@ -1,11 +1,12 @@
-// The overview's "Would we survive an outage?": recently used images with one complete copy, or none.
+// The overview's "Would we survive an outage?": recently used images that would fail, or depend on one member.
 import {soft} from "./elements.js";
 import {ago, count} from "./words.js";
-import {card, entryList, imageLink, listEntry, nameList, smallPrint, toned} from "./cards.js";
+import {card, entryList, imageLink, listEntry, smallPrint, toned} from "./cards.js";
 import {imageKey} from "./keeping.js";
 
 /**
- * @typedef {import("./keeping.js").Keepable & {last_used: string, holders: string[], dropped?: boolean}} AtRisk
+ * @typedef {import("./keeping.js").Keepable & {last_used: string, holders: string[], fails: boolean,
+ *   reason: string, fix: string, dropped?: boolean}} AtRisk
  * @typedef {ReturnType<typeof import("./keeping.js").keepControls>} Controls
  * @typedef {import("./overview.js").Overview} Overview
  */
@@ -17,7 +18,7 @@ import {imageKey} from "./keeping.js";
 export function outageAnswer(overview) {
   const {at_risk: images, at_risk_total: total, recent_images: recent, more_images: more, site, missed} = overview;
   if (total) {
-    const tone = images.some(image => !image.holders.length) ? "no" : "mind";
+    const tone = images.some(image => image.fails) ? "no" : "mind";
     const detail = more ? `of the ${recent} images used last` : `of ${count(recent, "image")} used in 7 days`;
     return {tone, text: `${total} at risk`, detail};
   }
@@ -53,11 +54,13 @@ export function outageCard({at_risk: images, at_risk_total: total, more_images: 
   const isComplete = !unlisted && !more && !missed; // otherwise an image can leave the list and still be at risk
   const entries = rows.map(image => {
     const copies = image.dropped ? isComplete && "no longer at risk"
-      : image.holders.length ? toned("mind", "only on ", nameList(image.holders)) : toned("no", "no complete copy");
-    const title = [imageLink(image.name), smallPrint(copies, image.platform, ["used ", ago(image.last_used)])];
+      : toned(image.fails ? "no" : "mind", image.reason);
+    const needsCopies = image.holders.length === (image.fails ? 0 : 1); // the buttons make them
+    const fix = !image.dropped && !needsCopies && "fix: " + image.fix;
+    const title = [imageLink(image.name), smallPrint(copies, fix, image.platform, ["used ", ago(image.last_used)])];
     return listEntry(imageKey(image), title, controls.buttons(image), controls.result(image));
   });
-  return card("At risk in an outage", site ? "complete on one member or none" : "not complete on this node",
+  return card("At risk in an outage", site ? "would fail, or depend on one member" : "would fail on this node",
     entries.length ? entryList(entries) : soft("No recently used image is known to be at risk."),
     unlisted > 0 && soft(`Not listed: ${count(unlisted, "more image")}.`));
 }

@@ -2,6 +2,7 @@ package robustness
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/dockchains/dockchain/testnet/internal/world"
@@ -20,6 +21,9 @@ func (r *run) checkPull(p *pull) {
 	switch {
 	case p.tag == nil:
 		r.checkRelease(p)
+	case !p.isAllowed() && p.tag.openInOutage && r.had(p.member, failing|silent|frozen, p.period().andBefore(time.Second)):
+		r.checkSuccess(p)
+		r.checkAnswer(p)
 	case !p.isAllowed():
 		r.check(p.Received() == 0 && p.Digest == "", violation{rule: privacy, pull: p}, "%d bytes leaked", p.Received())
 	default:
@@ -42,7 +46,7 @@ func (r *run) checkSuccess(p *pull) {
 	if errors.Is(p.Err, world.ErrHungUp) || !p.isOfImage() || r.had(p.member, down|frozen, p.period()) {
 		return
 	}
-	if !r.had(nil, outage, p.period()) {
+	if !r.had(nil, outage, p.period()) && p.isAllowed() {
 		r.check(p.Err == nil, violation{rule: pullWorks, pull: p}, "the registry has the image")
 		return
 	}
@@ -50,14 +54,24 @@ func (r *run) checkSuccess(p *pull) {
 	for _, m := range r.site {
 		last := r.newestAnswer(m, p.tag, p.Began)
 		knowsName := p.byDigest || last != nil && last.Digest == p.image.Root.Digest
-		if knowsName && r.held(m, p.image, p.period()) && r.connected(m, p.member, p.period()) {
+		if knowsName && r.held(m, p.image, p.period()) && r.connected(m, p.member, p.period()) && r.mayServe(m, p) {
 			holders = append(holders, m)
 		}
 	}
-	if holders != nil && !p.tag.private { // private images also depend on what the registry allowed, and when
+	if holders != nil {
 		v := violation{rule: outageWorks, pull: p}
 		r.check(p.Err == nil && p.Took <= maxOutagePullTime, v, "%v have the image", holders)
 	}
+}
+
+// mayServe reports whether the manual lets holder serve p in an outage.
+func (r *run) mayServe(holder *world.Member, p *pull) bool {
+	if !p.tag.openInOutage {
+		return !p.tag.private || holder == p.member && hasLogin(holder)
+	}
+	return slices.ContainsFunc(r.faults, func(f *fault) bool {
+		return f.kind&(failing|silent) != 0 && !f.from.After(p.Began) && f.to.After(p.period().to)
+	}) && !r.had(nil, limiting, p.period().andBefore(time.Minute)) // a node waits out a rate limit before it probes
 }
 
 func (r *run) checkAnswer(p *pull) {

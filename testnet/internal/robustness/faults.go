@@ -20,8 +20,9 @@ const (
 	frozen
 	stopped
 	killed
-	wiped
+	wiped // replaced by a member with a new identity and an empty disk
 	partitioned
+	skewed // its clock is ahead or behind, until it is corrected
 
 	outage     = failing | limiting | silent
 	ofRegistry = outage | delaying | throttled | flaky
@@ -64,7 +65,7 @@ func (r *run) changeFaults() {
 		return
 	case active&ofRegistry == 0 && r.oneIn(14):
 		r.breakRegistry(f)
-	case len(healthy) > 1 && r.oneIn(18):
+	case len(healthy) > 1 && r.oneIn(14):
 		r.dice.Shuffle(len(healthy), func(i, j int) { healthy[i], healthy[j] = healthy[j], healthy[i] })
 		r.breakMembers(f, healthy)
 	default:
@@ -94,8 +95,9 @@ func (r *run) breakRegistry(f *fault) {
 
 func (r *run) breakMembers(f *fault, healthy world.Site) {
 	m := healthy[0]
-	f.kind, f.members, f.undo = pick(r, frozen, stopped, killed, wiped, partitioned), healthy[:1], m.Start
-	if f.kind == wiped && m == r.author {
+	f.kind = pick(r, frozen, stopped, killed, wiped, wiped, partitioned, skewed, skewed)
+	f.members, f.undo = healthy[:1], m.Start
+	if f.kind&(wiped|skewed) != 0 && m == r.author {
 		f.kind = killed
 	}
 	switch f.kind {
@@ -108,6 +110,14 @@ func (r *run) breakMembers(f *fault, healthy world.Site) {
 	case wiped:
 		m.LoseData()
 		delete(r.kept, m)
+	case skewed:
+		clock, step := r.clocks[m.Config.Home], pick(r, -time.Minute, time.Minute, time.Hour)
+		r.w.Logf("%s's clock steps by %v", m, step)
+		clock.Store(int64(step))
+		f.undo = func() {
+			r.w.Logf("%s's clock is corrected", m)
+			clock.Store(0)
+		}
 	case partitioned:
 		f.members = healthy[:1+r.dice.IntN(len(healthy)/2)]
 		f.undo = r.w.Partition(f.members...)

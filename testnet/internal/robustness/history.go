@@ -29,10 +29,11 @@ func (p period) overlaps(other period) bool {
 func (p period) andBefore(d time.Duration) period { return period{p.from.Add(-d), p.to} }
 
 type tag struct {
-	name     string
-	private  bool
-	versions []version
-	newest   *world.Image // even if the tag is deleted
+	name         string
+	private      bool
+	openInOutage bool
+	versions     []version
+	newest       *world.Image // even if the tag is deleted
 }
 
 type version struct {
@@ -72,7 +73,7 @@ func (p *pull) isOfImage() bool {
 
 // answer returns the index of the version to which the node resolved the tag, or -1.
 func (p *pull) answer() int {
-	if p.tag == nil || p.byDigest || !p.isAllowed() {
+	if p.tag == nil || p.byDigest || !p.isAllowed() && p.Digest == "" {
 		return -1
 	}
 	if i := p.tag.versionAt(p.Began); p.Digest == "" && p.Status() == http.StatusNotFound && p.tag.versions[i].image == nil {
@@ -92,6 +93,9 @@ func (h *history) had(m *world.Member, kinds kind, during period) bool {
 func (h *history) connected(a, b *world.Member, during period) bool {
 	return !slices.ContainsFunc(h.faults, func(f *fault) bool {
 		hitsA, hitsB := slices.Contains(f.members, a), slices.Contains(f.members, b)
+		if f.kind == skewed {
+			return false
+		}
 		if a == b {
 			return hitsA && f.kind != partitioned && f.overlaps(during)
 		}

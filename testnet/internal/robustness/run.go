@@ -8,6 +8,7 @@ package robustness
 import (
 	"fmt"
 	"math/rand/v2"
+	"sync/atomic"
 	"time"
 
 	"github.com/dockchains/dockchain/node"
@@ -21,7 +22,7 @@ const (
 	publicTags = 6
 	settle     = 3 * time.Second
 	quota      = 800_000 // about four images
-	user       = "alice" // may pull the private tag
+	user       = "alice" // may pull the private tags
 	scale      = 128     // one byte stands for so many, so nodes split layers from 64 KiB
 )
 
@@ -41,6 +42,7 @@ type run struct {
 	release, revoked *world.Image
 	revokedAt        time.Time
 
+	clocks map[string]*atomic.Int64 // how far each is ahead, by data directory
 	judged map[rule]int
 }
 
@@ -50,6 +52,7 @@ func newRun(t *sim.T, seed uint64) *run {
 		w:      world.New(t),
 		dice:   rand.New(rand.NewPCG(seed, 0)),
 		kept:   map[*world.Member][]*world.Image{},
+		clocks: map[string]*atomic.Int64{},
 		judged: map[rule]int{},
 	}
 	r.w.ScaleDown(scale)
@@ -75,6 +78,7 @@ func Run(t *sim.T, seed uint64) {
 	r.checkCopies()
 	r.checkEviction()
 	r.checkResources(before, r.restingResources())
+	r.checkForecast()
 	t.Logf("checks: %v", r.judged)
 }
 
@@ -83,12 +87,18 @@ func (r *run) addMembers(n int) {
 	small := func(cfg *node.Config) {
 		world.Quota(quota)(cfg)
 		cfg.Storage.Settle = settle
+		cfg.OpenInOutage = []string{repositoryOf(publicTags + 1)}
+		offset := new(atomic.Int64)
+		r.clocks[cfg.Home] = offset
+		cfg.Now = func() time.Time { return time.Now().Add(time.Duration(offset.Load())) }
 	}
 	r.site = r.w.Site(n-2, small)
 	r.site.Add(small, world.Login(user))
 	r.site.Add(small, world.ClientLogins)
 	r.author = r.site[0]
 }
+
+func repositoryOf(tag int) string { return fmt.Sprintf("%s/org/app%d", world.RegistryName, tag) }
 
 func hasLogin(m *world.Member) bool     { return m.Config.Upstream.Credentials != nil }
 func relaysLogins(m *world.Member) bool { return m.Config.RegistryCA != "" }
@@ -106,8 +116,8 @@ func (r *run) addImages() {
 		r.must(err)
 		r.kept[m] = append(r.kept[m], pinned)
 	}
-	for i := range publicTags + 1 {
-		t := &tag{name: fmt.Sprintf("%s/org/app%d:latest", world.RegistryName, i), private: i == publicTags}
+	for i := range publicTags + 2 {
+		t := &tag{name: repositoryOf(i) + ":latest", private: i >= publicTags, openInOutage: i > publicTags}
 		if t.private {
 			r.w.Registry.MakePrivate(t.name, user)
 		}

@@ -181,3 +181,9 @@ func (r *Registry) Requests(text string) (n int) {
 	}
 	return n
 }
+
+// MakePublic lets everybody pull from a repository.
+func (r *Registry) MakePublic(name string) {
+	r.w.Logf("the registry gives %s to everybody", withoutHost(name))
+	r.update(name, func(repo *repository, _ string) { repo.private, repo.users = false, nil })
+}

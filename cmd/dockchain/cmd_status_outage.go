@@ -1,0 +1,86 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// runForecast implements "status --outage".
+func runForecast(cmd *cobra.Command, g *global, files imageFiles) error {
+	run := func(images []namedImage) error {
+		return g.withNode(cmd.Context(), func(c *api.Client) error {
+			f, err := forecastOf(cmd.Context(), c, images)
+			if err != nil {
+				return fmt.Errorf("checking the images: %w", err)
+			}
+			return cmp.Or(g.ui.print(forecastView(f)), forecastError(f))
+		})
+	}
+	if len(files) == 0 {
+		return run(nil)
+	}
+	return g.withImages(cmd, nil, files, run)
+}
+
+// forecastOf sends one request for each network and platform. Without images, it asks about those of the last week.
+func forecastOf(ctx context.Context, c *api.Client, images []namedImage) (all api.Forecast, _ error) {
+	if images == nil {
+		return c.Forecast(ctx, api.ForecastRequest{})
+	}
+	var groups []namedImage
+	names := map[namedImage][]string{}
+	for _, img := range images {
+		group := namedImage{network: img.network, platform: img.platform}
+		if names[group] == nil {
+			groups = append(groups, group)
+		}
+		names[group] = append(names[group], img.name)
+	}
+	for _, group := range slices.Backward(groups) {
+		f, err := c.In(group.network).Forecast(ctx, api.ForecastRequest{Images: names[group], Platform: group.platform})
+		if err != nil {
+			return all, err
+		}
+		all.Safe, all.AtRisk = append(f.Safe, all.Safe...), append(f.AtRisk, all.AtRisk...)
+		all.Missed = max(all.Missed, f.Missed)
+	}
+	return all, nil
+}
+
+func forecastView(f api.Forecast) view {
+	v := view{value: f, noWrap: true}
+	for _, img := range f.AtRisk {
+		verdict := "at risk"
+		if img.Fails {
+			verdict = "fails"
+		}
+		v.names = append(v.names, img.Name)
+		v.lines = append(v.lines, strings.TrimSpace(img.Name+" "+img.Platform), "  "+verdict+": "+img.Reason, "  fix: "+img.Fix)
+	}
+	summary := "No image was pulled in the last week."
+	if total := len(f.Safe) + len(f.AtRisk); total > 0 {
+		summary = fmt.Sprintf("Safe in an outage: %d of %s.", len(f.Safe), plural(total, "image"))
+	}
+	v.lines = append(v.lines, summary)
+	return v
+}
+
+// forecastError returns nil only if every image is known to be safe.
+func forecastError(f api.Forecast) error {
+	switch {
+	case len(f.AtRisk) > 0:
+		return fmt.Errorf("%w: %s at risk", errPartial, plural(len(f.AtRisk), "image"))
+	case f.Missed > 0:
+		return fmt.Errorf("%w: %s not checked; see dockchain status --site", errPartial, plural(f.Missed, "member"))
+	case f.MoreImages:
+		return fmt.Errorf("%w: only the images used last were checked; name yours with --file", errPartial)
+	}
+	return nil
+}

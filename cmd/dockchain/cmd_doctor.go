@@ -45,6 +45,7 @@ that use a node or bypass your trust rules. Nothing is changed. If Docker or con
 early, the command runs a tiny container there, and removes it.
 
 The command connects to the node as each client would, with that client's scheme and certificates.
+It names the registries of your pins and logins that a client reaches without the node.
 With sudo it can read all clients' files, and still examines your own node.
 
 Each line says ok, warn or fail. The lines below it explain the cause and suggest a fix. If a
@@ -100,7 +101,7 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 		if c != nil {
 			p.Node, lines = c, checkNodeVersion(ctx, c)
 		}
-		p.Bypasses = g.bypasses(ctx, c)
+		p.Bypasses, p.Registries = g.bypasses(ctx, c), g.usedRegistries(ctx, c)
 		lines = append(lines, doctor.Examine(ctx, p)...)
 		if c == nil && g.isForeignData() && !g.useService {
 			lines = append(lines, doctor.Line{

@@ -20,7 +20,6 @@ import (
 type setupOptions struct {
 	setup.Options
 	print, undo, watch, early bool
-	hasHosts                  bool   // --host was given
 	remote                    string // --node: address of a node on another machine
 }
 
@@ -40,6 +39,11 @@ running node.
   containerd  /etc/containerd/certs.d/*/hosts.toml, and config_path in config.toml
   podman      /etc/containers/registries.conf.d/50-dockchain.conf
   buildkit    /etc/buildkit/buildkitd.toml, for buildkitd and docker buildx create
+
+containerd, and Docker with the containerd image store, ask the node for all registries. podman and
+BuildKit need each registry's name, and get the defaults of --host. With --host, the setup covers
+only the registries that you name. dockchain doctor lists the registries of your pins and logins
+that bypass the node.
 
 Docker's classic store needs the node's mirror. If that is off, the command saves the setting mirror
 and restarts the node. --undo leaves it on.
@@ -106,7 +110,7 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 			if o.CA != "" && o.remote != "" {
 				return &usageError{err: errors.New("--ca is for a node on this machine"), command: "dockchain setup"}
 			}
-			o.hasHosts = cmd.Flags().Changed("host")
+			o.AllHosts = !cmd.Flags().Changed("host")
 			var notes []string
 			if o.remote == "" {
 				notes = o.queryNode(cmd.Context(), g, cmd.Flags().Changed)
@@ -123,7 +127,7 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 	f.StringVar(&o.remote, "node", "", "`HOST[:PORT]`: node on another machine, which runs with --serve")
 	f.StringVar(&o.Registry, "registry", o.Registry, "`address`: the node's registry; detected if the node is running")
 	f.StringVar(&o.Mirror, "mirror", o.Mirror, "`address`: the node's mirror of docker.io; detected if the node is running")
-	f.StringArrayVar(&o.Hosts, "host", o.Hosts, "`registry`: registry to pull from through the node; repeatable")
+	f.StringArrayVar(&o.Hosts, "host", o.Hosts, "`registry`: registry to pull through the node, instead of all; repeatable")
 	f.StringVar(&o.CA, "ca", "", "`file`: the node's CA or --registry-ca, to reach it over TLS (containerd, docker)")
 	f.BoolVar(&o.Strict, "strict", false, "make the node the only source, so that images it rejects cannot be pulled elsewhere")
 	f.BoolVar(&o.early, "early", false, "start images before their layers are downloaded")

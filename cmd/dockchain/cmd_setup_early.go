@@ -47,14 +47,14 @@ func planMissingMirror(g *global, client string, o *setupOptions, notes []string
 		case client != "podman" && (s.Strict || s.Leak != ""):
 			return nil, fmt.Errorf("%w, and %s is set up with --strict", setup.ErrEarlyAndStrict, client)
 		case client == "docker" && len(s.Hosts) == 0: // set up for the classic image store
-		case client != "docker" && !o.hasHosts && (client == "podman" || !s.Plain):
+		case client != "docker" && o.AllHosts && (client == "podman" || !s.Plain):
 			return nil, nil
 		default:
 			o.Hosts, o.Strict = append(o.Hosts, s.Hosts...), o.Strict || s.Strict || s.Leak != ""
 		}
 	}
 	if client != "podman" {
-		o.addOwnRegistries(filepath.Join(o.Root, "etc", client, "certs.d"))
+		o.keepEarlierSetup(filepath.Join(o.Root, "etc", client, "certs.d"))
 	}
 	o.Hosts = slices.Compact(slices.Sorted(slices.Values(o.Hosts)))
 	p, err := planSetup(g.setupEnvironment(), client, o)
@@ -62,19 +62,15 @@ func planMissingMirror(g *global, client string, o *setupOptions, notes []string
 	return setup.Steps{p}, err
 }
 
-// addOwnRegistries adds all other registries to o.Hosts, unless --host was given. It keeps the registries and the --ca
-// of an earlier setup in the directory certs.
-func (o *setupOptions) addOwnRegistries(certs string) {
+// keepEarlierSetup keeps the registries and the --ca of an earlier setup in the directory certs.
+func (o *setupOptions) keepEarlierSetup(certs string) {
 	if ca := filepath.Join(certs, "dockchain-ca.pem"); o.CA == "" && pathExists(ca) {
 		o.CA = ca
-	}
-	if !o.hasHosts {
-		o.Hosts = append(o.Hosts, "_default")
 	}
 	entries, _ := os.ReadDir(certs) // it may be missing
 	for _, e := range entries {
 		text, _ := os.ReadFile(filepath.Join(certs, e.Name(), "hosts.toml"))
-		isWanted := !o.hasHosts || bytes.Contains(text, []byte(o.Registry))
+		isWanted := bytes.Contains(text, []byte(o.Registry))
 		if e.IsDir() && isWanted && registryFolder().MatchString(e.Name()) && e.Name() != localName(o.Registry) {
 			o.Hosts = append(o.Hosts, e.Name())
 		}

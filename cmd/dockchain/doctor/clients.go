@@ -21,7 +21,7 @@ func checkClients(ctx context.Context, p *Patient) (lines []Line) {
 		routes = append(routes, engineRoutes(ctx, p, own.Mirror)...)
 	}
 	for _, r := range routes {
-		for _, l := range routeLines(ctx, routeCheck{r, p, own}) {
+		for _, l := range append(routeLines(ctx, routeCheck{r, p, own}), coverageLines(r, p.Registries)...) {
 			if !slices.Contains(lines, l) {
 				lines = append(lines, l)
 			}

@@ -100,6 +100,8 @@ type Patient struct {
 	Clients []Client
 	// Routes returns how clients connect to nodes, given the examined node's addresses. If set, it replaces Clients.
 	Routes func(api.Addresses) []endpoint.Route
+	// Registries are those of the node's pins and of the user's logins.
+	Registries []string
 	// Files are the paths that the node's settings name, by flag name.
 	Files map[string]string
 	// Bypasses lists the container runtimes that can pull an image directly from its registry even if the node refuses

@@ -58,10 +58,12 @@ func planDistributions(p *Plan, o Options, old record) (bool, error) {
 		then = append(then, d.nextStep)
 		var left []string
 		if o.Strict {
-			if err := d.planStrict(p, o, old); err != nil {
-				return true, err
-			}
-		} else if err := p.edit(filepath.Join(o.Root, d.file), registriesYAML{o.url(o.Registry), o.Hosts, &left}, old); err != nil {
+			err = d.planStrict(p, o, old)
+		} else {
+			mirrors := registriesYAML{o.url(o.Registry), d.mirroredHosts(p, o, old), &left}
+			err = p.edit(filepath.Join(o.Root, d.file), mirrors, old)
+		}
+		if err != nil {
 			return true, err
 		}
 		if len(left) > 0 {

@@ -71,30 +71,43 @@ func (d dockerd) planHosts(p *Plan, o Options, old record) error {
 		p.note("until --undo, docker push reaches only the node and the registries named with --host")
 		return dirs.planStrict(p, o, old)
 	}
-	for _, h := range d.settings.keepingInsecure(p, o.Hosts) {
-		if err := dirs.edit(p, h, o, old); err != nil {
-			return err
-		}
-	}
-	return nil
+	return dirs.editHosts(p, d.settings.keepingInsecure(p, o), old)
 }
 
-// keepingInsecure returns hosts such that a _default among them does not override insecure-registries: each of those
-// gets its own folder. A range of addresses cannot, and so rules out _default.
-func (s dockerSettings) keepingInsecure(p *Plan, hosts []string) []string {
-	if !slices.Contains(hosts, defaultHostDir) {
-		return hosts
+// keepingInsecure returns o such that a _default does not override insecure-registries: each of those gets its own
+// folder. A range of addresses cannot, and so rules out all registries that are not named.
+func (s dockerSettings) keepingInsecure(p *Plan, o Options) Options {
+	if !o.AllHosts && !slices.Contains(o.Hosts, defaultHostDir) {
+		return o
 	}
-	hosts = slices.Clone(hosts)
+	o.Hosts = slices.Clone(o.Hosts)
 	for _, entry := range s.Insecure {
+		host := strings.TrimSuffix(hostOf(entry), "/")
 		if _, _, err := net.ParseCIDR(entry); err == nil {
 			p.note("insecure-registries has the range %s, so name your own registries with --host", entry)
-			hosts = slices.DeleteFunc(hosts, func(h string) bool { return h == defaultHostDir })
-		} else if host := hostOf(entry); checkHost(host) == nil && !slices.Contains(hosts, host) {
-			hosts = append(hosts, host)
+			o.AllHosts = false
+			o.Hosts = slices.DeleteFunc(o.Hosts, func(h string) bool { return h == defaultHostDir })
+		} else if checkHost(strings.ToLower(host)) == nil && !slices.Contains(o.Hosts, host) {
+			o.Hosts = append(o.Hosts, host)
 		}
 	}
-	return hosts
+	if o.AllHosts {
+		p.note("Docker now ignores new entries in insecure-registries until you set up again")
+	}
+	return o
+}
+
+// ignoredInsecure returns the entries of insecure-registries that a mirror in _default overrides.
+func (d dockerd) ignoredInsecure() (entries []string) {
+	for _, entry := range d.settings.Insecure {
+		host := strings.TrimSuffix(hostOf(entry), "/")
+		network, _ := netip.ParsePrefix(entry) // the Engine always lists loopback
+		if !network.Addr().IsLoopback() && !IsLocal(host) && !anyExists(d.certs, foldersOfHost(host)...) {
+			entries = append(entries, entry)
+		}
+	}
+	slices.Sort(entries)
+	return entries
 }
 
 // withoutMirrors returns s without the given mirror URLs, which are the node's own.

@@ -232,7 +232,8 @@ func TestDefaultKeepsInsecureRegistries(t *testing.T) {
 	for insecure, want := range map[string]string{
 		"lan:5000": "quay.io _default lan:5000", "http://quay.io": "quay.io _default", "10.0.0.0/8": "quay.io",
 	} {
-		got := dockerSettings{Insecure: []string{insecure}}.keepingInsecure(&Plan{}, []string{"quay.io", defaultHostDir})
+		o := Options{Hosts: []string{"quay.io", defaultHostDir}}
+		got := dockerSettings{Insecure: []string{insecure}}.keepingInsecure(&Plan{}, o).Hosts
 		if strings.Join(got, " ") != want {
 			t.Errorf("%s: got %v, want %s", insecure, got, want)
 		}

@@ -74,6 +74,9 @@ func (d hostDirs) edit(p *Plan, host string, o Options, old record) error {
 		dir = filepath.Join(d.read[0], host)
 	}
 	path := filepath.Join(dir, hostsTOML)
+	if p.has(path) { // HOST:PORT and HOST_PORT_ are one registry
+		return nil
+	}
 	file, err := old.original(path)
 	if err != nil {
 		return err
@@ -99,7 +102,7 @@ func (d hostDirs) edit(p *Plan, host string, o Options, old record) error {
 	return p.edit(path, hostsFile(config.nodeEntry(o), above, below), old)
 }
 
-// editAll plans a hosts.toml for the node's own address and for each registry in o.Hosts. old is the undo record of
+// editAll plans a hosts.toml for the node's own address and for the registries in o. old is the undo record of
 // the previous setup.
 func (d hostDirs) editAll(p *Plan, o Options, old record) error {
 	switch {
@@ -107,18 +110,15 @@ func (d hostDirs) editAll(p *Plan, o Options, old record) error {
 		return nil // planning nothing reverts the earlier edits
 	case o.Strict:
 		return d.planStrict(p, o, old)
+	case o.AllHosts:
+		d = d.writingFirst()
 	}
 	own := d
 	own.skipDefault = true
 	if err := own.edit(p, localName(o.Registry), o, old); err != nil {
 		return err
 	}
-	for _, h := range o.Hosts {
-		if err := d.edit(p, h, o, old); err != nil {
-			return err
-		}
-	}
-	return nil
+	return d.editHosts(p, o, old)
 }
 
 // defaultHostDir is containerd's fallback directory for registries without their own.
@@ -268,7 +268,7 @@ func (d hostDirs) migrate(p *Plan, before []string, old record) error {
 			path := filepath.Join(dir, hostsTOML)
 			ours, err := old.onlyOurs(dir)
 			if info, statErr := os.Stat(from); statErr != nil || !info.IsDir() || err == nil && !ours ||
-				slices.ContainsFunc(p.Files, func(f File) bool { return f.Path == path }) {
+				p.has(path) {
 				continue
 			}
 			h, err := loadHostsConfig(from, true, old)

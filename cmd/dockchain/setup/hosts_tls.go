@@ -77,7 +77,7 @@ func (caEditor) remove(_, _ []byte) ([]byte, error) { return nil, nil }
 // copyCA adds to p a copy of o.CA in dir, unless p has one or o.CA is empty.
 func (p *Plan) copyCA(dir string, o Options, old record) error {
 	path := filepath.Join(dir, nodeCAFile)
-	if o.CA == "" || slices.ContainsFunc(p.Files, func(f File) bool { return f.Path == path }) {
+	if o.CA == "" || p.has(path) {
 		return nil
 	}
 	ca, err := probe.ReadCA(o.CA)

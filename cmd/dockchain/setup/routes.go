@@ -18,6 +18,9 @@ type clientMirrors struct {
 	base    endpoint.Route              // what all its routes have in common
 	mirrors map[string][]endpoint.Route // by registry, in the order in which the client tries them
 	err     error                       // why mirrors is incomplete
+
+	folders         []string // registries with a folder in certs.d, which hides _default
+	ignoredInsecure []string // as in endpoint.Coverage
 }
 
 func (c *clientMirrors) add(registry, source string, e endpoint.Endpoint) *endpoint.Route {
@@ -108,13 +111,14 @@ func (c clientMirrors) routes(st Standing, nodes []string) (all []endpoint.Route
 	isNode := func(addr string) bool {
 		return slices.ContainsFunc(nodes, func(node string) bool { return endpoint.Same(addr, node) })
 	}
-	var hosts []string
+	var hosts, mirrored []string
 	for _, registry := range slices.Sorted(maps.Keys(c.mirrors)) {
 		list := c.mirrors[registry]
 		i := slices.IndexFunc(list, func(r endpoint.Route) bool { return isNode(r.Addr) })
 		if i < 0 || isNode(registry) {
 			continue
 		}
+		mirrored = append(mirrored, registry)
 		r := list[i]
 		if r.Obstacle = cmp.Or(r.Obstacle, detour(r.Endpoint, st)); i > 0 {
 			r.Obstacle = &endpoint.Obstacle{
@@ -125,6 +129,9 @@ func (c clientMirrors) routes(st Standing, nodes []string) (all []endpoint.Route
 		if all = append(all, r); !r.Mirror {
 			hosts = append(hosts, registry)
 		}
+	}
+	for i := range all {
+		all[i].Coverage = c.coverage(st, mirrored, all[0].CAs)
 	}
 	if hosts != nil {
 		st.Hosts = hosts
@@ -150,6 +157,24 @@ func (c clientMirrors) routes(st Standing, nodes []string) (all []endpoint.Route
 		}
 	}
 	return all
+}
+
+// coverage describes a client that asks the node for the mirrored registries, and trusts the CAs in files. It returns
+// nil for a strict setup, whose gaps are a [Bypass].
+func (c clientMirrors) coverage(st Standing, mirrored, files []string) *endpoint.Coverage {
+	if st.Strict || st.Leak != "" {
+		return nil
+	}
+	v := &endpoint.Coverage{
+		Mirrored: mirrored,
+		Direct:   slices.DeleteFunc(slices.Clone(c.folders), func(h string) bool { return slices.Contains(mirrored, h) }),
+		Others:   slices.Contains(mirrored, defaultHostDir),
+		Setup:    st.Command() + st.addressFlags(c.base.Classic) + caFlag(files),
+	}
+	if v.Others {
+		v.IgnoredInsecure = c.ignoredInsecure
+	}
+	return v
 }
 
 // caFlag returns the flag that keeps the --ca of an earlier setup, if its copy is among files.
@@ -192,7 +217,9 @@ func (s Standing) repeatCommand() string {
 // hostFlags returns the --host flags for s.Hosts, unless those are the default.
 func (s Standing) hostFlags() string {
 	hosts := slices.Sorted(slices.Values(s.Hosts))
-	if len(hosts) == 0 || slices.Equal(hosts, slices.Sorted(slices.Values(DefaultHosts()))) {
+	isMissing := func(host string) bool { return !slices.Contains(hosts, host) }
+	hasAll := !slices.ContainsFunc(append(DefaultHosts(), defaultHostDir), isMissing)
+	if len(hosts) == 0 || hasAll || slices.Equal(hosts, slices.Sorted(slices.Values(DefaultHosts()))) {
 		return ""
 	}
 	return " --host " + strings.Join(hosts, " --host ")

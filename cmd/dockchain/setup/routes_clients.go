@@ -74,6 +74,7 @@ func (c *clientMirrors) addHostsDir(certs string) {
 	names, err := subdirectories(certs)
 	c.fail(err)
 	for _, name := range names {
+		c.folders = append(c.folders, hostOfFolder(name))
 		path := filepath.Join(certs, name, hostsTOML)
 		text, err := readConfig(path)
 		c.fail(err)
@@ -142,6 +143,7 @@ func (d dockerd) mirrors(o Options) clientMirrors {
 		c.base.Source, c.base.Reload = source, d.nextStep
 	} else {
 		c.addHostsDir(d.certs)
+		c.ignoredInsecure = d.ignoredInsecure()
 	}
 	if len(d.settings.Mirrors) > 0 && c.mirrors[defaultHostDir] != nil && !exists(d.certs, "docker.io") {
 		c.mirrors["docker.io"] = c.mirrors[defaultHostDir] // hosts.toml takes precedence over registry-mirrors

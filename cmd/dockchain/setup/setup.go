@@ -74,6 +74,9 @@ type Options struct {
 	CA string
 	// Hosts are the upstream registries to pull through the node.
 	Hosts []string
+	// AllHosts adds all other registries, where the client allows it. podman, BuildKit and Docker's classic image store
+	// do not. It has no effect with Strict.
+	AllHosts bool
 	// Strict makes the node the only image source, so that the client cannot get refused images from upstream.
 	// BuildKit and Docker's classic image store do not support it.
 	Strict bool
@@ -232,6 +235,11 @@ func (p *Plan) read(path string) ([]byte, error) {
 	return readConfig(path)
 }
 
+// has reports whether p plans the file at path.
+func (p *Plan) has(path string) bool {
+	return slices.ContainsFunc(p.Files, func(f File) bool { return f.Path == path })
+}
+
 // note adds a message to p.Notes, unless it is already there.
 func (p *Plan) note(format string, args ...any) {
 	if n := fmt.Sprintf(format, args...); !slices.Contains(p.Notes, n) {
@@ -260,7 +268,7 @@ func (p *Plan) add(f File) {
 // does not touch.
 func (p *Plan) revertStale(old record) error {
 	for _, w := range old.Files {
-		if slices.ContainsFunc(p.Files, func(f File) bool { return f.Path == w.Path }) {
+		if p.has(w.Path) {
 			continue
 		}
 		if err := p.revert(w, old); err != nil {

@@ -21,6 +21,9 @@ type Route struct {
 	// Trust says how to make the client trust the CA in CAFile. It is empty if Setup does that with --ca.
 	Trust string
 
+	// Coverage is that of all the client's routes. It is nil if it is unknown, and after setup --strict.
+	Coverage *Coverage
+
 	// Obstacle, if set, is why connecting would prove nothing. The endpoint may then be empty.
 	Obstacle *Obstacle
 }

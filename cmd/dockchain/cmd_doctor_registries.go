@@ -21,14 +21,13 @@ func (g *global) usedRegistries(ctx context.Context, c *api.Client) []string {
 	return append(hosts, pinnedRegistries(pins)...)
 }
 
-// pinnedRegistries returns the registry of each pinned or followed name that has one.
+// pinnedRegistries returns the registries that the pinned images were pulled from.
 func pinnedRegistries(pins api.Pins) (hosts []string) {
 	var names []string
 	for _, pin := range pins.Pins {
-		names = append(append(names, pin.Ref), strings.Split(pin.Names, ",")...)
-	}
-	for _, followed := range pins.Follows {
-		names = append(names, followed.Name)
+		if pin.Cached != nil { // otherwise a domain in the name is an author
+			names = append(append(names, pin.Ref), strings.Split(pin.Names, ",")...)
+		}
 	}
 	for _, name := range names {
 		if host, _, ok := strings.Cut(strings.TrimSpace(name), "/"); ok && upstream.IsHost(host) {

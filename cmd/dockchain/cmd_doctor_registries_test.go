@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"slices"
 	"testing"
 
@@ -15,12 +16,15 @@ func TestUsedRegistries(t *testing.T) {
 			"auths": {"https://index.docker.io/v1/": {}, "own.lan:5000/team": {}, "a.lan; b": {}}}`,
 	}
 	g := &global{env: func(name string) (string, bool) { return env[name], true }}
-	got := append(g.usedRegistries(t.Context(), nil), pinnedRegistries(api.Pins{
-		Pins: []api.Pin{{Ref: "alice/app:1.0"}, {Ref: "a.lan/app:1", Names: "a.lan/app:1,b.lan/app:1"}},
-	})...)
+	var pins api.Pins
+	const text = `{"pins": [{"ref": "alice.example/app:1"}, {"ref": "a.lan/x", "names": "b.lan/x", "cached": {}}]}`
+	if err := json.Unmarshal([]byte(text), &pins); err != nil {
+		t.Fatal(err)
+	}
+	got := append(g.usedRegistries(t.Context(), nil), pinnedRegistries(pins)...)
 	for host, want := range map[string]bool{
 		"docker.io": true, "helper.lan": true, "own.lan:5000": true, "a.lan": true, "b.lan": true,
-		"index.docker.io": false, "alice": false, "a.lan; b": false,
+		"index.docker.io": false, "alice.example": false, "a.lan; b": false,
 	} {
 		if slices.Contains(got, host) != want {
 			t.Errorf("%s: want %t in %q", host, want, got)

@@ -47,6 +47,9 @@ func allHostsCases() map[string]allHostsCase {
 		"insecure": {"docker", files{daemonJSON: store(`"http://lan:1/"`)}, "lan:1 _default", "skip_verify"},
 		"range":    {"docker", files{daemonJSON: store(`"10.0.0.0/8"`)}, "", "has the range"},
 		"k3s":      {"containerd", files{"etc/rancher/k3s/config.yaml": ""}, "", `"*":`},
+		"loopback name": {
+			"docker", files{daemonJSON: store(`"a.dev:1"`), "etc/hosts": "127.0.0.1 localhost a.dev b.dev"}, "", "b.dev in",
+		},
 		"k3s, own settings": {
 			"containerd", files{"etc/rancher/k3s/registries.yaml": "configs:\n  own.lan: {}\n"}, "", `"own.lan":`,
 		},

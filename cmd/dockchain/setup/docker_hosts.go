@@ -71,7 +71,36 @@ func (d dockerd) planHosts(p *Plan, o Options, old record) error {
 		p.note("until --undo, docker push reaches only the node and the registries named with --host")
 		return dirs.planStrict(p, o, old)
 	}
+	if name := d.insecureLoopbackName(); o.AllHosts && name != "" {
+		p.note("%s in /etc/hosts may be an insecure registry, so name your own registries with --host", name)
+		o.AllHosts = false
+	}
 	return dirs.editHosts(p, d.settings.keepingInsecure(p, o), old)
+}
+
+// insecureLoopbackName returns a name that the user gave to 127.0.0.1 and did not list in insecure-registries, or "".
+// Docker treats it as insecure if it has any mirror or insecure registry. A _default would end that, and the name can
+// get no folder, because its port is unknown.
+func (d dockerd) insecureLoopbackName() string {
+	if len(d.settings.Mirrors)+len(d.settings.Insecure) == 0 {
+		return ""
+	}
+	text, _ := readConfig(filepath.Join(d.root, "etc/hosts")) // an unreadable file names nothing
+	for line := range strings.Lines(string(text)) {
+		line, _, _ = strings.Cut(line, "#")
+		fields := strings.Fields(line)
+		if len(fields) == 0 || fields[0] != "127.0.0.1" {
+			continue
+		}
+		for _, name := range fields[1:] {
+			isAlias := strings.Contains(name, ".") && !strings.HasPrefix(name, "localhost") // not the machine's name
+			lists := func(entry string) bool { return strings.HasPrefix(hostOf(entry)+":", name+":") }
+			if isAlias && !slices.ContainsFunc(d.settings.Insecure, lists) {
+				return name
+			}
+		}
+	}
+	return ""
 }
 
 // keepingInsecure returns o such that a _default does not override insecure-registries: each of those gets its own

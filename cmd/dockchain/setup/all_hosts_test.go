@@ -44,7 +44,7 @@ func allHostsCases() map[string]allHostsCase {
 			"own.lan _default", "more/own.lan/ca.crt",
 		},
 		"docker":   {"docker", files{daemonJSON: store(""), docker + "lan:1/ca.crt": ""}, "lan:1 _default", "ca.crt"},
-		"insecure": {"docker", files{daemonJSON: store(`"http://lan:1/"`)}, "lan:1 _default", "skip_verify"},
+		"insecure": {"docker", files{daemonJSON: store(`"http://lan:1/"`)}, "lan:1 localhost 127.0.0.1 _default", "skip"},
 		"range":    {"docker", files{daemonJSON: store(`"10.0.0.0/8"`)}, "", "has the range"},
 		"k3s":      {"containerd", files{"etc/rancher/k3s/config.yaml": ""}, "", `"*":`},
 		"loopback name": {

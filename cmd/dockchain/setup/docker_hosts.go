@@ -66,23 +66,35 @@ func (d *dockerd) readSettings(old record) error {
 // ignores registry-mirrors and insecure-registries once a file names a mirror. Those settings are therefore copied
 // into the file.
 func (d dockerd) planHosts(p *Plan, o Options, old record) error {
-	dirs := hostDirs{read: []string{d.certs}, inherited: d.settings.withoutMirrors(o.url(o.Registry), o.url(o.Mirror)).hostsConfigFor}
 	if o.Strict {
 		p.note("until --undo, docker push reaches only the node and the registries named with --host")
-		return dirs.planStrict(p, o, old)
+		return d.hostDirs(o).planStrict(p, o, old)
 	}
 	if name := d.insecureLoopbackName(); o.AllHosts && name != "" {
 		p.note("%s in /etc/hosts may be an insecure registry, so name your own registries with --host", name)
 		o.AllHosts = false
 	}
-	return dirs.editHosts(p, d.settings.keepingInsecure(p, o), old)
+	o = d.settings.keepingInsecure(p, o)
+	if o.AllHosts && d.settings.hasInsecureLoopback() {
+		portless := []string{"localhost", "127.0.0.1"} // with a port, containerd allows plain HTTP by itself
+		o.Hosts, d.settings.Insecure = slices.Concat(o.Hosts, portless), slices.Concat(d.settings.Insecure, portless)
+	}
+	return d.hostDirs(o).editHosts(p, o, old)
 }
 
+func (d dockerd) hostDirs(o Options) hostDirs {
+	settings := d.settings.withoutMirrors(o.url(o.Registry), o.url(o.Mirror))
+	return hostDirs{read: []string{d.certs}, inherited: settings.hostsConfigFor}
+}
+
+// hasInsecureLoopback reports whether Docker treats all names of loopback as insecure. With the containerd image store
+// it does so only if it has any mirror or insecure registry.
+func (s dockerSettings) hasInsecureLoopback() bool { return len(s.Mirrors)+len(s.Insecure) > 0 }
+
 // insecureLoopbackName returns a name that the user gave to 127.0.0.1 and did not list in insecure-registries, or "".
-// Docker treats it as insecure if it has any mirror or insecure registry. A _default would end that, and the name can
-// get no folder, because its port is unknown.
+// A _default would make it secure, and it can get no folder, because its port is unknown.
 func (d dockerd) insecureLoopbackName() string {
-	if len(d.settings.Mirrors)+len(d.settings.Insecure) == 0 {
+	if !d.settings.hasInsecureLoopback() {
 		return ""
 	}
 	text, _ := readConfig(filepath.Join(d.root, "etc/hosts")) // an unreadable file names nothing
@@ -118,6 +130,7 @@ func (s dockerSettings) keepingInsecure(p *Plan, o Options) Options {
 			o.Hosts = slices.DeleteFunc(o.Hosts, func(h string) bool { return h == defaultHostDir })
 		} else if checkHost(strings.ToLower(host)) == nil && !slices.Contains(o.Hosts, host) {
 			o.Hosts = append(o.Hosts, host)
+			p.note("the node caches an insecure registry only if its setting upstream.insecure lists it")
 		}
 	}
 	if o.AllHosts {

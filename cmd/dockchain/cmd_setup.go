@@ -127,7 +127,8 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 	f.StringVar(&o.remote, "node", "", "`HOST[:PORT]`: node on another machine, which runs with --serve")
 	f.StringVar(&o.Registry, "registry", o.Registry, "`address`: the node's registry; detected if the node is running")
 	f.StringVar(&o.Mirror, "mirror", o.Mirror, "`address`: the node's mirror of docker.io; detected if the node is running")
-	f.StringArrayVar(&o.Hosts, "host", o.Hosts, "`registry`: registry to pull through the node, instead of all; repeatable")
+	f.StringArrayVar(&o.Hosts, "host", o.Hosts,
+		"`registry`: registry to pull through the node, instead of all; repeatable")
 	f.StringVar(&o.CA, "ca", "", "`file`: the node's CA or --registry-ca, to reach it over TLS (containerd, docker)")
 	f.BoolVar(&o.Strict, "strict", false, "make the node the only source, so that images it rejects cannot be pulled elsewhere")
 	f.BoolVar(&o.early, "early", false, "start images before their layers are downloaded")

@@ -43,12 +43,15 @@ func allHostsCases() map[string]allHostsCase {
 			"containerd", files{"etc/containerd/config.toml": twoDirs, "etc/more/own.lan/ca.crt": ""},
 			"own.lan _default", "more/own.lan/ca.crt",
 		},
-		"docker":   {"docker", files{daemonJSON: store(""), docker + "lan:1/ca.crt": ""}, "lan:1 _default", "ca.crt"},
-		"insecure": {"docker", files{daemonJSON: store(`"http://lan:1/"`)}, "lan:1 localhost 127.0.0.1 _default", "skip"},
-		"range":    {"docker", files{daemonJSON: store(`"10.0.0.0/8"`)}, "", "has the range"},
-		"k3s":      {"containerd", files{"etc/rancher/k3s/config.yaml": ""}, "", `"*":`},
+		"docker": {"docker", files{daemonJSON: store(""), docker + "lan:1/ca.crt": ""}, "lan:1 _default", "ca.crt"},
+		"insecure": {
+			"docker", files{daemonJSON: store(`"http://lan:1/"`)}, "lan:1 localhost 127.0.0.1 _default", "skip_verify",
+		},
+		"range": {"docker", files{daemonJSON: store(`"10.0.0.0/8"`)}, "", "has the range"},
+		"k3s":   {"containerd", files{"etc/rancher/k3s/config.yaml": ""}, "", `"*":`},
 		"loopback name": {
-			"docker", files{daemonJSON: store(`"a.dev:1"`), "etc/hosts": "127.0.0.1 localhost a.dev b.dev"}, "", "b.dev in",
+			"docker", files{daemonJSON: store(`"a.dev:1"`), "etc/hosts": "127.0.0.1 localhost a.dev b.dev"},
+			"", "b.dev in",
 		},
 		"k3s, own settings": {
 			"containerd", files{"etc/rancher/k3s/registries.yaml": "configs:\n  own.lan: {}\n"}, "", `"own.lan":`,

@@ -165,9 +165,10 @@ func (c clientMirrors) coverage(st Standing, mirrored, files []string) *endpoint
 	if st.Strict || st.Leak != "" {
 		return nil
 	}
+	isMirrored := func(h string) bool { return slices.Contains(mirrored, h) }
 	v := &endpoint.Coverage{
 		Mirrored: mirrored,
-		Direct:   slices.DeleteFunc(slices.Clone(c.folders), func(h string) bool { return slices.Contains(mirrored, h) }),
+		Direct:   slices.DeleteFunc(slices.Clone(c.folders), isMirrored),
 		Others:   slices.Contains(mirrored, defaultHostDir),
 		Setup:    st.Command() + st.addressFlags(c.base.Classic) + caFlag(files),
 	}

@@ -86,6 +86,8 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&c.Site.Name, "site", "",
 		"`name`: site to join, with --site-secret; off stops the exchange of cached images, also with neighbours")
 	f.StringVar(&c.Site.SecretFile, "site-secret", "", "`file`: secret of the members of --site")
+	f.IntVar(&c.Site.Copies, "site-copies", 0,
+		"`number` of members that keep each image that the site used in the last week")
 	f.StringVar(&c.Site.Zone, "site-zone", "", "`zone` of this member, or the absolute path of a file with it")
 	f.Var((*durationOrNever)(&c.Site.LoginValid), "login-valid",
 		"`time`: how long site members pass on a private image while its registry is down; 0 for never (default 24h)")

@@ -62,6 +62,7 @@ type fileConfig struct {
 	FindPeers        *bool    `toml:"find_peers"`
 	Site             *string  `toml:"site"`
 	SiteSecret       *string  `toml:"site_secret"`
+	SiteCopies       *int     `toml:"site_copies"`
 	SiteZone         *string  `toml:"site_zone"`
 	LoginValid       *string  `toml:"login_valid"`
 	OpenInOutage     []string `toml:"open_in_outage"`
@@ -181,6 +182,7 @@ func (c fileConfig) settings() []setting {
 		{"find_peers", truth(c.FindPeers)},
 		{"site", text(c.Site)},
 		{"site_secret", text(c.SiteSecret)},
+		{"site_copies", number(c.SiteCopies)},
 		{"site_zone", text(c.SiteZone)},
 		{"login_valid", text(c.LoginValid)},
 		{"open_in_outage", c.OpenInOutage},

@@ -78,6 +78,8 @@ settings: {}
 
 # Prefers members with the same label topology.kubernetes.io/zone.
 zones: false
+# How many machines keep each image that the cluster used in the last week. 0 makes no copies.
+copies: 0
 # The key of a taint that the pod removes from its machine once containerd uses the node.
 startupTaint: ""
 

@@ -166,4 +166,9 @@
 //
 // A node without space passes layers on through memory; memory_download.go lists their sources. Manifests get another
 // 64 MiB, with the usual access checks.
+//
+// # Whole images
+//
+// A [Completer] gets the layers that a client skipped, and a [Copier] keeps copies of the site's images on several
+// members. Both only list jobs, which the queue of package retention runs.
 package mirror

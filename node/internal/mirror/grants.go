@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
@@ -102,12 +103,17 @@ func (g *Grants) Forget(name string, root digest.Digest) {
 // image that exceeds the limits of publishing, with an error that wraps [image.ErrTooLarge].
 func (g *Grants) add(name string, root image.Descriptor) error {
 	g.deps.Seeder.Touch(root.Digest)
+	return g.addAt(name, root, g.deps.Clock.Now())
+}
+
+// addAt is add for a pull at the given time. It does not mark the image as used.
+func (g *Grants) addAt(name string, root image.Descriptor, at time.Time) error {
 	hasBlob(g.deps.Blobs, root) // protects it from a running garbage collection
 	p := images.PartOf(root)
 	if known, err := g.admit(name, p); known || err != nil {
 		return err
 	}
-	if err := g.recordImage(name, root); err != nil {
+	if err := g.recordImage(name, root, at); err != nil {
 		g.log.Warn("cannot save the record of a cached image", "err", errdefs.SpaceError(err))
 	}
 	r := g.lock(name)
@@ -202,11 +208,11 @@ func (g *Grants) load(name string, r *repoIndex) error {
 }
 
 // recordImage records in the store that an image was pulled under name.
-func (g *Grants) recordImage(name string, root image.Descriptor) error {
+func (g *Grants) recordImage(name string, root image.Descriptor, at time.Time) error {
 	if g.isRecorded(name, root.Digest) {
 		return nil
 	}
-	a := pulledImage{name, TagRecord{Root: images.PartOf(root).Descriptor(), Checked: g.deps.Clock.Now().UTC()}}
+	a := pulledImage{name, TagRecord{Root: images.PartOf(root).Descriptor(), Checked: at.UTC()}}
 	return g.deps.Store.Upstream().Update(func(tx kv.Txn) error { return tx.Set(a.key(), peers.Encode(a.TagRecord)) })
 }
 

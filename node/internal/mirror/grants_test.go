@@ -143,7 +143,7 @@ func TestGrantsKeepImagesOfEarlierReleases(t *testing.T) {
 	f := newGrantsFixture(t)
 	all := append(f.chain(image.MaxDepth+3), f.manifest(f.blob(image.MaxManifest+1)))
 	for _, d := range all {
-		f.must(errors.Join(f.store(d), f.recordImage(grantsRepo, d)))
+		f.must(errors.Join(f.store(d), f.recordImage(grantsRepo, d, f.deps.Clock.Now())))
 	}
 	f.must(f.pull(all...))
 	f.wantManifests(f.blob(1), 1)

@@ -8,6 +8,7 @@ var forwardedOps = []string{
 	peers.OpOutlook,
 	peers.OpHolds,
 	peers.OpCached,
+	peers.OpCopies,
 	peers.OpRoster,
 	peers.OpView,
 	peers.OpReport,

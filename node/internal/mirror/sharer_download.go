@@ -71,7 +71,7 @@ func (b *imageDownload) save(ctx context.Context, documents ...image.Descriptor)
 		if err := b.sharer.deps.Seeder.FlushDocument(ctx, d.Digest); err != nil {
 			return err
 		}
-		if err := b.sharer.deps.Grants.recordImage(b.ref.Name(), d); err != nil {
+		if err := b.sharer.deps.Grants.recordImage(b.ref.Name(), d, b.sharer.deps.Clock.Now()); err != nil {
 			return err
 		}
 	}

@@ -19,6 +19,7 @@ type peerRequest struct {
 	digest     digest.Digest
 	repository string // if set, only permits for this repository count
 	isWaived   bool   // a waiver for that repository counts instead
+	isCopy     bool   // see downloadRequest.Copy
 }
 
 // requesterOf returns the requester and repository with which q may read a blob that has these origins.
@@ -27,6 +28,10 @@ func (s *Site) requesterOf(q peerRequest, origins ...access.Origin) (who access.
 	if !s.IsMember(q.peer) {
 		who = access.Requester{Role: access.Neighbour, SameMachine: s.deps.IsHere(q.peer)}
 		return who, "", allows()
+	}
+	if q.isCopy {
+		who, repository = s.forCopy(q.repository, q.digest)
+		return who, repository, allows()
 	}
 	if who = access.As(access.Member); allows() {
 		return who, "", true
@@ -96,6 +101,9 @@ func (w *Want) originFrom(p peer.ID, q downloadRequest, said string, permit *per
 	o = access.Origin{Source: access.FromNeighbour, Scope: access.Intranet, Repository: w.terms.expected.Repository}
 	isOld, theirs := q.Repository == "", access.ParseOrigin(said)
 	switch {
+	case q.Copy:
+		o, ok = w.site.originOfCopy(q, theirs)
+		return o, ok && w.site.IsMember(p)
 	case !w.site.IsMember(p):
 		if !w.site.deps.IsHere(p) && !w.site.HasSecret() { // during the handshake, it may count this node as a member
 			o.Scope = access.Public

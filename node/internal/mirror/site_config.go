@@ -31,6 +31,9 @@ type Config struct {
 	// Zone is this machine's availability zone, or the absolute path of a file that contains it. The file may appear
 	// late and change. Members of a site prefer their own zone for layers. Default: none.
 	Zone string
+	// Copies is how many members should have each cached image that the site used in the last week. Default 0: this
+	// member neither orders nor takes copies.
+	Copies int
 	// AnswerWithin is the timeout for neighbours' responses. A stalled download times out after three times as long,
 	// and at least 3 s. Default 1 s: with less, busy machines would miss each other's responses and all download from
 	// the registry.
@@ -90,6 +93,10 @@ func (c Config) Validate() error {
 		return fmt.Errorf("%w: %q is only a name, which anybody could use; add --site-secret FILE", errdefs.ErrSiteSecret, c.Name)
 	case c.Name == "" && c.SecretFile != "":
 		return errors.New("a secret without the name of its site: add --site NAME")
+	case c.Copies < 0:
+		return fmt.Errorf("--site-copies is %d: use 0 or more", c.Copies)
+	case c.Copies > 0 && c.Name == "" && !c.Off:
+		return errors.New("--site-copies needs a site: add --site NAME")
 	case c.LoginValid > MaxLoginValid:
 		return fmt.Errorf("--login-valid is %s: use at most a year", c.LoginValid)
 	case !filepath.IsAbs(c.Zone):

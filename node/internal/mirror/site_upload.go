@@ -92,8 +92,10 @@ func (s *Site) serveBlob(ctx context.Context, to peer.ID, c net.Conn, q download
 		return false, writeDownloadResponse(c, downloadResponse{Redirects: peers.PeerStrings(others)})
 	}
 	defer leave()
-	s.deps.Transfers.Reads.Record(q.Digest)
-	defer s.deps.Transfers.Reads.Record(q.Digest)
+	if !q.Copy { // or copies would keep an unused image alive
+		s.deps.Transfers.Reads.Record(q.Digest)
+		defer s.deps.Transfers.Reads.Record(q.Digest)
+	}
 	return src.want == nil, src.stream(ctx, c, q.From, min(cmp.Or(q.To, src.size), src.size))
 }
 
@@ -181,7 +183,7 @@ func (s *Site) hasSlotFor(p peer.ID, downloaders map[peer.ID]int) bool {
 // findSource returns the stored or partly downloaded blob that peer to requests in q. If this node cannot serve it,
 // findSource returns nil, possibly with other peers for the requester to try.
 func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*uploadSource, []peer.ID) {
-	asked := peerRequest{peer: to, digest: q.Digest, repository: q.Repository}
+	asked := peerRequest{peer: to, digest: q.Digest, repository: q.Repository, isCopy: q.Copy}
 	if q.Sample != nil {
 		return s.sampledSource(asked, *q.Sample), nil
 	}
@@ -194,7 +196,7 @@ func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*
 	if size, ok := s.canServe(asked); ok {
 		return &uploadSource{s: s, peerRequest: asked, size: size}, nil
 	}
-	if w == nil || !w.mayServe(asked) || w.partial != nil && q.From >= w.blob.Size {
+	if w == nil || q.Copy || !w.mayServe(asked) || w.partial != nil && q.From >= w.blob.Size {
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, w.site.idleTimeout())

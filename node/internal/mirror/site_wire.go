@@ -72,6 +72,8 @@ type downloadRequest struct {
 	Repository string `json:"repository,omitempty"`
 	// Waive asks for the blob under a waiver, and under no permit.
 	Waive bool `json:"waive,omitempty"`
+	// Copy is set by a member that stores the blob for the site, and not for a client. See [Copier].
+	Copy bool `json:"copy,omitempty"`
 }
 
 // downloadResponse is the line that precedes a blob's bytes on a stream. Size is the size of the whole blob, or 0 if

@@ -42,10 +42,14 @@ func (s *Service) pull(ctx context.Context, req transfers.PullRequest, opts Opti
 	if check, ok := s.rules(opts).CheckPull(opts.Requester, req.Target); ok {
 		req.Approver = check
 	}
-	if s.deps.Mirror.IsThirdParty(req.Target) {
-		return s.deps.Mirror.PullUpstream(ctx, opts.Requester, req)
+	if !s.deps.Mirror.IsThirdParty(req.Target) {
+		return s.deps.Releases.PullReleased(ctx, req)
 	}
-	return s.deps.Releases.PullReleased(ctx, req)
+	got, err := s.deps.Mirror.PullUpstream(ctx, opts.Requester, req)
+	if err == nil && s.deps.OnPulled != nil {
+		s.deps.OnPulled(opts.Requester, req, got.Root)
+	}
+	return got, err
 }
 
 // Open opens a blob for reading. The blob must belong to an image that was pulled from repository blob.Name, or to a

@@ -6,6 +6,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/images"
@@ -32,6 +33,8 @@ type Deps struct {
 	Mirror   Mirror
 	Shares   Shares
 	Logs     Logs // may be nil
+	// OnPulled, if not nil, is called during each successful request for a manifest or index of another registry.
+	OnPulled func(who access.Requester, req transfers.PullRequest, root image.Descriptor)
 }
 
 // Logs fetches the logs behind a result of a remote search. It is implemented by remotesearch.Recent.

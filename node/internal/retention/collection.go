@@ -69,13 +69,14 @@ type CollectedItem struct {
 
 // collection is one run of the garbage collector.
 type collection struct {
-	gc        *Collector
-	req       CollectRequest
-	began     time.Time
-	grace     time.Duration
-	wantBytes int64 // bytes that a blocked writer needs; 0 if none is waiting
-	res       Collected
-	tags      mirror.TagIndex // nil until the first cached image is evicted
+	gc         *Collector
+	req        CollectRequest
+	began      time.Time
+	grace      time.Duration
+	wantBytes  int64     // bytes that a blocked writer needs; 0 if none is waiting
+	usedBefore time.Time // if set, images that were used since are not evicted
+	res        Collected
+	tags       mirror.TagIndex // nil until the first cached image is evicted
 }
 
 // Collect deletes unused files, and evicts images if the disk usage is over its limits.

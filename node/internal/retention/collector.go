@@ -49,6 +49,7 @@ type CollectorDeps struct {
 	Grants        grantIndex
 	Puller        upstreamCache
 	Cache         *mirror.Cache
+	CacheJobs     CacheJobs // may be nil
 	Sharer        ownShares
 	Approver      *trustpolicy.Approver
 	PinState      *PinState
@@ -139,6 +140,9 @@ func (gc *Collector) Run(ctx context.Context) {
 	}
 	if gc.deps.Net != nil {
 		wg.Go(func() { gc.runReplication(ctx) })
+	}
+	if gc.deps.Net != nil && gc.deps.CacheJobs != nil {
+		wg.Go(func() { gc.runCacheJobs(ctx) })
 	}
 	wg.Wait()
 }

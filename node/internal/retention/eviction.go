@@ -64,9 +64,12 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 }
 
 // isInUse reports whether u was used within StorageConfig.Settle, or it or one of its manifests is leased. The blob
-// store knows of the leases and uses that came after s was built.
+// store knows of the leases and uses that came after s was built. Any use since c.usedBefore counts too.
 func (c *collection) isInUse(s *liveSet, u *storedImage, before time.Time) bool {
 	deps := &c.gc.deps
+	if !c.usedBefore.IsZero() && !u.lastUsed.Before(c.usedBefore) {
+		return true
+	}
 	isLeased := func(u *storedImage) bool { return s.leased[u.root] || !deps.Blobs.IsIdle(u.root, before) }
 	return u.idleTime(deps.Clock.Now()) <= deps.PinState.Cfg.Settle ||
 		isLeased(u) || slices.ContainsFunc(u.children, isLeased)

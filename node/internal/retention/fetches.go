@@ -45,10 +45,10 @@ type Fetches struct {
 	wg   sync.WaitGroup
 
 	mu     sync.Mutex
-	runCtx context.Context // the context passed to Run; nil unless Run is running
-	list   []*fetchEntry   // the user's fetches, in the order requested
-	wanted []*fetchEntry   // see wantedFetch
-	next   uint64          // sequence number of the next entry
+	runCtx context.Context                // the context passed to Run; nil unless Run is running
+	list   []*fetchEntry                  // the user's fetches, in the order requested
+	wanted [numWantedGroups][]*fetchEntry // see wantedFetch
+	next   uint64                         // sequence number of the next entry
 }
 
 // NewFetches returns the queue saved in deps.Records.
@@ -88,7 +88,7 @@ func (f *Fetches) Run(ctx context.Context) {
 func (f *Fetches) Connected() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, e := range slices.Concat(f.list, f.wanted) {
+	for _, e := range slices.Concat(f.list, f.wanted[forPins]) {
 		if e.isWaiting() {
 			e.backoff = max(e.backoff/4, minFetchBackoff)
 			if soon := e.lastAttempt.Add(e.backoff); soon.Before(e.due) {

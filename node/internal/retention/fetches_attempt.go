@@ -23,8 +23,11 @@ func (f *Fetches) schedule() time.Duration {
 	if f.runCtx == nil || f.runCtx.Err() != nil || f.deps.Net == nil {
 		return maxFetchBackoff
 	}
-	wait := min(f.startDue(f.list), f.startDue(f.wanted))
-	f.preemptStalled()
+	wait := f.startDue(f.list)
+	for _, group := range f.wanted {
+		wait = min(wait, f.startDue(group))
+		preemptStalled(group)
+	}
 	return wait
 }
 

@@ -71,7 +71,8 @@ type fetchEntry struct {
 	order uint64
 	key   string // canonical image name or link, for detecting duplicates
 
-	// These two are set only for a wantedFetch.
+	// These are set only for a wantedFetch.
+	group  wantedGroup
 	run    func(context.Context, func(transfers.Progress)) error
 	isDone bool
 

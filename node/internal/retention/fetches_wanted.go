@@ -18,22 +18,31 @@ type wantedFetch struct {
 	run    func(context.Context, func(transfers.Progress)) error
 }
 
-// setWanted replaces the wanted fetches. New ones go first, and the others keep their backoff.
-func (f *Fetches) setWanted(all []wantedFetch) {
+// A wantedGroup is a set of wanted fetches with its own slots.
+type wantedGroup int
+
+const (
+	forPins wantedGroup = iota // also follow rules and replicas
+	forCache
+	numWantedGroups
+)
+
+// setWanted replaces the fetches of a group. New ones go first, and the others keep their backoff.
+func (f *Fetches) setWanted(group wantedGroup, all []wantedFetch) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	queued, jobs := map[string]bool{}, map[string]wantedFetch{}
-	for _, e := range f.wanted {
+	for _, e := range f.wanted[group] {
 		queued[e.key] = true
 	}
 	var next []*fetchEntry
 	for _, job := range all {
 		jobs[job.key] = job
 		if !job.isDone && !queued[job.key] {
-			queued[job.key], next = true, append(next, &fetchEntry{key: job.key, run: job.run})
+			queued[job.key], next = true, append(next, &fetchEntry{key: job.key, group: group, run: job.run})
 		}
 	}
-	for _, e := range f.wanted {
+	for _, e := range f.wanted[group] {
 		switch job, isWanted := jobs[e.key]; {
 		case isWanted && (!job.isDone || e.stop != nil):
 			e.run, e.isDone, next = job.run, job.isDone, append(next, e)
@@ -41,7 +50,7 @@ func (f *Fetches) setWanted(all []wantedFetch) {
 			e.stop()
 		}
 	}
-	f.wanted = next
+	f.wanted[group] = next
 	f.wakeUp()
 }
 
@@ -57,7 +66,7 @@ func (f *Fetches) startWanted(ctx context.Context, e *fetchEntry) {
 			f.log.Warn("cannot fetch an image to keep", "key", e.key, "err", err)
 		}
 		if e.isDone {
-			f.wanted = slices.DeleteFunc(f.wanted, func(other *fetchEntry) bool { return other == e })
+			f.wanted[e.group] = slices.DeleteFunc(f.wanted[e.group], func(other *fetchEntry) bool { return other == e })
 		}
 		e.stop()
 		e.stop, e.lastAttempt = nil, time.Now()
@@ -69,10 +78,10 @@ func (f *Fetches) startWanted(ctx context.Context, e *fetchEntry) {
 
 // preemptStalled cancels the wanted fetch that has stalled longest, if a new one waits for its slot. So releases that
 // nobody has do not hold up the others until they time out. The caller holds mu.
-func (f *Fetches) preemptStalled() {
-	running := slices.DeleteFunc(slices.Clone(f.wanted), (*fetchEntry).isWaiting)
+func preemptStalled(wanted []*fetchEntry) {
+	running := slices.DeleteFunc(slices.Clone(wanted), (*fetchEntry).isWaiting)
 	isNew := func(e *fetchEntry) bool { return e.isWaiting() && e.lastAttempt.IsZero() }
-	if len(running) < maxRunningFetches || !slices.ContainsFunc(f.wanted, isNew) {
+	if len(running) < maxRunningFetches || !slices.ContainsFunc(wanted, isNew) {
 		return
 	}
 	e := slices.MinFunc(running, func(a, b *fetchEntry) int { return a.lastProgress.Compare(b.lastProgress) })

@@ -17,7 +17,7 @@ func (pn *Pinner) keepWanted(ctx context.Context, queue *Fetches) {
 	for {
 		began := time.Now()
 		if wanted, err := pn.updateWanted(ctx); err == nil {
-			queue.setWanted(pn.fetchesFor(ctx, wanted))
+			queue.setWanted(forPins, pn.fetchesFor(ctx, wanted))
 		} else if ctx.Err() == nil {
 			pn.log.Warn("cannot work out which images to keep", "err", err)
 		}

@@ -12,6 +12,7 @@ func (s *Services) buildPulls(Config, Deps) error {
 		Mirror:   s.Puller,
 		Shares:   s.Sharer,
 		Logs:     s.RecentResults,
+		OnPulled: s.Completer.OnPulled,
 	}
 	if s.Names != nil {
 		deps.Domains = s.Names

@@ -111,6 +111,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Grants:        s.Grants,
 		Puller:        s.Puller,
 		Cache:         s.Cache,
+		CacheJobs:     s.cacheJobs,
 		Sharer:        s.Sharer,
 		Approver:      s.Approver,
 		PinState:      s.PinState,

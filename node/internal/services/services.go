@@ -82,6 +82,8 @@ type Services struct {
 	Waivers         *mirror.Waivers // nil if every client may read everything in the cache
 	Puller          *mirror.Puller
 	Cache           *mirror.Cache
+	Completer       *mirror.Completer
+	SiteCopier      *mirror.Copier
 	Tags            *mirror.Tags
 	Sharer          *mirror.Sharer
 	SignatureFinder *mirror.SignatureFinder
@@ -144,6 +146,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
 		s.buildCache,
 		s.buildTrustPolicy,
 		func(cfg Config, deps Deps) error { return s.buildClaims(cfg.Features, deps, log) },
+		s.buildCacheJobs,
 		s.buildPulls,
 		s.buildVerification,
 		s.buildRetention,

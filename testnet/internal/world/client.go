@@ -28,6 +28,7 @@ type Client struct {
 	ranges      int64
 	hangUpAfter int64
 	verifyAtEnd bool
+	has         *[]digest.Digest // a pointer, so that clients can be compared
 }
 
 // The User-Agent headers of the clients.
@@ -69,6 +70,9 @@ func (c Client) As(user string) Client { c.user = user; return c }
 
 // On makes the client pull the image for another architecture.
 func (c Client) On(arch string) Client { c.arch = arch; return c }
+
+// Having makes the client skip these layers and configs.
+func (c Client) Having(blobs ...digest.Digest) Client { c.has = &blobs; return c }
 
 // InRanges downloads each layer in n parts at once. Like containerd 2.1, it asks for open ranges, and hangs up at the
 // end of each part.

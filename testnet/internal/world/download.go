@@ -50,7 +50,9 @@ func (s *session) image(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(parallel)
 	for _, b := range slices.Insert(m.Layers, 0, m.Config) {
-		g.Go(func() error { return s.blob(ctx, b.Digest, b.Size) })
+		if s.has == nil || !slices.Contains(*s.has, b.Digest) {
+			g.Go(func() error { return s.blob(ctx, b.Digest, b.Size) })
+		}
 	}
 	return g.Wait()
 }

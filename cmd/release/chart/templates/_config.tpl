@@ -32,6 +32,9 @@
 {{- if (.Values.early).enabled }}
   {{- $_ := set $config.storage "early_site" true }}
 {{- end }}
+{{- with .Values.copies }}
+  {{- $_ := set $config "site_copies" (int .) }}
+{{- end }}
 {{- if .Values.zones }}
   {{- $_ := set $config "site_zone" "/run/machine/zone" }}
 {{- end }}

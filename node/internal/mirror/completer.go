@@ -1,0 +1,233 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+const (
+	// pullSettle is how long a client must be silent before its pull counts as finished.
+	pullSettle = 5 * time.Second
+	// maxCompletionAttempts limits the attempts at one image. With the queue's backoff, they take about half an hour.
+	maxCompletionAttempts = 12
+	// maxCompletions limits the pulls that wait to be completed.
+	maxCompletions = 1000
+)
+
+// A Job is background work that the cache wants done. It is repeated for as long as it is listed.
+type Job struct {
+	Key string
+	Run func(context.Context, func(transfers.Progress)) error
+}
+
+// CompleterDeps are the dependencies of [Completer].
+type CompleterDeps struct {
+	Clock   clock.Source
+	Clients *transfers.PullList
+	Grants  *Grants
+	Puller  *Puller
+	Cache   *Cache
+	Copier  *Copier
+	// CheckOpen applies the user's rules to a blob.
+	CheckOpen func(ctx context.Context, who access.Requester, name string, d digest.Digest) error
+}
+
+// A Completer gets the layers that a container engine skipped because it had them. It requests no manifest, because
+// registries count those. It writes no record of an image, so it cannot bring a removed one back.
+type Completer struct {
+	deps CompleterDeps
+
+	mu      sync.Mutex
+	pending map[pullKey]*enginePull
+}
+
+type pullKey struct {
+	agent, name string
+	root        digest.Digest
+}
+
+// An enginePull is a pull that may have left its image incomplete.
+type enginePull struct {
+	pullKey
+	ref       upstream.Ref
+	role      access.Role // a client's login is not kept
+	documents []image.Descriptor
+	began     time.Time
+
+	// Completer.mu guards these.
+	last      time.Time          // of the last request for a manifest
+	manifests []image.Descriptor // those to complete; nil until the pull has finished
+	attempts  int
+}
+
+// NewCompleter returns a Completer.
+func NewCompleter(deps CompleterDeps) *Completer {
+	return &Completer{deps: deps, pending: map[pullKey]*enginePull{}}
+}
+
+// OnPulled notes that who's request for a manifest or index has been answered with root.
+func (c *Completer) OnPulled(who access.Requester, req transfers.PullRequest, root image.Descriptor) {
+	ref, err := upstream.ParseRef(req.Target)
+	if err != nil || engineOf(req.Client) == noEngine || who.Role == access.Guest {
+		return
+	}
+	ref.Tag, ref.Digest = "", ""
+	documents := []image.Descriptor{root}
+	if image.IsIndex(root.MediaType) {
+		documents = append(documents, c.deps.Puller.listedBy(root)...)
+	}
+	if who.Login.IsFor(ref.Repository()) && engineOf(req.Client) == containerdEngine {
+		c.deps.Puller.claimSkipped(who, ref, documents)
+	}
+	now, key := c.deps.Clock.Now(), pullKey{req.Client, ref.Name(), root.Digest}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range c.pending {
+		isSame := e.manifests == nil && e.agent == key.agent && e.name == key.name
+		if isSame && slices.Contains(digestsOf(e.documents), root.Digest) {
+			e.last = now
+			return
+		}
+	}
+	if len(c.pending) < maxCompletions {
+		c.pending[key] = &enginePull{pullKey: key, ref: ref, role: who.Role, documents: documents, began: now, last: now}
+	}
+}
+
+func digestsOf(all []image.Descriptor) (digests []digest.Digest) {
+	for _, d := range all {
+		digests = append(digests, d.Digest)
+	}
+	return digests
+}
+
+// Jobs returns a job for each finished pull whose image is still cached, and incomplete.
+func (c *Completer) Jobs() (jobs []Job) {
+	c.mu.Lock()
+	all := slices.Collect(maps.Values(c.pending))
+	c.mu.Unlock()
+	for _, e := range all {
+		switch manifests, isFinished := c.review(e); {
+		case !isFinished:
+		case len(manifests) == 0 || !c.deps.Grants.isRecorded(e.name, e.root):
+			c.forget(e)
+		default:
+			run := func(ctx context.Context, report func(transfers.Progress)) error {
+				return c.attempt(ctx, e, manifests, report)
+			}
+			jobs = append(jobs, Job{Key: e.name + "@" + e.root.String(), Run: run})
+		}
+	}
+	return jobs
+}
+
+// review returns the manifests that the pull e has left incomplete, once it has finished.
+func (c *Completer) review(e *enginePull) (manifests []image.Descriptor, isFinished bool) {
+	c.mu.Lock()
+	manifests, last := e.manifests, e.last
+	c.mu.Unlock()
+	if manifests != nil {
+		return manifests, true
+	}
+	a, now := c.deps.Clients.ActivityOf(e.agent, e.name, digestsOf(e.documents), e.began), c.deps.Clock.Now()
+	if a.IsRunning || now.Sub(last).Abs() < pullSettle || now.Sub(a.Last).Abs() < pullSettle {
+		return nil, false
+	}
+	for _, m := range pulledPlatforms(engineOf(e.agent), c.deps.Puller.storedPlatforms(e.documents), a) {
+		// If a blob that the client read is missing, the node had no space for it.
+		missing := c.missing(e, m)
+		if len(missing) > 0 && !slices.ContainsFunc(missing, func(b image.Descriptor) bool { return a.Read[b.Digest] }) {
+			manifests = append(manifests, m)
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !e.last.Equal(last) {
+		return nil, false
+	}
+	e.manifests = manifests
+	return manifests, true
+}
+
+func (c *Completer) missing(e *enginePull, manifest image.Descriptor) []image.Descriptor {
+	return c.deps.Puller.missingOf(e.ref, c.deps.Puller.listedBy(manifest))
+}
+
+func (c *Completer) forget(e *enginePull) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.pending[e.pullKey] == e {
+		delete(c.pending, e.pullKey)
+	}
+}
+
+// attempt completes the manifests of e, and forgets e unless another attempt could do better.
+func (c *Completer) attempt(
+	ctx context.Context, e *enginePull, manifests []image.Descriptor, report func(transfers.Progress),
+) (err error) {
+	c.mu.Lock()
+	e.attempts++
+	isPending, isLast := c.pending[e.pullKey] == e, e.attempts >= maxCompletionAttempts
+	c.mu.Unlock()
+	if !isPending {
+		return nil // the queue has repeated a finished job
+	}
+	onProgress := progressTo(report)
+	for _, m := range manifests {
+		err = errors.Join(err, c.complete(transfers.WithBackground(ctx), e, m, onProgress))
+	}
+	if err == nil || isLast || isPermanent(err) || isLocalError(err) {
+		c.forget(e)
+	}
+	return err
+}
+
+// progressTo returns a function that adds up bytes, and reports the sum.
+func progressTo(report func(transfers.Progress)) func(int64) {
+	var done int64
+	return func(n int64) {
+		done += n
+		report(transfers.Progress{Step: "import", Done: done})
+	}
+}
+
+// complete gets the missing blobs of a manifest, unless a member has them all.
+func (c *Completer) complete(ctx context.Context, e *enginePull, m image.Descriptor, onProgress func(int64)) error {
+	holders, err := c.deps.Cache.Holders(ctx, []ImageID{{e.ref.Repository(), m.Digest}})
+	if err != nil || len(holders.Of[0]) > 0 {
+		return err
+	}
+	p, who, missing := c.deps.Puller, access.As(e.role), c.missing(e, m)
+	release, err := p.prepareSpace(ctx, e.root, missing)
+	if err != nil {
+		return err
+	}
+	defer release()
+	for _, blob := range missing {
+		if !c.deps.Grants.isRecorded(e.name, e.root) {
+			return nil
+		}
+		if p.isKnownPrivate(e.ref) && !p.hasCredentials(who, e.ref) {
+			err = c.deps.Copier.takeFromAny(ctx, e.ref, blob, onProgress)
+		} else if err = c.deps.CheckOpen(ctx, who, e.name, blob.Digest); err == nil {
+			err = p.obtain(ctx, who, e.name, blob, onProgress)
+		}
+		if err != nil {
+			return fmt.Errorf("getting %s: %w", blob.Digest, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,61 @@
+package mirror
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+func TestCopyPlan(t *testing.T) {
+	t.Parallel()
+	const hour = 3_600_000
+	holder := func(zone string, age int64) copyInventory {
+		return copyInventory{Takes: true, Zone: zone, Held: map[string]int64{"k": age}}
+	}
+	empty := func(zone string) copyInventory { return copyInventory{Takes: true, Zone: zone} }
+	removed := copyInventory{Takes: true, Declined: map[string]int64{"k": hour}}
+	for name, test := range map[string]struct {
+		survey copySurvey
+		want   []peer.ID
+	}{
+		"one copy":        {copySurvey{"a": holder("", 0), "b": empty("")}, []peer.ID{"b"}},
+		"enough":          {copySurvey{"a": holder("", 0), "b": holder("", 900), "c": empty("")}, nil},
+		"unused":          {copySurvey{"a": holder("", 169*hour), "b": empty("")}, nil},
+		"setting is off":  {copySurvey{"a": holder("", 0), "b": {}}, nil},
+		"another zone":    {copySurvey{"a": holder("x", 0), "b": empty("x"), "c": empty("y")}, []peer.ID{"c"}},
+		"only one zone":   {copySurvey{"a": holder("x", 0), "b": empty("x")}, []peer.ID{"b"}},
+		"all in one zone": {copySurvey{"a": holder("x", 0), "b": holder("x", 0), "c": empty("y")}, []peer.ID{"c"}},
+		"unknown zone":    {copySurvey{"a": holder("x", 0), "b": holder("x", 0), "c": empty("")}, nil},
+		"missed a use":    {copySurvey{"a": holder("", 0), "b": holder("", 200*hour), "c": empty("")}, []peer.ID{"b"}},
+		"removed":         {copySurvey{"a": holder("", 2*hour), "b": removed}, nil},
+		"used again":      {copySurvey{"a": holder("", 0), "b": removed}, []peer.ID{"b"}},
+	} {
+		if got := slices.Sorted(maps.Keys(test.survey.plan(2))); !slices.Equal(got, test.want) {
+			t.Errorf("%s: orders for %v, want %v", name, got, test.want)
+		}
+	}
+}
+
+func FuzzCopyMessages(f *testing.F) {
+	root := `{"mediaType":"` + image.MediaTypeDockerManifest + `","digest":"` + aDigest + `","size":9}`
+	key := copyKey(ImageID{}, aDigest)
+	f.Add([]byte(`{"name":"quay.io/org/app","root":` + root + `,"manifest":` + root + `,"tags":[{"tag":"1"}]}`))
+	f.Add([]byte(`{"takes":true,"held":{"` + key + `":5},"take":[{"key":"` + key + `"}]}`))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		_, _ = decodeMessage[copiesRequest](b)
+		a, _ := decodeMessage[copyInventory](b)
+		if orders := (copySurvey{"a": a, "b": {Takes: true}}).plan(2); len(orders["b"]) > maxCopyOrders {
+			t.Errorf("%q causes too many orders", b)
+		}
+		if d, err := decodeMessage[copyDescription](b); err == nil {
+			if _, err := upstream.ParseRef(d.Name); err != nil {
+				t.Errorf("%q is accepted: %v", b, err)
+			}
+		}
+	})
+}

@@ -1,0 +1,106 @@
+package mirror
+
+import (
+	"crypto/sha256"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// Members keep copies of the site's images with three requests of one operation:
+//
+//	copies  {"planner":"12D3…"}                               → {"takes":true,"zone":"a","held":{"9f86…":5000}}
+//	copies  {"take":[{"key":"9f86…","holders":["12D3…"]}]}    → {}
+//	copies  {"describe":"9f86…"}                              → {"name":"quay.io/org/app","root":…}
+//
+// A key stands for one platform of one image. An age is the time since the last use, or since the registry confirmed a
+// tag, in milliseconds. A member mentions only the images that any member may copy from it. Unknown fields are ignored.
+type (
+	copiesRequest struct {
+		Planner  peer.ID     `json:"planner,omitempty"`
+		Take     []copyOrder `json:"take,omitempty"`
+		Describe string      `json:"describe,omitempty"`
+	}
+	copyOrder struct {
+		Key     string    `json:"key"`
+		Holders []peer.ID `json:"holders"` // the one with the latest use first
+	}
+	copyInventory struct {
+		Takes bool             `json:"takes,omitempty"` // it accepts orders
+		Zone  string           `json:"zone,omitempty"`
+		Held  map[string]int64 `json:"held,omitempty"` // ages by key
+		// Declined has the images that it takes only if their age is lower than this one.
+		Declined map[string]int64 `json:"declined,omitempty"`
+	}
+	copyDescription struct {
+		Name       string           `json:"name"` // HOST/REPO, as a client spelled it
+		Renamed    string           `json:"renamed,omitempty"`
+		Root       image.Descriptor `json:"root"`
+		Manifest   image.Descriptor `json:"manifest"` // Root, or one that it lists
+		Age        int64            `json:"age"`
+		Restricted bool             `json:"restricted,omitempty"`
+		Tags       []copiedTag      `json:"tags,omitempty"`
+	}
+	copiedTag struct {
+		Tag       string `json:"tag"`
+		Age       int64  `json:"age"`
+		Anonymous bool   `json:"anonymous,omitempty"`
+	}
+)
+
+const (
+	// maxCopyKeys limits each list of an inventory, so that both fit into MaxViewResponse.
+	maxCopyKeys = 5000
+	// maxCopyOrders limits the orders in a request and those that wait. maxOrderHolders limits the holders in one.
+	maxCopyOrders, maxOrderHolders = 100, 3
+)
+
+func (q copiesRequest) validate() error {
+	isBad := func(o copyOrder) bool { return len(o.Key) != sha256.Size || len(o.Holders) > maxOrderHolders }
+	if len(q.Take) > maxCopyOrders || slices.ContainsFunc(q.Take, isBad) {
+		return errors.New("invalid orders for copies")
+	}
+	return nil
+}
+
+func (a copyInventory) validate() error {
+	for _, ages := range []map[string]int64{a.Held, a.Declined} {
+		for key, age := range ages {
+			if len(ages) > maxCopyKeys || len(key) != sha256.Size || !isCopyAge(age) {
+				return errors.New("invalid list of copies")
+			}
+		}
+	}
+	return checkZone(a.Zone)
+}
+
+func (d copyDescription) validate() error {
+	isBad := func(t copiedTag) bool {
+		ref, err := upstream.ParseRef(d.Name + ":" + t.Tag)
+		return err != nil || ref.Name() != d.Name || ref.Tag != t.Tag || !isCopyAge(t.Age)
+	}
+	if isBad(copiedTag{Tag: image.DefaultTag, Age: d.Age}) ||
+		len(d.Tags) > maxMemberTags || slices.ContainsFunc(d.Tags, isBad) ||
+		!isDocument(d.Root) || !image.IsManifest(d.Manifest.MediaType) ||
+		max(d.Root.Size, d.Manifest.Size) > image.MaxManifest {
+		return errors.New("invalid description of a copy")
+	}
+	return errors.Join(image.CheckDescriptor(d.Root), image.CheckDescriptor(d.Manifest))
+}
+
+func isCopyAge(age int64) bool { return age >= 0 && age <= maxAge.Milliseconds() }
+
+// copyAge returns the age of t, rounded up.
+func copyAge(now, t time.Time) int64 {
+	return (min(now.Sub(t).Abs(), maxAge) + time.Millisecond - 1).Milliseconds()
+}
+
+func copyKey(id ImageID, manifest digest.Digest) string {
+	return ImageID{Repository: id.key(), Digest: manifest}.key()
+}

@@ -50,6 +50,7 @@ type (
 	copiedTag struct {
 		Tag       string `json:"tag"`
 		Age       int64  `json:"age"`
+		Slack     int64  `json:"slack,omitempty"` // as in answerResponse
 		Anonymous bool   `json:"anonymous,omitempty"`
 	}
 )
@@ -83,7 +84,7 @@ func (a copyInventory) validate() error {
 func (d copyDescription) validate() error {
 	isBad := func(t copiedTag) bool {
 		ref, err := upstream.ParseRef(d.Name + ":" + t.Tag)
-		return err != nil || ref.Name() != d.Name || ref.Tag != t.Tag || !isCopyAge(t.Age)
+		return err != nil || ref.Name() != d.Name || ref.Tag != t.Tag || !isCopyAge(t.Age) || !isCopyAge(t.Slack)
 	}
 	if isBad(copiedTag{Tag: image.DefaultTag, Age: d.Age}) ||
 		len(d.Tags) > maxMemberTags || slices.ContainsFunc(d.Tags, isBad) ||

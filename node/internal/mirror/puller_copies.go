@@ -58,11 +58,12 @@ func (p *Puller) describeCopy(img CachedImage, manifest digest.Digest) copyDescr
 	}
 	for _, ref.Tag = range img.Tags[:min(len(img.Tags), maxMemberTags)] {
 		rec, r := p.tags.recallWaived(ref)
-		if rec == nil || rec.Root.Digest != img.Root.Digest || r != nil {
+		said := p.tags.responseOf(rec, r)
+		if said.Root == nil || said.Root.Digest != img.Root.Digest {
 			continue
 		}
 		isOpen := !d.Restricted && p.tags.isOpen(ref, *rec)
-		d.Tags = append(d.Tags, copiedTag{Tag: ref.Tag, Age: copyAge(now, rec.Checked), Anonymous: isOpen})
+		d.Tags = append(d.Tags, copiedTag{Tag: ref.Tag, Age: said.Age, Slack: said.Slack, Anonymous: isOpen})
 	}
 	return d
 }
@@ -95,6 +96,7 @@ func (p *Puller) recordCopy(img copiedImage) error {
 func (p *Puller) recordCopiedTag(img copiedImage, t copiedTag) {
 	ref, rec := img.ref, TagRecord{Root: img.Root, Checked: img.timeOf(p.deps.Clock, t.Age), Anonymous: t.Anonymous}
 	ref.Tag, rec.FromMember, rec.Waived = t.Tag, img.holder.String(), !t.Anonymous
+	rec.Slack = time.Duration(t.Slack) * time.Millisecond
 	p.tags.memory.change(canonicalTag(ref), func(a *answer) { a.hearImage(rec, p.deps.Clock.Now()) })
 	p.tags.cache(ref, rec)
 }

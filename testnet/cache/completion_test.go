@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"net/http"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -102,5 +103,19 @@ func TestCompletionFromContainerd(t *testing.T) {
 				t.Errorf("%s was copied", img.Name)
 			}
 		}
+	})
+}
+
+// containerd asks only what the tag is, if it has the whole image.
+func TestCompletionOfKnownIndex(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		m := w.Site(1)[0]
+		spec := testnet.Image{Layers: []int64{1 << 20}, Platforms: []string{"linux/s390x", "linux/" + runtime.GOARCH}}
+		app := w.Registry.PushImage("org/app:1", spec)
+		m.Containerd().Resolve(app.Name)
+		time.Sleep(time.Minute)
+		w.Registry.Fail(http.StatusServiceUnavailable)
+		m.Containerd().On(runtime.GOARCH).Pull(app.Name).WantImage(app)
 	})
 }

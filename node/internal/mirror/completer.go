@@ -45,8 +45,8 @@ type CompleterDeps struct {
 	CheckOpen func(ctx context.Context, who access.Requester, name string, d digest.Digest) error
 }
 
-// A Completer gets the layers that a container engine skipped because it had them. It requests no manifest, because
-// registries count those. It writes no record of an image, so it cannot bring a removed one back.
+// A Completer gets the layers that a container engine skipped because it had them. It stops if the image
+// is removed.
 type Completer struct {
 	deps CompleterDeps
 
@@ -146,7 +146,15 @@ func (c *Completer) review(e *enginePull) (manifests []image.Descriptor, isFinis
 	if a.IsRunning || now.Sub(last).Abs() < pullSettle || now.Sub(a.Last).Abs() < pullSettle {
 		return nil, false
 	}
-	for _, m := range pulledPlatforms(engineOf(e.agent), c.deps.Puller.storedPlatforms(e.documents), a) {
+	platforms := c.deps.Puller.storedPlatforms(e.documents)
+	if len(a.Read) == 0 { // a client that has the whole image asks only for its index
+		for _, d := range e.documents {
+			if image.IsManifest(d.MediaType) && d.Platform != nil {
+				platforms = append(platforms, storedPlatform{manifest: d})
+			}
+		}
+	}
+	for _, m := range pulledPlatforms(engineOf(e.agent), platforms, a) {
 		// If a blob that the client read is missing, the node had no space for it.
 		missing := c.missing(e, m)
 		if len(missing) > 0 && !slices.ContainsFunc(missing, func(b image.Descriptor) bool { return a.Read[b.Digest] }) {
@@ -163,7 +171,7 @@ func (c *Completer) review(e *enginePull) (manifests []image.Descriptor, isFinis
 }
 
 func (c *Completer) missing(e *enginePull, manifest image.Descriptor) []image.Descriptor {
-	return c.deps.Puller.missingOf(e.ref, c.deps.Puller.listedBy(manifest))
+	return c.deps.Puller.missingOf(e.ref, append([]image.Descriptor{manifest}, c.deps.Puller.listedBy(manifest)...))
 }
 
 func (c *Completer) forget(e *enginePull) {
@@ -210,7 +218,16 @@ func (c *Completer) complete(ctx context.Context, e *enginePull, m image.Descrip
 	if err != nil || len(holders.Of[0]) > 0 {
 		return err
 	}
-	p, who, missing := c.deps.Puller, access.As(e.role), c.missing(e, m)
+	if err := c.obtainAll(ctx, e, c.deps.Puller.missingOf(e.ref, []image.Descriptor{m}), onProgress); err != nil {
+		return err
+	}
+	return c.obtainAll(ctx, e, c.missing(e, m), onProgress)
+}
+
+func (c *Completer) obtainAll(
+	ctx context.Context, e *enginePull, missing []image.Descriptor, onProgress func(int64),
+) error {
+	p, who := c.deps.Puller, access.As(e.role)
 	release, err := p.prepareSpace(ctx, e.root, missing)
 	if err != nil {
 		return err

@@ -27,13 +27,14 @@ const (
 
 // CopierDeps are the dependencies of [Copier].
 type CopierDeps struct {
-	Clock  clock.Source
-	Net    peers.Network // the peer-to-peer network; nil if the node is offline
-	Pause  peers.Pause
-	Site   *Site
-	Grants *Grants
-	Puller *Puller
-	Cache  *Cache
+	Clock      clock.Source
+	Net        peers.Network // the peer-to-peer network; nil if the node is offline
+	Pause      peers.Pause
+	Site       *Site
+	Grants     *Grants
+	Puller     *Puller
+	Cache      *Cache
+	Signatures *SignatureFinder
 }
 
 // A MakeSpace makes sure that need more bytes fit. It evicts only images whose last use was before usedAt.

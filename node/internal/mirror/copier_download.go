@@ -39,6 +39,7 @@ func (c *Copier) take(
 			err = dl.storeImage(ctx, img, makeSpace)
 		}
 		if err == nil {
+			c.deps.Signatures.copyFromMembers(ctx, img.ref.Repository(), img.Root.Digest)
 			return heldImage{img.Name, img.Root.Digest}, nil
 		}
 	}

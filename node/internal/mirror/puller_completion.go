@@ -3,6 +3,7 @@ package mirror
 import (
 	"context"
 	"math"
+	"slices"
 
 	"github.com/opencontainers/go-digest"
 
@@ -87,19 +88,25 @@ func (p *Puller) claimSkipped(who access.Requester, ref upstream.Ref, documents 
 	if !p.deps.Restricted.Has(ref) || p.isUnreachable(ref) {
 		return
 	}
-	name := ref.Name()
+	blobs := slices.Clone(documents)
 	for _, s := range p.storedPlatforms(documents) {
-		for _, blob := range p.missingOf(ref, p.listedBy(s.manifest)) {
-			if _, inContainerd := p.deps.Layers.Committed(blob.Digest); !inContainerd && !p.hasLayer(blob) {
-				continue
+		blobs = append(blobs, p.listedBy(s.manifest)...)
+	}
+	for _, blob := range p.missingOf(ref, blobs) {
+		isOtherPlatform := isDocument(blob) && !(storedPlatform{manifest: blob}).isNative()
+		if _, inContainerd := p.deps.Layers.Committed(blob.Digest); isOtherPlatform || !inContainerd && !p.hasLayer(blob) {
+			continue
+		}
+		key := "skipped " + downloadKey(who, withDigest(ref, blob.Digest))
+		_, leave, err := p.startProof(key, func(ctx context.Context) error {
+			err := p.obtain(transfers.WithBackground(ctx), who, ref.Name(), blob, func(int64) {})
+			if err == nil && image.IsManifest(blob.MediaType) {
+				p.claimSkipped(who, ref, p.listedBy(blob))
 			}
-			ref.Digest = blob.Digest
-			_, leave, err := p.startProof("skipped "+downloadKey(who, ref), func(ctx context.Context) error {
-				return p.obtain(transfers.WithBackground(ctx), who, name, blob, func(int64) {})
-			})
-			if err == nil {
-				leave()
-			}
+			return err
+		})
+		if err == nil {
+			leave()
 		}
 	}
 }

@@ -12,12 +12,12 @@ import (
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
-	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // Neighbours is the part of [Site] that a SignatureFinder uses to exchange signatures with nearby nodes.
 type Neighbours interface {
-	waivable(q peerRequest) (upstream.Ref, bool)
+	mayCopySignatures(p peer.ID, repository string, d digest.Digest) bool
+	requestMembersSignatures(ctx context.Context, d digest.Digest) [][]byte
 	IsNeighbour(p peer.ID) bool
 	// RequestSignatures asks neighbours for the signatures of image d, and returns their responses.
 	RequestSignatures(ctx context.Context, d digest.Digest) [][]byte

@@ -34,11 +34,14 @@ type signaturesResponse struct {
 // registry. It caches them along with last, the signatures cached before. The nodes need not be trusted, because
 // signatures are verified later. An empty response proves nothing.
 func (s *SignatureFinder) queryNeighbours(ctx context.Context, ref upstream.Ref, last, found signatureRecord) {
-	if s.deps.Site == nil {
-		return
+	if s.deps.Site != nil {
+		s.addResponses(ref, s.deps.Site.RequestSignatures(ctx, ref.Digest), last, found)
 	}
+}
+
+func (s *SignatureFinder) addResponses(ref upstream.Ref, responses [][]byte, last, found signatureRecord) {
 	heard, size := newSignatureRecord(), 0
-	for _, b := range s.deps.Site.RequestSignatures(ctx, ref.Digest) {
+	for _, b := range responses {
 		all, err := decodeSignaturesResponse(b, ref.Digest)
 		if err != nil {
 			s.log.Debug("invalid signatures response from a neighbour", "ref", ref, "err", err)
@@ -58,6 +61,13 @@ func (s *SignatureFinder) queryNeighbours(ctx context.Context, ref upstream.Ref,
 	}
 	if size > 0 && size <= MaxSignaturesResponse { // do not cache a flood of signatures
 		s.mergeRecord(ref, last, signatureRecord{ByManifest: found.ByManifest})
+	}
+}
+
+// copyFromMembers caches the signatures that go with a copy of image d.
+func (s *SignatureFinder) copyFromMembers(ctx context.Context, repository string, d digest.Digest) {
+	if ref, err := upstream.ParseRef(repository + "@" + d.String()); err == nil {
+		s.addResponses(ref, s.deps.Site.requestMembersSignatures(ctx, d), s.loadRecord(ref), newSignatureRecord())
 	}
 }
 
@@ -132,7 +142,7 @@ func (s *SignatureFinder) signaturesFor(p peer.ID, d digest.Digest) (signatureRe
 		return tx.Err()
 	})
 	for repository, a := range private {
-		if _, ok := s.deps.Site.waivable(peerRequest{peer: p, digest: d, repository: repository}); ok {
+		if s.deps.Site.mayCopySignatures(p, repository, d) {
 			maps.Copy(all.ByManifest, a.ByManifest)
 		}
 	}

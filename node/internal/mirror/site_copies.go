@@ -3,12 +3,15 @@ package mirror
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -57,4 +60,17 @@ func (s *Site) originOfCopy(q downloadRequest, theirs access.Origin) (o access.O
 		o = waivedOrigin(theirs)
 	}
 	return o, o.Source >= access.FromOldVersion && s.allowsCopy(q.Repository, q.Digest, o)
+}
+
+// mayCopySignatures reports whether p is a member that may copy image d as it came from this repository.
+func (s *Site) mayCopySignatures(p peer.ID, repository string, d digest.Digest) bool {
+	return s.IsMember(p) && slices.ContainsFunc(s.deps.Transfers.Origins.Of(d), func(o access.Origin) bool {
+		return o.Repository == repository && s.allowsCopy(repository, d, o)
+	})
+}
+
+// requestMembersSignatures is [Site.RequestSignatures] for an image of which mere neighbours must not learn.
+func (s *Site) requestMembersSignatures(ctx context.Context, d digest.Digest) [][]byte {
+	to := s.informedMembers(ctx, surveyRequest{Signed: d})
+	return slices.Collect(maps.Values(s.requestAll(ctx, to, peers.OpSigned, peers.Encode(signaturesRequest{d}))))
 }

@@ -5,13 +5,14 @@ import "github.com/dockchains/dockchain/node/internal/mirror"
 // buildCacheJobs builds the services that complete cached images, and copy them between members.
 func (s *Services) buildCacheJobs(cfg Config, deps Deps) error {
 	s.SiteCopier = mirror.NewCopier(cfg.Site.Copies, mirror.CopierDeps{
-		Clock:  deps.Clock,
-		Net:    deps.Net,
-		Pause:  deps.Pause,
-		Site:   s.Site,
-		Grants: s.Grants,
-		Puller: s.Puller,
-		Cache:  s.Cache,
+		Clock:      deps.Clock,
+		Net:        deps.Net,
+		Pause:      deps.Pause,
+		Site:       s.Site,
+		Grants:     s.Grants,
+		Puller:     s.Puller,
+		Cache:      s.Cache,
+		Signatures: s.SignatureFinder,
 	}, s.Log)
 	s.Completer = mirror.NewCompleter(mirror.CompleterDeps{
 		Clock:     deps.Clock,

@@ -92,6 +92,17 @@ func (c Client) StartPull(name string) *Pull {
 	return c.start(name, func(ctx context.Context, s *session) error { return s.image(ctx) })
 }
 
+// Resolve sends only the first request of a pull.
+func (c Client) Resolve(name string) *Pull {
+	return c.start(name, func(ctx context.Context, s *session) error {
+		res, err := s.request(ctx, http.MethodHead, "manifests/"+s.ref, "")
+		if err != nil {
+			return err
+		}
+		return res.Body.Close()
+	}).Wait()
+}
+
 // PullBlob asks the repository of the named image for one blob, without a manifest before it.
 func (c Client) PullBlob(name string, d digest.Digest) *Pull { return c.StartPullBlob(name, d).Wait() }
 

@@ -37,8 +37,9 @@ var (
 
 // apiServer is a client of the Kubernetes API server.
 type apiServer struct {
-	address string // host:port
-	account string // the directory with the pod's token and the cluster's ca.crt, both of which are rotated
+	address   string // host:port
+	account   string // the directory with the pod's token and the cluster's ca.crt, both of which are rotated
+	anonymous bool   // requests carry no token
 }
 
 // object has the fields of Nodes, Namespaces, Leases and DaemonSets that the sidecar reads.
@@ -142,40 +143,25 @@ func scanForTaint(events io.Reader, key string) error {
 	}
 }
 
-// successor describes the strict pod that will run on this machine next. The zero value means that nothing is known.
-type successor struct {
-	none      bool
-	image     string
-	needsPull bool // the chart's value prepulled is off
-	takesLock bool // earlier releases do not, so a guard cannot see their sidecars
-}
-
-// successor returns the pod that a DaemonSet, named as NAMESPACE/NAME, would start now.
-func (a apiServer) successor(ctx context.Context, daemonSet string) (successor, error) {
-	containers, err := a.nextContainers(ctx, daemonSet)
-	for _, c := range containers {
-		if c.has("--strict") {
-			return successor{image: c.Image, needsPull: c.has("--image="), takesLock: c.has("--locks=")}, nil
+// isUnready reports whether the API server is unreachable, or says that it is not ready. It asks with and without the
+// token, since the token may be invalid and some clusters refuse anonymous requests.
+func (a apiServer) isUnready(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	for _, client := range []apiServer{a, {address: a.address, account: a.account, anonymous: true}} {
+		var code int
+		err := client.send(ctx, http.MethodGet, "/readyz", nil, func(res *http.Response) error {
+			code = res.StatusCode
+			return nil
+		})
+		if err != nil || !isRefusal(code) {
+			return code != http.StatusOK
 		}
 	}
-	return successor{none: err == nil}, err
+	return false
 }
 
-// nextContainers returns the containers of a DaemonSet's next pod, or none if it is deleted.
-func (a apiServer) nextContainers(ctx context.Context, daemonSet string) ([]container, error) {
-	namespace, name, _ := strings.Cut(daemonSet, "/")
-	path := "/apis/apps/v1/namespaces/" + url.PathEscape(namespace) + "/daemonsets/" + url.PathEscape(name)
-	set, err := a.do(ctx, http.MethodGet, path, nil)
-	if err != nil && !errors.Is(err, errNotFound) {
-		return nil, err
-	}
-	// A namespace loses its pods before its DaemonSets. The role of an earlier release does not allow this request.
-	parent, _ := a.do(ctx, http.MethodGet, namespacePath(namespace), nil)
-	if set.Metadata.DeletionTimestamp != "" || parent.Metadata.DeletionTimestamp != "" {
-		return nil, nil
-	}
-	return set.Spec.Template.Spec.Containers, nil
-}
+func isRefusal(code int) bool { return code == http.StatusUnauthorized || code == http.StatusForbidden }
 
 // submit sends a request with value as its JSON body.
 func (a apiServer) submit(ctx context.Context, method, path string, value any) error {
@@ -207,7 +193,9 @@ func (a apiServer) send(ctx context.Context, method, path string, body []byte, r
 	if err != nil {
 		return err
 	}
-	req.Header.Set("Authorization", "Bearer "+token)
+	if !a.anonymous {
+		req.Header.Set("Authorization", "Bearer "+token)
+	}
 	req.Header.Set("User-Agent", "dockchain-sidecar")
 	req.Header.Set("Content-Type", "application/json")
 	if method == http.MethodPatch {
@@ -255,7 +243,7 @@ func decodeAnswer(code int, body io.Reader) (o object, err error) {
 	if failure.Reason == "AlreadyExists" {
 		return o, errExists
 	}
-	if code == http.StatusUnauthorized || code == http.StatusForbidden {
+	if isRefusal(code) {
 		return o, fmt.Errorf("%w: %s", errRefused, failure.Message)
 	}
 	return o, fmt.Errorf("status %d: %s", code, failure.Message)

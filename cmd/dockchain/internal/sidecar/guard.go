@@ -3,9 +3,7 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -13,9 +11,6 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/rootfs"
 )
-
-// Each sidecar and each guard of a machine holds a shared lock on its file.
-const sidecarsLock, guardsLock = "sidecars", "guards"
 
 const guardInterval = 2 * time.Second
 
@@ -44,28 +39,33 @@ func runGuard(ctx context.Context, o options, api apiServer, log *slog.Logger) e
 	}.run(ctx)
 }
 
-// run works until ctx ends. The machine's last guard goes on beyond that while the next image has not started there,
-// because nothing else could restore containerd's files.
+// run works until ctx ends. The machine's last guard goes on beyond that while the next sidecar has not started
+// there, because nothing else could restore containerd's files.
 func (g guard) run(ctx context.Context) error {
 	lock, err := lockFile(filepath.Join(g.locks, guardsLock), unix.LOCK_SH)
 	if err != nil {
 		return err
 	}
-	defer lock.Close()
+	defer unlock(lock)
 	var next, applied successor
+	var isAlone bool // no sidecar has run since before ctx ended
 	for wanted := time.Now(); ; time.Sleep(guardInterval) {
 		if err := g.checkDir(); err != nil {
 			return err
 		}
 		stopping := ctx.Err() != nil
+		isAlone = (isAlone || !stopping) && g.withoutSidecar(func() {})
 		if !stopping {
 			wanted = time.Now()
-			if !g.withoutSidecar(func() {}) {
+			if !isAlone {
 				applied = successor{}
 				continue
 			}
 		}
-		current, err := g.successor(context.WithoutCancel(ctx))
+		current, err := awaitSuccessor(context.WithoutCancel(ctx), g.successor, g.log)
+		if stopping && errors.Is(err, errRefused) {
+			return leave(lock, func() error { return g.handOver(successor{none: true}) })
+		}
 		if err == nil {
 			next = current
 		}
@@ -80,7 +80,8 @@ func (g guard) run(ctx context.Context) error {
 			g.log.Warn("will retry", "err", err)
 		}
 		isDone := stopping && (err == nil || time.Since(wanted) > shutdownTimeout)
-		if isDone && (!next.takesLock || next.image == g.image || !isOnlyHolder(lock)) {
+		isNeeded := next.takesLock && (isAlone || next.image != g.image)
+		if isDone && (!isNeeded || !isOnlyHolder(lock)) {
 			return nil
 		}
 	}
@@ -92,25 +93,7 @@ func (g guard) withoutSidecar(f func()) bool {
 	if err != nil {
 		return false
 	}
-	defer lock.Close()
+	defer unlock(lock)
 	f()
 	return true
-}
-
-// isOnlyHolder gives up a shared lock, and reports whether nobody else holds one.
-func isOnlyHolder(lock *os.File) bool {
-	err := unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-	return errors.Join(err, unix.Flock(int(lock.Fd()), unix.LOCK_UN)) == nil
-}
-
-// lockFile opens a file that only root can lock, and calls flock(2) with how.
-func lockFile(path string, how int) (*os.File, error) {
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return nil, err
-	}
-	if err := unix.Flock(int(f.Fd()), how); err != nil {
-		return nil, errors.Join(fmt.Errorf("locking %s: %w", path, err), f.Close())
-	}
-	return f, nil
 }

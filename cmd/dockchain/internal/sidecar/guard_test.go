@@ -31,8 +31,9 @@ func TestGuard(t *testing.T) {
 		"deleted":                 {[]successor{own}, sidecarsLock, false, nil, 0},
 		"replaced":                {[]successor{right}, guardsLock, false, []successor{right}, 0},
 		"deleted during a typo":   {[]successor{typo, {}, none}, "", false, []successor{typo, none}, 2},
+		"deleted without sidecar": {[]successor{own, none}, "", false, []successor{own, none}, 1},
 		"back to an old release":  {[]successor{{image: "old", needsPull: true}}, "", false, nil, 0},
-		"API server is not there": {[]successor{{}}, "", false, nil, 0},
+		"API server is not there": {[]successor{{}}, "", false, nil, 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var got []successor

@@ -142,12 +142,14 @@ func run(ctx context.Context, o options, api apiServer, log *slog.Logger) error 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
+	var lock *os.File
 	if o.locks != "" {
-		lock, err := lockFile(filepath.Join(o.locks, sidecarsLock), unix.LOCK_SH)
+		var err error
+		lock, err = lockFile(filepath.Join(o.locks, sidecarsLock), unix.LOCK_SH)
 		if err != nil {
 			return err
 		}
-		defer lock.Close()
+		defer unlock(lock)
 	}
 	machine := &exporter{hosts: o.hosts, dir: o.export}
 	if o.zone {
@@ -191,7 +193,7 @@ func run(ctx context.Context, o options, api apiServer, log *slog.Logger) error 
 	if err := w.run(ctx); err != nil {
 		return err
 	}
-	return shutDown(context.WithoutCancel(ctx), o, api, log)
+	return shutDown(context.WithoutCancel(ctx), o, api, lock, log)
 }
 
 // probe returns the node's certificate, if there is one yet, and an error unless the node answers with it.

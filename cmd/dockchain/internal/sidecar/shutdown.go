@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -19,22 +20,38 @@ const (
 	caGrace = 500 * time.Millisecond
 )
 
-// shutDown restores containerd's files. In strict mode it does so only if the API server confirms that no strict pod
-// follows.
-func shutDown(ctx context.Context, o options, api apiServer, log *slog.Logger) error {
-	if !o.hosts.Strict {
-		return restore(o.hosts, log)
+// A strictShutdown is the last step of a strict sidecar.
+type strictShutdown struct {
+	lock      *os.File // the sidecar's shared lock; nil without --locks
+	successor func(context.Context) (successor, error)
+	handOver  func(successor) error
+	log       *slog.Logger
+}
+
+// shutDown restores containerd's files, unless a strict pod may follow.
+func shutDown(ctx context.Context, o options, api apiServer, lock *os.File, log *slog.Logger) error {
+	if !o.hosts.Strict || o.daemonSet == "" {
+		return handOver(o, successor{none: !o.hosts.Strict}, log)
 	}
-	var next successor
-	if o.daemonSet != "" {
-		ctx, cancel := context.WithTimeout(ctx, shutdownTimeout)
-		defer cancel()
-		untilDone(ctx, log.With("task", "read the DaemonSet"), func() (err error) {
-			next, err = api.successor(ctx, o.daemonSet)
-			return err
-		})
+	return strictShutdown{
+		lock:      lock,
+		successor: func(ctx context.Context) (successor, error) { return api.successor(ctx, o.daemonSet) },
+		handOver:  func(next successor) error { return handOver(o, next, log) },
+		log:       log,
+	}.run(ctx)
+}
+
+// run hands over to the pod that the API server names.
+//
+// A removal may delete the account or its role first, and the server then only refuses. But it also refuses an expired
+// token, or that of a pod that was deleted by force. So a refusal means removal only to the last of a machine's
+// sidecars and guards. In an update, a guard always remains.
+func (s strictShutdown) run(ctx context.Context) error {
+	next, err := awaitSuccessor(ctx, s.successor, s.log)
+	if errors.Is(err, errRefused) && s.lock != nil {
+		return leave(s.lock, func() error { return s.handOver(successor{none: true}) })
 	}
-	return handOver(o, next, log)
+	return s.handOver(next)
 }
 
 // handOver leaves a strict machine's files as the next pod needs them.

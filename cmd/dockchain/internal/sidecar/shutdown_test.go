@@ -55,7 +55,7 @@ func TestStrictShutdown(t *testing.T) {
 				w.WriteHeader(c.code)
 				io.WriteString(w, c.body)
 			})
-			must(t, shutDown(ctx, o, api, testLog(t)))
+			must(t, shutDown(ctx, o, api, nil, testLog(t)))
 			if ghcr, quay := asksNode(o, "ghcr.io"), asksNode(o, "quay.io"); ghcr != c.ghcr || quay != c.quay {
 				t.Errorf("strict for ghcr.io: %v, for quay.io: %v", ghcr, quay)
 			}

@@ -83,7 +83,7 @@ copies: 0
 # The key of a taint that the pod removes from its machine once containerd uses the node.
 startupTaint: ""
 
-# GOMEMLIMIT is 80% of each memory limit.
+# GOMEMLIMIT is 80% of each memory limit. `resources` are those of the node and its init containers.
 resources:
   requests: {cpu: 100m, memory: 128Mi}
   limits: {memory: 512Mi}
@@ -107,7 +107,8 @@ extraVolumeMounts: []
 podSecurityContext:
   seccompProfile: {type: RuntimeDefault}
 # Labels a new namespace so that Pod Security admits the pods. It needs Helm 4 with server-side apply.
-labelNamespace: true
+# Unset, it counts as true, but helm template asks you to choose for a namespace other than "dockchain".
+# labelNamespace: true
 
 # The first two need the Prometheus Operator. The labels are those that your Prometheus and Grafana select.
 serviceMonitor:

@@ -30,15 +30,21 @@ type objects map[string]object
 
 type object struct {
 	Kind     string
-	Metadata struct{ Name string }
+	Metadata metadata
 	Data     map[string]string
 	Spec     struct {
 		Groups   any
+		Selector map[string]any
 		Template struct {
-			Metadata struct{ Annotations map[string]string }
+			Metadata metadata
 			Spec     podSpec
 		}
 	}
+}
+
+type metadata struct {
+	Name                string
+	Labels, Annotations map[string]string
 }
 
 type podSpec struct {
@@ -63,7 +69,8 @@ type container struct {
 		Name string
 		Path string `yaml:"mountPath"`
 	} `yaml:"volumeMounts"`
-	Security struct {
+	Resources struct{ Requests, Limits map[string]string }
+	Security  struct {
 		User string `yaml:"runAsUser"`
 	} `yaml:"securityContext"`
 	Readiness struct {

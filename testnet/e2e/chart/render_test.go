@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -44,7 +45,10 @@ func TestPackage(t *testing.T) {
 	const values = "--set=image=dockchain,existingSecret=site"
 	helm.run(t, "lint", "--strict", archive, allValues, values)
 	want := helm.run(t, "template", chartDir, allValues, values)
-	if diff := cmp.Diff(want, helm.run(t, "template", archive, allValues, values)); diff != "" {
+	got := helm.run(t, "template", archive, allValues, values)
+	wantText(t, parse(t, got)["DaemonSet/dockchain"].Metadata.Labels["app.kubernetes.io/version"], "1.2.3-rc.1")
+	got = regexp.MustCompile(`.*app.kubernetes.io/version: .*\n`).ReplaceAllString(got, "")
+	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-source +package):\n%s", diff)
 	}
 }
@@ -70,7 +74,7 @@ func TestValues(t *testing.T) {
 		"--set=settings.registry_ca=":             `registry_ca = ""`,
 		"--set=quota=1GB":                         `keep_free = "20%"`,
 		"--set=settings.storage.keep_free=5GB":    `keep_free = "5GB"`,
-		"--set=podLabels.app=x,podLabels.team=a":  `{"app":"dockchain","team":"a"}`,
+		"--set=podLabels.team=a":                  "\n        team: a\n",
 		"--set=podAnnotations.owner=a":            `"owner":"a"`,
 		"--set=affinity.nodeAffinity.a=b":         "nodeAffinity:",
 		"--set=updateStrategy.type=OnDelete":      "type: OnDelete",

@@ -19,6 +19,7 @@ func TestKubernetesObjects(t *testing.T) {
 	l.step("namespace label", checkEarlyPolicy)
 	l.step("uninstall", checkUninstall)
 	l.step("shared namespace", checkSharedNamespace)
+	l.step("new namespace", checkNewNamespace)
 	l.step("apply over a release", checkApplyOverReleased)
 }
 
@@ -93,6 +94,15 @@ func checkSharedNamespace(l *kubeLab) {
 	l.install("--namespace=shared")
 	if labels := l.field("ns/shared", ".metadata.labels"); strings.Contains(labels, "privileged") {
 		l.t.Errorf("somebody else's namespace got the labels %s", labels)
+	}
+}
+
+// Helm sees that the namespace is new, and later that it is its own, so the user need not choose.
+func checkNewNamespace(l *kubeLab) {
+	for range 2 {
+		l.install("--namespace=cache")
+		wantText(l.t, l.helm("get", "manifest", "dockchain", "--namespace=cache"), "kind: Namespace")
+		wantText(l.t, l.field("ns/cache", ".metadata.labels"), `enforce":"privileged"`)
 	}
 }
 

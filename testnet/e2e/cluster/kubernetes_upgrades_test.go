@@ -202,3 +202,28 @@ func applyTemplateTwice(l *kubeLab) {
 	l.shell(template + " | kubectl delete -f -")
 	l.wantRestored(l.machines...)
 }
+
+// TestKubernetesPruning deletes the rendered objects of a strict chart, as a GitOps tool does.
+func TestKubernetesPruning(t *testing.T) {
+	l := newKubeLab(t)
+	l.join(cluster.MachineConfig{})
+	l.step("account first", func(l *kubeLab) { l.prune("sa/dockchain", "dockchain-guard", "dockchain") })
+	l.step("role first", func(l *kubeLab) { l.prune("role/dockchain", "dockchain", "dockchain-guard") })
+}
+
+// prune applies a strict chart. It deletes an object that the pods' rights depend on, and then both DaemonSets.
+func (l *kubeLab) prune(rights, first, last string) {
+	l.t.Helper()
+	l.shell(fmt.Sprintf("helm template dockchain %s -n dockchain --set image=%s %s | kubectl apply -f -",
+		chartDir, cluster.NodeImage, strictMode))
+	l.awaitRollout()
+	l.kubectl("delete", rights)
+	l.kubectl("delete", "ds/"+first, "--cascade=foreground")
+	for _, m := range l.machines {
+		if containerdFiles(m) == l.before[m.Name] {
+			l.t.Errorf("a refusal has ended strict mode on %s, although %s still runs", m.Name, last)
+		}
+	}
+	l.kubectl("delete", "ds/"+last)
+	l.wantRestored(l.machines...)
+}

@@ -5,8 +5,10 @@
 
 {{/* dockchain.podMetadata takes the chart, a pod's label "app", and its own annotations. */}}
 {{- define "dockchain.podMetadata" -}}
-{{- $values := (first .).Values -}}
-labels: {{ merge (dict "app" (index . 1)) (default dict $values.podLabels) | toJson }}
+{{- $values := (first .).Values }}
+{{- $release := include "dockchain.releaseLabels" (first .) | fromYaml -}}
+labels:
+  {{- merge (dict "app" (index . 1)) (default dict $values.podLabels) $release | toYaml | nindent 2 }}
 annotations: {{ merge (last .) (default dict $values.podAnnotations) | toJson }}
 {{- end }}
 

@@ -8,5 +8,7 @@ kind: ConfigMap
 metadata:
   name: config
   namespace: {{ quote .Release.Namespace }}
+  labels:
+    {{- include "dockchain.labels" . | nindent 4 }}
 {{ dict "data" $files | toYaml }}
 {{- end }}

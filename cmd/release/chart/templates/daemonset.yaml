@@ -12,6 +12,8 @@ kind: DaemonSet
 metadata:
   name: dockchain
   namespace: {{ quote .Release.Namespace }}
+  labels:
+    {{- include "dockchain.labels" . | nindent 4 }}
 spec:
   selector:
     matchLabels:
@@ -37,6 +39,8 @@ spec:
           env:
             - name: HOME
               value: / # the image's HOME is /data, which only the node's user may enter
+          resources:
+            {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
             runAsUser: 0
             allowPrivilegeEscalation: false
@@ -53,6 +57,8 @@ spec:
           image: {{ $image }}
           imagePullPolicy: IfNotPresent
           args: [setup, data, /data, --trust, /config/trust.toml]
+          resources:
+            {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
             {{- include "dockchain.unprivileged" . | nindent 12 }}
           volumeMounts:

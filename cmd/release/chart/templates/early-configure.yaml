@@ -3,8 +3,9 @@
   {{- fail (printf "early.configureContainerd cannot work: %s generates that configuration" .Values.distribution) }}
 {{- end }}
 {{- $paths := include "dockchain.paths" . | fromYaml }}
-{{- $metadata := dict "name" "dockchain-configure" "namespace" .Release.Namespace }}
-{{- $clusterMetadata := dict "name" (print "dockchain-configure-" .Release.Namespace) }}
+{{- $labels := include "dockchain.labels" . | fromYaml }}
+{{- $metadata := dict "name" "dockchain-configure" "namespace" .Release.Namespace "labels" $labels }}
+{{- $clusterMetadata := dict "name" (print "dockchain-configure-" .Release.Namespace) "labels" $labels }}
 # These pods are separate from the snapshotter's, which then need neither a token nor the machine's processes.
 apiVersion: apps/v1
 kind: DaemonSet
@@ -79,7 +80,7 @@ kind: {{ $kind }}Binding
 metadata: {{ toJson $role }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $kind }}, name: {{ $role.name }}}
 subjects:
-  - {{ merge (dict "kind" "ServiceAccount") $metadata | toJson }}
+  - {{ merge (dict "kind" "ServiceAccount") (omit $metadata "labels") | toJson }}
 {{- end }}
 {{- $rule := `[object, oldObject].all(node, node.metadata.labels.all(key,
   key == "dockchain/early" || object.metadata.labels[?key] == oldObject.metadata.labels[?key]))` }}

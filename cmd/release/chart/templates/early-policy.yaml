@@ -5,6 +5,8 @@ apiVersion: {{ . }}
 kind: MutatingAdmissionPolicy
 metadata:
   name: dockchain-early
+  labels:
+    {{- include "dockchain.labels" $ | nindent 4 }}
 spec:
   failurePolicy: Ignore
   reinvocationPolicy: Never
@@ -45,6 +47,8 @@ apiVersion: {{ . }}
 kind: MutatingAdmissionPolicyBinding
 metadata:
   name: dockchain-early
+  labels:
+    {{- include "dockchain.labels" $ | nindent 4 }}
 spec:
   policyName: dockchain-early
 {{- end }}

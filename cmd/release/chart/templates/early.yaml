@@ -15,6 +15,8 @@ apiVersion: node.k8s.io/v1
 kind: RuntimeClass
 metadata:
   name: dockchain
+  labels:
+    {{- include "dockchain.labels" . | nindent 4 }}
 handler: dockchain
 scheduling:
   nodeSelector:
@@ -26,6 +28,8 @@ kind: DaemonSet
 metadata:
   name: dockchain-mounts
   namespace: {{ quote .Release.Namespace }}
+  labels:
+    {{- include "dockchain.labels" . | nindent 4 }}
 spec:
   selector:
     matchLabels:

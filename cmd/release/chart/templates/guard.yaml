@@ -7,6 +7,8 @@ kind: DaemonSet
 metadata:
   name: dockchain-guard
   namespace: {{ quote .Release.Namespace }}
+  labels:
+    {{- include "dockchain.labels" . | nindent 4 }}
 spec:
   selector:
     matchLabels:

@@ -8,6 +8,8 @@ kind: Job
 metadata:
   name: dockchain-image-check
   namespace: {{ quote .Release.Namespace }}
+  labels:
+    {{- include "dockchain.labels" . | nindent 4 }}
   annotations:
     helm.sh/hook: pre-upgrade,pre-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed

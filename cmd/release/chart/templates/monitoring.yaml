@@ -6,6 +6,7 @@ metadata:
   name: metrics
   namespace: {{ quote .Release.Namespace }}
   labels:
+    {{- include "dockchain.labels" . | nindent 4 }}
     app: dockchain
 spec:
   clusterIP: None
@@ -21,7 +22,8 @@ kind: ServiceMonitor
 metadata:
   name: dockchain
   namespace: {{ quote .Release.Namespace }}
-  labels: {{ toJson .Values.serviceMonitor.labels }}
+  labels:
+    {{- include "dockchain.labelsWith" (list . .Values.serviceMonitor.labels) | nindent 4 }}
 spec:
   jobLabel: app # the alerts expect job="dockchain"
   selector:
@@ -42,7 +44,8 @@ kind: PrometheusRule
 metadata:
   name: dockchain
   namespace: {{ quote .Release.Namespace }}
-  labels: {{ toJson .Values.alerts.labels }}
+  labels:
+    {{- include "dockchain.labelsWith" (list . .Values.alerts.labels) | nindent 4 }}
 spec:
   {{- .Files.Get "files/alerts.yml" | fromYaml | toYaml | nindent 2 }}
 {{- end }}
@@ -54,7 +57,8 @@ kind: ConfigMap
 metadata:
   name: dashboard
   namespace: {{ quote .Release.Namespace }}
-  labels: {{ toJson .Values.dashboard.labels }}
+  labels:
+    {{- include "dockchain.labelsWith" (list . .Values.dashboard.labels) | nindent 4 }}
 data:
   dockchain.json: {{ .Files.Get "files/grafana.json" | toJson }}
 {{- end }}

@@ -6,6 +6,8 @@ kind: ResourceQuota
 metadata:
   name: dockchain
   namespace: {{ quote .Release.Namespace }}
+  labels:
+    {{- include "dockchain.labels" . | nindent 4 }}
 spec:
   hard:
     pods: 1M

@@ -1,9 +1,11 @@
 {{- define "dockchain.keptIfStrict" -}}
 name: dockchain
 namespace: {{ quote .Release.Namespace }}
+labels:
+  {{- include "dockchain.labels" . | nindent 2 }}
 {{- if .Values.strict }}
 annotations:
-  helm.sh/resource-policy: keep # the pods still need it while they end
+  helm.sh/resource-policy: keep # with it, pods that end can confirm the removal at once
 {{- end }}
 {{- end }}
 
@@ -25,7 +27,7 @@ automountServiceAccountToken: false
 
 {{- if .Values.strict }}
 ---
-# A strict pod restores containerd's files only if its DaemonSet is gone, and not during an update.
+# A strict pod reads its DaemonSet to distinguish an update from a removal.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -56,6 +58,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: dockchain-{{ .Release.Namespace }}
+  labels:
+    {{- include "dockchain.labels" . | nindent 4 }}
 rules:
   - apiGroups: [""]
     resources: [nodes]
@@ -65,6 +69,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: dockchain-{{ .Release.Namespace }}
+  labels:
+    {{- include "dockchain.labels" . | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole

@@ -15,6 +15,8 @@ kind: Secret
 metadata:
   name: {{ $name }}
   namespace: {{ quote $.Release.Namespace }}
+  labels:
+    {{- include "dockchain.labels" $ | nindent 4 }}
 data:
   secret: {{ b64enc $secret | quote }}
 {{- end }}

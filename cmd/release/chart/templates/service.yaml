@@ -5,6 +5,8 @@ kind: Service
 metadata:
   name: peers
   namespace: {{ quote .Release.Namespace }}
+  labels:
+    {{- include "dockchain.labels" . | nindent 4 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

@@ -7,6 +7,9 @@ kind: Namespace
 metadata:
   name: "dockchain"
   labels:
+    app.kubernetes.io/name: dockchain
+    app.kubernetes.io/instance: "dockchain"
+    app.kubernetes.io/managed-by: Helm
     pod-security.kubernetes.io/enforce: privileged # the machine's network and folders
     pod-security.kubernetes.io/warn: privileged
   annotations:
@@ -18,6 +21,10 @@ kind: ConfigMap
 metadata:
   name: config
   namespace: "dockchain"
+  labels:
+    app.kubernetes.io/name: dockchain
+    app.kubernetes.io/instance: "dockchain"
+    app.kubernetes.io/managed-by: Helm
 data:
   config.toml: |
     api = "127.0.0.1:4780"
@@ -48,6 +55,10 @@ kind: Service
 metadata:
   name: peers
   namespace: "dockchain"
+  labels:
+    app.kubernetes.io/name: dockchain
+    app.kubernetes.io/instance: "dockchain"
+    app.kubernetes.io/managed-by: Helm
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -63,6 +74,10 @@ kind: DaemonSet
 metadata:
   name: dockchain
   namespace: "dockchain"
+  labels:
+    app.kubernetes.io/name: dockchain
+    app.kubernetes.io/instance: "dockchain"
+    app.kubernetes.io/managed-by: Helm
 spec:
   selector:
     matchLabels:
@@ -72,7 +87,10 @@ spec:
       maxUnavailable: 10%
   template:
     metadata:
-      labels: {"app":"dockchain"}
+      labels:
+        app: dockchain
+        app.kubernetes.io/instance: dockchain
+        app.kubernetes.io/name: dockchain
       annotations: {"checksum/settings":"62ffad7f","kubectl.kubernetes.io/default-container":"node"}
     spec:
       hostNetwork: true # containerd asks 127.0.0.1
@@ -98,6 +116,12 @@ spec:
           env:
             - name: HOME
               value: / # the image's HOME is /data, which only the node's user may enter
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 100m
+              memory: 128Mi
           securityContext:
             runAsUser: 0
             allowPrivilegeEscalation: false

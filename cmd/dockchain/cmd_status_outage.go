@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 )
+
+var errAtRisk = errors.New("not ready for an outage")
 
 // runForecast implements "status --outage".
 func runForecast(cmd *cobra.Command, g *global, files imageFiles) error {
@@ -76,11 +79,11 @@ func forecastView(f api.Forecast) view {
 func forecastError(f api.Forecast) error {
 	switch {
 	case len(f.AtRisk) > 0:
-		return fmt.Errorf("%w: %s at risk", errPartial, plural(len(f.AtRisk), "image"))
+		return fmt.Errorf("%w: %s at risk", errAtRisk, plural(len(f.AtRisk), "image"))
 	case f.Missed > 0:
-		return fmt.Errorf("%w: %s not checked; see dockchain status --site", errPartial, plural(f.Missed, "member"))
+		return fmt.Errorf("%w: %s not checked; see dockchain status --site", errAtRisk, plural(f.Missed, "member"))
 	case f.MoreImages:
-		return fmt.Errorf("%w: only the images used last were checked; name yours with --file", errPartial)
+		return fmt.Errorf("%w: only the images used last were checked; name yours with --file", errAtRisk)
 	}
 	return nil
 }

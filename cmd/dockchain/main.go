@@ -95,7 +95,7 @@ func exitCode(err error) int {
 		return 130
 	case errors.As(err, &usage), is(setup.ErrBadAddress), is(errAmbiguousName):
 		return 2
-	case is(errPartial), is(errUnwitnessedJournal), is(errOnlyLogs):
+	case is(errPartial), is(errAtRisk), is(errUnwitnessedJournal), is(errOnlyLogs):
 		return 3
 	case is(errBadProof), is(archive.ErrOtherImage), is(errNoAttachedProof), is(api.ErrNoProof), is(errNoQuorum),
 		is(errBadImages), is(errChangedJournal), is(api.ErrBadJournalProof):

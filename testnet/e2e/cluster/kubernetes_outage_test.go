@@ -33,7 +33,8 @@ func TestKubernetesOutage(t *testing.T) {
 	l.kubectl("delete", "node", first.Name)
 	third := l.join(cluster.MachineConfig{}) // its pod's image comes from the same server
 	third.Await("containerd to ask the node", func() bool {
-		return strings.Contains(third.Log("containerd"), "containerd asks the node")
+		log, _ := third.Try("cri", "logs", "containerd") // "" until it has started
+		return strings.Contains(log, "containerd asks the node")
 	})
 	l.Registry.SetState(cluster.Down)
 	l.runPod("after", third, private, pullSecret)

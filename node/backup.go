@@ -21,6 +21,9 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 	if err := n.services.Talk.Prune(); err != nil {
 		n.log.Warn("the backup may contain withdrawn posts", "err", err)
 	}
+	if err := n.services.Transfers.Origins.Sync(); err != nil {
+		n.log.Warn("the newest cached layers in the backup will need a proof", "err", err)
+	}
 	_, off := os.Stat(datadir.MainlineFile(n.cfg.Home))
 	return backup.Write(ctx, w, backup.Source{
 		About: backup.About{

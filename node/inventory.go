@@ -17,7 +17,7 @@ func (b backend) Images(ctx context.Context, req retention.ImagesRequest) (reten
 	}
 	home := b.node.cfg.Home
 	staging, content := b.node.blobs.StagingDir(), filepath.Join(home, "blobs")
-	unfinished, err := blobs.SizeOf(staging, func(string) bool { return false })
+	unfinished, err := blobs.SizeOf(staging, func(path string) bool { return path == b.node.blobs.UnsyncedDir() })
 	if err != nil {
 		return here, fmt.Errorf("measuring unfinished downloads: %w", err)
 	}

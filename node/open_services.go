@@ -68,6 +68,7 @@ func (n *Node) servicesConfig() (cfg services.Config, err error) {
 		TrustFile: n.cfg.trustFile(),
 		Keeper:    n.keeperConfig(),
 		CacheDir:  n.cfg.chunksDir(),
+		OriginLog: filepath.Join(n.cfg.dbDir(), "unsynced-origins"),
 
 		WasStrict:      n.cfg.RegistryCA != "" || n.cfg.Storage.ContainerdContent != "",
 		ClientRole:     n.cfg.clientRole(),

@@ -73,6 +73,8 @@ var damagedFiles = map[string][]damagedFile{
 	"content": {
 		{"blobs/sha256/*", ".....", ""},
 		{"staging/fetch/*", ".....", ""},
+		{"staging/unsynced/*", ".....", ""},
+		{"db/unsynced-origins", ".....", ""},
 		{"index/index_meta.json", ".....", ""},
 		{"index/store/root.bolt", ".....", ""},
 		{"index/store/*.zap", ".....", ""},
@@ -133,6 +135,7 @@ func newCrashedCache(t *sim.T) *crashedNode {
 	wantNoError(t, os.WriteFile(filepath.Join(n.intact, "trust.toml"), []byte("people=[]\n"), 0o600))
 	n.Restart()
 	n.Pull(n.cached.Name).WantImage(n.cached)
+	time.Sleep(2 * time.Second) // until its files are synced
 	n.before = nodeStatus(t, n.Member)
 	defer w.Registry.Throttle(100_000)()
 	pull := n.StartPull(n.partial.Name)

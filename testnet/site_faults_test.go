@@ -86,6 +86,9 @@ func TestSiteWrongBytes(t *testing.T) {
 // spoil changes a byte of a blob behind the back of a node.
 func spoil(t testing.TB, n *testnet.Node, d digest.Digest) {
 	t.Helper()
+	if err := n.Exchange().Blobs.Sync(d); err != nil { // or the file could move
+		t.Fatal(err)
+	}
 	spoiled := false
 	err := filepath.WalkDir(n.Home(), func(path string, e os.DirEntry, err error) error {
 		if err != nil || e.Name() != d.Encoded() || !e.Type().IsRegular() {

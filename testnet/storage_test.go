@@ -23,8 +23,11 @@ func small(seed uint64, kb int64) testnet.Image {
 // layersOn counts the layers of a layout whose files a node has.
 func layersOn(n *testnet.Node, l *testnet.Layout) (here int) {
 	for d := range l.Blobs {
-		if _, err := os.Stat(filepath.Join(n.Home(), "blobs", "sha256", d.Encoded())); err == nil {
-			here++
+		for _, dir := range []string{"staging/unsynced", "blobs/sha256"} { // in the order in which a file moves
+			if _, err := os.Stat(filepath.Join(n.Home(), dir, d.Encoded())); err == nil {
+				here++
+				break
+			}
 		}
 	}
 	return here

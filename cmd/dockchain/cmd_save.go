@@ -134,6 +134,7 @@ func (g *global) openStoredBlob(d digest.Digest) (*os.File, error) {
 	if g.homeErr != nil {
 		return nil, g.homeErr
 	}
+	// Unsynced blobs are left out, because only the node checks them after a crash.
 	return os.Open(filepath.Join(g.home, "blobs", d.Algorithm().String(), d.Encoded()))
 }
 

@@ -153,6 +153,9 @@ func (s *Store) setAside(d digest.Digest, damaged *os.File) (moved bool, err err
 func (s *Store) hasIntact(ctx context.Context, d digest.Digest, size int64) bool {
 	have, err := s.Use(d)
 	if err == nil {
+		err = s.syncContent(d) // first, so that no failed sync deletes the blob after the check
+	}
+	if err == nil {
 		err = s.Check(ctx, d)
 	}
 	if errors.Is(err, ErrDigestMismatch) {

@@ -2,6 +2,7 @@
 //
 //	DIR/blobs/sha256/<hex>           complete and verified, mode 0400
 //	DIR/blobs/sha512/<hex>
+//	DIR/staging/unsynced/<hex>       complete and verified, but not durable yet
 //	DIR/staging/put/<random>         being written by Put and Ingest
 //	DIR/staging/fetch/<alg>-<hex>    being downloaded; survives a restart
 //	DIR/staging/upload/<scope>-<id>  being uploaded by a client; survives a restart
@@ -16,6 +17,9 @@
 // synced and renamed into place, and its directory is synced. A crash leaves either no blob or a complete one, and at
 // most a file in staging. Open removes torn writes and keeps partial downloads. Once a call has succeeded, the blob
 // survives a power failure.
+//
+// The exception is [Store.AdoptUnsynced], for caches. Its blobs are read, counted and collected like any other, but
+// stay in staging until [Store.Sync], or until they are stored again. Open hashes those that a crash has left there.
 //
 // Reads are not hashed. [Store.Check] detects later damage and sets the file aside, and a [Monitor] decides when to
 // call it. Storing a blob again replaces a damaged file.

@@ -42,6 +42,10 @@ var operations = []operation{
 		d := digest.FromBytes(data)
 		return s.AdoptHashed(d, int64(len(data)), d)
 	}},
+	{name: "cache and sync", prepare: writePartial, run: func(_ context.Context, s *Store, data []byte) error {
+		d := digest.FromBytes(data)
+		return errors.Join(s.AdoptUnsynced(d, int64(len(data))), s.Sync(d))
+	}},
 	{name: "upload", run: runUpload},
 	{name: "delete", deletes: true,
 		prepare: func(s *Store, data []byte) error {

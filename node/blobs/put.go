@@ -140,10 +140,13 @@ func (s *Store) commit(path string, d digest.Digest) error {
 	return s.syncName(d)
 }
 
-// syncName syncs the directory of blob d. This is needed even for an existing blob, which a concurrent caller may have
-// renamed but not yet synced.
+// syncName makes the stored blob d durable. This is needed even for an existing blob, which may be unsynced, or which a
+// concurrent caller may have just renamed.
 func (s *Store) syncName(d digest.Digest) error {
-	if err := s.files.SyncDir(filepath.Dir(s.Path(d))); err != nil {
+	if err := s.syncContent(d); err != nil {
+		return err
+	}
+	if err := s.files.SyncDir(filepath.Dir(s.SyncedPath(d))); err != nil {
 		return fmt.Errorf("syncing directory: %w", noSpace(err))
 	}
 	return nil

@@ -64,7 +64,7 @@ func (s *Store) openStaging() error {
 // discardStaged removes the files of a staging directory that is not in use, because nothing else would collect them.
 // After a failure, the next start tries again.
 func discardStaged(staging string) {
-	for _, dir := range stagingTree(staging)[1:] {
+	for _, dir := range append(stagingTree(staging)[1:], filepath.Join(staging, unsyncedFolder)) {
 		if !dirtree.IsLink(dir) && !dirtree.OnDifferentMounts(staging, dir) { // or it may hold other files too
 			_ = dirtree.Clear(dir)
 		}

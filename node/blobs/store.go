@@ -7,7 +7,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/opencontainers/go-digest"
 
@@ -31,6 +33,12 @@ type Store struct {
 
 	reclaiming chan struct{} // semaphore: one writer evicts at a time
 	usage
+
+	unsynced     unsyncedSet
+	syncRecords  func() error
+	syncRequests chan struct{}
+	// moves counts the unsynced blobs that were moved into place, and syncedMoves those whose new name is durable.
+	moves, syncedMoves atomic.Int64
 }
 
 // Open opens or creates the store in dir. It removes torn writes and keeps partial downloads. The caller must hold the
@@ -49,7 +57,9 @@ func storeAt(dir string, fsys fileSystem) *Store {
 		monitor:  noMonitor{},
 		verified: cache.New[digest.Digest, verification](maxVerified),
 
-		reclaiming: make(chan struct{}, 1),
+		reclaiming:   make(chan struct{}, 1),
+		syncRecords:  func() error { return nil },
+		syncRequests: make(chan struct{}, 1),
 	}
 }
 
@@ -64,6 +74,9 @@ func open(dir string, fsys fileSystem) (*Store, error) {
 		return nil, fmt.Errorf("opening blobs: %w", err)
 	}
 	if err := s.openStaging(); err != nil {
+		return nil, fmt.Errorf("opening blobs: %w", err)
+	}
+	if err := s.recoverUnsynced(); err != nil {
 		return nil, fmt.Errorf("opening blobs: %w", err)
 	}
 	if err := s.clean(); err != nil {
@@ -114,8 +127,16 @@ func partialDigest(name string) digest.Digest {
 }
 
 // Path returns the path of a blob, which need not exist, or "" if d is invalid. Do not modify the file: it was
-// verified and is being served.
+// verified and is being served. The file of an unsynced blob can move to [Store.SyncedPath] at any time.
 func (s *Store) Path(d digest.Digest) string {
+	if s.unsynced.get(d) != nil {
+		return s.unsyncedPath(d)
+	}
+	return s.SyncedPath(d)
+}
+
+// SyncedPath returns the path that a blob has once it is durable, or "" if d is invalid.
+func (s *Store) SyncedPath(d digest.Digest) string {
 	if checkDigest(d) != nil {
 		return ""
 	}
@@ -127,7 +148,7 @@ func (s *Store) Stat(d digest.Digest) (int64, error) {
 	if err := checkDigest(d); err != nil {
 		return 0, err
 	}
-	info, err := os.Lstat(s.Path(d))
+	info, err := atPath(s, d, os.Lstat)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) || err == nil && !info.Mode().IsRegular():
 		return 0, fmt.Errorf("%s: %w", d, ErrNotFound)
@@ -142,7 +163,7 @@ func (s *Store) Open(d digest.Digest) (*os.File, error) {
 	if err := checkDigest(d); err != nil {
 		return nil, err
 	}
-	f, err := os.Open(s.Path(d))
+	f, err := atPath(s, d, os.Open)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w", d, ErrNotFound)
 	}
@@ -157,8 +178,8 @@ func (s *Store) Delete(d digest.Digest) error {
 	if err := checkDigest(d); err != nil {
 		return err
 	}
-	path := s.Path(d)
 	s.mu.Lock()
+	path := s.Path(d)
 	err := s.moveOut(d)
 	s.mu.Unlock()
 	if errors.Is(err, fs.ErrNotExist) {
@@ -176,23 +197,27 @@ func (s *Store) Delete(d digest.Digest) error {
 // Walk calls fn for each blob in digest order, and stops at fn's first error, which it returns unwrapped. Blobs added
 // or removed concurrently may or may not be seen. Other files are skipped.
 func (s *Store) Walk(fn func(d digest.Digest, size int64) error) error {
+	all := s.Unsynced() // first, because they may be moving into the directories
 	for _, alg := range algorithms {
 		entries, err := os.ReadDir(s.blobDir(alg))
 		if err != nil {
 			return fmt.Errorf("listing blobs: %w", err)
 		}
 		for _, entry := range entries {
-			d := digest.NewDigestFromEncoded(alg, entry.Name())
-			size, err := s.Stat(d)
-			if errors.Is(err, ErrNotFound) || errors.Is(err, ErrBadDigest) {
-				continue
-			}
-			if err != nil {
-				return err
-			}
-			if err := fn(d, size); err != nil {
-				return err
-			}
+			all = append(all, digest.NewDigestFromEncoded(alg, entry.Name()))
+		}
+	}
+	slices.Sort(all)
+	for _, d := range slices.Compact(all) {
+		size, err := s.Stat(d)
+		if errors.Is(err, ErrNotFound) || errors.Is(err, ErrBadDigest) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if err := fn(d, size); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -79,6 +79,9 @@ func (r *Registry) leaseReferences(lease *blobs.Lease, doc *image.Document) erro
 		}
 		lease.Add(d.Digest)
 		_, err := r.Blobs.Stat(d.Digest)
+		if err == nil {
+			err = r.Blobs.Sync(d.Digest) // a pull may have replaced a lost file
+		}
 		if errors.Is(err, blobs.ErrNotFound) {
 			return newError(http.StatusNotFound, "MANIFEST_BLOB_UNKNOWN", "the manifest refers to content that was not pushed here: "+d.Digest.String())
 		}

@@ -139,7 +139,8 @@ func (b clusterBench) disk(p clusterPull) (read func()) {
 	return func() {
 		for _, layer := range p.image.Layers {
 			m.Await("the node to drop its copy", func() bool {
-				return !m.Exists(path.Join(cluster.DataDir, "blobs", layer.Algorithm, layer.Hex))
+				return !m.Exists(path.Join(cluster.DataDir, "staging", "unsynced", layer.Hex)) &&
+					!m.Exists(path.Join(cluster.DataDir, "blobs", layer.Algorithm, layer.Hex))
 			})
 		}
 		b.record(p, "disk", p.disk(m)-before)

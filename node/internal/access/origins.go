@@ -37,6 +37,10 @@ type Origins struct {
 	records kv.Bucket
 	network Scope
 
+	logMu  sync.Mutex             // taken before mu; also held while the log is written or synced
+	log    originLog              // "" if every change is saved at once
+	logged map[digest.Digest]bool // the blobs in the log
+
 	mu      sync.RWMutex
 	stored  map[digest.Digest][]Origin // the slices are never changed in place
 	partial map[digest.Digest]Origin
@@ -48,6 +52,7 @@ func LoadOrigins(records kv.Bucket, isPrivate bool) (*Origins, error) {
 	s := &Origins{
 		records: records,
 		network: Public,
+		logged:  map[digest.Digest]bool{},
 		stored:  map[digest.Digest][]Origin{},
 		partial: map[digest.Digest]Origin{},
 		unsaved: map[digest.Digest]bool{},
@@ -94,7 +99,7 @@ func (s *Origins) All() map[digest.Digest][]Origin {
 
 // Add records an origin of blob d, whose digest has been verified. After an error, it counts until the node stops.
 func (s *Origins) Add(d digest.Digest, o Origin) error {
-	if !s.insert(d, o) {
+	if isNew := s.insert(d, o); !isNew && !s.isLogged(d) {
 		return nil
 	}
 	return s.save(d)
@@ -125,26 +130,33 @@ func (s *Origins) OfPartial(d digest.Digest) (o Origin, ok bool) {
 
 // AddToPartial must succeed before bytes from o are written to d's partial file.
 func (s *Origins) AddToPartial(d digest.Digest, o Origin) error {
+	if done := s.tryLog(logEntry{digest: d, origin: o}); done {
+		return nil
+	}
+	s.logMu.Lock()
 	s.mu.Lock()
 	was, ok := s.partial[d]
 	if ok {
 		o = Mix(was, o)
 	}
 	s.partial[d] = o
-	mustSave := s.unsaved[d] || o != was && (isResumable(o) || isResumable(was))
+	mustSave := s.unsaved[d] || !ok && s.logged[d] || o != was && (isResumable(o) || isResumable(was))
 	s.mu.Unlock()
+	s.logMu.Unlock()
 	if !mustSave {
 		return nil
 	}
 	return s.savePartial(d)
 }
 
-func (s *Origins) savePartial(d digest.Digest) error {
-	err := s.save(d)
+func (s *Origins) savePartial(all ...digest.Digest) error {
+	err := s.save(all...)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.unsaved[d] = true; err == nil {
-		delete(s.unsaved, d)
+	for _, d := range all {
+		if s.unsaved[d] = true; err == nil {
+			delete(s.unsaved, d)
+		}
 	}
 	return err
 }
@@ -165,9 +177,13 @@ func (s *Origins) ForgetPartial(d digest.Digest) error {
 	return s.savePartial(d)
 }
 
-// CommitPartial makes the origin of d's partial file an origin of the blob, whose digest has been verified.
+// CommitPartial makes the origin of d's partial file an origin of the blob, whose digest has been verified. That is
+// durable after [Origins.Sync].
 func (s *Origins) CommitPartial(d digest.Digest) error {
 	o, _ := s.OfPartial(d)
+	if done := s.tryLog(logEntry{digest: d, isStored: true, origin: o}); done {
+		return nil
+	}
 	s.insert(d, o)
 	return s.ForgetPartial(d)
 }
@@ -185,18 +201,29 @@ func (s *Origins) Prune(whileGone func(d digest.Digest, forget func())) error {
 			defer s.mu.Unlock()
 			delete(s.stored, d)
 			delete(s.partial, d)
+			s.unsaved[d] = true
 			gone = append(gone, d)
 		})
 	}
 	if len(gone) == 0 {
 		return nil
 	}
-	return errors.Join(s.save(gone...), s.pruneLoginMarks())
+	return errors.Join(s.savePartial(gone...), s.pruneLoginMarks())
 }
 
-// save writes the current state of the given blobs. It reads that state inside the transaction, so that the last
-// writer saves the newest.
+// save makes the current state of the given blobs durable.
 func (s *Origins) save(all ...digest.Digest) error {
+	if s.isLogged(all...) {
+		if err := s.drainLog(); err != nil {
+			return err
+		}
+	}
+	return s.writeAll(all)
+}
+
+// writeAll writes the current state of the given blobs. It reads that state inside the transaction, so that the last
+// writer saves the newest.
+func (s *Origins) writeAll(all []digest.Digest) error {
 	for len(all) > 0 {
 		done := 0
 		err := s.records.Update(func(tx kv.Txn) error {

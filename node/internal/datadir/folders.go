@@ -24,7 +24,7 @@ var (
 	// files, even if their parent is a symlink to a disk that has other data too.
 	contentFolders = []string{
 		"blobs/sha256", "blobs/sha512", "blobs/.staging", "db/records", "index/store", "staging/fetch", "staging/put",
-		"staging/upload",
+		"staging/unsynced", "staging/upload",
 	}
 	// attachmentFolders hold documents and messages, each named by its hex SHA-256 digest.
 	attachmentFolders = []string{"sealed", "talk", "talk-private"}

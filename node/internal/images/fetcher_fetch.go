@@ -259,6 +259,9 @@ func (f *Fetcher) downloadContent(
 	if err := dl.checkNotices(ctx); err != nil {
 		return nil, err
 	}
+	if err := f.deps.Seeder.syncBlobs(want); err != nil {
+		return nil, err
+	}
 	held, err := f.registerSelection(ctx, c, m, mapDigest, picked)
 	if err != nil {
 		return nil, err

@@ -97,6 +97,9 @@ func (s *ImportStore) Fits(ctx context.Context, n int64) error { return s.store.
 // Borrow opens a stored blob that Docker left out of its archive. The importer must call [ImportStore.CheckBorrowed].
 func (s *ImportStore) Borrow(d digest.Digest) (*os.File, error) {
 	s.lease.Add(d)
+	if err := s.store.Sync(d); err != nil {
+		return nil, err
+	}
 	f, err := s.store.Open(d)
 	if err == nil {
 		s.add(s.borrowed, d)

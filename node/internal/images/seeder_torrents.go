@@ -225,6 +225,9 @@ func (s *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDigest dig
 			s.log.Warn("cannot seed an image", "infohash", ih, "err", err)
 		}
 	}
+	if err := s.syncBlobs(m); err != nil {
+		return hold, err
+	}
 	if err := s.deps.Store.PutHeld(hold.Record); err != nil {
 		return hold, fmt.Errorf("recording the image: %w", err)
 	}
@@ -264,6 +267,15 @@ func (s *Seeder) PutBytes(ctx context.Context, b []byte) (digest.Digest, error) 
 	return d, errdefs.SpaceError(s.deps.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
 }
 
+// syncBlobs makes an image's blobs durable. Some of them may be stored only because a pull has just cached them.
+func (s *Seeder) syncBlobs(m image.TorrentMap) error {
+	all := make([]digest.Digest, len(m.Blobs))
+	for i, b := range m.Blobs {
+		all[i] = b.Digest
+	}
+	return errdefs.SpaceError(s.deps.Blobs.Sync(all...))
+}
+
 // WantsOf returns an image's blobs in the form needed to reserve disk space.
 func WantsOf(m image.TorrentMap) []blobs.Want {
 	out := make([]blobs.Want, len(m.Blobs))
@@ -283,6 +295,9 @@ func (s *Seeder) storeTorrents(
 	})
 	if err != nil {
 		return nil, "", fmt.Errorf("deriving torrents: %w", err)
+	}
+	if err := s.syncBlobs(d.Map); err != nil {
+		return nil, "", err
 	}
 	lease.Add(digest.FromBytes(d.MapBytes))
 	mapDigest, err := s.PutBytes(ctx, d.MapBytes)

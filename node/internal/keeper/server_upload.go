@@ -61,9 +61,13 @@ func (s *serverSession) offer(ctx context.Context, o Offer) (res response, err e
 	return res, nil
 }
 
-// mayReuse reports whether b is stored and intact. A digest is not a permission, so a private blob counts as missing.
+// mayReuse reports whether b is stored and intact, and makes it durable. A digest is not a permission, so a private
+// blob counts as missing.
 func (s *serverSession) mayReuse(ctx context.Context, b image.Descriptor) bool {
 	size, err := s.deps.Blobs.Stat(b.Digest)
+	if err == nil {
+		err = s.deps.Blobs.Sync(b.Digest)
+	}
 	uploader, _ := s.server.uploader.Get(b.Digest)
 	return err == nil && size == b.Size && (uploader == s.uploads.Author || s.deps.Images.IsPublic(ctx, b.Digest)) &&
 		s.deps.Blobs.CheckCached(ctx, b.Digest, func(int) {}) == nil

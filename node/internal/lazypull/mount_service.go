@@ -154,8 +154,11 @@ func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, 
 	if !ok || l.Broken != "" {
 		return src, fmt.Errorf("%w: no such layer is to be mounted", errdefs.ErrNotFound)
 	}
-	src.File, src.Partial = s.deps.Blobs.Path(l.digest()), s.deps.Blobs.Partial(l.piecesKey())
-	src.Blob = s.deps.Blobs.Path(l.blob())
+	if err := s.deps.Blobs.Sync(l.digest(), l.blob()); err != nil { // the service saves these paths
+		return src, err
+	}
+	src.File, src.Partial = s.deps.Blobs.SyncedPath(l.digest()), s.deps.Blobs.Partial(l.piecesKey())
+	src.Blob = s.deps.Blobs.SyncedPath(l.blob())
 	if l.Whole {
 		s.deps.Blobs.CheckLater(l.digest())
 		found, err := s.server.metadataOf(ctx, l.digest())

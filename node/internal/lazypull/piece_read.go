@@ -108,7 +108,7 @@ func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	c := s.pending[d]
 	s.mu.Unlock()
 	if _, err := s.deps.Blobs.Stat(d); err == nil {
-		return nil
+		return s.deps.Blobs.Sync(d) // moves the file to where the mount service looks
 	}
 	if c == nil || !c.isPiece(req.Piece) {
 		return fmt.Errorf("%w: no mounted layer has this piece", errdefs.ErrNotFound)

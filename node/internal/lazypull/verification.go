@@ -111,7 +111,10 @@ func (s *Starter) finishIfComplete(ctx context.Context, c *pendingLayer) bool {
 	if _, err := s.deps.Blobs.Use(c.blob()); err != nil {
 		return false
 	}
-	err := s.rehash(ctx, c)
+	err := s.deps.Blobs.Sync(c.blob(), c.digest) // moves the files to where the mount service looks
+	if err == nil {
+		err = s.rehash(ctx, c)
+	}
 	if err == nil {
 		err = s.verifyLayer(ctx, c.Mount)
 	}

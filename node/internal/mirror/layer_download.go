@@ -131,7 +131,8 @@ func (l *layerDownload) claimPartial(ctx context.Context) error {
 	path := x.deps.Blobs.Partial(d)
 	if info, err := os.Stat(path); err == nil && info.Size() > 0 {
 		o, ok := x.origins.OfPartial(d)
-		if !ok && l.who.Role == access.Local && len(x.deps.Restricted.All()) == 0 {
+		// If the blob has an origin, the file is not an earlier version's: a power cut may have undone its move.
+		if !ok && !x.hasOrigin(d) && l.who.Role == access.Local && len(x.deps.Restricted.All()) == 0 {
 			o = access.Origin{Source: access.FromOldVersion, Scope: access.NodeLogin, Repository: l.ref.Repository()}
 			return l.addOrigin(o)
 		}

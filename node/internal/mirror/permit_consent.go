@@ -121,8 +121,11 @@ func (p *Puller) CacheMounted(ctx context.Context, who access.Requester, name st
 		return context.Cause(ctx)
 	case <-task.Done:
 	}
-	if task.Err == nil {
+	if err = task.Err; err == nil {
+		err = p.deps.Blobs.Sync(d) // without the consent, the layer could not be downloaded again
+	}
+	if err == nil {
 		_ = p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return tx.Delete(consentKeyOf(q.ref)) }) // or it expires
 	}
-	return task.Err
+	return err
 }

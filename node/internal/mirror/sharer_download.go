@@ -40,7 +40,7 @@ func (b *imageDownload) read(ctx context.Context, d image.Descriptor) ([]byte, e
 	return io.ReadAll(io.LimitReader(c, image.MaxManifest+1))
 }
 
-// downloadAll downloads an image's missing blobs, if they all fit on disk.
+// downloadAll downloads an image's missing blobs, if they all fit on disk. It makes all its blobs durable.
 func (b *imageDownload) downloadAll(ctx context.Context, img *image.Image) error {
 	wants := make([]blobs.Want, len(img.Blobs))
 	for i, blob := range img.Blobs {
@@ -57,9 +57,13 @@ func (b *imageDownload) downloadAll(ctx context.Context, img *image.Image) error
 	g.SetLimit(maxParallelLayers)
 	for _, blob := range img.Blobs {
 		g.Go(func() error {
-			return b.downloadBlob(ctx, blob.Descriptor, func(n int64) {
+			err := b.downloadBlob(ctx, blob.Descriptor, func(n int64) {
 				b.report(transfers.Progress{Step: "import", Item: b.ref.String(), Done: done.Add(n), Total: total})
 			})
+			if err != nil {
+				return err
+			}
+			return b.sharer.deps.Blobs.Sync(blob.Digest)
 		})
 	}
 	return g.Wait()

@@ -143,10 +143,10 @@ func (s *liveSet) withoutCache() *liveSet {
 	return &rest
 }
 
-// restoreLayers gives the node its own copies of the cached layers of image root that only containerd has.
+// restoreLayers gives the node its own durable copies of the cached layers of image root.
 func (pn *Pinner) restoreLayers(ctx context.Context, root digest.Digest) error {
-	if !pn.deps.Layers.IsEnabled() {
-		return nil
+	if !pn.deps.Layers.IsEnabled() && len(pn.deps.Blobs.Unsynced()) == 0 {
+		return errdefs.SpaceError(pn.deps.Blobs.Sync()) // a running sync may not have finished
 	}
 	var files []digest.Digest
 	if err := pn.WalkBlobs(root, func(d digest.Digest, _ int64) { files = append(files, d) }); err != nil {
@@ -157,5 +157,5 @@ func (pn *Pinner) restoreLayers(ctx context.Context, root digest.Digest) error {
 			return fmt.Errorf("copying a layer from containerd's store: %w", errdefs.SpaceError(err))
 		}
 	}
-	return nil
+	return errdefs.SpaceError(pn.deps.Blobs.Sync(files...))
 }

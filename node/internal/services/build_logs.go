@@ -20,10 +20,12 @@ func (s *Services) buildTransport(cfg Config, deps Deps) (err error) {
 		Net:        deps.Net,
 	}, s.Log)
 	s.Transfers, err = transfers.New(cfg.Pull, transfers.Deps{
-		Store:     deps.Store,
-		Blobs:     deps.Blobs,
-		Clock:     deps.Clock,
-		IsPrivate: deps.Members != nil,
+		Store:           deps.Store,
+		Blobs:           deps.Blobs,
+		Clock:           deps.Clock,
+		IsPrivate:       deps.Members != nil,
+		OriginLog:       cfg.OriginLog,
+		ReadsContainerd: cfg.Storage.ContainerdContent != "",
 	}, s.Log)
 	return err
 }

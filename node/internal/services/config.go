@@ -73,6 +73,8 @@ type Config struct {
 	Keeper    authorlog.KeeperConfig
 	// CacheDir is for chunk lists and unpacked layers, which can be recreated. If it is empty, none are kept.
 	CacheDir string
+	// OriginLog is the file for the origins of unsynced blobs. If it is empty, they are synced at once.
+	OriginLog string
 	// Features configures the optional services of a full node. It is nil if the services back a standalone Exchange.
 	Features *Features
 }

@@ -173,6 +173,9 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
 
 // Close releases what New opened. The stores in Deps stay open.
 func (s *Services) Close() (err error) {
+	if s.Transfers != nil {
+		s.Transfers.SyncCache()
+	}
 	if s.Guests != nil {
 		err = s.Guests.Close()
 	}

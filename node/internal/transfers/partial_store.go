@@ -46,7 +46,9 @@ func (s *PartialStore) Write(b []byte, off int64, now blobfetch.Progress) error 
 	if err := s.file.Write(b, off, now); err != nil {
 		return err
 	}
-	s.ahead.Reached(now.Have.Len())
+	if !s.blobs.FitsUnsynced(s.blob.size) { // Commit will have to sync it
+		s.ahead.Reached(now.Have.Len())
+	}
 	s.blob.setStored(now)
 	return nil
 }
@@ -80,12 +82,12 @@ func (s *PartialStore) Wake() <-chan struct{} { return s.blob.newReader }
 // Close keeps the file for a later download.
 func (s *PartialStore) Close() error { return errors.Join(s.file.Close(false), s.ahead.End()) }
 
-// Commit moves the file into the blob store. The caller must have verified its digest.
+// Commit moves the file into the blob store, where it is synced later. The caller must have verified its digest.
 func (s *PartialStore) Commit() error {
 	b := s.blob
-	b.SetVerified(b.size) // readers need not wait for the fsync
+	b.SetVerified(b.size)
 	if err := errors.Join(s.file.Close(true), s.ahead.End()); err != nil {
 		return err
 	}
-	return s.blobs.AdoptHashed(b.digest, b.size, b.digest)
+	return s.blobs.AdoptUnsynced(b.digest, b.size)
 }

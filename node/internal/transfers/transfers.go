@@ -21,6 +21,10 @@ type Deps struct {
 	Clock clock.Source
 	// IsPrivate says whether the node's network is private.
 	IsPrivate bool
+	// OriginLog is the file for the origins of unsynced blobs. If it is empty, they are synced at once.
+	OriginLog string
+	// ReadsContainerd says whether the node uses containerd's content store.
+	ReadsContainerd bool
 }
 
 // Transfers tracks the downloads in flight, their priorities, and the history of pulls.
@@ -59,6 +63,9 @@ func New(cfg PullConfig, deps Deps, log *slog.Logger) (*Transfers, error) {
 	}
 	x.PullList.imageHasBlob, x.PullList.listingOf = x.imageHasBlob, x.listingOf
 	x.Reads = x.PullList.reads
+	if err := x.recoverCache(); err != nil {
+		return nil, err
+	}
 	if err := x.loadPulls(); err != nil {
 		return nil, fmt.Errorf("reading the list of pulls: %w", err)
 	}

@@ -144,7 +144,7 @@ func (l lab) awaitNoLayers(image cluster.Image, m *cluster.Machine, store string
 // layersIn counts the layers of an image in the node's or containerd's store.
 func layersIn(image cluster.Image, m *cluster.Machine, store string) (n int) {
 	for _, layer := range image.Layers {
-		if m.Exists(store + "/blobs/sha256/" + layer.Hex) {
+		if m.Exists(store+"/staging/unsynced/"+layer.Hex) || m.Exists(store+"/blobs/sha256/"+layer.Hex) {
 			n++
 		}
 	}

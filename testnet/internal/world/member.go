@@ -175,6 +175,20 @@ func (m *Member) Kill() {
 	m.w.must(errors.Join(os.RemoveAll(home), os.Rename(saved, home)))
 }
 
+// CutPower is Kill, but unsynced blobs also lose their content and their origins.
+func (m *Member) CutPower() {
+	m.w.t.Helper()
+	unsynced := m.Node.Exchange().Blobs.UnsyncedDir()
+	m.Kill()
+	files, _ := os.ReadDir(unsynced) // it need not exist
+	for _, f := range files {
+		info, err := f.Info()
+		m.w.must(err)
+		m.w.must(os.WriteFile(filepath.Join(unsynced, f.Name()), make([]byte, info.Size()), 0o600))
+	}
+	m.w.must(os.RemoveAll(filepath.Join(m.Config.Home, "db", "unsynced-origins")))
+}
+
 // Restart stops the node, and starts it with the same data.
 func (m *Member) Restart() {
 	m.w.t.Helper()
@@ -204,6 +218,9 @@ func (m *Member) Corrupt(d digest.Digest) {
 	m.w.t.Helper()
 	m.w.Logf("%s has a corrupt copy of %.15s", m, d)
 	path := filepath.Join(m.Config.Home, "blobs", d.Algorithm().String(), d.Encoded())
+	if m.Node != nil {
+		m.w.must(m.Node.Exchange().Blobs.Sync(d))
+	}
 	info, err := os.Stat(path)
 	m.w.must(err)
 	b := slices.Clone(m.w.blob(d))

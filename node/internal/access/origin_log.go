@@ -1,0 +1,78 @@
+package access
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/durable"
+)
+
+// An originLog is the path of a file with the origins that are not in the database yet. Appends are not synced: it
+// survives the end of the process, and a power cut may lose any part. Each line ends with its CRC-32:
+//
+//	sha256:…	partial	registry public quay.io/org/app	5c1e90aa
+//	sha256:…	stored	registry public quay.io/org/app	0b77d3f1
+type originLog string
+
+// A logEntry says that a download has begun, or is complete.
+type logEntry struct {
+	digest   digest.Digest
+	isStored bool
+	origin   Origin
+}
+
+func (e logEntry) line() string {
+	state := "partial"
+	if e.isStored {
+		state = "stored"
+	}
+	text := fmt.Sprintf("%s\t%s\t%s", e.digest, state, e.origin)
+	return fmt.Sprintf("%s\t%08x", text, crc32.ChecksumIEEE([]byte(text)))
+}
+
+// parseLog returns the intact entries of a log.
+func parseLog(text string) (entries []logEntry) {
+	for line := range strings.SplitSeq(text, "\n") {
+		fields := strings.Split(line, "\t")
+		if len(fields) != 4 {
+			continue
+		}
+		e := logEntry{digest.Digest(fields[0]), fields[1] == "stored", ParseOrigin(fields[2])}
+		if e.line() == line {
+			entries = append(entries, e)
+		}
+	}
+	return entries
+}
+
+func (l originLog) append(e logEntry) error {
+	f, err := os.OpenFile(string(l), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString("\n" + e.line() + "\n") // the last line may be torn
+	return errors.Join(err, f.Close())
+}
+
+func (l originLog) sync() error {
+	f, err := os.OpenFile(string(l), os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close(), durable.SyncDir(filepath.Dir(string(l))))
+}
+
+// remove deletes the log durably.
+func (l originLog) remove() error {
+	if err := os.Remove(string(l)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return durable.SyncDir(filepath.Dir(string(l)))
+}

@@ -1,0 +1,118 @@
+package access
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+
+	"github.com/opencontainers/go-digest"
+)
+
+// A download does not wait for the database where a lost change cannot widen access. There are two such changes:
+//
+//   - The origin of a complete blob. Without it, the blob needs a proof.
+//   - The first origin of a partial file, if it needs no login. Without it, only local clients can resume the file.
+//
+// These go to the originLog. Any other change to such a blob first moves the whole log into the database, so that a
+// replay cannot undo it.
+
+// maxLogged limits the blobs in the log.
+const maxLogged = 4096
+
+// OpenLog replays the log in the file path, and from now on uses it to defer writes until [Origins.Sync]. Call it
+// before any other method.
+func (s *Origins) OpenLog(path string) error {
+	s.log = originLog(path)
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	entries := parseLog(string(text))
+	if err != nil || len(entries) == 0 || s.NeedsMigration() { // the log does not belong to a new or older database
+		return s.log.remove()
+	}
+	for _, e := range entries {
+		s.apply(e)
+	}
+	return nil
+}
+
+// apply makes e's change in memory. The caller holds logMu.
+func (s *Origins) apply(e logEntry) {
+	s.logged[e.digest] = true
+	if e.isStored {
+		s.insert(e.digest, e.origin)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, ok := s.partial[e.digest]; e.isStored {
+		delete(s.partial, e.digest)
+	} else if !ok {
+		s.partial[e.digest] = e.origin
+	}
+}
+
+// tryLog appends e to the log and applies it. If it returns false, the caller must make and save the change.
+func (s *Origins) tryLog(e logEntry) bool {
+	s.logMu.Lock()
+	defer s.logMu.Unlock()
+	if !s.mayLog(e) {
+		return false
+	}
+	s.logged[e.digest] = true // even a failed write may leave the line
+	if err := s.log.append(e); err != nil {
+		return false
+	}
+	s.apply(e)
+	return true
+}
+
+// mayLog reports whether a power cut may lose e. The caller holds logMu.
+func (s *Origins) mayLog(e logEntry) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if s.log == "" || len(s.logged) >= maxLogged || !isResumable(e.origin) || s.unsaved[e.digest] {
+		return false
+	}
+	_, hasPartial := s.partial[e.digest]
+	return e.isStored || !hasPartial && !s.logged[e.digest] && !e.origin.NeedsLogin()
+}
+
+// isLogged reports whether the log has any of the given blobs.
+func (s *Origins) isLogged(all ...digest.Digest) bool {
+	s.logMu.Lock()
+	defer s.logMu.Unlock()
+	return slices.ContainsFunc(all, func(d digest.Digest) bool { return s.logged[d] })
+}
+
+// Sync makes all origins durable. If the database fails, as on a full disk, it syncs the log instead.
+func (s *Origins) Sync() error {
+	err := s.drainLog()
+	if err == nil {
+		return nil
+	}
+	if logErr := s.log.sync(); logErr != nil {
+		return errors.Join(err, logErr)
+	}
+	return nil
+}
+
+// drainLog moves the log into the database.
+func (s *Origins) drainLog() error {
+	s.logMu.Lock()
+	defer s.logMu.Unlock()
+	if len(s.logged) == 0 {
+		return nil
+	}
+	if err := s.writeAll(slices.Collect(maps.Keys(s.logged))); err != nil {
+		return err
+	}
+	if err := s.log.remove(); err != nil {
+		return fmt.Errorf("removing the log of origins: %w", err)
+	}
+	clear(s.logged)
+	return nil
+}

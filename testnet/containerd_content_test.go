@@ -132,6 +132,30 @@ func TestContentStoreServesDroppedLayer(t *testing.T) {
 	})
 }
 
+func TestContentStoreDropsUnsyncedCopy(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		s := newContentSite(t, 1, 0)
+		wantCopy := func(seed uint64, want bool) *testnet.Layout {
+			t.Helper()
+			l := testnet.Image{Seed: seed, Layers: []int64{200_000}}.Lay(t)
+			s.origin.Push(l, "1")
+			mirrorClient{s.nodes[0], s.origin, ""}.wantImage(l)
+			s.commit(l)
+			time.Sleep(10 * time.Second)
+			if got := s.has(fixture.LargestBlob(l)); got != want {
+				t.Errorf("the node has a copy: %t", got)
+			}
+			return l
+		}
+		wantCopy(1, true) // containerd may still discard it
+		time.Sleep(2 * time.Minute)
+		dropped := fixture.LargestBlob(wantCopy(2, false))
+		s.must(os.Remove(s.path(dropped)))
+		testnet.Await(t, "the discarded layer", func() bool { return s.has(dropped) })
+		wantCopy(3, true)
+	})
+}
+
 func TestContentStoreImageRemoved(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		s := newContentSite(t, 2, 0)

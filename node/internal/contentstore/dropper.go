@@ -34,6 +34,8 @@ type Dropper struct {
 	layers  *Overlay
 	started time.Time
 	watched []watchedLayer
+
+	hasLinked, hasRescued bool
 }
 
 type watchedLayer struct {
@@ -46,6 +48,10 @@ type watchedLayer struct {
 
 // NewDropper returns a Dropper. Call [Dropper.Rescue] every few seconds: until then, deleted files use disk space.
 func NewDropper(layers *Overlay) *Dropper { return &Dropper{layers: layers, started: time.Now()} }
+
+// KeepsLayers reports whether containerd seems to keep its layers: one was dropped, and none has been discarded. Until
+// then, drop only layers that containerd has had for longer than it takes to unpack them.
+func (dr *Dropper) KeepsLayers() bool { return dr.hasLinked && !dr.hasRescued }
 
 // Duplicates returns the blobs of at least MinSize that both stores have, and when containerd stored them.
 func (dr *Dropper) Duplicates() (map[digest.Digest]time.Time, error) {
@@ -71,7 +77,7 @@ func (dr *Dropper) Drop(ctx context.Context, layers map[digest.Digest][]digest.D
 	for d, manifests := range layers {
 		switch err := dr.link(ctx, d, manifests); {
 		case err == nil:
-			linked[d] = true
+			linked[d], dr.hasLinked = true, true
 		case !errors.Is(err, blobs.ErrNotFound) && !errors.Is(err, blobs.ErrDigestMismatch):
 			errs = append(errs, err)
 		}
@@ -120,6 +126,7 @@ func (dr *Dropper) Rescue(ctx context.Context) (err error) {
 			return false
 		}
 		if _, linked := dr.layers.linkedSize(l.digest); linked && !exists && slices.ContainsFunc(l.manifests, dr.exists) {
+			dr.hasRescued = true
 			err = errors.Join(err, dr.layers.own.Put(ctx, l.digest, l.size, l.file))
 		}
 		_ = l.file.Close() // read-only

@@ -21,6 +21,8 @@ const (
 	minScanInterval, maxScanInterval = 50 * time.Millisecond, 15 * time.Second
 	// scansPerReview is how often the duplicates that had to stay are considered again.
 	scansPerReview = 20
+	// unsyncedScanInterval applies to copies that can be dropped before they are written to the disk.
+	unsyncedScanInterval = 3 * time.Second
 )
 
 // A deduplicator drops the node's copies of cached layers that containerd has too.
@@ -35,7 +37,7 @@ func (gc *Collector) runDeduplication(ctx context.Context) {
 	dd := deduplicator{gc: gc, dropper: contentstore.NewDropper(gc.deps.Layers), kept: map[digest.Digest]bool{}}
 	defer dd.dropper.Close()
 	interval := min(max(gc.deps.PinState.Cfg.Settle/4, minScanInterval), maxScanInterval)
-	for scan := 0; retry.Sleep(ctx, interval); scan++ {
+	for scan := 0; dd.awaitScan(ctx, interval); scan++ {
 		if scan%scansPerReview == 0 {
 			clear(dd.kept)
 		}
@@ -48,22 +50,61 @@ func (gc *Collector) runDeduplication(ctx context.Context) {
 	}
 }
 
+// awaitScan waits for interval, and drops unsynced copies meanwhile. It returns false once ctx is done.
+func (dd *deduplicator) awaitScan(ctx context.Context, interval time.Duration) bool {
+	for ; interval > unsyncedScanInterval && dd.dropper.KeepsLayers(); interval -= unsyncedScanInterval {
+		if !retry.Sleep(ctx, unsyncedScanInterval) {
+			return false
+		}
+		if err := dd.scanUnsynced(ctx); err != nil {
+			dd.gc.log.Debug("cannot drop unsynced layers", "err", err) // a later scan warns
+		}
+	}
+	return retry.Sleep(ctx, interval)
+}
+
+// scanUnsynced drops the unsynced copies that containerd has, however new. Nobody was promised those.
+func (dd *deduplicator) scanUnsynced(ctx context.Context) error {
+	deps := dd.gc.deps
+	before := deps.Blobs.Cutoff(time.Now())
+	duplicates := map[digest.Digest]time.Time{}
+	for _, d := range deps.Blobs.Unsynced() {
+		size, _ := deps.Blobs.Stat(d) // 0 if it is gone
+		if at, ok := deps.Layers.Committed(d); ok && size >= contentstore.MinSize && !dd.kept[d] {
+			duplicates[d] = at
+		}
+	}
+	return dd.drop(ctx, duplicates, before, func(u *storedImage) bool { return deps.Clients.IsPulling(u.root) })
+}
+
+// scan drops the copies that have been duplicates, and unused, for StorageConfig.Settle.
 func (dd *deduplicator) scan(ctx context.Context) error {
 	deps := dd.gc.deps
 	before := deps.Blobs.Cutoff(time.Now().Add(-deps.PinState.Cfg.Settle))
 	duplicates, err := dd.dropper.Duplicates()
+	if err != nil {
+		return err
+	}
 	maps.DeleteFunc(duplicates, func(d digest.Digest, committed time.Time) bool {
 		return dd.kept[d] || committed.After(before) || !deps.Blobs.IsIdle(d, before)
 	})
-	if err != nil || len(duplicates) == 0 {
-		return err
+	return dd.drop(ctx, duplicates, before, dd.mayBeUnpacking)
+}
+
+// drop drops the duplicates that are merely cached, unless they were used since before or their image is busy.
+func (dd *deduplicator) drop(
+	ctx context.Context, duplicates map[digest.Digest]time.Time, before time.Time, isBusy func(*storedImage) bool,
+) error {
+	if len(duplicates) == 0 {
+		return nil
 	}
+	deps := dd.gc.deps
 	s := newLiveSet()
 	s.brief = true
 	if err := dd.gc.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
 		return err
 	}
-	err = dd.dropper.Drop(ctx, dd.choose(s, duplicates), before)
+	err := dd.dropper.Drop(ctx, dd.choose(s, duplicates, isBusy), before)
 	dd.gc.disk.listed.invalidate()
 	for _, u := range s.images {
 		if u.reason == pinnedImage && u.infohash == "" { // a platform that was pulled after the pin may have links
@@ -74,14 +115,16 @@ func (dd *deduplicator) scan(ctx context.Context) error {
 }
 
 // choose returns the duplicates that can be dropped now, each with the manifests that list it.
-func (dd *deduplicator) choose(s *liveSet, duplicates map[digest.Digest]time.Time) map[digest.Digest][]digest.Digest {
+func (dd *deduplicator) choose(
+	s *liveSet, duplicates map[digest.Digest]time.Time, isBusy func(*storedImage) bool,
+) map[digest.Digest][]digest.Digest {
 	isDuplicate := func(d digest.Digest) bool { return !duplicates[d].IsZero() }
 	chosen, waiting := map[digest.Digest][]digest.Digest{}, map[digest.Digest]bool{}
 	for _, u := range s.images {
 		if u.reason != upstreamImage || !slices.ContainsFunc(u.files, isDuplicate) {
 			continue
 		}
-		busy := dd.mayBeUnpacking(u)
+		busy := isBusy(u)
 		for _, d := range dd.manifestsOf(u.root) {
 			for _, l := range dd.document(d).Layers {
 				chosen[l.Digest] = append(chosen[l.Digest], d)

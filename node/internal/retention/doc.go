@@ -58,6 +58,9 @@
 // GB. If containerd then discards the layer during a long pull, the node copies it back. A restart of the node in that
 // time can lose the layer. If containerd removes the image, running transfers finish, and later ones use other sources.
 //
+// After the first such drop, and until containerd discards a layer, unsynced copies are dropped without that wait. They
+// then never reach the disk.
+//
 // The node keeps its own manifests, configs and layers under 128 KiB, and all of releases, of further networks, and of
 // pushed, pinned and shared images.
 //

@@ -129,12 +129,14 @@ func (c fileConfig) registryClientConfig() (upstream.Config, error) {
 	return n.Upstream, nil
 }
 
-// openStoredBlob opens a blob in the data directory. d must be valid.
+// openStoredBlob opens a blob in the data directory. d must be valid, and the caller must verify the content.
 func (g *global) openStoredBlob(d digest.Digest) (*os.File, error) {
 	if g.homeErr != nil {
 		return nil, g.homeErr
 	}
-	// Unsynced blobs are left out, because only the node checks them after a crash.
+	if f, err := os.Open(filepath.Join(g.home, "staging", "unsynced", d.Encoded())); err == nil {
+		return f, nil
+	}
 	return os.Open(filepath.Join(g.home, "blobs", d.Algorithm().String(), d.Encoded()))
 }
 

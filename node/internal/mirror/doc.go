@@ -17,10 +17,11 @@
 //	{"size":3145728,"by":"","ask":null}   the bytes follow
 //	{"size":0,"by":"","ask":["12D3K…"]}   redirect to these peers
 //
-// With several holders, a request also has "to", the end of its range. Earlier versions close such a stream, and are
-// asked again without.
+// A request for a large blob also has "to", the end of its range. Earlier versions close such a stream, and are asked
+// again without.
 //
-// If the digest matches, the downloader may send the byte "+" as a receipt. The sender then skips its own check.
+// After a request without "to", the sender checks its copy, unless the downloader sends the byte "+" as a receipt. So a
+// request from the end of the blob reports wrong bytes.
 //
 // A node serves a blob to at most four downloaders at a time. It redirects others to those four, which relay what they
 // have received so far. A relaying node is contacted only after a redirect or through a queue, which prevents cycles.

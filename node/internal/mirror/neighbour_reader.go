@@ -27,6 +27,8 @@ type NeighbourReader struct {
 	via        peer.ID // the node whose unverified data Peer says it is relaying; "" if Peer vouches for the data
 	want       *Want
 	conn       net.Conn
+	streams    []plaintextConn // conn, and the earlier streams on which Peer has sent parts of the blob
+	namesEnd   bool            // the request had an end, so Peer expects no receipt
 	r          *bufio.Reader
 	remaining  blobfetch.Range
 	verified   bool // the whole blob matched its digest
@@ -77,9 +79,9 @@ func (p *NeighbourReader) markBroken(err error) {
 	}
 }
 
-// Close closes the stream to the neighbour. After a verified download, it sends a receipt in the background.
+// Close closes the stream to the neighbour. After a verified download, it may send a receipt in the background.
 func (p *NeighbourReader) Close() error {
-	if p.verified && p.Size >= minReceiptSize {
+	if p.verified && !p.namesEnd && p.Size >= minReceiptSize {
 		go closeWithReceipt(p.conn)
 		return nil
 	}

@@ -87,6 +87,9 @@ func (s *Site) serveBlob(ctx context.Context, to peer.ID, c net.Conn, q download
 		return false, writeDownloadResponse(c, downloadResponse{Redirects: peers.PeerStrings(ask)})
 	}
 	defer src.close()
+	if src.want == nil && q.From >= src.size { // a request for a check needs no slot
+		return true, src.stream(ctx, c, src.size, src.size)
+	}
 	leave, others := s.acquireUploadSlot(q.Digest, to)
 	if leave == nil {
 		return false, writeDownloadResponse(c, downloadResponse{Redirects: peers.PeerStrings(others)})

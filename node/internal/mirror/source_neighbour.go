@@ -108,6 +108,7 @@ func (s *neighbourSource) Report(v blobfetch.Verdict) {
 	case blobfetch.Suspect:
 		if f.hasAskedAll = false; s.latest.via == "" { // a relay notices the mismatch itself
 			w.markFailed([]peer.ID{s.peer})
+			s.latest.requestCheck()
 		}
 	case blobfetch.Corrupt:
 		s.latest.markCorrupt()

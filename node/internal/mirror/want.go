@@ -44,10 +44,11 @@ type Want struct {
 
 	mu sync.Mutex
 	wantStatus
-	ticket      ticket           // identifies the running OpenFromNeighbour, which alone writes it
-	via         peer.ID          // the peer that a relaying node named as the source of its unverified bytes
-	failedPeers map[peer.ID]bool // neighbours that offered the blob but did not deliver
-	changed     chan struct{}    // closed and replaced on each status change
+	ticket      ticket                      // identifies the running OpenFromNeighbour, which alone writes it
+	via         peer.ID                     // the peer that a relaying node named as the source of its unverified bytes
+	failedPeers map[peer.ID]bool            // neighbours that offered the blob but did not deliver
+	streams     map[peer.ID][]plaintextConn // since each peer last sent wrong bytes
+	changed     chan struct{}               // closed and replaced on each status change
 }
 
 // terms say on whose behalf a download asks neighbours.

@@ -1,13 +1,10 @@
 package mirror
 
 import (
-	"context"
 	"net"
 	"slices"
 
 	"github.com/libp2p/go-libp2p/core/peer"
-
-	"github.com/dockchains/dockchain/node/internal/blobfetch"
 )
 
 // plaintextConn is a connection that can switch to unencrypted transfer. See "Plain streams" in package p2p.
@@ -20,6 +17,27 @@ func trustConn(c net.Conn) {
 	if d, ok := c.(plaintextConn); ok {
 		d.Trust()
 	}
+}
+
+// addStream records that p sends a part of the blob on c, and returns all such streams.
+func (w *Want) addStream(p peer.ID, c net.Conn) []plaintextConn {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.streams == nil {
+		w.streams = map[peer.ID][]plaintextConn{}
+	}
+	if d, ok := c.(plaintextConn); ok {
+		w.streams[p] = append(w.streams[p], d)
+	}
+	return w.streams[p]
+}
+
+// doubtStreams reports whether any of the neighbour's streams was unencrypted. If so, the next ones are encrypted.
+func (p *NeighbourReader) doubtStreams() bool {
+	p.want.mu.Lock()
+	delete(p.want.streams, p.Peer) // they excuse no later mismatch
+	p.want.mu.Unlock()
+	return slices.ContainsFunc(p.streams, plaintextConn.Doubt)
 }
 
 // relayedPeer returns the peer from which the unverified data originates, or "".
@@ -43,7 +61,9 @@ func (p *NeighbourReader) markVerified() {
 // alone, because the relay may have had several.
 func (p *NeighbourReader) markCorrupt() {
 	w, health := p.want, p.want.site.health
-	if d, ok := p.conn.(plaintextConn); ok && d.Doubt() {
+	p.requestCheck()
+	wasPlaintext := p.doubtStreams()
+	if wasPlaintext {
 		return // plaintext may have been altered in transit; the retry is encrypted
 	}
 	if p.via != "" && !health.isSuspect(p.Peer) {
@@ -53,12 +73,6 @@ func (p *NeighbourReader) markCorrupt() {
 	}
 	health.markCorrupt(p.Peer, corruptCooldown)
 	w.corruptPeers = append(w.corruptPeers, p.Peer)
-	if p.remaining.To < p.Size { // a holder checks its disk only after a request for the end of a blob
-		end := blobfetch.Range{From: p.Size, To: p.Size}
-		if empty, _, _ := w.openFrom(context.Background(), p.Peer, end, false); empty != nil {
-			_ = empty.Close() // read-only
-		}
-	}
 }
 
 // AskAll makes later requests for the blob include nearby nodes that were slow or unresponsive. Call it when the

@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -180,6 +181,33 @@ func TestCorruptionInTransit(t *testing.T) {
 		v.copies(0)
 		if gave != 2 {
 			t.Errorf("the neighbour was asked %d times", gave)
+		}
+	})
+}
+
+// A fixedConn stays encrypted or unencrypted.
+type fixedConn struct {
+	net.Conn
+	isPlain bool
+}
+
+func (fixedConn) Trust()        {}
+func (c fixedConn) Doubt() bool { return c.isPlain }
+
+func TestAnyUnencryptedStreamExcusesOneMismatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		holder, _, w := newHolder(t)
+		opened := 0
+		holder.v.all[holder.v.ids()[1]].road = func(c net.Conn) net.Conn {
+			opened++
+			return fixedConn{c, opened == 1}
+		}
+		readAndCut(t, w, holder.id)
+		for i, want := range []bool{false, true} {
+			readAndCut(t, w, holder.id).markCorrupt()
+			if got := w.site.health.isCorrupt(holder.id, time.Now()); got != want {
+				t.Errorf("mismatch %d: banned: %t, want %t", i+1, got, want)
+			}
 		}
 	})
 }

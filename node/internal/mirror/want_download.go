@@ -135,7 +135,7 @@ func (w *Want) openFrom(
 	if w.site.IsMember(p) {
 		q.Repository = w.terms.expected.Repository
 	}
-	if r.To < w.blob.Size {
+	if r.To < w.blob.Size || w.blob.Size >= minReceiptSize && r.Len() > 0 { // see site_receipt.go
 		q.To = r.To
 	}
 	part, redirects, err = w.openStream(ctx, p, q)
@@ -175,6 +175,8 @@ func (w *Want) openStream(ctx context.Context, p peer.ID, q downloadRequest) (*N
 			via:       got.via,
 			want:      w,
 			conn:      c,
+			streams:   w.addStream(p, c),
+			namesEnd:  q.To != 0,
 			r:         r,
 			remaining: blobfetch.Range{From: q.From, To: cmp.Or(q.To, got.size)},
 			due:       minProgressBytes,

@@ -109,13 +109,29 @@ type watchedReader struct {
 func (w *watchedReader) Read(b []byte) (int, error) {
 	w.idle.restart(1)
 	n, err := w.ReadSeeker.Read(b)
+	w.endWait(int64(n), err)
+	return n, err
+}
+
+// NextSection implements sectionReader.
+func (w *watchedReader) NextSection() (*os.File, int64, error) {
+	blob, ok := w.ReadSeeker.(sectionReader)
+	if !ok {
+		return nil, 0, nil
+	}
+	w.idle.restart(1)
+	f, n, err := blob.NextSection()
+	w.endWait(n, err)
+	return f, n, err
+}
+
+func (w *watchedReader) endWait(n int64, err error) {
 	if w.idle.stop(); n > 0 {
 		w.idle.onData()
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
 		w.err = err
 	}
-	return n, err
 }
 
 // countServed makes the response x add the bytes that it sends to the node's statistics. It is for content from peers

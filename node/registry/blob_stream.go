@@ -2,6 +2,7 @@ package registry
 
 import (
 	"io"
+	"os"
 	"sync"
 )
 
@@ -41,4 +42,31 @@ func copyStream(dst io.Writer, src io.Reader) (written int64, err error) {
 		return written, nil
 	}
 	return written, err
+}
+
+// A sectionReader is a downloading blob that can be sent from its file.
+type sectionReader interface {
+	io.Seeker
+	// NextSection waits for the blob's next n bytes, and returns a file that is positioned at them. It does not advance
+	// the blob. n is 0 if they are in no file.
+	NextSection() (f *os.File, n int64, err error)
+}
+
+// sendSections sends up to limit bytes of blob as they arrive. It stops at the first byte that is in no file.
+func (w *stallWriter) sendSections(blob sectionReader, limit int64) (total int64, err error) {
+	for total < limit {
+		f, n, err := blob.NextSection()
+		if n == 0 || err != nil {
+			return total, err
+		}
+		n, err = w.sendFile(f, min(n, limit-total, writeStep))
+		if total += n; n == 0 || err != nil {
+			return total, err
+		}
+		_ = w.rc.Flush() // the next write reports the error
+		if _, err := blob.Seek(n, io.SeekCurrent); err != nil {
+			return total, err
+		}
+	}
+	return total, nil
 }

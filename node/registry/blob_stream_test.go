@@ -5,9 +5,14 @@ import (
 	"errors"
 	"io"
 	"math/rand/v2"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"testing/iotest"
+	"time"
 )
 
 func TestCopyStream(t *testing.T) {
@@ -63,5 +68,50 @@ func TestCopyStreamWaitsWithSmallBuffer(t *testing.T) {
 	const small, large = waitBufferSize, streamBufferSize
 	if want := []int{small, large, large, small, large, large, small}; !slices.Equal(src.sizes, want) {
 		t.Errorf("buffer sizes = %v, want %v", src.sizes, want)
+	}
+}
+
+// A sectionedBlob offers its bytes up to end in sections of two, and then returns err.
+type sectionedBlob struct {
+	*strings.Reader
+	file *os.File
+	end  int64
+	err  error
+}
+
+func (b sectionedBlob) NextSection() (*os.File, int64, error) {
+	off, err := b.file.Seek(b.Size()-int64(b.Len()), io.SeekStart)
+	if off >= b.end {
+		return nil, 0, b.err
+	}
+	return b.file, 2, err
+}
+
+func TestArrivingBlobIsSentFromItsFile(t *testing.T) {
+	t.Parallel()
+	file, err := os.Create(filepath.Join(t.TempDir(), "partial"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	if _, err := file.WriteString("ABCDEF"); err != nil {
+		t.Fatal(err)
+	}
+	for name, tt := range map[string]struct {
+		limit, end int64
+		err        error
+		want       string // capitals come from the file
+	}{
+		"a range":              {5, 8, nil, "ABCDE"},
+		"the rest from memory": {7, 4, nil, "ABCDefg"},
+		"a short file":         {8, 8, nil, "ABCDEFgh"},
+		"the download fails":   {8, 4, errBroken, "ABCD"},
+	} {
+		res := httptest.NewRecorder()
+		src := &watchedReader{ReadSeeker: sectionedBlob{strings.NewReader("abcdefgh"), file, tt.end, tt.err}}
+		n, err := newStallWriter(res, time.Minute).ReadFrom(io.LimitReader(src, tt.limit))
+		if got := res.Body.String(); got != tt.want || n != int64(len(got)) || err != tt.err || src.err != tt.err {
+			t.Errorf("%s: sent %q, and got %d, %v; want %q, %v", name, got, n, err, tt.want, tt.err)
+		}
 	}
 }

@@ -118,10 +118,21 @@ func (w *stallWriter) ReadFrom(src io.Reader) (total int64, err error) {
 		src = lr.R
 		defer func() { lr.N -= total }()
 	}
-	if _, ok := src.(*os.File); !ok {
-		_ = w.rc.Flush() // send the header without waiting for data
-		return copyStream(flushWriter{w}, io.LimitReader(src, left))
+	if f, ok := src.(*os.File); ok {
+		return w.sendFile(f, left)
 	}
+	_ = w.rc.Flush() // send the header without waiting for data
+	if blob, ok := src.(sectionReader); ok {
+		if total, err = w.sendSections(blob, left); err != nil {
+			return total, err
+		}
+	}
+	n, err := copyStream(flushWriter{w}, io.LimitReader(src, left-total))
+	return total + n, err
+}
+
+// sendFile sends up to left bytes from the position of src.
+func (w *stallWriter) sendFile(src *os.File, left int64) (total int64, err error) {
 	for left > 0 {
 		w.extend()
 		step := min(left, writeStep)

@@ -41,7 +41,7 @@ func (s *hostClient) newPool(dial dialFunc, certs *tls.Config, handshakeTimeout 
 			HTTP2:                  &http.HTTP2Config{SendPingTimeout: pingInterval},
 			DisableCompression:     true, // blobs must arrive byte for byte
 			MaxResponseHeaderBytes: 64 << 10,
-			DialContext:            dial,
+			DialContext:            dial.withReadAhead,
 		}
 	}
 	return &connPool{shared: transport(true), separate: transport(false), http1Hosts: cache.New[string, bool](maxHosts)}

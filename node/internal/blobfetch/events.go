@@ -55,7 +55,7 @@ func (d *download) onResponse(t *transfer, s Stream) {
 		d.stopIf(func(other *transfer) bool { return other != t && other.source == t.source })
 		t.claim = Range{d.firstMissing(), d.want.To}
 	}
-	t.resume(d.readSize(t))
+	t.resume(d.nextStep(t))
 }
 
 // accept stores the data that t holds, if the store has space and the download need not yield. t then reads on, or
@@ -71,7 +71,7 @@ func (d *download) accept(t *transfer) error {
 	}
 	t.held, t.stream.From, t.claim.From = nil, got.To, max(t.claim.From, got.To)
 	if t.claim.Len() > 0 && t.stream.Len() > 0 {
-		t.resume(d.readSize(t)) // into its other buffer
+		t.resume(d.nextStep(t)) // into its other buffer
 	}
 	if agrees, err := d.store(t, data, got); err != nil {
 		return err
@@ -102,7 +102,7 @@ func (d *download) extend(t *transfer) {
 	}
 	d.stop(overtaken)
 	t.claim = claim
-	t.resume(d.readSize(t))
+	t.resume(d.nextStep(t))
 }
 
 // fail ends t, and decides whether its source is asked again.

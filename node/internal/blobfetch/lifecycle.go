@@ -93,7 +93,7 @@ var buffers = sync.Pool{New: func() any { return new([bufferSize]byte) }}
 // A worker is the goroutine of a transfer. After each event, it waits for resume.
 type worker struct {
 	cancel      context.CancelFunc
-	reads       chan int64
+	reads       chan step
 	done        chan struct{}
 	held        []byte       // data that has arrived, but is not stored yet
 	beforeWrite func() error // nil once it has been called
@@ -108,16 +108,8 @@ type event struct {
 	err      error
 }
 
-// resume lets the worker read up to n bytes.
-func (w *worker) resume(n int64) { w.reads <- n }
-
-func (d *download) readSize(t *transfer) int64 {
-	n := min(bufferSize, min(t.claim.To, t.stream.To)-t.stream.From)
-	if d.MaxRate > 0 {
-		n = min(n, 1+bytesIn(d.policy.Tick, float64(d.MaxRate)))
-	}
-	return n
-}
+// resume lets the worker read its next step.
+func (w *worker) resume(next step) { w.reads <- next }
 
 func (d *download) start(ctx context.Context, a action) {
 	t := &transfer{
@@ -129,7 +121,7 @@ func (d *download) start(ctx context.Context, a action) {
 		round:   d.registry.round,
 		backups: d.registry.backups,
 		isExtra: a.isExtra,
-		worker:  worker{reads: make(chan int64, 1), done: make(chan struct{})},
+		worker:  worker{reads: make(chan step, 1), done: make(chan struct{})},
 	}
 	if a.purpose == shortRead {
 		d.shortReads += a.claim.Len()
@@ -141,20 +133,20 @@ func (d *download) start(ctx context.Context, a action) {
 
 func (t *transfer) run(ctx context.Context, r Range, events chan<- event) {
 	defer close(t.done)
-	send := func(e event) (n int64, ok bool) {
+	send := func(e event) (next step, ok bool) {
 		if e.transfer = t; ctx.Err() != nil {
-			return 0, false
+			return step{}, false
 		}
 		select {
 		case events <- e:
 		case <-ctx.Done():
-			return 0, false
+			return step{}, false
 		}
 		select {
-		case n = <-t.reads:
-			return n, true
+		case next = <-t.reads:
+			return next, true
 		case <-ctx.Done():
-			return 0, false
+			return step{}, false
 		}
 	}
 	s, err := t.source.Open(ctx, r)
@@ -164,17 +156,18 @@ func (t *transfer) run(ctx context.Context, r Range, events chan<- event) {
 	}
 	closeStream := sync.OnceValue(s.Close)
 	defer closeStream()
-	size, ok := send(event{stream: s})
+	flush := func(data []byte) { send(event{data: data}) } // the running read stands for the next step
+	next, ok := send(event{stream: s})
 	for i, left := 0, s.Range.Len(); ok && err == nil; i = 1 - i {
 		if t.buffers[i] == nil {
 			t.buffers[i] = buffers.Get().(*[bufferSize]byte)
 		}
-		var n int
-		n, err = s.Read(t.buffers[i][:size])
-		if left -= int64(n); left == 0 {
+		var from, to int
+		from, to, err = next.read(s, t.buffers[i][:], flush)
+		if left -= int64(to); left == 0 {
 			_ = closeStream() // before ctx ends, so that the connection can be reused
 		}
-		size, ok = send(event{data: t.buffers[i][:n]})
+		next, ok = send(event{data: t.buffers[i][from:to]})
 	}
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF

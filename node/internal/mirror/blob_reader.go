@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"sync"
 	"time"
 
@@ -22,10 +23,11 @@ const heldUpTimeout = 2 * time.Second
 // if that cannot serve it, it runs a download of its own through memory.
 type blobReader struct {
 	blobRequest
-	ctx      context.Context
-	off      int64
-	expected blobfetch.Set
-	isHeldUp func() bool // see layerDownload.isHeldUp; nil after the first byte
+	ctx       context.Context
+	off       int64
+	expected  blobfetch.Set
+	isHeldUp  func() bool // see layerDownload.isHeldUp; nil after the first byte
+	sendsFile bool        // see Puller.maySendFile
 
 	mu     sync.Mutex // guards changes of the following against Unseen
 	shared arrivingBlob
@@ -37,6 +39,7 @@ type arrivingBlob interface {
 	transfers.Content
 	ExpectRange(from, to int64)
 	Await(context.Context) error
+	NextSection() (*os.File, int64, error)
 	Skip() (int64, error)
 	Unseen() int64
 }
@@ -118,6 +121,25 @@ func (r *blobReader) Read(b []byte) (n int, err error) {
 	}
 	r.off += int64(n)
 	return n, err
+}
+
+// NextSection waits for bytes that can be sent straight from a file. It returns no file if they must be read.
+func (r *blobReader) NextSection() (*os.File, int64, error) {
+	if !r.sendsFile || r.shared == nil || r.isHeldUp != nil || r.off >= r.desc.Size {
+		return nil, 0, nil
+	}
+	f, n, err := r.shared.NextSection()
+	if hasLeft := r.leavesShared(err); hasLeft {
+		return nil, 0, nil
+	}
+	return f, n, err
+}
+
+// maySendFile reports whether who may get a partial file through sendfile. The kernel reads its pages long after the
+// access check, and an early start may have overwritten them with a private layer by then. So this is only for
+// clients that may use every login with which the node has pulled.
+func (p *Puller) maySendFile(who access.Requester) bool {
+	return who.Role == access.Local && len(p.deps.Restricted.All()) == 0
 }
 
 // Skip advances past the bytes that have been stored, and returns their number. If the stored blob needs a proof, it

@@ -141,7 +141,7 @@ func (p *Puller) joinDownload(ctx context.Context, r *blobReader) (transfers.Con
 	check := p.readCheck(ctx, who, ref, want)
 	result := func() error { return e.Err }
 	r.shared = p.deps.Transfers.OpenPartial(ctx, want.Digest, want.Size, check, e.Done, result, leave)
-	r.isHeldUp = e.Value.isHeldUp
+	r.isHeldUp, r.sendsFile = e.Value.isHeldUp, p.maySendFile(who)
 	return r, nil
 }
 

@@ -179,6 +179,20 @@ func (c *partialReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
+// NextSection waits for readable bytes, and returns their number and the file, positioned at the first. The caller
+// seeks c past those that it has used. Unlike Read, it does not notice a writer that replaces them meanwhile.
+func (c *partialReader) NextSection() (*os.File, int64, error) {
+	readable, err := c.await(c.ctx)
+	if err == nil {
+		_, err = c.f.Seek(c.off, io.SeekStart)
+	}
+	if err != nil {
+		return nil, 0, fmt.Errorf("reading %s at byte %d: %w", c.blob.digest, c.off, err)
+	}
+	c.read = true
+	return c.f, readable - c.off, nil
+}
+
 // Skip waits for readable bytes, seeks past them, and returns their number. It returns io.EOF at the end of the blob.
 func (c *partialReader) Skip() (int64, error) {
 	if c.off >= c.blob.size {

@@ -67,10 +67,11 @@ type PullsRequest struct {
 // TrackedPull is an entry of a PullList: a PullRecord and the pull's live state.
 type TrackedPull struct {
 	PullRecord
-	repo   string // the pulled repository, as HOST/REPO or AUTHOR-ID/REPO
-	Active int    // downloads in progress
-	last   time.Time
-	Failed bool
+	repo     string // the pulled repository, as HOST/REPO or AUTHOR-ID/REPO
+	registry string // RegistryOf(repo), which is too slow for each step of a download
+	Active   int    // downloads in progress
+	last     time.Time
+	Failed   bool
 
 	countedDay      string // the date under which the daily statistics count this pull; "" if not counted yet
 	upstreamCounted bool   // the daily statistics already count this pull as using the upstream registry
@@ -161,7 +162,7 @@ func (p *PullList) RestartIfChanged(o *TrackedPull, req PullRequest, repo string
 
 // add puts a pull on the list. The caller holds mu.
 func (p *PullList) add(req PullRequest, repo string, now time.Time) *TrackedPull {
-	o := &TrackedPull{repo: repo, last: now, PullRecord: PullRecord{
+	o := &TrackedPull{repo: repo, registry: RegistryOf(repo), last: now, PullRecord: PullRecord{
 		ID: p.nextID, Started: now, Name: truncate(req.Target, 600), Client: truncate(req.Client, 200), State: PullRunning,
 	}, machine: clientOf(req.Client, req.From).machine, remoteAddr: req.From}
 	if e, _ := p.unattributed.Peek(repo); now.Sub(e.at) <= samePullWindow {
@@ -217,11 +218,11 @@ func (p *PullList) count(o *TrackedPull) {
 	}
 	if o.countedDay == "" && o.Digest != "" {
 		o.countedDay = dayOf(o.Started)
-		p.savings.CountPull(RegistryOf(o.repo), o.countedDay)
+		p.savings.CountPull(o.registry, o.countedDay)
 	}
 	if o.countedDay != "" && !o.upstreamCounted && o.FromUpstream > 0 {
 		o.upstreamCounted = true
-		p.savings.CountUpstreamPull(RegistryOf(o.repo), o.countedDay)
+		p.savings.CountUpstreamPull(o.registry, o.countedDay)
 	}
 }
 

@@ -100,7 +100,7 @@ func (c PullCause) IsFault() bool {
 
 // noteError adds err to the explanation. The first fault is the pull's cause, because later errors follow from it.
 func (o *TrackedPull) noteError(err error) {
-	c := CauseOf(RegistryOf(o.repo), err)
+	c := CauseOf(o.registry, err)
 	if o.Cause.Kind == "" || c.IsFault() && !o.Cause.IsFault() {
 		o.Cause = c
 	}

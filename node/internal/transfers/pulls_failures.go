@@ -24,7 +24,7 @@ func (p *PullList) Failures() (all []Failure) {
 		if o.restored || o.Client == SelfClient || now.Sub(o.last).Abs() >= failureWindow {
 			continue
 		}
-		f := Failure{Registry: RegistryOf(o.repo), Kind: o.Cause.Kind, Host: o.Cause.Host}
+		f := Failure{Registry: o.registry, Kind: o.Cause.Kind, Host: o.Cause.Host}
 		if o.State == PullDone && o.wantsContent {
 			names[o.Name], registries[f.Registry] = true, registries[f.Registry] || o.FromUpstream > 0
 		}

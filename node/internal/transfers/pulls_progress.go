@@ -54,7 +54,7 @@ func (o *TrackedPull) liveRecord(now time.Time) PullRecord {
 			sendingStored += max(all-ended, 0)
 		}
 	}
-	if RegistryOf(o.repo) == ReleasedLabel { // its download reports the sources only at the end
+	if o.registry == ReleasedLabel { // its download reports the sources only at the end
 		r.FromPeers = max(r.FromPeers, streamed)
 	} else {
 		r.FromDisk += sendingStored

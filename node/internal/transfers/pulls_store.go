@@ -53,6 +53,7 @@ func restoredPull(r PullRecord) *TrackedPull {
 	if ref, err := upstream.ParseRef(r.Name); err == nil {
 		o.repo = ref.Name()
 	}
+	o.registry = RegistryOf(o.repo)
 	if r.Digest != "" {
 		o.countedDay = dayOf(r.Started)
 	}

@@ -17,7 +17,7 @@ func (p *PullList) AddBytes(o *TrackedPull, s Sources) {
 	if o == nil {
 		return
 	}
-	p.savings.AddReceived(RegistryOf(o.repo), dayOf(o.Started), s)
+	p.savings.AddReceived(o.registry, dayOf(o.Started), s)
 	p.Update(o, func(o *TrackedPull) { o.addBytes(s) })
 }
 

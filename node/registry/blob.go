@@ -60,7 +60,8 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 		defer r.Blobs.Sending(d, x.client.Machine())()
 	}
 	if err := r.sendBlob(x, c, size, idle); err != nil {
-		if client.Err() == nil { // hanging up is normal: containerd ends each part of a layer so
+		// Hanging up is normal: containerd ends each part of a layer so. After a retraction, the next attempt works.
+		if client.Err() == nil && !errors.Is(err, transfers.ErrRetracted) {
 			r.rangeReaders.recordAbort(who, r.Now())
 		}
 		if x.req.Context().Err() == nil {

@@ -141,7 +141,7 @@ func (p *idleTimer) grew() bool {
 	}
 	before := p.received
 	p.received = p.content.Unseen()
-	return p.received > before
+	return p.received > 0 && p.received != before // it falls when the download starts over after a mismatch
 }
 
 // newIdleTimer starts the idle timer for a request. It returns nil unless the client uses this node as a mirror.

@@ -215,3 +215,20 @@ func (f *fixture) cut(url, ranges string) (int64, bool) {
 	n, err := io.Copy(io.Discard, res.Body)
 	return n, errors.Is(err, io.ErrUnexpectedEOF)
 }
+
+type unseenBytes struct {
+	unverifiedBlob
+	n int64
+}
+
+func (u unseenBytes) Unseen() int64 { return u.n }
+
+func TestRestartedDownloadIsNotIdle(t *testing.T) {
+	t.Parallel()
+	for n, want := range map[int64]bool{0: false, 5: true, 10: false, 15: true} {
+		p := &idleTimer{content: unseenBytes{n: n}, received: 10}
+		if got := p.grew(); got != want {
+			t.Errorf("from 10 to %d unverified bytes: grew = %t, want %t", n, got, want)
+		}
+	}
+}

@@ -132,7 +132,7 @@ func TestDownloadOnColdSiteWithFastLinks(t *testing.T) {
 	})
 }
 
-// The client sees no wrong byte. The next download uses all holders but the one that lied.
+// The second attempt sees no wrong byte. The next download uses all holders but the one that lied.
 func TestDownloadBlamesOnlyTheLiar(t *testing.T) {
 	for _, registry := range []string{"up", "down"} {
 		t.Run("registry "+registry, func(t *testing.T) {
@@ -147,7 +147,9 @@ func TestDownloadBlamesOnlyTheLiar(t *testing.T) {
 				}
 				liar.Corrupt(fixture.LargestBlob(app.Layout))
 				wantLies := watchUpload(t, liar, app, 0.01, 2)
-				m.Pull(app.Name).WantImage(app)
+				client := m.Containerd().WithFallback() // the node must not send it to a registry that is down
+				wantBreaksOff(t, client, app)
+				client.Pull(app.Name).WantImage(app)
 				wantLies()
 
 				defer watchUpload(t, liar, next, 0, 0.01)()

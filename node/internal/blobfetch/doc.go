@@ -7,7 +7,8 @@
 // connection is a further transfer from the registry, at a position where no reader waits.
 //
 // Bytes are trusted if readers may see them before the digest has matched, as those of the registry. The registry
-// confirms untrusted bytes by sending them again.
+// confirms untrusted bytes by sending them again. Bytes are provisional if only followers may see them: clients that
+// read the whole blob, and fail if its digest does not match. After a mismatch, no more bytes are provisional.
 //
 // [Run] (loop.go) owns all state and timers. After each event it asks [Policy], which is pure, what to do:
 //

@@ -16,12 +16,12 @@ func TestFileSurvivesACrash(t *testing.T) {
 		written, want Progress
 		claimedSize   int64
 	}{
-		"the registry's bytes in order": {Progress{prefix, prefix}, Progress{Have: prefix}, size},
+		"the registry's bytes in order": {Progress{prefix, prefix, nil}, Progress{Have: prefix}, size},
 		"a neighbour's":                 {Progress{Have: prefix}, Progress{Have: prefix}, size},
-		"out of order":                  {Progress{scattered, scattered}, Progress{Have: scattered}, size},
+		"out of order":                  {Progress{scattered, scattered, nil}, Progress{Have: scattered}, size},
 		"a larger size is claimed":      {Progress{Have: prefix}, Progress{}, 2 * size},
 		"a similar size is claimed":     {Progress{Have: prefix}, Progress{}, size + 1},
-		"BitTorrent's file":             {Progress{prefix, prefix}, Progress{}, mb},
+		"BitTorrent's file":             {Progress{prefix, prefix, nil}, Progress{}, mb},
 	} {
 		path := filepath.Join(t.TempDir(), "partial")
 		f, _, err := OpenFile(path, size)

@@ -235,7 +235,7 @@ func (l *lab) Write(b []byte, off int64, now Progress) error {
 }
 
 func (l *lab) Discard(keep Set) error {
-	l.progress = Progress{keep, keep}
+	l.progress = Progress{Have: keep, Trusted: keep}
 	return nil
 }
 

@@ -35,6 +35,8 @@ type Job struct {
 	Note func(string)
 	// Queued is called when the download begins to wait for a connection or a rate limit, and its result afterwards.
 	Queued func() (end func())
+	// Retracting, if set, is called before provisional bytes are discarded after a mismatch.
+	Retracting func()
 }
 
 // A Search says which peers to find.
@@ -64,6 +66,8 @@ type Info struct {
 	Name    string // the same whenever this peer is found
 	Kind    Kind
 	Trusted bool
+	// Provisional means that followers may see its bytes, although they are not trusted.
+	Provisional bool
 }
 
 // A Kind is a kind of Source.
@@ -117,13 +121,15 @@ type Store interface {
 
 // Progress says which bytes a Store has.
 type Progress struct {
-	Have    Set
-	Trusted Set // a subset of Have
+	Have        Set
+	Trusted     Set // a subset of Have
+	Provisional Set // another subset, which followers may see too
 }
 
 // Demand says who waits for a download.
 type Demand struct {
 	Readers    []Range // from each reader's position to its end
+	Followers  []Range // those of Readers that may see provisional bytes
 	IsRelayed  bool    // other nodes read the blob in order
 	Background bool    // no client's pull needs the blob
 	MaxRate    int64   // bytes per second, while the download yields to other work; 0 for no limit

@@ -22,6 +22,9 @@ func (d *download) onMismatch() error {
 	d.stopAll()
 	defer d.closePeers()
 	d.job.Note("earlier data was wrong and is fetched again")
+	if len(d.Provisional) > 0 && d.job.Retracting != nil {
+		d.job.Retracting()
+	}
 	d.mismatches++
 	d.search = searchState{}
 	d.search.isElected = !d.policy.prefersPeers(&d.state)

@@ -137,6 +137,10 @@ func (p *Policy) unblockReaders(s *state) action {
 		return action{}
 	}
 	for _, r := range s.Readers {
+		follows := len(s.Provisional) > 0 && slices.Contains(s.Followers, r)
+		if follows && s.Provisional.End(r.From) > r.From {
+			continue
+		}
 		blocked := s.Trusted.Missing(r).first()
 		if len(s.peers) == 0 {
 			blocked = s.Have.within(blocked).first() // the registry sends the rest anyway
@@ -152,7 +156,7 @@ func (p *Policy) unblockReaders(s *state) action {
 		case s.usesRegistry() && s.registry.isAnswering && s.peerSpeed.bytes > 0 &&
 			s.Have.Len()-s.Trusted.Len() <= min(p.MaxConfirm, s.missing()):
 			return a
-		case p.isShortRead(s, r):
+		case !follows && p.isShortRead(s, r):
 			a.purpose = shortRead
 			return a
 		case s.now-s.waiting[r.From] >= p.KeepAlive:

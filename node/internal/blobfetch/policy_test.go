@@ -220,3 +220,19 @@ func TestDivide(t *testing.T) {
 		}
 	}
 }
+
+// Near its end, a follower wants as little as a short reader. But it does not wait for the digest.
+func TestFollowerNeedsNoShortRead(t *testing.T) {
+	p, have := DefaultPolicy(), Set{{0, 63 * mb}}
+	for _, from := range []int64{62 * mb, 63 * mb} {
+		reader := []Range{{from, 64 * mb}}
+		s := state{now: time.Second, size: 64 * mb, want: Range{0, 64 * mb}, peers: []*source{{}}}
+		s.Progress, s.registry.source = Progress{Have: have, Provisional: have}, new(source)
+		for want, followers := range map[verb][]Range{start: nil, wait: reader} {
+			s.setDemand(Demand{Readers: reader, Followers: followers})
+			if got := p.unblockReaders(&s).do; got != want {
+				t.Errorf("at %d with followers %v: got action %d, want %d", from, followers, got, want)
+			}
+		}
+	}
+}

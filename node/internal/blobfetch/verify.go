@@ -46,6 +46,8 @@ func (d *download) write(t *transfer, b []byte, r Range) error {
 	d.Have, src.stored, t.stored = d.Have.With(r), src.stored.With(r), t.stored+r.Len()
 	if src.info.Trusted {
 		d.Trusted = d.Trusted.With(r)
+	} else if src.info.Provisional && d.mismatches == 0 {
+		d.Provisional = d.Provisional.With(r)
 	}
 	if src == d.registry.source {
 		d.registry.isFailing = false

@@ -67,7 +67,7 @@ func (w *Window) Discard(keep Set) error {
 	if w.progress = (Progress{}); w.slides || len(keep.Missing(w.seen...)) > 0 {
 		return ErrMismatch
 	}
-	w.progress = Progress{keep, keep}
+	w.progress = Progress{Have: keep, Trusted: keep}
 	return nil
 }
 

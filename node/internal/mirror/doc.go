@@ -65,7 +65,7 @@
 // For a private blob, a member first sends a permit (permit.go), or shows a sample from its registry (sample.go).
 //
 // Every downloader verifies the blob's digest. A node that relays unverified bytes names their source, so that it is not
-// banned for them at once.
+// banned for them at once. Clients that ask for a whole blob get members' bytes as they arrive, except for the end.
 //
 // [HolderFinder] finds the peers that have a blob of a released or shared image, and downloads small blobs from them.
 // Its queries reveal what the user pulls, so it is used only for public images.

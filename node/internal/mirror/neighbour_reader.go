@@ -68,6 +68,12 @@ func (p *NeighbourReader) Read(b []byte) (int, error) {
 	return 0, err
 }
 
+// isFromSite reports whether the sender has proved the site's secret, and so has the node whose bytes it relays.
+func (p *NeighbourReader) isFromSite() bool {
+	site := p.want.site
+	return site.IsMember(p.Peer) && (p.via == "" || site.IsMember(p.via))
+}
+
 // markBroken records that a read has failed with err. The first relay that stalls is asked again in the next search,
 // because it may only have lost its own source.
 func (p *NeighbourReader) markBroken(err error) {

@@ -139,6 +139,7 @@ func (p *Puller) joinDownload(ctx context.Context, r *blobReader) (transfers.Con
 		p.deps.Transfers.PullList.JoinTransfer(r.pull, e.Value.pull)
 	}
 	check := p.readCheck(ctx, who, ref, want)
+	check.MayFollow = p.deps.Site.health.allowsFollowing()
 	result := func() error { return e.Err }
 	r.shared = p.deps.Transfers.OpenPartial(ctx, want.Digest, want.Size, check, e.Done, result, leave)
 	r.isHeldUp, r.sendsFile = e.Value.isHeldUp, p.maySendFile(who)

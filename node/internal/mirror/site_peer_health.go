@@ -31,6 +31,7 @@ type peerHealth struct {
 	suspect      *expiries // peers that passed on corrupt data once, perhaps unknowingly
 	verified     *expiries // peers that sent valid data and may use plaintext streams
 	noTracker    *expiries // peers that refused to act as a tracker, as earlier releases do
+	followFrom   time.Time // see pauseFollowing
 }
 
 func newPeerHealth() *peerHealth {
@@ -110,6 +111,21 @@ func (s *peerHealth) isVerified(p peer.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return time.Now().Before(expiry(s.verified, p))
+}
+
+// pauseFollowing makes new clients wait for the digest, after members' bytes were part of a wrong blob. It covers all
+// members and blobs: the culprit may be unknown, others may relay from it, and it may have more damaged blobs.
+func (s *peerHealth) pauseFollowing() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.followFrom = time.Now().Add(corruptCooldown)
+}
+
+// allowsFollowing reports whether a new client may read members' bytes before the digest has matched.
+func (s *peerHealth) allowsFollowing() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !time.Now().Before(s.followFrom)
 }
 
 // mayTrack reports whether p is worth trying as a tracker.

@@ -28,7 +28,10 @@ func (f *neighbourFinder) find(ctx context.Context, what blobfetch.Search, from 
 	w := f.want
 	if what == blobfetch.MoreHolders {
 		for _, p := range w.moreHolders(ctx, f.first.Peer) {
-			found = append(found, &neighbourSource{finder: f, peer: p, isComplete: true})
+			// A stranger must not spoil a download that clients follow.
+			if isMember := w.site.IsMember(p); isMember || !f.first.isFromSite() {
+				found = append(found, &neighbourSource{finder: f, peer: p, isComplete: true, isFromSite: isMember})
+			}
 		}
 		return found
 	}
@@ -46,7 +49,14 @@ func (f *neighbourFinder) find(ctx context.Context, what blobfetch.Search, from 
 		f.stats.AddPhase(transfers.PhaseIdle, time.Since(began))
 	}
 	if r := f.first; r != nil {
-		found = append(found, &neighbourSource{finder: f, peer: r.Peer, isComplete: r.isComplete, latest: r, idle: r})
+		found = append(found, &neighbourSource{
+			finder:     f,
+			peer:       r.Peer,
+			isComplete: r.isComplete,
+			isFromSite: r.isFromSite(),
+			latest:     r,
+			idle:       r,
+		})
 	}
 	return found
 }
@@ -56,6 +66,7 @@ type neighbourSource struct {
 	finder     *neighbourFinder
 	peer       peer.ID
 	isComplete bool
+	isFromSite bool // see NeighbourReader.isFromSite
 	latest     *NeighbourReader
 	idle       *NeighbourReader // an open stream that has not been read yet, or awaits its receipt
 	received   atomic.Int64     // bytes of all streams that are not credited yet
@@ -63,6 +74,7 @@ type neighbourSource struct {
 
 func (s *neighbourSource) Info() blobfetch.Info {
 	info := blobfetch.Info{Name: string(s.peer), Kind: blobfetch.Relay, Trusted: s.finder.want.membersOnly}
+	info.Provisional = s.isFromSite && s.finder.want.partial != nil
 	if s.isComplete {
 		info.Kind = blobfetch.Holder
 	}

@@ -62,6 +62,7 @@ func (s *blobSources) run(ctx context.Context, job blobfetch.Job) error {
 	p := s.puller
 	job.Digest, job.Size, job.Find, job.Note = s.desc.Digest, s.desc.Size, s.find, s.note
 	job.Registry = newRegistrySource(s)
+	job.Retracting = p.deps.Site.health.pauseFollowing
 	job.LoginExpires = s.who.Login.IsFor(s.ref.Repository())
 	job.Queued = func() func() { return s.stats.StartPhase(transfers.PhaseQueue) }
 	pull := s.ref.Name()

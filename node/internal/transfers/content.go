@@ -17,8 +17,11 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// Content is a readable blob that may still be downloading. Read blocks until bytes arrive, returns only verified
-// pieces, and withholds the end until the whole digest matches. Seek never blocks.
+// ErrRetracted ends a read that has returned provisional bytes, which were then discarded. Another read can succeed.
+var ErrRetracted = fmt.Errorf("%w; a member may have a damaged copy, so pull again", swarm.ErrWrongContent)
+
+// Content is a readable blob that may still be downloading. Read blocks until bytes arrive that the reader may see
+// ([PartialBlob]), and withholds the end until the whole digest matches. Seek never blocks.
 type Content interface {
 	io.ReadSeekCloser
 	Size() int64
@@ -56,17 +59,19 @@ type partialReader struct {
 	prioritize  bool        // ask the swarm for the pieces at the read offset first
 	onFirstRead func()      // starts the download on demand; nil if it runs anyway
 	withheld    atomic.Bool // the arriving bytes are not for this reader
+	follows     atomic.Bool // it may see provisional bytes
 	readState
 }
 
 // readState is the open file and the position of a partialReader.
 type readState struct {
-	f        *os.File // the blob's open file; nil until the first bytes arrive
-	isStored bool     // f is the complete blob, and the reader may see it
-	attempt  int      // the download attempt that f belongs to
-	off      int64
-	expected blobfetch.Set // see ExpectRange
-	read     bool          // the reader has returned bytes of the blob
+	f           *os.File // the blob's open file; nil until the first bytes arrive
+	isStored    bool     // f is the complete blob, and the reader may see it
+	attempt     int      // the download attempt that f belongs to
+	off         int64
+	expected    blobfetch.Set // see ExpectRange
+	read        bool          // the reader has returned bytes of the blob
+	hasFollowed bool          // it was offered provisional bytes of this attempt
 }
 
 // OpenPartial returns a reader for blob d while another goroutine downloads it. done closes when that download ends,
@@ -102,6 +107,7 @@ func (c *partialReader) DisablePriority() {
 // ExpectRange adds [from, to) to the ranges that will be read, so that they can be downloaded first.
 func (c *partialReader) ExpectRange(from, to int64) {
 	c.expected = c.expected.With(blobfetch.Range{From: from, To: to})
+	c.follows.Store(c.check.MayFollow && to-from == c.blob.size)
 }
 
 // OnFirstRead registers begin, which starts the download, to be called when a read first waits for data.
@@ -217,34 +223,35 @@ func (c *partialReader) await(ctx context.Context) (int64, error) {
 	if c.prioritize {
 		c.blob.setWanted(c, wanted)
 	}
+	kind := readWhole
+	if isPart {
+		kind = readPart
+	} else if c.follows.Load() {
+		kind = readFollowing
+	}
 	for {
-		readable, attempt, changed := c.blob.readableFrom(c.off, isPart)
-		if attempt != c.attempt {
-			if c.read && !c.blob.canResume(c.attempt) {
-				return 0, swarm.ErrWrongContent
-			}
-			if err := c.closeFile(); err != nil {
-				return 0, err
-			}
-			c.attempt = attempt
+		view := c.blob.viewFrom(c.off, kind)
+		if err := c.joinAttempt(view.attempt); err != nil {
+			return 0, err
 		}
-		if readable > c.off {
+		if view.end > c.off {
 			ok, err := c.open(c.blob.IsComplete())
 			if _, now, _ := c.blob.State(); now != c.attempt {
 				continue // the download restarted, so the file may have changed
 			}
 			if ok || err != nil {
-				return readable, err
+				c.hasFollowed = c.hasFollowed || view.isProvisional
+				return view.end, err
 			}
 		}
 		select {
-		case <-changed:
+		case <-view.changed:
 		case <-ctx.Done():
 			return 0, context.Cause(ctx)
 		case <-c.ctx.Done():
 			return 0, context.Cause(c.ctx)
 		case <-c.done:
-			if now, attempt, _ := c.blob.readableFrom(c.off, isPart); attempt == c.attempt && now > readable {
+			if now := c.blob.viewFrom(c.off, kind); now.attempt == c.attempt && now.end > view.end {
 				continue
 			}
 			if err := c.err(); err != nil {
@@ -256,6 +263,20 @@ func (c *partialReader) await(ctx context.Context) (int64, error) {
 			c.blob.MarkComplete()
 		}
 	}
+}
+
+// joinAttempt moves c to the given download attempt, unless that has discarded bytes which c has returned.
+func (c *partialReader) joinAttempt(attempt int) error {
+	switch {
+	case attempt == c.attempt:
+		return nil
+	case c.read && c.hasFollowed:
+		return ErrRetracted
+	case c.read && !c.blob.canResume(c.attempt):
+		return swarm.ErrWrongContent
+	}
+	c.attempt, c.hasFollowed = attempt, false
+	return c.closeFile()
 }
 
 func (c *partialReader) closeFile() error {

@@ -18,6 +18,8 @@ type ReadCheck struct {
 	Arriving func(access.Origin) bool
 	// Stored opens the blob once any writer has completed it. Its error ends the read.
 	Stored func() (*os.File, error)
+	// MayFollow lets the reader see provisional bytes, once it has announced that it reads the whole blob.
+	MayFollow bool
 }
 
 // MayRead applies check to the present origin of d's partial file.

@@ -9,9 +9,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/blobfetch"
 )
 
-// A PartialBlob shares the progress of a blob's download with concurrent readers. It tracks two offsets. Registry
-// clients may read the bytes that are verified or came from the upstream registry. Neighbouring nodes verify the blob
-// themselves, and may read all bytes written.
+// A PartialBlob shares the progress of a blob's download with concurrent readers. Registry clients may read the bytes
+// that are verified or came from the upstream registry. Followers may read provisional bytes too; see package
+// blobfetch. Neighbouring nodes verify the blob themselves, and may read all bytes written.
 type PartialBlob struct {
 	digest digest.Digest
 	size   int64
@@ -154,16 +154,36 @@ func (b *PartialBlob) removeReader(c *partialReader) {
 	delete(b.readers, c)
 }
 
-// readableFrom is State for a reader at offset off. isPart means that it wants only a part of the blob, so that the
-// tail need not be withheld from it.
-func (b *PartialBlob) readableFrom(off int64, isPart bool) (readable int64, attempt int, changed <-chan struct{}) {
+// A readKind selects the bytes that a reader sees before the digest has matched.
+type readKind int
+
+const (
+	readPart      readKind = iota // trusted bytes
+	readWhole                     // the same, without the tail
+	readFollowing                 // provisional bytes too, without the tail
+)
+
+// A readView is what a reader may see from its offset on.
+type readView struct {
+	end           int64
+	isProvisional bool
+	attempt       int
+	changed       <-chan struct{}
+}
+
+// viewFrom is State for a reader at offset off.
+func (b *PartialBlob) viewFrom(off int64, kind readKind) readView {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	end := b.ranges.Trusted.End(off)
-	if !isPart {
-		end = min(end, b.size-blobfetch.WithheldTail)
+	limit := b.size
+	if kind != readPart {
+		limit -= blobfetch.WithheldTail
 	}
-	return max(b.readable, end), b.attempt, b.changed
+	v := readView{end: max(b.readable, min(b.ranges.Trusted.End(off), limit)), attempt: b.attempt, changed: b.changed}
+	if kind == readFollowing && v.end <= off {
+		v.end, v.isProvisional = min(b.ranges.Provisional.End(off), limit), true
+	}
+	return v
 }
 
 // ReadOffset returns the lowest offset of any reader. ok is false if there are no readers.
@@ -222,7 +242,7 @@ func (b *PartialBlob) setStored(p blobfetch.Progress) {
 	if b.complete { // somebody has pushed the blob
 		return
 	}
-	if p.Trusted.Len() > b.ranges.Trusted.Len() {
+	if p.Trusted.Len() > b.ranges.Trusted.Len() || p.Provisional.Len() > b.ranges.Provisional.Len() {
 		b.notify()
 	} else if p.Have.End(0) > b.written {
 		b.notifyGrown()

@@ -32,7 +32,7 @@ func (b *PartialBlob) OpenStore(store *blobs.Store, isUntrusted bool) (*PartialS
 	if shown := b.stored(); len(saved.Have.Missing(shown.Have...)) > 0 {
 		b.Restart()
 	} else {
-		saved.Trusted = saved.Trusted.With(shown.Trusted...)
+		saved.Trusted, saved.Provisional = saved.Trusted.With(shown.Trusted...), shown.Provisional
 	}
 	b.setStored(saved)
 	return &PartialStore{f, b, store, store.Ahead(b.digest)}, saved, nil
@@ -68,9 +68,12 @@ func (s *PartialStore) Discard(keep blobfetch.Set) error {
 func (s *PartialStore) Demand() (d blobfetch.Demand) {
 	s.blob.mu.Lock()
 	defer s.blob.mu.Unlock()
-	for _, r := range s.blob.readers {
+	for c, r := range s.blob.readers {
 		if r.Len() > 0 {
 			d.Readers = append(d.Readers, r...)
+		}
+		if c.follows.Load() {
+			d.Followers = append(d.Followers, r...)
 		}
 	}
 	return d

@@ -30,6 +30,7 @@ var rawBlobExceptions = []exception{
 	{"node/internal/mirror", `^(share|FetchUpstream):`, "have just downloaded each blob for their requester"},
 
 	// They send no content to anybody.
+	{"node/internal/mirror/outlook.go", `^whole:`, "reads the type of a manifest, and then asks the gate"},
 	{"node/internal/retention", `.`, "finds the blobs to keep, and their sizes"},
 	{"node/registry", `^(addReferences|childrenOf|describeManifest):`, "list what was pushed"},
 	{"node/registry", `^(storedReferences|hasLostContent|checkLimits):`, "check pushed images"},

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/upstream"
-	"github.com/dockchains/dockchain/typed"
 )
 
 // Patterns is a set of repositories. Each element is a canonical HOST/REPO, or a prefix followed by "*".
@@ -27,7 +26,7 @@ func ParsePatterns(texts []string) (all Patterns, err error) {
 
 func canonicalPattern(text string) (pattern string, ok bool) {
 	const anyPath = "x/x" // Docker Hub would add library/ to a shorter one
-	name := strings.TrimPrefix(strings.ToLower(typed.Word(text)), "https://")
+	name := strings.TrimPrefix(strings.ToLower(text), "https://")
 	if name == "*" {
 		return name, true
 	}

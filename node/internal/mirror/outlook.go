@@ -19,6 +19,7 @@ const (
 	NeedsLogin Obstacle = "login"
 	Refused    Obstacle = "refused" // by the registry
 	Deleted    Obstacle = "deleted"
+	OtherImage Obstacle = "other" // it takes another image for the newest
 	Blocked    Obstacle = "blocked"
 )
 
@@ -101,7 +102,7 @@ func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Out
 		}
 	case offer.Refusal != "" && (offer.Waived || ts.mayQueryMembers(ref)):
 		r = &refusal{Missing: offer.Refusal == Deleted}
-	case offer.Digest != "" && r != nil && (r.Missing || who.Waived) && ts.deps.Clock.Now().Sub(r.At) > offer.Age:
+	case offer.Digest != "" && r != nil && (r.Missing || who.Waived) && ts.deps.Clock.Now().Sub(r.At)-r.Slack > offer.Age:
 		r = nil // see hearImage
 	}
 	action := decideTag(tagFacts{registry: down, hasImage: true, refusal: r, isPinned: ts.deps.IsPinned(ref, d)})
@@ -113,6 +114,8 @@ func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Out
 		o.Obstacle = NeedsLogin
 	case action == repeatRefusal:
 		o.Obstacle = obstacleOf(r)
+	case !knowsName && offer.Digest == d && !f.wouldAccept(ref, offer):
+		o.Obstacle = OtherImage
 	case knowsName:
 		o.ToClients = f.whole(who, ref.Repository(), d)
 	}
@@ -120,6 +123,14 @@ func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Out
 		o.Obstacle = NeedsLogin // members tell it neither tag nor manifest
 	}
 	return o
+}
+
+// wouldAccept reports whether a member's offer would be the newest image of tag ref here.
+func (f *Forecaster) wouldAccept(ref upstream.Ref, offer Offer) bool {
+	a, now := f.tags.memory.get(canonicalTag(ref)), f.tags.deps.Clock.Now()
+	heard := TagRecord{Root: image.Descriptor{Digest: offer.Digest}, Checked: now.Add(-offer.Age), FromMember: "any"}
+	a.hearImage(heard, now)
+	return a.Image.Root.Digest == offer.Digest
 }
 
 func obstacleOf(r *refusal) Obstacle {

@@ -46,11 +46,30 @@ func (m *Answers) current(name string) answer {
 	return a
 }
 
+// afterRestart returns the saved answer a as it is at a start. A step back may not have been saved.
+func (a answer) afterRestart(now time.Time) answer {
+	isLimited := false
+	limited := a.withTimes(func(at *time.Time, slack *time.Duration) {
+		if most := max(now.Sub(*at), 0); *slack > most {
+			*slack, isLimited = most, true
+		}
+	})
+	if isLimited {
+		a = limited
+	}
+	a.isAhead = a.time().After(now)
+	return a
+}
+
 // afterStep returns a as it is after a step of the clock.
 func (a answer) afterStep(step time.Duration) answer {
-	follow := func(at *time.Time, slack *time.Duration) {
+	return a.withTimes(func(at *time.Time, slack *time.Duration) {
 		*at, *slack = at.Add(min(*slack+step, 0)), max(*slack+step, 0)
-	}
+	})
+}
+
+// withTimes returns a copy of a whose times follow has changed.
+func (a answer) withTimes(follow func(at *time.Time, slack *time.Duration)) answer {
 	if a.Image != nil {
 		a.Image = new(*a.Image)
 		follow(&a.Image.Checked, &a.Image.Slack)
@@ -62,7 +81,7 @@ func (a answer) afterStep(step time.Duration) answer {
 		}
 	}
 	if !a.Rejecting.IsZero() {
-		a.Rejecting = a.Rejecting.Add(min(step, 0))
+		follow(&a.Rejecting, new(time.Duration))
 	}
 	return a
 }

@@ -173,8 +173,10 @@ func LoadAnswers(records kv.Bucket, now func() time.Time, log *slog.Logger) *Ans
 	err := records.View(func(tx kv.Txn) error {
 		for name, b := range tx.Each(answerKey, "") {
 			if a, err := decodeAnswer(b); err == nil {
-				a.isAhead = a.time().After(now())
-				m.byName[name] = a
+				m.byName[name] = a.afterRestart(now())
+				if m.byName[name] != a {
+					m.unsaved[name] = true
+				}
 			}
 		}
 		return tx.Err()

@@ -168,3 +168,12 @@ func TestClockCorrectedWhileStopped(t *testing.T) {
 		x.pull(t, app, "two")
 	})
 }
+
+func TestSlackEndsAtRestart(t *testing.T) {
+	t.Parallel()
+	a := answer{Image: imageAt("a", 5)}.afterStep(time.Hour).afterRestart(time.Unix(10, 0))
+	heard := imageAt("b", 11)
+	if heard.FromMember = "p"; !a.mergeImage(*heard, time.Unix(12, 0)) {
+		t.Errorf("%+v outranks an answer from after the restart", a.Image)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
@@ -51,6 +52,29 @@ func FuzzOutlooks(f *testing.F) {
 		a, _ := decodeOutlookResponse(b, 1)
 		if offer := newestOffer(a.Images); !isOptionalDigest(offer.Digest) {
 			t.Errorf("the offer is %+v", offer)
+		}
+	})
+}
+
+func FuzzHandlers(f *testing.F) {
+	f.Add([]byte(sendHistory))
+	f.Add([]byte(`{"images":[{"digest":"x"}],"now":"never"}`))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		r := NewReader(Deps{Now: time.Now})
+		if _, invalid := decodeReportRequest(b); invalid != nil {
+			if got, err := r.handleReport(t.Context(), "member", b); err == nil {
+				t.Errorf("a report: %s", got)
+			}
+		}
+		if _, invalid := decodeOutlookRequest(b); invalid != nil {
+			if got, err := r.handleOutlook(t.Context(), "member", b); err == nil {
+				t.Errorf("outlooks: %s", got)
+			}
+		}
+		if string(b) != fetchHistory {
+			if got, err := r.handleHistory(t.Context(), "member", b); err != nil || string(got) != "{}" {
+				t.Errorf("the empty history is %s, %v", got, err)
+			}
 		}
 	})
 }

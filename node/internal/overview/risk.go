@@ -12,7 +12,9 @@ import (
 const unsigned mirror.Obstacle = "unsigned"
 
 // obstacles are in the order in which they must be removed.
-var obstacles = []mirror.Obstacle{mirror.Blocked, mirror.Deleted, mirror.Refused, mirror.NeedsLogin, unsigned}
+var obstacles = []mirror.Obstacle{
+	mirror.Blocked, mirror.Deleted, mirror.Refused, mirror.NeedsLogin, mirror.OtherImage, unsigned,
+}
 
 // evidence is what the members have said about one image.
 type evidence struct {
@@ -125,6 +127,8 @@ func explain(o mirror.Obstacle, name, repository string) (reason, fix string) {
 		return "the registry has deleted the tag", "use another tag, or the image's digest"
 	case mirror.Refused:
 		return "the registry has refused it", "get access at the registry, and pull it again"
+	case mirror.OtherImage:
+		return "the tag would mean another image", "dockchain preheat --site " + name
 	case unsigned:
 		return "the cached signatures do not satisfy your rule", "dockchain verify " + name
 	}

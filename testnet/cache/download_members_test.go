@@ -151,6 +151,7 @@ func TestDownloadBlamesOnlyTheLiar(t *testing.T) {
 				wantBreaksOff(t, client, app)
 				client.Pull(app.Name).WantImage(app)
 				wantLies()
+				time.Sleep(2 * time.Minute) // the liar repairs its copy from the others, which must not count below
 
 				defer watchUpload(t, liar, next, 0, 0.01)()
 				for _, holder := range honest {

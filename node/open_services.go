@@ -71,6 +71,7 @@ func (n *Node) servicesConfig() (cfg services.Config, err error) {
 		OriginLog: filepath.Join(n.cfg.dbDir(), "unsynced-origins"),
 
 		WasStrict:      n.cfg.RegistryCA != "" || n.cfg.Storage.ContainerdContent != "",
+		RelaysLogins:   n.cfg.RegistryCA != "",
 		ClientRole:     n.cfg.clientRole(),
 		OpenInOutage:   n.cfg.OpenInOutage,
 		ServesOthers:   len(n.cfg.Serve) > 0 || len(n.cfg.Guests.Show) > 0,

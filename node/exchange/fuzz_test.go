@@ -127,7 +127,7 @@ func FuzzQuestions(f *testing.F) {
 			t.Errorf("%q is answered with %q, and nothing is lent", b, got)
 		}
 		restricted := []string{peers.OpDocument, peers.OpPermit, peers.OpRecent, peers.OpPreheat, peers.OpLeave, peers.OpHolds}
-		restricted = append(restricted, peers.OpRoster, peers.OpForward, peers.OpCached, peers.OpCopies)
+		restricted = append(restricted, peers.OpRoster, peers.OpForward, peers.OpCached, peers.OpSpread)
 		for _, op := range x.services().Operations() {
 			if !slices.Contains(restricted, op.Name) {
 				continue

@@ -70,7 +70,7 @@ func TestWaiverInOutage(t *testing.T) {
 	}
 }
 
-func TestWaiverGivesOthersNothing(t *testing.T) {
+func TestThreatPretendedOutage(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		w := world.New(t)
 		site := w.Site(1, world.Login("alice"), world.Serve, world.Guests(w.Registry), openInOutage)

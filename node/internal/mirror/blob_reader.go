@@ -137,9 +137,9 @@ func (r *blobReader) NextSection() (*os.File, int64, error) {
 
 // maySendFile reports whether who may get a partial file through sendfile. The kernel reads its pages long after the
 // access check, and an early start may have overwritten them with a private layer by then. So this is only for
-// clients that may use every login with which the node has pulled.
+// clients that may use every login with which the node has pulled, or could pull.
 func (p *Puller) maySendFile(who access.Requester) bool {
-	return who.Role == access.Local && len(p.deps.Restricted.All()) == 0
+	return who.Role == access.Local && !p.deps.RelaysLogins && len(p.deps.Restricted.All()) == 0
 }
 
 // Skip advances past the bytes that have been stored, and returns their number. If the stored blob needs a proof, it

@@ -92,7 +92,7 @@ func (c *Copier) orderCopies(ctx context.Context) error {
 		return err
 	}
 	survey, q := copySurvey{me: own}, peers.Encode(copiesRequest{Planner: me})
-	_, err = c.deps.Site.AskMembers(ctx, peers.OpCopies, q, func(from Member, b []byte) error {
+	_, err = c.deps.Site.AskMembers(ctx, peers.OpSpread, q, func(from Member, b []byte) error {
 		p, err := peer.Decode(from.Peer)
 		if err == nil {
 			survey[p], err = decodeMessage[copyInventory](b)
@@ -110,7 +110,7 @@ func (c *Copier) orderCopies(ctx context.Context) error {
 			continue
 		}
 		g.Go(func() error {
-			_, err := c.deps.Site.QueryMember(ctx, p, peers.OpCopies, peers.Encode(copiesRequest{Take: orders}))
+			_, err := c.deps.Site.QueryMember(ctx, p, peers.OpSpread, peers.Encode(copiesRequest{Take: orders}))
 			return err
 		})
 	}

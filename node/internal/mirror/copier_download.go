@@ -49,7 +49,7 @@ func (c *Copier) take(
 // askHolder connects to holder, and returns its description of the image with this key.
 func (c *Copier) askHolder(ctx context.Context, holder peer.ID, key string) (copiedImage, error) {
 	site, sentAt := c.deps.Site, time.Now()
-	b, err := site.QueryMember(ctx, holder, peers.OpCopies, peers.Encode(copiesRequest{Describe: key}))
+	b, err := site.QueryMember(ctx, holder, peers.OpSpread, peers.Encode(copiesRequest{Describe: key}))
 	if err != nil {
 		return copiedImage{}, err
 	}

@@ -15,9 +15,9 @@ import (
 
 // Members keep copies of the site's images with three requests of one operation:
 //
-//	copies  {"planner":"12D3…"}                               → {"takes":true,"zone":"a","held":{"9f86…":5000}}
-//	copies  {"take":[{"key":"9f86…","holders":["12D3…"]}]}    → {}
-//	copies  {"describe":"9f86…"}                              → {"name":"quay.io/org/app","root":…}
+//	spread  {"planner":"12D3…"}                               → {"takes":true,"zone":"a","held":{"9f86…":5000}}
+//	spread  {"take":[{"key":"9f86…","holders":["12D3…"]}]}    → {}
+//	spread  {"describe":"9f86…"}                              → {"name":"quay.io/org/app","root":…}
 //
 // A key stands for one platform of one image. An age is the time since the last use, or since the registry confirmed a
 // tag, in milliseconds. A member mentions only the images that any member may copy from it. Unknown fields are ignored.

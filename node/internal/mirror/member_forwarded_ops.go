@@ -8,7 +8,7 @@ var forwardedOps = []string{
 	peers.OpOutlook,
 	peers.OpHolds,
 	peers.OpCached,
-	peers.OpCopies,
+	peers.OpSpread,
 	peers.OpRoster,
 	peers.OpView,
 	peers.OpReport,

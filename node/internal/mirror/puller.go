@@ -54,6 +54,7 @@ type PullerDeps struct {
 	LoginValid   time.Duration // see [Config.LoginValid]
 	Restricted   *access.Repositories
 	IsPinned     func(tag upstream.Ref, d digest.Digest) bool
+	RelaysLogins bool  // clients can bring their own logins
 	ServesOthers bool  // guests or machines without a node pull from the cache
 	Scale        int64 // if above 1, it divides the sizes and rates of the download policy, for simulations
 }

@@ -50,7 +50,7 @@ func (e evidence) judge() ImageAtRisk {
 		}
 	}
 	if img.Fails = false; senders == 1 && e.hasSite {
-		img.Reason, img.Fix = "only on "+img.Holders[0], "dockchain preheat --site "+u.Name
+		img.Reason, img.Fix = "only on "+img.Holders[0], "set site_copies to 2, or run dockchain preheat --site "+u.Name
 		if len(img.Holders) > 1 {
 			img.Reason = "only one member would pass it on"
 			_, img.Fix = explain(mirror.NeedsLogin, u.Name, u.id().Repository)

@@ -82,7 +82,7 @@ const (
 	OpPermit    = "permit"  // states that a registry lets a site member pull a manifest
 	OpPreheat   = "preheat" // asks a site member to prefetch an image
 	OpHolds     = "holds"   // asks a site member which cached images it has completely
-	OpCopies    = "copies"  // counts and orders the copies of a site's images
+	OpSpread    = "spread"  // counts and orders the copies of a site's images
 	OpCached    = "cached"  // searches the cached images of a site member
 	OpSigned    = "signed"
 	OpCopy      = "copy" // checks whether sender and receiver have the same author key

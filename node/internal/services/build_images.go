@@ -78,6 +78,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Swarm:        deps.Swarm,
 		Pause:        deps.Pause,
 		Registries:   deps.Registries,
+		RelaysLogins: cfg.RelaysLogins,
 		ServesOthers: cfg.ServesOthers,
 		Scale:        sockets.ScaleOf(deps.Sockets),
 		Peers:        s.Peers,

@@ -62,6 +62,8 @@ type Config struct {
 	ServesOthers bool
 	// OpenInOutage has the patterns of [mirror.Waivers].
 	OpenInOutage []string
+	// RelaysLogins means that clients can bring their own logins.
+	RelaysLogins bool
 	// ClientRole is the highest role among the clients of the node's registry.
 	ClientRole access.Role
 	// FullIndex makes this node answer other nodes' searches.

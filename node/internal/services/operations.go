@@ -45,7 +45,7 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: peers.OpDocument, MaxAnswer: images.MaxDocument, Answer: s.Documents.HandleDocument},
 		{Name: peers.OpHolds, MaxAnswer: mirror.MaxViewResponse, Answer: s.Cache.HandleHolds},
 		{Name: peers.OpCached, MaxAnswer: mirror.MaxViewResponse, Answer: s.Cache.HandleCached},
-		{Name: peers.OpCopies, MaxAnswer: mirror.MaxViewResponse, Answer: s.SiteCopier.HandleCopies},
+		{Name: peers.OpSpread, MaxAnswer: mirror.MaxViewResponse, Answer: s.SiteCopier.HandleCopies},
 		{Name: peers.OpRecent, MaxAnswer: mirror.MaxTagResponse, Answer: s.Tags.HandleRecent},
 		{Name: peers.OpPreheat, MaxAnswer: retention.MaxPreheatResponse, Answer: s.Preheater.HandlePreheat},
 	}

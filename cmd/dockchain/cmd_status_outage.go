@@ -65,7 +65,8 @@ func forecastView(f api.Forecast) view {
 			verdict = "fails"
 		}
 		v.names = append(v.names, img.Name)
-		v.lines = append(v.lines, strings.TrimSpace(img.Name+" "+img.Platform), "  "+verdict+": "+img.Reason, "  fix: "+img.Fix)
+		v.lines = append(v.lines, strings.TrimSpace(img.Name+" "+img.Platform),
+			"  "+verdict+": "+img.Reason, "  fix: "+img.Fix)
 	}
 	summary := "No image was pulled in the last week."
 	if total := len(f.Safe) + len(f.AtRisk); total > 0 {

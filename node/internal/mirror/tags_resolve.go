@@ -84,11 +84,11 @@ func (ts *Tags) resolveInOutage(
 ) (transfers.Pulled, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	go func() {
+	go func(who access.Requester) {
 		if awaitClose(ctx, q.Done) && !ts.allowsOld(who, ref, q.Value.result) {
 			cancel(errOutageOver)
 		}
-	}()
+	}(who)
 	began, timeout := time.Now(), memberTimeout
 	if _, ok := ts.storedImage(who, ref); ok {
 		timeout = memberShortTimeout

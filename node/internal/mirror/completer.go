@@ -50,8 +50,9 @@ type CompleterDeps struct {
 type Completer struct {
 	deps CompleterDeps
 
-	mu      sync.Mutex
-	pending map[pullKey]*enginePull
+	mu       sync.Mutex
+	pending  map[pullKey]*enginePull
+	requests map[pullKey]int // running requests for manifests, without a root
 }
 
 type pullKey struct {
@@ -75,16 +76,35 @@ type enginePull struct {
 
 // NewCompleter returns a Completer.
 func NewCompleter(deps CompleterDeps) *Completer {
-	return &Completer{deps: deps, pending: map[pullKey]*enginePull{}}
+	return &Completer{deps: deps, pending: map[pullKey]*enginePull{}, requests: map[pullKey]int{}}
 }
 
-// OnPulled notes that who's request for a manifest or index has been answered with root.
-func (c *Completer) OnPulled(who access.Requester, req transfers.PullRequest, root image.Descriptor) {
+// OnPull notes who's request for a manifest or index. Call end with the result.
+func (c *Completer) OnPull(who access.Requester, req transfers.PullRequest) (end func(image.Descriptor, error)) {
 	ref, err := upstream.ParseRef(req.Target)
 	if err != nil || engineOf(req.Client) == noEngine || who.Role == access.Guest {
-		return
+		return func(image.Descriptor, error) {}
 	}
-	ref.Tag, ref.Digest = "", ""
+	key := pullKey{agent: req.Client, name: ref.Name()}
+	c.countRequest(key, 1)
+	return func(root image.Descriptor, err error) {
+		defer c.countRequest(key, -1)
+		if err == nil {
+			c.add(who, req, withDigest(ref, ""), root)
+		}
+	}
+}
+
+func (c *Completer) countRequest(key pullKey, n int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.requests[key] += n; c.requests[key] == 0 {
+		delete(c.requests, key)
+	}
+}
+
+// add notes that a request to the repository ref has been answered with root.
+func (c *Completer) add(who access.Requester, req transfers.PullRequest, ref upstream.Ref, root image.Descriptor) {
 	documents := []image.Descriptor{root}
 	if image.IsIndex(root.MediaType) {
 		documents = append(documents, c.deps.Puller.listedBy(root)...)
@@ -137,13 +157,13 @@ func (c *Completer) Jobs() (jobs []Job) {
 // review returns the manifests that the pull e has left incomplete, once it has finished.
 func (c *Completer) review(e *enginePull) (manifests []image.Descriptor, isFinished bool) {
 	c.mu.Lock()
-	manifests, last := e.manifests, e.last
+	manifests, last, isWaiting := e.manifests, e.last, c.requests[pullKey{agent: e.agent, name: e.name}] > 0
 	c.mu.Unlock()
 	if manifests != nil {
 		return manifests, true
 	}
 	a, now := c.deps.Clients.ActivityOf(e.agent, e.name, digestsOf(e.documents), e.began), c.deps.Clock.Now()
-	if a.IsRunning || now.Sub(last).Abs() < pullSettle || now.Sub(a.Last).Abs() < pullSettle {
+	if isWaiting || a.IsRunning || now.Sub(last).Abs() < pullSettle || now.Sub(a.Last).Abs() < pullSettle {
 		return nil, false
 	}
 	platforms := c.deps.Puller.storedPlatforms(e.documents)

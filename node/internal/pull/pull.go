@@ -45,10 +45,12 @@ func (s *Service) pull(ctx context.Context, req transfers.PullRequest, opts Opti
 	if !s.deps.Mirror.IsThirdParty(req.Target) {
 		return s.deps.Releases.PullReleased(ctx, req)
 	}
-	got, err := s.deps.Mirror.PullUpstream(ctx, opts.Requester, req)
-	if err == nil && s.deps.OnPulled != nil {
-		s.deps.OnPulled(opts.Requester, req, got.Root)
+	if s.deps.OnPull == nil {
+		return s.deps.Mirror.PullUpstream(ctx, opts.Requester, req)
 	}
+	end := s.deps.OnPull(opts.Requester, req)
+	got, err := s.deps.Mirror.PullUpstream(ctx, opts.Requester, req)
+	end(got.Root, err)
 	return got, err
 }
 

@@ -33,8 +33,8 @@ type Deps struct {
 	Mirror   Mirror
 	Shares   Shares
 	Logs     Logs // may be nil
-	// OnPulled, if not nil, is called during each successful request for a manifest or index of another registry.
-	OnPulled func(who access.Requester, req transfers.PullRequest, root image.Descriptor)
+	// OnPull, if not nil, is called before each request for a manifest or index of another registry, and end after it.
+	OnPull func(access.Requester, transfers.PullRequest) (end func(root image.Descriptor, err error))
 }
 
 // Logs fetches the logs behind a result of a remote search. It is implemented by remotesearch.Recent.

@@ -12,7 +12,7 @@ func (s *Services) buildPulls(Config, Deps) error {
 		Mirror:   s.Puller,
 		Shares:   s.Sharer,
 		Logs:     s.RecentResults,
-		OnPulled: s.Completer.OnPulled,
+		OnPull:   s.Completer.OnPull,
 	}
 	if s.Names != nil {
 		deps.Domains = s.Names

@@ -120,7 +120,8 @@ func TestOverviewInOutage(t *testing.T) {
 	s.origin.GoOffline()
 	b.press("Pin " + ledgerImage)
 	b.cardSays(atRisk, "Cannot pin: ")
-	b.answers(survives, "Not certain")
+	b.answers(survives, "1 at risk")
+	b.cardSays(atRisk, "no complete copy")
 	if strings.Contains(b.text(), "no longer at risk") {
 		t.Error("an image counts as safe because its only holder is gone")
 	}

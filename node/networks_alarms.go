@@ -33,6 +33,6 @@ func (n *Node) newsCounts(ctx context.Context) (*news.Counts, error) {
 
 // isStorageFull reports whether any network refuses images for lack of space.
 func (n *Node) isStorageFull() bool {
-	isFull := func(network *Node) bool { return network.blobs.IsFull() }
+	isFull := func(network *Node) bool { return network.services.Collector.IsFull() }
 	return slices.ContainsFunc(n.secondaries.opened(), isFull) || n.diskFault() != ""
 }

@@ -42,7 +42,7 @@ data:
 
     [storage]
       containerd_content = "/containerd/content"
-      keep_free = "20%"
+      keep_free = "16%"
       quota = "20GB"
 
     [upstream]

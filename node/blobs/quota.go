@@ -8,8 +8,6 @@ import (
 	"os"
 
 	"github.com/opencontainers/go-digest"
-
-	"github.com/dockchains/dockchain/internal/diskspace"
 )
 
 // Limits bounds a store's disk usage.
@@ -18,6 +16,8 @@ type Limits struct {
 	Quota int64
 	// KeepFree is the number of bytes that must stay free on the disk.
 	KeepFree int64
+	// SmallReserve is how many bytes blobs of up to [MaxSmallBlob] may take in all, even if less than KeepFree is left.
+	SmallReserve int64
 }
 
 // MakeRoom tries to free need bytes by evicting content. It returns when it is done, whether or not it succeeded.
@@ -49,6 +49,7 @@ type Usage struct {
 	Staged int64
 	Limits
 	Free, Disk int64 // free and total bytes of the file system; 0 if unknown
+	Expected   int64 // bytes that other programs are about to write; see [Store.Expect]
 }
 
 // Used returns the bytes that count against the quota.
@@ -56,16 +57,17 @@ func (u Usage) Used() int64 { return u.Bytes + u.Staged }
 
 // Usage returns the store's disk usage, its limits and the free space.
 func (s *Store) Usage() Usage {
-	space, _ := diskspace.Of(s.putDir()) // zero if unknown
+	space, _ := s.spaceOf(s.putDir()) // zero if unknown
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return Usage{
-		Blobs:  s.blobs,
-		Bytes:  s.bytes,
-		Staged: s.stagedBytes(),
-		Limits: s.limits,
-		Free:   int64(space.Free),
-		Disk:   int64(space.Size),
+		Blobs:    s.blobs,
+		Bytes:    s.bytes,
+		Staged:   s.stagedBytes(),
+		Limits:   s.limits,
+		Free:     int64(space.Free),
+		Disk:     int64(space.Size),
+		Expected: s.expectedBytes(int64(space.Free)),
 	}
 }
 
@@ -167,22 +169,15 @@ func (e *fullError) Error() string { return e.err.Error() }
 func (s *Store) reserve(wants []Want) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var more, disk int64
+	var more, largest int64
 	for _, w := range wants {
 		if s.reserved[w.Digest] != nil {
 			continue
 		}
 		more += w.Size - s.partialSizes[w.Digest]
-		disk += w.Size - s.partialSizes[w.Digest]
+		largest = max(largest, w.Size)
 	}
-	for d, r := range s.reserved { // reserved but not yet written
-		if info, err := os.Lstat(s.Partial(d)); err == nil {
-			disk += max(r.size-onDisk(info), 0)
-		} else {
-			disk += r.size
-		}
-	}
-	if err := s.checkSpace(more, disk); err != nil {
+	if err := s.checkSpace(more, more+s.unwrittenBytes(), largest); err != nil {
 		return err
 	}
 	if s.reserved == nil {
@@ -221,50 +216,23 @@ func (s *Store) unreserve(wants []Want) {
 	}
 }
 
-// checkSpace returns a *fullError if a write would exceed the quota or leave less than KeepFree bytes on the disk. The
-// parameter more is the number of bytes to count against the quota, and disk is the number still to be written to the
-// disk. The caller holds mu.
-func (s *Store) checkSpace(more, disk int64) error {
-	if s.limits.Quota > 0 {
-		used := s.bytes + s.stagedBytes()
-		if over := used + more - s.limits.Quota; over > 0 && more > 0 {
-			return &fullError{&QuotaError{Need: more, Used: used, Quota: s.limits.Quota}, over}
-		}
-	}
-	if s.limits.KeepFree > 0 && disk > 0 {
-		space, err := diskspace.Of(s.putDir())
-		free := int64(space.Free)
-		if over := disk + s.limits.KeepFree - free; err == nil && over > 0 {
-			return &fullError{fmt.Errorf("%w: %d more bytes are needed; %d are free, and %d of them must stay free",
-				ErrNoSpace, disk, free, s.limits.KeepFree), over}
-		}
-	}
-	return nil
-}
-
 // Fits checks that n more bytes fit, evicting content if needed. It returns ErrQuota or ErrNoSpace otherwise. It
 // reserves nothing.
 func (s *Store) Fits(ctx context.Context, n int64) error {
 	return s.withReclaim(ctx, func() error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		return s.checkSpace(n, n)
+		return s.checkSpace(n, n, n)
 	})
 }
 
-// acquireSpace atomically reserves n bytes of disk space, evicting content if needed, so that concurrent writers
-// cannot overcommit. It returns ErrQuota or ErrNoSpace if they do not fit. Call releaseSpace once the bytes are
+// acquireSpace atomically reserves n bytes for a blob of at least blobSize, so that concurrent writers cannot
+// overcommit. It evicts nothing, and returns a *fullError if they do not fit. Call releaseSpace once the bytes are
 // counted elsewhere or discarded.
-func (s *Store) acquireSpace(ctx context.Context, n int64) error {
-	return s.withReclaim(ctx, func() error { return s.tryAcquireSpace(n) })
-}
-
-// tryAcquireSpace reserves n bytes of disk space without evicting anything. It returns a *fullError if they do not
-// fit.
-func (s *Store) tryAcquireSpace(n int64) error {
+func (s *Store) acquireSpace(n, blobSize int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	err := s.checkSpace(n, n)
+	err := s.checkSpace(n, n, blobSize)
 	if err == nil {
 		s.putting += n
 	}
@@ -286,10 +254,11 @@ type putWriter struct {
 }
 
 func (w *putWriter) Write(b []byte) (int, error) {
-	if err := w.s.acquireSpace(w.ctx, int64(len(b))); err != nil {
+	n := int64(len(b))
+	if err := w.s.withReclaim(w.ctx, func() error { return w.s.acquireSpace(n, w.n+n) }); err != nil {
 		return 0, err
 	}
-	w.n += int64(len(b))
+	w.n += n
 	return w.w.Write(b)
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/diskspace"
 )
 
 var algorithms = []digest.Algorithm{digest.SHA256, digest.SHA512}
@@ -30,6 +31,7 @@ type Store struct {
 	staging string // directory of unfinished downloads and uploads
 	files   fileSystem
 	hashes  Hashes
+	spaceOf func(dir string) (diskspace.Space, error)
 
 	reclaiming chan struct{} // semaphore: one writer evicts at a time
 	usage
@@ -53,6 +55,7 @@ func storeAt(dir string, fsys fileSystem) *Store {
 		dir:      dir,
 		staging:  filepath.Join(dir, "staging"),
 		files:    fsys,
+		spaceOf:  diskspace.Of,
 		hashes:   digestsOnly{},
 		monitor:  noMonitor{},
 		verified: cache.New[digest.Digest, verification](maxVerified),

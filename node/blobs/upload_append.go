@@ -93,7 +93,7 @@ func fillBuffer(r io.Reader, buf []byte) (n int, err error) {
 // write appends b to the upload, and counts and hashes the bytes written. It returns a fullError if the store has no
 // space.
 func (u *Uploads) write(up *upload, f file, b []byte) error {
-	if err := u.store.tryAcquireSpace(int64(len(b))); err != nil {
+	if err := u.store.acquireSpace(int64(len(b)), unknownSize); err != nil {
 		return err
 	}
 	defer u.store.releaseSpace(int64(len(b))) // counted in u.bytes by then

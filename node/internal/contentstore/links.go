@@ -1,6 +1,7 @@
 package contentstore
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,6 +14,8 @@ import (
 
 const (
 	linkKey = "containerd/"
+	// ownCopy and ownRecord replace the size of a layer after Keep. Earlier releases skip such a record.
+	ownCopy, ownRecord = -1, "own"
 	// maxUnlinks is how many deletions fit in one transaction.
 	maxUnlinks = 5000
 )
@@ -25,6 +28,8 @@ func (o *Overlay) loadLinks() error {
 		for d, b := range tx.Each(linkKey, "") {
 			if size, err := strconv.ParseInt(string(b), 10, 64); err == nil {
 				o.links[digest.Digest(d)] = size
+			} else if string(b) == ownRecord {
+				o.links[digest.Digest(d)] = ownCopy
 			}
 		}
 		return tx.Err()
@@ -33,10 +38,38 @@ func (o *Overlay) loadLinks() error {
 
 // Link durably makes containerd's file of d a part of the node's cache. It also works on a full disk.
 func (o *Overlay) Link(d digest.Digest, size int64) error {
+	return o.save(d, size, strconv.FormatInt(size, 10))
+}
+
+// Keep gives the node its own copy of the cached layer d, and marks it as one that should outlast containerd's. A later
+// Link removes the mark.
+func (o *Overlay) Keep(ctx context.Context, d digest.Digest) error {
+	defer o.own.NewLease().Add(d).Release()
+	if err := o.Restore(ctx, d); err != nil {
+		return err
+	}
+	if _, err := o.own.Stat(d); err != nil {
+		return err
+	}
+	if err := o.own.Sync(d); err != nil {
+		return err
+	}
+	return o.save(d, ownCopy, ownRecord)
+}
+
+// IsKept reports whether the node has the copy of d that Keep has made.
+func (o *Overlay) IsKept(d digest.Digest) bool {
+	_, err := o.own.Stat(d)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return err == nil && o.links[d] == ownCopy
+}
+
+func (o *Overlay) save(d digest.Digest, size int64, record string) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	err := kv.MakeRoom(o.records, func(tx kv.Txn) error {
-		return tx.Set(linkKey+d.String(), strconv.AppendInt(nil, size, 10))
+		return tx.Set(linkKey+d.String(), []byte(record))
 	})
 	if err != nil {
 		return fmt.Errorf("saving that containerd has %s: %w", d, err)
@@ -86,5 +119,5 @@ func (o *Overlay) linkedSize(d digest.Digest) (size int64, ok bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	size, ok = o.links[d]
-	return size, ok
+	return size, ok && size != ownCopy
 }

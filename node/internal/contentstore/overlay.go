@@ -7,7 +7,7 @@
 // These files may belong to anybody's private images. So a file is part of the node's cache only if it is linked: the
 // node had the same blob, or a registry has shown that it has it. Links are stored in the bucket store.Storage:
 //
-//	containerd/sha256:…   the blob's size in bytes, in decimal
+//	containerd/sha256:…   the blob's size in bytes, in decimal; or "own" for no link, because the own copy must stay
 //
 // A link whose file is missing, unreadable or damaged counts as a missing blob.
 //
@@ -40,14 +40,16 @@ const MinSize = 128 << 10
 
 // An Overlay reads the node's own blobs, and the linked ones in containerd's store. It is safe for concurrent use.
 type Overlay struct {
+	Forecast *Forecast
+
 	dir     string
 	own     *blobs.Store
 	records kv.Bucket
 	log     *slog.Logger
 	damaged *cache.LRU[digest.Digest, time.Time] // modification times of containerd's damaged files
 
-	mu    sync.Mutex // also held while links are saved
-	links map[digest.Digest]int64
+	mu    sync.Mutex              // also held while links are saved
+	links map[digest.Digest]int64 // sizes, or ownCopy
 }
 
 // NewOverlay returns an Overlay of own and containerd's store in dir, which need not exist yet. If dir is "", it has
@@ -61,6 +63,7 @@ func NewOverlay(dir string, own *blobs.Store, records kv.Bucket, log *slog.Logge
 		damaged: cache.New[digest.Digest, time.Time](maxDamaged),
 		links:   map[digest.Digest]int64{},
 	}
+	o.Forecast = newForecast(o)
 	if err := o.loadLinks(); err != nil {
 		log.Warn("cannot read which cached layers containerd has; they will be downloaded again", "err", err)
 	}

@@ -7,11 +7,13 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -149,5 +151,52 @@ func TestDigestIsNotAPath(t *testing.T) {
 	t.Parallel()
 	if _, _, ok := newFixture(t).OpenUnknown(digest.Digest("sha256:../sha256/" + layer.Encoded())); ok {
 		t.Error("OpenUnknown follows a path")
+	}
+}
+
+func TestKeep(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.drop()
+	f.must(f.Keep(t.Context(), layer))
+	f.restart()
+	if !f.IsKept(layer) || f.location() != "node" {
+		t.Errorf("after a restart, the layer is at %q, and kept: %t", f.location(), f.IsKept(layer))
+	}
+	f.must(f.own.Delete(layer))
+	if f.IsKept(layer) || f.location() != "nowhere" || f.Status().Damaged > 0 {
+		t.Errorf("the mark counts as a copy or a link: %+v", f.Status())
+	}
+}
+
+func TestForecast(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		mediaType string
+		isStored  bool
+		want      int64
+	}{
+		"compressed":     {"layer.tar+gzip", false, 3200},
+		"plain":          {"layer.tar", false, 1700},
+		"only to unpack": {"layer.tar+zstd", true, 2400},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFixture(t)
+			if !c.isStored {
+				f.deleteLayer()
+			}
+			f.Forecast.Add(manifest, manifest, []image.Descriptor{{MediaType: c.mediaType, Digest: layer, Size: 800}})
+			if got := f.Forecast.writes[layer].bytes; got != c.want {
+				t.Errorf("%s: %d bytes are expected, want %d", name, got, c.want)
+			}
+			time.Sleep(time.Hour)
+			if !f.Forecast.Review([]digest.Digest{manifest}) || !f.Forecast.Review(nil) {
+				t.Errorf("%s: containerd got no time to unpack", name)
+			}
+			time.Sleep(2 * minUnpackTime)
+			if f.Forecast.Review(nil) || f.own.Usage().Expected != 0 || f.Suffices() != c.isStored {
+				t.Errorf("%s: after the pull: %+v, %+v", name, f.own.Usage(), f.Status())
+			}
+		})
 	}
 }

@@ -14,6 +14,8 @@ type ContainerdStatus struct {
 	Bytes   int64  `json:"bytes"`             // their size, which does not count against the quota
 	Damaged int    `json:"damaged,omitempty"` // number of containerd's files that the node found damaged
 	Fault   string `json:"fault,omitempty"`   // why the node cannot read the store
+	// Discards is true if containerd has deleted the layers of its last pull after unpacking them.
+	Discards bool `json:"discards,omitempty"`
 }
 
 // Status returns the current state of containerd's store, or nil if none is configured.
@@ -21,7 +23,7 @@ func (o *Overlay) Status() *ContainerdStatus {
 	if !o.IsEnabled() {
 		return nil
 	}
-	var s ContainerdStatus
+	s := ContainerdStatus{Discards: o.Forecast.Discards()}
 	for _, size := range o.Linked() {
 		s.Layers++
 		s.Bytes += size
@@ -35,6 +37,11 @@ func (o *Overlay) Status() *ContainerdStatus {
 		s.Fault = err.Error()
 	}
 	return &s
+}
+
+// Suffices reports whether pulled layers stay available without copies of the node's own.
+func (o *Overlay) Suffices() bool {
+	return o.Forecast.SharesDisk() && !o.Forecast.Discards() && o.checkReadable() == nil
 }
 
 // checkReadable tries to open one of containerd's blobs. Their modes depend on containerd's umask.

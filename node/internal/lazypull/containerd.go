@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"runtime"
 	"slices"
 	"time"
@@ -136,30 +135,44 @@ type ChainRequest struct {
 	Owed bool `json:"owed,omitempty"`
 }
 
-// checkSpace returns an error unless the snapshotter's disk can take layers, and those that are still arriving.
-// containerd gets each blob and its files. On the same disk, the node has the blob and the tar until then.
-func (s *Starter) checkSpace(req ChainRequest, layers []*layer) error {
-	isShared := s.deps.Blobs.Usage().Disk == req.Disk
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	arriving := maps.Clone(s.layers)
-	maps.DeleteFunc(arriving, func(_ string, l *layer) bool { return l.Chain == "" || !l.isPending() })
+// snapshotBytes returns what containerd and the snapshotter write for layers: each blob and its files.
+func snapshotBytes(layers ...*layer) (n int64) {
 	for _, l := range layers {
-		arriving[l.ID] = l
+		n += l.blobSize() + l.Size + l.Size/8 // small files take whole blocks
 	}
-	var need int64
-	for _, l := range arriving {
-		need += l.Size + l.blobSize()
-		for _, blob := range l.requiredBlobs() {
-			if isShared && !l.Whole {
-				need += blob.Size
-			}
-		}
+	return n
+}
+
+// checkSpace returns an error unless the snapshotter's disk can take layers, and those that are still arriving. If it
+// is not the node's disk, it keeps the same percentage free.
+func (s *Starter) checkSpace(req ChainRequest, layers []*layer) error {
+	u, need := s.deps.Blobs.Usage(), snapshotBytes(layers...)
+	if req.Disk == 0 || u.Disk == 0 {
+		return nil
 	}
-	if need += need / 8; req.Disk > 0 && need > req.Free { // small files take whole blocks
-		return fmt.Errorf("that needs %s on containerd's disk, and %s are free", units.Bytes(need), units.Bytes(req.Free))
+	keep := int64(float64(u.KeepFree) / float64(u.Disk) * float64(req.Disk))
+	if u.Disk == req.Disk {
+		keep += u.Expected
+	} else {
+		need += s.arrivingBytes(layers)
+	}
+	if need > req.Free-keep {
+		return fmt.Errorf("that needs %s on containerd's disk; %s are free, and %s must stay free",
+			units.Bytes(need), units.Bytes(req.Free), units.Bytes(keep))
 	}
 	return nil
+}
+
+// arrivingBytes returns the snapshotBytes of containerd's pending layers, except the given ones.
+func (s *Starter) arrivingBytes(except []*layer) (n int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for id, l := range s.layers {
+		if l.Chain != "" && l.isPending() && !slices.ContainsFunc(except, func(e *layer) bool { return e.ID == id }) {
+			n += snapshotBytes(l)
+		}
+	}
+	return n
 }
 
 // MountChain starts a lazy pull of a layer that containerd lacks, and of those above it. It returns the layer to mount,

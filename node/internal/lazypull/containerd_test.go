@@ -12,6 +12,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -85,6 +86,7 @@ func TestEarlyStartNeedsSpace(t *testing.T) {
 			req := ChainRequest{Chain: f.layer.diffID().String(), Free: free, Disk: 1}
 			if tt.shared {
 				req.Disk = n.starter.deps.Blobs.Usage().Disk
+				n.starter.deps.Blobs.SetLimits(blobs.Limits{KeepFree: free / int64(tt.copies)}, nil)
 			}
 			_, err := n.starter.MountChain(t.Context(), req)
 			if why := n.starter.Fetches()[0].Why; (err == nil) != tt.early || strings.Contains(why, "are free") == tt.early {

@@ -70,8 +70,19 @@ func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*lay
 	for _, l := range reserved {
 		wants = append(wants, l.requiredBlobs()...)
 	}
-	if st.release, err = s.deps.Blobs.Reserve(ctx, wants); err != nil {
+	var snapshots int64
+	if p.request.Disk == s.deps.Blobs.Usage().Disk {
+		snapshots = snapshotBytes(missing...)
+	}
+	written := s.deps.Blobs.Expect(snapshots)
+	unreserve, err := s.deps.Blobs.Reserve(ctx, wants)
+	if err != nil {
+		written()
 		return nil, errdefs.SpaceError(err)
+	}
+	st.release = func() {
+		unreserve()
+		written()
 	}
 	return st, nil
 }

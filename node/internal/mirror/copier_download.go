@@ -29,8 +29,11 @@ func (c *Copier) take(
 ) (heldImage, error) {
 	err := errNoCopy
 	for _, holder := range o.Holders {
-		if holder == c.deps.Net.ID() || errdefs.IsFull(err) {
+		if errdefs.IsFull(err) {
 			break
+		}
+		if holder == c.deps.Net.ID() {
+			return c.keep(ctx, o.Key, makeSpace)
 		}
 		dl := copyDownload{puller: c.deps.Puller, holder: holder, onProgress: onProgress}
 		var img copiedImage
@@ -40,10 +43,33 @@ func (c *Copier) take(
 		}
 		if err == nil {
 			c.deps.Signatures.copyFromMembers(ctx, img.ref.Repository(), img.Root.Digest)
-			return heldImage{img.Name, img.Root.Digest}, nil
+			return c.keep(ctx, o.Key, makeSpace)
 		}
 	}
 	return heldImage{}, err
+}
+
+// keep makes the held image with this key independent of containerd. The kubelets may all remove it at the same time.
+func (c *Copier) keep(ctx context.Context, key string, makeSpace MakeSpace) (heldImage, error) {
+	img, m, err := c.find(key)
+	if err != nil {
+		return heldImage{}, err
+	}
+	deps, borrowed := &c.deps.Puller.deps, c.borrowedLayers(m)
+	var need int64
+	for _, b := range borrowed {
+		stored, _ := deps.Blobs.Stat(b.digest) // 0 if it is missing
+		need += b.size - stored
+	}
+	if err := makeSpace(ctx, need, img.LastPull); err != nil {
+		return heldImage{}, err
+	}
+	for _, b := range borrowed {
+		if err := deps.Layers.Keep(ctx, b.digest); err != nil {
+			return heldImage{}, fmt.Errorf("copying a layer from containerd's store: %w", errdefs.SpaceError(err))
+		}
+	}
+	return heldImage{img.pulledAs.Name(), img.Root.Digest}, nil
 }
 
 // askHolder connects to holder, and returns its description of the image with this key.

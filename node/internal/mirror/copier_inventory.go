@@ -8,6 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/contentstore"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -24,9 +25,10 @@ func (c *Copier) inventory() (copyInventory, error) {
 		return copyInventory{}, err
 	}
 	a := copyInventory{
-		Takes: c.copies > 0 && !c.deps.Pause.Active(),
-		Zone:  c.deps.Site.members.zones.local(),
-		Held:  map[string]int64{},
+		Takes:    c.copies > 0 && !c.deps.Pause.Active(),
+		Zone:     c.deps.Site.members.zones.local(),
+		Held:     map[string]int64{},
+		Borrowed: map[string]bool{},
 	}
 	held := map[string]heldImage{}
 	for _, img := range all {
@@ -35,6 +37,9 @@ func (c *Copier) inventory() (copyInventory, error) {
 				key := copyKey(img.ID(), m.digest)
 				a.Held[key] = copyAge(c.deps.Clock.Now(), img.LastPull)
 				held[key] = heldImage{img.pulledAs.Name(), img.Root.Digest}
+				if len(c.borrowedLayers(m)) > 0 {
+					a.Borrowed[key] = true
+				}
 			}
 		}
 	}
@@ -93,15 +98,36 @@ func (c *Copier) isOffered(img CachedImage, m listedBlob) bool {
 	return ok && !slices.ContainsFunc(listed, isMissing)
 }
 
-// describe returns what a member needs to copy the image with this key.
-func (c *Copier) describe(key string) (copyDescription, error) {
+// borrowedLayers returns the layers of manifest m that only containerd stores, or may soon.
+func (c *Copier) borrowedLayers(m listedBlob) []listedBlob {
+	layers := c.deps.Puller.deps.Layers
+	if !layers.IsEnabled() {
+		return nil
+	}
+	listed, _ := c.deps.Cache.outline(m.digest)
+	return slices.DeleteFunc(slices.Clone(listed), func(b listedBlob) bool {
+		return b.size < contentstore.MinSize || layers.IsKept(b.digest)
+	})
+}
+
+// find returns the offered image with this key, and its manifest.
+func (c *Copier) find(key string) (CachedImage, listedBlob, error) {
 	all, err := c.deps.Cache.List()
 	for _, img := range all {
 		for _, m := range c.manifestsOf(img) {
 			if copyKey(img.ID(), m.digest) == key && c.isOffered(img, m) {
-				return c.deps.Puller.describeCopy(img, m.digest), nil
+				return img, m, nil
 			}
 		}
 	}
-	return copyDescription{}, cmp.Or(err, errdefs.ErrNotFound)
+	return CachedImage{}, listedBlob{}, cmp.Or(err, errdefs.ErrNotFound)
+}
+
+// describe returns what a member needs to copy the image with this key.
+func (c *Copier) describe(key string) (copyDescription, error) {
+	img, m, err := c.find(key)
+	if err != nil {
+		return copyDescription{}, err
+	}
+	return c.deps.Puller.describeCopy(img, m.digest), nil
 }

@@ -44,7 +44,8 @@ func (s copySurvey) plan(n int) map[peer.ID][]copyOrder {
 		for _, p := range s.place(n, key, ages[key], holders[key]) {
 			// A holder that has missed a use gets an order too, from which it learns the time and the tags.
 			age, isHeld := s[p].Held[key]
-			if s[p].Takes && (!isHeld || age > ages[key]+copyAgeSlack.Milliseconds()) && len(orders[p]) < maxCopyOrders {
+			isCurrent := isHeld && !s[p].Borrowed[key] && age <= ages[key]+copyAgeSlack.Milliseconds()
+			if s[p].Takes && !isCurrent && len(orders[p]) < maxCopyOrders {
 				orders[p] = append(orders[p], order)
 			}
 		}
@@ -52,17 +53,24 @@ func (s copySurvey) plan(n int) map[peer.ID][]copyOrder {
 	return orders
 }
 
-// place returns up to n members that should have an image. It prefers further zones, and then the holders.
+// place returns up to n members that should have an image. It prefers further zones, then the holders with their own
+// copy, and then those that can make one from containerd's files.
 func (s copySurvey) place(n int, key string, age int64, holders []peer.ID) (chosen []peer.ID) {
-	var takers []peer.ID
+	owners := slices.DeleteFunc(slices.Clone(holders), func(p peer.ID) bool { return s[p].Borrowed[key] })
+	var borrowers, takers []peer.ID
 	for p, inventory := range s {
 		_, isHeld := inventory.Held[key]
-		if limit, isDeclined := inventory.Declined[key]; inventory.Takes && !isHeld && (!isDeclined || age < limit) {
+		limit, isDeclined := inventory.Declined[key]
+		switch {
+		case !inventory.Takes, isDeclined && age >= limit:
+		case !isHeld:
 			takers = append(takers, p)
+		case inventory.Borrowed[key]:
+			borrowers = append(borrowers, p)
 		}
 	}
 	zones, others := map[string]bool{}, []peer.ID{}
-	for i, p := range slices.Concat(holders, rankPeers(key, takers)) {
+	for i, p := range slices.Concat(owners, rankPeers(key, borrowers), rankPeers(key, takers)) {
 		if zone := s[p].Zone; i == 0 || zone != "" && !zones[zone] {
 			zones[zone], chosen = true, append(chosen, p)
 		} else {

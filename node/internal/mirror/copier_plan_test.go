@@ -19,6 +19,10 @@ func TestCopyPlan(t *testing.T) {
 	}
 	empty := func(zone string) copyInventory { return copyInventory{Takes: true, Zone: zone} }
 	removed := copyInventory{Takes: true, Declined: map[string]int64{"k": hour}}
+	borrower := holder("", 0)
+	borrower.Borrowed = map[string]bool{"k": true}
+	full := borrower
+	full.Declined = map[string]int64{"k": 0}
 	for name, test := range map[string]struct {
 		survey copySurvey
 		want   []peer.ID
@@ -33,6 +37,9 @@ func TestCopyPlan(t *testing.T) {
 		"unknown zone":    {copySurvey{"a": holder("x", 0), "b": holder("x", 0), "c": empty("")}, nil},
 		"missed a use":    {copySurvey{"a": holder("", 0), "b": holder("", 200*hour), "c": empty("")}, []peer.ID{"b"}},
 		"removed":         {copySurvey{"a": holder("", 2*hour), "b": removed}, nil},
+		"in containerd":   {copySurvey{"a": borrower, "b": borrower, "c": empty("")}, []peer.ID{"a", "b"}},
+		"enough own":      {copySurvey{"a": borrower, "b": holder("", 900), "c": holder("", 900)}, nil},
+		"no space":        {copySurvey{"a": full, "b": holder("", 0), "c": empty("")}, []peer.ID{"c"}},
 		"used again":      {copySurvey{"a": holder("", 0), "b": removed}, []peer.ID{"b"}},
 	} {
 		if got := slices.Sorted(maps.Keys(test.survey.plan(2))); !slices.Equal(got, test.want) {

@@ -35,6 +35,8 @@ type (
 		Takes bool             `json:"takes,omitempty"` // it accepts orders
 		Zone  string           `json:"zone,omitempty"`
 		Held  map[string]int64 `json:"held,omitempty"` // ages by key
+		// Borrowed has the held images that it would lose if containerd removed them.
+		Borrowed map[string]bool `json:"borrowed,omitempty"`
 		// Declined has the images that it takes only if their age is lower than this one.
 		Declined map[string]int64 `json:"declined,omitempty"`
 	}
@@ -56,8 +58,8 @@ type (
 )
 
 const (
-	// maxCopyKeys limits each list of an inventory, so that both fit into MaxViewResponse.
-	maxCopyKeys = 5000
+	// maxCopyKeys limits each list of an inventory, so that all fit into MaxViewResponse.
+	maxCopyKeys = 3500
 	// maxCopyOrders limits the orders in a request and those that wait. maxOrderHolders limits the holders in one.
 	maxCopyOrders, maxOrderHolders = 100, 3
 )

@@ -108,6 +108,7 @@ func (p *Puller) newBlobReader(
 	r := &blobReader{blobRequest: blobRequest{puller: p, who: who, ref: ref, desc: want}, ctx: ctx}
 	if !transfers.IsBackground(ctx) {
 		r.pull = p.deps.Transfers.PullList.BeginRead(ctx, ref.Name(), want.Digest)
+		p.forecast(r.blobRequest)
 	}
 	return r
 }

@@ -3,12 +3,14 @@ package overview
 import (
 	"cmp"
 	"crypto/x509"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/diskspace"
 	"github.com/dockchains/dockchain/internal/health"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/retention"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -101,6 +103,14 @@ func (n nodeState) diskProblem() *health.Problem {
 	}
 	if p := cmp.Or(space, health.Storage(s.Used, s.Quota, s.Free, s.KeepFree)); p != nil || !n.isFull {
 		return p
+	}
+	if s.Containerd != nil && s.Containerd.Discards {
+		return &health.Problem{
+			Text: "some images do not fit, and containerd discards their layers, so this machine cannot share them",
+			Cause: fmt.Sprintf("%s are free above storage.keep_free, and containerd's own files come first",
+				units.Bytes(max(s.Free-s.KeepFree, 0))),
+			Fix: "enlarge the disk or storage.quota, or turn off containerd's discard_unpacked_layers",
+		}
 	}
 	return &health.Problem{
 		Text:  "some images do not fit, so they are passed on without being cached",

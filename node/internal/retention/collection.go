@@ -75,8 +75,10 @@ type collection struct {
 	grace      time.Duration
 	wantBytes  int64     // bytes that a blocked writer needs; 0 if none is waiting
 	usedBefore time.Time // if set, images that were used since are not evicted
+	isUrgent   bool      // the kubelet may evict pods, so StorageConfig.Settle does not apply
 	res        Collected
-	tags       mirror.TagIndex // nil until the first cached image is evicted
+	trimmed    map[digest.Digest]bool // the files that trimmed images had
+	tags       mirror.TagIndex        // nil until the first cached image is evicted
 }
 
 // Collect deletes unused files, and evicts images if the disk usage is over its limits.
@@ -195,6 +197,7 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	}, func(d digest.Digest, size int64) {
 		c.res.Recent -= size
 		went(d, size)
+		c.linkTrimmed(d, size)
 	})
 	left := c.cutoff(partialGrace)
 	if overLimit || c.req.Grace != nil {
@@ -209,7 +212,9 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	if c.req.DryRun {
 		return errdefs.SpaceError(err)
 	}
-	err = errors.Join(err, c.gc.deps.Layers.Prune(needed))
+	linked := maps.Clone(needed)
+	maps.Copy(linked, c.trimmed)
+	err = errors.Join(err, c.gc.deps.Layers.Prune(linked))
 	return errdefs.SpaceError(errors.Join(err, c.gc.pruneTorrents(needed, c.began), c.gc.deps.Seeder.PruneNames()))
 }
 
@@ -243,9 +248,7 @@ func (c *collection) target() (bytes int64, overLimit bool) {
 	if u.Quota > 0 && used > u.Quota {
 		bytes = min(bytes, u.Quota-u.Quota/lowWater)
 	}
-	if u.Disk > 0 && u.Free < u.KeepFree {
-		bytes = min(bytes, used-(u.KeepFree-u.Free))
-	}
+	bytes = min(bytes, used-diskShortfall(u, 0))
 	if c.wantBytes > 0 {
 		bytes = min(bytes, used-c.wantBytes-u.Quota/lowWater)
 	}

@@ -117,9 +117,10 @@ type ownShares interface {
 // Collector is the garbage collector. It deletes unused files, evicts images when space is short, and lists, removes
 // and blocks images for the user.
 type Collector struct {
-	deps CollectorDeps
-	log  *slog.Logger
-	disk *diskState
+	deps       CollectorDeps
+	log        *slog.Logger
+	disk       *diskState
+	duplicates *deduplicator
 
 	useMu sync.Mutex // held from draining deps.Reads until the access times have them
 }
@@ -127,6 +128,7 @@ type Collector struct {
 // NewCollector returns a Collector. It sets the limits of deps.Blobs, which then calls it to reclaim space.
 func NewCollector(deps CollectorDeps, log *slog.Logger) *Collector {
 	gc := &Collector{deps: deps, log: log, disk: newDiskState()}
+	gc.duplicates = &deduplicator{gc: gc, dropper: contentstore.NewDropper(deps.Layers), kept: map[digest.Digest]bool{}}
 	deps.Blobs.SetLimits(deps.PinState.Cfg.Limits(deps.Blobs.Usage().Disk), gc.reclaim)
 	return gc
 }
@@ -136,7 +138,7 @@ func (gc *Collector) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { gc.runGC(ctx) })
 	if gc.deps.Net != nil && gc.deps.Layers.IsEnabled() {
-		wg.Go(func() { gc.runDeduplication(ctx) })
+		wg.Go(func() { gc.duplicates.run(ctx) })
 	}
 	if gc.deps.Net != nil {
 		wg.Go(func() { gc.runReplication(ctx) })

@@ -53,8 +53,5 @@ func shortfall(u blobs.Usage, need int64) (n int64) {
 	if u.Quota > 0 {
 		n = max(n, u.Used()+need-u.Quota)
 	}
-	if u.Disk > 0 {
-		n = max(n, need+u.KeepFree-u.Free)
-	}
-	return n
+	return max(n, diskShortfall(u, need))
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -27,40 +28,75 @@ const (
 
 // A deduplicator drops the node's copies of cached layers that containerd has too.
 type deduplicator struct {
-	gc      *Collector
+	gc *Collector
+
+	mu      sync.Mutex // held during a scan
 	dropper *contentstore.Dropper
 	kept    map[digest.Digest]bool // duplicates that must stay; they are no reason to list all images again
 }
 
-// runDeduplication drops duplicate layers until ctx is done.
-func (gc *Collector) runDeduplication(ctx context.Context) {
-	dd := deduplicator{gc: gc, dropper: contentstore.NewDropper(gc.deps.Layers), kept: map[digest.Digest]bool{}}
+// run drops duplicate layers until ctx is done.
+func (dd *deduplicator) run(ctx context.Context) {
+	interval := min(max(dd.gc.deps.PinState.Cfg.Settle/4, minScanInterval), maxScanInterval)
+	dd.mu.Lock()
+	defer dd.mu.Unlock()
 	defer dd.dropper.Close()
-	interval := min(max(gc.deps.PinState.Cfg.Settle/4, minScanInterval), maxScanInterval)
 	for scan := 0; dd.awaitScan(ctx, interval); scan++ {
 		if scan%scansPerReview == 0 {
 			clear(dd.kept)
 		}
-		if err := dd.dropper.Rescue(ctx); err != nil && ctx.Err() == nil {
-			gc.log.Warn("cannot keep a layer that containerd has discarded", "err", err)
-		}
+		dd.rescue(ctx)
 		if err := dd.scan(ctx); err != nil && ctx.Err() == nil {
-			gc.log.Warn("cannot drop the layers that containerd has", "err", err)
+			dd.gc.log.Warn("cannot drop the layers that containerd has", "err", err)
 		}
 	}
+}
+
+func (dd *deduplicator) rescue(ctx context.Context) {
+	if err := dd.dropper.Rescue(ctx); err != nil && ctx.Err() == nil {
+		dd.gc.log.Warn("cannot keep a layer that containerd has discarded", "err", err)
+	}
+}
+
+// sleep is [retry.Sleep] with mu released.
+func (dd *deduplicator) sleep(ctx context.Context, d time.Duration) bool {
+	dd.mu.Unlock()
+	defer dd.mu.Lock()
+	return retry.Sleep(ctx, d)
+}
+
+// dropAll drops the merely cached copies that containerd has, however new, and closes the files that it has deleted.
+// The site's copies go last: only if less than KeepFree is left.
+func (dd *deduplicator) dropAll(ctx context.Context) error {
+	deps := dd.gc.deps
+	dd.mu.Lock()
+	defer dd.mu.Unlock()
+	if deps.Net == nil || !deps.Layers.IsEnabled() || ctx.Err() != nil {
+		return nil
+	}
+	dd.rescue(ctx)
+	before, u := deps.Blobs.Cutoff(time.Now()), deps.Blobs.Usage()
+	duplicates, err := dd.dropper.Duplicates()
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(duplicates, func(d digest.Digest, _ time.Time) bool {
+		return u.Free >= u.KeepFree && deps.Layers.IsKept(d)
+	})
+	return dd.drop(ctx, duplicates, before, func(*storedImage) bool { return false })
 }
 
 // awaitScan waits for interval, and drops unsynced copies meanwhile. It returns false once ctx is done.
 func (dd *deduplicator) awaitScan(ctx context.Context, interval time.Duration) bool {
 	for ; interval > unsyncedScanInterval && dd.dropper.KeepsLayers(); interval -= unsyncedScanInterval {
-		if !retry.Sleep(ctx, unsyncedScanInterval) {
+		if !dd.sleep(ctx, unsyncedScanInterval) {
 			return false
 		}
 		if err := dd.scanUnsynced(ctx); err != nil {
 			dd.gc.log.Debug("cannot drop unsynced layers", "err", err) // a later scan warns
 		}
 	}
-	return retry.Sleep(ctx, interval)
+	return dd.sleep(ctx, interval)
 }
 
 // scanUnsynced drops the unsynced copies that containerd has, however new. Nobody was promised those.
@@ -86,7 +122,7 @@ func (dd *deduplicator) scan(ctx context.Context) error {
 		return err
 	}
 	maps.DeleteFunc(duplicates, func(d digest.Digest, committed time.Time) bool {
-		return dd.kept[d] || committed.After(before) || !deps.Blobs.IsIdle(d, before)
+		return dd.kept[d] || deps.Layers.IsKept(d) || committed.After(before) || !deps.Blobs.IsIdle(d, before)
 	})
 	return dd.drop(ctx, duplicates, before, dd.mayBeUnpacking)
 }

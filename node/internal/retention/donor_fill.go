@@ -218,7 +218,7 @@ func (d *Donor) describe(ctx context.Context, c *candidate) bool {
 func (d *Donor) fits(size int64) bool {
 	u := d.deps.Blobs.Usage()
 	free := func(most, used int64) bool { return most-used-most/headroom >= size }
-	return (u.Quota == 0 || free(u.Quota, u.Used())) && (u.Free == 0 || u.Free-u.KeepFree-u.KeepFree/headroom >= size)
+	return (u.Quota == 0 || free(u.Quota, u.Used())) && (u.Free == 0 || u.Free-u.Expected-u.KeepFree-u.KeepFree/headroom >= size)
 }
 
 // errBusy cancels a download into donated disk space when another transfer starts.

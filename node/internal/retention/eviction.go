@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -42,14 +44,22 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 	if c.wantBytes > 0 && p.used > c.gc.deps.Blobs.Usage().Used()-c.wantBytes {
 		return nil
 	}
+	c.trimmed = map[digest.Digest]bool{}
 	evicted := map[*storedImage]bool{}
 	stays := func(u *storedImage) bool { return !evicted[u] }
 	for _, v := range victims {
 		// A pull may have begun since the plan was made.
-		if slices.ContainsFunc(v.parents, stays) || c.isInUse(s, v, before) || !c.req.DryRun && !c.evict(ctx, v) {
+		if slices.ContainsFunc(v.parents, stays) || c.isInUse(s, v, before) {
 			continue
 		}
-		evicted[v] = true
+		if p.trimmed[v] {
+			evicted[v] = c.trim(v, p)
+		} else {
+			evicted[v] = c.req.DryRun || c.evict(ctx, v)
+		}
+		if !evicted[v] || p.trimmed[v] && p.frees[v] == 0 {
+			continue
+		}
 		c.res.Images++
 		c.add(CollectedItem{
 			Kind:   "image",
@@ -59,7 +69,7 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 			Why:    c.evictionReason(v),
 		})
 	}
-	s.images = slices.DeleteFunc(s.images, func(u *storedImage) bool { return evicted[u] })
+	s.images = slices.DeleteFunc(s.images, func(u *storedImage) bool { return evicted[u] && !p.trimmed[u] })
 	return nil
 }
 
@@ -71,7 +81,7 @@ func (c *collection) isInUse(s *liveSet, u *storedImage, before time.Time) bool 
 		return true
 	}
 	isLeased := func(u *storedImage) bool { return s.leased[u.root] || !deps.Blobs.IsIdle(u.root, before) }
-	return u.idleTime(deps.Clock.Now()) <= deps.PinState.Cfg.Settle ||
+	return !c.isUrgent && u.idleTime(deps.Clock.Now()) <= deps.PinState.Cfg.Settle ||
 		isLeased(u) || slices.ContainsFunc(u.children, isLeased)
 }
 
@@ -99,13 +109,41 @@ func (c *collection) evictionReason(u *storedImage) string {
 	return strings.Join(parts, ", ")
 }
 
-// evict removes image u and reports whether it did. It keeps an image that has been pinned, used or pulled since u was
-// listed. After a crash, the next garbage collection finishes the removal.
+// isWantedAgain reports whether u has been pinned, used or pulled since it was listed.
+func (c *collection) isWantedAgain(u *storedImage) bool {
+	deps := &c.gc.deps
+	return deps.PinState.IsPinned(u.root) || deps.PinState.isKept(u.infohash) ||
+		deps.Seeder.LastAccess(u.root, u.lastUsed).After(u.lastUsed) ||
+		slices.Contains(deps.Clients.LeasedImages(0), u.root)
+}
+
+// trim gives up the node's copies of u's large layers, and reports whether it did. u keeps its records and small blobs,
+// and the layers that containerd has.
+func (c *collection) trim(u *storedImage, p *evictionPlan) bool {
+	if c.isWantedAgain(u) {
+		return false
+	}
+	for _, d := range u.files {
+		c.trimmed[d] = true
+	}
+	u.files = slices.DeleteFunc(slices.Clone(u.files), p.isLarge)
+	return true
+}
+
+// linkTrimmed replaces the deleted copy of a trimmed layer with containerd's, if there is one.
+func (c *collection) linkTrimmed(d digest.Digest, size int64) {
+	if _, ok := c.gc.deps.Layers.Committed(d); !ok || !c.trimmed[d] || c.req.DryRun {
+		return
+	}
+	if err := c.gc.deps.Layers.Link(d, size); err != nil {
+		c.gc.log.Warn("cannot use containerd's copy of an evicted layer", "digest", d, "err", err)
+	}
+}
+
+// evict removes image u and reports whether it did. After a crash, the next garbage collection finishes the removal.
 func (c *collection) evict(ctx context.Context, u *storedImage) bool {
 	gc := c.gc
-	if gc.deps.PinState.IsPinned(u.root) || gc.deps.PinState.isKept(u.infohash) ||
-		gc.deps.Seeder.LastAccess(u.root, u.lastUsed).After(u.lastUsed) ||
-		slices.Contains(gc.deps.Clients.LeasedImages(0), u.root) {
+	if c.isWantedAgain(u) {
 		return false
 	}
 	var err error

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/blobs"
 )
 
 // evictionPlan computes how much space the eviction of images would free.
@@ -16,6 +18,10 @@ type evictionPlan struct {
 	isIdle   func(digest.Digest) bool // whether the blob store would let a file go
 	used     int64                    // disk usage after the planned evictions
 	frees    map[*storedImage]int64   // the chosen images
+
+	// While small blobs take less than reserve, a chosen image of a registry is only trimmed: it loses its large blobs.
+	small, reserve int64
+	trimmed        map[*storedImage]bool
 }
 
 // newPlan returns an eviction plan with no images chosen yet. Its initial disk usage excludes the files that garbage
@@ -27,7 +33,11 @@ func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error
 		refCount: map[digest.Digest]int{},
 		isIdle:   func(d digest.Digest) bool { return store.IsIdle(d, before) },
 		frees:    map[*storedImage]int64{},
+		trimmed:  map[*storedImage]bool{},
 		used:     store.Usage().Used(),
+	}
+	if c.req.To == nil {
+		p.reserve = store.Usage().SmallReserve * 3 / 4 // the rest is for new images
 	}
 	for _, set := range []map[digest.Digest]bool{s.registry, s.loose, s.leased} {
 		for d := range set {
@@ -43,6 +53,8 @@ func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error
 		p.sizes[d] = size
 		if p.refCount[d] == 0 && p.isIdle(d) {
 			p.used -= size
+		} else if !p.isLarge(d) {
+			p.small += size
 		}
 		return nil
 	})
@@ -79,15 +91,26 @@ func (p *evictionPlan) choose(queue []*storedImage, target int64, inUse func(*st
 }
 
 func (p *evictionPlan) remove(u *storedImage) {
+	p.trimmed[u] = u.reason == upstreamImage && u.infohash == "" && p.small < p.reserve
 	var freed int64
 	for _, d := range u.files {
-		if p.refCount[d]--; p.refCount[d] == 0 && p.isIdle(d) {
-			freed += p.sizes[d]
+		if p.trimmed[u] && !p.isLarge(d) {
+			continue
+		}
+		p.refCount[d]--
+		if p.refCount[d] > 0 || !p.isIdle(d) {
+			continue
+		}
+		freed += p.sizes[d]
+		if !p.isLarge(d) {
+			p.small -= p.sizes[d]
 		}
 	}
 	p.frees[u] = freed
 	p.used -= freed
 }
+
+func (p *evictionPlan) isLarge(d digest.Digest) bool { return p.sizes[d] > blobs.MaxSmallBlob }
 
 // evictionQueue sorts images by evictionClass, and then the least recently used first.
 func evictionQueue(all []*storedImage, keepSeeders int, now time.Time) []*storedImage {

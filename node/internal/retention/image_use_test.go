@@ -66,6 +66,7 @@ func TestManifestsGoWithTheirIndex(t *testing.T) {
 			refCount: map[digest.Digest]int{},
 			isIdle:   func(digest.Digest) bool { return true },
 			frees:    map[*storedImage]int64{},
+			trimmed:  map[*storedImage]bool{},
 			used:     100,
 		}
 		for _, u := range tt.images {

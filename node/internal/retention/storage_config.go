@@ -1,6 +1,7 @@
 package retention
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/dockchains/dockchain/node/blobs"
@@ -13,6 +14,9 @@ const (
 	followKey  = "follow/"
 	replicaKey = "lent/"
 )
+
+// maxSmallReserve is enough for the manifests and configs of a few thousand images.
+const maxSmallReserve = 64e6
 
 // StorageConfig controls a node's disk quota, garbage collection and replication.
 type StorageConfig struct {
@@ -83,6 +87,9 @@ func (c StorageConfig) Limits(disk int64) blobs.Limits {
 	} else if c.KeepFree == 0 && disk > 0 {
 		const records = 5 << 20 // space that the database needs to record downloads
 		l.KeepFree = min(1e9, max(disk/20, min(records, disk/8)))
+	}
+	if c.ContainerdContent != "" { // an image then needs only its small blobs here
+		l.SmallReserve = min(maxSmallReserve, disk/200, cmp.Or(l.Quota, disk)/16)
 	}
 	return l
 }

@@ -32,7 +32,7 @@ func (s *Services) buildOverview(cfg Config, deps Deps) error {
 		Status:       func(ctx context.Context) (views.Status, error) { return deps.Node.Status(ctx, s.StatusReader) },
 		Certificates: deps.Certificates,
 		PolicyError:  s.Approver.PolicyError,
-		IsFull:       deps.Blobs.IsFull,
+		IsFull:       s.Collector.IsFull,
 		Unchecked:    s.Puller.Unchecked,
 		IsPinned:     s.PinState.IsPinned,
 		GlobalName:   s.globalName,

@@ -48,3 +48,10 @@ func (p *PullList) isFinished(o *TrackedPull) bool {
 	}
 	return len(finished) == len(read)
 }
+
+// Identify returns the user agent of o's client, and the root of the image that it pulls.
+func (p *PullList) Identify(o *TrackedPull) (agent string, root digest.Digest) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return o.Client, digest.Digest(o.Digest)
+}

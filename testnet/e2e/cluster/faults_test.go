@@ -216,7 +216,7 @@ func TestFullDisk(t *testing.T) {
 	t.Parallel()
 	l := newLab(t)
 	m := l.site(2, cluster.MachineConfig{Prepare: func(m *cluster.Machine) {
-		m.Run("mount", "-t", "tmpfs", "-o", "size=8g,mode=755", "tmpfs", cluster.DataDir)
+		m.Run("mount", "--mkdir", "-t", "tmpfs", "-o", "size=8g,mode=755", "tmpfs", cluster.DataDir)
 	}}, cluster.Manifest(t))
 
 	stall, wait := l.stallPull(l.push(cluster.OpenHost), "", m...)

@@ -183,9 +183,7 @@ func fillDisk(l *kubeLab) {
 	if layersIn(cached, m, cluster.DataDir) == 0 {
 		l.t.Fatal("the node has not cached the image")
 	}
-	const ballast = cluster.Disk + "/ballast"
-	// This leaves 16 % free. The kubelet evicts pods below 15 %.
-	m.Run("sh", "-c", `fallocate -l $(($(stat -f -c '(%a - %b * 16 / 100) * %S' "$0"))) "$1"`, cluster.Disk, ballast)
+	m.LeaveFree(15.5) // the kubelet evicts pods below 15 %
 	l.awaitNoLayers(cached, m, cluster.DataDir)
 
 	image := l.push(cluster.OpenHost)
@@ -195,7 +193,7 @@ func fillDisk(l *kubeLab) {
 	if l.hasTaint(m, "node.kubernetes.io/disk-pressure") {
 		l.t.Error("the machine has disk pressure")
 	}
-	m.Run("rm", ballast)
+	m.LeaveFree(19)
 }
 
 // k3s writes the logins of its registries.yaml like this.

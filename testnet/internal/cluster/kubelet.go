@@ -4,12 +4,8 @@ package cluster
 
 import (
 	"fmt"
-	"path/filepath"
 	"strings"
 )
-
-// Disk is the mount point of the file system that a machine's kubelet watches.
-const Disk = "/var/lib"
 
 // kubeletConfig keeps the default thresholds for evictions.
 const kubeletConfig = `apiVersion: kubelet.config.k8s.io/v1beta1
@@ -36,12 +32,11 @@ var kubeletSysctls = map[string]int{
 	"/proc/sys/vm/panic_on_oom":           0,
 }
 
-// AddMachine starts a machine with its own disk and a kubelet, and waits until its Node is ready.
+// AddMachine starts a machine with a kubelet, and waits until its Node is ready.
 func (k *Kubernetes) AddMachine(config MachineConfig, kubeletFlags ...string) *Machine {
 	k.t.Helper()
 	prepare := config.Prepare
 	config.Prepare = func(m *Machine) {
-		m.mountDisk()
 		pods := m.addPodNetwork()
 		for _, h := range []*host{k.hub, k.Control.host} {
 			h.Run("ip", "route", "add", pods, "via", m.Addr.String())
@@ -59,21 +54,6 @@ func (k *Kubernetes) AddMachine(config MachineConfig, kubeletFlags ...string) *M
 		return k.Get("/api/v1/nodes/"+m.Name, &node) == nil && node.Is("Ready")
 	})
 	return m
-}
-
-// mountDisk mounts a sparse file at [Disk], so that evictions do not depend on how full the real disk is.
-func (m *Machine) mountDisk() {
-	m.t.Helper()
-	// The kernel postpones detaching the device until the machine has ended.
-	runOutside(m.t, "sh", "-euc", `
-		truncate --size=20G "$0"
-		mkfs.ext4 -q -m 0 -O ^has_journal "$0"
-		device=$(losetup --find --show "$0")
-		trap 'losetup --detach "$device"' EXIT
-		cp -a "$device" "/proc/$1/root/dev/"
-		nsenter --all --root --wd --target "$1" mount -o nobarrier,noinit_itable "$device" "$2"`,
-		filepath.Join(m.t.TempDir(), "disk"), fmt.Sprint(m.pid), Disk)
-	m.script(`mkdir -m 700 "$1/containerd"; mkdir "$1/logs" /var/log/pods; mount --bind "$1/logs" /var/log/pods`, Disk)
 }
 
 func (m *Machine) startKubelet(flags []string) {

@@ -3,6 +3,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -32,6 +33,8 @@ type MachineConfig struct {
 	LocalPull bool
 	// Early prepares containerd for the chart's early.enabled.
 	Early bool
+	// DiskSize is the size of the disk in bytes. Other files fill most of it. Default: 40 GB. See also [HostDisk].
+	DiskSize int64
 	// Prepare is called before containerd starts, unless it is nil.
 	Prepare func(*Machine)
 }
@@ -71,6 +74,9 @@ func (c *Cluster) AddMachine(config MachineConfig) *Machine {
 	m := &Machine{host: h, Addr: addr, clusterDNS: c.ClusterDNS}
 
 	c.connect(h, addr)
+	if config.DiskSize != HostDisk {
+		m.mountDisk(cmp.Or(config.DiskSize, 40e9))
+	}
 	m.WriteFile(ConfigFile, fmt.Sprintf(containerdConfig, config.DiscardLayers, config.LocalPull, pauseImage, HostsDir))
 	m.script(`mkdir -p "$1"; chmod 700 /var/lib/containerd`, HostsDir)
 	m.bypassMissingControllers()

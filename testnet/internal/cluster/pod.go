@@ -90,8 +90,9 @@ func (m *Machine) StartPod(manifest string) {
 		switch o.Kind {
 		case "ConfigMap":
 			for name, text := range o.Data {
-				// These machines share the real disk, which may be fuller than the chart allows.
-				text = strings.Replace(text, `keep_free = "20%"`, `keep_free = "1GB"`, 1)
+				if !m.Exists(Disk + "/ballast") { // the real disk may be fuller than the chart allows
+					text = strings.Replace(text, `keep_free = "16%"`, `keep_free = "1GB"`, 1)
+				}
 				m.WriteFile("/run/configmaps/"+o.Metadata.Name+"/"+name, text)
 			}
 		case "Service":

@@ -17,7 +17,7 @@
   {{- $listeners = append $listeners (printf "%s/tcp/%v" . $ports.peers) }}
   {{- $listeners = append $listeners (printf "%s/udp/%v/quic-v1" . $ports.peers) }}
 {{- end }}
-{{- /* Below 15% of free disk, the kubelet removes images and evicts pods. keep_free stays clear of that. */}}
+{{- /* Below 15% of free disk, the kubelet removes images and evicts pods. The other 1% gives the node time to react. */}}
 {{- $config := dict
       "site" "cluster"
       (ternary "site_secret" "invitation" (empty (or .Values.invitation .Values.existingInvitation))) "/site/secret"
@@ -27,7 +27,7 @@
       "registry_ca" "/run/node/ca.crt"
       "api" (printf "127.0.0.1:%v" $ports.api)
       "mdns" false "find_peers" false "port_mapping" false "mainline_dht" false "bittorrent" ""
-      "storage" (dict "quota" .Values.quota "keep_free" "20%" "containerd_content" "/containerd/content")
+      "storage" (dict "quota" .Values.quota "keep_free" "16%" "containerd_content" "/containerd/content")
       "upstream" (dict "machine_dir" "/run/machine") }}
 {{- if (.Values.early).enabled }}
   {{- $_ := set $config.storage "early_site" true }}

@@ -75,6 +75,7 @@ var damagedFiles = map[string][]damagedFile{
 		{"staging/fetch/*", ".....", ""},
 		{"staging/unsynced/*", ".....", ""},
 		{"db/unsynced-origins", ".....", ""},
+		{"db/unsynced-records", ".....", ""},
 		{"index/index_meta.json", ".....", ""},
 		{"index/store/root.bolt", ".....", ""},
 		{"index/store/*.zap", ".....", ""},

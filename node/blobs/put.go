@@ -143,6 +143,11 @@ func (s *Store) commit(path string, d digest.Digest) error {
 // syncName makes the stored blob d durable. This is needed even for an existing blob, which may be unsynced, or which a
 // concurrent caller may have just renamed.
 func (s *Store) syncName(d digest.Digest) error {
+	if s.unsynced.get(d) != nil {
+		if err := s.syncRecords(); err != nil {
+			return err
+		}
+	}
 	if err := s.syncContent(d); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package blobs
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -87,7 +88,7 @@ func (s *Store) unsyncedPath(d digest.Digest) string {
 // The blob survives the end of the process, but a power failure only after [Store.Sync]. If the blob cannot stay
 // unsynced, this is [Store.AdoptHashed].
 func (s *Store) AdoptUnsynced(d digest.Digest, size int64) error {
-	err := s.moveInUnsynced(d, size)
+	err := s.moveInUnsynced(s.Partial(d), d, size)
 	if errors.Is(err, errMustSync) || errors.Is(err, syscall.EXDEV) {
 		return s.AdoptHashed(d, size, d)
 	}
@@ -99,16 +100,62 @@ func (s *Store) AdoptUnsynced(d digest.Digest, size int64) error {
 	return nil
 }
 
+// PutUnsynced is [Store.Put] for a small blob, with the guarantees of [Store.AdoptUnsynced]. The blob is never synced
+// before its records.
+func (s *Store) PutUnsynced(ctx context.Context, d digest.Digest, b []byte) error {
+	if err := checkDigest(d); err != nil {
+		return err
+	}
+	if s.hasIntact(ctx, d, int64(len(b))) {
+		return nil
+	}
+	err := s.stageUnsynced(ctx, d, b)
+	if errors.Is(err, errMustSync) || errors.Is(err, syscall.EXDEV) {
+		if err = s.syncRecords(); err == nil {
+			return s.Put(ctx, d, int64(len(b)), bytes.NewReader(b))
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("storing blob %s: %w", d, noSpace(err))
+	}
+	s.requestSync()
+	s.cacheStored(d)
+	return nil
+}
+
+func (s *Store) stageUnsynced(ctx context.Context, d digest.Digest, b []byte) error {
+	if err := compare(d.Algorithm().FromBytes(b), d); err != nil {
+		return err
+	}
+	if err := s.Fits(ctx, int64(len(b))); err != nil {
+		return err
+	}
+	f, err := s.files.Create(s.putDir())
+	if err != nil {
+		return err
+	}
+	w := &putWriter{ctx: ctx, s: s, w: f}
+	defer w.release()
+	_, err = w.Write(b)
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = s.moveInUnsynced(f.Name(), d, int64(len(b)))
+	}
+	if err != nil {
+		return errors.Join(err, s.discard(f.Name()))
+	}
+	return nil
+}
+
 var errMustSync = errors.New("the blob cannot stay unsynced")
 
-func (s *Store) moveInUnsynced(d digest.Digest, size int64) error {
-	if have, ok := sizeOf(s.Partial(d)); !ok || have != size || d.Algorithm() != digest.SHA256 {
+func (s *Store) moveInUnsynced(path string, d digest.Digest, size int64) error {
+	if have, ok := sizeOf(path); !ok || have != size || d.Algorithm() != digest.SHA256 {
 		return errMustSync
 	}
 	if err := os.MkdirAll(s.UnsyncedDir(), 0o700); err != nil { // not in Open, which must work on a full disk
 		return errMustSync
 	}
-	stamp(s.Partial(d))
+	stamp(path)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.unsynced.get(d) != nil || exists(s.SyncedPath(d)) || !s.FitsUnsynced(size) {
@@ -117,7 +164,7 @@ func (s *Store) moveInUnsynced(d digest.Digest, size int64) error {
 	s.touch(d)
 	return s.withAccounting(d, func() error {
 		s.unsynced.add(d, size)
-		return s.files.Rename(s.Partial(d), s.unsyncedPath(d))
+		return s.files.Rename(path, s.unsyncedPath(d))
 	})
 }
 

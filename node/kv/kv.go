@@ -68,3 +68,14 @@ func MakeRoom(b Bucket, fn func(Txn) error) error {
 	}
 	return b.Update(fn)
 }
+
+// UpdateUnsynced is like b.Update, but need not wait for the disk. The writes survive the end of the process. A power
+// cut can lose them until a later Update of b has written something.
+func UpdateUnsynced(b Bucket, fn func(Txn) error) error {
+	if later, ok := b.(interface {
+		UpdateUnsynced(fn func(Txn) error) error
+	}); ok {
+		return later.UpdateUnsynced(fn)
+	}
+	return b.Update(fn)
+}

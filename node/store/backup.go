@@ -65,7 +65,7 @@ func (c *Contents) count(key string, value []byte) {
 // values.
 func (s *Store) Copy(images bool, begin func() error, yield func(key string, value []byte) error) (Contents, error) {
 	var c Contents
-	err := s.view(func(txn *badger.Txn) error {
+	err := s.viewWithUnsynced(func(txn *badger.Txn) error {
 		if err := begin(); err != nil {
 			return err
 		}

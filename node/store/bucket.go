@@ -40,7 +40,11 @@ func (s *Store) Registry() kv.Bucket { return bucket{s, registryPrefix, &s.bucke
 func (s *Store) Notify() kv.Bucket { return bucket{s, notifyPrefix, &s.buckets.notify} }
 
 // Upstream returns the bucket for cached responses of upstream registries.
-func (s *Store) Upstream() kv.Bucket { return bucket{s, upstreamPrefix, &s.buckets.upstream} }
+func (s *Store) Upstream() kv.Bucket { return s.upstream() }
+
+func (s *Store) upstream() upstreamBucket {
+	return upstreamBucket{bucket{s, upstreamPrefix, &s.buckets.upstream}}
+}
 
 // Storage returns the bucket for pins and other retention records.
 func (s *Store) Storage() kv.Bucket { return bucket{s, storagePrefix, &s.buckets.storage} }
@@ -100,6 +104,8 @@ type bucketTxn struct {
 	prefix string
 	err    error
 
+	changes map[string][]byte // if not nil, it collects the writes; see changeSet
+
 	records, values int64 // approximate bytes written so far to Badger's write-ahead log and value log, respectively
 }
 
@@ -116,11 +122,17 @@ func (t *bucketTxn) Set(key string, value []byte) error {
 		return err
 	}
 	t.count(key, value)
+	if t.changes != nil {
+		t.changes[key] = append([]byte{}, value...)
+	}
 	return t.txn.Set([]byte(t.prefix+key), value)
 }
 
 func (t *bucketTxn) Delete(key string) error {
 	t.count(key, nil)
+	if t.changes != nil {
+		t.changes[key] = nil
+	}
 	return t.txn.Delete([]byte(t.prefix + key))
 }
 

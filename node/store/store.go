@@ -16,8 +16,8 @@
 //	alias/alice                       -> {"author":"bafkrei…"}
 //	torrent/32ba7b976f9e753b…         -> {"digest":"sha256:…","kind":"layer","size":1048576}
 //
-// Writes are synced before they return, so they survive a crash of the machine. Methods documented as atomic use a
-// single Badger transaction.
+// Writes are synced before they return, so they survive a crash of the machine. Only those of kv.UpdateUnsynced wait in
+// the file unsynced-records until [Store.Sync]. Methods documented as atomic use a single Badger transaction.
 //
 // [Open] verifies all checksums. It replaces the damaged database of a pure cache with an empty one, and returns
 // [ErrCorrupt] for any other. [Store.Verify] finds later damage.
@@ -103,6 +103,9 @@ type Store struct {
 	compactedSize int64        // database size in bytes after the last compaction; used only by reclaim
 	deletedBytes  atomic.Int64 // size of the log records that were deleted since then
 
+	unsynced     atomic.Pointer[changeSet] // nil if all is committed; replaced under buckets.upstream
+	syncRequests chan struct{}
+
 	buckets buckets
 	writeMu sync.Mutex // serializes read-modify-write operations
 }
@@ -129,6 +132,7 @@ func openAs(dir string, memTable int64, log *slog.Logger, l schema) (_ *Store, e
 	split := dirtree.OnDifferentMounts(dir, filepath.Join(dir, "records"))
 	s := &Store{disk: diskReserve{dir: dir, logs: new(sync.Map), split: split}, log: log, memTable: memTable}
 	s.checker, s.failed = fsck.New(s.disk.records()), make(chan struct{})
+	s.syncRequests = make(chan struct{}, 1)
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.Close())
@@ -165,6 +169,9 @@ func openAs(dir string, memTable int64, log *slog.Logger, l schema) (_ *Store, e
 	s.releaseForHealing()
 	if err := s.watermark.open(dir); err != nil {
 		log.Warn("cannot record how far the database is written", "err", err)
+	}
+	if err := s.recoverUnsynced(); err != nil {
+		return nil, err
 	}
 	if err := s.migrate(l); err != nil {
 		return nil, err
@@ -279,6 +286,7 @@ func badgerOptions(dir string, log *slog.Logger) badger.Options {
 func (s *Store) Close() error {
 	var errs []error
 	if s.commits != nil {
+		errs = append(errs, s.Sync())
 		s.commits.close()
 	}
 	if s.witnessed != nil {

@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/kv"
 )
 
 // A download does not wait for the database where a lost change cannot widen access. There are two such changes:
@@ -38,6 +40,17 @@ func (s *Origins) OpenLog(path string) error {
 		s.apply(e)
 	}
 	return nil
+}
+
+// AddUnsynced is [Origins.Add] with [kv.UpdateUnsynced].
+func (s *Origins) AddUnsynced(d digest.Digest, o Origin) error {
+	if isNew := s.insert(d, o); !isNew {
+		return nil
+	}
+	if s.isLogged(d) {
+		return s.save(d)
+	}
+	return kv.UpdateUnsynced(s.records, func(tx kv.Txn) error { return s.write(tx, d) })
 }
 
 // apply makes e's change in memory. The caller holds logMu.

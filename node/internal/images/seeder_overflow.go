@@ -72,7 +72,16 @@ func (o *overflow) remove(d digest.Digest) {
 
 // PutDocument stores b as the small blob d. If the error satisfies [errdefs.IsFull], b is in the overflow instead.
 func (s *Seeder) PutDocument(ctx context.Context, d digest.Digest, b []byte) error {
-	err := s.deps.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b))
+	return s.afterPut(d, b, s.deps.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
+}
+
+// CacheDocument is [Seeder.PutDocument], but does not wait for the disk. Record d's origin first.
+func (s *Seeder) CacheDocument(ctx context.Context, d digest.Digest, b []byte) error {
+	return s.afterPut(d, b, s.deps.Blobs.PutUnsynced(ctx, d, b))
+}
+
+// afterPut updates the overflow with err, the result of storing b as d.
+func (s *Seeder) afterPut(d digest.Digest, b []byte, err error) error {
 	switch {
 	case err == nil:
 		s.overflow.remove(d)
@@ -87,6 +96,9 @@ func (s *Seeder) PutDocument(ctx context.Context, d digest.Digest, b []byte) err
 // FlushDocument moves d into the store, if it is in the overflow.
 func (s *Seeder) FlushDocument(ctx context.Context, d digest.Digest) error {
 	if b, ok := s.overflow.get(d); ok {
+		if err := s.deps.Blobs.Sync(); err != nil { // its origin first
+			return errdefs.SpaceError(err)
+		}
 		return s.PutDocument(ctx, d, b)
 	}
 	return nil

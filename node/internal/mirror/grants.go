@@ -213,7 +213,9 @@ func (g *Grants) recordImage(name string, root image.Descriptor, at time.Time) e
 		return nil
 	}
 	a := pulledImage{name, TagRecord{Root: images.PartOf(root).Descriptor(), Checked: at.UTC()}}
-	return g.deps.Store.Upstream().Update(func(tx kv.Txn) error { return tx.Set(a.key(), peers.Encode(a.TagRecord)) })
+	return kv.UpdateUnsynced(g.deps.Store.Upstream(), func(tx kv.Txn) error {
+		return tx.Set(a.key(), peers.Encode(a.TagRecord))
+	})
 }
 
 // isRecorded reports whether the store has a valid record of the image root under name.

@@ -58,7 +58,8 @@ func (p *Puller) recordAccess(ref upstream.Ref, result error) {
 }
 
 func (p *Puller) savePermit(ref upstream.Ref, a permit) error {
-	if err := p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return setPermit(tx, ref, a) }); err != nil {
+	err := kv.UpdateUnsynced(p.deps.Store.Upstream(), func(tx kv.Txn) error { return setPermit(tx, ref, a) })
+	if err != nil {
 		return fmt.Errorf("saving a registry access check: %w", err)
 	}
 	return nil

@@ -202,7 +202,7 @@ func (p *Puller) confirmOpen(ctx context.Context, ref upstream.Ref) error {
 }
 
 func (p *Puller) addOrigin(d digest.Digest, o access.Origin) {
-	if err := p.origins.Add(d, o); err != nil {
+	if err := p.origins.AddUnsynced(d, o); err != nil {
 		p.log.Warn("cannot save where a blob came from; it will need a proof after a restart", "err", err)
 	}
 }

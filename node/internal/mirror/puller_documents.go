@@ -102,7 +102,7 @@ func (p *Puller) downloadDocument(
 
 func (p *Puller) storeDocument(ctx context.Context, doc fetchedDocument) error {
 	p.addOrigin(doc.Digest, doc.origin) // first, so that no request finds the document without it
-	err := p.deps.Seeder.PutDocument(ctx, doc.Digest, doc.data)
+	err := p.deps.Seeder.CacheDocument(ctx, doc.Digest, doc.data)
 	p.addOrigin(doc.Digest, doc.origin) // it may have been pruned in between
 	if errdefs.IsFull(err) {
 		p.log.Warn("passing on a blob without saving it", "digest", doc.Digest, "err", err)

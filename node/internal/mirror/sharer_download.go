@@ -78,6 +78,9 @@ func (b *imageDownload) save(ctx context.Context, documents ...image.Descriptor)
 		if err := b.sharer.deps.Grants.recordImage(b.ref.Name(), d, b.sharer.deps.Clock.Now()); err != nil {
 			return err
 		}
+		if err := b.sharer.deps.Blobs.Sync(d.Digest); err != nil {
+			return err
+		}
 	}
 	return nil
 }

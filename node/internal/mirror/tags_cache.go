@@ -43,6 +43,11 @@ func DecodeTagRecord(b []byte) (TagRecord, error) {
 	return a, image.CheckDescriptor(a.Root)
 }
 
+// confirms reports whether rec names the same image as last, for the same audience.
+func (rec TagRecord) confirms(last TagRecord) bool {
+	return rec.Root.Digest == last.Root.Digest && rec.Anonymous == last.Anonymous && rec.Waived == last.Waived
+}
+
 // canonicalTag returns ref as a normalized HOST/REPO:TAG.
 func canonicalTag(ref upstream.Ref) string {
 	tag := ref.Tag
@@ -98,7 +103,11 @@ func (ts *Tags) cachedTags(prefix string) map[upstream.Ref]TagRecord {
 // saveTag stores rec as the cached tag ref, and runs also in the same transaction.
 func (ts *Tags) saveTag(ref upstream.Ref, rec TagRecord, also ...func(kv.Txn) error) {
 	key, isNew := TagKey+canonicalTag(ref), false
-	ts.memory.save(append(also, func(tx kv.Txn) error {
+	save := ts.memory.save
+	if last, ok := ts.Cached(ref); ok && !rec.confirms(last) {
+		save = ts.memory.saveSynced
+	}
+	save(append(also, func(tx kv.Txn) error {
 		b, err := json.Marshal(rec)
 		if err != nil {
 			return fmt.Errorf("encoding a cache record: %w", err)

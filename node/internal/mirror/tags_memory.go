@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -108,6 +109,16 @@ func (a answer) refusalFor(withLogin bool) (newest *refusal) {
 // isEmpty reports whether a says nothing.
 func (a answer) isEmpty() bool { return a == answer{} }
 
+// mayRevertTo reports whether a power cut may turn a, the answer about name, back into last. It may lose a new or
+// confirmed tag, but no move and no refusal.
+func (a answer) mayRevertTo(last answer, name string) bool {
+	isRepository := !strings.Contains(path.Base(name), ":") // its image is that of any tag
+	if last.Image == nil || a.Image != nil && (isRepository || a.Image.confirms(*last.Image)) {
+		last.Image, last.PublicTag = a.Image, a.PublicTag
+	}
+	return a == last
+}
+
 // mergeImage makes rec the image of a, unless that would move the tag back, and reports whether it did.
 func (a *answer) mergeImage(rec TagRecord, now time.Time) bool {
 	switch last := a.Image; {
@@ -159,15 +170,16 @@ type Answers struct {
 	mu            sync.Mutex
 	byName        map[string]answer
 	unsaved       map[string]bool
-	offset, slept time.Duration // the results of clockOffset and suspended at the last step
-	pruneAt       int           // the number of answers at which the limits are next applied
+	urgent        map[string]bool // the unsaved answers that must be synced at once
+	offset, slept time.Duration   // the results of clockOffset and suspended at the last step
+	pruneAt       int             // the number of answers at which the limits are next applied
 }
 
 // LoadAnswers reads the saved answers.
 func LoadAnswers(records kv.Bucket, now func() time.Time, log *slog.Logger) *Answers {
 	m := &Answers{
 		records: records, now: now, suspended: clock.Suspended, loaded: time.Now(), log: log,
-		byName: map[string]answer{}, unsaved: map[string]bool{},
+		byName: map[string]answer{}, unsaved: map[string]bool{}, urgent: map[string]bool{},
 	}
 	m.offset, m.slept = m.clockOffset(), m.suspended()
 	err := records.View(func(tx kv.Txn) error {
@@ -202,6 +214,9 @@ func (m *Answers) change(name string, f func(*answer)) bool {
 	if a == m.byName[name] {
 		return false
 	}
+	if !a.mayRevertTo(m.byName[name], name) {
+		m.urgent[name] = true
+	}
 	a.isAhead = a.isAhead && a.time().After(m.now())
 	m.byName[name], m.unsaved[name] = a, true
 	if a.isEmpty() {
@@ -232,6 +247,7 @@ func (m *Answers) prune() {
 		slices.SortFunc(all, func(a, b entry) int { return b.at.Compare(a.at) })
 		for _, e := range all[min(len(all), limit):] {
 			delete(m.byName, e.name)
+			delete(m.urgent, e.name)
 			if m.unsaved[e.name] = true; len(m.unsaved) > 2*maxAnswers {
 				delete(m.unsaved, e.name) // the disk has long been full; the next start prunes it again
 			}
@@ -240,8 +256,20 @@ func (m *Answers) prune() {
 	m.pruneAt = len(m.byName) + maxEmptyAnswers/10
 }
 
-// save writes the changed answers, and runs also in the first transaction. A failure must not fail a pull.
-func (m *Answers) save(also ...func(kv.Txn) error) { m.write(kv.Bucket.Update, also...) }
+// save writes the changed answers, and runs also in the first transaction. A failure must not fail a pull. It waits
+// for the disk only if a change is urgent.
+func (m *Answers) save(also ...func(kv.Txn) error) {
+	m.mu.Lock()
+	isUrgent := len(m.urgent) > 0
+	m.mu.Unlock()
+	if isUrgent {
+		m.saveSynced(also...)
+		return
+	}
+	m.writeBatches(kv.UpdateUnsynced, false, also) // whoever makes an urgent change meanwhile saves it
+}
+
+func (m *Answers) saveSynced(also ...func(kv.Txn) error) { m.write(kv.Bucket.Update, also...) }
 
 // An updater runs a write transaction, with or without the database's reserve.
 type updater func(kv.Bucket, func(kv.Txn) error) error
@@ -258,10 +286,14 @@ func (m *Answers) flush(update updater) {
 }
 
 func (m *Answers) write(update updater, also ...func(kv.Txn) error) {
+	m.writeBatches(update, true, also)
+}
+
+func (m *Answers) writeBatches(update updater, withUrgent bool, also []func(kv.Txn) error) {
 	for {
 		var batch map[string]answer
 		err := update(m.records, func(tx kv.Txn) (err error) {
-			batch = m.nextBatch()
+			batch = m.nextBatch(withUrgent)
 			for name, a := range batch {
 				if a.isEmpty() {
 					err = errors.Join(err, tx.Delete(answerKey+name))
@@ -285,11 +317,14 @@ func (m *Answers) write(update updater, also ...func(kv.Txn) error) {
 	}
 }
 
-func (m *Answers) nextBatch() map[string]answer {
+func (m *Answers) nextBatch(withUrgent bool) map[string]answer {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	batch := map[string]answer{}
 	for name := range m.unsaved {
+		if m.urgent[name] && !withUrgent {
+			continue
+		}
 		if batch[name] = m.byName[name]; len(batch) == maxAnswersPerWrite {
 			break
 		}
@@ -303,6 +338,7 @@ func (m *Answers) markSaved(batch map[string]answer) {
 	for name, a := range batch {
 		if m.byName[name] == a {
 			delete(m.unsaved, name)
+			delete(m.urgent, name)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package transfers
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -23,13 +24,13 @@ const (
 
 // recoverCache loads the origins of unsynced blobs, and ties their syncs to those of the blobs.
 func (t *Transfers) recoverCache() error {
+	t.deps.Blobs.OnSync(func() error { return errors.Join(t.Origins.Sync(), t.deps.Store.Sync()) })
 	if t.deps.OriginLog == "" {
 		return nil
 	}
 	if err := t.Origins.OpenLog(t.deps.OriginLog); err != nil {
 		return fmt.Errorf("opening the log of origins: %w", err)
 	}
-	t.deps.Blobs.OnSync(t.Origins.Sync)
 	// A blob that has lost its origin needs a proof. But a manifest would count as the user's import, and publishing it
 	// could disclose a private layer that it lists.
 	for _, d := range t.deps.Blobs.Unsynced() {
@@ -43,7 +44,7 @@ func (t *Transfers) recoverCache() error {
 	return nil
 }
 
-// SyncCache makes all cached blobs and their origins durable. It logs a failure, and returns false.
+// SyncCache makes all cached blobs and their records durable. It logs a failure, and returns false.
 func (t *Transfers) SyncCache() (ok bool) {
 	err := t.deps.Blobs.Sync(t.deps.Blobs.Unsynced()...)
 	if err != nil {
@@ -64,6 +65,7 @@ func (t *Transfers) RunCacheSync(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-requests:
+		case <-t.deps.Store.SyncRequests():
 		case <-again:
 		}
 		awaitRest(ctx, rest, requests, t.PullList.HasActiveClients)

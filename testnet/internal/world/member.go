@@ -175,7 +175,7 @@ func (m *Member) Kill() {
 	m.w.must(errors.Join(os.RemoveAll(home), os.Rename(saved, home)))
 }
 
-// CutPower is Kill, but unsynced blobs also lose their content and their origins.
+// CutPower is Kill, but unsynced blobs also lose their content and their records.
 func (m *Member) CutPower() {
 	m.w.t.Helper()
 	unsynced := m.Node.Exchange().Blobs.UnsyncedDir()
@@ -187,6 +187,7 @@ func (m *Member) CutPower() {
 		m.w.must(os.WriteFile(filepath.Join(unsynced, f.Name()), make([]byte, info.Size()), 0o600))
 	}
 	m.w.must(os.RemoveAll(filepath.Join(m.Config.Home, "db", "unsynced-origins")))
+	m.w.must(os.RemoveAll(filepath.Join(m.Config.Home, "db", "unsynced-records")))
 }
 
 // Restart stops the node, and starts it with the same data.

@@ -26,7 +26,12 @@ func (s *Store) Partial(d digest.Digest) string {
 // file shorter than size returns [ErrSizeMismatch] and is kept for resuming. The caller must have stopped writing. A
 // size of -1 means unknown.
 func (s *Store) Adopt(ctx context.Context, d digest.Digest, size int64) error {
-	return s.adopt(ctx, d, size, func(path string) (digest.Digest, error) {
+	return s.AdoptFrom(ctx, d, d, size)
+}
+
+// AdoptFrom is [Store.Adopt] for content that was written to the partial file of key.
+func (s *Store) AdoptFrom(ctx context.Context, key, d digest.Digest, size int64) error {
+	return s.adopt(ctx, key, d, size, func(path string) (digest.Digest, error) {
 		f, err := os.Open(path)
 		if err != nil {
 			return "", err
@@ -39,19 +44,19 @@ func (s *Store) Adopt(ctx context.Context, d digest.Digest, size int64) error {
 // AdoptHashed commits the finished download of d as a blob without reading it again. got is the digest that the caller
 // computed over every byte while writing the file. See [Store.Adopt] for the errors.
 func (s *Store) AdoptHashed(d digest.Digest, size int64, got digest.Digest) error {
-	return s.adopt(context.Background(), d, size, func(string) (digest.Digest, error) { return got, nil })
+	return s.adopt(context.Background(), d, d, size, func(string) (digest.Digest, error) { return got, nil })
 }
 
 func (s *Store) adopt(
-	ctx context.Context, d digest.Digest, size int64, sum func(path string) (digest.Digest, error),
+	ctx context.Context, key, d digest.Digest, size int64, sum func(path string) (digest.Digest, error),
 ) error {
 	if err := checkDigest(d); err != nil {
 		return err
 	}
 	if s.hasComplete(d, size) && s.Check(ctx, d) == nil {
-		return errors.Join(s.discard(s.Partial(d)), s.syncName(d))
+		return errors.Join(s.discard(s.Partial(key)), s.syncName(d))
 	}
-	err := s.adoptFile(s.Partial(d), d, size, sum)
+	err := s.adoptFile(s.Partial(key), d, size, sum)
 	if errors.Is(err, fs.ErrNotExist) {
 		if s.hasComplete(d, size) { // another caller was faster
 			return s.syncName(d)

@@ -7,7 +7,9 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -304,9 +306,19 @@ func (n *testNode) read(piece int) error {
 	return n.starter.ReadPiece(n.f.t.Context(), PieceRequest{Digest: n.f.layer.diffID().String(), Piece: piece})
 }
 
+// piecesFile returns where the mount service looks for pieces of the only layer.
+func (n *testNode) piecesFile() string {
+	n.starter.mu.Lock()
+	ids := slices.Collect(maps.Keys(n.starter.layers))
+	n.starter.mu.Unlock()
+	src, err := n.starter.MountSource(n.f.t.Context(), ids[0])
+	must(n.f.t, err)
+	return src.Partial
+}
+
 // hasPiece reports whether the partial file contains the right bytes for a piece.
 func (n *testNode) hasPiece(piece int) bool {
-	b, err := os.ReadFile(n.blobs.Partial(n.f.layer.diffID()))
+	b, err := os.ReadFile(n.piecesFile())
 	from, to := piece*pieceSize, (piece+1)*pieceSize
 	return err == nil && len(b) >= to && bytes.Equal(b[from:to], n.f.layer.tar[from:to])
 }

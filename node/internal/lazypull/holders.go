@@ -10,7 +10,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -61,25 +60,24 @@ func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*lay
 		}
 		reserved = p.layers // a release is fetched as a whole
 	}
+	for _, l := range missing {
+		s.choosePiecesFile(l)
+	}
 	st = newLazyFetch(missing[0], reserved)
 	var err error
 	if st.pending, err = s.fetchMetadata(ctx, p.lease, missing, src); err != nil {
 		return nil, err
-	}
-	var wants []blobs.Want
-	for _, l := range reserved {
-		wants = append(wants, l.requiredBlobs()...)
 	}
 	var snapshots int64
 	if p.request.Disk == s.deps.Blobs.Usage().Disk {
 		snapshots = snapshotBytes(missing...)
 	}
 	written := s.deps.Blobs.Expect(snapshots)
-	unreserve, err := s.deps.Blobs.Reserve(ctx, wants)
-	if err != nil {
+	if err := s.reserve(ctx, st, reserved); err != nil {
 		written()
 		return nil, errdefs.SpaceError(err)
 	}
+	unreserve := st.release
 	st.release = func() {
 		unreserve()
 		written()

@@ -35,6 +35,8 @@ type layer struct {
 	Dir      string          `json:"dir"`             // the mount service's directory, if this node can see it
 	Claim    []byte          `json:"claim,omitempty"` // the member's signed claim, for a layer of another registry
 	Holds    []string        `json:"holds,omitempty"` // see MountsPlan.Holds
+	// SecretKey names the partial file with the pieces; see piece_file.go.
+	SecretKey digest.Digest `json:"secret_key,omitempty"`
 
 	diffID digest.Digest // as stated in the image's config; set during a pull
 }
@@ -76,9 +78,9 @@ func (m Mount) IDFor(diffID digest.Digest) string {
 func (m Mount) blob() digest.Digest { return digest.Digest(cmp.Or(m.Packed, m.Digest)) }
 func (m Mount) blobSize() int64     { return cmp.Or(m.PackedSize, m.Size) }
 
-// requiredBlobs returns the blobs for which m needs disk space.
-func (m Mount) requiredBlobs() []blobs.Want {
-	return slices.Compact([]blobs.Want{{Digest: digest.Digest(m.Digest), Size: m.Size}, {Digest: m.blob(), Size: m.blobSize()}})
+// requiredBlobs returns the blobs for which m needs disk space, if its tar is written to the partial file of key.
+func (m Mount) requiredBlobs(key digest.Digest) []blobs.Want {
+	return slices.Compact([]blobs.Want{{Digest: key, Size: m.Size}, {Digest: m.blob(), Size: m.blobSize()}})
 }
 
 func (l *layer) digest() digest.Digest { return digest.Digest(l.Digest) }

@@ -12,7 +12,6 @@ import (
 	"github.com/dockchains/dockchain/internal/layerindex"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/pull"
@@ -138,7 +137,6 @@ func (s *Starter) resume() {
 	s.mu.Unlock()
 	for _, all := range byManifest {
 		st := newLazyFetch(all[0], all)
-		var wants []blobs.Want
 		for _, l := range all {
 			info, err := s.deps.Seeder.ReadBlob(l.Info, metainfo.MaxInfo)
 			index, _ := s.deps.Seeder.ReadBlob(digest.Digest(l.Index), layerindex.MaxSize) // only read-ahead needs it
@@ -147,11 +145,9 @@ func (s *Starter) resume() {
 				s.log.Warn("cannot read the info dict of a mounted layer", "digest", l.Digest, "err", errors.Join(err, badInfo))
 			}
 			c.isResumed = true
-			st.pending, wants = append(st.pending, c), append(wants, l.requiredBlobs()...)
+			st.pending = append(st.pending, c)
 		}
-		if release, err := s.deps.Blobs.Reserve(s.ctx, wants); err == nil { // the fetch reports a lack of space
-			st.release = release
-		}
+		_ = s.reserve(s.ctx, st, all) // the fetch reports a lack of space
 		s.mu.Lock()
 		s.startFetch(st)
 		s.mu.Unlock()

@@ -43,17 +43,17 @@ func TestLeftovers(t *testing.T) {
 	} {
 		runCase(t, name, func(t *testing.T, f *fixture) {
 			n, m := f.startChain()
-			tar := f.layer.diffID()
+			tar, pieces := f.layer.diffID(), n.piecesFile()
 			wantKept := func(want bool) {
 				t.Helper()
 				advance(2 * leftoverInterval)
 				status, _ := n.starter.Mounts(t.Context())
-				kept := !isMissing(n.blobs.Path(tar)) || !isMissing(n.blobs.Partial(tar))
+				kept := !isMissing(n.blobs.Path(tar)) || !isMissing(pieces)
 				if kept != want || (status.Held != nil) != want || isMissing(n.blobs.Path(m.blob())) == tt.complete {
 					t.Errorf("tar kept: %t, want %t; %+v", kept, want, status)
 				}
 			}
-			must(t, os.WriteFile(n.blobs.Partial(tar), f.layer.tar[:pieceSize], 0o600))
+			must(t, os.WriteFile(pieces, f.layer.tar[:pieceSize], 0o600))
 			if tt.complete {
 				n.finishFetch(nil)
 				advance(time.Minute)

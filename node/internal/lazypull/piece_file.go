@@ -1,19 +1,36 @@
 package lazypull
 
 import (
+	"context"
 	"os"
 	"slices"
+	"sync"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/blobs"
 )
 
-// piecesKeyOf returns the digest whose partial file holds the pieces that containers have read of m. That is usually
-// the tar's. But an uncompressed layer of another registry is downloaded into that file, and clients and members read
-// it meanwhile. Pieces that rest on a claim must not get there, and the download may discard the file at any time. So
-// they are kept under the reversed digest, which no known content has.
-func piecesKeyOf(m Mount, claim []byte) digest.Digest {
+// Anybody can make the node download any digest, and clients and neighbours read that partial file meanwhile. With
+// sendfile they even get bytes that are written after their access was checked. So pieces and unpacked tars go to the
+// partial file of a secret digest. Only an uncompressed layer of a release shares its file, with the swarm.
+
+// secretKey returns a digest for m's tar that no manifest can name.
+func (s *Starter) secretKey(m Mount) digest.Digest { return digest.FromString(s.secret + m.Digest) }
+
+// choosePiecesFile sets where the pieces of the missing layer l will be.
+func (s *Starter) choosePiecesFile(l *layer) {
+	if l.Claim != nil || l.Packed != "" {
+		l.SecretKey = s.secretKey(l.Mount)
+	}
+}
+
+// piecesKeyOf returns the digest whose partial file holds the pieces that containers have read of m. A layer that an
+// earlier release has mounted keeps its file, because the mount service has saved the path.
+func piecesKeyOf(m Mount, claim []byte, secretKey digest.Digest) digest.Digest {
+	if secretKey != "" {
+		return secretKey
+	}
 	tar := digest.Digest(m.Digest)
 	if claim == nil || m.Packed != "" {
 		return tar
@@ -23,16 +40,43 @@ func piecesKeyOf(m Mount, claim []byte) digest.Digest {
 	return digest.NewDigestFromEncoded(tar.Algorithm(), string(reversed))
 }
 
-func (l *layer) piecesKey() digest.Digest        { return piecesKeyOf(l.Mount, l.Claim) }
-func (c *pendingLayer) piecesKey() digest.Digest { return piecesKeyOf(c.Mount, c.claim) }
+func (l *layer) piecesKey() digest.Digest        { return piecesKeyOf(l.Mount, l.Claim, l.SecretKey) }
+func (c *pendingLayer) piecesKey() digest.Digest { return piecesKeyOf(c.Mount, c.claim, c.secretKey) }
 
 // requiredBlobs returns the files for which l needs disk space.
-func (l *layer) requiredBlobs() []blobs.Want {
-	wants := l.Mount.requiredBlobs()
-	if key := l.piecesKey(); key != l.digest() {
-		wants = append(wants, blobs.Want{Digest: key, Size: l.Size})
+func (l *layer) requiredBlobs() []blobs.Want { return l.Mount.requiredBlobs(l.piecesKey()) }
+
+// reserve reserves the disk space for st's layers. Files of pieces have their own reservations, which end earlier.
+func (s *Starter) reserve(ctx context.Context, st *lazyFetch, layers []*layer) error {
+	var wants []blobs.Want
+	for _, l := range layers {
+		wants = append(wants, slices.DeleteFunc(l.requiredBlobs(), func(w blobs.Want) bool {
+			return w.Digest == l.SecretKey
+		})...)
 	}
-	return wants
+	release, err := s.deps.Blobs.Reserve(ctx, wants)
+	if err != nil {
+		return err
+	}
+	pending := slices.Clone(st.pending)
+	st.release = sync.OnceFunc(func() {
+		release()
+		for _, c := range pending {
+			c.unreserve()
+		}
+	})
+	for _, c := range pending {
+		if c.secretKey == "" {
+			continue
+		}
+		unreserve, err := s.deps.Blobs.Reserve(ctx, []blobs.Want{{Digest: c.secretKey, Size: c.Size}})
+		if err != nil {
+			st.release()
+			return err
+		}
+		c.unreserve = sync.OnceFunc(unreserve)
+	}
+	return nil
 }
 
 // removePieces deletes the separate file of pieces that the stored layer c may have.
@@ -41,5 +85,6 @@ func (s *Starter) removePieces(c *pendingLayer) {
 		s.writeMu.Lock()
 		defer s.writeMu.Unlock()
 		_ = os.Remove(s.deps.Blobs.Partial(key)) // on failure, garbage collection removes it
+		c.unreserve()
 	}
 }

@@ -34,6 +34,8 @@ type pendingLayer struct {
 	claim            []byte        // the signed claim, for a layer of another registry
 	claimant         peer.ID       // the member who signed it
 	repo             string
+	secretKey        digest.Digest    // see layer.SecretKey
+	unreserve        func()           // ends the reservation for that file
 	layout           *metainfo.Layout // the layer's piece sizes and hashes; nil if they were lost
 	end              func()           // tells the download scheduler that the layer is no longer mounted
 
@@ -66,6 +68,9 @@ func newPendingLayer(l *layer, info, index []byte) (c *pendingLayer, err error) 
 		claimant: l.claimant(),
 		repo:     l.Repo,
 		written:  map[int]bool{},
+
+		secretKey: l.SecretKey,
+		unreserve: func() {},
 	}
 	if err = metainfo.CheckLayerInfo(info, c.digest.Encoded(), l.Size); err == nil {
 		c.layout, err = metainfo.Parse(info)
@@ -237,16 +242,18 @@ func (s *Starter) readPiece(c *pendingLayer, piece int) ([]byte, error) {
 	return b, err
 }
 
-// writePiece writes a verified piece to the layer's partial file. The swarm shares that file, and finds the piece when
-// it next resumes.
+// writePiece writes a verified piece to the layer's partial file. If the swarm shares that file, it finds the piece
+// when it next resumes.
 func (s *Starter) writePiece(c *pendingLayer, piece int, b []byte) error {
 	s.writeMu.RLock()
 	defer s.writeMu.RUnlock()
 	if _, err := s.deps.Blobs.Stat(c.digest); err == nil {
 		return nil
 	}
-	if err := s.deps.Upstream.BeforePieces(c.piecesKey(), c.claim == nil); err != nil {
-		return errdefs.SpaceError(err)
+	if c.secretKey == "" {
+		if err := s.deps.Upstream.BeforePieces(c.piecesKey(), c.claim == nil); err != nil {
+			return errdefs.SpaceError(err)
+		}
 	}
 	f, err := os.OpenFile(s.deps.Blobs.Partial(c.piecesKey()), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {

@@ -262,7 +262,7 @@ func (s *Starter) addMounts(all []*layer, st *lazyFetch) error {
 			if c == nil {
 				return errors.New("an earlier pull of it is still running")
 			}
-			record.Info, record.Claim = c.info, c.claim
+			record.Info, record.Claim, record.SecretKey = c.info, c.claim, c.secretKey
 		}
 		record.Offered, record.Expires, record.Dir = l.Offered, l.Expires, s.service.dir
 		record.OldPodman = record.OldPodman || l.OldPodman

@@ -3,6 +3,7 @@ package lazypull
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"log/slog"
 	"sync"
@@ -38,6 +39,7 @@ type Starter struct {
 	writeMu      sync.RWMutex         // piece writes hold it shared; a layer's final digest check waits for them
 	minMissing   int64                // bytes that containerd must lack of an image for it to start early
 	started      time.Time
+	secret       string        // see secretKey
 	lookups      chan struct{} // has a value for each running search for members
 	downloader   *downloader
 	server       *pieceServer
@@ -65,6 +67,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Starter, error) {
 		server:  newPieceServer(deps.Indexer),
 		log:     log.With("component", "early"),
 		started: time.Now(),
+		secret:  rand.Text(),
 		lookups: make(chan struct{}, maxLookups),
 		changed: make(chan struct{}),
 		version: uint64(time.Now().UnixMilli()),

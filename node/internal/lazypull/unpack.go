@@ -36,17 +36,28 @@ func (s *Starter) unpack(ctx context.Context, m Mount) error {
 	if _, err := s.deps.Blobs.Use(tar); err == nil { // another image may have provided the tar
 		return unpackError(ctx, s.checkTar(ctx, m))
 	}
-	release, err := s.deps.Blobs.Reserve(ctx, m.requiredBlobs())
+	key := s.unpackKey(m)
+	release, err := s.deps.Blobs.Reserve(ctx, m.requiredBlobs(key))
 	if err != nil {
 		return errdefs.SpaceError(err)
 	}
 	defer release()
-	if err = s.inflate(ctx, m); err == nil {
+	if err = s.inflate(ctx, m, key); err == nil {
 		s.writeMu.Lock()
-		err = s.deps.Blobs.Adopt(ctx, tar, m.Size)
+		err = s.deps.Blobs.AdoptFrom(ctx, key, tar, m.Size)
 		s.writeMu.Unlock()
 	}
 	return unpackError(ctx, err)
+}
+
+// unpackKey returns the secret digest in whose partial file m is unpacked. It prefers the one with m's pieces.
+func (s *Starter) unpackKey(m Mount) digest.Digest {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if c := s.pending[digest.Digest(m.Digest)]; c != nil && c.secretKey != "" {
+		return c.secretKey
+	}
+	return s.secretKey(m)
 }
 
 // unpackError wraps err in errTarMismatch, unless this node is at fault.
@@ -59,17 +70,14 @@ func unpackError(ctx context.Context, err error) error {
 	return errdefs.SpaceError(err)
 }
 
-// inflate decompresses m's blob into the tar's partial file, which containers may be reading.
-func (s *Starter) inflate(ctx context.Context, m Mount) error {
-	if err := s.deps.Upstream.BeforePieces(digest.Digest(m.Digest), false); err != nil {
-		return &os.PathError{Op: "claim", Path: m.Digest, Err: err} // not the layer's fault
-	}
-	out, err := os.OpenFile(s.deps.Blobs.Partial(digest.Digest(m.Digest)), os.O_WRONLY|os.O_CREATE, 0o600)
+// inflate decompresses m's blob into the partial file of key, which containers may be reading.
+func (s *Starter) inflate(ctx context.Context, m Mount, key digest.Digest) error {
+	out, err := os.OpenFile(s.deps.Blobs.Partial(key), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
 	err = s.copyTar(ctx, out, m)
-	return errors.Join(err, out.Truncate(m.Size), out.Close()) // a download of the same digest leaves a longer file
+	return errors.Join(err, out.Truncate(m.Size), out.Close()) // an earlier claim may have stated a larger size
 }
 
 // copyTar decompresses m's blob to out, and checks the size.

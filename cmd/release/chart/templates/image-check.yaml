@@ -1,6 +1,10 @@
 {{- if include "dockchain.enabled" . -}}
+{{- /*
+Without a cluster, only the user knows whether the check is due. It must not run otherwise: on a strict machine whose
+node is down, it cannot pull its image, and would hold up the repair.
+*/}}
 {{- $installed := lookup "apps/v1" "DaemonSet" .Release.Namespace "dockchain" | dig "spec" dict | toJson }}
-{{- if and (contains "\"--strict\"" $installed) (not (contains "\"--locks=" $installed)) }}
+{{- if or .Values.checkImage (and (contains "\"--strict\"" $installed) (not (contains "\"--locks=" $installed))) }}
 # The installed release is strict and has no guard, so a wrong image would lock its machines. Helm changes nothing
 # until the new image has run. A rollback can lead to this revision even if it has failed.
 apiVersion: batch/v1

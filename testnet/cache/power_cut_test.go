@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"bytes"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -26,7 +27,7 @@ func pullUnsynced(t *sim.T, w *world.World) (*world.Member, *world.Image) {
 
 func TestPowerCutKeepsWhatWasPromised(t *testing.T) {
 	t.Parallel()
-	for _, promise := range []string{"push", "publish", "pin", "pin without fetch", "fetch", "rest", "restart"} {
+	for _, promise := range []string{"push", "publish", "pin", "pin without fetch", "fetch", "preheat", "rest", "restart"} {
 		t.Run(promise, func(t *testing.T) {
 			sim.Run(t, func(t *sim.T) {
 				w := world.New(t)
@@ -41,6 +42,8 @@ func TestPowerCutKeepsWhatWasPromised(t *testing.T) {
 					_, err = m.API().Pin(t.Context(), api.PinRequest{Target: app.Name, NoFetch: promise != "pin"}, nil)
 				case "fetch":
 					_, err = m.API().Fetch(t.Context(), api.FetchRequest{Target: app.Name}, nil)
+				case "preheat":
+					_, err = m.API().Preheat(t.Context(), api.PreheatRequest{Images: []string{app.Name}}, nil)
 				case "rest":
 					time.Sleep(time.Minute)
 				case "restart":
@@ -56,6 +59,75 @@ func TestPowerCutKeepsWhatWasPromised(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestPowerCutKeepsWhatKeeperConfirmed(t *testing.T) {
+	t.Parallel()
+	for _, layers := range []string{"uploaded", "cached"} {
+		t.Run(layers, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				x := newTeam(t, func(cfg *node.Config) { cfg.Storage.ContainerdContent = t.TempDir() })
+				app := x.image(200_000)
+				if layers == "cached" {
+					x.server.Pull(app.Name).WantImage(app)
+				}
+				p := x.publish(x.laptop, "app:1", app)
+				x.server.CutPower()
+				x.laptop.Stop()
+				x.w.Registry.Fail(http.StatusServiceUnavailable)
+				x.server.Start()
+				stranger := x.w.Site(1, func(cfg *node.Config) { cfg.Bootstrap = nil })[0]
+				x.must(stranger.API().Fetch(t.Context(), api.FetchRequest{Target: p.Magnet}, nil))
+			})
+		})
+	}
+}
+
+func TestPowerCutUndoesNoAnswer(t *testing.T) {
+	t.Parallel()
+	for _, change := range []string{"moved", "deleted", "refused"} {
+		t.Run(change, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				w := world.New(t)
+				m, app := pullUnsynced(t, w)
+				time.Sleep(time.Hour)
+				switch change {
+				case "moved":
+					w.Registry.Push("org/app:1", 100)
+				case "deleted":
+					w.Registry.DeleteTag(app.Name)
+				case "refused":
+					w.Registry.MakePrivate("org/app", "ann")
+				}
+				m.Skopeo().Pull(app.Name)
+				m.CutPower()
+				w.Registry.Fail(http.StatusServiceUnavailable)
+				m.Start()
+				if m.Skopeo().Pull(app.Name).Err == nil {
+					t.Error("the tag has its old image again")
+				}
+			})
+		})
+	}
+}
+
+func TestPullSyncsNothing(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(2, func(cfg *node.Config) { cfg.Storage.ContainerdContent = t.TempDir() })
+		app := w.Registry.Push("org/app:1", 200_000, 3000)
+		for i, m := range []*world.Member{site[0], site[1], site[0]} { // from the registry, a member and the cache
+			watermark := filepath.Join(m.Config.Home, "db", "committed")
+			before, _ := os.ReadFile(watermark)
+			m.Containerd().Pull(app.Name).WantImage(app)
+			if after, err := os.ReadFile(watermark); err != nil || !bytes.Equal(before, after) {
+				t.Errorf("pull %d has committed records: version %x, then %x, %v", i, before, after, err)
+			}
+			if synced, _ := os.ReadDir(filepath.Join(m.Config.Home, "blobs", "sha256")); len(synced) > 0 {
+				t.Errorf("pull %d has synced %v", i, synced)
+			}
+		}
+	})
 }
 
 func TestKillKeepsUnsyncedCache(t *testing.T) {

@@ -65,7 +65,7 @@ func TestNoRelayAfterRestart(t *testing.T) {
 	runCase(t, "claimed layer", func(t *testing.T, f *fixture) {
 		f.relays = true
 		n, m := f.startChain()
-		must(t, os.WriteFile(n.blobs.Partial(f.layer.diffID()), f.layer.tar, 0o600))
+		must(t, os.WriteFile(n.piecesFile(), f.layer.tar, 0o600))
 		_, err := n.starter.relayPiece("member", m.blob(), 0)
 		must(t, err)
 		n.restart()

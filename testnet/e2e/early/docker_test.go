@@ -245,10 +245,23 @@ func TestDockerFalsePiece(t *testing.T) {
 		must(t, err)
 	})
 	// A real node repairs a forged blob instead of sending it, so the test delivers the pieces.
-	writeFile(t, filepath.Join(l.node.Home(), "staging", "fetch", "sha256-"+l.base.DiffID.Encoded()), string(forged))
+	delivered := make(chan error, 1)
+	go func() { delivered <- l.deliverBase(forged) }()
 	c := l.run(app)
+	must(t, <-delivered)
 	c.send("cat word")("fake")
 	l.wantConviction(c, "other bytes than its piece hashes")
+}
+
+// deliverBase writes the pieces of the base layer, as soon as the node has chosen their file.
+func (l *dockerLab) deliverBase(tar []byte) error {
+	ctx, id := l.t.Context(), api.Mount{Chain: l.base.DiffID.String()}.IDFor(l.base.DiffID)
+	for ctx.Err() == nil {
+		if src, err := l.node.MountSource(ctx, id); err == nil {
+			return os.WriteFile(src.Partial, tar, 0o600)
+		}
+	}
+	return ctx.Err()
 }
 
 // A claim that contradicts the image's config is refused at once.

@@ -43,7 +43,7 @@ func TestPowerCutKeepsWhatWasPromised(t *testing.T) {
 				case "fetch":
 					_, err = m.API().Fetch(t.Context(), api.FetchRequest{Target: app.Name}, nil)
 				case "preheat":
-					_, err = m.API().Preheat(t.Context(), api.PreheatRequest{Images: []string{app.Name}}, nil)
+					_, err = m.API().Preheat(t.Context(), api.PreheatRequest{Images: []string{app.Name}, Site: true}, nil)
 				case "rest":
 					time.Sleep(time.Minute)
 				case "restart":

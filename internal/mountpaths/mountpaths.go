@@ -14,3 +14,6 @@ const (
 
 // SnapshotterDir returns the directory of containerd's snapshots, given the service's state directory.
 func SnapshotterDir(dir string) string { return filepath.Join(dir, "containerd") }
+
+// DifferName is the name of the service's differ in containerd's configuration. It shares the snapshotter's socket.
+const DifferName = SnapshotterName + "-diff"

@@ -50,19 +50,19 @@ func listen(socket *os.File, path string) (net.Listener, error) {
 }
 
 // Attach implements [snapshotter.Layers].
-func (s *service) Attach(ctx context.Context, chain, namespace string, lowers []string) (dir string, ok bool) {
-	dir, err := s.attach(ctx, api.ChainRequest{Chain: chain}, namespace, lowers)
-	return dir, err == nil
+func (s *service) Attach(ctx context.Context, chain, namespace string, lowers []string) (string, int64, bool) {
+	l, err := s.attach(ctx, api.ChainRequest{Chain: chain}, namespace, lowers)
+	return l.filesDir(s.Dir), l.Size, err == nil
 }
 
-func (s *service) attach(ctx context.Context, req api.ChainRequest, namespace string, lowers []string) (string, error) {
+func (s *service) attach(ctx context.Context, req api.ChainRequest, namespace string, lowers []string) (layer, error) {
 	m, err := s.requestChain(ctx, req)
 	if err == nil && len(lowers) == 0 && m.Digest != req.Chain { // as in a parallel unpack of containerd 2.2
 		err = errors.New("containerd did not name the layers below it")
 	}
 	if err != nil {
 		s.log.Debug("a layer does not start early", "chain", req.Chain, "err", err)
-		return "", err
+		return layer{}, err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -76,12 +76,12 @@ func (s *service) attach(ctx context.Context, req api.ChainRequest, namespace st
 	}
 	err = s.update(ctx, l, m)
 	if err == nil {
-		err = saveState(s.Dir, s.sorted())
+		err = s.state.savePlanned(s.sorted())
 	}
 	s.recordError(l, err)
 	s.keepDuring(ctx, l)
 	s.changed = true
-	return l.filesDir(s.Dir), err
+	return *l, err
 }
 
 func (s *service) requestChain(ctx context.Context, req api.ChainRequest) (api.Mount, error) {
@@ -105,18 +105,22 @@ func (s *service) requestChain(ctx context.Context, req api.ChainRequest) (api.M
 	if m.Chain != req.Chain {
 		return m, errors.New("the node answered with another layer")
 	}
-	return m, checkMount(m)
+	return m, checkPlanned(m)
 }
 
 // Admit implements [snapshotter.Layers].
 func (s *service) Admit(dirs []string, use snapshotter.Use) (bool, error) {
+	all, dirs, err := s.complete.admit(dirs, use)
+	if err != nil || len(dirs) == 0 {
+		return all, err
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	// Docker puts a snapshot with this suffix below each container.
 	isContainer := use.Name != "" && !strings.HasSuffix(strings.TrimSuffix(use.Name, "-key"), "-init")
-	all, recorded := true, false
+	recorded := false
 	for _, dir := range dirs {
-		l := s.layers[filepath.Base(filepath.Dir(dir))]
+		l := s.layers[layerIDOf(dir)]
 		ok, err := l.admits(use)
 		if err != nil {
 			return false, err
@@ -129,7 +133,7 @@ func (s *service) Admit(dirs []string, use snapshotter.Use) (bool, error) {
 	if !recorded {
 		return all, nil
 	}
-	return all, saveState(s.Dir, s.sorted())
+	return all, s.state.savePlanned(s.sorted())
 }
 
 // admits is Admit for one layer, which is nil if it is unknown.
@@ -138,7 +142,7 @@ func (l *layer) admits(use snapshotter.Use) (bool, error) {
 	case l == nil:
 		return false, errors.New("dockchain has lost a layer; remove the image and pull it again")
 	case !l.mounted && l.canSettle() && l.settleErr == nil:
-		return false, nil // the true layer is being unpacked
+		return false, nil // the true layer is being settled
 	case !l.mounted:
 		return false, fmt.Errorf("dockchain cannot mount layer %s: %s; remove the image and pull it again", l.Digest, l.failed)
 	case use.Mapped, l.unplanned && !l.Whole: // its reads would fail until a pull mends it

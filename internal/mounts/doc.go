@@ -13,7 +13,9 @@
 //	DIR/store/       an additional image store for podman: layers.json, and links to the mounts
 //	DIR/containerd/  containerd's snapshots (package internal/snapshotter)
 //
-// A layer stays mounted for as long as a podman image or container needs it, or until it is unpacked for containerd.
+// A layer stays mounted for as long as a podman image or container needs it. For containerd, the service makes its own
+// tar from the downloaded blob, and tells the node whether that is what was signed. The tar then becomes a complete layer:
+// one that belongs to a snapshot, has its own mount, and is unknown to the node. A verified pull makes only such layers.
 package mounts
 
 import (

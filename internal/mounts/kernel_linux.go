@@ -77,7 +77,7 @@ func changeLoop(n, file int) error {
 // mountEROFS mounts the EROFS file image on the directory at. tar is the descriptor of the archive that holds the
 // files' content, and the result is the number of its loop device. The mount is nodev and nosuid. That does not affect
 // containers, which see the flags of their overlayfs mount.
-func mountEROFS(image string, tar int, at string) (loop int, err error) {
+func mountEROFS(image string, tar int, direct bool, at string) (loop int, err error) {
 	f, err := os.Open(image)
 	if err != nil {
 		return 0, err
@@ -88,16 +88,38 @@ func mountEROFS(image string, tar int, at string) (loop int, err error) {
 		return 0, err
 	}
 	defer names.Close()
-	data, loop, err := newLoop(tar, true)
+	data, loop, err := newLoop(tar, direct)
 	if err != nil {
 		return 0, err
 	}
 	defer data.Close()
-	options := "device=" + data.Name() + selinuxOption("/")
-	if err := unix.Mount(names.Name(), at, "erofs", unix.MS_RDONLY|unix.MS_NODEV|unix.MS_NOSUID, options); err != nil {
-		return 0, fmt.Errorf("mounting EROFS: %w", err)
+	return loop, mountDevices(names.Name(), data.Name(), at)
+}
+
+func mountDevices(image, tar, at string) error {
+	options := "device=" + tar + selinuxOption("/")
+	if err := unix.Mount(image, at, "erofs", unix.MS_RDONLY|unix.MS_NODEV|unix.MS_NOSUID, options); err != nil {
+		return fmt.Errorf("mounting EROFS: %w", err)
 	}
-	return loop, nil
+	return nil
+}
+
+// mountTar is mountEROFS for a tar that is never replaced. Since Linux 6.12, that needs no loop devices. Reads go through
+// the tar's page cache, because direct I/O would wait until a new tar is on the disk.
+func mountTar(image, tar, at string) error {
+	if err := os.MkdirAll(at, 0o700); err != nil {
+		return err
+	}
+	if err := mountDevices(image, tar, at); err == nil {
+		return nil
+	}
+	f, err := os.Open(tar)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	_, err = mountEROFS(image, int(f.Fd()), false, at)
+	return err
 }
 
 // selinuxOption returns the mount option that labels a layer's files as readable for containers. It is empty unless
@@ -186,7 +208,7 @@ func tryMount() error {
 		return err
 	}
 	defer f.Close()
-	if _, err := mountEROFS(image, int(f.Fd()), at); err != nil {
+	if _, err := mountEROFS(image, int(f.Fd()), true, at); err != nil {
 		return err
 	}
 	got, err := os.ReadFile(filepath.Join(at, "file"))

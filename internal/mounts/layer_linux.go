@@ -41,6 +41,9 @@ func (l *layer) filesDir(dir string) string {
 	return l.mountPoint(dir)
 }
 
+// layerIDOf returns the ID of the nested layer whose files are in dir.
+func layerIDOf(dir string) string { return filepath.Base(filepath.Dir(dir)) }
+
 // update mounts, remounts or unmounts the layer l so that it matches m, the state that the node requests for it.
 func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 	isNew := m.Offered != l.Offered
@@ -55,6 +58,12 @@ func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 	}
 	if m.Broken != "" || isOther {
 		s.withdraw(l)
+	}
+	if isOther || m.Packed != l.Packed {
+		l.verdict = nil
+	}
+	if m.Packed != l.Packed { // the tar says nothing about another blob
+		_ = os.Remove(tarPath(s.Dir, l.ID))
 	}
 	retries := isNew || m.Whole != l.Whole
 	l.Mount = m
@@ -111,7 +120,7 @@ func (s *service) prepare(ctx context.Context, l *layer) error {
 			return err
 		}
 		l.Nested, l.File = true, ""
-		if err := saveState(s.Dir, s.sorted()); err != nil {
+		if err := s.state.savePlanned(s.sorted()); err != nil {
 			return err
 		}
 	}
@@ -164,7 +173,7 @@ func (s *service) mount(l *layer) error {
 		if err := os.MkdirAll(at, 0o700); err != nil {
 			return err
 		}
-		l.Loop, err = mountEROFS(imagePath(s.Dir, l.ID), file, at)
+		l.Loop, err = mountEROFS(imagePath(s.Dir, l.ID), file, true, at)
 		l.mounted = err == nil
 		return err
 	}
@@ -193,7 +202,11 @@ func bootID() string {
 }
 
 func (s *service) usePlain(l *layer, use func(file int) error) error {
-	f, err := l.open(l.File)
+	f, err := os.Open(tarPath(s.Dir, l.ID))
+	isOwn := err == nil
+	if !isOwn {
+		f, err = l.open(l.File)
+	}
 	if err != nil {
 		return err
 	}
@@ -208,7 +221,7 @@ func (s *service) usePlain(l *layer, use func(file int) error) error {
 		l.pieces.release()
 	}
 	s.ensureTarSplit(l, tarSplitTimeout)
-	l.Plain, l.pieces, l.Boot = true, nil, bootID()
+	l.Plain, l.readsOwnTar, l.pieces, l.Boot = true, isOwn, nil, bootID()
 	_ = os.Remove(infoPath(s.Dir, l.ID)) // absent if the layer was complete from the start
 	return nil
 }
@@ -255,7 +268,10 @@ func removeLayer(dir string, l *layer) error {
 		return errors.New("it is still mounted")
 	}
 	errs := []error{unlinkLayer(dir, l)}
-	for _, path := range []string{l.mountPoint(dir), imagePath(dir, l.ID), infoPath(dir, l.ID), tarSplitPath(dir, l.ID)} {
+	for _, path := range []string{
+		l.mountPoint(dir), imagePath(dir, l.ID), infoPath(dir, l.ID), tarSplitPath(dir, l.ID),
+		tarPath(dir, l.ID), tarPath(dir, l.ID) + partialSuffix,
+	} {
 		errs = append(errs, os.RemoveAll(path))
 	}
 	return errors.Join(errs...)

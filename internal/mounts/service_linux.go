@@ -31,11 +31,14 @@ const arrivalPollInterval = 200 * time.Millisecond
 // service holds the state of the mount service.
 type service struct {
 	Config
-	log        *slog.Logger
-	reads      *readState
-	snapshots  *snapshotter.Snapshotter // nil unless the service serves containerd
-	draining   atomic.Bool              // the service is about to stop, so containerd gets no new mounts
-	nodeHungAt atomic.Pointer[time.Time]
+	log           *slog.Logger
+	reads         *readState
+	state         *stateFile
+	complete      *completeLayers
+	sendsVerdicts atomic.Bool              // the node is known to understand them
+	snapshots     *snapshotter.Snapshotter // nil unless the service serves containerd
+	draining      atomic.Bool              // the service is about to stop, so containerd gets no new mounts
+	nodeHungAt    atomic.Pointer[time.Time]
 
 	// mu is held during requests to the node, so nothing that an ordinary image needs may take it.
 	mu             sync.Mutex
@@ -63,16 +66,21 @@ func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 	defer stopReading()
 	working, stopWorking := context.WithCancel(reading)
 	defer stopWorking()
+	state, planned, complete, err := openState(cfg.Dir)
+	if err != nil {
+		return err
+	}
 	s := &service{
+		state:    state,
+		layers:   planned,
+		complete: newCompleteLayers(cfg.Dir, complete, state, log),
 		Config:   cfg,
 		log:      log,
 		reads:    &readState{ctx: reading, node: node, timeout: cfg.ReadTimeout},
 		released: map[string]uint64{},
 	}
 	files := takeInherited()
-	if err := s.restore(files.conns); err != nil {
-		return err
-	}
+	s.restore(files.conns)
 	defer context.AfterFunc(ctx, func() {
 		if storeSize() == 0 {
 			s.draining.Store(true)
@@ -90,10 +98,16 @@ func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 }
 
 // serve follows the node's plans, and answers containerd, until ctx is done. socket is that of systemd, or nil.
-func (s *service) serve(ctx context.Context, socket *os.File) (err error) {
+func (s *service) serve(ctx context.Context, socket *os.File) error {
 	g, ctx := errgroup.WithContext(ctx)
 	if s.Containerd != "" {
-		if s.snapshots, err = snapshotter.New(mountpaths.SnapshotterDir(s.Dir), s); err != nil {
+		content, err := snapshotter.Containerd(s.Containerd).OpenContent()
+		if err != nil {
+			return err
+		}
+		defer content.Close()
+		s.snapshots, err = snapshotter.New(mountpaths.SnapshotterDir(s.Dir), s, s.complete, content)
+		if err != nil {
 			return err
 		}
 		defer s.snapshots.Close()
@@ -101,7 +115,8 @@ func (s *service) serve(ctx context.Context, socket *os.File) (err error) {
 		if err != nil {
 			return err
 		}
-		g.Go(func() error { return s.snapshots.Serve(ctx, listener) })
+		g.Go(func() error { return s.snapshots.Serve(ctx, listener, s.log) })
+		g.Go(func() error { s.complete.run(ctx, s.snapshots, content); return nil })
 		g.Go(func() error { s.settleLayers(ctx); return nil })
 	}
 	if s.Ready != nil {
@@ -116,10 +131,7 @@ func (s *service) serve(ctx context.Context, socket *os.File) (err error) {
 }
 
 // restore mounts the layers of the previous run.
-func (s *service) restore(conns map[string]*os.File) (err error) {
-	if s.layers, err = loadState(s.Dir); err != nil {
-		return err
-	}
+func (s *service) restore(conns map[string]*os.File) {
 	s.resumeConns(conns)
 	for _, l := range s.sorted() {
 		if l.lastUsed = time.Now(); l.File != "" && l.pieces == nil {
@@ -127,7 +139,6 @@ func (s *service) restore(conns map[string]*os.File) (err error) {
 		}
 	}
 	s.publish()
-	return nil
 }
 
 func lock(dir string) (unlock func() error, err error) {
@@ -150,8 +161,10 @@ func (s *service) sync(ctx context.Context) (plan api.MountsPlan, ok bool) {
 	var failed atomic.Bool
 	go func() {
 		if plan, err := s.reads.node.SyncMounts(ctx, report); err == nil {
+			s.sendsVerdicts.Store(plan.TakesVerdicts)
 			answered <- plan
-		} else {
+		} else if ctx.Err() == nil {
+			s.sendsVerdicts.Store(false) // it may come back as an earlier release
 			s.log.Debug("the node does not answer", "err", err)
 			failed.Store(true)
 		}
@@ -196,11 +209,18 @@ func (s *service) report() api.MountsReport {
 		Snapshotter: s.snapshots != nil,
 		Users:       map[string][]string{},
 	}
+	// Without any verdicts, the node verifies its layers itself. That also finds a blob that is damaged on its disk.
+	if s.sendsVerdicts.Load() && !s.hasLayer(func(l *layer) bool { return !l.Whole && l.settleErr != nil }) {
+		r.Verdicts = map[string]string{}
+	}
 	for id, offered := range s.released {
 		r.Mounts = append(r.Mounts, api.MountState{ID: id, Offered: offered, State: api.MountReleased})
 	}
 	for _, l := range s.sorted() {
 		m := api.MountState{ID: l.ID, Offered: l.Offered, State: api.MountEarly}
+		if r.Verdicts != nil && l.verdict != nil {
+			r.Verdicts[l.ID] = *l.verdict
+		}
 		if l.Broken != "" && len(l.Users) > 0 {
 			r.Users[l.ID] = slices.Clone(l.Users)
 		}
@@ -262,7 +282,7 @@ func (s *service) reconcile(ctx context.Context, plan api.MountsPlan) {
 	}
 	wanted, released := map[string]api.Mount{}, map[string]uint64{}
 	for _, m := range plan.Mounts {
-		if err := checkMount(m); err != nil {
+		if err := checkPlanned(m); err != nil {
 			s.log.Warn("the node requested an invalid layer", "err", err)
 		} else if offered, ok := s.released[m.ID]; ok && offered == m.Offered {
 			released[m.ID] = offered
@@ -324,7 +344,7 @@ func (s *service) isListed(l *layer) bool {
 // publish saves the state of all layers, and then shows the usable ones to podman.
 func (s *service) publish() {
 	all := s.sorted()
-	errs := []error{saveState(s.Dir, all)}
+	errs := []error{s.state.savePlanned(all)}
 	var listed []*layer
 	for _, l := range all {
 		if s.isListed(l) {

@@ -8,6 +8,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -40,10 +43,18 @@ type layer struct {
 	Delivered  bool     `json:"delivered,omitempty"`  // all Namespaces have the blob
 	Holds      []string `json:"holds,omitempty"`      // see api.MountsPlan
 	Users      []string `json:"users,omitempty"`      // what has used the layer unverified
+	Unsynced   bool     `json:"unsynced,omitempty"`   // a power cut may damage File
 
 	attaching     int    // containerd's running requests for the layer
 	attachedOffer uint64 // Offered at the last of them
 	stranded      bool   // see api.MountsPlan
+
+	verdict     *string // see api.MountsReport; nil until the blob has been judged
+	readsOwnTar bool    // the loop device has the file at tarPath
+
+	// These fields are only for complete layers.
+	isDamaged, syncFailed   bool
+	needsFiles, isUnpacking bool
 
 	settleErr   error
 	settlePause time.Duration
@@ -73,6 +84,14 @@ func checkMount(m api.Mount) error {
 	return nil
 }
 
+// checkPlanned is checkMount for a layer that the node names. It must not pass for a complete one.
+func checkPlanned(m api.Mount) error {
+	if m.Chain != "" && digest.Digest(m.Chain).Validate() != nil {
+		return fmt.Errorf("%.80q is not a chain ID", m.Chain)
+	}
+	return checkMount(m)
+}
+
 func decodeState(b []byte) (map[string]*layer, error) {
 	var all []*layer
 	if err := json.Unmarshal(b, &all); err != nil {
@@ -91,6 +110,45 @@ func decodeState(b []byte) (map[string]*layer, error) {
 	return byID, nil
 }
 
+// completePrefix begins the Chain of a complete layer, which has a random name instead of a chain ID.
+const completePrefix = "complete:"
+
+// A stateFile saves the node's layers and the complete ones, which have different locks, in one list.
+type stateFile struct {
+	dir string
+
+	mu                sync.Mutex
+	planned, complete []layer
+}
+
+// openState returns the saved layers by ID.
+func openState(dir string) (f *stateFile, planned, complete map[string]*layer, err error) {
+	planned, err = loadState(dir)
+	f, complete = &stateFile{dir: dir}, map[string]*layer{}
+	for id, l := range planned {
+		if strings.HasPrefix(l.Chain, completePrefix) && l.isAttached() {
+			f.complete, complete[id] = append(f.complete, *l), l
+			delete(planned, id)
+		} else {
+			f.planned = append(f.planned, *l)
+		}
+	}
+	return f, planned, complete, err
+}
+
+func (f *stateFile) savePlanned(all []*layer) error  { return f.save(&f.planned, all) }
+func (f *stateFile) saveComplete(all []*layer) error { return f.save(&f.complete, all) }
+
+func (f *stateFile) save(part *[]layer, all []*layer) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	*part = nil
+	for _, l := range all {
+		*part = append(*part, *l)
+	}
+	return saveState(f.dir, slices.Concat(f.planned, f.complete))
+}
+
 func loadState(dir string) (map[string]*layer, error) {
 	b, err := os.ReadFile(filepath.Join(dir, "state.json"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -106,7 +164,7 @@ func loadState(dir string) (map[string]*layer, error) {
 	return all, nil
 }
 
-func saveState(dir string, all []*layer) error {
+func saveState(dir string, all []layer) error {
 	b, err := json.Marshal(all)
 	if err != nil {
 		return err

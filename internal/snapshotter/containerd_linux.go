@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	imagesapi "github.com/containerd/containerd/api/services/images/v1"
 	"github.com/containerd/containerd/v2/core/content"
@@ -16,6 +17,7 @@ import (
 	"github.com/opencontainers/image-spec/identity"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials/insecure"
 )
 
@@ -23,7 +25,11 @@ import (
 type Containerd string
 
 func (c Containerd) dial() (*grpc.ClientConn, error) {
-	return grpc.NewClient("unix:"+string(c), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	// A request of containerd may need this connection right after containerd has restarted.
+	const pause = 100 * time.Millisecond
+	reconnect := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: pause, MaxDelay: pause}, MinConnectTimeout: time.Minute}
+	return grpc.NewClient("unix:"+string(c), grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithConnectParams(reconnect))
 }
 
 // WriteBlob adds a blob to a namespace of the content store, which verifies it. The blob needs no lease: the manifest

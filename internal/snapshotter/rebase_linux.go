@@ -97,6 +97,7 @@ func (s *Snapshotter) Commit(ctx context.Context, name, key string, opts ...snap
 			return fmt.Errorf("putting layer %s on its parent: %w", info.Labels[chainLabel], err)
 		}
 	}
+	s.passes.noteEnd(key, true)
 	return s.Snapshotter.Commit(ctx, name, key, opts...)
 }
 

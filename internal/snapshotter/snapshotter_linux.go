@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	diffapi "github.com/containerd/containerd/api/services/diff/v1"
 	snapshotsapi "github.com/containerd/containerd/api/services/snapshots/v1"
 	"github.com/containerd/containerd/v2/contrib/snapshotservice"
 	"github.com/containerd/containerd/v2/core/mount"
@@ -35,9 +37,10 @@ const (
 
 // Layers mounts the layers that start early.
 type Layers interface {
-	// Attach mounts the layer with a chain ID for a containerd namespace, and returns the directory with its files. It
-	// returns false if containerd should download the layer. lowers are the layers below it, parent first.
-	Attach(ctx context.Context, chain, namespace string, lowers []string) (dir string, ok bool)
+	// Attach mounts the layer with a chain ID for a containerd namespace, and returns the directory with its files and
+	// the size of its tar. It returns false if containerd should download the layer. lowers are the layers below it,
+	// parent first.
+	Attach(ctx context.Context, chain, namespace string, lowers []string) (dir string, size int64, ok bool)
 	// Admit reports whether a snapshot may use the mounted layers in dirs now. It fails if waiting would not help.
 	Admit(dirs []string, use Use) (bool, error)
 }
@@ -57,14 +60,17 @@ type Use struct {
 // A Snapshotter is an overlay snapshotter in which some layers are links to mounts.
 type Snapshotter struct {
 	snapshots.Snapshotter
-	root   string
-	meta   *storage.MetaStore
-	layers Layers
-	gate   *gate
+	root    string
+	meta    *storage.MetaStore
+	layers  Layers
+	tars    Tars
+	content *Content
+	passes  *passes
+	gate    *gate
 }
 
 // New opens the snapshots in the directory root.
-func New(root string, layers Layers) (*Snapshotter, error) {
+func New(root string, layers Layers, tars Tars, content *Content) (*Snapshotter, error) {
 	meta, err := storage.NewMetaStore(filepath.Join(root, "metadata.db"))
 	if err != nil {
 		return nil, err
@@ -73,7 +79,11 @@ func New(root string, layers Layers) (*Snapshotter, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening the snapshots in %s: %w", root, err)
 	}
-	s := &Snapshotter{Snapshotter: base, root: root, meta: meta, layers: layers}
+	s := &Snapshotter{Snapshotter: base, root: root, meta: meta, layers: layers, tars: tars, content: content}
+	s.passes, err = newPasses(filepath.Join(root, "passes"), content)
+	if err != nil {
+		return nil, errors.Join(err, base.Close())
+	}
 	s.gate = &gate{dir: gateDir(root), target: filepath.Join(root, "snapshots"), wait: s.waitForID}
 	_ = s.gate.restore()                // ordinary images work without it, and redirect reports the error
 	_ = s.Cleanup(context.Background()) // a crash may have left a directory with the next snapshot's ID
@@ -81,12 +91,21 @@ func New(root string, layers Layers) (*Snapshotter, error) {
 }
 
 // Close undoes New.
-func (s *Snapshotter) Close() error { return errors.Join(s.gate.unmount(), s.Snapshotter.Close()) }
+func (s *Snapshotter) Close() error {
+	s.passes.close()
+	return errors.Join(s.gate.unmount(), s.Snapshotter.Close())
+}
 
 // Serve answers containerd's requests on l until ctx is done.
-func (s *Snapshotter) Serve(ctx context.Context, l net.Listener) error {
+func (s *Snapshotter) Serve(ctx context.Context, l net.Listener, log *slog.Logger) error {
 	server := grpc.NewServer(grpc.WaitForHandlers(true))
 	snapshotsapi.RegisterSnapshotsServer(server, snapshotservice.FromSnapshotter(s))
+	diffapi.RegisterDiffServer(server, &differ{
+		snapshots:  s,
+		containerd: diffapi.NewDiffClient(s.content.conn),
+		passes:     s.passes,
+		log:        log,
+	})
 	defer context.AfterFunc(ctx, server.Stop)()
 	if err := server.Serve(l); ctx.Err() == nil {
 		return err
@@ -96,7 +115,14 @@ func (s *Snapshotter) Serve(ctx context.Context, l net.Listener) error {
 
 // Cleanup implements [snapshots.Cleaner].
 func (s *Snapshotter) Cleanup(ctx context.Context) error {
+	defer s.tars.Prune()
 	return s.Snapshotter.(snapshots.Cleaner).Cleanup(ctx)
+}
+
+// Remove removes a snapshot. Its files stay until Cleanup.
+func (s *Snapshotter) Remove(ctx context.Context, key string) error {
+	s.passes.noteEnd(key, false)
+	return s.Snapshotter.Remove(ctx, key)
 }
 
 // Prepare creates an active snapshot. For a layer that can be mounted, it creates the committed snapshot instead, and
@@ -121,8 +147,8 @@ func (s *Snapshotter) Prepare(ctx context.Context, key, parent string, opts ...s
 	}
 	parallel := parent == "" && len(below) > 0
 	if chain != "" && !use.Mapped && !slices.ContainsFunc(below, lower.isUnpacking) {
-		if target, ok := s.layers.Attach(ctx, chain, namespace, dirsOf(below)); ok {
-			dir, err := s.createLink(ctx, key, parent, target, !parallel, opts)
+		if target, size, ok := s.layers.Attach(ctx, chain, namespace, dirsOf(below)); ok {
+			dir, err := s.createLink(ctx, key, parent, target, size, !parallel, opts)
 			if err == nil && parallel {
 				return stagedMounts(dir)
 			}
@@ -135,6 +161,9 @@ func (s *Snapshotter) Prepare(ctx context.Context, key, parent string, opts ...s
 	}
 	if err != nil {
 		return nil, err
+	}
+	if chain != "" && !use.Mapped && s.tars.HasCapacity() {
+		s.passes.begin(ctx, key, namespace, chain)
 	}
 	return s.gated(ctx, key, mounts)
 }
@@ -204,15 +233,20 @@ func (s *Snapshotter) wait(ctx context.Context, key string) error {
 }
 
 func (s *Snapshotter) waitForID(ctx context.Context, id string) error {
+	key, err := s.keyOf(ctx, id)
+	if err != nil {
+		return err
+	}
+	return s.wait(ctx, key)
+}
+
+func (s *Snapshotter) keyOf(ctx context.Context, id string) (string, error) {
 	var keys map[string]string
 	err := s.meta.WithTransaction(ctx, false, func(ctx context.Context) (err error) {
 		keys, err = storage.IDMap(ctx)
 		return err
 	})
-	if err != nil {
-		return err
-	}
-	return s.wait(ctx, keys[id])
+	return keys[id], err
 }
 
 func infoOf(opts []snapshots.Opt) (info snapshots.Info, err error) {
@@ -326,12 +360,12 @@ func linkTarget(dir string) string {
 // createLink creates a snapshot that links to target, commits it if asked to, and returns the link. It takes only one
 // transaction, because a start waits for it in each layer. Cleanup removes whatever a crash leaves of it.
 func (s *Snapshotter) createLink(
-	ctx context.Context, key, parent, target string, commit bool, opts []snapshots.Opt,
+	ctx context.Context, key, parent, target string, size int64, commit bool, opts []snapshots.Opt,
 ) (link string, err error) {
 	err = s.meta.WithTransaction(ctx, true, func(ctx context.Context) error {
 		created, err := storage.CreateSnapshot(ctx, snapshots.KindActive, key, parent, opts...)
 		if err == nil && commit {
-			_, err = storage.CommitActive(ctx, key, key+" (early)", snapshots.Usage{Inodes: 1}, opts...)
+			_, err = storage.CommitActive(ctx, key, key+" (early)", snapshots.Usage{Size: size, Inodes: 1}, opts...)
 		}
 		if err != nil {
 			return err

@@ -26,8 +26,8 @@ const usageLabel = "dockchain/usage"
 var (
 	// ErrWrongDiffID means that a layer's tar does not have the digest that its image states.
 	ErrWrongDiffID = errors.New("the layer does not match its diff ID")
-	// ErrLowerPending means that a layer cannot be unpacked before those below it, from which it inherits directories.
-	ErrLowerPending = errors.New("a layer below it is not unpacked yet")
+	// ErrLowerPending means that a layer must wait for those below it, from which it inherits directories.
+	ErrLowerPending = errors.New("a layer below it is not complete yet")
 )
 
 // Linked returns the keys of the snapshots that link to mounts, by the mount's directory.
@@ -55,16 +55,11 @@ func (s *Snapshotter) Unpack(ctx context.Context, key string, tar io.Reader, dif
 	if err != nil {
 		return err
 	}
-	below, err := s.lowers(ctx, info)
+	lowers, err := s.finalLowers(ctx, info)
 	if err != nil {
 		return err
 	}
-	dir, lowers := s.dirOf(id), dirsOf(below)
-	for _, l := range below {
-		if linkTarget(l.dir) != "" || l.isUnpacking() {
-			return ErrLowerPending
-		}
-	}
+	dir := s.dirOf(id)
 	staging := dir + ".unpacking"
 	defer os.RemoveAll(staging) // in the end, the link
 	if err := extract(ctx, staging, tar, diffID, lowers); err != nil {
@@ -116,12 +111,15 @@ func (s *Snapshotter) saveUsage(ctx context.Context, key, dir string) error {
 
 // Usage returns the disk usage of a snapshot.
 func (s *Snapshotter) Usage(ctx context.Context, key string) (usage snapshots.Usage, err error) {
-	info, err := s.Stat(ctx, key)
+	id, info, err := s.find(ctx, key)
 	if err != nil {
 		return usage, err
 	}
 	if _, err := fmt.Sscan(info.Labels[usageLabel], &usage.Size, &usage.Inodes); err == nil {
 		return usage, nil
+	}
+	if tar, err := os.Stat(tarOf(s.dirOf(id))); err == nil {
+		return snapshots.Usage{Size: tar.Size(), Inodes: 1}, nil
 	}
 	return s.Snapshotter.Usage(ctx, key)
 }

@@ -43,6 +43,9 @@ type MountsReport struct {
 	Snapshotter bool `json:"snapshotter,omitempty"`
 	// Users lists the containers and images that used each broken layer, by layer ID.
 	Users map[string][]string `json:"users,omitempty"`
+	// Verdicts says, by layer ID, how a downloaded layer differs from what was signed, or "" if it does not. If the field is
+	// absent, the node verifies all layers itself.
+	Verdicts map[string]string `json:"verdicts,omitzero"`
 }
 
 // MountState is the state of one mount.
@@ -61,6 +64,8 @@ type MountsPlan struct {
 	Holds map[string][]string `json:"holds,omitempty"`
 	// Stranded lists the IDs of the layers whose download cannot finish without a new pull.
 	Stranded []string `json:"stranded,omitempty"`
+	// TakesVerdicts is true if reports may have the field "verdicts".
+	TakesVerdicts bool `json:"takes_verdicts,omitempty"`
 }
 
 // MountSource is the data from which a layer is mounted.
@@ -81,6 +86,7 @@ type mountService struct {
 	version     uint64
 	snapshotter bool
 	users       map[string][]string
+	verdicts    map[string]string
 }
 
 func (m *mountService) isRunning() bool { return m.waiting > 0 || time.Since(m.lastSeen) < serviceTTL }
@@ -97,7 +103,7 @@ func (s *Starter) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, e
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	plan := MountsPlan{Version: s.version, Mounts: []Mount{}, Holds: map[string][]string{}}
+	plan := MountsPlan{Version: s.version, Mounts: []Mount{}, Holds: map[string][]string{}, TakesVerdicts: true}
 	for _, id := range slices.Sorted(maps.Keys(s.layers)) {
 		plan.Mounts = append(plan.Mounts, s.layers[id].Mount)
 		if c := s.pending[s.layers[id].digest()]; c != nil && c.refusals.isStranded {
@@ -118,6 +124,7 @@ func (s *Starter) applyReport(r MountsReport) (left func()) {
 	}
 	s.service.dir, s.service.mounts = r.Dir, map[string]MountState{}
 	s.service.version, s.service.snapshotter, s.service.users = r.Version, r.Snapshotter, r.Users
+	s.service.verdicts = r.Verdicts
 	s.service.waiting++
 	for id, users := range r.Users {
 		if l := s.layers[id]; l != nil {

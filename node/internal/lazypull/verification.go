@@ -5,13 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/layerindex"
+	"github.com/dockchains/dockchain/internal/piecehash"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/blobs"
@@ -113,15 +114,14 @@ func (s *Starter) finishIfComplete(ctx context.Context, c *pendingLayer) bool {
 	}
 	err := s.deps.Blobs.Sync(c.blob(), c.digest) // moves the files to where the mount service looks
 	if err == nil {
-		err = s.rehash(ctx, c)
+		err = s.verdictOn(c)
 	}
-	if err == nil {
-		err = s.verifyLayer(ctx, c.Mount)
-	}
-	if err == nil {
-		err = s.verifyPieces(ctx, c)
+	if errors.Is(err, errNoVerdict) {
+		err = s.verifyPending(ctx, c)
 	}
 	switch {
+	case errors.Is(err, errVerdictDue):
+		return false
 	case err == nil, errors.Is(err, errMismatch):
 		s.removePieces(c)
 		s.finishLayer(c.digest, err)
@@ -136,6 +136,42 @@ func (s *Starter) finishIfComplete(ctx context.Context, c *pendingLayer) bool {
 	return true
 }
 
+var (
+	errNoVerdict  = errors.New("the mount service does not verify the layer")
+	errVerdictDue = errors.New("the mount service is verifying the layer")
+)
+
+// verdictOn returns the mount service's verdict on c. The service inflates a compressed layer of containerd in any case,
+// so the node needs no tar of it, unless another mount has the same layer.
+func (s *Starter) verdictOn(c *pendingLayer) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	same := slices.DeleteFunc(slices.Collect(maps.Values(s.layers)), func(l *layer) bool { return l.digest() != c.digest })
+	if len(same) != 1 || same[0].Chain == "" || same[0].Packed == "" || s.service.verdicts == nil || !s.service.isRunning() {
+		return errNoVerdict
+	}
+	l := same[0]
+	switch why, ok := s.service.verdicts[l.ID]; {
+	case s.service.mounts[l.ID].State == Failed:
+		return errNoVerdict
+	case !ok || s.service.mounts[l.ID].Offered != l.Offered:
+		return errVerdictDue
+	case why != "":
+		return fmt.Errorf("%w: %s", errMismatch, why)
+	}
+	return nil
+}
+
+func (s *Starter) verifyPending(ctx context.Context, c *pendingLayer) error {
+	if err := s.rehash(ctx, c); err != nil {
+		return err
+	}
+	if err := s.verifyLayer(ctx, c.Mount); err != nil {
+		return err
+	}
+	return s.verifyPieces(ctx, c)
+}
+
 // verifyPieces compares the piece hashes, which verified what containers read, with the complete tar. The tar's digest
 // says nothing about them: the download may have overwritten false pieces.
 func (s *Starter) verifyPieces(ctx context.Context, c *pendingLayer) error {
@@ -147,20 +183,11 @@ func (s *Starter) verifyPieces(ctx context.Context, c *pendingLayer) error {
 		return err
 	}
 	defer f.Close()
-	for piece := range c.layout.NumPieces() {
-		off, n := c.layout.Extent(piece)
-		_, err := c.layout.Verify(piece, io.NewSectionReader(f, off, n))
-		if err == nil && piece == c.layout.NumPieces()-1 { // Verify accepts the last piece by either hash
-			err = c.layout.VerifySHA1(piece, io.NewSectionReader(f, off, n))
-		}
-		if errors.Is(err, metainfo.ErrWrongPiece) {
-			return errPieceMismatch
-		}
-		if err := cmp.Or(err, ctx.Err()); err != nil {
-			return err
-		}
+	err = piecehash.Verify(ctx, c.layout, f)
+	if errors.Is(err, metainfo.ErrWrongPiece) {
+		return errPieceMismatch
 	}
-	return nil
+	return err
 }
 
 // rehash verifies the digest of a completed layer, and deletes the layer on a mismatch. Pieces written outside the

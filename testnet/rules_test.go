@@ -56,8 +56,9 @@ var groups = []struct {
 		{"internal/loader", 5, "has Docker pull the images that a node follows; can run apart from the node", `
 			node/api node/engine`},
 		{"internal/mounts", 5, "the service that mounts layers for early starts, as root: FUSE, loop devices, EROFS", `
-			internal/snapshotter node/api p2p/swarm/metainfo`},
-		{"internal/snapshotter", 1, "containerd's overlay snapshotter, with layers that are links to mounts", ""},
+			internal/piecehash internal/snapshotter node/api p2p/swarm/metainfo`},
+		{"internal/snapshotter", 1, "a snapshotter and a differ for containerd, whose layers are mounted tars", ""},
+		{"internal/piecehash", 1, "compares a complete file with its piece hashes", "p2p/swarm/metainfo"},
 		{"cmd/release", 6, "release files: programs, packages, checksums", ""},
 		{"cmd/release/image", 6, "writes the container image", ""},
 	}},
@@ -101,7 +102,7 @@ var groups = []struct {
 		{"node/internal/access", 2, "who may read a blob: origins, requesters and the one check", `
 			node/blobs node/image node/kv node/upstream ~login ~response`},
 		{"node/internal/lazypull", 3, "early starts: which layers are mounted, and the pieces that containers wait for", base + `
-			~authorlog ~blobfetch ~images ~login ~pull`},
+			internal/piecehash ~authorlog ~blobfetch ~images ~login ~pull`},
 		{"node/internal/transfers", 3, "downloads that clients share; the lists of fetches and pulls; saved traffic", `
 			node/blobs node/image node/kv node/store node/upstream p2p/swarm ~access ~blobfetch ~clock ~errdefs
 			~login ~response`},

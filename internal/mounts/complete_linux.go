@@ -71,7 +71,7 @@ func (c *completeLayers) remount(l *layer) {
 }
 
 func (c *completeLayers) mount(l *layer) error {
-	err := mountTar(imagePath(c.dir, l.ID), l.File, l.mountPoint(c.dir))
+	err := mountComplete(imagePath(c.dir, l.ID), l.File, l.mountPoint(c.dir))
 	l.mounted = err == nil
 	if err != nil {
 		c.failedAt = time.Now()

@@ -61,7 +61,7 @@ func mountFile(t *testing.T, layer string, size int64) (at string) {
 	if err := errors.Join(err, writeEROFS(dir+"/erofs", index, size)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := mountEROFS(dir+"/erofs", int(f.Fd()), at); err != nil {
+	if _, err := mountEROFS(dir+"/erofs", int(f.Fd()), true, at); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = unmount(at) }) // else its directory cannot be removed

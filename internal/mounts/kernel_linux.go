@@ -104,9 +104,9 @@ func mountDevices(image, tar, at string) error {
 	return nil
 }
 
-// mountTar is mountEROFS for a tar that is never replaced. Since Linux 6.12, that needs no loop devices. Reads go through
+// mountComplete is mountEROFS for a tar that is never replaced. Since Linux 6.12, that needs no loop devices. Reads go through
 // the tar's page cache, because direct I/O would wait until a new tar is on the disk.
-func mountTar(image, tar, at string) error {
+func mountComplete(image, tar, at string) error {
 	if err := os.MkdirAll(at, 0o700); err != nil {
 		return err
 	}

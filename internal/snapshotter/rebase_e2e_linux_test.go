@@ -69,17 +69,22 @@ func newPull(t *testing.T, offered string) *pull {
 	}
 	p.chains = identity.ChainIDs(slices.Clone(p.diffIDs))
 	var err error
-	p.Snapshotter, err = New(t.TempDir(), p)
+	p.Snapshotter, err = New(t.TempDir(), p, noTars{}, nil)
 	must(t, err)
 	t.Cleanup(func() { must(t, p.Close()) })
 	return p
 }
 
-func (p *pull) Attach(_ context.Context, chain, _ string, lowers []string) (string, bool) {
+func (p *pull) Attach(_ context.Context, chain, _ string, lowers []string) (string, int64, bool) {
 	i, dir := slices.Index(p.chains, digest.Digest(chain)), p.t.TempDir()
 	p.extract(i, dir, lowers)
-	return dir, p.offered[i] == 'e'
+	return dir, 0, p.offered[i] == 'e'
 }
+
+type noTars struct{ Tars }
+
+func (noTars) HasCapacity() bool { return false }
+func (noTars) Prune()            {}
 
 func (p *pull) Admit([]string, Use) (bool, error) { return p.refusals.Add(-1) < 0, nil }
 
@@ -233,7 +238,7 @@ func TestCrashWhileLinking(t *testing.T) {
 	p.prepare(0, "")
 	must(t, p.Close(), os.MkdirAll(p.dirOf("2"), 0o700))
 	var err error
-	p.Snapshotter, err = New(p.root, p)
+	p.Snapshotter, err = New(p.root, p, noTars{}, nil)
 	must(t, err)
 	p.prepare(1, committedKey(0))
 }

@@ -67,7 +67,12 @@ func newDockerLab(t *testing.T) *dockerLab {
 disabled_plugins = ["io.containerd.grpc.v1.cri"]
 [proxy_plugins.dockchain]
 type = "snapshot"
-address = %q
+address = %[1]q
+[proxy_plugins.dockchain-diff]
+type = "diff"
+address = %[1]q
+[plugins."io.containerd.service.v1.diff-service"]
+default = ["dockchain-diff", "walking"]
 `, mountpaths.DefaultSnapshotterSocket))
 	writeFile(t, "/etc/docker/certs.d/_default/hosts.toml", "[host.\"http://127.0.0.1:5000\"]\ncapabilities = [\"pull\", \"resolve\"]\n")
 	l.startContainerd()
@@ -111,7 +116,7 @@ func (l *dockerLab) run(image string) shell {
 	return startShell(l.t, "docker", "run", "-iq", "--network", "none", "--stop-timeout", "0", image)
 }
 
-// awaitOrdinary lets the downloads finish, and waits until all layers are unpacked and unmounted.
+// awaitOrdinary lets the downloads finish, and waits until no layer depends on the node.
 func (l *dockerLab) awaitOrdinary() api.MountsStatus {
 	l.t.Helper()
 	l.throttle(fullSpeed)
@@ -119,7 +124,7 @@ func (l *dockerLab) awaitOrdinary() api.MountsStatus {
 }
 
 // reboot ends all processes and mounts, and starts everything but the node.
-func (l *dockerLab) reboot() {
+func (l *dockerLab) reboot(meanwhile ...func()) {
 	l.node.Kill()
 	l.dockerd.stop(syscall.SIGTERM)
 	l.containerd.stop(os.Kill)
@@ -127,6 +132,9 @@ func (l *dockerLab) reboot() {
 	points, _ := filepath.Glob(snapshotterDir + "/mounts/*")
 	for _, at := range points {
 		must(l.t, syscall.Unmount(at, syscall.MNT_DETACH))
+	}
+	for _, f := range meanwhile {
+		f()
 	}
 	l.snapshotter.start()
 	l.containerd.start()

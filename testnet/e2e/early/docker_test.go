@@ -38,7 +38,12 @@ func TestDocker(t *testing.T) {
 	mounted := l.tree(mountpaths.SnapshotterName)
 	wantEarly(t, l.node)
 	l.awaitOrdinary()
+	l.wantTars(3)
+	if _, err := os.Stat(filepath.Join(l.node.Home(), "blobs", "sha256", l.base.DiffID.Encoded())); err == nil {
+		t.Error("the node has inflated the layer too")
+	}
 	l.node.Kill()
+	must(t, os.RemoveAll(l.node.Home()))
 	for i := range dataFiles {
 		c.read(i)()
 	}

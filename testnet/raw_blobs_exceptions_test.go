@@ -54,6 +54,7 @@ var rawBlobExceptions = []exception{
 	{"node/internal/transfers/content.go", `^open:`, "checks the partial file's origin for each read"},
 	{"node/internal/mirror/site_upload.go", `^openPartial:`, "checks the partial file's origin"},
 	{"node/internal/mirror", `^storedDocument:`, "returns only a descriptor, once confirmDocument allows it"},
+	{"node/internal/mirror", `^openIngest:`, "a relay sends only chunks that equal those of its own download"},
 	{"node/internal/mirror", `^openForSample:`, "a member gets the file only if its sample matches"},
 	{"node/internal/keeper/server_upload.go", `^store:`, "copies only from releases of the uploading author"},
 	{"node/internal/images", `^chunkList:`, "fills a cache; HandleChunks asks the gate"},

@@ -70,7 +70,7 @@ const digestPackage = "github.com/opencontainers/go-digest"
 var (
 	// rawByDigest matches the methods that are raw if they take only a digest, whatever their receiver. That includes
 	// interfaces and wrappers.
-	rawByDigest = regexp.MustCompile(`^(Open|Path|SyncedPath|Partial|OpenUnknown|OpenLayer|TarFile|Borrow|opener)$`)
+	rawByDigest = regexp.MustCompile(`^(Open|Path|SyncedPath|Partial|OpenUnknown|OpenIngest|OpenLayer|TarFile|Borrow|opener)$`)
 	// rawByName matches the other functions that hand on a blob's content without a check.
 	rawByName = regexp.MustCompile(
 		`^(ReadBlob|ReadDocument|ImageSources|LayoutSources|IndexOf|TarOf|SavedTar|ExportLocal)$`)

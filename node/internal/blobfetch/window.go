@@ -81,6 +81,9 @@ func (w *Window) Demand() Demand {
 // Wake implements [Store].
 func (w *Window) Wake() <-chan struct{} { return w.wake }
 
+// WakeDownload makes the download ask for the demand again. It is for a Store that wraps w.
+func (w *Window) WakeDownload() { signal(w.wake) }
+
 // Finish records the result of [Run].
 func (w *Window) Finish(err error) {
 	w.mu.Lock()

@@ -66,20 +66,24 @@ func (o *Overlay) IsKept(d digest.Digest) bool {
 }
 
 func (o *Overlay) save(d digest.Digest, size int64, record string) error {
-	o.mu.Lock()
-	defer o.mu.Unlock()
+	o.saving.Lock() // readers must not wait for the disk
+	defer o.saving.Unlock()
 	err := kv.MakeRoom(o.records, func(tx kv.Txn) error {
 		return tx.Set(linkKey+d.String(), []byte(record))
 	})
 	if err != nil {
 		return fmt.Errorf("saving that containerd has %s: %w", d, err)
 	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	o.links[d] = size
 	return nil
 }
 
 // Prune removes the links of all blobs that are not in needed.
 func (o *Overlay) Prune(needed map[digest.Digest]bool) error {
+	o.saving.Lock()
+	defer o.saving.Unlock()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	unneeded := slices.DeleteFunc(slices.Collect(maps.Keys(o.links)), func(d digest.Digest) bool { return needed[d] })

@@ -3,6 +3,8 @@
 // It needs neither containerd's socket nor write access, only the files:
 //
 //	DIR/blobs/sha256/<hex>   verified by containerd, and deleted by it at any time
+//	DIR/ingest/<id>/ref      the name of a download, such as k8s.io/7/layer-sha256:<hex>
+//	DIR/ingest/<id>/data     its unverified bytes so far
 //
 // These files may belong to anybody's private images. So a file is part of the node's cache only if it is linked: the
 // node had the same blob, or a registry has shown that it has it. Links are stored in the bucket store.Storage:
@@ -48,7 +50,9 @@ type Overlay struct {
 	log     *slog.Logger
 	damaged *cache.LRU[digest.Digest, time.Time] // modification times of containerd's damaged files
 
-	mu    sync.Mutex              // also held while links are saved
+	saving sync.Mutex // held while links change, and taken before mu
+
+	mu    sync.Mutex
 	links map[digest.Digest]int64 // sizes, or ownCopy
 }
 

@@ -168,6 +168,9 @@
 // A node without space passes layers on through memory; memory_download.go lists their sources. Manifests get another
 // 64 MiB, with the usual access checks.
 //
+// Neighbours follow a download through memory with the same messages as any other (memory_relay.go). The node links a
+// verified layer at once, so it counts as stored from the moment that containerd commits it.
+//
 // # Whole images
 //
 // A [Completer] gets the layers that a client skipped, and a [Copier] keeps copies of the site's images on several

@@ -155,7 +155,7 @@ func (l *layerDownload) addOrigin(o access.Origin) error {
 // isHeldUp reports whether l waits for a download of the same digest from another registry, although its own answers.
 func (l *layerDownload) isHeldUp() bool {
 	w := l.puller.deps.Site.findWant(l.desc.Digest)
-	return w != nil && w.terms.expected.Host() != hostOf(l.ref) && !l.puller.isUnreachable(l.ref)
+	return w != nil && w.memory == nil && w.terms.expected.Host() != hostOf(l.ref) && !l.puller.isUnreachable(l.ref)
 }
 
 // download fills the partial file, and moves it into the store.

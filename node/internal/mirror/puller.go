@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
-	"golang.org/x/sync/semaphore"
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/cache"
@@ -68,7 +67,7 @@ type Puller struct {
 	layers        *transfers.Tasks[*layerDownload]
 	policy        blobfetch.Policy
 	connections   *blobfetch.Pool
-	windows       *semaphore.Weighted // the bytes of windowBudget
+	windows       memoryBudget
 	checksums     *checksumCache
 	slowSwarms    transfers.Cooldown // repositories whose peers were slower than the registry
 	available     availabilityCache
@@ -103,7 +102,6 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		available:        availabilityCache{at: cache.New[digest.Digest, time.Time](maxAvailableImages)},
 		policy:           policy,
 		connections:      blobfetch.NewPool(policy, perRegistry),
-		windows:          semaphore.NewWeighted(windowBudget),
 		checksums:        newChecksumCache(),
 		probedLayers:     cache.New[string, struct{}](maxPermits),
 		gate:             access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup, deps.Seeder.Origins),

@@ -79,7 +79,10 @@ func (p *Puller) MayRelay(member peer.ID, manifest, layer digest.Digest) bool {
 		return p.MayServeMember(member, manifest)
 	}
 	w := p.deps.Site.findWant(layer)
-	return w != nil && p.deps.Site.IsMember(member) && w.mayServe(peerRequest{peer: member, digest: layer})
+	if w == nil || w.memory != nil { // the origin of bytes in memory says nothing about the pieces
+		return false
+	}
+	return p.deps.Site.IsMember(member) && w.mayServe(peerRequest{peer: member, digest: layer})
 }
 
 // BanMember stops asking a member for anything.

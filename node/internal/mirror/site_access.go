@@ -127,6 +127,12 @@ func (w *Want) originFrom(p peer.ID, q downloadRequest, said string, permit *per
 	return o, isOld
 }
 
+// relaysStranger reports whether a member that names via and o sends unverified bytes from outside the site. via alone
+// does not show that: it may be a member that has left, or to which this node is not connected.
+func (s *Site) relaysStranger(via peer.ID, o access.Origin) bool {
+	return via != "" && !s.IsMember(via) && (o.Source == access.FromNeighbour || o.Source == access.FromSwarm)
+}
+
 // originAtMembers returns the origin that a stored blob would get if a member sent it now, or the zero Origin.
 func (s *Site) originAtMembers(ctx context.Context, blob image.Descriptor, t terms) access.Origin {
 	w, empty := s.newWant(blob, t, nil), blobfetch.Range{From: blob.Size, To: blob.Size}

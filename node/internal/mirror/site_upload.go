@@ -104,6 +104,9 @@ func (s *Site) serveBlob(ctx context.Context, to peer.ID, c net.Conn, q download
 
 // stream writes the response line to c, and then the bytes [off, end) as they become available.
 func (src *uploadSource) stream(ctx context.Context, c net.Conn, off, end int64) error {
+	if src.memory != nil {
+		return src.streamMemory(ctx, c, off, end)
+	}
 	for told := false; !told || off < end; told = true {
 		here, err := src.await(ctx, off)
 		if err != nil && !told {
@@ -113,8 +116,7 @@ func (src *uploadSource) stream(ctx context.Context, c net.Conn, off, end int64)
 			return err
 		}
 		if !told {
-			header := downloadResponse{Size: src.size, Via: src.via(), Origin: src.said}
-			if err := writeDownloadResponse(c, header); err != nil {
+			if err := src.writeHeader(c); err != nil {
 				return err
 			}
 		}
@@ -124,6 +126,10 @@ func (src *uploadSource) stream(ctx context.Context, c net.Conn, off, end int64)
 		off = here
 	}
 	return nil
+}
+
+func (src *uploadSource) writeHeader(c net.Conn) error {
+	return writeDownloadResponse(c, downloadResponse{Size: src.size, Via: src.via(), Origin: src.said})
 }
 
 func writeDownloadResponse(c net.Conn, a downloadResponse) error {
@@ -199,7 +205,7 @@ func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*
 	if size, ok := s.canServe(asked); ok {
 		return &uploadSource{s: s, peerRequest: asked, size: size}, nil
 	}
-	if w == nil || q.Copy || !w.mayServe(asked) || w.partial != nil && q.From >= w.blob.Size {
+	if w == nil || q.Copy || !w.mayServe(asked) || w.canRelay() && q.From >= w.blob.Size {
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, w.site.idleTimeout())
@@ -218,6 +224,8 @@ func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*
 			return nil, nil
 		case state == blobAbsent && !relays && from != "":
 			return nil, []peer.ID{from}
+		case !isSearching && w.memory != nil:
+			return s.memorySource(asked, w, q.From)
 		case !isSearching && w.partial != nil:
 			return &uploadSource{s: s, peerRequest: asked, size: w.blob.Size, want: w}, nil
 		}
@@ -239,8 +247,9 @@ type uploadSource struct {
 	want       *Want // the blob's running download; nil if the blob is complete
 	generation int   // number of the download attempt whose file is being sent; each has its own file
 	f          *os.File
-	buf        []byte    // for connections without sendfile; nil until needed
-	lastSend   time.Time // when data was last sent
+	memory     *relayReader // replaces f for a download through memory
+	buf        []byte       // for connections without sendfile; nil until needed
+	lastSend   time.Time    // when data was last sent
 }
 
 // via returns the ID of the peer whose unverified data this node is relaying, or "".
@@ -344,6 +353,9 @@ func (src *uploadSource) openPartial() (ok bool, err error) {
 }
 
 func (src *uploadSource) close() {
+	if src.memory != nil {
+		src.memory.close()
+	}
 	if src.f != nil {
 		_ = src.f.Close() // read-only
 	}

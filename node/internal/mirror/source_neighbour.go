@@ -42,7 +42,7 @@ func (f *neighbourFinder) find(ctx context.Context, what blobfetch.Search, from 
 		}
 		f.first = w.openWithoutElection(ctx, from, true)
 		f.hasAskedAll = f.first != nil
-	case w.partial == nil: // this node cannot relay
+	case !w.canRelay():
 		f.first = w.openWithoutElection(ctx, from, false)
 	default:
 		f.first = w.OpenFromNeighbour(ctx, from)

@@ -48,11 +48,13 @@ func (p *Puller) searchBudget(registryDown bool) time.Duration {
 type swarmFinder struct {
 	blobRequest
 	sourceHooks
-	want *Want // nil for a download through memory
+	want *Want // nil if neighbours cannot follow the download
 
 	attempts    int                 // since the swarm last delivered
 	badTorrents []metainfo.Infohash // their content did not match the digest
 }
+
+func (f *swarmFinder) isInMemory() bool { return f.want == nil || f.want.partial == nil }
 
 // find returns at most one source. Small blobs are requested only if the registry is down.
 func (f *swarmFinder) find(ctx context.Context, registryDown bool) []blobfetch.Source {
@@ -63,7 +65,7 @@ func (f *swarmFinder) find(ctx context.Context, registryDown bool) []blobfetch.S
 	}
 	switch {
 	case p.deps.Swarm == nil || p.deps.Net == nil, max(f.attempts, len(f.badTorrents)) >= maxSwarmAttempts,
-		!registryDown && (len(f.badTorrents) > 0 || f.want == nil):
+		!registryDown && (len(f.badTorrents) > 0 || f.isInMemory()):
 		return nil
 	case p.deps.Pause.Active():
 		return skip("traffic with peers is paused")
@@ -107,7 +109,10 @@ func (s *swarmSource) Close() {}
 func (s *swarmSource) Open(ctx context.Context, want blobfetch.Range) (_ blobfetch.Stream, err error) {
 	f, origin := s.finder, s.finder.puller.swarmOrigin(s.finder.ref)
 	body, carries := io.NopCloser(bytes.NewReader(s.data)), blobfetch.Range{To: f.desc.Size}
-	if s.data == nil && f.want == nil {
+	if s.data == nil && f.isInMemory() {
+		if f.want != nil {
+			f.want.setVia(s.torrent.Peers[0])
+		}
 		body, carries.From = s.stream(ctx, want.From), want.From
 	} else if s.data == nil {
 		// Relays end if the origin changes, and the registry's trial may write first.

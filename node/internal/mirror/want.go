@@ -25,6 +25,7 @@ type Want struct {
 	partial *transfers.PartialBlob // the bytes downloaded so far; nil if they are kept in memory
 
 	// These are for a blob that is passed on instead of stored.
+	memory      *memoryRelay             // set if neighbours can follow the download
 	accepts     func(access.Origin) bool // reports whether the client may read bytes from an origin
 	membersOnly bool                     // the client gets the bytes before they are verified
 
@@ -87,11 +88,33 @@ func (s *Site) Want(blob image.Descriptor, t terms, part *transfers.PartialBlob)
 	w := s.newWant(blob, t, part)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.wants[blob.Digest] == nil {
+	if other := s.wants[blob.Digest]; other == nil || other.memory != nil && part != nil {
 		s.wants[blob.Digest] = w
 	}
 	return w
 }
+
+// offerFrom registers w as a download that neighbours can follow through m, until [Want.End] is called. It returns
+// false if they can already follow another that is still running.
+func (w *Want) offerFrom(m *memoryRelay) bool {
+	s := w.site
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if other := s.wants[w.blob.Digest]; other != nil && (other.memory == nil || other.memory.length() < other.blob.Size) {
+		return false
+	}
+	w.memory, s.wants[w.blob.Digest] = m, w
+	return true
+}
+
+// markVerified offers a finished download through memory to all who seek the blob. It does not count as stored,
+// because it will soon be gone.
+func (w *Want) markVerified() {
+	w.update(func() { w.wantStatus, w.via = wantStatus{state: blobDownloading}, "" })
+}
+
+// canRelay reports whether neighbours can get the bytes while they arrive.
+func (w *Want) canRelay() bool { return w.partial != nil || w.memory != nil }
 
 // newWant returns a Want of which neighbours learn nothing.
 func (s *Site) newWant(blob image.Descriptor, t terms, part *transfers.PartialBlob) *Want {
@@ -112,6 +135,9 @@ func (w *Want) End() {
 
 // mayServe reports whether q's sender may wait for the running download. Each upload checks the bytes themselves.
 func (w *Want) mayServe(q peerRequest) bool {
+	if w.memory != nil {
+		return w.site.allows(q, w.memory.originOr(w.terms.expected))
+	}
 	o, ok := w.site.deps.Transfers.Origins.OfPartial(w.blob.Digest)
 	if !ok || w.partial == nil {
 		o = w.terms.expected

@@ -167,7 +167,7 @@ func (w *Want) openStream(ctx context.Context, p peer.ID, q downloadRequest) (*N
 	if ok = ok && err == nil && got.size != 0; ok && q.Waive {
 		w.site.deps.Waivers.receive(q.Repository, q.Digest)
 	}
-	if ok && w.accepts(origin) {
+	if ok && !(w.membersOnly && w.site.relaysStranger(got.via, origin)) && w.accepts(origin) {
 		return &NeighbourReader{
 			Peer:      p,
 			Size:      got.size,

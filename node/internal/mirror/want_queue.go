@@ -14,7 +14,7 @@ const maxQueueAttempts = 3
 // openFromLocalQueue requests the whole blob from a node of this zone that wanted it earlier. It returns nil if the
 // trackers know none that delivers.
 func (w *Want) openFromLocalQueue(ctx context.Context, trackers []referral) *NeighbourReader {
-	return w.openFromQueues(ctx, trackers, w.site.localQueue(w.blob.Digest, w.partial == nil), 0)
+	return w.openFromQueues(ctx, trackers, w.site.localQueue(w.blob.Digest, !w.canRelay()), 0)
 }
 
 // openFromSiteQueue is the last step before the registry. Members of a large site do not all know each other, so
@@ -72,7 +72,7 @@ func (w *Want) mayFollow(p peer.ID) bool {
 // follow requests the blob from a node in a queue. A node that has no source yet is not blamed for a timeout.
 func (w *Want) follow(ctx context.Context, source seekResult, at int64) *NeighbourReader {
 	var got openResult
-	if source.State == blobDownloading && w.partial != nil && !w.site.isLarge() {
+	if source.State == blobDownloading && w.canRelay() && !w.site.isLarge() {
 		// A relay may be a slow machine, so let it redirect to its own source. In a large site, that would need a dial.
 		got = w.tryPeers(ctx, []peer.ID{source.peer}, at, false)
 	}
@@ -107,8 +107,11 @@ func (w *Want) relayState(q relayRequest) string {
 
 // isAheadOf reports whether a node with offset bytes of the blob has none, or fewer than this node.
 func (w *Want) isAheadOf(offset int64) bool {
-	if offset == 0 || w.partial == nil {
+	if offset == 0 || !w.canRelay() {
 		return offset == 0
+	}
+	if w.memory != nil {
+		return offset < w.memory.length()
 	}
 	written, _, _ := w.partial.Written()
 	return offset < written

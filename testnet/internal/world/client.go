@@ -14,7 +14,7 @@ import (
 // PullTimeout is when clients give up. It is longer than any timeout of the node.
 const PullTimeout = 15 * time.Minute
 
-// A Client pulls images for linux/amd64 over HTTP. It stores nothing, and by default does not retry, so no error stays
+// A Client pulls images for linux/amd64 over HTTP. By default it stores nothing and does not retry, so no error stays
 // hidden. Its methods return changed copies.
 type Client struct {
 	machine     *Member
@@ -28,6 +28,7 @@ type Client struct {
 	ranges      int64
 	hangUpAfter int64
 	verifyAtEnd bool
+	stores      bool
 	has         *[]digest.Digest // a pointer, so that clients can be compared
 }
 
@@ -83,6 +84,9 @@ func (c Client) HangUpAfter(bytes int64) Client { c.hangUpAfter = bytes; return 
 
 // VerifyAtEnd reads on after wrong bytes, as real clients do. [ErrWrongBytes] then means that a whole blob was wrong.
 func (c Client) VerifyAtEnd() Client { c.verifyAtEnd = true; return c }
+
+// Storing writes whole blobs into the machine's Storage.ContainerdContent while they arrive, as containerd does.
+func (c Client) Storing() Client { c.stores = true; return c }
 
 // Pull pulls an image, and waits for the result. The name is like [Image.Name] or [Image.ByDigest].
 func (c Client) Pull(name string) *Pull { return c.StartPull(name).Wait() }

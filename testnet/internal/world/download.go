@@ -95,6 +95,9 @@ func (s *session) manifest(ctx context.Context, ref string) (manifest, error) {
 
 // blob downloads a blob. If the answer for the first part is a range, the other parts follow in parallel.
 func (s *session) blob(ctx context.Context, d digest.Digest, size int64) error {
+	if s.stores {
+		return s.ingest(ctx, d, size)
+	}
 	partSize := max(size/cmp.Or(s.ranges, 1)+1, minPartSize)
 	g, ctx := errgroup.WithContext(ctx)
 	open := func(offset int64) (*http.Response, error) {

@@ -1,0 +1,160 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"os"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/retry"
+)
+
+const (
+	// Without containerd's file, the window waits for a member that reads minHoldRate bytes per second, until it falls
+	// maxHold behind that rate. With a longer pause, the other members would count this node as stalled.
+	minHoldRate = 4 << 20
+	maxHold     = minIdleTimeout / 2
+	// Bytes that have left the window may still be on their way into containerd's file. A reader looks for them every
+	// ingestPoll, for up to ingestWait.
+	ingestPoll, ingestWait = 20 * time.Millisecond, 2 * time.Second
+)
+
+var errLeftWindow = errors.New("the bytes are neither in memory nor in containerd's store")
+
+// A relayReader reads a memoryRelay in order, for one upload.
+type relayReader struct {
+	relay   *memoryRelay
+	ingest  *os.File // may be nil
+	buf     []byte
+	mayHold bool
+
+	// These change under relay.mu.
+	off        int64
+	holdsUntil time.Time
+}
+
+// open returns a reader from offset off, or nil if those bytes are gone. Only a member can slow the download down.
+func (m *memoryRelay) open(off int64, isMember bool) *relayReader {
+	ingest, hasIngest := m.openIngest()
+	r := &relayReader{
+		relay:      m,
+		ingest:     ingest,
+		mayHold:    isMember && !hasIngest,
+		off:        off,
+		holdsUntil: time.Now().Add(maxHold),
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.stopped || off < m.oldest && !hasIngest {
+		r.closeIngest()
+		return nil
+	}
+	m.readers[r] = true
+	return r
+}
+
+// next waits for the next bytes before end. They are valid until the next call.
+func (r *relayReader) next(ctx context.Context, end int64) ([]byte, error) {
+	if r.buf == nil {
+		r.buf = make([]byte, min(r.relay.size, relayChunk))
+	}
+	end = min(end, r.off-r.off%relayChunk+relayChunk)
+	flush := time.NewTimer(flushDelay) // see minSendSize
+	defer flush.Stop()
+	for least := end - r.off; ; {
+		b, changed, err := r.readWindow(least, end)
+		if errors.Is(err, errLeftWindow) {
+			return r.awaitIngest(ctx, end)
+		}
+		if changed == nil {
+			return b, err
+		}
+		select {
+		case <-changed:
+		case <-flush.C:
+			least = 1
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+		r.renewHold()
+	}
+}
+
+// renewHold is called after r has waited for the download, which shows that it is fast enough.
+func (r *relayReader) renewHold() {
+	r.relay.mu.Lock()
+	defer r.relay.mu.Unlock()
+	r.holdsUntil = time.Now().Add(maxHold)
+}
+
+// readWindow reads up to end. If fewer than least bytes have arrived, it returns a channel to wait for instead.
+func (r *relayReader) readWindow(least, end int64) (b []byte, changed <-chan struct{}, err error) {
+	m := r.relay
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	n := min(end, m.written) - r.off
+	switch {
+	case !m.readers[r]:
+		return nil, nil, errStopped
+	case r.off < m.oldest:
+		return nil, nil, errLeftWindow
+	case n < least:
+		return nil, m.changed, nil
+	}
+	_, err = m.window.ReadAt(r.buf[:n], r.off)
+	if r.off += n; r.mayHold {
+		credit := time.Until(r.holdsUntil) + time.Duration(n)*time.Second/minHoldRate
+		r.holdsUntil = time.Now().Add(min(credit, maxHold))
+		m.window.WakeDownload()
+	}
+	return r.buf[:n], nil, err
+}
+
+// awaitIngest reads up to end from containerd's file.
+func (r *relayReader) awaitIngest(ctx context.Context, end int64) ([]byte, error) {
+	for deadline := time.Now().Add(ingestWait); time.Now().Before(deadline); {
+		if b := r.readIngest(end); b != nil {
+			return b, nil
+		}
+		r.closeIngest() // another file may be further on
+		if r.ingest, _ = r.relay.openIngest(); r.ingest == nil {
+			break
+		}
+		if isAwake := retry.Sleep(ctx, ingestPoll); !isAwake {
+			return nil, context.Cause(ctx)
+		}
+	}
+	return nil, errLeftWindow
+}
+
+// readIngest returns nil unless containerd's file has the same chunk as the one that passed through the window.
+func (r *relayReader) readIngest(end int64) []byte {
+	if r.ingest == nil {
+		return nil
+	}
+	m, start := r.relay, r.off-r.off%relayChunk
+	chunk := r.buf[:min(relayChunk, m.size-start)]
+	if n, _ := r.ingest.ReadAt(chunk, start); n < len(chunk) {
+		return nil
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.readers[r] || !m.sums.matches(chunk, start) {
+		return nil
+	}
+	chunk, r.off = chunk[r.off-start:end-start], end
+	return chunk
+}
+
+func (r *relayReader) closeIngest() {
+	if r.ingest != nil {
+		_ = r.ingest.Close() // read-only
+	}
+}
+
+func (r *relayReader) close() {
+	r.closeIngest()
+	r.relay.mu.Lock()
+	defer r.relay.mu.Unlock()
+	delete(r.relay.readers, r)
+}

@@ -99,7 +99,7 @@ func Fill(dir string, format int, log *slog.Logger, next func() (key string, val
 	case format < 1:
 		return fmt.Errorf("%w: format %d", ErrInvalid, format)
 	}
-	s, err := openAs(dir, largeMemTable, log, schema{format: format})
+	s, err := openAs(dir, profile{memTable: largeMemTable}, log, schema{format: format})
 	if err != nil {
 		return err
 	}

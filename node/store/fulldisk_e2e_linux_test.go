@@ -164,7 +164,7 @@ func TestNoRoomToMigrate(t *testing.T) {
 	put(t, s, "alias/alice", `{"author":"a"}`)
 	s.Close()
 	fillDisk(t, disk)
-	if _, err := openAs(dir, smallMemTable, testLog(t), renamed(func(*Store) error { return errors.New("called") })); !errors.Is(err, syscall.ENOSPC) {
+	if _, err := openAs(dir, profile{memTable: smallMemTable}, testLog(t), renamed(func(*Store) error { return errors.New("called") })); !errors.Is(err, syscall.ENOSPC) {
 		t.Fatalf("error %v, want ENOSPC", err)
 	}
 	var v any

@@ -51,15 +51,15 @@ func TestMigration(t *testing.T) {
 
 	cut := true
 	l := renamed(rename(&cut))
-	if _, err := openAs(dir, smallMemTable, testLog(t), l); err == nil || err.Error() == "" || cut {
+	if _, err := openAs(dir, profile{memTable: smallMemTable}, testLog(t), l); err == nil || err.Error() == "" || cut {
 		t.Fatalf("a migration that is cut short: error %v", err)
 	}
 	var newer *VersionError
-	if _, err := openAs(dir, smallMemTable, testLog(t), schema{format: 1}); !errors.As(err, &newer) || newer.Copy != kept || newer.Found != 2 {
+	if _, err := openAs(dir, profile{memTable: smallMemTable}, testLog(t), schema{format: 1}); !errors.As(err, &newer) || newer.Copy != kept || newer.Found != 2 {
 		t.Fatalf("the older program says %v, want ErrVersion with %s", err, kept)
 	}
 	for range 2 {
-		s, err := openAs(dir, smallMemTable, testLog(t), l)
+		s, err := openAs(dir, profile{memTable: smallMemTable}, testLog(t), l)
 		if err != nil {
 			t.Fatalf("going on: %v", err)
 		}
@@ -99,7 +99,7 @@ func TestCopyOutlivesTables(t *testing.T) {
 	s := openAt(t, dir)
 	put(t, s, "alias/alice", `{"author":"a"}`)
 	s.Close()
-	s, err := openAs(dir, smallMemTable, testLog(t), renamed(func(s *Store) error {
+	s, err := openAs(dir, profile{memTable: smallMemTable}, testLog(t), renamed(func(s *Store) error {
 		return errors.Join(s.db.DropAll(), s.setFormat(2))
 	}))
 	if err != nil {
@@ -116,7 +116,7 @@ func TestCopyOutlivesTables(t *testing.T) {
 func TestNothingToMigrate(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	s, err := openAs(filepath.Join(home, "db"), smallMemTable, testLog(t), renamed(func(*Store) error { return errors.New("called") }))
+	s, err := openAs(filepath.Join(home, "db"), profile{memTable: smallMemTable}, testLog(t), renamed(func(*Store) error { return errors.New("called") }))
 	if err != nil {
 		t.Fatal(err)
 	}

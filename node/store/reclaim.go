@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 	"os"
 	"runtime/debug"
 	"slices"
@@ -44,6 +43,8 @@ func (s *Store) Run(ctx context.Context) error {
 	defer ticker.Stop()
 	verify := time.NewTimer(s.verifyInterval())
 	defer verify.Stop()
+	backlog := time.NewTimer(backlogInterval)
+	defer backlog.Stop()
 	for {
 		select {
 		case <-ctx.Done():
@@ -63,11 +64,17 @@ func (s *Store) Run(ctx context.Context) error {
 			if !s.hasDeletedMuch() {
 				continue
 			}
+		case <-backlog.C:
+			backlog.Reset(backlogInterval)
+			if !s.hasBacklog() {
+				continue
+			}
 		case <-next.C:
 		}
 		next.Reset(compactInterval)
 		if err := s.reclaim(ctx); err != nil {
 			s.log.Warn("cannot compact the database", "err", err)
+			backlog.Reset(compactInterval)
 			if s.db.IsClosed() {
 				next.Reset(time.Second)
 			}
@@ -87,7 +94,7 @@ func (s *Store) refillReserve() {
 func (s *Store) Reclaim(ctx context.Context) error { return s.reclaim(ctx) }
 
 // reclaim compacts the database if, since the last compaction, it has grown by both compactMinGrowth bytes and
-// 1/compactGrowthDivisor of its size, or many logs were deleted.
+// 1/compactGrowthDivisor of its size, many logs were deleted, or new tables have piled up.
 func (s *Store) reclaim(ctx context.Context) error {
 	if s.db.IsClosed() { // the previous reopen failed
 		if err := s.reopen(ctx); err != nil {
@@ -100,7 +107,8 @@ func (s *Store) reclaim(ctx context.Context) error {
 	records := s.disk.records()
 	size, err := dirUsage(records)
 	deleted, discardRatio := s.hasDeletedMuch(), gcDiscardRatio
-	if err != nil || !deleted && size-s.compactedSize < max(compactMinGrowth, s.compactedSize/compactGrowthDivisor) {
+	hasGrown := size-s.compactedSize >= max(compactMinGrowth, s.compactedSize/compactGrowthDivisor)
+	if err != nil || !deleted && !hasGrown && !s.hasBacklog() {
 		return err
 	}
 	// Compaction needs space for a second copy of the tables, and for part of one value log.
@@ -181,17 +189,13 @@ func (s *Store) reopen(ctx context.Context) error {
 // clear it for the next memtable, which makes all of it resident while it is still empty.
 func releaseMemtables() { debug.FreeOSMemory() }
 
-// openRecords opens Badger. If disk space is low, background compaction is disabled until the next reopen.
+// openRecords opens Badger. Whether it compacts in the background is fixed until the next reopen.
 func (s *Store) openRecords() (*badger.DB, error) {
 	if err := removeEmptyFiles(s.disk.records()); err != nil {
 		return nil, fmt.Errorf("opening records: %w", err)
 	}
 	options := badgerOptions(s.disk.records(), s.log).WithLogger(valueWatcher{badgerLog{s.log}, s})
-	options.MemTableSize = max(options.MemTableSize, s.memTable)
-	if s.disk.tight {
-		options = options.WithNumCompactors(0).WithNumLevelZeroTablesStall(math.MaxInt32)
-	}
-	db, err := badger.Open(options)
+	db, err := badger.Open(s.profile.apply(options, s.disk.tableBytes(), s.disk.tight))
 	if err != nil {
 		return nil, fmt.Errorf("opening records: %w", err)
 	}

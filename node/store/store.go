@@ -91,7 +91,7 @@ type Store struct {
 	failed   chan struct{} // closed when damage is set
 	damage   error
 
-	memTable int64 // least size of a memtable, in bytes
+	profile profile
 
 	commits   *committer            // batches ledger commits
 	witnessed *groupCommitter[swap] // batches writes of the checkpoints that this node cosigns
@@ -113,16 +113,22 @@ type Store struct {
 // Open opens or creates the database in dir, and migrates older formats. If the format is too new, it returns a
 // [*VersionError] and changes nothing.
 func Open(dir string, log *slog.Logger) (*Store, error) {
-	return openAs(dir, largeMemTable, log, currentSchema())
+	return openAs(dir, profile{memTable: largeMemTable}, log, currentSchema())
 }
 
 // OpenSmall is like [Open], but needs about 10 MB less memory. In return, a transaction holds only about 1 MB.
 func OpenSmall(dir string, log *slog.Logger) (*Store, error) {
-	return openAs(dir, smallMemTable, log, currentSchema())
+	return openAs(dir, profile{memTable: smallMemTable}, log, currentSchema())
 }
 
-// openAs is Open with an explicit memtable size and schema.
-func openAs(dir string, memTable int64, log *slog.Logger, l schema) (_ *Store, err error) {
+// OpenQuiet is like [OpenSmall], but a small database uses almost no CPU while it is idle. In return, reads get slow
+// after many writes unless [Store.Run] is running.
+func OpenQuiet(dir string, log *slog.Logger) (*Store, error) {
+	return openAs(dir, profile{memTable: smallMemTable, isQuiet: true}, log, currentSchema())
+}
+
+// openAs is Open with an explicit profile and schema.
+func openAs(dir string, p profile, log *slog.Logger, l schema) (_ *Store, err error) {
 	if err := checkFiles(dir, l.newest()); err != nil {
 		return nil, err
 	}
@@ -130,7 +136,7 @@ func openAs(dir string, memTable int64, log *slog.Logger, l schema) (_ *Store, e
 		return nil, fmt.Errorf("making data directory: %w", err)
 	}
 	split := dirtree.OnDifferentMounts(dir, filepath.Join(dir, "records"))
-	s := &Store{disk: diskReserve{dir: dir, logs: new(sync.Map), split: split}, log: log, memTable: memTable}
+	s := &Store{disk: diskReserve{dir: dir, logs: new(sync.Map), split: split}, log: log, profile: p}
 	s.checker, s.failed = fsck.New(s.disk.records()), make(chan struct{})
 	s.syncRequests = make(chan struct{}, 1)
 	defer func() {

@@ -27,6 +27,7 @@ const parallelDownloads = 3
 //	serve ADDRFILE DIR          serve files until killed
 //	serve-at ADDRFILE DIR IP    like serve, but on IP instead of loopback
 //	get SYNC URL DIR NAME...    download each URL+NAME and check that its SHA-256 is NAME
+//	pull URL DIR                see runPull
 //	copy FROM TO NAME...        like get, but from a directory, and with fsync
 //	anacrolix DIR TORRENT IP LIMIT STATE  see runStock
 //	swarm-seed, swarm-fetch     see runSwarmSeed and runSwarmFetch
@@ -54,6 +55,8 @@ func runChild(role string, args []string) error {
 			}
 			return writeVerified(filepath.Join(args[2], name), res.Body, args[0] == "true")
 		})
+	case role == "pull" && len(args) == 2:
+		return runPull(args[0], args[1])
 	case role == "copy" && len(args) > 2:
 		return each(args[2:], func(name string) error {
 			f, err := os.Open(filepath.Join(args[0], name))

@@ -41,11 +41,12 @@ func (r *rig) clusters(ctx context.Context, plan []plannedRow, s series) error {
 		lab := t.TempDir()
 		cluster.Build(t, lab, r.binary)
 		r.logf("starting two clusters")
-		dockchain := startDockchain(t, cluster.New(t, lab), programs)
+		first, second := cluster.New(t, lab), cluster.New(t, lab)
+		dockchain := startDockchain(t, first, addMachines(first, clusterMachines, programs))
 		settled := time.Now().Add(settleTime)
 		b := clusterBench{
 			r:        r,
-			clusters: []mirroredCluster{dockchain, startSpegel(t, cluster.New(t, lab), programs)},
+			clusters: []mirroredCluster{dockchain, startSpegel(t, second, addMachines(second, clusterMachines, programs))},
 			layers:   cluster.NewLayerMaker(content),
 			samples:  s,
 		}
@@ -99,6 +100,16 @@ func (p clusterPull) copies() float64 {
 	return float64(p.Registry.Sent(p.image)) / float64(p.image.Size)
 }
 
+// awaitSingleCopy waits until only containerd has the layers on m.
+func (p clusterPull) awaitSingleCopy(m *cluster.Machine) {
+	for _, layer := range p.image.Layers {
+		m.Await("the node to drop its copy", func() bool {
+			return !m.Exists(path.Join(cluster.DataDir, "staging", "unsynced", layer.Hex)) &&
+				!m.Exists(path.Join(cluster.DataDir, "blobs", layer.Algorithm, layer.Hex))
+		})
+	}
+}
+
 // alternate measures both clusters with a new image in each round. They take turns at going first.
 func (b clusterBench) alternate(repository string, rounds int, size int64, measure func(clusterPull)) {
 	for round := range rounds {
@@ -137,12 +148,7 @@ func (b clusterBench) disk(p clusterPull) (read func()) {
 	before := p.disk(m)
 	p.pull("", m)
 	return func() {
-		for _, layer := range p.image.Layers {
-			m.Await("the node to drop its copy", func() bool {
-				return !m.Exists(path.Join(cluster.DataDir, "staging", "unsynced", layer.Hex)) &&
-					!m.Exists(path.Join(cluster.DataDir, "blobs", layer.Algorithm, layer.Hex))
-			})
-		}
+		p.awaitSingleCopy(m)
 		b.record(p, "disk", p.disk(m)-before)
 	}
 }

@@ -36,21 +36,20 @@ func (r *rig) buildSpegel(ctx context.Context) (programs []string, err error) {
 	return programs, nil
 }
 
-// addMachines starts the machines of c with the given programs installed.
-func addMachines(c *cluster.Cluster, programs []string) (machines []*cluster.Machine) {
+// addMachines starts n machines in c with the given programs installed.
+func addMachines(c *cluster.Cluster, n int, programs []string) (machines []*cluster.Machine) {
 	install := func(m *cluster.Machine) {
 		for _, program := range programs {
 			m.Install(program)
 		}
 	}
-	for range clusterMachines {
+	for range n {
 		machines = append(machines, c.AddMachine(cluster.MachineConfig{Prepare: install}))
 	}
 	return machines
 }
 
-func startDockchain(t testing.TB, c *cluster.Cluster, programs []string) mirroredCluster {
-	machines := addMachines(c, programs)
+func startDockchain(t testing.TB, c *cluster.Cluster, machines []*cluster.Machine) mirroredCluster {
 	for _, m := range machines {
 		m.StartPod(cluster.Manifest(t))
 	}
@@ -66,8 +65,7 @@ const (
 
 // startSpegel runs Spegel outside a pod. It gets more than its default of 20 ms to find a peer, because it would miss
 // some on shared cores.
-func startSpegel(t testing.TB, c *cluster.Cluster, programs []string) mirroredCluster {
-	machines := addMachines(c, programs)
+func startSpegel(t testing.TB, c *cluster.Cluster, machines []*cluster.Machine) mirroredCluster {
 	for _, m := range machines {
 		c.MachineDNS.Add(spegelPeers, m.Addr)
 		m.Run(spegel, "configuration", "--mirror-targets=http://127.0.0.1:5000")
@@ -99,7 +97,7 @@ func (c mirroredCluster) sum(m *cluster.Machine, command, expression string) flo
 
 // cpu returns the CPU seconds that the mirror has used on m.
 func (c mirroredCluster) cpu(m *cluster.Machine) float64 {
-	return c.sum(m, "pgrep "+c.daemons+" | xargs -I PID cat /proc/PID/stat", "$14 + $15") / ticksPerSecond
+	return c.sum(m, "pgrep "+c.daemons+" | xargs -I PID sh -c 'cat /proc/PID/task/*/schedstat'", "$1 / 1e9")
 }
 
 // memory returns the mirror's anonymous resident memory on m, in MiB.

@@ -18,6 +18,9 @@
 //
 // The rows cluster/… need root too. They pull through CRI on machines with dockchain's pod, and on others with Spegel.
 //
+// The rows datacentre/… need root, mmdebstrap, mkfs.ext4, the Git history, 12 GB of memory, and the controller blkio of
+// cgroup version 1.
+//
 // The rows download/… need root and 12 GB of disk, and take five minutes a round. Their registry is 30 ms away, and
 // redirects to storage that limits each connection. Docker and containerd run in a sandbox.
 //
@@ -89,6 +92,13 @@
 // include unpacking. CPU and memory include the sidecar, but not containerd. Disk usage is measured once the node has
 // dropped its own copy, after a minute or two. The pods are a few minutes old; the database's write buffer can later
 // take about 8 MiB more.
+//
+// datacentre: the twelve gzip layers are parts of a Debian installation. A disk is ext4 on a loop device in memory. Its
+// limits of 125 MB/s and 3,000 writes a second slow down only what a process syncs. The rows member/… and holders use two
+// clusters as above, each with four machines on one disk, which pull in turns and receive at 1 Gbit/s. The bytes "in
+// all" are counted after the node has dropped its copy and the disk is synced. In the rows cold/…, the registry is that
+// of download/…, and the link has no limit. The client hashes, writes and syncs three layers at a time. CPU time ends
+// with the pull, so it leaves out what a node syncs later. The row idle runs two sites of three members side by side.
 //
 // snapshotter, early: BuildKit builds the images from Debian packages, on a base like buildpack-deps, in 11 or 12 gzip
 // layers. Python imports numpy and answers a request with Flask, Java answers one with Jetty, and g++ builds and runs a

@@ -92,19 +92,43 @@ func (l *downloadLab) push(layers int, size int64) *cloudImage {
 	return img
 }
 
+// with returns the same lab for another rig. What is started in it ends with t.
+func (l *downloadLab) with(t testing.TB, r *rig) *downloadLab {
+	other := *l
+	other.r, other.t = r, tempDirTB{t, r.dir}
+	return &other
+}
+
+// file returns the path of a new file with this text.
+func (l *downloadLab) file(text string) string {
+	path := filepath.Join(l.t.TempDir(), "file")
+	l.check(os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+// within returns a prefix that runs a command in the lab, where it finds and trusts the registry.
+func (l *downloadLab) within() []string {
+	return append(l.place.WithinResolving(l.file(l.resolvConf())),
+		"env", "NO_PROXY=*", "SSL_CERT_FILE="+l.file(l.authority()), "DOCKER_HOST=unix://"+l.r.dir+"/none")
+}
+
+// cpu returns the CPU seconds that the nodes have used.
+func (l *downloadLab) cpu(site mesh) (sum float64) {
+	for _, n := range site {
+		used, err := n.cpu()
+		l.check(err)
+		sum += used
+	}
+	return sum
+}
+
 // startSite starts the members of a new site, and waits until they have met. The lab's end deletes their data.
 func (l *downloadLab) startSite(members int, args ...string) (site mesh) {
 	ctx, dir := l.t.Context(), l.t.TempDir()
-	file := func(name, text string) string {
-		path := filepath.Join(dir, name)
-		l.check(os.WriteFile(path, []byte(text), 0o600))
-		return path
-	}
-	at := endpoint{ip: loopback.ip, exec: append(l.place.WithinResolving(file("resolv.conf", l.resolvConf())),
-		"env", "NO_PROXY=*", "SSL_CERT_FILE="+file("ca.crt", l.authority()), "DOCKER_HOST=unix://"+dir+"/none")}
+	at := endpoint{ip: loopback.ip, exec: l.within()}
 	args = append(args, "--work", "16", "--find-peers=false", "--mainline-dht=false", "--keep-free", "1GB")
 	if members > 1 { // deriving the site's key would set the peak of the memory row
-		args = append(args, "--site", "lab", "--site-secret", file("secret", "a secret that only this site knows"))
+		args = append(args, "--site", "lab", "--site-secret", l.file("a secret that only this site knows"))
 	}
 	for i := range members {
 		n, err := l.r.startNodeAt(ctx, at, fmt.Sprint(filepath.Base(dir), "/", i), args...)

@@ -79,18 +79,27 @@ func startCloudRegistry(l net.Listener) *cloudRegistry {
 
 // push adds an image with new layers of about this size.
 func (c *cloudRegistry) push(layers int, size int64) (*cloudImage, error) {
+	var contents []*io.SectionReader
+	for range layers {
+		content, err := newRandomTar(size)
+		if err != nil {
+			return nil, err
+		}
+		contents = append(contents, content)
+	}
+	return c.pushContents(ocispec.MediaTypeImageLayer, contents)
+}
+
+// pushContents adds an image with these layers. Clients can unpack it only if they are not compressed.
+func (c *cloudRegistry) pushContents(mediaType string, contents []*io.SectionReader) (*cloudImage, error) {
 	c.pushed++
 	img := &cloudImage{repo: fmt.Sprint("app", c.pushed), blobs: map[digest.Digest]*io.SectionReader{}}
 	img.rate.Store(storageRate)
 	img.manifest.SchemaVersion, img.manifest.MediaType = 2, ocispec.MediaTypeImageManifest
 	var config ocispec.Image
 	config.OS, config.Architecture, config.RootFS.Type = "linux", runtime.GOARCH, "layers"
-	for range layers {
-		content, err := newRandomTar(size)
-		if err != nil {
-			return nil, err
-		}
-		layer, err := img.add(ocispec.MediaTypeImageLayer, content)
+	for _, content := range contents {
+		layer, err := img.add(mediaType, content)
 		if err != nil {
 			return nil, err
 		}

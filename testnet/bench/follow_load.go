@@ -234,3 +234,6 @@ func writeFiles(to io.Writer, seed byte, size int64) error {
 	}
 	return w.Close()
 }
+
+// ticksPerSecond is the unit of CPU times in /proc (USER_HZ), which is the same on every Linux system.
+const ticksPerSecond = 100

@@ -13,10 +13,9 @@ import (
 	"strings"
 	"syscall"
 	"time"
-)
 
-// ticksPerSecond is the unit of CPU times in /proc/PID/stat (USER_HZ), which is the same on every Linux system.
-const ticksPerSecond = 100
+	"golang.org/x/sys/unix"
+)
 
 // A process is a child process of the benchmark. Its output goes to a log file, which is shown only on failure.
 type process struct {
@@ -138,24 +137,12 @@ func (p *process) total() float64 {
 
 // cpu is the CPU time so far, user and system, in seconds.
 func (p *process) cpu() (float64, error) {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
-	if err != nil {
-		return 0, err
-	}
-	// The name, in parentheses, may hold anything; fields count from after it.
-	fields := strings.Fields(string(b[bytes.LastIndexByte(b, ')')+1:]))
-	if len(fields) < 13 {
-		return 0, fmt.Errorf("/proc/%d/stat has %d fields", p.cmd.Process.Pid, len(fields))
-	}
-	user, err := strconv.ParseInt(fields[11], 10, 64)
-	if err != nil {
-		return 0, err
-	}
-	system, err := strconv.ParseInt(fields[12], 10, 64)
-	return float64(user+system) / ticksPerSecond, err
+	var t unix.Timespec
+	err := unix.ClockGettime(int32(^p.cmd.Process.Pid<<3|2), &t) // the clock of clock_getcpuclockid(3)
+	return time.Duration(t.Nano()).Seconds(), err
 }
 
-// ownProcess returns the benchmark's own process, for reading its memory usage.
+// ownProcess returns the benchmark's own process, for reading its usage of memory and CPU.
 func ownProcess() *process { return &process{cmd: &exec.Cmd{Process: &os.Process{Pid: os.Getpid()}}} }
 
 // statusBytes returns a field of /proc/PID/status in bytes, such as VmRSS (resident memory) or VmHWM (its peak).

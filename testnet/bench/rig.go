@@ -198,6 +198,9 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("cluster: %w", err))
 		}
 	}
+	if err := r.dataCentre(ctx, plan, s); err != nil {
+		return nil, cause(ctx, fmt.Errorf("data centre: %w", err))
+	}
 	if needs(plan, "team") {
 		if err := r.team(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("a site behind a login: %w", err))

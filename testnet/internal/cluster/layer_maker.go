@@ -56,9 +56,7 @@ func (m LayerMaker) Layers(n int, size int64) (layers []v1.Layer) {
 		}
 		for ; int64(len(blob)) < size/int64(n); next++ {
 			file := m.files[next%len(m.files)]
-			var header bytes.Buffer
-			_ = tar.NewWriter(&header).WriteHeader(&tar.Header{Name: rand.Text(), Size: int64(len(file.plain))})
-			add(newGzipMember(header.Bytes()))
+			add(randomHeader(len(file.plain)))
 			add(file)
 		}
 		add(newGzipMember(make([]byte, 2*tarBlockSize))) // ends the archive
@@ -81,4 +79,26 @@ func (l gzipLayer) Uncompressed() (io.ReadCloser, error) {
 		return nil, err
 	}
 	return gzip.NewReader(r)
+}
+
+// An Archive is a tar file from which any number of different gzip layers can be made. It is compressed only once.
+type Archive struct{ content gzipMember }
+
+// NewArchive returns the Archive of a tar file.
+func NewArchive(tarFile []byte) Archive { return Archive{newGzipMember(tarFile)} }
+
+// Layer returns a layer with new digests. It has an empty file with a random name, and then the archive's files.
+func (a Archive) Layer() v1.Layer {
+	first, diffID := randomHeader(0), digest.SHA256.Digester()
+	diffID.Hash().Write(first.plain)
+	diffID.Hash().Write(a.content.plain)
+	blob := slices.Concat(first.compressed, a.content.compressed)
+	return gzipLayer{static.NewLayer(blob, types.DockerLayer), diffID.Digest()}
+}
+
+// randomHeader returns the tar header of a file with a random name.
+func randomHeader(size int) gzipMember {
+	var header bytes.Buffer
+	_ = tar.NewWriter(&header).WriteHeader(&tar.Header{Name: rand.Text(), Size: int64(size)}) // it is valid
+	return newGzipMember(header.Bytes())
 }

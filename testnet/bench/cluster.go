@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/retry"
@@ -100,14 +101,15 @@ func (p clusterPull) copies() float64 {
 	return float64(p.Registry.Sent(p.image)) / float64(p.image.Size)
 }
 
-// awaitSingleCopy waits until only containerd has the layers on m.
+// awaitSingleCopy waits until only containerd has the large layers on m. A node keeps the small ones.
 func (p clusterPull) awaitSingleCopy(m *cluster.Machine) {
-	for _, layer := range p.image.Layers {
-		m.Await("the node to drop its copy", func() bool {
-			return !m.Exists(path.Join(cluster.DataDir, "staging", "unsynced", layer.Hex)) &&
-				!m.Exists(path.Join(cluster.DataDir, "blobs", layer.Algorithm, layer.Hex))
+	hasCopy := func(layer v1.Hash) bool {
+		return slices.ContainsFunc([]string{"staging/unsynced", "blobs/" + layer.Algorithm}, func(dir string) bool {
+			info, err := os.Stat(path.Join(m.Root(), cluster.DataDir, dir, layer.Hex))
+			return err == nil && info.Size() >= 1<<20
 		})
 	}
+	m.Await("the node to drop its copies", func() bool { return !slices.ContainsFunc(p.image.Layers, hasCopy) })
 }
 
 // alternate measures both clusters with a new image in each round. They take turns at going first.

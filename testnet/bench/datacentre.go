@@ -15,6 +15,8 @@ import (
 // dataCentre measures the planned rows datacentre/….
 func (r *rig) dataCentre(ctx context.Context, plan []plannedRow, s series) (err error) {
 	inCluster, cold := needs(plan, "datacentre/member") || needs(plan, "datacentre/holders"), needs(plan, "datacentre/cold")
+	defer func(size int64) { r.warm.size = size }(r.warm.size)
+	r.warm.size = largeImage // enough for this image, packed and unpacked
 	var image debianFiles
 	if inCluster || cold {
 		if image, err = packDebianFiles(ctx); err != nil {

@@ -1,12 +1,11 @@
 package main
 
 import (
+	"crypto/rand"
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
-	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/testnet/internal/cluster"
 )
 
@@ -42,9 +41,12 @@ func (r *rig) memberPulls(t testing.TB, image debianFiles, plan []plannedRow, s 
 	}
 	r.logf("starting two clusters")
 	clusters := []slowDiskCluster{open(startDockchain)}
-	settled := time.Now().Add(settleTime)
+	first := clusters[0].firstPull()
 	clusters = append(clusters, open(startSpegel))
-	retry.Sleep(t.Context(), time.Until(settled)) // if the context ends, the next step fails
+	clusters[1].firstPull()
+	for _, m := range first.machines {
+		first.awaitSingleCopy(m) // this takes longer than settleTime
+	}
 	for round := range r.rounds {
 		layers := image.layers()
 		for _, c := range clusters {
@@ -54,6 +56,15 @@ func (r *rig) memberPulls(t testing.TB, image debianFiles, plan []plannedRow, s 
 		}
 		slices.Reverse(clusters)
 	}
+}
+
+// firstPull pulls a small image on all machines. A node drops copies early only once containerd has kept a layer.
+func (c slowDiskCluster) firstPull() clusterPull {
+	content := make([]byte, 2*oneMB)
+	rand.Read(content)
+	p := clusterPull{c.mirroredCluster, c.Registry.Push(cluster.OpenHost+"/first:1", cluster.Layer(c.t, "data", content))}
+	p.pull("", c.machines...)
+	return p
 }
 
 // round pulls an image on one machine after another.

@@ -44,7 +44,7 @@ func addMachines(c *cluster.Cluster, n int, programs []string) (machines []*clus
 		}
 	}
 	for range n {
-		machines = append(machines, c.AddMachine(cluster.MachineConfig{Prepare: install}))
+		machines = append(machines, c.AddMachine(cluster.MachineConfig{DiskSize: cluster.HostDisk, Prepare: install}))
 	}
 	return machines
 }

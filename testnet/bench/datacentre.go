@@ -18,7 +18,7 @@ func (r *rig) dataCentre(ctx context.Context, plan []plannedRow, s series) (err 
 	defer func(size int64) { r.warm.size = size }(r.warm.size)
 	r.warm.size = largeImage // enough for this image, packed and unpacked
 	var image debianFiles
-	if inCluster || cold {
+	if inCluster || cold || needs(plan, "datacentre/aged") {
 		if image, err = packDebianFiles(ctx); err != nil {
 			return err
 		}
@@ -28,6 +28,7 @@ func (r *rig) dataCentre(ctx context.Context, plan []plannedRow, s series) (err 
 		measure  func(testing.TB)
 	}{
 		{inCluster, func(t testing.TB) { r.memberPulls(tempDirTB{t, r.dir}, image, plan, s) }},
+		{needs(plan, "datacentre/aged"), func(t testing.TB) { r.agedPulls(tempDirTB{t, r.dir}, image, s) }},
 		{cold, func(t testing.TB) { r.openDownloadLab(t, "datacentre/cold", s).coldPulls(image) }},
 		{needs(plan, "datacentre/idle"), func(t testing.TB) { r.openDownloadLab(t, "datacentre/idle", s).idleSites() }},
 	} {

@@ -23,6 +23,10 @@ func dataCentreRows() []plannedRow {
 			who:  who, peer: name + "/" + peer,
 		}
 	}
+	aged := func(name, what, unit string, digits int, most float64) plannedRow {
+		name = "datacentre/aged/" + name
+		return plannedRow{name: name, what: what, unit: unit, digits: digits, aim: &aim{bound: most}, ours: name}
+	}
 	cold := fmt.Sprintf("a cold download, %d MB/s for each connection", fastStorageRate/oneMB)
 	return []plannedRow{
 		row("member/time", "containerd pulls an image that another machine has", seconds, "Spegel", spegel, 1.05),
@@ -32,6 +36,8 @@ func dataCentreRows() []plannedRow {
 		row("holders", "CPU of all nodes for a pull from three members", "s/GB", "one member", baseline, 1.3),
 		row("cold/time", cold, seconds, "without a node", baseline, 1),
 		row("cold/cpu", "the same, CPU of the node", "s/GB", "TLS + sha256 + fsync", baseline, 1.4),
+		aged("copies", "five machines with 17 % of the disk free, downloaded from the registry", copiesSent, 2, 1.2),
+		aged("pressure", "the same, machines on which the kubelet would evict pods", "machines", 0, 0),
 		row("idle", "CPU of an idle member", "ms/s", idleRelease, baseline, 0.5),
 	}
 }

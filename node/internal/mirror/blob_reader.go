@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"sync"
 	"time"
@@ -160,8 +161,12 @@ func (r *blobReader) leavesShared(err error) bool {
 	if r.ctx.Err() != nil || !isLocalError(err) {
 		return false
 	}
+	level := slog.LevelWarn
+	if errdefs.IsFull(err) && r.puller.deps.Layers.Suffices() {
+		level = slog.LevelDebug
+	}
 	if !errors.Is(err, access.ErrWithheld) {
-		r.puller.log.Warn("passing on a blob without saving it", "digest", r.desc.Digest, "from", r.off, "err", err)
+		r.puller.log.Log(r.ctx, level, "passing on a blob without saving it", "digest", r.desc.Digest, "from", r.off, "err", err)
 	}
 	_ = r.Close() // read-only
 	return true

@@ -3,44 +3,26 @@
 package cluster_test
 
 import (
-	"context"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
-	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/testnet/internal/cluster"
 )
 
 // On this disk, an image takes 1.7 %, and its files as much again.
 const smallDisk = 1e9
 
-// watchDisk returns a function that returns the lowest free percentage of m's disk since this call.
-func watchDisk(t *testing.T, m *cluster.Machine) (stop func() float64) {
-	ctx, cancel := context.WithCancel(t.Context())
-	lowest := m.FreePercent()
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		for retry.Sleep(ctx, 5*time.Millisecond) {
-			lowest = min(lowest, m.FreePercent())
-		}
-	})
-	return func() float64 {
-		cancel()
-		wg.Wait()
-		return lowest
-	}
-}
+func makeSpaceForPod(m *cluster.Machine) { m.LeaveFree(50) }
 
 func TestAgedDisks(t *testing.T) {
 	t.Parallel()
 	l := newLab(t)
-	m := l.site(3, cluster.MachineConfig{DiskSize: smallDisk}, cluster.Manifest(t))
+	m := l.site(3, cluster.MachineConfig{DiskSize: smallDisk, Prepare: makeSpaceForPod}, cluster.Manifest(t))
 	image := l.push(cluster.PublicHost)
 	m[0].LeaveFree(19) // a third copy would leave 14 %
 	m[1].LeaveFree(15.5)
-	lowest := watchDisk(t, m[0])
+	m[2].LeaveFree(19)
+	lowest := m[0].WatchDisk()
 	l.pull(image, "", m[:2]...)
 	l.wantShared(image, 2)
 	if free := lowest(); free < 15 {
@@ -58,7 +40,8 @@ func TestAgedDisks(t *testing.T) {
 func TestAgedDiskWithDiscardedLayers(t *testing.T) {
 	t.Parallel()
 	l := newLab(t)
-	m := l.site(1, cluster.MachineConfig{DiskSize: smallDisk, DiscardLayers: true}, cluster.Manifest(t))[0]
+	config := cluster.MachineConfig{DiskSize: smallDisk, DiscardLayers: true, Prepare: makeSpaceForPod}
+	m := l.site(1, config, cluster.Manifest(t))[0]
 	old, image := l.push(cluster.OpenHost), l.push(cluster.OpenHost)
 	m.LeaveFree(26)
 	l.pull(old, "", m)

@@ -3,10 +3,14 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"path/filepath"
+	"sync"
+	"time"
 
 	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 // Disk is the mount point of the file system that a machine's kubelet watches.
@@ -41,8 +45,25 @@ func (m *Machine) LeaveFree(percent float64) {
 		Disk, int(100*percent))
 }
 
-// FreePercent returns how much of the machine's disk is free, or 0 if that is unknown.
-func (m *Machine) FreePercent() float64 {
+// freePercent returns how much of the machine's disk is free, or 0 if that is unknown.
+func (m *Machine) freePercent() float64 {
 	space, _ := diskspace.Of(fmt.Sprintf("/proc/%d/root%s", m.pid, Disk))
 	return 100 * float64(space.Free) / float64(max(space.Size, 1))
+}
+
+// WatchDisk returns a function that returns the lowest free percentage of m's disk since this call.
+func (m *Machine) WatchDisk() (stop func() float64) {
+	ctx, cancel := context.WithCancel(m.t.Context())
+	lowest := m.freePercent()
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for retry.Sleep(ctx, 5*time.Millisecond) {
+			lowest = min(lowest, m.freePercent())
+		}
+	})
+	return func() float64 {
+		cancel()
+		wg.Wait()
+		return lowest
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/retry"
@@ -41,11 +42,12 @@ func (r *rig) clusters(ctx context.Context, plan []plannedRow, s series) error {
 		lab := t.TempDir()
 		cluster.Build(t, lab, r.binary)
 		r.logf("starting two clusters")
-		dockchain := startDockchain(t, cluster.New(t, lab), programs)
+		first, second := cluster.New(t, lab), cluster.New(t, lab)
+		dockchain := startDockchain(t, first, addMachines(first, clusterMachines, programs))
 		settled := time.Now().Add(settleTime)
 		b := clusterBench{
 			r:        r,
-			clusters: []mirroredCluster{dockchain, startSpegel(t, cluster.New(t, lab), programs)},
+			clusters: []mirroredCluster{dockchain, startSpegel(t, second, addMachines(second, clusterMachines, programs))},
 			layers:   cluster.NewLayerMaker(content),
 			samples:  s,
 		}
@@ -99,6 +101,17 @@ func (p clusterPull) copies() float64 {
 	return float64(p.Registry.Sent(p.image)) / float64(p.image.Size)
 }
 
+// awaitSingleCopy waits until only containerd has the large layers on m. A node keeps the small ones.
+func (p clusterPull) awaitSingleCopy(m *cluster.Machine) {
+	hasCopy := func(layer v1.Hash) bool {
+		return slices.ContainsFunc([]string{"staging/unsynced", "blobs/" + layer.Algorithm}, func(dir string) bool {
+			info, err := os.Stat(path.Join(m.Root(), cluster.DataDir, dir, layer.Hex))
+			return err == nil && info.Size() >= 1<<20
+		})
+	}
+	m.Await("the node to drop its copies", func() bool { return !slices.ContainsFunc(p.image.Layers, hasCopy) })
+}
+
 // alternate measures both clusters with a new image in each round. They take turns at going first.
 func (b clusterBench) alternate(repository string, rounds int, size int64, measure func(clusterPull)) {
 	for round := range rounds {
@@ -137,12 +150,7 @@ func (b clusterBench) disk(p clusterPull) (read func()) {
 	before := p.disk(m)
 	p.pull("", m)
 	return func() {
-		for _, layer := range p.image.Layers {
-			m.Await("the node to drop its copy", func() bool {
-				return !m.Exists(path.Join(cluster.DataDir, "staging", "unsynced", layer.Hex)) &&
-					!m.Exists(path.Join(cluster.DataDir, "blobs", layer.Algorithm, layer.Hex))
-			})
-		}
+		p.awaitSingleCopy(m)
 		b.record(p, "disk", p.disk(m)-before)
 	}
 }

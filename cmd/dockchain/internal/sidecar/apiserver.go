@@ -46,6 +46,7 @@ type apiServer struct {
 type object struct {
 	Metadata struct {
 		UID               string
+		ResourceVersion   string
 		Labels            map[string]string
 		DeletionTimestamp string
 	}

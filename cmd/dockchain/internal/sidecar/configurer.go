@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"time"
 
@@ -35,6 +36,10 @@ type configurer struct {
 		acquire(context.Context) error
 		release(context.Context) error
 	}
+	// checkDiffer fails while the snapshotter of an earlier release runs, with which the drop-in would fail pulls.
+	checkDiffer func(context.Context) error
+	// failure gets the reason why the machine cannot be configured.
+	failure  io.Writer
 	label    func(context.Context, bool) error
 	isWanted func(context.Context) (bool, error)
 	log      *slog.Logger
@@ -47,6 +52,7 @@ func (c configurer) run(ctx context.Context) error {
 		c.log.Info("containerd is configured for early starts")
 	} else if ctx.Err() == nil {
 		c.log.Error("cannot configure containerd; delete this pod to try again", "err", err)
+		fmt.Fprint(c.failure, err)
 	}
 	untilDone(ctx, c.log.With("task", "let the next machine restart containerd"), func() error {
 		if _, err := c.containerd.hasRuntime(ctx); err != nil {
@@ -80,6 +86,10 @@ func (c configurer) configure(ctx context.Context) error {
 		return err
 	}
 	c.setLabel(ctx, loaded) // an earlier installation may have left it
+	untilDone(ctx, c.log.With("task", "wait for the snapshotter's update"), func() error { return c.checkDiffer(ctx) })
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
 	untilDone(ctx, c.log.With("task", "wait for other machines"), func() error { return c.lease.acquire(ctx) })
 	if ctx.Err() != nil {
 		return ctx.Err()

@@ -81,6 +81,7 @@ func TestConfigurer(t *testing.T) {
 		{fakeMachine{file: true, held: true, runtime: true}, "-lease +label"},
 		{fakeMachine{fault: "unsupported", labeled: true}, "-label"},
 		{fakeMachine{fault: "no systemd"}, ""},
+		{fakeMachine{fault: "old snapshotter", runtime: true, labeled: true}, ""},
 		{fakeMachine{fault: "busy"}, ""},
 		{fakeMachine{fault: "invalid"}, "+lease -lease"},
 		{fakeMachine{fault: "ignored"}, takenBack + " -lease"},
@@ -95,17 +96,23 @@ func TestConfigurer(t *testing.T) {
 			defer cancel()
 			m := new(c.machine)
 			m.terminate = cancel
+			var failure strings.Builder
 			must(t, configurer{
-				dropIn:     m,
-				containerd: m,
-				lease:      m,
-				label:      func(_ context.Context, on bool) error { return m.set("label", &m.labeled, on) },
+				failure:     &failure,
+				checkDiffer: func(context.Context) error { return m.fail("old snapshotter") },
+				dropIn:      m,
+				containerd:  m,
+				lease:       m,
+				label:       func(_ context.Context, on bool) error { return m.set("label", &m.labeled, on) },
 				isWanted: func(context.Context) (bool, error) {
 					err := m.fail("no API server")
 					return err == nil && m.fault != "uninstalled", err
 				},
 				log: testLog(t),
 			}.run(ctx))
+			if (m.fault == "" || m.fault == "unsupported") && failure.String() != m.fault {
+				t.Errorf("%+v: the reason is %q", c.machine, &failure)
+			}
 			if got := strings.Join(m.events, " "); got != c.want || ctx.Err() == nil {
 				t.Errorf("%+v: got %q until %v, want %q", c.machine, got, ctx.Err(), c.want)
 			}

@@ -96,11 +96,19 @@ func (c criClient) callWithImage(ctx context.Context, method, image string) erro
 	return err
 }
 
-// call returns a method's response. See https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md.
 func (c criClient) call(ctx context.Context, service, method string, message []byte) ([]byte, error) {
+	response, err := callGRPC(ctx, string(c), "runtime.v1."+service, method, message)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return nil, errNoCRI
+	}
+	return response, err
+}
+
+// callGRPC returns a method's response. See https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md.
+func callGRPC(ctx context.Context, socket, service, method string, message []byte) ([]byte, error) {
 	const frameHeader, statusOK, statusUnimplemented = 5, "0", "12"
 	frame := append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...)
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://localhost/runtime.v1."+service+"/"+method,
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://localhost/"+service+"/"+method,
 		bytes.NewReader(frame))
 	if err != nil {
 		return nil, err
@@ -110,7 +118,7 @@ func (c criClient) call(ctx context.Context, service, method string, message []b
 		Protocols:         new(http.Protocols),
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "unix", string(c))
+			return new(net.Dialer).DialContext(ctx, "unix", socket)
 		},
 	}
 	transport.Protocols.SetUnencryptedHTTP2(true)
@@ -125,12 +133,12 @@ func (c criClient) call(ctx context.Context, service, method string, message []b
 		return nil, err
 	}
 	maps.Copy(res.Header, res.Trailer) // a failure may come without trailers
+	reason, _ := url.PathUnescape(res.Header.Get("Grpc-Message"))
 	switch res.Header.Get("Grpc-Status") {
 	case statusOK:
 		return body[min(frameHeader, len(body)):], nil
 	case statusUnimplemented:
-		return nil, errNoCRI
+		return nil, fmt.Errorf("%w: %s", errors.ErrUnsupported, reason)
 	}
-	reason, _ := url.PathUnescape(res.Header.Get("Grpc-Message"))
 	return nil, fmt.Errorf("%s: %s", method, cmp.Or(reason, res.Status))
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,26 +16,41 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/rootfs"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/mountpaths"
 )
 
 // earlyLabel marks the Nodes that the chart's RuntimeClass selects.
 const earlyLabel = "dockchain/early"
 
+// failureFile passes the configurer's error to its probe, whose output the kubelet publishes as an event.
+const failureFile = "/dev/shm/dockchain-failure"
+
 // runConfigure changes its root to the machine's, so that links and programs work as they do there.
 func runConfigure(ctx context.Context, o options, api apiServer, log *slog.Logger) error {
+	failure, err := os.Create(failureFile)
+	if err != nil {
+		return err
+	}
+	defer failure.Close()
 	if err := errors.Join(os.Chdir(api.account), unix.Chroot(o.hosts.Root)); err != nil {
 		return fmt.Errorf("entering the machine's root: %w", err)
 	}
 	api.account = "." // the working directory stays outside
 	namespace, _, _ := strings.Cut(o.daemonSet, "/")
 	pod, uid, _ := strings.Cut(o.pod, "/")
+	turn := &lease{api: api, namespace: namespace, pod: pod, uid: uid}
+	alive, stop := context.WithCancel(context.WithoutCancel(ctx)) // a restart goes on after SIGTERM
+	defer stop()
+	go turn.keepAlive(alive)
 	return configurer{
-		dropIn:     setup.DropIn{Root: "/", MountsDir: o.mountsDir, Containerd: program("containerd").run},
-		containerd: containerdUnit{criClient(o.socket), program("systemctl").run},
-		lease:      lease{api: api, namespace: namespace, pod: pod, uid: uid},
-		label:      func(ctx context.Context, on bool) error { return api.setEarlyLabel(ctx, o.nodeName, on) },
-		isWanted:   func(ctx context.Context) (bool, error) { return api.hasConfigurer(ctx, o.daemonSet) },
-		log:        log,
+		dropIn:      setup.DropIn{Root: "/", MountsDir: o.mountsDir, Containerd: program("containerd").run},
+		containerd:  containerdUnit{criClient(o.socket), program("systemctl").run},
+		lease:       turn,
+		checkDiffer: func(ctx context.Context) error { return checkDiffer(ctx, mountpaths.DefaultSnapshotterSocket) },
+		failure:     failure,
+		label:       func(ctx context.Context, on bool) error { return api.setEarlyLabel(ctx, o.nodeName, on) },
+		isWanted:    func(ctx context.Context) (bool, error) { return api.hasConfigurer(ctx, o.daemonSet) },
+		log:         log,
 	}.run(ctx)
 }
 
@@ -47,7 +63,20 @@ func runConfigured(ctx context.Context, o options, _ apiServer, _ *slog.Logger) 
 	if ok, err := criClient(socket).hasRuntime(ctx); ok || err != nil {
 		return err
 	}
-	return fmt.Errorf("%w; the pod's log says why", errNoRuntime)
+	reason, _ := os.ReadFile(failureFile) // empty unless the configurer has given up
+	return fmt.Errorf("%w: %s", errNoRuntime, cmp.Or(string(reason), "the pod's log says why"))
+}
+
+// checkDiffer returns an error if a snapshotter answers at socket, and has no differ. The call has no effect, because
+// the differ does not implement that method.
+func checkDiffer(ctx context.Context, socket string) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	_, err := callGRPC(ctx, socket, "containerd.services.diff.v1.Diff", "Diff", nil)
+	if errors.Is(err, errors.ErrUnsupported) && strings.Contains(err.Error(), "unknown service") {
+		return errors.New("the pod dockchain-mounts on this machine still runs an earlier release")
+	}
+	return nil
 }
 
 // program is the name of a program of the machine.

@@ -86,6 +86,7 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 		Routes: g.routes, Files: g.settingFiles(sources, file), Installed: doctor.Installed,
 		EarlyClients: setup.EarlyClients(systemRoot),
 		RunContainer: runTestContainer,
+		HasDiffer:    func(client string) (bool, error) { return setup.HasDiffer(systemRoot, client) },
 		InContainer:  inContainer,
 		ShellProxy:   upstream.Proxy(),
 		Listeners:    map[string]string{"registry": c.Registry, "mirror": c.Mirror, "api": c.API, "bittorrent": c.BitTorrent, "peer": peerPort(c.Peer)},

@@ -126,7 +126,7 @@ func (u *earlyUndo) apply(ctx context.Context, keepSnapshots bool) (err error) {
 		return err
 	}
 	if len(u.others) == 0 {
-		return systemctl(ctx, "daemon-reload")
+		return errors.Join(mounts.UnmountComplete(u.dir), systemctl(ctx, "daemon-reload")) // of snapshots that were kept
 	}
 	if u.removes(setup.MountsSocket) && !keepSnapshots { // the service has stopped with its socket
 		err = mounts.RemoveSnapshots(u.dir)

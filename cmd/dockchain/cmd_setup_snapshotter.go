@@ -18,7 +18,8 @@ const earlySiteNote = "images of other registries start early only in a site wit
 // switchWarnings say what the first setup of the snapshotter does to a client's containers.
 var switchWarnings = map[string]string{
 	"docker": "Docker restarts with another storage driver. That stops your existing containers, and hides them until --undo. " +
-		"Images and volumes stay. From then on, no container starts without the service dockchain-mounts. " +
+		"Images and volumes stay. From then on, no container starts without the service dockchain-mounts, " +
+		"and other clients of containerd may need it to pull. " +
 		"In builds, each COPY --link then copies the whole base image, which takes time and disk.",
 	"containerd": "containerd restarts with a second snapshotter. Existing containers keep running. " +
 		"Only containers that ask for the snapshotter need the service dockchain-mounts.",
@@ -50,12 +51,19 @@ func setupSnapshotter(ctx context.Context, g *global, client string, o *setupOpt
 			return err
 		}
 	}
+	hadDiffer, _ := setup.HasDiffer(o.Root, client) // the plan has read the same files
 	if err := o.applyEarly(client, steps); err != nil {
 		return err
 	}
 	if o.hasSystemd() {
 		// Restarting containerd leaves containers running; restarting Docker does not.
-		if err := startSnapshotter(ctx, client, switching || client == "containerd"); err != nil {
+		restart := ""
+		if hasDiffer, _ := setup.HasDiffer(o.Root, client); switching {
+			restart = client
+		} else if client == "containerd" || hasDiffer != hadDiffer {
+			restart = "containerd"
+		}
+		if err := startSnapshotter(ctx, restart); err != nil {
 			return fmt.Errorf("%w; to go back: sudo dockchain setup %s --early --undo", err, client)
 		}
 		p.Next = mountsRunning
@@ -75,14 +83,15 @@ func (o *setupOptions) usesSnapshotter(ctx context.Context, client string) bool 
 	return slices.Contains(setup.EarlyClients(o.Root), client)
 }
 
-func startSnapshotter(ctx context.Context, client string, restartClient bool) error {
+// startSnapshotter starts the service, and then restarts client, unless that is empty.
+func startSnapshotter(ctx context.Context, client string) error {
 	const units = setup.MountsSocket + " " + setup.MountsUnit
 	// Reads wait across a restart. But systemd does not start a socket whose service runs, as it may for podman.
 	renew := "restart "
 	if systemctl(ctx, "is-active "+setup.MountsSocket) != nil {
 		renew = "stop "
 	}
-	if err := systemctl(ctx, "daemon-reload", renew+setup.MountsUnit, "enable --now "+units); err != nil || !restartClient {
+	if err := systemctl(ctx, "daemon-reload", renew+setup.MountsUnit, "enable --now "+units); err != nil || client == "" {
 		return err
 	}
 	return restartDaemons(ctx, client)

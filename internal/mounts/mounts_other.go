@@ -31,3 +31,6 @@ func RemoveSnapshots(string) error { return nil }
 
 // RemoveIncomplete does nothing, because no image starts early here.
 func RemoveIncomplete(context.Context, string, string) ([]string, error) { return nil, nil }
+
+// UnmountComplete does nothing on this platform.
+func UnmountComplete(string) error { return nil }

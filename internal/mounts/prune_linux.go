@@ -153,3 +153,13 @@ func Remove(dir string, first func() error) error {
 
 // RemoveSnapshots deletes containerd's snapshots in the state directory dir. The mount service must be stopped.
 func RemoveSnapshots(dir string) error { return snapshotter.RemoveAll(mountpaths.SnapshotterDir(dir)) }
+
+// UnmountComplete unmounts containerd's complete layers in the state directory dir, and keeps their files. The mount
+// service must be stopped. It mounts them again when it starts.
+func UnmountComplete(dir string) error {
+	_, _, complete, err := openState(dir)
+	for _, l := range complete {
+		err = errors.Join(err, unmount(l.mountPoint(dir)))
+	}
+	return err
+}

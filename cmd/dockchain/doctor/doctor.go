@@ -96,6 +96,8 @@ type Patient struct {
 	EarlyClients []string
 	// RunContainer runs and removes a test container in "docker" or "containerd". It may be nil.
 	RunContainer func(ctx context.Context, client string) error
+	// HasDiffer reports whether "docker" or "containerd" is configured to mount complete layers. It may be nil.
+	HasDiffer func(client string) (bool, error)
 	// Clients are the container runtimes that are configured to use a node as their mirror.
 	Clients []Client
 	// Routes returns how clients connect to nodes, given the examined node's addresses. If set, it replaces Clients.

@@ -13,8 +13,20 @@ func checkSnapshotter(ctx context.Context, p *Patient) (lines []Line) {
 		if client != "podman" && p.RunContainer != nil {
 			lines = append(lines, probeResult(client, p.RunContainer(ctx, client))...)
 		}
+		if client != "podman" && p.HasDiffer != nil {
+			lines = append(lines, differLines(p, client)...)
+		}
 	}
 	return lines
+}
+
+func differLines(p *Patient, client string) []Line {
+	if has, err := p.HasDiffer(client); has || err != nil { // perhaps only root can read the files
+		return nil
+	}
+	return warn("early", client+" unpacks layers, which is slower than mounting them",
+		"containerd's configuration does not select the differ dockchain-diff",
+		"with containerd 2.0 or later, repeat sudo dockchain setup "+client+" --early")
 }
 
 func probeResult(client string, err error) []Line {

@@ -85,18 +85,23 @@ func (c containerdConfig) unpacksInParallel() bool {
 	return limit > 1 && versionAtLeast(c.version, 2, 4)
 }
 
-// proxyPlugin returns the table for a mount service in dir, unless doc has one.
-func proxyPlugin(doc map[string]any, dir string, rebase bool) (string, error) {
+// proxyPlugins returns the tables that doc lacks for a mount service in dir.
+func (c containerdConfig) proxyPlugins(doc map[string]any, dir string, rebase bool) (string, error) {
 	capabilities := []string{"remap-ids"}
 	if rebase {
 		capabilities = append(capabilities, "rebase")
 	}
-	return missingTable(doc, []string{"proxy_plugins", mountpaths.SnapshotterName}, map[string]any{
+	snapshotter, err := missingTable(doc, []string{"proxy_plugins", mountpaths.SnapshotterName}, map[string]any{
 		"type":         "snapshot",
 		"address":      mountpaths.DefaultSnapshotterSocket,
 		"capabilities": capabilities,
 		"exports":      map[string]any{"root": mountpaths.SnapshotterDir(dir)},
 	})
+	if err != nil || !c.supportsDiffer() {
+		return snapshotter, err
+	}
+	differ, err := differPlugin(doc)
+	return snapshotter + differ, err
 }
 
 // missingTable returns settings as the TOML table at path, or "" if doc has that table.
@@ -166,7 +171,9 @@ func snapshotterDropIn(root, path, dir, version string) (string, error) {
 		header = fmt.Sprintf("version = %d\n", c.files[0].version)
 	}
 	doc := c.merged(nil)
-	plugin, err := proxyPlugin(doc, dir, false) // the file outlives a rollback to an older service
+	// After a rollback, the older service runs with this file until the older configurer has replaced it.
+	// So the file never has "rebase". With the differ, pulls merely fail until then.
+	plugin, err := c.proxyPlugins(doc, dir, false)
 	if err != nil {
 		return "", err
 	}
@@ -223,20 +230,21 @@ func unpackEntries(doc map[string]any) []any {
 
 // missingUnpackEntries returns the entries that let the transfer service unpack into the snapshotter.
 func (c containerdConfig) missingUnpackEntries(doc map[string]any) []any {
-	entry := func(snapshotter string) any {
-		return map[string]any{"platform": "linux", "snapshotter": snapshotter, "differ": "walking"}
+	entry := func(snapshotter, differ string) any {
+		return map[string]any{"platform": "linux", "snapshotter": snapshotter, "differ": differ}
 	}
+	ours := entry(mountpaths.SnapshotterName, mountpaths.DifferName)
 	switch list := unpackEntries(doc); {
 	case slices.ContainsFunc(list, func(e any) bool { return lookup(e, "snapshotter") == mountpaths.SnapshotterName }):
 		return nil
 	case len(list) > 0:
-		return []any{entry(mountpaths.SnapshotterName)}
+		return []any{ours}
 	}
 	// Any entry replaces the default ones. The one for EROFS needs containerd 2.3, as version 4 does.
-	defaults := []any{entry("overlayfs")}
+	defaults := []any{entry("overlayfs", "walking")}
 	if versionAtLeast(c.version, 2, 3) || slices.ContainsFunc(c.files, func(f criFile) bool { return f.version >= 4 }) {
 		defaults = append(defaults,
 			map[string]any{"platform": "linux(+erofs)", "snapshotter": "erofs", "differ": "erofs", "optional": true})
 	}
-	return append(defaults, entry(mountpaths.SnapshotterName))
+	return append(defaults, ours)
 }

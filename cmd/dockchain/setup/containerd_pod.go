@@ -40,7 +40,7 @@ func (d DropIn) contents() (current, wanted []byte, err error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("checking containerd: %w", err)
 	}
-	if !strings.Contains(text, mountpaths.DefaultSnapshotterSocket) {
+	if strings.Count(text, mountpaths.DefaultSnapshotterSocket) < 2 { // for the snapshotter and the differ
 		// The drop-in would depend on those lines, and stop containerd once they are removed.
 		return nil, nil, errors.New("another file already configures the snapshotter; remove those lines first")
 	}
@@ -136,8 +136,7 @@ func addPodImport(text []byte) ([]byte, error) {
 	if !ok {
 		return append([]byte(podImportLine), o.text...), nil
 	}
-	at := imports.keys[0].to
-	at += bytes.IndexByte(o.text[at:], '[') + 1
+	at := o.listStart(imports)
 	return slices.Concat(o.text[:at], []byte(podImport), o.text[at:]), nil
 }
 

@@ -99,6 +99,8 @@ func absolutePath(path, root string) string {
 // older dockchain versions, in which w.Added is empty or holds the literal "config_path" instead of a directory.
 func editorFor(w recordedFile) editor {
 	switch {
+	case slices.Contains(w.Added, differBlock):
+		return differListEditor{}
 	case slices.Contains(w.Added, proxyBlock), slices.Contains(w.Added, handlerBlock):
 		return namedBlock{marker: w.Added[0]}
 	case slices.Contains(w.Added, driverKey):

@@ -12,7 +12,7 @@ import (
 )
 
 // Early starts have one undo record for each client, and one for the parts that Docker and containerd share: the
-// systemd units and the proxy plugin.
+// systemd units and the proxy plugins.
 const (
 	earlySuffix       = "-early"
 	dockerEarly       = "docker" + earlySuffix
@@ -99,7 +99,7 @@ func (s Steps) WithSnapshotter(client string, e Early, o Options) (Steps, error)
 	if i := slices.Index(e.Command, "--dir"); i >= 0 && i+1 < len(e.Command) {
 		dir = e.Command[i+1]
 	}
-	plugin := func(doc map[string]any) (string, error) { return proxyPlugin(doc, dir, c.unpacksInParallel()) }
+	plugin := func(doc map[string]any) (string, error) { return c.proxyPlugins(doc, dir, c.unpacksInParallel()) }
 	s, err = s.then(snapshotterRecord, o, func(p *Plan) error {
 		return errors.Join(
 			p.edit(socketUnitOf(o.Root), socketUnit, p.old),
@@ -111,7 +111,9 @@ func (s Steps) WithSnapshotter(client string, e Early, o Options) (Steps, error)
 		return nil, err
 	}
 	if client == "docker" {
-		return s.then(dockerEarly, o, func(p *Plan) error { return planDockerDriver(p, o, c.socket()) })
+		return s.then(dockerEarly, o, func(p *Plan) error {
+			return errors.Join(planDockerDriver(p, o, c.socket()), c.planDifferList(p))
+		})
 	}
 	return s.then(containerdEarly, o, func(p *Plan) error { return c.planHandler(p, o) })
 }
@@ -176,6 +178,7 @@ func recoverSnapshotterFiles(name, root string) (files []recordedFile) {
 	switch name {
 	case dockerEarly:
 		find(filepath.Join(root, "etc/docker/daemon.json"), driverSetting, driverKey)
+		find(config, differBlock, differBlock)
 	case containerdEarly:
 		find(config, handlerBlock, handlerBlock)
 	case snapshotterRecord:

@@ -65,6 +65,7 @@ func checkEarlyClients(t *testing.T, root string, want []string) {
 	for word, present := range map[string]bool{
 		"ExecStart": len(want) > 0, podmanFlag: slices.Contains(want, "podman"),
 		containerdFlag: snapshotter, "ListenStream": snapshotter, "proxy_plugins": snapshotter,
+		"'diff'": snapshotter, diffService: slices.Contains(want, "docker"), "differ = 'dockchain-diff'": containerd,
 		configPathKey: containerd, "{SystemdCgroup = true}": containerd, "'overlayfs'": containerd,
 	} {
 		if strings.Contains(all, word) != present {

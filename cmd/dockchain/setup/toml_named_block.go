@@ -10,7 +10,11 @@ import (
 const (
 	proxyBlock   = "# dockchain snapshotter"
 	handlerBlock = "# dockchain runtime handler"
+	differBlock  = "# dockchain differ"
 )
+
+// markedHeader begins a file that a block has created. It goes with the last block, whichever that is.
+const markedHeader = "version = 2 # added by dockchain\n"
 
 // namedBlock is an editor that appends tables to containerd's config.toml. Each block has its own marker, so that
 // several setups can edit the file and be undone in any order.
@@ -31,14 +35,18 @@ func (b namedBlock) add(text []byte) ([]byte, error) {
 		after = append(after, '\n')
 	}
 	if len(doc) == 0 {
-		after = append(after, configHeader...)
+		after = append(after, markedHeader...)
 	}
 	lines, err := b.tables(doc)
 	if err != nil {
 		return nil, err
 	}
-	after = fmt.Appendf(after, "%s: begin\n%s%[1]s: end\n", b.marker, lines)
+	after = append(after, formatBlock(b.marker, lines)...)
 	return after, tomlBlock{lines: lines}.checkAdditive(doc, after)
+}
+
+func formatBlock(marker, lines string) []byte {
+	return fmt.Appendf(nil, "%s: begin\n%s%[1]s: end\n", marker, lines)
 }
 
 func (b namedBlock) remove(text, before []byte) ([]byte, error) {
@@ -52,5 +60,11 @@ func (b namedBlock) remove(text, before []byte) ([]byte, error) {
 	}
 	_, tail, _ := bytes.Cut(rest, []byte("\n"))
 	left := slices.Concat(head, tail)
-	return withoutVersion(string(left), before), validateTOML(left)
+	if doc, _ := parseTOML(left); len(doc) == 1 {
+		left = bytes.Replace(left, []byte(markedHeader), nil, 1)
+	}
+	if len(left) == 0 && len(before) > 0 { // the backup has only another block
+		return nil, nil
+	}
+	return withoutVersion(string(left), before), validateTOML(left) // earlier releases did not mark the header
 }

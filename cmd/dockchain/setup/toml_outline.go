@@ -101,6 +101,12 @@ func findEntry(all []tomlEntry, is func(tomlEntry) bool) (tomlEntry, bool) {
 	return all[i], true
 }
 
+// listStart returns the offset after the opening bracket of an entry whose value is a list.
+func (o tomlOutline) listStart(list tomlEntry) int {
+	at := list.keys[len(list.keys)-1].to
+	return at + bytes.IndexByte(o.text[at:], '[') + 1
+}
+
 // lineStart returns the offset of the start of the line that contains byte offset i.
 func (o tomlOutline) lineStart(i int) int { return bytes.LastIndexByte(o.text[:i], '\n') + 1 }
 

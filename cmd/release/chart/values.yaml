@@ -62,6 +62,8 @@ trust:
 # Until a layer is complete, any member of your site can put its own code into your containers.
 early:
   enabled: false
+  # Starts no pod before its image is verified, and so trusts no member. Layers are still mounted instead of unpacked.
+  verifiedOnly: false
   # Lets a privileged pod configure and RESTART containerd, one machine at a time. Otherwise add files/early.toml.
   configureContainerd: false
   nodeSelector: {} # labels of the machines that start pods early, unless all do

@@ -29,7 +29,7 @@
       "mdns" false "find_peers" false "port_mapping" false "mainline_dht" false "bittorrent" ""
       "storage" (dict "quota" .Values.quota "keep_free" "16%" "containerd_content" "/containerd/content")
       "upstream" (dict "machine_dir" "/run/machine") }}
-{{- if (.Values.early).enabled }}
+{{- if include "dockchain.startsEarly" . }}
   {{- $_ := set $config.storage "early_site" true }}
 {{- end }}
 {{- with .Values.copies }}

@@ -31,3 +31,8 @@
   {{- end }}
 {{- end }}
 {{- end }}
+
+{{/* dockchain.startsEarly is not empty if pods may use layers that are still arriving. */}}
+{{- define "dockchain.startsEarly" -}}
+{{- if and (.Values.early).enabled (not (.Values.early).verifiedOnly) }}true{{ end }}
+{{- end }}

@@ -64,7 +64,7 @@ kind: Role
 metadata: {{ toJson $metadata }}
 rules:
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
-  - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [dockchain-restart], verbs: [get, delete]}
+  - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [dockchain-restart], verbs: [get, patch, delete]}
   - {apiGroups: [apps], resources: [daemonsets], resourceNames: [dockchain-configure], verbs: [get]}
   - {apiGroups: [""], resources: [namespaces], verbs: [get]} # only its own
 ---

@@ -41,6 +41,11 @@ spec:
         expression: >-
           (has(object.metadata.annotations) ? [] : [JSONPatch{op: "add", path: "/metadata/annotations", value: {}}]) + [
           JSONPatch{op: "add", path: "/metadata/annotations/io.containerd.cri.runtime-handler", value: "dockchain"},
+          {{- if $.Values.early.configureContainerd }}
+          JSONPatch{op: "add", path: "/metadata/annotations/dockchain~1if-pending",
+          value: "Needs a machine with the snapshotter. To see why one lacks it: "
+          + "kubectl -n {{ $.Release.Namespace }} events --types=Warning"},
+          {{- end }}
           JSONPatch{op: "add", path: "/spec/runtimeClassName", value: "dockchain"}]
 ---
 apiVersion: {{ . }}

@@ -1,9 +1,10 @@
 {{- if include "dockchain.enabled" . -}}
 {{- if (.Values.early).enabled }}
-{{- if .Values.strict }}
-  {{- fail "set only one of early.enabled and strict: an early start runs layers before they are verified" }}
+{{- $startsEarly := include "dockchain.startsEarly" . }}
+{{- if and $startsEarly .Values.strict }}
+  {{- fail "set only one of early.enabled and strict, or add early.verifiedOnly: an early start runs unverified layers" }}
 {{- end }}
-{{- if not (dig "site" true .Values.settings) }}
+{{- if and $startsEarly (not (dig "site" true .Values.settings)) }}
   {{- fail "early.enabled needs a site with a secret; remove the empty settings.site" }}
 {{- end }}
 {{- $paths := include "dockchain.paths" . | fromYaml }}
@@ -50,7 +51,11 @@ spec:
           imagePullPolicy: IfNotPresent
           args:
             - mounts
+            {{- if $startsEarly }}
             - --socket=/data/api.sock
+            {{- else }}
+            - --socket=/no-node.sock # only the node can offer a layer that is not verified
+            {{- end }}
             - {{ print "--containerd=/containerd/run/" (base $paths.socket) | toJson }}
             - {{ print "--dir=" $paths.mounts | toJson }}
           workingDir: /
@@ -80,18 +85,22 @@ spec:
             - name: containerd
               mountPath: /containerd/run
               mountPropagation: HostToContainer
+            - name: content
+              mountPath: {{ toJson $paths.content }} # it follows downloads at the path that containerd reports
+              readOnly: true
+            {{- if $startsEarly }}
             - name: data
               mountPath: /data # the node names its files by this path
               readOnly: true
+            {{- end }}
             - name: tmp
               mountPath: /tmp
       volumes:
-        {{- range $name, $path := set (pick $paths "data" "mounts") "snapshotter" "/run/dockchain-mounts" }}
-        - name: {{ $name }}
-          hostPath:
-            path: {{ toJson $path }}
-            type: DirectoryOrCreate
+        {{- $folders := set (pick $paths "content" "mounts") "snapshotter" "/run/dockchain-mounts" }}
+        {{- if $startsEarly }}
+          {{- $_ := set $folders "data" $paths.data }}
         {{- end }}
+        {{- include "dockchain.folders" $folders | nindent 8 }}
         - name: containerd
           hostPath:
             path: {{ dir $paths.socket | toJson }}

@@ -213,6 +213,17 @@ func TestEarlyValues(t *testing.T) {
 	newRenderer(t).run(t, "--set=early=null,paths.mounts=null,paths.socket=null")
 }
 
+func TestVerifiedOnly(t *testing.T) {
+	t.Parallel()
+	render := append(newRenderer(t), "--set=early.enabled=true,early.verifiedOnly=true,strict=true")
+	if strings.Contains(render.run(t), "early_site") {
+		t.Error("the node trusts its site")
+	}
+	if pod := render.run(t, "--show-only=templates/early.yaml"); strings.Contains(pod, "name: data") {
+		t.Errorf("the snapshotter can reach the node:\n%s", pod)
+	}
+}
+
 func TestEarlyPolicyFollowsTheCluster(t *testing.T) {
 	t.Parallel()
 	render := append(newRenderer(t), "--set=early.enabled=true")

@@ -176,15 +176,28 @@ func (l earlyLab) speedUp() {
 
 // hasMounts reports whether the taker has layers that are mounted for an early start.
 func (l earlyLab) hasMounts() bool {
-	return strings.Contains(l.taker.ReadFile("/proc/1/mounts"), " erofs ")
+	return mountedLayers(l.taker) > completeLayers(l.taker)
 }
 
-// finish lets the image arrive, and waits until it is an ordinary image of containerd.
+// mountedLayers counts devices, because a mount may propagate to several paths.
+func mountedLayers(m *cluster.Machine) int {
+	return strings.Count(m.Run("sh", "-c", "grep ' erofs ' /proc/1/mounts | cut -d' ' -f1 | sort -u"), "\n")
+}
+
+// completeLayers returns the number of snapshots that are tars.
+func completeLayers(m *cluster.Machine) int {
+	tars, _ := m.Try("sh", "-c", "ls "+cluster.MountsDir+"/containerd/snapshots/*/layer.tar") // fails if there are none
+	return strings.Count(tars, "\n")
+}
+
+// finish lets the image arrive, and waits until it no longer depends on the node.
 func (l earlyLab) finish() {
 	l.t.Helper()
 	l.speedUp()
 	l.taker.Await("containerd to have the layers", func() bool {
 		return layersIn(l.image, l.taker, cluster.ContentDir) == len(l.image.Layers)
 	})
-	l.taker.Await("the layers to be unmounted", func() bool { return !l.hasMounts() })
+	l.taker.Await("only complete layers to be mounted", func() bool {
+		return completeLayers(l.taker) >= len(l.image.Layers) && !l.hasMounts()
+	})
 }

@@ -73,13 +73,18 @@ func TestEarlyIsOptional(t *testing.T) {
 func TestEarlyUserNamespace(t *testing.T) {
 	t.Parallel()
 	l := newEarlyLab(t, cluster.OpenHost, cluster.MachineConfig{Prepare: (*cluster.Machine).AllowUserNamespaces})
-	m := l.taker
 	started := l.startMapped("app")
 	l.speedUp()
 	check(t, <-started)
+	l.wantMappedFiles("app")
+}
 
-	root := rootOf(m, "app")
-	got := m.Run("nsenter", "--user", fmt.Sprint("--target=", m.PID("app")), "--wd="+root,
+// wantMappedFiles checks the files of a container with a user namespace.
+func (l earlyLab) wantMappedFiles(container string) {
+	t, m := l.t, l.taker
+	t.Helper()
+	root := rootOf(m, container)
+	got := m.Run("nsenter", "--user", fmt.Sprint("--target=", m.PID(container)), "--wd="+root,
 		"sh", "-ec", "touch data/new; stat --printf '%u:%g ' pause top data/0 data/new")
 	if want := "0:0 0:0 1000:2000 0:0 "; got != want {
 		t.Errorf("the container sees the owners %q, want %q", got, want)

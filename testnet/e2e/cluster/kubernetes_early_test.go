@@ -79,6 +79,9 @@ func configureInTurn(l *kubeLab) {
 	})
 	failing, next := l.machines[0], l.machines[1]
 	awaitConfigurer(next, "is restarting its containerd")
+	l.kube.Control.Await("the lease to be renewed", func() bool {
+		return l.kubectl("get", "lease", "dockchain-restart", "--output=jsonpath={.spec.renewTime}") != ""
+	})
 	l.wantRestarts(next, 0)
 
 	next.WriteFile(cluster.StartHook, "")
@@ -90,6 +93,9 @@ func configureInTurn(l *kubeLab) {
 	}
 	l.runPod("bystander", failing, l.push(cluster.OpenHost), "", "--labels="+earlyLabel+"=false")
 	l.wantRestarts(failing, 2)
+	l.kube.Control.Await("an event with the reason", func() bool {
+		return strings.Contains(l.kubectl("events", "--types=Warning"), "systemctl restart containerd")
+	})
 }
 
 func checkLabelPolicy(l *kubeLab) {
@@ -124,6 +130,7 @@ func (l *kubeLab) runEarlyPod(host, spec string) earlyLab {
 	l.runPod("early", early.taker, early.image, spec)
 	check(l.t, early.read(rootOf(early.taker, "early"), earlyFiles-1, earlyFiles))
 	early.wantIncomplete()
+	wantText(l.t, l.kubectl("describe", "pod", "early", "--namespace=default"), "events --types=Warning")
 	return early
 }
 

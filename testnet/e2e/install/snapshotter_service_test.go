@@ -16,6 +16,9 @@ const (
 	aliceCommand = "dockchain --home /root/alice "
 	aliceImage   = "localhost:5000/alice/app:1"
 	earlyDoctor  = "dockchain doctor | grep -A2 early"
+	// onlyTarsMounted succeeds if there are complete layers, and no others are mounted.
+	onlyTarsMounted = "ls " + tars + " && [ $(grep -c ' erofs ' /proc/mounts) = $(ls " + tars + " | wc -l) ]"
+	tars            = "/var/lib/dockchain-mounts/containerd/snapshots/*/layer.tar"
 )
 
 // TestSnapshotterService sets up early starts for current Docker, containerd and podman under systemd, and undoes them.
@@ -69,7 +72,7 @@ func TestSnapshotterService(t *testing.T) {
 	s.fails("dockchain --home /root/bob publish docker-daemon:"+aliceImage+" --as me/copy:1", "layers")
 	s.run("test ! -e /root/app.tar; systemctl stop bob; systemctl start dockchain")
 	s.startNode("alice")
-	s.run(aliceCommand + "limits --upload 0; while grep -q erofs /proc/mounts; do sleep 0.2; done")
+	s.run(aliceCommand + "limits --upload 0; until " + onlyTarsMounted + "; do sleep 0.2; done")
 	s.run("dockchain save " + aliceImage + " /root/app.tar; systemctl stop dockchain dockchain-mounts")
 	s.dockerReads(40) // the socket starts the service
 	const build = `printf 'FROM ` + aliceImage + `\nWORKDIR /a\nWORKDIR /%s' $RANDOM | docker build -q -`
@@ -78,16 +81,26 @@ func TestSnapshotterService(t *testing.T) {
 	s.run("docker create --name newer " + aliceImage)
 	s.fails("sh "+files+"/preremove.sh remove", "cannot remove the package", "Docker's containers")
 	s.run("docker rm newer; dockchain setup docker --undo; test ! -e /var/lib/dockchain-mounts; docker ps -a", "older")
+	s.fails("grep erofs /proc/mounts")
 	s.dockerReads(3)
 
 	s.run("dockchain setup containerd --early --yes; dockchain setup docker --early --yes; dockchain setup podman --early")
 	s.dockerReads(3)
-	s.run(build + "; dockchain setup docker --early; dockchain setup docker --undo")
+	s.run(onlyTarsMounted)
+
+	// Earlier releases did not select the differ. Adding it restarts only containerd.
+	const dockerPID, containerdPID = "$(systemctl show -P MainPID docker)", "$(systemctl show -P MainPID containerd)"
+	s.run("sed -i '/differ: begin/,/differ: end/d' /etc/containerd/config.toml; "+earlyDoctor, "docker unpacks layers")
+	s.run("d=" + dockerPID + " c=" + containerdPID + "; " + build + "; dockchain setup docker --early; " +
+		"test $d = " + dockerPID + " -a $c != " + containerdPID)
+	s.run("until docker images; do sleep 0.2; done; dockchain setup docker --undo")
 	s.fails("ctr -n moby snapshots --snapshotter dockchain ls | grep sha256")
 	s.run(earlyDoctor, "containerd ran a test container")
 	s.run("ctr images import /root/app.tar; ctr images import --snapshotter dockchain /root/app.tar")
+	s.run(onlyTarsMounted)
 	s.run("test $(ctr plugins ls | grep -cE 'cri.* ok') = 3")
 	s.run("dockchain setup containerd --undo; systemctl is-active dockchain-mounts; sh " + files + "/preremove.sh remove")
+	s.fails("grep erofs /proc/mounts")
 	s.run("diff -r /{etc,root}/docker; diff -r /{etc,root}/containerd; ! find /etc /var/lib -name 'dockchain-mounts*' | grep .")
 }
 

@@ -91,7 +91,7 @@ spec:
         app: dockchain
         app.kubernetes.io/instance: dockchain
         app.kubernetes.io/name: dockchain
-      annotations: {"checksum/settings":"62ffad7f","kubectl.kubernetes.io/default-container":"node"}
+      annotations: {"checksum/settings":"314c8637","kubectl.kubernetes.io/default-container":"node"}
     spec:
       hostNetwork: true # containerd asks 127.0.0.1
       dnsPolicy: ClusterFirstWithHostNet

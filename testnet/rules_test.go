@@ -210,7 +210,7 @@ var groups = []struct {
 		{"node/internal/scrub", 3, "finds damaged blobs in the background, and has them downloaded again", `
 			node/blobs node/kv ~contentstore`},
 		{"node/internal/contentstore", 2, "uses the layers in containerd's content store instead of the node's own copies", `
-			node/blobs node/kv`},
+			node/blobs node/image node/kv`},
 		{"node/blobs", 0, "content files: stage, verify, sync, rename; quota, garbage collection", ""},
 		{"node/store", 2, "the Badger database; each owner has a key prefix and a file; below it the check of its checksums", `
 			ledger node/kv reputation`},

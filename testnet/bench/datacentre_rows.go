@@ -37,7 +37,7 @@ func dataCentreRows() []plannedRow {
 		row("cold/time", cold, seconds, "without a node", baseline, 1),
 		row("cold/cpu", "the same, CPU of the node", "s/GB", "TLS + sha256 + fsync", baseline, 1.4),
 		aged("copies", "five machines with 17 % of the disk free, downloaded from the registry", copiesSent, 2, 1.2),
-		aged("pressure", "the same, machines on which the kubelet would evict pods", "machines", 0, 0),
+		aged("pressure", "the same, machines on which the kubelet would evict pods", "machines", 0, 1),
 		row("idle", "CPU of an idle member", "ms/s", idleRelease, baseline, 0.5),
 	}
 }

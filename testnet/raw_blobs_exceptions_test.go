@@ -60,6 +60,9 @@ var rawBlobExceptions = []exception{
 	{"node/internal/images", `^chunkList:`, "fills a cache; HandleChunks asks the gate"},
 	{"node/internal/lazypull", `^loadMetadata:`, "fills a cache; the piece server asks the gate"},
 	{"node/internal/lazypull", `^openSeekable:`, "opens the seek points or copy of a layer that passed the gate"},
+	{"node/internal/lazypull", `^(saveRecord|loadPoints|adoptMetadata):`, "keep the metadata of a mounted layer"},
+	{"node/internal/lazypull", `^openRange:`, "reads a mounted layer for its mount, and not for peers"},
+	{"node/internal/transfers", `^readArrived:`, "checks the partial file's origin for each read"},
 	{"node/internal/lazypull", `^readPiece:`, "returns only bytes that match the signed piece hashes"},
 	{"node/internal/lazypull", `^MountSource:`, "gives paths to the mount service, which runs as root"},
 }

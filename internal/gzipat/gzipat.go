@@ -11,7 +11,6 @@ import (
 	"errors"
 	"io"
 	"math"
-	"sort"
 
 	"github.com/klauspost/compress/flate"
 	"github.com/klauspost/compress/gzip"
@@ -19,8 +18,9 @@ import (
 
 const (
 	// alignment is the distance between the uncompressed offsets at which reads are cheapest. Pieces start there.
-	alignment   = 256 << 10
-	windowSize  = 32 << 10
+	alignment = 256 << 10
+	// WindowSize is the most data before a checkpoint that decompression needs, in bytes.
+	WindowSize  = 32 << 10
 	trailerSize = 8 // of a gzip stream
 )
 
@@ -71,11 +71,11 @@ type Reader struct {
 
 // ReadAt implements io.ReaderAt.
 func (r *Reader) ReadAt(b []byte, off int64) (n int, err error) {
-	i := sort.Search(len(r.Checkpoints), func(i int) bool { return r.Checkpoints[i].Out > off })
-	if i == 0 {
+	i := r.Checkpoints.Before(off)
+	if i < 0 {
 		return 0, ErrUnsupported
 	}
-	if p := r.Checkpoints[i-1]; r.z == nil || r.out > off || r.out < p.Out {
+	if p := r.Checkpoints[i]; r.z == nil || r.out > off || r.out < p.Out {
 		err = r.resume(p)
 	}
 	if err == nil {
@@ -91,20 +91,41 @@ func (r *Reader) ReadAt(b []byte, off int64) (n int, err error) {
 }
 
 func (r *Reader) resume(p Checkpoint) error {
-	if p.Length < 0 || p.Length > windowSize || p.In < 0 || p.Bit > 7 {
-		return ErrUnsupported
+	window, err := r.storedWindow(p)
+	if err == nil {
+		r.z, r.out = Resume(p, window, io.NewSectionReader(r.File, p.In, math.MaxInt64-p.In)), p.Out
+	}
+	return err
+}
+
+func (r *Reader) storedWindow(p Checkpoint) ([]byte, error) {
+	if p.Length < 0 || p.Length > WindowSize || p.In < 0 || p.Bit > 7 {
+		return nil, ErrUnsupported
 	}
 	var stored io.Reader = io.NewSectionReader(r.Windows, p.Window, cmp.Or(p.Packed, int64(p.Length)))
 	if p.Packed > 0 {
 		stored = flate.NewReader(stored)
 	}
-	at := flate.InflateCheckpoint{UncompressedOffset: p.Out, BitOffset: p.Bit, Window: make([]byte, p.Length)}
-	if _, err := io.ReadFull(stored, at.Window); err != nil {
-		return err
+	window := make([]byte, p.Length)
+	_, err := io.ReadFull(stored, window)
+	return window, err
+}
+
+// WindowAt returns the window of p, which need not be one of r's own checkpoints.
+func (r *Reader) WindowAt(p Checkpoint) ([]byte, error) {
+	if i := r.Checkpoints.Before(p.Out); i >= 0 && r.Checkpoints[i].Out == p.Out {
+		return r.storedWindow(r.Checkpoints[i])
 	}
-	file := bufio.NewReaderSize(io.NewSectionReader(r.File, p.In, math.MaxInt64-p.In), 32<<10)
-	r.z, r.out = io.MultiReader(flate.NewReaderOpts(file, flate.WithResumeFrom(at)), &laterStreams{file: file}), p.Out
-	return nil
+	window := make([]byte, p.Length)
+	_, err := r.ReadAt(window, p.Out-int64(p.Length))
+	return window, err
+}
+
+// Resume returns the uncompressed data from p on. rest is the gzip file from p.In on, and may end early.
+func Resume(p Checkpoint, window []byte, rest io.Reader) io.Reader {
+	at := flate.InflateCheckpoint{UncompressedOffset: p.Out, BitOffset: p.Bit, Window: window}
+	file := bufio.NewReaderSize(rest, 32<<10)
+	return io.MultiReader(flate.NewReaderOpts(file, flate.WithResumeFrom(at)), &laterStreams{file: file})
 }
 
 // laterStreams decompresses the rest of a file that is positioned at the trailer of a stream.

@@ -22,8 +22,9 @@ const windowsShare = 20
 // A Scanner decompresses a gzip file, verifies its checksums and records checkpoints.
 type Scanner struct {
 	Checkpoints Checkpoints
-	Streams     int   // number of gzip streams so far
-	WindowBytes int64 // bytes written to windows
+	Ends        []int64 // see Map
+	Streams     int     // number of gzip streams so far
+	WindowBytes int64   // bytes written to windows
 
 	file     *io.LimitedReader
 	buffered *bufio.Reader
@@ -119,6 +120,9 @@ func (s *Scanner) Read(b []byte) (n int, err error) {
 	for n == 0 && len(b) > 0 && s.err == nil {
 		n, err = s.z.Read(b)
 		s.out, s.crc = s.out+int64(n), crc32.Update(s.crc, crc32.IEEETable, b[:n])
+		for int64(len(s.Ends)) < s.out/alignment {
+			s.Ends = append(s.Ends, s.consumed())
+		}
 		if err == io.EOF {
 			err = s.endStream()
 		} else if err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -33,6 +34,7 @@ const (
 type readState struct {
 	ctx         context.Context
 	node        Node
+	dir         string // the service's state directory
 	timeout     time.Duration
 	unreachable atomic.Bool // a read has timed out waiting for the node
 
@@ -138,12 +140,21 @@ func (p *pieceReader) request(piece int) error {
 	return nil
 }
 
-// load reads a piece from the node's files and verifies it. It returns nil if the piece is missing or corrupt.
+// load reads a piece and verifies it. It returns nil if the piece is missing or corrupt. Once the blob is downloaded,
+// the service's own tar may be the only file that has it.
 func (p *pieceReader) load(piece int) []byte {
+	if b := p.loadFrom(piece, p.layer.open, p.layer.Partial, p.layer.File); b != nil {
+		return b
+	}
+	own := tarPath(p.dir, p.layer.ID)
+	return p.loadFrom(piece, os.Open, own+partialSuffix, own)
+}
+
+func (p *pieceReader) loadFrom(piece int, open func(string) (*os.File, error), paths ...string) []byte {
 	off, n := p.layout.Extent(piece)
 	b := make([]byte, n)
-	for _, path := range []string{p.layer.Partial, p.layer.File} {
-		f, err := p.layer.open(path)
+	for _, path := range paths {
+		f, err := open(path)
 		if err != nil {
 			continue
 		}

@@ -76,7 +76,7 @@ func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 		complete: newCompleteLayers(cfg.Dir, complete, state, log),
 		Config:   cfg,
 		log:      log,
-		reads:    &readState{ctx: reading, node: node, timeout: cfg.ReadTimeout},
+		reads:    &readState{ctx: reading, node: node, dir: cfg.Dir, timeout: cfg.ReadTimeout},
 		released: map[string]uint64{},
 	}
 	files := takeInherited()

@@ -21,6 +21,9 @@
 //     only one of the neighbours turns to it.
 //  5. If the registry fails or is silent, search once more, and accept any peer.
 //
+// An urgent range is one that a running container needs. It is requested at once, beside all this, from the holders that
+// its reader names, or else from the registry (policy_urgent.go). The rest of the download leaves it out.
+//
 // A [Pool] shares the connections to each registry between downloads, and remembers what extra ones gained.
 // mismatch.go recovers from wrong bytes.
 package blobfetch

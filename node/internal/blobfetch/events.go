@@ -22,7 +22,9 @@ func (d *download) handle(e event) error {
 	t.received, src.received = t.received+n, src.received+n
 	t.speed.add(n, 0)
 	src.speed.add(n, 0)
-	if src != d.registry.source {
+	if t.purpose == urgent {
+		src.lastUrgent, src.urgentPause = d.now, 0
+	} else if src != d.registry.source {
 		d.peerSpeed.receive(n, d.policy)
 	} else if t.purpose == fill {
 		d.stopIf(t.isRival)
@@ -44,7 +46,7 @@ func (d *download) onResponse(t *transfer, s Stream) {
 	}
 	if t.source == d.registry.source {
 		d.registry = d.policy.afterResponse(d.registry, s, took)
-		if s.IgnoresRanges && d.streaming() > 0 { // those are further on
+		if s.IgnoresRanges && (d.streaming() > 0 || t.purpose == urgent) { // others are further on, or will bring it all
 			d.stop(t)
 			d.job.Share.avoidRanges()
 			return
@@ -63,10 +65,10 @@ func (d *download) onResponse(t *transfer, s Stream) {
 func (d *download) accept(t *transfer) error {
 	data := t.held
 	got := t.stream.head(int64(len(data)))
-	if data == nil || min(got.To, d.want.To) > d.horizon || d.MaxRate > 0 && d.now < d.pacedUntil {
+	if data == nil || min(got.To, d.want.To) > d.horizon || d.isPaced(t) && d.now < d.pacedUntil {
 		return nil
 	}
-	if d.MaxRate > 0 {
+	if d.isPaced(t) {
 		d.pacedUntil = max(d.pacedUntil, d.now-d.policy.Tick) + timeFor(got.Len(), float64(d.MaxRate))
 	}
 	t.held, t.stream.From, t.claim.From = nil, got.To, max(t.claim.From, got.To)
@@ -110,6 +112,11 @@ func (d *download) fail(t *transfer, err error) {
 	d.stop(t)
 	d.registry.hasFailed = d.registry.hasFailed || t.source == d.registry.source
 	switch src, before := t.source, d.registry; {
+	case t.purpose == urgent:
+		if d.now >= src.urgentAt { // requests that fail together count once
+			src.urgentPause = d.policy.urgentPause(src, err)
+			src.urgentAt = d.now + src.urgentPause
+		}
 	case src != d.registry.source:
 		failure, ok := errors.AsType[*SourceError](err)
 		if errors.Is(err, ErrStalled) {

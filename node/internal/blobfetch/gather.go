@@ -23,10 +23,10 @@ type step struct {
 
 func (d *download) nextStep(t *transfer) step {
 	n := min(bufferSize, min(t.claim.To, t.stream.To)-t.stream.From)
-	if d.MaxRate > 0 {
+	if d.isPaced(t) {
 		return step{size: min(n, 1+bytesIn(d.policy.Tick, float64(d.MaxRate)))}
 	}
-	return step{size: n, gathers: t.received >= bufferSize && t.speed.rate() >= minGatherRate}
+	return step{size: n, gathers: t.purpose != urgent && t.received >= bufferSize && t.speed.rate() >= minGatherRate}
 }
 
 // read fills buf[:to] from r. If r stalls in the middle of the step, another goroutine passes buf[:from] to flush, so

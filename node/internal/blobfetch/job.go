@@ -30,6 +30,8 @@ type Job struct {
 	// Find returns a peer that can send the blob from offset from, or several for MoreHolders. Calls do not overlap,
 	// and only those with MoreHolders run beside calls to the peers.
 	Find func(ctx context.Context, what Search, from int64) []Source
+	// Holder returns the source for a name in [Urgent.Holders], without blocking.
+	Holder func(name string) Source
 
 	// Note receives sentences that explain to users why the download took its course.
 	Note func(string)
@@ -52,8 +54,8 @@ const (
 // A Source sends ranges of one blob.
 type Source interface {
 	Info() Info
-	// Open requests r. Open and the stream's reads must return soon after ctx ends. Only the registry gets concurrent
-	// calls, and only its Open needs a timeout of its own.
+	// Open requests r. Open and the stream's reads must return soon after ctx ends. Only the registry and the results
+	// of Job.Holder get concurrent calls. Only the registry's Open needs a timeout of its own.
 	Open(ctx context.Context, r Range) (Stream, error)
 	// Report passes on what the download has learned about the source. It may follow Close.
 	Report(Verdict)
@@ -136,6 +138,14 @@ type Demand struct {
 	// Preempted means that other work needs the whole link. A stream that is only read slowly still fills its buffers
 	// at full speed, so peers' transfers end instead. MaxRate limits the sources that cannot pause.
 	Preempted bool
+	// Urgent ranges are exempt from both limits.
+	Urgent []Urgent
+}
+
+// Urgent is a range whose reader cannot wait for its turn, and verifies the bytes itself.
+type Urgent struct {
+	Range
+	Holders []string // peers that have the whole blob
 }
 
 var (

@@ -29,12 +29,28 @@ func newDownload(job Job, policy *Policy) *download {
 	d.Progress, d.size, d.want, d.window, d.horizon = job.Saved, job.Size, job.Range, job.Window, math.MaxInt64
 	d.registry = registry{source: &source{Source: job.Registry, info: job.Registry.Info()}, fewRequests: job.LoginExpires}
 	d.search.isElected = !d.isWhole()
+	d.holders = map[string]*source{}
 	return d
+}
+
+// addHolders makes sources of the holders that are named for the first time.
+func (d *download) addHolders(all []Urgent) {
+	for _, u := range all {
+		for _, name := range u.Holders {
+			if d.holders[name] == nil {
+				s := d.job.Holder(name)
+				d.holders[name] = &source{Source: s, info: s.Info()}
+			}
+		}
+	}
 }
 
 func (d *download) close() {
 	d.stopAll()
 	d.closePeers()
+	for _, holder := range d.holders {
+		holder.Close()
+	}
 	d.registry.Close()
 	d.setQueued(false)
 }

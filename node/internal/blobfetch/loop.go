@@ -102,7 +102,9 @@ func (d *download) elapse(took time.Duration) {
 
 // plan carries out the policy's decisions until it has none.
 func (d *download) plan(ctx context.Context) error {
-	d.setDemand(d.job.Store.Demand())
+	demand := d.job.Store.Demand()
+	d.addHolders(demand.Urgent)
+	d.setDemand(demand)
 	if d.window > 0 {
 		d.horizon = min(d.Readers[0].From, d.hashed) + d.window
 	}

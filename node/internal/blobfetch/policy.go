@@ -35,14 +35,18 @@ const (
 
 // next returns what to do next. It is called again until it returns wait.
 func (p *Policy) next(s *state) action {
+	if a := p.serveUrgent(s); a.do != wait {
+		return a
+	}
 	if p.pauses(s) {
-		if len(s.transfers) > 0 {
-			return action{do: cancel, transfer: s.transfers[0]}
+		if i := slices.IndexFunc(s.transfers, func(t *transfer) bool { return t.purpose != urgent }); i >= 0 {
+			return action{do: cancel, transfer: s.transfers[i]}
 		}
 		return action{}
 	}
 	for _, rule := range []func(*state) action{
-		p.endTransfers, p.findPeers, p.assignPeers, p.comparePeers, p.backUp, p.assignRegistry, p.unblockReaders,
+		p.endTransfers, p.skipUrgent, p.findPeers, p.assignPeers, p.comparePeers,
+		p.backUp, p.assignRegistry, p.unblockReaders,
 	} {
 		if a := rule(s); a.do != wait {
 			return a
@@ -77,6 +81,7 @@ func (p *Policy) endTransfers(s *state) action {
 	for _, t := range s.transfers {
 		isPeer, frozen := t.source != s.registry.source, p.Frozen+4*t.source.latency
 		switch {
+		case t.purpose == urgent:
 		case t.silence >= p.Stall && (isPeer || t.purpose != fill),
 			t.silence >= 2*p.Stall && t.isOpen,
 			isPeer && t.silence >= frozen && len(s.peers) > 1:

@@ -21,6 +21,9 @@ type state struct {
 	peers     []*source
 	transfers []*transfer
 
+	holders     map[string]*source // for urgent ranges, by name
+	urgentBytes Set                // what urgent transfers have stored
+
 	peerSpeed  peerMeter
 	nextTrial  time.Duration
 	trialPause time.Duration
@@ -51,6 +54,9 @@ type source struct {
 	latency  time.Duration // the shortest time to a response
 	received int64
 	stored   Set // the bytes in the store that it has sent
+
+	lastUrgent            time.Duration // when it last sent urgent bytes
+	urgentAt, urgentPause time.Duration // the end and the length of its pause after an urgent request has failed
 }
 
 // registry is the registry's source and health.
@@ -83,6 +89,7 @@ const (
 	trial                    // time the registry
 	confirm                  // let a reader continue before the digest has matched
 	shortRead                // the same for all that the reader wants
+	urgent                   // deliver an urgent range
 )
 
 // A transfer is a request to a source.
@@ -171,7 +178,7 @@ func (s *state) advance(d time.Duration) {
 			t.speed.add(0, d)
 			t.source.speed.add(0, d)
 		}
-		awaitsPeer = awaitsPeer || isPeer
+		awaitsPeer = awaitsPeer || isPeer && t.purpose != urgent
 	}
 	if awaitsPeer {
 		s.peerSpeed.silence += d
@@ -189,4 +196,10 @@ func (s *state) setDemand(d Demand) {
 		waiting[r.From] = since
 	}
 	s.Demand, s.waiting = d, waiting
+	if s.isUrgentStuck() {
+		s.Preempted, s.MaxRate = false, 0
+	}
 }
+
+// isPaced reports whether t is limited to MaxRate.
+func (s *state) isPaced(t *transfer) bool { return s.MaxRate > 0 && t.purpose != urgent }

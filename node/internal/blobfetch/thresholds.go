@@ -76,6 +76,10 @@ type Policy struct {
 	// such readers have taken ShortReadShare of the blob from the registry.
 	ShortRead      int64
 	ShortReadShare float64
+
+	// A source gets up to MaxUrgent requests for urgent ranges at once. A holder may be silent for UrgentSilence.
+	MaxUrgent     int
+	UrgentSilence time.Duration
 }
 
 // A SlowLimit says when a kind of peer is compared with the registry.
@@ -145,5 +149,8 @@ func DefaultPolicy() Policy {
 		MaxConfirm:     1 << 20,
 		ShortRead:      4 << 20,
 		ShortReadShare: 1.0 / 32,
+
+		MaxUrgent:     12,
+		UrgentSilence: 5 * time.Second,
 	}
 }

@@ -44,6 +44,9 @@ func (d *download) write(t *transfer, b []byte, r Range) error {
 		d.senders = append(d.senders, src)
 	}
 	d.Have, src.stored, t.stored = d.Have.With(r), src.stored.With(r), t.stored+r.Len()
+	if t.purpose == urgent {
+		d.urgentBytes = d.urgentBytes.With(r)
+	}
 	if src.info.Trusted {
 		d.Trusted = d.Trusted.With(r)
 	} else if src.info.Provisional && d.mismatches == 0 {

@@ -89,6 +89,7 @@ func (s *Seeder) indexLayer(ctx context.Context, layer digest.Digest) (index []b
 		index, err = s.IndexOf(ctx, layer)
 		return index, SignedTar{}, err
 	}
+	s.ForgetAdopted(layer) // its streams must be counted
 	t, err := s.TarOf(ctx, layer)
 	if err != nil {
 		return nil, SignedTar{}, err

@@ -39,6 +39,19 @@ type Tar struct {
 
 	SeveralStreams bool          `json:"several_streams,omitempty"` // the layer consists of several gzip streams
 	Copy           digest.Digest `json:"copy,omitempty"`            // the blob with the seekable copy of a zstd layer
+
+	Ends []int64 `json:"ends,omitempty"` // see gzipat.Map
+	// Adopted has all resume points of a gzip layer that another node has scanned. Places then has only some of them.
+	// They are unverified, and SeveralStreams is unknown.
+	Adopted gzipat.Checkpoints `json:"adopted,omitempty"`
+}
+
+// Map returns the map of a gzip layer.
+func (t *Tar) Map() gzipat.Map {
+	if len(t.Adopted) > 0 {
+		return gzipat.Map{Points: t.Adopted, Ends: t.Ends}
+	}
+	return gzipat.Map{Points: t.Places, Ends: t.Ends}
 }
 
 // tarCache is the directory of cached [Tar] descriptions, with one lock per layer.
@@ -91,6 +104,37 @@ func (s *Seeder) TarOf(ctx context.Context, layer digest.Digest) (*Tar, error) {
 
 // TarFrom is like [Seeder.TarOf], but reads the layer's size bytes from r, so the layer may still be downloading.
 func (s *Seeder) TarFrom(ctx context.Context, layer digest.Digest, size int64, r io.Reader) (*Tar, error) {
+	return s.saveTar(ctx, layer, func(windows io.Writer) (*Tar, int64, error) {
+		scan := &layerScan{ctx: ctx, layer: layer, size: size, source: r, out: windows}
+		t, err := s.scanLayer(scan)
+		if err == nil && t.Info == nil {
+			t.Info, err = s.hashPieces(ctx, layer, t)
+		}
+		return t, scan.windowBytes, err
+	})
+}
+
+// AdoptTar caches t, with the windows of its Places. The caller has verified its digest, size, index and piece hashes.
+func (s *Seeder) AdoptTar(ctx context.Context, layer digest.Digest, t *Tar, windows []byte) error {
+	_, err := s.saveTar(ctx, layer, func(w io.Writer) (*Tar, int64, error) {
+		n, err := w.Write(windows)
+		return t, int64(n), err
+	})
+	return err
+}
+
+// ForgetAdopted deletes the cached [Tar] of a layer if it has adopted points, and reports whether it did.
+func (s *Seeder) ForgetAdopted(layer digest.Digest) bool {
+	if t, err := readTar(s.TarFile(layer)); err != nil || len(t.Adopted) == 0 {
+		return false
+	}
+	return os.Remove(s.TarFile(layer)) == nil
+}
+
+// saveTar returns the cached [Tar] of a layer, or else caches the one from describe.
+func (s *Seeder) saveTar(
+	ctx context.Context, layer digest.Digest, describe func(windows io.Writer) (_ *Tar, written int64, _ error),
+) (*Tar, error) {
 	unlock, err := s.tars.locks.Lock(ctx, layer.String())
 	if err != nil {
 		return nil, err
@@ -106,17 +150,15 @@ func (s *Seeder) TarFrom(ctx context.Context, layer digest.Digest, size int64, r
 	err = durable.WriteFunc(s.TarFile(layer), 0o600, func(file io.Writer) (err error) {
 		sum := crc32.NewIEEE()
 		summed := io.MultiWriter(file, sum)
-		scan := &layerScan{ctx: ctx, layer: layer, size: size, source: r, out: summed}
-		if t, err = s.scanLayer(scan); err == nil && t.Info == nil {
-			t.Info, err = s.hashPieces(ctx, layer, t)
-		}
+		var windowBytes int64
+		t, windowBytes, err = describe(summed)
 		if err != nil {
 			return err
 		}
 		if _, err := summed.Write(peers.Encode(t)); err != nil {
 			return err
 		}
-		_, err = file.Write(binary.BigEndian.AppendUint64(sum.Sum(nil), uint64(scan.windowBytes)))
+		_, err = file.Write(binary.BigEndian.AppendUint64(sum.Sum(nil), uint64(windowBytes)))
 		return err
 	})
 	return t, errdefs.SpaceError(err)

@@ -22,6 +22,9 @@ func (ss *serverStream) beginClaim(q request) reply {
 	if err != nil {
 		return func() ([]byte, error) { return refuse(q, err) }
 	}
+	if q.piece != anyFormat {
+		s.forgetAdopted(q.digest) // its streams must be counted
+	}
 	deadline, job := time.Now().Add(claimTimeout), s.startIndexing(q.digest)
 	return func() ([]byte, error) {
 		c, err := job.await(deadline)
@@ -85,7 +88,7 @@ func (s *Starter) startIndexing(layer digest.Digest) *indexJob {
 			s.log.Debug("cannot index a layer", "digest", layer, "err", err)
 			return
 		}
-		job.claim, job.severalStreams = claimAbout(layer, t), t.SeveralStreams
+		job.claim, job.severalStreams = claimAbout(layer, t), t.SeveralStreams || len(t.Adopted) > 0
 	})
 	return job
 }
@@ -112,7 +115,8 @@ func (j *indexJob) await(deadline time.Time) (claim, error) {
 	return claim{}, errIndexFailed
 }
 
-// indexArrivals indexes the layers that this node caches while they arrive, one at a time.
+// indexArrivals indexes the layers that this node caches while they arrive, one at a time. It leaves out those that
+// start early; see adoptMetadata.
 func (s *Starter) indexArrivals() {
 	for {
 		select {
@@ -127,7 +131,7 @@ func (s *Starter) indexArrivals() {
 }
 
 func (s *Starter) indexArrival(d image.Descriptor) error {
-	if !image.IsLayer(d.MediaType) {
+	if !image.IsLayer(d.MediaType) || s.isMounted(d.Digest) {
 		return nil
 	}
 	r, err := s.deps.Upstream.OpenArrival(s.ctx, d)
@@ -137,4 +141,15 @@ func (s *Starter) indexArrival(d image.Descriptor) error {
 	defer r.Close()
 	_, err = s.deps.Indexer.TarFrom(s.ctx, d.Digest, d.Size, r)
 	return err
+}
+
+func (s *Starter) isMounted(blob digest.Digest) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, l := range s.layers {
+		if l.blob() == blob {
+			return true
+		}
+	}
+	return false
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -94,6 +95,8 @@ type indexer interface {
 	SavedTar(digest.Digest) (*images.Tar, bool)
 	TarOf(context.Context, digest.Digest) (*images.Tar, error)
 	TarFrom(ctx context.Context, layer digest.Digest, size int64, r io.Reader) (*images.Tar, error)
+	AdoptTar(ctx context.Context, layer digest.Digest, t *images.Tar, windows []byte) error
+	ForgetAdopted(digest.Digest) bool
 	TarFile(digest.Digest) string
 	PruneTars()
 }
@@ -123,6 +126,9 @@ type upstreamCache interface {
 	BeforePieces(d digest.Digest, isReleased bool) error
 	CacheBlob(ctx context.Context, who access.Requester, name string, d digest.Digest) error
 	CacheMounted(ctx context.Context, who access.Requester, name string, d digest.Digest) error
+	OpenMounted(
+		ctx context.Context, who access.Requester, name string, d digest.Digest, want blobfetch.Urgent,
+	) (io.ReadCloser, error)
 	Arrivals() <-chan image.Descriptor
 	OpenArrival(context.Context, image.Descriptor) (io.ReadCloser, error)
 

@@ -6,11 +6,18 @@
 // image is fetched as usual.
 //
 //	podman > registry > Starter.Prepare > Starter.SyncMounts > mounts: EROFS, layers.json
-//	container > mounts: FUSE > Starter.ReadPiece > downloader > a holder's Starter.ServeStream > the partial file
+//	container > mounts: FUSE > Starter.ReadPiece > downloader > the blob's download, or a holder > the file of pieces
 //
-// The swarm chooses its own piece order. A piece that a container waits for therefore arrives over a separate stream
-// (wire.go), and the fetch yields meanwhile (transfers.ReadPriority). Nodes that start an image at the same time relay
-// pieces to each other (referral.go). A gzip layer is mounted as its tar (unpack.go).
+// A compressed layer is mounted as its tar (unpack.go). For a gzip or plain layer of another registry, a read asks the
+// layer's download for a range of the blob (range_read.go), which a member or the registry sends. The holder's resume
+// points say which range (resume_points.go). The rest of the download yields meanwhile (transfers.ReadPriority).
+//
+// In these cases, a holder sends the piece of the tar itself (wire.go):
+//
+//   - The layer is zstd, or the holder runs an earlier release.
+//   - The image is a release. The swarm chooses its own piece order.
+//   - The range is late, or does not yield the signed piece.
+//   - Several nodes start the layer at the same time. They relay its first pieces to each other (referral.go).
 //
 // containerd asks for layers through the snapshotter instead (containerd.go). It can also start images of other
 // registries, on the signed word of a member of the site. That is decided for each layer (upstream.go); containerd
@@ -50,5 +57,6 @@
 // prefetch by a layer's read order, also for another image.
 //
 // A holder unpacks a gzip layer once, to find the places where unpacking can resume, and keeps them in chunks/tars. Of
-// a zstd layer it keeps a seekable copy, which counts against the quota and is evicted with its image.
+// a zstd layer it keeps a seekable copy, which counts against the quota and is evicted with its image. A node that has
+// started a layer early keeps its holder's description instead (adoption.go).
 package lazypull

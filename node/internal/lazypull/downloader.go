@@ -30,10 +30,11 @@ const (
 
 // wantedPiece is a layer piece in the download queue.
 type wantedPiece struct {
-	layer *pendingLayer
-	piece int
-	done  chan struct{}
-	err   error // why the download failed; valid once done is closed
+	layer    *pendingLayer
+	piece    int
+	done     chan struct{}
+	err      error         // why the download failed; valid once done is closed
+	askPeers chan struct{} // closed when mayAskPeers is set
 
 	// The downloader's mu guards these.
 	readers       int // number of reads waiting for the piece
@@ -41,6 +42,10 @@ type wantedPiece struct {
 	requestedAt   time.Time
 	via           peer.ID // the peer to which the request for this piece was redirected
 	noReferral    bool    // a redirect of this request to another peer failed or was ignored
+
+	mayAskPeers       bool
+	needsRun, isInRun bool // see range_queue.go
+	runEnded          time.Time
 }
 
 func (w *wantedPiece) clearRequest(p peer.ID) {
@@ -52,7 +57,7 @@ func (w *wantedPiece) clearRequest(p peer.ID) {
 func (w *wantedPiece) opFor(p peer.ID) (kind byte) {
 	isLate := w.readers > 0 && time.Since(w.requestedAt) > hedgeDelay
 	switch {
-	case slices.Contains(w.requestedFrom, p):
+	case !w.mayAskPeers, slices.Contains(w.requestedFrom, p):
 		return 0
 	case p == w.via && !w.noReferral:
 		return opPieceDirect
@@ -66,17 +71,18 @@ func (w *wantedPiece) opFor(p peer.ID) (kind byte) {
 	return 0
 }
 
-// A downloader requests queued pieces of layers from the peers that have them. Pieces that a container is waiting for
-// come first.
+// A downloader queues the pieces of layers. Those that a container is waiting for come first. It reads them from their
+// blobs where it can (range_queue.go), and requests the others from peers.
 type downloader struct {
 	s *Starter
 
 	mu              sync.Mutex
 	wants           []*wantedPiece
+	runs            int              // how many are under way
 	streams         map[peer.ID]bool // peers with an open stream
 	cooldown        map[peer.ID]time.Time
 	failedReferrals map[peer.ID]time.Time       // when a redirect to each peer last failed
-	lastReceived    map[*pendingLayer]time.Time // when each layer last received a piece
+	lastReceived    map[*pendingLayer]time.Time // when each layer last received data
 	changed         chan struct{}
 }
 
@@ -91,42 +97,42 @@ func newDownloader(s *Starter) *downloader {
 	}
 }
 
-// enqueue queues a piece of layer c for download. waits is true if a reader is blocked on the piece; the caller must
-// then call leave when it stops waiting. If waits is false, the piece is only a prefetch, and enqueue returns nil when
-// the queue is full.
-func (d *downloader) enqueue(c *pendingLayer, piece int, waits bool) *wantedPiece {
+// enqueue queues a piece of layer c that no reader waits for yet. It returns nil if the queue is full.
+func (d *downloader) enqueue(c *pendingLayer, piece int) *wantedPiece {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	w := d.find(c, piece)
-	if w == nil {
-		if !waits && len(d.wants) >= maxWants {
-			return nil
-		}
-		w = &wantedPiece{layer: c, piece: piece, done: make(chan struct{})}
+	if w == nil && len(d.wants) < maxWants {
+		w = d.newWant(c, piece)
 		d.wants = append(d.wants, w)
+		d.wake()
 	}
-	if waits {
-		w.readers++
-	}
-	d.wake()
 	return w
 }
 
-// enqueueFirst queues pieces of layer c that no reader waits for yet, ahead of the other such pieces.
-func (d *downloader) enqueueFirst(c *pendingLayer, pieces []int) {
+// enqueueRead queues a piece of layer c for a reader, who must call leave when it stops waiting. The pieces ahead go
+// before the others that nobody waits for.
+func (d *downloader) enqueueRead(c *pendingLayer, piece int, ahead []int) *wantedPiece {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, piece := range slices.Backward(pieces) {
+	read := d.find(c, piece)
+	if read == nil {
+		read = d.newWant(c, piece)
+		d.wants = append(d.wants, read)
+	}
+	read.readers++
+	for _, piece := range slices.Backward(ahead) {
 		w := d.find(c, piece)
 		if w == nil && len(d.wants) >= maxWants {
 			continue
 		}
 		if w == nil {
-			w = &wantedPiece{layer: c, piece: piece, done: make(chan struct{})}
+			w = d.newWant(c, piece)
 		}
 		d.wants = slices.Insert(slices.DeleteFunc(d.wants, func(other *wantedPiece) bool { return other == w }), 0, w)
 	}
 	d.wake()
+	return read
 }
 
 // find returns a queued piece, or nil. The caller holds mu.
@@ -339,14 +345,32 @@ func (d *downloader) receive(p peer.ID, c *stream, w *wantedPiece) error {
 		return fmt.Errorf("%w: piece %d of %s is wrong", errdefs.ErrMalformed, w.piece, w.layer.digest)
 	}
 	d.s.deps.Peers.Reward(p, n, time.Since(began))
-	err = d.s.writePiece(w.layer, w.piece, b)
+	d.markReceived(w.layer)
+	d.deliver(w, b)
+	return nil
+}
+
+// markReceived records that data has arrived for the queued pieces of c.
+func (d *downloader) markReceived(c *pendingLayer) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if slices.Contains(d.wants, w) {
-		d.lastReceived[w.layer] = time.Now()
+	if slices.ContainsFunc(d.wants, func(w *wantedPiece) bool { return w.layer == c }) {
+		d.lastReceived[c] = time.Now()
 	}
+}
+
+// deliver writes the verified piece b, unless it is no longer wanted, and wakes its readers.
+func (d *downloader) deliver(w *wantedPiece, b []byte) {
+	select {
+	case <-w.done:
+		return
+	default:
+	}
+	err := d.s.writePiece(w.layer, w.piece, b)
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	d.dequeue(w, err)
-	return nil
+	d.wake()
 }
 
 // dropHolder stops asking p for the layer of w, until a search finds p again.

@@ -104,6 +104,7 @@ type fixture struct {
 
 	others     []testLayer     // for images with several layers
 	inRegistry []digest.Digest // blobs whose downloads succeed at once
+	download   []byte          // what ranges of the layer's download are read from
 	withheld   digest.Digest   // a blob that the client may not read once it is stored
 
 	mu    sync.Mutex

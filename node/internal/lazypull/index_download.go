@@ -21,7 +21,7 @@ import (
 // maxIndexWriters limits the indexes from one holder that are parsed and stored at once.
 const maxIndexWriters = 4
 
-// An indexDownload gets the info dictionary and the file index of a layer.
+// An indexDownload gets the info dictionary, the file index and the resume points of a layer.
 type indexDownload struct {
 	layer  *layer
 	result *pendingLayer
@@ -78,7 +78,9 @@ func (s *Starter) fetchMetadataFrom(ctx context.Context, lease *blobs.Lease, hol
 	c.idleTimeout = prepareTimeout / 2 // the peer may have to read the whole layer first
 	var asks []request
 	for _, d := range all {
-		asks = append(asks, request{kind: opInfo, digest: d.layer.blob()}, request{kind: opIndex, digest: d.layer.blob()})
+		for _, kind := range []byte{opInfo, opIndex, opPoints} {
+			asks = append(asks, request{kind: kind, digest: d.layer.blob()})
+		}
 	}
 	if c.send(asks...) != nil {
 		return
@@ -95,8 +97,15 @@ func (s *Starter) fetchMetadataFrom(ctx context.Context, lease *blobs.Lease, hol
 		if err != nil {
 			return
 		}
+		points, err := c.receive(maxPointsBytes)
+		if err != nil && !errors.Is(err, errNotAvailable) {
+			return
+		}
 		writers.Go(func() error {
 			d.result, d.err = s.storeMetadata(ctx, lease, holder, d.layer, info, index)
+			if d.err == nil {
+				d.result.setPoints(points)
+			}
 			return nil
 		})
 	}
@@ -122,4 +131,15 @@ func (s *Starter) storeMetadata(
 		}
 	}
 	return c, err
+}
+
+// setPoints applies a holder's response to opPoints. Without a valid one, all pieces come from peers.
+func (c *pendingLayer) setPoints(response []byte) {
+	points, err := decodePoints(response, c.Mount)
+	if err != nil || c.secretKey == "" { // the pieces of a release's plain layer are part of its download anyway
+		return
+	}
+	if c.points = points; response[0] == isCrowded {
+		c.crowdPieces = c.layout.NumPieces() / crowdShare
+	}
 }

@@ -101,7 +101,7 @@ func (m layerMetadata) size() int {
 	if m.tar == nil {
 		return overhead + len(m.index)
 	}
-	return overhead + len(m.index) + len(m.tar.Info) + checkpointSize*len(m.tar.Places)
+	return overhead + len(m.index) + len(m.tar.Info) + checkpointSize*(len(m.tar.Places)+len(m.tar.Adopted))
 }
 
 func isFull(err error) bool {

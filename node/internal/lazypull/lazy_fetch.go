@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// headStart delays the download of the full image, so that a starting container gets the bandwidth first.
+	// headStart delays the download of a release, so that a starting container gets the bandwidth first.
 	headStart = time.Second
 	// minBackoff and maxBackoff bound the delay before a failed fetch is retried.
 	minBackoff, maxBackoff = 2 * time.Second, 30 * time.Second
@@ -92,6 +92,7 @@ func (s *Starter) startFetch(st *lazyFetch) {
 	ctx, stop := context.WithCancel(s.ctx)
 	st.stop, st.state.Started, s.active[st.state.Manifest] = stop, s.deps.Clock.Now().UTC(), st
 	s.spawn(func() { s.prefetch(ctx, added) })
+	s.spawn(func() { s.keepAnchors(ctx, added) })
 	s.spawn(func() { s.fetchRest(ctx, st) })
 }
 
@@ -144,7 +145,7 @@ func (s *Starter) resume() {
 			if err != nil || badInfo != nil { // reads wait for the whole layer
 				s.log.Warn("cannot read the info dict of a mounted layer", "digest", l.Digest, "err", errors.Join(err, badInfo))
 			}
-			c.isResumed = true
+			c.isResumed, c.points = true, s.loadPoints(c)
 			st.pending = append(st.pending, c)
 		}
 		_ = s.reserve(s.ctx, st, all) // the fetch reports a lack of space
@@ -164,7 +165,11 @@ func (s *Starter) fetchRest(ctx context.Context, st *lazyFetch) {
 		watching.Go(func() { s.watch(ctx, c) })
 	}
 	backoff := retry.Backoff{Min: minBackoff, Max: maxBackoff}
-	for pause := headStart; retry.Sleep(ctx, pause); pause = backoff.Next(pause) {
+	pause := headStart
+	if st.upstream != "" { // reads need these downloads, which yield by themselves
+		pause = 0
+	}
+	for ; retry.Sleep(ctx, pause); pause = backoff.Next(pause) {
 		err := s.fetch(ctx, st)
 		if ctx.Err() != nil {
 			return

@@ -39,6 +39,10 @@ type pendingLayer struct {
 	layout           *metainfo.Layout // the layer's piece sizes and hashes; nil if they were lost
 	end              func()           // tells the download scheduler that the layer is no longer mounted
 
+	points      *resumePoints // nil for zstd, and if the holder runs an earlier release
+	fromBlob    sync.Map      // has the pieces that were read from the blob
+	crowdPieces int           // how many more come from peers for the holder's sake; guarded by the downloader's mu
+
 	received atomic.Int64 // bytes of pieces requested directly from peers, not by the BitTorrent client
 	// awaitsDownload is set while no member sends pieces, so reads depend on the download of the gzip file.
 	awaitsDownload atomic.Bool
@@ -121,10 +125,9 @@ func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	if !c.awaitsDownload.Load() {
 		defer s.deps.ReadPriority.BeginRead()()
 	}
-	w := s.downloader.enqueue(c, req.Piece, true)
-	defer s.downloader.leave(w)
 	ahead, timeout := c.recordRead(req.Piece, s.cfg.Patience)
-	s.downloader.enqueueFirst(c, ahead)
+	w := s.downloader.enqueueRead(c, req.Piece, ahead)
+	defer s.downloader.leave(w)
 	err := s.awaitPiece(ctx, w, timeout)
 	if errors.Is(err, errdefs.ErrTimeout) {
 		s.failRead(c, timeout)
@@ -146,11 +149,17 @@ func (c *pendingLayer) recordRead(piece int, timeout time.Duration) (ahead []int
 	return slices.DeleteFunc(c.readAhead.after(piece), func(i int) bool { return c.written[i] }), timeout
 }
 
-// awaitPiece waits for w to be downloaded, and fails if no piece of its layer arrives for timeout. It keeps streams
-// open to the peers that have the layer, and searches for more peers if none is sending.
+// awaitPiece waits for w to be downloaded, and fails if no piece of its layer arrives for timeout. Unless the blob
+// brings w, it keeps streams open to the peers that have the layer, and searches for more if none is sending.
 func (s *Starter) awaitPiece(ctx context.Context, w *wantedPiece, timeout time.Duration) error {
 	began := time.Now()
+	if isDone := s.downloader.awaitRun(ctx, w); isDone {
+		return w.err
+	}
 	for {
+		if min(time.Since(began), s.downloader.idleTime(w.layer)) >= min(timeout/2, holdersTimeout) || s.isStored(w.layer) {
+			s.downloader.tryAllWays(w)
+		}
 		if !s.downloader.connectHolders(w.layer) || time.Since(began) > holdersTimeout {
 			s.refreshHolders(w.layer)
 		}
@@ -163,6 +172,9 @@ func (s *Starter) awaitPiece(ctx context.Context, w *wantedPiece, timeout time.D
 		}
 		if s.hasPiece(w.layer, w.piece) { // from the swarm or another source
 			return nil
+		}
+		if s.isStored(w.layer) && errors.Is(s.verdictOn(w.layer), errVerdictDue) {
+			return errdefs.ErrDownloading // the mount service may have the piece in its own tar by now
 		}
 		if c := w.layer; c.claim != nil && min(time.Since(began), s.downloader.idleTime(c)) > min(timeout, holdersTimeout) {
 			if _, grown := s.downloaded(c); time.Since(grown) < s.cfg.Patience {

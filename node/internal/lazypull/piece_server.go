@@ -199,6 +199,10 @@ func (ss *serverStream) reply(q request) ([]byte, error) {
 		s.deps.Seeder.RecordUpload(ss.to, q.digest)
 		found, err := s.server.metadataOf(s.ctx, q.digest)
 		return found.index, err
+	case q.kind == opPoints:
+		return ss.points(q, format)
+	case q.kind == opWindow && format == layerindex.Gzip:
+		return ss.window(q)
 	case q.kind == opInfo:
 		return s.infoOf(q.digest, format)
 	}

@@ -97,7 +97,11 @@ func (s *Starter) prefetch(ctx context.Context, layers []*pendingLayer) {
 	}
 	var all []layerRead
 	for _, c := range layers {
-		s.downloader.connectHolders(c) // so that the first read need not wait for that
+		if !s.readsBlob(c) {
+			s.downloader.connectHolders(c) // so that the first read need not wait for that
+		} else if c.isResumed {
+			s.refreshHolders(c)
+		}
 		for _, r := range c.earlierReads {
 			if c.isPiece(r.piece) {
 				all = append(all, layerRead{r, c})
@@ -111,7 +115,7 @@ func (s *Starter) prefetch(ctx context.Context, layers []*pendingLayer) {
 	defer s.deps.ReadPriority.BeginRead()()
 	var wants []*wantedPiece
 	for left := int64(maxPrefetchBytes); left > 0 && len(all) > 0; all = all[1:] {
-		if w := s.downloader.enqueue(all[0].layer, all[0].piece, false); w != nil {
+		if w := s.downloader.enqueue(all[0].layer, all[0].piece); w != nil {
 			wants, left = append(wants, w), left-w.layer.layout.PieceLength
 		}
 	}

@@ -67,7 +67,11 @@ func (s *Starter) relayPiece(to peer.ID, layer digest.Digest, piece int) ([]byte
 	ctx, cancel := context.WithTimeout(s.ctx, responseTimeout/2)
 	defer cancel()
 	s.downloader.await(ctx, c, piece)
-	return s.readPiece(c, piece)
+	b, err := s.readPiece(c, piece)
+	if _, ok := c.fromBlob.Load(piece); ok { // MayRelay knows only on what terms members have sent pieces
+		return nil, errdefs.ErrNotFound
+	}
+	return b, err
 }
 
 // await waits for a piece if it is in the download queue, and returns at once otherwise.

@@ -26,6 +26,8 @@ type servedLayer struct {
 	size  int64
 	// layout verifies decompressed pieces. It is nil for an uncompressed layer.
 	layout *metainfo.Layout
+	gzip   *gzipat.Reader // tar, if the layer is compressed
+	points gzipat.Checkpoints
 }
 
 // piece returns the piece that q asks for, or a referral. The bytes are valid until the next call.
@@ -52,6 +54,7 @@ func (ss *serverStream) piece(q request) ([]byte, error) {
 	}
 	if err != nil {
 		s.deps.Blobs.CheckLater(l.blob)
+		s.forgetAdopted(q.digest)
 		s.server.dropMetadata(q.digest)
 		ss.closeLayer(q.digest)
 	}
@@ -104,6 +107,7 @@ func (s *Starter) openSeekable(l *servedLayer) error {
 		l.blob, r.File = t.Copy, f
 	}
 	l.files, l.tar, l.size = append(l.files, f), r, t.Size
+	l.gzip, l.points = r, t.Map().Points
 	l.layout, err = metainfo.Parse(t.Info)
 	return err
 }

@@ -87,6 +87,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Starter, error) {
 // Run resumes interrupted fetches and prunes unused layers until ctx is done. It then stops all background work.
 func (s *Starter) Run(ctx context.Context) {
 	s.resume()
+	s.wg.Go(s.downloader.readRuns)
 	s.wg.Go(s.freeLeftovers)
 	if s.cfg.Site {
 		s.wg.Go(s.indexArrivals)

@@ -15,9 +15,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// A compressed layer is mounted as its tar, and peers serve pieces of that tar. The background fetch still
-// downloads the layer, so that the node can seed the image normally. That file is then unpacked into a blob that
-// only the mount uses.
+// A compressed layer is mounted as its tar, but downloaded as it is, so that the node can seed the image. Unless the
+// mount service makes its own tar, that file is then unpacked into a blob that only the mount uses.
 
 // maxSyncUnpackBytes bounds the layers that are unpacked while podman waits for a manifest, in bytes.
 const maxSyncUnpackBytes = 1 << 30
@@ -72,12 +71,14 @@ func unpackError(ctx context.Context, err error) error {
 
 // inflate decompresses m's blob into the partial file of key, which containers may be reading.
 func (s *Starter) inflate(ctx context.Context, m Mount, key digest.Digest) error {
+	s.writeMu.Lock() // waits for saveRecord
 	out, err := os.OpenFile(s.deps.Blobs.Partial(key), os.O_WRONLY|os.O_CREATE, 0o600)
+	s.writeMu.Unlock()
 	if err != nil {
 		return err
 	}
 	err = s.copyTar(ctx, out, m)
-	return errors.Join(err, out.Truncate(m.Size), out.Close()) // an earlier claim may have stated a larger size
+	return errors.Join(err, out.Truncate(m.Size), out.Close()) // resume points may follow the tar
 }
 
 // copyTar decompresses m's blob to out, and checks the size.

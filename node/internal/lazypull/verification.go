@@ -119,15 +119,17 @@ func (s *Starter) finishIfComplete(ctx context.Context, c *pendingLayer) bool {
 	if errors.Is(err, errNoVerdict) {
 		err = s.verifyPending(ctx, c)
 	}
+	if err == nil {
+		if err := s.adoptMetadata(ctx, c); err != nil {
+			s.log.Debug("cannot adopt the index of a layer", "digest", c.digest, "err", err)
+		}
+	}
 	switch {
 	case errors.Is(err, errVerdictDue):
 		return false
 	case err == nil, errors.Is(err, errMismatch):
 		s.removePieces(c)
 		s.finishLayer(c.digest, err)
-		if err == nil && c.Packed != "" && c.infohash != "" { // or the next machine's start would wait for that
-			s.startIndexing(c.blob())
-		}
 	default: // for example, the disk is full
 		s.log.Debug("a mounted layer cannot be compared with its index", "digest", c.digest, "err", err)
 		retry.Sleep(ctx, maxBackoff)

@@ -44,6 +44,10 @@ const (
 	opPieceDirect = 'P'
 	opOrder       = 'o' // requests a layer's read order
 	opClaim       = 'c' // requests a member's signed claim about a layer; see anyFormat
+	// opPoints requests the resume points of a gzip or plain layer: isCrowded or 0, and for gzip a gzipat.Map. A member
+	// that answers also serves urgent ranges of the blob.
+	opPoints = 'r'
+	opWindow = 'w' // requests OFFSET(8) WINDOW of the resume point whose index is PIECE
 )
 
 const (

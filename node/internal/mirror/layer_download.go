@@ -181,6 +181,7 @@ func (l *layerDownload) download(ctx context.Context, want *Want) error {
 		swarm:       &swarmFinder{blobRequest: l.blobRequest, sourceHooks: hooks, want: want},
 	}
 	job := blobfetch.Job{Range: blobfetch.Range{To: l.desc.Size}, Store: layerStore{file, l}, Saved: saved}
+	job.Holder = sources.neighbours.holder
 	if err := sources.run(ctx, job); err != nil {
 		_ = file.Close() // at worst, a later download resumes earlier
 		return err

@@ -90,6 +90,9 @@ func (s *Site) serveBlob(ctx context.Context, to peer.ID, c net.Conn, q download
 	if src.want == nil && q.From >= src.size { // a request for a check needs no slot
 		return true, src.stream(ctx, c, src.size, src.size)
 	}
+	if q.Urgent && s.IsMember(to) {
+		return true, src.stream(ctx, c, q.From, min(cmp.Or(q.To, src.size), src.size))
+	}
 	leave, others := s.acquireUploadSlot(q.Digest, to)
 	if leave == nil {
 		return false, writeDownloadResponse(c, downloadResponse{Redirects: peers.PeerStrings(others)})
@@ -205,7 +208,7 @@ func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*
 	if size, ok := s.canServe(asked); ok {
 		return &uploadSource{s: s, peerRequest: asked, size: size}, nil
 	}
-	if w == nil || q.Copy || !w.mayServe(asked) || w.canRelay() && q.From >= w.blob.Size {
+	if w == nil || q.Copy || q.Urgent || !w.mayServe(asked) || w.canRelay() && q.From >= w.blob.Size {
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, w.site.idleTimeout())

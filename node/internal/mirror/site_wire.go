@@ -74,6 +74,8 @@ type downloadRequest struct {
 	Waive bool `json:"waive,omitempty"`
 	// Copy is set by a member that stores the blob for the site, and not for a client. See [Copier].
 	Copy bool `json:"copy,omitempty"`
+	// Urgent is set by a member whose container needs the range. Only a holder answers, even if it is busy.
+	Urgent bool `json:"urgent,omitempty"`
 }
 
 // downloadResponse is the line that precedes a blob's bytes on a stream. Size is the size of the whole blob, or 0 if

@@ -27,6 +27,7 @@ type PartialBlob struct {
 	grown   chan struct{} // like changed, but also for unverified bytes, which need not wake registry clients
 
 	readers   map[*partialReader]blobfetch.Set // what each reader still wants; empty before its first read
+	urgent    []*urgentReader                  // oldest first
 	newReader chan struct{}                    // receives a value when a reader wants a new range
 	last      Progress                         // the download's latest progress
 }
@@ -140,12 +141,16 @@ func (b *PartialBlob) setWanted(c *partialReader, r blobfetch.Set) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if before, ok := b.readers[c]; ok && before[0].To != r[0].To {
-		select {
-		case b.newReader <- struct{}{}:
-		default:
-		}
+		b.wakeDownload()
 	}
 	b.readers[c] = r
+}
+
+func (b *PartialBlob) wakeDownload() {
+	select {
+	case b.newReader <- struct{}{}:
+	default:
+	}
 }
 
 func (b *PartialBlob) removeReader(c *partialReader) {
@@ -244,7 +249,7 @@ func (b *PartialBlob) setStored(p blobfetch.Progress) {
 	}
 	if p.Trusted.Len() > b.ranges.Trusted.Len() || p.Provisional.Len() > b.ranges.Provisional.Len() {
 		b.notify()
-	} else if p.Have.End(0) > b.written {
+	} else if p.Have.End(0) > b.written || len(b.urgent) > 0 {
 		b.notifyGrown()
 	}
 	b.ranges, b.written = p, p.Have.End(0)

@@ -76,6 +76,9 @@ func (s *PartialStore) Demand() (d blobfetch.Demand) {
 			d.Followers = append(d.Followers, r...)
 		}
 	}
+	for _, r := range s.blob.urgent {
+		d.Urgent = append(d.Urgent, r.want)
+	}
 	return d
 }
 

@@ -1,0 +1,56 @@
+package lazypull
+
+import (
+	"encoding/binary"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/internal/layerindex"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// points answers opPoints for a layer of the given format.
+func (ss *serverStream) points(q request, format layerindex.Compression) ([]byte, error) {
+	s := ss.starter
+	response := []byte{s.server.recordStart(ss.to, q)}
+	switch format {
+	case layerindex.Uncompressed:
+		return response, nil
+	case layerindex.Gzip:
+		t, err := s.tarOf(s.ctx, q.digest)
+		if err != nil {
+			return nil, err
+		}
+		if response = append(response, t.Map().Encode()...); len(response) <= maxPointsBytes {
+			return response, nil
+		}
+	}
+	return nil, errdefs.ErrNotFound
+}
+
+// recordStart notes that a peer starts the layer of q. It returns isCrowded if another has just done so, or else 0.
+func (ps *pieceServer) recordStart(p peer.ID, q request) byte {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	last, _ := ps.served.Get(q)
+	ps.served.Set(q, servedPiece{to: p, at: time.Now()})
+	if last.to != p && time.Since(last.at) < busyHolderDelay {
+		return isCrowded
+	}
+	return 0
+}
+
+// window answers opWindow.
+func (ss *serverStream) window(q request) ([]byte, error) {
+	l, err := ss.layer(q.digest)
+	if err != nil {
+		return nil, err
+	}
+	if int64(q.piece) >= int64(len(l.points)) {
+		return nil, errdefs.ErrNotFound
+	}
+	p := l.points[q.piece]
+	window, err := l.gzip.WindowAt(p)
+	return append(binary.BigEndian.AppendUint64(nil, uint64(p.Out)), window...), err
+}

@@ -1,0 +1,74 @@
+package main_test
+
+import (
+	"bytes"
+	"compress/gzip"
+	"math/rand/v2"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+)
+
+// What a container reads of a private gzip layer is part of the layer's download. Its node then serves the next one
+// without indexing the layer.
+func TestEarlyStartDownloadsOnce(t *testing.T) {
+	content := make([]byte, 48<<20)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(content) // never fails
+	for at := 1 << 15; at < len(content); at += 512 {
+		copy(content[at:at+128], content[at-20_000:]) // so that inflating needs the windows
+	}
+	tar := fixture.TarOfFiles(t, 1, func(int) (string, []byte) { return "data", content }).Data
+	var packed bytes.Buffer
+	z, _ := gzip.NewWriterLevel(&packed, 7) // into memory, at a valid level
+	_, _ = z.Write(tar)
+	_ = z.Close()
+	blob := testnet.Blob{MediaType: ocispec.MediaTypeImageLayerGzip, Data: packed.Bytes(), DiffID: digest.FromBytes(tar)}
+	sim.Run(t, func(t *sim.T) { testOneDownload(t, blob) })
+}
+
+func testOneDownload(t testing.TB, blob testnet.Blob) {
+	check := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	l, layer := testnet.Image{Blobs: []testnet.Blob{blob}}.Lay(t), digest.FromBytes(blob.Data)
+	o, nodes := fixture.NewOrigin(t), newRelayingSite(t, 3, func(cfg *node.Config) { cfg.Early.Site = true })
+	o.Push(l, "1")
+	tokens := o.RequireTokens()
+	mirrorClient{nodes[0], o, "Bearer " + tokens.Issue()}.wantImage(l)
+	for i, n := range nodes[1:] {
+		check(fixture.APIOf(n).SyncMounts(t.Context(), api.MountsReport{Snapshotter: true}))
+		c := mirrorClient{n, o, "Bearer " + tokens.Issue()}
+		_, manifest, err := c.do(http.MethodGet, c.url("manifests/1"))
+		check(manifest, err)
+		check(fixture.APIOf(n).MountChain(t.Context(), api.ChainRequest{Chain: blob.DiffID.String()}))
+		began := time.Now()
+		for piece := 50; piece < 180; piece += 9 {
+			check(nil, fixture.APIOf(n).ReadPiece(t.Context(), api.PieceRequest{Digest: blob.DiffID.String(), Piece: piece}))
+		}
+		if took := time.Since(began); took > 2*time.Second || fixture.NewPuller(t, n).Has(layer) {
+			t.Errorf("%s: the reads took %s, or waited for the whole layer", n, took)
+		}
+		mirrorClient{n, o, ""}.wantNothing(l)
+		testnet.Await(t, "the holder's index to be adopted", func() bool {
+			saved, ok := fixture.Services(n.Exchange()).Seeder.SavedTar(layer)
+			return ok && len(saved.Adopted) > 0
+		})
+		if copies := float64(bytesUploaded(t, nodes[i])) / float64(len(blob.Data)); copies < 1 || copies > 1.15 {
+			t.Errorf("%s sent %.2f copies", nodes[i], copies)
+		}
+		mirrorClient{n, o, ""}.wantNothing(l)
+		nodes[i].Stop()
+	}
+}

@@ -62,7 +62,7 @@ func testOneDownload(t testing.TB, blob testnet.Blob) {
 		}
 		mirrorClient{n, o, ""}.wantNothing(l)
 		testnet.Await(t, "the holder's index to be adopted", func() bool {
-			saved, ok := fixture.Services(n.Exchange()).Seeder.SavedTar(layer)
+			saved, ok := fixture.Services(n.Exchange()).Seeding.SavedTar(layer)
 			return ok && len(saved.Adopted) > 0
 		})
 		if copies := float64(bytesUploaded(t, nodes[i])) / float64(len(blob.Data)); copies < 1 || copies > 1.15 {

@@ -45,10 +45,10 @@ func TestReadsComeFirst(t *testing.T) {
 	d := newDownloader(nil)
 	c := &pendingLayer{layout: &metainfo.Layout{PieceLength: pieceSize}, holders: []peer.ID{"holder"}}
 	for piece := range 100 {
-		d.enqueue(c, piece, false)
+		d.enqueue(c, piece)
 	}
 	asked, _, _ := d.next("holder", nil)
-	d.enqueue(c, 70, true)
+	d.enqueueRead(c, 70, nil)
 	if more, _, _ := d.next("holder", asked); len(asked) != requestWindow/pieceSize || len(more) != 1 || more[0].piece != 70 {
 		t.Errorf("%d pieces in flight, and then %v", len(asked), more)
 	}

@@ -61,7 +61,7 @@ func (r *urgentReader) Read(p []byte) (int, error) {
 // readArrived reads what is on the disk at r's offset, which may be nothing.
 func (r *urgentReader) readArrived(p []byte) (int, error) {
 	t, d := r.transfers, r.blob.digest
-	if _, err := t.Blobs.Stat(d); err == nil {
+	if _, err := t.deps.Blobs.Stat(d); err == nil {
 		f, err := r.check.Stored()
 		if err != nil {
 			return 0, err
@@ -77,7 +77,7 @@ func (r *urgentReader) readArrived(p []byte) (int, error) {
 	if !r.check.Arriving(origin) {
 		return 0, access.ErrWithheld
 	}
-	f, err := os.Open(t.Blobs.Partial(d))
+	f, err := os.Open(t.deps.Blobs.Partial(d))
 	if errors.Is(err, fs.ErrNotExist) { // it is being moved into the store
 		return 0, nil
 	}

@@ -203,7 +203,7 @@ func (l *dockerLab) lie(change func(*tarRecord)) {
 	must(l.t, err)
 	var record tarRecord
 	begin, end := binary.BigEndian.Uint64(b[len(b)-8:]), len(b)-8
-	must(l.t, json.Unmarshal(b[begin:end], &record))
+	must(l.t, json.NewDecoder(bytes.NewReader(b[begin:end])).Decode(&record)) // the optional checksum follows
 	change(&record)
 	text, err := json.Marshal(record)
 	must(l.t, err, os.WriteFile(l.indexFile(), slices.Concat(b[:begin], text, b[end:]), 0o600))

@@ -61,14 +61,22 @@ func testOneDownload(t testing.TB, blob testnet.Blob) {
 			t.Errorf("%s: the reads took %s, or waited for the whole layer", n, took)
 		}
 		mirrorClient{n, o, ""}.wantNothing(l)
-		testnet.Await(t, "the holder's index to be adopted", func() bool {
-			saved, ok := fixture.Services(n.Exchange()).Seeding.SavedTar(layer)
-			return ok && len(saved.Adopted) > 0
+		testnet.Await(t, "the blob", func() bool {
+			check(fixture.APIOf(n).SyncMounts(t.Context(), api.MountsReport{Snapshotter: true, Verdicts: map[string]string{}}))
+			return fixture.NewPuller(t, n).Has(layer)
 		})
 		if copies := float64(bytesUploaded(t, nodes[i])) / float64(len(blob.Data)); copies < 1 || copies > 1.15 {
 			t.Errorf("%s sent %.2f copies", nodes[i], copies)
 		}
-		mirrorClient{n, o, ""}.wantNothing(l)
 		nodes[i].Stop()
+		check(nil, fixture.APIOf(n).ReadPiece(t.Context(), api.PieceRequest{Digest: blob.DiffID.String(), Piece: 20}))
+		if fixture.NewPuller(t, n).Has(blob.DiffID) {
+			t.Errorf("%s has inflated the layer for a read while the verdict was due", n)
+		}
+		testnet.Await(t, "the holder's index to be adopted", func() bool {
+			saved, ok := fixture.Services(n.Exchange()).Seeding.SavedTar(layer)
+			return ok && len(saved.Adopted) > 0
+		})
+		mirrorClient{n, o, ""}.wantNothing(l)
 	}
 }

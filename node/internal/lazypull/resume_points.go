@@ -41,7 +41,9 @@ type resumePoints struct {
 	windows  map[int][]byte // of the anchors that have arrived
 	failedAt time.Time      // when no holder sent a window
 
-	saved int64 // length of the records; only keepAnchors writes them
+	// Only keepAnchors uses these.
+	saved     int64         // length of the records
+	batchTime time.Duration // how long the latest anchors took
 }
 
 // decodePoints parses the response to opPoints for the layer m.

@@ -57,6 +57,12 @@ func (r *resumePoints) missingAnchors(step int) (missing []int) {
 
 func (s *Starter) fetchAnchors(ctx context.Context, c *pendingLayer, step int) {
 	for batch := range slices.Chunk(c.points.missingAnchors(step), anchorBatch) {
+		if step < firstAnchors {
+			pause, cancel := context.WithTimeout(ctx, max(anchorShare*c.points.batchTime, headStart))
+			_, done := s.deps.ReadPriority.Acquire(pause, c.blob(), func() {})
+			done()
+			cancel()
+		}
 		if !s.isPending(c) {
 			return
 		}
@@ -69,12 +75,7 @@ func (s *Starter) fetchAnchors(ctx context.Context, c *pendingLayer, step int) {
 			c.points.addWindow(point, windows[i])
 			s.saveRecord(c, append(binary.BigEndian.AppendUint32(nil, uint32(point)), windows[i]...))
 		}
-		if step < firstAnchors {
-			pause, cancel := context.WithTimeout(ctx, anchorShare*time.Since(began))
-			_, done := s.deps.ReadPriority.Acquire(pause, c.blob(), func() {})
-			done()
-			cancel()
-		}
+		c.points.batchTime = time.Since(began)
 	}
 }
 

@@ -49,9 +49,8 @@ func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 	isNew := m.Offered != l.Offered
 	// The page cache keeps what was read under other piece hashes, even if the loop device gets a new file.
 	isOther := m.Index != l.Index || m.Size != l.Size || !l.Plain && m.Pieces != l.Pieces
-	if l.unplanned && l.pieces != nil { // the node may have come back in another directory
-		src, err := s.source(ctx, l)
-		isOther = isOther || err == nil && src.Partial != l.Partial
+	if (l.unplanned || isNew) && l.pieces != nil {
+		s.relocate(ctx, l)
 	}
 	if l.unplanned = false; isNew {
 		l.lastUsed, l.hiddenAt = time.Now(), time.Time{}
@@ -87,6 +86,16 @@ func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 		return err
 	}
 	return s.mount(l)
+}
+
+// relocate asks for the paths of the arriving layer l again. They change if the node has lost its data.
+func (s *service) relocate(ctx context.Context, l *layer) {
+	src, err := s.source(ctx, l)
+	socket, statErr := os.Stat(s.Socket)
+	if err == nil && statErr == nil {
+		l.File, l.Partial, l.Blob, l.Owner = src.File, src.Partial, src.Blob, ownerOf(socket)
+		l.pieces.layer.Store(new(*l))
+	}
 }
 
 // canNest reports whether l was mounted by an earlier release, and can now get the present layout.

@@ -53,7 +53,7 @@ type cachedPiece struct {
 // other writers to the node's partial file cannot inject data.
 type pieceReader struct {
 	*readState
-	layer     layer // snapshot of the state of the layer being read
+	layer     atomic.Pointer[layer] // snapshot of the state of the layer being read
 	layout    *metainfo.Layout
 	withdrawn atomic.Bool
 	loading   singleflight.Group
@@ -68,7 +68,9 @@ func (r *readState) newReader(l *layer, info []byte) (*pieceReader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &pieceReader{readState: r, layer: *l, layout: layout, touched: make([]atomic.Bool, layout.NumPieces())}, nil
+	p := &pieceReader{readState: r, layout: layout, touched: make([]atomic.Bool, layout.NumPieces())}
+	p.layer.Store(new(*l))
+	return p, nil
 }
 
 // readAt reads the layer's tar at off, fetching all pieces that the range covers concurrently.
@@ -113,7 +115,7 @@ func (p *pieceReader) get(piece int) ([]byte, error) {
 		if asked > 0 {
 			if timeout := p.timeout; time.Since(began) > timeout || p.unreachable.Load() && time.Since(began) > min(timeout, shortReadTimeout) {
 				p.unreachable.Store(true)
-				return nil, fmt.Errorf("the node did not deliver piece %d of %s", piece, p.layer.Digest)
+				return nil, fmt.Errorf("the node did not deliver piece %d of %s", piece, p.layer.Load().Digest)
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
@@ -130,7 +132,7 @@ func (p *pieceReader) get(piece int) ([]byte, error) {
 func (p *pieceReader) request(piece int) error {
 	ctx, cancel := context.WithTimeout(p.ctx, 2*p.timeout) // leaves time for the node's own timeout on peers
 	defer cancel()
-	err := p.node.ReadPiece(ctx, api.PieceRequest{Digest: p.layer.Digest, Piece: piece})
+	err := p.node.ReadPiece(ctx, api.PieceRequest{Digest: p.layer.Load().Digest, Piece: piece})
 	if err == nil {
 		p.unreachable.Store(false)
 	}
@@ -143,10 +145,11 @@ func (p *pieceReader) request(piece int) error {
 // load reads a piece and verifies it. It returns nil if the piece is missing or corrupt. Once the blob is downloaded,
 // the service's own tar may be the only file that has it.
 func (p *pieceReader) load(piece int) []byte {
-	if b := p.loadFrom(piece, p.layer.open, p.layer.Partial, p.layer.File); b != nil {
+	l := p.layer.Load()
+	if b := p.loadFrom(piece, l.open, l.Partial, l.File); b != nil {
 		return b
 	}
-	own := tarPath(p.dir, p.layer.ID)
+	own := tarPath(p.dir, l.ID)
 	return p.loadFrom(piece, os.Open, own+partialSuffix, own)
 }
 
@@ -206,7 +209,7 @@ func (p *pieceReader) touch(piece int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.firstReads) < maxFirstReads {
-		p.firstReads = append(p.firstReads, api.PieceRequest{Digest: p.layer.Digest, Piece: piece})
+		p.firstReads = append(p.firstReads, api.PieceRequest{Digest: p.layer.Load().Digest, Piece: piece})
 	}
 }
 

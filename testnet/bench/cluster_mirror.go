@@ -63,14 +63,19 @@ const (
 	spegelProbe = `exec 3<>/dev/tcp/127.0.0.1/5000 && printf 'GET /readyz HTTP/1.0\r\n\r\n' >&3 && grep '200 OK' <&3`
 )
 
-// startSpegel runs Spegel outside a pod. It gets more than its default of 20 ms to find a peer, because it would miss
-// some on shared cores.
+// startSpegelDaemon gives Spegel more than its default of 20 ms to find a peer, because it would miss some on shared
+// cores.
+func startSpegelDaemon(m *cluster.Machine) {
+	m.StartDaemon(spegel, "registry", "--mirror-resolve-timeout=200ms",
+		"--bootstrap-kind=dns", "--dns-bootstrap-domain="+spegelPeers)
+}
+
+// startSpegel runs Spegel outside a pod.
 func startSpegel(t testing.TB, c *cluster.Cluster, machines []*cluster.Machine) mirroredCluster {
 	for _, m := range machines {
 		c.MachineDNS.Add(spegelPeers, m.Addr)
 		m.Run(spegel, "configuration", "--mirror-targets=http://127.0.0.1:5000")
-		m.StartDaemon(spegel, "registry", "--mirror-resolve-timeout=200ms",
-			"--bootstrap-kind=dns", "--dns-bootstrap-domain="+spegelPeers)
+		startSpegelDaemon(m)
 	}
 	for _, m := range machines {
 		m.Await("Spegel", func() bool {

@@ -25,7 +25,7 @@ import (
 var imageSources embed.FS
 
 // debianImageNames are the targets of images/Dockerfile.
-var debianImageNames = []string{pythonImage, "java", "compiler"}
+var debianImageNames = []string{pythonImage, "java", "compiler", "postgres", "nginx", "model"}
 
 const (
 	pythonImage = "python"

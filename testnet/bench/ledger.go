@@ -128,7 +128,9 @@ func (r *rig) build(ctx context.Context, module, pkg, name string) (string, erro
 		return "", fmt.Errorf("finding the module of %s: %w", name, err)
 	}
 	binary := filepath.Join(r.dir, name)
-	build := exec.CommandContext(ctx, "go", "build", "-C", filepath.Join(strings.TrimSpace(string(dir)), module), "-o", binary, pkg)
+	// Unlike go build, go run caches the linked program.
+	build := exec.CommandContext(ctx, "go", "run", "-exec", "cp", pkg, binary)
+	build.Dir = filepath.Join(strings.TrimSpace(string(dir)), module)
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("building %s: %w: %s", name, err, bytes.TrimSpace(out))

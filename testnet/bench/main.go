@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"regexp"
+	"slices"
 	"syscall"
 )
 
@@ -22,6 +23,7 @@ type options struct {
 	svg     string
 	dir     string
 	binary  string
+	before  string
 	logs    string
 	rounds  int
 	entries int
@@ -60,6 +62,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	f.StringVar(&o.svg, "svg", "", "write a chart to this `file`")
 	f.StringVar(&o.dir, "dir", os.TempDir(), "temporary `directory`, on the disk to be measured")
 	f.StringVar(&o.binary, "binary", "", "dockchain `file` to measure (default: built from this module)")
+	f.StringVar(&o.before, "before", "", "dockchain `file` without a differ, the baseline of the rows snapshotter/before/…")
 	f.StringVar(&o.logs, "logs", "", "`directory` for the debug logs of the last round of the rows snapshotter/…")
 	f.IntVar(&o.rounds, "rounds", defaultRounds, "rounds of each transfer")
 	f.IntVar(&o.scale, "scale", 1, "divisor of the data sizes in many rows, for a quick run")
@@ -93,6 +96,9 @@ func bench(ctx context.Context, o options, stdout io.Writer) error {
 			fmt.Fprintln(stdout, r.name)
 		}
 		return nil
+	}
+	if o.before == "" {
+		plan = slices.DeleteFunc(plan, func(r plannedRow) bool { return hasPath(r.peer, beforeSeries) })
 	}
 	if len(plan) == 0 {
 		return fmt.Errorf("-run %s names no row", o.run)

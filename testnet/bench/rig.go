@@ -23,6 +23,7 @@ type rig struct {
 	dir       string // temporary directory for all files
 	self      string // path of this program
 	binary    string // path of the dockchain binary
+	before    string // path of an earlier binary (-before)
 	logs      string // directory for the logs of daemons (-logs)
 	ariaPath  string
 	ariaPorts string
@@ -221,10 +222,8 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("early starts: %w", err))
 		}
 	}
-	if needs(plan, "snapshotter") {
-		if err := r.snapshotters(ctx, plan, s); err != nil {
-			return nil, cause(ctx, fmt.Errorf("snapshotter: %w", err))
-		}
+	if err := r.snapshotters(ctx, plan, s); err != nil {
+		return nil, cause(ctx, fmt.Errorf("snapshotter: %w", err))
 	}
 	if needs(plan, "join") {
 		if err := r.joins(ctx, plan, s); err != nil {
@@ -273,7 +272,7 @@ func cause(ctx context.Context, err error) error {
 
 func newRig(ctx context.Context, o options, plan []plannedRow) (_ *rig, err error) {
 	r := &rig{rounds: o.rounds, entries: o.entries, scale: o.scale, began: time.Now(), warm: &memoryWarmer{size: 3 * largeImage}, ariaPorts: "20000-30000"}
-	r.logs = o.logs
+	r.logs, r.before = o.logs, o.before
 	if r.self, err = os.Executable(); err != nil {
 		return nil, err
 	}

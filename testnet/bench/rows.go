@@ -119,7 +119,7 @@ func allRows() []plannedRow {
 		swarmRows(), siteRows(), teamRows(), followedRows(), servedRows(), earlyRows(), snapshotterRows(), joinRows(),
 		transportRows(), updatesRows(), sizeRows(), registryRows(), datasetRows(), writtenRows(), verifyRows(),
 		ledgerRows(), proofRows(), goneHolderRows(), rolloutRows(), simulatedRolloutRows(),
-		dataCentreRows(), journalRows(), newcomerRows(), indexNodeRows())...)
+		verifiedPullRows(), dataCentreRows(), journalRows(), newcomerRows(), indexNodeRows())...)
 }
 
 func transferRows(layers int) []plannedRow {

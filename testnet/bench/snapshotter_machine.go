@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,7 +12,9 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/mountpaths"
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/testnet/internal/cluster"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
@@ -26,10 +29,17 @@ const (
 
 const snapshotterConfig = `version = 3
 proxy_plugins.dockchain = { type = "snapshot", address = %q }
+proxy_plugins.dockchain-diff = { type = "diff", address = %[1]q }
 proxy_plugins.stargz = { type = "snapshot", address = "/run/stargz.sock" }
 
 [plugins.'io.containerd.transfer.v1.local']
-unpack_config = [{ platform = "linux", snapshotter = %q }]
+unpack_config = [{ platform = "linux", snapshotter = %[2]q, differ = %[4]q }]
+
+[plugins.'io.containerd.service.v1.diff-service']
+default = [%[4]q, "walking"]
+
+[plugins.'io.containerd.differ.v1.erofs']
+%[5]s
 
 [plugins.'io.containerd.cri.v1.images']
 snapshotter = %[2]q
@@ -49,33 +59,43 @@ func awaitSuccess(m *cluster.Machine, command ...string) {
 type machineConfig struct {
 	name        string // of its series and its logs
 	snapshotter string
-	member      *labMachine // through which its node joins the site
+	member      *labMachine // through which its node or Spegel finds the others
 	near        bool        // it shares the registry's network, and has no slow link
 	cri         bool        // it runs pods, and has no Docker
+	spegel      bool        // it pulls through Spegel
+	erofsDiffer string      // settings of containerd's EROFS differ
+	programs    []string    // to install
 }
 
 // A labMachine is a sandbox that can read the lab's images.
 type labMachine struct {
 	*cluster.Machine
 	machineConfig
-	place     *netns.Place
-	port      int // of its node's registry; it is unique, because machines may share a network
-	nodePID   int
-	emptyDisk int // its disk usage before any pull, in MB
+	place   *netns.Place
+	port    int // of its node's registry; it is unique, because machines may share a network
+	nodePID int
+	api     *api.Client
 }
 
 // newMachine returns a machine on which nothing runs yet.
 func (l *snapshotterLab) newMachine(t testing.TB, config machineConfig) *labMachine {
 	l.machines++
 	m := &labMachine{machineConfig: config, place: l.source, port: 6000 + 2*l.machines}
-	if !m.near {
-		var err error
+	var err error
+	switch {
+	case m.near:
+	case l.group == verifiedSeries:
+		m.place, err = l.source.Neighbour()
+	default:
 		m.place, err = l.net.Public(earlyLink)
-		fatalIf(t, err)
 	}
+	fatalIf(t, err)
 	m.Machine = cluster.NewStandalone(t, string(l.images), m.place)
+	for _, program := range m.programs {
+		m.Install(program)
+	}
 	if l.r.logs != "" {
-		dir := filepath.Join(l.r.logs, m.name)
+		dir := filepath.Join(l.r.logs, l.group, m.name)
 		t.Cleanup(func() {
 			if err := copyLogs(dir, m.Root()+daemonLogs); err != nil {
 				t.Error(err)
@@ -103,19 +123,32 @@ func (l *snapshotterLab) logLevel() string {
 func (m *labMachine) peerAddr() string { return fmt.Sprintf("/ip4/%s/tcp/%d", m.Addr, m.port+1) }
 
 // startNode starts a member of the site.
-func (l *snapshotterLab) startNode(m *labMachine, args ...string) {
-	m.Install(l.r.binary)
-	m.Run("sh", "-c", `cd /usr/local/bin; [ -e dockchain ] || mv "${0##*/}" dockchain`, l.r.binary)
+func (l *snapshotterLab) startNode(m *labMachine) {
+	args := []string{"--early-site"}
+	if l.group == verifiedSeries { // like the chart
+		m.Run("mkdir", "-p", cluster.ContentDir+"/blobs/sha256")
+		args = []string{"--containerd-content", cluster.ContentDir}
+	}
+	if m.member != nil {
+		args = append(args, "--bootstrap", m.member.peerAddr())
+	}
+	m.Install(l.binary)
+	m.Run("sh", "-c", `cd /usr/local/bin; [ -e dockchain ] || mv "${0##*/}" dockchain`, l.binary)
 	m.WriteFile("/etc/secret", "the secret of this site")
 	m.WriteFile("/etc/node.toml", fmt.Sprintf("[upstream]\ninsecure = [%q]\n", l.registry()))
 	m.nodePID = m.StartDaemon(append([]string{
 		"dockchain", "run", "--home", snapshotterHome, "--config", "/etc/node.toml", "--ready-file", "/run/ready",
-		"--site", "lab", "--site-secret", "/etc/secret", "--early-site", "--keep-free", "1GB",
+		"--site", "lab", "--site-secret", "/etc/secret", "--keep-free", "1GB",
 		"--mdns=false", "--find-peers=false", "--mainline-dht=false", "--port-mapping=false",
 		"--registry", fmt.Sprint("127.0.0.1:", m.port), "--api", "127.0.0.1:0", "--bittorrent", "127.0.0.1:0",
 		"--peer", m.peerAddr(), "--log-level", l.logLevel(),
 	}, args...)...)
+	m.api = api.NewSocketClient(m.Root() + node.SocketPath(snapshotterHome))
 	m.Await("the node", func() bool { return m.Exists("/run/ready") })
+	if m.member != nil {
+		const joined = `[ "$(dockchain status --site --home "$0" | grep -c ' running')" -ge 2 ]`
+		awaitSuccess(m.Machine, "sh", "-c", joined, snapshotterHome)
+	}
 }
 
 func (m *labMachine) stopNode() {
@@ -127,22 +160,31 @@ func (m *labMachine) stopNode() {
 func (l *snapshotterLab) startMachine(t testing.TB, config machineConfig) *labMachine {
 	m := l.newMachine(t, config)
 	hosts := fmt.Sprintf("server = \"http://%s\"\n", l.registry())
+	differ := "walking"
 	switch m.snapshotter {
 	case stargz:
 		m.Install(filepath.Join(l.programs, stargz))
 		m.StartDaemon(stargz, "serve", "/run/stargz.sock", "/var/lib/containerd/stargz", l.registry())
 		awaitSuccess(m.Machine, "test", "-S", "/run/stargz.sock")
 	case ourSnapshotter:
-		l.startNode(m, "--bootstrap", m.member.peerAddr())
+		l.startNode(m)
 		hosts += fmt.Sprintf("[host.\"http://127.0.0.1:%d\"]\n", m.port)
 		m.StartDaemon("dockchain", "mounts", "--socket", node.SocketPath(snapshotterHome),
 			"--containerd", containerdSocket, "--dir", "/var/lib/dockchain/mounts", "--grace", mountGrace.String())
-		const joined = `[ -S "$1" ] && [ "$(dockchain status --site --home "$0" | grep -c ' running')" -ge 2 ]`
-		awaitSuccess(m.Machine, "sh", "-c", joined, snapshotterHome, mountpaths.DefaultSnapshotterSocket)
+		awaitSuccess(m.Machine, "test", "-S", mountpaths.DefaultSnapshotterSocket)
+		if l.group != beforeSeries {
+			differ = "dockchain-diff"
+		}
+	case erofs:
+		m.Run("ln", "-s", l.images.mkfsEROFS(), "/usr/local/bin/")
+		differ = erofs
+	}
+	if m.spegel {
+		hosts += "[host.\"http://127.0.0.1:5000\"]\n"
 	}
 	m.WriteFile("/etc/docker/certs.d/"+l.registry()+"/hosts.toml", hosts)
-	m.WriteFile(cluster.ConfigFile,
-		fmt.Sprintf(snapshotterConfig, mountpaths.DefaultSnapshotterSocket, m.snapshotter, l.registry()))
+	m.WriteFile(cluster.ConfigFile, fmt.Sprintf(snapshotterConfig,
+		mountpaths.DefaultSnapshotterSocket, m.snapshotter, l.registry(), differ, m.erofsDiffer))
 	m.StartDaemon("containerd", "--log-level", l.logLevel())
 	awaitSuccess(m.Machine, "test", "-S", containerdSocket)
 	if m.cri {
@@ -154,7 +196,6 @@ func (l *snapshotterLab) startMachine(t testing.TB, config machineConfig) *labMa
 			"--feature", "containerd-snapshotter=true", "--storage-driver", m.snapshotter)
 		awaitSuccess(m.Machine, "docker", "version")
 	}
-	m.emptyDisk = m.diskUsage(t)
 	return m
 }
 
@@ -167,27 +208,35 @@ const podTemplate = `{
 func (m *labMachine) runImage(ref string) {
 	if m.cri {
 		m.WriteFile("/etc/pod.json", fmt.Sprintf(podTemplate, ref, startScript))
-		m.Run("sh", "-ec", `cri start /etc/pod.json; until grep -qrw ready /var/log/pods; do sleep 0.02; done`)
+		m.Run("sh", "-ec", `cri start /etc/pod.json; until grep -qr "stdout F ready" /var/log/pods; do sleep 0.02; done`)
 		return
 	}
 	m.Run("bash", "-c", `grep -q ^ready <(docker run -q --rm --network none "$0" "$1" 2>"$2/run" & exec 2>&-)`,
 		ref, startScript, daemonLogs)
 }
 
-func (m *labMachine) hasMountedLayers() bool {
-	return strings.Contains(m.ReadFile("/proc/1/mounts"), " erofs ")
+// earlyLayers returns the number of mounted layers that still depend on the node.
+func (m *labMachine) earlyLayers(ctx context.Context) (int, error) {
+	status, err := m.api.Mounts(ctx)
+	return len(status.Layers), err
 }
 
-// awaitComplete waits until the machine's images are ordinary ones.
-func (m *labMachine) awaitComplete() {
-	m.Await("complete images", func() bool { return !m.hasMountedLayers() })
+// awaitEarlyLayers reports whether a layer starts early before ctx ends.
+func (m *labMachine) awaitEarlyLayers(ctx context.Context) bool {
+	for ctx.Err() == nil {
+		if n, _ := m.earlyLayers(ctx); n > 0 { // after an error, ask again
+			return true
+		}
+		retry.Sleep(ctx, 100*time.Millisecond)
+	}
+	return false
 }
 
-// diskUsage returns the megabytes of Docker, containerd, the node and the mount service. The logs get the details.
-func (m *labMachine) diskUsage(t testing.TB) (total int) {
-	out := m.Run("sh", "-c", `cd /var/lib; du -cxd3 -B1000000 docker containerd dockchain | tee "$0/disk" | tail -n1`,
-		daemonLogs)
-	_, err := fmt.Sscan(out, &total)
-	fatalIf(t, err)
-	return total
+// awaitComplete waits until the machine's images no longer need its node.
+func (m *labMachine) awaitComplete(t testing.TB) {
+	m.Await("complete images", func() bool {
+		n, err := m.earlyLayers(t.Context())
+		fatalIf(t, err)
+		return n == 0
+	})
 }

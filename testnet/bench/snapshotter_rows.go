@@ -1,5 +1,10 @@
 package main
 
+import (
+	"path"
+	"strings"
+)
+
 // snapshotterRows returns the benchmark rows for early starts with Docker and CRI.
 func snapshotterRows() (rows []plannedRow) {
 	add := func(name, what, unit, ours, who, peer string, most float64) {
@@ -25,7 +30,10 @@ func snapshotterRows() (rows []plannedRow) {
 		row("update", "a new top layer of 5 MB", seconds, "update/time", "without it", "started/time", 1.3)
 		row("bytes", "received before the output", memory, "started/bytes", read, "read", 2)
 		row("first-bytes", "the same, nobody has started it", memory, "first/bytes", read, "read", 2)
-		row("disk", "disk usage after completion", memory, "first/disk", "plain Docker", "ordinary/disk", 1.4)
+		row("received", "received until complete", memory, "first/total/received", "the image", "size", 1.15)
+		row("cpu", "CPU until complete", seconds, "first/total/cpu", ordinary, "ordinary/total/cpu", 1.1)
+		row("written", "written until complete", memory, "first/total/written", ordinary, "ordinary/total/written", 1.1)
+		row("disk", "disk usage after completion", memory, "first/total/disk", ordinary, "ordinary/total/disk", 1.1)
 	}
 	row := func(name, what, who string, most float64) {
 		add(name, what, seconds, name+"/"+ourSnapshotter+"/time", who, name+"/"+overlayfs+"/time", most)
@@ -36,5 +44,47 @@ func snapshotterRows() (rows []plannedRow) {
 	row("complete/start", "docker run of a complete image", overlayfs, 1.1)
 	row("complete/cold", "reading all its files from disk", overlayfs, 1.2)
 	row("complete/warm", "reading all its files again", overlayfs, 1.2)
+	return append(rows, beforeRows(rows)...)
+}
+
+// beforeRows returns rows that compare the times until the first output with those of the program -before.
+func beforeRows(early []plannedRow) (rows []plannedRow) {
+	for _, r := range early {
+		name, series := strings.TrimPrefix(r.name, earlySeries), strings.TrimPrefix(r.ours, earlySeries)
+		if path.Base(series) != "time" || path.Base(name) == stargz || hasPath(name, "/complete") {
+			continue
+		}
+		r.name, r.aim = earlySeries+"/before"+name, &aim{ratio: true, bound: 1.15}
+		r.who, r.peer = "earlier program", beforeSeries+series
+		rows = append(rows, r)
+	}
+	return rows
+}
+
+// verifiedPullRows returns the rows for pods that use the snapshotter without early starts.
+func verifiedPullRows() (rows []plannedRow) {
+	for _, image := range debianImageNames {
+		prefix := verifiedSeries + "/" + image + "/"
+		add := func(source, peer, who, measure string, a *aim) {
+			rows = append(rows, plannedRow{
+				name:   prefix + peer + "/" + measure,
+				what:   image + " from the " + source + ": " + measure + " until the output",
+				unit:   seconds,
+				ours:   prefix + source + "/" + measure,
+				who:    who,
+				peer:   prefix + peer + "/" + measure,
+				aim:    a,
+				digits: 2,
+			})
+		}
+		add("member", spegel, "Spegel", "time", &aim{ratio: true, bound: 0.6})
+		add("member", spegel, "Spegel", "cpu", &aim{ratio: true, bound: 0.8})
+		add("registry", "no-node", "no node", "time", &aim{ratio: true, bound: 0.7})
+		add("registry", "no-node", "no node", "cpu", nil)
+		for _, mode := range erofsModes {
+			add("registry", mode.name, mode.title, "time", nil)
+			add("registry", mode.name, mode.title, "cpu", nil)
+		}
+	}
 	return rows
 }

@@ -26,11 +26,12 @@ const linkImage = `
 	link "_manifests/revisions/sha256/$2" "$2"
 	link "_manifests/tags/$3/current" "$2"`
 
-func (l *snapshotterLab) registry() string        { return l.source.Addr.String() + ":5001" }
+func (l *snapshotterLab) registry() string        { return l.source.Inside.String() + ":5001" }
 func (l *snapshotterLab) ref(image string) string { return l.registry() + "/app:" + image }
 
 func (l *snapshotterLab) startRegistry(t testing.TB, images []string) {
 	m := l.newMachine(t, machineConfig{name: "registry", near: true})
+	l.origin = m
 	m.WriteFile("/etc/registry.yml", labRegistryConfig)
 	m.StartDaemon("docker-registry", "serve", "/etc/registry.yml")
 	for _, image := range images {
@@ -39,7 +40,7 @@ func (l *snapshotterLab) startRegistry(t testing.TB, images []string) {
 		m.Run("bash", "-ec", linkImage, "bash", dir.blobs(), manifest.Hex, image)
 	}
 	awaitSuccess(m.Machine, "bash", "-c", ": </dev/tcp/127.0.0.1/5001")
-	if l.needs("cri-far", "cri-near") {
+	if l.runsPods() {
 		m.Install(filepath.Join(l.programs, "pause"))
 		m.Run("sh", "-ec", `tar c -C /usr/local/bin pause | podman import -c 'CMD ["/pause"]' - "$0"
 			podman push --tls-verify=false "$0"`, l.registry()+"/pause:1")
@@ -57,8 +58,7 @@ func (l *snapshotterLab) startHolder(t testing.TB, image string) *labMachine {
 
 // awaitIndexes waits until a member has indexed the layers of an image.
 func (l *snapshotterLab) awaitIndexes(t testing.TB, m *labMachine, image string) {
-	dir, _, err := l.images.open(image)
-	fatalIf(t, err)
+	dir := l.layout(t, image)
 	for _, layer := range dir.layers {
 		m.Await("the index of "+layer, func() bool { return m.Exists(snapshotterHome + "/chunks/tars/" + layer) })
 	}

@@ -2,9 +2,12 @@
 # download.sh reads the packages from the lines with /debs/add.
 ARG IMAGE=python
 
-# Like buildpack-deps, on which Docker's official python and gcc are built.
-FROM scratch AS base
+FROM scratch AS slim
 ADD debian.tar /
+CMD ["/app/start"]
+
+# Like buildpack-deps, on which Docker's official python and gcc are built.
+FROM slim AS base
 RUN --mount=source=debs,target=/debs /debs/add ca-certificates curl gnupg netbase wget
 RUN --mount=source=debs,target=/debs /debs/add git openssh-client procps subversion
 RUN --mount=source=debs,target=/debs /debs/add autoconf automake bzip2 dpkg-dev file g++ gcc libtool make patch unzip
@@ -13,7 +16,6 @@ RUN --mount=source=debs,target=/debs /debs/add default-libmysqlclient-dev libbz2
 	libpng-dev libpq-dev libreadline-dev libsqlite3-dev libssl-dev libwebp-dev libxml2-dev libxslt1-dev libyaml-dev
 RUN useradd --create-home app
 WORKDIR /app
-CMD ["/app/start"]
 
 FROM base AS python
 RUN --mount=source=debs,target=/debs /debs/add python3-dev python3-pip python3-venv
@@ -43,6 +45,26 @@ COPY --chmod=755 <<END start
 #!/bin/sh
 g++ -O2 -o /tmp/sum /app/sum.cc && exec /tmp/sum
 END
+
+FROM slim AS postgres
+RUN --mount=source=debs,target=/debs /debs/add gnupg less locales xz-utils zstd
+RUN --mount=source=debs,target=/debs /debs/add postgresql-common
+RUN echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.conf
+RUN --mount=source=debs,target=/debs /debs/add postgresql-15
+WORKDIR /app
+COPY --chmod=755 postgres.sh start
+
+FROM slim AS nginx
+RUN --mount=source=debs,target=/debs /debs/add ca-certificates curl libnginx-mod-http-image-filter \
+	libnginx-mod-http-xslt-filter nginx
+WORKDIR /app
+COPY --chmod=755 nginx.sh start
+
+FROM slim AS model
+RUN --mount=source=debs,target=/debs /debs/add python3-numpy
+WORKDIR /app
+COPY --chmod=755 model.py start
+RUN ./start create
 
 # The next release of the image IMAGE. Its new layer has the start script, and 5 MB that cannot be compressed.
 FROM $IMAGE AS next

@@ -21,9 +21,15 @@ func Build(t testing.TB, dir, program string) {
 		program = filepath.Join(t.TempDir(), "dockchain")
 		runOutside(t, "go", "run", "-trimpath", "-exec", "cp", "./cmd/dockchain", program)
 	}
-	runOutside(t, "go", "run", "-trimpath", "-exec", "cp", "./testnet/internal/cluster/pause", dir)
 	runOutside(t, "go", "run", "-trimpath", "./cmd/release/image",
 		"-out", filepath.Join(dir, "image"), "-program", "linux/"+runtime.GOARCH+"="+program)
+	BuildPodTools(t, dir)
+}
+
+// BuildPodTools writes only the programs cri and pause to dir.
+func BuildPodTools(t testing.TB, dir string) {
+	t.Helper()
+	runOutside(t, "go", "run", "-trimpath", "-exec", "cp", "./testnet/internal/cluster/pause", dir)
 	runOutside(t, "cp", testenv.KubernetesTool(t, "cri"), dir)
 }
 

@@ -14,7 +14,7 @@ func NewStandalone(t testing.TB, programs string, place *netns.Place) *Machine {
 	t.Helper()
 	h := startHost(t, "standalone", programs)
 	h.network = place.WithinNet()[1:]
-	m := &Machine{host: h, Addr: place.Addr}
+	m := &Machine{host: h, Addr: place.Inside}
 	m.bypassMissingControllers()
 	return m
 }

@@ -34,7 +34,11 @@
 // -scale divides the number of releases, the newcomer's budget and its ten minutes.
 //
 // The rows early/… (podman) and snapshotter/… (Docker and CRI) need root and mmdebstrap. They start images over
-// 100 Mbit/s and 20 ms. Their first run builds images/Dockerfile, and keeps the result in dockchain-bench too.
+// 100 Mbit/s and 20 ms. Their first run builds images/Dockerfile, and keeps the result in dockchain-bench too. Only the
+// rows snapshotter/…/stargz build stargz-snapshotter. The rows snapshotter/before/… are skipped unless -before names a
+// program from before the differ, such as release 6e7a6d8.
+//
+// The rows verified-pull/… use the same images, and build Spegel and containerd. Those with erofs download erofs-utils.
 //
 // Do not raise the priority of a benchmark that starts containers: its nodes would starve them.
 //
@@ -100,10 +104,24 @@
 // of download/…, and the link has no limit. The client hashes, writes and syncs three layers at a time. CPU time ends
 // with the pull, so it leaves out what a node syncs later. The row idle runs two sites of three members side by side.
 //
-// snapshotter, early: BuildKit builds the images from Debian packages, on a base like buildpack-deps, in 11 or 12 gzip
-// layers. Python imports numpy and answers a request with Flask, Java answers one with Jetty, and g++ builds and runs a
-// small file. The ordinary pull goes straight to docker-registry. Received bytes include IP headers. A complete image
-// is plain overlayfs. Over loopback, podman's figure includes its pull, and the baseline does not.
+// snapshotter, early: BuildKit builds the images from Debian packages, with gzip layers. Three have 11 or 12 layers, on a
+// base like buildpack-deps: Python imports numpy and answers a request with Flask, Java answers one with Jetty, and g++
+// builds and runs a small file. Three have a minimal base: PostgreSQL runs initdb and answers a query, nginx answers a
+// request, and numpy reads all of a model with 200 MB of random weights. The ordinary pull goes straight to
+// docker-registry. Received bytes include IP headers. Over loopback, podman's figure includes its pull, and the baseline
+// does not.
+//
+// The rows received, cpu, written and disk end when the node lists no mounted layer, and the disk usage has been steady
+// for 12 seconds. CPU time is that of the machine's cgroup, so it leaves out kernel threads, the client and the other
+// machines. Written bytes are those in /proc/PID/io, without the file system's journal. The node keeps its own copy of
+// each blob, since containerd_content is not set. A cold read begins with neither the files nor their tars in the page
+// cache.
+//
+// verified-pull: each pull starts a pod through CRI on a new machine, whose containerd unpacks one layer at a time and
+// has igzip. A kernel bridge without a rate limit connects the machines and the registry. The machine that has pulled
+// from the registry is the next one's only member, or its Spegel peer. Spegel has looked up each layer before. Nodes
+// have containerd_content, and not early_site. The EROFS snapshotter runs mkfs.erofs with --sort=none. With
+// enable_tar_index, containerd 2.4.2 could not create the container ("extra devices count 1 does not match").
 //
 // updates: mmdebstrap creates the images. Bytes are counted as they leave the node that has the image.
 //

@@ -14,12 +14,6 @@ import (
 // erofs is the name of containerd's own EROFS snapshotter, and of its differ.
 const erofs = "erofs"
 
-// erofsModes are the two settings of that differ that containerd's manual recommends for speed.
-var erofsModes = []struct{ name, title, settings string }{
-	{erofs, "containerd's EROFS", `mkfs_options = ["--sort=none"]`},
-	{"erofs-index", "containerd's EROFS, tar index", "enable_tar_index = true"},
-}
-
 // mkfsScript runs mkfs.erofs with its own libraries, which may be newer than the sandbox's.
 const mkfsScript = `#!/bin/sh
 usr=%q

@@ -39,7 +39,7 @@ unpack_config = [{ platform = "linux", snapshotter = %[2]q, differ = %[4]q }]
 default = [%[4]q, "walking"]
 
 [plugins.'io.containerd.differ.v1.erofs']
-%[5]s
+mkfs_options = ["--sort=none"]
 
 [plugins.'io.containerd.cri.v1.images']
 snapshotter = %[2]q
@@ -63,7 +63,6 @@ type machineConfig struct {
 	near        bool        // it shares the registry's network, and has no slow link
 	cri         bool        // it runs pods, and has no Docker
 	spegel      bool        // it pulls through Spegel
-	erofsDiffer string      // settings of containerd's EROFS differ
 	programs    []string    // to install
 }
 
@@ -184,7 +183,7 @@ func (l *snapshotterLab) startMachine(t testing.TB, config machineConfig) *labMa
 	}
 	m.WriteFile("/etc/docker/certs.d/"+l.registry()+"/hosts.toml", hosts)
 	m.WriteFile(cluster.ConfigFile, fmt.Sprintf(snapshotterConfig,
-		mountpaths.DefaultSnapshotterSocket, m.snapshotter, l.registry(), differ, m.erofsDiffer))
+		mountpaths.DefaultSnapshotterSocket, m.snapshotter, l.registry(), differ))
 	m.StartDaemon("containerd", "--log-level", l.logLevel())
 	awaitSuccess(m.Machine, "test", "-S", containerdSocket)
 	if m.cri {

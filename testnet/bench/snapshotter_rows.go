@@ -81,10 +81,8 @@ func verifiedPullRows() (rows []plannedRow) {
 		add("member", spegel, "Spegel", "cpu", &aim{ratio: true, bound: 0.8})
 		add("registry", "no-node", "no node", "time", &aim{ratio: true, bound: 0.7})
 		add("registry", "no-node", "no node", "cpu", nil)
-		for _, mode := range erofsModes {
-			add("registry", mode.name, mode.title, "time", nil)
-			add("registry", mode.name, mode.title, "cpu", nil)
-		}
+		add("registry", erofs, "containerd's EROFS", "time", nil)
+		add("registry", erofs, "containerd's EROFS", "cpu", nil)
 	}
 	return rows
 }

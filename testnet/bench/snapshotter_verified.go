@@ -55,11 +55,9 @@ func (p verifiedPull) withOverlayfs(t testing.TB) {
 
 // withEROFS pulls straight from the registry.
 func (p verifiedPull) withEROFS(t testing.TB) {
-	for _, mode := range erofsModes {
-		if p.needs(p.image + "/" + mode.name) {
-			fatalIf(t, p.images.addEROFSUtils(t.Context()))
-			p.measure(t, machineConfig{name: mode.name, snapshotter: erofs, erofsDiffer: mode.settings})
-		}
+	if p.needs(p.image + "/" + erofs) {
+		fatalIf(t, p.images.addEROFSUtils(t.Context()))
+		p.measure(t, machineConfig{name: erofs, snapshotter: erofs})
 	}
 }
 

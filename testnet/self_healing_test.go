@@ -19,11 +19,14 @@ import (
 func damageBlob(t testing.TB, n *testnet.Node, d digest.Digest) (healed func() bool) {
 	t.Helper()
 	path := filepath.Join(n.Home(), "blobs", "sha256", d.Encoded())
-	healed = func() bool {
+	isIntact := func(path string) bool {
 		b, err := os.ReadFile(path)
 		return err == nil && digest.FromBytes(b) == d
 	}
-	testnet.Await(t, "the blob", healed)
+	healed = func() bool {
+		return isIntact(filepath.Join(n.Home(), "staging", "unsynced", d.Encoded())) || isIntact(path)
+	}
+	testnet.Await(t, "the blob", func() bool { return isIntact(path) })
 	if err := overwrite(path, 0, 4); err != nil || healed() {
 		t.Fatalf("cannot damage %s: %v", d, err)
 	}

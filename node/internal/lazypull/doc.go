@@ -50,8 +50,8 @@
 // # Disk and traffic
 //
 // Space for the whole image is reserved before it starts. A compressed layer is fetched as it is, so that the node can
-// pass it on, and then unpacked to a tar. The tar is deleted seconds after containerd has its own files, or a minute or
-// two after podman rmi. podman reads the node's files, and stores only a top layer below 32 MiB itself.
+// pass it on. For containerd, the mount service makes and verifies the tar (verdictOn). podman reads the node's own tar,
+// which is deleted a minute or two after podman rmi, and stores only a top layer below 32 MiB itself.
 //
 // While a container waits for a read, all arriving images pause, or slow down if they come from a registry. Other nodes
 // prefetch by a layer's read order, also for another image.

@@ -138,7 +138,8 @@ func (d *downloader) endRun(r run, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, w := range r {
-		if w.isInRun, w.runEnded = false, time.Now(); err != nil {
+		w.isInRun, w.runEnded = false, time.Now()
+		if err != nil {
 			w.allowPeers()
 		}
 	}

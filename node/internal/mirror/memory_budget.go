@@ -59,7 +59,8 @@ func (b *memoryBudget) linger(l *lingeringRelay) {
 	l.withdrawIfGone()
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.lingering = append(b.lingering, l); len(b.lingering) > maxLingering {
+	b.lingering = append(b.lingering, l)
+	if len(b.lingering) > maxLingering {
 		idle := slices.IndexFunc(b.lingering, func(l *lingeringRelay) bool { return !l.relay.hasReaders() })
 		b.remove(b.lingering[max(idle, 0)])
 	}
@@ -69,7 +70,8 @@ func (b *memoryBudget) linger(l *lingeringRelay) {
 // expireLater withdraws l after relayLinger, and removes it once its uploads have ended.
 func (b *memoryBudget) expireLater(l *lingeringRelay) {
 	time.AfterFunc(relayLinger, func() {
-		if l.withdraw(); l.relay.hasReaders() {
+		l.withdraw()
+		if l.relay.hasReaders() {
 			b.expireLater(l)
 			return
 		}

@@ -93,7 +93,8 @@ func (m *memoryRelay) Demand() blobfetch.Demand {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	d := m.window.Demand()
-	if d.IsRelayed = len(m.readers) > 0; m.capacity < m.size {
+	d.IsRelayed = len(m.readers) > 0
+	if m.capacity < m.size {
 		d.Readers[0].From = min(d.Readers[0].From, m.heldFrom())
 	}
 	return d
@@ -188,7 +189,8 @@ type chunkSums struct {
 func (s *chunkSums) Write(b []byte) (int, error) {
 	for rest := b; len(rest) > 0; {
 		n, _ := s.hash.Write(rest[:min(len(rest), relayChunk-s.pending)]) // a hash never fails
-		if rest, s.pending = rest[n:], s.pending+n; s.pending == relayChunk {
+		rest, s.pending = rest[n:], s.pending+n
+		if s.pending == relayChunk {
 			s.endChunk()
 		}
 	}

@@ -102,7 +102,8 @@ func (r *relayReader) readWindow(least, end int64) (b []byte, changed <-chan str
 		return nil, m.changed, nil
 	}
 	_, err = m.window.ReadAt(r.buf[:n], r.off)
-	if r.off += n; r.mayHold {
+	r.off += n
+	if r.mayHold {
 		credit := time.Until(r.holdsUntil) + time.Duration(n)*time.Second/minHoldRate
 		r.holdsUntil = time.Now().Add(min(credit, maxHold))
 		m.window.WakeDownload()
@@ -117,7 +118,8 @@ func (r *relayReader) awaitIngest(ctx context.Context, end int64) ([]byte, error
 			return b, nil
 		}
 		r.closeIngest() // another file may be further on
-		if r.ingest, _ = r.relay.openIngest(); r.ingest == nil {
+		r.ingest, _ = r.relay.openIngest()
+		if r.ingest == nil {
 			break
 		}
 		if isAwake := retry.Sleep(ctx, ingestPoll); !isAwake {

@@ -126,12 +126,19 @@ func earlyLabWith(t *testing.T, n int, configure func(*node.Config), packed bool
 	return l
 }
 
+// firstPodman runs podman once alone. After a boot, two that start together race to create their shared locks.
+var firstPodman sync.Once
+
 // another is one more machine with podman.
 func (l *earlyLab) another() *earlyLab {
 	t := l.t
 	t.Helper()
 	l = &earlyLab{t: t, nodes: l.nodes, alice: l.alice, dir: filepath.Dir(testnet.Home(t))}
 	l.podman = tool.New(t, "podman", "--tmpdir", l.dir+"/tmp", "--cgroup-manager", "cgroupfs", "--events-backend", "none")
+	firstPodman.Do(func() {
+		dir := l.dir + "/first"
+		l.podman.Must("--storage-driver", "vfs", "--root", dir+"/root", "--runroot", dir+"/run", "--tmpdir", dir+"/tmp", "ps")
+	})
 	l.podman.Env = []string{"CONTAINERS_STORAGE_CONF=" + l.dir + "/storage.conf"}
 	storage := fmt.Sprintf("[storage]\ndriver = \"overlay\"\ngraphroot = \"%s/root\"\nrunroot = \"%[1]s/run\"\n[storage.options]\nadditionalimagestores = [%q]\n"+
 		"[storage.options.overlay]\nskip_mount_home = \"true\"\n", l.dir, mounts.StoreDir(l.dir+"/mounts"))

@@ -142,6 +142,11 @@ func TestFinishedDownloadsYieldTheirMemory(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var budget memoryBudget
+		lingering := func() int {
+			budget.mu.Lock()
+			defer budget.mu.Unlock()
+			return len(budget.lingering)
+		}
 		finish := func(reserved int64) *relayFixture {
 			if ok := budget.reserve(reserved); !ok {
 				t.Fatal("finished downloads keep the memory")
@@ -155,16 +160,16 @@ func TestFinishedDownloadsYieldTheirMemory(t *testing.T) {
 		for range 2 * maxLingering {
 			finish(maxWindow)
 		}
-		if ok := budget.reserve(windowBudget); ok || idle.hasStart() || len(budget.lingering) > maxLingering {
-			t.Errorf("the budget is exceeded: %d bytes, %d relays", budget.used, len(budget.lingering))
+		if ok := budget.reserve(windowBudget); ok || idle.hasStart() || lingering() > maxLingering {
+			t.Errorf("the budget is exceeded: %d bytes, %d relays", budget.used, lingering())
 		}
 		time.Sleep(relayLinger + time.Second)
 		if _, err := readRelay(t.Context(), reader); err != nil {
 			t.Errorf("a running upload: %v", err)
 		}
 		time.Sleep(relayLinger)
-		if ok := budget.reserve(windowBudget); !ok || len(budget.lingering) > 0 {
-			t.Errorf("%d bytes and %d relays are left", budget.used, len(budget.lingering))
+		if ok := budget.reserve(windowBudget); !ok || lingering() > 0 {
+			t.Errorf("%d bytes and %d relays are left", budget.used, lingering())
 		}
 	})
 }

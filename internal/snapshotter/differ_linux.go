@@ -92,7 +92,7 @@ func isPlainLayer(mediaType string) bool {
 	}, mediaType)
 }
 
-// unpackTarget returns the key of the snapshot with these mounts, if it is empty and is meant for one layer.
+// unpackTarget returns the key of the snapshot with these mounts, if it is empty and was prepared to unpack a layer.
 func (s *Snapshotter) unpackTarget(ctx context.Context, mounts []*types.Mount) (key string, ok bool) {
 	if len(mounts) != 1 {
 		return "", false

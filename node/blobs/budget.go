@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// MaxSmallBlob is the size, in bytes, of the largest blob that may use [Limits.SmallReserve]. It is meant for manifests
-// and configs.
+// MaxSmallBlob is the size, in bytes, of the largest blob that may use [Limits.SmallReserve]. Typical manifests and
+// configs are smaller.
 const MaxSmallBlob = 1 << 20
 
 // unknownSize stands for the size of an upload, which does not use the reserve.

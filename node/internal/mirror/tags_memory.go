@@ -266,7 +266,7 @@ func (m *Answers) save(also ...func(kv.Txn) error) {
 		m.saveSynced(also...)
 		return
 	}
-	m.writeBatches(kv.UpdateUnsynced, false, also) // whoever makes an urgent change meanwhile saves it
+	m.writeBatches(kv.UpdateUnsynced, false, also) // a concurrent urgent change is saved by its caller
 }
 
 func (m *Answers) saveSynced(also ...func(kv.Txn) error) { m.write(kv.Bucket.Update, also...) }

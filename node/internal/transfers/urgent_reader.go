@@ -25,7 +25,7 @@ type urgentReader struct {
 }
 
 // OpenUrgent asks the download of blob d for a range, and returns a reader that waits for it. It starts no download.
-// The bytes are unverified, whoever has sent them, so the caller must have hashes of its own.
+// The caller must verify the bytes, regardless of their source.
 func (t *Transfers) OpenUrgent(
 	ctx context.Context, d digest.Digest, size int64, want blobfetch.Urgent, check ReadCheck,
 ) io.ReadCloser {

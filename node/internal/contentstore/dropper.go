@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -20,6 +21,8 @@ const (
 	maxWatched = 512
 	// verifiedTTL is how long containerd's own check of a new file is trusted.
 	verifiedTTL = time.Hour
+	// oldLayerAge is longer than most pulls.
+	oldLayerAge = 5 * time.Minute
 )
 
 // A Dropper deletes the node's copies of layers that containerd has, and takes them back if containerd discards them.
@@ -35,7 +38,7 @@ type Dropper struct {
 	started time.Time
 	watched []watchedLayer
 
-	hasLinked, hasRescued bool
+	hasKept, hasRescued bool
 }
 
 type watchedLayer struct {
@@ -47,11 +50,25 @@ type watchedLayer struct {
 }
 
 // NewDropper returns a Dropper. Call [Dropper.Rescue] every few seconds: until then, deleted files use disk space.
-func NewDropper(layers *Overlay) *Dropper { return &Dropper{layers: layers, started: time.Now()} }
+func NewDropper(layers *Overlay) *Dropper {
+	return &Dropper{layers: layers, started: time.Now(), hasKept: layers.hasOldLayer()}
+}
 
-// KeepsLayers reports whether containerd seems to keep its layers: one was dropped, and none has been discarded. Until
-// then, drop only layers that containerd has had for longer than it takes to unpack them.
-func (dr *Dropper) KeepsLayers() bool { return dr.hasLinked && !dr.hasRescued }
+// KeepsLayers reports whether containerd seems to keep its layers: it had an old one at the start, or one was dropped,
+// and none has been discarded. Otherwise, drop only layers that it has had for longer than it takes to unpack them.
+func (dr *Dropper) KeepsLayers() bool { return dr.hasKept && !dr.hasRescued }
+
+// hasOldLayer reports whether containerd has a layer that no running pull explains.
+func (o *Overlay) hasOldLayer() bool {
+	if !o.IsEnabled() {
+		return false
+	}
+	entries, _ := os.ReadDir(filepath.Join(o.dir, "blobs", digest.SHA256.String())) // Status reports errors
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool {
+		info, err := e.Info()
+		return err == nil && info.Size() >= MinSize && time.Since(info.ModTime()) > oldLayerAge
+	})
+}
 
 // Duplicates returns the blobs of at least MinSize that both stores have, and when containerd stored them.
 func (dr *Dropper) Duplicates() (map[digest.Digest]time.Time, error) {
@@ -77,7 +94,7 @@ func (dr *Dropper) Drop(ctx context.Context, layers map[digest.Digest][]digest.D
 	for d, manifests := range layers {
 		switch err := dr.link(ctx, d, manifests); {
 		case err == nil:
-			linked[d], dr.hasLinked = true, true
+			linked[d], dr.hasKept = true, true
 		case !errors.Is(err, blobs.ErrNotFound) && !errors.Is(err, blobs.ErrDigestMismatch):
 			errs = append(errs, err)
 		}

@@ -200,3 +200,21 @@ func TestForecast(t *testing.T) {
 		})
 	}
 }
+
+func TestOldLayersShowThatContainerdKeepsThem(t *testing.T) {
+	t.Parallel()
+	for old, want := range map[digest.Digest]bool{manifest: false, layer: true} {
+		f, at := newFixture(t), time.Now().Add(-time.Hour)
+		f.must(os.Chtimes(f.path(old), at, at))
+		f.dropper = NewDropper(f.Overlay)
+		if got := f.dropper.KeepsLayers(); got != want {
+			t.Errorf("KeepsLayers() = %t, want %t", got, want)
+		}
+		f.drop()
+		f.deleteLayer()
+		f.rescue()
+		if f.dropper.KeepsLayers() {
+			t.Error("a discarded layer changes nothing")
+		}
+	}
+}

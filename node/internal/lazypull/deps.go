@@ -37,6 +37,7 @@ type Deps struct {
 	Pause        peers.Pause
 	Peers        peerSet
 	ReadPriority *transfers.ReadPriority
+	BlobLock     *transfers.KeyedMutex
 	Catalog      namer
 	Seeder       seeder
 	Indexer      indexer

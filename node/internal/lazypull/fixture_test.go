@@ -188,6 +188,7 @@ func (n *testNode) restart() {
 		Pause:        func() bool { return f.paused },
 		Peers:        fakeNetwork{f, n.id},
 		ReadPriority: new(transfers.ReadPriority),
+		BlobLock:     new(transfers.KeyedMutex),
 		Catalog:      fakeCatalog{f},
 		Seeder:       fakeSeeder{n},
 		Indexer:      fakeSeeder{n},

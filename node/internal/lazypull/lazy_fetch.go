@@ -110,6 +110,7 @@ func (s *Starter) cancelUnneeded() {
 			delete(s.pending, d)
 		}
 	}
+	s.releaseNameableFiles(pending)
 	for _, st := range s.active {
 		if !st.hasAny(pending) && !st.hasAll(whole) { // if all are complete, let the fetch register the image
 			st.stop()

@@ -88,3 +88,38 @@ func (s *Starter) removePieces(c *pendingLayer) {
 		c.unreserve()
 	}
 }
+
+// hasNameableFile reports whether an earlier release has put l's pieces where another blob would be downloaded.
+func (l *layer) hasNameableFile() bool {
+	return l.isPending() && l.SecretKey == "" && l.piecesKey() != l.blob()
+}
+
+// lockNameableFiles makes the downloads of those blobs wait. It runs before any download.
+func (s *Starter) lockNameableFiles() {
+	for _, l := range s.layers {
+		if !l.hasNameableFile() {
+			continue
+		}
+		key := l.piecesKey()
+		unlock, ok := s.deps.BlobLock.TryLock(key.String())
+		if !ok {
+			continue // another mount has the same layer
+		}
+		s.nameable[l.digest()] = func() {
+			s.writeMu.Lock()
+			defer s.writeMu.Unlock()
+			_ = os.Remove(s.deps.Blobs.Partial(key)) // if it stays, its origin lets nobody read it
+			unlock()
+		}
+	}
+}
+
+// releaseNameableFiles deletes and unlocks the files of the layers that are not pending. The caller holds mu.
+func (s *Starter) releaseNameableFiles(pending map[digest.Digest]bool) {
+	for d, release := range s.nameable {
+		if !pending[d] {
+			delete(s.nameable, d)
+			s.spawn(release)
+		}
+	}
+}

@@ -55,3 +55,26 @@ func TestEarlyStartWritesToNoDownload(t *testing.T) {
 		})
 	}
 }
+
+func TestDownloadWaitsForThePiecesOfAnEarlierRelease(t *testing.T) {
+	t.Parallel()
+	runCase(t, "gzip", func(t *testing.T, f *fixture) {
+		n, tar := f.inSite().start(), f.layer.diffID()
+		n.pullEach("r.example/app", f.layer)
+		n.stop()
+		for _, l := range n.starter.layers {
+			l.SecretKey = ""
+			must(t, n.starter.put(l))
+		}
+		n.restart()
+		must(t, n.starter.writePiece(n.starter.pending[tar], 1, f.layer.tar[pieceSize:][:pieceSize]))
+		if _, ok := n.starter.deps.BlobLock.TryLock(tar.String()); ok || n.piecesFile() != n.blobs.Partial(tar) {
+			t.Fatalf("a download can start: %t; the pieces are in %s", ok, n.piecesFile())
+		}
+		n.finishFetch(nil)
+		advance(time.Second)
+		if _, ok := n.starter.deps.BlobLock.TryLock(tar.String()); !ok || !isMissing(n.blobs.Partial(tar)) {
+			t.Errorf("the file of a complete layer is still there, or locked (%t)", !ok)
+		}
+	})
+}

@@ -259,7 +259,7 @@ func (s *Starter) readPiece(c *pendingLayer, piece int) ([]byte, error) {
 func (s *Starter) writePiece(c *pendingLayer, piece int, b []byte) error {
 	s.writeMu.RLock()
 	defer s.writeMu.RUnlock()
-	if _, err := s.deps.Blobs.Stat(c.digest); err == nil {
+	if _, err := s.deps.Blobs.Stat(c.digest); err == nil || !s.isPending(c) {
 		return nil
 	}
 	if c.secretKey == "" {

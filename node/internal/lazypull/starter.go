@@ -56,6 +56,7 @@ type Starter struct {
 
 	falseClaims map[string]FalseClaim
 	leftovers   map[digest.Digest]leftover
+	nameable    map[digest.Digest]func() // see lockNameableFiles
 }
 
 // New returns a Starter with the mounted layers saved in deps.Store. It starts no downloads.
@@ -78,10 +79,13 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Starter, error) {
 		minMissing:  images.MinIndexedSize,
 		falseClaims: map[string]FalseClaim{},
 		leftovers:   map[digest.Digest]leftover{},
+		nameable:    map[digest.Digest]func(){},
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.downloader = newDownloader(s)
-	return s, errors.Join(s.load(), s.loadFalseClaims())
+	err := errors.Join(s.load(), s.loadFalseClaims())
+	s.lockNameableFiles()
+	return s, err
 }
 
 // Run resumes interrupted fetches and prunes unused layers until ctx is done. It then stops all background work.

@@ -21,6 +21,7 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		Pause:        deps.Pause,
 		Peers:        s.Peers,
 		ReadPriority: &s.Transfers.ReadPriority,
+		BlobLock:     &s.Transfers.BlobLock,
 		Catalog:      s.Catalog,
 		Seeder:       s.Seeder,
 		Indexer:      s.Seeder,

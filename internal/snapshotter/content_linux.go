@@ -2,13 +2,11 @@ package snapshotter
 
 import (
 	"bufio"
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -24,6 +22,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"google.golang.org/grpc"
 
+	"github.com/dockchains/dockchain/internal/contentdir"
 	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/internal/retry"
 )
@@ -129,14 +128,10 @@ func (c *Content) OpenBlob(ctx context.Context, namespace string, blob ocispec.D
 	if err != nil {
 		return nil, err
 	}
-	if f, err := os.Open(blobPath(c.dir(ctx), blob.Digest)); err == nil {
+	if f, err := os.Open(contentdir.Blob(c.dir(ctx), blob.Digest)); err == nil {
 		return f, nil
 	}
 	return io.NopCloser(bufio.NewReaderSize(content.NewReader(r), 2<<20)), nil
-}
-
-func blobPath(root string, d digest.Digest) string {
-	return filepath.Join(root, "blobs", d.Algorithm().String(), d.Encoded())
 }
 
 func (c *Content) follow(ctx context.Context, namespace string, blob ocispec.Descriptor) (io.ReadCloser, error) {
@@ -145,29 +140,17 @@ func (c *Content) follow(ctx context.Context, namespace string, blob ocispec.Des
 	}
 	root := c.dir(ctx)
 	_, err := os.Stat(root)
-	seesFiles, stored := err == nil, blobPath(root, blob.Digest)
+	seesFiles, stored := err == nil, contentdir.Blob(root, blob.Digest)
 	for pause := time.Duration(0); retry.Sleep(ctx, pause); pause = followBackoff.Next(pause) {
 		if !seesFiles {
 			if r, err := c.OpenBlob(ctx, namespace, blob); !errdefs.IsNotFound(err) {
 				return r, err
 			}
-		} else if f, err := os.Open(cmp.Or(ingestPath(root, blob.Digest), stored)); err == nil {
+		} else if f, err := os.Open(cmp.Or(contentdir.Ingest(root, blob.Digest), stored)); err == nil {
 			return &growingFile{ctx: ctx, file: f, stored: stored, left: blob.Size}, nil
 		}
 	}
 	return nil, ctx.Err()
-}
-
-// ingestPath returns the file to which containerd downloads blob d, or "".
-func ingestPath(root string, d digest.Digest) string {
-	entries, _ := os.ReadDir(filepath.Join(root, "ingest")) // missing before the first download
-	for _, e := range entries {
-		dir := filepath.Join(root, "ingest", e.Name())
-		if ref, err := os.ReadFile(filepath.Join(dir, "ref")); err == nil && bytes.HasSuffix(ref, []byte(d)) {
-			return filepath.Join(dir, "data")
-		}
-	}
-	return ""
 }
 
 // A growingFile reads a download of containerd. It fails if another download stores the blob first.

@@ -25,7 +25,6 @@ import (
 	"log/slog"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -33,6 +32,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/contentdir"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -197,7 +197,7 @@ func (o *Overlay) open(d digest.Digest) (*os.File, fs.FileInfo, error) {
 
 // path returns the path of a blob in containerd's store. d must be valid.
 func (o *Overlay) path(d digest.Digest) string {
-	return filepath.Join(o.dir, "blobs", d.Algorithm().String(), d.Encoded())
+	return contentdir.Blob(o.dir, d)
 }
 
 func notFound(d digest.Digest) error { return fmt.Errorf("%s: %w", d, blobs.ErrNotFound) }

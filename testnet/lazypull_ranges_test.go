@@ -18,9 +18,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
-// What a container reads of a private gzip layer is part of the layer's download. Its node then serves the next one
-// without indexing the layer.
-func TestEarlyStartDownloadsOnce(t *testing.T) {
+// newGzipLayer returns a layer whose tar has 192 pieces and a short one.
+func newGzipLayer(t *testing.T) testnet.Blob {
 	content := make([]byte, 48<<20)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(content) // never fails
 	for at := 1 << 15; at < len(content); at += 512 {
@@ -31,7 +30,44 @@ func TestEarlyStartDownloadsOnce(t *testing.T) {
 	z, _ := gzip.NewWriterLevel(&packed, 7) // into memory, at a valid level
 	_, _ = z.Write(tar)
 	_ = z.Close()
-	blob := testnet.Blob{MediaType: ocispec.MediaTypeImageLayerGzip, Data: packed.Bytes(), DiffID: digest.FromBytes(tar)}
+	return testnet.Blob{MediaType: ocispec.MediaTypeImageLayerGzip, Data: packed.Bytes(), DiffID: digest.FromBytes(tar)}
+}
+
+// Early reads of a release are part of the swarm's download, both before it begins and while it is paused.
+func TestEarlyStartOfReleaseDownloadsOnce(t *testing.T) {
+	blob := newGzipLayer(t)
+	sim.Run(t, func(t *sim.T) {
+		net := site(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.Early.Holders = 1 }))
+		alice, n := net.Node(0), net.Node(1)
+		alice.Publish("app:1", testnet.Image{Blobs: []testnet.Blob{blob}})
+		limit := api.LimitsRequest{Change: api.LimitsChange{Upload: new(int64(4 << 20))}}
+		if _, err := fixture.APIOf(alice).SetLimits(t.Context(), limit); err != nil {
+			t.Fatal(err)
+		}
+		fixture.SetAlias(t, n, alice, "alice")
+		mountEarly(t, n, "alice/app/manifests/1", blob.DiffID.String())
+		copies := func() float64 { return float64(bytesUploaded(t, alice)) / float64(len(blob.Data)) }
+		read := func(from, to int) {
+			for piece := from; piece < to; piece++ {
+				err := fixture.APIOf(n).ReadPiece(t.Context(), api.PieceRequest{Digest: blob.DiffID.String(), Piece: piece})
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		read(150, 193)
+		testnet.Await(t, "the swarm to bring a part", func() bool { return copies() > 0.5 })
+		read(0, 90)
+		testnet.Await(t, "the blob", func() bool { return fixture.NewPuller(t, n).Has(digest.FromBytes(blob.Data)) })
+		if got := copies(); got < 1 || got > 1.15 {
+			t.Errorf("the seeder sent %.2f copies", got)
+		}
+	})
+}
+
+// Early reads of a private gzip layer are part of its download. The node then serves the next one without indexing it.
+func TestEarlyStartDownloadsOnce(t *testing.T) {
+	blob := newGzipLayer(t)
 	sim.Run(t, func(t *sim.T) { testOneDownload(t, blob) })
 }
 

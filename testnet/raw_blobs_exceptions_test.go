@@ -10,7 +10,7 @@ var rawBlobExceptions = []exception{
 	{"node/internal/images/seeder_torrents.go", `^(ReadBlob|ReadDocument|ImageSources|LayoutSources):`, "wrap the store"},
 	{"node/internal/images/seeder_tars.go", `.`, "unpacks layers, and caches their file indexes"},
 	{"node/internal/images/seekable_copies.go", `^scanZstd:`, "records the copy of a layer"},
-	{"node/internal/lazypull", `^(copyTar|checkTar|removePieces):`, "verify downloads, and clean up"},
+	{"node/internal/lazypull", `^(copyTar|checkTar|verifyStored|removePieces|lockNameableFiles):`, "verify downloads, and clean up"},
 	{"node/internal/lazypull", `^(isHeld|releaseLeftovers):`, "check whether a file is in use or gone, and read none"},
 	{"node/internal/images/layer_indexes.go", `^(IndexOf|indexLayer):`, "compute file indexes"},
 
@@ -44,6 +44,7 @@ var rawBlobExceptions = []exception{
 	{"node/internal/images", `^(fetchTorrent|partialPath|Fill):`, "write downloads"},
 	{"node/internal/mirror", `^(readDocument|listedBy|holdIfReleased|HandlePermit):`, "list an image's blobs"},
 	{"node/internal/mirror", `^(claimPartial|job|probeRegistry):`, "write downloads"},
+	{"node/internal/transfers/prefill.go", `.`, "claims the partial file for a release first"},
 	{"node/internal/transfers", `^OpenStore:`, "writes a download"},
 	{"node/internal/mirror", `^pruneOrigins:`, "looks for partial files"},
 	{"node/internal/mirror", `^(OpenArrival|ownRead):`, "read layers to index them"},

@@ -95,7 +95,7 @@ var groups = []struct {
 		{"node/internal/pull", 3, "the entry for every pull and fetch: name, blocks, rules, source", base + `
 			~authorlog ~images ~mirror`},
 		{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", base + `
-			node/chunks p2p/press p2p/swarm ~authorlog ~descriptions ~contentstore ~docfetch ~keeper ~remotesearch`},
+			~blobfetch node/chunks p2p/press p2p/swarm ~authorlog ~descriptions ~contentstore ~docfetch ~keeper ~remotesearch`},
 		{"node/internal/mirror", 3, "the pull-through cache for other registries: tags, neighbours, sites, signatures, sharing", base + `
 			p2p/swarm ~authorlog ~blobfetch ~contentstore ~docfetch ~images ~login ~machine ~response`},
 		{"node/internal/blobfetch", 0, "schedules the ranges of a download between registry connections and peers", ""},
@@ -249,6 +249,7 @@ var groups = []struct {
 		{"internal/damage", 0, "the error for a damaged file, with the way back", ""},
 		{"internal/dirtree", 0, "walks and clears directories whose folders may be on other disks", ""},
 		{"internal/filemode", 0, "file permissions, also on file systems that have none", ""},
+		{"internal/contentdir", 0, "finds files in containerd's content store", ""},
 		{"internal/diskspace", 0, "the size and free space of a file system", ""},
 		{"internal/tags", 0, "orders image tags as versions", ""},
 		{"internal/units", 0, "formats sizes and durations", ""},

@@ -60,6 +60,9 @@ func (s *service) attach(ctx context.Context, req api.ChainRequest, namespace st
 	if err == nil && len(lowers) == 0 && m.Digest != req.Chain { // as in a parallel unpack of containerd 2.2
 		err = errors.New("containerd did not name the layers below it")
 	}
+	if err == nil && m.Whole && m.Packed != "" {
+		_, err, _ = s.inflating.Do(m.ID, func() (any, error) { return nil, s.ensureTar(ctx, &layer{Mount: m}) })
+	}
 	if err != nil {
 		s.log.Debug("a layer does not start early", "chain", req.Chain, "err", err)
 		return layer{}, err

@@ -61,7 +61,7 @@ func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 	if isOther || m.Packed != l.Packed {
 		l.verdict = nil
 	}
-	if m.Packed != l.Packed { // the tar says nothing about another blob
+	if m.Packed != l.Packed && !m.Whole { // the tar says nothing about another blob
 		_ = os.Remove(tarPath(s.Dir, l.ID))
 	}
 	retries := isNew || m.Whole != l.Whole

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/singleflight"
 	"golang.org/x/sys/unix"
 
 	"github.com/dockchains/dockchain/internal/mountpaths"
@@ -38,6 +39,7 @@ type service struct {
 	sendsVerdicts atomic.Bool              // the node is known to understand them
 	snapshots     *snapshotter.Snapshotter // nil unless the service serves containerd
 	draining      atomic.Bool              // the service is about to stop, so containerd gets no new mounts
+	inflating     singleflight.Group       // runs ensureTar, by layer ID
 	nodeHungAt    atomic.Pointer[time.Time]
 
 	// mu is held during requests to the node, so nothing that an ordinary image needs may take it.

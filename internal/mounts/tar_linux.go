@@ -70,6 +70,33 @@ func (s *service) ownTar(ctx context.Context, l *layer) (t snapshotter.Tar, _ er
 	return t, err
 }
 
+// ensureTar makes the service's tar of the downloaded layer l, unless the service or the node has one to mount.
+func (s *service) ensureTar(ctx context.Context, l *layer) error {
+	path := tarPath(s.Dir, l.ID)
+	if _, err := os.Stat(path); err == nil {
+		return nil
+	}
+	src, err := s.source(ctx, l)
+	if err != nil {
+		return err
+	}
+	if _, err := os.Stat(src.File); err == nil {
+		return nil
+	}
+	socket, err := os.Stat(s.Socket)
+	if err != nil {
+		return err
+	}
+	l.Owner = ownerOf(socket)
+	blob, err := l.open(src.Blob)
+	if err != nil {
+		return err
+	}
+	defer blob.Close()
+	_, err = writeTar(ctx, path, blob, l, l.Size)
+	return err
+}
+
 // judge compares the downloaded blob of l with what was signed about it. It returns the difference, or "".
 func (s *service) judge(ctx context.Context, l *layer) (verdict string, _ error) {
 	t, err := s.ownTar(ctx, l)

@@ -16,7 +16,6 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -190,7 +189,7 @@ func (d *download) fetchBlob(ctx context.Context, b image.TorrentBlob) error {
 		partial.MarkComplete()
 		return nil
 	}
-	if err := d.fetcher.claimPartial(b.Digest); err != nil {
+	if err := d.fetcher.deps.Transfers.ClaimForRelease(b.Digest); err != nil {
 		return errdefs.SpaceError(err)
 	}
 	switch {
@@ -209,17 +208,6 @@ func (d *download) fetchBlob(ctx context.Context, b image.TorrentBlob) error {
 		err = d.fetcher.deps.Transfers.Origins.ForgetPartial(b.Digest)
 	}
 	return err
-}
-
-// claimPartial prepares the partial file of blob d for a release. It deletes private bytes, because the author chooses
-// the hashes with which they would be compared, and sees what matched.
-func (f *Fetcher) claimPartial(d digest.Digest) error {
-	if o, ok := f.deps.Transfers.Origins.OfPartial(d); ok && o.Scope < access.Network {
-		if err := f.deps.Blobs.DropPartial(d); err != nil {
-			return err
-		}
-	}
-	return f.deps.Transfers.ClaimForRelease(d)
 }
 
 // countLocal reports a blob that was already on disk as complete, and adds it to the statistics once.
@@ -295,12 +283,12 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partia
 	}
 	fetchCtx, stopWaiting := d.external.cancelOnDone(ctx)
 	defer stopWaiting()
-	res, err := d.fetchPreemptible(fetchCtx, b, job, content)
+	res, err := d.fetchPreemptible(fetchCtx, b, &job, content)
 	for isStalled(err) && retry.Sleep(fetchCtx, peers.LookupInterval) {
 		// No dockchain node is sending. Add ordinary BitTorrent clients, which use smaller requests and are slower.
 		job.Addrs, job.Public, job.Missing = d.external.link.Peers, !d.fetcher.deps.Catalog.IsPrivate(), nil
 		job.Peers = peers.PeerStrings(d.holders.Holders())
-		res, err = d.fetchPreemptible(fetchCtx, b, job, content)
+		res, err = d.fetchPreemptible(fetchCtx, b, &job, content)
 	}
 	if err != nil && d.hasBlob(b.Digest, b.Size) {
 		return nil // the blob arrived through the image torrent

@@ -248,7 +248,7 @@ func TestReleaseDoesNotResumePrivateDownload(t *testing.T) {
 		d := digest.FromString(fmt.Sprint(scope))
 		must(t, n.deps.Transfers.Origins.AddToPartial(d, access.Origin{Source: access.FromRegistry, Scope: scope}))
 		must(t, os.WriteFile(n.deps.Blobs.Partial(d), []byte("secret"), 0o600))
-		must(t, n.claimPartial(d))
+		must(t, n.deps.Transfers.ClaimForRelease(d))
 		if _, err := os.Stat(n.deps.Blobs.Partial(d)); (err == nil) != want {
 			t.Errorf("scope %d: %v, want kept = %v", scope, err, want)
 		}

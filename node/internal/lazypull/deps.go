@@ -49,6 +49,8 @@ type Deps struct {
 
 	// Previewed returns the release that contains a manifest which a client requested by name, AUTHOR-ID/REPO.
 	Previewed func(ctx context.Context, name string, manifest digest.Digest) (images.Previewed, bool)
+	// OpenPrefill opens the file into which the swarm downloads a blob.
+	OpenPrefill func(d digest.Digest, size int64) *transfers.Prefill
 	// Aliases returns the user's names for an author.
 	Aliases func(ledger.AuthorID) ([]string, error)
 	// IsThirdParty reports whether a repository belongs to another registry.

@@ -8,14 +8,15 @@
 //	podman > registry > Starter.Prepare > Starter.SyncMounts > mounts: EROFS, layers.json
 //	container > mounts: FUSE > Starter.ReadPiece > downloader > the blob's download, or a holder > the file of pieces
 //
-// A compressed layer is mounted as its tar (unpack.go). For a gzip or plain layer of another registry, a read asks the
-// layer's download for a range of the blob (range_read.go), which a member or the registry sends. The holder's resume
-// points say which range (resume_points.go). The rest of the download yields meanwhile (transfers.ReadPriority).
+// A compressed layer is mounted as its tar (unpack.go). For a gzip or plain layer, a read asks for a range of the blob
+// (range_read.go), which becomes part of the layer's download. The holder's resume points say which range
+// (resume_points.go). A member or the registry sends it, or any holder of a release (block_download.go). The rest of the
+// download yields meanwhile (transfers.ReadPriority).
 //
 // In these cases, a holder sends the piece of the tar itself (wire.go):
 //
 //   - The layer is zstd, or the holder runs an earlier release.
-//   - The image is a release. The swarm chooses its own piece order.
+//   - It is a plain layer of a release, whose pieces are the swarm's too.
 //   - The range is late, or does not yield the signed piece.
 //   - Several nodes start the layer at the same time. They relay its first pieces to each other (referral.go).
 //

@@ -86,6 +86,9 @@ func (s *Starter) startFetch(st *lazyFetch) {
 			st.pending[i] = known
 			continue
 		}
+		if c.claim == nil && c.points != nil {
+			c.blocks = newBlockTable(s.deps.OpenPrefill(c.blob(), c.PackedSize), c.PackedSize)
+		}
 		c.end, s.pending[c.digest] = s.deps.ReadPriority.MarkMounted(c.blob()), c
 		added = append(added, c)
 	}
@@ -105,6 +108,9 @@ func (s *Starter) cancelUnneeded() {
 	for d, c := range s.pending {
 		if !pending[d] {
 			c.end()
+			if c.blocks != nil {
+				c.blocks.file.Close()
+			}
 			s.saveOrders(c)
 			s.downloader.cancel(c)
 			delete(s.pending, d)

@@ -167,8 +167,12 @@ func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, 
 	src.File, src.Partial = s.deps.Blobs.SyncedPath(l.digest()), s.deps.Blobs.Partial(l.piecesKey())
 	src.Blob = s.deps.Blobs.SyncedPath(l.blob())
 	if l.Whole {
-		s.deps.Blobs.CheckLater(l.digest())
-		found, err := s.server.metadataOf(ctx, l.digest())
+		indexed := l.blob()
+		if s.hasBlob(l.digest(), l.Size) {
+			indexed = l.digest()
+			s.deps.Blobs.CheckLater(indexed)
+		}
+		found, err := s.server.metadataOf(ctx, indexed)
 		src.Index = found.index
 		return src, err
 	}

@@ -40,6 +40,7 @@ type pendingLayer struct {
 	end              func()           // tells the download scheduler that the layer is no longer mounted
 
 	points      *resumePoints // nil for zstd, and if the holder runs an earlier release
+	blocks      *blockTable   // only for a layer of a release that has points
 	fromBlob    sync.Map      // has the pieces that were read from the blob
 	crowdPieces int           // how many more come from peers for the holder's sake; guarded by the downloader's mu
 

@@ -191,6 +191,9 @@ func (ss *serverStream) reply(q request) ([]byte, error) {
 	if isPiece {
 		return ss.piece(q)
 	}
+	if q.kind == opBlock {
+		return ss.block(q)
+	}
 	format, _, err := ss.formatOf(q.digest)
 	switch {
 	case err != nil, q.kind == opHas:

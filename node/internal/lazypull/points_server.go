@@ -2,6 +2,9 @@ package lazypull
 
 import (
 	"encoding/binary"
+	"errors"
+	"io"
+	"slices"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -53,4 +56,18 @@ func (ss *serverStream) window(q request) ([]byte, error) {
 	p := l.points[q.piece]
 	window, err := l.gzip.WindowAt(p)
 	return append(binary.BigEndian.AppendUint64(nil, uint64(p.Out)), window...), err
+}
+
+// block answers opBlock. The bytes are valid until the next reply.
+func (ss *serverStream) block(q request) ([]byte, error) {
+	l, err := ss.layer(q.digest)
+	if err != nil {
+		return nil, err
+	}
+	ss.buffer = slices.Grow(ss.buffer[:0], blockSize)[:blockSize]
+	n, err := l.files[0].ReadAt(ss.buffer, int64(q.piece)*blockSize)
+	if n > 0 && errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return ss.buffer[:n], err
 }

@@ -21,18 +21,13 @@ const (
 // A run is a sequence of adjacent pieces that come from one range of a blob.
 type run []*wantedPiece
 
-// readsBlob reports whether pieces of c can come from its blob. The swarm takes no requests for ranges.
-func (s *Starter) readsBlob(c *pendingLayer) bool {
-	return c.points != nil && (c.claim != nil || s.isStored(c))
-}
-
 // newWant chooses the way on which a piece arrives. The caller holds mu.
 func (d *downloader) newWant(c *pendingLayer, piece int) *wantedPiece {
 	w := &wantedPiece{layer: c, piece: piece, done: make(chan struct{}), askPeers: make(chan struct{})}
 	if c.crowdPieces > 0 {
 		c.crowdPieces--
 	} else {
-		w.needsRun = d.s.readsBlob(c)
+		w.needsRun = c.points != nil
 	}
 	if !w.needsRun {
 		w.allowPeers()
@@ -54,7 +49,7 @@ func (d *downloader) tryAllWays(w *wantedPiece) {
 	defer d.mu.Unlock()
 	w.allowPeers()
 	w.layer.crowdPieces = 0
-	w.needsRun = !w.isInRun && d.s.readsBlob(w.layer) && time.Since(w.runEnded) > stalledCooldown
+	w.needsRun = !w.isInRun && w.layer.points != nil && time.Since(w.runEnded) > stalledCooldown
 	d.wake()
 }
 

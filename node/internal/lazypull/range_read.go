@@ -136,6 +136,9 @@ func (s *Starter) openRange(ctx context.Context, c *pendingLayer, r blobfetch.Ra
 			io.Closer
 		}{io.NewSectionReader(f, r.From, r.Len()), f}, nil
 	}
+	if c.blocks != nil {
+		return s.openBlocks(ctx, c, r)
+	}
 	want := blobfetch.Urgent{Range: r}
 	for _, holder := range c.knownHolders() {
 		want.Holders = append(want.Holders, string(holder))

@@ -97,7 +97,7 @@ func (s *Starter) prefetch(ctx context.Context, layers []*pendingLayer) {
 	}
 	var all []layerRead
 	for _, c := range layers {
-		if !s.readsBlob(c) {
+		if c.points == nil {
 			s.downloader.connectHolders(c) // so that the first read need not wait for that
 		} else if c.isResumed {
 			s.refreshHolders(c)

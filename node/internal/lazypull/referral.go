@@ -68,7 +68,7 @@ func (s *Starter) relayPiece(to peer.ID, layer digest.Digest, piece int) ([]byte
 	defer cancel()
 	s.downloader.await(ctx, c, piece)
 	b, err := s.readPiece(c, piece)
-	if _, ok := c.fromBlob.Load(piece); ok { // MayRelay knows only on what terms members have sent pieces
+	if _, ok := c.fromBlob.Load(piece); ok && c.claim != nil { // MayRelay knows only on what terms members have sent pieces
 		return nil, errdefs.ErrNotFound
 	}
 	return b, err

@@ -20,7 +20,7 @@ const maxOpenLayers = 24
 
 // A servedLayer is a stored layer that a stream has open.
 type servedLayer struct {
-	files []*os.File
+	files []*os.File    // the first is the layer
 	blob  digest.Digest // the layer, or its seekable copy
 	tar   io.ReaderAt
 	size  int64

@@ -41,7 +41,7 @@ func (s *Starter) verifyLocal(ctx context.Context, all []*layer) (missing []*lay
 	}
 	for _, l := range all {
 		if !l.Whole && !slices.Contains(missing, l) {
-			if err := s.verifyLayer(ctx, l.Mount); err != nil {
+			if err := s.verifyStored(ctx, l.Mount); err != nil {
 				return nil, err
 			}
 			l.Whole = true
@@ -73,6 +73,19 @@ var (
 	errIndexMismatch = fmt.Errorf("%w: it has other files than its index", errMismatch)
 	errPieceMismatch = fmt.Errorf("%w: it has other bytes than its piece hashes", errMismatch)
 )
+
+// verifyStored is verifyLayer, but spares the node a tar if it has indexed the layer and the mount service makes its own.
+func (s *Starter) verifyStored(ctx context.Context, m Mount) error {
+	s.mu.Lock()
+	serviceInflates := m.Chain != "" && m.Packed != "" && s.service.verdicts != nil
+	s.mu.Unlock()
+	t, isIndexed := s.deps.Indexer.SavedTar(m.blob())
+	if serviceInflates && isIndexed &&
+		t.Digest.String() == m.Digest && t.Size == m.Size && digest.FromBytes(t.Index).String() == m.Index {
+		return nil
+	}
+	return s.verifyLayer(ctx, m)
+}
 
 // verifyLayer unpacks a local layer if necessary, and compares its tar with the signed index.
 func (s *Starter) verifyLayer(ctx context.Context, m Mount) (err error) {

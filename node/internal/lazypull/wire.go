@@ -29,7 +29,7 @@ import (
 //	response  FORM(1) LENGTH(4) BYTES
 //
 // FORM is 0 if the data is not available, 1 for plain bytes, 2 for a zstd frame, and 3 for the peer ID of another
-// downloader that has the piece. All responses refer to the uncompressed tar. Responses are untrusted: the author
+// downloader that has the piece. Pieces are those of the uncompressed tar. Responses are untrusted: the author
 // signs the file index and the info dictionary that verifies pieces. The read order is only a hint.
 const StreamMagic = 'e'
 
@@ -48,6 +48,7 @@ const (
 	// that answers also serves urgent ranges of the blob.
 	opPoints = 'r'
 	opWindow = 'w' // requests OFFSET(8) WINDOW of the resume point whose index is PIECE
+	opBlock  = 'b' // requests the blockSize bytes of the blob itself whose index is PIECE
 )
 
 const (

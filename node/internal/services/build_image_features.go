@@ -31,6 +31,7 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		Upstream:     s.Puller,
 		Key:          f.PeerKey,
 		Previewed:    s.Fetcher.Previewed,
+		OpenPrefill:  s.Transfers.OpenPrefill,
 		Aliases:      deps.Store.NamesOf,
 		IsThirdParty: s.Puller.IsThirdParty,
 		Discard:      s.Collector.Discard,

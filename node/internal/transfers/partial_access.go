@@ -35,10 +35,17 @@ func (t *Transfers) ResetPartial(d digest.Digest) error {
 	return t.Origins.ForgetPartial(d)
 }
 
-// ClaimForRelease prepares d's partial file for a download that verifies each piece against a release. The caller
-// holds d's BlobLock.
+// ClaimForRelease prepares d's partial file for a download that verifies each piece against a release. It deletes private
+// bytes, because the author chooses the hashes with which they would be compared, and sees what matched. The caller holds
+// d's BlobLock.
 func (t *Transfers) ClaimForRelease(d digest.Digest) error {
-	if o, ok := t.Origins.OfPartial(d); ok && o != t.Origins.Release() {
+	o, ok := t.Origins.OfPartial(d)
+	if ok && o.Scope < access.Network {
+		if err := t.deps.Blobs.DropPartial(d); err != nil {
+			return err
+		}
+	}
+	if ok && o != t.Origins.Release() {
 		if err := t.ResetPartial(d); err != nil {
 			return err
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"sync"
 
 	"github.com/opencontainers/go-digest"
 
@@ -32,6 +33,7 @@ type Transfers struct {
 	deps         Deps
 	log          *slog.Logger
 	listings     *cache.LRU[digest.Digest, listing]
+	prefills     sync.Map   // the open *Prefill of each blob
 	PullConfig   PullConfig // the settings for pulls, with defaults applied
 	BlobLock     KeyedMutex // one download of a digest at a time
 	Fetches      TransferList

@@ -10,9 +10,11 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/mountpaths"
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -87,6 +89,32 @@ func TestCtrMixedLayers(t *testing.T) {
 	l.throttle(fullSpeed)
 	must(t, pull.Wait())
 	tool.New(t, "ctr").Must("-n", "moby", "images", "tag", image, app)
+	mounted := l.tree(mountpaths.SnapshotterName)
+	l.awaitOrdinary()
+	l.wantOrdinaryTree(mounted)
+}
+
+// The node has cached one layer of an image that starts early. Only the service makes a tar of it.
+func TestCtrCachedLayer(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newCtrLab(t)
+	top := imageOn(t, l.base, "app").Blobs[2]
+	repo, blob := "http://"+l.node.Addresses.Registry+"/v2/registry.example/org/app/", digest.FromBytes(top.Data)
+	has := func(dir string, d digest.Digest) bool {
+		_, err := os.Stat(filepath.Join(l.node.Home(), dir, d.Encoded()))
+		return err == nil
+	}
+	fixture.Get(t, repo+"manifests/1")
+	fixture.Get(t, repo+"blobs/"+blob.String())
+	testnet.Await(t, "the layer's index", func() bool { return has("chunks/tars", blob) })
+	must(t, ctrPull(t, app).Run())
+	awaitMounts(t, l.node, "three mounts", func(m api.MountsStatus) bool { return len(m.Layers) == 3 })
+	if !has("blobs/sha256", blob) || has("blobs/sha256", top.DiffID) {
+		t.Error("the node lacks the layer, or has made a tar of it")
+	}
 	mounted := l.tree(mountpaths.SnapshotterName)
 	l.awaitOrdinary()
 	l.wantOrdinaryTree(mounted)

@@ -1,6 +1,10 @@
 package main_test
 
-import "strings"
+import (
+	"path"
+	"slices"
+	"strings"
+)
 
 // A rule describes a package and those below it, and limits their imports.
 type rule struct {
@@ -8,12 +12,18 @@ type rule struct {
 	layer int
 	does  string
 	// imports lists the rows that the package may import, besides those below internal/. A tilde stands for
-	// node/internal/.
+	// the folders before the name of a package below node/internal.
 	imports string
 }
 
 func (r rule) allowed() []string {
-	return strings.Fields(strings.ReplaceAll(r.imports, "~", "node/internal/"))
+	names := strings.Fields(r.imports)
+	for _, row := range rules {
+		if i := slices.Index(names, "~"+path.Base(row.name)); i >= 0 && within(row.name, "node/internal") {
+			names[i] = row.name
+		}
+	}
+	return names
 }
 
 // base is what every service may import.

@@ -1,6 +1,6 @@
 package node
 
-import "github.com/dockchains/dockchain/node/internal/views"
+import "github.com/dockchains/dockchain/node/internal/serve/views"
 
 // Addresses returns the addresses that the node is listening on.
 func (n *Node) Addresses() views.Addresses {

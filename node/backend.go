@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/node/exchange"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/trustpolicy"
-	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
 // backend implements [api.Backend]. It adds the methods that only the HTTP API has. It overrides none, so that the Go

@@ -8,8 +8,8 @@ import (
 	"os"
 
 	"github.com/dockchains/dockchain/node/backup"
-	"github.com/dockchains/dockchain/node/internal/authorkeys"
-	"github.com/dockchains/dockchain/node/internal/datadir"
+	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
+	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 )
 
 // Backup writes a backup to w, in the format of package backup. It includes the image blobs if images is true. The

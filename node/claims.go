@@ -1,7 +1,7 @@
 package node
 
 import (
-	"github.com/dockchains/dockchain/node/internal/claims"
+	"github.com/dockchains/dockchain/node/internal/author/claims"
 )
 
 // NamesConfig controls the verification of names, such as domains, that authors claim.

@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/dirtree"
-	"github.com/dockchains/dockchain/node/internal/datadir"
+	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 )
 
 // withDataDir calls use with an offline node.

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/datadir"
+	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 )
 
 func TestNetworkIsRemembered(t *testing.T) {

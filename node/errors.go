@@ -1,7 +1,7 @@
 package node
 
 import (
-	"github.com/dockchains/dockchain/node/internal/datadir"
+	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 	"github.com/dockchains/dockchain/node/store"
 )
 

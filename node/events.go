@@ -7,7 +7,7 @@ import (
 	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/listeners"
+	"github.com/dockchains/dockchain/node/internal/serve/listeners"
 	"github.com/dockchains/dockchain/node/notify"
 	"github.com/dockchains/dockchain/typed"
 )

@@ -8,8 +8,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/datadir"
-	"github.com/dockchains/dockchain/node/internal/healing"
+	"github.com/dockchains/dockchain/node/internal/storage/datadir"
+	"github.com/dockchains/dockchain/node/internal/storage/healing"
 )
 
 // ErrRestart means that [Node.Run] has ended because the node must be closed and opened again. It has found damage in

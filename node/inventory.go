@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/node/internal/storage/retention"
 )
 
 // Images lists the local images. The disk usage totals include unfinished downloads and the database.

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/journalcopies"
+	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
 	"github.com/dockchains/dockchain/node/journal"
 	journals "github.com/dockchains/dockchain/node/journal/copies"
 	"github.com/dockchains/dockchain/p2p"

@@ -3,8 +3,8 @@ package node
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/linkhints"
+	"github.com/dockchains/dockchain/node/internal/network/linkhints"
+	"github.com/dockchains/dockchain/node/internal/release/images"
 )
 
 // peerHints returns this node's addresses for magnet links.

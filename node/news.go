@@ -6,8 +6,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/engine"
-	"github.com/dockchains/dockchain/node/internal/imageio"
-	"github.com/dockchains/dockchain/node/internal/news"
+	"github.com/dockchains/dockchain/node/internal/events/news"
+	"github.com/dockchains/dockchain/node/internal/release/imageio"
 )
 
 // NewsConfig selects the images to check for updates and revocations, and the endpoints to notify.

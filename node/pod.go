@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"github.com/dockchains/dockchain/internal/podcheck"
-	"github.com/dockchains/dockchain/node/internal/machine"
+	"github.com/dockchains/dockchain/node/internal/cache/machine"
 )
 
 // withPod adds to the registry's handler what a node in a pod serves.

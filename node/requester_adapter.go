@@ -5,7 +5,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 )
 
 // requesterAdapter connects the registry to the services that must know who asks.

@@ -10,10 +10,10 @@ import (
 
 	"github.com/dockchains/dockchain/internal/ports"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/authorkeys"
-	"github.com/dockchains/dockchain/node/internal/datadir"
-	"github.com/dockchains/dockchain/node/internal/listeners"
-	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
+	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/serve/listeners"
+	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 	"github.com/dockchains/dockchain/p2p"
 )
 

@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/node/internal/datadir"
-	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 )
 
 // siteConfig returns Config.Site, with the host name as the default machine name shown to other site members.

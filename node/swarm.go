@@ -6,8 +6,8 @@ import (
 	"net/netip"
 
 	"github.com/dockchains/dockchain/node/bandwidth"
-	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
+	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 

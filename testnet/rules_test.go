@@ -65,10 +65,10 @@ var groups = []struct {
 			~trustpolicy ~views`},
 		{"internal/loader", 5, "has Docker pull the images that a node follows; can run apart from the node", `
 			node/api node/engine`},
-		{"internal/mounts", 5, "the service that mounts layers for early starts, as root: FUSE, loop devices, EROFS", `
-			internal/piecehash internal/snapshotter node/api p2p/swarm/metainfo`},
-		{"internal/snapshotter", 1, "a snapshotter and a differ for containerd, whose layers are mounted tars", ""},
-		{"internal/piecehash", 1, "compares a complete file with its piece hashes", "p2p/swarm/metainfo"},
+		{"internal/early/mounts", 5, "the service that mounts layers for early starts, as root: FUSE, loop devices, EROFS", `
+			internal/early/piecehash internal/early/snapshotter node/api p2p/swarm/metainfo`},
+		{"internal/early/snapshotter", 1, "a snapshotter and a differ for containerd, whose layers are mounted tars", ""},
+		{"internal/early/piecehash", 1, "compares a complete file with its piece hashes", "p2p/swarm/metainfo"},
 		{"cmd/release", 6, "release files: programs, packages, checksums", ""},
 		{"cmd/release/image", 6, "writes the container image", ""},
 	}},
@@ -82,18 +82,18 @@ var groups = []struct {
 			~lazypull ~members ~mirror ~multinet ~news ~peers ~retention ~sealing ~talk ~transfers ~trustpolicy
 			~overview ~views`},
 		{"node/web", 4, "the page: three files that use only `/api/v1`", ""},
-		{"node/internal/actions", 3, "requests with steps in several services, for the Go API and the HTTP API", base + `
+		{"node/internal/serve/actions", 3, "requests with steps in several services, for the Go API and the HTTP API", base + `
 			~authorlog ~claims ~guests ~imagediff ~images ~remotesearch ~retention ~talk ~trustpolicy ~views`},
-		{"node/internal/views", 3, "queries that combine several services: search, status, statistics", base + `
+		{"node/internal/serve/views", 3, "queries that combine several services: search, status, statistics", base + `
 			node/journal ~authorlog ~claims ~images ~journalcopies ~members ~mirror ~news ~retention ~talk
 			~remotesearch ~trustpolicy`},
-		{"node/internal/overview", 3, "problems, traffic and images at risk, for a node or its site", base + `
+		{"node/internal/serve/overview", 3, "problems, traffic and images at risk, for a node or its site", base + `
 			~mirror ~retention ~views`},
-		{"node/internal/guests", 3, "a read-only registry and pages for people without a node", base + `
+		{"node/internal/serve/guests", 3, "a read-only registry and pages for people without a node", base + `
 			node/markdown ~authorlog ~images ~mirror ~views`},
-		{"node/internal/listeners", 5, "sockets, and which remote clients they serve", `
+		{"node/internal/serve/listeners", 5, "sockets, and which remote clients they serve", `
 			node/api node/upstream p2p p2p/reach typed ~errdefs`},
-		{"node/internal/metrics", 5, "the Prometheus metrics, as tables", `
+		{"node/internal/serve/metrics", 5, "the Prometheus metrics, as tables", `
 			ledger node/bandwidth node/engine node/journal node/notify node/upstream p2p p2p/swarm ~authorlog
 			~lazypull ~mirror ~news ~retention ~timestamps ~transfers ~views`},
 		{"node/internal/errdefs", 3, "the errors that people can meet, with codes and hints", `
@@ -104,28 +104,28 @@ var groups = []struct {
 	{"Getting images", []rule{
 		{"node/internal/pull", 3, "the entry for every pull and fetch: name, blocks, rules, source", base + `
 			~authorlog ~images ~mirror`},
-		{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", base + `
+		{"node/internal/release/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", base + `
 			~blobfetch node/chunks p2p/press p2p/swarm ~authorlog ~descriptions ~contentstore ~docfetch ~keeper ~remotesearch`},
-		{"node/internal/mirror", 3, "the pull-through cache for other registries: tags, neighbours, sites, signatures, sharing", base + `
+		{"node/internal/cache/mirror", 3, "the pull-through cache for other registries: tags, neighbours, sites, signatures, sharing", base + `
 			p2p/swarm ~authorlog ~blobfetch ~contentstore ~docfetch ~images ~login ~machine ~response`},
-		{"node/internal/blobfetch", 0, "schedules the ranges of a download between registry connections and peers", ""},
+		{"node/internal/cache/blobfetch", 0, "schedules the ranges of a download between registry connections and peers", ""},
 		{"node/internal/access", 2, "who may read a blob: origins, requesters and the one check", `
 			node/blobs node/image node/kv node/upstream ~login ~response`},
 		{"node/internal/lazypull", 3, "early starts: which layers are mounted, and the pieces that containers wait for", base + `
-			internal/piecehash ~authorlog ~blobfetch ~images ~login ~pull`},
+			internal/early/piecehash ~authorlog ~blobfetch ~images ~login ~pull`},
 		{"node/internal/transfers", 3, "downloads that clients share; the lists of fetches and pulls; saved traffic", `
 			node/blobs node/image node/kv node/store node/upstream p2p/swarm ~access ~blobfetch ~clock ~errdefs
 			~login ~response`},
-		{"node/internal/docfetch", 3, "requests a small document from its holders, and verifies its digest", `
+		{"node/internal/network/docfetch", 3, "requests a small document from its holders, and verifies its digest", `
 			reputation ~errdefs`},
 		{"node/upstream", 1, "requests manifests and blobs from other registries, in ranges", `
 			node/image p2p/reach typed ~login ~machine ~response`},
-		{"node/internal/response", 0, "reads the error responses of registries and of their proxies", ""},
-		{"node/internal/machine", 0, "a machine's name servers, CAs and containerd mirrors, for a node in a pod", ""},
-		{"node/internal/login", 0, "answers login requests of registries: passwords and tokens by host", `
+		{"node/internal/cache/response", 0, "reads the error responses of registries and of their proxies", ""},
+		{"node/internal/cache/machine", 0, "a machine's name servers, CAs and containerd mirrors, for a node in a pod", ""},
+		{"node/internal/cache/login", 0, "answers login requests of registries: passwords and tokens by host", `
 			typed`},
 		{"node/chunks", 0, "cuts layers into chunks that survive small changes, and finds them in old layers; pure", ""},
-		{"internal/layerindex", 0, "lists the files in a layer's tar, and writes an EROFS image of that list", ""},
+		{"internal/early/layerindex", 0, "lists the files in a layer's tar, and writes an EROFS image of that list", ""},
 	}},
 	{"Importing, exporting and comparing images", []rule{
 		{"node/image", 0, "references, manifests, file lists of torrents; no I/O", `
@@ -138,60 +138,60 @@ var groups = []struct {
 			ledger node/engine node/gpg node/people node/transport ~authorlog ~trustpolicy`},
 		{"node/lent", 2, "files that a command opens and passes to the node over its unix socket", `
 			node/transport`},
-		{"node/internal/imageio", 5, "connects the services to layouts, archives, registries and the Docker Engine", `
+		{"node/internal/release/imageio", 5, "connects the services to layouts, archives, registries and the Docker Engine", `
 			node/api node/blobs node/engine node/image node/lent node/transport node/upstream ~authorlog ~errdefs
 			~images ~trustpolicy`},
-		{"node/internal/imagediff", 3, "compares images, finds their sources, and writes the scripts that build them again", base + `
+		{"node/internal/release/imagediff", 3, "compares images, finds their sources, and writes the scripts that build them again", base + `
 			node/transport ~authorlog ~fsdiff ~images ~mirror ~pull ~trustpolicy`},
-		{"node/internal/fsdiff", 0, "compares what two lists of layers unpack to; pure", ""},
+		{"node/internal/release/fsdiff", 0, "compares what two lists of layers unpack to; pure", ""},
 	}},
 	{"Authors and their logs", []rule{
 		{"ledger", 0, "Merkle logs, checkpoints, proofs and the verdict; below it witnesses, tiles, timestamps, quotas", ""},
-		{"node/internal/authorlog", 3, "logs of all authors: verdict, names, quotas, gossip, forks, witnesses, and signing for this node's author", base + `
+		{"node/internal/author/authorlog", 3, "logs of all authors: verdict, names, quotas, gossip, forks, witnesses, and signing for this node's author", base + `
 			~descriptions ~keeper ~notices ~sealed`},
-		{"node/internal/keeper", 3, "uploads to the node that keeps an author's releases, and turns at signing", base + `
+		{"node/internal/release/keeper", 3, "uploads to the node that keeps an author's releases, and turns at signing", base + `
 			node/chunks`},
 		{"internal/keepers", 0, "the setting keeper, and the key for CI", "typed"},
-		{"node/internal/descriptions", 3, "finds the title, description and README that a release inherits", base},
-		{"node/internal/notices", 3, "keeps heads, revocations and evidence of forks in the DHT", base},
+		{"node/internal/search/descriptions", 3, "finds the title, description and README that a release inherits", base},
+		{"node/internal/author/notices", 3, "keeps heads, revocations and evidence of forks in the DHT", base},
 		{"index", 1, "catalogue and full-text search; can be rebuilt", `
 			ledger typed`},
-		{"node/internal/remotesearch", 3, "asks index nodes about the logs that this node left out, and answers as one", `
+		{"node/internal/search/remotesearch", 3, "asks index nodes about the logs that this node left out, and answers as one", `
 			index ledger node/image node/upstream p2p reputation ~authorlog ~descriptions ~errdefs ~peers`},
-		{"node/internal/identity", 3, "this node's author, and other nodes that run with its keys", `
+		{"node/internal/author/identity", 3, "this node's author, and other nodes that run with its keys", `
 			ledger`},
-		{"node/internal/authorkeys", 4, "the author's key files, also for several key holders", `
+		{"node/internal/author/authorkeys", 4, "the author's key files, also for several key holders", `
 			ledger node/journal typed ~authorlog ~identity`},
-		{"node/internal/claims", 3, "checks the domains and accounts that authors claim, and remembers whom they name", base + `
+		{"node/internal/author/claims", 3, "checks the domains and accounts that authors claim, and remembers whom they name", base + `
 			p2p/reach ~authorlog ~machine ~mirror`},
 		{"internal/nameproof", 0, "the names that authors can claim, and the files and images that prove them", `
 			ledger typed`},
 		{"internal/intoto", 0, "finds in-toto statements in DSSE envelopes and Sigstore bundles", ""},
-		{"node/internal/timestamps", 3, "gets this node's log and journal timestamped by authorities and Bitcoin", base + `
+		{"node/internal/author/timestamps", 3, "gets this node's log and journal timestamped by authorities and Bitcoin", base + `
 			node/journal ~authorlog ~views`},
-		{"node/internal/talk", 3, "questions and answers about repositories: who sees which, and private texts", base + `
+		{"node/internal/events/talk", 3, "questions and answers about repositories: who sees which, and private texts", base + `
 			~attachments ~authorlog`},
-		{"node/internal/sealing", 3, "seals, opens and discloses documents and the days of journals", base + `
+		{"node/internal/author/sealing", 3, "seals, opens and discloses documents and the days of journals", base + `
 			node/journal ~attachments ~authorlog ~sealed`},
-		{"node/internal/sealed", 3, "formats of sealed documents and journals: age files, trustees' parts, disclosures", `
+		{"node/internal/author/sealed", 3, "formats of sealed documents and journals: age files, trustees' parts, disclosures", `
 			ledger`},
-		{"node/internal/attachments", 3, "stores and serves small documents that log entries name by digest", `
+		{"node/internal/release/attachments", 3, "stores and serves small documents that log entries name by digest", `
 			reputation ~docfetch ~errdefs ~peers`},
 	}},
 	{"Trust and privacy", []rule{
-		{"node/internal/trustpolicy", 3, "whether the user's rules allow an image; the standing of images", base + `
+		{"node/internal/author/trustpolicy", 3, "whether the user's rules allow an image; the standing of images", base + `
 			node/transport ~authorlog ~images ~mirror ~pull ~remotesearch`},
 		{"node/people", 1, "`trust.toml`: people, their keys, and rules for signatures", `
 			ledger node/image node/upstream typed`},
 		{"node/gpg", 1, "signs with the user's own GnuPG, in the user's terminal", `
 			ledger typed`},
 		{"reputation/runs", 0, "how images ran: events, kinds of ends, standing; pure", ""},
-		{"node/internal/members", 3, "private networks: invitations, the member list, admission of peers and logs", base + `
+		{"node/internal/network/members", 3, "private networks: invitations, the member list, admission of peers and logs", base + `
 			p2p ~authorlog`},
-		{"node/internal/multinet", 3, "finds the network of a digest or an id, and applies blocks to all networks", `
+		{"node/internal/network/multinet", 3, "finds the network of a digest or an id, and applies blocks to all networks", `
 			ledger node/blobs node/image node/store p2p/swarm/metainfo typed ~authorlog ~errdefs ~retention ~talk
 			~trustpolicy`},
-		{"node/internal/leakcheck", 4, "keeps layers of private networks from being published", `
+		{"node/internal/network/leakcheck", 4, "keeps layers of private networks from being published", `
 			node/blobs ~errdefs ~members ~retention`},
 	}},
 	{"Network", []rule{
@@ -201,12 +201,12 @@ var groups = []struct {
 			p2p/lan p2p/lanes p2p/press p2p/reach p2p/swarm/metainfo`},
 		{"p2p/swarm/metainfo", 0, "info dicts, infohashes, magnet links, .torrent files; pure", `
 			p2p/lanes`},
-		{"node/internal/peers", 3, "requests to other nodes: wire format, effects on their reputation", `
+		{"node/internal/network/peers", 3, "requests to other nodes: wire format, effects on their reputation", `
 			ledger node/image p2p/swarm p2p/swarm/metainfo reputation ~clock ~errdefs`},
 		{"reputation", 0, "turns observations of peers into scores; pure, clock injected", ""},
 		{"node/bandwidth", 1, "the limits that apply now: configuration, schedule, the user's changes", `
 			node/kv p2p/swarm typed`},
-		{"node/internal/linkhints", 4, "the node's addresses for magnet links", ""},
+		{"node/internal/network/linkhints", 4, "the node's addresses for magnet links", ""},
 		{"p2p/lan", 0, "which addresses are on the local network", ""},
 		{"p2p/mdns", 0, "multicast DNS that follows the network interfaces", `
 			p2p/lan`},
@@ -215,11 +215,11 @@ var groups = []struct {
 		{"p2p/press", 0, "adaptive compression", ""},
 	}},
 	{"Storage", []rule{
-		{"node/internal/retention", 3, "pins, garbage collection, background fetches, donated space, loading into Docker", base + `
+		{"node/internal/storage/retention", 3, "pins, garbage collection, background fetches, donated space, loading into Docker", base + `
 			~authorlog ~contentstore ~images ~mirror ~pull ~trustpolicy`},
-		{"node/internal/scrub", 3, "finds damaged blobs in the background, and has them downloaded again", `
+		{"node/internal/storage/scrub", 3, "finds damaged blobs in the background, and has them downloaded again", `
 			node/blobs node/kv ~contentstore`},
-		{"node/internal/contentstore", 2, "uses the layers in containerd's content store instead of the node's own copies", `
+		{"node/internal/storage/contentstore", 2, "uses the layers in containerd's content store instead of the node's own copies", `
 			node/blobs node/image node/kv`},
 		{"node/blobs", 0, "content files: stage, verify, sync, rename; quota, garbage collection", ""},
 		{"node/store", 2, "the Badger database; each owner has a key prefix and a file; below it the check of its checksums", `
@@ -227,21 +227,21 @@ var groups = []struct {
 		{"node/kv", 0, "the part of the database that other packages see", ""},
 		{"node/backup", 2, "writes data directories to encrypted files, and restores them", `
 			node/blobs node/store`},
-		{"node/internal/datadir", 4, "creates and restores data directories", `
+		{"node/internal/storage/datadir", 4, "creates and restores data directories", `
 			node/backup ~authorkeys`},
-		{"node/internal/healing", 4, "what a node does about damaged files and a lost database", `
+		{"node/internal/storage/healing", 4, "what a node does about damaged files and a lost database", `
 			ledger node/blobs node/image p2p typed ~authorkeys`},
 	}},
 	{"Events", []rule{
 		{"node/journal", 3, "the journal of containers and images, which witnesses cosign", `
 			ledger node/kv reputation/runs typed ~webhook`},
-		{"node/internal/journalcopies", 3, "copies of this machine's journal on other nodes, and of theirs here", base + `
+		{"node/internal/events/journalcopies", 3, "copies of this machine's journal on other nodes, and of theirs here", base + `
 			node/journal ~authorlog ~sealing`},
-		{"node/internal/news", 3, "news of the images on this machine: revoked, frozen, newer, moved", base + `
+		{"node/internal/events/news", 3, "news of the images on this machine: revoked, frozen, newer, moved", base + `
 			node/journal ~authorlog ~images`},
 		{"node/notify", 4, "registry notifications in and out, statistics", `
 			node/kv ~errdefs ~views ~webhook`},
-		{"node/internal/webhook", 0, "the HTTP client that posts events to endpoints", ""},
+		{"node/internal/events/webhook", 0, "the HTTP client that posts events to endpoints", ""},
 	}},
 	{"Small libraries", []rule{
 		{"typed", 0, "forgiving parsers for what people type and save: words, sizes, times, addresses, text files", ""},
@@ -263,11 +263,11 @@ var groups = []struct {
 		{"internal/diskspace", 0, "the size and free space of a file system", ""},
 		{"internal/tags", 0, "orders image tags as versions", ""},
 		{"internal/units", 0, "formats sizes and durations", ""},
-		{"internal/mountpaths", 0, "the names and paths of the mount service", ""},
+		{"internal/early/mountpaths", 0, "the names and paths of the mount service", ""},
 		{"internal/filetype", 0, "recognizes saved error pages, Git LFS pointers and other wrong files", ""},
 		{"internal/theme", 0, "the style sheet that the page and guests' pages share", ""},
 		{"internal/lazyregexp", 0, "regular expressions, compiled at their first use", ""},
-		{"internal/gzipat", 0, "random access to the contents of a gzip file", ""},
+		{"internal/early/gzipat", 0, "random access to the contents of a gzip file", ""},
 		{"internal/keypair", 0, "loads TLS certificate chains, in any order, with their keys", `
 			typed`},
 		{"internal/passphrase", 0, "normalizes passphrases and other secrets, however they were typed or saved", ""},
@@ -307,7 +307,7 @@ var groups = []struct {
 			testnet/internal/simnet`},
 		{"internal/testenv", 0, "the environment of tests; below it throw-away Debian machines with two generations of clients", ""},
 		{"node/internal/nodetest", 3, "real stores and authors for unit tests", base},
-		{"node/internal/authorlog/authorlogtest", 3, "the logs of an offline node, for tests of other packages", `
+		{"node/internal/author/authorlog/authorlogtest", 3, "the logs of an offline node, for tests of other packages", `
 			ledger ~authorlog ~clock ~nodetest ~peers ~transfers`},
 	}},
 }

@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/early/mountpaths"
+	"github.com/dockchains/dockchain/internal/early/mounts"
 	"github.com/dockchains/dockchain/internal/lazyregexp"
-	"github.com/dockchains/dockchain/internal/mountpaths"
-	"github.com/dockchains/dockchain/internal/mounts"
 	"github.com/dockchains/dockchain/node/api"
 )
 

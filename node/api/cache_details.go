@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
 // CacheDetails are the signatures of a cached image, and the members that have it.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/imagediff"
+	"github.com/dockchains/dockchain/node/internal/release/imagediff"
 )
 
 // Types for comparing and rebuilding images.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/journal"
 )
 

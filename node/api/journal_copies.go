@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/journalcopies"
-	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
 // Types for journal replication: its status, and the merged entries of several machines.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/news"
+	"github.com/dockchains/dockchain/node/internal/events/news"
 )
 
 // Types for news about local images, such as revocations and newer versions.

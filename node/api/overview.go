@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/overview"
+	"github.com/dockchains/dockchain/node/internal/serve/overview"
 )
 
 // Overview describes the cache of one node or of its site.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
 // Types for the repositories of the local registry.

@@ -7,7 +7,7 @@ import (
 	"net/url"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/node/internal/storage/retention"
 )
 
 // Types for pins, garbage collection and disk usage.

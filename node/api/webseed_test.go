@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/release/images"
 )
 
 type oneFile struct{ block chan struct{} }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/release/images"
 )
 
 // withLeases adapts importers that write to store directly. Their blobs are known only once they return, so until then

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/exchange/internal/compat"
-	"github.com/dockchains/dockchain/node/internal/journalcopies"
+	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
 	"github.com/dockchains/dockchain/node/journal"
 	"github.com/dockchains/dockchain/node/journal/copies"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/sockets"
-	"github.com/dockchains/dockchain/node/internal/webhook"
+	"github.com/dockchains/dockchain/node/internal/events/webhook"
 )
 
 // Config sets the limits on stored statistics and the webhook endpoints. Zero fields get their defaults.

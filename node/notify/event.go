@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
-	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
 // Event is one push, pull, mount or delete in a registry's notification, with the fields that CNCF Distribution v2 and

@@ -7,7 +7,7 @@ import (
 	"net"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
 // Observe records an event of the local registry. For a push, mount or delete, it returns once the event is durable.

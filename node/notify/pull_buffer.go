@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
 // Local pulls are frequent and need not be counted synchronously, so they are buffered in memory and written together.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
 // webhookFormats returns the parsers for registries that have their own webhook format. Each format

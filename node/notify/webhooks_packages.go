@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
 // packagePayload is the package object in a GitHub, Gitea or Forgejo webhook. GitHub nests the version in

@@ -3,7 +3,7 @@ package registry
 import (
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
 func TestPublishedPushNamesAudience(t *testing.T) {

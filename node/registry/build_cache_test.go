@@ -7,7 +7,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
 const cacheConfig = "application/vnd.buildkit.cacheconfig.v0"

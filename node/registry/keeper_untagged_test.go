@@ -6,7 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/node/internal/storage/retention"
 )
 
 // On request, untagged manifests are collected with their unshared blobs. Children and referrers of kept manifests

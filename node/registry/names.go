@@ -8,7 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 )
 
 // These patterns are anchored, and RE2 matches untrusted input in linear time.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/mirror"
 )
 
 // Referrers lists and publishes the OCI referrers of images, such as signatures, SBOMs and attestations.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 

@@ -18,8 +18,8 @@ import (
 //	upstream/…   cached responses of upstream registries, pulls
 //	bandwidth/…  bandwidth limits set at run time
 //	storage/…    retention: pins, followed repositories, times of last use
-//	sharing/…    node/internal/mirror: shared images from other registries
-//	standing/…   node/internal/trustpolicy: authors of the images that ran locally
+//	sharing/…    node/internal/cache/mirror: shared images from other registries
+//	standing/…   node/internal/author/trustpolicy: authors of the images that ran locally
 const (
 	registryPrefix = "registry/"
 	notifyPrefix   = "notify/"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/response"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
 )
 
 // drainTimeout limits the wait for the end of a response whose content has been read.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/keypair"
-	"github.com/dockchains/dockchain/node/internal/machine"
+	"github.com/dockchains/dockchain/node/internal/cache/machine"
 	"github.com/dockchains/dockchain/typed"
 )
 

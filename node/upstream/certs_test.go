@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/machine"
+	"github.com/dockchains/dockchain/node/internal/cache/machine"
 )
 
 // serveTLS is serve with a certificate that nobody vouches for.

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/login"
-	"github.com/dockchains/dockchain/node/internal/machine"
+	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/internal/cache/machine"
 )
 
 const dialTimeout = 10 * time.Second

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/internal/cache/login"
 )
 
 // PrivateHeader is set on every response from the registry of a private dockchain network. It marks the content as

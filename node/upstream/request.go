@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/internal/login"
-	"github.com/dockchains/dockchain/node/internal/response"
+	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
 )
 
 const maxRedirects = 5

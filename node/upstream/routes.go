@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/login"
-	"github.com/dockchains/dockchain/node/internal/machine"
-	"github.com/dockchains/dockchain/node/internal/response"
+	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/internal/cache/machine"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
 )
 
 const (

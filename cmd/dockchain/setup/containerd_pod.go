@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/mountpaths"
+	"github.com/dockchains/dockchain/internal/early/mountpaths"
 )
 
 const (

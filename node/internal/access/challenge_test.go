@@ -3,7 +3,7 @@ package access
 import (
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/login"
+	"github.com/dockchains/dockchain/node/internal/cache/login"
 )
 
 const app, sibling, elsewhere = "team.example/app", "team.example/other", "other.example/app"

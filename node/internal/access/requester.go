@@ -1,6 +1,6 @@
 package access
 
-import "github.com/dockchains/dockchain/node/internal/login"
+import "github.com/dockchains/dockchain/node/internal/cache/login"
 
 // A Role is the kind of a [Requester].
 type Role int

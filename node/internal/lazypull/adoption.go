@@ -6,8 +6,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/layerindex"
-	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/internal/early/layerindex"
+	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 

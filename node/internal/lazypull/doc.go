@@ -1,7 +1,7 @@
 // Package lazypull lets podman and containerd run an image before its layers have been downloaded.
 //
 // When podman requests a manifest, [Starter.Prepare] downloads what is needed to mount the layers: the file indexes
-// that the author signed, and the info dicts that verify each piece. The mount service (package internal/mounts),
+// that the author signed, and the info dicts that verify each piece. The mount service (package internal/early/mounts),
 // which runs as root, mounts the layers and lists them in an image store, so that podman skips them. Meanwhile the
 // image is fetched as usual.
 //

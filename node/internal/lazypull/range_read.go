@@ -6,8 +6,8 @@ import (
 	"io"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/gzipat"
-	"github.com/dockchains/dockchain/node/internal/blobfetch"
+	"github.com/dockchains/dockchain/internal/early/gzipat"
+	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 )
 
 // runTimeout is how long a run waits for the next bytes of its blob.

@@ -3,7 +3,7 @@ package lazypull
 import (
 	"sort"
 
-	"github.com/dockchains/dockchain/internal/layerindex"
+	"github.com/dockchains/dockchain/internal/early/layerindex"
 )
 
 const (

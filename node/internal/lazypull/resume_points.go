@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/gzipat"
+	"github.com/dockchains/dockchain/internal/early/gzipat"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 

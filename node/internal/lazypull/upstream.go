@@ -13,7 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/node/internal/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 )
 
 // No author has signed the pieces of an image from another registry. With Config.Site, a member of the site that has a

@@ -11,8 +11,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/layerindex"
-	"github.com/dockchains/dockchain/internal/piecehash"
+	"github.com/dockchains/dockchain/internal/early/layerindex"
+	"github.com/dockchains/dockchain/internal/early/piecehash"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/blobs"

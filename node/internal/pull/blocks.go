@@ -6,7 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 )
 
 // BlockOf returns the blocklist entry for image d or for the repository name, or nil.

@@ -2,7 +2,7 @@ package services
 
 import (
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 )
 
 // buildAccess loads the repositories that clients pull with their own logins.

@@ -3,7 +3,7 @@ package services
 import (
 	"log/slog"
 
-	"github.com/dockchains/dockchain/node/internal/actions"
+	"github.com/dockchains/dockchain/node/internal/serve/actions"
 )
 
 // Actions are the user's requests that take steps in several services.

@@ -3,10 +3,10 @@ package services
 import (
 	"log/slog"
 
-	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/sealing"
-	"github.com/dockchains/dockchain/node/internal/talk"
-	"github.com/dockchains/dockchain/node/internal/timestamps"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/sealing"
+	"github.com/dockchains/dockchain/node/internal/author/timestamps"
+	"github.com/dockchains/dockchain/node/internal/events/talk"
 )
 
 // buildAuthorFeatures builds the services for timestamps, encrypted documents and discussion threads.

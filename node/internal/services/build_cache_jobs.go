@@ -1,6 +1,6 @@
 package services
 
-import "github.com/dockchains/dockchain/node/internal/mirror"
+import "github.com/dockchains/dockchain/node/internal/cache/mirror"
 
 // buildCacheJobs builds the services that complete cached images, and copy them between members.
 func (s *Services) buildCacheJobs(cfg Config, deps Deps) error {

@@ -4,10 +4,10 @@ import (
 	"log/slog"
 
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/guests"
-	"github.com/dockchains/dockchain/node/internal/imagediff"
+	"github.com/dockchains/dockchain/node/internal/events/news"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
-	"github.com/dockchains/dockchain/node/internal/news"
+	"github.com/dockchains/dockchain/node/internal/release/imagediff"
+	"github.com/dockchains/dockchain/node/internal/serve/guests"
 )
 
 // buildImageFeatures builds the services for lazy pulls, image comparison and notifications about local images, and

@@ -1,8 +1,8 @@
 package services
 
 import (
-	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/keeper"
+	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/keeper"
 )
 
 // buildKeeper builds the service that takes uploads from the authors whom this node follows.

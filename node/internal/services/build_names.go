@@ -3,8 +3,8 @@ package services
 import (
 	"log/slog"
 
-	"github.com/dockchains/dockchain/node/internal/claims"
-	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/author/claims"
+	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
 )
 
 // buildPolicyFile builds the reader of trust.toml, which has the user's names for people as well as the rules.

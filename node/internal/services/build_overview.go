@@ -9,9 +9,9 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/mirror"
-	"github.com/dockchains/dockchain/node/internal/overview"
-	"github.com/dockchains/dockchain/node/internal/views"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/serve/overview"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
 func (s *Services) buildOverview(cfg Config, deps Deps) error {

@@ -1,8 +1,8 @@
 package services
 
 import (
-	"github.com/dockchains/dockchain/node/internal/contentstore"
-	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
+	"github.com/dockchains/dockchain/node/internal/storage/retention"
 )
 
 // buildRetention builds the services that decide which images stay on the disk.

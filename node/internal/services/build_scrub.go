@@ -6,7 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/scrub"
+	"github.com/dockchains/dockchain/node/internal/storage/scrub"
 )
 
 // buildScrubber builds the service that finds damaged blobs. It sets up repairs both for authors' images and for

@@ -1,6 +1,6 @@
 package services
 
-import "github.com/dockchains/dockchain/node/internal/remotesearch"
+import "github.com/dockchains/dockchain/node/internal/search/remotesearch"
 
 // buildRemoteSearch builds the services that ask index nodes, and that answer as one.
 func (s *Services) buildRemoteSearch(cfg Config, deps Deps) error {

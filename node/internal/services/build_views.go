@@ -1,6 +1,6 @@
 package services
 
-import "github.com/dockchains/dockchain/node/internal/views"
+import "github.com/dockchains/dockchain/node/internal/serve/views"
 
 // buildViews builds the queries that combine several services.
 func (s *Services) buildViews(cfg Config, deps Deps) error {

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
 )
 
 // A Task is a long-running goroutine. It returns when ctx ends. An error stops all other tasks.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 )
 
 // A PartialBlob shares the progress of a blob's download with concurrent readers. Registry clients may read the bytes

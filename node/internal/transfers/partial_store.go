@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 )
 
 // A PartialStore is the [blobfetch.Store] that writes a blob's partial file, and shows its progress to the readers of a

@@ -8,9 +8,9 @@ import (
 	"net"
 	"net/http"
 
+	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/login"
-	"github.com/dockchains/dockchain/node/internal/response"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 

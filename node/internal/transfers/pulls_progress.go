@@ -3,7 +3,7 @@ package transfers
 import (
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 )
 
 // rateSamples is how many samples, one a second, the rate of a running pull covers.

@@ -3,7 +3,7 @@ package transfers
 import (
 	"slices"
 
-	"github.com/dockchains/dockchain/node/internal/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 

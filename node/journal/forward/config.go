@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/webhook"
+	"github.com/dockchains/dockchain/node/internal/events/webhook"
 	"github.com/dockchains/dockchain/node/kv"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/webhook"
+	"github.com/dockchains/dockchain/node/internal/events/webhook"
 )
 
 // An endpoint is an Endpoint with its client and its position in the journal.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/mountpaths"
-	"github.com/dockchains/dockchain/internal/mounts"
+	"github.com/dockchains/dockchain/internal/early/mountpaths"
+	"github.com/dockchains/dockchain/internal/early/mounts"
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"

@@ -16,7 +16,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/rootfs"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/internal/mountpaths"
+	"github.com/dockchains/dockchain/internal/early/mountpaths"
 )
 
 // earlyLabel marks the Nodes that the chart's RuntimeClass selects.

@@ -1,0 +1,198 @@
+package mounts
+
+import (
+	"archive/tar"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/early/layerindex"
+	"github.com/dockchains/dockchain/internal/early/snapshotter"
+	"github.com/dockchains/dockchain/node/api"
+)
+
+const (
+	// maxCompleteLayers limits the mounts of complete layers. containerd unpacks any further ones.
+	maxCompleteLayers = 1000
+	// mountFailurePause is how long containerd unpacks all layers after the kernel has refused one.
+	mountFailurePause = 10 * time.Minute
+)
+
+// completeLayers mounts the tars in containerd's snapshots. It implements [snapshotter.Tars], and never waits for the
+// node.
+type completeLayers struct {
+	dir   string
+	state *stateFile
+	log   *slog.Logger
+
+	mu       sync.Mutex
+	layers   map[string]*layer // by ID
+	failedAt time.Time         // when the kernel last refused a mount
+}
+
+// newCompleteLayers mounts the layers of the previous run.
+func newCompleteLayers(dir string, layers map[string]*layer, state *stateFile, log *slog.Logger) *completeLayers {
+	c := &completeLayers{dir: dir, state: state, log: log, layers: layers}
+	c.Prune()
+	for _, l := range layers {
+		l.mounted = isMounted(l.mountPoint(dir))
+		l.isDamaged = !l.mounted && l.Unsynced && !hasDigest(l.File, digest.Digest(l.Digest))
+		if !l.mounted && !l.isDamaged {
+			c.remount(l)
+		}
+	}
+	return c
+}
+
+func hasDigest(path string, want digest.Digest) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	got, err := digest.FromReader(f)
+	return err == nil && got == want
+}
+
+// remount mounts l, or else has it unpacked.
+func (c *completeLayers) remount(l *layer) {
+	if err := c.mount(l); err != nil {
+		l.needsFiles = true
+		c.log.Warn("cannot mount a layer, so it is unpacked", "digest", l.Digest, "err", err)
+	}
+}
+
+func (c *completeLayers) mount(l *layer) error {
+	err := mountComplete(imagePath(c.dir, l.ID), l.File, l.mountPoint(c.dir))
+	l.mounted = err == nil
+	if err != nil {
+		c.failedAt = time.Now()
+	}
+	return err
+}
+
+func (c *completeLayers) HasCapacity() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.layers) < maxCompleteLayers && time.Since(c.failedAt) > mountFailurePause
+}
+
+// completeLayer returns the record of t. To earlier releases it is a layer that has arrived, so after a rollback they
+// mount it and then unpack it.
+func completeLayer(t snapshotter.Tar) *layer {
+	l := &layer{
+		Mount: api.Mount{
+			Chain:      completePrefix + rand.Text(),
+			Digest:     t.DiffID.String(),
+			Size:       t.Size,
+			Packed:     t.Blob.Digest.String(),
+			PackedSize: t.Blob.Size,
+			Whole:      true,
+		},
+		File:       t.Path,
+		Blob:       t.Path,
+		Owner:      uint32(os.Geteuid()),
+		Plain:      true,
+		Nested:     true,
+		Created:    time.Now().UTC(),
+		Namespaces: []string{t.Namespace},
+		Delivered:  true,
+		Unsynced:   true,
+	}
+	l.ID = l.IDFor(t.DiffID)
+	return l
+}
+
+func (c *completeLayers) Mount(t snapshotter.Tar, lowers func() ([]string, error), link func(dir string) error) error {
+	tree, err := layerindex.Parse(t.Index, t.Size)
+	if err != nil {
+		return err
+	}
+	lowers = sync.OnceValues(lowers)
+	tree.Inherit(func(name string) *tar.Header {
+		var dirs []string
+		dirs, err = lowers()
+		return findDir(dirs, name)
+	})
+	if err := errors.Join(err, tree.Nest("diff", nil)); err != nil {
+		return err
+	}
+	l := completeLayer(t)
+	err = writeTree(imagePath(c.dir, l.ID), tree)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.layers[l.ID] = l
+	if err == nil {
+		err = c.save() // first, so that a crash leaves no unknown mount
+	}
+	if err == nil {
+		err = c.mount(l)
+	}
+	if err == nil {
+		err = link(l.filesDir(c.dir))
+	}
+	if err != nil {
+		return errors.Join(err, c.remove(l), c.save())
+	}
+	return nil
+}
+
+func (c *completeLayers) Prune() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var errs []error
+	for _, l := range c.layers {
+		link := snapshotter.LinkOf(l.File)
+		if link == l.filesDir(c.dir) || l.isUnpacking || time.Since(l.hiddenAt) < unlinkedGrace {
+			continue
+		}
+		errs = append(errs, c.remove(l))
+		if !l.hiddenAt.IsZero() { // its snapshot has ordinary files now
+			errs = append(errs, os.RemoveAll(l.File))
+		}
+	}
+	if errs == nil {
+		return
+	}
+	if err := errors.Join(append(errs, c.save())...); err != nil {
+		c.log.Warn("cannot remove a layer", "err", err)
+	}
+}
+
+// remove and save require c.mu.
+func (c *completeLayers) remove(l *layer) error {
+	delete(c.layers, l.ID)
+	return errors.Join(unmount(l.mountPoint(c.dir)), removeLayer(c.dir, l))
+}
+
+func (c *completeLayers) save() error {
+	return c.state.saveComplete(slices.Collect(maps.Values(c.layers)))
+}
+
+// admit is [service.Admit] for the complete layers among dirs. It also returns the others.
+func (c *completeLayers) admit(dirs []string, use snapshotter.Use) (ok bool, others []string, _ error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	ok = true
+	for _, dir := range dirs {
+		switch l := c.layers[layerIDOf(dir)]; {
+		case l == nil:
+			others = append(others, dir)
+		case l.mounted && !use.Mapped:
+		case l.settleErr != nil:
+			return false, nil, fmt.Errorf("dockchain cannot restore layer %s: %w; remove the image and pull it again",
+				l.Digest, l.settleErr)
+		default:
+			ok, l.needsFiles = false, l.needsFiles || use.Mapped
+		}
+	}
+	return ok, others, nil
+}

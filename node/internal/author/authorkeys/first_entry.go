@@ -1,0 +1,83 @@
+package authorkeys
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/author/identity"
+)
+
+// firstEntryFile has entry 0 of the author's log. With it, the signing key alone can continue a log that peers have.
+const firstEntryFile = "first-entry"
+
+// firstEntry returns the saved first entry of author id, or nil if it is missing or damaged.
+func (d Dir) firstEntry(id ledger.AuthorID) []byte {
+	leaf, err := os.ReadFile(d.path(firstEntryFile))
+	if err != nil || ledger.AuthorIDOf(leaf) != id {
+		return nil
+	}
+	return leaf
+}
+
+// saveFirstEntry writes the file if necessary. On a full disk, a later start does.
+func (d Dir) saveFirstEntry(id ledger.AuthorID, l *ledger.Ledger) {
+	if leaves, err := l.Leaves(id, 0, 1); err == nil && d.firstEntry(id) == nil {
+		_ = durable.Write(d.path(firstEntryFile), leaves[0], 0o600)
+	}
+}
+
+// CIKey returns the author's part of a key for CI.
+func (d Dir) CIKey() (k keepers.CIKey, _ error) {
+	id, err := d.id()
+	if err != nil {
+		return k, err
+	}
+	key, err := loadExistingKey(d.path(signingKeyFile))
+	if err != nil {
+		return k, err
+	}
+	if k.FirstEntry = d.firstEntry(id); k.FirstEntry == nil {
+		return k, fmt.Errorf("%w: %s; restart the node to write it", fs.ErrNotExist, d.path(firstEntryFile))
+	}
+	private, err := key.MarshalPrivate()
+	k.SigningKey = string(private)
+	return k, err
+}
+
+// Accepts reports whether d has no author, or only what an earlier job with k's author has left.
+func (d Dir) Accepts(k keepers.CIKey) bool {
+	id, _ := d.id()
+	_, err := os.Stat(d.path(signingKeyFile))
+	return errors.Is(err, fs.ErrNotExist) && (id == "" || id == ledger.AuthorIDOf(k.FirstEntry))
+}
+
+// OpenWith is [Dir.Open] for the author of k. The signing key is never written to the disk.
+func (d Dir) OpenWith(ctx context.Context, k keepers.CIKey, l *ledger.Ledger) (identity.Author, error) {
+	key, err := ledger.ParsePrivate([]byte(k.SigningKey))
+	if err != nil {
+		return identity.Author{}, err
+	}
+	id := ledger.AuthorIDOf(k.FirstEntry)
+	if !d.HasAuthor() {
+		err = errors.Join(os.MkdirAll(d.dir, 0o700), durable.Write(d.path(authorIDFile), []byte(id+"\n"), 0o600))
+	}
+	if err == nil {
+		_, err = l.Resume(ctx, k.FirstEntry, key)
+	}
+	return identity.Author{ID: id, Key: key, Files: jobKeys{key}, Again: true}, err
+}
+
+// jobKeys implements [identity.AuthorFiles] for a key for CI.
+type jobKeys struct{ signing ledger.Key }
+
+var errNoNextKey = errors.New("a key for CI has none; run this on the machine that has next.key")
+
+func (jobKeys) Next() (ledger.Key, error)                    { return ledger.Key{}, errNoNextKey }
+func (jobKeys) Upcoming() (ledger.Key, error)                { return ledger.Key{}, errNoNextKey }
+func (j jobKeys) Settle(ledger.KeyState) (ledger.Key, error) { return j.signing, nil }

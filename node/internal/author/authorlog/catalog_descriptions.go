@@ -1,0 +1,91 @@
+package authorlog
+
+import (
+	"context"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/search/descriptions"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// describedLedger makes the search index store the titles and descriptions that releases inherit.
+type describedLedger struct {
+	*ledger.Ledger
+	*descriptions.Finder
+}
+
+// indexDescribed adds entries to the search index, after the releases from which they take an inherited text away.
+func (c *Catalog) indexDescribed(entries []*ledger.Entry) error {
+	var outdated []*ledger.Entry
+	for repo := range c.revokedIn(entries) {
+		more, err := c.outdatedReleases(repo)
+		if err != nil {
+			return err
+		}
+		outdated = append(outdated, more...)
+	}
+	return c.deps.Index.Apply(describedLedger{c.deps.Ledger, c.Descriptions}, append(outdated, entries...)...)
+}
+
+// revokedIn returns the repositories in which entries revoke a tag or an image. After other revocations, the index
+// checks all releases by itself.
+func (c *Catalog) revokedIn(entries []*ledger.Entry) map[index.Repo]bool {
+	repos := map[index.Repo]bool{}
+	for _, e := range entries {
+		switch r, ok := e.Statement.(*ledger.Revoke); {
+		case ok && r.Tag != "":
+			repos[index.Repo{Author: e.Author, Name: r.Repo}] = true
+		case ok && r.Digest != "":
+			for _, rec := range c.ReleasesBy(e.Author, r.Digest) {
+				repos[index.Repo{Author: e.Author, Name: rec.Repo}] = true
+			}
+		}
+	}
+	return repos
+}
+
+// ReleasesBy returns author's releases of an image, newest first. It leaves out those that cannot be read.
+func (c *Catalog) ReleasesBy(author ledger.AuthorID, image digest.Digest) (all []index.Record) {
+	places, err := c.deps.Store.ReleasesOfDigestBy(image, author)
+	if err != nil {
+		c.log.Warn("cannot read the releases of an image", "digest", image, "err", err)
+	}
+	for _, at := range places {
+		if rec, err := c.RecordAt(context.Background(), at); err == nil {
+			all = append(all, rec)
+		}
+	}
+	return all
+}
+
+// outdatedReleases returns the releases of repo that are indexed with another title or description than they have now.
+func (c *Catalog) outdatedReleases(repo index.Repo) (outdated []*ledger.Entry, _ error) {
+	indexed, err := c.deps.Index.Tags(repo.Author, repo.Name)
+	if err != nil {
+		return nil, err
+	}
+	for _, old := range indexed {
+		if old.Title == "" && old.Description == "" {
+			continue
+		}
+		e, _, err := c.EntryAt(store.EntryAt{Author: old.Author, Index: old.Index})
+		if errdefs.IsNotFound(err) || err == nil && e.Release == nil {
+			continue // the history was replaced, and is indexed again
+		}
+		if err != nil {
+			return nil, err
+		}
+		now := index.RecordOf(e)
+		if err := c.Descriptions.Describe(&now); err != nil {
+			return nil, err
+		}
+		if now.Title != old.Title || now.Description != old.Description {
+			outdated = append(outdated, e)
+		}
+	}
+	return outdated, nil
+}

@@ -1,0 +1,187 @@
+package mirror
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// A copy does not use the shared downloads of pulls. So it never turns to a registry, and no client or neighbour can
+// join it: they see a blob only once it is stored, and then its origin decides.
+
+var errNoCopy = errors.New("no member sends it")
+
+// take carries out an order.
+func (c *Copier) take(
+	ctx context.Context, o copyOrder, makeSpace MakeSpace, onProgress func(int64),
+) (heldImage, error) {
+	err := errNoCopy
+	for _, holder := range o.Holders {
+		if errdefs.IsFull(err) {
+			break
+		}
+		if holder == c.deps.Net.ID() {
+			return c.keep(ctx, o.Key, makeSpace)
+		}
+		dl := copyDownload{puller: c.deps.Puller, holder: holder, onProgress: onProgress}
+		var img copiedImage
+		if img, err = c.askHolder(ctx, holder, o.Key); err == nil {
+			dl.ref = img.ref
+			err = dl.storeImage(ctx, img, makeSpace)
+		}
+		if err == nil {
+			c.deps.Signatures.copyFromMembers(ctx, img.ref.Repository(), img.Root.Digest)
+			return c.keep(ctx, o.Key, makeSpace)
+		}
+	}
+	return heldImage{}, err
+}
+
+// keep makes the held image with this key independent of containerd. The kubelets may all remove it at the same time.
+func (c *Copier) keep(ctx context.Context, key string, makeSpace MakeSpace) (heldImage, error) {
+	img, m, err := c.find(key)
+	if err != nil {
+		return heldImage{}, err
+	}
+	deps, borrowed := &c.deps.Puller.deps, c.borrowedLayers(m)
+	var need int64
+	for _, b := range borrowed {
+		stored, _ := deps.Blobs.Stat(b.digest) // 0 if it is missing
+		need += b.size - stored
+	}
+	if err := makeSpace(ctx, need, img.LastPull); err != nil {
+		return heldImage{}, err
+	}
+	for _, b := range borrowed {
+		if err := deps.Layers.Keep(ctx, b.digest); err != nil {
+			return heldImage{}, fmt.Errorf("copying a layer from containerd's store: %w", errdefs.SpaceError(err))
+		}
+	}
+	return heldImage{img.pulledAs.Name(), img.Root.Digest}, nil
+}
+
+// askHolder connects to holder, and returns its description of the image with this key.
+func (c *Copier) askHolder(ctx context.Context, holder peer.ID, key string) (copiedImage, error) {
+	site, sentAt := c.deps.Site, time.Now()
+	b, err := site.QueryMember(ctx, holder, peers.OpSpread, peers.Encode(copiesRequest{Describe: key}))
+	if err != nil {
+		return copiedImage{}, err
+	}
+	d, err := decodeMessage[copyDescription](b)
+	if err != nil {
+		return copiedImage{}, err
+	}
+	ref, _ := upstream.ParseRef(d.Name) // validated
+	ref.Tag = ""
+	if copyKey(ImageID{ref.Repository(), d.Root.Digest}, d.Manifest.Digest) != key {
+		return copiedImage{}, fmt.Errorf("%w: the description of another image", errdefs.ErrMalformed)
+	}
+	hops := site.members.directory.get(holder).route
+	for i := 1; i < len(hops) && !site.IsMember(holder) && err == nil; i++ {
+		err = site.connect(ctx, referral{peer: hops[i], via: hops[i-1]})
+	}
+	return copiedImage{copyDescription: d, ref: ref, holder: holder, sentAt: sentAt}, err
+}
+
+// takeFromAny copies one blob of ref's repository from the first member that sends it.
+func (c *Copier) takeFromAny(
+	ctx context.Context, ref upstream.Ref, blob image.Descriptor, onProgress func(int64),
+) error {
+	p := c.deps.Puller
+	if err := p.awaitDownload(ctx, blob.Digest); err != nil || p.missingOf(ref, []image.Descriptor{blob}) == nil {
+		return err
+	}
+	if !p.mayCopy(ref, blob.Digest) {
+		return errNoCopy
+	}
+	for _, holder := range c.deps.Site.Members() {
+		dl := copyDownload{puller: p, ref: ref, holder: holder, onProgress: onProgress}
+		if err := dl.storeBlob(ctx, blob); err == nil || errdefs.IsFull(err) {
+			return err
+		}
+	}
+	return fmt.Errorf("the node has no login, and %w", errNoCopy)
+}
+
+// A copyDownload copies blobs of one repository from one member.
+type copyDownload struct {
+	puller     *Puller
+	ref        upstream.Ref
+	holder     peer.ID
+	onProgress func(int64)
+}
+
+// storeImage stores the missing blobs of img, and then its records. After a crash, the blobs are garbage.
+func (dl copyDownload) storeImage(ctx context.Context, img copiedImage, makeSpace MakeSpace) error {
+	p := dl.puller
+	if !p.mayCopy(dl.ref, img.Root.Digest) || !p.mayCopy(dl.ref, img.Manifest.Digest) {
+		return errors.New("this node does not keep that image")
+	}
+	lease := p.deps.Blobs.NewLease()
+	defer lease.Release()
+	storeAll := func(all ...image.Descriptor) error {
+		lease.Add(digestsOf(all)...)
+		missing := slices.DeleteFunc(all, func(b image.Descriptor) bool {
+			return image.IsForeign(b.MediaType) || p.deps.Site.hasForCopy(dl.ref.Repository(), b.Digest, b.Size)
+		})
+		for i, blob := range missing { // pulls may take the space meanwhile
+			if err := makeSpace(ctx, p.spaceFor(missing[i:]), img.timeOf(p.deps.Clock, img.Age)); err != nil {
+				return err
+			}
+			if err := dl.storeBlob(ctx, blob); err != nil {
+				return fmt.Errorf("copying %s: %w", blob.Digest, err)
+			}
+		}
+		return nil
+	}
+	if err := storeAll(img.Root, img.Manifest); err != nil {
+		return err
+	}
+	if err := storeAll(p.listedBy(img.Manifest)...); err != nil {
+		return err
+	}
+	return p.recordCopy(img)
+}
+
+// storeBlob stores blob with the holder's origin. If its bytes are on this machine, it takes only the origin.
+func (dl copyDownload) storeBlob(ctx context.Context, blob image.Descriptor) error {
+	p := dl.puller
+	if blob.Size == 0 {
+		defer p.addOrigin(blob.Digest, access.Origin{Source: access.FromRegistry, Scope: access.Public})
+		return p.deps.Blobs.Put(ctx, blob.Digest, 0, bytes.NewReader(nil))
+	}
+	var from int64
+	if p.hasBytes(blob) && !isDocument(blob) {
+		from = blob.Size
+	}
+	r, err := p.deps.Site.openCopy(ctx, dl.holder, dl.ref.Repository(), blob, from)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	defer context.AfterFunc(ctx, func() { _ = r.conn.Close() })()
+	switch {
+	case from == 0:
+		body := io.TeeReader(yieldingReader{r, p.deps.Transfers}, progressWriter(dl.onProgress))
+		err = p.deps.Blobs.Put(ctx, blob.Digest, blob.Size, body)
+	case !p.hasLayer(blob):
+		err = p.deps.Layers.Link(blob.Digest, blob.Size)
+	}
+	if err != nil {
+		return errdefs.SpaceError(err)
+	}
+	r.verified = true
+	return p.origins.Add(blob.Digest, r.Origin)
+}

@@ -1,0 +1,273 @@
+package mirror
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"sync/atomic"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+const (
+	// maxLayers limits concurrent downloads of upstream blobs.
+	maxLayers = 128
+	// backgroundRate limits a background download while clients pull, and mountedRate that of a mounted layer while
+	// containers wait for reads. They are in bytes per second, and high enough for a relay not to count as stalled.
+	backgroundRate, mountedRate = 1280 << 10, 128 << 10
+	// unverifiedKey is the key prefix with which earlier releases marked partial files that have neighbours' bytes.
+	unverifiedKey = "unproven/"
+)
+
+// upstreamStats holds the live counters for UpstreamStats.
+type upstreamStats struct{ bytes, stale atomic.Int64 }
+
+// UpstreamStats counts the use of upstream registries since the node started.
+type UpstreamStats struct {
+	Bytes int64 // manifest and blob bytes downloaded
+	Stale int64 // tags answered from a cache because the registry was unavailable
+}
+
+// UpstreamStats returns the upstream traffic counters, for metrics.
+func (p *Puller) UpstreamStats() UpstreamStats {
+	return UpstreamStats{Bytes: p.upstreamStats.bytes.Load(), Stale: p.upstreamStats.stale.Load()}
+}
+
+// A layerDownload downloads an upstream blob into the store, for all clients with the same credentials. Its request is
+// that of the first.
+type layerDownload struct {
+	blobRequest
+	partial  *transfers.PartialBlob
+	transfer *transfers.PullTransfer // reports progress to the list of pulls
+	why      notes
+	// background is set while no client waits for the blob. The download then yields to client pulls.
+	background atomic.Bool
+}
+
+// beginTransfer starts the statistics of a download.
+func (q blobRequest) beginTransfer(isForClient bool) *transfers.PullTransfer {
+	list := q.puller.deps.Transfers.PullList
+	if isForClient {
+		return list.BeginTransfer(q.ref.Name(), q.pull)
+	}
+	return list.UntrackedTransfer(q.ref.Name())
+}
+
+func (l *layerDownload) run(ctx context.Context) (err error) {
+	x := l.puller
+	name := l.ref.Name()
+	l.transfer = l.beginTransfer(!l.background.Load())
+	defer func() {
+		failed := err
+		if ctx.Err() == nil && isLocalError(err) { // clients still get the blob through memory
+			l.why.add("not kept: " + err.Error())
+			failed = nil
+		}
+		l.transfer.End(l.why.String(), failed)
+	}()
+	if err := l.downloadOnce(ctx); err != nil {
+		return err
+	}
+	x.proveLater(l.who, l.ref, l.desc)
+	x.holdIfReleased(ctx, name, l.desc.Digest)
+	return nil
+}
+
+// downloadOnce locks the digest and downloads the blob if it is missing.
+func (l *layerDownload) downloadOnce(ctx context.Context) error {
+	x := l.puller
+	unlock, err := x.deps.Transfers.BlobLock.Lock(ctx, l.desc.Digest.String())
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	l.partial = x.deps.Transfers.PartialBlobs.Acquire(l.desc.Digest, l.desc.Size)
+	defer x.deps.Transfers.PartialBlobs.Release(l.partial)
+	if x.HasBlob(l.desc) {
+		l.partial.MarkComplete()
+		return nil
+	}
+	// A size near the end of int64 must not wrap around.
+	space := blobs.Want{Digest: l.desc.Digest, Size: max(l.desc.Size, blobfetch.MaxFileSize(l.desc.Size))}
+	unreserve, err := x.deps.Blobs.Reserve(ctx, []blobs.Want{space})
+	if err != nil {
+		return errdefs.SpaceError(err)
+	}
+	defer unreserve()
+	if err := l.claimPartial(ctx); err != nil {
+		return err
+	}
+	x.announceArrival(l.desc)
+	want := x.deps.Site.Want(l.desc, l.terms(), l.partial)
+	defer want.End()
+	if err := l.download(ctx, want); err != nil {
+		return errdefs.SpaceError(err)
+	}
+	if err := x.origins.CommitPartial(l.desc.Digest); err != nil {
+		x.log.Warn("cannot save where a blob came from; it will need a proof after a restart", "err", err)
+	}
+	l.partial.MarkComplete()
+	return nil
+}
+
+// claimPartial deletes the partial file, unless its bytes are ones that the requester may read.
+func (l *layerDownload) claimPartial(ctx context.Context) error {
+	x, d := l.puller, l.desc.Digest
+	if l.partial.IsComplete() { // it has been evicted since
+		l.partial.Restart()
+	}
+	path := x.deps.Blobs.Partial(d)
+	if info, err := os.Stat(path); err == nil && info.Size() > 0 {
+		o, ok := x.origins.OfPartial(d)
+		// If the blob has an origin, the file is not an earlier version's: a power cut may have undone its move.
+		if !ok && !x.hasOrigin(d) && l.who.Role == access.Local && len(x.deps.Restricted.All()) == 0 {
+			o = access.Origin{Source: access.FromOldVersion, Scope: access.NodeLogin, Repository: l.ref.Repository()}
+			return l.addOrigin(o)
+		}
+		isUsable := o.Source != access.FromRelease && (!o.NeedsLogin() || o.Repository == l.ref.Repository())
+		if isUsable && x.readCheck(ctx, l.who, l.ref, l.desc).Arriving(o) {
+			return nil
+		}
+	}
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("removing partial download: %w", err)
+	}
+	return x.deps.Transfers.ResetPartial(d)
+}
+
+// addOrigin must succeed before bytes from o are written.
+func (l *layerDownload) addOrigin(o access.Origin) error {
+	return l.puller.origins.AddToPartial(l.desc.Digest, o)
+}
+
+// isHeldUp reports whether l waits for a download of the same digest from another registry, although its own answers.
+func (l *layerDownload) isHeldUp() bool {
+	w := l.puller.deps.Site.findWant(l.desc.Digest)
+	return w != nil && w.memory == nil && w.terms.expected.Host() != hostOf(l.ref) && !l.puller.isUnreachable(l.ref)
+}
+
+// download fills the partial file, and moves it into the store.
+func (l *layerDownload) download(ctx context.Context, want *Want) error {
+	if l.desc.Size == 0 {
+		if err := l.puller.deps.Blobs.Put(ctx, l.desc.Digest, 0, bytes.NewReader(nil)); err != nil {
+			return err
+		}
+		return l.addOrigin(access.Origin{Source: access.FromRegistry, Scope: access.Public}) // everybody knows it
+	}
+	file, saved, err := l.openPartial()
+	if err != nil {
+		return err
+	}
+	if len(saved.Have) > 0 {
+		l.why.add(fmt.Sprintf("it had been started before and continued at byte %d", saved.Have.End(0)))
+	}
+	hooks := sourceHooks{addOrigin: l.addOrigin, note: l.why.add, stats: l.transfer}
+	sources := &blobSources{
+		blobRequest: l.blobRequest,
+		sourceHooks: hooks,
+		neighbours:  &neighbourFinder{sourceHooks: hooks, want: want},
+		swarm:       &swarmFinder{blobRequest: l.blobRequest, sourceHooks: hooks, want: want},
+	}
+	job := blobfetch.Job{Range: blobfetch.Range{To: l.desc.Size}, Store: layerStore{file, l}, Saved: saved}
+	job.Holder = sources.neighbours.holder
+	if err := sources.run(ctx, job); err != nil {
+		_ = file.Close() // at worst, a later download resumes earlier
+		return err
+	}
+	return file.Commit()
+}
+
+// openPartial opens the partial file. The mark of an earlier release becomes part of the file.
+func (l *layerDownload) openPartial() (*transfers.PartialStore, blobfetch.Progress, error) {
+	records, key := l.puller.deps.Store.Upstream(), unverifiedKey+l.desc.Digest.String()
+	err := records.View(func(tx kv.Txn) error {
+		_, err := tx.Get(key)
+		return err
+	})
+	isMarked := !errors.Is(err, kv.ErrNotFound)
+	file, saved, err := l.partial.OpenStore(l.puller.deps.Blobs, isMarked)
+	if err == nil && isMarked {
+		_ = records.Update(func(tx kv.Txn) error { return tx.Delete(key) }) // a mark that stays only delays readers
+	}
+	return file, saved, err
+}
+
+// A layerStore adds the download's priority to its store.
+type layerStore struct {
+	*transfers.PartialStore
+	download *layerDownload
+}
+
+func (s layerStore) Demand() blobfetch.Demand {
+	d, l, deps := s.PartialStore.Demand(), s.download, &s.download.puller.deps
+	d.Background, d.IsRelayed = l.background.Load(), deps.Site.isUploading(l.desc.Digest)
+	if deps.Transfers.ReadPriority.MustYield(l.desc.Digest) && len(d.Readers) == 0 {
+		d.Background, d.Preempted, d.MaxRate = true, true, mountedRate
+	} else if d.Background && deps.Transfers.PullList.HasActiveClients() {
+		d.MaxRate = backgroundRate
+	}
+	return d
+}
+
+// isUpstreamError reports whether err was caused by a registry rather than by this node.
+func isUpstreamError(err error) bool {
+	return errors.Is(err, errdefs.ErrUpstream) || errors.Is(err, errdefs.ErrUpstreamDenied) ||
+		errors.Is(err, errdefs.ErrUpstreamLimited) || errors.Is(err, errdefs.ErrNotFound)
+}
+
+// holdIfReleased starts seeding the images pulled under name that contain blob d, if they are now complete and an
+// author has released them.
+func (p *Puller) holdIfReleased(ctx context.Context, name string, d digest.Digest) {
+	if p.deps.Net == nil {
+		return
+	}
+	for _, root := range p.deps.Grants.imagesWith(name, d) {
+		records, err := p.deps.Index.ByDigest(root.Digest)
+		if err != nil || len(records) == 0 {
+			continue
+		}
+		img, err := image.Walk(ctx, root, p.deps.Seeder.ReadDocument)
+		if err != nil || !covers(img, d) || !p.isComplete(img) {
+			continue
+		}
+		for _, rec := range records {
+			target := string(rec.Author) + "/" + rec.Repo + "@" + root.Digest.String()
+			p.log.Debug("a pulled image was released", "digest", root.Digest, "author", rec.Author)
+			// The blobs are already cached and will only be seeded, so the user's rules do not apply.
+			req := images.FetchRequest{Target: target, Behind: true}
+			if _, err := p.deps.Fetcher.FetchReleased(ctx, req, images.ApproveAll, nil); err == nil {
+				break
+			}
+		}
+	}
+}
+
+func covers(img *image.Image, d digest.Digest) bool {
+	for _, b := range img.Blobs {
+		if b.Digest == d {
+			return true
+		}
+	}
+	return false
+}
+
+func (p *Puller) isComplete(img *image.Image) bool {
+	for _, b := range img.Blobs {
+		if !p.isStored(b.Descriptor) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,140 @@
+package mirror
+
+import (
+	"context"
+	"io"
+	"sync/atomic"
+	"time"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// probeLinger is how long a probe's response waits for the layer's download.
+const probeLinger = 10 * time.Second
+
+// A layerProbe is the first request of a download, sent early to see whether the registry serves the layer. Nothing is
+// read or stored unless the download follows. A request of its own would cost some mirrors a copy of the layer.
+type layerProbe struct {
+	key      string
+	blob     *registryBlob
+	want     blobfetch.Range
+	answered chan struct{} // closed once response is set
+	response blobResponse
+	isTaken  atomic.Bool
+	close    context.CancelFunc
+}
+
+func downloadKey(who access.Requester, ref upstream.Ref) string {
+	return ref.String() + who.Identity().Key()
+}
+
+// probeRegistry checks that ref's registry serves layer l. It returns errRegistrySilent if the registry takes long to
+// respond and another node has l.
+func (p *Puller) probeRegistry(
+	ctx context.Context, who access.Requester, ref upstream.Ref, l, config image.Descriptor,
+) error {
+	ctx, stop := p.untilOtherSource(ctx, who, ref, l)
+	defer stop()
+	key := downloadKey(who, ref)
+	from := min(blobfetch.Saved(p.deps.Blobs.Partial(l.Digest), l.Size).End(0), max(l.Size-1, 0))
+	isDownloading := p.isDownloading(key)
+	if isDownloading && from > 0 {
+		return nil
+	}
+	// Neighbours that pull at once all probe, but only one downloads. The others would waste the bytes in flight.
+	if isDownloading || l.Size == 0 || p.isInContainerd(l) || p.deps.Site.HasNeighbours() {
+		return p.probeByte(ctx, who, ref, l, config, from)
+	}
+	probe := &layerProbe{
+		key:      key,
+		blob:     p.newRegistryBlob(who, ref, l.Size),
+		want:     blobfetch.Range{From: from, To: l.Size},
+		answered: make(chan struct{}),
+	}
+	task, leave, err := p.probes.Join(key, func() *layerProbe { return probe }, probe.run)
+	if err != nil { // too many responses are waiting
+		return p.probeByte(ctx, who, ref, l, config, from)
+	}
+	defer leave()
+	select {
+	case <-task.Value.answered:
+		return nil
+	case <-task.Done:
+		return task.Err
+	case <-ctx.Done():
+		return wrapTimeout(ctx, context.Cause(ctx))
+	}
+}
+
+// probeByte requests the byte at off of layer l. The image's config stands in for a large layer.
+func (p *Puller) probeByte(
+	ctx context.Context, who access.Requester, ref upstream.Ref, l, config image.Descriptor, off int64,
+) error {
+	if l.Size > p.policy.MinSplit {
+		ref.Digest, off = config.Digest, 0
+	}
+	body, _, err := p.requestBlob(ctx, who, ref, ref.Digest, off, off+1)
+	if err != nil {
+		return wrapTimeout(ctx, err)
+	}
+	return body.Close()
+}
+
+func (p *Puller) isDownloading(key string) bool {
+	task, leave, ok := p.layers.Find(func(l *layerDownload) bool { return downloadKey(l.who, l.ref) == key })
+	if !ok {
+		return false
+	}
+	defer leave()
+	return !task.IsDone()
+}
+
+// run sends the request, and keeps its response until that is closed, or nobody has wanted it for probeLinger.
+func (l *layerProbe) run(ctx context.Context, _ *transfers.Task[*layerProbe]) (err error) {
+	ctx, l.close = context.WithCancel(ctx)
+	defer l.close()
+	if l.response, err = l.blob.open(ctx, l.want); err != nil {
+		return err
+	}
+	close(l.answered)
+	<-ctx.Done()
+	if wasTaken := l.isTaken.Swap(true); !wasTaken {
+		_ = l.response.body.Close() // unread
+	}
+	return nil
+}
+
+// takeProbe returns the waiting probe for that range of a download, or nil. The caller must close its response's body,
+// whose reads end with ctx.
+func (p *Puller) takeProbe(ctx context.Context, key string, want blobfetch.Range) *layerProbe {
+	task, leave, ok := p.probes.Find(func(l *layerProbe) bool { return l.key == key && l.want == want && isClosed(l.answered) })
+	if !ok {
+		return nil
+	}
+	l := task.Value
+	if wasTaken := l.isTaken.Swap(true); wasTaken {
+		leave()
+		return nil
+	}
+	stop := context.AfterFunc(ctx, l.close)
+	l.response.body = probeBody{l.response.body, func() {
+		stop()
+		l.close()
+		leave()
+	}}
+	return l
+}
+
+type probeBody struct {
+	io.ReadCloser
+	release func()
+}
+
+func (b probeBody) Close() error {
+	defer b.release()
+	return b.ReadCloser.Close()
+}

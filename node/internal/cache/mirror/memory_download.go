@@ -1,0 +1,142 @@
+package mirror
+
+import (
+	"context"
+	"os"
+	"sync"
+	"sync/atomic"
+
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
+)
+
+// A memoryDownload passes a blob on to one client, without storing it. If the client wants all of it, the download takes
+// part in the neighbours' election, and they can follow it.
+type memoryDownload struct {
+	blobRequest
+	window   *blobfetch.Window
+	relay    *memoryRelay
+	reserved int64        // bytes of windowBudget
+	unseen   atomic.Int64 // see checkedSource
+	cancel   context.CancelFunc
+	running  sync.WaitGroup
+
+	offer *Want // set if neighbours can follow; run clears it after a failure
+}
+
+// startInMemory starts the download of the range wanted. Its sources depend on what can be verified in time:
+//
+//	a blob that fits the window   any neighbour; its bytes wait until the digest has matched
+//	all of a larger blob          members of a site with a secret; only the end waits
+//	a part of a larger blob       the registry
+//	a blob that is stored         the registry alone, which proves that the requester may read it
+//
+// If the registry is down, a blob that is not stored can come from any neighbour or seeder; see checkedSource.
+func (q blobRequest) startInMemory(ctx context.Context, wanted blobfetch.Range) *memoryDownload {
+	p, size, m := q.puller, q.desc.Size, &memoryDownload{blobRequest: q}
+	asksNeighbours, isWhole := !p.hasLayer(q.desc), wanted.Len() == size
+	job := blobfetch.Job{Size: size, Range: wanted, Window: blobfetch.MinWindow}
+	if isWhole || asksNeighbours && size <= maxWindow && p.neighboursStore(ctx, q.who, q.ref, q.desc) {
+		if n := min(size, maxWindow); n > job.Window {
+			if ok := p.windows.reserve(n); ok {
+				m.reserved, job.Window = n, n
+			}
+		}
+		if size <= job.Window {
+			job.Range = blobfetch.Range{To: size}
+		}
+	}
+	m.window = blobfetch.NewWindow(job, wanted)
+	m.relay = newMemoryRelay(job, m.window, q.openIngest)
+	job.Store = m.relay
+	ctx, m.cancel = context.WithCancel(ctx)
+	m.running.Go(func() { m.window.Finish(m.run(ctx, job, asksNeighbours, isWhole)) })
+	return m
+}
+
+func (q blobRequest) openIngest() (*os.File, bool) {
+	return q.puller.deps.Layers.OpenIngest(q.desc.Digest)
+}
+
+func (m *memoryDownload) run(ctx context.Context, job blobfetch.Job, asksNeighbours, mayOffer bool) error {
+	transfer := m.beginTransfer(m.pull != nil)
+	var why notes
+	defer func() { transfer.End(why.String(), nil) }() // the client's read decides whether the pull has failed
+	hooks := sourceHooks{addOrigin: m.relay.addOrigin, note: why.add, stats: transfer}
+	s := &blobSources{blobRequest: m.blobRequest, sourceHooks: hooks}
+	if asksNeighbours {
+		s.addPeersInMemory(ctx, job, &m.unseen)
+	}
+	if mayOffer && s.neighbours != nil {
+		if ok := s.neighbours.want.offerFrom(m.relay); ok {
+			m.offer, s.swarm.want = s.neighbours.want, s.neighbours.want
+		}
+	}
+	err := s.run(ctx, job)
+	if err == nil && job.Range.Len() == job.Size {
+		m.recordVerified(m.relay.originOr(access.Origin{}))
+	}
+	switch {
+	case m.offer == nil:
+	case err == nil:
+		m.offer.markVerified()
+	default:
+		m.offer.End()
+		m.offer = nil
+		m.relay.stop()
+	}
+	return explainDenial(m.who, m.ref.Name(), err)
+}
+
+// close ends the download. A verified blob stays available to neighbours for a while.
+func (m *memoryDownload) close() {
+	m.cancel()
+	m.running.Wait()
+	if m.offer == nil {
+		m.puller.windows.release(m.reserved)
+		return
+	}
+	m.puller.windows.linger(&lingeringRelay{relay: m.relay, reserved: m.reserved, withdraw: m.offer.End})
+}
+
+// recordVerified records that origin has sent the whole blob. That proves a stored copy, and also the one that
+// containerd is about to commit. The client does not wait until that link is saved.
+func (q blobRequest) recordVerified(origin access.Origin) {
+	p, d := q.puller, q.desc.Digest
+	if p.hasLayer(q.desc) {
+		p.addOrigin(d, origin)
+		return
+	}
+	if !p.deps.Layers.IsEnabled() {
+		return
+	}
+	_, leave, err := p.startProof("link "+downloadKey(q.who, q.ref), func(context.Context) error {
+		p.addOrigin(d, origin)
+		return p.deps.Layers.Link(d, q.desc.Size)
+	})
+	if err == nil { // without a link, members still get the layer with a sample
+		leave()
+	}
+}
+
+// addPeersInMemory lets job use neighbours and seeders, as startInMemory describes.
+func (s *blobSources) addPeersInMemory(ctx context.Context, job blobfetch.Job, unseen *atomic.Int64) {
+	p, isWhole := s.puller, job.Range.Len() == job.Size
+	q := s.blobRequest // a Want outlives the download, so it must not keep s and its window alive
+	neighbours := func(membersOnly bool) *neighbourFinder {
+		w := p.deps.Site.newWant(s.desc, p.termsFor(s.who, s.ref, s.desc), nil)
+		w.membersOnly = membersOnly
+		w.accepts = func(o access.Origin) bool { return p.readCheck(ctx, q.who, q.ref, q.desc).Arriving(o) }
+		return &neighbourFinder{sourceHooks: s.sourceHooks, want: w}
+	}
+	s.swarm = &swarmFinder{blobRequest: s.blobRequest, sourceHooks: s.sourceHooks}
+	if isWhole && job.Size <= job.Window {
+		s.neighbours = neighbours(false)
+		return
+	}
+	if isWhole && p.deps.Site.HasSecret() {
+		s.neighbours = neighbours(true)
+	}
+	s.lastResort = neighbours(false)
+	s.check = func(peer blobfetch.Source) blobfetch.Source { return checkedSource{peer, s.desc, p.checksums, unseen} }
+}

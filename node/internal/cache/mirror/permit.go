@@ -1,0 +1,263 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// permitKey is the database key prefix of permits. A permit records that a registry served a manifest to a login.
+// Permits let members exchange images that require a login. A member is a node of the same site, a group of nodes
+// with a shared secret.
+//
+// A member that wants a layer uses its own login to request the layer's manifest, and sends the permit to each member
+// that it asks. These then serve it that one blob, if they got it from the same repository. Otherwise they ask for a
+// [sample]. Before it accepts their bytes, it confirms the permit: the registry must serve it one byte of the layer.
+//
+// While the registry is unreachable, a permit stays valid for [Config.LoginValid], unless a refusal has withdrawn it.
+// Permits are stored in the bucket store.Upstream:
+//
+//	permit/HOST/REPO@sha256:…   -> when the registry served this manifest or index to this node's login
+const permitKey = "permit/"
+
+const (
+	// permitTTL is how long a successful check that this node's login can read a manifest is reused before the
+	// registry is asked again.
+	permitTTL = 10 * time.Second
+	// permitTimeout limits the access check for a manifest. byteProbeTimeout limits the one-byte request for a layer.
+	permitTimeout    = 5 * time.Second
+	byteProbeTimeout = 2 * time.Second
+	// maxPermitRequests limits how many of the manifests that contain a layer are checked with the registry.
+	maxPermitRequests = 3
+	// maxPermits limits the cached results of checking that this node's registry login can read a layer.
+	maxPermits = 10_000
+)
+
+// LoginValid returns cfg.LoginValid, or its default.
+func LoginValid(cfg Config) time.Duration { return cmp.Or(cfg.LoginValid, defaultLoginValid) }
+
+// A permit records when a registry served a manifest or index to this node's login.
+type permit struct {
+	root digest.Digest
+	at   time.Time
+}
+
+// blobAccess describes the blob for which a permit is needed.
+type blobAccess struct {
+	blob         image.Descriptor
+	isDocument   bool
+	upstreamDown bool // the registry is known to be unreachable
+}
+
+// termsFor returns the terms on which neighbours are asked for a blob of ref's repository on behalf of who.
+func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Descriptor) terms {
+	ref.Tag, ref.Digest = "", blob.Digest
+	t := terms{
+		expected:   access.Origin{Source: access.FromRegistry, Scope: access.Public, Repository: ref.Repository()},
+		mayWaive:   who.Role == access.Local,
+		takeSample: func(ctx context.Context) (*sample, error) { return p.takeSample(ctx, who, ref, blob) },
+	}
+	if isDocument(blob) && who.Identity().Node && p.isKnownPrivate(ref) ||
+		!isDocument(blob) && p.expectsLogin(who, ref, blob.Digest) {
+		t.expected = loginOrigin(who, ref)
+	}
+	t.authorize = func(ctx context.Context, upstreamDown bool, scope neighbourScope) (offer *permitOffer, ok bool) {
+		q := blobAccess{blob, isDocument(blob), upstreamDown || p.isUnreachable(ref)}
+		switch {
+		case p.deps.Registries == nil || p.deps.Registries.IsPrivate(ref):
+			return nil, false
+		case len(p.deps.Site.membersIn(scope)) == 0:
+			return nil, !t.expected.NeedsLogin()
+		case who.Login.IsFor(ref.Repository()) || who.Approved || p.deps.Restricted.Has(ref):
+			offer = p.approvalPermit(ctx, who, ref, q)
+		case p.usesNodePermits(who, ref) && (t.expected.NeedsLogin() || q.upstreamDown):
+			offer = p.offerPermit(ctx, ref, q)
+		}
+		hasFailed := scope == allNeighbours || p.deps.Waivers.outages.isDown(ref)
+		return offer, offer != nil || !t.expected.NeedsLogin() || !q.isDocument ||
+			hasFailed && p.deps.Waivers.concern(who, ref)
+	}
+	return t
+}
+
+// approvalPermit returns a permit for the layer or config in q, or nil unless the registry approves who's login.
+func (p *Puller) approvalPermit(
+	ctx context.Context, who access.Requester, ref upstream.Ref, q blobAccess,
+) *permitOffer {
+	if q.isDocument || !p.hasCredentials(who, ref) {
+		return nil
+	}
+	offer := permitOffer{
+		message: permitMessage{Name: ref.Name(), Digest: ref.Digest, Blob: true},
+		origin:  loginOrigin(who, ref),
+		checked: time.Now(),
+	}
+	confirm := func(ctx context.Context) *permitOffer {
+		if err := p.tags.approve(ctx, who, ref, access.ReadBlob, p.deps.Waivers.outages.isDown(ref)); err != nil {
+			p.log.Debug("no permit for a blob behind a login", "ref", ref, "err", err)
+			return nil
+		}
+		return &offer
+	}
+	if q.upstreamDown {
+		return confirm(ctx)
+	}
+	return offer.pending(confirm)
+}
+
+// usesNodePermits reports whether members serve ref's blobs to who on the strength of this node's own login. Restricted
+// repositories have their own checks.
+func (p *Puller) usesNodePermits(who access.Requester, ref upstream.Ref) bool {
+	return p.deps.Site.HasSecret() && isNode(who, ref) && !p.deps.Restricted.Has(ref) && p.hasLogin(ref)
+}
+
+// offerPermit returns a permit for the blob in q, or nil unless the registry lets this node read it.
+func (p *Puller) offerPermit(ctx context.Context, ref upstream.Ref, q blobAccess) *permitOffer {
+	if q.isDocument && !q.upstreamDown {
+		return nil // checking access costs as much as downloading the manifest
+	}
+	got, err := p.permitFor(ctx, ref, q)
+	if err != nil {
+		p.log.Debug("no permit for an image behind a login", "ref", ref, "digest", q.blob.Digest, "err", err)
+		return nil
+	}
+	offer := permitOffer{
+		message: permitMessage{Name: ref.Name(), Digest: q.blob.Digest, Age: p.permitAge(got).Milliseconds(), Blob: true},
+		origin:  loginOrigin(access.As(access.Local), ref),
+		checked: time.Now(),
+	}
+	confirm := func(ctx context.Context) *permitOffer {
+		var isApproved bool
+		var err error
+		if !q.upstreamDown {
+			isApproved, err = p.checkLayerAccess(ctx, ref, q.blob, got)
+		}
+		if err != nil || p.isWithdrawn(ref, q.blob.Digest) {
+			p.log.Debug("no permit for a blob behind a login", "ref", ref, "digest", q.blob.Digest, "err", err)
+			return nil
+		}
+		offer.isOnlyListed = !isApproved
+		return &offer
+	}
+	if q.upstreamDown || p.isWithdrawn(ref, q.blob.Digest) {
+		return confirm(ctx)
+	}
+	return offer.pending(confirm)
+}
+
+var errNoPermit = errors.New("the registry has not recently granted this node access to the image")
+
+// permitFor returns a recent record that the registry lets this node's login read the blob in q. If the registry is
+// unreachable, it accepts an older record.
+func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) (permit, error) {
+	candidates, unreachable := p.candidatePermits(ref, q), q.upstreamDown
+	if len(candidates) == 0 {
+		return permit{}, errNoPermit
+	}
+	if p.permitAge(candidates[0]) < permitTTL {
+		return candidates[0], nil
+	}
+	for _, a := range candidates[:min(len(candidates), maxPermitRequests)] {
+		if unreachable {
+			break
+		}
+		ref.Tag, ref.Digest = "", a.root
+		err := p.checkDocumentAccess(ctx, ref)
+		switch {
+		case err == nil:
+			a.at = p.deps.Clock.Now()
+			return a, p.savePermit(ref, a)
+		case errors.Is(err, upstream.ErrNotFound): // another tag may have the same layer
+			err = p.revokePermit(ref, a.root)
+		case isRefusal(err):
+			return permit{}, errors.Join(err, p.revokePermit(ref, ""))
+		default:
+			unreachable, err = true, context.Cause(ctx)
+		}
+		if err != nil {
+			return permit{}, err
+		}
+	}
+	if unreachable && p.permitAge(candidates[0]) < p.deps.Site.cfg.LoginValid {
+		return candidates[0], nil
+	}
+	return permit{}, errNoPermit
+}
+
+// candidatePermits returns the records of registry access that could cover the blob in q, newest first. For a layer,
+// there is one for each manifest that contains it; for a manifest or index, one for the blob itself. Each records when
+// the registry last served that manifest, or its parent index, to this node's login.
+func (p *Puller) candidatePermits(ref upstream.Ref, q blobAccess) (all []permit) {
+	add := func(root digest.Digest) {
+		a := permit{root, p.permittedAt(ref, root)}
+		for _, index := range p.deps.Grants.IndexesWith(ref.Name(), root) {
+			if at := p.permittedAt(ref, index); at.After(a.at) {
+				a.at = at
+			}
+		}
+		all = append(all, a)
+	}
+	if q.isDocument {
+		add(q.blob.Digest)
+		return all
+	}
+	for _, m := range p.deps.Grants.ManifestsWith(ref.Name(), q.blob.Digest) {
+		add(m.Digest)
+	}
+	slices.SortStableFunc(all, func(a, b permit) int { return b.at.Compare(a.at) })
+	return all
+}
+
+// permitAge returns how long ago the registry granted the access recorded in a. A record dated in the future counts as
+// expired, because the clock was set back.
+func (p *Puller) permitAge(a permit) time.Duration {
+	age := p.deps.Clock.Now().Sub(a.at)
+	if age < -time.Minute {
+		return 1 << 62
+	}
+	return max(age, 0)
+}
+
+// checkDocumentAccess checks that the registry currently serves a manifest or index to this node's login.
+func (p *Puller) checkDocumentAccess(ctx context.Context, ref upstream.Ref) error {
+	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), permitTimeout)
+	defer cancel()
+	registry := p.deps.Registries.As(login.Identity{Node: true}, nil)
+	d, err := registry.Head(ctx, ref)
+	if err == nil && d == "" { // HEAD was inconclusive, which may hide a refusal
+		_, _, err = registry.Manifest(ctx, ref)
+	}
+	return err
+}
+
+// checkLayerAccess requests one byte to check that the registry serves the layer blob to this node. a records when the
+// registry granted access to the layer's manifest; a success is reused for calls with the same record.
+func (p *Puller) checkLayerAccess(
+	ctx context.Context, ref upstream.Ref, blob image.Descriptor, a permit,
+) (isApproved bool, _ error) {
+	key := ref.Name() + "@" + a.root.String() + " " + blob.Digest.String() + " " + a.at.String()
+	if _, known := p.probedLayers.Get(key); known && !p.isWithdrawn(ref, blob.Digest) || blob.Size == 0 {
+		return known, nil
+	}
+	asking, cancel := context.WithTimeout(ctx, byteProbeTimeout)
+	defer cancel()
+	body, _, err := p.requestBlob(asking, access.As(access.Local), ref, blob.Digest, 0, 1)
+	if isRefusal(err) {
+		return false, err
+	}
+	if err != nil {
+		return false, context.Cause(ctx) // the registry served the manifest, so assume that it is just busy
+	}
+	_ = body.Close() // only access mattered
+	p.probedLayers.Set(key, struct{}{})
+	return true, nil
+}

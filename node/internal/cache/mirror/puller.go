@@ -1,0 +1,142 @@
+package mirror
+
+import (
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/cache/machine"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// PullerDeps are the dependencies of [Puller].
+type PullerDeps struct {
+	Me           *identity.Author
+	Store        *store.Store
+	Blobs        *blobs.Store
+	Machine      machine.Dir           // empty outside of a pod
+	Layers       *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
+	Ledger       *ledger.Ledger
+	Index        *index.Index
+	Clock        clock.Source
+	Net          peers.Network // the peer-to-peer network; nil if the node is offline
+	Swarm        images.Swarm  // transfers images between peers; nil if the node is offline
+	Pause        peers.Pause
+	Registries   access.Registries // client for third-party registries; nil if they are not used
+	Peers        *peers.Peers
+	Transfers    *transfers.Transfers
+	Catalog      *authorlog.Catalog
+	Seeder       *images.Seeder
+	Fetcher      *images.Fetcher
+	Grants       *Grants
+	Site         *Site
+	HolderFinder *HolderFinder
+	Answers      *Answers
+	Waivers      *Waivers
+	LoginValid   time.Duration // see [Config.LoginValid]
+	Restricted   *access.Repositories
+	IsPinned     func(tag upstream.Ref, d digest.Digest) bool
+	RelaysLogins bool  // clients can bring their own logins
+	ServesOthers bool  // guests or machines without a node pull from the cache
+	Scale        int64 // if above 1, it divides the sizes and rates of the download policy, for simulations
+}
+
+// A Puller is the pull-through cache for other registries. It takes layers from peers where it can, and downloads
+// each only once however many clients ask.
+type Puller struct {
+	deps          PullerDeps
+	tags          *Tags
+	log           *slog.Logger
+	layers        *transfers.Tasks[*layerDownload]
+	policy        blobfetch.Policy
+	connections   *blobfetch.Pool
+	windows       memoryBudget
+	checksums     *checksumCache
+	slowSwarms    transfers.Cooldown // repositories whose peers were slower than the registry
+	available     availabilityCache
+	heads         headCache
+	upstreamStats upstreamStats
+	probedLayers  *cache.LRU[string, struct{}] // private layers that the registry let this node read
+	probes        *transfers.Tasks[*layerProbe]
+	arrivals      chan image.Descriptor
+	documentLocks transfers.KeyedMutex
+
+	gate             *access.Gate
+	origins          *access.Origins
+	proofs           *transfers.Tasks[any]
+	unchecked        atomic.Pointer[[]string]
+	failedProofs     *cache.LRU[string, time.Time] // by blob and identity
+	refusedAnonymous *cache.LRU[string, time.Time] // by repository
+	mirrorLogins     *cache.LRU[string, bool]      // registries whose mirror takes credentials
+}
+
+// NewPuller returns a Puller. Call [Puller.Stop] to end its background downloads.
+func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
+	perRegistry := 1
+	if deps.Registries != nil {
+		perRegistry = deps.Registries.MaxConnections()
+	}
+	defaults := blobfetch.DefaultPolicy()
+	policy := defaults.ScaledDown(max(deps.Scale, 1))
+	p := &Puller{
+		deps:             deps,
+		log:              log,
+		layers:           transfers.NewTasks[*layerDownload](maxLayers, deps.Transfers.PullConfig.Linger),
+		available:        availabilityCache{at: cache.New[digest.Digest, time.Time](maxAvailableImages)},
+		policy:           policy,
+		connections:      blobfetch.NewPool(policy, perRegistry),
+		checksums:        newChecksumCache(),
+		probedLayers:     cache.New[string, struct{}](maxPermits),
+		gate:             access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup, deps.Seeder.Origins),
+		origins:          deps.Transfers.Origins,
+		proofs:           transfers.NewTasks[any](maxProofs, proofLinger),
+		failedProofs:     cache.New[string, time.Time](maxHints),
+		refusedAnonymous: cache.New[string, time.Time](maxHints),
+		mirrorLogins:     cache.New[string, bool](maxHints),
+		probes:           transfers.NewTasks[*layerProbe](perRegistry/4, probeLinger), // each holds a connection
+		arrivals:         make(chan image.Descriptor, maxArrivals),
+	}
+	p.tags = newTags(TagsDeps{
+		IsPinned:   deps.IsPinned,
+		Clock:      deps.Clock,
+		Net:        deps.Net,
+		Transfers:  deps.Transfers,
+		Catalog:    deps.Catalog,
+		Site:       deps.Site,
+		Source:     p,
+		Answers:    deps.Answers,
+		Waivers:    deps.Waivers,
+		Restricted: deps.Restricted,
+		LoginValid: deps.LoginValid,
+		Machine:    deps.Machine,
+		Records:    deps.Store.Upstream(),
+	}, log)
+	return p
+}
+
+// Tags returns the Puller's tag resolver.
+func (p *Puller) Tags() *Tags { return p.tags }
+
+// Stop cancels all downloads and proofs.
+func (p *Puller) Stop() {
+	p.proofs.StopAll()
+	p.layers.StopAll()
+	p.probes.StopAll()
+}

@@ -1,0 +1,121 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// IsCached reports whether the bucket store.Upstream has an image or a tag of ref's repository.
+func IsCached(tx kv.Txn, ref upstream.Ref) bool {
+	for _, prefix := range []string{ImageKey + ref.Name() + "@", TagKey + ref.Repository() + ":"} {
+		for range kv.Keys(tx, prefix, "") {
+			return true
+		}
+	}
+	return false
+}
+
+// CheckAccess returns an error if the repository name is restricted, and its registry does not let the caller read
+// blob d. [Puller.OpenUpstream] checks the same.
+func (p *Puller) CheckAccess(ctx context.Context, who access.Requester, name string, d digest.Digest) error {
+	ref, err := upstream.ParseRef(name + "@" + d.String())
+	if err != nil || !p.deps.Restricted.Has(ref) {
+		return nil //nolint:nilerr // OpenUpstream reports an invalid name
+	}
+	want, _ := p.deps.Grants.Granted(name, d)
+	if p.isCheckedByDownload(who, ref, want) {
+		return nil
+	}
+	_, err = p.checkAccess(ctx, who, ref, accessKind(want))
+	return err
+}
+
+// isCheckedByDownload reports whether who may start the download of a missing layer without a check of its own, which
+// would cost some mirrors a copy. Until bytes pass [Puller.readCheck], who learns only what its manifest says.
+func (p *Puller) isCheckedByDownload(who access.Requester, ref upstream.Ref, blob image.Descriptor) bool {
+	isRestricted := p.deps.Restricted.Has(ref)
+	needsCheck := isRestricted || who.Login.IsFor(ref.Repository())
+	if !needsCheck || isDocument(blob) || blob.Size == 0 || p.hasLayer(blob) || p.isInContainerd(blob) {
+		return false
+	}
+	if !isRestricted {
+		return !p.expectsLogin(who, ref, blob.Digest)
+	}
+	return slices.ContainsFunc(p.deps.Grants.ManifestsWith(ref.Name(), blob.Digest), func(m image.Descriptor) bool {
+		ref.Digest = m.Digest
+		return p.tags.approvals.Has(who.Identity(), ref, MaxLoginValid)
+	})
+}
+
+func accessKind(d image.Descriptor) access.Kind {
+	if isDocument(d) {
+		return access.ReadManifest
+	}
+	return access.ReadBlob
+}
+
+// checkAccess calls [Tags.admit], and refuses a digest that the registry has forbidden.
+func (p *Puller) checkAccess(
+	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind,
+) (access.Requester, error) {
+	who, err := p.tags.admit(ctx, who, ref, kind)
+	if err != nil && !p.deps.Restricted.Has(ref) && p.isPartOfOutage(ref, err) && response.Of(err).RejectsToken() {
+		who, err = access.As(who.Role), nil // the login has had its chance, and the client gets what it would without
+	}
+	if err != nil {
+		return who, wrapTimeout(ctx, errdefs.UpstreamError(err))
+	}
+	if kind == access.Resolve && !who.Approved && !who.Waived {
+		for _, d := range append([]digest.Digest{ref.Digest}, p.deps.Grants.IndexesWith(ref.Name(), ref.Digest)...) {
+			err = cmp.Or(err, p.tags.checkForbidden(ctx, who, withDigest(ref, d)))
+		}
+	}
+	return who, err
+}
+
+// Challenge returns the header that asks who, whose request failed with err, to log in and try again, or "".
+func (p *Puller) Challenge(who access.Requester, err error) string {
+	return access.Challenge(p.deps.Registries, who, err)
+}
+
+// explainDenial says why the node's logins did not help who.
+func explainDenial(who access.Requester, name string, err error) error {
+	res := response.Of(err)
+	isAboutLogin := upstream.IsAccessDenied(err) && !response.HostOf(err).IsStorage
+	if who.Role == access.Local || !isAboutLogin || res.Forbids() && res.Reason != "" {
+		return err
+	}
+	why := "this node gives other machines only images that need none"
+	if who.Role == access.User {
+		why = "you may not use the logins of this node (its owner sets --logins-for)"
+	}
+	host, _, _ := strings.Cut(name, "/")
+	return fmt.Errorf("%w: %s requires a login for %s, and %s", errdefs.ErrUpstreamDenied, host, name, why)
+}
+
+// explainOutage says if nearby nodes could not help because they are not members.
+func (p *Puller) explainOutage(ctx context.Context, ref upstream.Ref, err error) error {
+	if ctx.Err() != nil || !outcomeOf(err).isOutage() || !p.deps.Site.hasMereNeighbours() {
+		return err
+	}
+	what := "tags"
+	if ref.Digest != "" {
+		if what = "private images"; !p.isKnownPrivate(ref) && !p.deps.Registries.IsInner(ctx, ref) {
+			return err
+		}
+	}
+	return fmt.Errorf("%w; nearby nodes may have the image, but they share %s only with a common site secret "+
+		"(set site and site_secret on each)", err, what)
+}

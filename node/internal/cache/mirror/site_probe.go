@@ -1,0 +1,51 @@
+package mirror
+
+import (
+	"context"
+	"slices"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+)
+
+// probeOffset is sent as seekRequest.Offset to say that the sender only wants to know whether the peer has a blob, and
+// is not about to download it.
+const probeOffset = -1
+
+// NeighbourHas reports whether any neighbour, even a slow one, has all of blob d.
+func (s *Site) NeighbourHas(ctx context.Context, d digest.Digest) bool {
+	return s.hasSource(ctx, sourceQuery{digest: d, states: []string{blobComplete}}, allNeighbours)
+}
+
+// hasSource reports whether a neighbour satisfies q. Callers use healthyNeighbours while they can still turn to the
+// registry, so the trackers' answer is then final.
+func (s *Site) hasSource(ctx context.Context, q sourceQuery, scope neighbourScope) bool {
+	name := s.localQueue(q.digest, q.isDocument)
+	trackers := s.localTrackers(name.Key)
+	for tracker, queue := range s.joinQueues(ctx, trackers, trackRequest{queueName: name}) {
+		queue = slices.DeleteFunc(queue, func(e queueEntry) bool { return !s.isInScope(e.Peer, scope) })
+		if _, ok := s.pickSource(ctx, tracker, queue, q); ok {
+			return true
+		}
+	}
+	return (len(trackers) == 0 || scope == allNeighbours) && s.probeAll(ctx, q, scope)
+}
+
+// probeAll reports whether a neighbour in scope satisfies q.
+func (s *Site) probeAll(ctx context.Context, q sourceQuery, scope neighbourScope) bool {
+	neighbours, timeout := s.neighbours(scope), s.answerTimeout(scope)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	question := peers.Encode(seekRequest{Digest: q.digest, Offset: probeOffset})
+	answers := make(chan string, len(neighbours))
+	for _, p := range neighbours {
+		go func() { answers <- s.queryStateWithin(ctx, timeout, p, q.permit, peers.OpSeek, question).State }()
+	}
+	for range neighbours {
+		if slices.Contains(q.states, <-answers) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,166 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/p2p/swarm"
+)
+
+// blobSources connects one run of [blobfetch.Run] to the blob's registry, the neighbours and the swarm.
+type blobSources struct {
+	blobRequest
+	sourceHooks
+	neighbours *neighbourFinder // nil if they are not asked
+	swarm      *swarmFinder     // nil if it is not asked
+
+	// These are set if bytes cannot wait for the digest.
+	lastResort *neighbourFinder
+	check      func(blobfetch.Source) blobfetch.Source // makes a source a trusted one
+}
+
+// A blobRequest names a layer or config, and on whose behalf it is downloaded.
+type blobRequest struct {
+	puller *Puller
+	who    access.Requester
+	ref    upstream.Ref // the blob's registry, repository and digest
+	desc   image.Descriptor
+	pull   *transfers.TrackedPull // nil if the request belongs to no client's pull
+
+	hasConsent bool // see consentKey
+}
+
+// sourceHooks receive what the sources of a download report. They are called concurrently, except for addOrigin.
+type sourceHooks struct {
+	addOrigin func(access.Origin) error // must succeed before bytes from that origin are stored
+	note      func(string)              // explains the choice of sources to users
+	stats     transferStats
+}
+
+// transferStats is a [transfers.PullTransfer].
+type transferStats interface {
+	StartPhase(phase int) (done func())
+	AddPhase(phase int, last time.Duration)
+	AddBytes(transfers.Sources)
+}
+
+// run completes job, which names its range and store, and runs it. Errors of the store are returned as they are.
+func (s *blobSources) run(ctx context.Context, job blobfetch.Job) error {
+	p := s.puller
+	job.Digest, job.Size, job.Find, job.Note = s.desc.Digest, s.desc.Size, s.find, s.note
+	job.Registry = newRegistrySource(s)
+	job.Retracting = p.deps.Site.health.pauseFollowing
+	job.LoginExpires = s.who.Login.IsFor(s.ref.Repository())
+	job.Queued = func() func() { return s.stats.StartPhase(transfers.PhaseQueue) }
+	pull := s.ref.Name()
+	if s.pull != nil {
+		pull = strconv.FormatUint(s.pull.ID, 10)
+	}
+	job.Share = p.connections.Join(hostOf(s.ref), pull)
+	defer job.Share.Leave()
+
+	policy, cfg := p.policy, p.deps.Transfers.PullConfig
+	policy.Stall, policy.Silence, policy.Swarms.After = cfg.Patience/2, p.searchInterval(s.ref), cfg.SwarmBudget
+	policy.Holders.Lag, policy.Relays.After = p.deps.Site.cfg.AnswerWithin/3, p.deps.Site.idleTimeout()
+	policy.Frozen = p.deps.Site.idleTimeout() / 2
+
+	err := blobfetch.Run(ctx, job, policy)
+	switch _, isRegistry := errors.AsType[*blobfetch.SourceError](err); {
+	case errors.Is(err, blobfetch.ErrMismatch):
+		return fmt.Errorf("%w: %w: %w", errdefs.ErrUpstream, swarm.ErrWrongContent, blobs.ErrDigestMismatch)
+	case errors.Is(err, blobfetch.ErrStalled):
+		return errdefs.UpstreamError(fmt.Errorf("%w: %w", upstream.ErrUnreachable, err))
+	case isRegistry:
+		return errdefs.UpstreamError(err)
+	}
+	return err
+}
+
+// find implements [blobfetch.Job.Find]. Only the node that the neighbours elect turns to the swarm.
+func (s *blobSources) find(ctx context.Context, what blobfetch.Search, from int64) (found []blobfetch.Source) {
+	if s.neighbours != nil {
+		found = s.neighbours.find(ctx, what, from)
+	}
+	if len(found) == 0 && s.lastResort != nil && what == blobfetch.LastResort {
+		found = s.lastResort.find(ctx, what, from)
+	}
+	if len(found) == 0 && s.swarm != nil && what != blobfetch.MoreHolders {
+		found = s.swarm.find(ctx, what == blobfetch.LastResort || s.puller.isUnreachable(s.ref))
+	}
+	for i, peer := range found {
+		if s.check != nil && !peer.Info().Trusted {
+			found[i] = s.check(peer)
+		}
+	}
+	return found
+}
+
+// stream returns the response body, which carries the range r from origin. It counts towards the given phase.
+func (h sourceHooks) stream(
+	body io.ReadCloser, r blobfetch.Range, origin access.Origin, phase int, count func(n int64),
+) blobfetch.Stream {
+	return blobfetch.Stream{
+		ReadCloser:  countedBody{body, count, h.stats.StartPhase(phase)},
+		Range:       r,
+		BeforeWrite: func() error { return h.addOrigin(origin) },
+	}
+}
+
+type countedBody struct {
+	io.ReadCloser
+	count    func(n int64)
+	endPhase func()
+}
+
+func (b countedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if n > 0 {
+		b.count(int64(n))
+	}
+	return n, err
+}
+
+func (b countedBody) Close() error {
+	b.endPhase()
+	return b.ReadCloser.Close()
+}
+
+// maxNotesLength limits the explanation of one download, in bytes.
+const maxNotesLength = 1000
+
+// notes collects the explanation of why a download used the sources it did.
+type notes struct {
+	mu   sync.Mutex
+	text string
+}
+
+func (n *notes) add(why string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	switch {
+	case strings.Contains(n.text, why), len(n.text) > maxNotesLength:
+		return
+	case n.text != "":
+		why = n.text + "; " + why
+	}
+	n.text = why
+}
+
+func (n *notes) String() string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.text
+}

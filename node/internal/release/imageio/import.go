@@ -1,0 +1,171 @@
+package imageio
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/transport"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// A progressFunc receives the progress of one item, in bytes.
+type progressFunc = func(item string, done, total int64)
+
+// Importers returns the importers into store, keyed by skopeo's transport names. They reach registries with the same
+// logins, mirrors and limits as pulls through this node.
+func Importers(
+	store *blobs.Store, registries *upstream.Client, seeder func() *images.Seeder,
+) map[string]images.LeasingImporter {
+	im := importer{store, registries, seeder}
+	return map[string]images.LeasingImporter{
+		"oci":                  im.fromLayout,
+		"oci-archive":          im.fromOCIArchive,
+		"docker-archive":       im.fromDockerArchive,
+		"blobs":                im.fromBlobs,
+		"docker":               im.fromRegistry,
+		images.EngineTransport: im.fromEngine,
+	}
+}
+
+type importer struct {
+	blobs      *blobs.Store
+	registries *upstream.Client
+	seeder     func() *images.Seeder // knows which stored blobs are public; it is built later
+}
+
+func (im importer) fromLayout(
+	ctx context.Context, lease *blobs.Lease, ref string, req images.PublishRequest, report progressFunc,
+) (image.Descriptor, error) {
+	ctx, dir, name := resolvePath(ctx, ref)
+	dst := images.NewImportStore(im.blobs, im.seeder(), lease)
+	root, err := transport.ReadLayout(ctx, dir, name, dst, report)
+	if err != nil {
+		return root, err
+	}
+	return root, attachLayout(ctx, dir, root, dst, req)
+}
+
+func (im importer) fromOCIArchive(
+	ctx context.Context, lease *blobs.Lease, ref string, req images.PublishRequest, report progressFunc,
+) (image.Descriptor, error) {
+	ctx, path, name := resolvePath(ctx, ref)
+	dst := images.NewImportStore(im.blobs, im.seeder(), lease)
+	root, err := transport.ReadArchive(ctx, path, name, dst, report)
+	if err != nil {
+		return root, err
+	}
+	return root, attachLayout(ctx, path, root, dst, req)
+}
+
+func (im importer) fromDockerArchive(
+	ctx context.Context, lease *blobs.Lease, ref string, req images.PublishRequest, report progressFunc,
+) (image.Descriptor, error) {
+	ctx, path, name := resolvePath(ctx, ref)
+	return transport.ReadArchive(ctx, path, name, images.NewImportStore(im.blobs, im.seeder(), lease), report)
+}
+
+func (im importer) fromBlobs(
+	_ context.Context, lease *blobs.Lease, ref string, _ images.PublishRequest, _ progressFunc,
+) (image.Descriptor, error) {
+	lease.AddImage(digest.Digest(ref))
+	return storedRoot(im.blobs, ref)
+}
+
+func (im importer) fromRegistry(
+	ctx context.Context, lease *blobs.Lease, ref string, req images.PublishRequest, report progressFunc,
+) (image.Descriptor, error) {
+	opts := transport.RegistryOptions{Insecure: req.Insecure, Upstream: im.registries, Attach: registryAttachFunc(req)}
+	return transport.ReadRegistry(ctx, ref, opts, images.NewImportStore(im.blobs, im.seeder(), lease), report)
+}
+
+func (im importer) fromEngine(
+	ctx context.Context, lease *blobs.Lease, ref string, req images.PublishRequest, report progressFunc,
+) (image.Descriptor, error) {
+	platform, err := parsePlatform(req.Platform)
+	if err != nil {
+		return image.Descriptor{}, err
+	}
+	dst := images.NewImportStore(im.blobs, im.seeder(), lease)
+	e, err := openForExport(ctx, dst.Borrow, im.registries)
+	if err != nil {
+		return image.Descriptor{}, err
+	}
+	defer e.Close()
+	root, err := e.ImportFor(ctx, ref, platform, dst, report)
+	if err == nil {
+		err = dst.CheckBorrowed(ctx, root)
+	}
+	if errors.Is(err, engine.ErrNoSuchImage) {
+		err = fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
+	}
+	return root, err
+}
+
+// attachFunc returns a function that passes an image's attachments to req.Attach, or nil if that is nil.
+func attachFunc(req images.PublishRequest) transport.Attach {
+	if req.Attach == nil {
+		return nil
+	}
+	return func(subject digest.Digest, b transport.Attached) {
+		a := images.Attached{Referrers: b.Referrers}
+		for _, tag := range slices.Sorted(maps.Keys(b.Tagged)) {
+			a.Tags = append(a.Tags, images.Tagged{Tag: tag, Root: b.Tagged[tag]})
+		}
+		req.Attach(subject, a)
+	}
+}
+
+// registryAttachFunc returns a pointer to the callback that passes an image's attachments, such as signatures, to
+// req.Attach. transport.RegistryOptions takes it in this form.
+func registryAttachFunc(req images.PublishRequest) *transport.Attach {
+	if attach := attachFunc(req); attach != nil {
+		return &attach
+	}
+	return nil
+}
+
+// attachLayout imports the attachments of root from the layout at path, if req wants them.
+func attachLayout(
+	ctx context.Context, path string, root image.Descriptor, b transport.Blobs, req images.PublishRequest,
+) error {
+	if attach := attachFunc(req); attach != nil {
+		return transport.AttachLayout(ctx, path, root, b, attach)
+	}
+	return nil
+}
+
+// storedRoot returns the descriptor of a manifest or index that is already in the blob store.
+func storedRoot(b *blobs.Store, ref string) (image.Descriptor, error) {
+	d := digest.Digest(ref)
+	if err := image.CheckDigest(d); err != nil {
+		return image.Descriptor{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	f, err := b.Open(d)
+	if errors.Is(err, blobs.ErrNotFound) {
+		return image.Descriptor{}, fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
+	}
+	if err != nil {
+		return image.Descriptor{}, err
+	}
+	defer f.Close()
+	doc, err := io.ReadAll(io.LimitReader(f, image.MaxManifest+1))
+	if err != nil {
+		return image.Descriptor{}, err
+	}
+	parsed, err := image.Parse("", doc)
+	if err != nil {
+		return image.Descriptor{}, fmt.Errorf("%w: %s: %w", errdefs.ErrBadRequest, d, err)
+	}
+	return image.Descriptor{MediaType: parsed.MediaType, Digest: d, Size: int64(len(doc))}, nil
+}

@@ -1,0 +1,82 @@
+package images
+
+import (
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/search/descriptions"
+)
+
+// A release without a README shows that of an earlier image of its repository. The document is stored and requested
+// under that earlier image, also by nodes that do not have it.
+
+// readmeOf returns the README that the release rec has or inherits, or nil.
+func (r *Documents) readmeOf(rec index.Record) (*SignedDocument, error) {
+	s, err := r.Of(ReadmeKind, rec.Author, rec.Digest)
+	if s != nil || err != nil || rec.Revoked != "" {
+		return s, err
+	}
+	for {
+		e, err := r.deps.Catalog.Descriptions.Source(rec, descriptions.Readme)
+		if e == nil {
+			return nil, err
+		}
+		source := signedDocumentOf(e).Image
+		// A cancelled publish may have signed a README, but no release.
+		if r.releasedInfohash(rec.Author, source) != "" && !r.deps.Validator.IsReleaseBlocked(rec.Author, source) {
+			return r.Of(ReadmeKind, rec.Author, source) // it may have been replaced since
+		}
+		rec.Index = e.Index - 1
+	}
+}
+
+// releasedInfohash returns the infohash of a valid release of image by author, or "".
+func (r *Documents) releasedInfohash(author ledger.AuthorID, image digest.Digest) string {
+	for _, rec := range r.deps.Catalog.ReleasesBy(author, image) {
+		if rec.Revoked == "" {
+			return rec.Infohash
+		}
+	}
+	return ""
+}
+
+// inheritedBy returns the READMEs that author's releases of image inherit.
+func (r *Documents) inheritedBy(author ledger.AuthorID, image digest.Digest) map[SignedDocument]bool {
+	all := map[SignedDocument]bool{}
+	for _, rec := range r.deps.Catalog.ReleasesBy(author, image) {
+		s, err := r.readmeOf(rec)
+		if err != nil {
+			r.log.Warn("cannot check which README an image inherits", "image", image, "err", err)
+		}
+		if s != nil && s.Image != image {
+			all[*s] = true
+		}
+	}
+	return all
+}
+
+// heirs returns the local images that inherit a README, by the image that it is attached to.
+func (r *Documents) heirs() (map[digest.Digest][]digest.Digest, error) {
+	authors, err := r.readmeAuthors()
+	if len(authors) == 0 || err != nil {
+		return nil, err
+	}
+	heirs := map[digest.Digest][]digest.Digest{}
+	for _, hold := range r.deps.Seeder.Inventory.All() {
+		image := hold.Map.Image.Digest
+		places, err := r.deps.Store.ReleasesOfDigest(image)
+		if err != nil {
+			return nil, err
+		}
+		for i, at := range places {
+			if !authors[at.Author] || i > 0 && places[i-1].Author == at.Author {
+				continue
+			}
+			for s := range r.inheritedBy(at.Author, image) {
+				heirs[s.Image] = append(heirs[s.Image], image)
+			}
+		}
+	}
+	return heirs, nil
+}

@@ -1,0 +1,55 @@
+package images
+
+import (
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+)
+
+// DocumentKind is a kind of document, such as a README, that authors sign and attach to their images.
+type DocumentKind struct {
+	name      string // prefix of the database keys
+	predicate string
+	mediaType string
+	limit     int64  // maximum size in bytes
+	op        string // the wire operation that requests such a document
+}
+
+// MaxDocument is the maximum size, in bytes, of any document that an author attaches to an image, such as a README.
+const MaxDocument = 1 << 20
+
+// The kinds of documents that authors can attach to an image.
+var (
+	ReadmeKind = &DocumentKind{"readme", ledger.ReadmePredicate, "text/markdown", ledger.MaxReadme, peers.OpReadme}
+	// IndexesKind is the kind of an [Indexes] document, which lets a node mount an image's layers before it has
+	// downloaded them.
+	IndexesKind = &DocumentKind{"indexes", authorlog.IndexesPredicate,
+		"application/vnd.dockchain.layer-indexes.v1+json", MaxDocument, peers.OpDocument}
+
+	documentKinds = []*DocumentKind{ReadmeKind, IndexesKind}
+)
+
+// statement returns the attestation that attaches document to image. name is the image's display name.
+func (k *DocumentKind) statement(image digest.Digest, name string, document []byte) *ledger.Attest {
+	return &ledger.Attest{
+		Name: name[max(len(name)-ledger.MaxTitle, 0):], Subject: image, PredicateType: k.predicate,
+		Content: &ledger.Descriptor{MediaType: k.mediaType, Digest: digest.FromBytes(document), Size: int64(len(document))},
+	}
+}
+
+// signedDocumentOf returns the document, such as a README, that log entry e attaches to an image, or nil.
+func signedDocumentOf(e *ledger.Entry) *SignedDocument {
+	a, ok := e.Statement.(*ledger.Attest)
+	if !ok || a.Content == nil {
+		return nil
+	}
+	for _, k := range documentKinds {
+		if a.PredicateType == k.predicate && a.Content.MediaType == k.mediaType && a.Content.Size >= 1 &&
+			a.Content.Size <= k.limit {
+			return &SignedDocument{Kind: k, Author: e.Author, Image: a.Subject, Entry: e.Index, Document: *a.Content}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,82 @@
+package images
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// SignedDocument describes a document, such as a README, that an author attached to an image with a log entry.
+type SignedDocument struct {
+	Kind     *DocumentKind
+	Author   ledger.AuthorID
+	Image    digest.Digest
+	Entry    uint64 // index of the author's log entry that attaches the document
+	Document ledger.Descriptor
+}
+
+// maxStatementLookback bounds how many of an author's latest log entries about an image are searched for an attached
+// document, such as a README.
+const maxStatementLookback = 256
+
+// Of returns the latest unrevoked document of the given kind that author attached to image, or nil.
+func (r *Documents) Of(kind *DocumentKind, author ledger.AuthorID, image digest.Digest) (*SignedDocument, error) {
+	var places []store.EntryAt // the newest last
+	err := r.deps.Store.EachAbout(string(image), author, func(at store.EntryAt) bool {
+		if places = append(places, at); len(places) >= 2*maxStatementLookback {
+			places = append(places[:0], places[maxStatementLookback:]...)
+		}
+		return true
+	})
+	if err != nil {
+		return nil, err
+	}
+	for i := len(places) - 1; i >= 0; i-- {
+		e, why, err := r.deps.Catalog.EntryAt(places[i])
+		if err != nil {
+			return nil, err
+		}
+		if s := signedDocumentOf(e); s != nil && s.Kind == kind && why == "" {
+			return s, nil
+		}
+	}
+	return nil, nil
+}
+
+// ValidateReadme returns an error if text is blank, too long for a README, or not UTF-8 text.
+func ValidateReadme(text string) error {
+	switch {
+	case len(text) > ledger.MaxReadme:
+		return fmt.Errorf("%w: the README has %d bytes, the limit is %d", errdefs.ErrBadRequest, len(text), ledger.MaxReadme)
+	case !utf8.ValidString(text) || strings.Contains(text, "\x00"):
+		return fmt.Errorf("%w: the README is not text in UTF-8", errdefs.ErrBadRequest)
+	case strings.TrimSpace(text) == "":
+		return fmt.Errorf("%w: the README is empty", errdefs.ErrBadRequest)
+	}
+	return nil
+}
+
+// plan stores document, and returns the entry that attaches it to image. name is the image's display name.
+func (r *Documents) plan(
+	ctx context.Context, kind *DocumentKind, image digest.Digest, name string, document []byte,
+) (*authorlog.Pending, error) {
+	st := kind.statement(image, name, document)
+	if err := r.save(ctx, SignedDocument{Kind: kind, Author: r.deps.Me.ID, Image: image, Document: *st.Content}, document); err != nil {
+		return nil, fmt.Errorf("storing the %s: %w", kind.name, err)
+	}
+	return &authorlog.Pending{Statement: st, FindExisting: func() (uint64, bool, error) {
+		last, err := r.Of(kind, r.deps.Me.ID, image)
+		if err != nil || last == nil {
+			return 0, false, err
+		}
+		return last.Entry, last.Document == *st.Content, nil
+	}}, nil
+}

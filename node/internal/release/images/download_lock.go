@@ -1,0 +1,85 @@
+package images
+
+import (
+	"context"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm"
+)
+
+// lockBlob locks b for downloading. While another download holds the lock, lockBlob reports that download's progress,
+// which it reads from partial.
+func (d *download) lockBlob(
+	ctx context.Context, b image.TorrentBlob, partial *transfers.PartialBlob,
+) (unlock func(), err error) {
+	for {
+		waiting, cancel := context.WithTimeout(ctx, time.Second)
+		unlock, err := d.fetcher.deps.Transfers.BlobLock.Lock(waiting, b.Digest.String())
+		cancel()
+		if err == nil || ctx.Err() != nil {
+			return unlock, err
+		}
+		if p, ok := partial.Progress(); ok {
+			d.report(p)
+		}
+	}
+}
+
+// fetchPreemptible downloads blob b. It pauses whenever a container that was started before its image finished
+// downloading is waiting for other data. At the start and after each pause, it calls content for a new writer to
+// receive b's bytes. It updates job, so that another call continues the download.
+func (d *download) fetchPreemptible(
+	ctx context.Context, b image.TorrentBlob, job *swarm.Job, content func() io.Writer,
+) (swarm.Result, error) {
+	all := swarm.Result{FromPeers: map[string]int64{}}
+	var received int64
+	for {
+		attempt := *job
+		slotCtx, end := d.yieldToReads(ctx, b.Digest, &attempt)
+		attempt.Content = content()
+		res, err := FetchBlob(slotCtx, d.fetcher.deps.Seeder, b.Digest, attempt)
+		end()
+		for p, n := range res.FromPeers {
+			all.FromPeers[p] += n
+		}
+		all.Saved += res.Saved
+		if res.Info != nil { // or else the download has not started
+			job.Info, job.Verified, job.Missing = res.Info, res.Have, nil
+		}
+		if !errors.Is(err, transfers.ErrPreempted) {
+			res.FromPeers, res.Saved, res.Resumed = all.FromPeers, all.Saved, max(res.Resumed-received, 0)
+			return res, err
+		}
+		for _, n := range res.FromPeers {
+			received += n
+		}
+	}
+}
+
+// yieldToReads waits until no container waits for a read, and takes what those reads have brought of blob out of job.
+// The returned context ends with the next read.
+func (d *download) yieldToReads(ctx context.Context, blob digest.Digest, job *swarm.Job) (_ context.Context, end func()) {
+	var verified blobfetch.Set
+	for _, e := range job.Verified {
+		verified = verified.With(blobfetch.Range(e))
+	}
+	t := d.fetcher.deps.Transfers
+	resume := t.AllowPrefill(blob, verified)
+	ctx, end = t.ReadPriority.Acquire(ctx, blob, func() {
+		job.Progress(swarm.Progress{Done: verified.Len(), Moved: time.Now()})
+	})
+	missing := resume()
+	if job.Missing == nil && !job.Public && len(job.Addrs) == 0 { // ordinary clients send whole pieces
+		for _, r := range missing {
+			job.Missing = append(job.Missing, swarm.Extent(r))
+		}
+	}
+	return ctx, end
+}

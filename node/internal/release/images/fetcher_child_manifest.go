@@ -1,0 +1,189 @@
+package images
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+const (
+	// maxParentReleases bounds how many of a repository's newest multi-platform releases are searched for a platform
+	// manifest that was requested by digest.
+	maxParentReleases = 256
+	// torrentMapTimeout limits the download of the document that lists a release's blobs and their torrents.
+	torrentMapTimeout = 5 * time.Second
+)
+
+// platformOf finds the released multi-platform image that contains the manifest which t names by digest. It returns
+// that image and the manifest's platform. Such a manifest has no release of its own, so the caller's lookup of t has
+// already failed with cause.
+func (f *Fetcher) platformOf(
+	ctx context.Context, t authorlog.Target, cause error,
+) (in authorlog.Target, platform string, ok bool) {
+	if !mayBeChildManifest(t, cause) {
+		return t, "", false
+	}
+	in, c, err := f.releaseWithBlob(ctx, t)
+	if err != nil {
+		return t, "", false
+	}
+	s, err := f.preview(ctx, in, c)
+	if err != nil {
+		return t, "", false
+	}
+	i := slices.IndexFunc(s.platforms, func(b platformManifest) bool {
+		return b.manifest == t.Ref.Digest && len(b.platforms) > 0
+	})
+	if i < 0 {
+		return t, "", false
+	}
+	// If several manifests share a platform, as Windows versions do, a fetch can select only the first.
+	pick, err := pickPlatform(s.platforms[i].platforms[0])
+	if err != nil {
+		return t, "", false
+	}
+	d, err := pick(ctx, c.root(), f.deps.Seeder.documentsBehind(s.gate))
+	return in, s.platforms[i].platforms[0], err == nil && d == t.Ref.Digest
+}
+
+// mayBeChildManifest reports whether t, whose release lookup failed with cause, could name a manifest inside a
+// released index.
+func mayBeChildManifest(t authorlog.Target, cause error) bool {
+	return t.Magnet == nil && t.Ref.Digest != "" && t.Shared.Host == "" &&
+		(errdefs.IsNotFound(cause) || errors.Is(cause, errdefs.ErrTimeout))
+}
+
+// pullChildManifest pulls a platform manifest by digest, through the released index that contains it. If there is no
+// such index, it returns cause, the error of the failed release lookup. o collects the pull's statistics.
+func (f *Fetcher) pullChildManifest(
+	ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull, cause error,
+) (image.Descriptor, error) {
+	if !mayBeChildManifest(t, cause) {
+		return image.Descriptor{}, cause
+	}
+	in, c, err := f.releaseWithBlob(ctx, t)
+	if err != nil {
+		return image.Descriptor{}, cause
+	}
+	s, err := f.preview(ctx, in, c)
+	if err != nil {
+		return image.Descriptor{}, err
+	}
+	s.recordRequest(t)
+	// Check the index first: the trust rules may accept the manifest only as part of an approved index.
+	_ = req.Approve(ctx, c.root())
+	d, ok := f.localDocument(ctx, t)
+	if !ok {
+		return image.Descriptor{}, cause
+	}
+	if err := req.Approve(ctx, d); err != nil {
+		return image.Descriptor{}, err
+	}
+	f.recordPullSource(o, authorlog.RepoName(t), d.Digest)
+	return d, nil
+}
+
+// releaseWithBlob finds a multi-platform release in t's repository whose image contains the blob t.Ref.Digest. It
+// returns a target that names that image by digest, and the release.
+func (f *Fetcher) releaseWithBlob(ctx context.Context, t authorlog.Target) (authorlog.Target, *Candidate, error) {
+	moved, err := f.deps.Catalog.FollowMoves(t)
+	if err != nil {
+		return t, nil, err
+	}
+	for _, author := range slices.Compact([]ledger.AuthorID{moved.Author, t.Author}) {
+		all, err := f.indexReleases(ctx, author, t.Ref.Repo)
+		if err != nil {
+			return t, nil, err
+		}
+		r := f.firstWithBlob(ctx, all, t.Ref.Digest)
+		if r == nil {
+			continue
+		}
+		in, err := f.deps.Catalog.ParseTarget(string(author) + "/" + r.Repo + "@" + r.Image.Digest.String())
+		if err != nil {
+			return t, nil, err
+		}
+		c, err := f.Find(ctx, in)
+		return in, c, err
+	}
+	return t, nil, errdefs.ErrNotFound
+}
+
+// indexReleases returns the releases of a repository whose root is an image index, newest first.
+func (f *Fetcher) indexReleases(ctx context.Context, author ledger.AuthorID, repo string) ([]*ledger.Release, error) {
+	var all []*ledger.Release
+	err := f.deps.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error {
+		if r := e.Release; r != nil && r.Repo == repo && image.IsIndex(r.Image.MediaType) {
+			all = slices.DeleteFunc(all, func(old *ledger.Release) bool { return old.Infohash == r.Infohash })
+			all = append(all, r)
+			all = all[max(0, len(all)-maxParentReleases):]
+		}
+		return nil
+	})
+	slices.Reverse(all)
+	return all, err
+}
+
+// firstWithBlob returns a release from all whose image contains blob d, or nil if it finds none.
+func (f *Fetcher) firstWithBlob(ctx context.Context, all []*ledger.Release, d digest.Digest) (found *ledger.Release) {
+	ctx, cancel := context.WithTimeout(ctx, f.deps.Transfers.PullConfig.Patience)
+	defer cancel()
+	var mu sync.Mutex
+	var g errgroup.Group
+	g.SetLimit(peers.MaxParallelQueries)
+	for _, r := range all {
+		if ctx.Err() != nil {
+			break
+		}
+		g.Go(func() error {
+			m, err := f.torrentMap(ctx, r)
+			if err == nil && slices.ContainsFunc(m.Blobs, func(b image.TorrentBlob) bool { return b.Digest == d }) {
+				mu.Lock()
+				defer mu.Unlock()
+				found = r
+				cancel()
+			}
+			return nil //nolint:nilerr // its holders may be offline, and another image may have the blob
+		})
+	}
+	_ = g.Wait()
+	return found
+}
+
+// torrentMap returns the torrent map (the blob list) of r. It fetches a missing map from peers and caches it in the
+// blob store.
+func (f *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m image.TorrentMap, err error) {
+	if m, err = f.deps.Seeder.ReadMap(r.Torrents.Digest); err == nil || f.deps.Net == nil {
+		return m, err
+	}
+	ih, err := infohashOf(r)
+	if err != nil {
+		return m, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, torrentMapTimeout)
+	defer cancel()
+	from := &documentGetter{
+		stored: f.deps.Seeder.documentsBehind(f.deps.Seeder.released), peers: f.deps.Peers, net: f.deps.Net,
+		ih: ih, budget: image.MaxManifest,
+	}
+	b, err := from.get(ctx, image.Descriptor{Digest: r.Torrents.Digest, Size: r.Torrents.Size})
+	if err != nil {
+		return m, err
+	}
+	if m, err = image.ParseTorrentMap(b); err == nil {
+		_ = f.deps.Seeder.PutDocument(ctx, r.Torrents.Digest, b) // it only saves the next request
+	}
+	return m, err
+}

@@ -1,0 +1,178 @@
+package images
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// A Source provides the blobs of an image that is being loaded or exported.
+type Source interface {
+	Open(d digest.Digest) (*os.File, error)
+	Stat(d digest.Digest) (int64, error)
+}
+
+// Engine loads images into the Docker Engine. It connects on demand.
+type Engine interface {
+	Load(ctx context.Context, root image.Descriptor, src Source, name, platform string, progress func(done, total int64)) error
+}
+
+// GuardedEngine is an Engine that consults Loading.Yields before it moves a tag away from another image.
+type GuardedEngine interface {
+	Engine
+	// LoadAs loads an image and returns its Docker image ID.
+	LoadAs(ctx context.Context, root image.Descriptor, src Source, l Loading) (id string, err error)
+}
+
+// PingableEngine is an Engine whose availability can be checked before a download starts.
+type PingableEngine interface {
+	Engine
+	Ping(ctx context.Context) error
+}
+
+// Loading says how an image is put into the Docker Engine.
+type Loading struct {
+	Name     string // the REPO:TAG to give the image; empty to load it untagged
+	Platform string // the platform to load; empty for the Engine's native one
+	// Yields reports whether the tag Name may be moved away from the Docker image that currently has it. digests
+	// identify that image. If Yields is nil, the tag may always be moved.
+	Yields   func(digests []digest.Digest) bool
+	Progress func(done, total int64)
+	// Index is the upstream index of which the image is one platform, or nil.
+	Index *image.Descriptor
+}
+
+// An Exporter writes an image to path, for example as an OCI layout. path may end in an image name, in skopeo's
+// syntax. The default name is refName, such as "app:1.0".
+type Exporter func(
+	ctx context.Context, root image.Descriptor, src Source, path, refName, platform string,
+	report func(item string, done, total int64),
+) error
+
+// ExportName returns an image's name in Docker or in an exported file, which omits the author: me/team/app:1.0 becomes
+// team/app:1.0. It returns "" if target has only a digest, as docker pull NAME@DIGEST sets no tag.
+func ExportName(names *authorlog.Catalog, target, repo, tag string) string {
+	if t, err := names.ParseTarget(target); err == nil && t.Magnet == nil && t.Ref.Tag == "" {
+		return ""
+	}
+	return repo + ":" + tag
+}
+
+// Repo identifies a repository of an author or of an upstream registry.
+type Repo struct {
+	Author ledger.AuthorID // an author ID, or the host of an upstream registry
+	Name   string
+}
+
+func (r Repo) String() string { return string(r.Author) + "/" + r.Name }
+
+// LoaderDeps are the dependencies of [Loader].
+type LoaderDeps struct {
+	Store   *store.Store
+	Engine  Engine // loads images into Docker; nil without a Docker Engine
+	Catalog *authorlog.Catalog
+	Seeder  *Seeder
+}
+
+// A Loader loads images into the Docker Engine. It avoids overwriting a Docker tag that belongs to an unrelated image.
+type Loader struct {
+	deps LoaderDeps
+	Log  *slog.Logger
+}
+
+// Load loads an image into the Docker Engine, and returns its name there, or its ID if it is untagged. chosen is true
+// if the user picked loading.Name explicitly. Otherwise that name must be unused in Docker, or belong to another
+// release of repo.
+func (l *Loader) Load(
+	ctx context.Context, repo Repo, chosen bool, root image.Descriptor, src Source, loading Loading,
+) (string, error) {
+	if !chosen {
+		loading.Yields = func(digests []digest.Digest) bool { return l.isRelease(ctx, repo, loading.Name, digests) }
+	}
+	guarded, ok := l.deps.Engine.(GuardedEngine)
+	if !ok {
+		return loading.Name, l.deps.Engine.Load(ctx, root, src, loading.Name, loading.Platform, loading.Progress)
+	}
+	id, err := guarded.LoadAs(ctx, root, src, loading)
+	if err != nil || loading.Name == "" {
+		return id, err
+	}
+	if err := l.recordLoaded(repo, loading.Name, id, root.Digest); err != nil {
+		l.Log.Warn("the next release may not get this name in the Docker Engine", "name", loading.Name, "err", err)
+	}
+	return loading.Name, nil
+}
+
+// loadedKey is the key prefix of records that map a Docker image name to "ID AUTHOR/REPO". They let a new release take
+// over the name even after the old release's content is deleted.
+const loadedKey = "loaded/"
+
+// loadedRootKey is the key prefix of records that map a Docker image name to its image ID and the digest of its
+// manifest or index.
+const loadedRootKey = "loaded-root/"
+
+func (l *Loader) recordLoaded(repo Repo, name, id string, root digest.Digest) error {
+	return l.deps.Store.Storage().Update(func(tx kv.Txn) error {
+		return errors.Join(tx.Set(loadedKey+name, []byte(id+" "+repo.String())),
+			tx.Set(loadedRootKey+name, []byte(id+" "+root.String())))
+	})
+}
+
+// isRelease reports whether the Docker image that is now tagged name comes from repo. digests identify that image by
+// its index, manifest or config.
+func (l *Loader) isRelease(ctx context.Context, repo Repo, name string, digests []digest.Digest) bool {
+	var record string
+	err := l.deps.Store.Storage().View(func(tx kv.Txn) error {
+		b, err := tx.Get(loadedKey + name)
+		record = string(b)
+		return err
+	})
+	if id, of, _ := strings.Cut(record, " "); err == nil && of == repo.String() && slices.Contains(digests, digest.Digest(id)) {
+		return true
+	}
+	for _, d := range digests {
+		if l.isShared(repo, string(d)) {
+			return true
+		}
+		at, err := l.deps.Store.ReleasesOfDigest(d)
+		if err == nil && l.anyOfRepo(ctx, repo, at) {
+			return true
+		}
+		for _, ih := range l.deps.Seeder.Inventory.WithBlob(d) {
+			if at, err := l.deps.Store.ReleasesOf(ih.String()); err == nil && l.anyOfRepo(ctx, repo, at) ||
+				l.isShared(repo, ih.String()) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// isShared reports whether a log entry shares image, given by digest or infohash, from the upstream repository repo.
+func (l *Loader) isShared(repo Repo, image string) bool {
+	all, _, err := l.deps.Catalog.Shares.Of(image)
+	return err == nil && slices.ContainsFunc(all, func(s authorlog.Sharer) bool {
+		return s.Registry == string(repo.Author) && s.Repo == repo.Name
+	})
+}
+
+func (l *Loader) anyOfRepo(ctx context.Context, repo Repo, places []store.ReleaseAt) bool {
+	return slices.ContainsFunc(places, func(at store.ReleaseAt) bool {
+		if at.Author != repo.Author {
+			return false
+		}
+		rec, err := l.deps.Catalog.RecordAt(ctx, at)
+		return err == nil && rec.Repo == repo.Name
+	})
+}

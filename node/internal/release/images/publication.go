@@ -1,0 +1,153 @@
+package images
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/keeper"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// A publication is the entries of one publish, in the order of the log, with their content. Peers who see a release
+// thus know its documents and referrers.
+type publication struct {
+	publisher *Publisher
+	ref       image.Ref
+	lease     *blobs.Lease
+	keeper    *keeper.Session // nil without a keeper
+	report    func(transfers.Progress)
+
+	entries  []*authorlog.Pending
+	releases []plannedRelease
+	unsent   keeper.Offer // content that the keeper has not got yet
+}
+
+type plannedRelease struct {
+	*authorlog.Pending
+	torrents  *DerivedTorrents
+	mapDigest digest.Digest
+}
+
+// begin starts a publication. The caller must close it.
+func (p *Publisher) begin(
+	ctx context.Context, ref image.Ref, opts authorlog.SignOptions, report func(transfers.Progress),
+) (*publication, error) {
+	s, err := p.deps.Signer.OpenKeeper(ctx, opts)
+	if err != nil {
+		return nil, err
+	}
+	return &publication{publisher: p, ref: ref, lease: p.deps.Blobs.NewLease(), keeper: s, report: report}, nil
+}
+
+func (pub *publication) close() {
+	pub.keeper.Close()
+	pub.lease.Release()
+}
+
+// addContent lets the next upload send img.
+func (pub *publication) addContent(img *image.Image) {
+	root := img.Root
+	pub.unsent.Images = append(pub.unsent.Images, image.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size})
+	for _, b := range img.Blobs {
+		pub.unsent.Blobs = append(pub.unsent.Blobs, image.Descriptor{Digest: b.Digest, Size: b.Size})
+	}
+}
+
+func (pub *publication) addRelease(ctx context.Context, r ledger.Release, d *DerivedTorrents) *authorlog.Pending {
+	entry := pub.publisher.deps.Signer.PlanRelease(ctx, r)
+	pub.entries, pub.releases = append(pub.entries, entry), append(pub.releases, plannedRelease{entry, d, r.Torrents.Digest})
+	return entry
+}
+
+// addDocument attaches a document to the image root, unless it is empty.
+func (pub *publication) addDocument(ctx context.Context, kind *DocumentKind, root digest.Digest, document []byte) error {
+	if len(document) == 0 {
+		return nil
+	}
+	entry, err := pub.publisher.deps.Documents.plan(ctx, kind, root, pub.ref.Repo+":"+pub.ref.Tag, document)
+	pub.entries = append(pub.entries, entry)
+	pub.unsent.Blobs = append(pub.unsent.Blobs, image.Descriptor{Digest: digest.FromBytes(document), Size: int64(len(document))})
+	return err
+}
+
+// upload sends the keeper, if there is one, the content that was added since the last call.
+func (pub *publication) upload(ctx context.Context) error {
+	offer, deps := pub.unsent, &pub.publisher.deps
+	if pub.unsent = (keeper.Offer{}); pub.keeper == nil || len(offer.Blobs) == 0 {
+		return nil
+	}
+	offer.Repo, offer.Tag = pub.ref.Repo, pub.ref.Tag
+	item := slices.Concat(offer.Images, offer.Blobs)[0].Digest.String()
+	return pub.keeper.Upload(ctx, offer, keeper.Source{
+		Open:   deps.Blobs.Open,
+		Chunks: deps.Updater.chunkList,
+		Report: func(done, total int64) {
+			pub.report(transfers.Progress{Step: "upload", Item: item, Done: done, Total: total})
+		},
+	})
+}
+
+// commit signs the entries, and then records the images as stored, so that unsigned content is never seeded. After a
+// crash in between, RestoreOwnReleases registers them at the next start.
+func (pub *publication) commit(ctx context.Context) error {
+	if err := pub.upload(ctx); err != nil {
+		return err
+	}
+	deps := &pub.publisher.deps
+	err := deps.Signer.AppendAll(ctx, pub.keeper, pub.entries)
+	for _, r := range pub.releases {
+		if r.Proved == nil {
+			continue
+		}
+		deps.Seeder.RegisterSigned(ctx, r.torrents.Map, r.mapDigest)
+		if pub.keeper != nil {
+			deps.OnKept(r.torrents.Infohash)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
+	}
+	return nil
+}
+
+// announce tells the network of the releases. A keeper does that itself, so nothing needs to wait then.
+func (pub *publication) announce(ctx context.Context) {
+	seeder := pub.publisher.deps.Seeder
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for _, r := range pub.releases {
+		if d := r.torrents; pub.keeper == nil {
+			wg.Go(func() { seeder.Announce(ctx, d.Infohash, d.Map, r.Proved) })
+		} else {
+			seeder.provide(ctx, d.Infohash, d.Map)
+		}
+	}
+}
+
+// link returns the magnet link of the release with the torrents d. It leads to the keeper, if there is one, because
+// this machine may be gone soon.
+func (pub *publication) link(d *DerivedTorrents) metainfo.Magnet {
+	deps := &pub.publisher.deps
+	m := deps.Seeder.LinkTo(d.Infohash, deps.Me.ID, pub.ref.Repo+":"+pub.ref.Tag, d.Map.Size)
+	if pub.keeper == nil {
+		return m
+	}
+	m.Addrs, m.Peers, m.Trackers = []string{pub.keeper.Address}, nil, deps.Seeder.Links.Trackers
+	for _, text := range pub.keeper.BitTorrent {
+		if at, err := netip.ParseAddrPort(text); err == nil && at.Addr().Zone() == "" && len(m.Peers) < maxLinkNodes {
+			m.Peers = append(m.Peers, at.String())
+		}
+	}
+	return withTracker(m)
+}

@@ -1,0 +1,71 @@
+package images
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/iolock"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// PublisherDeps are the dependencies of [Publisher].
+type PublisherDeps struct {
+	Me     *identity.Author
+	Store  *store.Store
+	Blobs  *blobs.Store
+	Ledger *ledger.Ledger
+	Clock  clock.Source
+	Pushed Pushed // finds pushed signatures and SBOMs; nil without a local registry
+	// Unclaimed returns the blobs whose records were lost to damage. It may be nil.
+	Unclaimed func() (map[digest.Digest]bool, error)
+	Importers map[string]LeasingImporter // read images to publish; keyed by transport name, such as "oci"
+	Blocks    *authorlog.Blocks
+	Catalog   *authorlog.Catalog
+	Signer    *authorlog.Signer
+	Seeder    *Seeder
+	Updater   *Updater
+	Documents *Documents
+	Fetcher   *Fetcher
+	Net       peers.Network           // nil if the node is offline
+	OnKept    func(metainfo.Infohash) // called for each image that a keeper has confirmed
+}
+
+// A Publisher imports an image, derives its torrents, and signs and announces its release.
+type Publisher struct {
+	deps PublisherDeps
+	log  *slog.Logger
+	// referrersMu is held from reading an image's referrers until the image is released. This orders updates of
+	// referrer lists, and ensures that a concurrent referrer push sees the release.
+	referrersMu iolock.Lock
+}
+
+// NewPublisher returns a Publisher.
+func NewPublisher(deps PublisherDeps, log *slog.Logger) *Publisher {
+	return &Publisher{deps: deps, log: log}
+}
+
+// Import copies an image into the blob store. source has the syntax of PublishRequest.Source. insecure allows plain
+// HTTP and unverified TLS for a registry source. It adds the image to lease.
+func (p *Publisher) Import(
+	ctx context.Context, lease *blobs.Lease, source string, insecure bool, report func(transfers.Progress),
+) (image.Descriptor, error) {
+	return p.importImage(ctx, lease, PublishRequest{Source: source, Insecure: insecure}, report)
+}
+
+// ImportPlatform is like [Publisher.Import], but returns the manifest of one platform.
+func (p *Publisher) ImportPlatform(
+	ctx context.Context, lease *blobs.Lease, source, platform string, report func(transfers.Progress),
+) (image.Descriptor, error) {
+	return p.importImage(ctx, lease, PublishRequest{Source: source, Platform: platform}, report)
+}

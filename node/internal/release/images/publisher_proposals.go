@@ -1,0 +1,50 @@
+package images
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// AppendProposal adds this node's signature to a proposed entry that enough other key holders have signed, and appends
+// the entry to the author's log.
+func (p *Publisher) AppendProposal(ctx context.Context, proposal string) (authorlog.Appended, error) {
+	prop, err := ledger.DecodeProposal([]byte(proposal))
+	if err != nil {
+		return authorlog.Appended{}, authorlog.WrapBadEntry(err)
+	}
+	out, proved, err := p.deps.Signer.AppendProposal(ctx, prop)
+	if proved == nil || err != nil {
+		return out, err
+	}
+	e, _, err := proved.Verify()
+	if err != nil || e.Release == nil {
+		p.deps.Signer.Gossip(ctx, proved)
+		return out, err
+	}
+	return out, p.announceRelease(ctx, e, proved)
+}
+
+// announceRelease registers and announces the image of release e, once enough key holders have signed it. The image's
+// blobs were already imported when the release was proposed.
+func (p *Publisher) announceRelease(ctx context.Context, e *ledger.Entry, proved *ledger.Proved) error {
+	defer p.deps.Blobs.NewLease().AddImage(e.Release.Image.Digest).Add(e.Release.Torrents.Digest).Release()
+	if err := p.deps.Seeder.RestoreOwnReleases(ctx); err != nil {
+		return err
+	}
+	ih, err := metainfo.ParseInfohash(e.Release.Infohash)
+	if err != nil {
+		return err
+	}
+	hold, ok := p.deps.Seeder.Inventory.Complete(ih)
+	if !ok {
+		p.deps.Signer.Gossip(ctx, proved)
+		return fmt.Errorf("%w: the content of %s:%s; publish it again", errdefs.ErrNotFound, e.Release.Repo, e.Release.Tag)
+	}
+	p.deps.Seeder.Announce(ctx, ih, hold.Map, proved)
+	return nil
+}

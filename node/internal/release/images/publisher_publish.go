@@ -1,0 +1,298 @@
+package images
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// EngineTransport is the transport name of the Docker Engine, the default source of images.
+const EngineTransport = "docker-daemon"
+
+// Publish imports an image, derives its torrents, releases it in this node's log
+// and announces it. When it returns without error the release is durable, also at the keeper if there is one.
+func (p *Publisher) Publish(
+	ctx context.Context, req PublishRequest, report func(transfers.Progress),
+) (Published, error) {
+	report = transfers.Reporter(report)
+	ref, err := p.ownRef(req.As)
+	if err != nil {
+		return Published{}, err
+	}
+	if err := checkReadme(req); err != nil {
+		return Published{}, err
+	}
+	pub, err := p.begin(ctx, ref, req.Way, report)
+	if err != nil {
+		return Published{}, err
+	}
+	defer pub.close()                                     // once the image is registered
+	if pub.keeper == nil && p.deps.Me.Restored.Unsure() { // fail before the import; signing checks again
+		if err := p.deps.Signer.EnsureReady(ctx); err != nil {
+			return Published{}, fmt.Errorf("signing the release: nothing was read yet: %w", err)
+		}
+	}
+	imported := newImportedReferrers(&req, pub.lease)
+	img, err := p.readSource(ctx, pub, req)
+	if err != nil {
+		return Published{}, err
+	}
+	root := img.Root
+	toUpdate, stop := p.startCostEstimate(ctx, ref, img)
+	defer stop()
+	d, err := p.prepare(ctx, pub, img, req.Propose)
+	if err != nil {
+		return Published{}, err
+	}
+	release := releaseOf(req, ref, img, d, digest.FromBytes(d.MapBytes), p.deps.Clock.Now())
+	if req.Propose {
+		if err := p.RetainProposed(root.Digest, release.Torrents.Digest); err != nil {
+			return Published{}, errdefs.SpaceError(err)
+		}
+		return p.proposeRelease(ctx, ref, release)
+	}
+	earlier, _ := p.deps.Ledger.Tags(p.deps.Me.ID, ref.Repo, "", 1) // only for advice
+	var entry *authorlog.Pending
+	referrers, err := p.commitWithReferrers(ctx, pub, referrerSources{req.Pushed, imported}, documentsOf(img), func() error {
+		err := pub.addDocument(ctx, ReadmeKind, root.Digest, []byte(req.Readme))
+		entry = pub.addRelease(ctx, release, d)
+		return err
+	})
+	if err != nil {
+		return Published{}, err
+	}
+	p.deps.Seeder.RecordName(NamedImage{Author: p.deps.Me.ID, Release: &release})
+	report(transfers.Progress{Step: "announce", Item: d.Infohash.String()})
+	pub.announce(ctx)
+	out := Published{
+		Ref:    ref.String(),
+		Digest: root.Digest.String(),
+		Author: string(p.deps.Me.ID),
+		Magnet: pub.link(d).String(),
+		Size:   d.Map.Size,
+		Layers: img.Layers(),
+		Beside: Beside{Foreign: len(img.Foreign), Referrers: referrers},
+		Update: toUpdate(),
+		Entry:  entry.Proved.Index, Existed: entry.Existed, Readme: describeReadme(req.Readme),
+		QuotaWarning: p.deps.Signer.QuotaWarning(ctx),
+	}
+	if pub.keeper != nil {
+		out.Keeper, out.Displaced = pub.keeper.Address, strings.Join(pub.keeper.Displaced, ",")
+		if len(earlier) > 0 { // a job lacks the previous image
+			out.CompressedToUpdate = p.deps.Updater.compressedBytes(img, func(d digest.Digest) bool { return pub.keeper.Lacked[d] })
+		}
+	}
+	return out, nil
+}
+
+// readSource imports the image of req, and checks that it may be published.
+func (p *Publisher) readSource(ctx context.Context, pub *publication, req PublishRequest) (*image.Image, error) {
+	root, err := p.importImage(ctx, pub.lease, req, pub.report)
+	if err != nil {
+		return nil, fmt.Errorf("importing %s: %w", req.Source, errdefs.SpaceError(err))
+	}
+	pub.lease.AddImage(root.Digest) // with the documents that are attached to it
+	img, err := image.Walk(ctx, root, p.deps.Seeder.ReadDocument)
+	if err != nil {
+		return nil, fmt.Errorf("reading the image: %w", err)
+	}
+	if err := image.CheckLayers(ctx, root, p.deps.Seeder.ReadDocument); err != nil {
+		return nil, err
+	}
+	if err := p.checkNotBlocked(pub.ref.Repo, root.Digest); err != nil {
+		return nil, err
+	}
+	return img, p.deps.Seeder.CheckLeak(ctx, root.Digest, req.FromPrivate, req.PrivateLayers)
+}
+
+// prepare uploads, hashes and indexes img at the same time. It adds the indexes to pub, unless that is only proposed.
+func (p *Publisher) prepare(
+	ctx context.Context, pub *publication, img *image.Image, isProposed bool,
+) (d *DerivedTorrents, _ error) {
+	report := pub.report
+	if pub.keeper != nil {
+		report = transfers.Reporter(nil) // the upload's progress stands for all
+	}
+	pub.addContent(img)
+	var indexes []byte
+	g, working := errgroup.WithContext(ctx)
+	g.Go(func() error { return pub.upload(working) })
+	g.Go(func() (err error) {
+		indexing := p.startIndexing(working, img)
+		d, _, err = p.deps.Seeder.storeTorrents(working, pub.lease, img, report)
+		indexes = indexing(report)
+		return err
+	})
+	if err := g.Wait(); err != nil || isProposed {
+		return d, err
+	}
+	return d, pub.addDocument(ctx, IndexesKind, img.Root.Digest, indexes)
+}
+
+// startCostEstimate estimates in the background how many bytes a user of ref's previous release must download to get
+// img. wait returns the estimate. It blocks for at most a quarter of the time since the estimate began, or one second
+// if that is longer. stop cancels the estimate.
+func (p *Publisher) startCostEstimate(
+	ctx context.Context, ref image.Ref, img *image.Image,
+) (wait func() Update, stop func()) {
+	began, before := time.Now(), p.deps.Clock.Now()
+	ctx, cancel := context.WithCancel(ctx)
+	n, done := Update{}, make(chan struct{})
+	go func() {
+		defer close(done)
+		n.CompressedToUpdate = p.deps.Updater.CompressedCost(ctx, p.deps.Me.ID, ref.Repo, ref.Tag, img, before)
+		n.ToUpdate = p.deps.Updater.Cost(ctx, p.deps.Me.ID, ref.Repo, ref.Tag, img, before)
+	}()
+	stop = func() {
+		cancel()
+		<-done
+	}
+	return func() Update {
+		enough := time.AfterFunc(max(time.Second, time.Since(began)/4), cancel)
+		defer enough.Stop()
+		<-done
+		return n
+	}, stop
+}
+
+// ownRef parses a tagged name that must belong to this node's author. A name without a slash gets the prefix "me/".
+func (p *Publisher) ownRef(s string) (image.Ref, error) {
+	name := p.deps.Catalog.Normalize(s)
+	if name != "" && !strings.Contains(name, "/") {
+		name = authorlog.SelfAuthor + "/" + name
+	}
+	ref, err := image.ParseRef(name)
+	if err != nil {
+		return ref, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	if !strings.Contains(s, ref.Repo) && strings.Contains(strings.ToLower(s), ref.Repo) { // signed names are permanent
+		return ref, fmt.Errorf("%w: %w %.300q: names have lower-case letters only; write %s",
+			errdefs.ErrBadRequest, image.ErrBadReference, s, ref)
+	}
+	if ref.Digest != "" {
+		return ref, fmt.Errorf("%w: a release is named by a tag, not by a digest: %s", errdefs.ErrBadRequest, s)
+	}
+	author, err := p.deps.Catalog.ResolveAuthor(ref.Author)
+	if errors.Is(err, errdefs.ErrNoAlias) {
+		return ref, fmt.Errorf("%w: %w", err, errdefs.ErrOwnName)
+	}
+	if err != nil {
+		return ref, err
+	}
+	if author != p.deps.Me.ID {
+		return ref, fmt.Errorf("%w: %s", errdefs.ErrNotYours, s)
+	}
+	ref.Author = authorlog.SelfAuthor
+	return ref, nil
+}
+
+// importImage copies the image into the blob store. It returns its root, or the manifest of req.Platform if that is
+// set.
+func (p *Publisher) importImage(
+	ctx context.Context, lease *blobs.Lease, req PublishRequest, report func(transfers.Progress),
+) (image.Descriptor, error) {
+	transport, name := splitSource(req.Source, p.deps.Importers)
+	imp, ok := p.deps.Importers[transport]
+	if !ok {
+		return image.Descriptor{}, fmt.Errorf("%w: unknown transport %q", errdefs.ErrBadRequest, transport)
+	}
+	req.Platform = typed.Word(req.Platform)
+	root, err := imp(ctx, lease, name, req, func(item string, done, total int64) {
+		report(transfers.Progress{Step: "import", Item: item, Done: done, Total: total})
+	})
+	named := root.Digest
+	if err == nil && req.Platform != "" {
+		root, err = p.selectPlatform(ctx, root, req.Platform)
+	}
+	if err == nil && transport == storedTransport {
+		err = p.checkStored(ctx, named, root)
+	}
+	return root, err
+}
+
+func (p *Publisher) selectPlatform(
+	ctx context.Context, root image.Descriptor, platform string,
+) (image.Descriptor, error) {
+	parsed, err := image.ParsePlatform(platform)
+	if err != nil {
+		return root, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	return image.Select(ctx, root, parsed, p.deps.Seeder.ReadDocument)
+}
+
+// splitSource splits "transport:name"; a source without a known transport is the
+// Docker Engine's.
+func splitSource(source string, known map[string]LeasingImporter) (transport, name string) {
+	if t, rest, ok := strings.Cut(source, ":"); ok {
+		if _, ok := known[t]; ok {
+			return t, strings.TrimPrefix(rest, "//")
+		}
+	}
+	return EngineTransport, source
+}
+
+func releaseOf(
+	req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents, mapDigest digest.Digest, now time.Time,
+) ledger.Release {
+	r := ledger.Release{
+		Repo: ref.Repo,
+		Tag:  ref.Tag,
+		Image: ledger.Descriptor{
+			MediaType: img.Root.MediaType, Digest: img.Root.Digest, Size: img.Root.Size,
+		},
+		Size:     d.Map.Size,
+		Infohash: d.Infohash.String(),
+		Torrents: ledger.Descriptor{
+			MediaType: image.MediaTypeTorrents, Digest: mapDigest, Size: int64(len(d.MapBytes)),
+		},
+		Layers:      img.Layers(),
+		Title:       authorlog.FirstNonEmpty(req.Title, labelOf(img, "org.opencontainers.image.title")),
+		Description: authorlog.FirstNonEmpty(req.Description, labelOf(img, "org.opencontainers.image.description")),
+		Labels:      map[string]string{},
+		Created:     now.UTC().Truncate(time.Second),
+	}
+	for k, v := range img.Labels {
+		r.Labels[k] = v
+	}
+	for k, v := range req.Labels {
+		r.Labels[k] = v
+	}
+	for _, p := range img.Platforms {
+		r.Platforms = append(r.Platforms, image.FormatPlatform(p))
+	}
+	return r.Fit()
+}
+
+// labelOf returns the image's annotation with the given key, or else its config label.
+func labelOf(img *image.Image, key string) string {
+	return authorlog.FirstNonEmpty(img.Annotations[key], img.Labels[key])
+}
+
+// proposeRelease handles an author whose log entries need several keys' signatures. It returns r as a proposal for the
+// holders of the other keys to sign. The image is not seeded or announced until they have.
+func (p *Publisher) proposeRelease(ctx context.Context, ref image.Ref, r ledger.Release) (Published, error) {
+	said, err := p.deps.Signer.ProposeRelease(ctx, r)
+	if err != nil {
+		return Published{}, fmt.Errorf("proposing the release: %w", err)
+	}
+	ih, err := metainfo.ParseInfohash(r.Infohash)
+	return Published{
+		Ref: ref.String(), Digest: r.Image.Digest.String(), Author: said.Author, Entry: said.Entry, Size: r.Size,
+		Layers: r.Layers,
+		Magnet: p.deps.Seeder.LinkTo(ih, p.deps.Me.ID, ref.Repo+":"+ref.Tag, r.Size).String(), Proposal: said.Proposal,
+	}, err
+}

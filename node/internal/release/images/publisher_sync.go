@@ -1,0 +1,132 @@
+package images
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/keeper"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+const (
+	// spreadTimeout is how long a command waits for a peer to store its entry, and spreadPoll how often it asks.
+	spreadTimeout, spreadPoll = time.Second, 50 * time.Millisecond
+	maxSpreadPeers            = 16
+)
+
+// SyncRequest asks whether another node has what you signed. A keeper first gets what it lacks.
+type SyncRequest struct {
+	Keeper string `json:"keeper,omitempty"` // as in a request that signs
+	// From is the first entry whose image the keeper must get too; 0 for none.
+	From uint64 `json:"from,omitempty"`
+	// Image is the digest of an image. Without a keeper, peers are asked for it instead of the log.
+	Image string `json:"image,omitempty"`
+}
+
+// Synced says who has your log.
+type Synced struct {
+	Keeper string `json:"keeper,omitempty"` // its address, with its peer id
+	Size   uint64 `json:"size"`             // number of entries in the log
+	Copied bool   `json:"copied"`           // the keeper or a connected peer has all of it
+}
+
+// Sync makes the keeper's copy of this author's log equal to the local one. Without a keeper, it only asks peers.
+func (p *Publisher) Sync(ctx context.Context, req SyncRequest) (Synced, error) {
+	before, err := p.deps.Ledger.Head(p.deps.Me.ID)
+	if err != nil {
+		return Synced{}, err
+	}
+	pub, err := p.begin(ctx, image.Ref{}, authorlog.SignOptions{Keeper: req.Keeper}, transfers.Reporter(nil))
+	if err != nil {
+		return Synced{}, err
+	}
+	defer pub.close()
+	if pub.keeper == nil {
+		return Synced{Size: before.Size, Copied: p.isCopied(ctx, before, digest.Digest(req.Image))}, nil
+	}
+	s := pub.keeper
+	if root, err := p.deps.Ledger.RootAt(p.deps.Me.ID, s.Head.Size); err != nil || root != s.Head.Root || s.Head.Size < before.Size {
+		return Synced{}, cmp.Or(p.deps.Signer.CheckSingleKey(false),
+			fmt.Errorf("%w: it has not stored your newest entries", errdefs.ErrKeeperRefused))
+	}
+	if req.From > 0 {
+		err = pub.handOver(ctx, req.From)
+	}
+	return Synced{Keeper: s.Address, Size: s.Head.Size, Copied: true}, err
+}
+
+// handOver gives the keeper the local images of the releases from an entry on, which were signed without it.
+func (pub *publication) handOver(ctx context.Context, from uint64) error {
+	deps := &pub.publisher.deps
+	err := deps.Ledger.EntriesOf(ctx, deps.Me.ID, from, func(e *ledger.Entry) error {
+		r := e.Release
+		if r == nil || !deps.Seeder.Inventory.HasComplete(r.Infohash) {
+			return nil
+		}
+		root := image.Descriptor{MediaType: r.Image.MediaType, Digest: r.Image.Digest, Size: r.Image.Size}
+		img, err := image.Walk(ctx, root, deps.Seeder.ReadDocument)
+		if err != nil {
+			return err
+		}
+		pub.ref.Repo, pub.ref.Tag = r.Repo, r.Tag
+		pub.addContent(img)
+		return nil
+	})
+	if err == nil {
+		err = pub.upload(ctx) // under the last name, because referrers precede their image
+	}
+	if err != nil {
+		return err
+	}
+	return pub.keeper.Append(ctx, keeper.Batch{})
+}
+
+// isCopied reports whether a connected peer says that it has the image root or, if that is "", the log up to head.
+func (p *Publisher) isCopied(ctx context.Context, head ledger.Head, root digest.Digest) bool {
+	if p.deps.Net == nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, spreadTimeout)
+	defer cancel()
+	has := func(id peer.ID) bool {
+		if root != "" {
+			_, err := p.deps.Net.Request(ctx, id, peers.OpLayer, peers.Encode(peers.BlobRequest{Digest: root}))
+			return err == nil
+		}
+		for pause := spreadPoll; ; pause *= 2 { // the entry is on its way
+			b, _ := p.deps.Net.Request(ctx, id, peers.OpHead, peers.Encode(peers.HeadRequest{Author: string(head.Author)}))
+			if theirs, err := ledger.DecodeProved(b); err == nil && theirs.Index+1 >= head.Size {
+				return true
+			}
+			if !retry.Sleep(ctx, pause) {
+				return false
+			}
+		}
+	}
+	var isFound atomic.Bool
+	var wg sync.WaitGroup
+	connected := p.deps.Net.Connected()
+	for _, id := range connected[:min(len(connected), maxSpreadPeers)] {
+		wg.Go(func() {
+			if has(id) {
+				isFound.Store(true)
+				cancel()
+			}
+		})
+	}
+	wg.Wait()
+	return isFound.Load()
+}

@@ -1,0 +1,157 @@
+package images
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/chunks"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/keeper"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// ReceiverDeps are the dependencies of [Receiver].
+type ReceiverDeps struct {
+	Store     *store.Store
+	Ledger    *ledger.Ledger
+	Blocks    *authorlog.Blocks
+	Quotas    *authorlog.Quotas
+	Seeder    *Seeder
+	Updater   *Updater
+	Documents *Documents
+}
+
+// A Receiver takes in the images that authors upload to their keeper. It implements [keeper.Images].
+type Receiver struct{ deps ReceiverDeps }
+
+// NewReceiver returns a Receiver.
+func NewReceiver(deps ReceiverDeps) *Receiver { return &Receiver{deps} }
+
+// IsPublic implements [keeper.Images].
+func (r *Receiver) IsPublic(ctx context.Context, d digest.Digest) bool {
+	return r.deps.Seeder.IsPublic(ctx, d)
+}
+
+// Bases implements [keeper.Images].
+func (r *Receiver) Bases(ctx context.Context, author ledger.AuthorID, repo string) []digest.Digest {
+	layers, _ := r.deps.Updater.repoLayers(ctx, author, repo)
+	return layers[:min(len(layers), maxBaseLayers)]
+}
+
+// Chunks implements [keeper.Images].
+func (r *Receiver) Chunks(ctx context.Context, d digest.Digest) (chunks.List, error) {
+	return r.deps.Updater.chunkList(ctx, d)
+}
+
+func (r *Receiver) gateTo(u *keeper.Uploads) *access.Gate {
+	return r.deps.Seeder.gateTo(func(_ context.Context, d digest.Digest) bool { return u.Blobs[d] })
+}
+
+// Verify implements [keeper.Images].
+func (r *Receiver) Verify(ctx context.Context, u *keeper.Uploads, repo string, root image.Descriptor) error {
+	if cmp.Or(r.deps.Blocks.Of(root.Digest.String()), r.deps.Blocks.OfRepository(u.Author, repo)) != nil {
+		return fmt.Errorf("%w: its operator has blocked this image", errdefs.ErrKeeperRefused)
+	}
+	img, err := image.Walk(ctx, root, r.deps.Seeder.documentsBehind(r.gateTo(u)))
+	if err != nil {
+		return err
+	}
+	for _, b := range img.Blobs {
+		if !u.Blobs[b.Digest] {
+			return fmt.Errorf("%w: %s was not uploaded", errdefs.ErrKeeperRefused, b.Digest)
+		}
+	}
+	u.Lease.AddImage(root.Digest)
+	d, mapDigest, err := r.deps.Seeder.storeTorrents(ctx, u.Lease, img, transfers.Reporter(nil))
+	if err == nil {
+		u.Images[mapDigest] = d.Map
+	}
+	return err
+}
+
+// Prepare implements [keeper.Images]. It saves the record of a release's image, so that a node that crashes right after
+// the append starts with it.
+func (r *Receiver) Prepare(u *keeper.Uploads, e *ledger.Entry) error {
+	if e.Release == nil {
+		return nil
+	}
+	m, ok := u.Images[e.Release.Torrents.Digest]
+	if !ok || m.Infohash != e.Release.Infohash || m.Image.Digest != e.Release.Image.Digest {
+		for _, m := range u.Images {
+			MarkSuspect(r.deps.Seeder, m.Blobs...)
+		}
+		return fmt.Errorf("its files do not match %s:%s; it checks them now, so try again", e.Release.Repo, e.Release.Tag)
+	}
+	return r.deps.Store.PutHeld(r.deps.Seeder.recordOf(m, e.Release.Torrents.Digest))
+}
+
+// Adopt implements [keeper.Images].
+func (r *Receiver) Adopt(ctx context.Context, u *keeper.Uploads) error {
+	for mapDigest, m := range u.Images {
+		_, isReleased, err := r.releaseOf(u.Author, m)
+		if isReleased {
+			r.deps.Quotas.Touch(u.Author, true)
+			_, err = r.deps.Seeder.Register(ctx, m, mapDigest)
+			err = errors.Join(err, r.adoptDocuments(ctx, u, m.Image.Digest))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// releaseOf returns the index of an entry in which author releases m's image.
+func (r *Receiver) releaseOf(author ledger.AuthorID, m image.TorrentMap) (index uint64, ok bool, _ error) {
+	places, err := r.deps.Store.ReleasesOf(m.Infohash)
+	for _, at := range places {
+		if at.Author == author {
+			index, ok = max(index, at.Index), true
+		}
+	}
+	return index, ok, err
+}
+
+func (r *Receiver) adoptDocuments(ctx context.Context, u *keeper.Uploads, root digest.Digest) error {
+	for _, kind := range documentKinds {
+		s, err := r.deps.Documents.Of(kind, u.Author, root)
+		if err != nil {
+			return err
+		}
+		if s == nil || !u.Blobs[s.Document.Digest] {
+			continue
+		}
+		b, err := r.deps.Seeder.readVerified(openFor(ctx, r.gateTo(u), self), s.Document.Digest, kind.limit)
+		if err == nil {
+			err = r.deps.Documents.save(ctx, *s, b)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Announce implements [keeper.Images]. It also prepares the chunk lists for the next upload.
+func (r *Receiver) Announce(ctx context.Context, author ledger.AuthorID, m image.TorrentMap) {
+	ih, _ := metainfo.ParseInfohash(m.Infohash) // this node has derived it
+	index, isReleased, _ := r.releaseOf(author, m)
+	if !isReleased {
+		return
+	}
+	for _, b := range m.Blobs {
+		r.deps.Updater.enqueueChunking(b.Digest)
+	}
+	p, _ := r.deps.Ledger.Prove(ctx, author, index) // without it, only this holder is announced
+	r.deps.Seeder.Announce(ctx, ih, m, p)
+}

@@ -1,0 +1,140 @@
+package images
+
+import (
+	"context"
+	"errors"
+	"runtime"
+	"sync/atomic"
+
+	"github.com/opencontainers/go-digest"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+type localCheckKey struct{}
+
+// WithLocalCheck returns a context that makes a fetch also verify the digests of blobs that are already stored.
+func WithLocalCheck(ctx context.Context) context.Context {
+	return context.WithValue(ctx, localCheckKey{}, true)
+}
+
+// WantsLocalCheck reports whether ctx comes from [WithLocalCheck].
+func WantsLocalCheck(ctx context.Context) bool { return ctx.Value(localCheckKey{}) != nil }
+
+// checkLocal verifies the digests of the stored blobs in all, and quarantines damaged ones. It reports whether any was
+// damaged.
+func (s *Seeder) checkLocal(ctx context.Context, all []image.TorrentBlob, report func(transfers.Progress)) bool {
+	var damaged atomic.Bool
+	var g errgroup.Group
+	g.SetLimit(runtime.GOMAXPROCS(0))
+	for _, b := range all {
+		g.Go(func() error {
+			switch err := s.deps.Blobs.CheckCached(ctx, b.Digest, checkProgress(b, report)); {
+			case errors.Is(err, blobs.ErrDigestMismatch):
+				damaged.Store(true)
+			case !errors.Is(err, blobs.ErrNotFound):
+				return err
+			}
+			return nil
+		})
+	}
+	if err := g.Wait(); err != nil && ctx.Err() == nil {
+		s.log.Warn("cannot check a blob", "err", err)
+	}
+	return damaged.Load()
+}
+
+// checkProgressStep is how many bytes of stored blobs are verified between two progress reports. The reports also keep
+// a fetch from timing out.
+const checkProgressStep = 64 << 20
+
+func checkProgress(b image.TorrentBlob, report func(transfers.Progress)) func(n int) {
+	var done, reported int64
+	return func(n int) {
+		if done += int64(n); done-reported >= checkProgressStep || reported > 0 && done == b.Size {
+			reported = done
+			report(transfers.Progress{Step: "verify", Item: b.Digest.String(), Done: done, Total: b.Size})
+		}
+	}
+}
+
+// OnTorrentRequested schedules a check for disk corruption in the blobs of torrent ih, which a peer has requested.
+func (s *Seeder) OnTorrentRequested(ih metainfo.Infohash) {
+	if d, ok := s.Inventory.LayerBlob(ih); ok {
+		s.deps.Blobs.CheckLater(d)
+	} else if hold, ok := s.Inventory.Complete(ih); ok {
+		for _, b := range hold.Map.Blobs {
+			s.deps.Blobs.CheckLater(b.Digest)
+		}
+	}
+}
+
+// WithdrawBlob closes the torrents that have the damaged blob d open. It returns the formerly complete images that
+// contain d, for [Fetcher.Refetch] to repair. Those images stay in the inventory, so their other blobs are still
+// served.
+func (s *Seeder) WithdrawBlob(d digest.Digest) (incomplete []metainfo.Infohash) {
+	if s.deps.Swarm == nil {
+		return nil
+	}
+	if t, err := s.KnownLayer(d); err == nil {
+		if ih, err := metainfo.ParseInfohash(t.Infohash); err == nil {
+			s.deps.Swarm.Unseed(ih)
+		}
+	}
+	for _, ih := range s.Inventory.WithBlob(d) {
+		if _, ok := s.Inventory.Complete(ih); ok {
+			s.deps.Swarm.Unseed(ih)
+			incomplete = append(incomplete, ih)
+		}
+	}
+	return incomplete
+}
+
+// Refetch downloads what is missing of the given images, and seeds them again.
+func (f *Fetcher) Refetch(ctx context.Context, all []metainfo.Infohash) error {
+	var errs []error
+	for _, ih := range all {
+		errs = append(errs, f.refetch(ctx, ih))
+	}
+	return errors.Join(errs...)
+}
+
+func (f *Fetcher) refetch(ctx context.Context, ih metainfo.Infohash) error {
+	seeder := f.deps.Seeder
+	hold, held := seeder.Inventory.Complete(ih)
+	if !held && !seeder.Inventory.isLost(ih) || !f.deps.Validator.MayServe(ctx, ih) {
+		return nil // the image was removed, revoked or blocked
+	}
+	if held && seeder.IsIntact(ctx, ih, hold) {
+		return seeder.seed(ctx, hold)
+	}
+	// The image is only stored and seeded as before, so the user's rules do not apply.
+	req := FetchRequest{Target: metainfo.Magnet{Infohash: ih}.String(), Behind: true}
+	_, err := f.FetchReleased(ctx, req, ApproveAll, nil)
+	return err
+}
+
+// canDeliver reports whether this node can serve all blobs of the stored manifest that t names by digest, either from
+// disk or by downloading them on demand.
+func (f *Fetcher) canDeliver(t authorlog.Target) bool {
+	seeder := f.deps.Seeder
+	all := seeder.Inventory.WithBlob(t.Ref.Digest)
+	for _, ih := range all {
+		if hold, ok := seeder.Inventory.Get(ih); ok && seeder.checkBlobsExist(hold.Map.Blobs) == nil {
+			return true
+		}
+	}
+	if len(all) == 0 {
+		return true // the image is still being fetched
+	}
+	s, ok := f.previews.find(authorlog.RepoName(t), t.Ref.Digest)
+	if ok {
+		s.recordRequest(t) // starts a new delivery
+	}
+	return ok
+}

@@ -1,0 +1,129 @@
+package images
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"sync"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// SeederConfig configures a [Seeder].
+type SeederConfig struct {
+	// Links has the addresses that go into magnet links.
+	Links Links
+	// CacheDir is the directory for unpacked layers, which can be recreated. If it is empty, none are kept.
+	CacheDir string
+}
+
+// SeederDeps are the dependencies of [Seeder].
+type SeederDeps struct {
+	Me        *identity.Author
+	Store     *store.Store
+	Blobs     *blobs.Store
+	Layers    *contentstore.Overlay // Blobs, and the cached layers that only containerd stores; may be nil
+	Origins   *access.Origins
+	Ledger    *ledger.Ledger
+	Clock     clock.Source
+	Net       peers.Network // the peer-to-peer network; nil if the node is offline
+	Swarm     Swarm         // the BitTorrent client; nil if the node is offline
+	Pause     peers.Pause
+	Validator *authorlog.Validator
+	Catalog   *authorlog.Catalog
+	Quotas    *authorlog.Quotas
+	Syncer    *authorlog.Syncer
+	OnUpload  func(to peer.ID, d digest.Digest) // see Seeder.RecordUpload; may be nil
+	// LeakCheck returns an error if publishing image root would expose a layer from a private network. allowed lists
+	// the digests of exempt layers, separated by commas. LeakCheck may be nil.
+	LeakCheck func(ctx context.Context, root digest.Digest, allowed string) error
+}
+
+// A Seeder tracks the locally stored images, announces them and serves them to peers.
+type Seeder struct {
+	deps          SeederDeps
+	log           *slog.Logger
+	Links         Links // the addresses to put in magnet links
+	Inventory     *Inventory
+	AnnounceQueue chan *LocalImage // fetched images to be announced
+	released      *access.Gate     // opens the blobs of valid releases
+	reusable      *access.Gate     // opens the layers from which downloads may copy chunks
+	overflow      *overflow
+	availability  availability
+	hashes        hashCache
+	accessTimes   accessTimes
+	dhtRecords    dhtRecords
+	logs          *logAnnouncer
+	suspects      suspectBlobs
+	tars          tarCache
+	subsetMu      sync.Mutex // serializes adding platforms to partially stored images
+}
+
+// Links holds the peer, tracker and web seed addresses for magnet links.
+type Links struct {
+	// Peers returns this node's libp2p multiaddrs and BitTorrent host:port addresses. It may be nil.
+	Peers func() (libp2p, bittorrent []string)
+	// Trackers are announce URLs. WebSeeds are base URLs that serve this node's images over HTTP.
+	Trackers, WebSeeds []string
+}
+
+// maxAnnounceQueue bounds the fetched images that wait to be announced.
+const maxAnnounceQueue = 1024
+
+// NewSeeder returns a Seeder for the images that are already stored.
+func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, error) {
+	x := &Seeder{
+		deps:          deps,
+		log:           log,
+		Links:         cfg.Links,
+		Inventory:     NewInventory(),
+		AnnounceQueue: make(chan *LocalImage, maxAnnounceQueue),
+		dhtRecords:    dhtRecords{waiting: map[string]waitingRecord{}},
+		overflow:      newOverflow(maxOverflowBytes),
+		availability:  newAvailability(),
+		logs:          newLogAnnouncer(deps.Store, deps.Quotas, deps.Net, log),
+		hashes:        hashCache{maxBytes: maxHashCacheBytes},
+	}
+	x.released, x.reusable = x.gateTo(x.MayServeBlob), x.gateTo(x.isReusable)
+	if cfg.CacheDir != "" {
+		x.tars.dir = filepath.Join(cfg.CacheDir, "tars")
+	}
+	deps.Blobs.HashBy(&x.hashes)
+	if err := x.loadInventory(); err != nil {
+		return nil, fmt.Errorf("loading the list of local images: %w", err)
+	}
+	return x, nil
+}
+
+// Run seeds and announces the local images that have a valid release, until ctx ends.
+func (s *Seeder) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	wg.Go(func() { s.announceAll(ctx) })
+	wg.Go(func() { s.announceLoop(ctx) })
+	wg.Go(func() { s.reviewLoop(ctx) })
+	wg.Go(func() { s.putRecordsLoop(ctx) })
+	wg.Go(func() { s.logs.run(ctx) })
+	wg.Wait()
+}
+
+// CheckLeak returns an error if publishing the image root would expose layers of a private network. layers is a
+// comma-separated list of digests that the user allows anyway. The check is skipped if allowAll is true and layers is
+// empty.
+func (s *Seeder) CheckLeak(ctx context.Context, root digest.Digest, allowAll bool, layers string) error {
+	if allowAll && layers == "" || s.deps.LeakCheck == nil {
+		return nil
+	}
+	return s.deps.LeakCheck(ctx, root, layers)
+}

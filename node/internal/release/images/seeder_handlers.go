@@ -1,0 +1,72 @@
+package images
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// HandleBlob serves a small blob to a peer, if the blob belongs to a valid release.
+func (s *Seeder) HandleBlob(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+	var q peers.BlobRequest
+	if err := peers.DecodeStrict(req, &q); err != nil {
+		return nil, err
+	}
+	if err := q.Digest.Validate(); err != nil {
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+	}
+	b, err := s.readVerified(openFor(ctx, s.released, stranger), q.Digest, peers.MaxDirectBlob)
+	if errdefs.IsNotFound(err) {
+		return nil, errdefs.ErrNotFound
+	}
+	if err == nil {
+		s.RecordUpload(from, q.Digest)
+	}
+	return b, err
+}
+
+// HandleInfo serves the info dictionary of a local image's torrent to a peer.
+func (s *Seeder) HandleInfo(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
+	var q peers.InfoRequest
+	if err := peers.DecodeStrict(req, &q); err != nil {
+		return nil, err
+	}
+	ih, err := metainfo.ParseInfohash(q.Infohash)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+	}
+	if _, held := s.Inventory.Complete(ih); !held || !s.deps.Validator.MayServe(ctx, ih) {
+		return nil, errdefs.ErrNotFound
+	}
+	t, err := s.deps.Store.Torrent(ih.String())
+	if err != nil {
+		return nil, err
+	}
+	return t.Info, nil
+}
+
+// ResolveTorrent returns the info dictionary and local files of a torrent that a peer requests. It finds only torrents
+// that belong to a valid release.
+func (s *Seeder) ResolveTorrent(ih metainfo.Infohash) (info []byte, files []metainfo.Source, ok bool) {
+	t, err := s.deps.Store.Torrent(ih.String())
+	if err != nil {
+		return nil, nil, false
+	}
+	ctx := context.Background()
+	if d, isLayer := s.Inventory.LayerBlob(ih); isLayer && s.released.Allows(ctx, stranger, "", d) {
+		size, err := s.deps.Blobs.Stat(d)
+		if err != nil {
+			return nil, nil, false
+		}
+		return t.Info, []metainfo.Source{blobSource(openFor(ctx, s.released, stranger), nil, d, size)}, true
+	}
+	if hold, isImage := s.Inventory.Complete(ih); isImage && s.deps.Validator.MayServe(ctx, ih) {
+		return t.Info, s.seededSources(hold.Map), true
+	}
+	return nil, nil, false
+}

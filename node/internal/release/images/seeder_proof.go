@@ -1,0 +1,112 @@
+package images
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// Anyone can sign a release that lists the digest of a private blob. So a release opens a stored blob only if the blob
+// is public, or if the author has shown that they have its bytes. The proof is the blob's infohash in the torrent map,
+// which cannot be computed from the digest.
+
+// ReleaseGate returns a gate to the stored blobs of an unverified release, whose torrent map has the blobs listed.
+func (s *Seeder) ReleaseGate(listed []image.TorrentBlob) *access.Gate {
+	byDigest := make(map[digest.Digest]image.TorrentBlob, len(listed))
+	for _, b := range listed {
+		byDigest[b.Digest] = b
+	}
+	return s.gateTo(func(ctx context.Context, d digest.Digest) bool {
+		b, ok := byDigest[d]
+		return s.IsPublic(ctx, d) || ok && s.matchesStored(ctx, b)
+	})
+}
+
+// gateOf is [Seeder.ReleaseGate] for a release whose torrent map may be missing.
+func (s *Seeder) gateOf(r *ledger.Release) *access.Gate {
+	m, _ := s.ReadMap(r.Torrents.Digest) // without it, only public blobs open
+	return s.ReleaseGate(m.Blobs)
+}
+
+// gateOfAny returns a gate to the stored blobs that any of the releases proves.
+func (s *Seeder) gateOfAny(releases []*ledger.Release) *access.Gate {
+	gates := []*access.Gate{s.gateTo(s.IsPublic)}
+	for _, r := range releases {
+		gates = append(gates, s.gateOf(r))
+	}
+	return s.gateTo(func(ctx context.Context, d digest.Digest) bool {
+		return slices.ContainsFunc(gates, func(g *access.Gate) bool { return g.Allows(ctx, self, "", d) })
+	})
+}
+
+// releasesOf returns one release of image root for each torrent map that the local logs have for it.
+func (s *Seeder) releasesOf(root digest.Digest) ([]*ledger.Release, error) {
+	places, err := s.deps.Store.ReleasesOfDigest(root)
+	if err != nil {
+		return nil, err
+	}
+	byMap := map[digest.Digest]*ledger.Release{}
+	for _, at := range places {
+		e, _, err := s.deps.Catalog.EntryAt(store.EntryAt(at))
+		if err != nil {
+			return nil, err
+		}
+		if e.Release != nil {
+			byMap[e.Release.Torrents.Digest] = e.Release
+		}
+	}
+	return slices.Collect(maps.Values(byMap)), nil
+}
+
+// ReadReleased reads the stored blob d, of at most limit bytes, if it is public or a release of image root proves it.
+func (s *Seeder) ReadReleased(ctx context.Context, root, d digest.Digest, limit int64) (_ []byte, err error) {
+	var releases []*ledger.Release
+	if !s.IsPublic(ctx, d) {
+		if releases, err = s.releasesOf(root); err != nil {
+			return nil, err
+		}
+	}
+	return s.readVerified(openFor(ctx, s.gateOfAny(releases), self), d, limit)
+}
+
+// matchesStored reports whether b has the size and infohash of the stored blob with its digest.
+func (s *Seeder) matchesStored(ctx context.Context, b image.TorrentBlob) bool {
+	inMemory := s.InOverflow(b.Digest)
+	if size, err := s.deps.Blobs.Stat(b.Digest); !inMemory && (err != nil || size != b.Size) {
+		return false
+	}
+	if b.Size > peers.MaxDirectLayer && !inMemory {
+		infohash, _ := s.layerTorrent(ctx, b.Digest, b.Size) // it counts even if it cannot be saved
+		return infohash != "" && infohash == b.Infohash
+	}
+	// Hashing a small blob costs less than saving its torrent.
+	content, err := s.ReadBlob(b.Digest, b.Size)
+	if ok := err == nil && int64(len(content)) == b.Size; !ok || b.Size == 0 {
+		return ok
+	}
+	_, infohash, err := metainfo.BuildLayer(ctx, b.Digest.Encoded(), b.Size, bytes.NewReader(content), nil)
+	return err == nil && infohash.String() == b.Infohash
+}
+
+// isWithheld reports whether blob d is stored, but gate does not let who read it.
+func (s *Seeder) isWithheld(ctx context.Context, gate *access.Gate, who access.Requester, d digest.Digest) bool {
+	isStored := func() bool { _, err := s.deps.Blobs.Stat(d); return err == nil }
+	return isStored() && !gate.Allows(ctx, who, "", d) && isStored() // the proof quarantines a damaged blob
+}
+
+// documentsBehind returns a getter of the manifests and configs that gate lets this node read.
+func (s *Seeder) documentsBehind(gate *access.Gate) image.Getter {
+	return func(ctx context.Context, d image.Descriptor) ([]byte, error) {
+		return s.readVerified(openFor(ctx, gate, self), d.Digest, image.MaxManifest)
+	}
+}

@@ -1,0 +1,60 @@
+package images
+
+import (
+	"log/slog"
+	"sync"
+	"sync/atomic"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/chunks"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/reputation"
+)
+
+// UpdaterDeps are the dependencies of [Updater].
+type UpdaterDeps struct {
+	Store      *store.Store
+	Blobs      *blobs.Store
+	Ledger     *ledger.Ledger
+	Reputation *reputation.Book
+	Net        peers.Network // the peer-to-peer network; nil if the node is offline
+	Pause      peers.Pause
+	Seeder     *Seeder
+}
+
+// An Updater performs delta updates: it fills a layer download with the chunks that local layers already contain.
+type Updater struct {
+	deps       UpdaterDeps
+	log        *slog.Logger
+	lists      chunkListStore
+	chunkSlot  chan struct{}      // semaphore: one layer is chunked at a time
+	chunkQueue chan digest.Digest // layers to chunk in the background
+	rates      rates
+	names      releaseNames
+
+	sketchesOnce sync.Once
+	// ReusedBytes counts the verified bytes that were copied from local layers instead of downloaded.
+	ReusedBytes atomic.Int64
+
+	mu       sync.Mutex
+	sketches map[digest.Digest]chunks.Sketch // a sample of each layer's chunk hashes, to find similar layers
+}
+
+// NewUpdater returns an Updater that caches chunk lists in dir, which it creates on first use. If dir is empty,
+// lists are recomputed each time.
+func NewUpdater(dir string, deps UpdaterDeps, log *slog.Logger) *Updater {
+	return &Updater{
+		deps:       deps,
+		log:        log,
+		lists:      chunkListStore{dir: dir, maxBytes: maxChunkListBytes},
+		chunkSlot:  make(chan struct{}, 1),
+		chunkQueue: make(chan digest.Digest, maxChunkQueue),
+		rates:      rates{byPeer: cache.New[string, float64](maxRates)},
+		sketches:   map[digest.Digest]chunks.Sketch{},
+	}
+}

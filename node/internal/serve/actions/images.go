@@ -1,0 +1,108 @@
+package actions
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/claims"
+	"github.com/dockchains/dockchain/node/internal/events/talk"
+	"github.com/dockchains/dockchain/node/internal/release/imagediff"
+	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/search/remotesearch"
+	"github.com/dockchains/dockchain/node/internal/serve/guests"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/internal/storage/retention"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+// ImagesDeps are the services that Images uses.
+type ImagesDeps struct {
+	Node          Node
+	Images        views.Images
+	RecentResults *remotesearch.Recent
+	Publisher     *images.Publisher
+	Pinner        *retention.Pinner
+
+	// These services are optional.
+	Names    *claims.Names
+	Comparer *imagediff.Comparer
+	Talk     *talk.Talk
+	Guests   *guests.Server
+}
+
+// Images finds, describes, publishes and pins images.
+type Images struct {
+	deps ImagesDeps
+	log  *slog.Logger
+}
+
+// NewImages returns the actions on images.
+func NewImages(deps ImagesDeps, log *slog.Logger) *Images { return &Images{deps, log} }
+
+// SearchPage returns the images that match req, each with its number of discussion threads.
+func (x *Images) SearchPage(ctx context.Context, req authorlog.SearchRequest) (views.SearchPage, error) {
+	page, err := x.deps.Images.SearchPage(ctx, req)
+	for i, f := range page.Results {
+		if len(f.Via) == 0 {
+			x.countTalk(&page.Results[i])
+		}
+	}
+	return page, err
+}
+
+// Show describes an image, including the source that it was built from and its number of discussion threads.
+func (x *Images) Show(ctx context.Context, target string) (authorlog.Shown, error) {
+	x.deps.RecentResults.FetchLogs(ctx, target)
+	s, err := x.deps.Images.Show(ctx, target)
+	if err != nil {
+		return s, err
+	}
+	if x.deps.Comparer != nil {
+		x.deps.Comparer.Describe(ctx, &s)
+	}
+	x.countTalk(&s.Found)
+	return s, nil
+}
+
+func (x *Images) countTalk(f *authorlog.Found) {
+	if f.Shared == nil && f.Cached == nil && x.deps.Talk != nil {
+		f.Talk = x.deps.Talk.Count(f.Ref)
+	}
+}
+
+// Publish publishes an image. If its name had been deleted in the local registry, the name becomes visible again.
+func (x *Images) Publish(
+	ctx context.Context, req images.PublishRequest, report func(transfers.Progress),
+) (images.Published, error) {
+	got, err := x.deps.Publisher.Publish(ctx, req, report)
+	if err != nil {
+		return got, err
+	}
+	name, _ := strings.CutPrefix(got.Ref, authorlog.SelfAuthor+"/")
+	if err := x.deps.Node.Undelete(name, digest.Digest(got.Digest)); err != nil {
+		x.log.Warn("a released image stays deleted in the registry", "ref", got.Ref, "err", err)
+	}
+	if repo, tag, ok := strings.Cut(name, ":"); ok && got.Proposal == "" {
+		got.Guests = x.deps.Guests.Links(repo, tag)
+	}
+	return got, nil
+}
+
+// Pin protects an image from garbage collection. If the image's name starts with a domain that hosts no registry, Pin
+// first looks up the author who claims that domain.
+func (x *Images) Pin(
+	ctx context.Context, req retention.PinRequest, report func(transfers.Progress),
+) (got retention.Pin, err error) {
+	if x.deps.Names == nil {
+		return x.deps.Pinner.Pin(ctx, req, report)
+	}
+	err = x.deps.Names.WithDomainLookup(ctx, req.Target, func() error {
+		got, err = x.deps.Pinner.Pin(ctx, req, report)
+		return err
+	})
+	return got, err
+}

@@ -1,0 +1,132 @@
+package overview
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// ForecastRequest selects the images of a [Forecast].
+type ForecastRequest struct {
+	Images   []string `json:"images,omitempty"`   // 500 at most; default: those that the site used in the last week
+	Platform string   `json:"platform,omitempty"` // that Images must have; default: this node's
+}
+
+// Forecast says which images all members could pull while their registries are down.
+type Forecast struct {
+	Safe       []string      `json:"safe"`
+	AtRisk     []ImageAtRisk `json:"at_risk"`
+	Missed     int           `json:"missed"`                // members that did not answer, or are too old
+	MoreImages bool          `json:"more_images,omitempty"` // there were too many, so only the newest were checked
+}
+
+// Forecast returns the forecast for this node and its site.
+func (r *Reader) Forecast(ctx context.Context, req ForecastRequest) (Forecast, error) {
+	platform, err := image.ParsePlatform(cmp.Or(req.Platform, ownPlatform))
+	if err != nil {
+		return Forecast{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	if len(req.Images) > mirror.MaxHolderQuery {
+		return Forecast{}, fmt.Errorf("%w: more than %d images", errdefs.ErrBadRequest, mirror.MaxHolderQuery)
+	}
+	sum, _, err := r.summarize(ctx, r.deps.Site.HasSecret())
+	if err != nil {
+		return Forecast{}, err
+	}
+	if len(req.Images) == 0 {
+		return r.forecast(ctx, sum.used)
+	}
+	var named []usedImage
+	for _, text := range req.Images {
+		name, ok := r.namer().canonical(text)
+		if !ok {
+			return Forecast{}, fmt.Errorf("%w: %.200q names no registry and no known author", errdefs.ErrBadRequest, text)
+		}
+		u := usedImage{Name: name}
+		if i := slices.IndexFunc(sum.used, func(u usedImage) bool { return u.Name == name }); i >= 0 {
+			u = sum.used[i]
+		}
+		u.PulledOn = union(u.PulledOn, []string{image.FormatPlatform(platform)})
+		named = append(named, u)
+	}
+	return r.forecast(ctx, named)
+}
+
+func (r *Reader) forecast(ctx context.Context, used []usedImage) (Forecast, error) {
+	f := Forecast{Safe: []string{}, AtRisk: []ImageAtRisk{}, MoreImages: len(used) > mirror.MaxHolderQuery}
+	if used = firstN(used, mirror.MaxHolderQuery); len(used) == 0 {
+		return f, nil
+	}
+	questions, err := r.resolve(ctx, used)
+	if err != nil {
+		return f, err
+	}
+	var ids []mirror.ImageID
+	var platforms []string
+	for i, q := range questions {
+		used[i].Digest = q.Digest
+		ids, platforms = append(ids, used[i].id()), union(platforms, used[i].PulledOn)
+	}
+	var holders mirror.Holders
+	var g errgroup.Group
+	g.Go(func() (err error) {
+		holders, err = r.deps.Cache.Holders(ctx, ids, platforms...)
+		return err
+	})
+	outlooks, missed, err := r.askOutlooks(ctx, questions)
+	if err := cmp.Or(g.Wait(), err); err != nil {
+		return f, fmt.Errorf("looking for the holders of images: %w", err)
+	}
+	f.Missed = missed
+	for i, u := range used {
+		img := evidence{u, holders.Of[i], holders.Offered[i], outlooks[i], r.deps.Site.HasSecret()}.judge()
+		if img.Pinned = r.deps.IsPinned(img.Digest); img.Reason == "" {
+			f.Safe = append(f.Safe, img.Name)
+		} else {
+			f.AtRisk = append(f.AtRisk, img)
+		}
+	}
+	slices.SortStableFunc(f.AtRisk, func(a, b ImageAtRisk) int { return cmp.Compare(a.rank(), b.rank()) })
+	return f, nil
+}
+
+// resolve returns the question about each image, with the digest that its name would mean in an outage.
+func (r *Reader) resolve(ctx context.Context, used []usedImage) ([]question, error) {
+	questions := make([]question, len(used))
+	for i, u := range used {
+		questions[i].Name = u.Name
+	}
+	offers, _, err := r.askOutlooks(ctx, questions)
+	for i, u := range used {
+		switch ref, err := upstream.ParseRef(u.Name); {
+		case err != nil:
+			questions[i].Digest = cmp.Or(r.deps.Released(ctx, u.Name), u.Digest)
+		case ref.Digest != "":
+			questions[i].Digest = ref.Digest
+		default:
+			questions[i].Offer = newestOffer(offers[i])
+			questions[i].Digest = cmp.Or(questions[i].Offer.Digest, u.Digest, r.deps.Forecaster.Newest(ref))
+		}
+	}
+	return questions, err
+}
+
+// newestOffer prefers offers under a waiver to refusals, which may only show that a member has no login.
+func newestOffer(all []outlook) (newest mirror.Offer) {
+	hasWaived := slices.ContainsFunc(all, func(o outlook) bool { return o.Offer.Waived })
+	for _, o := range all {
+		counts := o.Offer.Digest != "" || o.Offer.Refusal != "" && o.Offer.Waived == hasWaived
+		if counts && (newest == mirror.Offer{} || o.Offer.Age < newest.Age) {
+			newest = o.Offer
+		}
+	}
+	return newest
+}

@@ -1,0 +1,232 @@
+package overview
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+// Deps are the dependencies of a [Reader].
+type Deps struct {
+	Machine    string // the name that other members show
+	Transfers  *transfers.Transfers
+	Site       *mirror.Site
+	Tags       *mirror.Tags
+	Cache      *mirror.Cache
+	Forecaster *mirror.Forecaster
+	Net        peers.Network
+	Records    kv.Bucket // store.Upstream
+	Status     func(context.Context) (views.Status, error)
+	// Certificates returns those that the node's listeners serve, by the name of their setting.
+	Certificates func() map[string]*x509.Certificate
+	PolicyError  func() error    // why trust.toml cannot be loaded
+	IsFull       func() bool     // whether images did not fit lately
+	Unchecked    func() []string // see mirror.Puller.Unchecked
+	IsPinned     func(digest.Digest) bool
+	// GlobalName replaces "me", an alias or a domain in an image's name by the author's id. It returns "" if it cannot.
+	GlobalName func(name string) string
+	// Released returns the digest that the name of a published image means, or "".
+	Released func(ctx context.Context, name string) digest.Digest
+	// CheckRules reports whether an image needs signatures, and whether the stored ones are too few.
+	CheckRules func(ctx context.Context, name string, d digest.Digest) (hasRule, isUnsigned bool)
+	Now        func() time.Time
+}
+
+// A Reader builds overviews on a running node, and reports to other members.
+type Reader struct {
+	deps    Deps
+	started chan struct{}
+
+	mu      sync.Mutex
+	history history
+}
+
+// NewReader returns a Reader.
+func NewReader(deps Deps) *Reader { return &Reader{deps: deps, started: make(chan struct{})} }
+
+// Start lets the Reader report to members. Their requests can arrive while the node still opens its listeners.
+func (r *Reader) Start() { close(r.started) }
+
+// Overview returns the overview of this node, or of its whole site. Both count the holders of images in the site.
+func (r *Reader) Overview(ctx context.Context, wholeSite bool) (Overview, error) {
+	sum, members, err := r.summarize(ctx, wholeSite)
+	if err != nil {
+		return Overview{}, err
+	}
+	o := sum.overview()
+	if o.Members = members; r.deps.Site.HasSecret() {
+		o.Site = r.deps.Site.Status().Name
+	}
+	f, err := r.forecast(ctx, sum.used)
+	o.AtRisk, o.AtRiskTotal, o.RecentImages = firstN(f.AtRisk, maxAtRisk), len(f.AtRisk), len(f.AtRisk)+len(f.Safe)
+	o.Missed, o.MoreImages = max(o.Missed, f.Missed), f.MoreImages
+	return o, err
+}
+
+// summarize merges the reports of this node or of its whole site, and returns the status of those members.
+func (r *Reader) summarize(ctx context.Context, wholeSite bool) (*summary, []mirror.MemberStatus, error) {
+	now := r.deps.Now()
+	status, err := r.deps.Status(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	own, err := r.report(ctx, status, now)
+	if err != nil {
+		return nil, nil, err
+	}
+	own.Problems = append(own.Problems, containerProblems(status)...)
+
+	sum := newSummary(now)
+	if !wholeSite {
+		sum.add("", own)
+		return sum, []mirror.MemberStatus{r.deps.Site.LocalStatus(ctx)}, nil
+	}
+	members, err := r.askMembers(ctx, now, sum)
+	if err != nil {
+		return nil, nil, err
+	}
+	sum.add(nameOf(members[0].Member), own)
+	return sum, members, nil
+}
+
+// askMembers adds the reports of the other members to sum, and returns the status of all members.
+func (r *Reader) askMembers(ctx context.Context, now time.Time, sum *summary) ([]mirror.MemberStatus, error) {
+	var members []mirror.MemberStatus
+	var g errgroup.Group
+	g.Go(func() (err error) {
+		members, err = r.deps.Site.SiteMembers(ctx)
+		return err
+	})
+	var news history
+	present := map[string]bool{memberKey(r.deps.Net.ID().String()): true}
+	accept := func(from mirror.Member, b []byte) error {
+		got, err := decodeReport(b)
+		if err == nil {
+			sum.add(cmp.Or(got.Name, nameOf(from)), got)
+			news, present[memberKey(from.Peer)] = news.merge(historyOf(from.Peer, got), now), true
+		}
+		return err
+	}
+	missed, err := r.deps.Site.AskMembers(ctx, peers.OpReport, peers.Encode(reportRequest{now}), accept)
+	sum.addMissed(missed)
+	sum.addAbsent(r.remember(news), present)
+	err = cmp.Or(g.Wait(), err)
+	return members, err
+}
+
+func nameOf(m mirror.Member) string { return cmp.Or(m.Name, m.Peer) }
+
+// Operations returns the requests that a Reader answers, to members only.
+func (r *Reader) Operations() []peers.Operation {
+	all := []peers.Operation{
+		{Name: peers.OpReport, MaxAnswer: MaxReport, Answer: r.handleReport},
+		{Name: peers.OpOutlook, MaxAnswer: MaxReport, Answer: r.handleOutlook},
+		{Name: peers.OpHistory, MaxAnswer: MaxReport, Answer: r.handleHistory},
+	}
+	for i, op := range all {
+		all[i].Answer = func(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+			if !r.deps.Site.HasSecret() || !r.deps.Site.IsMember(from) {
+				return nil, errdefs.ErrNotFound
+			}
+			select {
+			case <-r.started:
+				return op.Answer(ctx, from, req)
+			case <-ctx.Done():
+				return nil, context.Cause(ctx)
+			}
+		}
+	}
+	return all
+}
+
+func (r *Reader) handleReport(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
+	q, err := decodeReportRequest(req)
+	if err != nil {
+		return nil, err
+	}
+	status, err := r.deps.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	own, err := r.report(ctx, status, q.Now)
+	if err != nil {
+		return nil, err
+	}
+	return peers.Encode(own), nil
+}
+
+// Problems returns what needs attention on the node with this status. The page, status, doctor and the metrics all
+// show this list.
+func (r *Reader) Problems(status views.Status) []views.CacheProblem {
+	s := nodeState{
+		status:       status,
+		certificates: r.deps.Certificates(),
+		policyErr:    r.deps.PolicyError(),
+		registries:   r.registries(),
+		failures:     r.deps.Transfers.PullList.Failures(),
+		unchecked:    r.deps.Unchecked(),
+		isFull:       r.deps.IsFull(),
+		now:          r.deps.Now(),
+	}
+	if disk, err := diskspace.Of(status.Home); err == nil {
+		s.disk = &disk
+	}
+	return firstN(s.problems(), maxProblems)
+}
+
+func (r *Reader) registries() []mirror.RegistryContact {
+	return slices.DeleteFunc(r.deps.Tags.Registries(), mayBeMistyped)
+}
+
+// report returns this node's report for the hours and days up to end.
+func (r *Reader) report(ctx context.Context, status views.Status, end time.Time) (report, error) {
+	own, rows, err := r.usage(ctx, end)
+	if err != nil {
+		return report{}, err
+	}
+	pulls, err := r.deps.Transfers.Pulls(ctx, transfers.PullsRequest{Limit: transfers.MaxPulls})
+	if err != nil {
+		return report{}, err
+	}
+	own.Name, own.Problems = r.deps.Machine, status.Problems
+	own.Registries = registryStates(r.registries(), status.RateLimits, rows)
+	own.MostPulled = mostPulled(r.namer().countPulls(pulls, own.Days[0].Start), maxCounts)
+	return own, nil
+}
+
+func (r *Reader) namer() imageNamer { return imageNamer{r.deps.GlobalName, r.deps.Tags.Cached} }
+
+// usage returns the part of a report that goes into the history, and the daily statistics behind it.
+func (r *Reader) usage(ctx context.Context, end time.Time) (report, []transfers.RegistryFigures, error) {
+	t := r.deps.Transfers
+	hours, days := emptyPeriods(end)
+	hourly, err := t.Savings.Hours(days[0].Start, int(end.Sub(days[0].Start)/time.Hour)+1)
+	if err != nil {
+		return report{}, nil, fmt.Errorf("reading the hourly statistics: %w", err)
+	}
+	month := transfers.FiguresRequest{From: dayOf(days[0].Start), To: dayOf(end), Daily: true}
+	rows, err := t.Savings.Savings(ctx, month)
+	if err != nil {
+		return report{}, nil, fmt.Errorf("reading the daily statistics: %w", err)
+	}
+	fillPeriods(hours, hourly[len(hourly)-numHours:])
+	fillPeriods(days, sumByDay(days, rows, hourly))
+	used := r.namer().usedImages(t.PullList.Recent(), r.deps.Now())
+	return report{Platform: ownPlatform, Hours: hours, Days: days, Used: used}, rows, nil
+}

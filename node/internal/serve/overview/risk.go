@@ -1,0 +1,145 @@
+package overview
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+)
+
+// unsigned is the obstacle of a signature rule.
+const unsigned mirror.Obstacle = "unsigned"
+
+// obstacles are in the order in which they must be removed.
+var obstacles = []mirror.Obstacle{
+	mirror.Blocked, mirror.Deleted, mirror.Refused, mirror.NeedsLogin, mirror.OtherImage, unsigned,
+}
+
+// evidence is what the members have said about one image.
+type evidence struct {
+	image    usedImage
+	holders  []mirror.Holder
+	offered  []string  // see mirror.Holders
+	outlooks []outlook // this node's first
+	hasSite  bool
+}
+
+// judge returns the image with the reason why it is at risk, which is "" if it is safe.
+func (e evidence) judge() ImageAtRisk {
+	u := e.image
+	needed := slices.DeleteFunc(slices.Clone(e.offered), func(p string) bool { return !slices.Contains(u.PulledOn, p) })
+	img := ImageAtRisk{Name: u.Name, Digest: u.Digest, LastUsed: u.At, Fails: true}
+	if img.Platform, img.Holders = scarcestPlatform(e.holders, needed); len(img.Holders) == 0 {
+		img.Reason, img.Fix = "no complete copy", "dockchain pin "+u.Name+platformFlag(img.Platform)
+		return img
+	}
+	senders := len(img.Holders)
+	if repository := u.id().Repository; repository != "" {
+		for _, platform := range e.platforms() {
+			if obstacle, members := e.worstObstacle(platform); obstacle != "" {
+				img.Reason, img.Fix = explain(obstacle, u.Name, repository)
+				if e.hasSite && len(members) < len(e.outlooks) {
+					img.Reason += " (on " + strings.Join(firstN(members, 3), ", ") + ")"
+				}
+				return img
+			}
+			if n, _ := e.senders(platform); n > 0 {
+				senders = min(senders, n)
+			}
+		}
+	}
+	if img.Fails = false; senders == 1 && e.hasSite {
+		img.Reason, img.Fix = "only on "+img.Holders[0], "set site_copies to 2, or run dockchain preheat --site "+u.Name
+		if len(img.Holders) > 1 {
+			img.Reason = "only one member would pass it on"
+			_, img.Fix = explain(mirror.NeedsLogin, u.Name, u.id().Repository)
+		}
+	}
+	return img
+}
+
+func platformFlag(platform string) string {
+	if platform == "" {
+		return ""
+	}
+	return " --platform " + platform
+}
+
+// platforms returns those that a member holds, in the form of [mirror.Whole].
+func (e evidence) platforms() (all []string) {
+	for _, h := range e.holders {
+		all = union(all, h.Platforms)
+	}
+	if all == nil {
+		return []string{""}
+	}
+	return all
+}
+
+// senders counts the members that would send a platform to the others, and reports whether all need a waiver. A
+// holder that is too old for outlooks counts.
+func (e evidence) senders(platform string) (n int, needWaiver bool) {
+	needWaiver = true
+	for _, o := range e.outlooks {
+		if slices.Contains(o.ToMembers, platform) {
+			n, needWaiver = n+1, needWaiver && o.Waived
+		}
+	}
+	for _, h := range e.holders {
+		if !h.Self && !slices.ContainsFunc(e.outlooks, func(o outlook) bool { return o.member.Peer == h.Peer }) {
+			n, needWaiver = n+1, false
+		}
+	}
+	return n, needWaiver
+}
+
+// worstObstacle returns the first of obstacles that pulls of a platform would meet, and on which members.
+func (e evidence) worstObstacle(platform string) (mirror.Obstacle, []string) {
+	senders, needWaiver := e.senders(platform)
+	isSigned := slices.ContainsFunc(e.outlooks, func(o outlook) bool { return o.HasRule && !o.Unsigned })
+	members := map[mirror.Obstacle][]string{}
+	for _, o := range e.outlooks {
+		obstacle := o.Obstacle
+		if slices.Contains(o.ToClients, platform) {
+			obstacle = ""
+		} else if senders == 0 || needWaiver && o.NoWaivers {
+			obstacle = cmp.Or(obstacle, mirror.NeedsLogin)
+		}
+		if o.Unsigned && !isSigned { // members exchange signatures
+			obstacle = cmp.Or(obstacle, unsigned)
+		}
+		members[obstacle] = append(members[obstacle], nameOf(o.member))
+	}
+	for _, obstacle := range obstacles {
+		if members[obstacle] != nil {
+			return obstacle, slices.Sorted(slices.Values(members[obstacle]))
+		}
+	}
+	return "", nil
+}
+
+func explain(o mirror.Obstacle, name, repository string) (reason, fix string) {
+	switch o {
+	case mirror.Blocked:
+		return "it is blocked", "dockchain unblock " + name
+	case mirror.Deleted:
+		return "the registry has deleted the tag", "use another tag, or the image's digest"
+	case mirror.Refused:
+		return "the registry has refused it", "get access at the registry, and pull it again"
+	case mirror.OtherImage:
+		return "the tag would mean another image", "dockchain preheat --site " + name
+	case unsigned:
+		return "the cached signatures do not satisfy your rule", "dockchain verify " + name
+	}
+	return "it needs a login, which nobody can check in an outage",
+		"add " + repository + " to open_in_outage (chart: openInOutage) on all members, and check logins_for"
+}
+
+// rank orders images without a holder before others that fail, and those before the rest.
+func (i ImageAtRisk) rank() int {
+	if i.Fails {
+		return min(len(i.Holders), 1)
+	}
+	return 2
+}

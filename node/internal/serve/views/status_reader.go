@@ -1,0 +1,159 @@
+package views
+
+import (
+	"context"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/storage/retention"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/journal/copies"
+)
+
+// StatusReaderDeps are the dependencies of a [StatusReader].
+type StatusReaderDeps struct {
+	Me         *identity.Author
+	Blobs      *blobs.Store
+	Ledger     *ledger.Ledger
+	Index      *index.Index
+	Net        peers.Network // the peer-to-peer network; nil if the node is offline
+	Peers      *peers.Peers
+	Transfers  *transfers.Transfers
+	Catalog    *authorlog.Catalog
+	Quotas     *authorlog.Quotas
+	Reader     *authorlog.Reader
+	CopyFinder *authorlog.CopyFinder
+	Signer     *authorlog.Signer
+	Seeder     *images.Seeder
+	Site       *mirror.Site
+	Tags       *mirror.Tags
+	Collector  *retention.Collector
+	Copier     *journalcopies.Copier
+	Keeper     *copies.Keeper // stores copies of other machines' journals; nil if none are kept
+}
+
+// A StatusReader collects a node's status from its services.
+type StatusReader struct {
+	deps StatusReaderDeps
+	own  ownReleases
+}
+
+// NewStatusReader returns a StatusReader.
+func NewStatusReader(deps StatusReaderDeps) *StatusReader {
+	return &StatusReader{deps: deps, own: ownReleases{ledger: deps.Ledger, author: deps.Me.ID}}
+}
+
+// Status returns the state of the stores, logs and peers. The caller adds version, home and addresses.
+func (r *StatusReader) Status(ctx context.Context) (Status, error) {
+	s := Status{
+		Author:    string(r.deps.Me.ID),
+		Images:    len(r.deps.Seeder.Inventory.All()),
+		Transfers: r.deps.Transfers.Fetches.List(),
+		Started:   r.deps.Peers.Started,
+	}
+	var err error
+	if s.Authors, s.Entries, err = r.countLogs(); err != nil {
+		return s, err
+	}
+	if s.Releases, err = r.deps.Index.Len(); err != nil {
+		return s, err
+	}
+	if lag := r.deps.Catalog.Lag(); lag.Total > 0 {
+		s.Indexing = &lag
+	}
+	u := r.deps.Blobs.Usage()
+	s.Blobs, s.Bytes = int(u.Blobs), u.Bytes
+	if s.Storage, err = r.deps.Collector.StorageStatus(ctx); err != nil {
+		return s, err
+	}
+	if s.Today, err = r.today(); err != nil {
+		return s, err
+	}
+	if s.Frozen, err = r.deps.Reader.FrozenReason(r.deps.Me.ID); err != nil {
+		return s, err
+	}
+	s.Thaws = s.Frozen != "" && s.Frozen != ledger.FaultKeys
+	s.Copies = r.deps.CopyFinder.Unexpected()
+	s.Restored = r.deps.Me.Restored.Lacks()
+	s.Replaced = r.deps.Signer.Restoration.Replaced()
+	if r.deps.Net != nil {
+		s.Peer = r.deps.Net.ID().String()
+		s.Peers = len(r.deps.Net.Connected())
+		l := r.deps.Quotas.Limits()
+		s.Limits = &l
+		site := r.deps.Site.Status()
+		s.Site = &site
+		s.RegistriesAway = r.deps.Tags.Unreachable()
+	}
+	return s, err
+}
+
+// MissingReleases returns the author's current releases that are not completely on the disk, or nil if there are none.
+// It leaves out those that the user revoked or removed.
+func (r *StatusReader) MissingReleases(ctx context.Context) (*MissingReleases, error) {
+	return r.own.missing(ctx, func(infohash string) bool {
+		return !r.deps.Seeder.Inventory.HasComplete(infohash) && !r.deps.Seeder.IsRemoved(infohash)
+	})
+}
+
+// countLogs returns the number of logs and their total number of entries.
+func (r *StatusReader) countLogs() (logs int, entries uint64, _ error) {
+	const page = 1024
+	var after ledger.AuthorID
+	for {
+		heads, err := r.deps.Ledger.Heads(after, page)
+		if err != nil {
+			return logs, entries, err
+		}
+		for _, h := range heads {
+			logs++
+			entries += h.Size
+			after = h.Author
+		}
+		if len(heads) < page {
+			return logs, entries, nil
+		}
+	}
+}
+
+// today returns today's pull statistics, or nil if nothing was pulled.
+func (r *StatusReader) today() (*transfers.PullFigures, error) {
+	f, err := r.deps.Transfers.Savings.Today()
+	if err != nil || f.Pulls == 0 {
+		return nil, err
+	}
+	return &f, nil
+}
+
+// JournalCopies returns the nodes that copy this node's journal, which has size entries, and the copies kept here.
+func (r *StatusReader) JournalCopies(size uint64) (to []JournalCopiedTo, here []JournalCopy) {
+	for _, t := range r.deps.Copier.Targets(size) {
+		to = append(to, JournalCopiedTo(t))
+	}
+	if r.deps.Keeper == nil {
+		return to, nil
+	}
+	for _, s := range r.deps.Keeper.List() {
+		c := JournalCopy{
+			Author:  string(s.Author),
+			Name:    r.deps.Catalog.NameOf(s.Author),
+			Entries: s.Entries,
+			Heard:   s.Heard,
+			Silent:  s.Silent,
+			Wrong:   s.Wrong,
+			Missed:  s.Missed,
+		}
+		if s.Wrong != "" {
+			c.Since = &s.Since
+		}
+		here = append(here, c)
+	}
+	return to, here
+}

@@ -1,0 +1,150 @@
+package retention
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// CollectorDeps are the dependencies of [Collector].
+type CollectorDeps struct {
+	Me            ledger.AuthorID
+	Store         imageRecords
+	Upstream      kv.Bucket // tags and images of other registries
+	Blobs         *blobs.Store
+	Layers        *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
+	Clock         clock.Source
+	Net           peers.Network // the peer-to-peer network; nil if the node is offline
+	Swarm         images.Swarm  // transfers images between peers; nil if the node is offline
+	LocalRegistry Shelf         // nil without a local registry
+	MustKeep      KeepList      // may be nil
+	Clients       activePulls
+	Reads         *transfers.ReadLog
+	Validator     validator
+	Blocks        *authorlog.Blocks
+	Catalog       catalog
+	Shares        shareIndex
+	Seeder        collectorSeeder
+	Inventory     *images.Inventory
+	Documents     attachmentIndex
+	Publisher     proposalLister
+	Grants        grantIndex
+	Puller        upstreamCache
+	Cache         *mirror.Cache
+	CacheJobs     CacheJobs // may be nil
+	Sharer        ownShares
+	Approver      *trustpolicy.Approver
+	PinState      *PinState
+	Fetches       *Fetches
+	Pinner        *Pinner
+	Donor         *Donor
+}
+
+// imageRecords is the part of [store.Store] that records local images and their torrents.
+type imageRecords interface {
+	AllHeld() ([]store.Held, error)
+	DeleteHeld(infohash string) error
+	ReleasesOf(infohash string) ([]store.ReleaseAt, error)
+	AllTorrents() ([]store.Torrent, error)
+	DeleteTorrents(...store.Torrent) error
+}
+
+// collectorSeeder is the part of [images.Seeder] that a Collector uses.
+type collectorSeeder interface {
+	blobReader
+	imageRemover
+	imageNames
+	ReadMap(digest.Digest) (image.TorrentMap, error)
+	MountedBlobs() ([]digest.Digest, error)
+	SeekableCopies() map[digest.Digest]digest.Digest
+	LastAccess(root digest.Digest, otherwise time.Time) time.Time
+	TouchAt(root digest.Digest, at time.Time)
+	DeleteAccessTime(root digest.Digest)
+	DeleteRecord(*images.LocalImage) error
+	Unseed(context.Context, metainfo.Infohash, *images.LocalImage)
+	WithdrawBlocked(context.Context)
+}
+
+// imageNames is the part of [images.Seeder] that knows the names and links of local images.
+type imageNames interface {
+	LookupName(name string) (infohash string)
+	NamesOf(infohash string) ([]string, error)
+	RemoveNames(...string) error
+	PruneNames() error
+	LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
+}
+
+// An attachmentIndex lists the READMEs and other documents of images. [images.Documents] implements it.
+type attachmentIndex interface {
+	Referenced(isKept func(image digest.Digest) bool) (map[digest.Digest][]digest.Digest, error)
+}
+
+// A proposalLister lists releases that await signatures. [images.Publisher] implements it.
+type proposalLister interface {
+	Proposed() ([]images.ProposedRelease, error)
+}
+
+// A grantIndex indexes the records of cached images. [mirror.Grants] implements it.
+type grantIndex interface {
+	Forget(name string, root digest.Digest)
+}
+
+// ownShares tracks the images of other registries that the user shares.
+type ownShares interface {
+	IsShared(infohash string) bool
+	SharedAs(infohash string) ([]string, error)
+	Unshare(ctx context.Context, name string) error
+}
+
+// Collector is the garbage collector. It deletes unused files, evicts images when space is short, and lists, removes
+// and blocks images for the user.
+type Collector struct {
+	deps       CollectorDeps
+	log        *slog.Logger
+	disk       *diskState
+	duplicates *deduplicator
+
+	useMu sync.Mutex // held from draining deps.Reads until the access times have them
+}
+
+// NewCollector returns a Collector. It sets the limits of deps.Blobs, which then calls it to reclaim space.
+func NewCollector(deps CollectorDeps, log *slog.Logger) *Collector {
+	gc := &Collector{deps: deps, log: log, disk: newDiskState()}
+	gc.duplicates = &deduplicator{gc: gc, dropper: contentstore.NewDropper(deps.Layers), kept: map[digest.Digest]bool{}}
+	deps.Blobs.SetLimits(deps.PinState.Cfg.Limits(deps.Blobs.Usage().Disk), gc.reclaim)
+	return gc
+}
+
+// Run collects periodically until ctx is done. If the node is online, it also keeps pinned images replicated.
+func (gc *Collector) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	wg.Go(func() { gc.runGC(ctx) })
+	if gc.deps.Net != nil && gc.deps.Layers.IsEnabled() {
+		wg.Go(func() { gc.duplicates.run(ctx) })
+	}
+	if gc.deps.Net != nil {
+		wg.Go(func() { gc.runReplication(ctx) })
+	}
+	if gc.deps.Net != nil && gc.deps.CacheJobs != nil {
+		wg.Go(func() { gc.runCacheJobs(ctx) })
+	}
+	wg.Wait()
+}

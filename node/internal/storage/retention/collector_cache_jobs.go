@@ -1,0 +1,57 @@
+package retention
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+// cacheJobsInterval is how often the cache is asked for its jobs. Pulls do not say when they end.
+const cacheJobsInterval = time.Second
+
+// A CacheJobs returns the downloads that the pull-through cache wants now: missing layers, and copies for the site.
+type CacheJobs func(mirror.MakeSpace) []mirror.Job
+
+// runCacheJobs hands the jobs of the cache to the queue, until ctx is done.
+func (gc *Collector) runCacheJobs(ctx context.Context) {
+	for hadJobs := false; retry.Sleep(ctx, cacheJobsInterval); {
+		var all []wantedFetch
+		for _, job := range gc.deps.CacheJobs(gc.makeSpace) {
+			all = append(all, wantedFetch{key: job.Key, run: job.Run})
+		}
+		if hadJobs || all != nil {
+			gc.deps.Fetches.setWanted(forCache, all)
+		}
+		hadJobs = all != nil
+	}
+}
+
+// makeSpace implements [mirror.MakeSpace].
+func (gc *Collector) makeSpace(ctx context.Context, need int64, usedAt time.Time) error {
+	short := shortfall(gc.deps.Blobs.Usage(), need)
+	if need == 0 || short == 0 {
+		return nil
+	}
+	c := &collection{gc: gc, grace: gc.deps.PinState.Cfg.Grace, wantBytes: short, usedBefore: usedAt}
+	if err := c.runExclusive(ctx, func(transfers.Progress) {}); err != nil {
+		return err
+	}
+	if shortfall(gc.deps.Blobs.Usage(), need) > 0 {
+		return fmt.Errorf("%w: the other images are pinned, or were used more recently", errdefs.ErrStorageQuota)
+	}
+	return nil
+}
+
+// shortfall returns how many bytes must be freed before need more fit.
+func shortfall(u blobs.Usage, need int64) (n int64) {
+	if u.Quota > 0 {
+		n = max(n, u.Used()+need-u.Quota)
+	}
+	return max(n, diskShortfall(u, need))
+}

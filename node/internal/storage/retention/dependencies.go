@@ -1,0 +1,96 @@
+package retention
+
+import (
+	"context"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/pull"
+	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// This file has the interfaces that several services use. The others are next to their service.
+
+// A nameResolver parses the names that users type. [authorlog.Catalog] implements it.
+type nameResolver interface {
+	Normalize(text string) string
+	ResolveAuthor(name string) (ledger.AuthorID, error)
+	ParseTarget(text string) (authorlog.Target, error)
+	MovedTarget(text string) (authorlog.Target, error)
+	FollowMoves(authorlog.Target) (authorlog.Target, error)
+	NotFoundError(authorlog.Target) error
+}
+
+// A releaseCatalog finds releases in the local logs and names them. [authorlog.Catalog] implements it.
+type releaseCatalog interface {
+	LocalRecords(context.Context, authorlog.Target) ([]index.Record, error)
+	RecordAt(context.Context, store.ReleaseAt) (index.Record, error)
+	Newest(ctx context.Context, author ledger.AuthorID, repo string, match func(tag string) bool) (index.Record, error)
+	NameOf(ledger.AuthorID) string
+	RefOf(author ledger.AuthorID, repo, tag string) string
+}
+
+type catalog interface {
+	nameResolver
+	releaseCatalog
+}
+
+// A shareIndex finds the authors who share an image of another registry. [authorlog.Shares] implements it.
+type shareIndex interface {
+	Of(image string) (sharers []authorlog.Sharer, more int, err error)
+	ParseUpstreamRef(text string) (ref upstream.Ref, ok bool, err error)
+}
+
+// A validator reports whether an image has an accepted release. [authorlog.Validator] implements it.
+type validator interface {
+	MayServe(context.Context, metainfo.Infohash) bool
+	Rejection(context.Context, metainfo.Infohash) error
+}
+
+// A releaseChecker applies the user's trust rules.
+type releaseChecker interface {
+	CheckRelease(target string) images.Approve
+}
+
+// A pullService downloads images. [pull.Service] implements it.
+type pullService interface {
+	Fetch(context.Context, images.FetchRequest, pull.Options) (images.Fetched, error)
+	Pull(context.Context, transfers.PullRequest, pull.Options) (transfers.Pulled, error)
+	Download(ctx context.Context, ref upstream.Ref, d digest.Digest, platform string, opts pull.Options) error
+}
+
+// A blobReader reads local blobs of up to limit bytes.
+type blobReader interface {
+	ReadBlob(d digest.Digest, limit int64) ([]byte, error)
+}
+
+// An imageRemover stops seeding images, and remembers those that the user removed.
+type imageRemover interface {
+	Unregister(context.Context, metainfo.Infohash) error
+	MarkRemoved(infohash string) error
+	IsRemoved(infohash string) bool
+}
+
+// upstreamCache is the pull-through cache for other registries. [mirror.Puller] implements it.
+type upstreamCache interface {
+	IsThirdParty(name string) bool
+	CachedTag(upstream.Ref) (mirror.TagRecord, bool)
+	HasBlob(image.Descriptor) bool
+}
+
+// activePulls reports what clients are pulling now. [transfers.PullList] implements it.
+type activePulls interface {
+	HasActiveClients() bool
+	IsPulling(root digest.Digest) bool
+	LeasedImages(timeout time.Duration) []digest.Digest
+}

@@ -1,0 +1,252 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+const (
+	// lowWater makes eviction free an extra 1/lowWater of the quota. A collection reads all images, so it should not run
+	// for each write. But space that stays empty lowers the hit ratio.
+	lowWater = 50
+	// After a failed attempt to free space, further attempts fail at once for cooldownFactor times as long as it took,
+	// and at most for maxCooldown. That bounds the CPU time of a node that can evict nothing.
+	cooldownFactor, maxCooldown = 10, 10 * time.Second
+)
+
+// evictTo evicts images in s until at most target bytes are used. Unreferenced files that have been idle since the
+// time before count as already deleted. It evicts nothing if overLimit is false, or if a blocked write needs more
+// space than eviction can free.
+func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, target int64, overLimit bool) error {
+	if !overLimit {
+		return nil
+	}
+	p, err := c.newPlan(s, before)
+	if err != nil {
+		return err
+	}
+	queue := evictionQueue(s.images, c.gc.deps.PinState.Cfg.KeepSeeders, c.gc.deps.Clock.Now())
+	victims := p.choose(queue, target, func(u *storedImage) bool { return c.isInUse(s, u, before) })
+	if c.wantBytes > 0 && p.used > c.gc.deps.Blobs.Usage().Used()-c.wantBytes {
+		return nil
+	}
+	c.trimmed = map[digest.Digest]bool{}
+	evicted := map[*storedImage]bool{}
+	stays := func(u *storedImage) bool { return !evicted[u] }
+	for _, v := range victims {
+		// A pull may have begun since the plan was made.
+		if slices.ContainsFunc(v.parents, stays) || c.isInUse(s, v, before) {
+			continue
+		}
+		if p.trimmed[v] {
+			evicted[v] = c.trim(v, p)
+		} else {
+			evicted[v] = c.req.DryRun || c.evict(ctx, v)
+		}
+		if !evicted[v] || p.trimmed[v] && p.frees[v] == 0 {
+			continue
+		}
+		c.res.Images++
+		c.add(CollectedItem{
+			Kind:   "image",
+			Name:   v.name,
+			Digest: v.root.String(),
+			Bytes:  p.frees[v],
+			Why:    c.evictionReason(v),
+		})
+	}
+	s.images = slices.DeleteFunc(s.images, func(u *storedImage) bool { return evicted[u] && !p.trimmed[u] })
+	return nil
+}
+
+// isInUse reports whether u was used within StorageConfig.Settle, or it or one of its manifests is leased. The blob
+// store knows of the leases and uses that came after s was built. Any use since c.usedBefore counts too.
+func (c *collection) isInUse(s *liveSet, u *storedImage, before time.Time) bool {
+	deps := &c.gc.deps
+	if !c.usedBefore.IsZero() && !u.lastUsed.Before(c.usedBefore) {
+		return true
+	}
+	isLeased := func(u *storedImage) bool { return s.leased[u.root] || !deps.Blobs.IsIdle(u.root, before) }
+	return !c.isUrgent && u.idleTime(deps.Clock.Now()) <= deps.PinState.Cfg.Settle ||
+		isLeased(u) || slices.ContainsFunc(u.children, isLeased)
+}
+
+// dropEmpty deletes the records of cached images of which nothing is left. A full node adds one for each image that it
+// only passes on.
+func (c *collection) dropEmpty(ctx context.Context, s *liveSet, before time.Time) {
+	s.images = slices.DeleteFunc(s.images, func(u *storedImage) bool {
+		if c.req.DryRun || u.reason != upstreamImage || len(u.files) > 1 || c.isInUse(s, u, before) {
+			return false
+		}
+		_, err := c.gc.deps.Seeder.ReadBlob(u.root, image.MaxManifest)
+		return errdefs.IsNotFound(err) && c.evict(ctx, u)
+	})
+}
+
+func (c *collection) evictionReason(u *storedImage) string {
+	var parts []string
+	if u.refused {
+		parts = append(parts, "none of its releases is accepted any more")
+	}
+	parts = append(parts, u.reason, "last used "+u.lastUsed.UTC().Format(time.RFC3339))
+	if u.counted {
+		parts = append(parts, fmt.Sprintf("%d others have it", u.holders))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// isWantedAgain reports whether u has been pinned, used or pulled since it was listed.
+func (c *collection) isWantedAgain(u *storedImage) bool {
+	deps := &c.gc.deps
+	return deps.PinState.IsPinned(u.root) || deps.PinState.isKept(u.infohash) ||
+		deps.Seeder.LastAccess(u.root, u.lastUsed).After(u.lastUsed) ||
+		slices.Contains(deps.Clients.LeasedImages(0), u.root)
+}
+
+// trim gives up the node's copies of u's large layers, and reports whether it did. u keeps its records and small blobs,
+// and the layers that containerd has.
+func (c *collection) trim(u *storedImage, p *evictionPlan) bool {
+	if c.isWantedAgain(u) {
+		return false
+	}
+	for _, d := range u.files {
+		c.trimmed[d] = true
+	}
+	u.files = slices.DeleteFunc(slices.Clone(u.files), p.isLarge)
+	return true
+}
+
+// linkTrimmed replaces the deleted copy of a trimmed layer with containerd's, if there is one.
+func (c *collection) linkTrimmed(d digest.Digest, size int64) {
+	if _, ok := c.gc.deps.Layers.Committed(d); !ok || !c.trimmed[d] || c.req.DryRun {
+		return
+	}
+	if err := c.gc.deps.Layers.Link(d, size); err != nil {
+		c.gc.log.Warn("cannot use containerd's copy of an evicted layer", "digest", d, "err", err)
+	}
+}
+
+// evict removes image u and reports whether it did. After a crash, the next garbage collection finishes the removal.
+func (c *collection) evict(ctx context.Context, u *storedImage) bool {
+	gc := c.gc
+	if c.isWantedAgain(u) {
+		return false
+	}
+	var err error
+	if u.infohash == "" {
+		err = c.evictUpstream(u)
+	} else {
+		err = gc.evictLocal(ctx, u)
+	}
+	if err != nil {
+		if !errors.Is(err, errInUse) {
+			gc.log.Warn("cannot remove an image to free space", "digest", u.root, "err", err)
+		}
+		return false
+	}
+	gc.deps.Seeder.DeleteAccessTime(u.root)
+	return true
+}
+
+var errInUse = errors.New("somebody uses it")
+
+func (gc *Collector) evictLocal(ctx context.Context, u *storedImage) error {
+	ih, err := metainfo.ParseInfohash(u.infohash)
+	if err != nil {
+		return err
+	}
+	hold, ok := gc.deps.Inventory.RemoveIdle(ih, u.lastUsed.Add(time.Nanosecond))
+	if !ok {
+		return errInUse
+	}
+	if err := gc.deps.Seeder.DeleteRecord(hold); err != nil {
+		gc.deps.Inventory.Add(ih, hold) // undo RemoveIdle
+		return err
+	}
+	gc.deps.Pinner.ForgetReplica(ih)
+	gc.deps.Donor.Forget(ih)
+	if gc.deps.Net != nil && gc.deps.Swarm != nil {
+		gc.deps.Seeder.Unseed(ctx, ih, hold)
+	}
+	return nil
+}
+
+// evictUpstream deletes the database records of u, an image pulled from another registry, and of its tags.
+func (c *collection) evictUpstream(u *storedImage) error {
+	c.indexTags()
+	err := kv.MakeRoom(c.gc.deps.Upstream, func(tx kv.Txn) (err error) {
+		for _, name := range u.names {
+			err = errors.Join(err, c.tags.DeleteImage(tx, name, u.root))
+		}
+		return err
+	})
+	for _, name := range u.names {
+		c.gc.deps.Grants.Forget(name, u.root)
+	}
+	return err
+}
+
+// indexTags fills c.tags, once. A tag that it misses outlasts its image, which the next pull downloads again.
+func (c *collection) indexTags() {
+	if c.tags != nil {
+		return
+	}
+	err := c.gc.deps.Upstream.View(func(tx kv.Txn) error {
+		c.tags = mirror.ReadTagIndex(tx)
+		return tx.Err()
+	})
+	if err != nil {
+		c.gc.log.Warn("cannot read the cached tags", "err", err)
+	}
+}
+
+// reclaim tries to free need bytes of disk space. The blob store calls it, as its blobs.MakeRoom callback, when a
+// write does not fit.
+func (gc *Collector) reclaim(ctx context.Context, need int64) {
+	st := gc.disk
+	st.mu.Lock()
+	failedRecently := time.Now().Before(st.reclaimAfter) && need >= st.reclaimFailedBytes
+	st.mu.Unlock()
+	if failedRecently {
+		st.refused.Add(1)
+		return
+	}
+	c := &collection{gc: gc, grace: gc.deps.PinState.Cfg.Grace, wantBytes: need}
+	if err := c.runExclusive(ctx, func(transfers.Progress) {}); err != nil {
+		gc.log.Warn("cannot free space", "err", err)
+	}
+	if c.res.Freed < need {
+		st.refused.Add(1)
+		cooldown := min(cooldownFactor*time.Duration(c.res.Seconds*float64(time.Second)), maxCooldown)
+		st.mu.Lock()
+		st.reclaimAfter, st.reclaimFailedBytes = time.Now().Add(cooldown), need
+		st.mu.Unlock()
+	}
+}
+
+// runGC collects periodically until ctx is done.
+func (gc *Collector) runGC(ctx context.Context) {
+	every := gc.deps.PinState.Cfg.Every
+	if every <= 0 {
+		return
+	}
+	for wait := min(every, 5*time.Minute); retry.Sleep(ctx, retry.Jitter(wait, 0.9, 1)); wait = every {
+		if _, err := gc.Collect(ctx, CollectRequest{}, nil); err != nil && ctx.Err() == nil {
+			gc.log.Warn("cannot remove unneeded files", "err", err)
+		}
+	}
+}

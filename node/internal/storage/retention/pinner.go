@@ -1,0 +1,129 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/reputation"
+)
+
+// PinnerDeps are the dependencies of [Pinner].
+type PinnerDeps struct {
+	Me         ledger.AuthorID
+	Store      digestIndex
+	Records    kv.Bucket
+	Upstream   kv.Bucket // tags and images of other registries
+	Blobs      *blobs.Store
+	Layers     *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
+	Ledger     *ledger.Ledger
+	Reputation *reputation.Book
+	Clock      clock.Source
+	Net        peers.Network // the peer-to-peer network; nil if the node is offline
+	Swarm      images.Swarm  // transfers images between peers; nil if the node is offline
+	Pause      peers.Pause
+	Peers      peerScorer
+	Catalog    catalog
+	Shares     shareIndex
+	Syncer     *authorlog.Syncer
+	Seeder     pinnerSeeder
+	Inventory  *images.Inventory
+	Documents  documentFetcher
+	Fetcher    releaseFinder
+	Puller     upstreamCache
+	Cache      *mirror.Cache
+	Tags       tagResolver
+	PinState   *PinState
+	Loads      *Loads
+	Pulls      pullService
+}
+
+// pinnerSeeder is the part of [images.Seeder] that a Pinner uses.
+type pinnerSeeder interface {
+	blobReader
+	UseLocal(metainfo.Infohash) (*images.LocalImage, bool)
+	HasPlatform(ctx context.Context, ih metainfo.Infohash, platform string) bool
+	IsIntact(context.Context, metainfo.Infohash, *images.LocalImage) bool
+	IsSubsetIntact(context.Context, metainfo.Infohash) bool
+	IsRemoved(infohash string) bool
+	OwnRelease(context.Context, metainfo.Infohash) *ledger.Proved
+	Announce(context.Context, metainfo.Infohash, image.TorrentMap, *ledger.Proved)
+	LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
+}
+
+// A digestIndex finds the releases of an image. [store.Store] implements it.
+type digestIndex interface {
+	ReleasesOf(infohash string) ([]store.ReleaseAt, error)
+	ReleasesOfDigest(digest.Digest) ([]store.ReleaseAt, error)
+}
+
+// A releaseFinder finds a release without downloading it. [images.Fetcher] implements it.
+type releaseFinder interface {
+	Find(context.Context, authorlog.Target) (*images.Candidate, error)
+}
+
+// A documentFetcher downloads the README of an image, if it is missing. [images.Documents] implements it.
+type documentFetcher interface {
+	Prefetch(author ledger.AuthorID, image digest.Digest, infohash string) (wait func())
+}
+
+// A tagResolver resolves tags of other registries. [mirror.Tags] implements it.
+type tagResolver interface {
+	Recent(ctx context.Context, ref upstream.Ref, maxAge time.Duration) (mirror.TagRecord, error)
+	Cached(upstream.Ref) (mirror.TagRecord, bool)
+}
+
+// A peerScorer reads and lowers the reputation of peers. [peers.Peers] implements it.
+type peerScorer interface {
+	PeerScore(peer.ID) float64
+	Penalize(peer.ID, reputation.Event)
+}
+
+// Pinner pins images, follows repositories and tags, counts the holders of images and keeps replicas for peers.
+type Pinner struct {
+	deps     PinnerDeps
+	log      *slog.Logger
+	replicas replicaState
+	copies   copyState
+	releases releaseCache
+	damaged  sync.Map // the infohashes of wanted images that have lost files
+
+	wantedMu      sync.Mutex    // held during updateWanted, so that an older result never replaces a newer one
+	wantedChanged chan struct{} // wakes the loop that runs the checks
+}
+
+// NewPinner returns a Pinner, and loads the images that this node holds for peers.
+func NewPinner(deps PinnerDeps, log *slog.Logger) (*Pinner, error) {
+	pn := &Pinner{
+		deps: deps,
+		log:  log,
+		releases: releaseCache{
+			ledger: deps.Ledger,
+			ttl:    deps.PinState.Cfg.CheckEvery,
+			logs:   map[ledger.AuthorID]cachedLog{},
+		},
+		wantedChanged: make(chan struct{}, 1),
+	}
+	return pn, errors.Join(pn.loadReplicas(), pn.loadCopies())
+}
+
+// Run polls followed tags of other registries until ctx is done.
+func (pn *Pinner) Run(ctx context.Context) { pn.pollTags(ctx) }

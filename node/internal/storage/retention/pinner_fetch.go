@@ -1,0 +1,96 @@
+package retention
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/internal/pull"
+	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// keepWanted hands the wanted images to the queue whenever they may have changed, until ctx is done.
+func (pn *Pinner) keepWanted(ctx context.Context, queue *Fetches) {
+	for {
+		began := time.Now()
+		if wanted, err := pn.updateWanted(ctx); err == nil {
+			queue.setWanted(forPins, pn.fetchesFor(ctx, wanted))
+		} else if ctx.Err() == nil {
+			pn.log.Warn("cannot work out which images to keep", "err", err)
+		}
+		select {
+		case pn.wantedChanged <- struct{}{}:
+		default: // a wake-up is already pending
+		}
+		retry.Sleep(ctx, min(cacheTTLFactor*time.Since(began), time.Second)) // each finished fetch asks for an update
+		select {
+		case <-ctx.Done():
+			return
+		case <-pn.deps.PinState.Pins.Changed:
+		case <-time.After(pn.deps.PinState.Cfg.recheckEvery()):
+		}
+	}
+}
+
+func (pn *Pinner) fetchesFor(ctx context.Context, wanted []wantedImage) (all []wantedFetch) {
+	for _, w := range wanted {
+		_, isDamaged := pn.damaged.Load(w.infohash)
+		job := wantedFetch{
+			key:    w.infohash.String() + "/" + string(w.author) + "/" + w.platforms.String(),
+			isDone: !isDamaged && pn.hasPlatforms(ctx, w.infohash, w.platforms),
+		}
+		fetch := pn.fetchImage
+		switch {
+		case w.isLent:
+			job.key, fetch = job.key+"/lent", pn.fetchReplica
+		case w.rule.key != "" && !w.rule.isPattern() && !w.isReferrer:
+			job.key, fetch = job.key+"/"+w.rule.key, pn.advanceFollow
+			_, job.isDone = pn.deps.PinState.Pins.followedPin(w.rule.key, w.digest)
+		}
+		job.run = func(ctx context.Context, report func(transfers.Progress)) error {
+			defer pn.deps.PinState.Pins.wake()
+			return fetch(ctx, w, report)
+		}
+		all = append(all, job)
+	}
+	return all
+}
+
+// fetchImage downloads what is missing of w, unless the user has removed it meanwhile.
+func (pn *Pinner) fetchImage(ctx context.Context, w wantedImage, report func(transfers.Progress)) error {
+	if pn.deps.Seeder.IsRemoved(w.infohash.String()) {
+		return nil
+	}
+	link := metainfo.Magnet{Infohash: w.infohash, Author: string(w.author)}
+	if w.tag != "" {
+		link.Name, link.Size = w.name(), w.size
+	}
+	req := images.FetchRequest{Target: link.String(), Behind: true}
+	if w.pin != nil && !w.isReferrer {
+		req = images.FetchRequest{Target: w.pin.target()}
+	}
+	for _, req.Platform = range w.platforms.each() {
+		if _, err := pn.deps.Pulls.Fetch(ctx, req, pull.Options{SkipRules: pull.StoreOnly, Progress: report}); err != nil {
+			if w.rule.isPattern() && ctx.Err() == nil {
+				pn.deps.PinState.Pins.setFailure(w.rule.key, fmt.Errorf("fetching %s: %w", w.name(), err))
+			}
+			return err
+		}
+	}
+	pn.damaged.Delete(w.infohash)
+	return nil
+}
+
+// advanceFollow fetches the newest release of a followed repository or tag, and moves its pin there.
+func (pn *Pinner) advanceFollow(ctx context.Context, w wantedImage, report func(transfers.Progress)) error {
+	unlock, ok := pn.deps.PinState.Pins.fetchLocks.TryLock(w.rule.key)
+	if !ok {
+		return nil // a user's request is fetching it; a second fetch could undo a later removal
+	}
+	defer unlock()
+	_, err := pn.pinNewest(ctx, w.rule.key, PinRequest{}, false, report)
+	return err
+}

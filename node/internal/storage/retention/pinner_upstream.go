@@ -1,0 +1,249 @@
+package retention
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/pull"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// ownPlatform is the platform of this machine's containers.
+const ownPlatform = "linux/" + runtime.GOARCH
+
+// resolveUpstream returns the image that ref names, and stores its root manifest. With noFetch it asks only the cache.
+func (pn *Pinner) resolveUpstream(ctx context.Context, ref upstream.Ref, noFetch bool) (digest.Digest, error) {
+	if !noFetch {
+		peek := transfers.PullRequest{Target: ref.String(), Client: transfers.SelfClient, Peek: true}
+		opts := pull.Options{Requester: access.As(access.Local), SkipRules: pull.StoreOnly}
+		got, err := pn.deps.Pulls.Pull(ctx, peek, opts)
+		return got.Root.Digest, err
+	}
+	if ref.Digest != "" {
+		return ref.Digest, nil
+	}
+	ref.Tag = cmp.Or(ref.Tag, image.DefaultTag)
+	if last, ok := pn.deps.Puller.CachedTag(ref); ok {
+		return last.Root.Digest, nil
+	}
+	return "", fmt.Errorf("%w: %s was not pulled", errdefs.ErrNotFound, ref)
+}
+
+// completePin downloads what is missing of rec, an image in ref's repository, and fills in its platforms and size. It
+// fails unless all of that is on the disk afterwards. With noFetch it only checks.
+//
+// If rec names no platform, it gets this machine's. If the image has none such, or noFetch forbids fetching it, it gets
+// those that clients have pulled.
+func (pn *Pinner) completePin(
+	ctx context.Context, ref upstream.Ref, rec pinRecord, noFetch bool, report func(transfers.Progress),
+) (pinRecord, error) {
+	if rec.platforms != nil {
+		return pn.completePlatforms(ctx, ref, rec, noFetch, report)
+	}
+	rec.platforms = platforms{ownPlatform}
+	got, err := pn.completePlatforms(ctx, ref, rec, noFetch, report)
+	if err == nil || !noFetch && !errors.Is(err, image.ErrNoPlatform) {
+		return got, err
+	}
+	if err := pn.restoreLayers(ctx, rec.Digest); err != nil {
+		return rec, err
+	}
+	rec.platforms = pn.storedPlatforms(ctx, rec.Digest)
+	if pulled, perr := pn.completePlatforms(ctx, ref, rec, true, report); perr == nil {
+		return pulled, nil
+	}
+	return got, err
+}
+
+func (pn *Pinner) completePlatforms(
+	ctx context.Context, ref upstream.Ref, rec pinRecord, noFetch bool, report func(transfers.Progress),
+) (pinRecord, error) {
+	if _, err := pn.deps.Blobs.Stat(rec.Digest); err != nil && !noFetch {
+		byDigest := upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: rec.Digest}
+		if _, err := pn.resolveUpstream(ctx, byDigest, false); err != nil {
+			return rec, err
+		}
+	}
+	if pn.indexEntries(rec.Digest) == nil {
+		rec.platforms = nil // there is nothing to choose from
+	}
+	for _, platform := range rec.platforms.each() {
+		if noFetch {
+			break
+		}
+		opts := pull.Options{SkipRules: pull.StoreOnly, Progress: report}
+		if err := pn.deps.Pulls.Download(ctx, ref, rec.Digest, platform, opts); err != nil {
+			return rec, err
+		}
+	}
+	if err := pn.restoreLayers(ctx, rec.Digest); err != nil { // also those of other platforms
+		return rec, err
+	}
+	var whole bool
+	if rec.Size, whole = pn.measure(ctx, rec); !whole {
+		return rec, fmt.Errorf("%w: %s is incomplete here", errdefs.ErrNotFound, ref)
+	}
+	return rec, nil
+}
+
+// indexEntries returns the manifests that root lists, or nil unless it is a stored index.
+func (pn *Pinner) indexEntries(root digest.Digest) []image.Descriptor {
+	b, err := pn.deps.Seeder.ReadBlob(root, image.MaxManifest)
+	if err != nil {
+		return nil
+	}
+	doc, err := image.Parse("", b)
+	if err != nil {
+		return nil
+	}
+	return doc.Manifests
+}
+
+// storedPlatforms returns the platforms of the index root that are complete on the disk.
+func (pn *Pinner) storedPlatforms(ctx context.Context, root digest.Digest) (stored platforms) {
+	for _, m := range pn.indexEntries(root) {
+		if m.Platform == nil || m.Platform.OS == "unknown" { // an attestation
+			continue
+		}
+		one := platforms{image.FormatPlatform(*m.Platform)}
+		if _, whole := pn.measure(ctx, pinRecord{Digest: root, platforms: one}); whole {
+			stored = append(stored, one...)
+		}
+	}
+	slices.Sort(stored)
+	return slices.Compact(stored)
+}
+
+// cachedAs returns a name under which the image root was pulled from another registry. It searches the records with
+// the given key prefixes, in order.
+func (pn *Pinner) cachedAs(root digest.Digest, prefixes ...string) (ref upstream.Ref, found bool) {
+	err := pn.deps.Upstream.View(func(tx kv.Txn) error {
+		for _, prefix := range prefixes {
+			for key, b := range tx.Each(prefix, "") {
+				if a, err := mirror.DecodeTagRecord(b); err == nil && a.Root.Digest == root {
+					ref, err = upstream.ParseRef(key)
+					if found = err == nil; found {
+						return nil
+					}
+				}
+			}
+		}
+		return tx.Err()
+	})
+	return ref, found && err == nil
+}
+
+// repairUpstream fetches the missing files of a pinned image of another registry. It also gives a name and a platform
+// to the pins of earlier releases, which fetched no layers.
+func (pn *Pinner) repairUpstream(ctx context.Context, rec pinRecord) error {
+	ref, err := upstream.ParseRef(rec.Name)
+	if err != nil {
+		var ok bool
+		if ref, ok = pn.cachedAs(rec.Digest, mirror.TagKey, mirror.ImageKey); !ok {
+			return nil // it was pushed to this node
+		}
+		if err := pn.updatePin(rec.Digest, func(p *pinRecord) { p.addName(ref) }); err != nil {
+			return err
+		}
+	}
+	if _, whole := pn.measure(ctx, rec); whole || pn.deps.Pause.Active() {
+		return nil
+	}
+	ctx, report, stop := withStallTimeout(transfers.WithBackground(ctx), time.Minute, nil) // other pins are waiting
+	defer stop()
+	got, err := pn.completePin(ctx, ref, rec, false, report)
+	if err != nil || rec.platforms != nil {
+		return err
+	}
+	return pn.updatePin(rec.Digest, func(p *pinRecord) {
+		if p.platforms == nil {
+			p.platforms, p.Size = got.platforms, got.Size
+		}
+	})
+}
+
+// withStallTimeout returns a context that ends once the returned function has reported no progress for limit. A limit
+// of 0 means none.
+func withStallTimeout(
+	ctx context.Context, limit time.Duration, report func(transfers.Progress),
+) (_ context.Context, _ func(transfers.Progress), stop func()) {
+	if limit <= 0 {
+		return ctx, report, func() {}
+	}
+	report = transfers.Reporter(report)
+	ctx, cancel := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(limit, func() {
+		cancel(fmt.Errorf("%w: nothing arrived for %s (--timeout)", errdefs.ErrUpstream, limit))
+	})
+	var done sync.Map // bytes, by item
+	watch := func(p transfers.Progress) {
+		if before, _ := done.Swap(p.Item, p.Done); before != p.Done {
+			timer.Reset(limit)
+		}
+		report(p)
+	}
+	return ctx, watch, func() {
+		timer.Stop()
+		cancel(nil)
+	}
+}
+
+// measure returns the size of the pinned platforms of an unreleased image, and whether all their blobs are stored.
+func (pn *Pinner) measure(ctx context.Context, rec pinRecord) (size int64, whole bool) {
+	_, err := pn.deps.Blobs.Stat(rec.Digest)
+	whole = err == nil
+	seen := map[digest.Digest]bool{}
+	for _, platform := range rec.platforms.each() {
+		root, err := rec.Digest, error(nil)
+		if platform != "" {
+			root, err = manifestFor(ctx, pn.deps.Seeder, rec.Digest, platform)
+		}
+		if err == nil {
+			err = pn.WalkBlobs(root, func(d digest.Digest, n int64) {
+				if _, err := pn.deps.Blobs.Stat(d); err != nil {
+					whole = false
+				}
+				if !seen[d] {
+					seen[d], size = true, size+n
+				}
+			})
+		}
+		whole = whole && err == nil
+	}
+	return size, whole
+}
+
+// manifestFor returns the digest of image root's manifest for platform, using only stored blobs.
+func manifestFor(ctx context.Context, seeder blobReader, root digest.Digest, platform string) (digest.Digest, error) {
+	read := func(_ context.Context, d image.Descriptor) ([]byte, error) {
+		return seeder.ReadBlob(d.Digest, image.MaxManifest)
+	}
+	b, err := read(ctx, image.Descriptor{Digest: root})
+	if err != nil {
+		return "", err
+	}
+	doc, err := image.Parse("", b)
+	if err != nil || !image.IsIndex(doc.MediaType) {
+		return root, err
+	}
+	p, err := image.ParsePlatform(platform)
+	if err != nil {
+		return "", err
+	}
+	m, err := image.Select(ctx, image.Descriptor{MediaType: doc.MediaType, Digest: root, Size: int64(len(b))}, p, read)
+	return m.Digest, err
+}

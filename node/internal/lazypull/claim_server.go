@@ -46,7 +46,7 @@ func (ss *serverStream) checkClaimable(q request) (layerindex.Compression, error
 	switch {
 	case s.deps.Pause.Active():
 		return 0, errdefs.ErrPaused
-	case !s.cfg.Site && s.deps.Upstream.MayServeMember(ss.to, q.digest):
+	case !s.cfg.Site && s.deps.Site.MayServeMember(ss.to, q.digest):
 		return 0, errSiteOff
 	case !ss.mayServe(q.digest):
 		return 0, errdefs.ErrNotFound

@@ -45,6 +45,7 @@ type Deps struct {
 	Pulls        fetcher
 	Approver     approver
 	Upstream     upstreamCache
+	Site         memberGate
 	Key          crypto.PrivKey // the peer key, which signs claims; nil if the node is offline
 
 	// Previewed returns the release that contains a manifest which a client requested by name, AUTHOR-ID/REPO.
@@ -137,6 +138,10 @@ type upstreamCache interface {
 
 	MembersWith(ctx context.Context, who access.Requester, name string, layer digest.Digest) ([]peer.ID, error)
 	MembersWithMounted(ctx context.Context, who access.Requester, name string, d digest.Digest) ([]peer.ID, error)
+}
+
+// A memberGate decides which members of the site get pieces of cached layers.
+type memberGate interface {
 	MayServeMember(peer.ID, digest.Digest) bool
 	OpenForMember(context.Context, peer.ID, digest.Digest) (*os.File, error)
 	MayRelay(member peer.ID, manifest, layer digest.Digest) bool

@@ -38,7 +38,7 @@ func (s *Starter) loadFalseClaims() error {
 			}
 			s.falseClaims[id] = c
 			if member, err := peer.Decode(c.Peer); err == nil {
-				s.deps.Upstream.BanMember(member)
+				s.deps.Site.BanMember(member)
 			}
 		}
 		return tx.Err()
@@ -50,7 +50,7 @@ func (s *Starter) convict(l *layer) {
 	member := l.claimant()
 	s.log.Error("a member of the site made a false claim about a layer, and is banned",
 		"peer", member, "digest", l.blob())
-	s.deps.Upstream.BanMember(member)
+	s.deps.Site.BanMember(member)
 	s.deps.Swarm.Ban(member.String())
 	s.deps.Peers.Penalize(member, reputation.BadSignature)
 	s.saveFalseClaim(falseClaimID(l), FalseClaim{

@@ -196,6 +196,7 @@ func (n *testNode) restart() {
 		Pulls:        n.fetcher,
 		Approver:     fakeCatalog{f},
 		Upstream:     fakeUpstream{fakeNetwork{f, n.id}, n.fetcher},
+		Site:         fakeUpstream{fakeNetwork{f, n.id}, n.fetcher},
 		Key:          n.key,
 		Previewed:    fakeCatalog{f}.previewed,
 		Aliases:      func(ledger.AuthorID) ([]string, error) { return f.aliases, nil },

@@ -160,7 +160,7 @@ type serverStream struct {
 func (ss *serverStream) mayServe(d digest.Digest) bool {
 	s := ss.starter
 	return ss.released.Allows(s.ctx, access.As(access.Stranger), "", d) ||
-		s.cfg.Site && s.deps.Upstream.MayServeMember(ss.to, d)
+		s.cfg.Site && s.deps.Site.MayServeMember(ss.to, d)
 }
 
 // open opens a stored blob for the peer.
@@ -168,7 +168,7 @@ func (ss *serverStream) open(d digest.Digest) (*os.File, error) {
 	s := ss.starter
 	f, err := ss.released.Open(s.ctx, access.As(access.Stranger), "", d)
 	if errdefs.IsNotFound(err) && s.cfg.Site {
-		return s.deps.Upstream.OpenForMember(s.ctx, ss.to, d)
+		return s.deps.Site.OpenForMember(s.ctx, ss.to, d)
 	}
 	return f, err
 }
@@ -216,7 +216,7 @@ func (ss *serverStream) reply(q request) ([]byte, error) {
 func (ss *serverStream) formatOf(d digest.Digest) (layerindex.Compression, int64, error) {
 	s := ss.starter
 	format, size, err := s.deps.Indexer.CompressionOf(d)
-	if format == layerindex.Zstd && (!s.cfg.Site || !s.deps.Upstream.MayServeMember(ss.to, d)) {
+	if format == layerindex.Zstd && (!s.cfg.Site || !s.deps.Site.MayServeMember(ss.to, d)) {
 		err = errdefs.ErrNotFound
 	}
 	return format, size, err

@@ -29,6 +29,7 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		Pulls:        s.Pulls,
 		Approver:     s.Approver,
 		Upstream:     s.Puller,
+		Site:         s.Site,
 		Key:          f.PeerKey,
 		Previewed:    s.Fetcher.Previewed,
 		OpenPrefill:  s.Transfers.OpenPrefill,

@@ -267,3 +267,21 @@ func decodeConfigSummary(b []byte) configSummary {
 	}
 	return summary
 }
+
+// WholePlatforms returns the platforms of image d that this node has completely for who. An artifact has
+// the platform "".
+func (c *Cache) WholePlatforms(who access.Requester, repository string, d digest.Digest) []string {
+	b, err := c.deps.Seeder.ReadBlob(d, image.MaxManifest)
+	if err != nil {
+		return nil
+	}
+	doc, err := image.Parse("", b)
+	if err != nil {
+		return nil
+	}
+	content := c.inspectAs(who, repository, image.Descriptor{MediaType: doc.MediaType, Digest: d, Size: int64(len(b))})
+	if content.Complete && content.Here == nil {
+		return []string{""}
+	}
+	return content.Here[:min(len(content.Here), maxHeldPlatforms)]
+}

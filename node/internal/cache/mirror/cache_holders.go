@@ -84,7 +84,7 @@ func (c *Cache) Holders(ctx context.Context, ids []ImageID, platforms ...string)
 		}
 	}
 	var me Member
-	if c.deps.Site.deps.Net != nil {
+	if c.deps.Site.IsOnline() {
 		me = c.deps.Site.localMember()
 	}
 	maps.Copy(all.Offered, own.Offered)

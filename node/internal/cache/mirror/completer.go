@@ -90,7 +90,7 @@ func (c *Completer) OnPull(who access.Requester, req transfers.PullRequest) (end
 	return func(root image.Descriptor, err error) {
 		defer c.countRequest(key, -1)
 		if err == nil {
-			c.add(who, req, withDigest(ref, ""), root)
+			c.add(who, req, access.WithDigest(ref, ""), root)
 		}
 	}
 }

@@ -95,7 +95,7 @@ func (c *Copier) orderCopies(ctx context.Context) error {
 	_, err = c.deps.Site.AskMembers(ctx, peers.OpSpread, q, func(from Member, b []byte) error {
 		p, err := peer.Decode(from.Peer)
 		if err == nil {
-			survey[p], err = decodeMessage[copyInventory](b)
+			survey[p], err = peers.DecodeMessage[copyInventory](b)
 		}
 		return err
 	})
@@ -122,7 +122,7 @@ func (c *Copier) HandleCopies(_ context.Context, from peer.ID, req []byte) ([]by
 	if !c.deps.Site.HasSecret() || !c.deps.Site.IsMember(from) {
 		return nil, errdefs.ErrNotFound
 	}
-	q, err := decodeMessage[copiesRequest](req)
+	q, err := peers.DecodeMessage[copiesRequest](req)
 	switch {
 	case err != nil:
 		return nil, err

@@ -15,13 +15,12 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // A copy does not use the shared downloads of pulls. So it never turns to a registry, and no client or neighbour can
 // join it: they see a blob only once it is stored, and then its origin decides.
-
-var errNoCopy = errors.New("no member sends it")
 
 // take carries out an order.
 func (c *Copier) take(
@@ -74,12 +73,12 @@ func (c *Copier) keep(ctx context.Context, key string, makeSpace MakeSpace) (hel
 
 // askHolder connects to holder, and returns its description of the image with this key.
 func (c *Copier) askHolder(ctx context.Context, holder peer.ID, key string) (copiedImage, error) {
-	site, sentAt := c.deps.Site, time.Now()
-	b, err := site.QueryMember(ctx, holder, peers.OpSpread, peers.Encode(copiesRequest{Describe: key}))
+	sentAt := time.Now()
+	b, err := c.deps.Site.QueryMember(ctx, holder, peers.OpSpread, peers.Encode(copiesRequest{Describe: key}))
 	if err != nil {
 		return copiedImage{}, err
 	}
-	d, err := decodeMessage[copyDescription](b)
+	d, err := peers.DecodeMessage[copyDescription](b)
 	if err != nil {
 		return copiedImage{}, err
 	}
@@ -88,10 +87,7 @@ func (c *Copier) askHolder(ctx context.Context, holder peer.ID, key string) (cop
 	if copyKey(ImageID{ref.Repository(), d.Root.Digest}, d.Manifest.Digest) != key {
 		return copiedImage{}, fmt.Errorf("%w: the description of another image", errdefs.ErrMalformed)
 	}
-	hops := site.members.directory.get(holder).route
-	for i := 1; i < len(hops) && !site.IsMember(holder) && err == nil; i++ {
-		err = site.connect(ctx, referral{peer: hops[i], via: hops[i-1]})
-	}
+	err = c.deps.Site.ConnectMember(ctx, holder)
 	return copiedImage{copyDescription: d, ref: ref, holder: holder, sentAt: sentAt}, err
 }
 
@@ -166,22 +162,18 @@ func (dl copyDownload) storeBlob(ctx context.Context, blob image.Descriptor) err
 	if p.hasBytes(blob) && !isDocument(blob) {
 		from = blob.Size
 	}
-	r, err := p.deps.Site.openCopy(ctx, dl.holder, dl.ref.Repository(), blob, from)
+	origin, err := p.deps.Site.Copy(ctx, dl.holder, dl.ref.Repository(), blob, from, func(r io.ReadCloser) (err error) {
+		switch {
+		case from == 0:
+			body := io.TeeReader(yieldingReader{r, p.deps.Transfers}, transfers.ProgressWriter(dl.onProgress))
+			err = p.deps.Blobs.Put(ctx, blob.Digest, blob.Size, body)
+		case !p.hasLayer(blob):
+			err = p.deps.Layers.Link(blob.Digest, blob.Size)
+		}
+		return errdefs.SpaceError(err)
+	})
 	if err != nil {
 		return err
 	}
-	defer r.Close()
-	defer context.AfterFunc(ctx, func() { _ = r.conn.Close() })()
-	switch {
-	case from == 0:
-		body := io.TeeReader(yieldingReader{r, p.deps.Transfers}, progressWriter(dl.onProgress))
-		err = p.deps.Blobs.Put(ctx, blob.Digest, blob.Size, body)
-	case !p.hasLayer(blob):
-		err = p.deps.Layers.Link(blob.Digest, blob.Size)
-	}
-	if err != nil {
-		return errdefs.SpaceError(err)
-	}
-	r.verified = true
-	return p.origins.Add(blob.Digest, r.Origin)
+	return p.origins.Add(blob.Digest, origin)
 }

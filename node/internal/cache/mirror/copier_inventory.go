@@ -26,7 +26,7 @@ func (c *Copier) inventory() (copyInventory, error) {
 	}
 	a := copyInventory{
 		Takes:    c.copies > 0 && !c.deps.Pause.Active(),
-		Zone:     c.deps.Site.members.zones.local(),
+		Zone:     c.deps.Site.Zone(),
 		Held:     map[string]int64{},
 		Borrowed: map[string]bool{},
 	}
@@ -85,7 +85,7 @@ func (c *Copier) manifestsOf(img CachedImage) []listedBlob {
 // isOffered reports whether a member could copy all of img's platform m from this node.
 func (c *Copier) isOffered(img CachedImage, m listedBlob) bool {
 	// A private repository may have only public blobs. Its name and tags are private all the same.
-	if img.Private && !c.deps.Site.deps.Waivers.patterns.Match(img.Repository) {
+	if img.Private && !c.deps.Puller.deps.Waivers.Opens(img.Repository) {
 		return false
 	}
 	isMissing := func(b listedBlob) bool {

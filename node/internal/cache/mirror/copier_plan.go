@@ -7,13 +7,15 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/node/internal/network/peers"
 )
 
 const (
 	// copyWindow is how long after its last use an image gets copies.
 	copyWindow = 7 * 24 * time.Hour
 	// copyAgeSlack is by how much the ages of one use can differ between the responses of a fan-out.
-	copyAgeSlack = fanoutTimeout + viewTimeout
+	copyAgeSlack = MaxFanoutTime
 )
 
 // A copySurvey has the inventory of each member that responded.
@@ -70,7 +72,7 @@ func (s copySurvey) place(n int, key string, age int64, holders []peer.ID) (chos
 		}
 	}
 	zones, others := map[string]bool{}, []peer.ID{}
-	for i, p := range slices.Concat(owners, rankPeers(key, borrowers), rankPeers(key, takers)) {
+	for i, p := range slices.Concat(owners, peers.Rank(key, borrowers), peers.Rank(key, takers)) {
 		if zone := s[p].Zone; i == 0 || zone != "" && !zones[zone] {
 			zones[zone], chosen = true, append(chosen, p)
 		} else {

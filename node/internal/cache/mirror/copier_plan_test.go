@@ -8,6 +8,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -54,12 +55,12 @@ func FuzzCopyMessages(f *testing.F) {
 	f.Add([]byte(`{"name":"quay.io/org/app","root":` + root + `,"manifest":` + root + `,"tags":[{"tag":"1"}]}`))
 	f.Add([]byte(`{"takes":true,"held":{"` + key + `":5},"take":[{"key":"` + key + `"}]}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		_, _ = decodeMessage[copiesRequest](b)
-		a, _ := decodeMessage[copyInventory](b)
+		_, _ = peers.DecodeMessage[copiesRequest](b)
+		a, _ := peers.DecodeMessage[copyInventory](b)
 		if orders := (copySurvey{"a": a, "b": {Takes: true}}).plan(2); len(orders["b"]) > maxCopyOrders {
 			t.Errorf("%q causes too many orders", b)
 		}
-		if d, err := decodeMessage[copyDescription](b); err == nil {
+		if d, err := peers.DecodeMessage[copyDescription](b); err == nil {
 			if _, err := upstream.ParseRef(d.Name); err != nil {
 				t.Errorf("%q is accepted: %v", b, err)
 			}

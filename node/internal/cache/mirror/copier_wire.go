@@ -49,12 +49,6 @@ type (
 		Restricted bool             `json:"restricted,omitempty"`
 		Tags       []copiedTag      `json:"tags,omitempty"`
 	}
-	copiedTag struct {
-		Tag       string `json:"tag"`
-		Age       int64  `json:"age"`
-		Slack     int64  `json:"slack,omitempty"` // as in answerResponse
-		Anonymous bool   `json:"anonymous,omitempty"`
-	}
 )
 
 const (
@@ -64,7 +58,7 @@ const (
 	maxCopyOrders, maxOrderHolders = 100, 3
 )
 
-func (q copiesRequest) validate() error {
+func (q copiesRequest) Validate() error {
 	isBad := func(o copyOrder) bool { return len(o.Key) != sha256.Size || len(o.Holders) > maxOrderHolders }
 	if len(q.Take) > maxCopyOrders || slices.ContainsFunc(q.Take, isBad) {
 		return errors.New("invalid orders for copies")
@@ -72,7 +66,7 @@ func (q copiesRequest) validate() error {
 	return nil
 }
 
-func (a copyInventory) validate() error {
+func (a copyInventory) Validate() error {
 	for _, ages := range []map[string]int64{a.Held, a.Declined} {
 		for key, age := range ages {
 			if len(ages) > maxCopyKeys || len(key) != sha256.Size || !isCopyAge(age) {
@@ -83,7 +77,7 @@ func (a copyInventory) validate() error {
 	return checkZone(a.Zone)
 }
 
-func (d copyDescription) validate() error {
+func (d copyDescription) Validate() error {
 	isBad := func(t copiedTag) bool {
 		ref, err := upstream.ParseRef(d.Name + ":" + t.Tag)
 		return err != nil || ref.Name() != d.Name || ref.Tag != t.Tag || !isCopyAge(t.Age) || !isCopyAge(t.Slack)

@@ -62,7 +62,7 @@ func (p *Puller) requestPublicDocument(ctx context.Context, ref upstream.Ref) (f
 	ref.Tag, ref.Digest = "", d
 	doc, err := p.getDocument(upstream.Promptly(ctx), []login.Identity{{Node: true}}, ref)
 	// A mirror may hold a private document whose digest another host has named. Docker Hub's users cannot do that.
-	isFromOtherHost := doc.sent&login.SentToMirror != 0 && hostOf(ref) != "docker.io"
+	isFromOtherHost := doc.sent&login.SentToMirror != 0 && access.HostOf(ref) != "docker.io"
 	if err != nil || !doc.isFromNamedRepository() || isFromOtherHost {
 		return fetchedDocument{}, errNotShownPublic
 	}

@@ -2,14 +2,16 @@ package mirror
 
 import (
 	"context"
-	"io"
+	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
+
+// joinPause is the time between the questions of a node that may not have met its members yet.
+const joinPause = 250 * time.Millisecond
 
 // fetchByDigest tries nearby nodes before the registry. If the registry fails or stays silent, it asks nearby nodes
 // again, including slow and unresponsive ones.
@@ -21,7 +23,7 @@ func (p *Puller) fetchByDigest(
 		return near, nil
 	}
 	askAll := func(ctx context.Context, upstreamDown bool) bool {
-		want.upstreamDown = upstreamDown
+		want.SetUpstreamDown(upstreamDown)
 		want.AskAll()
 		near, found = p.documentFromNeighbours(ctx, ref, want)
 		return found
@@ -31,15 +33,14 @@ func (p *Puller) fetchByDigest(
 	})
 	doc, err := p.fetchDocumentHedged(waiting, who, ref)
 	stop()
-	if err == nil || isRefusal(err) && !p.isPartOfOutage(ref, err) {
+	if err == nil || access.IsRefusal(err) && !p.tags.isPartOfOutage(ref, err) {
 		return doc, err
 	}
 	if !found {
 		// Release the members that wait for this node, and ask with a Want that they cannot see. Otherwise this node
 		// could elect one of them, and each would wait for the other.
-		want.End()
-		want = p.deps.Site.newWant(want.blob, want.terms, nil)
-		for !askAll(ctx, upstream.IsAway(err)) && p.deps.Site.isJoining() && retry.Sleep(ctx, minPollPause) {
+		want = want.Withdraw()
+		for !askAll(ctx, upstream.IsAway(err)) && p.deps.Site.isJoining() && retry.Sleep(ctx, joinPause) {
 		}
 	}
 	if found {
@@ -57,30 +58,4 @@ func (p *Puller) documentFromNeighbours(ctx context.Context, ref upstream.Ref, w
 	}
 	p.deps.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Neighbours: d.Size})
 	return fetchedDocument{Descriptor: d, data: b, origin: origin}, true
-}
-
-// maxCorruptAttempts is how many neighbours may fail to send a manifest or index before the registry is asked.
-const maxCorruptAttempts = 3
-
-// readDocument downloads and verifies a small blob. It returns nil if no neighbour delivers it.
-func (w *Want) readDocument(ctx context.Context) ([]byte, access.Origin) {
-	for range maxCorruptAttempts {
-		part := w.OpenFromNeighbour(ctx, 0)
-		if part == nil {
-			break
-		}
-		b, err := io.ReadAll(io.LimitReader(part, image.MaxManifest+1))
-		_ = part.Close() // read-only
-		if err == nil && int64(len(b)) == part.Size && w.blob.Digest.Algorithm().FromBytes(b) == w.blob.Digest {
-			part.markVerified()
-			w.site.deps.Credit(part.Peer, part.Size)
-			return b, part.Origin
-		}
-		if err == nil {
-			part.markCorrupt()
-		} else {
-			part.markBroken(err)
-		}
-	}
-	return nil, access.Origin{}
 }

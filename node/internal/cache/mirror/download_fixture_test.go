@@ -12,7 +12,9 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/kv"
 )
 
 // download stores data at site, with the scheduler, store and neighbours that a Puller uses. pace is called for each
@@ -28,7 +30,7 @@ func download(ctx context.Context, site *Site, t terms, data []byte, pace func(c
 	if err != nil {
 		return err
 	}
-	hooks := sourceHooks{addOrigin: func(access.Origin) error { return nil }, note: func(string) {}, stats: noStats{}}
+	hooks := transfers.SourceHooks{AddOrigin: func(access.Origin) error { return nil }, Note: func(string) {}, Stats: noStats{}}
 	policy := blobfetch.DefaultPolicy()
 	err = blobfetch.Run(ctx, blobfetch.Job{
 		Digest:   blob.Digest,
@@ -37,8 +39,8 @@ func download(ctx context.Context, site *Site, t terms, data []byte, pace func(c
 		Store:    file,
 		Registry: &pacedRegistry{data: data, pace: pace},
 		Share:    blobfetch.NewPool(policy, 1).Join("", ""),
-		Find:     (&neighbourFinder{sourceHooks: hooks, want: want}).find,
-		Note:     hooks.note,
+		Find:     want.Finder(hooks).find,
+		Note:     hooks.Note,
 		Queued:   func() func() { return func() {} },
 	}, policy)
 	if err != nil {
@@ -55,7 +57,6 @@ func (noStats) AddPhase(int, time.Duration) {}
 func (noStats) AddBytes(transfers.Sources)  {}
 
 type pacedRegistry struct {
-	registrySource
 	data []byte
 	pace func(ctx context.Context, n int) int
 }
@@ -69,3 +70,27 @@ func (r *pacedRegistry) Open(ctx context.Context, want blobfetch.Range) (blobfet
 type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
+
+// termsWith returns the terms of a download that has permit, which is nil for a public blob.
+func termsWith(permit *permitOffer) terms {
+	t := terms{
+		expected:   publicOrigin,
+		authorize:  func(context.Context, bool, neighbourScope) (*permitOffer, bool) { return permit, true },
+		takeSample: func(context.Context) (*sample, error) { return nil, errdefs.ErrNotFound },
+	}
+	if permit != nil {
+		t.expected = permit.origin
+	}
+	return t
+}
+
+func newTransfers() *transfers.Transfers {
+	origins, _ := access.LoadOrigins(new(kv.Mem), false) // memory does not fail
+	return &transfers.Transfers{Origins: origins, Reads: transfers.NewReadLog(time.Now)}
+}
+
+func (*pacedRegistry) Info() blobfetch.Info {
+	return blobfetch.Info{Kind: blobfetch.Registry, Trusted: true}
+}
+func (*pacedRegistry) Report(blobfetch.Verdict) {}
+func (*pacedRegistry) Close()                   {}

@@ -9,16 +9,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/opencontainers/go-digest"
 	"github.com/opencontainers/image-spec/specs-go"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
-	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // otherRegistry is one that this node's user pulls from.
@@ -124,17 +120,4 @@ func (r *otherRegistry) setSilent(silent chan struct{}) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.silent = silent
-}
-
-// newFinder asks registries anew after fresh.
-func newFinder(t *testing.T, fresh time.Duration) *SignatureFinder {
-	c := upstream.New(upstream.Config{})
-	r := newFixture(t)
-	r.Transfers.PullConfig.Fresh = fresh
-	x := NewSignatureFinder(SignatureFinderDeps{Store: r.Store, Transfers: r.Transfers, Registries: access.RegistriesOf(c)}, nodetest.DiscardLogger)
-	t.Cleanup(func() {
-		x.Stop()
-		_ = c.Close() // it has idle connections only
-	})
-	return x
 }

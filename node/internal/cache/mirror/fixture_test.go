@@ -1,7 +1,6 @@
 package mirror
 
 import (
-	"context"
 	"testing"
 	"time"
 
@@ -10,8 +9,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
-	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/node/kv"
 )
 
 // fixture holds the services of an offline node.
@@ -91,21 +88,3 @@ var (
 	local        = access.As(access.Local)
 	publicOrigin = access.Origin{Source: access.FromRegistry, Scope: access.Public, Repository: "registry.example/app"}
 )
-
-// termsWith returns the terms of a download that has permit, which is nil for a public blob.
-func termsWith(permit *permitOffer) terms {
-	t := terms{
-		expected:   publicOrigin,
-		authorize:  func(context.Context, bool, neighbourScope) (*permitOffer, bool) { return permit, true },
-		takeSample: func(context.Context) (*sample, error) { return nil, errNoSample },
-	}
-	if permit != nil {
-		t.expected = permit.origin
-	}
-	return t
-}
-
-func newTransfers() *transfers.Transfers {
-	origins, _ := access.LoadOrigins(new(kv.Mem), false) // memory does not fail
-	return &transfers.Transfers{Origins: origins, Reads: transfers.NewReadLog(time.Now)}
-}

@@ -1,12 +1,15 @@
 package mirror
 
 import (
+	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/kv"
 )
 
 // IndexesWith returns the indexes that were pulled as name (HOST/REPO) and list manifest d.
@@ -89,4 +92,55 @@ func (g *Grants) readDocument(d image.Descriptor) ([]byte, error) {
 		return nil, nil // quarantined or dropped; opening it downloads it again
 	}
 	return b, err
+}
+
+// unblockedChildren returns the platform manifests listed in the indexes pulled from repository name. It skips
+// anything on the blocklist. Manifests for this machine's architecture come first.
+func (g *Grants) unblockedChildren(name string) []image.Descriptor {
+	var native, others []image.Descriptor
+	for _, root := range g.imagesOf(name) {
+		if !image.IsIndex(root.MediaType) || g.BlockOf(name, root.Digest) != nil {
+			continue
+		}
+		index, ok := g.storedDocument(root)
+		if !ok {
+			continue
+		}
+		for _, m := range index.Manifests {
+			switch {
+			case !image.IsManifest(m.MediaType) || g.BlockOf(name, m.Digest) != nil:
+			case m.Platform != nil && m.Platform.Architecture == runtime.GOARCH:
+				native = append(native, m)
+			default:
+				others = append(others, m)
+			}
+		}
+	}
+	return append(native, others...)
+}
+
+// namesWith returns the names (HOST/REPO) under which blob d may be read.
+func (g *Grants) namesWith(d digest.Digest) (names []string, err error) {
+	err = g.deps.Store.Upstream().View(func(tx kv.Txn) error {
+		for key := range kv.Keys(tx, ImageKey, "") {
+			name, _, _ := strings.Cut(key, "@")
+			names = append(names, name)
+		}
+		return tx.Err()
+	})
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {
+		_, ok := g.Granted(name, d)
+		return !ok
+	}), err
+}
+
+// Lists reports whether the manifest m lists blob d. isStored is false if that is unknown.
+func (g *Grants) Lists(m image.Descriptor, d digest.Digest) (lists, isStored bool) {
+	doc, ok := g.storedDocument(m)
+	return ok && containsBlob(doc, d), ok
+}
+
+// isDocument reports whether d is a manifest or an index.
+func isDocument(d image.Descriptor) bool {
+	return image.IsManifest(d.MediaType) || image.IsIndex(d.MediaType)
 }

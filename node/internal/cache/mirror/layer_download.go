@@ -154,8 +154,8 @@ func (l *layerDownload) addOrigin(o access.Origin) error {
 
 // isHeldUp reports whether l waits for a download of the same digest from another registry, although its own answers.
 func (l *layerDownload) isHeldUp() bool {
-	w := l.puller.deps.Site.findWant(l.desc.Digest)
-	return w != nil && w.memory == nil && w.terms.expected.Host() != hostOf(l.ref) && !l.puller.isUnreachable(l.ref)
+	expected, ok := l.puller.deps.Site.Downloading(l.desc.Digest)
+	return ok && expected.Host() != access.HostOf(l.ref) && !l.puller.isUnreachable(l.ref)
 }
 
 // download fills the partial file, and moves it into the store.
@@ -173,12 +173,12 @@ func (l *layerDownload) download(ctx context.Context, want *Want) error {
 	if len(saved.Have) > 0 {
 		l.why.add(fmt.Sprintf("it had been started before and continued at byte %d", saved.Have.End(0)))
 	}
-	hooks := sourceHooks{addOrigin: l.addOrigin, note: l.why.add, stats: l.transfer}
+	hooks := transfers.SourceHooks{AddOrigin: l.addOrigin, Note: l.why.add, Stats: l.transfer}
 	sources := &blobSources{
 		blobRequest: l.blobRequest,
-		sourceHooks: hooks,
-		neighbours:  &neighbourFinder{sourceHooks: hooks, want: want},
-		swarm:       &swarmFinder{blobRequest: l.blobRequest, sourceHooks: hooks, want: want},
+		SourceHooks: hooks,
+		neighbours:  want.Finder(hooks),
+		swarm:       &swarmFinder{blobRequest: l.blobRequest, SourceHooks: hooks, want: want},
 	}
 	job := blobfetch.Job{Range: blobfetch.Range{To: l.desc.Size}, Store: layerStore{file, l}, Saved: saved}
 	job.Holder = sources.neighbours.holder

@@ -30,7 +30,7 @@ func TestWrongBytesDoNotAdoptAStoredBlob(t *testing.T) {
 	r.blobs[blob.Digest.String()] = make([]byte, blob.Size)
 	f.Puller.deps.Registries = access.RegistriesOf(client)
 	l.ref = upstream.Ref{Host: r.host, Repo: "org/app", Digest: blob.Digest}
-	want := f.Puller.deps.Site.Want(blob, termsWith(nil), l.partial)
+	want := f.Puller.deps.Site.Want(blob, f.Puller.termsFor(local, l.ref, blob), l.partial)
 	if err := l.download(t.Context(), want); !errors.Is(err, blobs.ErrDigestMismatch) {
 		t.Errorf("a file of zeros: got %v, want %v", err, blobs.ErrDigestMismatch)
 	}

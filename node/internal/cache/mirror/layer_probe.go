@@ -28,10 +28,6 @@ type layerProbe struct {
 	close    context.CancelFunc
 }
 
-func downloadKey(who access.Requester, ref upstream.Ref) string {
-	return ref.String() + who.Identity().Key()
-}
-
 // probeRegistry checks that ref's registry serves layer l. It returns errRegistrySilent if the registry takes long to
 // respond and another node has l.
 func (p *Puller) probeRegistry(
@@ -39,7 +35,7 @@ func (p *Puller) probeRegistry(
 ) error {
 	ctx, stop := p.untilOtherSource(ctx, who, ref, l)
 	defer stop()
-	key := downloadKey(who, ref)
+	key := access.RequestKey(who, ref)
 	from := min(blobfetch.Saved(p.deps.Blobs.Partial(l.Digest), l.Size).End(0), max(l.Size-1, 0))
 	isDownloading := p.isDownloading(key)
 	if isDownloading && from > 0 {
@@ -85,7 +81,7 @@ func (p *Puller) probeByte(
 }
 
 func (p *Puller) isDownloading(key string) bool {
-	task, leave, ok := p.layers.Find(func(l *layerDownload) bool { return downloadKey(l.who, l.ref) == key })
+	task, leave, ok := p.layers.Find(func(l *layerDownload) bool { return access.RequestKey(l.who, l.ref) == key })
 	if !ok {
 		return false
 	}
@@ -111,7 +107,7 @@ func (l *layerProbe) run(ctx context.Context, _ *transfers.Task[*layerProbe]) (e
 // takeProbe returns the waiting probe for that range of a download, or nil. The caller must close its response's body,
 // whose reads end with ctx.
 func (p *Puller) takeProbe(ctx context.Context, key string, want blobfetch.Range) *layerProbe {
-	task, leave, ok := p.probes.Find(func(l *layerProbe) bool { return l.key == key && l.want == want && isClosed(l.answered) })
+	task, leave, ok := p.probes.Find(func(l *layerProbe) bool { return l.key == key && l.want == want && l.isAnswered() })
 	if !ok {
 		return nil
 	}
@@ -137,4 +133,13 @@ type probeBody struct {
 func (b probeBody) Close() error {
 	defer b.release()
 	return b.ReadCloser.Close()
+}
+
+func (l *layerProbe) isAnswered() bool {
+	select {
+	case <-l.answered:
+		return true
+	default:
+		return false
+	}
 }

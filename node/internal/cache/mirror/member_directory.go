@@ -140,7 +140,7 @@ type savedDirectory struct {
 	Members []memberRecord    `json:"members"`
 }
 
-func (savedDirectory) validate() error { return nil }
+func (savedDirectory) Validate() error { return nil }
 
 func (m *memberSet) load(from kv.Bucket) error {
 	return from.View(func(tx kv.Txn) error {
@@ -151,7 +151,7 @@ func (m *memberSet) load(from kv.Bucket) error {
 		if err != nil {
 			return err
 		}
-		saved, err := decodeMessage[savedDirectory](b)
+		saved, err := peers.DecodeMessage[savedDirectory](b)
 		if saved.Site == sha256.Sum256(m.key.dhtKey[:]) {
 			for _, record := range saved.Members {
 				m.directory.records.Set(record.Peer, record)
@@ -176,7 +176,7 @@ func (s *Site) runDirectory(ctx context.Context) {
 	for saved, running := time.Now(), true; running; {
 		if running = retry.Sleep(ctx, directoryInterval); running {
 			unnamed := slices.DeleteFunc(s.members.list(), func(p peer.ID) bool { return directory.get(p).Name != "" })
-			askEach(unnamed, func(p peer.ID) (any, error) { return nil, s.exchangeNames(ctx, p) })
+			peers.AskEach(unnamed, func(p peer.ID) (any, error) { return nil, s.exchangeNames(ctx, p) })
 		}
 		isDue := directory.hasNewNames.Swap(false) || !running || time.Since(saved) > peers.FlushInterval
 		if !isDue || s.deps.Store == nil {

@@ -249,3 +249,6 @@ func (f *fanout) missed() (all []Member) {
 func compareMembers(a, b Member) int {
 	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Peer, b.Peer))
 }
+
+// MaxFanoutTime is the longest that [Site.AskMembers] takes.
+const MaxFanoutTime = fanoutTimeout + viewTimeout

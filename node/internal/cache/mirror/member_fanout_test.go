@@ -21,7 +21,7 @@ import (
 )
 
 // newNamedSite returns the members of a simulated site. Each knows the names of its connected members.
-func newNamedSite(t *testing.T, seed uint64, n int) (all []*villager) {
+func newNamedSite(t *testing.T, seed uint64, n int) (all []*simulatedNode) {
 	v := newSimulatedSite(t, seed, n, 1)
 	for _, id := range v.ids() {
 		m := v.all[id]
@@ -35,22 +35,22 @@ func newNamedSite(t *testing.T, seed uint64, n int) (all []*villager) {
 	return all
 }
 
-func (m *villager) name() string { return m.site.cfg.Machine }
+func (m *simulatedNode) name() string { return m.site.cfg.Machine }
 
 // crash ends m, and closes its connections.
-func (m *villager) crash() {
+func (m *simulatedNode) crash() {
 	m.kill()
 	for _, p := range m.site.members.list() {
 		m.v.all[p].site.Disconnected(m.id)
 	}
 }
 
-func (m *villager) removeOps(names ...string) {
+func (m *simulatedNode) removeOps(names ...string) {
 	m.ops = slices.DeleteFunc(m.ops, func(o peers.Operation) bool { return slices.Contains(names, o.Name) })
 }
 
 // wrapOp calls before and after around each request op that m handles.
-func (m *villager) wrapOp(op string, before func(), after func(response []byte)) {
+func (m *simulatedNode) wrapOp(op string, before func(), after func(response []byte)) {
 	o := &m.ops[slices.IndexFunc(m.ops, func(o peers.Operation) bool { return o.Name == op })]
 	answer := o.Answer
 	o.Answer = func(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
@@ -62,7 +62,7 @@ func (m *villager) wrapOp(op string, before func(), after func(response []byte))
 }
 
 // wantView checks that m lists total members, and misses those in reasons, by name.
-func (m *villager) wantView(total int, reasons map[string]string) []MemberStatus {
+func (m *simulatedNode) wantView(total int, reasons map[string]string) []MemberStatus {
 	t := m.v.t
 	t.Helper()
 	list, err := m.site.SiteMembers(t.Context())
@@ -166,7 +166,7 @@ func TestFanoutAvoidsBrokenRoutes(t *testing.T) {
 			asker.v.all[p].removeOps(peers.OpForward)
 		}
 		asker.wantView(len(all), nil)
-		far := all[1+slices.IndexFunc(all[1:], func(m *villager) bool { return !asker.site.IsMember(m.id) })]
+		far := all[1+slices.IndexFunc(all[1:], func(m *simulatedNode) bool { return !asker.site.IsMember(m.id) })]
 		asker.v.all[asker.site.members.directory.get(far.id).route[0]].crash()
 		req := peers.Encode(viewRequest{Kind: viewStatus})
 		if _, err := asker.site.QueryMember(t.Context(), far.id, peers.OpView, req); err != nil {
@@ -275,10 +275,10 @@ func FuzzFanoutMessages(f *testing.F) {
 		if body, o := decodeForwardResponse(b); body != nil && o != outcomeAnswered {
 			t.Errorf("outcome %c has a response", o)
 		}
-		if q, err := decodeMessage[routedRequest](b); err == nil && q.totalTimeout() > fanoutTimeout {
+		if q, err := peers.DecodeMessage[routedRequest](b); err == nil && q.totalTimeout() > fanoutTimeout {
 			t.Errorf("%+v is accepted", q)
 		}
-		a, _ := decodeMessage[rosterResponse](b)
+		a, _ := peers.DecodeMessage[rosterResponse](b)
 		directory := newMemberDirectory()
 		directory.merge(a.Members, "")
 		for _, m := range directory.recent() {

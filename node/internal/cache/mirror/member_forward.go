@@ -50,7 +50,7 @@ type routedRequest struct {
 	Timeout time.Duration `json:"timeout"` // how long the recipient may take, in nanoseconds
 }
 
-func (q routedRequest) validate() error {
+func (q routedRequest) Validate() error {
 	switch {
 	case len(q.Route) == 0 || len(q.Route) >= maxHops || slices.Contains(q.Route, ""):
 		return errPeerList
@@ -149,7 +149,7 @@ func (s *Site) sendRouted(ctx context.Context, q routedRequest) ([]byte, routeOu
 
 // handleForward passes a member's request on to the next member of its route.
 func (s *Site) handleForward(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-	q, err := decodeMessage[routedRequest](req)
+	q, err := peers.DecodeMessage[routedRequest](req)
 	if err != nil {
 		return nil, err
 	}

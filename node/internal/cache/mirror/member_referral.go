@@ -67,7 +67,7 @@ func (s *Site) cardOf(p peer.ID) []byte {
 
 // handleCard responds to a member with the signed peer record of another member.
 func (s *Site) handleCard(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
-	q, err := decodeMessage[cardRequest](req)
+	q, err := peers.DecodeMessage[cardRequest](req)
 	if err != nil {
 		return nil, err
 	}

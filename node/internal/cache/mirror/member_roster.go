@@ -29,7 +29,7 @@ type rosterRequest struct {
 	Version uint64 `json:"version,omitempty"`
 }
 
-func (rosterRequest) validate() error { return nil }
+func (rosterRequest) Validate() error { return nil }
 
 // rosterResponse has only what its sender saw itself, so that no outdated entry circulates. Durations are in
 // nanoseconds.
@@ -47,7 +47,7 @@ type rosterEntry struct {
 	Leaving bool          `json:"leaving,omitempty"`
 }
 
-func (a rosterResponse) validate() error {
+func (a rosterResponse) Validate() error {
 	isInvalid := func(e rosterEntry) bool { return e.Peer == "" || len(e.Peer) > 64 || e.Lost < 0 }
 	if a.Uptime < 0 || len(a.Members) > maxRoster || slices.ContainsFunc(a.Members, isInvalid) {
 		return errPeerList
@@ -85,7 +85,7 @@ func (m *memberSet) roster() (all []rosterEntry, version uint64) {
 
 // handleRoster responds to a member with this node's roster.
 func (s *Site) handleRoster(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
-	q, err := decodeMessage[rosterRequest](req)
+	q, err := peers.DecodeMessage[rosterRequest](req)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +109,7 @@ func (s *Site) fetchRoster(ctx context.Context, r route) (roster, routeOutcome) 
 		return roster{}, o
 	}
 	now := time.Now()
-	a, err := decodeMessage[rosterResponse](b)
+	a, err := peers.DecodeMessage[rosterResponse](b)
 	switch {
 	case err != nil && now.Sub(known.sampled) > rosterSampleTTL:
 		known = s.sampleRoster(ctx, p)
@@ -135,7 +135,7 @@ func (s *Site) sampleRoster(ctx context.Context, p peer.ID) roster {
 	sample := roster{sampled: time.Now()}
 	for range rosterSamples {
 		b, _ := s.askConnected(ctx, p, peers.OpTrackers, peers.Encode(trackersRequest{trackerKey(rand.Text())}))
-		a, _ := decodeMessage[peerList](b) // any failure leaves it empty
+		a, _ := peers.DecodeMessage[peerList](b) // any failure leaves it empty
 		if len(a.Peers) == 0 {
 			break
 		}

@@ -54,8 +54,9 @@ func (b *memoryBudget) release(n int64) {
 	b.used -= n
 }
 
-// linger takes over l's reservation, and stops its relay later.
-func (b *memoryBudget) linger(l *lingeringRelay) {
+// linger takes over the reservation of a finished relay, and stops it later. withdraw ends the offer to neighbours.
+func (b *memoryBudget) linger(r *memoryRelay, reserved int64, withdraw func()) {
+	l := &lingeringRelay{relay: r, reserved: reserved, withdraw: withdraw}
 	l.withdrawIfGone()
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 // A memoryDownload passes a blob on to one client, without storing it. If the client wants all of it, the download takes
@@ -62,8 +63,8 @@ func (m *memoryDownload) run(ctx context.Context, job blobfetch.Job, asksNeighbo
 	transfer := m.beginTransfer(m.pull != nil)
 	var why notes
 	defer func() { transfer.End(why.String(), nil) }() // the client's read decides whether the pull has failed
-	hooks := sourceHooks{addOrigin: m.relay.addOrigin, note: why.add, stats: transfer}
-	s := &blobSources{blobRequest: m.blobRequest, sourceHooks: hooks}
+	hooks := transfers.SourceHooks{AddOrigin: m.relay.addOrigin, Note: why.add, Stats: transfer}
+	s := &blobSources{blobRequest: m.blobRequest, SourceHooks: hooks}
 	if asksNeighbours {
 		s.addPeersInMemory(ctx, job, &m.unseen)
 	}
@@ -96,7 +97,7 @@ func (m *memoryDownload) close() {
 		m.puller.windows.release(m.reserved)
 		return
 	}
-	m.puller.windows.linger(&lingeringRelay{relay: m.relay, reserved: m.reserved, withdraw: m.offer.End})
+	m.puller.windows.linger(m.relay, m.reserved, m.offer.End)
 }
 
 // recordVerified records that origin has sent the whole blob. That proves a stored copy, and also the one that
@@ -110,7 +111,7 @@ func (q blobRequest) recordVerified(origin access.Origin) {
 	if !p.deps.Layers.IsEnabled() {
 		return
 	}
-	_, leave, err := p.startProof("link "+downloadKey(q.who, q.ref), func(context.Context) error {
+	_, leave, err := p.startProof("link "+access.RequestKey(q.who, q.ref), func(context.Context) error {
 		p.addOrigin(d, origin)
 		return p.deps.Layers.Link(d, q.desc.Size)
 	})
@@ -124,12 +125,10 @@ func (s *blobSources) addPeersInMemory(ctx context.Context, job blobfetch.Job, u
 	p, isWhole := s.puller, job.Range.Len() == job.Size
 	q := s.blobRequest // a Want outlives the download, so it must not keep s and its window alive
 	neighbours := func(membersOnly bool) *neighbourFinder {
-		w := p.deps.Site.newWant(s.desc, p.termsFor(s.who, s.ref, s.desc), nil)
-		w.membersOnly = membersOnly
-		w.accepts = func(o access.Origin) bool { return p.readCheck(ctx, q.who, q.ref, q.desc).Arriving(o) }
-		return &neighbourFinder{sourceHooks: s.sourceHooks, want: w}
+		accepts := func(o access.Origin) bool { return p.readCheck(ctx, q.who, q.ref, q.desc).Arriving(o) }
+		return p.deps.Site.WantInMemory(s.desc, p.termsFor(s.who, s.ref, s.desc), membersOnly, accepts).Finder(s.SourceHooks)
 	}
-	s.swarm = &swarmFinder{blobRequest: s.blobRequest, sourceHooks: s.sourceHooks}
+	s.swarm = &swarmFinder{blobRequest: s.blobRequest, SourceHooks: s.SourceHooks}
 	if isWhole && job.Size <= job.Window {
 		s.neighbours = neighbours(false)
 		return

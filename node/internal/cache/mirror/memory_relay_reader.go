@@ -10,10 +10,12 @@ import (
 )
 
 const (
+	// batchDelay is how long a reader waits for more bytes to send at once.
+	batchDelay = 100 * time.Millisecond
 	// Without containerd's file, the window waits for a member that reads minHoldRate bytes per second, until it falls
 	// maxHold behind that rate. With a longer pause, the other members would count this node as stalled.
 	minHoldRate = 4 << 20
-	maxHold     = minIdleTimeout / 2
+	maxHold     = 1500 * time.Millisecond // half the time after which a neighbour gives up
 	// Bytes that have left the window may still be on their way into containerd's file. A reader looks for them every
 	// ingestPoll, for up to ingestWait.
 	ingestPoll, ingestWait = 20 * time.Millisecond, 2 * time.Second
@@ -59,7 +61,7 @@ func (r *relayReader) next(ctx context.Context, end int64) ([]byte, error) {
 		r.buf = make([]byte, min(r.relay.size, relayChunk))
 	}
 	end = min(end, r.off-r.off%relayChunk+relayChunk)
-	flush := time.NewTimer(flushDelay) // see minSendSize
+	flush := time.NewTimer(batchDelay)
 	defer flush.Stop()
 	for least := end - r.off; ; {
 		b, changed, err := r.readWindow(least, end)
@@ -160,3 +162,6 @@ func (r *relayReader) close() {
 	defer r.relay.mu.Unlock()
 	delete(r.relay.readers, r)
 }
+
+// errStopped means that the download has ended without the bytes that a neighbour waits for.
+var errStopped = errors.New("the relayed download has stopped")

@@ -153,7 +153,7 @@ func TestFinishedDownloadsYieldTheirMemory(t *testing.T) {
 			}
 			f := newRelayFixture(t, 10)
 			f.fill(10)
-			budget.linger(&lingeringRelay{relay: f.memoryRelay, reserved: reserved, withdraw: func() {}})
+			budget.linger(f.memoryRelay, reserved, func() {})
 			return f
 		}
 		reader, idle := finish(maxWindow).open(0, true), finish(maxWindow)

@@ -42,7 +42,7 @@ func newOutageProber(send func(context.Context, upstream.Ref) error) *outageProb
 	return &outageProber{
 		send:     send,
 		rounds:   transfers.NewTasks[time.Time](maxQueries, outageProbeTime),
-		failedAt: cache.New[string, time.Time](maxHints),
+		failedAt: cache.New[string, time.Time](maxRepositories),
 	}
 }
 

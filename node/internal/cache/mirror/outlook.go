@@ -44,16 +44,21 @@ type Outlook struct {
 	NoWaivers bool `json:"no_waivers,omitempty"`
 }
 
+// storedImages knows which platforms of an image the cache has completely.
+type storedImages interface {
+	WholePlatforms(who access.Requester, repository string, d digest.Digest) []string
+}
+
 // A Forecaster asks the decisions of pulls what they would be in an outage. It sends and changes nothing. It counts on
 // no approval or permit, because those expire, and a new token or machine has none.
 type Forecaster struct {
 	tags    *Tags
-	cache   *Cache
+	cache   storedImages
 	clients access.Role
 }
 
 // NewForecaster returns a Forecaster for a node whose registry's clients have the given role.
-func NewForecaster(tags *Tags, cache *Cache, clients access.Role) *Forecaster {
+func NewForecaster(tags *Tags, cache storedImages, clients access.Role) *Forecaster {
 	return &Forecaster{tags, cache, clients}
 }
 
@@ -82,14 +87,14 @@ func (f *Forecaster) Newest(ref upstream.Ref) digest.Digest {
 
 // Outlook returns this node's outlook for a pull of ref that means image d. offer is the site's newest for a tag.
 func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Outlook {
-	ts, waivers, byDigest := f.tags, f.tags.deps.Waivers, withDigest(ref, d)
-	if f.cache.deps.BlockOf(ref.Name(), d) != nil {
+	ts, waivers, byDigest := f.tags, f.tags.deps.Waivers, access.WithDigest(ref, d)
+	if waivers.deps.Grants.BlockOf(ref.Name(), d) != nil {
 		return Outlook{Obstacle: Blocked}
 	}
 	o := Outlook{NoWaivers: f.clients != access.Local || waivers.isForbidden(byDigest)}
 	isCovered := waivers.cover(access.Member, byDigest)
-	if o.ToMembers = f.whole(access.As(access.Member), "", d); o.ToMembers == nil && isCovered {
-		o.ToMembers = f.whole(access.Requester{Role: access.Member, Waived: true}, ref.Repository(), d)
+	if o.ToMembers = f.cache.WholePlatforms(access.As(access.Member), "", d); o.ToMembers == nil && isCovered {
+		o.ToMembers = f.cache.WholePlatforms(access.Requester{Role: access.Member, Waived: true}, ref.Repository(), d)
 		o.Waived = o.ToMembers != nil
 	}
 
@@ -117,7 +122,7 @@ func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Out
 	case !knowsName && offer.Digest == d && !f.wouldAccept(ref, offer):
 		o.Obstacle = OtherImage
 	case knowsName:
-		o.ToClients = f.whole(who, ref.Repository(), d)
+		o.ToClients = f.cache.WholePlatforms(who, ref.Repository(), d)
 	}
 	if o.Obstacle == "" && (!who.Waived && ts.deps.Source.isKnownPrivate(ref) || !knowsName && offer.Digest != d) {
 		o.Obstacle = NeedsLogin // members tell it neither tag nor manifest
@@ -138,21 +143,4 @@ func obstacleOf(r *refusal) Obstacle {
 		return Deleted
 	}
 	return Refused
-}
-
-// whole returns the platforms of image d that this node has completely for who.
-func (f *Forecaster) whole(who access.Requester, repository string, d digest.Digest) Whole {
-	b, err := f.cache.deps.Seeder.ReadBlob(d, image.MaxManifest)
-	if err != nil {
-		return nil
-	}
-	root, err := describeDocument(d, b)
-	if err != nil {
-		return nil
-	}
-	content := f.cache.inspectAs(who, repository, root)
-	if content.Complete && content.Here == nil {
-		return Whole{""}
-	}
-	return content.Here[:min(len(content.Here), maxHeldPlatforms)]
 }

@@ -1,7 +1,6 @@
 package mirror
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -42,9 +41,6 @@ const (
 	maxPermits = 10_000
 )
 
-// LoginValid returns cfg.LoginValid, or its default.
-func LoginValid(cfg Config) time.Duration { return cmp.Or(cfg.LoginValid, defaultLoginValid) }
-
 // A permit records when a registry served a manifest or index to this node's login.
 type permit struct {
 	root digest.Digest
@@ -75,14 +71,14 @@ func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Des
 		switch {
 		case p.deps.Registries == nil || p.deps.Registries.IsPrivate(ref):
 			return nil, false
-		case len(p.deps.Site.membersIn(scope)) == 0:
+		case !p.deps.Site.HasMembers(scope):
 			return nil, !t.expected.NeedsLogin()
 		case who.Login.IsFor(ref.Repository()) || who.Approved || p.deps.Restricted.Has(ref):
 			offer = p.approvalPermit(ctx, who, ref, q)
 		case p.usesNodePermits(who, ref) && (t.expected.NeedsLogin() || q.upstreamDown):
 			offer = p.offerPermit(ctx, ref, q)
 		}
-		hasFailed := scope == allNeighbours || p.deps.Waivers.outages.isDown(ref)
+		hasFailed := scope == allNeighbours || p.deps.Waivers.IsDown(ref)
 		return offer, offer != nil || !t.expected.NeedsLogin() || !q.isDocument ||
 			hasFailed && p.deps.Waivers.concern(who, ref)
 	}
@@ -96,17 +92,13 @@ func (p *Puller) approvalPermit(
 	if q.isDocument || !p.hasCredentials(who, ref) {
 		return nil
 	}
-	offer := permitOffer{
-		message: permitMessage{Name: ref.Name(), Digest: ref.Digest, Blob: true},
-		origin:  loginOrigin(who, ref),
-		checked: time.Now(),
-	}
+	offer := NewPermit(ref.Name(), ref.Digest, 0, loginOrigin(who, ref))
 	confirm := func(ctx context.Context) *permitOffer {
-		if err := p.tags.approve(ctx, who, ref, access.ReadBlob, p.deps.Waivers.outages.isDown(ref)); err != nil {
+		if err := p.tags.approve(ctx, who, ref, access.ReadBlob, p.deps.Waivers.IsDown(ref)); err != nil {
 			p.log.Debug("no permit for a blob behind a login", "ref", ref, "err", err)
 			return nil
 		}
-		return &offer
+		return offer
 	}
 	if q.upstreamDown {
 		return confirm(ctx)
@@ -117,7 +109,7 @@ func (p *Puller) approvalPermit(
 // usesNodePermits reports whether members serve ref's blobs to who on the strength of this node's own login. Restricted
 // repositories have their own checks.
 func (p *Puller) usesNodePermits(who access.Requester, ref upstream.Ref) bool {
-	return p.deps.Site.HasSecret() && isNode(who, ref) && !p.deps.Restricted.Has(ref) && p.hasLogin(ref)
+	return p.deps.Site.HasSecret() && access.IsNode(who, ref) && !p.deps.Restricted.Has(ref) && p.hasLogin(ref)
 }
 
 // offerPermit returns a permit for the blob in q, or nil unless the registry lets this node read it.
@@ -130,11 +122,7 @@ func (p *Puller) offerPermit(ctx context.Context, ref upstream.Ref, q blobAccess
 		p.log.Debug("no permit for an image behind a login", "ref", ref, "digest", q.blob.Digest, "err", err)
 		return nil
 	}
-	offer := permitOffer{
-		message: permitMessage{Name: ref.Name(), Digest: q.blob.Digest, Age: p.permitAge(got).Milliseconds(), Blob: true},
-		origin:  loginOrigin(access.As(access.Local), ref),
-		checked: time.Now(),
-	}
+	offer := NewPermit(ref.Name(), q.blob.Digest, p.permitAge(got), loginOrigin(access.As(access.Local), ref))
 	confirm := func(ctx context.Context) *permitOffer {
 		var isApproved bool
 		var err error
@@ -146,7 +134,7 @@ func (p *Puller) offerPermit(ctx context.Context, ref upstream.Ref, q blobAccess
 			return nil
 		}
 		offer.isOnlyListed = !isApproved
-		return &offer
+		return offer
 	}
 	if q.upstreamDown || p.isWithdrawn(ref, q.blob.Digest) {
 		return confirm(ctx)
@@ -178,7 +166,7 @@ func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) 
 			return a, p.savePermit(ref, a)
 		case errors.Is(err, upstream.ErrNotFound): // another tag may have the same layer
 			err = p.revokePermit(ref, a.root)
-		case isRefusal(err):
+		case access.IsRefusal(err):
 			return permit{}, errors.Join(err, p.revokePermit(ref, ""))
 		default:
 			unreachable, err = true, context.Cause(ctx)
@@ -187,7 +175,7 @@ func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) 
 			return permit{}, err
 		}
 	}
-	if unreachable && p.permitAge(candidates[0]) < p.deps.Site.cfg.LoginValid {
+	if unreachable && p.permitAge(candidates[0]) < p.deps.Site.LoginValid() {
 		return candidates[0], nil
 	}
 	return permit{}, errNoPermit
@@ -251,7 +239,7 @@ func (p *Puller) checkLayerAccess(
 	asking, cancel := context.WithTimeout(ctx, byteProbeTimeout)
 	defer cancel()
 	body, _, err := p.requestBlob(asking, access.As(access.Local), ref, blob.Digest, 0, 1)
-	if isRefusal(err) {
+	if access.IsRefusal(err) {
 		return false, err
 	}
 	if err != nil {

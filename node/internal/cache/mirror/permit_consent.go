@@ -2,12 +2,14 @@ package mirror
 
 import (
 	"context"
+	"io"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
@@ -48,14 +50,10 @@ func (p *Puller) consentPermit(ref upstream.Ref) *permitOffer {
 		return err
 	})
 	age := p.permitAge(saved)
-	if err != nil || age >= p.deps.Site.cfg.LoginValid {
+	if err != nil || age >= p.deps.Site.LoginValid() {
 		return nil
 	}
-	return &permitOffer{
-		message: permitMessage{Name: ref.Name(), Digest: ref.Digest, Age: age.Milliseconds(), Blob: true},
-		origin:  consentOrigin(ref),
-		checked: time.Now(),
-	}
+	return NewPermit(ref.Name(), ref.Digest, age, consentOrigin(ref))
 }
 
 func consentOrigin(ref upstream.Ref) access.Origin {
@@ -92,7 +90,7 @@ func (q blobRequest) terms() terms {
 func (p *Puller) MembersWithMounted(
 	ctx context.Context, who access.Requester, name string, d digest.Digest,
 ) ([]peer.ID, error) {
-	if _, permit := p.findConsent(who, name, d); permit != nil && !p.deps.Site.permits.hasSentOther(d, permit) {
+	if _, permit := p.findConsent(who, name, d); permit != nil && !p.deps.Site.HasSentOtherPermit(d, permit) {
 		return p.deps.Site.holdersOf(ctx, name, d, permit), nil
 	}
 	return p.MembersWith(ctx, who, name, d)
@@ -128,4 +126,25 @@ func (p *Puller) CacheMounted(ctx context.Context, who access.Requester, name st
 		_ = p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return tx.Delete(consentKeyOf(q.ref)) }) // or it expires
 	}
 	return err
+}
+
+// OpenMounted opens a range of the mounted layer d, which the download of [Puller.CacheMounted] then fetches first. The
+// bytes are unverified. It relies on a saved consent, so it must not answer a client's request.
+func (p *Puller) OpenMounted(
+	ctx context.Context, who access.Requester, name string, d digest.Digest, want blobfetch.Urgent,
+) (io.ReadCloser, error) {
+	if err := p.deps.Grants.checkBlocked(name, d); err != nil {
+		return nil, err
+	}
+	ref, err := upstream.ParseRef(name + "@" + d.String())
+	desc, isGranted := p.deps.Grants.Granted(name, d)
+	if err != nil || !isGranted {
+		return nil, errdefs.ErrNotFound
+	}
+	if q, permit := p.findConsent(who, name, d); permit != nil {
+		who = q.who
+	}
+	check := p.readCheck(ctx, who, ref, desc)
+	check.Stored = p.ownRead(d).Stored // the mount service gets all of that file
+	return p.deps.Transfers.OpenUrgent(ctx, d, desc.Size, want, check), nil
 }

@@ -91,6 +91,18 @@ type permitOffer struct {
 	confirm func(context.Context) *permitOffer
 }
 
+// NewPermit returns the permit for blob d of repository name, which the registry gave age ago. origin is what the blob
+// would get from the registry itself.
+func NewPermit(name string, d digest.Digest, age time.Duration, origin access.Origin) *permitOffer {
+	message := permitMessage{Name: name, Digest: d, Age: age.Milliseconds(), Blob: true}
+	return &permitOffer{message: message, origin: origin, checked: time.Now()}
+}
+
+// HasSentOtherPermit reports whether members may send blob d because of a permit that says more than own, which may be nil.
+func (s *Site) HasSentOtherPermit(d digest.Digest, own *permitOffer) bool {
+	return s.permits.hasSentOther(d, own)
+}
+
 // pending returns a copy of o that needs confirm, which runs at most once. A confirmation costs some mirrors a copy of
 // the layer, so it waits until a member has the bytes.
 func (o permitOffer) pending(confirm func(context.Context) *permitOffer) *permitOffer {

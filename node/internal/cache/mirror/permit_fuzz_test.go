@@ -2,7 +2,6 @@ package mirror
 
 import (
 	"testing"
-	"time"
 
 	"github.com/opencontainers/go-digest"
 
@@ -15,7 +14,6 @@ func FuzzPermit(f *testing.F) {
 	doc := []byte(`{"schemaVersion":2,"mediaType":"application/vnd.oci.image.manifest.v1+json","config":{"mediaType":"application/vnd.oci.image.config.v1+json","digest":"` + aDigest + `","size":2},"layers":[]}`)
 	f.Add(peers.Encode(permitMessage{Name: "quay.io/org/app", Digest: digest.FromBytes(doc), Document: doc, Age: 40}))
 	f.Add([]byte(`{"name":"quay.io/org/app","digest":"` + aDigest + `","age":-1}`))
-	f.Add([]byte(`2026-12-23T08:00:00.5Z`))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		q, ref, named, err := decodePermitMessage(b)
 		if err == nil && (ref.Digest != q.Digest || q.Age < 0 || len(q.Document) == 0 && len(named) > 0) {
@@ -25,9 +23,6 @@ func FuzzPermit(f *testing.F) {
 			if err == nil && image.CheckDigest(d) != nil {
 				t.Errorf("%q names %q", b, d)
 			}
-		}
-		if at, err := decodePermit(b); err == nil && at.Format(time.RFC3339Nano) == "" {
-			t.Errorf("%q is read as %s", b, at)
 		}
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -37,7 +38,7 @@ func setRefusal(tx kv.Txn, ref upstream.Ref, what string, at time.Time) error {
 func (p *Puller) recordBlobAccess(ref upstream.Ref, d digest.Digest, answer error) error {
 	records, now := p.deps.Store.Upstream(), p.deps.Clock.Now()
 	switch {
-	case errors.Is(answer, upstream.ErrDenied) && isRefusal(answer):
+	case errors.Is(answer, upstream.ErrDenied) && access.IsRefusal(answer):
 		return records.Update(func(tx kv.Txn) error {
 			return errors.Join(setRefusal(tx, ref, d.String(), now), setRefusal(tx, ref, allBlobs, now))
 		})
@@ -70,8 +71,8 @@ func (p *Puller) isWithdrawn(ref upstream.Ref, d digest.Digest) bool {
 		if len(images) == 0 {
 			continue
 		}
-		withdrawn := p.deps.Grants.ManifestsWith(ref.Name(), digest.Digest(what))
-		images = slices.DeleteFunc(images, func(m image.Descriptor) bool { return containsDigest(withdrawn, m.Digest) })
+		withdrawn := digestsOf(p.deps.Grants.ManifestsWith(ref.Name(), digest.Digest(what)))
+		images = slices.DeleteFunc(images, func(m image.Descriptor) bool { return slices.Contains(withdrawn, m.Digest) })
 		if len(images) == 0 {
 			return true
 		}
@@ -88,7 +89,7 @@ func (p *Puller) expiredRefusals(tx kv.Txn) (keys []string) {
 		repo, _, _ := strings.Cut(key, "@")
 		permitted[repo] = true
 	}
-	ttl := max(p.deps.Site.cfg.LoginValid, peerPermitTTL)
+	ttl := max(p.deps.Site.LoginValid(), peerPermitTTL)
 	for key, b := range tx.Each(refusalKey, "") {
 		repo, _, _ := strings.Cut(key, "@")
 		if at, err := decodePermit(b); !permitted[repo] && (err != nil || p.deps.Clock.Now().Sub(at) > ttl) {

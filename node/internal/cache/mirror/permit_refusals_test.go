@@ -45,3 +45,13 @@ func TestRefusalLastsUntilAccessSucceeds(t *testing.T) {
 	check("manifest given again", p.savePermit(ref, given), false, false)
 	check("layer hidden", p.recordBlobAccess(ref, refused.Digest, upstream.ErrNotFound), true, false)
 }
+
+func FuzzSavedPermit(f *testing.F) {
+	f.Add([]byte(`2026-12-23T08:00:00.5Z`))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		at, err := decodePermit(b)
+		if again, _ := decodePermit([]byte(at.Format(time.RFC3339Nano))); err == nil && !again.Equal(at) {
+			t.Errorf("%q is read as %s", b, at)
+		}
+	})
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -31,13 +32,13 @@ func permitPrefix(ref upstream.Ref) string { return permitKey + ref.Repository()
 
 func decodePermit(b []byte) (time.Time, error) { return time.Parse(time.RFC3339Nano, string(b)) }
 
-// setPermit records that ref's registry let this node read the manifest in a. It deletes any record that the registry
+// setPermit records that ref's registry let this node read the manifest root. It deletes any record that the registry
 // denies access to all manifests of the repository.
-func setPermit(tx kv.Txn, ref upstream.Ref, a permit) error {
+func setPermit(tx kv.Txn, ref upstream.Ref, root digest.Digest, at time.Time) error {
 	if err := tx.Delete(refusalPrefix(ref) + allManifests); err != nil {
 		return err
 	}
-	return tx.Set(permitPrefix(ref)+a.root.String(), []byte(a.at.UTC().Format(time.RFC3339Nano)))
+	return tx.Set(permitPrefix(ref)+root.String(), []byte(at.UTC().Format(time.RFC3339Nano)))
 }
 
 // recordAccess records whether this node's login may read ref. result is the outcome of a manifest request made with
@@ -49,7 +50,7 @@ func (p *Puller) recordAccess(ref upstream.Ref, result error) {
 		err = p.savePermit(ref, permit{ref.Digest, p.deps.Clock.Now()})
 	case errors.Is(result, upstream.ErrNotFound):
 		err = p.revokePermit(ref, ref.Digest)
-	case isRefusal(result):
+	case access.IsRefusal(result):
 		err = p.revokePermit(ref, "")
 	}
 	if err != nil {
@@ -58,7 +59,7 @@ func (p *Puller) recordAccess(ref upstream.Ref, result error) {
 }
 
 func (p *Puller) savePermit(ref upstream.Ref, a permit) error {
-	err := kv.UpdateUnsynced(p.deps.Store.Upstream(), func(tx kv.Txn) error { return setPermit(tx, ref, a) })
+	err := kv.UpdateUnsynced(p.deps.Store.Upstream(), func(tx kv.Txn) error { return setPermit(tx, ref, a.root, a.at) })
 	if err != nil {
 		return fmt.Errorf("saving a registry access check: %w", err)
 	}
@@ -93,7 +94,7 @@ func (p *Puller) prunePermits() {
 		gone := p.expiredRefusals(tx)
 		for _, prefix := range []string{permitKey, consentKey} {
 			for key, b := range tx.Each(prefix, "") {
-				if at, err := decodePermit(b); err != nil || p.deps.Clock.Now().Sub(at).Abs() > p.deps.Site.cfg.LoginValid {
+				if at, err := decodePermit(b); err != nil || p.deps.Clock.Now().Sub(at).Abs() > p.deps.Site.LoginValid() {
 					gone = append(gone, prefix+key)
 				}
 			}

@@ -13,6 +13,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
+// maxPermittedBlobs limits the blobs for which this node remembers the permits that it has sent.
+const maxPermittedBlobs = 10_000
+
 // A peerPermit is a member's word that a repository lets it read some blobs.
 type peerPermit struct {
 	repository string
@@ -35,7 +38,7 @@ func newPermitTable() *permitTable {
 	return &permitTable{
 		received: map[peer.ID][]peerPermit{},
 		sent:     map[peer.ID]map[string]time.Time{},
-		byBlob:   cache.New[digest.Digest, map[string]time.Time](maxPermits),
+		byBlob:   cache.New[digest.Digest, map[string]time.Time](maxPermittedBlobs),
 	}
 }
 

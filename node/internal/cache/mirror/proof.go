@@ -62,7 +62,7 @@ func (p *Puller) proveLayer(
 	if err != nil {
 		p.log.Debug("a registry does not prove a stored blob", "ref", ref, "err", err)
 	}
-	if err != nil && !isRefusal(err) && p.hasLayer(blob) {
+	if err != nil && !access.IsRefusal(err) && p.hasLayer(blob) {
 		p.addOrigin(blob.Digest, p.deps.Site.originAtMembers(ctx, blob, p.termsFor(who, ref, blob)))
 	}
 	return p.approveStored(ctx, who, ref, access.ReadBlob)
@@ -80,7 +80,7 @@ func (p *Puller) awaitCommit(ctx context.Context, d digest.Digest) {
 func (p *Puller) shareProof(
 	ctx context.Context, who access.Requester, ref upstream.Ref, prove func(context.Context) error,
 ) error {
-	task, leave, err := p.startProof(downloadKey(who, ref), prove)
+	task, leave, err := p.startProof(access.RequestKey(who, ref), prove)
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (p *Puller) approve(
 	who = p.deps.Waivers.apply(ctx, who, ref, origins...)
 	if access.Decide(who, ref.Repository(), origins...) == access.Prove &&
 		access.Decide(who.WithApproval(), ref.Repository(), origins...) == access.Allow && p.hasCredentials(who, ref) {
-		err := p.tags.approve(ctx, who, ref, kind, p.deps.Waivers.outages.isDown(ref))
+		err := p.tags.approve(ctx, who, ref, kind, p.deps.Waivers.IsDown(ref))
 		who.Approved = err == nil
 	}
 	return who
@@ -189,7 +189,7 @@ func (p *Puller) confirmDocument(ctx context.Context, who access.Requester, ref 
 // only from a repository that has sent the document, or from Docker Hub, whose users cannot make up answers.
 func (p *Puller) confirmOpen(ctx context.Context, ref upstream.Ref) error {
 	hasSent := func(o access.Origin) bool { return o.IsConfirmed() && o.Repository == ref.Repository() }
-	if hostOf(ref) != "docker.io" && !slices.ContainsFunc(p.origins.Of(ref.Digest), hasSent) {
+	if access.HostOf(ref) != "docker.io" && !slices.ContainsFunc(p.origins.Of(ref.Digest), hasSent) {
 		return errNoSample
 	}
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), sampleTimeout)
@@ -205,4 +205,26 @@ func (p *Puller) addOrigin(d digest.Digest, o access.Origin) {
 	if err := p.origins.AddUnsynced(d, o); err != nil {
 		p.log.Warn("cannot save where a blob came from; it will need a proof after a restart", "err", err)
 	}
+}
+
+// takeSample requests a sample of layer from ref's repository on behalf of who.
+func (p *Puller) takeSample(
+	ctx context.Context, who access.Requester, ref upstream.Ref, layer image.Descriptor,
+) (*sample, error) {
+	if layer.Size < minSampledSize {
+		return nil, errNoSample
+	}
+	if p.isUnreachable(ref) {
+		return nil, upstream.ErrUnreachable
+	}
+	return TakeSample(ctx, layer.Size, func(ctx context.Context, b []byte, off int64) (access.Origin, error) {
+		body, origin, err := p.requestBlob(ctx, who, ref, layer.Digest, off, off+int64(len(b)))
+		if err != nil {
+			return origin, err
+		}
+		defer body.Close()
+		n, err := io.ReadFull(body, b)
+		p.countUpstream(ref, int64(n))
+		return origin, err
+	})
 }

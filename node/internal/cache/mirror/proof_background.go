@@ -82,16 +82,16 @@ func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) (s
 	if len(repositories) == 0 {
 		return nil
 	}
-	all, _ := p.pulledImages() // the next round tries again
+	all, _ := p.deps.Grants.pulledImages() // the next round tries again
 	for _, a := range all {
 		ref, err := upstream.ParseRef(a.name)
 		who, ok := repositories[ref.Repository()]
 		if err != nil || !ok || p.isKnownPrivate(ref) {
 			continue
 		}
-		if err := p.proveAll(ctx, who, ref, a.Root); err != nil && !isRefusal(err) {
+		if err := p.proveAll(ctx, who, ref, a.Root); err != nil && !access.IsRefusal(err) {
 			delete(repositories, ref.Repository())
-			silent = append(silent, hostOf(ref))
+			silent = append(silent, access.HostOf(ref))
 		}
 		if !retry.Sleep(ctx, proofPause) {
 			return nil
@@ -140,7 +140,7 @@ func (p *Puller) proveAll(ctx context.Context, who access.Requester, ref upstrea
 		return err
 	}
 	for _, blob := range p.listedBy(root) {
-		if err := p.proveOnce(ctx, who, ref, blob); err != nil && !isRefusal(err) {
+		if err := p.proveOnce(ctx, who, ref, blob); err != nil && !access.IsRefusal(err) {
 			return err
 		}
 	}
@@ -157,7 +157,7 @@ func (p *Puller) proveOnce(ctx context.Context, who access.Requester, ref upstre
 		return nil //nolint:nilerr // a download records its own origin
 	}
 	ref.Digest = blob.Digest
-	key, now := downloadKey(who, ref), p.deps.Clock.Now()
+	key, now := access.RequestKey(who, ref), p.deps.Clock.Now()
 	if at, ok := p.failedProofs.Get(key); ok && now.Sub(at).Abs() < proofRetry ||
 		!who.Identity().Node && p.isKnownPrivate(ref) {
 		return upstream.ErrDenied
@@ -170,7 +170,7 @@ func (p *Puller) proveOnce(ctx context.Context, who access.Requester, ref upstre
 		return nil
 	}
 	err := p.proveWithRegistry(ctx, who, ref, blob)
-	if !isProven() && (err == nil || isRefusal(err) || errors.Is(err, errProofMismatch)) {
+	if !isProven() && (err == nil || access.IsRefusal(err) || errors.Is(err, errProofMismatch)) {
 		p.failedProofs.Set(key, now)
 		return upstream.ErrDenied
 	}

@@ -13,19 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/response"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
-
-// IsCached reports whether the bucket store.Upstream has an image or a tag of ref's repository.
-func IsCached(tx kv.Txn, ref upstream.Ref) bool {
-	for _, prefix := range []string{ImageKey + ref.Name() + "@", TagKey + ref.Repository() + ":"} {
-		for range kv.Keys(tx, prefix, "") {
-			return true
-		}
-	}
-	return false
-}
 
 // CheckAccess returns an error if the repository name is restricted, and its registry does not let the caller read
 // blob d. [Puller.OpenUpstream] checks the same.
@@ -55,7 +44,7 @@ func (p *Puller) isCheckedByDownload(who access.Requester, ref upstream.Ref, blo
 	}
 	return slices.ContainsFunc(p.deps.Grants.ManifestsWith(ref.Name(), blob.Digest), func(m image.Descriptor) bool {
 		ref.Digest = m.Digest
-		return p.tags.approvals.Has(who.Identity(), ref, MaxLoginValid)
+		return p.tags.HasApproval(who, ref, MaxLoginValid)
 	})
 }
 
@@ -71,7 +60,7 @@ func (p *Puller) checkAccess(
 	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind,
 ) (access.Requester, error) {
 	who, err := p.tags.admit(ctx, who, ref, kind)
-	if err != nil && !p.deps.Restricted.Has(ref) && p.isPartOfOutage(ref, err) && response.Of(err).RejectsToken() {
+	if err != nil && !p.deps.Restricted.Has(ref) && p.tags.isPartOfOutage(ref, err) && response.Of(err).RejectsToken() {
 		who, err = access.As(who.Role), nil // the login has had its chance, and the client gets what it would without
 	}
 	if err != nil {
@@ -79,7 +68,7 @@ func (p *Puller) checkAccess(
 	}
 	if kind == access.Resolve && !who.Approved && !who.Waived {
 		for _, d := range append([]digest.Digest{ref.Digest}, p.deps.Grants.IndexesWith(ref.Name(), ref.Digest)...) {
-			err = cmp.Or(err, p.tags.checkForbidden(ctx, who, withDigest(ref, d)))
+			err = cmp.Or(err, p.tags.checkForbidden(ctx, who, access.WithDigest(ref, d)))
 		}
 	}
 	return who, err
@@ -107,7 +96,7 @@ func explainDenial(who access.Requester, name string, err error) error {
 
 // explainOutage says if nearby nodes could not help because they are not members.
 func (p *Puller) explainOutage(ctx context.Context, ref upstream.Ref, err error) error {
-	if ctx.Err() != nil || !outcomeOf(err).isOutage() || !p.deps.Site.hasMereNeighbours() {
+	if ctx.Err() != nil || !IsOutage(err) || !p.deps.Site.hasMereNeighbours() {
 		return err
 	}
 	what := "tags"

@@ -67,7 +67,7 @@ func (p *Puller) ensureBlobs(ctx context.Context, who access.Requester, ref upst
 	}
 	asking, stop := cancelWhen(ctx, errRegistrySilent, p.searchInterval(ref), search)
 	err := p.checkBlobs(asking, who, ref, got.Root, false)
-	if stop(); isFound || !isDown && p.isPartOfOutage(ref, err) && search(ctx) {
+	if stop(); isFound || !isDown && p.tags.isPartOfOutage(ref, err) && search(ctx) {
 		return nil
 	}
 	return err
@@ -216,10 +216,7 @@ func (p *Puller) neighboursStore(ctx context.Context, who access.Requester, ref 
 func (p *Puller) probeNeighbours(
 	ctx context.Context, who access.Requester, ref upstream.Ref, d image.Descriptor, scope neighbourScope, states ...string,
 ) bool {
-	terms := p.termsFor(who, ref, d)
-	permit, ok := terms.authorize(ctx, false, scope)
-	q := sourceQuery{digest: d.Digest, isDocument: isDocument(d), states: states, permit: permit}
-	return ok && p.deps.Site.hasSource(ctx, q, scope)
+	return p.deps.Site.Probe(ctx, d, p.termsFor(who, ref, d), scope, states...)
 }
 
 // probeLayer checks that a layer can be obtained. It asks responsive nearby nodes, then the registry, and finally slow

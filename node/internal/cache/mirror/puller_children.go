@@ -3,11 +3,9 @@ package mirror
 import (
 	"context"
 	"errors"
-	"runtime"
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -22,8 +20,8 @@ const maxChildDownloads = 32
 // This is needed for clients with a content store. They skip manifests that they already have, and request only the
 // index and the layers.
 func (p *Puller) DiscoverBlob(ctx context.Context, who access.Requester, name string, d digest.Digest) {
-	grants := p.deps.Grants
-	if grants.isDirect(name, d) {
+	index := p.deps.Grants
+	if index.isDirect(name, d) {
 		return
 	}
 	ref, err := upstream.ParseRef(name + "@" + d.String())
@@ -31,8 +29,8 @@ func (p *Puller) DiscoverBlob(ctx context.Context, who access.Requester, name st
 		return
 	}
 	downloads := maxChildDownloads
-	for _, child := range grants.unblockedChildren(name) {
-		if doc, ok := grants.storedDocument(child); ok && !containsBlob(doc, d) {
+	for _, child := range index.unblockedChildren(name) {
+		if lists, isStored := index.Lists(child, d); isStored && !lists {
 			continue
 		}
 		if ref.Digest = child.Digest; !p.HasBlob(child) || !p.mayRead(ctx, who, ref, child.Digest) {
@@ -47,36 +45,11 @@ func (p *Puller) DiscoverBlob(ctx context.Context, who access.Requester, name st
 				continue
 			}
 		}
-		if doc, ok := grants.storedDocument(child); ok && containsBlob(doc, d) {
-			if err := grants.add(name, child); err != nil {
+		if lists, _ := index.Lists(child, d); lists {
+			if err := index.add(name, child); err != nil {
 				p.log.Warn("cannot record a manifest of an index", "digest", child.Digest, "err", err)
 			}
 			return
 		}
 	}
-}
-
-// unblockedChildren returns the platform manifests listed in the indexes pulled from repository name. It skips
-// anything on the blocklist. Manifests for this machine's architecture come first.
-func (g *Grants) unblockedChildren(name string) []image.Descriptor {
-	var native, others []image.Descriptor
-	for _, root := range g.imagesOf(name) {
-		if !image.IsIndex(root.MediaType) || g.BlockOf(name, root.Digest) != nil {
-			continue
-		}
-		index, ok := g.storedDocument(root)
-		if !ok {
-			continue
-		}
-		for _, m := range index.Manifests {
-			switch {
-			case !image.IsManifest(m.MediaType) || g.BlockOf(name, m.Digest) != nil:
-			case m.Platform != nil && m.Platform.Architecture == runtime.GOARCH:
-				native = append(native, m)
-			default:
-				others = append(others, m)
-			}
-		}
-	}
-	return append(native, others...)
 }

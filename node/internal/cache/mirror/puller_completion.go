@@ -79,7 +79,7 @@ func (p *Puller) obtain(
 	if _, isArriving := c.(*blobReader); !isArriving {
 		return nil
 	}
-	return awaitBlob(c, onProgress)
+	return transfers.AwaitContent(c, onProgress)
 }
 
 // claimSkipped starts proofs for the blobs of a private image that are already on this machine. Its client will
@@ -97,7 +97,7 @@ func (p *Puller) claimSkipped(who access.Requester, ref upstream.Ref, documents 
 		if _, inContainerd := p.deps.Layers.Committed(blob.Digest); isOtherPlatform || !inContainerd && !p.hasLayer(blob) {
 			continue
 		}
-		key := "skipped " + downloadKey(who, withDigest(ref, blob.Digest))
+		key := "skipped " + access.RequestKey(who, access.WithDigest(ref, blob.Digest))
 		_, leave, err := p.startProof(key, func(ctx context.Context) error {
 			err := p.obtain(transfers.WithBackground(ctx), who, ref.Name(), blob, func(int64) {})
 			if err == nil && image.IsManifest(blob.MediaType) {

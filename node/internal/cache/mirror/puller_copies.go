@@ -29,7 +29,7 @@ func (img copiedImage) timeOf(c clock.Source, age int64) time.Time {
 // mayCopy reports whether neither this node's settings nor a registry's refusal keep d from moving between members.
 func (p *Puller) mayCopy(ref upstream.Ref, d digest.Digest) bool {
 	return p.deps.Registries != nil && !p.deps.Registries.IsPrivate(ref) && p.deps.Grants.BlockOf(ref.Name(), d) == nil &&
-		p.tags.memory.get(imageName(ref, d)).imageBan() == nil
+		!p.tags.IsBanned(ref, d)
 }
 
 // awaitDownload waits until no download of d runs, such as that of an early start.
@@ -57,13 +57,10 @@ func (p *Puller) describeCopy(img CachedImage, manifest digest.Digest) copyDescr
 		}
 	}
 	for _, ref.Tag = range img.Tags[:min(len(img.Tags), maxMemberTags)] {
-		rec, r := p.tags.recallWaived(ref)
-		said := p.tags.responseOf(rec, r)
-		if said.Root == nil || said.Root.Digest != img.Root.Digest {
-			continue
+		if t, ok := p.tags.Describe(ref, img.Root.Digest); ok {
+			t.Anonymous = t.Anonymous && !d.Restricted
+			d.Tags = append(d.Tags, t)
 		}
-		isOpen := !d.Restricted && p.tags.isOpen(ref, *rec)
-		d.Tags = append(d.Tags, copiedTag{Tag: ref.Tag, Age: said.Age, Slack: said.Slack, Anonymous: isOpen})
 	}
 	return d
 }
@@ -86,17 +83,8 @@ func (p *Puller) recordCopy(img copiedImage) error {
 	}
 	if img.Renamed == p.deps.Machine.Renamed(img.ref.Repository()) { // or the tags stand for other images there
 		for _, t := range img.Tags {
-			p.recordCopiedTag(img, t)
+			p.tags.AddCopy(img.ref, t, img.Root, img.holder, img.timeOf(p.deps.Clock, t.Age))
 		}
 	}
 	return nil
-}
-
-// recordCopiedTag adds t to the memory of tags, unless that has a newer answer.
-func (p *Puller) recordCopiedTag(img copiedImage, t copiedTag) {
-	ref, rec := img.ref, TagRecord{Root: img.Root, Checked: img.timeOf(p.deps.Clock, t.Age), Anonymous: t.Anonymous}
-	ref.Tag, rec.FromMember, rec.Waived = t.Tag, img.holder.String(), !t.Anonymous
-	rec.Slack = time.Duration(t.Slack) * time.Millisecond
-	p.tags.memory.change(canonicalTag(ref), func(a *answer) { a.hearImage(rec, p.deps.Clock.Now()) })
-	p.tags.cache(ref, rec)
 }

@@ -111,6 +111,21 @@ func (p *Puller) storeDocument(ctx context.Context, doc fetchedDocument) error {
 	return err
 }
 
-func isDocument(d image.Descriptor) bool {
-	return image.IsManifest(d.MediaType) || image.IsIndex(d.MediaType)
+// listedBy returns the blobs that the document d lists, if it is stored. It does not mark d as used.
+func (p *Puller) listedBy(d image.Descriptor) []image.Descriptor {
+	if !isDocument(d) {
+		return nil
+	}
+	b, err := p.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
+	if err != nil {
+		return nil
+	}
+	doc, err := image.Parse(d.MediaType, b)
+	switch {
+	case err != nil:
+		return nil
+	case doc.Config == nil:
+		return doc.Manifests
+	}
+	return append(doc.Layers, *doc.Config)
 }

@@ -81,7 +81,7 @@ func (p *Puller) fetchDocumentHedged(
 			switch {
 			case a.err == nil:
 				if a.byHolders && (refused == nil || upstream.IsAway(refused)) && !p.isUnreachable(ref) {
-					p.tags.recordFailure(who, ref, noResponse, sentAt, cmp.Or(refused, errRegistrySilent))
+					p.tags.RecordSilence(who, ref, sentAt, cmp.Or(refused, errRegistrySilent))
 				}
 				return a.fetchedDocument, nil
 			case !a.byHolders:

@@ -20,12 +20,8 @@ import (
 
 // This file has what package lazypull needs to start images of other registries before they are downloaded.
 
-const (
-	// maxArrivals is the capacity of [Puller.Arrivals].
-	maxArrivals = 1024
-	// liarBan is how long a member that signed a false claim is ignored.
-	liarBan = 366 * 24 * time.Hour
-)
+// maxArrivals is the capacity of [Puller.Arrivals].
+const maxArrivals = 1024
 
 // MembersWith returns some members that have layer d of repository name, and sends them its permit. It fails unless the
 // registry lets who read the layer. The layers of one repository tend to get the same members.
@@ -56,37 +52,12 @@ func (p *Puller) authorizeLayer(
 		t := p.termsFor(who, ref, want)
 		permit, ok := t.authorize(ctx, false, allNeighbours)
 		permit = permit.confirmed(ctx)
-		if ok && !p.deps.Site.permits.hasSentOther(d, permit) {
+		if ok && !p.deps.Site.HasSentOtherPermit(d, permit) {
 			return permit, p.saveConsent(ref, t, permit)
 		}
 	}
 	return nil, errors.New("no member may be asked for it")
 }
-
-// MayServeMember reports whether member may download the cached blob d.
-func (p *Puller) MayServeMember(member peer.ID, d digest.Digest) bool {
-	if !p.deps.Site.IsMember(member) {
-		return false
-	}
-	_, ok := p.deps.Site.canServe(peerRequest{peer: member, digest: d})
-	return ok
-}
-
-// MayRelay reports whether member may get parts of a manifest's layer that this node does not have yet.
-func (p *Puller) MayRelay(member peer.ID, manifest, layer digest.Digest) bool {
-	isOpen := access.Decide(access.As(access.Member), "", p.origins.Of(manifest)...) == access.Allow
-	if isOpen && !p.deps.Site.permits.hasEverSent(layer) { // members have sent the pieces without a permit
-		return p.MayServeMember(member, manifest)
-	}
-	w := p.deps.Site.findWant(layer)
-	if w == nil || w.memory != nil { // the origin of bytes in memory says nothing about the pieces
-		return false
-	}
-	return p.deps.Site.IsMember(member) && w.mayServe(peerRequest{peer: member, digest: layer})
-}
-
-// BanMember stops asking a member for anything.
-func (p *Puller) BanMember(member peer.ID) { p.deps.Site.health.markCorrupt(member, liarBan) }
 
 // CacheBlob downloads blob d of an image that was pulled under name, and returns once the node has its own copy.
 func (p *Puller) CacheBlob(ctx context.Context, who access.Requester, name string, d digest.Digest) error {

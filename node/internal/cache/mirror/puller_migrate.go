@@ -20,7 +20,7 @@ func (p *Puller) Migrate(wasStrict bool) error {
 	if p.deps.Registries == nil || !p.origins.NeedsMigration() { // offline, the node's logins are unknown
 		return nil
 	}
-	images, err := p.pulledImages()
+	images, err := p.deps.Grants.pulledImages()
 	if err != nil {
 		return err
 	}
@@ -48,7 +48,7 @@ func (p *Puller) Migrate(wasStrict bool) error {
 	const recordsPerTransaction = 500
 	for some := range slices.Chunk(images, recordsPerTransaction) {
 		if err == nil {
-			err = p.rewrite(some...) // drops their marks, which a downgrade would believe
+			err = p.deps.Grants.rewrite(some...) // drops their marks, which a downgrade would believe
 		}
 	}
 	return err
@@ -60,7 +60,7 @@ func (p *Puller) hostsWithOldLogins() (map[string]bool, error) {
 	add := func(key string) {
 		name, _, _ := strings.Cut(key, "@")
 		if ref, err := upstream.ParseRef(name); err == nil && !p.deps.Restricted.Has(ref) {
-			hosts[hostOf(ref)] = true
+			hosts[access.HostOf(ref)] = true
 		}
 	}
 	return hosts, p.deps.Store.Upstream().View(func(tx kv.Txn) error {

@@ -120,7 +120,7 @@ func (p *Puller) joinDownload(ctx context.Context, r *blobReader) (transfers.Con
 		return nil, errdefs.ErrOffline
 	}
 	// Each login has its own task. They take turns at one file, so the next continues if a login expires.
-	e, leave, err := p.layers.Join(downloadKey(who, ref),
+	e, leave, err := p.layers.Join(access.RequestKey(who, ref),
 		func() *layerDownload {
 			l := &layerDownload{blobRequest: r.blobRequest}
 			l.background.Store(background)
@@ -140,7 +140,7 @@ func (p *Puller) joinDownload(ctx context.Context, r *blobReader) (transfers.Con
 		p.deps.Transfers.PullList.JoinTransfer(r.pull, e.Value.pull)
 	}
 	check := p.readCheck(ctx, who, ref, want)
-	check.MayFollow = p.deps.Site.health.allowsFollowing()
+	check.MayFollow = p.deps.Site.AllowsFollowing()
 	result := func() error { return e.Err }
 	r.shared = p.deps.Transfers.OpenPartial(ctx, want.Digest, want.Size, check, e.Done, result, leave)
 	r.isHeldUp, r.sendsFile = e.Value.isHeldUp, p.maySendFile(who)
@@ -173,7 +173,7 @@ func (p *Puller) readCheck(
 				}
 				who = p.approve(ctx, who, ref, access.ReadBlob, o)
 				// Another registry could spoil the pull of a private image with wrong bytes.
-				isForeign := o.Source == access.FromRegistry && o.Host() != hostOf(ref) &&
+				isForeign := o.Source == access.FromRegistry && o.Host() != access.HostOf(ref) &&
 					p.expectsLogin(who, ref, blob.Digest)
 				last, ok = o, !isForeign && access.Decide(who, ref.Repository(), o) == access.Allow
 			}

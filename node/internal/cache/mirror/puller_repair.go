@@ -4,14 +4,11 @@ import (
 	"context"
 	"errors"
 	"io"
-	"slices"
-	"strings"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/node/kv"
 )
 
 // Refetch downloads blob d if it belongs to a cached image but has gone missing from the store.
@@ -28,19 +25,4 @@ func (p *Puller) Refetch(ctx context.Context, d digest.Digest) error {
 		}
 	}
 	return err
-}
-
-// namesWith returns the names (HOST/REPO) under which blob d may be read.
-func (g *Grants) namesWith(d digest.Digest) (names []string, err error) {
-	err = g.deps.Store.Upstream().View(func(tx kv.Txn) error {
-		for key := range kv.Keys(tx, ImageKey, "") {
-			name, _, _ := strings.Cut(key, "@")
-			names = append(names, name)
-		}
-		return tx.Err()
-	})
-	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {
-		_, ok := g.Granted(name, d)
-		return !ok
-	}), err
 }

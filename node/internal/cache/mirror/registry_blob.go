@@ -80,7 +80,7 @@ func (b *registryBlob) ask(ctx context.Context, send func(context.Context, acces
 	} else {
 		sent, err := p.ask(ctx, ids[:1], ref, send)
 		limit, isLimited := errors.AsType[*upstream.RateError](err)
-		isOver := isRefusal(err) || outcomeOf(err) == helperFailed ||
+		isOver := access.IsRefusal(err) || IsHelperFailure(err) ||
 			isLimited && limit.Until.Sub(p.deps.Clock.Now()) > maxLimitWait
 		if ids = ids[1:]; !isOver || len(ids) == 0 {
 			return sent, err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -90,19 +91,14 @@ func newRegistryHealth(log *slog.Logger) *registryHealth {
 	return &registryHealth{log: log, byHost: cache.New[string, *registryState](maxRegistries)}
 }
 
-func hostOf(ref upstream.Ref) string {
-	host, _, _ := strings.Cut(ref.Repository(), "/")
-	return host
-}
-
 // update calls f with the state of ref's registry, and returns the result.
 func (h *registryHealth) update(ref upstream.Ref, f func(*registryState)) registryState {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	s, ok := h.byHost.Get(hostOf(ref))
+	s, ok := h.byHost.Get(access.HostOf(ref))
 	if !ok {
 		s = new(registryState)
-		h.byHost.Set(hostOf(ref), s)
+		h.byHost.Set(access.HostOf(ref), s)
 	}
 	if time.Since(s.lastWanted) > outageIdleTTL {
 		s.outage = outage{}
@@ -139,10 +135,10 @@ func (h *registryHealth) fail(ref upstream.Ref, how symptom, sentAt time.Time, e
 			s.since, s.lastWanted = now, now
 		}
 		s.symptom, s.isRateLimited = how, errors.Is(err, upstream.ErrRateLimited)
-		s.cause = transfers.CauseOf(hostOf(ref), errdefs.UpstreamError(err))
+		s.cause = transfers.CauseOf(access.HostOf(ref), errdefs.UpstreamError(err))
 		if !s.isLogged && now.Sub(s.lastWarning) >= outageLogInterval {
 			s.isLogged, s.lastWarning = true, now
-			h.log.Warn("a registry does not answer; using older answers", "registry", hostOf(ref), "err", err)
+			h.log.Warn("a registry does not answer; using older answers", "registry", access.HostOf(ref), "err", err)
 		}
 	})
 }
@@ -151,7 +147,7 @@ func (h *registryHealth) fail(ref upstream.Ref, how symptom, sentAt time.Time, e
 func (h *registryHealth) succeed(ref upstream.Ref) {
 	h.update(ref, func(s *registryState) {
 		if s.isLogged {
-			h.log.Info("a registry answers again", "registry", hostOf(ref),
+			h.log.Info("a registry answers again", "registry", access.HostOf(ref),
 				"elapsed", time.Since(s.since).Round(time.Second), "old_answers", s.staleServed)
 		}
 		s.outage, s.lastSuccess = outage{}, time.Now()

@@ -67,10 +67,10 @@ func (p *Puller) ask(
 		var trace login.Trace
 		err = send(ctx, p.deps.Registries.As(id, &trace))
 		if sent = trace.Sent(); sent&login.SentToMirror != 0 {
-			p.mirrorLogins.Set(hostOf(ref), true)
+			p.mirrorLogins.Set(access.HostOf(ref), true)
 		}
 		isPolicy := response.Of(err).Status == http.StatusPreconditionFailed
-		if !id.Node && outcomeOf(err) == refused && !isPolicy && !p.isPartOfOutage(ref, err) {
+		if !id.Node && IsDenial(err) && !isPolicy && !p.tags.isPartOfOutage(ref, err) {
 			p.refusedAnonymous.Set(ref.Repository(), p.deps.Clock.Now())
 		}
 		// Registries and their proxies turn anonymous requests down with all sorts of statuses.
@@ -104,14 +104,6 @@ func (p *Puller) isKnownPrivate(ref upstream.Ref) bool {
 }
 
 func (p *Puller) forgetPrivate(ref upstream.Ref) { p.refusedAnonymous.Delete(ref.Repository()) }
-
-// isPartOfOutage reports whether err says nothing about ref, as far as that is known without a further request.
-func (p *Puller) isPartOfOutage(ref upstream.Ref, err error) bool {
-	if response.Of(err).RejectsToken() {
-		return p.tags.rejectingFor(ref) <= maxRejection && p.tags.memory.get(ref.Repository()).Anonymous == nil
-	}
-	return outcomeOf(err).isOutage()
-}
 
 func (p *Puller) ping(ctx context.Context, ref upstream.Ref) error {
 	return p.deps.Registries.As(login.Identity{Node: true}, nil).Ping(ctx, ref) // with the client certificate
@@ -158,7 +150,7 @@ func (p *Puller) expectsLogin(who access.Requester, ref upstream.Ref, d digest.D
 	if !p.hasCredentials(who, ref) {
 		return isRedirected && !isOpen
 	}
-	mirrorNeedsLogin, _ := p.mirrorLogins.Get(hostOf(ref))
+	mirrorNeedsLogin, _ := p.mirrorLogins.Get(access.HostOf(ref))
 	return !isOpen || mirrorNeedsLogin || p.isKnownPrivate(ref)
 }
 

@@ -2,7 +2,6 @@ package mirror
 
 import (
 	"context"
-	"fmt"
 	"sync"
 	"time"
 
@@ -12,9 +11,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/upstream"
 )
-
-// errRegistrySilent ends the wait for a registry's first byte, because another node has the content.
-var errRegistrySilent = fmt.Errorf("%w: it has sent nothing yet", upstream.ErrUnreachable)
 
 // cancelWhen returns a context that is canceled with cause once done returns true. It calls done in the background
 // after each interval. stop ends these calls and waits for the last one, but leaves the context running. The caller

@@ -22,6 +22,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 )
@@ -139,7 +140,7 @@ func (r *rollout) failTrackers(fault func(*simHost)) {
 	var trackers []peer.ID
 	for _, b := range r.blobs {
 		key := trackerKey(digest.FromBytes(b).String())
-		trackers = append(trackers, rankPeers(key.String(), ids)[:trackersPerKey]...)
+		trackers = append(trackers, peers.Rank(key.String(), ids)[:trackersPerKey]...)
 	}
 	for _, p := range trackers[:min(len(trackers), len(ids)/3)] {
 		fault(r.net.hosts[p])

@@ -13,10 +13,8 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
-	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // A member whom no origin allows a layer, such as one in containerd's store, must show a sample. Only a registry with
@@ -44,7 +42,7 @@ const (
 type sample struct {
 	Offset int64         `json:"at"`
 	Sum    digest.Digest `json:"sum"`
-	origin access.Origin // what it proves
+	origin access.Origin `json:"-"` // what it proves
 }
 
 // matches reports whether s was taken from layer. An uncompressed layer never matches, because it has no checksum.
@@ -58,32 +56,19 @@ func (s sample) matches(layer io.ReaderAt, size int64) bool {
 	return !bytes.HasSuffix(b, make([]byte, tarTrailerSize)) && digest.FromBytes(b) == s.Sum
 }
 
-// takeSample requests a sample of layer from ref's repository on behalf of who.
-func (p *Puller) takeSample(
-	ctx context.Context, who access.Requester, ref upstream.Ref, layer image.Descriptor,
+// TakeSample takes a sample of a layer of at least minSampledSize bytes. read fills b from the layer's registry.
+func TakeSample(
+	ctx context.Context, size int64, read func(ctx context.Context, b []byte, off int64) (access.Origin, error),
 ) (*sample, error) {
-	if layer.Size < minSampledSize {
-		return nil, errNoSample
-	}
-	if p.isUnreachable(ref) {
-		return nil, upstream.ErrUnreachable
-	}
 	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
-	last := layer.Size - probeBytes
+	last := size - probeBytes
 	random, b := rand.Int64N(last), make([]byte, 2*probeBytes)
 	var origins [2]access.Origin
 	g, ctx := errgroup.WithContext(ctx)
 	for i, off := range []int64{random, last} {
-		g.Go(func() error {
-			body, origin, err := p.requestBlob(ctx, who, ref, layer.Digest, off, off+probeBytes)
-			if err != nil {
-				return err
-			}
-			defer body.Close()
-			n, err := io.ReadFull(body, b[i*probeBytes:][:probeBytes])
-			p.countUpstream(ref, int64(n))
-			origins[i] = origin
+		g.Go(func() (err error) {
+			origins[i], err = read(ctx, b[i*probeBytes:][:probeBytes], off)
 			return err
 		})
 	}

@@ -2,7 +2,6 @@ package mirror
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"sync/atomic"
@@ -99,7 +98,7 @@ func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, on
 		return fmt.Errorf("%s: %w", d.Digest, err)
 	}
 	defer c.Close()
-	if err := awaitBlob(c, onProgress); err != nil {
+	if err := transfers.AwaitContent(c, onProgress); err != nil {
 		return fmt.Errorf("%s: %w", d.Digest, err)
 	}
 	if err := b.sharer.deps.Layers.Restore(ctx, d.Digest); err != nil { // c may be containerd's file
@@ -118,34 +117,4 @@ func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, on
 	}
 	release()
 	return fmt.Errorf("%w: %s was fetched, but not saved", errdefs.ErrBroken, d.Digest)
-}
-
-// awaitBlob waits until c is complete, and reports each increment of bytes to the callback. It skips over stored data
-// instead of reading it.
-func awaitBlob(c transfers.Content, onProgress func(int64)) error {
-	s, ok := c.(interface{ Skip() (int64, error) })
-	if !ok {
-		_, err := io.Copy(progressWriter(onProgress), c)
-		return err
-	}
-	for {
-		n, err := s.Skip()
-		if n > 0 {
-			onProgress(n)
-		}
-		if errors.Is(err, io.EOF) || n == 0 && err == nil {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-	}
-}
-
-// progressWriter is an io.Writer that discards data and calls the function with the size of each write.
-type progressWriter func(int64)
-
-func (c progressWriter) Write(b []byte) (int, error) {
-	c(int64(len(b)))
-	return len(b), nil
 }

@@ -85,7 +85,7 @@ func (s *SignatureFinder) searchSignatures(
 	if s.cooldown.Active(ref.Host, time.Now()) {
 		return newSignatureRecord(), fmt.Errorf("%w: %s did not answer a moment ago", errdefs.ErrUpstream, ref.Host)
 	}
-	task, leave, err := s.searches.Join(downloadKey(who, ref),
+	task, leave, err := s.searches.Join(access.RequestKey(who, ref),
 		func() *signatureSearch { return newSignatureSearch(s, who, ref, last) },
 		func(ctx context.Context, t *transfers.Task[*signatureSearch]) error {
 			return t.Value.run(ctx)

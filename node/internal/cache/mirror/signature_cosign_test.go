@@ -19,7 +19,10 @@ import (
 
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 const bundleType = "application/vnd.dev.sigstore.bundle.v0.3+json"
@@ -188,4 +191,17 @@ func FuzzKeptSignatures(f *testing.F) {
 			}
 		}
 	})
+}
+
+// newFinder asks registries anew after fresh.
+func newFinder(t *testing.T, fresh time.Duration) *SignatureFinder {
+	c := upstream.New(upstream.Config{})
+	r := newFixture(t)
+	r.Transfers.PullConfig.Fresh = fresh
+	x := NewSignatureFinder(SignatureFinderDeps{Store: r.Store, Transfers: r.Transfers, Registries: access.RegistriesOf(c)}, nodetest.DiscardLogger)
+	t.Cleanup(func() {
+		x.Stop()
+		_ = c.Close() // it has idle connections only
+	})
+	return x
 }

@@ -148,3 +148,6 @@ func (s *SignatureFinder) signaturesFor(p peer.ID, d digest.Digest) (signatureRe
 	}
 	return all, err
 }
+
+// EncodeRequest returns the request to a neighbour for the signatures of image d.
+func EncodeRequest(d digest.Digest) []byte { return peers.Encode(signaturesRequest{d}) }

@@ -197,3 +197,18 @@ func (s *Site) HasNeighbours() bool { return len(s.neighbours(healthyNeighbours)
 
 // maxNeighboursQueried bounds the neighbours asked for one blob.
 const maxNeighboursQueried = 128
+
+// HasMembers reports whether a member in scope is connected.
+func (s *Site) HasMembers(scope neighbourScope) bool { return len(s.membersIn(scope)) > 0 }
+
+// IsOnline reports whether the node has a network.
+func (s *Site) IsOnline() bool { return s.deps.Net != nil }
+
+// Zone returns this node's zone, or "".
+func (s *Site) Zone() string { return s.members.zones.local() }
+
+// LoginValid returns how long a permit counts in an outage.
+func (s *Site) LoginValid() time.Duration { return s.cfg.LoginValid }
+
+// AllowsFollowing reports whether a new client may read members' bytes before the digest has matched.
+func (s *Site) AllowsFollowing() bool { return s.health.allowsFollowing() }

@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -121,3 +122,6 @@ func ReadSecret(name string) ([]byte, error) {
 	}
 	return text, nil
 }
+
+// LoginValid returns cfg.LoginValid, or its default.
+func LoginValid(cfg Config) time.Duration { return cmp.Or(cfg.LoginValid, defaultLoginValid) }

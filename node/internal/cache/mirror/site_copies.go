@@ -3,6 +3,8 @@ package mirror
 import (
 	"cmp"
 	"context"
+	"errors"
+	"io"
 	"maps"
 	"slices"
 
@@ -39,6 +41,30 @@ func (s *Site) hasForCopy(repository string, d digest.Digest, size int64) bool {
 	return err == nil && stored == size
 }
 
+// Copy passes member p's copy of blob to store, from this offset on, and returns its origin. store must verify the digest.
+func (s *Site) Copy(
+	ctx context.Context, p peer.ID, repository string, blob image.Descriptor, from int64, store func(io.ReadCloser) error,
+) (access.Origin, error) {
+	r, err := s.openCopy(ctx, p, repository, blob, from)
+	if err != nil {
+		return access.Origin{}, err
+	}
+	defer r.Close()
+	defer context.AfterFunc(ctx, func() { _ = r.conn.Close() })()
+	err = store(r)
+	r.verified = err == nil
+	return r.Origin, err
+}
+
+// ConnectMember connects to a member that a fan-out has reached through others.
+func (s *Site) ConnectMember(ctx context.Context, p peer.ID) (err error) {
+	hops := s.members.directory.get(p).route
+	for i := 1; i < len(hops) && !s.IsMember(p) && err == nil; i++ {
+		err = s.connect(ctx, referral{peer: hops[i], via: hops[i-1]})
+	}
+	return err
+}
+
 // openCopy asks the member p for blob from this offset on, to store it.
 func (s *Site) openCopy(
 	ctx context.Context, p peer.ID, repository string, blob image.Descriptor, from int64,
@@ -72,5 +98,8 @@ func (s *Site) mayCopySignatures(p peer.ID, repository string, d digest.Digest) 
 // requestMembersSignatures is [Site.RequestSignatures] for an image of which mere neighbours must not learn.
 func (s *Site) requestMembersSignatures(ctx context.Context, d digest.Digest) [][]byte {
 	to := s.informedMembers(ctx, surveyRequest{Signed: d})
-	return slices.Collect(maps.Values(s.requestAll(ctx, to, peers.OpSigned, peers.Encode(signaturesRequest{d}))))
+	return slices.Collect(maps.Values(s.requestAll(ctx, to, peers.OpSigned, EncodeRequest(d))))
 }
+
+// errNoCopy means that no member lets this node copy a blob.
+var errNoCopy = errors.New("no member sends it")

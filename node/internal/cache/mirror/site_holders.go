@@ -18,7 +18,7 @@ const holderBatch = 8
 // trackers of a large site, and then the members in a cooldown.
 func (s *Site) holdersOf(ctx context.Context, name string, d digest.Digest, permit *permitOffer) []peer.ID {
 	var local, remote, cooling []peer.ID
-	for _, p := range rankPeers(string(s.deps.Net.ID())+name, s.membersIn(allNeighbours)) {
+	for _, p := range peers.Rank(string(s.deps.Net.ID())+name, s.membersIn(allNeighbours)) {
 		switch {
 		case !s.isInScope(p, healthyNeighbours):
 			cooling = append(cooling, p)

@@ -29,7 +29,7 @@ func TestHoldersOf(t *testing.T) {
 				} else if err := holder.pull(); err != nil {
 					t.Fatal(err)
 				}
-				site := all[slices.IndexFunc(all, func(m *villager) bool {
+				site := all[slices.IndexFunc(all, func(m *simulatedNode) bool {
 					return m != holder && m.site.IsMember(holder.id) == tc.isConnected
 				})].site
 				want := []peer.ID{holder.id}

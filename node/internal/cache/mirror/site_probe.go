@@ -6,6 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 )
 
@@ -16,6 +17,12 @@ const probeOffset = -1
 // NeighbourHas reports whether any neighbour, even a slow one, has all of blob d.
 func (s *Site) NeighbourHas(ctx context.Context, d digest.Digest) bool {
 	return s.hasSource(ctx, sourceQuery{digest: d, states: []string{blobComplete}}, allNeighbours)
+}
+
+// Probe reports whether a neighbour in scope would send blob on these terms, and has it in one of the given states.
+func (s *Site) Probe(ctx context.Context, blob image.Descriptor, t terms, scope neighbourScope, states ...string) bool {
+	permit, ok := t.authorize(ctx, false, scope)
+	return ok && s.hasSource(ctx, sourceQuery{digest: blob.Digest, isDocument: isDocument(blob), states: states, permit: permit}, scope)
 }
 
 // hasSource reports whether a neighbour satisfies q. Callers use healthyNeighbours while they can still turn to the

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 type checkRecorder struct {
@@ -24,8 +25,8 @@ type checkRecorder struct {
 func (r *checkRecorder) CheckLater(digest.Digest) { r.scheduled.Store(true) }
 
 // newHolder returns the holder of a large blob, its checks, and a neighbour's Want for that blob.
-func newHolder(t *testing.T) (*villager, *checkRecorder, *Want) {
-	v, checks := newVillage(t, 1, 2, minReceiptSize), new(checkRecorder)
+func newHolder(t *testing.T) (*simulatedNode, *checkRecorder, *Want) {
+	v, checks := newSimulation(t, 1, 2, minReceiptSize), new(checkRecorder)
 	holder := v.all[v.ids()[0]]
 	deps := holder.site.deps
 	deps.Blobs.SetMonitor(checks)
@@ -56,7 +57,7 @@ func TestSenderChecksBlobOnlyAfterWrongBytes(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			holder, checks, w := newHolder(t)
-			finder := &neighbourFinder{sourceHooks: sourceHooks{note: func(string) {}}, want: w}
+			finder := &neighbourFinder{SourceHooks: transfers.SourceHooks{Note: func(string) {}}, want: w}
 			source := &neighbourSource{finder: finder, peer: holder.id, latest: readAndCut(t, w, holder.id)}
 			synctest.Wait()
 			for i := range maxDownloaders { // a busy holder hears the verdict too

@@ -25,31 +25,31 @@ import (
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 )
 
-// village is some neighbours on one machine, without a network, and a registry.
-type village struct {
+// simulation is some neighbours on one machine, without a network, and a registry.
+type simulation struct {
 	t    *testing.T
 	rand func(n int) int
 	data []byte
 	blob image.Descriptor
-	all  map[peer.ID]*villager
+	all  map[peer.ID]*simulatedNode
 
-	sparse    bool            // only nodes that have had a handshake are connected
-	readDelay time.Duration   // added to each read from the registry
-	onRead    func(*villager) // called after each such read, under mu; may be nil
+	sparse    bool                 // only nodes that have had a handshake are connected
+	readDelay time.Duration        // added to each read from the registry
+	onRead    func(*simulatedNode) // called after each such read, under mu; may be nil
 	requests  atomic.Int64
 
 	mu     sync.Mutex
-	copied int       // bytes that the registry gave
-	asked  int       // by how many nodes
-	brings *villager // the last who asked
+	copied int            // bytes that the registry gave
+	asked  int            // by how many nodes
+	brings *simulatedNode // the last who asked
 }
 
-// villager is a neighbour. It is the network of its own site.
-type villager struct {
+// simulatedNode is a neighbour. It is the network of its own site.
+type simulatedNode struct {
 	peers.Network // nil: only what follows is asked of it
 
 	id   peer.ID
-	v    *village
+	v    *simulation
 	site *Site
 
 	idle     bool // it takes no part in the rollout
@@ -78,9 +78,9 @@ type unknownOpError struct{}
 func (unknownOpError) Error() string { return "unknown operation" }
 func (unknownOpError) Refusal()      {}
 
-func newVillage(t *testing.T, seed uint64, n, size int) *village {
+func newSimulation(t *testing.T, seed uint64, n, size int) *simulation {
 	r, mu := rand.New(rand.NewPCG(seed, 1)), sync.Mutex{}
-	v := &village{t: t, all: map[peer.ID]*villager{}, data: make([]byte, size), rand: func(n int) int {
+	v := &simulation{t: t, all: map[peer.ID]*simulatedNode{}, data: make([]byte, size), rand: func(n int) int {
 		mu.Lock()
 		defer mu.Unlock()
 		return r.IntN(n)
@@ -94,7 +94,7 @@ func newVillage(t *testing.T, seed uint64, n, size int) *village {
 		if err != nil {
 			t.Fatal(err)
 		}
-		m := &villager{id: peer.ID(fmt.Sprintf("\x00\x07peer%03d", i)), v: v, terms: termsWith(nil)}
+		m := &simulatedNode{id: peer.ID(fmt.Sprintf("\x00\x07peer%03d", i)), v: v, terms: termsWith(nil)}
 		m.away, m.kill = context.WithCancel(t.Context())
 		m.stopped = make(chan struct{})
 		m.stop = sync.OnceFunc(func() { close(m.stopped) })
@@ -113,26 +113,26 @@ func newVillage(t *testing.T, seed uint64, n, size int) *village {
 }
 
 // some waits for up to so long.
-func (v *village) some(d time.Duration) { time.Sleep(time.Duration(v.rand(int(d)))) }
+func (v *simulation) some(d time.Duration) { time.Sleep(time.Duration(v.rand(int(d)))) }
 
-func (m *villager) ID() peer.ID           { return m.id }
-func (m *villager) IsNear(peer.ID) bool   { return !m.v.sparse }
-func (m *villager) IsNamed(peer.ID) bool  { return false }
-func (m *villager) Favour(peer.ID)        {}
-func (m *villager) Card(p peer.ID) []byte { return []byte(p) }
+func (m *simulatedNode) ID() peer.ID           { return m.id }
+func (m *simulatedNode) IsNear(peer.ID) bool   { return !m.v.sparse }
+func (m *simulatedNode) IsNamed(peer.ID) bool  { return false }
+func (m *simulatedNode) Favour(peer.ID)        {}
+func (m *simulatedNode) Card(p peer.ID) []byte { return []byte(p) }
 
-func (m *villager) Meet(_ peer.ID, card []byte) error {
+func (m *simulatedNode) Meet(_ peer.ID, card []byte) error {
 	m.cards.Store(peer.ID(card), true)
 	return nil
 }
 
 // reaches reports whether m is connected to p, or can dial it.
-func (m *villager) reaches(p peer.ID) bool {
+func (m *simulatedNode) reaches(p peer.ID) bool {
 	_, hasCard := m.cards.Load(p)
 	return m.v.all[p] != nil && m.v.all[p].away.Err() == nil && (!m.v.sparse || hasCard || m.site.IsMember(p))
 }
 
-func (m *villager) Connected() (out []peer.ID) {
+func (m *simulatedNode) Connected() (out []peer.ID) {
 	for id, other := range m.v.all {
 		if id != m.id && other.away.Err() == nil && (!m.v.sparse || m.site.IsMember(id)) {
 			out = append(out, id)
@@ -141,7 +141,7 @@ func (m *villager) Connected() (out []peer.ID) {
 	return out
 }
 
-func (m *villager) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error) {
+func (m *simulatedNode) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error) {
 	m.v.requests.Add(1)
 	m.v.some(20 * time.Millisecond)
 	other := m.v.all[to]
@@ -164,7 +164,7 @@ func (m *villager) Request(ctx context.Context, to peer.ID, op string, req []byt
 	return other.ops[i].Answer(ctx, m.id, req)
 }
 
-func (m *villager) OpenStream(_ context.Context, to peer.ID) (net.Conn, error) {
+func (m *simulatedNode) OpenStream(_ context.Context, to peer.ID) (net.Conn, error) {
 	m.v.some(20 * time.Millisecond)
 	other := m.v.all[to]
 	if !m.reaches(to) {
@@ -187,7 +187,7 @@ func (m *villager) OpenStream(_ context.Context, to peer.ID) (net.Conn, error) {
 // stopping is a connection of a neighbour that may be stopped.
 type stopping struct {
 	net.Conn
-	m *villager
+	m *simulatedNode
 }
 
 func (s stopping) Write(b []byte) (int, error) {
@@ -201,7 +201,7 @@ func (s stopping) Write(b []byte) (int, error) {
 	}
 }
 
-func (m *villager) isGone() bool {
+func (m *simulatedNode) isGone() bool {
 	select {
 	case <-m.stopped:
 		return true
@@ -213,7 +213,7 @@ func (m *villager) isGone() bool {
 }
 
 // pull downloads the blob with the real scheduler. The registry sends 1 MB/s.
-func (m *villager) pull() error {
+func (m *simulatedNode) pull() error {
 	v := m.v
 	ctx, cancel := context.WithCancel(m.away)
 	defer cancel()
@@ -243,7 +243,7 @@ func (m *villager) pull() error {
 }
 
 // all pull, each a little later than another, and all of the good ones get it.
-func (v *village) pull(within time.Duration, spread time.Duration) {
+func (v *simulation) pull(within time.Duration, spread time.Duration) {
 	v.t.Helper()
 	began := time.Now()
 	var wg sync.WaitGroup
@@ -269,7 +269,7 @@ func (v *village) pull(within time.Duration, spread time.Duration) {
 }
 
 // copies wants the registry to have given so many, in hundredths.
-func (v *village) copies(most int) {
+func (v *simulation) copies(most int) {
 	v.t.Helper()
 	if v.copied > len(v.data)*most/100 {
 		v.t.Errorf("the registry gave %d bytes of %d", v.copied, len(v.data))
@@ -289,7 +289,7 @@ func seeds(t *testing.T, n uint64, f func(t *testing.T, seed uint64)) {
 // In whatever order neighbours request a blob, it is downloaded from the registry only once.
 func TestSingleRegistryDownload(t *testing.T) {
 	seeds(t, 40, func(t *testing.T, seed uint64) {
-		v := newVillage(t, seed, 2+int(seed%9), 600<<10)
+		v := newSimulation(t, seed, 2+int(seed%9), 600<<10)
 		v.pull(3*time.Second, []time.Duration{1, 5 * time.Millisecond, 50 * time.Millisecond, 2 * time.Second}[seed%4])
 		v.copies(100)
 	})

@@ -266,8 +266,6 @@ func (src *uploadSource) via() string {
 	return ""
 }
 
-var errStopped = errors.New("the relayed download has stopped")
-
 // await waits until more than off bytes are available or the blob is complete, and returns the available length.
 func (src *uploadSource) await(ctx context.Context, off int64) (int64, error) {
 	if src.want == nil {

@@ -29,7 +29,7 @@ func (s *Site) offersWaiver(p peer.ID, d digest.Digest) bool {
 		if _, ok := s.canServe(q); !ok {
 			continue
 		}
-		if isDown := s.deps.Waivers.outages.confirm(ctx, ref); isDown || ctx.Err() != nil {
+		if isDown := s.deps.Waivers.ConfirmOutage(ctx, ref); isDown || ctx.Err() != nil {
 			return true
 		}
 	}
@@ -44,7 +44,7 @@ func (s *Site) waive(ctx context.Context, q peerRequest) bool {
 	}
 	ctx, cancel := context.WithTimeout(ctx, waiverWait)
 	defer cancel()
-	return s.deps.Waivers.outages.confirm(ctx, ref)
+	return s.deps.Waivers.ConfirmOutage(ctx, ref)
 }
 
 // waivable returns the blob of q, and whether q would get a waiver in an outage. A member cannot make this node probe a

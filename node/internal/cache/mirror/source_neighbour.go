@@ -16,11 +16,22 @@ import (
 
 // A neighbourFinder finds the neighbours that can send a blob, as sources.
 type neighbourFinder struct {
-	sourceHooks
+	transfers.SourceHooks
 	want *Want
 
 	first       *NeighbourReader // the latest source that was not found by MoreHolders
 	hasAskedAll bool
+}
+
+// Finder returns the Finder for w's download.
+func (w *Want) Finder(hooks transfers.SourceHooks) *neighbourFinder {
+	return &neighbourFinder{SourceHooks: hooks, want: w}
+}
+
+// Configure adapts a download to the site's timeouts, and lets the site learn of wrong bytes that clients have seen.
+func (s *Site) Configure(job *blobfetch.Job, policy *blobfetch.Policy) {
+	job.Retracting = s.health.pauseFollowing
+	policy.Holders.Lag, policy.Relays.After, policy.Frozen = s.cfg.AnswerWithin/3, s.idleTimeout(), s.idleTimeout()/2
 }
 
 // find implements [blobfetch.Job.Find].
@@ -46,7 +57,7 @@ func (f *neighbourFinder) find(ctx context.Context, what blobfetch.Search, from 
 		f.first = w.openWithoutElection(ctx, from, false)
 	default:
 		f.first = w.OpenFromNeighbour(ctx, from)
-		f.stats.AddPhase(transfers.PhaseIdle, time.Since(began))
+		f.Stats.AddPhase(transfers.PhaseIdle, time.Since(began))
 	}
 	if r := f.first; r != nil {
 		found = append(found, &neighbourSource{
@@ -96,8 +107,8 @@ func (s *neighbourSource) Open(ctx context.Context, want blobfetch.Range) (blobf
 	s.latest, s.idle = r, nil
 	body := &neighbourBody{NeighbourReader: r, source: s, ctx: ctx}
 	body.stopWatching = context.AfterFunc(ctx, func() { _ = r.conn.Close() })
-	return f.stream(body, r.remaining, r.Origin, transfers.PhaseNeighbours, func(n int64) {
-		f.stats.AddBytes(transfers.Sources{Neighbours: n})
+	return f.Stream(body, r.remaining, r.Origin, transfers.PhaseNeighbours, func(n int64) {
+		f.Stats.AddBytes(transfers.Sources{Neighbours: n})
 		s.received.Add(n)
 	}), nil
 }
@@ -108,13 +119,13 @@ func (s *neighbourSource) Report(v blobfetch.Verdict) {
 		s.latest.markVerified()
 		w.site.deps.Credit(s.peer, min(s.received.Swap(0), s.latest.Size))
 	case blobfetch.Slow:
-		f.note("the registry is faster than a slow neighbour")
+		f.Note("the registry is faster than a slow neighbour")
 		w.site.health.skipFor(s.peer, neighbourCooldown)
 		if s.isComplete {
 			w.slowHolders.Add(1)
 		}
 	case blobfetch.Frozen:
-		if f.note(errNeighbourStopped.Error()); s.isComplete {
+		if f.Note(errNeighbourStopped.Error()); s.isComplete {
 			w.site.health.skipFor(s.peer, neighbourCooldown)
 		}
 	case blobfetch.Suspect:
@@ -151,8 +162,8 @@ func (b *neighbourBody) Read(p []byte) (int, error) {
 		return n, err
 	}
 	b.markBroken(err)
-	f.note(errNeighbourStopped.Error())
-	f.stats.AddPhase(transfers.PhaseIdle, time.Since(began))
+	f.Note(errNeighbourStopped.Error())
+	f.Stats.AddPhase(transfers.PhaseIdle, time.Since(began))
 	return n, &blobfetch.SourceError{Err: err, Permanent: isTimeout(err)}
 }
 

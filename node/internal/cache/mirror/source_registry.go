@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/cache/response"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -38,7 +39,7 @@ func (*registrySource) Close()                   {}
 func (r *registrySource) Open(ctx context.Context, want blobfetch.Range) (blobfetch.Stream, error) {
 	d, sent := r.download, time.Now()
 	ctx = upstream.WithQueue(upstream.Promptly(ctx), func() func() {
-		end := d.stats.StartPhase(transfers.PhaseQueue)
+		end := d.Stats.StartPhase(transfers.PhaseQueue)
 		return func() {
 			end()
 			sent = time.Now()
@@ -49,13 +50,13 @@ func (r *registrySource) Open(ctx context.Context, want blobfetch.Range) (blobfe
 		return blobfetch.Stream{}, r.failure(err)
 	}
 	if waited := time.Since(sent); waited > d.puller.deps.Transfers.PullConfig.Soon {
-		d.note(fmt.Sprintf("the registry needed %s for the first byte", units.Duration(waited)))
+		d.Note(fmt.Sprintf("the registry needed %s for the first byte", units.Duration(waited)))
 	}
 	if res.isWhole {
 		want = blobfetch.Range{To: d.desc.Size}
 	}
-	s := d.stream(res.body, want, res.origin, transfers.PhaseRegistry, func(n int64) {
-		d.stats.AddBytes(transfers.Sources{Upstream: n})
+	s := d.Stream(res.body, want, res.origin, transfers.PhaseRegistry, func(n int64) {
+		d.Stats.AddBytes(transfers.Sources{Upstream: n})
 		d.puller.upstreamStats.bytes.Add(n)
 	})
 	s.IgnoresRanges, s.Latency = res.isWhole, res.took
@@ -65,7 +66,7 @@ func (r *registrySource) Open(ctx context.Context, want blobfetch.Range) (blobfe
 // request continues the layer's probe, if there is one, with its identity and storage address.
 func (r *registrySource) request(ctx context.Context, want blobfetch.Range) (blobResponse, error) {
 	d := r.download
-	if probe := d.puller.takeProbe(ctx, downloadKey(d.who, d.ref), want); probe != nil {
+	if probe := d.puller.takeProbe(ctx, access.RequestKey(d.who, d.ref), want); probe != nil {
 		r.blob.Store(probe.blob)
 		return probe.response, nil
 	}

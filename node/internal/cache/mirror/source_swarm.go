@@ -47,20 +47,20 @@ func (p *Puller) searchBudget(registryDown bool) time.Duration {
 // A swarmFinder finds the seeders of a released or shared image that has a blob.
 type swarmFinder struct {
 	blobRequest
-	sourceHooks
+	transfers.SourceHooks
 	want *Want // nil if neighbours cannot follow the download
 
 	attempts    int                 // since the swarm last delivered
 	badTorrents []metainfo.Infohash // their content did not match the digest
 }
 
-func (f *swarmFinder) isInMemory() bool { return f.want == nil || f.want.partial == nil }
+func (f *swarmFinder) isInMemory() bool { return f.want == nil || f.want.IsInMemory() }
 
 // find returns at most one source. Small blobs are requested only if the registry is down.
 func (f *swarmFinder) find(ctx context.Context, registryDown bool) []blobfetch.Source {
 	p, isSmall := f.puller, f.desc.Size < images.MinProvidedBlobSize
 	skip := func(why string) []blobfetch.Source {
-		f.note(why)
+		f.Note(why)
 		return nil
 	}
 	switch {
@@ -125,9 +125,9 @@ func (s *swarmSource) Open(ctx context.Context, want blobfetch.Range) (_ blobfet
 			return blobfetch.Stream{}, err
 		}
 	}
-	return f.stream(body, carries, origin, transfers.PhasePeers, func(n int64) {
+	return f.Stream(body, carries, origin, transfers.PhasePeers, func(n int64) {
 		f.attempts = 0
-		f.stats.AddBytes(transfers.Sources{Peers: n})
+		f.Stats.AddBytes(transfers.Sources{Peers: n})
 	}), nil
 }
 
@@ -191,7 +191,7 @@ func (s *swarmSource) fetch(ctx context.Context, job swarm.Job) error {
 		for _, e := range res.Have {
 			n += e.To - e.From
 		}
-		f.note(fmt.Sprintf("the swarm stalled after %s, the registry continues", units.Bytes(n)))
+		f.Note(fmt.Sprintf("the swarm stalled after %s, the registry continues", units.Bytes(n)))
 	}
 	return err
 }
@@ -199,10 +199,10 @@ func (s *swarmSource) fetch(ctx context.Context, job swarm.Job) error {
 func (s *swarmSource) Report(v blobfetch.Verdict) {
 	switch f, p := s.finder, s.finder.puller; {
 	case v == blobfetch.Slow:
-		f.note(noteSwarmSlow)
+		f.Note(noteSwarmSlow)
 		p.slowSwarms.Set(f.ref.Name(), time.Now().Add(slowSwarmCooldown))
 	case v == blobfetch.Corrupt && !slices.Contains(f.badTorrents, s.torrent.Infohash):
-		f.note("peers sent other content")
+		f.Note("peers sent other content")
 		f.badTorrents = append(f.badTorrents, s.torrent.Infohash)
 	case v == blobfetch.Honest && s.info != nil:
 		err := p.deps.Store.PutTorrent(store.Torrent{

@@ -16,7 +16,7 @@ import (
 
 // An urgentSource is the [blobfetch.Source] for the ranges that containers need from one member.
 type urgentSource struct {
-	sourceHooks
+	transfers.SourceHooks
 	download *Want
 	member   peer.ID
 
@@ -27,7 +27,7 @@ type urgentSource struct {
 
 // holder implements [blobfetch.Job.Holder].
 func (f *neighbourFinder) holder(name string) blobfetch.Source {
-	return &urgentSource{sourceHooks: f.sourceHooks, download: f.want, member: peer.ID(name)}
+	return &urgentSource{SourceHooks: f.SourceHooks, download: f.want, member: peer.ID(name)}
 }
 
 func (s *urgentSource) Info() blobfetch.Info {
@@ -75,8 +75,8 @@ func (s *urgentSource) Open(ctx context.Context, want blobfetch.Range) (blobfetc
 		io.Reader
 		io.Closer
 	}{r.r, r.conn}
-	return s.stream(body, want, r.Origin, transfers.PhaseNeighbours, func(n int64) {
-		s.stats.AddBytes(transfers.Sources{Neighbours: n})
+	return s.Stream(body, want, r.Origin, transfers.PhaseNeighbours, func(n int64) {
+		s.Stats.AddBytes(transfers.Sources{Neighbours: n})
 		s.received.Add(n)
 	}), nil
 }

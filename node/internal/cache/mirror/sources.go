@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
@@ -23,7 +21,7 @@ import (
 // blobSources connects one run of [blobfetch.Run] to the blob's registry, the neighbours and the swarm.
 type blobSources struct {
 	blobRequest
-	sourceHooks
+	transfers.SourceHooks
 	neighbours *neighbourFinder // nil if they are not asked
 	swarm      *swarmFinder     // nil if it is not asked
 
@@ -43,40 +41,23 @@ type blobRequest struct {
 	hasConsent bool // see consentKey
 }
 
-// sourceHooks receive what the sources of a download report. They are called concurrently, except for addOrigin.
-type sourceHooks struct {
-	addOrigin func(access.Origin) error // must succeed before bytes from that origin are stored
-	note      func(string)              // explains the choice of sources to users
-	stats     transferStats
-}
-
-// transferStats is a [transfers.PullTransfer].
-type transferStats interface {
-	StartPhase(phase int) (done func())
-	AddPhase(phase int, last time.Duration)
-	AddBytes(transfers.Sources)
-}
-
 // run completes job, which names its range and store, and runs it. Errors of the store are returned as they are.
 func (s *blobSources) run(ctx context.Context, job blobfetch.Job) error {
 	p := s.puller
-	job.Digest, job.Size, job.Find, job.Note = s.desc.Digest, s.desc.Size, s.find, s.note
+	job.Digest, job.Size, job.Find, job.Note = s.desc.Digest, s.desc.Size, s.find, s.Note
 	job.Registry = newRegistrySource(s)
-	job.Retracting = p.deps.Site.health.pauseFollowing
 	job.LoginExpires = s.who.Login.IsFor(s.ref.Repository())
-	job.Queued = func() func() { return s.stats.StartPhase(transfers.PhaseQueue) }
+	job.Queued = func() func() { return s.Stats.StartPhase(transfers.PhaseQueue) }
 	pull := s.ref.Name()
 	if s.pull != nil {
 		pull = strconv.FormatUint(s.pull.ID, 10)
 	}
-	job.Share = p.connections.Join(hostOf(s.ref), pull)
+	job.Share = p.connections.Join(access.HostOf(s.ref), pull)
 	defer job.Share.Leave()
 
 	policy, cfg := p.policy, p.deps.Transfers.PullConfig
 	policy.Stall, policy.Silence, policy.Swarms.After = cfg.Patience/2, p.searchInterval(s.ref), cfg.SwarmBudget
-	policy.Holders.Lag, policy.Relays.After = p.deps.Site.cfg.AnswerWithin/3, p.deps.Site.idleTimeout()
-	policy.Frozen = p.deps.Site.idleTimeout() / 2
-
+	p.deps.Site.Configure(&job, &policy)
 	err := blobfetch.Run(ctx, job, policy)
 	switch _, isRegistry := errors.AsType[*blobfetch.SourceError](err); {
 	case errors.Is(err, blobfetch.ErrMismatch):
@@ -106,36 +87,6 @@ func (s *blobSources) find(ctx context.Context, what blobfetch.Search, from int6
 		}
 	}
 	return found
-}
-
-// stream returns the response body, which carries the range r from origin. It counts towards the given phase.
-func (h sourceHooks) stream(
-	body io.ReadCloser, r blobfetch.Range, origin access.Origin, phase int, count func(n int64),
-) blobfetch.Stream {
-	return blobfetch.Stream{
-		ReadCloser:  countedBody{body, count, h.stats.StartPhase(phase)},
-		Range:       r,
-		BeforeWrite: func() error { return h.addOrigin(origin) },
-	}
-}
-
-type countedBody struct {
-	io.ReadCloser
-	count    func(n int64)
-	endPhase func()
-}
-
-func (b countedBody) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p)
-	if n > 0 {
-		b.count(int64(n))
-	}
-	return n, err
-}
-
-func (b countedBody) Close() error {
-	b.endPhase()
-	return b.ReadCloser.Close()
 }
 
 // maxNotesLength limits the explanation of one download, in bytes.

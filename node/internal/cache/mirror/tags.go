@@ -68,6 +68,9 @@ type TagsDeps struct {
 	Site       Members
 	Machine    machine.Dir
 	IsPinned   func(tag upstream.Ref, d digest.Digest) bool
+	// These record, in the transaction of a tag, that the node's login may read an image, or no longer may. An empty root
+	// stands for the whole repository.
+	SavePermit, DropPermits func(tx kv.Txn, ref upstream.Ref, root digest.Digest, at time.Time) error
 }
 
 // Tags resolves the tags of other registries to digests. When a registry is slow or unreachable, it falls back to the

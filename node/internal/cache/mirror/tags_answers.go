@@ -81,14 +81,14 @@ func (ts *Tags) rememberImage(who access.Requester, ref upstream.Ref, rec TagRec
 	if isNewest := ts.setImage(ref, rec); !isNewest {
 		return
 	}
-	ts.recordBan(who, withDigest(ref, rec.Root.Digest), nil)
+	ts.recordBan(who, access.WithDigest(ref, rec.Root.Digest), nil)
 	ts.lift(who, ref, rec.Checked, rec.Anonymous, canonicalTag(ref), ref.Repository(), imageName(ref, rec.Root.Digest))
-	isNodeLogin := isNode(who, ref) && ts.deps.Source.hasLogin(ref)
+	isNodeLogin := access.IsNode(who, ref) && ts.deps.Source.hasLogin(ref)
 	ts.saveTag(ref, rec, func(tx kv.Txn) error {
 		if !isNodeLogin {
 			return nil
 		}
-		return setPermit(tx, ref, permit{rec.Root.Digest, rec.Checked})
+		return ts.deps.SavePermit(tx, ref, rec.Root.Digest, rec.Checked)
 	})
 }
 
@@ -164,10 +164,10 @@ func (ts *Tags) rememberRefusal(who access.Requester, ref upstream.Ref, sentAt t
 	}
 	switch {
 	case withLogin && !r.Missing:
-		ts.memory.write(kv.MakeRoom, func(tx kv.Txn) error { return dropPermits(tx, ref, "", r.At) })
+		ts.memory.write(kv.MakeRoom, func(tx kv.Txn) error { return ts.deps.DropPermits(tx, ref, "", r.At) })
 	case concernsNode && r.Missing && last != nil && !ts.deps.IsPinned(ref, last.Root.Digest):
 		ts.memory.write(kv.MakeRoom, deleteTag(ref),
-			func(tx kv.Txn) error { return dropPermits(tx, ref, last.Root.Digest, r.At) })
+			func(tx kv.Txn) error { return ts.deps.DropPermits(tx, ref, last.Root.Digest, r.At) })
 	default:
 		ts.memory.save()
 	}
@@ -184,7 +184,7 @@ func (ts *Tags) checkForbidden(ctx context.Context, who access.Requester, ref up
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), ts.pullConfig.Patience)
 	defer cancel()
 	switch err := ts.checkManifest(ctx, who, ref); {
-	case isRefusal(err):
+	case access.IsRefusal(err):
 		return errdefs.UpstreamError(err)
 	case err != nil:
 		return r.err()

@@ -18,10 +18,6 @@ import (
 // approvalReuse is how long an approval counts for the further requests of a pull.
 const approvalReuse = 10 * time.Second
 
-func withDigest(ref upstream.Ref, d digest.Digest) upstream.Ref {
-	return upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: d}
-}
-
 // checkManifest returns nil if ref's registry lets who read the manifest.
 func (ts *Tags) checkManifest(ctx context.Context, who access.Requester, ref upstream.Ref) error {
 	_, _, err := ts.deps.Source.check(ctx, who.Identity(), ref, access.ReadManifest)
@@ -46,9 +42,9 @@ func (ts *Tags) askApproval(
 ) (d digest.Digest, isOpen bool, err error) {
 	d, isOpen, err = ts.deps.Source.check(ctx, who.Identity(), ref, kind)
 	if err == nil {
-		ref = withDigest(ref, d)
+		ref = access.WithDigest(ref, d)
 	} else if last := ts.memory.get(canonicalTag(ref)).Image; ref.Digest == "" && last != nil {
-		ref = withDigest(ref, last.Root.Digest)
+		ref = access.WithDigest(ref, last.Root.Digest)
 	}
 	ts.recordApproval(who, ref, err)
 	if isOpen && kind != access.ReadBlob {
@@ -156,4 +152,9 @@ func (ts *Tags) admit(
 	err = ts.restrict(who, ref)
 	who.Approved = err == nil && ts.deps.Restricted.Has(ref)
 	return who, err
+}
+
+// HasApproval reports whether the registry has let who read ref within maxAge.
+func (ts *Tags) HasApproval(who access.Requester, ref upstream.Ref, maxAge time.Duration) bool {
+	return ts.approvals.Has(who.Identity(), ref, maxAge)
 }

@@ -95,7 +95,7 @@ func TestApprovals(t *testing.T) {
 					if s.digest == "" {
 						_, err = x.Resolve(t.Context(), who, app)
 					} else {
-						_, err = x.admit(t.Context(), who, withDigest(app, s.digest), s.kind)
+						_, err = x.admit(t.Context(), who, access.WithDigest(app, s.digest), s.kind)
 					}
 					if !errors.Is(err, s.want) {
 						t.Errorf("step %d: got %v, want %v", i, err, s.want)
@@ -111,7 +111,7 @@ func TestLoginDoesNotRestrictPublicRepository(t *testing.T) {
 		pod := access.Requester{Role: access.Local, Login: login.NewClient(app.Repository(), "Basic alice"), Approved: true}
 		for _, answer := range []error{nil, upstream.ErrRateLimited, upstream.ErrUnreachable} {
 			r.set(func(r *registry) { r.fails = always(answer) })
-			who, err := nodes[0].admit(t.Context(), pod, withDigest(app, digest.FromString("one")), access.Resolve)
+			who, err := nodes[0].admit(t.Context(), pod, access.WithDigest(app, digest.FromString("one")), access.Resolve)
 			if err != nil || nodes[0].deps.Restricted.Has(app) || who.Approved {
 				t.Errorf("%v: error %v, approved %t", answer, err, who.Approved)
 			}

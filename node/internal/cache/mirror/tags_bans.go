@@ -52,7 +52,7 @@ func (ts *Tags) recordTagBan(who access.Requester, ref upstream.Ref, sentAt time
 	var d digest.Digest
 	if last := ts.memory.get(canonicalTag(ref)).Image; last != nil {
 		d = last.Root.Digest
-		ts.recordBan(who, withDigest(ref, d), got.err)
+		ts.recordBan(who, access.WithDigest(ref, d), got.err)
 	}
 	res, isMissing := response.Of(got.err), got.outcome == missing
 	if (res.Forbids() || isMissing && !res.FromMirror) && !res.FromTokenServer && ts.hasSentEnough(who, ref, d) {
@@ -76,4 +76,9 @@ func (ts *Tags) recallWaived(ref upstream.Ref) (*TagRecord, *refusal) {
 		}
 	}
 	return a.Image, ts.memory.get(imageName(ref, a.Image.Root.Digest)).imageBan()
+}
+
+// IsBanned reports whether ref's registry has forbidden image d.
+func (ts *Tags) IsBanned(ref upstream.Ref, d digest.Digest) bool {
+	return ts.memory.get(imageName(ref, d)).imageBan() != nil
 }

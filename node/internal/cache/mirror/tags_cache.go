@@ -1,52 +1,17 @@
 package mirror
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"time"
+	"slices"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
-
-// TagKey is the key prefix of cached tags in the bucket store.Upstream:
-//
-//	tag/quay.io/org/app:1.0  -> {"root":DESCRIPTOR,"checked":TIME}: the last successful resolution
-const TagKey = "tag/"
-
-// TagRecord is the result of resolving a tag: the manifest or index, and when it was confirmed.
-type TagRecord struct {
-	Root    image.Descriptor `json:"root"`
-	Checked time.Time        `json:"checked"`
-	// Slack is how much later than Checked that may have been, because a clock has stepped forward.
-	Slack time.Duration `json:"slack,omitempty"`
-	// FromMember is the ID of the peer that resolved the tag for this node, or "" if this node queried the registry.
-	FromMember string `json:"whose,omitempty"`
-	// Anonymous means that resolving the tag took no credentials.
-	Anonymous bool `json:"anonymous,omitempty"`
-	// Waived means that the member has revealed a private tag, under a waiver.
-	Waived bool `json:"waived,omitempty"`
-	// By lists the trusted authors who supplied the record, if it is not from the registry. Such records are never
-	// stored, because the authors may revoke their statements.
-	By []string `json:"-"`
-}
-
-// DecodeTagRecord decodes and validates a JSON TagRecord.
-func DecodeTagRecord(b []byte) (TagRecord, error) {
-	var a TagRecord
-	if err := json.Unmarshal(b, &a); err != nil {
-		return a, err
-	}
-	return a, image.CheckDescriptor(a.Root)
-}
-
-// confirms reports whether rec names the same image as last, for the same audience.
-func (rec TagRecord) confirms(last TagRecord) bool {
-	return rec.Root.Digest == last.Root.Digest && rec.Anonymous == last.Anonymous && rec.Waived == last.Waived
-}
 
 // canonicalTag returns ref as a normalized HOST/REPO:TAG.
 func canonicalTag(ref upstream.Ref) string {
@@ -70,11 +35,6 @@ func (ts *Tags) Cached(ref upstream.Ref) (a TagRecord, ok bool) {
 		return err
 	})
 	return a, err == nil
-}
-
-// isNode reports whether requests for who carry the node's own credentials.
-func isNode(who access.Requester, ref upstream.Ref) bool {
-	return who.Identity().Node && !who.Login.IsFor(ref.Repository())
 }
 
 // isOpen reports whether those who may not use the node's logins may know a, the record of a tag in ref's repository.
@@ -140,17 +100,29 @@ func deleteTag(ref upstream.Ref) func(kv.Txn) error {
 	}
 }
 
-// deleteTagIf deletes the record of tag (HOST/REPO:TAG) if it matches or is corrupt.
-func deleteTagIf(tx kv.Txn, tag string, matches func(TagRecord) bool) error {
-	b, err := tx.Get(TagKey + tag)
-	if errors.Is(err, kv.ErrNotFound) {
-		return nil
+// servableTags returns the sorted tags of ref's repository that who can pull in an outage, or nil.
+func (ts *Tags) servableTags(ctx context.Context, who access.Requester, ref upstream.Ref) (tags []string) {
+	all := ts.storedTags(who, ref)
+	if ts.mayQueryMembers(ref) {
+		all = append(all, ts.tagsAtMembers(ctx, ref, listCached)...)
 	}
-	if err != nil {
-		return err
+	for _, t := range all {
+		if _, refusal := ts.recall(who, t); refusal == nil && t.Repository() == ref.Repository() {
+			tags = append(tags, t.Tag)
+		}
 	}
-	if rec, err := DecodeTagRecord(b); err == nil && !matches(rec) {
-		return nil
+	slices.Sort(tags)
+	return slices.Compact(tags)
+}
+
+// storedTags returns the tags of ref's repository whose manifests who may get from this node, newest first.
+func (ts *Tags) storedTags(who access.Requester, ref upstream.Ref) (tags []upstream.Ref) {
+	all := ts.cachedTags(ref.Repository() + ":")
+	for t := range all {
+		if _, ok := ts.storedImage(who, t); ok {
+			tags = append(tags, t)
+		}
 	}
-	return tx.Delete(TagKey + tag)
+	slices.SortFunc(tags, func(a, b upstream.Ref) int { return all[b].Checked.Compare(all[a].Checked) })
+	return tags
 }

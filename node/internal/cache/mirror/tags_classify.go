@@ -64,16 +64,16 @@ func (ts *Tags) classifyRejection(ctx context.Context, ref upstream.Ref) (_ outc
 	if !wasPublic || len(controls) < minControls {
 		return refused, true
 	}
-	if !ts.rejections.Active(hostOf(ref), time.Now()) {
+	if !ts.rejections.Active(access.HostOf(ref), time.Now()) {
 		served, rejected := ts.askControls(ctx, controls)
 		if served > 0 {
 			ts.memory.setRejecting(ref, time.Time{})
 			return refused, false
 		}
-		if rejected < minControls && ts.memory.get(hostOf(ref)).Rejecting.IsZero() {
+		if rejected < minControls && ts.memory.get(access.HostOf(ref)).Rejecting.IsZero() {
 			return refused, true
 		}
-		ts.rejections.Set(hostOf(ref), time.Now().Add(rejectionTTL))
+		ts.rejections.Set(access.HostOf(ref), time.Now().Add(rejectionTTL))
 	}
 	ts.memory.setRejecting(ref, ts.deps.Clock.Now())
 	return rejecting, false
@@ -86,7 +86,7 @@ func chooseControls(ref upstream.Ref, tags []upstream.Ref) (controls []upstream.
 	seen := map[string]bool{}
 	for _, t := range tags {
 		switch name := t.Repository(); {
-		case seen[name], hostOf(t) != hostOf(ref):
+		case seen[name], access.HostOf(t) != access.HostOf(ref):
 		case name == ref.Repository():
 			wasPublic = true
 		case path.Dir(name) == path.Dir(ref.Repository()):
@@ -119,7 +119,7 @@ func (ts *Tags) askControls(ctx context.Context, controls []upstream.Ref) (serve
 
 // rejectingFor returns how long ref's registry has rejected all tokens.
 func (ts *Tags) rejectingFor(ref upstream.Ref) time.Duration {
-	return ts.deps.Clock.Now().Sub(ts.memory.get(hostOf(ref)).Rejecting).Abs()
+	return ts.deps.Clock.Now().Sub(ts.memory.get(access.HostOf(ref)).Rejecting).Abs()
 }
 
 // recordHealth updates the state of ref's registry with the result of a request.
@@ -140,7 +140,7 @@ func (ts *Tags) recordHealth(who access.Requester, ref upstream.Ref, sentAt time
 	case answered:
 		ts.health.succeed(ref)
 		if !who.Login.IsFor(ref.Repository()) {
-			ts.rejections.Set(hostOf(ref), time.Time{})
+			ts.rejections.Set(access.HostOf(ref), time.Time{})
 			ts.memory.setRejecting(ref, time.Time{})
 		}
 	}

@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"syscall"
 	"time"
@@ -107,7 +108,5 @@ func outcomeOf(err error) outcome {
 	return localFault
 }
 
-func isRefusal(err error) bool {
-	return errors.Is(err, upstream.ErrNotFound) ||
-		errors.Is(err, upstream.ErrDenied) && !errors.Is(err, login.ErrHelperFailed)
-}
+// errRegistrySilent ends the wait for a registry's first byte, because another node has the content.
+var errRegistrySilent = fmt.Errorf("%w: it has sent nothing yet", upstream.ErrUnreachable)

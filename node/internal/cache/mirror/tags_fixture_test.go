@@ -220,16 +220,18 @@ func world(t testing.TB, n int, r *registry) []*node {
 			t.Fatal(err)
 		}
 		x.Tags = newTags(TagsDeps{
-			Net:        x.net,
-			IsPinned:   func(upstream.Ref, digest.Digest) bool { return false },
-			Transfers:  &transfers.Transfers{PullConfig: transfers.PullConfig{}.Filled()},
-			Site:       x,
-			Source:     x,
-			Records:    records,
-			Answers:    LoadAnswers(records, time.Now, nodetest.DiscardLogger),
-			Waivers:    NewWaivers(nil, WaiversDeps{}),
-			Restricted: restricted,
-			LoginValid: time.Hour,
+			SavePermit:  ignorePermit,
+			DropPermits: ignorePermit,
+			Net:         x.net,
+			IsPinned:    func(upstream.Ref, digest.Digest) bool { return false },
+			Transfers:   &transfers.Transfers{PullConfig: transfers.PullConfig{}.Filled()},
+			Site:        x,
+			Source:      x,
+			Records:     records,
+			Answers:     LoadAnswers(records, time.Now, nodetest.DiscardLogger),
+			Waivers:     NewWaivers(nil, WaiversDeps{}),
+			Restricted:  restricted,
+			LoginValid:  time.Hour,
 		}, nodetest.DiscardLogger)
 		x.Trusted = func(string) (*TagRecord, string) { return nil, "" }
 		all[x.net.id] = x
@@ -237,3 +239,5 @@ func world(t testing.TB, n int, r *registry) []*node {
 	}
 	return nodes
 }
+
+func ignorePermit(kv.Txn, upstream.Ref, digest.Digest, time.Time) error { return nil }

@@ -22,7 +22,7 @@ func forMember() access.Requester { return access.As(access.User) }
 
 // HandleAnswer responds to a member with this node's newest answer for a tag, or with a list of tags.
 func (ts *Tags) HandleAnswer(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-	q, err := decodeMessage[answerRequest](req)
+	q, err := peers.DecodeMessage[answerRequest](req)
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 // Leader returns the peer that queries ref's registry on behalf of this node's whole site, or "" if this node should
 // query it.
 func (ts *Tags) Leader(_ context.Context, ref upstream.Ref) peer.ID {
-	members := ts.rankedMembers(hostOf(ref))
+	members := ts.rankedMembers(access.HostOf(ref))
 	if len(members) < 2 || members[0] == ts.deps.Net.ID() || !ts.mayQueryMembers(ref) {
 		return ""
 	}

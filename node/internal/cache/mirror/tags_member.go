@@ -8,7 +8,9 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -34,7 +36,7 @@ func (ts *Tags) rankedMembers(host string) []peer.ID {
 	if ts.deps.Net == nil {
 		return nil
 	}
-	return rankPeers(host, append(slices.DeleteFunc(ts.deps.Site.Members(), ts.isLate), ts.deps.Net.ID()))
+	return peers.Rank(host, append(slices.DeleteFunc(ts.deps.Site.Members(), ts.isLate), ts.deps.Net.ID()))
 }
 
 func (ts *Tags) isLate(p peer.ID) bool { return ts.lateMembers.Active(string(p), time.Now()) }
@@ -47,7 +49,7 @@ func (ts *Tags) pollMembers(ctx context.Context, ref upstream.Ref, timeout time.
 	}
 	waiting, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if leader := ts.rankedMembers(hostOf(ref))[0]; leader != ts.deps.Net.ID() && ts.mayQueryMembers(ref) {
+	if leader := ts.rankedMembers(access.HostOf(ref))[0]; leader != ts.deps.Net.ID() && ts.mayQueryMembers(ref) {
 		defer awaitClose(waiting, ts.askMember(leader, ref, true)) // it may reach the registry
 	}
 	surveying, cancel := context.WithTimeout(ctx, timeout/2)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
@@ -346,7 +347,7 @@ func (m *Answers) markSaved(batch map[string]answer) {
 // setRejecting records that ref's registry rejects all tokens, unless it has since an earlier time. The zero time
 // means that it does not.
 func (m *Answers) setRejecting(ref upstream.Ref, since time.Time) {
-	isChanged := m.change(hostOf(ref), func(a *answer) {
+	isChanged := m.change(access.HostOf(ref), func(a *answer) {
 		if since.IsZero() != a.Rejecting.IsZero() {
 			a.Rejecting = since.UTC()
 		}
@@ -358,7 +359,7 @@ func (m *Answers) setRejecting(ref upstream.Ref, since time.Time) {
 
 // publicTags returns a tag of each public repository at ref's registry.
 func (m *Answers) publicTags(ref upstream.Ref) (tags []upstream.Ref) {
-	host := hostOf(ref)
+	host := access.HostOf(ref)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for name, a := range m.byName {

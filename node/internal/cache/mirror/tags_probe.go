@@ -23,7 +23,7 @@ func (ts *Tags) recordFailure(who access.Requester, ref upstream.Ref, how sympto
 	}
 	who = access.As(who.Role) // a client's login must not outlive its request
 	// The task ends by itself. Without it, the next pull notices the end of the outage.
-	_, _, _ = ts.probes.Join(hostOf(ref), func() any { return nil },
+	_, _, _ = ts.probes.Join(access.HostOf(ref), func() any { return nil },
 		func(ctx context.Context, _ *transfers.Task[any]) error {
 			ts.probeWhileUnreachable(ctx, who, ref)
 			return nil
@@ -46,7 +46,7 @@ func (ts *Tags) probeWhileUnreachable(ctx context.Context, who access.Requester,
 // shouldProbe reports whether this node is the first responsive member for ref's registry, or that member has reached
 // the registry since the given time.
 func (ts *Tags) shouldProbe(ctx context.Context, ref upstream.Ref, since time.Time) bool {
-	for _, p := range ts.rankedMembers(hostOf(ref)) {
+	for _, p := range ts.rankedMembers(access.HostOf(ref)) {
 		if p == ts.deps.Net.ID() || !ts.mayQueryMembers(ref) {
 			break
 		}

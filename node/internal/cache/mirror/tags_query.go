@@ -185,7 +185,7 @@ func (ts *Tags) coalesce(ctx context.Context, q *tagQuery) {
 // isBusy reports whether err comes from a reachable registry and may go away with retries.
 func isBusy(ctx context.Context, err error) bool {
 	o := outcomeOf(err)
-	return o.isOutage() && o != helperFailed && ctx.Err() == nil && !isRefusal(err) && !upstream.IsAway(err)
+	return o.isOutage() && o != helperFailed && ctx.Err() == nil && !access.IsRefusal(err) && !upstream.IsAway(err)
 }
 
 // queryOnce resolves the tag and sets q.root. It normally starts with HEAD, which does not count against rate limits,
@@ -205,7 +205,7 @@ func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, silent
 		q.hasDigest.Store(true)
 		who := q.who
 		q.isOpen, who.Approved = isOpen, ts.deps.Restricted.Has(ref)
-		q.root, err = ts.deps.Source.Document(ctx, who, withDigest(ref, d))
+		q.root, err = ts.deps.Source.Document(ctx, who, access.WithDigest(ref, d))
 		return err
 	}
 	if q.byTag != t.task {
@@ -241,7 +241,7 @@ func (ts *Tags) recordResult(t *querySlot, q *tagQuery) {
 		}
 	case refused, missing:
 		// A refusal to others neither outdates the node's own queries, nor is outdated by them.
-		isOwn := isNode(q.who, q.ref) || !ts.deps.Source.hasLogin(q.ref) && q.hasLast
+		isOwn := access.IsNode(q.who, q.ref) || !ts.deps.Source.hasLogin(q.ref) && q.hasLast
 		if !isOwn || !ts.queue.markAnswered(t) {
 			ts.rememberRefusal(q.who, q.ref, sentAt, q.result)
 		}

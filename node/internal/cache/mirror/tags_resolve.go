@@ -141,7 +141,7 @@ func (ts *Tags) awaitWaiver(ctx context.Context, who access.Requester, ref upstr
 func (ts *Tags) withAccess(who access.Requester, ref upstream.Ref) (access.Requester, *TagRecord, *refusal) {
 	var newest upstream.Ref
 	if last := ts.memory.get(canonicalTag(ref)).Image; last != nil {
-		newest = withDigest(ref, last.Root.Digest)
+		newest = access.WithDigest(ref, last.Root.Digest)
 	}
 	isRestricted := ts.deps.Restricted.Has(ref)
 	who.Approved = isRestricted && ts.isApproved(who, newest)
@@ -260,7 +260,7 @@ func (ts *Tags) fetchDocument(
 	if rec.FromMember != "" || rec.By != nil || !ts.hasDocument(who, ref, rec.Root) {
 		ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), oldDocumentTimeout)
 		defer cancel()
-		rec.Root, err = ts.deps.Source.Document(ctx, who, withDigest(ref, rec.Root.Digest))
+		rec.Root, err = ts.deps.Source.Document(ctx, who, access.WithDigest(ref, rec.Root.Digest))
 	}
 	if err == nil && rec.By == nil {
 		ts.cache(ref, rec)

@@ -1,9 +1,12 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -37,7 +40,7 @@ type answerRequest struct {
 	Waive   bool   `json:"waive,omitempty"` // the sender understands answers under a waiver
 }
 
-func (q answerRequest) validate() error {
+func (q answerRequest) Validate() error {
 	if ref, err := upstream.ParseRef(q.Ref); err != nil || ref.Tag == "" || ref.Digest != "" {
 		return errors.New("invalid tag")
 	}
@@ -56,7 +59,7 @@ type answerResponse struct {
 	Renamed string            `json:"renamed,omitempty"` // see machine.Dir.Renamed
 }
 
-func (a answerResponse) validate() error {
+func (a answerResponse) Validate() error {
 	if a.Age < 0 || a.Age > maxAge.Milliseconds() || a.Slack < 0 || a.Slack > a.Age {
 		return fmt.Errorf("invalid age of %d ms", a.Age)
 	}
@@ -78,14 +81,14 @@ func requestAnswer(ctx context.Context, net peers.Network, p peer.ID, q answerRe
 	if err != nil {
 		return answerResponse{}, err
 	}
-	return decodeMessage[answerResponse](b)
+	return peers.DecodeMessage[answerResponse](b)
 }
 
 // requestAnswers sends q to the members, and returns the responses that arrive before ctx ends.
 func requestAnswers(
 	ctx context.Context, net peers.Network, members []peer.ID, q answerRequest,
 ) map[peer.ID]answerResponse {
-	return askEach(members, func(p peer.ID) (answerResponse, error) { return requestAnswer(ctx, net, p, q) })
+	return peers.AskEach(members, func(p peer.ID) (answerResponse, error) { return requestAnswer(ctx, net, p, q) })
 }
 
 // tagRequest and tagResponse are the messages of earlier releases, which accept no other fields.
@@ -109,4 +112,14 @@ func decodeTagRequest(b []byte) (ref upstream.Ref, refresh bool, err error) {
 		return ref, false, fmt.Errorf("%w: invalid tag request", errdefs.ErrMalformed)
 	}
 	return ref, q.Refresh, nil
+}
+
+// CheckName returns an error unless tag has the form HOST/REPO:TAG.
+func CheckName(tag string) error { return answerRequest{Ref: tag}.Validate() }
+
+// Survey asks members about a tag, and returns those that know it, with the newest answer first.
+func Survey(ctx context.Context, net peers.Network, members []peer.ID, tag string) []peer.ID {
+	answers := requestAnswers(ctx, net, members, answerRequest{Ref: tag, Waive: true})
+	maps.DeleteFunc(answers, func(_ peer.ID, a answerResponse) bool { return !a.isKnown() })
+	return slices.SortedFunc(maps.Keys(answers), func(a, b peer.ID) int { return cmp.Compare(answers[a].Age, answers[b].Age) })
 }

@@ -23,7 +23,7 @@ func FuzzTag(f *testing.F) {
 		if err == nil && (ref.Tag == "" || ref.Digest != "" || bytes.Contains(b, []byte(`"ask"`)) != ask) {
 			t.Errorf("%q is read as %v, %t", b, ref, ask)
 		}
-		a, err := decodeMessage[answerResponse](b)
+		a, err := peers.DecodeMessage[answerResponse](b)
 		if err == nil && (a.age() < 0 || a.age() > maxAge || a.Root != nil && image.CheckDescriptor(*a.Root) != nil) {
 			t.Errorf("%q is read as %+v", b, a)
 		}
@@ -50,7 +50,7 @@ func FuzzKept(f *testing.F) {
 func TestTagResponseEncoding(t *testing.T) {
 	t.Parallel()
 	for _, s := range []string{`{"root":` + aRoot + `,"age":1}`, `{"root":null,"age":0}`} {
-		if _, err := decodeMessage[answerResponse]([]byte(s)); err != nil {
+		if _, err := peers.DecodeMessage[answerResponse]([]byte(s)); err != nil {
 			t.Errorf("%s: %v", s, err)
 		}
 	}

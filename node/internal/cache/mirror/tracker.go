@@ -1,9 +1,7 @@
 package mirror
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
 	"iter"
 	"maps"
 	"slices"
@@ -43,22 +41,6 @@ func (s *Site) localQueue(d digest.Digest, isDocument bool) queueName {
 	return name
 }
 
-// rankPeers sorts all by rendezvous hashing, and returns it. All nodes order any two peers alike for the same key.
-func rankPeers(key string, all []peer.ID) []peer.ID {
-	scores := make(map[peer.ID][]byte, len(all))
-	for _, p := range all {
-		scores[p] = rendezvousScore(key, p)
-	}
-	slices.SortFunc(all, func(a, b peer.ID) int { return bytes.Compare(scores[a], scores[b]) })
-	return all
-}
-
-// rendezvousScore returns the rank of p for key. The lowest comes first.
-func rendezvousScore(key string, p peer.ID) []byte {
-	sum := sha256.Sum256([]byte(string(p) + key))
-	return sum[:]
-}
-
 // localTrackers returns the candidates for tracking key among this node and its neighbours, best first. In a site with
 // a secret, only members qualify. It returns nil if there are too few to need trackers.
 func (s *Site) localTrackers(key digest.Digest) []referral {
@@ -88,7 +70,7 @@ func (s *Site) siteTrackers(ctx context.Context, key digest.Digest) []referral {
 	all := map[peer.ID]peer.ID{s.deps.Net.ID(): ""}
 	question := peers.Encode(trackersRequest{key})
 	for via, b := range s.requestAll(ctx, s.membersIn(healthyNeighbours), peers.OpTrackers, question) {
-		a, _ := decodeMessage[peerList](b) // an invalid list is empty
+		a, _ := peers.DecodeMessage[peerList](b) // an invalid list is empty
 		for _, p := range a.Peers {
 			all[p] = via
 		}
@@ -99,7 +81,7 @@ func (s *Site) siteTrackers(ctx context.Context, key digest.Digest) []referral {
 // bestTrackers ranks the keys of via, which maps each peer to the member that named it, if any.
 func (s *Site) bestTrackers(key digest.Digest, via map[peer.ID]peer.ID) (best []referral) {
 	now := time.Now()
-	for _, p := range rankPeers(key.String(), slices.Collect(maps.Keys(via))) {
+	for _, p := range peers.Rank(key.String(), slices.Collect(maps.Keys(via))) {
 		if len(best) < maxTrackersTried && s.health.mayTrack(p, now) {
 			best = append(best, referral{peer: p, via: via[p]})
 		}
@@ -146,7 +128,7 @@ func (s *Site) joinQueue(ctx context.Context, tracker referral, q trackRequest) 
 	if err != nil {
 		return nil, err
 	}
-	a, err := decodeMessage[trackResponse](b)
+	a, err := peers.DecodeMessage[trackResponse](b)
 	return a.Ahead, err
 }
 
@@ -161,7 +143,7 @@ func (s *Site) track(p peer.ID, isMember bool, q trackRequest) []queueEntry {
 
 // handleTrack adds a neighbour to a queue, and responds with the nodes ahead of it.
 func (s *Site) handleTrack(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
-	q, err := decodeMessage[trackRequest](req)
+	q, err := peers.DecodeMessage[trackRequest](req)
 	if err != nil {
 		return nil, err
 	}
@@ -175,7 +157,7 @@ func (s *Site) handleTrack(_ context.Context, from peer.ID, req []byte) ([]byte,
 
 // handleTrackers responds to a member with this node's trackers of a key.
 func (s *Site) handleTrackers(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
-	q, err := decodeMessage[trackersRequest](req)
+	q, err := peers.DecodeMessage[trackersRequest](req)
 	if err != nil {
 		return nil, err
 	}

@@ -47,7 +47,7 @@ func (s *Site) sourceBatches(queue []queueEntry) [2][]queueEntry {
 	for _, e := range queue {
 		all = append(all, e.Peer)
 	}
-	rankPeers(string(s.deps.Net.ID()), all)
+	peers.Rank(string(s.deps.Net.ID()), all)
 	picks := slices.DeleteFunc(slices.Clone(all), func(p peer.ID) bool { return !s.IsNeighbour(p) })
 	if picks = picks[:min(len(picks), firstPicks)]; len(picks) == 0 {
 		picks = all[:min(len(all), 1)]
@@ -75,7 +75,7 @@ func (s *Site) queryRelay(ctx context.Context, tracker peer.ID, e queueEntry, q 
 // handleRelay responds to a neighbour that found this node in a queue. Unlike [Site.HandleSeek], it takes no part in
 // elections, and offers blobs that are arriving from other neighbours.
 func (s *Site) handleRelay(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
-	q, err := decodeMessage[relayRequest](req)
+	q, err := peers.DecodeMessage[relayRequest](req)
 	if err != nil {
 		return nil, err
 	}

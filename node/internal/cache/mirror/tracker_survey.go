@@ -1,7 +1,6 @@
 package mirror
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -31,14 +30,14 @@ type surveyRequest struct {
 	Signed digest.Digest `json:"signed,omitempty"`
 }
 
-func (q surveyRequest) validate() error {
+func (q surveyRequest) Validate() error {
 	switch {
 	case q.Tag == "":
 		return image.CheckDigest(q.Signed)
 	case q.Signed != "":
 		return errors.New("both a tag and a digest")
 	}
-	return answerRequest{Ref: q.Tag}.validate()
+	return CheckName(q.Tag)
 }
 
 func (q surveyRequest) key() digest.Digest { return trackerKey(q.Tag + q.Signed.String()) }
@@ -62,7 +61,7 @@ func (s *Site) MembersWithTag(ctx context.Context, tag string) []peer.ID {
 func (s *Site) RequestSignatures(ctx context.Context, d digest.Digest) [][]byte {
 	to := slices.DeleteFunc(s.neighbours(allNeighbours), s.IsMember)
 	to = append(to, s.informedMembers(ctx, surveyRequest{Signed: d})...)
-	return slices.Collect(maps.Values(s.requestAll(ctx, to, peers.OpSigned, peers.Encode(signaturesRequest{d}))))
+	return slices.Collect(maps.Values(s.requestAll(ctx, to, peers.OpSigned, EncodeRequest(d))))
 }
 
 // informedMembers returns the tracker of q and the members that it names. It returns all members if the site is small,
@@ -106,12 +105,12 @@ func (s *Site) requestSurvey(ctx context.Context, tracker peer.ID, q surveyReque
 	if err != nil {
 		return surveyResponse{}, err
 	}
-	return decodeMessage[surveyResponse](b)
+	return peers.DecodeMessage[surveyResponse](b)
 }
 
 // handleSurvey responds to a member with the members that know a tag or signatures.
 func (s *Site) handleSurvey(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-	q, err := decodeMessage[surveyRequest](req)
+	q, err := peers.DecodeMessage[surveyRequest](req)
 	if err != nil {
 		return nil, err
 	}
@@ -141,9 +140,10 @@ func (s *Site) survey(ctx context.Context, q surveyRequest) (surveyResponse, err
 	if q.Tag != "" {
 		asking, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
 		defer cancel()
-		a.Peers = newestTagHolders(requestAnswers(asking, s.deps.Net, members, answerRequest{Ref: q.Tag, Waive: true}))
+		informed := Survey(asking, s.deps.Net, members, q.Tag)
+		a.Peers = informed[:min(len(informed), surveyCopies)]
 	} else {
-		answers := s.requestAll(ctx, members, peers.OpSigned, peers.Encode(signaturesRequest{q.Signed}))
+		answers := s.requestAll(ctx, members, peers.OpSigned, EncodeRequest(q.Signed))
 		a.Peers = signatureHolders(answers, q.Signed)
 	}
 	if ctx.Err() != nil {
@@ -151,14 +151,6 @@ func (s *Site) survey(ctx context.Context, q surveyRequest) (surveyResponse, err
 	}
 	s.surveys.Set(key, cachedSurvey{a, time.Now().Add(surveyTTL)})
 	return a, nil
-}
-
-// newestTagHolders returns the members whose responses have the most recent results for a tag.
-func newestTagHolders(answers map[peer.ID]answerResponse) []peer.ID {
-	maps.DeleteFunc(answers, func(_ peer.ID, a answerResponse) bool { return !a.isKnown() })
-	byAge := func(a, b peer.ID) int { return cmp.Compare(answers[a].Age, answers[b].Age) }
-	all := slices.SortedFunc(maps.Keys(answers), byAge)
-	return all[:min(len(all), surveyCopies)]
 }
 
 // signatureHolders returns a few members whose responses together have all known signatures of image d.

@@ -19,10 +19,10 @@ func TestRankPeersIsConsistentAndEven(t *testing.T) {
 	t.Parallel()
 	all, firsts := []peer.ID{"a", "b", "c", "d", "e"}, map[peer.ID]int{}
 	for i := range 1000 {
-		ranked := rankPeers(strconv.Itoa(i), slices.Clone(all))
+		ranked := peers.Rank(strconv.Itoa(i), slices.Clone(all))
 		firsts[ranked[0]]++
 		want := slices.DeleteFunc(ranked, func(p peer.ID) bool { return p == all[0] })
-		if got := rankPeers(strconv.Itoa(i), slices.Clone(all[1:])); !slices.Equal(got, want) {
+		if got := peers.Rank(strconv.Itoa(i), slices.Clone(all[1:])); !slices.Equal(got, want) {
 			t.Fatalf("without one peer, the order is %v, want %v", got, want)
 		}
 	}
@@ -87,7 +87,7 @@ func TestSurveyFindsTheNewestTag(t *testing.T) {
 		all := v.ranked(surveyRequest{Tag: tag}.key())
 		root := image.Descriptor{MediaType: "application/vnd.oci.image.manifest.v1+json", Digest: v.blob.Digest, Size: 10}
 		for i, m := range all {
-			m.respond(peers.OpAnswer, answerResponse{Root: &root, Age: int64(100 - i)})
+			m.respond(peers.OpAnswer, map[string]any{"root": root, "age": 100 - i})
 		}
 		[]func(){func() {}, all[0].kill, all[0].downgrade, all[0].stop}[seed]()
 		var wg sync.WaitGroup
@@ -108,8 +108,8 @@ func TestSurveyFindsTheNewestTag(t *testing.T) {
 func TestSurveyFindsARareSignature(t *testing.T) {
 	seeds(t, 1, func(t *testing.T, seed uint64) {
 		v := newSimulatedSite(t, seed, 20, 10)
-		signed := func(by string) signaturesResponse {
-			return signaturesResponse{[]cosign.Signature{{Form: cosign.Bare, Signature: []byte(by)}}}
+		signed := func(by string) any {
+			return map[string][]cosign.Signature{"signatures": {{Form: cosign.Bare, Signature: []byte(by)}}}
 		}
 		all := v.ranked(surveyRequest{Signed: aDigest}.key())
 		for _, m := range all {
@@ -146,9 +146,9 @@ func FuzzTrackerMessages(f *testing.F) {
 }
 
 // checkRoundTrip checks that an accepted message survives being encoded and decoded again.
-func checkRoundTrip[M interface{ validate() error }](t *testing.T, b []byte) {
-	if m, err := decodeMessage[M](b); err == nil {
-		if again, err := decodeMessage[M](peers.Encode(m)); err != nil || !reflect.DeepEqual(m, again) {
+func checkRoundTrip[M interface{ Validate() error }](t *testing.T, b []byte) {
+	if m, err := peers.DecodeMessage[M](b); err == nil {
+		if again, err := peers.DecodeMessage[M](peers.Encode(m)); err != nil || !reflect.DeepEqual(m, again) {
 			t.Errorf("%q is read as %+v, and then as %+v: %v", b, m, again, err)
 		}
 	}

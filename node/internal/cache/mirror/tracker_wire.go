@@ -1,30 +1,14 @@
 package mirror
 
 import (
-	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
-
-// decodeMessage decodes and validates a message. It ignores unknown fields, for compatibility between versions.
-func decodeMessage[M interface{ validate() error }](b []byte) (M, error) {
-	var m, zero M
-	err := json.Unmarshal(b, &m)
-	if err == nil {
-		err = m.validate()
-	}
-	if err != nil {
-		return zero, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
-	}
-	return m, nil
-}
 
 var errPeerList = errors.New("invalid list of peers")
 
@@ -44,7 +28,7 @@ type trackRequest struct {
 	Ticket ticket `json:"ticket,omitempty"`
 }
 
-func (q trackRequest) validate() error {
+func (q trackRequest) Validate() error {
 	return errors.Join(image.CheckDigest(q.Key), checkZone(q.Zone))
 }
 
@@ -57,7 +41,7 @@ type trackResponse struct {
 	Ahead []queueEntry `json:"ahead"` // the nodes that came before the sender, oldest first
 }
 
-func (a trackResponse) validate() error {
+func (a trackResponse) Validate() error {
 	if len(a.Ahead) > maxQueueLength || slices.ContainsFunc(a.Ahead, func(e queueEntry) bool { return e.Peer == "" }) {
 		return errPeerList
 	}
@@ -69,7 +53,7 @@ type trackersRequest struct {
 	Key digest.Digest `json:"key"`
 }
 
-func (q trackersRequest) validate() error { return image.CheckDigest(q.Key) }
+func (q trackersRequest) Validate() error { return image.CheckDigest(q.Key) }
 
 // maxListedPeers limits the length of a peerList.
 const maxListedPeers = 16
@@ -79,7 +63,7 @@ type peerList struct {
 	Peers []peer.ID `json:"peers"`
 }
 
-func (a peerList) validate() error {
+func (a peerList) Validate() error {
 	if len(a.Peers) > maxListedPeers || slices.Contains(a.Peers, "") {
 		return errPeerList
 	}
@@ -94,7 +78,7 @@ type relayRequest struct {
 	Ticket ticket        `json:"ticket"`
 }
 
-func (q relayRequest) validate() error {
+func (q relayRequest) Validate() error {
 	if q.Offset < 0 {
 		return errors.New("negative offset")
 	}
@@ -106,4 +90,4 @@ type cardRequest struct {
 	Peer peer.ID `json:"peer"`
 }
 
-func (q cardRequest) validate() error { return q.Peer.Validate() }
+func (q cardRequest) Validate() error { return q.Peer.Validate() }

@@ -18,6 +18,9 @@ import (
 // repository's other blobs too.
 const memberWaiverTTL, memberWaiverHintTTL = time.Minute, time.Hour
 
+// maxRepositories limits each cache of outages and of members' waivers.
+const maxRepositories = 10_000
+
 // WaiversDeps are the dependencies of [Waivers].
 type WaiversDeps struct {
 	Registries access.Registries // nil if the node is offline
@@ -47,12 +50,23 @@ func NewWaivers(patterns access.Patterns, deps WaiversDeps) *Waivers {
 		deps:     deps,
 		patterns: patterns,
 		outages:  newOutageProber(probe),
-		received: cache.New[string, time.Time](maxHints),
+		received: cache.New[string, time.Time](maxRepositories),
 	}
 }
 
 // Stop cancels all probes.
 func (w *Waivers) Stop() { w.outages.rounds.StopAll() }
+
+// Opens reports whether this node's settings open a repository in an outage.
+func (w *Waivers) Opens(repository string) bool { return w.patterns.Match(repository) }
+
+// IsDown reports whether the last probes of ref's repository have shown an outage.
+func (w *Waivers) IsDown(ref upstream.Ref) bool { return w.outages.isDown(ref) }
+
+// ConfirmOutage probes ref's repository, and then calls IsDown.
+func (w *Waivers) ConfirmOutage(ctx context.Context, ref upstream.Ref) bool {
+	return w.outages.confirm(ctx, ref)
+}
 
 // receive records that a member has waived the login for blob d of repository.
 func (w *Waivers) receive(repository string, d digest.Digest) {

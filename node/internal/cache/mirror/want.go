@@ -13,6 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -94,6 +95,17 @@ func (s *Site) Want(blob image.Descriptor, t terms, part *transfers.PartialBlob)
 	return w
 }
 
+// WantInMemory returns a Want for a blob that is passed on instead of stored. accepts reports whether the client may read
+// bytes from an origin. Set membersOnly if it gets them before they are verified.
+func (s *Site) WantInMemory(blob image.Descriptor, t terms, membersOnly bool, accepts func(access.Origin) bool) *Want {
+	w := s.newWant(blob, t, nil)
+	w.membersOnly, w.accepts = membersOnly, accepts
+	return w
+}
+
+// IsInMemory reports whether the download has no file.
+func (w *Want) IsInMemory() bool { return w.partial == nil }
+
 // offerFrom registers w as a download that neighbours can follow through m, until [Want.End] is called. It returns
 // false if they can already follow another that is still running.
 func (w *Want) offerFrom(m *memoryRelay) bool {
@@ -143,6 +155,14 @@ func (w *Want) mayServe(q peerRequest) bool {
 		o = w.terms.expected
 	}
 	return w.site.allows(q, o)
+}
+
+// Downloading reports whether blob d is being downloaded to a file, and returns the origin that it will probably get.
+func (s *Site) Downloading(d digest.Digest) (expected access.Origin, ok bool) {
+	if w := s.findWant(d); w != nil && w.memory == nil {
+		return w.terms.expected, true
+	}
+	return access.Origin{}, false
 }
 
 func (s *Site) findWant(d digest.Digest) *Want {
@@ -214,7 +234,7 @@ func (w *Want) hasPriority(a, b seeker) bool {
 		return a.offset > b.offset
 	}
 	key := w.blob.Digest.String()
-	return bytes.Compare(rendezvousScore(key, a.peer), rendezvousScore(key, b.peer)) < 0
+	return bytes.Compare(peers.RendezvousScore(key, a.peer), peers.RendezvousScore(key, b.peer)) < 0
 }
 
 // key returns the key under which trackers know the blob.

@@ -16,7 +16,7 @@ import (
 
 // bad makes some neighbours answer so that they have the blob, or go first, and then do
 // something else.
-func (v *village) bad(n int, state string, at int64, give func(m *villager, c net.Conn, q downloadRequest)) {
+func (v *simulation) bad(n int, state string, at int64, give func(m *simulatedNode, c net.Conn, q downloadRequest)) {
 	ids := v.ids()
 	for _, id := range ids[:n] {
 		m := v.all[id]
@@ -36,7 +36,7 @@ func (v *village) bad(n int, state string, at int64, give func(m *villager, c ne
 	}
 }
 
-func (v *village) ids() (out []peer.ID) {
+func (v *simulation) ids() (out []peer.ID) {
 	for id := range v.all {
 		out = append(out, id)
 	}
@@ -51,7 +51,7 @@ func says(c net.Conn, a downloadResponse) bool {
 }
 
 // lies gives the right number of wrong bytes, fast.
-func lies(m *villager, c net.Conn, q downloadRequest) {
+func lies(m *simulatedNode, c net.Conn, q downloadRequest) {
 	if says(c, downloadResponse{Size: m.v.blob.Size}) {
 		_, _ = c.Write(make([]byte, m.v.blob.Size-q.From))
 	}
@@ -64,38 +64,38 @@ func TestBadNeighbours(t *testing.T) {
 		n      int
 		state  string
 		at     int64
-		give   func(m *villager, c net.Conn, q downloadRequest)
+		give   func(m *simulatedNode, c net.Conn, q downloadRequest)
 		copies int // in hundredths
 		within time.Duration
 	}{
 		{"wrong bytes", 1, blobComplete, 0, lies, 150, 5 * time.Second},
 		{"wrong bytes of three", 3, blobComplete, 0, lies, 250, 8 * time.Second},
 		{"wrong bytes as they come", 2, blobDownloading, 0, lies, 250, 8 * time.Second},
-		{"another size", 2, blobComplete, 0, func(m *villager, c net.Conn, _ downloadRequest) {
+		{"another size", 2, blobComplete, 0, func(m *simulatedNode, c net.Conn, _ downloadRequest) {
 			says(c, downloadResponse{Size: m.v.blob.Size + 1})
 		}, 110, 4 * time.Second},
-		{"nothing there", 3, blobComplete, 0, func(_ *villager, c net.Conn, _ downloadRequest) { says(c, downloadResponse{}) }, 110, 4 * time.Second},
-		{"goes first, with nothing", 3, blobSeeking, 500_000, func(_ *villager, c net.Conn, _ downloadRequest) { says(c, downloadResponse{}) }, 110, 4 * time.Second},
-		{"silence", 1, blobComplete, 0, func(_ *villager, c net.Conn, _ downloadRequest) {
+		{"nothing there", 3, blobComplete, 0, func(_ *simulatedNode, c net.Conn, _ downloadRequest) { says(c, downloadResponse{}) }, 110, 4 * time.Second},
+		{"goes first, with nothing", 3, blobSeeking, 500_000, func(_ *simulatedNode, c net.Conn, _ downloadRequest) { says(c, downloadResponse{}) }, 110, 4 * time.Second},
+		{"silence", 1, blobComplete, 0, func(_ *simulatedNode, c net.Conn, _ downloadRequest) {
 			_, _ = c.Read(make([]byte, 1)) // until the taker leaves
 		}, 110, 7 * time.Second},
-		{"a trickle", 2, blobDownloading, 0, func(m *villager, c net.Conn, q downloadRequest) {
+		{"a trickle", 2, blobDownloading, 0, func(m *simulatedNode, c net.Conn, q downloadRequest) {
 			for ok := says(c, downloadResponse{Size: m.v.blob.Size}); ok; time.Sleep(100 * time.Millisecond) {
 				_, err := c.Write(m.v.data[q.From : q.From+10])
 				q.From += 10
 				ok = err == nil
 			}
 		}, 110, 9 * time.Second}, // a node behind a relay waits relayGrace longer
-		{"circles", 3, blobComplete, 0, func(m *villager, c net.Conn, _ downloadRequest) {
+		{"circles", 3, blobComplete, 0, func(m *simulatedNode, c net.Conn, _ downloadRequest) {
 			says(c, downloadResponse{Redirects: peers.PeerStrings(m.v.ids()[:3])})
 		}, 110, 4 * time.Second},
-		{"strangers", 3, blobComplete, 0, func(_ *villager, c net.Conn, _ downloadRequest) {
+		{"strangers", 3, blobComplete, 0, func(_ *simulatedNode, c net.Conn, _ downloadRequest) {
 			says(c, downloadResponse{Redirects: peers.PeerStrings([]peer.ID{"\x00\x03one", "\x00\x03two"})})
 		}, 110, 4 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			seeds(t, 6, func(t *testing.T, seed uint64) {
-				v := newVillage(t, seed, 9, 600_000)
+				v := newSimulation(t, seed, 9, 600_000)
 				v.bad(c.n, c.state, c.at, c.give)
 				v.pull(c.within, []time.Duration{1, 50 * time.Millisecond, time.Second}[seed%3])
 				v.copies(c.copies)
@@ -107,7 +107,7 @@ func TestBadNeighbours(t *testing.T) {
 // If the node that downloads a blob leaves or stops, another resumes at the same offset.
 func TestLeaderLeavesMidDownload(t *testing.T) {
 	seeds(t, 24, func(t *testing.T, seed uint64) {
-		v := newVillage(t, seed, 8, 1_000_000)
+		v := newSimulation(t, seed, 8, 1_000_000)
 		go func() {
 			for range 2 {
 				time.Sleep(200*time.Millisecond + time.Duration(v.rand(300))*time.Millisecond)
@@ -131,7 +131,7 @@ func TestLeaderLeavesMidDownload(t *testing.T) {
 // A relay whose source is cut off needs a while to find another. The nodes behind it must not take their own copies.
 func TestPartitionMidRelay(t *testing.T) {
 	seeds(t, 12, func(t *testing.T, seed uint64) {
-		v := newVillage(t, seed, 9, 1_000_000)
+		v := newSimulation(t, seed, 9, 1_000_000)
 		bystander := v.all[v.ids()[0]] // each search waits for it
 		bystander.idle = true
 		time.AfterFunc(500*time.Millisecond, func() {
@@ -164,9 +164,9 @@ func (d doubted) Doubt() bool {
 // Corrupt data from a plaintext stream is requested again over an encrypted one.
 func TestCorruptionInTransit(t *testing.T) {
 	seeds(t, 1, func(t *testing.T, seed uint64) {
-		v := newVillage(t, seed, 2, 600_000)
+		v := newSimulation(t, seed, 2, 600_000)
 		gave := 0
-		v.bad(1, blobComplete, 0, func(m *villager, c net.Conn, q downloadRequest) {
+		v.bad(1, blobComplete, 0, func(m *simulatedNode, c net.Conn, q downloadRequest) {
 			if gave++; gave == 1 {
 				lies(m, c, q)
 			} else if says(c, downloadResponse{Size: m.v.blob.Size}) {
@@ -215,10 +215,10 @@ func TestAnyUnencryptedStreamExcusesOneMismatch(t *testing.T) {
 // A redirect to a stalled neighbour is not followed.
 func TestRedirectToStalledNeighbour(t *testing.T) {
 	seeds(t, 1, func(t *testing.T, seed uint64) {
-		v := newVillage(t, seed, 3, 600_000)
+		v := newSimulation(t, seed, 3, 600_000)
 		ids := v.ids()
 		asked := 0
-		v.bad(2, blobDownloading, 0, func(m *villager, c net.Conn, _ downloadRequest) {
+		v.bad(2, blobDownloading, 0, func(m *simulatedNode, c net.Conn, _ downloadRequest) {
 			if m.id == ids[1] {
 				asked++
 				_, _ = c.Read(make([]byte, 1)) // until the taker leaves

@@ -9,7 +9,7 @@ import (
 func TestAskAll(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		v := newVillage(t, 1, 2, 1000)
+		v := newSimulation(t, 1, 2, 1000)
 		v.bad(1, blobComplete, 0, lies)
 		w := v.all[v.ids()[1]].site.Want(v.blob, termsWith(nil), nil)
 		holder := w.candidates()[0]

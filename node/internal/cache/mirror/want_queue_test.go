@@ -20,8 +20,8 @@ import (
 )
 
 // newSimulatedSite returns n members, each connected to all others or to at least minLargeSite random ones.
-func newSimulatedSite(t *testing.T, seed uint64, n, blobSize int) *village {
-	v := newVillage(t, seed, n, blobSize)
+func newSimulatedSite(t *testing.T, seed uint64, n, blobSize int) *simulation {
+	v := newSimulation(t, seed, n, blobSize)
 	v.sparse = true
 	ids := v.ids()
 	for _, id := range ids {
@@ -38,16 +38,16 @@ func newSimulatedSite(t *testing.T, seed uint64, n, blobSize int) *village {
 }
 
 // ranked returns all nodes, the trackers of key first.
-func (v *village) ranked(key digest.Digest) (all []*villager) {
-	for _, id := range rankPeers(key.String(), v.ids()) {
+func (v *simulation) ranked(key digest.Digest) (all []*simulatedNode) {
+	for _, id := range peers.Rank(key.String(), v.ids()) {
 		all = append(all, v.all[id])
 	}
 	return all
 }
 
-func (v *village) blobKey() digest.Digest { return trackerKey(v.blob.Digest.String()) }
+func (v *simulation) blobKey() digest.Digest { return trackerKey(v.blob.Digest.String()) }
 
-func (v *village) wantRequestsPerNode(most float64) {
+func (v *simulation) wantRequestsPerNode(most float64) {
 	v.t.Helper()
 	got := float64(v.requests.Load()) / float64(len(v.all))
 	if v.t.Logf("%.1f requests for each node", got); got > most {
@@ -56,13 +56,13 @@ func (v *village) wantRequestsPerNode(most float64) {
 }
 
 // respond replaces the handler of op with a fixed response.
-func (m *villager) respond(op string, response any) {
+func (m *simulatedNode) respond(op string, response any) {
 	answer := func(context.Context, peer.ID, []byte) ([]byte, error) { return peers.Encode(response), nil }
 	m.ops = slices.Insert(m.ops, 0, peers.Operation{Name: op, Answer: answer})
 }
 
 // hold gives m the blob without the trackers' knowledge, as after a restart of the whole site.
-func (m *villager) hold() {
+func (m *simulatedNode) hold() {
 	v := m.v
 	if err := m.site.deps.Blobs.Put(v.t.Context(), v.blob.Digest, v.blob.Size, bytes.NewReader(v.data)); err != nil {
 		v.t.Fatal(err)
@@ -72,7 +72,7 @@ func (m *villager) hold() {
 }
 
 // downgrade makes m behave as an earlier release, which neither is nor uses a tracker.
-func (m *villager) downgrade() {
+func (m *simulatedNode) downgrade() {
 	added := []string{peers.OpTrack, peers.OpTrackers, peers.OpRelay, peers.OpCard, peers.OpSurvey}
 	m.ops = slices.DeleteFunc(m.ops, func(op peers.Operation) bool { return slices.Contains(added, op.Name) })
 	for id := range m.v.all {
@@ -82,7 +82,7 @@ func (m *villager) downgrade() {
 
 func TestRolloutCostsFewRequests(t *testing.T) {
 	seeds(t, 8, func(t *testing.T, seed uint64) {
-		build := []func(*testing.T, uint64, int, int) *village{newVillage, newSimulatedSite}[seed/4]
+		build := []func(*testing.T, uint64, int, int) *simulation{newSimulation, newSimulatedSite}[seed/4]
 		v := build(t, seed, 40, 50_000)
 		v.pull(3*time.Second, startSpreads[seed%4])
 		v.copies(100)
@@ -106,23 +106,23 @@ func TestSmallSiteUsesNoTrackers(t *testing.T) {
 
 func TestOneCopyWhenTrackersFail(t *testing.T) {
 	t.Parallel()
-	soon := func(m *villager, f func()) {
+	soon := func(m *simulatedNode, f func()) {
 		m.idle = true // or it might fail with bytes from the registry that it has not passed on
 		time.AfterFunc(time.Duration(m.v.rand(40))*time.Millisecond, f)
 	}
-	for name, fail := range map[string]func(*villager){
-		"dead":            func(m *villager) { m.kill() },
-		"hung":            func(m *villager) { m.stop() },
-		"dying":           func(m *villager) { soon(m, m.kill) },
-		"hanging":         func(m *villager) { soon(m, m.stop) },
-		"restarting":      func(m *villager) { soon(m, m.site.queues.all.Clear) },
-		"earlier release": (*villager).downgrade,
-		"omitting":        func(m *villager) { m.respond(peers.OpTrack, trackResponse{}) },
-		"garbage":         func(m *villager) { m.respond(peers.OpTrack, "garbage") },
-		"inventing": func(m *villager) {
+	for name, fail := range map[string]func(*simulatedNode){
+		"dead":            func(m *simulatedNode) { m.kill() },
+		"hung":            func(m *simulatedNode) { m.stop() },
+		"dying":           func(m *simulatedNode) { soon(m, m.kill) },
+		"hanging":         func(m *simulatedNode) { soon(m, m.stop) },
+		"restarting":      func(m *simulatedNode) { soon(m, m.site.queues.all.Clear) },
+		"earlier release": (*simulatedNode).downgrade,
+		"omitting":        func(m *simulatedNode) { m.respond(peers.OpTrack, trackResponse{}) },
+		"garbage":         func(m *simulatedNode) { m.respond(peers.OpTrack, "garbage") },
+		"inventing": func(m *simulatedNode) {
 			m.respond(peers.OpTrack, trackResponse{[]queueEntry{{m.v.ids()[0], 1}, {m.v.ids()[1], 1}, {"\x00\x03one", 1}}})
 		},
-		"known to some": func(m *villager) {
+		"known to some": func(m *simulatedNode) {
 			for range len(m.v.all) / 2 {
 				m.v.all[m.v.ids()[m.v.rand(len(m.v.all))]].site.health.markNoTracker(m.id)
 			}
@@ -247,29 +247,29 @@ func TestPrivateLayerNeedsAPermitInQueues(t *testing.T) {
 
 func TestLargeSiteGetsOneCopy(t *testing.T) {
 	t.Parallel()
-	onceFetching := func(v *village, fail func(*villager)) {
-		v.onRead = func(m *villager) {
+	onceFetching := func(v *simulation, fail func(*simulatedNode)) {
+		v.onRead = func(m *simulatedNode) {
 			if v.asked == 1 && v.copied > len(v.data)/2 {
 				fail(m)
 			}
 		}
 	}
-	eachTracker := func(v *village, fail func(*villager)) {
+	eachTracker := func(v *simulation, fail func(*simulatedNode)) {
 		for _, m := range v.ranked(v.blobKey())[:trackersPerKey] {
 			fail(m)
 		}
 	}
-	kill, stop := func(m *villager) { m.kill() }, func(m *villager) { m.stop() }
+	kill, stop := func(m *simulatedNode) { m.kill() }, func(m *simulatedNode) { m.stop() }
 	for name, tc := range map[string]struct {
-		prepare   func(*village)
+		prepare   func(*simulation)
 		downloads int // from the registry, including resumed ones
 	}{
-		"healthy":       {func(*village) {}, 1},
-		"dead trackers": {func(v *village) { eachTracker(v, kill) }, 1},
-		"hung trackers": {func(v *village) { eachTracker(v, stop) }, 1},
-		"dead fetcher":  {func(v *village) { onceFetching(v, kill) }, 2},
-		"hung fetcher":  {func(v *village) { onceFetching(v, stop) }, 2},
-		"zones":         {func(v *village) { v.spreadOverZones(v.ids(), 3) }, 1},
+		"healthy":       {func(*simulation) {}, 1},
+		"dead trackers": {func(v *simulation) { eachTracker(v, kill) }, 1},
+		"hung trackers": {func(v *simulation) { eachTracker(v, stop) }, 1},
+		"dead fetcher":  {func(v *simulation) { onceFetching(v, kill) }, 2},
+		"hung fetcher":  {func(v *simulation) { onceFetching(v, stop) }, 2},
+		"zones":         {func(v *simulation) { v.spreadOverZones(v.ids(), 3) }, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			seeds(t, 1, func(t *testing.T, seed uint64) {

@@ -13,12 +13,12 @@ import (
 
 // zonedNetwork counts the bytes that a node downloads from other zones.
 type zonedNetwork struct {
-	*villager
+	*simulatedNode
 	crossed *atomic.Int64
 }
 
 func (n zonedNetwork) OpenStream(ctx context.Context, to peer.ID) (net.Conn, error) {
-	c, err := n.villager.OpenStream(ctx, to)
+	c, err := n.simulatedNode.OpenStream(ctx, to)
 	if err == nil && n.site.members.zones.isRemote(to) {
 		c = countedConn{c, n.crossed}
 	}
@@ -38,7 +38,7 @@ func (c countedConn) Read(b []byte) (int, error) {
 
 // spreadOverZones distributes the given nodes over n zones. The result returns how many whole copies of the blob they
 // have downloaded from other zones.
-func (v *village) spreadOverZones(ids []peer.ID, n int) (crossings func() int) {
+func (v *simulation) spreadOverZones(ids []peer.ID, n int) (crossings func() int) {
 	var crossed atomic.Int64
 	for i, id := range ids {
 		s := v.all[id].site
@@ -55,7 +55,7 @@ var startSpreads = []time.Duration{1, 50 * time.Millisecond, 200 * time.Millisec
 
 func TestColdRolloutEntersEachZoneOnce(t *testing.T) {
 	seeds(t, 20, func(t *testing.T, seed uint64) {
-		v, zones := newVillage(t, seed, 18, 300<<10), 2+int(seed%5)
+		v, zones := newSimulation(t, seed, 18, 300<<10), 2+int(seed%5)
 		crossings := v.spreadOverZones(v.ids(), zones)
 		v.pull(3*time.Second, startSpreads[seed%4])
 		v.copies(100)
@@ -67,7 +67,7 @@ func TestColdRolloutEntersEachZoneOnce(t *testing.T) {
 
 func TestStoredLayerEntersEachZoneOnce(t *testing.T) {
 	seeds(t, 8, func(t *testing.T, seed uint64) {
-		v := newVillage(t, seed, 9, 300<<10)
+		v := newSimulation(t, seed, 9, 300<<10)
 		crossings := v.spreadOverZones(v.ids(), 3)
 		holder := v.all[v.ids()[0]]
 		if err := holder.pull(); err != nil {
@@ -84,7 +84,7 @@ func TestStoredLayerEntersEachZoneOnce(t *testing.T) {
 
 func TestZonesMixWithNodesThatHaveNone(t *testing.T) {
 	seeds(t, 12, func(t *testing.T, seed uint64) {
-		v := newVillage(t, seed, 12, 300<<10)
+		v := newSimulation(t, seed, 12, 300<<10)
 		crossings := v.spreadOverZones(v.ids()[:6], 2)
 		v.pull(3*time.Second, startSpreads[seed%4])
 		v.copies(100)
@@ -97,7 +97,7 @@ func TestZonesMixWithNodesThatHaveNone(t *testing.T) {
 // Each node leaves in one run, so the runs cover the importers and the node that downloads from the registry.
 func TestZonesSurviveALeavingNode(t *testing.T) {
 	seeds(t, 9, func(t *testing.T, seed uint64) {
-		v := newVillage(t, 1, 9, 1<<20)
+		v := newSimulation(t, 1, 9, 1<<20)
 		v.spreadOverZones(v.ids(), 3)
 		time.AfterFunc(500*time.Millisecond, v.all[v.ids()[seed]].kill)
 		v.pull(3*time.Second, 1)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -18,8 +17,8 @@ type pulledImage struct {
 func (a pulledImage) key() string { return ImageKey + a.name + "@" + a.Root.Digest.String() }
 
 // pulledImages returns the records of all images that were pulled from other registries.
-func (p *Puller) pulledImages() (all []pulledImage, err error) {
-	err = p.deps.Store.Upstream().View(func(tx kv.Txn) error {
+func (g *Grants) pulledImages() (all []pulledImage, err error) {
+	err = g.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(ImageKey, "") {
 			if a, err := DecodeTagRecord(b); err == nil {
 				name, _, _ := strings.Cut(key, "@")
@@ -31,28 +30,9 @@ func (p *Puller) pulledImages() (all []pulledImage, err error) {
 	return all, err
 }
 
-// listedBy returns the blobs that the document d lists, if it is stored. It does not mark d as used.
-func (p *Puller) listedBy(d image.Descriptor) []image.Descriptor {
-	if !isDocument(d) {
-		return nil
-	}
-	b, err := p.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
-	if err != nil {
-		return nil
-	}
-	doc, err := image.Parse(d.MediaType, b)
-	switch {
-	case err != nil:
-		return nil
-	case doc.Config == nil:
-		return doc.Manifests
-	}
-	return append(doc.Layers, *doc.Config)
-}
-
 // rewrite saves the given records, except those that were deleted meanwhile.
-func (p *Puller) rewrite(all ...pulledImage) error {
-	return p.deps.Store.Upstream().Update(func(tx kv.Txn) error {
+func (g *Grants) rewrite(all ...pulledImage) error {
+	return g.deps.Store.Upstream().Update(func(tx kv.Txn) error {
 		for _, a := range all {
 			if _, err := tx.Get(a.key()); errors.Is(err, kv.ErrNotFound) {
 				continue

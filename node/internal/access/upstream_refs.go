@@ -1,0 +1,38 @@
+package access
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// HostOf returns the canonical name of ref's registry.
+func HostOf(ref upstream.Ref) string {
+	host, _, _ := strings.Cut(ref.Repository(), "/")
+	return host
+}
+
+// WithDigest returns the reference to d in ref's repository.
+func WithDigest(ref upstream.Ref, d digest.Digest) upstream.Ref {
+	return upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: d}
+}
+
+// IsRefusal reports whether a registry has denied a request, or does not have what it names.
+func IsRefusal(err error) bool {
+	return errors.Is(err, upstream.ErrNotFound) ||
+		errors.Is(err, upstream.ErrDenied) && !errors.Is(err, login.ErrHelperFailed)
+}
+
+// IsNode reports whether requests for who carry the node's own credentials.
+func IsNode(who Requester, ref upstream.Ref) bool {
+	return who.Identity().Node && !who.Login.IsFor(ref.Repository())
+}
+
+// RequestKey is the same for requests that may share one answer.
+func RequestKey(who Requester, ref upstream.Ref) string {
+	return ref.String() + who.Identity().Key()
+}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -33,7 +33,7 @@ func (c Config) CheckFiles() error {
 		checkFile("registry-readers", c.RegistryReaders, api.LoadUsers),
 		checkFile("guests-htpasswd", c.Guests.Htpasswd, api.LoadUsers),
 		checkFile("events-token-file", c.EventsTokenFile, typed.ReadToken),
-		checkFile("site-secret", c.Site.SecretFile, mirror.ReadSecret),
+		checkFile("site-secret", c.Site.SecretFile, site.ReadSecret),
 	)
 }
 

@@ -15,7 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/events/news"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
@@ -89,7 +89,7 @@ func directAddress(addrs []string) string {
 	return ""
 }
 
-// neighbourAdapter implements mirror.SiteNetwork using the node's libp2p host and BitTorrent client. It connects the
+// neighbourAdapter implements site.Network using the node's libp2p host and BitTorrent client. It connects the
 // registry mirror to neighbours and members.
 type neighbourAdapter struct{ n *Node }
 
@@ -155,11 +155,11 @@ func (u *prefixedConn) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-var _ mirror.FileSender = (*prefixedConn)(nil)
+var _ site.FileSender = (*prefixedConn)(nil)
 
 // SendFile keeps sendfile available through the wrapper.
 func (u *prefixedConn) SendFile(head []byte, f *os.File, off, n int64) error {
-	if next, ok := u.Conn.(mirror.FileSender); ok {
+	if next, ok := u.Conn.(site.FileSender); ok {
 		return next.SendFile(head, f, off, n)
 	}
 	return errors.ErrUnsupported

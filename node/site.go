@@ -6,12 +6,12 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 )
 
 // siteConfig returns Config.Site, with the host name as the default machine name shown to other site members.
-func (n *Node) siteConfig() mirror.Config {
+func (n *Node) siteConfig() site.Config {
 	c := n.cfg.Site
 	if name, err := os.Hostname(); err == nil && c.Machine == "" { // without a name, members show the peer ID
 		c.Machine = name
@@ -21,8 +21,8 @@ func (n *Node) siteConfig() mirror.Config {
 
 // memberStatus returns this node's version and statistics for the other members of its site, a group of nodes that
 // share cached images.
-func (n *Node) memberStatus(ctx context.Context) mirror.MemberStatus {
-	m := mirror.MemberStatus{Version: n.cfg.Version, RateLimits: n.rateLimits()}
+func (n *Node) memberStatus(ctx context.Context) site.MemberStatus {
+	m := site.MemberStatus{Version: n.cfg.Version, RateLimits: n.rateLimits()}
 	s, err := n.services.StatusReader.Status(ctx)
 	if err != nil {
 		n.log.Debug("the status sent to site members is incomplete", "err", err)
@@ -38,12 +38,12 @@ func (n *Node) memberStatus(ctx context.Context) mirror.MemberStatus {
 }
 
 // rateLimits returns the remaining pull allowance at each upstream registry.
-func (n *Node) rateLimits() (all []mirror.RateLimit) {
+func (n *Node) rateLimits() (all []site.RateLimit) {
 	if n.upstream == nil {
 		return nil
 	}
 	for _, a := range n.upstream.Allowances() {
-		all = append(all, mirror.RateLimit{
+		all = append(all, site.RateLimit{
 			Registry:  a.Registry,
 			Limit:     a.Limit,
 			Remaining: a.Remaining,

@@ -35,7 +35,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/images"
@@ -63,7 +63,7 @@ type (
 	Status          = views.Status
 	Copy            = identity.Copy
 	LimitStatus     = authorlog.LimitStatus
-	SiteStatus      = mirror.Status
+	SiteStatus      = site.Status
 	Addresses       = views.Addresses
 	GuestsStatus    = views.Guests
 	ForGuests       = images.ForGuests

@@ -6,13 +6,13 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/share"
 )
 
 // Types for the images from other registries that the node seeds to peers.
 type (
-	ShareRequest = mirror.ShareRequest
-	SharedImage  = mirror.Shared
+	ShareRequest = share.ShareRequest
+	SharedImage  = share.Shared
 )
 
 // Shares seeds images from other registries to the network. [Client] implements it.

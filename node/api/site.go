@@ -7,14 +7,14 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 )
 
 // Types that describe the members of a site.
 type (
-	SiteMember   = mirror.Member
-	MemberStatus = mirror.MemberStatus
-	RateLimit    = mirror.RateLimit
+	SiteMember   = site.Member
+	MemberStatus = site.MemberStatus
+	RateLimit    = site.RateLimit
 )
 
 // SiteView aggregates data from all nodes of the site. Where a method has a result named silent, it lists the members

@@ -6,16 +6,16 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
 // Types for sharing cached registry images within a group of nodes, called a site.
 type (
-	Around     = mirror.SiteNetwork
-	SiteConfig = mirror.Config
-	SiteStatus = mirror.Status
+	Around     = site.Network
+	SiteConfig = site.Config
+	SiteStatus = site.Status
 )
 
 // Types for the requests that nodes send to each other.

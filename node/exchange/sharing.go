@@ -3,13 +3,13 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/share"
 )
 
 // Types for the images from other registries that this node seeds to peers.
 type (
-	ShareRequest = mirror.ShareRequest
-	SharedImage  = mirror.Shared
+	ShareRequest = share.ShareRequest
+	SharedImage  = share.Shared
 )
 
 // Share shares an image of another registry with everyone, and records its tag's current digest in this author's

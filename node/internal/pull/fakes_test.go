@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/share"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -152,8 +152,8 @@ func (s *fakeSources) IsThirdParty(name string) bool {
 	return strings.Contains(first, ".") && s.names.authors[first] == ""
 }
 
-func (s *fakeSources) Lookup(target string) (mirror.SharedName, bool, error) {
-	return mirror.SharedName{}, s.IsThirdParty(target), s.lookupErr
+func (s *fakeSources) Lookup(target string) (share.SharedName, bool, error) {
+	return share.SharedName{}, s.IsThirdParty(target), s.lookupErr
 }
 
 func (s *fakeSources) CheckDestination(context.Context, images.FetchRequest) error {
@@ -193,7 +193,7 @@ func (s *fakeSources) FetchReleased(
 }
 
 func (s *fakeSources) FetchShared(
-	ctx context.Context, _ mirror.SharedName, req images.FetchRequest, check images.Approve, _ func(transfers.Progress),
+	ctx context.Context, _ share.SharedName, req images.FetchRequest, check images.Approve, _ func(transfers.Progress),
 ) (images.Fetched, error) {
 	_, err := check(ctx, "", req.Target, root)
 	return images.Fetched{}, s.deliver("shares", req.Target, err)

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/share"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -90,10 +90,10 @@ type Mirror interface {
 	OpenUpstream(ctx context.Context, who access.Requester, name string, d digest.Digest) (transfers.Content, error)
 }
 
-// Shares downloads whole images that come from other registries. See [mirror.Sharer].
+// Shares downloads whole images that come from other registries. See [share.Sharer].
 type Shares interface {
-	Lookup(target string) (name mirror.SharedName, ok bool, err error)
-	FetchShared(ctx context.Context, name mirror.SharedName, req images.FetchRequest,
+	Lookup(target string) (name share.SharedName, ok bool, err error)
+	FetchShared(ctx context.Context, name share.SharedName, req images.FetchRequest,
 		check images.Approve, report func(transfers.Progress)) (images.Fetched, error)
 	FetchUpstream(ctx context.Context, ref upstream.Ref, d digest.Digest, req images.FetchRequest,
 		check images.Approve, report func(transfers.Progress)) (images.Fetched, error)

@@ -9,7 +9,7 @@ func (s *Services) buildCacheJobs(cfg Config, deps Deps) error {
 		Net:        deps.Net,
 		Pause:      deps.Pause,
 		Site:       s.Site,
-		Grants:     s.Grants,
+		Pulled:     s.Pulled,
 		Puller:     s.Puller,
 		Cache:      s.Cache,
 		Signatures: s.SignatureFinder,
@@ -17,7 +17,7 @@ func (s *Services) buildCacheJobs(cfg Config, deps Deps) error {
 	s.Completer = mirror.NewCompleter(mirror.CompleterDeps{
 		Clock:     deps.Clock,
 		Clients:   s.Transfers.PullList,
-		Grants:    s.Grants,
+		Pulled:    s.Pulled,
 		Puller:    s.Puller,
 		Cache:     s.Cache,
 		Copier:    s.SiteCopier,

@@ -51,7 +51,7 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		Seeder:      s.Seeder,
 		Syncer:      s.Syncer,
 		Publisher:   s.Publisher,
-		Grants:      s.Grants,
+		Pulled:      s.Pulled,
 		Puller:      s.Puller,
 		Approver:    s.Approver,
 		Pulls:       s.Pulls,
@@ -96,7 +96,7 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		Catalog:    s.Catalog,
 		Seeder:     s.Seeder,
 		Documents:  s.Documents,
-		Grants:     s.Grants,
+		Pulled:     s.Pulled,
 		Puller:     s.Puller,
 	}, log)
 	return err

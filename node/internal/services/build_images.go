@@ -8,32 +8,39 @@ import (
 	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/seeders"
+	"github.com/dockchains/dockchain/node/internal/cache/share"
+	"github.com/dockchains/dockchain/node/internal/cache/signatures"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 // buildMirror builds the pull-through cache for other registries.
 func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
-	s.Grants = mirror.NewGrants(mirror.GrantsDeps{
+	s.Pulled = pulled.NewIndex(pulled.Deps{
 		Store:  deps.Store,
 		Blobs:  deps.Blobs,
 		Clock:  deps.Clock,
 		Blocks: s.Validator.Blocks,
 		Seeder: s.Seeder,
 	}, s.Log)
-	answers := mirror.LoadAnswers(deps.Store.Upstream(), deps.Clock.Now, s.Log)
+	answers := tags.LoadAnswers(deps.Store.Upstream(), deps.Clock.Now, s.Log)
 	patterns, err := access.ParsePatterns(cfg.OpenInOutage)
 	if err != nil {
 		return err
 	}
-	s.Waivers = mirror.NewWaivers(patterns, mirror.WaiversDeps{
+	s.Waivers = tags.NewWaivers(patterns, tags.WaiversDeps{
 		Registries: deps.Registries,
 		Restricted: s.Restricted,
 		Answers:    answers,
-		Grants:     s.Grants,
+		Pulled:     s.Pulled,
 	})
-	s.Site, err = mirror.NewSite(cfg.Site, mirror.SiteDeps{
+	s.Site, err = site.New(cfg.Site, site.Deps{
 		Store:       deps.Store,
 		Blobs:       deps.Blobs,
 		Layers:      s.Layers,
@@ -43,7 +50,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Pause:       deps.Pause,
 		Transfers:   s.Transfers,
 		Seeder:      s.Seeder,
-		Grants:      s.Grants,
+		Pulled:      s.Pulled,
 		Waivers:     s.Waivers,
 		IsHere:      deps.IsHere,
 		Credit:      s.Peers.Credit,
@@ -52,7 +59,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 	if err != nil {
 		return err
 	}
-	s.HolderFinder = mirror.NewHolderFinder(mirror.HolderFinderDeps{
+	s.HolderFinder = seeders.NewFinder(seeders.Deps{
 		Index:     deps.Index,
 		Net:       deps.Net,
 		Pause:     deps.Pause,
@@ -86,12 +93,12 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Catalog:      s.Catalog,
 		Seeder:       s.Seeder,
 		Fetcher:      s.Fetcher,
-		Grants:       s.Grants,
+		Pulled:       s.Pulled,
 		Site:         s.Site,
 		HolderFinder: s.HolderFinder,
 		Answers:      answers,
 		Waivers:      s.Waivers,
-		LoginValid:   mirror.LoginValid(cfg.Site),
+		LoginValid:   site.LoginValid(cfg.Site),
 		Restricted:   s.Restricted,
 		IsPinned:     s.PinState.IsTagPinned,
 	}, s.Log)
@@ -99,7 +106,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		s.Log.Warn("cannot convert the cache of an earlier version; the next start tries again", "err", err)
 	}
 	s.Tags = s.Puller.Tags()
-	s.Sharer = mirror.NewSharer(mirror.SharerDeps{
+	s.Sharer = share.New(share.Deps{
 		Me:         deps.Me,
 		Store:      deps.Store,
 		Blobs:      deps.Blobs,
@@ -114,10 +121,10 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Seeder:     s.Seeder,
 		Fetcher:    s.Fetcher,
 		Publisher:  s.Publisher,
-		Grants:     s.Grants,
+		Pulled:     s.Pulled,
 		Puller:     s.Puller,
 	}, s.Log)
-	s.SignatureFinder = mirror.NewSignatureFinder(mirror.SignatureFinderDeps{
+	s.SignatureFinder = signatures.NewFinder(signatures.FinderDeps{
 		Store:      deps.Store,
 		Clock:      deps.Clock,
 		Registries: deps.Registries,
@@ -129,7 +136,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 
 // buildCache builds the service that describes cached images.
 func (s *Services) buildCache(_ Config, deps Deps) error {
-	s.Cache = mirror.NewCache(mirror.CacheDeps{
+	s.Cache = listing.New(listing.Deps{
 		Records:      deps.Store.Upstream(),
 		Layers:       s.Layers,
 		Origins:      s.Transfers.Origins,
@@ -138,7 +145,7 @@ func (s *Services) buildCache(_ Config, deps Deps) error {
 		IsPinned:     s.PinState.IsPinned,
 		Inventory:    s.Seeder.Inventory,
 		IsRestricted: s.Restricted.Has,
-		BlockOf:      s.Grants.BlockOf,
+		BlockOf:      s.Pulled.BlockOf,
 	})
 	return nil
 }
@@ -156,7 +163,7 @@ func (s *Services) buildTrustPolicy(cfg Config, deps Deps) error {
 		Catalog:      s.Catalog,
 		Syncer:       s.Syncer,
 		Seeder:       s.Seeder,
-		ThirdParty:   s.Grants,
+		ThirdParty:   s.Pulled,
 		Signatures:   s.SignatureFinder,
 		IsThirdParty: s.Puller.IsThirdParty,
 		OpenUpstream: s.Puller.OpenUpstream,
@@ -165,7 +172,7 @@ func (s *Services) buildTrustPolicy(cfg Config, deps Deps) error {
 		) (transfers.Content, error) {
 			return s.Fetcher.OpenReleased(ctx, who, name, d, false)
 		},
-		ReleasedSignatures: mirror.NewReleasedSignatures(mirror.ReleasedSignaturesDeps{
+		ReleasedSignatures: signatures.NewReleased(signatures.ReleasedDeps{
 			Catalog: s.Catalog,
 			Blobs:   s.Seeder,
 			Fetcher: s.Fetcher,

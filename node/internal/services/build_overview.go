@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/serve/overview"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
@@ -23,7 +23,7 @@ func (s *Services) buildOverview(cfg Config, deps Deps) error {
 		Transfers:    s.Transfers,
 		Site:         s.Site,
 		Tags:         s.Tags,
-		Forecaster:   mirror.NewForecaster(s.Tags, s.Cache, cfg.ClientRole),
+		Forecaster:   tags.NewForecaster(s.Tags, s.Cache, cfg.ClientRole),
 		Net:          deps.Net,
 		Records:      deps.Store.Upstream(),
 		Released:     s.releasedDigest,

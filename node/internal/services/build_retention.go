@@ -108,7 +108,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Inventory:     s.Seeder.Inventory,
 		Documents:     s.Documents,
 		Publisher:     s.Publisher,
-		Grants:        s.Grants,
+		Pulled:        s.Pulled,
 		Puller:        s.Puller,
 		Cache:         s.Cache,
 		CacheJobs:     s.cacheJobs,

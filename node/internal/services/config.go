@@ -26,6 +26,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/cache/machine"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/events/news"
@@ -51,7 +52,7 @@ type Config struct {
 	Dates         authorlog.DatesConfig
 	Pull          transfers.PullConfig
 	Links         images.Links
-	Site          mirror.Config
+	Site          site.Config
 	Storage       retention.StorageConfig
 	JournalCopies journalcopies.Config
 	// LogBudget is the disk space for strangers' logs, in bytes. Zero means no budget.
@@ -60,7 +61,7 @@ type Config struct {
 	WasStrict bool
 	// ServesOthers means that guests or machines without a node pull from the cache.
 	ServesOthers bool
-	// OpenInOutage has the patterns of [mirror.Waivers].
+	// OpenInOutage has the patterns of [tags.Waivers].
 	OpenInOutage []string
 	// RelaysLogins means that clients can bring their own logins.
 	RelaysLogins bool
@@ -102,7 +103,7 @@ type Deps struct {
 	Router      notices.Router
 	Reannounce  time.Duration // how often records in the DHT are republished
 	KeeperNet   keeper.Network
-	SiteNetwork mirror.SiteNetwork
+	SiteNetwork site.Network
 	IsHere      func(peer.ID) bool // reports whether a peer runs on this machine; may be nil
 	Copies      identity.Copies
 	Machine     machine.Dir       // empty outside of a pod
@@ -135,7 +136,7 @@ type Deps struct {
 	// EngineNames returns the id and all names of an image in the Docker Engine.
 	EngineNames func(ctx context.Context, ref string) (id string, names []string, err error)
 	// LocalStatus returns the status that this node reports to the other nodes of its site.
-	LocalStatus func(context.Context) mirror.MemberStatus
+	LocalStatus func(context.Context) site.MemberStatus
 	// Certificates returns those that the listeners serve, by setting. It is nil unless a complete node is running.
 	Certificates func() map[string]*x509.Certificate
 	Sockets      sockets.Stack // nil for the operating system's

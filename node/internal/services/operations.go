@@ -8,7 +8,9 @@ import (
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/notices"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/signatures"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/images"
@@ -33,9 +35,9 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: peers.OpInfo, MaxAnswer: metainfo.MaxInfo, Answer: s.Seeder.HandleInfo},
 		{Name: peers.OpLayer, MaxAnswer: peers.MaxResponse, Answer: s.HolderFinder.HandleLayer},
 		{Name: peers.OpKeep, MaxAnswer: peers.MaxResponse, Answer: s.Pinner.HandleKeep},
-		{Name: peers.OpAnswer, MaxAnswer: mirror.MaxAnswerResponse, Answer: s.Tags.HandleAnswer},
-		{Name: peers.OpTag, MaxAnswer: mirror.MaxTagResponse, Answer: s.Tags.HandleTag},
-		{Name: peers.OpSigned, MaxAnswer: mirror.MaxSignaturesResponse, Answer: s.SignatureFinder.HandleSignatures},
+		{Name: peers.OpAnswer, MaxAnswer: tags.MaxAnswerResponse, Answer: s.Tags.HandleAnswer},
+		{Name: peers.OpTag, MaxAnswer: tags.MaxTagResponse, Answer: s.Tags.HandleTag},
+		{Name: peers.OpSigned, MaxAnswer: signatures.MaxResponse, Answer: s.SignatureFinder.HandleSignatures},
 		{Name: peers.OpCopy, MaxAnswer: authorlog.MaxCopyResponse, Answer: s.CopyFinder.HandleCopy},
 		{Name: journalcopies.Op, MaxAnswer: journalcopies.MaxResponse, Answer: s.Copier.Take},
 		{Name: journalcopies.OpSealed, MaxAnswer: journalcopies.MaxResponse, Answer: s.Copier.TakeSealed},
@@ -43,10 +45,10 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: peers.OpChunks, MaxAnswer: chunks.MaxList, Answer: s.Updater.HandleChunks},
 		{Name: peers.OpTime, MaxAnswer: 20, Answer: s.Peers.HandleTime},
 		{Name: peers.OpDocument, MaxAnswer: images.MaxDocument, Answer: s.Documents.HandleDocument},
-		{Name: peers.OpHolds, MaxAnswer: mirror.MaxViewResponse, Answer: s.Cache.HandleHolds},
-		{Name: peers.OpCached, MaxAnswer: mirror.MaxViewResponse, Answer: s.Cache.HandleCached},
-		{Name: peers.OpSpread, MaxAnswer: mirror.MaxViewResponse, Answer: s.SiteCopier.HandleCopies},
-		{Name: peers.OpRecent, MaxAnswer: mirror.MaxTagResponse, Answer: s.Tags.HandleRecent},
+		{Name: peers.OpHolds, MaxAnswer: site.MaxViewResponse, Answer: s.Cache.HandleHolds},
+		{Name: peers.OpCached, MaxAnswer: site.MaxViewResponse, Answer: s.Cache.HandleCached},
+		{Name: peers.OpSpread, MaxAnswer: site.MaxViewResponse, Answer: s.SiteCopier.HandleCopies},
+		{Name: peers.OpRecent, MaxAnswer: tags.MaxTagResponse, Answer: s.Tags.HandleRecent},
 		{Name: peers.OpPreheat, MaxAnswer: retention.MaxPreheatResponse, Answer: s.Preheater.HandlePreheat},
 	}
 	ops = slices.Concat(ops, s.Site.Operations(), s.IndexServer.Operations())

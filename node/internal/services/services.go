@@ -14,7 +14,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/sealing"
 	"github.com/dockchains/dockchain/node/internal/author/timestamps"
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/seeders"
+	"github.com/dockchains/dockchain/node/internal/cache/share"
+	"github.com/dockchains/dockchain/node/internal/cache/signatures"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/events/news"
 	"github.com/dockchains/dockchain/node/internal/events/talk"
@@ -75,18 +82,18 @@ type Services struct {
 	Publisher      *images.Publisher
 	Keeper         *keeper.Server
 
-	Grants          *mirror.Grants
-	Site            *mirror.Site
-	HolderFinder    *mirror.HolderFinder
+	Pulled          *pulled.Index
+	Site            *site.Site
+	HolderFinder    *seeders.Finder
 	Restricted      *access.Repositories
-	Waivers         *mirror.Waivers // nil if every client may read everything in the cache
+	Waivers         *tags.Waivers // nil if every client may read everything in the cache
 	Puller          *mirror.Puller
-	Cache           *mirror.Cache
+	Cache           *listing.Cache
 	Completer       *mirror.Completer
 	SiteCopier      *mirror.Copier
-	Tags            *mirror.Tags
-	Sharer          *mirror.Sharer
-	SignatureFinder *mirror.SignatureFinder
+	Tags            *tags.Resolver
+	Sharer          *share.Sharer
+	SignatureFinder *signatures.Finder
 
 	Approver *trustpolicy.Approver
 	Verifier *trustpolicy.Verifier

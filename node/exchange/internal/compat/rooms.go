@@ -6,6 +6,11 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/seeders"
+	"github.com/dockchains/dockchain/node/internal/cache/share"
+	"github.com/dockchains/dockchain/node/internal/cache/signatures"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/internal/services"
@@ -35,12 +40,12 @@ type Rooms struct {
 	Fetch       *images.Fetcher
 	Contents    *images.ContentsReader
 	Publish     *images.Publisher
-	Site        *mirror.Site
-	Holders     *mirror.HolderFinder
-	Tags        *mirror.Tags
+	Site        *site.Site
+	Holders     *seeders.Finder
+	Tags        *tags.Resolver
 	Pullthrough *mirror.Puller
-	Sharing     *mirror.Sharer
-	Signatures  *mirror.SignatureFinder
+	Sharing     *share.Sharer
+	Signatures  *signatures.Finder
 	Approval    *trustpolicy.Approver
 	Verifying   *trustpolicy.Verifier
 	Standing    *trustpolicy.Rater

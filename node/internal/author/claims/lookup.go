@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -154,7 +154,7 @@ func (r *Resolver) isKnownRegistry(domain string) (is bool) {
 		return true
 	}
 	_ = r.deps.Store.Upstream().View(func(tx kv.Txn) error { // on error, the caller probes the host
-		for range kv.Keys(tx, mirror.ImageKey+domain+"/", "") {
+		for range kv.Keys(tx, pulled.ImageKey+domain+"/", "") {
 			is = true
 			break
 		}

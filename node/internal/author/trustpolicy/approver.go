@@ -27,8 +27,8 @@ const RuleTrusted = "trusted"
 
 // ThirdPartyImages looks up images that were pulled from upstream registries.
 type ThirdPartyImages interface {
-	// Granted returns the descriptor of blob d if it belongs to an image pulled from the repository name.
-	Granted(name string, d digest.Digest) (image.Descriptor, bool)
+	// Find returns the descriptor of blob d if it belongs to an image pulled from the repository name.
+	Find(name string, d digest.Digest) (image.Descriptor, bool)
 	// IndexesWith returns the indexes pulled from name, HOST/REPO, that contain manifest d.
 	IndexesWith(name string, d digest.Digest) []digest.Digest
 	// ManifestsWith returns the manifests pulled from name that contain the config or layer d.

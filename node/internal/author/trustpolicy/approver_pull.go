@@ -103,7 +103,7 @@ func (ap *Approver) CheckOpen(ctx context.Context, who access.Requester, name st
 // document returns the descriptor of blob d if it is a manifest or an index.
 func (ap *Approver) document(u Use, d digest.Digest) (root image.Descriptor, ok bool) {
 	if u.Outside != "" {
-		root, ok = ap.deps.ThirdParty.Granted(u.Outside, d)
+		root, ok = ap.deps.ThirdParty.Find(u.Outside, d)
 		return root, ok && (image.IsManifest(root.MediaType) || image.IsIndex(root.MediaType))
 	}
 	f, err := ap.deps.Blobs.Open(d)

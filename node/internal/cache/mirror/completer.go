@@ -13,6 +13,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -37,9 +39,9 @@ type Job struct {
 type CompleterDeps struct {
 	Clock   clock.Source
 	Clients *transfers.PullList
-	Grants  *Grants
+	Pulled  *pulled.Index
 	Puller  *Puller
-	Cache   *Cache
+	Cache   *listing.Cache
 	Copier  *Copier
 	// CheckOpen applies the user's rules to a blob.
 	CheckOpen func(ctx context.Context, who access.Requester, name string, d digest.Digest) error
@@ -142,7 +144,7 @@ func (c *Completer) Jobs() (jobs []Job) {
 	for _, e := range all {
 		switch manifests, isFinished := c.review(e); {
 		case !isFinished:
-		case len(manifests) == 0 || !c.deps.Grants.isRecorded(e.name, e.root):
+		case len(manifests) == 0 || !c.deps.Pulled.IsRecorded(e.name, e.root):
 			c.forget(e)
 		default:
 			run := func(ctx context.Context, report func(transfers.Progress)) error {
@@ -234,7 +236,7 @@ func progressTo(report func(transfers.Progress)) func(int64) {
 
 // complete gets the missing blobs of a manifest, unless a member has them all.
 func (c *Completer) complete(ctx context.Context, e *enginePull, m image.Descriptor, onProgress func(int64)) error {
-	holders, err := c.deps.Cache.Holders(ctx, []ImageID{{e.ref.Repository(), m.Digest}})
+	holders, err := c.deps.Cache.Holders(ctx, []listing.ImageID{{e.ref.Repository(), m.Digest}})
 	if err != nil || len(holders.Of[0]) > 0 {
 		return err
 	}
@@ -254,10 +256,10 @@ func (c *Completer) obtainAll(
 	}
 	defer release()
 	for _, blob := range missing {
-		if !c.deps.Grants.isRecorded(e.name, e.root) {
+		if !c.deps.Pulled.IsRecorded(e.name, e.root) {
 			return nil
 		}
-		if p.isKnownPrivate(e.ref) && !p.hasCredentials(who, e.ref) {
+		if p.IsKnownPrivate(e.ref) && !p.hasCredentials(who, e.ref) {
 			err = c.deps.Copier.takeFromAny(ctx, e.ref, blob, onProgress)
 		} else if err = c.deps.CheckOpen(ctx, who, e.name, blob.Digest); err == nil {
 			err = p.obtain(ctx, who, e.name, blob, onProgress)

@@ -12,6 +12,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/signatures"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
@@ -30,17 +34,17 @@ type CopierDeps struct {
 	Clock      clock.Source
 	Net        peers.Network // the peer-to-peer network; nil if the node is offline
 	Pause      peers.Pause
-	Site       *Site
-	Grants     *Grants
+	Site       *site.Site
+	Pulled     *pulled.Index
 	Puller     *Puller
-	Cache      *Cache
-	Signatures *SignatureFinder
+	Cache      *listing.Cache
+	Signatures *signatures.Finder
 }
 
 // A MakeSpace makes sure that need more bytes fit. It evicts only images whose last use was before usedAt.
 type MakeSpace func(ctx context.Context, need int64, usedAt time.Time) error
 
-// A Copier keeps [Config.Copies] copies of the images that the site uses. One member, the planner, asks all others what
+// A Copier keeps [site.Config.Copies] copies of the images that the site uses. One member, the planner, asks all others what
 // they hold, and orders the missing copies. Every member plans until one with a lower ID asks it, so a lost planner is
 // replaced without an election.
 type Copier struct {
@@ -92,7 +96,7 @@ func (c *Copier) orderCopies(ctx context.Context) error {
 		return err
 	}
 	survey, q := copySurvey{me: own}, peers.Encode(copiesRequest{Planner: me})
-	_, err = c.deps.Site.AskMembers(ctx, peers.OpSpread, q, func(from Member, b []byte) error {
+	_, err = c.deps.Site.AskMembers(ctx, peers.OpSpread, q, func(from site.Member, b []byte) error {
 		p, err := peer.Decode(from.Peer)
 		if err == nil {
 			survey[p], err = peers.DecodeMessage[copyInventory](b)
@@ -103,7 +107,7 @@ func (c *Copier) orderCopies(ctx context.Context) error {
 		return err
 	}
 	var g errgroup.Group
-	g.SetLimit(maxRequestsPerHop)
+	g.SetLimit(site.MaxRequestsPerHop)
 	for p, orders := range survey.plan(c.copies) {
 		if p == me {
 			c.accept(orders)

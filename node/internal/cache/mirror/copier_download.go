@@ -13,6 +13,9 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -26,7 +29,7 @@ import (
 func (c *Copier) take(
 	ctx context.Context, o copyOrder, makeSpace MakeSpace, onProgress func(int64),
 ) (heldImage, error) {
-	err := errNoCopy
+	err := site.ErrNoCopy
 	for _, holder := range o.Holders {
 		if errdefs.IsFull(err) {
 			break
@@ -41,7 +44,7 @@ func (c *Copier) take(
 			err = dl.storeImage(ctx, img, makeSpace)
 		}
 		if err == nil {
-			c.deps.Signatures.copyFromMembers(ctx, img.ref.Repository(), img.Root.Digest)
+			c.deps.Signatures.CopyFromMembers(ctx, img.ref.Repository(), img.Root.Digest)
 			return c.keep(ctx, o.Key, makeSpace)
 		}
 	}
@@ -57,18 +60,18 @@ func (c *Copier) keep(ctx context.Context, key string, makeSpace MakeSpace) (hel
 	deps, borrowed := &c.deps.Puller.deps, c.borrowedLayers(m)
 	var need int64
 	for _, b := range borrowed {
-		stored, _ := deps.Blobs.Stat(b.digest) // 0 if it is missing
-		need += b.size - stored
+		stored, _ := deps.Blobs.Stat(b.Digest) // 0 if it is missing
+		need += b.Size - stored
 	}
 	if err := makeSpace(ctx, need, img.LastPull); err != nil {
 		return heldImage{}, err
 	}
 	for _, b := range borrowed {
-		if err := deps.Layers.Keep(ctx, b.digest); err != nil {
+		if err := deps.Layers.Keep(ctx, b.Digest); err != nil {
 			return heldImage{}, fmt.Errorf("copying a layer from containerd's store: %w", errdefs.SpaceError(err))
 		}
 	}
-	return heldImage{img.pulledAs.Name(), img.Root.Digest}, nil
+	return heldImage{img.PulledAs.Name(), img.Root.Digest}, nil
 }
 
 // askHolder connects to holder, and returns its description of the image with this key.
@@ -84,7 +87,7 @@ func (c *Copier) askHolder(ctx context.Context, holder peer.ID, key string) (cop
 	}
 	ref, _ := upstream.ParseRef(d.Name) // validated
 	ref.Tag = ""
-	if copyKey(ImageID{ref.Repository(), d.Root.Digest}, d.Manifest.Digest) != key {
+	if copyKey(listing.ImageID{ref.Repository(), d.Root.Digest}, d.Manifest.Digest) != key {
 		return copiedImage{}, fmt.Errorf("%w: the description of another image", errdefs.ErrMalformed)
 	}
 	err = c.deps.Site.ConnectMember(ctx, holder)
@@ -100,7 +103,7 @@ func (c *Copier) takeFromAny(
 		return err
 	}
 	if !p.mayCopy(ref, blob.Digest) {
-		return errNoCopy
+		return site.ErrNoCopy
 	}
 	for _, holder := range c.deps.Site.Members() {
 		dl := copyDownload{puller: p, ref: ref, holder: holder, onProgress: onProgress}
@@ -108,7 +111,7 @@ func (c *Copier) takeFromAny(
 			return err
 		}
 	}
-	return fmt.Errorf("the node has no login, and %w", errNoCopy)
+	return fmt.Errorf("the node has no login, and %w", site.ErrNoCopy)
 }
 
 // A copyDownload copies blobs of one repository from one member.
@@ -130,7 +133,7 @@ func (dl copyDownload) storeImage(ctx context.Context, img copiedImage, makeSpac
 	storeAll := func(all ...image.Descriptor) error {
 		lease.Add(digestsOf(all)...)
 		missing := slices.DeleteFunc(all, func(b image.Descriptor) bool {
-			return image.IsForeign(b.MediaType) || p.deps.Site.hasForCopy(dl.ref.Repository(), b.Digest, b.Size)
+			return image.IsForeign(b.MediaType) || p.deps.Site.HasForCopy(dl.ref.Repository(), b.Digest, b.Size)
 		})
 		for i, blob := range missing { // pulls may take the space meanwhile
 			if err := makeSpace(ctx, p.spaceFor(missing[i:]), img.timeOf(p.deps.Clock, img.Age)); err != nil {
@@ -159,7 +162,7 @@ func (dl copyDownload) storeBlob(ctx context.Context, blob image.Descriptor) err
 		return p.deps.Blobs.Put(ctx, blob.Digest, 0, bytes.NewReader(nil))
 	}
 	var from int64
-	if p.hasBytes(blob) && !isDocument(blob) {
+	if p.hasBytes(blob) && !pulled.IsDocument(blob) {
 		from = blob.Size
 	}
 	origin, err := p.deps.Site.Copy(ctx, dl.holder, dl.ref.Repository(), blob, from, func(r io.ReadCloser) (err error) {
@@ -167,7 +170,7 @@ func (dl copyDownload) storeBlob(ctx context.Context, blob image.Descriptor) err
 		case from == 0:
 			body := io.TeeReader(yieldingReader{r, p.deps.Transfers}, transfers.ProgressWriter(dl.onProgress))
 			err = p.deps.Blobs.Put(ctx, blob.Digest, blob.Size, body)
-		case !p.hasLayer(blob):
+		case !p.HasLayer(blob):
 			err = p.deps.Layers.Link(blob.Digest, blob.Size)
 		}
 		return errdefs.SpaceError(err)

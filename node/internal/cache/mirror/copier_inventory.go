@@ -8,6 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 )
@@ -34,9 +35,9 @@ func (c *Copier) inventory() (copyInventory, error) {
 	for _, img := range all {
 		for _, m := range c.manifestsOf(img) {
 			if len(held) < maxCopyKeys && c.isOffered(img, m) {
-				key := copyKey(img.ID(), m.digest)
+				key := copyKey(img.ID(), m.Digest)
 				a.Held[key] = copyAge(c.deps.Clock.Now(), img.LastPull)
-				held[key] = heldImage{img.pulledAs.Name(), img.Root.Digest}
+				held[key] = heldImage{img.PulledAs.Name(), img.Root.Digest}
 				if len(c.borrowedLayers(m)) > 0 {
 					a.Borrowed[key] = true
 				}
@@ -53,7 +54,7 @@ func (c *Copier) updateDeclined(held map[string]heldImage) map[string]int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for key, was := range c.had {
-		if _, ok := held[key]; !ok && !c.deps.Grants.isRecorded(was.name, was.root) {
+		if _, ok := held[key]; !ok && !c.deps.Pulled.IsRecorded(was.name, was.root) {
 			c.decline(key, declinedCopy{period: copyWindow, endsWithUse: true})
 			delete(c.had, key)
 		}
@@ -74,53 +75,53 @@ func (c *Copier) updateDeclined(held map[string]heldImage) map[string]int64 {
 }
 
 // manifestsOf returns the manifests of img's platforms, stored or not.
-func (c *Copier) manifestsOf(img CachedImage) []listedBlob {
-	if root := listedBlobOf(img.Root); root.isManifest {
-		return []listedBlob{root}
+func (c *Copier) manifestsOf(img listing.CachedImage) []listing.Blob {
+	if root := listing.BlobOf(img.Root); root.IsManifest {
+		return []listing.Blob{root}
 	}
-	listed, _ := c.deps.Cache.outline(img.Root.Digest)
-	return slices.DeleteFunc(slices.Clone(listed), func(m listedBlob) bool { return !m.isManifest || m.isAttestation })
+	listed, _ := c.deps.Cache.Outline(img.Root.Digest)
+	return slices.DeleteFunc(slices.Clone(listed), func(m listing.Blob) bool { return !m.IsManifest || m.IsAttestation })
 }
 
 // isOffered reports whether a member could copy all of img's platform m from this node.
-func (c *Copier) isOffered(img CachedImage, m listedBlob) bool {
+func (c *Copier) isOffered(img listing.CachedImage, m listing.Blob) bool {
 	// A private repository may have only public blobs. Its name and tags are private all the same.
 	if img.Private && !c.deps.Puller.deps.Waivers.Opens(img.Repository) {
 		return false
 	}
-	isMissing := func(b listedBlob) bool {
-		return !c.deps.Site.hasForCopy(img.Repository, b.digest, b.size)
+	isMissing := func(b listing.Blob) bool {
+		return !c.deps.Site.HasForCopy(img.Repository, b.Digest, b.Size)
 	}
-	if isMissing(m) || isMissing(listedBlobOf(img.Root)) || !c.deps.Puller.mayCopy(img.pulledAs, img.Root.Digest) {
+	if isMissing(m) || isMissing(listing.BlobOf(img.Root)) || !c.deps.Puller.mayCopy(img.PulledAs, img.Root.Digest) {
 		return false
 	}
-	listed, ok := c.deps.Cache.outline(m.digest)
+	listed, ok := c.deps.Cache.Outline(m.Digest)
 	return ok && !slices.ContainsFunc(listed, isMissing)
 }
 
 // borrowedLayers returns the layers of manifest m that only containerd stores, or may soon.
-func (c *Copier) borrowedLayers(m listedBlob) []listedBlob {
+func (c *Copier) borrowedLayers(m listing.Blob) []listing.Blob {
 	layers := c.deps.Puller.deps.Layers
 	if !layers.IsEnabled() {
 		return nil
 	}
-	listed, _ := c.deps.Cache.outline(m.digest)
-	return slices.DeleteFunc(slices.Clone(listed), func(b listedBlob) bool {
-		return b.size < contentstore.MinSize || layers.IsKept(b.digest)
+	listed, _ := c.deps.Cache.Outline(m.Digest)
+	return slices.DeleteFunc(slices.Clone(listed), func(b listing.Blob) bool {
+		return b.Size < contentstore.MinSize || layers.IsKept(b.Digest)
 	})
 }
 
 // find returns the offered image with this key, and its manifest.
-func (c *Copier) find(key string) (CachedImage, listedBlob, error) {
+func (c *Copier) find(key string) (listing.CachedImage, listing.Blob, error) {
 	all, err := c.deps.Cache.List()
 	for _, img := range all {
 		for _, m := range c.manifestsOf(img) {
-			if copyKey(img.ID(), m.digest) == key && c.isOffered(img, m) {
+			if copyKey(img.ID(), m.Digest) == key && c.isOffered(img, m) {
 				return img, m, nil
 			}
 		}
 	}
-	return CachedImage{}, listedBlob{}, cmp.Or(err, errdefs.ErrNotFound)
+	return listing.CachedImage{}, listing.Blob{}, cmp.Or(err, errdefs.ErrNotFound)
 }
 
 // describe returns what a member needs to copy the image with this key.
@@ -129,5 +130,5 @@ func (c *Copier) describe(key string) (copyDescription, error) {
 	if err != nil {
 		return copyDescription{}, err
 	}
-	return c.deps.Puller.describeCopy(img, m.digest), nil
+	return c.deps.Puller.describeCopy(img, m.Digest), nil
 }

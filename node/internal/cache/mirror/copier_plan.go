@@ -8,6 +8,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 )
 
@@ -15,7 +16,7 @@ const (
 	// copyWindow is how long after its last use an image gets copies.
 	copyWindow = 7 * 24 * time.Hour
 	// copyAgeSlack is by how much the ages of one use can differ between the responses of a fan-out.
-	copyAgeSlack = MaxFanoutTime
+	copyAgeSlack = site.MaxFanoutTime
 )
 
 // A copySurvey has the inventory of each member that responded.

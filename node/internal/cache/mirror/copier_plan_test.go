@@ -6,8 +6,10 @@ import (
 	"testing"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -50,8 +52,8 @@ func TestCopyPlan(t *testing.T) {
 }
 
 func FuzzCopyMessages(f *testing.F) {
-	root := `{"mediaType":"` + image.MediaTypeDockerManifest + `","digest":"` + aDigest + `","size":9}`
-	key := copyKey(ImageID{}, aDigest)
+	root := `{"mediaType":"` + image.MediaTypeDockerManifest + `","digest":"` + digest.FromString("") + `","size":9}`
+	key := copyKey(listing.ImageID{}, digest.FromString(""))
 	f.Add([]byte(`{"name":"quay.io/org/app","root":` + root + `,"manifest":` + root + `,"tags":[{"tag":"1"}]}`))
 	f.Add([]byte(`{"takes":true,"held":{"` + key + `":5},"take":[{"key":"` + key + `"}]}`))
 	f.Fuzz(func(t *testing.T, b []byte) {

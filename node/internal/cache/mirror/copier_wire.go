@@ -10,6 +10,10 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -47,7 +51,7 @@ type (
 		Manifest   image.Descriptor `json:"manifest"` // Root, or one that it lists
 		Age        int64            `json:"age"`
 		Restricted bool             `json:"restricted,omitempty"`
-		Tags       []copiedTag      `json:"tags,omitempty"`
+		Tags       []tags.Copy      `json:"tags,omitempty"`
 	}
 )
 
@@ -74,30 +78,30 @@ func (a copyInventory) Validate() error {
 			}
 		}
 	}
-	return checkZone(a.Zone)
+	return site.CheckZone(a.Zone)
 }
 
 func (d copyDescription) Validate() error {
-	isBad := func(t copiedTag) bool {
+	isBad := func(t tags.Copy) bool {
 		ref, err := upstream.ParseRef(d.Name + ":" + t.Tag)
 		return err != nil || ref.Name() != d.Name || ref.Tag != t.Tag || !isCopyAge(t.Age) || !isCopyAge(t.Slack)
 	}
-	if isBad(copiedTag{Tag: image.DefaultTag, Age: d.Age}) ||
-		len(d.Tags) > maxMemberTags || slices.ContainsFunc(d.Tags, isBad) ||
-		!isDocument(d.Root) || !image.IsManifest(d.Manifest.MediaType) ||
+	if isBad(tags.Copy{Tag: image.DefaultTag, Age: d.Age}) ||
+		len(d.Tags) > listing.MaxMemberTags || slices.ContainsFunc(d.Tags, isBad) ||
+		!pulled.IsDocument(d.Root) || !image.IsManifest(d.Manifest.MediaType) ||
 		max(d.Root.Size, d.Manifest.Size) > image.MaxManifest {
 		return errors.New("invalid description of a copy")
 	}
 	return errors.Join(image.CheckDescriptor(d.Root), image.CheckDescriptor(d.Manifest))
 }
 
-func isCopyAge(age int64) bool { return age >= 0 && age <= maxAge.Milliseconds() }
+func isCopyAge(age int64) bool { return age >= 0 && age <= tags.MaxAge.Milliseconds() }
 
 // copyAge returns the age of t, rounded up.
 func copyAge(now, t time.Time) int64 {
-	return (min(now.Sub(t).Abs(), maxAge) + time.Millisecond - 1).Milliseconds()
+	return (min(now.Sub(t).Abs(), tags.MaxAge) + time.Millisecond - 1).Milliseconds()
 }
 
-func copyKey(id ImageID, manifest digest.Digest) string {
-	return ImageID{Repository: id.key(), Digest: manifest}.key()
+func copyKey(id listing.ImageID, manifest digest.Digest) string {
+	return listing.ImageID{Repository: id.Key(), Digest: manifest}.Key()
 }

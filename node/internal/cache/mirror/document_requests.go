@@ -29,7 +29,7 @@ func (doc fetchedDocument) isFromNamedRepository() bool {
 
 // requestDocument downloads a manifest or index from ref's registry on behalf of who.
 func (p *Puller) requestDocument(ctx context.Context, who access.Requester, ref upstream.Ref) (fetchedDocument, error) {
-	if !who.Identity().Node && !p.isKnownPrivate(ref) && p.hasLogin(ref) {
+	if !who.Identity().Node && !p.IsKnownPrivate(ref) && p.HasLogin(ref) {
 		doc, err := p.requestPublicDocument(ctx, ref)
 		if err == nil {
 			return doc, nil
@@ -82,7 +82,7 @@ func (p *Puller) getDocument(
 		return doc, err
 	}
 	if sent == 0 {
-		p.forgetPrivate(ref)
+		p.ForgetPrivate(ref)
 	}
 	p.countUpstream(ref, doc.Size)
 	doc.origin, doc.sent = access.OriginOf(ctx, p.deps.Registries, ref, sent), sent

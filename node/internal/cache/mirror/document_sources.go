@@ -6,6 +6,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -16,7 +18,7 @@ const joinPause = 250 * time.Millisecond
 // fetchByDigest tries nearby nodes before the registry. If the registry fails or stays silent, it asks nearby nodes
 // again, including slow and unresponsive ones.
 func (p *Puller) fetchByDigest(
-	ctx context.Context, who access.Requester, ref upstream.Ref, want *Want,
+	ctx context.Context, who access.Requester, ref upstream.Ref, want *site.Want,
 ) (fetchedDocument, error) {
 	near, found := p.documentFromNeighbours(ctx, ref, want)
 	if found {
@@ -28,19 +30,19 @@ func (p *Puller) fetchByDigest(
 		near, found = p.documentFromNeighbours(ctx, ref, want)
 		return found
 	}
-	waiting, stop := cancelWhen(ctx, errRegistrySilent, p.searchInterval(ref), func(ctx context.Context) bool {
+	waiting, stop := cancelWhen(ctx, tags.ErrRegistrySilent, p.searchInterval(ref), func(ctx context.Context) bool {
 		return askAll(ctx, true)
 	})
 	doc, err := p.fetchDocumentHedged(waiting, who, ref)
 	stop()
-	if err == nil || access.IsRefusal(err) && !p.tags.isPartOfOutage(ref, err) {
+	if err == nil || access.IsRefusal(err) && !p.tags.IsPartOfOutage(ref, err) {
 		return doc, err
 	}
 	if !found {
 		// Release the members that wait for this node, and ask with a Want that they cannot see. Otherwise this node
 		// could elect one of them, and each would wait for the other.
 		want = want.Withdraw()
-		for !askAll(ctx, upstream.IsAway(err)) && p.deps.Site.isJoining() && retry.Sleep(ctx, joinPause) {
+		for !askAll(ctx, upstream.IsAway(err)) && p.deps.Site.IsJoining() && retry.Sleep(ctx, joinPause) {
 		}
 	}
 	if found {
@@ -50,8 +52,8 @@ func (p *Puller) fetchByDigest(
 }
 
 // documentFromNeighbours downloads and verifies the manifest or index ref.Digest.
-func (p *Puller) documentFromNeighbours(ctx context.Context, ref upstream.Ref, want *Want) (fetchedDocument, bool) {
-	b, origin := want.readDocument(ctx)
+func (p *Puller) documentFromNeighbours(ctx context.Context, ref upstream.Ref, want *site.Want) (fetchedDocument, bool) {
+	b, origin := want.ReadDocument(ctx)
 	d, err := describeDocument(ref.Digest, b)
 	if err != nil {
 		return fetchedDocument{}, false

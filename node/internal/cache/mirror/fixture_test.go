@@ -6,6 +6,9 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
@@ -15,7 +18,6 @@ import (
 type fixture struct {
 	*authorlogtest.Logs
 	Puller *Puller
-	Sharer *Sharer
 }
 
 func newFixture(t testing.TB) fixture {
@@ -33,21 +35,21 @@ func newFixture(t testing.TB) fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	grants := NewGrants(GrantsDeps{
+	index := pulled.NewIndex(pulled.Deps{
 		Store:  l.Store,
 		Blobs:  l.Blobs,
 		Blocks: l.Validator.Blocks,
 		Seeder: seeder,
 	}, log)
 	layers := contentstore.NewOverlay("", l.Blobs, nil, log)
-	site, err := NewSite(Config{}, SiteDeps{
+	neighbours, err := site.New(site.Config{}, site.Deps{
 		Store:     l.Store,
 		Blobs:     l.Blobs,
 		Layers:    layers,
 		Ledger:    l.Ledger,
 		Transfers: l.Transfers,
 		Seeder:    seeder,
-		Grants:    grants,
+		Pulled:    index,
 	}, log)
 	if err != nil {
 		t.Fatal(err)
@@ -63,28 +65,13 @@ func newFixture(t testing.TB) fixture {
 		Transfers:  l.Transfers,
 		Catalog:    l.Catalog,
 		Seeder:     seeder,
-		Grants:     grants,
-		Site:       site,
-		Answers:    LoadAnswers(l.Store.Upstream(), time.Now, log),
-		Waivers:    site.deps.Waivers,
+		Pulled:     index,
+		Site:       neighbours,
+		Answers:    tags.LoadAnswers(l.Store.Upstream(), time.Now, log),
+		Waivers:    tags.NewWaivers(nil, tags.WaiversDeps{}),
 		Restricted: new(access.Repositories),
 	}, log)
-	return fixture{l, puller, NewSharer(SharerDeps{
-		Me:        l.Me,
-		Store:     l.Store,
-		Blobs:     l.Blobs,
-		Layers:    layers,
-		Ledger:    l.Ledger,
-		Transfers: l.Transfers,
-		Catalog:   l.Catalog,
-		Signer:    l.Signer,
-		Seeder:    seeder,
-		Grants:    grants,
-		Puller:    puller,
-	}, log)}
+	return fixture{l, puller}
 }
 
-var (
-	local        = access.As(access.Local)
-	publicOrigin = access.Origin{Source: access.FromRegistry, Scope: access.Public, Repository: "registry.example/app"}
-)
+var local = access.As(access.Local)

@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -132,7 +133,7 @@ func (l *layerDownload) claimPartial(ctx context.Context) error {
 	if info, err := os.Stat(path); err == nil && info.Size() > 0 {
 		o, ok := x.origins.OfPartial(d)
 		// If the blob has an origin, the file is not an earlier version's: a power cut may have undone its move.
-		if !ok && !x.hasOrigin(d) && l.who.Role == access.Local && len(x.deps.Restricted.All()) == 0 {
+		if !ok && !x.HasOrigin(d) && l.who.Role == access.Local && len(x.deps.Restricted.All()) == 0 {
 			o = access.Origin{Source: access.FromOldVersion, Scope: access.NodeLogin, Repository: l.ref.Repository()}
 			return l.addOrigin(o)
 		}
@@ -159,7 +160,7 @@ func (l *layerDownload) isHeldUp() bool {
 }
 
 // download fills the partial file, and moves it into the store.
-func (l *layerDownload) download(ctx context.Context, want *Want) error {
+func (l *layerDownload) download(ctx context.Context, want *site.Want) error {
 	if l.desc.Size == 0 {
 		if err := l.puller.deps.Blobs.Put(ctx, l.desc.Digest, 0, bytes.NewReader(nil)); err != nil {
 			return err
@@ -181,7 +182,7 @@ func (l *layerDownload) download(ctx context.Context, want *Want) error {
 		swarm:       &swarmFinder{blobRequest: l.blobRequest, SourceHooks: hooks, want: want},
 	}
 	job := blobfetch.Job{Range: blobfetch.Range{To: l.desc.Size}, Store: layerStore{file, l}, Saved: saved}
-	job.Holder = sources.neighbours.holder
+	job.Holder = sources.neighbours.Holder
 	if err := sources.run(ctx, job); err != nil {
 		_ = file.Close() // at worst, a later download resumes earlier
 		return err
@@ -212,7 +213,7 @@ type layerStore struct {
 
 func (s layerStore) Demand() blobfetch.Demand {
 	d, l, deps := s.PartialStore.Demand(), s.download, &s.download.puller.deps
-	d.Background, d.IsRelayed = l.background.Load(), deps.Site.isUploading(l.desc.Digest)
+	d.Background, d.IsRelayed = l.background.Load(), deps.Site.IsUploading(l.desc.Digest)
 	if deps.Transfers.ReadPriority.MustYield(l.desc.Digest) && len(d.Readers) == 0 {
 		d.Background, d.Preempted, d.MaxRate = true, true, mountedRate
 	} else if d.Background && deps.Transfers.PullList.HasActiveClients() {
@@ -233,7 +234,7 @@ func (p *Puller) holdIfReleased(ctx context.Context, name string, d digest.Diges
 	if p.deps.Net == nil {
 		return
 	}
-	for _, root := range p.deps.Grants.imagesWith(name, d) {
+	for _, root := range p.deps.Pulled.ImagesWith(name, d) {
 		records, err := p.deps.Index.ByDigest(root.Digest)
 		if err != nil || len(records) == 0 {
 			continue
@@ -265,7 +266,7 @@ func covers(img *image.Image, d digest.Digest) bool {
 
 func (p *Puller) isComplete(img *image.Image) bool {
 	for _, b := range img.Blobs {
-		if !p.isStored(b.Descriptor) {
+		if !p.IsStored(b.Descriptor) {
 			return false
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/registrytest"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -25,11 +26,11 @@ func TestWrongBytesDoNotAdoptAStoredBlob(t *testing.T) {
 	}
 	l := &layerDownload{blobRequest: blobRequest{puller: f.Puller, desc: blob}}
 	l.transfer, l.partial = l.beginTransfer(false), f.Transfers.PartialBlobs.Acquire(blob.Digest, blob.Size)
-	r, client := newRegistry(t), upstream.New(upstream.Config{})
+	r, client := registrytest.New(t), upstream.New(upstream.Config{})
 	defer client.Close()
-	r.blobs[blob.Digest.String()] = make([]byte, blob.Size)
+	r.Blobs[blob.Digest.String()] = make([]byte, blob.Size)
 	f.Puller.deps.Registries = access.RegistriesOf(client)
-	l.ref = upstream.Ref{Host: r.host, Repo: "org/app", Digest: blob.Digest}
+	l.ref = upstream.Ref{Host: r.Host, Repo: "org/app", Digest: blob.Digest}
 	want := f.Puller.deps.Site.Want(blob, f.Puller.termsFor(local, l.ref, blob), l.partial)
 	if err := l.download(t.Context(), want); !errors.Is(err, blobs.ErrDigestMismatch) {
 		t.Errorf("a file of zeros: got %v, want %v", err, blobs.ErrDigestMismatch)

@@ -28,7 +28,7 @@ type layerProbe struct {
 	close    context.CancelFunc
 }
 
-// probeRegistry checks that ref's registry serves layer l. It returns errRegistrySilent if the registry takes long to
+// probeRegistry checks that ref's registry serves layer l. It returns ErrRegistrySilent if the registry takes long to
 // respond and another node has l.
 func (p *Puller) probeRegistry(
 	ctx context.Context, who access.Requester, ref upstream.Ref, l, config image.Descriptor,

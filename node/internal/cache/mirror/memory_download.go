@@ -8,6 +8,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/cache/relay"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -16,13 +18,13 @@ import (
 type memoryDownload struct {
 	blobRequest
 	window   *blobfetch.Window
-	relay    *memoryRelay
+	relay    *relay.Relay
 	reserved int64        // bytes of windowBudget
 	unseen   atomic.Int64 // see checkedSource
 	cancel   context.CancelFunc
 	running  sync.WaitGroup
 
-	offer *Want // set if neighbours can follow; run clears it after a failure
+	offer *site.Want // set if neighbours can follow; run clears it after a failure
 }
 
 // startInMemory starts the download of the range wanted. Its sources depend on what can be verified in time:
@@ -35,11 +37,11 @@ type memoryDownload struct {
 // If the registry is down, a blob that is not stored can come from any neighbour or seeder; see checkedSource.
 func (q blobRequest) startInMemory(ctx context.Context, wanted blobfetch.Range) *memoryDownload {
 	p, size, m := q.puller, q.desc.Size, &memoryDownload{blobRequest: q}
-	asksNeighbours, isWhole := !p.hasLayer(q.desc), wanted.Len() == size
+	asksNeighbours, isWhole := !p.HasLayer(q.desc), wanted.Len() == size
 	job := blobfetch.Job{Size: size, Range: wanted, Window: blobfetch.MinWindow}
-	if isWhole || asksNeighbours && size <= maxWindow && p.neighboursStore(ctx, q.who, q.ref, q.desc) {
-		if n := min(size, maxWindow); n > job.Window {
-			if ok := p.windows.reserve(n); ok {
+	if isWhole || asksNeighbours && size <= relay.MaxWindow && p.neighboursStore(ctx, q.who, q.ref, q.desc) {
+		if n := min(size, relay.MaxWindow); n > job.Window {
+			if ok := p.windows.Reserve(n); ok {
 				m.reserved, job.Window = n, n
 			}
 		}
@@ -48,7 +50,7 @@ func (q blobRequest) startInMemory(ctx context.Context, wanted blobfetch.Range) 
 		}
 	}
 	m.window = blobfetch.NewWindow(job, wanted)
-	m.relay = newMemoryRelay(job, m.window, q.openIngest)
+	m.relay = relay.New(job, m.window, q.openIngest)
 	job.Store = m.relay
 	ctx, m.cancel = context.WithCancel(ctx)
 	m.running.Go(func() { m.window.Finish(m.run(ctx, job, asksNeighbours, isWhole)) })
@@ -63,28 +65,28 @@ func (m *memoryDownload) run(ctx context.Context, job blobfetch.Job, asksNeighbo
 	transfer := m.beginTransfer(m.pull != nil)
 	var why notes
 	defer func() { transfer.End(why.String(), nil) }() // the client's read decides whether the pull has failed
-	hooks := transfers.SourceHooks{AddOrigin: m.relay.addOrigin, Note: why.add, Stats: transfer}
+	hooks := transfers.SourceHooks{AddOrigin: m.relay.AddOrigin, Note: why.add, Stats: transfer}
 	s := &blobSources{blobRequest: m.blobRequest, SourceHooks: hooks}
 	if asksNeighbours {
 		s.addPeersInMemory(ctx, job, &m.unseen)
 	}
 	if mayOffer && s.neighbours != nil {
-		if ok := s.neighbours.want.offerFrom(m.relay); ok {
-			m.offer, s.swarm.want = s.neighbours.want, s.neighbours.want
+		if ok := s.neighbours.Want.OfferFrom(m.relay); ok {
+			m.offer, s.swarm.want = s.neighbours.Want, s.neighbours.Want
 		}
 	}
 	err := s.run(ctx, job)
 	if err == nil && job.Range.Len() == job.Size {
-		m.recordVerified(m.relay.originOr(access.Origin{}))
+		m.recordVerified(m.relay.OriginOr(access.Origin{}))
 	}
 	switch {
 	case m.offer == nil:
 	case err == nil:
-		m.offer.markVerified()
+		m.offer.MarkVerified()
 	default:
 		m.offer.End()
 		m.offer = nil
-		m.relay.stop()
+		m.relay.Stop()
 	}
 	return explainDenial(m.who, m.ref.Name(), err)
 }
@@ -94,17 +96,17 @@ func (m *memoryDownload) close() {
 	m.cancel()
 	m.running.Wait()
 	if m.offer == nil {
-		m.puller.windows.release(m.reserved)
+		m.puller.windows.Release(m.reserved)
 		return
 	}
-	m.puller.windows.linger(m.relay, m.reserved, m.offer.End)
+	m.puller.windows.Linger(m.relay, m.reserved, m.offer.End)
 }
 
 // recordVerified records that origin has sent the whole blob. That proves a stored copy, and also the one that
 // containerd is about to commit. The client does not wait until that link is saved.
 func (q blobRequest) recordVerified(origin access.Origin) {
 	p, d := q.puller, q.desc.Digest
-	if p.hasLayer(q.desc) {
+	if p.HasLayer(q.desc) {
 		p.addOrigin(d, origin)
 		return
 	}
@@ -124,7 +126,7 @@ func (q blobRequest) recordVerified(origin access.Origin) {
 func (s *blobSources) addPeersInMemory(ctx context.Context, job blobfetch.Job, unseen *atomic.Int64) {
 	p, isWhole := s.puller, job.Range.Len() == job.Size
 	q := s.blobRequest // a Want outlives the download, so it must not keep s and its window alive
-	neighbours := func(membersOnly bool) *neighbourFinder {
+	neighbours := func(membersOnly bool) *site.Finder {
 		accepts := func(o access.Origin) bool { return p.readCheck(ctx, q.who, q.ref, q.desc).Arriving(o) }
 		return p.deps.Site.WantInMemory(s.desc, p.termsFor(s.who, s.ref, s.desc), membersOnly, accepts).Finder(s.SourceHooks)
 	}

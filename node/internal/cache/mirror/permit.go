@@ -11,6 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -20,9 +22,9 @@ import (
 //
 // A member that wants a layer uses its own login to request the layer's manifest, and sends the permit to each member
 // that it asks. These then serve it that one blob, if they got it from the same repository. Otherwise they ask for a
-// [sample]. Before it accepts their bytes, it confirms the permit: the registry must serve it one byte of the layer.
+// [site.Sample]. Before it accepts their bytes, it confirms the permit: the registry must serve it one byte of the layer.
 //
-// While the registry is unreachable, a permit stays valid for [Config.LoginValid], unless a refusal has withdrawn it.
+// While the registry is unreachable, a permit stays valid for [site.Config.LoginValid], unless a refusal has withdrawn it.
 // Permits are stored in the bucket store.Upstream:
 //
 //	permit/HOST/REPO@sha256:…   -> when the registry served this manifest or index to this node's login
@@ -55,32 +57,32 @@ type blobAccess struct {
 }
 
 // termsFor returns the terms on which neighbours are asked for a blob of ref's repository on behalf of who.
-func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Descriptor) terms {
+func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Descriptor) site.Terms {
 	ref.Tag, ref.Digest = "", blob.Digest
-	t := terms{
-		expected:   access.Origin{Source: access.FromRegistry, Scope: access.Public, Repository: ref.Repository()},
-		mayWaive:   who.Role == access.Local,
-		takeSample: func(ctx context.Context) (*sample, error) { return p.takeSample(ctx, who, ref, blob) },
+	t := site.Terms{
+		Expected:   access.Origin{Source: access.FromRegistry, Scope: access.Public, Repository: ref.Repository()},
+		MayWaive:   who.Role == access.Local,
+		TakeSample: func(ctx context.Context) (*site.Sample, error) { return p.takeSample(ctx, who, ref, blob) },
 	}
-	if isDocument(blob) && who.Identity().Node && p.isKnownPrivate(ref) ||
-		!isDocument(blob) && p.expectsLogin(who, ref, blob.Digest) {
-		t.expected = loginOrigin(who, ref)
+	if pulled.IsDocument(blob) && who.Identity().Node && p.IsKnownPrivate(ref) ||
+		!pulled.IsDocument(blob) && p.expectsLogin(who, ref, blob.Digest) {
+		t.Expected = loginOrigin(who, ref)
 	}
-	t.authorize = func(ctx context.Context, upstreamDown bool, scope neighbourScope) (offer *permitOffer, ok bool) {
-		q := blobAccess{blob, isDocument(blob), upstreamDown || p.isUnreachable(ref)}
+	t.Authorize = func(ctx context.Context, upstreamDown bool, scope site.Scope) (offer *site.Permit, ok bool) {
+		q := blobAccess{blob, pulled.IsDocument(blob), upstreamDown || p.isUnreachable(ref)}
 		switch {
 		case p.deps.Registries == nil || p.deps.Registries.IsPrivate(ref):
 			return nil, false
 		case !p.deps.Site.HasMembers(scope):
-			return nil, !t.expected.NeedsLogin()
+			return nil, !t.Expected.NeedsLogin()
 		case who.Login.IsFor(ref.Repository()) || who.Approved || p.deps.Restricted.Has(ref):
 			offer = p.approvalPermit(ctx, who, ref, q)
-		case p.usesNodePermits(who, ref) && (t.expected.NeedsLogin() || q.upstreamDown):
+		case p.usesNodePermits(who, ref) && (t.Expected.NeedsLogin() || q.upstreamDown):
 			offer = p.offerPermit(ctx, ref, q)
 		}
-		hasFailed := scope == allNeighbours || p.deps.Waivers.IsDown(ref)
-		return offer, offer != nil || !t.expected.NeedsLogin() || !q.isDocument ||
-			hasFailed && p.deps.Waivers.concern(who, ref)
+		hasFailed := scope == site.AllNeighbours || p.deps.Waivers.IsDown(ref)
+		return offer, offer != nil || !t.Expected.NeedsLogin() || !q.isDocument ||
+			hasFailed && p.deps.Waivers.Concern(who, ref)
 	}
 	return t
 }
@@ -88,13 +90,13 @@ func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Des
 // approvalPermit returns a permit for the layer or config in q, or nil unless the registry approves who's login.
 func (p *Puller) approvalPermit(
 	ctx context.Context, who access.Requester, ref upstream.Ref, q blobAccess,
-) *permitOffer {
+) *site.Permit {
 	if q.isDocument || !p.hasCredentials(who, ref) {
 		return nil
 	}
-	offer := NewPermit(ref.Name(), ref.Digest, 0, loginOrigin(who, ref))
-	confirm := func(ctx context.Context) *permitOffer {
-		if err := p.tags.approve(ctx, who, ref, access.ReadBlob, p.deps.Waivers.IsDown(ref)); err != nil {
+	offer := site.NewPermit(ref.Name(), ref.Digest, 0, loginOrigin(who, ref))
+	confirm := func(ctx context.Context) *site.Permit {
+		if err := p.tags.Approve(ctx, who, ref, access.ReadBlob, p.deps.Waivers.IsDown(ref)); err != nil {
 			p.log.Debug("no permit for a blob behind a login", "ref", ref, "err", err)
 			return nil
 		}
@@ -103,17 +105,17 @@ func (p *Puller) approvalPermit(
 	if q.upstreamDown {
 		return confirm(ctx)
 	}
-	return offer.pending(confirm)
+	return offer.Pending(confirm)
 }
 
 // usesNodePermits reports whether members serve ref's blobs to who on the strength of this node's own login. Restricted
 // repositories have their own checks.
 func (p *Puller) usesNodePermits(who access.Requester, ref upstream.Ref) bool {
-	return p.deps.Site.HasSecret() && access.IsNode(who, ref) && !p.deps.Restricted.Has(ref) && p.hasLogin(ref)
+	return p.deps.Site.HasSecret() && access.IsNode(who, ref) && !p.deps.Restricted.Has(ref) && p.HasLogin(ref)
 }
 
 // offerPermit returns a permit for the blob in q, or nil unless the registry lets this node read it.
-func (p *Puller) offerPermit(ctx context.Context, ref upstream.Ref, q blobAccess) *permitOffer {
+func (p *Puller) offerPermit(ctx context.Context, ref upstream.Ref, q blobAccess) *site.Permit {
 	if q.isDocument && !q.upstreamDown {
 		return nil // checking access costs as much as downloading the manifest
 	}
@@ -122,8 +124,8 @@ func (p *Puller) offerPermit(ctx context.Context, ref upstream.Ref, q blobAccess
 		p.log.Debug("no permit for an image behind a login", "ref", ref, "digest", q.blob.Digest, "err", err)
 		return nil
 	}
-	offer := NewPermit(ref.Name(), q.blob.Digest, p.permitAge(got), loginOrigin(access.As(access.Local), ref))
-	confirm := func(ctx context.Context) *permitOffer {
+	offer := site.NewPermit(ref.Name(), q.blob.Digest, p.permitAge(got), loginOrigin(access.As(access.Local), ref))
+	confirm := func(ctx context.Context) *site.Permit {
 		var isApproved bool
 		var err error
 		if !q.upstreamDown {
@@ -133,13 +135,13 @@ func (p *Puller) offerPermit(ctx context.Context, ref upstream.Ref, q blobAccess
 			p.log.Debug("no permit for a blob behind a login", "ref", ref, "digest", q.blob.Digest, "err", err)
 			return nil
 		}
-		offer.isOnlyListed = !isApproved
+		offer.IsOnlyListed = !isApproved
 		return offer
 	}
 	if q.upstreamDown || p.isWithdrawn(ref, q.blob.Digest) {
 		return confirm(ctx)
 	}
-	return offer.pending(confirm)
+	return offer.Pending(confirm)
 }
 
 var errNoPermit = errors.New("the registry has not recently granted this node access to the image")
@@ -187,7 +189,7 @@ func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) 
 func (p *Puller) candidatePermits(ref upstream.Ref, q blobAccess) (all []permit) {
 	add := func(root digest.Digest) {
 		a := permit{root, p.permittedAt(ref, root)}
-		for _, index := range p.deps.Grants.IndexesWith(ref.Name(), root) {
+		for _, index := range p.deps.Pulled.IndexesWith(ref.Name(), root) {
 			if at := p.permittedAt(ref, index); at.After(a.at) {
 				a.at = at
 			}
@@ -198,7 +200,7 @@ func (p *Puller) candidatePermits(ref upstream.Ref, q blobAccess) (all []permit)
 		add(q.blob.Digest)
 		return all
 	}
-	for _, m := range p.deps.Grants.ManifestsWith(ref.Name(), q.blob.Digest) {
+	for _, m := range p.deps.Pulled.ManifestsWith(ref.Name(), q.blob.Digest) {
 		add(m.Digest)
 	}
 	slices.SortStableFunc(all, func(a, b permit) int { return b.at.Compare(a.at) })

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
@@ -21,7 +22,7 @@ import (
 //
 //	consent/HOST/REPO@sha256:…   -> when the registry let a client's login read this layer
 //
-// For [Config.LoginValid], a consent stands in for that login's permit. Only the downloads of mounted layers use it,
+// For [site.Config.LoginValid], a consent stands in for that login's permit. Only the downloads of mounted layers use it,
 // and their bytes get the origin that the login would have given them.
 const consentKey = "consent/"
 
@@ -30,8 +31,8 @@ func consentKeyOf(ref upstream.Ref) string {
 }
 
 // saveConsent records permit, which may be nil, if the terms t for the layer ref expect a client's login.
-func (p *Puller) saveConsent(ref upstream.Ref, t terms, permit *permitOffer) error {
-	if permit == nil || t.expected.Scope != access.ClientLogin {
+func (p *Puller) saveConsent(ref upstream.Ref, t site.Terms, permit *site.Permit) error {
+	if permit == nil || t.Expected.Scope != access.ClientLogin {
 		return nil
 	}
 	now := []byte(p.deps.Clock.Now().UTC().Format(time.RFC3339Nano))
@@ -40,7 +41,7 @@ func (p *Puller) saveConsent(ref upstream.Ref, t terms, permit *permitOffer) err
 }
 
 // consentPermit returns the permit that the consent for the layer ref gives, or nil if there is no valid one.
-func (p *Puller) consentPermit(ref upstream.Ref) *permitOffer {
+func (p *Puller) consentPermit(ref upstream.Ref) *site.Permit {
 	var saved permit
 	err := p.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		b, err := tx.Get(consentKeyOf(ref))
@@ -53,7 +54,7 @@ func (p *Puller) consentPermit(ref upstream.Ref) *permitOffer {
 	if err != nil || age >= p.deps.Site.LoginValid() {
 		return nil
 	}
-	return NewPermit(ref.Name(), ref.Digest, age, consentOrigin(ref))
+	return site.NewPermit(ref.Name(), ref.Digest, age, consentOrigin(ref))
 }
 
 func consentOrigin(ref upstream.Ref) access.Origin {
@@ -62,10 +63,10 @@ func consentOrigin(ref upstream.Ref) access.Origin {
 
 // findConsent returns the request and the permit for layer d of repository name. The permit is nil unless the registry
 // has consented, and the user's settings still allow the download.
-func (p *Puller) findConsent(who access.Requester, name string, d digest.Digest) (blobRequest, *permitOffer) {
+func (p *Puller) findConsent(who access.Requester, name string, d digest.Digest) (blobRequest, *site.Permit) {
 	ref, err := upstream.ParseRef(name + "@" + d.String())
-	desc, isGranted := p.deps.Grants.Granted(name, d)
-	if err != nil || !isGranted || who.Role != access.Local || p.deps.Grants.checkBlocked(name, d) != nil ||
+	desc, isListed := p.deps.Pulled.Find(name, d)
+	if err != nil || !isListed || who.Role != access.Local || p.deps.Pulled.CheckBlocked(name, d) != nil ||
 		p.deps.Registries == nil || p.deps.Registries.IsPrivate(ref) {
 		return blobRequest{}, nil
 	}
@@ -73,11 +74,11 @@ func (p *Puller) findConsent(who access.Requester, name string, d digest.Digest)
 }
 
 // terms returns the terms on which neighbours are asked for q's blob.
-func (q blobRequest) terms() terms {
+func (q blobRequest) terms() site.Terms {
 	t := q.puller.termsFor(q.who, q.ref, q.desc)
 	if q.hasConsent {
-		t.expected = consentOrigin(q.ref)
-		t.authorize = func(context.Context, bool, neighbourScope) (*permitOffer, bool) {
+		t.Expected = consentOrigin(q.ref)
+		t.Authorize = func(context.Context, bool, site.Scope) (*site.Permit, bool) {
 			permit := q.puller.consentPermit(q.ref)
 			return permit, permit != nil
 		}
@@ -91,7 +92,7 @@ func (p *Puller) MembersWithMounted(
 	ctx context.Context, who access.Requester, name string, d digest.Digest,
 ) ([]peer.ID, error) {
 	if _, permit := p.findConsent(who, name, d); permit != nil && !p.deps.Site.HasSentOtherPermit(d, permit) {
-		return p.deps.Site.holdersOf(ctx, name, d, permit), nil
+		return p.deps.Site.HoldersOf(ctx, name, d, permit), nil
 	}
 	return p.MembersWith(ctx, who, name, d)
 }
@@ -133,12 +134,12 @@ func (p *Puller) CacheMounted(ctx context.Context, who access.Requester, name st
 func (p *Puller) OpenMounted(
 	ctx context.Context, who access.Requester, name string, d digest.Digest, want blobfetch.Urgent,
 ) (io.ReadCloser, error) {
-	if err := p.deps.Grants.checkBlocked(name, d); err != nil {
+	if err := p.deps.Pulled.CheckBlocked(name, d); err != nil {
 		return nil, err
 	}
 	ref, err := upstream.ParseRef(name + "@" + d.String())
-	desc, isGranted := p.deps.Grants.Granted(name, d)
-	if err != nil || !isGranted {
+	desc, isListed := p.deps.Pulled.Find(name, d)
+	if err != nil || !isListed {
 		return nil, errdefs.ErrNotFound
 	}
 	if q, permit := p.findConsent(who, name, d); permit != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -63,7 +64,7 @@ func (p *Puller) isWithdrawn(ref upstream.Ref, d digest.Digest) bool {
 	if err != nil || len(refused) == 0 {
 		return err != nil
 	}
-	images := p.deps.Grants.ManifestsWith(ref.Name(), d)
+	images := p.deps.Pulled.ManifestsWith(ref.Name(), d)
 	for _, what := range refused {
 		if what == allBlobs || what == allManifests || what == d.String() {
 			return true
@@ -71,7 +72,7 @@ func (p *Puller) isWithdrawn(ref upstream.Ref, d digest.Digest) bool {
 		if len(images) == 0 {
 			continue
 		}
-		withdrawn := digestsOf(p.deps.Grants.ManifestsWith(ref.Name(), digest.Digest(what)))
+		withdrawn := digestsOf(p.deps.Pulled.ManifestsWith(ref.Name(), digest.Digest(what)))
 		images = slices.DeleteFunc(images, func(m image.Descriptor) bool { return slices.Contains(withdrawn, m.Digest) })
 		if len(images) == 0 {
 			return true
@@ -89,7 +90,7 @@ func (p *Puller) expiredRefusals(tx kv.Txn) (keys []string) {
 		repo, _, _ := strings.Cut(key, "@")
 		permitted[repo] = true
 	}
-	ttl := max(p.deps.Site.LoginValid(), peerPermitTTL)
+	ttl := max(p.deps.Site.LoginValid(), site.PeerPermitTTL)
 	for key, b := range tx.Each(refusalKey, "") {
 		repo, _, _ := strings.Cut(key, "@")
 		if at, err := decodePermit(b); !permitted[repo] && (err != nil || p.deps.Clock.Now().Sub(at) > ttl) {

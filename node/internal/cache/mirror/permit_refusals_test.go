@@ -9,20 +9,22 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/registrytest"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 func TestRefusalLastsUntilAccessSucceeds(t *testing.T) {
 	t.Parallel()
-	p, r := newFixture(t).Puller, newRegistry(t)
+	p, r := newFixture(t).Puller, registrytest.New(t)
 	ref := upstream.Ref{Host: "registry.example", Repo: "org/app"}
-	layer := func(s string) image.Descriptor { return r.blob(ocispec.MediaTypeImageLayer, []byte(s), nil) }
+	layer := func(s string) image.Descriptor { return r.Blob(ocispec.MediaTypeImageLayer, []byte(s), nil) }
 	refused, sibling, other := layer("refused"), layer("sibling"), layer("other")
 	var root image.Descriptor
-	for _, m := range []ocispec.Manifest{r.manifest("a/b", nil, other), r.manifest("a/b", nil, refused, sibling)} {
-		root = r.put("", m)
+	for _, m := range []ocispec.Manifest{r.Manifest("a/b", nil, other), r.Manifest("a/b", nil, refused, sibling)} {
+		root = r.Put("", m)
 		b, err := json.Marshal(m)
-		err = errors.Join(err, p.storeDocument(t.Context(), fetchedDocument{Descriptor: root, data: b, origin: publicOrigin}), p.deps.Grants.add(ref.Name(), root))
+		err = errors.Join(err, p.storeDocument(t.Context(), fetchedDocument{Descriptor: root, data: b, origin: access.Origin{Source: access.FromRegistry, Scope: access.Public}}), p.deps.Pulled.Add(ref.Name(), root))
 		if err != nil {
 			t.Fatal(err)
 		}

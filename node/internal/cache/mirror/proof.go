@@ -12,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -31,8 +32,8 @@ var (
 	errProofMismatch = errors.New("the registry's data differs from the stored blob")
 )
 
-// mayRead reports whether who may read the stored blob d through ref's repository without any proof.
-func (p *Puller) mayRead(ctx context.Context, who access.Requester, ref upstream.Ref, d digest.Digest) bool {
+// MayRead reports whether who may read the stored blob d through ref's repository without any proof.
+func (p *Puller) MayRead(ctx context.Context, who access.Requester, ref upstream.Ref, d digest.Digest) bool {
 	return p.gate.Allows(ctx, who, ref.Repository(), d)
 }
 
@@ -40,7 +41,7 @@ func (p *Puller) mayRead(ctx context.Context, who access.Requester, ref upstream
 func (p *Puller) openStored(
 	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
 ) (*os.File, error) {
-	if !p.hasLayer(blob) || p.gate.Decide(ctx, who, ref.Repository(), blob.Digest) == access.Prove {
+	if !p.HasLayer(blob) || p.gate.Decide(ctx, who, ref.Repository(), blob.Digest) == access.Prove {
 		who = p.proveLayer(ctx, who, ref, blob)
 	}
 	return p.gate.Open(ctx, who, ref.Repository(), blob.Digest)
@@ -51,7 +52,7 @@ func (p *Puller) proveLayer(
 	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
 ) access.Requester {
 	p.awaitCommit(ctx, blob.Digest)
-	isProven := func() bool { return p.hasLayer(blob) && p.mayRead(ctx, who, ref, blob.Digest) }
+	isProven := func() bool { return p.HasLayer(blob) && p.MayRead(ctx, who, ref, blob.Digest) }
 	if who = p.approveStored(ctx, who, ref, access.ReadBlob); isProven() {
 		return who
 	}
@@ -62,8 +63,8 @@ func (p *Puller) proveLayer(
 	if err != nil {
 		p.log.Debug("a registry does not prove a stored blob", "ref", ref, "err", err)
 	}
-	if err != nil && !access.IsRefusal(err) && p.hasLayer(blob) {
-		p.addOrigin(blob.Digest, p.deps.Site.originAtMembers(ctx, blob, p.termsFor(who, ref, blob)))
+	if err != nil && !access.IsRefusal(err) && p.HasLayer(blob) {
+		p.addOrigin(blob.Digest, p.deps.Site.OriginAtMembers(ctx, blob, p.termsFor(who, ref, blob)))
 	}
 	return p.approveStored(ctx, who, ref, access.ReadBlob)
 }
@@ -102,10 +103,10 @@ func (p *Puller) startProof(key string, prove func(context.Context) error) (*tra
 func (p *Puller) approve(
 	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind, origins ...access.Origin,
 ) access.Requester {
-	who = p.deps.Waivers.apply(ctx, who, ref, origins...)
+	who = p.deps.Waivers.Apply(ctx, who, ref, origins...)
 	if access.Decide(who, ref.Repository(), origins...) == access.Prove &&
 		access.Decide(who.WithApproval(), ref.Repository(), origins...) == access.Allow && p.hasCredentials(who, ref) {
-		err := p.tags.approve(ctx, who, ref, kind, p.deps.Waivers.IsDown(ref))
+		err := p.tags.Approve(ctx, who, ref, kind, p.deps.Waivers.IsDown(ref))
 		who.Approved = err == nil
 	}
 	return who
@@ -136,12 +137,12 @@ func loginOrigin(who access.Requester, ref upstream.Ref) access.Origin {
 func (p *Puller) proveBySample(
 	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
 ) error {
-	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
+	ctx, cancel := context.WithTimeout(ctx, site.SampleTimeout)
 	defer cancel()
-	if blob.Size < minSampledSize {
+	if blob.Size < site.MinSampledSize {
 		return p.proveByDownload(ctx, who, ref, blob)
 	}
-	f, size, ok := openForSample(p.deps.Layers, blob.Digest)
+	f, size, ok := site.OpenForSample(p.deps.Layers, blob.Digest)
 	if !ok {
 		return errNoSample
 	}
@@ -150,13 +151,13 @@ func (p *Puller) proveBySample(
 	if err != nil {
 		return err
 	}
-	if size != blob.Size || !s.matches(f, size) {
+	if size != blob.Size || !s.Matches(f, size) {
 		return errProofMismatch
 	}
-	if !p.hasLayer(blob) {
+	if !p.HasLayer(blob) {
 		err = p.deps.Layers.Link(blob.Digest, size)
 	}
-	p.addOrigin(blob.Digest, s.origin)
+	p.addOrigin(blob.Digest, s.Origin)
 	return err
 }
 
@@ -172,17 +173,17 @@ func (p *Puller) proveByDownload(
 // confirmDocument tries the proofs for a stored manifest or index that need no download, because registries count
 // those. It returns who, perhaps approved, and whether it may read the document now.
 func (p *Puller) confirmDocument(ctx context.Context, who access.Requester, ref upstream.Ref) (access.Requester, bool) {
-	if p.mayRead(ctx, who, ref, ref.Digest) {
+	if p.MayRead(ctx, who, ref, ref.Digest) {
 		return who, true
 	}
 	if p.isUnreachable(ref) {
-		who = p.deps.Waivers.apply(ctx, who, ref, p.origins.Of(ref.Digest)...)
-		return who, p.mayRead(ctx, who, ref, ref.Digest)
+		who = p.deps.Waivers.Apply(ctx, who, ref, p.origins.Of(ref.Digest)...)
+		return who, p.MayRead(ctx, who, ref, ref.Digest)
 	}
 	if who = p.approveStored(ctx, who, ref, access.ReadManifest); !who.Approved && !who.Waived {
 		_ = p.confirmOpen(ctx, ref) // the download that follows reports the error
 	}
-	return who, p.mayRead(ctx, who, ref, ref.Digest)
+	return who, p.MayRead(ctx, who, ref, ref.Digest)
 }
 
 // confirmOpen makes a stored manifest or index public if its repository offers it without credentials. That word counts
@@ -192,9 +193,9 @@ func (p *Puller) confirmOpen(ctx context.Context, ref upstream.Ref) error {
 	if access.HostOf(ref) != "docker.io" && !slices.ContainsFunc(p.origins.Of(ref.Digest), hasSent) {
 		return errNoSample
 	}
-	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), sampleTimeout)
+	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), site.SampleTimeout)
 	defer cancel()
-	_, err := p.checkOpen(ctx, ref)
+	_, err := p.CheckOpen(ctx, ref)
 	if err == nil {
 		p.addOrigin(ref.Digest, access.OriginOf(ctx, p.deps.Registries, ref, 0))
 	}
@@ -210,14 +211,14 @@ func (p *Puller) addOrigin(d digest.Digest, o access.Origin) {
 // takeSample requests a sample of layer from ref's repository on behalf of who.
 func (p *Puller) takeSample(
 	ctx context.Context, who access.Requester, ref upstream.Ref, layer image.Descriptor,
-) (*sample, error) {
-	if layer.Size < minSampledSize {
+) (*site.Sample, error) {
+	if layer.Size < site.MinSampledSize {
 		return nil, errNoSample
 	}
 	if p.isUnreachable(ref) {
 		return nil, upstream.ErrUnreachable
 	}
-	return TakeSample(ctx, layer.Size, func(ctx context.Context, b []byte, off int64) (access.Origin, error) {
+	return site.TakeSample(ctx, layer.Size, func(ctx context.Context, b []byte, off int64) (access.Origin, error) {
 		body, origin, err := p.requestBlob(ctx, who, ref, layer.Digest, off, off+int64(len(b)))
 		if err != nil {
 			return origin, err

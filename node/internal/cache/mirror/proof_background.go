@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -37,7 +38,7 @@ const (
 func (p *Puller) Run(ctx context.Context) {
 	var pruned time.Time
 	// The first round assumes a neighbour, because none has connected yet.
-	for audience := p.audience(true); ctx.Err() == nil; audience = p.audience(p.deps.Site.hasMereNeighbours()) {
+	for audience := p.audience(true); ctx.Err() == nil; audience = p.audience(p.deps.Site.HasMereNeighbours()) {
 		p.unchecked.Store(new(p.proveHearsay(ctx, audience)))
 		if !retry.Sleep(ctx, upkeepInterval) {
 			return
@@ -82,11 +83,11 @@ func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) (s
 	if len(repositories) == 0 {
 		return nil
 	}
-	all, _ := p.deps.Grants.pulledImages() // the next round tries again
+	all, _ := p.deps.Pulled.Images() // the next round tries again
 	for _, a := range all {
-		ref, err := upstream.ParseRef(a.name)
+		ref, err := upstream.ParseRef(a.Name)
 		who, ok := repositories[ref.Repository()]
-		if err != nil || !ok || p.isKnownPrivate(ref) {
+		if err != nil || !ok || p.IsKnownPrivate(ref) {
 			continue
 		}
 		if err := p.proveAll(ctx, who, ref, a.Root); err != nil && !access.IsRefusal(err) {
@@ -115,10 +116,10 @@ func (p *Puller) proveLater(who access.Requester, ref upstream.Ref, blob image.D
 		return
 	}
 	_, leave, err := p.startProof(ref.String(), func(ctx context.Context) error {
-		if isDocument(blob) || p.isInOpenImage(ctx, ref) {
-			_ = p.proveAll(ctx, p.audience(p.deps.Site.hasMereNeighbours()), ref, blob) // the next pull tries again
+		if pulled.IsDocument(blob) || p.isInOpenImage(ctx, ref) {
+			_ = p.proveAll(ctx, p.audience(p.deps.Site.HasMereNeighbours()), ref, blob) // the next pull tries again
 		}
-		if who.Role == access.Local && !who.Login.IsFor(ref.Repository()) && !p.isOpenIn(ref, blob.Digest) {
+		if who.Role == access.Local && !who.Login.IsFor(ref.Repository()) && !p.IsOpenIn(ref, blob.Digest) {
 			_ = p.proveAll(ctx, who, ref, blob)
 		}
 		return nil
@@ -129,8 +130,8 @@ func (p *Puller) proveLater(who access.Requester, ref upstream.Ref, blob image.D
 }
 
 func (p *Puller) isInOpenImage(ctx context.Context, ref upstream.Ref) bool {
-	return slices.ContainsFunc(p.deps.Grants.ManifestsWith(ref.Name(), ref.Digest), func(m image.Descriptor) bool {
-		return p.mayRead(ctx, access.As(access.User), ref, m.Digest)
+	return slices.ContainsFunc(p.deps.Pulled.ManifestsWith(ref.Name(), ref.Digest), func(m image.Descriptor) bool {
+		return p.MayRead(ctx, access.As(access.User), ref, m.Digest)
 	})
 }
 
@@ -159,7 +160,7 @@ func (p *Puller) proveOnce(ctx context.Context, who access.Requester, ref upstre
 	ref.Digest = blob.Digest
 	key, now := access.RequestKey(who, ref), p.deps.Clock.Now()
 	if at, ok := p.failedProofs.Get(key); ok && now.Sub(at).Abs() < proofRetry ||
-		!who.Identity().Node && p.isKnownPrivate(ref) {
+		!who.Identity().Node && p.IsKnownPrivate(ref) {
 		return upstream.ErrDenied
 	}
 	if p.isUnreachable(ref) {
@@ -180,7 +181,7 @@ func (p *Puller) proveOnce(ctx context.Context, who access.Requester, ref upstre
 func (p *Puller) proveWithRegistry(
 	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
 ) error {
-	if isDocument(blob) {
+	if pulled.IsDocument(blob) {
 		if err := p.confirmOpen(ctx, ref); !errors.Is(err, errNoSample) {
 			return err
 		}

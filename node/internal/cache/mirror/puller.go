@@ -17,6 +17,11 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/cache/machine"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/relay"
+	"github.com/dockchains/dockchain/node/internal/cache/seeders"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/images"
@@ -45,12 +50,12 @@ type PullerDeps struct {
 	Catalog      *authorlog.Catalog
 	Seeder       *images.Seeder
 	Fetcher      *images.Fetcher
-	Grants       *Grants
-	Site         *Site
-	HolderFinder *HolderFinder
-	Answers      *Answers
-	Waivers      *Waivers
-	LoginValid   time.Duration // see [Config.LoginValid]
+	Pulled       *pulled.Index
+	Site         *site.Site
+	HolderFinder *seeders.Finder
+	Answers      *tags.Answers
+	Waivers      *tags.Waivers
+	LoginValid   time.Duration // see [site.Config.LoginValid]
 	Restricted   *access.Repositories
 	IsPinned     func(tag upstream.Ref, d digest.Digest) bool
 	RelaysLogins bool  // clients can bring their own logins
@@ -62,12 +67,12 @@ type PullerDeps struct {
 // each only once however many clients ask.
 type Puller struct {
 	deps          PullerDeps
-	tags          *Tags
+	tags          *tags.Resolver
 	log           *slog.Logger
 	layers        *transfers.Tasks[*layerDownload]
 	policy        blobfetch.Policy
 	connections   *blobfetch.Pool
-	windows       memoryBudget
+	windows       relay.Budget
 	checksums     *checksumCache
 	slowSwarms    transfers.Cooldown // repositories whose peers were slower than the registry
 	available     availabilityCache
@@ -113,7 +118,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		probes:           transfers.NewTasks[*layerProbe](perRegistry/4, probeLinger), // each holds a connection
 		arrivals:         make(chan image.Descriptor, maxArrivals),
 	}
-	p.tags = newTags(TagsDeps{
+	p.tags = tags.NewResolver(tags.Deps{
 		IsPinned:    deps.IsPinned,
 		Clock:       deps.Clock,
 		Net:         deps.Net,
@@ -134,7 +139,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 }
 
 // Tags returns the Puller's tag resolver.
-func (p *Puller) Tags() *Tags { return p.tags }
+func (p *Puller) Tags() *tags.Resolver { return p.tags }
 
 // Stop cancels all downloads and proofs.
 func (p *Puller) Stop() {

@@ -11,7 +11,10 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -23,7 +26,7 @@ func (p *Puller) CheckAccess(ctx context.Context, who access.Requester, name str
 	if err != nil || !p.deps.Restricted.Has(ref) {
 		return nil //nolint:nilerr // OpenUpstream reports an invalid name
 	}
-	want, _ := p.deps.Grants.Granted(name, d)
+	want, _ := p.deps.Pulled.Find(name, d)
 	if p.isCheckedByDownload(who, ref, want) {
 		return nil
 	}
@@ -36,39 +39,39 @@ func (p *Puller) CheckAccess(ctx context.Context, who access.Requester, name str
 func (p *Puller) isCheckedByDownload(who access.Requester, ref upstream.Ref, blob image.Descriptor) bool {
 	isRestricted := p.deps.Restricted.Has(ref)
 	needsCheck := isRestricted || who.Login.IsFor(ref.Repository())
-	if !needsCheck || isDocument(blob) || blob.Size == 0 || p.hasLayer(blob) || p.isInContainerd(blob) {
+	if !needsCheck || pulled.IsDocument(blob) || blob.Size == 0 || p.HasLayer(blob) || p.isInContainerd(blob) {
 		return false
 	}
 	if !isRestricted {
 		return !p.expectsLogin(who, ref, blob.Digest)
 	}
-	return slices.ContainsFunc(p.deps.Grants.ManifestsWith(ref.Name(), blob.Digest), func(m image.Descriptor) bool {
+	return slices.ContainsFunc(p.deps.Pulled.ManifestsWith(ref.Name(), blob.Digest), func(m image.Descriptor) bool {
 		ref.Digest = m.Digest
-		return p.tags.HasApproval(who, ref, MaxLoginValid)
+		return p.tags.HasApproval(who, ref, site.MaxLoginValid)
 	})
 }
 
 func accessKind(d image.Descriptor) access.Kind {
-	if isDocument(d) {
+	if pulled.IsDocument(d) {
 		return access.ReadManifest
 	}
 	return access.ReadBlob
 }
 
-// checkAccess calls [Tags.admit], and refuses a digest that the registry has forbidden.
+// checkAccess calls [tags.Resolver.Admit], and refuses a digest that the registry has forbidden.
 func (p *Puller) checkAccess(
 	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind,
 ) (access.Requester, error) {
-	who, err := p.tags.admit(ctx, who, ref, kind)
-	if err != nil && !p.deps.Restricted.Has(ref) && p.tags.isPartOfOutage(ref, err) && response.Of(err).RejectsToken() {
+	who, err := p.tags.Admit(ctx, who, ref, kind)
+	if err != nil && !p.deps.Restricted.Has(ref) && p.tags.IsPartOfOutage(ref, err) && response.Of(err).RejectsToken() {
 		who, err = access.As(who.Role), nil // the login has had its chance, and the client gets what it would without
 	}
 	if err != nil {
 		return who, wrapTimeout(ctx, errdefs.UpstreamError(err))
 	}
 	if kind == access.Resolve && !who.Approved && !who.Waived {
-		for _, d := range append([]digest.Digest{ref.Digest}, p.deps.Grants.IndexesWith(ref.Name(), ref.Digest)...) {
-			err = cmp.Or(err, p.tags.checkForbidden(ctx, who, access.WithDigest(ref, d)))
+		for _, d := range append([]digest.Digest{ref.Digest}, p.deps.Pulled.IndexesWith(ref.Name(), ref.Digest)...) {
+			err = cmp.Or(err, p.tags.CheckForbidden(ctx, who, access.WithDigest(ref, d)))
 		}
 	}
 	return who, err
@@ -96,12 +99,12 @@ func explainDenial(who access.Requester, name string, err error) error {
 
 // explainOutage says if nearby nodes could not help because they are not members.
 func (p *Puller) explainOutage(ctx context.Context, ref upstream.Ref, err error) error {
-	if ctx.Err() != nil || !IsOutage(err) || !p.deps.Site.hasMereNeighbours() {
+	if ctx.Err() != nil || !tags.IsOutage(err) || !p.deps.Site.HasMereNeighbours() {
 		return err
 	}
 	what := "tags"
 	if ref.Digest != "" {
-		if what = "private images"; !p.isKnownPrivate(ref) && !p.deps.Registries.IsInner(ctx, ref) {
+		if what = "private images"; !p.IsKnownPrivate(ref) && !p.deps.Registries.IsInner(ctx, ref) {
 			return err
 		}
 	}

@@ -16,6 +16,8 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -65,9 +67,9 @@ func (p *Puller) ensureBlobs(ctx context.Context, who access.Requester, ref upst
 	if !isIndex {
 		return p.checkBlobs(ctx, who, ref, got.Root, false)
 	}
-	asking, stop := cancelWhen(ctx, errRegistrySilent, p.searchInterval(ref), search)
+	asking, stop := cancelWhen(ctx, tags.ErrRegistrySilent, p.searchInterval(ref), search)
 	err := p.checkBlobs(asking, who, ref, got.Root, false)
-	if stop(); isFound || !isDown && p.tags.isPartOfOutage(ref, err) && search(ctx) {
+	if stop(); isFound || !isDown && p.tags.IsPartOfOutage(ref, err) && search(ctx) {
 		return nil
 	}
 	return err
@@ -140,7 +142,7 @@ func (p *Puller) checkBlobs(
 		return nil
 	}
 	shared := len(p.publicImagesWith(name, root.Digest)) > 0
-	if unreachable && !shared && !p.HasBlob(root) && !p.neighboursHave(ctx, who, ref, root, allNeighbours) {
+	if unreachable && !shared && !p.HasBlob(root) && !p.neighboursHave(ctx, who, ref, root, site.AllNeighbours) {
 		return fmt.Errorf("%w: %s is not here", errdefs.ErrUpstream, root.Digest)
 	}
 	before := p.upstreamStats.bytes.Load()
@@ -159,7 +161,7 @@ func (p *Puller) checkBlobs(
 	g.SetLimit(maxProbes)
 	if !p.HasBlob(*doc.Config) {
 		g.Go(func() error {
-			if unreachable && !shared && !p.neighboursHave(ctx, who, ref, *doc.Config, allNeighbours) {
+			if unreachable && !shared && !p.neighboursHave(ctx, who, ref, *doc.Config, site.AllNeighbours) {
 				return fmt.Errorf("%w: %s is not here", errdefs.ErrUpstream, doc.Config.Digest)
 			}
 			_, err := get(ctx, *doc.Config) // the client needs the config next anyway
@@ -168,7 +170,7 @@ func (p *Puller) checkBlobs(
 	}
 	asked := 0
 	for _, l := range doc.Layers {
-		if !image.IsForeign(l.MediaType) && !p.hasLayer(l) && (unreachable || asked == 0) {
+		if !image.IsForeign(l.MediaType) && !p.HasLayer(l) && (unreachable || asked == 0) {
 			g.Go(func() error { return p.probeLayer(ctx, who, name, l, *doc.Config, unreachable) })
 			asked++ // a registry serves all layers or none; neighbours may have only some
 		}
@@ -203,18 +205,18 @@ func (p *Puller) readUpstream(
 // neighboursHave reports whether a nearby node has blob d of image ref, or is downloading it. scope says whether slow
 // and unresponsive nodes are asked too.
 func (p *Puller) neighboursHave(
-	ctx context.Context, who access.Requester, ref upstream.Ref, d image.Descriptor, scope neighbourScope,
+	ctx context.Context, who access.Requester, ref upstream.Ref, d image.Descriptor, scope site.Scope,
 ) bool {
-	return p.probeNeighbours(ctx, who, ref, d, scope, blobComplete, blobDownloading)
+	return p.probeNeighbours(ctx, who, ref, d, scope, site.BlobComplete, site.BlobDownloading)
 }
 
 // neighboursStore reports whether any neighbour, even a slow one, can send blob d of image ref without the registry.
 func (p *Puller) neighboursStore(ctx context.Context, who access.Requester, ref upstream.Ref, d image.Descriptor) bool {
-	return p.probeNeighbours(ctx, who, ref, d, allNeighbours, blobComplete)
+	return p.probeNeighbours(ctx, who, ref, d, site.AllNeighbours, site.BlobComplete)
 }
 
 func (p *Puller) probeNeighbours(
-	ctx context.Context, who access.Requester, ref upstream.Ref, d image.Descriptor, scope neighbourScope, states ...string,
+	ctx context.Context, who access.Requester, ref upstream.Ref, d image.Descriptor, scope site.Scope, states ...string,
 ) bool {
 	return p.deps.Site.Probe(ctx, d, p.termsFor(who, ref, d), scope, states...)
 }
@@ -230,14 +232,14 @@ func (p *Puller) probeLayer(
 	}
 	err = upstream.ErrUnreachable
 	if !unreachable {
-		if p.neighboursHave(ctx, who, ref, l, healthyNeighbours) {
+		if p.neighboursHave(ctx, who, ref, l, site.HealthyNeighbours) {
 			return nil
 		}
-		if err = p.probeRegistry(ctx, who, ref, l, config); err == nil || errors.Is(err, errRegistrySilent) {
+		if err = p.probeRegistry(ctx, who, ref, l, config); err == nil || errors.Is(err, tags.ErrRegistrySilent) {
 			return nil
 		}
 	}
-	if p.neighboursHave(ctx, who, ref, l, allNeighbours) || p.swarmHas(ctx, name, l, p.searchBudget(unreachable)) {
+	if p.neighboursHave(ctx, who, ref, l, site.AllNeighbours) || p.swarmHas(ctx, name, l, p.searchBudget(unreachable)) {
 		return nil
 	}
 	if ctx.Err() != nil {

@@ -20,8 +20,8 @@ const maxChildDownloads = 32
 // This is needed for clients with a content store. They skip manifests that they already have, and request only the
 // index and the layers.
 func (p *Puller) DiscoverBlob(ctx context.Context, who access.Requester, name string, d digest.Digest) {
-	index := p.deps.Grants
-	if index.isDirect(name, d) {
+	index := p.deps.Pulled
+	if index.IsDirect(name, d) {
 		return
 	}
 	ref, err := upstream.ParseRef(name + "@" + d.String())
@@ -29,11 +29,11 @@ func (p *Puller) DiscoverBlob(ctx context.Context, who access.Requester, name st
 		return
 	}
 	downloads := maxChildDownloads
-	for _, child := range index.unblockedChildren(name) {
+	for _, child := range index.UnblockedChildren(name) {
 		if lists, isStored := index.Lists(child, d); isStored && !lists {
 			continue
 		}
-		if ref.Digest = child.Digest; !p.HasBlob(child) || !p.mayRead(ctx, who, ref, child.Digest) {
+		if ref.Digest = child.Digest; !p.HasBlob(child) || !p.MayRead(ctx, who, ref, child.Digest) {
 			if downloads--; downloads < 0 {
 				continue
 			}
@@ -46,7 +46,7 @@ func (p *Puller) DiscoverBlob(ctx context.Context, who access.Requester, name st
 			}
 		}
 		if lists, _ := index.Lists(child, d); lists {
-			if err := index.add(name, child); err != nil {
+			if err := index.Add(name, child); err != nil {
 				p.log.Warn("cannot record a manifest of an index", "digest", child.Digest, "err", err)
 			}
 			return

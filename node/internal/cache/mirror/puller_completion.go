@@ -9,6 +9,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -17,7 +19,7 @@ import (
 // storedPlatforms returns the stored manifests among documents, without attestations.
 func (p *Puller) storedPlatforms(documents []image.Descriptor) (all []storedPlatform) {
 	for _, d := range documents {
-		if b := listedBlobOf(d); !b.isManifest || b.isAttestation {
+		if b := listing.BlobOf(d); !b.IsManifest || b.IsAttestation {
 			continue
 		}
 		if listed := digestsOf(p.listedBy(d)); len(listed) > 0 {
@@ -32,7 +34,7 @@ func (p *Puller) missingOf(ref upstream.Ref, all []image.Descriptor) (missing []
 	who, seen := access.As(access.Local).WithApproval(), map[digest.Digest]bool{}
 	for _, b := range all {
 		size, err := p.deps.Layers.Stat(b.Digest)
-		isHere := err == nil && size == b.Size && p.mayRead(context.Background(), who, ref, b.Digest)
+		isHere := err == nil && size == b.Size && p.MayRead(context.Background(), who, ref, b.Digest)
 		if !isHere && !image.IsForeign(b.MediaType) && !seen[b.Digest] {
 			seen[b.Digest], missing = true, append(missing, b)
 		}
@@ -42,7 +44,7 @@ func (p *Puller) missingOf(ref upstream.Ref, all []image.Descriptor) (missing []
 
 // hasBytes reports whether the node or containerd stores blob, whoever may read it.
 func (p *Puller) hasBytes(blob image.Descriptor) bool {
-	return p.hasLayer(blob) || p.isInContainerd(blob)
+	return p.HasLayer(blob) || p.isInContainerd(blob)
 }
 
 // spaceFor returns how many bytes must be written to store all.
@@ -93,8 +95,8 @@ func (p *Puller) claimSkipped(who access.Requester, ref upstream.Ref, documents 
 		blobs = append(blobs, p.listedBy(s.manifest)...)
 	}
 	for _, blob := range p.missingOf(ref, blobs) {
-		isOtherPlatform := isDocument(blob) && !(storedPlatform{manifest: blob}).isNative()
-		if _, inContainerd := p.deps.Layers.Committed(blob.Digest); isOtherPlatform || !inContainerd && !p.hasLayer(blob) {
+		isOtherPlatform := pulled.IsDocument(blob) && !(storedPlatform{manifest: blob}).isNative()
+		if _, inContainerd := p.deps.Layers.Committed(blob.Digest); isOtherPlatform || !inContainerd && !p.HasLayer(blob) {
 			continue
 		}
 		key := "skipped " + access.RequestKey(who, access.WithDigest(ref, blob.Digest))

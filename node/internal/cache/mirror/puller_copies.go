@@ -8,6 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -28,7 +29,7 @@ func (img copiedImage) timeOf(c clock.Source, age int64) time.Time {
 
 // mayCopy reports whether neither this node's settings nor a registry's refusal keep d from moving between members.
 func (p *Puller) mayCopy(ref upstream.Ref, d digest.Digest) bool {
-	return p.deps.Registries != nil && !p.deps.Registries.IsPrivate(ref) && p.deps.Grants.BlockOf(ref.Name(), d) == nil &&
+	return p.deps.Registries != nil && !p.deps.Registries.IsPrivate(ref) && p.deps.Pulled.BlockOf(ref.Name(), d) == nil &&
 		!p.tags.IsBanned(ref, d)
 }
 
@@ -42,8 +43,8 @@ func (p *Puller) awaitDownload(ctx context.Context, d digest.Digest) error {
 }
 
 // describeCopy describes the platform of img that has this manifest.
-func (p *Puller) describeCopy(img CachedImage, manifest digest.Digest) copyDescription {
-	now, ref := p.deps.Clock.Now(), img.pulledAs
+func (p *Puller) describeCopy(img listing.CachedImage, manifest digest.Digest) copyDescription {
+	now, ref := p.deps.Clock.Now(), img.PulledAs
 	d := copyDescription{
 		Name:       ref.Name(),
 		Renamed:    p.deps.Machine.Renamed(img.Repository),
@@ -56,7 +57,7 @@ func (p *Puller) describeCopy(img CachedImage, manifest digest.Digest) copyDescr
 			d.Manifest = images.PartOf(m).Descriptor()
 		}
 	}
-	for _, ref.Tag = range img.Tags[:min(len(img.Tags), maxMemberTags)] {
+	for _, ref.Tag = range img.Tags[:min(len(img.Tags), listing.MaxMemberTags)] {
 		if t, ok := p.tags.Describe(ref, img.Root.Digest); ok {
 			t.Anonymous = t.Anonymous && !d.Restricted
 			d.Tags = append(d.Tags, t)
@@ -77,7 +78,7 @@ func (p *Puller) recordCopy(img copiedImage) error {
 		if p.deps.Seeder.LastAccess(d.Digest, time.Time{}).Before(usedAt) {
 			p.deps.Seeder.TouchAt(d.Digest, usedAt)
 		}
-		if err := p.deps.Grants.addAt(img.Name, d, usedAt); err != nil {
+		if err := p.deps.Pulled.AddAt(img.Name, d, usedAt); err != nil {
 			return err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -36,7 +37,7 @@ func (p *Puller) documentOnce(ctx context.Context, who access.Requester, ref ups
 			}
 		}
 		defer unlock()
-		if !ok || p.mayRead(ctx, who, ref, ref.Digest) {
+		if !ok || p.MayRead(ctx, who, ref, ref.Digest) {
 			if d, ok := p.storedDocument(ctx, who, ref); ok {
 				return d, nil
 			}
@@ -113,7 +114,7 @@ func (p *Puller) storeDocument(ctx context.Context, doc fetchedDocument) error {
 
 // listedBy returns the blobs that the document d lists, if it is stored. It does not mark d as used.
 func (p *Puller) listedBy(d image.Descriptor) []image.Descriptor {
-	if !isDocument(d) {
+	if !pulled.IsDocument(d) {
 		return nil
 	}
 	b, err := p.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)

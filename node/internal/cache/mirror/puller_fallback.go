@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -20,9 +21,9 @@ import (
 // name is the repository from which d was pulled. For privacy, peers outside the local network and site are asked only
 // for blobs of such images.
 func (p *Puller) publicImagesWith(name string, d digest.Digest) []metainfo.Infohash {
-	roots := append([]digest.Digest{d}, p.deps.Grants.IndexesWith(name, d)...)
-	for _, m := range p.deps.Grants.ManifestsWith(name, d) {
-		roots = append(append(roots, m.Digest), p.deps.Grants.IndexesWith(name, m.Digest)...)
+	roots := append([]digest.Digest{d}, p.deps.Pulled.IndexesWith(name, d)...)
+	for _, m := range p.deps.Pulled.ManifestsWith(name, d) {
+		roots = append(append(roots, m.Digest), p.deps.Pulled.IndexesWith(name, m.Digest)...)
 	}
 	slices.Sort(roots[1:])
 	return p.deps.HolderFinder.Images(slices.Compact(roots)...)
@@ -81,7 +82,7 @@ func (p *Puller) fetchDocumentHedged(
 			switch {
 			case a.err == nil:
 				if a.byHolders && (refused == nil || upstream.IsAway(refused)) && !p.isUnreachable(ref) {
-					p.tags.RecordSilence(who, ref, sentAt, cmp.Or(refused, errRegistrySilent))
+					p.tags.RecordSilence(who, ref, sentAt, cmp.Or(refused, tags.ErrRegistrySilent))
 				}
 				return a.fetchedDocument, nil
 			case !a.byHolders:

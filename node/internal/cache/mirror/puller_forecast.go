@@ -14,7 +14,7 @@ func (p *Puller) forecast(q blobRequest) {
 	if engineOf(agent) != containerdEngine {
 		return
 	}
-	for _, root := range p.deps.Grants.imagesWith(q.ref.Name(), q.desc.Digest) {
+	for _, root := range p.deps.Pulled.ImagesWith(q.ref.Name(), q.desc.Digest) {
 		if root.Digest != pulled {
 			continue
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -30,14 +31,14 @@ func (p *Puller) MembersWith(ctx context.Context, who access.Requester, name str
 	if err != nil {
 		return nil, err
 	}
-	return p.deps.Site.holdersOf(ctx, name, d, permit), nil
+	return p.deps.Site.HoldersOf(ctx, name, d, permit), nil
 }
 
 // authorizeLayer makes the checks that precede a download from neighbours. The permit is nil for a public layer.
 func (p *Puller) authorizeLayer(
 	ctx context.Context, who access.Requester, name string, d digest.Digest,
-) (*permitOffer, error) {
-	if err := p.deps.Grants.checkBlocked(name, d); err != nil {
+) (*site.Permit, error) {
+	if err := p.deps.Pulled.CheckBlocked(name, d); err != nil {
 		return nil, err
 	}
 	ref, err := upstream.ParseRef(name + "@" + d.String())
@@ -47,11 +48,11 @@ func (p *Puller) authorizeLayer(
 	if who, err = p.checkAccess(ctx, who, ref, access.ReadBlob); err != nil {
 		return nil, err
 	}
-	if want, ok := p.deps.Grants.Granted(name, d); ok && (!p.hasLayer(want) || p.mayRead(ctx, who, ref, d)) {
+	if want, ok := p.deps.Pulled.Find(name, d); ok && (!p.HasLayer(want) || p.MayRead(ctx, who, ref, d)) {
 		// Pieces come without an origin, so no other permit may be able to open the layer.
 		t := p.termsFor(who, ref, want)
-		permit, ok := t.authorize(ctx, false, allNeighbours)
-		permit = permit.confirmed(ctx)
+		permit, ok := t.Authorize(ctx, false, site.AllNeighbours)
+		permit = permit.Confirmed(ctx)
 		if ok && !p.deps.Site.HasSentOtherPermit(d, permit) {
 			return permit, p.saveConsent(ref, t, permit)
 		}

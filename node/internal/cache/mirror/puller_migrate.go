@@ -9,18 +9,19 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // Migrate gives origins to the blobs that a version without origins has cached. See [access.Origins.Migrate].
 func (p *Puller) Migrate(wasStrict bool) error {
-	defer p.tags.rememberCachedTags() // after the origins, which show the public ones
+	defer p.tags.RememberCachedTags() // after the origins, which show the public ones
 
 	if p.deps.Registries == nil || !p.origins.NeedsMigration() { // offline, the node's logins are unknown
 		return nil
 	}
-	images, err := p.deps.Grants.pulledImages()
+	images, err := p.deps.Pulled.Images()
 	if err != nil {
 		return err
 	}
@@ -30,7 +31,7 @@ func (p *Puller) Migrate(wasStrict bool) error {
 	}
 	roots := map[upstream.Ref][]image.Descriptor{}
 	for _, a := range images {
-		if ref, err := upstream.ParseRef(a.name); err == nil {
+		if ref, err := upstream.ParseRef(a.Name); err == nil {
 			ref.Host, ref.Repo, _ = strings.Cut(ref.Repository(), "/")
 			roots[ref] = append(roots[ref], a.Root)
 		}
@@ -48,7 +49,7 @@ func (p *Puller) Migrate(wasStrict bool) error {
 	const recordsPerTransaction = 500
 	for some := range slices.Chunk(images, recordsPerTransaction) {
 		if err == nil {
-			err = p.deps.Grants.rewrite(some...) // drops their marks, which a downgrade would believe
+			err = p.deps.Pulled.Rewrite(some...) // drops their marks, which a downgrade would believe
 		}
 	}
 	return err
@@ -67,7 +68,7 @@ func (p *Puller) hostsWithOldLogins() (map[string]bool, error) {
 		for key := range kv.Keys(tx, permitKey, "") {
 			add(key)
 		}
-		for key, b := range tx.Each(ImageKey, "") {
+		for key, b := range tx.Each(pulled.ImageKey, "") {
 			if bytes.Contains(b, []byte(`"open":false`)) {
 				add(key)
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
@@ -30,7 +31,7 @@ func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest,
 	}
 	root, err := p.tags.ResolveUpstream(ctx, access.As(access.Local), ref)
 	if err == nil {
-		return root.Digest, p.deps.Grants.add(ref.Name(), root)
+		return root.Digest, p.deps.Pulled.Add(ref.Name(), root)
 	}
 	last, known := p.CachedTag(ref)
 	if known && errors.Is(err, errdefs.ErrUpstream) {
@@ -50,7 +51,7 @@ func wrapTimeout(ctx context.Context, err error) error {
 // NamesOf returns the names (HOST/REPO) under which image d was pulled.
 func (p *Puller) NamesOf(d digest.Digest) (names []string, err error) {
 	err = p.deps.Store.Upstream().View(func(tx kv.Txn) error {
-		for key := range tx.Each(ImageKey, "") {
+		for key := range tx.Each(pulled.ImageKey, "") {
 			if name, ok := strings.CutSuffix(key, "@"+d.String()); ok {
 				names = append(names, name)
 			}
@@ -61,7 +62,7 @@ func (p *Puller) NamesOf(d digest.Digest) (names []string, err error) {
 }
 
 // CachedTag returns the last known result of resolving ref's tag.
-func (p *Puller) CachedTag(ref upstream.Ref) (TagRecord, bool) {
+func (p *Puller) CachedTag(ref upstream.Ref) (pulled.TagRecord, bool) {
 	return p.tags.Cached(ref)
 }
 

@@ -10,6 +10,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -18,17 +20,17 @@ import (
 // HasBlob reports whether a blob can be served without a download, and marks it as used. On a full node, a manifest or
 // index may be only in memory.
 func (p *Puller) HasBlob(d image.Descriptor) bool {
-	if isDocument(d) {
+	if pulled.IsDocument(d) {
 		return p.deps.Seeder.HasDocument(d)
 	}
-	return p.isStored(d)
+	return p.IsStored(d)
 }
 
-// isStored reports whether a blob is on the disk with the expected size, and marks it as used.
-func (p *Puller) isStored(d image.Descriptor) bool { return hasBlob(p.deps.Blobs, d) }
+// IsStored reports whether a blob is on the disk with the expected size, and marks it as used.
+func (p *Puller) IsStored(d image.Descriptor) bool { return pulled.HasBlob(p.deps.Blobs, d) }
 
-// hasLayer is like isStored, but also finds the cached layers that only containerd stores.
-func (p *Puller) hasLayer(d image.Descriptor) bool {
+// HasLayer is like isStored, but also finds the cached layers that only containerd stores.
+func (p *Puller) HasLayer(d image.Descriptor) bool {
 	size, err := p.deps.Layers.Use(d.Digest)
 	return err == nil && size == d.Size
 }
@@ -37,10 +39,10 @@ func (p *Puller) hasLayer(d image.Descriptor) bool {
 func (p *Puller) OpenUpstream(
 	ctx context.Context, who access.Requester, name string, d digest.Digest,
 ) (transfers.Content, error) {
-	if err := p.deps.Grants.checkBlocked(name, d); err != nil {
+	if err := p.deps.Pulled.CheckBlocked(name, d); err != nil {
 		return nil, err
 	}
-	want, ok := p.deps.Grants.Granted(name, d)
+	want, ok := p.deps.Pulled.Find(name, d)
 	if !ok {
 		return nil, fmt.Errorf("%w: %s was not pulled as part of %s", errdefs.ErrNotFound, d, name)
 	}
@@ -66,7 +68,7 @@ func (p *Puller) OpenUpstream(
 func (p *Puller) openDocument(
 	ctx context.Context, who access.Requester, ref upstream.Ref, want image.Descriptor,
 ) (transfers.Content, error) {
-	if !p.HasBlob(want) || !p.mayRead(ctx, who, ref, want.Digest) {
+	if !p.HasBlob(want) || !p.MayRead(ctx, who, ref, want.Digest) {
 		got, err := p.Document(ctx, who, ref)
 		if err != nil {
 			return nil, err
@@ -76,7 +78,7 @@ func (p *Puller) openDocument(
 		}
 		who = p.approveStored(ctx, who, ref, access.ReadManifest)
 	}
-	if err := p.deps.Grants.add(ref.Name(), want); err != nil {
+	if err := p.deps.Pulled.Add(ref.Name(), want); err != nil {
 		return nil, err
 	}
 	_ = p.deps.Seeder.FlushDocument(ctx, want.Digest) // there may be space by now
@@ -88,7 +90,7 @@ func (p *Puller) openBlob(
 	ctx context.Context, who access.Requester, ref upstream.Ref, want image.Descriptor,
 ) (transfers.Content, error) {
 	r := p.newBlobReader(ctx, who, ref, want)
-	if isStored := p.hasLayer(want); isStored || p.isInContainerd(want) {
+	if isStored := p.HasLayer(want); isStored || p.isInContainerd(want) {
 		switch f, err := p.openStored(ctx, who, ref, want); {
 		case err == nil:
 			p.deps.Transfers.PullList.AddDiskBytes(ctx, r.pull, want)
@@ -149,7 +151,7 @@ func (p *Puller) joinDownload(ctx context.Context, r *blobReader) (transfers.Con
 
 func (p *Puller) isInContainerd(blob image.Descriptor) bool {
 	_, ok := p.deps.Layers.Committed(blob.Digest)
-	return ok && blob.Size >= minSampledSize
+	return ok && blob.Size >= site.MinSampledSize
 }
 
 // readCheck returns the check for who's reads of a blob that is downloading.

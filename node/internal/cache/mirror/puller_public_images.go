@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -30,7 +31,7 @@ func (p *Puller) PublicImages(wanted func(repository string) bool) (all []Public
 	err = p.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		var name, repository string
 		var tags map[digest.Digest][]PublicImage
-		for key := range kv.Keys(tx, ImageKey, "") {
+		for key := range kv.Keys(tx, pulled.ImageKey, "") {
 			if of, _, _ := strings.Cut(key, "@"); of != name {
 				name, repository, tags = of, "", nil
 				if ref, err := upstream.ParseRef(name); err == nil && wanted(ref.Repository()) {
@@ -41,15 +42,15 @@ func (p *Puller) PublicImages(wanted func(repository string) bool) (all []Public
 			if repository == "" {
 				continue
 			}
-			b, err := tx.Get(ImageKey + key)
+			b, err := tx.Get(pulled.ImageKey + key)
 			if err != nil {
 				return err
 			}
-			a, err := DecodeTagRecord(b)
+			a, err := pulled.DecodeTagRecord(b)
 			if err != nil || !p.gate.Allows(context.Background(), access.As(access.Guest), repository, a.Root.Digest) {
 				continue
 			}
-			if ref, _ := upstream.ParseRef(name); !p.isOpenIn(ref, a.Root.Digest) && tags[a.Root.Digest] == nil {
+			if ref, _ := upstream.ParseRef(name); !p.IsOpenIn(ref, a.Root.Digest) && tags[a.Root.Digest] == nil {
 				continue // a private repository may have a copy of a public image
 			}
 			for _, img := range append(tags[a.Root.Digest], PublicImage{}) {
@@ -67,8 +68,8 @@ func (p *Puller) PublicImages(wanted func(repository string) bool) (all []Public
 
 func (p *Puller) publicTags(tx kv.Txn, ref upstream.Ref) map[digest.Digest][]PublicImage {
 	tags := map[digest.Digest][]PublicImage{}
-	for tag, b := range tx.Each(TagKey+ref.Repository()+":", "") {
-		if a, err := DecodeTagRecord(b); err == nil && p.tags.isOpen(ref, a) {
+	for tag, b := range tx.Each(pulled.TagKey+ref.Repository()+":", "") {
+		if a, err := pulled.DecodeTagRecord(b); err == nil && p.tags.IsOpen(ref, a) {
 			tags[a.Root.Digest] = append(tags[a.Root.Digest], PublicImage{Tag: tag, Checked: a.Checked})
 		}
 	}

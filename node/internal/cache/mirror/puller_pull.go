@@ -55,7 +55,7 @@ func (p *Puller) PullUpstream(
 func (p *Puller) checkResolved(
 	ctx context.Context, who access.Requester, req transfers.PullRequest, ref upstream.Ref, got transfers.Pulled,
 ) error {
-	if err := p.deps.Grants.checkBlocked(ref.Name(), got.Root.Digest); err != nil {
+	if err := p.deps.Pulled.CheckBlocked(ref.Name(), got.Root.Digest); err != nil {
 		return err
 	}
 	if err := req.Approve(ctx, got.Root); err != nil {

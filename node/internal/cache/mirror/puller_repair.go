@@ -13,7 +13,7 @@ import (
 
 // Refetch downloads blob d if it belongs to a cached image but has gone missing from the store.
 func (p *Puller) Refetch(ctx context.Context, d digest.Digest) error {
-	names, err := p.deps.Grants.namesWith(d)
+	names, err := p.deps.Pulled.NamesWith(d)
 	for _, name := range names {
 		if _, err := p.deps.Layers.Stat(d); err == nil {
 			return nil

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -27,13 +28,13 @@ func (p *Puller) ListTags(
 	var cached []string
 	hasCached := func(ctx context.Context) bool {
 		if cached == nil && !p.deps.Restricted.Has(ref) {
-			cached = p.tags.servableTags(ctx, who, ref)
+			cached = p.tags.ServableTags(ctx, who, ref)
 		}
 		return cached != nil
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	asking, stop := cancelWhen(ctx, errRegistrySilent, p.tags.Patience(ref), hasCached)
+	asking, stop := cancelWhen(ctx, tags.ErrRegistrySilent, p.tags.Patience(ref), hasCached)
 	names, next, err = p.deps.Registries.As(who.Identity(), nil).Tags(asking, ref, query)
 	if stop(); err == nil {
 		return names, next, nil

@@ -46,7 +46,7 @@ func (p *Puller) pullUpstream(
 	if p.deps.Registries == nil {
 		return transfers.Pulled{}, errdefs.ErrOffline
 	}
-	if err := p.deps.Grants.checkBlocked(ref.Name(), ref.Digest); err != nil {
+	if err := p.deps.Pulled.CheckBlocked(ref.Name(), ref.Digest); err != nil {
 		return transfers.Pulled{}, err
 	}
 	if ref.Digest != "" {
@@ -57,7 +57,7 @@ func (p *Puller) pullUpstream(
 		return got, err
 	}
 	if !req.Peek && !p.deps.Restricted.Has(ref) {
-		if got, ok := p.heads.take(req, ref); ok && p.mayRead(ctx, who, ref, got.Root.Digest) {
+		if got, ok := p.heads.take(req, ref); ok && p.MayRead(ctx, who, ref, got.Root.Digest) {
 			return got, nil
 		}
 	}
@@ -68,7 +68,7 @@ func (p *Puller) pullUpstream(
 	if !got.Stale.IsZero() {
 		p.upstreamStats.stale.Add(1)
 	}
-	if err := p.deps.Grants.add(ref.Name(), got.Root); err != nil {
+	if err := p.deps.Pulled.Add(ref.Name(), got.Root); err != nil {
 		return transfers.Pulled{}, err
 	}
 	if req.Peek {
@@ -86,5 +86,5 @@ func (p *Puller) pullByDigest(ctx context.Context, who access.Requester, ref ups
 	if err != nil {
 		return transfers.Pulled{}, err
 	}
-	return transfers.Pulled{Root: root}, p.deps.Grants.add(ref.Name(), root)
+	return transfers.Pulled{Root: root}, p.deps.Pulled.Add(ref.Name(), root)
 }

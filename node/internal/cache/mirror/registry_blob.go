@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -80,7 +81,7 @@ func (b *registryBlob) ask(ctx context.Context, send func(context.Context, acces
 	} else {
 		sent, err := p.ask(ctx, ids[:1], ref, send)
 		limit, isLimited := errors.AsType[*upstream.RateError](err)
-		isOver := access.IsRefusal(err) || IsHelperFailure(err) ||
+		isOver := access.IsRefusal(err) || tags.IsHelperFailure(err) ||
 			isLimited && limit.Until.Sub(p.deps.Clock.Now()) > maxLimitWait
 		if ids = ids[1:]; !isOver || len(ids) == 0 {
 			return sent, err
@@ -95,7 +96,7 @@ func (b *registryBlob) ask(ctx context.Context, send func(context.Context, acces
 		return p.tryTwice(ctx, func() error { return send(ctx, r) })
 	})
 	if tried == len(ids) && (b.who.Login.IsFor(ref.Repository()) || p.deps.Restricted.Has(ref)) {
-		p.tags.recordApproval(b.who, ref, err)
+		p.tags.RecordApproval(b.who, ref, err)
 	}
 	if err == nil {
 		b.mu.Lock()

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -35,10 +36,11 @@ const (
 
 // hasCredentials reports whether requests to ref's registry on behalf of who may carry credentials.
 func (p *Puller) hasCredentials(who access.Requester, ref upstream.Ref) bool {
-	return who.Login.IsFor(ref.Repository()) || who.Identity().Node && p.hasLogin(ref)
+	return who.Login.IsFor(ref.Repository()) || who.Identity().Node && p.HasLogin(ref)
 }
 
-func (p *Puller) hasLogin(ref upstream.Ref) bool {
+// HasLogin reports whether the node has a login for ref's registry.
+func (p *Puller) HasLogin(ref upstream.Ref) bool {
 	return p.deps.Registries != nil && p.deps.Registries.HasLogin(ref)
 }
 
@@ -70,7 +72,7 @@ func (p *Puller) ask(
 			p.mirrorLogins.Set(access.HostOf(ref), true)
 		}
 		isPolicy := response.Of(err).Status == http.StatusPreconditionFailed
-		if !id.Node && IsDenial(err) && !isPolicy && !p.tags.isPartOfOutage(ref, err) {
+		if !id.Node && tags.IsDenial(err) && !isPolicy && !p.tags.IsPartOfOutage(ref, err) {
 			p.refusedAnonymous.Set(ref.Repository(), p.deps.Clock.Now())
 		}
 		// Registries and their proxies turn anonymous requests down with all sorts of statuses.
@@ -97,20 +99,22 @@ func (p *Puller) retryLimited(ctx context.Context, who access.Requester, try fun
 	}
 }
 
-// isKnownPrivate reports whether ref's repository is expected to refuse anonymous requests. It only saves requests.
-func (p *Puller) isKnownPrivate(ref upstream.Ref) bool {
+// IsKnownPrivate reports whether ref's repository is expected to refuse anonymous requests. It only saves requests.
+func (p *Puller) IsKnownPrivate(ref upstream.Ref) bool {
 	at, ok := p.refusedAnonymous.Get(ref.Repository())
 	return ok && p.deps.Clock.Now().Sub(at).Abs() < privateTTL || p.deps.Restricted.Has(ref)
 }
 
-func (p *Puller) forgetPrivate(ref upstream.Ref) { p.refusedAnonymous.Delete(ref.Repository()) }
+// ForgetPrivate forgets that ref's repository has refused a request without a login.
+func (p *Puller) ForgetPrivate(ref upstream.Ref) { p.refusedAnonymous.Delete(ref.Repository()) }
 
-func (p *Puller) ping(ctx context.Context, ref upstream.Ref) error {
+// Ping checks that ref's host answers as a registry.
+func (p *Puller) Ping(ctx context.Context, ref upstream.Ref) error {
 	return p.deps.Registries.As(login.Identity{Node: true}, nil).Ping(ctx, ref) // with the client certificate
 }
 
-// check asks ref's registry whether id may read ref, and returns its digest. isOpen means that it took no credentials.
-func (p *Puller) check(
+// Check asks ref's registry whether id may read ref, and returns its digest. isOpen means that it took no credentials.
+func (p *Puller) Check(
 	ctx context.Context, id login.Identity, ref upstream.Ref, kind access.Kind,
 ) (d digest.Digest, isOpen bool, err error) {
 	if p.deps.Registries == nil {
@@ -125,10 +129,11 @@ func (p *Puller) check(
 	return d, err == nil && trace.Sent() == 0, err
 }
 
-func (p *Puller) hasOrigin(d digest.Digest) bool { return p.origins.Of(d) != nil }
+// HasOrigin reports whether the node knows where blob d came from.
+func (p *Puller) HasOrigin(d digest.Digest) bool { return p.origins.Of(d) != nil }
 
-// isOpenIn reports whether ref's repository has served blob d without credentials, as far as this node knows.
-func (p *Puller) isOpenIn(ref upstream.Ref, d digest.Digest) bool {
+// IsOpenIn reports whether ref's repository has served blob d without credentials, as far as this node knows.
+func (p *Puller) IsOpenIn(ref upstream.Ref, d digest.Digest) bool {
 	return slices.ContainsFunc(p.origins.Of(d), func(o access.Origin) bool {
 		return (!o.NeedsLogin() || o.Source == access.FromOldMark) && o.Repository == ref.Repository()
 	})
@@ -141,8 +146,8 @@ func (p *Puller) expectsLogin(who access.Requester, ref upstream.Ref, d digest.D
 		return false
 	}
 	isOpen, isRedirected := false, false
-	for _, m := range p.deps.Grants.ManifestsWith(ref.Name(), d) {
-		isOpen = isOpen || p.isOpenIn(ref, m.Digest)
+	for _, m := range p.deps.Pulled.ManifestsWith(ref.Name(), d) {
+		isOpen = isOpen || p.IsOpenIn(ref, m.Digest)
 		for _, o := range p.origins.Of(m.Digest) {
 			isRedirected = isRedirected || o.Source == access.FromRedirect && o.Repository == ref.Repository()
 		}
@@ -151,14 +156,14 @@ func (p *Puller) expectsLogin(who access.Requester, ref upstream.Ref, d digest.D
 		return isRedirected && !isOpen
 	}
 	mirrorNeedsLogin, _ := p.mirrorLogins.Get(access.HostOf(ref))
-	return !isOpen || mirrorNeedsLogin || p.isKnownPrivate(ref)
+	return !isOpen || mirrorNeedsLogin || p.IsKnownPrivate(ref)
 }
 
 // blobIdentities is like identities, for blob d. The layers of a public image are requested without credentials, so
 // that neighbours may have them. Registries count only manifests against that.
 func (p *Puller) blobIdentities(who access.Requester, ref upstream.Ref, d digest.Digest) []login.Identity {
 	ids := p.identities(who, ref)
-	if who.Identity().Node && p.hasLogin(ref) && !p.expectsLogin(who, ref, d) {
+	if who.Identity().Node && p.HasLogin(ref) && !p.expectsLogin(who, ref, d) {
 		ids = slices.Insert(ids, 0, login.Identity{})
 	}
 	return ids
@@ -195,8 +200,8 @@ func (p *Puller) countUpstream(ref upstream.Ref, n int64) {
 	p.deps.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Upstream: n})
 }
 
-// head resolves ref as [upstream.Client.Head] does, on behalf of who. isOpen means that it took no credentials.
-func (p *Puller) head(
+// Head resolves ref as [upstream.Client.Head] does, on behalf of who. isOpen means that it took no credentials.
+func (p *Puller) Head(
 	ctx context.Context, who access.Requester, ref upstream.Ref,
 ) (d digest.Digest, isOpen bool, err error) {
 	var sent login.Sent
@@ -208,19 +213,19 @@ func (p *Puller) head(
 		return err
 	})
 	if isOpen = d != "" && sent == 0; isOpen {
-		p.forgetPrivate(ref)
+		p.ForgetPrivate(ref)
 	}
 	return d, isOpen, err
 }
 
-// checkOpen returns the digest of the manifest that ref's registry offers without credentials.
-func (p *Puller) checkOpen(ctx context.Context, ref upstream.Ref) (d digest.Digest, err error) {
+// CheckOpen returns the digest of the manifest that ref's registry offers without credentials.
+func (p *Puller) CheckOpen(ctx context.Context, ref upstream.Ref) (d digest.Digest, err error) {
 	_, err = p.ask(ctx, []login.Identity{{}}, ref, func(ctx context.Context, r access.Registry) (err error) {
 		d, err = r.CheckManifest(ctx, ref)
 		return err
 	})
 	if err == nil {
-		p.forgetPrivate(ref)
+		p.ForgetPrivate(ref)
 	}
 	return d, err
 }
@@ -230,14 +235,14 @@ func (p *Puller) checkOpen(ctx context.Context, ref upstream.Ref) (d digest.Dige
 func (p *Puller) startOpenCheck(
 	ctx context.Context, who access.Requester, ref upstream.Ref,
 ) (result func() digest.Digest) {
-	if !p.hasCredentials(who, ref) || p.isKnownPrivate(ref) {
+	if !p.hasCredentials(who, ref) || p.IsKnownPrivate(ref) {
 		return func() digest.Digest { return "" }
 	}
 	var d digest.Digest
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		d, _ = p.checkOpen(upstream.Promptly(ctx), ref)
+		d, _ = p.CheckOpen(upstream.Promptly(ctx), ref)
 	}()
 	return func() digest.Digest {
 		select {

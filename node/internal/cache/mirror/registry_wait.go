@@ -8,6 +8,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -44,12 +45,12 @@ func (p *Puller) searchInterval(ref upstream.Ref) time.Duration {
 }
 
 // untilOtherSource returns a context for a request of blob d from ref's registry. Until stop is called, it is canceled
-// with errRegistrySilent if registries send nothing while another node has d. The caller must cancel ctx eventually.
+// with ErrRegistrySilent if registries send nothing while another node has d. The caller must cancel ctx eventually.
 func (p *Puller) untilOtherSource(
 	ctx context.Context, who access.Requester, ref upstream.Ref, d image.Descriptor,
 ) (_ context.Context, stop func()) {
 	received := p.upstreamStats.bytes.Load()
-	return cancelWhen(ctx, errRegistrySilent, p.searchInterval(ref), func(ctx context.Context) bool {
+	return cancelWhen(ctx, tags.ErrRegistrySilent, p.searchInterval(ref), func(ctx context.Context) bool {
 		before := received
 		if received = p.upstreamStats.bytes.Load(); received > before && !p.isUnreachable(ref) {
 			return false // the request may be queued behind other downloads

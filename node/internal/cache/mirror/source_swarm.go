@@ -16,6 +16,8 @@ import (
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/cache/seeders"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -48,7 +50,7 @@ func (p *Puller) searchBudget(registryDown bool) time.Duration {
 type swarmFinder struct {
 	blobRequest
 	transfers.SourceHooks
-	want *Want // nil if neighbours cannot follow the download
+	want *site.Want // nil if neighbours cannot follow the download
 
 	attempts    int                 // since the swarm last delivered
 	badTorrents []metainfo.Infohash // their content did not match the digest
@@ -86,7 +88,7 @@ func (f *swarmFinder) find(ctx context.Context, registryDown bool) []blobfetch.S
 		s.torrent, err = p.deps.HolderFinder.Layer(ctx, f.desc, p.searchBudget(registryDown), f.badTorrents)
 	}
 	if err != nil {
-		return skip(ErrNoHolders.Error())
+		return skip(seeders.ErrNoHolders.Error())
 	}
 	f.attempts++
 	return []blobfetch.Source{s}
@@ -95,7 +97,7 @@ func (f *swarmFinder) find(ctx context.Context, registryDown bool) []blobfetch.S
 // A swarmSource is the [blobfetch.Source] for a layer's torrent, or for a small blob that a seeder has sent.
 type swarmSource struct {
 	finder  *swarmFinder
-	torrent LayerTorrent
+	torrent seeders.LayerTorrent
 	data    []byte
 	info    []byte // the info dictionary, once all its pieces have matched the digest
 }
@@ -111,7 +113,7 @@ func (s *swarmSource) Open(ctx context.Context, want blobfetch.Range) (_ blobfet
 	body, carries := io.NopCloser(bytes.NewReader(s.data)), blobfetch.Range{To: f.desc.Size}
 	if s.data == nil && f.isInMemory() {
 		if f.want != nil {
-			f.want.setVia(s.torrent.Peers[0])
+			f.want.SetVia(s.torrent.Peers[0])
 		}
 		body, carries.From = s.stream(ctx, want.From), want.From
 	} else if s.data == nil {
@@ -119,7 +121,7 @@ func (s *swarmSource) Open(ctx context.Context, want blobfetch.Range) (_ blobfet
 		if err := f.puller.origins.AddToPartial(f.desc.Digest, origin); err != nil {
 			return blobfetch.Stream{}, err
 		}
-		f.want.setVia(s.torrent.Peers[0])
+		f.want.SetVia(s.torrent.Peers[0])
 		carries.From = want.From
 		if body, err = openTorrent(ctx, s.job(), want.From, s.fetch); err != nil {
 			return blobfetch.Stream{}, err

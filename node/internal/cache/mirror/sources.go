@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -22,11 +23,11 @@ import (
 type blobSources struct {
 	blobRequest
 	transfers.SourceHooks
-	neighbours *neighbourFinder // nil if they are not asked
-	swarm      *swarmFinder     // nil if it is not asked
+	neighbours *site.Finder // nil if they are not asked
+	swarm      *swarmFinder // nil if it is not asked
 
 	// These are set if bytes cannot wait for the digest.
-	lastResort *neighbourFinder
+	lastResort *site.Finder
 	check      func(blobfetch.Source) blobfetch.Source // makes a source a trusted one
 }
 
@@ -73,10 +74,10 @@ func (s *blobSources) run(ctx context.Context, job blobfetch.Job) error {
 // find implements [blobfetch.Job.Find]. Only the node that the neighbours elect turns to the swarm.
 func (s *blobSources) find(ctx context.Context, what blobfetch.Search, from int64) (found []blobfetch.Source) {
 	if s.neighbours != nil {
-		found = s.neighbours.find(ctx, what, from)
+		found = s.neighbours.Find(ctx, what, from)
 	}
 	if len(found) == 0 && s.lastResort != nil && what == blobfetch.LastResort {
-		found = s.lastResort.find(ctx, what, from)
+		found = s.lastResort.Find(ctx, what, from)
 	}
 	if len(found) == 0 && s.swarm != nil && what != blobfetch.MoreHolders {
 		found = s.swarm.find(ctx, what == blobfetch.LastResort || s.puller.isUnreachable(s.ref))

@@ -18,6 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
@@ -38,7 +39,7 @@ type Deps struct {
 	Syncer    *authorlog.Syncer
 	Seeder    *images.Seeder
 	Publisher *images.Publisher
-	Grants    *mirror.Grants
+	Pulled    *pulled.Index
 	Puller    *mirror.Puller
 	Approver  *trustpolicy.Approver
 	Pulls     *pull.Service

@@ -144,7 +144,7 @@ func (c *Comparer) openReferrers(img openImage) func(context.Context, digest.Dig
 		if img.release != nil {
 			return c.openBlob(ctx, img.name, d)
 		}
-		if _, known := c.deps.Grants.Granted(img.name, d); !known {
+		if _, known := c.deps.Pulled.Find(img.name, d); !known {
 			if _, err := c.peek(ctx, img.name+"@"+d.String()); err != nil {
 				return nil, err
 			}

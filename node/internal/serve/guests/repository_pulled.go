@@ -101,7 +101,7 @@ func (p *pulledRepo) listFiles() map[digest.Digest][]mirror.PublicImage {
 
 func (p *pulledRepo) visibleImage(img mirror.PublicImage, file digest.Digest) (Image, error) {
 	for _, d := range []digest.Digest{img.Root.Digest, file} {
-		if b := p.deps.Grants.BlockOf(img.Name, d); b != nil {
+		if b := p.deps.Pulled.BlockOf(img.Name, d); b != nil {
 			return Image{}, &blockedError{b.Reason}
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/people"
@@ -37,7 +38,7 @@ type Deps struct {
 	Catalog    *authorlog.Catalog
 	Seeder     *images.Seeder
 	Documents  *images.Documents
-	Grants     *mirror.Grants
+	Pulled     *pulled.Index
 	Puller     *mirror.Puller
 }
 

@@ -25,6 +25,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/timestamps"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/events/news"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
@@ -55,8 +57,8 @@ type Sources struct {
 	Pulls         func() transfers.PullOutcomes
 	Savings       func() map[string]transfers.PullFigures // returns the pull statistics for each registry
 	Mirror        func() mirror.UpstreamStats
-	RateLimits    func() []mirror.RateLimit
-	Unreachable   func() []mirror.UnreachableRegistry
+	RateLimits    func() []site.RateLimit
+	Unreachable   func() []tags.UnreachableRegistry
 	Notifications func() notify.Stats
 	Journal       func() JournalStats
 

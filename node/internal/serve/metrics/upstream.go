@@ -4,6 +4,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -27,16 +29,16 @@ func upstreamTable(read func() upstream.Stats) prometheus.Collector {
 	)
 }
 
-func rateLimitsTable(read func() []mirror.RateLimit) prometheus.Collector {
+func rateLimitsTable(read func() []site.RateLimit) prometheus.Collector {
 	return newTable(read,
 		gaugeVec("rate_limit", "Pulls that a registry allows in its time window.",
-			labels{"registry"}, func(limits []mirror.RateLimit, emit emitFunc) {
+			labels{"registry"}, func(limits []site.RateLimit, emit emitFunc) {
 				for _, l := range limits {
 					emit(float64(l.Limit), l.Registry)
 				}
 			}),
 		gaugeVec("rate_limit_remaining", "Pulls that a registry still allowed when it was last asked.",
-			labels{"registry"}, func(limits []mirror.RateLimit, emit emitFunc) {
+			labels{"registry"}, func(limits []site.RateLimit, emit emitFunc) {
 				for _, l := range limits {
 					emit(float64(l.Remaining), l.Registry)
 				}
@@ -44,9 +46,9 @@ func rateLimitsTable(read func() []mirror.RateLimit) prometheus.Collector {
 	)
 }
 
-func unreachableTable(read func() []mirror.UnreachableRegistry) prometheus.Collector {
+func unreachableTable(read func() []tags.UnreachableRegistry) prometheus.Collector {
 	return newTable(read,
 		gauge("registries_away", "Unreachable registries that clients pull from.",
-			func(registries []mirror.UnreachableRegistry) float64 { return float64(len(registries)) }),
+			func(registries []tags.UnreachableRegistry) float64 { return float64(len(registries)) }),
 	)
 }

@@ -9,7 +9,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -34,8 +35,8 @@ func (r *Reader) Forecast(ctx context.Context, req ForecastRequest) (Forecast, e
 	if err != nil {
 		return Forecast{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	if len(req.Images) > mirror.MaxHolderQuery {
-		return Forecast{}, fmt.Errorf("%w: more than %d images", errdefs.ErrBadRequest, mirror.MaxHolderQuery)
+	if len(req.Images) > listing.MaxHolderQuery {
+		return Forecast{}, fmt.Errorf("%w: more than %d images", errdefs.ErrBadRequest, listing.MaxHolderQuery)
 	}
 	sum, _, err := r.summarize(ctx, r.deps.Site.HasSecret())
 	if err != nil {
@@ -61,21 +62,21 @@ func (r *Reader) Forecast(ctx context.Context, req ForecastRequest) (Forecast, e
 }
 
 func (r *Reader) forecast(ctx context.Context, used []usedImage) (Forecast, error) {
-	f := Forecast{Safe: []string{}, AtRisk: []ImageAtRisk{}, MoreImages: len(used) > mirror.MaxHolderQuery}
-	if used = firstN(used, mirror.MaxHolderQuery); len(used) == 0 {
+	f := Forecast{Safe: []string{}, AtRisk: []ImageAtRisk{}, MoreImages: len(used) > listing.MaxHolderQuery}
+	if used = firstN(used, listing.MaxHolderQuery); len(used) == 0 {
 		return f, nil
 	}
 	questions, err := r.resolve(ctx, used)
 	if err != nil {
 		return f, err
 	}
-	var ids []mirror.ImageID
+	var ids []listing.ImageID
 	var platforms []string
 	for i, q := range questions {
 		used[i].Digest = q.Digest
 		ids, platforms = append(ids, used[i].id()), union(platforms, used[i].PulledOn)
 	}
-	var holders mirror.Holders
+	var holders listing.Holders
 	var g errgroup.Group
 	g.Go(func() (err error) {
 		holders, err = r.deps.Cache.Holders(ctx, ids, platforms...)
@@ -120,11 +121,11 @@ func (r *Reader) resolve(ctx context.Context, used []usedImage) ([]question, err
 }
 
 // newestOffer prefers offers under a waiver to refusals, which may only show that a member has no login.
-func newestOffer(all []outlook) (newest mirror.Offer) {
+func newestOffer(all []outlook) (newest tags.Offer) {
 	hasWaived := slices.ContainsFunc(all, func(o outlook) bool { return o.Offer.Waived })
 	for _, o := range all {
 		counts := o.Offer.Digest != "" || o.Offer.Refusal != "" && o.Offer.Waived == hasWaived
-		if counts && (newest == mirror.Offer{} || o.Offer.Age < newest.Age) {
+		if counts && (newest == tags.Offer{} || o.Offer.Age < newest.Age) {
 			newest = o.Offer
 		}
 	}

@@ -11,7 +11,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -41,17 +42,17 @@ type usedImage struct {
 }
 
 // id has no repository for a published image.
-func (u usedImage) id() mirror.ImageID {
+func (u usedImage) id() listing.ImageID {
 	if ref, err := upstream.ParseRef(u.Name); err == nil {
-		return mirror.ImageID{Repository: ref.Repository(), Digest: u.Digest}
+		return listing.ImageID{Repository: ref.Repository(), Digest: u.Digest}
 	}
-	return mirror.ImageID{Digest: u.Digest}
+	return listing.ImageID{Digest: u.Digest}
 }
 
 // An imageNamer turns the names that clients pulled into those that mean the same on all members.
 type imageNamer struct {
 	globalName func(string) string
-	cachedTag  func(upstream.Ref) (mirror.TagRecord, bool)
+	cachedTag  func(upstream.Ref) (pulled.TagRecord, bool)
 }
 
 // canonical returns the one spelling of a name. ok is false if it has none, and for the tags under which tools store
@@ -120,7 +121,7 @@ func (n imageNamer) usedImages(recent []transfers.RecentImage, now time.Time) (u
 // by a tag if it can.
 func newestUses(all []usedImage) (kept []usedImage) {
 	slices.SortFunc(all, func(a, b usedImage) int { return cmp.Or(b.At.Compare(a.At), cmp.Compare(a.Name, b.Name)) })
-	byName, byID := map[string]int{}, map[mirror.ImageID]int{}
+	byName, byID := map[string]int{}, map[listing.ImageID]int{}
 	for _, u := range all {
 		i, isKept := byName[u.Name]
 		if !isKept {
@@ -145,7 +146,7 @@ func union(a, b []string) []string {
 }
 
 // scarcestPlatform returns the needed or held platform with the fewest holders, or "" for this node's, and their names.
-func scarcestPlatform(holders []mirror.Holder, needed []string) (platform string, names []string) {
+func scarcestPlatform(holders []listing.Holder, needed []string) (platform string, names []string) {
 	byPlatform := map[string][]string{}
 	for _, p := range needed {
 		byPlatform[p] = []string{}

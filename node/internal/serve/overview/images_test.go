@@ -10,7 +10,9 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -25,8 +27,8 @@ var (
 
 var namer = imageNamer{
 	globalName: strings.NewReplacer("alice/", "bafkalice/", "unknown/app:1", "").Replace,
-	cachedTag: func(ref upstream.Ref) (mirror.TagRecord, bool) {
-		return mirror.TagRecord{Root: image.Descriptor{Digest: other}}, ref.Tag == "moved"
+	cachedTag: func(ref upstream.Ref) (pulled.TagRecord, bool) {
+		return pulled.TagRecord{Root: image.Descriptor{Digest: other}}, ref.Tag == "moved"
 	},
 }
 
@@ -65,9 +67,9 @@ func TestUsedImages(t *testing.T) {
 
 func TestImagesAtRisk(t *testing.T) {
 	t.Parallel()
-	type holders = []mirror.Holder
-	has := func(name string, platforms ...string) mirror.Holder {
-		return mirror.Holder{Name: name, Platforms: platforms}
+	type holders = []listing.Holder
+	has := func(name string, platforms ...string) listing.Holder {
+		return listing.Holder{Name: name, Platforms: platforms}
 	}
 	const rare = "plan9/386"
 	for name, c := range map[string]struct {
@@ -85,7 +87,7 @@ func TestImagesAtRisk(t *testing.T) {
 		"alone, evicted":    {nil, false, "[]"},
 	} {
 		got := ""
-		for _, img := range imagesAtRisk([]usedImage{{postgres, one, now, nil}}, mirror.Holders{Of: []holders{c.holders}}, c.hasSite) {
+		for _, img := range imagesAtRisk([]usedImage{{postgres, one, now, nil}}, listing.Holders{Of: []holders{c.holders}}, c.hasSite) {
 			got += fmt.Sprint(img.Platform, img.Holders)
 		}
 		if got != c.want {
@@ -114,9 +116,9 @@ func TestEvictedPlatformIsAtRisk(t *testing.T) {
 	sum.add("a", report{Platform: ownPlatform, Used: []usedImage{{postgres, one, now, nil}}})
 	sum.add("c", report{Platform: rare, Used: []usedImage{{postgres, one, earlier, nil}}})
 	own := []string{ownPlatform}
-	of := [][]mirror.Holder{{{Name: "a", Platforms: own}, {Name: "b", Platforms: own}}}
+	of := [][]listing.Holder{{{Name: "a", Platforms: own}, {Name: "b", Platforms: own}}}
 	for builtFor, want := range map[string]string{rare: rare + "[]", "plan9/arm": ""} {
-		holders, got := mirror.Holders{Of: of, Offered: map[int][]string{0: {ownPlatform, builtFor}}}, ""
+		holders, got := listing.Holders{Of: of, Offered: map[int][]string{0: {ownPlatform, builtFor}}}, ""
 		for _, img := range imagesAtRisk(sum.used, holders, true) {
 			got += fmt.Sprint(img.Platform, img.Holders)
 		}
@@ -135,7 +137,7 @@ func TestPlatformOf(t *testing.T) {
 }
 
 // imagesAtRisk judges images that no member has an objection to.
-func imagesAtRisk(used []usedImage, holders mirror.Holders, hasSite bool) (all []ImageAtRisk) {
+func imagesAtRisk(used []usedImage, holders listing.Holders, hasSite bool) (all []ImageAtRisk) {
 	for i, u := range used {
 		if img := (evidence{u, holders.Of[i], holders.Offered[i], nil, hasSite}).judge(); img.Reason != "" {
 			all = append(all, img)
@@ -146,10 +148,10 @@ func imagesAtRisk(used []usedImage, holders mirror.Holders, hasSite bool) (all [
 
 func TestObstacles(t *testing.T) {
 	t.Parallel()
-	whole := mirror.Whole{ownPlatform}
-	of := func(o mirror.Outlook) outlook { return outlook{Outlook: o} }
-	public, waived := of(mirror.Outlook{ToMembers: whole}), of(mirror.Outlook{ToMembers: whole, Waived: true})
-	own, unsigned := of(mirror.Outlook{ToClients: whole, Obstacle: mirror.NeedsLogin}), outlook{HasRule: true, Unsigned: true}
+	whole := tags.Whole{ownPlatform}
+	of := func(o tags.Outlook) outlook { return outlook{Outlook: o} }
+	public, waived := of(tags.Outlook{ToMembers: whole}), of(tags.Outlook{ToMembers: whole, Waived: true})
+	own, unsigned := of(tags.Outlook{ToClients: whole, Obstacle: tags.NeedsLogin}), outlook{HasRule: true, Unsigned: true}
 	for name, c := range map[string]struct {
 		outlooks []outlook
 		want     string
@@ -157,14 +159,14 @@ func TestObstacles(t *testing.T) {
 		"public":               {[]outlook{public, public, {}}, ""},
 		"waived":               {[]outlook{waived, waived, {}}, ""},
 		"waived by one":        {[]outlook{waived, own, {}}, "only one member"},
-		"logins for nobody":    {[]outlook{waived, waived, of(mirror.Outlook{NoWaivers: true})}, "it needs a login"},
+		"logins for nobody":    {[]outlook{waived, waived, of(tags.Outlook{NoWaivers: true})}, "it needs a login"},
 		"all have their own":   {[]outlook{own, own}, ""},
 		"one has not":          {[]outlook{own, own, {}}, "it needs a login"},
-		"one was refused":      {[]outlook{public, public, of(mirror.Outlook{Obstacle: mirror.Refused})}, "the registry has refused"},
+		"one was refused":      {[]outlook{public, public, of(tags.Outlook{Obstacle: tags.Refused})}, "the registry has refused"},
 		"no signatures":        {[]outlook{public, public, unsigned}, "the cached signatures"},
 		"another's signatures": {[]outlook{public, public, unsigned, {HasRule: true}}, ""},
 	} {
-		holders := []mirror.Holder{{Name: "a", Platforms: whole}, {Name: "b", Platforms: whole}}
+		holders := []listing.Holder{{Name: "a", Platforms: whole}, {Name: "b", Platforms: whole}}
 		got := evidence{usedImage{Name: postgres, Digest: one}, holders, nil, c.outlooks, true}.judge()
 		if !strings.HasPrefix(got.Reason, c.want) || (got.Fix == "") != (c.want == "") {
 			t.Errorf("%s: %+v", name, got)

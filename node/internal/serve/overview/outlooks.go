@@ -11,7 +11,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -28,19 +30,19 @@ type (
 	question struct {
 		Name   string        `json:"name"`
 		Digest digest.Digest `json:"digest,omitempty"` // "" asks for the offer
-		Offer  mirror.Offer  `json:"offer,omitzero"`
+		Offer  tags.Offer    `json:"offer,omitzero"`
 	}
 	outlookResponse struct {
 		Images []outlook `json:"images"`
 	}
 	outlook struct {
-		mirror.Outlook
-		Offer mirror.Offer `json:"offer,omitzero"`
+		tags.Outlook
+		Offer tags.Offer `json:"offer,omitzero"`
 		// HasRule means that the image needs signatures on that member, and Unsigned that it stores too few.
 		HasRule  bool `json:"rule,omitempty"`
 		Unsigned bool `json:"unsigned,omitempty"`
 
-		member mirror.Member // without a Peer for this node
+		member site.Member // without a Peer for this node
 	}
 )
 
@@ -49,7 +51,7 @@ const maxOutlookRequest = 30 << 10
 
 func decodeOutlookRequest(b []byte) (q outlookRequest, err error) {
 	isValid := func(q *question) bool { return isOptionalDigest(q.Digest) }
-	if json.Unmarshal(b, &q) != nil || !checkAll(q.Images, mirror.MaxHolderQuery, isValid) {
+	if json.Unmarshal(b, &q) != nil || !checkAll(q.Images, listing.MaxHolderQuery, isValid) {
 		return outlookRequest{}, fmt.Errorf("%w: invalid request for outlooks", errdefs.ErrMalformed)
 	}
 	return q, nil
@@ -67,7 +69,7 @@ func decodeOutlookResponse(b []byte, n int) (a outlookResponse, err error) {
 }
 
 func isOptionalDigest(d digest.Digest) bool { return d == "" || image.CheckDigest(d) == nil }
-func isObstacle(o mirror.Obstacle) bool     { return o == "" || slices.Contains(obstacles, o) }
+func isObstacle(o tags.Obstacle) bool       { return o == "" || slices.Contains(obstacles, o) }
 
 func (r *Reader) handleOutlook(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	q, err := decodeOutlookRequest(req)
@@ -109,7 +111,7 @@ func (r *Reader) askOutlooks(ctx context.Context, questions []question) (all [][
 	for next := 0; next < len(questions); {
 		first, batch := next, firstBatch(questions[next:])
 		next += len(batch)
-		accept := func(from mirror.Member, b []byte) error {
+		accept := func(from site.Member, b []byte) error {
 			a, err := decodeOutlookResponse(b, len(batch))
 			for i, o := range a.Images {
 				o.member = from
@@ -119,7 +121,7 @@ func (r *Reader) askOutlooks(ctx context.Context, questions []question) (all [][
 		}
 		g.Go(func() error {
 			silent, err := r.deps.Site.AskMembers(ctx, peers.OpOutlook, peers.Encode(outlookRequest{batch}), accept)
-			hasLeft := func(m mirror.Member) bool { return m.Reason == mirror.ReasonLeft }
+			hasLeft := func(m site.Member) bool { return m.Reason == site.ReasonLeft }
 			missedFrom[first] = len(slices.DeleteFunc(silent, hasLeft))
 			return err
 		})

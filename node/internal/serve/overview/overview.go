@@ -7,7 +7,7 @@
 // An image is at risk if a client pulled it in the last week, and at most one member holds it completely. Without a
 // site, it is at risk only if this node does not hold it. Platforms count separately: those that a member holds, and
 // those of the members that pulled the image. It is also at risk if a member's pull would fail in an outage. Each member
-// works that out with [mirror.Forecaster].
+// works that out with [tags.Forecaster].
 //
 // Members remember each other's images and totals in a history, which stands in for the reports of those that are gone.
 package overview
@@ -17,16 +17,16 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
 // Overview describes the cache of one node or of its site.
 type Overview struct {
-	Site       string                `json:"site,omitempty"` // the name of the node's site
-	Problems   []views.CacheProblem  `json:"problems"`       // failures first
-	Registries []RegistryState       `json:"registries"`     // the worst state first
-	Members    []mirror.MemberStatus `json:"members"`        // this node first
+	Site       string               `json:"site,omitempty"` // the name of the node's site
+	Problems   []views.CacheProblem `json:"problems"`       // failures first
+	Registries []RegistryState      `json:"registries"`     // the worst state first
+	Members    []site.MemberStatus  `json:"members"`        // this node first
 	// Missed is the number of members whose figures or images are left out, because they did not answer.
 	Missed       int           `json:"missed"`
 	Hours        []PeriodBytes `json:"hours"`       // the last 24 hours, oldest first
@@ -40,14 +40,14 @@ type Overview struct {
 
 // RegistryState describes a registry that clients pull from.
 type RegistryState struct {
-	Host       string            `json:"host"`
-	State      string            `json:"state"`          // failing, limited, ok, or idle if it was not asked lately
-	Since      time.Time         `json:"since,omitzero"` // when it began to fail or to refuse pulls
-	LastAnswer time.Time         `json:"last_answer,omitzero"`
-	OldAnswers int64             `json:"old_answers,omitempty"` // pulls served from the cache during the outage
-	RateLimit  *mirror.RateLimit `json:"rate_limit,omitempty"`  // the one with the fewest pulls left
-	Members    []string          `json:"members,omitempty"`     // the members for which it is failing or limited
-	Pulls      int64             `json:"pulls"`                 // in the last 30 days
+	Host       string          `json:"host"`
+	State      string          `json:"state"`          // failing, limited, ok, or idle if it was not asked lately
+	Since      time.Time       `json:"since,omitzero"` // when it began to fail or to refuse pulls
+	LastAnswer time.Time       `json:"last_answer,omitzero"`
+	OldAnswers int64           `json:"old_answers,omitempty"` // pulls served from the cache during the outage
+	RateLimit  *site.RateLimit `json:"rate_limit,omitempty"`  // the one with the fewest pulls left
+	Members    []string        `json:"members,omitempty"`     // the members for which it is failing or limited
+	Pulls      int64           `json:"pulls"`                 // in the last 30 days
 }
 
 // PeriodBytes counts the bytes of an hour or a day by their source. No byte counts twice.

@@ -11,7 +11,8 @@ import (
 	"github.com/dockchains/dockchain/internal/diskspace"
 	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/internal/units"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -43,7 +44,7 @@ type nodeState struct {
 	isFull       bool
 	certificates map[string]*x509.Certificate
 	policyErr    error
-	registries   []mirror.RegistryContact
+	registries   []tags.RegistryContact
 	failures     []transfers.Failure
 	unchecked    []string
 	now          time.Time
@@ -142,11 +143,11 @@ func containerProblems(s views.Status) (all problemList) {
 }
 
 // memberProblem describes a member that sent no report. One that announced its shutdown is no problem.
-func memberProblem(m mirror.Member) *health.Problem {
+func memberProblem(m site.Member) *health.Problem {
 	switch m.Reason {
-	case mirror.ReasonLeft:
+	case site.ReasonLeft:
 		return nil
-	case mirror.ReasonUnsupported:
+	case site.ReasonUnsupported:
 		return &health.Problem{
 			Text:  "the figures of some members are left out",
 			Cause: "they run an older version, or cannot read their data",

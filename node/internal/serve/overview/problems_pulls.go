@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/health"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -72,7 +72,7 @@ func (n nodeState) registryProblems() (all problemList) {
 	return all
 }
 
-func outageProblem(c mirror.RegistryContact) *health.Problem {
+func outageProblem(c tags.RegistryContact) *health.Problem {
 	p := &health.Problem{Text: c.Host + " is failing, so only its cached images can be pulled", Failed: true}
 	if c.Cause.Kind != transfers.CauseErrors { // the symptom says more
 		p.Cause, p.Fix = describeFault(c.Cause.Kind, c.Cause.Host)
@@ -91,6 +91,6 @@ func failureProblem(f transfers.Failure) *health.Problem {
 }
 
 // mayBeMistyped reports whether c's registry has no address, and has never been of use. If it was, failures show that.
-func mayBeMistyped(c mirror.RegistryContact) bool {
+func mayBeMistyped(c tags.RegistryContact) bool {
 	return c.Cause.Kind == transfers.CauseUnknownHost && c.Cause.Host == c.Host && c.LastAnswer.IsZero() && c.OldAnswers == 0
 }

@@ -9,7 +9,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/diskspace"
 	"github.com/dockchains/dockchain/internal/podcheck"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -19,12 +20,12 @@ func healthyNode() nodeState {
 	return nodeState{
 		status: views.Status{
 			Storage:    &retention.StorageStatus{Used: 1e9, Quota: 1e9, Free: 1e11, Pins: []retention.Pin{{Whole: true}}},
-			Site:       &mirror.Status{Name: "office", Members: 1, Since: &earlier},
-			RateLimits: []mirror.RateLimit{{Registry: "docker.io", Limit: 100, Remaining: 90}},
+			Site:       &site.Status{Name: "office", Members: 1, Since: &earlier},
+			RateLimits: []site.RateLimit{{Registry: "docker.io", Limit: 100, Remaining: 90}},
 		},
 		disk:         &diskspace.Space{Free: 1e11, Files: 1e6},
 		certificates: map[string]*x509.Certificate{"api_cert": {NotAfter: now.AddDate(1, 0, 0)}},
-		registries:   []mirror.RegistryContact{{Host: "docker.io", AnsweredLately: true}},
+		registries:   []tags.RegistryContact{{Host: "docker.io", AnsweredLately: true}},
 		now:          now,
 	}
 }

@@ -14,7 +14,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/diskspace"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
@@ -26,10 +28,10 @@ import (
 type Deps struct {
 	Machine    string // the name that other members show
 	Transfers  *transfers.Transfers
-	Site       *mirror.Site
-	Tags       *mirror.Tags
-	Cache      *mirror.Cache
-	Forecaster *mirror.Forecaster
+	Site       *site.Site
+	Tags       *tags.Resolver
+	Cache      *listing.Cache
+	Forecaster *tags.Forecaster
 	Net        peers.Network
 	Records    kv.Bucket // store.Upstream
 	Status     func(context.Context) (views.Status, error)
@@ -80,7 +82,7 @@ func (r *Reader) Overview(ctx context.Context, wholeSite bool) (Overview, error)
 }
 
 // summarize merges the reports of this node or of its whole site, and returns the status of those members.
-func (r *Reader) summarize(ctx context.Context, wholeSite bool) (*summary, []mirror.MemberStatus, error) {
+func (r *Reader) summarize(ctx context.Context, wholeSite bool) (*summary, []site.MemberStatus, error) {
 	now := r.deps.Now()
 	status, err := r.deps.Status(ctx)
 	if err != nil {
@@ -95,7 +97,7 @@ func (r *Reader) summarize(ctx context.Context, wholeSite bool) (*summary, []mir
 	sum := newSummary(now)
 	if !wholeSite {
 		sum.add("", own)
-		return sum, []mirror.MemberStatus{r.deps.Site.LocalStatus(ctx)}, nil
+		return sum, []site.MemberStatus{r.deps.Site.LocalStatus(ctx)}, nil
 	}
 	members, err := r.askMembers(ctx, now, sum)
 	if err != nil {
@@ -106,8 +108,8 @@ func (r *Reader) summarize(ctx context.Context, wholeSite bool) (*summary, []mir
 }
 
 // askMembers adds the reports of the other members to sum, and returns the status of all members.
-func (r *Reader) askMembers(ctx context.Context, now time.Time, sum *summary) ([]mirror.MemberStatus, error) {
-	var members []mirror.MemberStatus
+func (r *Reader) askMembers(ctx context.Context, now time.Time, sum *summary) ([]site.MemberStatus, error) {
+	var members []site.MemberStatus
 	var g errgroup.Group
 	g.Go(func() (err error) {
 		members, err = r.deps.Site.SiteMembers(ctx)
@@ -115,7 +117,7 @@ func (r *Reader) askMembers(ctx context.Context, now time.Time, sum *summary) ([
 	})
 	var news history
 	present := map[string]bool{memberKey(r.deps.Net.ID().String()): true}
-	accept := func(from mirror.Member, b []byte) error {
+	accept := func(from site.Member, b []byte) error {
 		got, err := decodeReport(b)
 		if err == nil {
 			sum.add(cmp.Or(got.Name, nameOf(from)), got)
@@ -130,7 +132,7 @@ func (r *Reader) askMembers(ctx context.Context, now time.Time, sum *summary) ([
 	return members, err
 }
 
-func nameOf(m mirror.Member) string { return cmp.Or(m.Name, m.Peer) }
+func nameOf(m site.Member) string { return cmp.Or(m.Name, m.Peer) }
 
 // Operations returns the requests that a Reader answers, to members only.
 func (r *Reader) Operations() []peers.Operation {
@@ -190,7 +192,7 @@ func (r *Reader) Problems(status views.Status) []views.CacheProblem {
 	return firstN(s.problems(), maxProblems)
 }
 
-func (r *Reader) registries() []mirror.RegistryContact {
+func (r *Reader) registries() []tags.RegistryContact {
 	return slices.DeleteFunc(r.deps.Tags.Registries(), mayBeMistyped)
 }
 

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/health"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -61,7 +62,7 @@ func (t registryTable) sorted() []RegistryState {
 
 // registryStates returns the registries that one node has asked, or that its clients have pulled from.
 func registryStates(
-	contacts []mirror.RegistryContact, limits []mirror.RateLimit, rows []transfers.RegistryFigures,
+	contacts []tags.RegistryContact, limits []site.RateLimit, rows []transfers.RegistryFigures,
 ) []RegistryState {
 	t := registryTable{}
 	for _, row := range rows {
@@ -88,7 +89,7 @@ func registryStates(
 	return t.sorted()
 }
 
-func stateOf(c mirror.RegistryContact) string {
+func stateOf(c tags.RegistryContact) string {
 	switch {
 	case c.IsRateLimited:
 		return registryLimited
@@ -100,6 +101,6 @@ func stateOf(c mirror.RegistryContact) string {
 	return registryIdle
 }
 
-func rateLimitProblem(l mirror.RateLimit) *health.Problem {
+func rateLimitProblem(l site.RateLimit) *health.Problem {
 	return health.RateLimit(l.Registry, int64(l.Remaining), int64(l.Limit), time.Duration(l.Window)*time.Second)
 }

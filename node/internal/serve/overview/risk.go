@@ -5,22 +5,23 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 )
 
 // unsigned is the obstacle of a signature rule.
-const unsigned mirror.Obstacle = "unsigned"
+const unsigned tags.Obstacle = "unsigned"
 
 // obstacles are in the order in which they must be removed.
-var obstacles = []mirror.Obstacle{
-	mirror.Blocked, mirror.Deleted, mirror.Refused, mirror.NeedsLogin, mirror.OtherImage, unsigned,
+var obstacles = []tags.Obstacle{
+	tags.Blocked, tags.Deleted, tags.Refused, tags.NeedsLogin, tags.OtherImage, unsigned,
 }
 
 // evidence is what the members have said about one image.
 type evidence struct {
 	image    usedImage
-	holders  []mirror.Holder
-	offered  []string  // see mirror.Holders
+	holders  []listing.Holder
+	offered  []string  // see listing.Holders
 	outlooks []outlook // this node's first
 	hasSite  bool
 }
@@ -53,7 +54,7 @@ func (e evidence) judge() ImageAtRisk {
 		img.Reason, img.Fix = "only on "+img.Holders[0], "set site_copies to 2, or run dockchain preheat --site "+u.Name
 		if len(img.Holders) > 1 {
 			img.Reason = "only one member would pass it on"
-			_, img.Fix = explain(mirror.NeedsLogin, u.Name, u.id().Repository)
+			_, img.Fix = explain(tags.NeedsLogin, u.Name, u.id().Repository)
 		}
 	}
 	return img
@@ -66,7 +67,7 @@ func platformFlag(platform string) string {
 	return " --platform " + platform
 }
 
-// platforms returns those that a member holds, in the form of [mirror.Whole].
+// platforms returns those that a member holds, in the form of [tags.Whole].
 func (e evidence) platforms() (all []string) {
 	for _, h := range e.holders {
 		all = union(all, h.Platforms)
@@ -95,16 +96,16 @@ func (e evidence) senders(platform string) (n int, needWaiver bool) {
 }
 
 // worstObstacle returns the first of obstacles that pulls of a platform would meet, and on which members.
-func (e evidence) worstObstacle(platform string) (mirror.Obstacle, []string) {
+func (e evidence) worstObstacle(platform string) (tags.Obstacle, []string) {
 	senders, needWaiver := e.senders(platform)
 	isSigned := slices.ContainsFunc(e.outlooks, func(o outlook) bool { return o.HasRule && !o.Unsigned })
-	members := map[mirror.Obstacle][]string{}
+	members := map[tags.Obstacle][]string{}
 	for _, o := range e.outlooks {
 		obstacle := o.Obstacle
 		if slices.Contains(o.ToClients, platform) {
 			obstacle = ""
 		} else if senders == 0 || needWaiver && o.NoWaivers {
-			obstacle = cmp.Or(obstacle, mirror.NeedsLogin)
+			obstacle = cmp.Or(obstacle, tags.NeedsLogin)
 		}
 		if o.Unsigned && !isSigned { // members exchange signatures
 			obstacle = cmp.Or(obstacle, unsigned)
@@ -119,15 +120,15 @@ func (e evidence) worstObstacle(platform string) (mirror.Obstacle, []string) {
 	return "", nil
 }
 
-func explain(o mirror.Obstacle, name, repository string) (reason, fix string) {
+func explain(o tags.Obstacle, name, repository string) (reason, fix string) {
 	switch o {
-	case mirror.Blocked:
+	case tags.Blocked:
 		return "it is blocked", "dockchain unblock " + name
-	case mirror.Deleted:
+	case tags.Deleted:
 		return "the registry has deleted the tag", "use another tag, or the image's digest"
-	case mirror.Refused:
+	case tags.Refused:
 		return "the registry has refused it", "get access at the registry, and pull it again"
-	case mirror.OtherImage:
+	case tags.OtherImage:
 		return "the tag would mean another image", "dockchain preheat --site " + name
 	case unsigned:
 		return "the cached signatures do not satisfy your rule", "dockchain verify " + name

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
@@ -65,7 +65,7 @@ func (s *summary) addProblems(member string, all []views.CacheProblem) {
 }
 
 // addMissed adds the members that sent no report.
-func (s *summary) addMissed(members []mirror.Member) {
+func (s *summary) addMissed(members []site.Member) {
 	s.missed += len(members)
 	for _, m := range members {
 		var found problemList

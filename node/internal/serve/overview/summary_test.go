@@ -6,20 +6,21 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 func TestRegistryStates(t *testing.T) {
 	t.Parallel()
-	contacts := []mirror.RegistryContact{
+	contacts := []tags.RegistryContact{
 		{Host: "up", AnsweredLately: true},
 		{Host: "low", AnsweredLately: true},
 		{Host: "down", AnsweredLately: true, Symptom: "errors"},
 		{Host: "429", Symptom: "errors", IsRateLimited: true},
 		{Host: "quiet", LastAnswer: earlier},
 	}
-	limits := []mirror.RateLimit{{Registry: "low", Limit: 100}, {Registry: "up", Limit: 100, Remaining: 99}}
+	limits := []site.RateLimit{{Registry: "low", Limit: 100}, {Registry: "up", Limit: 100, Remaining: 99}}
 	rows := []transfers.RegistryFigures{{Registry: "unasked"}, {Registry: transfers.ReleasedLabel}}
 	var got []string
 	for _, r := range registryStates(contacts, limits, rows) {
@@ -38,10 +39,10 @@ func TestSummaryMergesMembers(t *testing.T) {
 	s := newSummary(now)
 	s.add("b", b)
 	s.add("a", a)
-	s.addMissed([]mirror.Member{
-		{Name: "dead", Reason: mirror.ReasonSilent},
-		{Name: "off", Reason: mirror.ReasonLeft},
-		{Peer: "old", Reason: mirror.ReasonUnsupported},
+	s.addMissed([]site.Member{
+		{Name: "dead", Reason: site.ReasonSilent},
+		{Name: "off", Reason: site.ReasonLeft},
+		{Peer: "old", Reason: site.ReasonUnsupported},
 	})
 	o := s.overview()
 	var problems []string

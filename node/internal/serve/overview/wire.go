@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
@@ -16,11 +17,11 @@ import (
 
 // Limits of a report. Lengths are in bytes.
 const (
-	MaxReport     = mirror.MaxViewResponse
+	MaxReport     = site.MaxViewResponse
 	maxProblems   = 32
 	maxRegistries = 64
 	maxCounts     = 100
-	maxUsed       = mirror.MaxHolderQuery + 1 // the last one shows that there are more
+	maxUsed       = listing.MaxHolderQuery + 1 // the last one shows that there are more
 	maxLabel      = 64
 	maxText       = 1000
 	maxFix        = 16 << 10 // a fix may repeat all mirrors of a machine

@@ -7,29 +7,30 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // MaxCacheDetails limits the images in one call of [Images.CacheDetails].
-const MaxCacheDetails = 2 * mirror.MaxHolderQuery
+const MaxCacheDetails = 2 * listing.MaxHolderQuery
 
 // CacheDetails returns the details of each HOST/REPO@DIGEST in names. The images need not be cached on this node.
 func (x Images) CacheDetails(ctx context.Context, names []string) ([]authorlog.CacheDetails, error) {
 	if len(names) > MaxCacheDetails {
 		return nil, fmt.Errorf("%w: more than %d images", errdefs.ErrBadRequest, MaxCacheDetails)
 	}
-	ids := make([]mirror.ImageID, len(names))
+	ids := make([]listing.ImageID, len(names))
 	for i, name := range names {
 		ref, err := upstream.ParseRef(name)
 		if err != nil || ref.Digest == "" {
 			return nil, fmt.Errorf("%w: %.100q is not HOST/REPO@DIGEST", errdefs.ErrBadRequest, name)
 		}
-		ids[i] = mirror.ImageID{Repository: ref.Repository(), Digest: ref.Digest}
+		ids[i] = listing.ImageID{Repository: ref.Repository(), Digest: ref.Digest}
 	}
 	var all []authorlog.CacheDetails
-	for batch := range slices.Chunk(ids, mirror.MaxHolderQuery) {
+	for batch := range slices.Chunk(ids, listing.MaxHolderQuery) {
 		details, err := x.detailsOf(ctx, batch...)
 		if err != nil {
 			return nil, err

@@ -12,7 +12,8 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/signatures"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/internal/search/remotesearch"
@@ -41,8 +42,8 @@ type ImagesDeps struct {
 	Rater      *trustpolicy.Rater
 	Remote     *remotesearch.Client
 	Recent     *remotesearch.Recent
-	Cache      *mirror.Cache
-	Signatures *mirror.SignatureFinder
+	Cache      *listing.Cache
+	Signatures *signatures.Finder
 	Contents   *images.ContentsReader
 	// NamesPrivate reports whether a search term refers to another network that is private. It may be nil.
 	NamesPrivate func(ctx context.Context, terms []string) bool

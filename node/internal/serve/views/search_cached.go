@@ -10,13 +10,13 @@ import (
 	"github.com/dockchains/dockchain/internal/tags"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
 )
 
 // A cachedHit is a cached image under one of its names. Cached images are matched here and never enter the search
 // index, which also answers strangers.
 type cachedHit struct {
-	mirror.CachedImage
+	listing.CachedImage
 	name      string
 	otherTags int
 }
@@ -52,7 +52,7 @@ func (x Images) searchCache(ctx context.Context, q index.Query, site bool) ([]ca
 }
 
 // hasContent applies the filters of q that need img's files: the platform, and whether it is on this node.
-func (x Images) hasContent(q index.Query, img mirror.CachedImage) bool {
+func (x Images) hasContent(q index.Query, img listing.CachedImage) bool {
 	if q.Platform == "" && q.Among == nil {
 		return true
 	}
@@ -71,7 +71,7 @@ type nameFilter struct {
 }
 
 // repositoriesWithout returns the repositories of which no image has tag.
-func repositoriesWithout(all []mirror.CachedImage, tag string) map[string]bool {
+func repositoriesWithout(all []listing.CachedImage, tag string) map[string]bool {
 	without := map[string]bool{}
 	for _, img := range all {
 		soFar, seen := without[img.Repository]
@@ -101,7 +101,7 @@ func newNameFilter(q index.Query, normalize func(string) string) nameFilter {
 }
 
 // hitsOf returns a hit for each matching name of img. Signatures and attestations match only by tag or digest.
-func (f nameFilter) hitsOf(img mirror.CachedImage) (hits []cachedHit) {
+func (f nameFilter) hitsOf(img listing.CachedImage) (hits []cachedHit) {
 	if !img.HasDigest(f.digest) || f.repo != "" && !strings.HasSuffix("/"+img.Repository, "/"+f.repo) {
 		return nil
 	}
@@ -123,7 +123,7 @@ func (f nameFilter) hitsOf(img mirror.CachedImage) (hits []cachedHit) {
 }
 
 // isAttachment reports whether img has only tags under which tools store signatures, attestations or SBOMs.
-func isAttachment(img mirror.CachedImage) bool {
+func isAttachment(img listing.CachedImage) bool {
 	return len(img.Tags) > 0 && !slices.ContainsFunc(img.Tags, func(tag string) bool { return !image.IsBesideTag(tag) })
 }
 
@@ -165,7 +165,7 @@ func (x Images) namesPrivateImage(q index.Query) bool {
 		return false
 	}
 	all, err := x.deps.Cache.List()
-	return err != nil || slices.ContainsFunc(all, func(img mirror.CachedImage) bool {
+	return err != nil || slices.ContainsFunc(all, func(img listing.CachedImage) bool {
 		names := func(p string) bool { return hasWord(img.Repository, p) || strings.Contains(p, img.Repository) }
 		isNamed := f.digest != "" && img.HasDigest(f.digest) || slices.ContainsFunc(paths, names)
 		return isNamed && (img.Private || img.Intranet)
@@ -224,7 +224,7 @@ func window[T any](all []T, offset, limit int) []T {
 	return all[clamp(offset):clamp(min(offset, len(all))+limit)]
 }
 
-func (x Images) cachedResult(ctx context.Context, h cachedHit) (authorlog.Found, mirror.CachedContent) {
+func (x Images) cachedResult(ctx context.Context, h cachedHit) (authorlog.Found, listing.CachedContent) {
 	cached, content := x.deps.Cache.Describe(h.CachedImage)
 	f := authorlog.Found{
 		Ref:       h.name,

@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
 )
 
 // listCached returns this node's cached images. If site is set, members' images that may match q follow.
-func (x Images) listCached(ctx context.Context, q index.Query, site bool) ([]mirror.CachedImage, error) {
+func (x Images) listCached(ctx context.Context, q index.Query, site bool) ([]listing.CachedImage, error) {
 	own, err := x.deps.Cache.List()
 	if err != nil || !site || q.Among != nil || x.cfg.NoRemoteSearch {
 		return own, err
@@ -20,9 +20,9 @@ func (x Images) listCached(ctx context.Context, q index.Query, site bool) ([]mir
 }
 
 // lookUpAtMembers returns members' images that may be called want, and the other tags of its repository.
-func (x Images) lookUpAtMembers(ctx context.Context, own []mirror.CachedImage, want cachedName) ([]mirror.CachedImage, error) {
+func (x Images) lookUpAtMembers(ctx context.Context, own []listing.CachedImage, want cachedName) ([]listing.CachedImage, error) {
 	others, err := x.searchMembers(ctx, own, want.repo, want.digest)
-	mayBeCut := len(own)+len(others) >= mirror.MaxMemberMatches
+	mayBeCut := len(own)+len(others) >= listing.MaxMemberMatches
 	if err == nil && want.digest == "" && mayBeCut && len(want.among(others)) == 0 {
 		exact, err := x.searchMembers(ctx, slices.Concat(own, others), want.String())
 		return append(others, exact...), err
@@ -31,7 +31,7 @@ func (x Images) lookUpAtMembers(ctx context.Context, own []mirror.CachedImage, w
 }
 
 // searchMembers asks the site, unless a term belongs to a private network, in which the site's members need not be.
-func (x Images) searchMembers(ctx context.Context, own []mirror.CachedImage, terms ...string) ([]mirror.CachedImage, error) {
+func (x Images) searchMembers(ctx context.Context, own []listing.CachedImage, terms ...string) ([]listing.CachedImage, error) {
 	terms = slices.DeleteFunc(terms, func(term string) bool { return term == "" })
 	if !x.deps.Cache.HasSite() || x.deps.NamesPrivate != nil && x.deps.NamesPrivate(ctx, terms) {
 		return nil, nil

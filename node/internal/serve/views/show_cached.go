@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -106,7 +106,7 @@ func (x Images) findCached(ctx context.Context, text string, site bool, noReleas
 		return m, noRelease
 	}
 	img := found[0]
-	differs := func(other mirror.CachedImage) bool { return other.Root.Digest != img.Root.Digest }
+	differs := func(other listing.CachedImage) bool { return other.Root.Digest != img.Root.Digest }
 	if _, isFull := image.MeantDigest(want.digest); want.digest != "" && !isFull && slices.ContainsFunc(found, differs) {
 		return m, fmt.Errorf("%w: several images have digests that begin with %s; add more digits",
 			errdefs.ErrBadRequest, want.digest)
@@ -147,8 +147,8 @@ func (n cachedName) String() string {
 }
 
 // among returns the images called n. The digest of a platform means its index, unless it is an image of its own.
-func (n cachedName) among(all []mirror.CachedImage) (found []mirror.CachedImage) {
-	var indexes []mirror.CachedImage
+func (n cachedName) among(all []listing.CachedImage) (found []listing.CachedImage) {
+	var indexes []listing.CachedImage
 	for _, img := range all {
 		switch {
 		case n.repo != "" && img.Repository != n.repo, n.digest == "" && !slices.Contains(img.Tags, n.tag):
@@ -164,7 +164,7 @@ func (n cachedName) among(all []mirror.CachedImage) (found []mirror.CachedImage)
 	return found
 }
 
-func tagsOf(all []mirror.CachedImage, repository string) (tags []string) {
+func tagsOf(all []listing.CachedImage, repository string) (tags []string) {
 	for _, img := range all {
 		if img.Repository == repository && !isAttachment(img) {
 			tags = append(tags, img.Tags...)

@@ -7,7 +7,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/claims"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/events/news"
 	"github.com/dockchains/dockchain/node/internal/events/talk"
 	"github.com/dockchains/dockchain/node/internal/network/members"
@@ -52,19 +53,19 @@ type Status struct {
 	// Today is the pull statistics since midnight UTC; absent if there were no pulls.
 	Today *transfers.PullFigures `json:"today,omitempty"`
 	// Site describes the nodes with which a running node exchanges cached registry images.
-	Site *mirror.Status `json:"site,omitempty"`
+	Site *site.Status `json:"site,omitempty"`
 	// Problems lists what needs attention on a running node, as its page does.
 	Problems []CacheProblem `json:"problems,omitempty"`
 	// RegistriesAway lists the upstream registries that clients use and that are currently unreachable.
-	RegistriesAway []mirror.UnreachableRegistry `json:"registries_away,omitempty"`
+	RegistriesAway []tags.UnreachableRegistry `json:"registries_away,omitempty"`
 	// Pod describes how the machine's containerd uses the node; absent outside of Kubernetes.
 	Pod *podcheck.Report `json:"pod,omitempty"`
 	// Proxy is the URL of the node's proxy for HTTPS, without credentials; absent if it has none.
 	Proxy string `json:"proxy,omitempty"`
 	// RateLimits lists the remaining pull allowance at each registry that reports one.
-	RateLimits []mirror.RateLimit `json:"rate_limits,omitempty"`
+	RateLimits []site.RateLimit `json:"rate_limits,omitempty"`
 	// Members lists all nodes of this node's site, this node first, if the request was about the site.
-	Members []mirror.MemberStatus  `json:"members,omitempty"`
+	Members []site.MemberStatus    `json:"members,omitempty"`
 	Missed  int                    `json:"missed,omitempty"` // how many of the members are silent
 	Limits  *authorlog.LimitStatus `json:"limits,omitempty"` // a running node's quotas for other authors' data
 	// Saved is the number of bytes saved by compression between nodes since the start, in both directions.

@@ -8,7 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/images"
@@ -32,8 +33,8 @@ type StatusReaderDeps struct {
 	CopyFinder *authorlog.CopyFinder
 	Signer     *authorlog.Signer
 	Seeder     *images.Seeder
-	Site       *mirror.Site
-	Tags       *mirror.Tags
+	Site       *site.Site
+	Tags       *tags.Resolver
 	Collector  *retention.Collector
 	Copier     *journalcopies.Copier
 	Keeper     *copies.Keeper // stores copies of other machines' journals; nil if none are kept

@@ -10,7 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -78,7 +78,7 @@ type collection struct {
 	isUrgent   bool      // the kubelet may evict pods, so StorageConfig.Settle does not apply
 	res        Collected
 	trimmed    map[digest.Digest]bool // the files that trimmed images had
-	tags       mirror.TagIndex        // nil until the first cached image is evicted
+	tags       pulled.TagIndex        // nil until the first cached image is evicted
 }
 
 // Collect deletes unused files, and evicts images if the disk usage is over its limits.

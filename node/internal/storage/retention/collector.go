@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/images"
@@ -46,9 +46,9 @@ type CollectorDeps struct {
 	Inventory     *images.Inventory
 	Documents     attachmentIndex
 	Publisher     proposalLister
-	Grants        grantIndex
+	Pulled        pulledIndex
 	Puller        upstreamCache
-	Cache         *mirror.Cache
+	Cache         *listing.Cache
 	CacheJobs     CacheJobs // may be nil
 	Sharer        ownShares
 	Approver      *trustpolicy.Approver
@@ -102,8 +102,8 @@ type proposalLister interface {
 	Proposed() ([]images.ProposedRelease, error)
 }
 
-// A grantIndex indexes the records of cached images. [mirror.Grants] implements it.
-type grantIndex interface {
+// A pulledIndex indexes the records of cached images. [pulled.Index] implements it.
+type pulledIndex interface {
 	Forget(name string, root digest.Digest)
 }
 

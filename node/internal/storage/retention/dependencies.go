@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -84,7 +84,7 @@ type imageRemover interface {
 // upstreamCache is the pull-through cache for other registries. [mirror.Puller] implements it.
 type upstreamCache interface {
 	IsThirdParty(name string) bool
-	CachedTag(upstream.Ref) (mirror.TagRecord, bool)
+	CachedTag(upstream.Ref) (pulled.TagRecord, bool)
 	HasBlob(image.Descriptor) bool
 }
 

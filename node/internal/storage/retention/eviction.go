@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
@@ -195,7 +195,7 @@ func (c *collection) evictUpstream(u *storedImage) error {
 		return err
 	})
 	for _, name := range u.names {
-		c.gc.deps.Grants.Forget(name, u.root)
+		c.gc.deps.Pulled.Forget(name, u.root)
 	}
 	return err
 }
@@ -206,7 +206,7 @@ func (c *collection) indexTags() {
 		return
 	}
 	err := c.gc.deps.Upstream.View(func(tx kv.Txn) error {
-		c.tags = mirror.ReadTagIndex(tx)
+		c.tags = pulled.ReadTagIndex(tx)
 		return tx.Err()
 	})
 	if err != nil {

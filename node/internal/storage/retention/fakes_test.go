@@ -20,7 +20,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/seeders"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
@@ -277,13 +278,13 @@ func (fakeMirror) IsThirdParty(name string) bool   { return strings.HasPrefix(na
 func (fakeMirror) Forget(string, digest.Digest)    {}
 func (m fakeMirror) IsShared(infohash string) bool { return m.n.find(infohash).shared }
 
-func (fakeMirror) Cached(upstream.Ref) (mirror.TagRecord, bool) { return mirror.TagRecord{}, false }
+func (fakeMirror) Cached(upstream.Ref) (pulled.TagRecord, bool) { return pulled.TagRecord{}, false }
 
-func (m fakeMirror) CachedTag(ref upstream.Ref) (mirror.TagRecord, bool) { return m.Cached(ref) }
+func (m fakeMirror) CachedTag(ref upstream.Ref) (pulled.TagRecord, bool) { return m.Cached(ref) }
 
-func (m fakeMirror) Recent(_ context.Context, ref upstream.Ref, _ time.Duration) (mirror.TagRecord, error) {
+func (m fakeMirror) Recent(_ context.Context, ref upstream.Ref, _ time.Duration) (pulled.TagRecord, error) {
 	m.n.tagChecks.Add(1)
-	return mirror.TagRecord{Root: m.n.find(ref.String()).root(), Checked: time.Now()}, m.n.registryErr
+	return pulled.TagRecord{Root: m.n.find(ref.String()).root(), Checked: time.Now()}, m.n.registryErr
 }
 
 func (m fakeMirror) SharedAs(infohash string) ([]string, error) {
@@ -359,7 +360,7 @@ func (fakeNet) FindProviders(context.Context, []byte, int) <-chan peer.AddrInfo 
 }
 
 func (f fakeNet) Request(_ context.Context, to peer.ID, _ string, b []byte) ([]byte, error) {
-	var req mirror.LayerRequest
+	var req seeders.LayerRequest
 	if err := json.Unmarshal(b, &req); err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -108,7 +108,7 @@ func (h *ImagesHere) Add(kind string, bytes int64) {
 // inventory holds the local images, largest first, and the disk usage of each kind.
 type inventory struct {
 	images []*storedImage
-	cached map[digest.Digest][]mirror.CachedImage
+	cached map[digest.Digest][]listing.CachedImage
 	sums   ImagesHere
 }
 
@@ -297,7 +297,7 @@ func (gc *Collector) CountImages() (int, error) {
 
 // describeImage returns the entry for u in the listing of stored images. It is called only for the images on the
 // requested page.
-func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached []mirror.CachedImage) ImageHere {
+func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached []listing.CachedImage) ImageHere {
 	i := ImageHere{
 		Digest: u.root.String(),
 		Size:   u.size,
@@ -338,7 +338,7 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached [
 		names = append(names, img.Names()...)
 	}
 	if len(cached) > 0 {
-		var content mirror.CachedContent
+		var content listing.CachedContent
 		if i.Cached, content = gc.deps.Cache.Describe(cached[0]); u.infohash == "" {
 			i.Platforms, i.Partial = content.Here, len(content.Here) < len(content.Platforms)
 		}

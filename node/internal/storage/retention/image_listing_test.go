@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -40,10 +40,10 @@ func (n *testNode) addIndex(name string, platform *fakeImage) {
 	b := fmt.Appendf(nil, `{"schemaVersion":2,"mediaType":%q,"manifests":[%s]}`, indexType, peers.Encode(platform.root()))
 	n.check(n.putBlob(n.t.Context(), b))
 	root := image.Descriptor{MediaType: indexType, Digest: digest.FromBytes(b), Size: int64(len(b))}
-	rec := peers.Encode(mirror.TagRecord{Root: root, Checked: time.Now()})
+	rec := peers.Encode(pulled.TagRecord{Root: root, Checked: time.Now()})
 	repo, _, _ := strings.Cut(name, ":")
 	n.check(n.upstream.Update(func(tx kv.Txn) error {
-		return errors.Join(tx.Set(mirror.TagKey+name, rec), tx.Set(mirror.ImageKey+repo+"@"+root.Digest.String(), rec))
+		return errors.Join(tx.Set(pulled.TagKey+name, rec), tx.Set(pulled.ImageKey+repo+"@"+root.Digest.String(), rec))
 	}))
 }
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -322,8 +322,8 @@ func (gc *Collector) imageName(ctx context.Context, ih metainfo.Infohash, root d
 func (gc *Collector) markUpstreamImages(s *liveSet) error {
 	byRoot := map[digest.Digest]*storedImage{}
 	err := gc.deps.Upstream.View(func(tx kv.Txn) error {
-		for key, b := range tx.Each(mirror.ImageKey, "") {
-			a, err := mirror.DecodeTagRecord(b)
+		for key, b := range tx.Each(pulled.ImageKey, "") {
+			a, err := pulled.DecodeTagRecord(b)
 			if err != nil {
 				continue // a corrupt record gives access to no blobs
 			}

@@ -23,7 +23,8 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
@@ -108,7 +109,7 @@ func (n *testNode) restart(cfg StorageConfig) {
 	layers := contentstore.NewOverlay("", n.blobs, nil, nil)
 	origins, err := access.LoadOrigins(&n.upstream, false)
 	n.check(err)
-	cached := mirror.NewCache(mirror.CacheDeps{
+	cached := listing.New(listing.Deps{
 		Records: &n.upstream, Layers: layers, Origins: origins, Seeder: seeder, IsPinned: state.IsPinned,
 		IsRestricted: func(upstream.Ref) bool { return false },
 		BlockOf:      func(string, digest.Digest) *authorlog.Block { return nil },
@@ -131,7 +132,7 @@ func (n *testNode) restart(cfg StorageConfig) {
 	n.gc = NewCollector(CollectorDeps{
 		Me: me, Store: db, Documents: db, Publisher: db, Upstream: &n.upstream, Blobs: n.blobs, Layers: layers,
 		LocalRegistry: registry, Clients: registry, Validator: policy, Catalog: cat, Shares: cat, Seeder: seeder,
-		Inventory: n.inventory, Grants: mir, Puller: mir, Sharer: mir, Reads: transfers.NewReadLog(time.Now),
+		Inventory: n.inventory, Pulled: mir, Puller: mir, Sharer: mir, Reads: transfers.NewReadLog(time.Now),
 		PinState: state, Fetches: n.fetches, Pinner: n.pinner, Donor: n.donor, Cache: cached,
 	}, log)
 }
@@ -243,10 +244,10 @@ func (n *testNode) store(ctx context.Context, img *fakeImage) error {
 		return nil
 	}
 	repo, _, _ := strings.Cut(img.name, ":")
-	rec := peers.Encode(mirror.TagRecord{Root: img.root(), Checked: time.Now()})
+	rec := peers.Encode(pulled.TagRecord{Root: img.root(), Checked: time.Now()})
 	return n.upstream.Update(func(tx kv.Txn) error {
-		imageKey := mirror.ImageKey + repo + "@" + img.Digest.String()
-		return errors.Join(tx.Set(mirror.TagKey+img.name, rec), tx.Set(imageKey, rec))
+		imageKey := pulled.ImageKey + repo + "@" + img.Digest.String()
+		return errors.Join(tx.Set(pulled.TagKey+img.name, rec), tx.Set(imageKey, rec))
 	})
 }
 

@@ -14,7 +14,8 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/images"
@@ -49,7 +50,7 @@ type PinnerDeps struct {
 	Documents  documentFetcher
 	Fetcher    releaseFinder
 	Puller     upstreamCache
-	Cache      *mirror.Cache
+	Cache      *listing.Cache
 	Tags       tagResolver
 	PinState   *PinState
 	Loads      *Loads
@@ -85,10 +86,10 @@ type documentFetcher interface {
 	Prefetch(author ledger.AuthorID, image digest.Digest, infohash string) (wait func())
 }
 
-// A tagResolver resolves tags of other registries. [mirror.Tags] implements it.
+// A tagResolver resolves tags of other registries. [tags.Resolver] implements it.
 type tagResolver interface {
-	Recent(ctx context.Context, ref upstream.Ref, maxAge time.Duration) (mirror.TagRecord, error)
-	Cached(upstream.Ref) (mirror.TagRecord, bool)
+	Recent(ctx context.Context, ref upstream.Ref, maxAge time.Duration) (pulled.TagRecord, error)
+	Cached(upstream.Ref) (pulled.TagRecord, bool)
 }
 
 // A peerScorer reads and lowers the reputation of peers. [peers.Peers] implements it.

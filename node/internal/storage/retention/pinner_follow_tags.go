@@ -10,7 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -65,7 +65,7 @@ func (pn *Pinner) pinFollowedTag(
 	}
 	ctx, report, stop := withStallTimeout(ctx, req.Timeout, report)
 	defer stop()
-	now, err := mirror.TagRecord{}, error(errdefs.ErrOffline)
+	now, err := pulled.TagRecord{}, error(errdefs.ErrOffline)
 	if !req.NoFetch {
 		now, err = pn.deps.Tags.Recent(ctx, ref, 0)
 	}

@@ -14,7 +14,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/release/images"
@@ -216,7 +217,7 @@ func (pn *Pinner) pinDigest(
 			return got, nil
 		}
 	}
-	if ref, ok := pn.cachedAs(d, mirror.ImageKey); ok {
+	if ref, ok := pn.cachedAs(d, pulled.ImageKey); ok {
 		req.Target = ref.String()
 		return pn.pinThirdParty(ctx, rec, req, report)
 	}
@@ -364,7 +365,7 @@ func (pn *Pinner) Pins(ctx context.Context) (Pins, error) {
 	for _, rec := range pn.deps.PinState.Pins.List() {
 		p := pn.describePin(rec)
 		if copies := cached[rec.Digest]; len(copies) > 0 {
-			isNamed := func(img mirror.CachedImage) bool { return slices.Contains(img.Names(), p.Ref) }
+			isNamed := func(img listing.CachedImage) bool { return slices.Contains(img.Names(), p.Ref) }
 			img := copies[max(0, slices.IndexFunc(copies, isNamed))]
 			p.Cached, _ = pn.deps.Cache.Describe(img)
 			p.Ref = cmp.Or(p.Ref, img.Ref()) // earlier releases saved no name

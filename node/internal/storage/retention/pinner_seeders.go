@@ -13,7 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/seeders"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -77,7 +77,7 @@ func (pn *Pinner) CountHolders(ctx context.Context, ih metainfo.Infohash, root d
 		}
 		asked[p] = true
 		wg.Go(func() {
-			req := peers.Encode(mirror.LayerRequest{Digest: root})
+			req := peers.Encode(seeders.LayerRequest{Digest: root})
 			if _, err := pn.deps.Net.Request(ctx, p, peers.OpLayer, req); err == nil {
 				mu.Lock()
 				found = append(found, p)

@@ -14,7 +14,6 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -134,7 +133,7 @@ func (pn *Pinner) cachedAs(root digest.Digest, prefixes ...string) (ref upstream
 	err := pn.deps.Upstream.View(func(tx kv.Txn) error {
 		for _, prefix := range prefixes {
 			for key, b := range tx.Each(prefix, "") {
-				if a, err := mirror.DecodeTagRecord(b); err == nil && a.Root.Digest == root {
+				if a, err := pulled.DecodeTagRecord(b); err == nil && a.Root.Digest == root {
 					ref, err = upstream.ParseRef(key)
 					if found = err == nil; found {
 						return nil
@@ -153,7 +152,7 @@ func (pn *Pinner) repairUpstream(ctx context.Context, rec pinRecord) error {
 	ref, err := upstream.ParseRef(rec.Name)
 	if err != nil {
 		var ok bool
-		if ref, ok = pn.cachedAs(rec.Digest, mirror.TagKey, mirror.ImageKey); !ok {
+		if ref, ok = pn.cachedAs(rec.Digest, pulled.TagKey, pulled.ImageKey); !ok {
 			return nil // it was pushed to this node
 		}
 		if err := pn.updatePin(rec.Digest, func(p *pinRecord) { p.addName(ref) }); err != nil {

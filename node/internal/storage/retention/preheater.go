@@ -9,7 +9,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
@@ -33,13 +33,13 @@ type PreheaterDeps struct {
 	Pulls pullService
 }
 
-// site is the part of [mirror.Site] that a Preheater uses.
+// site is the part of [site.Site] that a Preheater uses.
 type site interface {
 	HasSecret() bool
 	AcceptsPreheats() bool
 	IsMember(peer.ID) bool
 	HasLeft(peer.ID) bool
-	SiteMembers(context.Context) ([]mirror.MemberStatus, error)
+	SiteMembers(context.Context) ([]site.MemberStatus, error)
 	QueryMember(ctx context.Context, p peer.ID, op string, req []byte) ([]byte, error)
 }
 

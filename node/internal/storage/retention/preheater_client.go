@@ -13,7 +13,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -52,7 +52,7 @@ type PreheatRequest struct {
 
 // Preheated is the result of prefetching one image on one node.
 type Preheated struct {
-	mirror.Member
+	site.Member
 	Image   string  `json:"image"`
 	State   string  `json:"state"`            // done, failed
 	Digest  string  `json:"digest,omitempty"` // digest of the image for the fetching node's platform
@@ -111,8 +111,8 @@ func (h *Preheater) Preheat(
 
 // withoutLeft removes the members that have left the site from all. It keeps those that one of names can only mean,
 // so that the user learns that they do not answer.
-func (h *Preheater) withoutLeft(all []mirror.MemberStatus, names []string) []mirror.MemberStatus {
-	kept := slices.DeleteFunc(slices.Clone(all), func(m mirror.MemberStatus) bool {
+func (h *Preheater) withoutLeft(all []site.MemberStatus, names []string) []site.MemberStatus {
+	kept := slices.DeleteFunc(slices.Clone(all), func(m site.MemberStatus) bool {
 		id, err := peer.Decode(m.Peer)
 		return err == nil && h.deps.Site.HasLeft(id)
 	})
@@ -125,16 +125,16 @@ func (h *Preheater) withoutLeft(all []mirror.MemberStatus, names []string) []mir
 }
 
 // membersCalled returns the members with this machine name or peer ID.
-func membersCalled(all []mirror.MemberStatus, name string) []mirror.MemberStatus {
+func membersCalled(all []site.MemberStatus, name string) []site.MemberStatus {
 	name = typed.Word(name)
-	return slices.DeleteFunc(slices.Clone(all), func(m mirror.MemberStatus) bool {
+	return slices.DeleteFunc(slices.Clone(all), func(m site.MemberStatus) bool {
 		return !strings.EqualFold(m.Name, name) && m.Peer != name
 	})
 }
 
 // chooseMembers returns the nodes in all whose machine name or peer ID is in names. It returns all nodes if names is
 // empty.
-func chooseMembers(all []mirror.MemberStatus, names []string) (chosen []mirror.MemberStatus, err error) {
+func chooseMembers(all []site.MemberStatus, names []string) (chosen []site.MemberStatus, err error) {
 	if len(names) == 0 {
 		return all, nil
 	}
@@ -147,7 +147,7 @@ func chooseMembers(all []mirror.MemberStatus, names []string) (chosen []mirror.M
 		case len(found) > 1:
 			return nil, fmt.Errorf("%w: %d members are called %q; "+
 				"use the peer ID of one, which dockchain status --site shows", errdefs.ErrBadRequest, len(found), name)
-		case !slices.ContainsFunc(chosen, func(m mirror.MemberStatus) bool { return m.Peer == found[0].Peer }):
+		case !slices.ContainsFunc(chosen, func(m site.MemberStatus) bool { return m.Peer == found[0].Peer }):
 			chosen = append(chosen, found[0])
 		}
 	}
@@ -158,7 +158,7 @@ func chooseMembers(all []mirror.MemberStatus, names []string) (chosen []mirror.M
 // block the others on its route.
 type memberPreheat struct {
 	preheater   *Preheater
-	member      mirror.Member
+	member      site.Member
 	query       preheatQuery // without an image
 	namesImages bool         // progress reports include the image
 	report      func(transfers.Progress)
@@ -179,7 +179,7 @@ func (m *memberPreheat) run(ctx context.Context, interval time.Duration) {
 			return
 		case err != nil && time.Since(m.heard) > memberIdleTimeout:
 			why := "it does not answer, or its program is too old for this"
-			if m.member.Reason == mirror.ReasonUnreached {
+			if m.member.Reason == site.ReasonUnreached {
 				why = "no member can forward the request to it; earlier releases do not forward"
 			}
 			m.fail("not_found", why)

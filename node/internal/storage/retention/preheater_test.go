@@ -9,7 +9,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -29,10 +29,10 @@ func (s *fakeSite) AcceptsPreheats() bool { return !s.optedOut }
 func (s *fakeSite) HasLeft(peer.ID) bool  { return s.left }
 func (s *fakeSite) IsMember(peer.ID) bool { return !s.excludesUs }
 
-func (s *fakeSite) SiteMembers(context.Context) ([]mirror.MemberStatus, error) {
-	return []mirror.MemberStatus{
-		{Member: mirror.Member{Name: "web-1", Peer: fakeNet{}.ID().String()}},
-		{Member: mirror.Member{Name: "web-2", Peer: peer.ID("\x00\x05web-2").String()}}, // an identity multihash
+func (s *fakeSite) SiteMembers(context.Context) ([]site.MemberStatus, error) {
+	return []site.MemberStatus{
+		{Member: site.Member{Name: "web-1", Peer: fakeNet{}.ID().String()}},
+		{Member: site.Member{Name: "web-2", Peer: peer.ID("\x00\x05web-2").String()}}, // an identity multihash
 	}, nil
 }
 

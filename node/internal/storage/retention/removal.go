@@ -9,7 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
@@ -169,10 +169,10 @@ func (r *removal) untag(context.Context) error {
 		var errs []error
 		for _, p := range slices.Concat(r.pulled, r.children) {
 			for _, tag := range p.tags {
-				errs = append(errs, tx.Delete(mirror.TagKey+tag))
+				errs = append(errs, tx.Delete(pulled.TagKey+tag))
 			}
 			if len(p.otherTags) == 0 {
-				errs = append(errs, tx.Delete(mirror.ImageKey+p.name+"@"+p.root.String()))
+				errs = append(errs, tx.Delete(pulled.ImageKey+p.name+"@"+p.root.String()))
 			}
 		}
 		return errors.Join(errs...)
@@ -181,7 +181,7 @@ func (r *removal) untag(context.Context) error {
 		return fmt.Errorf("forgetting an image of another registry: %w", err)
 	}
 	for _, p := range slices.Concat(r.pulled, r.children) {
-		r.gc.deps.Grants.Forget(p.name, p.root)
+		r.gc.deps.Pulled.Forget(p.name, p.root)
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
@@ -188,13 +188,13 @@ func (gc *Collector) filterLocal(is func(store.Held) bool) ([]store.Held, error)
 // yet.
 func (gc *Collector) pulledImages() (all []pulledImage, err error) {
 	err = gc.deps.Upstream.View(func(tx kv.Txn) error {
-		for key, b := range tx.Each(mirror.ImageKey, "") {
-			if a, err := mirror.DecodeTagRecord(b); err == nil { // skip corrupt records
+		for key, b := range tx.Each(pulled.ImageKey, "") {
+			if a, err := pulled.DecodeTagRecord(b); err == nil { // skip corrupt records
 				name, _, _ := strings.Cut(key, "@")
 				all = append(all, pulledImage{name: name, root: a.Root.Digest})
 			}
 		}
-		tags := mirror.ReadTagIndex(tx)
+		tags := pulled.ReadTagIndex(tx)
 		for i, p := range all {
 			all[i].otherTags = tags.Of(p.name, p.root)
 		}

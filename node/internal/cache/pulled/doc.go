@@ -1,0 +1,3 @@
+// Package pulled records which images and tags clients have pulled from other registries, and under which names. Its
+// [Index] finds the images of a repository that list a blob. Package access decides who may read that blob.
+package pulled

@@ -1,0 +1,46 @@
+package pulled
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+// A Image is the record of an image that was pulled under a name.
+type Image struct {
+	Name string
+	TagRecord
+}
+
+func (a Image) key() string { return ImageKey + a.Name + "@" + a.Root.Digest.String() }
+
+// Images returns the records of all images that were pulled from other registries.
+func (g *Index) Images() (all []Image, err error) {
+	err = g.deps.Store.Upstream().View(func(tx kv.Txn) error {
+		for key, b := range tx.Each(ImageKey, "") {
+			if a, err := DecodeTagRecord(b); err == nil {
+				name, _, _ := strings.Cut(key, "@")
+				all = append(all, Image{name, a})
+			}
+		}
+		return tx.Err()
+	})
+	return all, err
+}
+
+// Rewrite saves the given records, except those that were deleted meanwhile.
+func (g *Index) Rewrite(all ...Image) error {
+	return g.deps.Store.Upstream().Update(func(tx kv.Txn) error {
+		for _, a := range all {
+			if _, err := tx.Get(a.key()); errors.Is(err, kv.ErrNotFound) {
+				continue
+			}
+			if err := tx.Set(a.key(), peers.Encode(a.TagRecord)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

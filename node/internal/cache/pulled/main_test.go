@@ -1,0 +1,13 @@
+package pulled
+
+import (
+	"testing"
+
+	"github.com/dockchains/dockchain/internal/testenv"
+)
+
+func TestMain(m *testing.M) {
+	testenv.Parallel(4)
+	testenv.TempInMemory()
+	m.Run()
+}

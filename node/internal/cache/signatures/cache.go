@@ -1,0 +1,153 @@
+package signatures
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger/cosign"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// Signatures of upstream images are cached in the bucket store.Upstream, as gzipped JSON:
+//
+//	signed/quay.io/org/app@sha256:…   -> {"checked":TIME,"from":{"sha256:…":[SIGNATURE,…]}}
+const (
+	signatureKey = "signed/"
+	// maxSignatureRecords bounds the images whose signatures are remembered.
+	maxSignatureRecords    = 2000
+	maxSignatureRecordSize = 1 << 20 // bytes of cached signatures per image; two such records fit in a transaction
+)
+
+// signatureRecord holds an image's signatures, keyed by the manifest that contains them.
+type signatureRecord struct {
+	Checked    time.Time                            `json:"checked"` // when the registry was queried; zero if its response was incomplete
+	ByManifest map[digest.Digest][]cosign.Signature `json:"from"`
+	// Public is set if the image needs no login, so that its signatures may be sent to neighbours.
+	Public bool `json:"open,omitempty"`
+	size   int  // bytes of signature data found so far
+}
+
+func newSignatureRecord() signatureRecord {
+	return signatureRecord{ByManifest: map[digest.Digest][]cosign.Signature{}}
+}
+
+// all returns the record's signatures, sorted and without duplicates.
+func (a signatureRecord) all() []cosign.Signature {
+	all, seen := []cosign.Signature{}, map[string]bool{}
+	for _, more := range a.ByManifest {
+		for _, s := range more {
+			if key := string(s.Signature) + string(s.Payload); !seen[key] {
+				seen[key] = true
+				all = append(all, s)
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b cosign.Signature) int { return bytes.Compare(a.Signature, b.Signature) })
+	return all
+}
+
+// loadRecord returns the cached signatures of ref. A missing or corrupt record is returned as empty, so that the
+// registry is queried again.
+func (s *Finder) loadRecord(ref upstream.Ref) signatureRecord {
+	a := newSignatureRecord()
+	err := s.deps.Store.Upstream().View(func(tx kv.Txn) error {
+		b, err := tx.Get(signatureKey + ref.String())
+		if err == nil {
+			a, err = decodeSignatureRecord(b)
+		}
+		return err
+	})
+	if err != nil {
+		return newSignatureRecord()
+	}
+	return a
+}
+
+// decodeSignatureRecord decodes and validates a gzipped JSON signatureRecord.
+func decodeSignatureRecord(b []byte) (signatureRecord, error) {
+	a := newSignatureRecord()
+	z, err := gzip.NewReader(bytes.NewReader(b))
+	if err != nil {
+		return a, err
+	}
+	text, err := io.ReadAll(io.LimitReader(z, 2*maxSignatureBytes))
+	if err != nil {
+		return a, err
+	}
+	if err := json.Unmarshal(text, &a); err != nil {
+		return a, err
+	}
+	for d := range a.ByManifest {
+		if err := image.CheckDigest(d); err != nil {
+			return a, err
+		}
+	}
+	if a.ByManifest == nil {
+		return a, errors.New("a record without signatures")
+	}
+	return a, nil
+}
+
+// mergeRecord caches a, the signatures that a search found for image ref. If the search was incomplete, it also keeps
+// last, the signatures cached before.
+func (s *Finder) mergeRecord(ref upstream.Ref, last, a signatureRecord) {
+	if a.Checked.IsZero() {
+		a = signatureRecord{Checked: last.Checked, ByManifest: maps.Clone(a.ByManifest), Public: last.Public}
+		for d, all := range last.ByManifest {
+			a.ByManifest[d] = all
+		}
+	}
+	err := s.putRecord(ref, a)
+	if err != nil {
+		s.log.Warn("cannot cache an image's signatures", "ref", ref, "err", err)
+	}
+}
+
+func (s *Finder) putRecord(ref upstream.Ref, a signatureRecord) error {
+	var b bytes.Buffer
+	z := gzip.NewWriter(&b)
+	if err := errors.Join(json.NewEncoder(z).Encode(a), z.Close()); err != nil {
+		return fmt.Errorf("encoding a cache record: %w", err)
+	}
+	if b.Len() > maxSignatureRecordSize {
+		return fmt.Errorf("%w: %d bytes", image.ErrTooLarge, b.Len())
+	}
+	return s.deps.Store.Upstream().Update(func(tx kv.Txn) error {
+		if _, err := tx.Get(signatureKey + ref.String()); errors.Is(err, kv.ErrNotFound) {
+			if err := evictSignatureRecords(tx); err != nil {
+				return err
+			}
+		}
+		return tx.Set(signatureKey+ref.String(), b.Bytes())
+	})
+}
+
+// evictSignatureRecords deletes every 16th record if the cache is full. The choice is arbitrary, because signatures
+// can be downloaded again.
+func evictSignatureRecords(tx kv.Txn) error {
+	var all []string
+	for key := range kv.Keys(tx, signatureKey, "") {
+		all = append(all, strings.Clone(key))
+	}
+	if err := tx.Err(); err != nil || len(all) < maxSignatureRecords {
+		return err
+	}
+	for i := 0; i < len(all); i += 16 {
+		if err := tx.Delete(signatureKey + all[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}

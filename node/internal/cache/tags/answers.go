@@ -1,0 +1,197 @@
+package tags
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// usesLogin reports whether requests for who carry a login of the node.
+func (ts *Resolver) usesLogin(who access.Requester, ref upstream.Ref) bool {
+	return who.Identity().Node && ts.deps.Source.HasLogin(ref)
+}
+
+// recall returns the newest image of tag ref if who may know it, and the refusal that stands for who. Each may be nil.
+func (ts *Resolver) recall(who access.Requester, ref upstream.Ref) (*pulled.TagRecord, *refusal) {
+	a := ts.memory.get(canonicalTag(ref))
+	isRestricted := ts.deps.Restricted.Has(ref)
+	switch {
+	case who.Approved:
+		return a.Image, nil
+	case who.Waived:
+		return ts.recallWaived(ref)
+	case isRestricted && who.Login.IsFor(ref.Repository()):
+		return nil, nil
+	}
+	r := cmp.Or(ts.refusalIn(who, ref, ts.memory.get(ref.Repository())), ts.refusalIn(who, ref, a))
+	if a.Image == nil || isRestricted && !ts.usesLogin(who, ref) || !who.Identity().Node && !ts.IsOpen(ref, *a.Image) {
+		return nil, r
+	}
+	return a.Image, cmp.Or(ts.refusalIn(who, ref, ts.memory.get(imageName(ref, a.Image.Root.Digest))), r)
+}
+
+func (ts *Resolver) refusalIn(who access.Requester, ref upstream.Ref, a answer) *refusal {
+	if a.refusalFor(false) == nil {
+		return nil // spares the lookup of logins
+	}
+	return a.refusalFor(ts.usesLogin(who, ref))
+}
+
+func imageName(ref upstream.Ref, d digest.Digest) string { return ref.Repository() + "@" + d.String() }
+
+// storedImage returns the newest image of tag ref, if who may get its manifest from this node.
+func (ts *Resolver) storedImage(who access.Requester, ref upstream.Ref) (pulled.TagRecord, bool) {
+	if rec, refusal := ts.recall(who, ref); rec != nil && refusal == nil && ts.hasDocument(who, ref, rec.Root) {
+		return *rec, true
+	}
+	return pulled.TagRecord{}, false
+}
+
+// lift removes the refusals that the registry's consent to who's request of sentAt has outdated.
+func (ts *Resolver) lift(who access.Requester, ref upstream.Ref, sentAt time.Time, wasAnonymous bool, names ...string) {
+	if who.Login.IsFor(ref.Repository()) && !wasAnonymous {
+		return
+	}
+	wasAnonymous = wasAnonymous || !ts.usesLogin(who, ref)
+	for _, name := range names {
+		ts.memory.change(name, func(a *answer) {
+			a.Node = nil
+			if a.Heard != nil && !isBetween(sentAt, a.Heard.At, ts.deps.Clock.Now()) {
+				a.Heard = nil
+			}
+			if wasAnonymous {
+				a.Anonymous = nil
+			}
+		})
+	}
+}
+
+// rememberImage records that the registry has resolved tag ref for who.
+func (ts *Resolver) rememberImage(who access.Requester, ref upstream.Ref, rec pulled.TagRecord) {
+	if isNewest := ts.setImage(ref, rec); !isNewest {
+		return
+	}
+	ts.recordBan(who, access.WithDigest(ref, rec.Root.Digest), nil)
+	ts.lift(who, ref, rec.Checked, rec.Anonymous, canonicalTag(ref), ref.Repository(), imageName(ref, rec.Root.Digest))
+	isNodeLogin := access.IsNode(who, ref) && ts.deps.Source.HasLogin(ref)
+	ts.saveTag(ref, rec, func(tx kv.Txn) error {
+		if !isNodeLogin {
+			return nil
+		}
+		return ts.deps.SavePermit(tx, ref, rec.Root.Digest, rec.Checked)
+	})
+}
+
+func (ts *Resolver) setImage(ref upstream.Ref, rec pulled.TagRecord) (isNewest bool) {
+	rec.Anonymous = ts.IsOpen(ref, rec) // the origins that show it go with the image
+	ts.memory.change(canonicalTag(ref), func(a *answer) {
+		// A new public image shows that the tag exists again. The same one may have been hidden behind a login.
+		isNew := a.Image == nil || a.Image.Root.Digest != rec.Root.Digest
+		isNewest = a.mergeImage(rec, ts.deps.Clock.Now())
+		if isNewest && isNew && rec.Anonymous && a.Anonymous != nil && a.Anonymous.Missing {
+			a.Anonymous = nil
+		}
+	})
+	ts.memory.change(ref.Repository(), func(a *answer) {
+		if a.Image = &rec; rec.Anonymous {
+			a.PublicTag = cmp.Or(ref.Tag, image.DefaultTag)
+		}
+	})
+	return isNewest
+}
+
+// RememberCachedTags adds the tags that earlier releases have cached.
+func (ts *Resolver) RememberCachedTags() {
+	isChanged := false
+	for ref, rec := range ts.cachedTags("") {
+		a := ts.memory.get(canonicalTag(ref))
+		isKnown := a.Image != nil && a.Image.Root.Digest == rec.Root.Digest // only the memory has corrected times
+		if !isKnown && a.time().Before(rec.Checked) {
+			ts.setImage(ref, rec)
+			isChanged = true
+		}
+	}
+	if isChanged {
+		ts.memory.save()
+	}
+}
+
+// rememberRefusal records that the registry has refused tag ref to who, or does not have it.
+func (ts *Resolver) rememberRefusal(who access.Requester, ref upstream.Ref, sentAt time.Time, got result) {
+	if ts.recordTagBan(who, ref, sentAt, got); who.Login.IsFor(ref.Repository()) {
+		ts.memory.flush(kv.Bucket.Update)
+		return // it has lost its approvals, and other logins keep theirs
+	}
+	res, hasLogin := response.Of(got.err), ts.deps.Source.HasLogin(ref)
+	withLogin := hasLogin && who.Identity().Node
+	concernsNode := withLogin || !hasLogin // what others are refused, the node's login may still get
+	r := &refusal{At: sentAt, Missing: got.outcome == missing, Shared: !got.isDoubtful}
+	if !withLogin {
+		r.Reason = res.Reason
+	}
+	last, names := ts.memory.get(canonicalTag(ref)).Image, []string{canonicalTag(ref)}
+	switch {
+	case r.Missing && res.FromMirror:
+		return // its own upstream may be down
+	case r.Missing && last != nil && last.Anonymous && isBetween(sentAt, last.Checked, ts.deps.Clock.Now()):
+		return // the tag was pushed again
+	case res.Status == http.StatusUnauthorized, res.FromTokenServer:
+		names = append(names, ref.Repository())
+	case last != nil && !last.Anonymous && !hasLogin && (last.Waived || ts.deps.Restricted.Has(ref)):
+		last = nil // a private image is hidden from requests without a login
+	case res.Forbids() && last != nil:
+		names = append(names, imageName(ref, last.Root.Digest))
+	}
+	for _, name := range names {
+		ts.memory.change(name, func(a *answer) {
+			if a.Image = cmp.Or(a.Image, last); concernsNode {
+				a.Node = r
+			}
+			if !withLogin {
+				a.Anonymous = r
+			}
+		})
+	}
+	switch {
+	case withLogin && !r.Missing:
+		ts.memory.write(kv.MakeRoom, func(tx kv.Txn) error { return ts.deps.DropPermits(tx, ref, "", r.At) })
+	case concernsNode && r.Missing && last != nil && !ts.deps.IsPinned(ref, last.Root.Digest):
+		ts.memory.write(kv.MakeRoom, deleteTag(ref),
+			func(tx kv.Txn) error { return ts.deps.DropPermits(tx, ref, last.Root.Digest, r.At) })
+	default:
+		ts.memory.save()
+	}
+}
+
+// CheckForbidden returns an error if the registry has forbidden the image ref.Digest under a tag, and has not allowed
+// it since. Other cached images are served by digest without asking.
+func (ts *Resolver) CheckForbidden(ctx context.Context, who access.Requester, ref upstream.Ref) error {
+	name := imageName(ref, ref.Digest)
+	r := ts.refusalIn(who, ref, ts.memory.get(name))
+	if r == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), ts.pullConfig.Patience)
+	defer cancel()
+	switch err := ts.checkManifest(ctx, who, ref); {
+	case access.IsRefusal(err):
+		return errdefs.UpstreamError(err)
+	case err != nil:
+		return r.err()
+	}
+	ts.recordBan(who, ref, nil)
+	ts.lift(who, ref, ts.deps.Clock.Now(), false, name)
+	ts.memory.save()
+	return nil
+}

@@ -1,0 +1,85 @@
+package tags
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// A ban is a refusal or deletion that a missing login does not explain. Unlike other refusals, it stands against a
+// waiver. It ends when the registry serves the same name to anybody.
+
+// imageBan returns the ban in an answer about a digest, or nil.
+func (a answer) imageBan() *refusal {
+	if a.Ban == nil && a.Anonymous == nil {
+		return a.Node // earlier releases saved only this
+	}
+	return a.Ban
+}
+
+// hasSentEnough reports whether who's requests have credentials, or blob d has needed none.
+func (ts *Resolver) hasSentEnough(who access.Requester, ref upstream.Ref, d digest.Digest) bool {
+	return who.Login.IsFor(ref.Repository()) || ts.usesLogin(who, ref) || ts.deps.Source.IsOpenIn(ref, d)
+}
+
+// recordBan updates the ban of ref.Digest with the registry's answer to who.
+func (ts *Resolver) recordBan(who access.Requester, ref upstream.Ref, err error) {
+	var ban *refusal
+	switch res := response.Of(err); {
+	case err == nil:
+	case outcomeOf(err) != refused, !res.Forbids(), res.FromTokenServer, response.HostOf(err).IsStorage:
+		return
+	case res.Status == http.StatusForbidden && !ts.hasSentEnough(who, ref, ref.Digest): // many say so instead of 401
+		return
+	case !ts.deps.Source.HasOrigin(ref.Digest): // made-up digests must displace nothing
+		return
+	default:
+		ban = &refusal{At: ts.deps.Clock.Now()}
+	}
+	if isChanged := ts.memory.change(imageName(ref, ref.Digest), func(a *answer) { a.Ban = ban }); isChanged {
+		ts.memory.write(kv.MakeRoom)
+	}
+}
+
+// recordTagBan records the ban of tag ref and its image, if got, the registry's negative answer to who, is one.
+func (ts *Resolver) recordTagBan(who access.Requester, ref upstream.Ref, sentAt time.Time, got result) {
+	var d digest.Digest
+	if last := ts.memory.get(canonicalTag(ref)).Image; last != nil {
+		d = last.Root.Digest
+		ts.recordBan(who, access.WithDigest(ref, d), got.err)
+	}
+	res, isMissing := response.Of(got.err), got.outcome == missing
+	if (res.Forbids() || isMissing && !res.FromMirror) && !res.FromTokenServer && ts.hasSentEnough(who, ref, d) {
+		ts.memory.change(canonicalTag(ref), func(a *answer) { a.Ban = &refusal{At: sentAt, Missing: isMissing} })
+	}
+}
+
+// recallWaived is [Resolver.recall] under a waiver.
+func (ts *Resolver) recallWaived(ref upstream.Ref) (*pulled.TagRecord, *refusal) {
+	a := ts.memory.get(canonicalTag(ref))
+	if a.Image == nil {
+		return nil, a.Ban
+	}
+	refusals := []*refusal{a.Ban}
+	if a.Image.Anonymous {
+		refusals = append(refusals, a.refusalFor(false))
+	}
+	for _, r := range refusals {
+		if r != nil && !r.At.Before(a.Image.Checked) {
+			return a.Image, r
+		}
+	}
+	return a.Image, ts.memory.get(imageName(ref, a.Image.Root.Digest)).imageBan()
+}
+
+// IsBanned reports whether ref's registry has forbidden image d.
+func (ts *Resolver) IsBanned(ref upstream.Ref, d digest.Digest) bool {
+	return ts.memory.get(imageName(ref, d)).imageBan() != nil
+}

@@ -1,0 +1,147 @@
+package tags
+
+import (
+	"context"
+	"net/http"
+	"path"
+	"time"
+
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+const (
+	// classifyTimeout limits the requests that show what an error response means.
+	classifyTimeout = 5 * time.Second
+	// A registry counts as rejecting if minControls of up to maxControls other public repositories reject their
+	// tokens too. That finding is reused for rejectionTTL.
+	minControls, maxControls = 2, 4
+	rejectionTTL             = 5 * time.Second
+)
+
+// A result is a registry's classified answer.
+type result struct {
+	outcome outcome
+	err     error
+	// isDoubtful marks a refusal that may be part of an outage, because too few other repositories could be asked.
+	isDoubtful bool
+}
+
+// classify returns what err, the result of a request for ref, says about ref and its registry.
+func (ts *Resolver) classify(ctx context.Context, ref upstream.Ref, err error) result {
+	r, res := result{outcome: outcomeOf(err), err: err}, response.Of(err)
+	if r.outcome != missing && r.outcome != refused {
+		return r
+	}
+	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), classifyTimeout)
+	defer cancel()
+	switch {
+	case res.RejectsToken():
+		r.outcome, r.isDoubtful = ts.classifyRejection(ctx, ref)
+	case r.outcome == missing, res.Status == http.StatusForbidden && res.Form != response.JSON:
+		if ts.deps.Source.Ping(ctx, ref) != nil {
+			r.outcome = down
+		}
+	}
+	if r.outcome.isOutage() {
+		ts.deps.Source.ForgetPrivate(ref)
+	}
+	return r
+}
+
+// classifyRejection finds out whether ref's registry rejects the tokens for all public repositories, or only ref's.
+func (ts *Resolver) classifyRejection(ctx context.Context, ref upstream.Ref) (_ outcome, isDoubtful bool) {
+	repository := ts.memory.get(ref.Repository())
+	if repository.Anonymous != nil {
+		return refused, !repository.Anonymous.Shared
+	}
+	tags := ts.memory.publicTags(ref)
+	if repository.PublicTag == "" || len(tags) <= minControls {
+		tags = append(tags, ts.tagsAtMembers(ctx, ref, listPublic)...)
+	}
+	controls, wasPublic := chooseControls(ref, tags)
+	if !wasPublic || len(controls) < minControls {
+		return refused, true
+	}
+	if !ts.rejections.Active(access.HostOf(ref), time.Now()) {
+		served, rejected := ts.askControls(ctx, controls)
+		if served > 0 {
+			ts.memory.setRejecting(ref, time.Time{})
+			return refused, false
+		}
+		if rejected < minControls && ts.memory.get(access.HostOf(ref)).Rejecting.IsZero() {
+			return refused, true
+		}
+		ts.rejections.Set(access.HostOf(ref), time.Now().Add(rejectionTTL))
+	}
+	ts.memory.setRejecting(ref, ts.deps.Clock.Now())
+	return rejecting, false
+}
+
+// chooseControls selects public tags of other repositories, and reports whether ref's repository has one too. It
+// prefers other namespaces, because an owner may make all of its repositories private at once.
+func chooseControls(ref upstream.Ref, tags []upstream.Ref) (controls []upstream.Ref, wasPublic bool) {
+	var related []upstream.Ref
+	seen := map[string]bool{}
+	for _, t := range tags {
+		switch name := t.Repository(); {
+		case seen[name], access.HostOf(t) != access.HostOf(ref):
+		case name == ref.Repository():
+			wasPublic = true
+		case path.Dir(name) == path.Dir(ref.Repository()):
+			related = append(related, t)
+		default:
+			controls = append(controls, t)
+		}
+		seen[t.Repository()] = true
+	}
+	controls = append(controls, related...)
+	return controls[:min(len(controls), maxControls)], wasPublic
+}
+
+// askControls counts the tags that the registry serves to the node, and those for which it rejects the token.
+func (ts *Resolver) askControls(ctx context.Context, controls []upstream.Ref) (served, rejected int) {
+	results := make(chan error, len(controls))
+	for _, ref := range controls {
+		go func() { results <- ts.checkManifest(ctx, access.As(access.Local), ref) }()
+	}
+	for range controls {
+		switch err := <-results; {
+		case err == nil:
+			served++
+		case response.Of(err).RejectsToken():
+			rejected++
+		}
+	}
+	return served, rejected
+}
+
+// rejectingFor returns how long ref's registry has rejected all tokens.
+func (ts *Resolver) rejectingFor(ref upstream.Ref) time.Duration {
+	return ts.deps.Clock.Now().Sub(ts.memory.get(access.HostOf(ref)).Rejecting).Abs()
+}
+
+// recordHealth updates the state of ref's registry with the result of a request.
+func (ts *Resolver) recordHealth(who access.Requester, ref upstream.Ref, sentAt time.Time, r result) {
+	if r.outcome != down && r.outcome != localFault && !showsOutage(r.err) {
+		ts.deps.Waivers.outages.noteAnswer(ref)
+	}
+	switch r.outcome {
+	case localFault, helperFailed:
+	case down, limited:
+		ts.recordFailure(who, ref, symptomOf(r.err, time.Since(sentAt)), sentAt, r.err)
+	case rejecting:
+		ts.recordFailure(who, ref, rejectsAll, sentAt, r.err)
+	case refused, missing:
+		if ts.health.state(ref).symptom != rejectsAll { // private repositories are refused in that outage too
+			ts.health.succeed(ref)
+		}
+	case answered:
+		ts.health.succeed(ref)
+		if !who.Login.IsFor(ref.Repository()) {
+			ts.rejections.Set(access.HostOf(ref), time.Time{})
+			ts.memory.setRejecting(ref, time.Time{})
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package tags
+
+import (
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// A Copy goes with the copy of an image from one member to another. Its times are as in answerResponse.
+type Copy struct {
+	Tag       string `json:"tag"`
+	Age       int64  `json:"age"`
+	Slack     int64  `json:"slack,omitempty"`
+	Anonymous bool   `json:"anonymous,omitempty"`
+}
+
+// Describe returns tag ref for a copy of image d, unless the tag now means something else.
+func (ts *Resolver) Describe(ref upstream.Ref, d digest.Digest) (_ Copy, ok bool) {
+	rec, r := ts.recallWaived(ref)
+	a := ts.responseOf(rec, r)
+	if a.Root == nil || a.Root.Digest != d {
+		return Copy{}, false
+	}
+	return Copy{Tag: ref.Tag, Age: a.Age, Slack: a.Slack, Anonymous: ts.IsOpen(ref, *rec)}, true
+}
+
+// AddCopy remembers that tag t of ref's repository meant root at the time checked, unless it knows a newer answer.
+func (ts *Resolver) AddCopy(ref upstream.Ref, t Copy, root image.Descriptor, holder peer.ID, checked time.Time) {
+	ref.Tag = t.Tag
+	rec := pulled.TagRecord{
+		Root:       root,
+		Checked:    checked,
+		Slack:      time.Duration(t.Slack) * time.Millisecond,
+		FromMember: holder.String(),
+		Anonymous:  t.Anonymous,
+		Waived:     !t.Anonymous,
+	}
+	ts.memory.change(canonicalTag(ref), func(a *answer) { a.hearImage(rec, ts.deps.Clock.Now()) })
+	ts.cache(ref, rec)
+}

@@ -1,0 +1,112 @@
+package tags
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"syscall"
+	"time"
+
+	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// maxRejection is how long old answers are served while a registry rejects all tokens.
+const maxRejection = 24 * time.Hour
+
+// An outcome is the class of a registry's answer for a tag.
+type outcome int
+
+const (
+	answered   outcome = iota
+	localFault         // this node failed, which says nothing about the registry
+	down               // unreachable, silent, 5xx, or an error page
+	limited            // 429
+	rejecting          // 401 to its own tokens, for all public repositories
+	refused
+	missing
+	helperFailed // it requires a login, and the credential helper gave none
+)
+
+// tagFacts are all that decides what a pull by tag gets.
+type tagFacts struct {
+	registry     outcome
+	rejectingFor time.Duration
+	isFromMirror bool // a mirror has answered, whose own upstream may be down
+	mayLogIn     bool // the client has sent no credentials yet, and returns with a token if it is challenged
+
+	hasImage bool     // this node or a member remembers an image that the client may know
+	refusal  *refusal // what the registry said after that image, if it was negative
+	isPinned bool
+}
+
+// An action is how a pull by tag is answered.
+type action int
+
+const (
+	passOn        action = iota // the registry's answer or the error, once there is one
+	serveOld                    // the remembered image, with a warning
+	servePinned                 // the same, with a warning that the tag is gone
+	repeatRefusal               // the remembered refusal or deletion
+)
+
+// decideTag says what a tag is. docs/mirrors.md summarizes it for users.
+func decideTag(f tagFacts) action {
+	isDeleted := f.refusal == nil && f.registry == missing || f.refusal != nil && f.refusal.Missing
+	switch {
+	case f.registry == answered, f.registry == localFault, f.registry == refused:
+		return passOn
+	case f.registry == rejecting && f.rejectingFor > maxRejection:
+		return passOn
+	case f.mayLogIn && (f.registry == limited || f.registry == rejecting || f.registry == helperFailed):
+		return passOn
+	case f.registry == missing && f.isFromMirror && f.refusal == nil && f.hasImage:
+		return serveOld
+	case isDeleted && f.hasImage && f.isPinned:
+		return servePinned
+	case f.registry == missing:
+		return passOn
+	case f.refusal != nil:
+		return repeatRefusal
+	case f.hasImage:
+		return serveOld
+	}
+	return passOn
+}
+
+// isOutage reports whether the registry has said nothing about the tag.
+func (o outcome) isOutage() bool {
+	return o == down || o == limited || o == rejecting || o == helperFailed
+}
+
+// outcomeOf classifies the result of one request. [Resolver.classify] adds what only further requests can show.
+func outcomeOf(err error) outcome {
+	res := response.Of(err)
+	switch {
+	case err == nil:
+		return answered
+	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE), errors.Is(err, errdefs.ErrOffline):
+		return localFault
+	case errors.Is(err, login.ErrHelperFailed):
+		return helperFailed
+	case res.Status == http.StatusPreconditionFailed:
+		return refused
+	case res.Form == response.Page, res.Form == response.Text && res.Status == http.StatusNotFound:
+		return down
+	case errors.Is(err, upstream.ErrNotFound):
+		return missing
+	case upstream.IsAccessDenied(err):
+		return refused
+	case errors.Is(err, upstream.ErrRateLimited):
+		return limited
+	case errors.Is(err, errdefs.ErrUpstream), errors.Is(err, upstream.ErrUnreachable),
+		errors.Is(err, upstream.ErrPrivateAddress):
+		return down
+	}
+	return localFault
+}
+
+// ErrRegistrySilent ends the wait for a registry's first byte, because another node has the content.
+var ErrRegistrySilent = fmt.Errorf("%w: it has sent nothing yet", upstream.ErrUnreachable)

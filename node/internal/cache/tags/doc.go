@@ -1,0 +1,49 @@
+// Package tags resolves the tags of upstream registries. It classifies the registry's response once (classify.go),
+// remembers the newest answer for each tag (memory.go), and lets decideTag choose what a pull gets. An answer is
+// an image, a deletion or a refusal. A request that a pull no longer waits for continues, for the next pull.
+//
+// Pulls with an old answer wait only briefly for a silent registry. A hash selects one member, the leader, to keep
+// probing it. The others poll the leader, and probe once it has a response.
+//
+// In an outage, members exchange their answers:
+//
+//	answer  {"ref":"quay.io/org/app:1.0"}                  → {"root":DESCRIPTOR,"age":5000}, in milliseconds
+//	                                                       → {"missing":true,"age":5000}
+//	                                                       → {"refused":true,"reason":"…","age":5000}
+//	        {"ref":"quay.io/org/app:1.0","ask":true}       → the same, after trying the registry
+//	        {"ref":"quay.io/org/app:1.0","list":"cached"}  → {"tags":["quay.io/org/app:1.1"]}
+//
+// Earlier releases know only the request "tag", which has no lists, deletions or refusals.
+//
+// Responses carry an age instead of a time because clocks differ. Only members exchange tags: otherwise anyone on the
+// local network who can delay the registry could choose which image runs. Tags of private repositories are
+// revealed only under a waiver.
+//
+// Authors who share an image record the tag's digest in their logs (ledger.Share). If the user opts in, these records
+// resolve tags while a registry is unreachable, provided that all trusted authors agree and the record is newer than
+// the cached result.
+//
+// # Outages
+//
+// A registry is in an outage if it is unreachable, silent or limited, if it answers 5xx, or if a proxy sends an error
+// page for it. A local fault, such as a full disk, never leads to an old answer. Other responses mean this:
+//
+//   - 401 to the registry's own fresh token is an outage for up to 24 hours, if two more public repositories get it too
+//     and none is served. A client with its own login gets its chance first.
+//   - The registry's own 403, and Harbor's 412, are always refusals. The node then refuses the image's digest too.
+//   - 404 is a deletion if it has a registry's error or no body, and /v2/ answers as a registry. A mirror's 404 is
+//     none, because it may stand for an outage of the registry behind it.
+//
+// A node never serves an older answer than one that it remembers, even if nobody has the newer image. Answers outlive
+// evictions, removals and restarts. In an outage, an index is served if any of its platforms is available.
+//
+// A pull with an old answer waits up to 10 seconds for the registry, so that a slow one causes no outdated image. In a
+// known outage it waits at most 2.5. Its response has a Warning header with the answer's time and source.
+//
+// # Waivers
+//
+// A waiver lets members and local clients read a private blob without a login. A holder gives one if its patterns match
+// the blob's origin, the registry has not forbidden the image, and its own probes show an outage. A member asks with
+// "waive":true, in a download or an answer request. It stores the bytes as private, and gives them to its client only
+// if its own probes fail too.
+package tags

@@ -1,0 +1,132 @@
+package tags
+
+import (
+	"context"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// delegatedQueryTimeout is how long this node waits for the registry when it resolves a tag at a member's request.
+const delegatedQueryTimeout = 200 * time.Millisecond
+
+// forMember is the requester for members' questions about tags. They come without a permit, so they get what a user
+// without the node's logins does.
+func forMember() access.Requester { return access.As(access.User) }
+
+// HandleAnswer responds to a member with this node's newest answer for a tag, or with a list of tags.
+func (ts *Resolver) HandleAnswer(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+	q, err := peers.DecodeMessage[answerRequest](req)
+	if err != nil {
+		return nil, err
+	}
+	if !ts.deps.Site.IsMember(from) {
+		return nil, errdefs.ErrNotFound
+	}
+	ref, _ := upstream.ParseRef(q.Ref) // validated
+	if q.List != "" {
+		return peers.Encode(answerResponse{Tags: ts.listForMember(ref, q.List)}), nil
+	}
+	a := ts.answerForMember(ctx, ref, q.Refresh)
+	if q.Waive && a.Root == nil {
+		if private := ts.waivedAnswer(ref); private.isKnown() {
+			if isDown := ts.deps.Waivers.outages.confirm(ctx, ref); isDown {
+				a = ts.waivedAnswer(ref) // it has aged meanwhile
+			}
+		}
+	}
+	a.Renamed = ts.deps.Machine.Renamed(ref.Repository())
+	return peers.Encode(a), nil
+}
+
+// HandleTag is HandleAnswer for earlier releases, which know no refusals, and expect this node to have the manifest.
+func (ts *Resolver) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+	ref, refresh, err := decodeTagRequest(req)
+	if err != nil {
+		return nil, err
+	}
+	if !ts.MayDisclose(from, ref) || ts.deps.Machine.Renamed(ref.Repository()) != "" {
+		return nil, errdefs.ErrNotFound
+	}
+	a := ts.answerForMember(ctx, ref, refresh)
+	if a.Root == nil || !ts.hasDocument(forMember(), ref, *a.Root) {
+		return peers.Encode(tagResponse{}), nil
+	}
+	return peers.Encode(tagResponse{Root: a.Root, Age: a.Age}), nil
+}
+
+// answerForMember returns the newest answer for tag ref. With refresh, it first tries the registry briefly.
+func (ts *Resolver) answerForMember(ctx context.Context, ref upstream.Ref, refresh bool) answerResponse {
+	isPrivate := ts.deps.Source.IsKnownPrivate(ref)
+	if refresh && !isPrivate && !ts.IsUnreachable(ref) {
+		ctx, cancel := context.WithTimeout(ctx, delegatedQueryTimeout)
+		defer cancel()
+		_, _ = ts.ResolveUpstream(ctx, forMember(), ref) // the query records its own result
+	}
+	rec, r := ts.recall(forMember(), ref)
+	if r != nil && !r.Shared || r == nil && isPrivate {
+		return answerResponse{}
+	}
+	return ts.responseOf(rec, r)
+}
+
+// waivedAnswer returns what a member may know of the private tag ref under a waiver.
+func (ts *Resolver) waivedAnswer(ref upstream.Ref) answerResponse {
+	rec, r := ts.recallWaived(ref)
+	isPublicRefusal := r != nil && (rec != nil && rec.Anonymous || r.Shared) && !ts.deps.Source.IsKnownPrivate(ref)
+	if isPublicRefusal || !ts.deps.Waivers.patterns.Match(ref.Repository()) {
+		return answerResponse{}
+	}
+	a := ts.responseOf(rec, r)
+	a.Waived = true
+	return a
+}
+
+// responseOf returns the response for refusal r, or else for image rec. A time in the future gives an empty one.
+func (ts *Resolver) responseOf(rec *pulled.TagRecord, r *refusal) answerResponse {
+	var a answerResponse
+	var at time.Time
+	var slack time.Duration
+	if r != nil {
+		a, at, slack = answerResponse{Missing: r.Missing, Refused: !r.Missing, Reason: r.Reason}, r.At, r.Slack
+	} else if rec != nil {
+		a.Root = &image.Descriptor{MediaType: rec.Root.MediaType, Digest: rec.Root.Digest, Size: rec.Root.Size}
+		at, slack = rec.Checked, rec.Slack
+	}
+	age := min(ts.deps.Clock.Now().Sub(at), MaxAge)
+	if !a.isKnown() || age < 0 {
+		return answerResponse{}
+	}
+	a.Age = (age + time.Millisecond - 1).Milliseconds()
+	a.Slack = min(slack.Milliseconds(), a.Age)
+	return a
+}
+
+func (ts *Resolver) listForMember(ref upstream.Ref, list string) (names []string) {
+	var tags []upstream.Ref
+	switch {
+	case list == listCached && !ts.deps.Source.IsKnownPrivate(ref):
+		tags = ts.storedTags(forMember(), ref)
+	case list == listPublic:
+		var wasPublic bool
+		if tags, wasPublic = chooseControls(ref, ts.memory.publicTags(ref)); wasPublic {
+			tags = append(tags, ref)
+		}
+	}
+	size := 0
+	for _, t := range tags {
+		name := canonicalTag(t)
+		if size += len(name) + len(`"",`); size > MaxAnswerResponse-MaxTagResponse {
+			break
+		}
+		names = append(names, name)
+	}
+	return names
+}

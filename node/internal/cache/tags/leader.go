@@ -1,0 +1,34 @@
+package tags
+
+import (
+	"context"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// Leader returns the peer that queries ref's registry on behalf of this node's whole site, or "" if this node should
+// query it.
+func (ts *Resolver) Leader(_ context.Context, ref upstream.Ref) peer.ID {
+	members := ts.rankedMembers(access.HostOf(ref))
+	if len(members) < 2 || members[0] == ts.deps.Net.ID() || !ts.mayQueryMembers(ref) {
+		return ""
+	}
+	return members[0]
+}
+
+// MayDisclose reports whether this node answers peer p's questions about tag ref. It asks the registry for p only
+// without credentials.
+func (ts *Resolver) MayDisclose(p peer.ID, ref upstream.Ref) bool {
+	return ts.deps.Site.IsMember(p) && !ts.deps.Source.IsKnownPrivate(ref)
+}
+
+// Head resolves ref as [upstream.Client.Head] does, on behalf of who. isOpen means that it took no credentials.
+func (ts *Resolver) Head(
+	ctx context.Context, who access.Requester, ref upstream.Ref,
+) (d digest.Digest, isOpen bool, err error) {
+	return ts.deps.Source.Head(ctx, who, ref)
+}

@@ -1,0 +1,69 @@
+package tags
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+// The node keeps the maxCachedTags tags that were confirmed last. It deletes the others once for tagsPerTrim new tags.
+const maxCachedTags, tagsPerTrim = 10_000, 1000
+
+// A tagLimit bounds the records under TagKey. Finding the oldest takes a scan, so many new tags share one, and the scan
+// holds no lock. It keeps no copy of the records, so others may delete them.
+type tagLimit struct {
+	records     kv.Bucket
+	keep, batch int
+	added       atomic.Int64
+}
+
+// noteNewTag counts a new record. It trims after the first, because a node may restart often, and after each batch.
+func (l *tagLimit) noteNewTag() error {
+	earlier := l.added.Add(1) - 1
+	if earlier%int64(l.batch) != 0 {
+		return nil
+	}
+	surplus, err := l.surplus()
+	if err != nil {
+		return fmt.Errorf("listing tags: %w", err)
+	}
+	for tags := range slices.Chunk(surplus, l.batch) {
+		if err := l.records.Update(func(tx kv.Txn) error { return deleteUnchanged(tx, tags) }); err != nil {
+			return fmt.Errorf("deleting tags: %w", err)
+		}
+	}
+	return nil
+}
+
+type datedTag struct {
+	name    string
+	checked time.Time
+}
+
+// surplus returns the oldest tags above the limit.
+func (l *tagLimit) surplus() (all []datedTag, err error) {
+	err = l.records.View(func(tx kv.Txn) error {
+		for name, b := range tx.Each(pulled.TagKey, "") {
+			rec, _ := pulled.DecodeTagRecord(b) // a record without a legible time goes first
+			all = append(all, datedTag{name, rec.Checked})
+		}
+		return tx.Err()
+	})
+	slices.SortFunc(all, func(a, b datedTag) int { return a.checked.Compare(b.checked) })
+	return all[:max(len(all)-l.keep, 0)], err
+}
+
+// deleteUnchanged deletes the tags that have not been confirmed again since they were listed.
+func deleteUnchanged(tx kv.Txn, tags []datedTag) error {
+	for _, tag := range tags {
+		isUnchanged := func(rec pulled.TagRecord) bool { return rec.Checked.Equal(tag.checked) }
+		if err := pulled.DeleteTagIf(tx, tag.name, isUnchanged); err != nil {
+			return err
+		}
+	}
+	return nil
+}

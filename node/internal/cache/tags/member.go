@@ -1,0 +1,180 @@
+package tags
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+const (
+	// memberTimeout is how long a pull waits for all members, in case one has a newer answer than the others.
+	// memberShortTimeout applies instead if this node could serve the tag by itself.
+	memberTimeout      = time.Second
+	memberShortTimeout = 600 * time.Millisecond
+	// memberCooldown is how long pulls do not wait for a member that was late, unless nobody else has an answer.
+	memberCooldown = 30 * time.Second
+	// LastResortTimeout is how long a request that would otherwise fail waits for silent neighbours, and for the
+	// members that a node has not met since its start.
+	LastResortTimeout = 5 * time.Second
+)
+
+// mayQueryMembers reports whether members are worth asking for tag ref without a waiver.
+func (ts *Resolver) mayQueryMembers(ref upstream.Ref) bool {
+	return !ts.deps.Source.IsKnownPrivate(ref)
+}
+
+// rankedMembers returns this node and the responsive members in an order that is the same on every node. The first is
+// the leader, which asks the registry host for all of them.
+func (ts *Resolver) rankedMembers(host string) []peer.ID {
+	if ts.deps.Net == nil {
+		return nil
+	}
+	return peers.Rank(host, append(slices.DeleteFunc(ts.deps.Site.Members(), ts.isLate), ts.deps.Net.ID()))
+}
+
+func (ts *Resolver) isLate(p peer.ID) bool { return ts.lateMembers.Active(string(p), time.Now()) }
+
+// pollMembers adds the members' answers for tag ref to the memory. It waits up to timeout for those that have not been
+// late, and the others' answers are added when they arrive.
+func (ts *Resolver) pollMembers(ctx context.Context, ref upstream.Ref, timeout time.Duration) {
+	if len(ts.deps.Site.Members()) == 0 {
+		return
+	}
+	waiting, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if leader := ts.rankedMembers(access.HostOf(ref))[0]; leader != ts.deps.Net.ID() && ts.mayQueryMembers(ref) {
+		defer awaitClose(waiting, ts.askMember(leader, ref, true)) // it may reach the registry
+	}
+	surveying, cancel := context.WithTimeout(ctx, timeout/2)
+	defer cancel()
+	pending := map[peer.ID]<-chan struct{}{}
+	for _, p := range ts.deps.Site.MembersWithTag(surveying, canonicalTag(ref)) {
+		if isLate, done := ts.isLate(p), ts.askMember(p, ref, false); !isLate {
+			pending[p] = done
+		}
+	}
+	for p, done := range pending {
+		if !awaitClose(waiting, done) && ctx.Err() == nil {
+			ts.lateMembers.Set(string(p), time.Now().Add(memberCooldown))
+		}
+	}
+}
+
+// pollAllMembers is like pollMembers, but relies on no tracker, and waits for late members too. It reports whether all
+// have responded.
+func (ts *Resolver) pollAllMembers(ctx context.Context, ref upstream.Ref) (isComplete bool) {
+	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
+	defer cancel()
+	isComplete = !ts.deps.Site.IsJoining()
+	var pending []<-chan struct{}
+	for _, p := range ts.deps.Site.Members() {
+		pending = append(pending, ts.askMember(p, ref, false))
+	}
+	for _, done := range pending {
+		isComplete = awaitClose(ctx, done) && isComplete
+	}
+	return isComplete
+}
+
+// awaitClose reports whether done is closed before ctx ends.
+func awaitClose(ctx context.Context, done <-chan struct{}) bool {
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
+	return isClosed(done)
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// askMember adds p's answer for tag ref to the memory, in the background. With refresh, p first tries the registry.
+func (ts *Resolver) askMember(p peer.ID, ref upstream.Ref, refresh bool) (done <-chan struct{}) {
+	q := answerRequest{Ref: canonicalTag(ref), Refresh: refresh, Waive: true}
+	task, leave, err := ts.polls.Join(fmt.Sprint(p, q), func() any { return nil },
+		func(ctx context.Context, _ *transfers.Task[any]) error {
+			// An age counts from the request, so that a delay cannot make an answer look newer. After a long delay,
+			// a second request gets a closer time.
+			for range 2 {
+				sentAt := time.Now()
+				a, err := requestAnswer(ctx, ts.deps.Net, p, q)
+				if err != nil {
+					break
+				}
+				took := time.Since(sentAt)
+				ts.lateMembers.Set(string(p), time.Time{})
+				if a.Waived && a.Root != nil {
+					ts.deps.Waivers.Receive(ref.Repository(), a.Root.Digest)
+				}
+				if a.Waived || ts.mayQueryMembers(ref) {
+					ts.hear(p, ref, a, sentAt)
+				}
+				if took < memberTimeout || !a.isKnown() {
+					break
+				}
+			}
+			return nil
+		})
+	if err != nil {
+		return nil // counts as silent, so the next round asks again
+	}
+	leave()
+	return task.Done
+}
+
+// hear adds the answer for tag ref that member p gave to a request of sentAt, a result of time.Now.
+func (ts *Resolver) hear(p peer.ID, ref upstream.Ref, said answerResponse, sentAt time.Time) {
+	if said.Renamed != ts.deps.Machine.Renamed(ref.Repository()) {
+		return // the tag stands for other images on that machine
+	}
+	at, now := ts.deps.Clock.At(sentAt).Add(-said.age()), ts.deps.Clock.Now()
+	slack := time.Duration(said.Slack) * time.Millisecond
+	isNews := ts.memory.change(canonicalTag(ref), func(a *answer) {
+		switch {
+		case said.Root != nil:
+			rec := pulled.TagRecord{Root: *said.Root, Checked: at, Slack: slack, FromMember: p.String()}
+			rec.Anonymous, rec.Waived = !said.Waived, said.Waived
+			a.hearImage(rec, now)
+		case !said.isKnown():
+		case !said.Waived:
+			reason := response.OneLine(said.Reason)
+			a.hearRefusal(refusal{At: at, Slack: slack, Missing: said.Missing, Reason: reason, Shared: true})
+		case a.Ban == nil || at.After(a.Ban.At):
+			a.Ban = &refusal{At: at, Missing: said.Missing}
+		}
+	})
+	if isNews {
+		ts.memory.save()
+	}
+}
+
+// tagsAtMembers returns the tags that members have in the given list for ref.
+func (ts *Resolver) tagsAtMembers(ctx context.Context, ref upstream.Ref, list string) (tags []upstream.Ref) {
+	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
+	defer cancel()
+	q := answerRequest{Ref: canonicalTag(ref), List: list}
+	for _, a := range requestAnswers(ctx, ts.deps.Net, ts.deps.Site.Members(), q) {
+		for _, name := range a.Tags {
+			if t, err := upstream.ParseRef(name); err == nil && t.Tag != "" && t.Digest == "" {
+				tags = append(tags, t)
+			}
+		}
+	}
+	return tags
+}

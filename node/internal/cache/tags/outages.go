@@ -1,0 +1,47 @@
+package tags
+
+import (
+	"context"
+	"time"
+
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// IsPartOfOutage reports whether err says nothing about ref, as far as that is known without a further request.
+func (ts *Resolver) IsPartOfOutage(ref upstream.Ref, err error) bool {
+	if response.Of(err).RejectsToken() {
+		return ts.rejectingFor(ref) <= maxRejection && ts.memory.get(ref.Repository()).Anonymous == nil
+	}
+	return outcomeOf(err).isOutage()
+}
+
+// IsOutage reports whether err means that a registry could not answer.
+func IsOutage(err error) bool { return outcomeOf(err).isOutage() }
+
+// IsHelperFailure reports whether err means that a credential helper has failed.
+func IsHelperFailure(err error) bool { return outcomeOf(err) == helperFailed }
+
+// IsDenial reports whether the registry itself has refused a request, as opposed to a proxy.
+func IsDenial(err error) bool { return outcomeOf(err) == refused }
+
+// RecordSilence records that a request for ref has got no response.
+func (ts *Resolver) RecordSilence(who access.Requester, ref upstream.Ref, sentAt time.Time, err error) {
+	ts.recordFailure(who, ref, noResponse, sentAt, err)
+}
+
+// Patience returns how long a request with an old answer waits for ref's registry.
+func (ts *Resolver) Patience(ref upstream.Ref) time.Duration {
+	return ts.health.timeout(ref, ts.pullConfig.Soon)
+}
+
+// AllowsOldAnswer reports whether who gets an old answer about ref after the registry's error err. It calls hasOld only
+// in an outage.
+func (ts *Resolver) AllowsOldAnswer(
+	ctx context.Context, who access.Requester, ref upstream.Ref, err error, hasOld func(context.Context) bool,
+) bool {
+	facts := ts.registryFacts(who, ref, ts.classify(ctx, ref, err))
+	facts.hasImage = facts.registry.isOutage() && hasOld(ctx)
+	return decideTag(facts) == serveOld
+}

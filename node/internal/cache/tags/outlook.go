@@ -1,0 +1,147 @@
+package tags
+
+import (
+	"context"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// An Obstacle is why a member's pull would fail in an outage, even if the image is cached.
+type Obstacle string
+
+// The obstacles.
+const (
+	NeedsLogin Obstacle = "login"
+	Refused    Obstacle = "refused" // by the registry
+	Deleted    Obstacle = "deleted"
+	OtherImage Obstacle = "other" // it takes another image for the newest
+	Blocked    Obstacle = "blocked"
+)
+
+// An Offer is what a member would tell the others about a tag in an outage.
+type Offer struct {
+	Digest  digest.Digest `json:"digest,omitempty"`
+	Refusal Obstacle      `json:"refusal,omitempty"`
+	Age     time.Duration `json:"age,omitempty"`
+	Waived  bool          `json:"waived,omitempty"`
+}
+
+// Whole says for which platforms somebody could get all blobs of an image. An artifact has the platform "".
+type Whole []string
+
+// An Outlook is what one member would do about an image in an outage.
+type Outlook struct {
+	ToMembers Whole    `json:"members,omitempty"`  // it sends these without a permit
+	ToClients Whole    `json:"clients,omitempty"`  // its clients get these without another member
+	Waived    bool     `json:"waived,omitempty"`   // ToMembers takes a waiver
+	Obstacle  Obstacle `json:"obstacle,omitempty"` // for its clients, if other members would send the image
+	// NoWaivers means that its clients get nothing under a waiver.
+	NoWaivers bool `json:"no_waivers,omitempty"`
+}
+
+// storedImages knows which platforms of an image the cache has completely.
+type storedImages interface {
+	WholePlatforms(who access.Requester, repository string, d digest.Digest) []string
+}
+
+// A Forecaster asks the decisions of pulls what they would be in an outage. It sends and changes nothing. It counts on
+// no approval or permit, because those expire, and a new token or machine has none.
+type Forecaster struct {
+	tags    *Resolver
+	cache   storedImages
+	clients access.Role
+}
+
+// NewForecaster returns a Forecaster for a node whose registry's clients have the given role.
+func NewForecaster(tags *Resolver, cache storedImages, clients access.Role) *Forecaster {
+	return &Forecaster{tags, cache, clients}
+}
+
+// Offer returns this node's offer for tag ref, which is zero if it has none.
+func (f *Forecaster) Offer(ctx context.Context, ref upstream.Ref) Offer {
+	a := f.tags.answerForMember(ctx, ref, false)
+	if private := f.tags.waivedAnswer(ref); a.Root == nil && private.isKnown() {
+		a = private
+	}
+	o := Offer{Age: a.age(), Waived: a.Waived}
+	if a.Root != nil {
+		o.Digest = a.Root.Digest
+	} else if a.isKnown() {
+		o.Refusal = obstacleOf(&refusal{Missing: a.Missing})
+	}
+	return o
+}
+
+// Newest returns the newest image that this node knows for tag ref, or "". It may be private.
+func (f *Forecaster) Newest(ref upstream.Ref) digest.Digest {
+	if last := f.tags.memory.get(canonicalTag(ref)).Image; last != nil {
+		return last.Root.Digest
+	}
+	return ""
+}
+
+// Outlook returns this node's outlook for a pull of ref that means image d. offer is the site's newest for a tag.
+func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Outlook {
+	ts, waivers, byDigest := f.tags, f.tags.deps.Waivers, access.WithDigest(ref, d)
+	if waivers.deps.Pulled.BlockOf(ref.Name(), d) != nil {
+		return Outlook{Obstacle: Blocked}
+	}
+	o := Outlook{NoWaivers: f.clients != access.Local || waivers.isForbidden(byDigest)}
+	isCovered := waivers.Cover(access.Member, byDigest)
+	if o.ToMembers = f.cache.WholePlatforms(access.As(access.Member), "", d); o.ToMembers == nil && isCovered {
+		o.ToMembers = f.cache.WholePlatforms(access.Requester{Role: access.Member, Waived: true}, ref.Repository(), d)
+		o.Waived = o.ToMembers != nil
+	}
+
+	who := access.Requester{Role: f.clients, Waived: !o.NoWaivers && (isCovered || offer.Waived)}
+	last, r := ts.recall(who, ref)
+	switch {
+	case ref.Digest != "":
+		if r = nil; !who.Waived {
+			r = ts.refusalIn(who, ref, ts.memory.get(imageName(ref, d)))
+		}
+	case offer.Refusal != "" && (offer.Waived || ts.mayQueryMembers(ref)):
+		r = &refusal{Missing: offer.Refusal == Deleted}
+	case offer.Digest != "" && r != nil && (r.Missing || who.Waived) && ts.deps.Clock.Now().Sub(r.At)-r.Slack > offer.Age:
+		r = nil // see hearImage
+	}
+	action := decideTag(tagFacts{registry: down, hasImage: true, refusal: r, isPinned: ts.deps.IsPinned(ref, d)})
+	knowsName := ref.Digest != "" || last != nil && last.Root.Digest == d
+	switch {
+	case waivers.isForbidden(byDigest) && (r != nil || ts.deps.Restricted.Has(ref)):
+		o.Obstacle = Refused
+	case ts.deps.Restricted.Has(ref) && !who.Waived:
+		o.Obstacle = NeedsLogin
+	case action == repeatRefusal:
+		o.Obstacle = obstacleOf(r)
+	case !knowsName && offer.Digest == d && !f.wouldAccept(ref, offer):
+		o.Obstacle = OtherImage
+	case knowsName:
+		o.ToClients = f.cache.WholePlatforms(who, ref.Repository(), d)
+	}
+	if o.Obstacle == "" && (!who.Waived && ts.deps.Source.IsKnownPrivate(ref) || !knowsName && offer.Digest != d) {
+		o.Obstacle = NeedsLogin // members tell it neither tag nor manifest
+	}
+	return o
+}
+
+// wouldAccept reports whether a member's offer would be the newest image of tag ref here.
+func (f *Forecaster) wouldAccept(ref upstream.Ref, offer Offer) bool {
+	a, now := f.tags.memory.get(canonicalTag(ref)), f.tags.deps.Clock.Now()
+	heard := pulled.TagRecord{Root: image.Descriptor{Digest: offer.Digest}, Checked: now.Add(-offer.Age), FromMember: "any"}
+	a.hearImage(heard, now)
+	return a.Image.Root.Digest == offer.Digest
+}
+
+func obstacleOf(r *refusal) Obstacle {
+	if r.Missing {
+		return Deleted
+	}
+	return Refused
+}

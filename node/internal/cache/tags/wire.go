@@ -1,0 +1,125 @@
+package tags
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// MaxTagResponse is the maximum size, in bytes, of a peer's response to a request to resolve a tag.
+const MaxTagResponse = 4 << 10
+
+// MaxAge is the largest value that peers may send as the time since a registry confirmed a tag.
+const MaxAge = 10 * 365 * 24 * time.Hour
+
+// MaxAnswerResponse is the maximum size of an answerResponse, in bytes.
+const MaxAnswerResponse = 64 << 10
+
+// The lists of tags that a member can request.
+const (
+	listCached = "cached" // the repository's cached tags
+	listPublic = "public" // a tag of the repository if it was public, and of some other such repositories
+)
+
+// answerRequest asks a member for its newest answer for a tag, or for a list.
+type answerRequest struct {
+	Ref     string `json:"ref"`           // HOST/REPO:TAG
+	Refresh bool   `json:"ask,omitempty"` // first try the registry briefly
+	List    string `json:"list,omitempty"`
+	Waive   bool   `json:"waive,omitempty"` // the sender understands answers under a waiver
+}
+
+func (q answerRequest) Validate() error {
+	if ref, err := upstream.ParseRef(q.Ref); err != nil || ref.Tag == "" || ref.Digest != "" {
+		return errors.New("invalid tag")
+	}
+	return nil
+}
+
+type answerResponse struct {
+	Root    *image.Descriptor `json:"root,omitempty"`
+	Missing bool              `json:"missing,omitempty"`
+	Refused bool              `json:"refused,omitempty"`
+	Reason  string            `json:"reason,omitempty"`
+	Age     int64             `json:"age,omitempty"`   // milliseconds since the registry said so
+	Slack   int64             `json:"slack,omitempty"` // milliseconds by which Age may be too high
+	Tags    []string          `json:"tags,omitempty"`
+	Waived  bool              `json:"waived,omitempty"`  // the tag is private, and a refusal is a ban
+	Renamed string            `json:"renamed,omitempty"` // see machine.Dir.Renamed
+}
+
+func (a answerResponse) Validate() error {
+	if a.Age < 0 || a.Age > MaxAge.Milliseconds() || a.Slack < 0 || a.Slack > a.Age {
+		return fmt.Errorf("invalid age of %d ms", a.Age)
+	}
+	if a.Root != nil {
+		return image.CheckDescriptor(*a.Root)
+	}
+	return nil
+}
+
+func (a answerResponse) isKnown() bool      { return a.Root != nil || a.Missing || a.Refused }
+func (a answerResponse) age() time.Duration { return time.Duration(a.Age) * time.Millisecond }
+
+// requestAnswer sends q to member p. If p refuses it, as earlier releases do, it sends their request.
+func requestAnswer(ctx context.Context, net peers.Network, p peer.ID, q answerRequest) (answerResponse, error) {
+	b, err := net.Request(ctx, p, peers.OpAnswer, peers.Encode(q))
+	if err != nil && ctx.Err() == nil && q.List == "" {
+		b, err = net.Request(ctx, p, peers.OpTag, peers.Encode(tagRequest{Ref: q.Ref, Refresh: q.Refresh}))
+	}
+	if err != nil {
+		return answerResponse{}, err
+	}
+	return peers.DecodeMessage[answerResponse](b)
+}
+
+// requestAnswers sends q to the members, and returns the responses that arrive before ctx ends.
+func requestAnswers(
+	ctx context.Context, net peers.Network, members []peer.ID, q answerRequest,
+) map[peer.ID]answerResponse {
+	return peers.AskEach(members, func(p peer.ID) (answerResponse, error) { return requestAnswer(ctx, net, p, q) })
+}
+
+// tagRequest and tagResponse are the messages of earlier releases, which accept no other fields.
+type tagRequest struct {
+	Ref     string `json:"ref"` // the tag to resolve, as HOST/REPO:TAG
+	Refresh bool   `json:"ask,omitempty"`
+}
+
+type tagResponse struct {
+	Root *image.Descriptor `json:"root"` // the tag's manifest or index; null if the tag is not cached
+	Age  int64             `json:"age"`  // milliseconds since the registry confirmed the tag
+}
+
+func decodeTagRequest(b []byte) (ref upstream.Ref, refresh bool, err error) {
+	var q tagRequest
+	if err := peers.DecodeStrict(b, &q); err != nil {
+		return ref, false, err
+	}
+	ref, err = upstream.ParseRef(q.Ref)
+	if err != nil || ref.Tag == "" {
+		return ref, false, fmt.Errorf("%w: invalid tag request", errdefs.ErrMalformed)
+	}
+	return ref, q.Refresh, nil
+}
+
+// CheckName returns an error unless tag has the form HOST/REPO:TAG.
+func CheckName(tag string) error { return answerRequest{Ref: tag}.Validate() }
+
+// Survey asks members about a tag, and returns those that know it, with the newest answer first.
+func Survey(ctx context.Context, net peers.Network, members []peer.ID, tag string) []peer.ID {
+	answers := requestAnswers(ctx, net, members, answerRequest{Ref: tag, Waive: true})
+	maps.DeleteFunc(answers, func(_ peer.ID, a answerResponse) bool { return !a.isKnown() })
+	return slices.SortedFunc(maps.Keys(answers), func(a, b peer.ID) int { return cmp.Compare(answers[a].Age, answers[b].Age) })
+}

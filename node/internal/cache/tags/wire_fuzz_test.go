@@ -1,0 +1,61 @@
+package tags
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+)
+
+const aRoot = `{"mediaType":"application/vnd.oci.image.manifest.v1+json","digest":"sha256:2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824","size":5}`
+
+// Accepted tag messages have a canonical encoding and a plausible age.
+func FuzzTag(f *testing.F) {
+	f.Add([]byte(`{"ref":"quay.io/org/app:1.0"}`))
+	f.Add([]byte(`{"ref":"docker.io/debian:12","ask":true}`))
+	f.Add([]byte(`{"root":` + aRoot + `,"age":5000}`))
+	f.Add([]byte(`{"root":null,"age":0}`))
+	f.Add([]byte(`{"root":` + aRoot + `,"age":-1}`))
+	x := world(f, 1, nil)[0]
+	f.Fuzz(func(t *testing.T, b []byte) {
+		ref, ask, err := decodeTagRequest(b)
+		if err == nil && (ref.Tag == "" || ref.Digest != "" || bytes.Contains(b, []byte(`"ask"`)) != ask) {
+			t.Errorf("%q is read as %v, %t", b, ref, ask)
+		}
+		a, err := peers.DecodeMessage[answerResponse](b)
+		if err == nil && (a.age() < 0 || a.age() > MaxAge || a.Root != nil && image.CheckDescriptor(*a.Root) != nil) {
+			t.Errorf("%q is read as %+v", b, a)
+		}
+		if got, err := x.HandleAnswer(t.Context(), "a stranger", b); err == nil {
+			t.Errorf("a stranger who sends %q gets %q", b, got)
+		}
+		if got, err := x.HandleTag(t.Context(), "a stranger", b); err == nil {
+			t.Errorf("a stranger who says %q is told %q", b, got)
+		}
+	})
+}
+
+// Any stored tag record that decodes is safe to use.
+func FuzzKept(f *testing.F) {
+	f.Add([]byte(`{"root":` + aRoot + `,"checked":"2026-11-27T00:00:00Z"}`))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if a, err := pulled.DecodeTagRecord(b); err == nil && image.CheckDigest(a.Root.Digest) != nil {
+			t.Errorf("%q has digest %q", b, a.Root.Digest)
+		}
+	})
+}
+
+// A tag response has a canonical encoding, even if it is empty.
+func TestTagResponseEncoding(t *testing.T) {
+	t.Parallel()
+	for _, s := range []string{`{"root":` + aRoot + `,"age":1}`, `{"root":null,"age":0}`} {
+		if _, err := peers.DecodeMessage[answerResponse]([]byte(s)); err != nil {
+			t.Errorf("%s: %v", s, err)
+		}
+	}
+	if b := peers.Encode(tagRequest{Ref: "quay.io/org/app:1.0"}); string(b) != `{"ref":"quay.io/org/app:1.0"}` {
+		t.Errorf("a question is spelled %s", b)
+	}
+}

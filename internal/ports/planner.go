@@ -22,17 +22,21 @@ type Planner struct {
 	Home     string     // the node's data directory
 	Wanted   []Listener // the configured listeners
 	Fixed    []string   // the settings that must not move
-	Defaults []Listener // where to look for another node, besides Wanted
+	Defaults []Listener // the default listeners, where another node may be
 	Held     []Listener // the node's own open listeners, which count as free
 }
 
-// Plan returns the saved moves that still apply, and a new one for each port that another node holds. A port that
-// another program holds stays, so that the start reports it.
+// Plan returns the saved moves that still apply, and a new one for each port that another node holds. A default port
+// also gives way to other programs, such as macOS's AirPlay receiver on port 5000. A port that the user chose does
+// not, so that the start reports the conflict.
 func (p Planner) Plan(ctx context.Context) (moves Moves) {
 	saved := Load(p.Home)
 	isNode := func(l Listener) bool { return l.canProbe() && p.inUse(l) && l.isNode(ctx) }
 	// Some listeners, such as BitTorrent's, do not identify themselves. They count as a node's if one is running.
 	nodeRuns := sync.OnceValue(func() bool { return slices.ContainsFunc(slices.Concat(p.Wanted, p.Defaults), isNode) })
+	givesWay := func(l Listener) bool {
+		return p.inUse(l) && (slices.Contains(p.Defaults, l) || isNode(l) || !l.canProbe() && nodeRuns())
+	}
 	for _, l := range p.Wanted {
 		applies := func(m Move) bool { return m.appliesTo(l) }
 		if l.port() == 0 || slices.Contains(p.Fixed, l.Setting) || slices.ContainsFunc(moves, applies) {
@@ -41,7 +45,7 @@ func (p Planner) Plan(ctx context.Context) (moves Moves) {
 		switch i := slices.IndexFunc(saved, applies); {
 		case i >= 0 && p.isFree(saved[i]):
 			moves = append(moves, saved[i])
-		case i >= 0, isNode(l), !l.canProbe() && p.inUse(l) && nodeRuns():
+		case i >= 0, givesWay(l):
 			if m, ok := p.newMove(l, slices.Concat(saved, moves)); ok {
 				moves = append(moves, m)
 			}

@@ -5,8 +5,9 @@
 //
 //	[{"setting":"registry","from":5000,"to":17342}]
 //
-// Only ports that another node holds are moved. The new node probes the ports of registry, mirror,
-// API and peers. If a node answers there, the other ports in use count as that node's.
+// A default port moves whichever program holds it. Other ports move only if another node holds them. The new node
+// probes the ports of registry, mirror, API and peers. If a node answers there, the other ports in use count as that
+// node's.
 package ports
 
 import (

@@ -36,8 +36,8 @@ cosign the journal (dockchain witness --help), so dockchain journal verify detec
 by root.
 
 --since and --until accept 2026-12-21, "2026-12-21 14:00", 2026-12-21T14:00:00Z, 14:00, yesterday,
-seconds since 1970, or an age such as 24h. With -f the command prints new entries until you press
-Ctrl-C.`,
+seconds since 1970, or an age such as 24h. A date means the start of that day, so --until excludes
+it. With -f the command prints new entries until you press Ctrl-C.`,
 		Example: `  dockchain journal
   dockchain journal --image nginx --since 24h
   dockchain journal --container web -n 1000 -o json
@@ -53,10 +53,10 @@ Ctrl-C.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.image, "image", "", "`image`: name with or without a tag, digest or id")
+	f.StringVar(&o.image, "image", "", "`image`: whole name with or without a tag, digest or id")
 	f.StringVar(&o.container, "container", "", "`container`: name, or beginning of the id")
 	f.StringVar(&o.since, "since", "", "`time`: earliest entry, such as yesterday or 24h")
-	f.StringVar(&o.until, "until", "", "`time`: latest entry")
+	f.StringVar(&o.until, "until", "", "`time`: latest entry; a date excludes that day")
 	f.IntVarP(&o.number, "number", "n", o.number, "`number`: maximum entries to show, newest last")
 	f.BoolVar(&o.all, "all", false, "include other hosts whose journals are copied here (dockchain run --journal-copy)")
 	f.BoolVarP(&o.follow, "follow", "f", false, "keep printing new entries")
@@ -90,12 +90,28 @@ func runJournal(ctx context.Context, g *global, o journalOptions) error {
 		return g.withNode(ctx, func(c *api.Client) error { return followJournal(ctx, g, c, req, o.number) })
 	}
 	return g.withData(ctx, func(c *api.Client) error {
-		list, _, err := tailJournal(ctx, c, req, o.number)
+		list, next, err := tailJournal(ctx, c, req, o.number)
 		if err != nil {
 			return err
 		}
-		return g.ui.print(journalView(g.ui, list))
+		v := journalView(g.ui, list)
+		if next > 0 { // the journal has entries
+			v.emptyHint = o.noMatchHint()
+		}
+		return g.ui.print(v)
 	})
+}
+
+// noMatchHint explains the filters in o that select less than users expect.
+func (o journalOptions) noMatchHint() string {
+	text := "no matching entries in the journal"
+	if o.image != "" {
+		text += "; --image takes the whole name, such as quay.io/org/app"
+	}
+	if o.until != "" {
+		text += "; --until with a date excludes that day"
+	}
+	return text
 }
 
 // tailJournal returns the latest entries of the journal (the node's log of container events) that match req. number is
@@ -142,7 +158,7 @@ func journalView(u *ui, list []api.JournalEntry) view {
 	v := view{
 		value: list, list: anyList(list), header: []string{"ENTRY", "WHEN", "WHAT", "CONTAINER", "IMAGE", "MORE"},
 		reason:    "MORE",
-		emptyHint: "no matching entries in the journal; dockchain run --watch-docker records what Docker does",
+		emptyHint: "no matching entries in the journal; if it is off, dockchain run --watch-docker records what Docker does",
 	}
 	if list == nil {
 		v.value = []api.JournalEntry{}

@@ -92,7 +92,10 @@ func cosignedLines(all []api.JournalWitness) (lines []string) {
 		lines = append(lines, "cosigned "+formatTimestamp(w.Time)+" by "+w.Key)
 	}
 	if len(all) == 0 {
-		return []string{"no witness had cosigned it: it is the author's word alone"}
+		return []string{
+			"no witness had cosigned it: it is the author's word alone",
+			"proofs include no timestamps; dockchain journal verify shows those on the journal's machine",
+		}
 	}
 	return lines
 }

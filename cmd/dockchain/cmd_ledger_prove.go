@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // proveOptions are the flags of "ledger prove".
@@ -98,6 +99,10 @@ func runLedgerProve(ctx context.Context, g *global, target string, o proveOption
 			prove = c.ProveSignatures
 		}
 		res, err := prove(ctx, target, o.format)
+		if o.signatures && errors.Is(err, api.ErrNotFound) && namesRegistry(target) {
+			err = &nameError{err, "a proof needs a signature for this very name, from dockchain endorse; " +
+				"unlike verify, it counts neither cosign's signatures nor a release by the namespace's owner"}
+		}
 		if err != nil {
 			return fmt.Errorf("proving %s: %w", shorten(target, 80), err)
 		}
@@ -105,8 +110,23 @@ func runLedgerProve(ctx context.Context, g *global, target string, o proveOption
 			g.ui.note("the proof lacks the image's manifests, so it fits only copies with the signed digest; " +
 				"to add them, prove it on a running node that can get the image")
 		}
+		if o.format == "dockchain" && res.Dates == "" && hasTimestamps(ctx, c, res.Author) {
+			g.ui.note("the proof has no date yet; prove it again once dockchain ledger log me shows one")
+		}
 		return g.ui.print(proofView(res))
 	})
+}
+
+// namesRegistry reports whether target is an image name that begins with a registry's host.
+func namesRegistry(target string) bool {
+	_, err := upstream.ParseRef(target)
+	return err == nil
+}
+
+// hasTimestamps reports whether the node is known to request timestamps for the log of author.
+func hasTimestamps(ctx context.Context, c *api.Client, author string) bool {
+	s, err := c.Status(ctx)
+	return err == nil && s.Author == author && len(s.Timestamps) > 0
 }
 
 func proofView(p api.LedgerProof) view {

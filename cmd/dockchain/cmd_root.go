@@ -57,6 +57,8 @@ func newRootCommand(g *global) *cobra.Command {
 for a whole team, and publish signed images. Every image is verified before it is accepted.`,
 		Example: `  dockchain quickstart
   dockchain run
+  dockchain setup docker
+  dockchain pin postgres:17
   dockchain publish debian:12 --as me/debian:12
   dockchain search debian
   dockchain fetch alice/debian:12 --load`,

@@ -26,8 +26,13 @@ func newRunCommand(g *global) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run",
 		Short: "Run a node on this machine",
-		Long: `Run a node until you press Ctrl-C. It needs no configuration and no other service. Flags last
-until the node stops; to keep a setting, save it with dockchain config set.
+		Long: `Run a node until you press Ctrl-C. It caches the images that you pull through it: see dockchain
+setup, and dockchain pin to keep them. Flags last until the node stops; to keep a setting, save it
+with dockchain config set.
+
+The node needs no configuration and no other service. To use the cache without any setup:
+
+  docker pull localhost:5000/docker.io/library/postgres:17
 
 On a terminal it says when it is ready; dockchain status --all lists its addresses. In a pipe, a
 file or a service it prints the addresses. Port 0 takes any free port, and an empty address turns a
@@ -35,8 +40,9 @@ listener off. Registry, mirror and API are for this machine. Before they listen 
 that others can reach, they need a certificate, and registry and mirror a file of users;
 otherwise the node does not start.
 
-A second node needs only --home DIR. Where another node holds a port, it takes a free one and
-remembers it. Ports from flags, the environment or a file named with --config never change.
+A second node needs only --home DIR. Where another node holds a port, or any program holds a
+default port, it takes a free one and remembers it. Ports from flags, the environment or a file
+named with --config never change.
 
 With --serve, other machines and the containers of this one can pull public images through the
 node, without a login and in plain HTTP. They cannot push, and do not see images that need a login

@@ -16,7 +16,7 @@ import (
 // maxPortRaces limits how often a node chooses its ports again, because one that starts at the same time took them.
 const maxPortRaces = 8
 
-// A portPolicy decides which of a node's ports give way to other nodes.
+// A portPolicy decides which of a node's ports may move if they are in use.
 type portPolicy struct {
 	sources configSources
 	second  bool // see isSecondNode
@@ -127,7 +127,7 @@ func (o *runOptions) newNodeOnFreePorts(ctx context.Context, g *global, log *slo
 // noteMovedPorts prints the ports that the node uses in place of the configured ones.
 func (g *global) noteMovedPorts() {
 	if moves := ports.Load(g.home); len(moves) > 0 {
-		g.ui.note("Another node had the usual ports, so this node keeps its own:")
+		g.ui.note("The usual ports were in use, so this node keeps its own:")
 		g.ui.note("  %s", moves)
 	}
 }

@@ -21,3 +21,17 @@ func TestIsSecondNode(t *testing.T) {
 		}
 	}
 }
+
+func TestPullAddress(t *testing.T) {
+	t.Parallel()
+	for address, want := range map[string]string{
+		"127.0.0.1:5000": "localhost:5000",
+		"0.0.0.0:5001":   "localhost:5001",
+		"[::]:5000":      "localhost:5000",
+		"192.0.2.7:5000": "192.0.2.7:5000",
+	} {
+		if got := pullAddress(address); got != want {
+			t.Errorf("%s: got %s, want %s", address, got, want)
+		}
+	}
+}

@@ -2,6 +2,9 @@ package main
 
 import (
 	"context"
+	"fmt"
+	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
@@ -24,14 +27,28 @@ func (g *global) readyView(ctx context.Context, a api.Addresses) view {
 // It omits most listen addresses, which "status --all" shows.
 func (g *global) readyTTYLines(ctx context.Context, a api.Addresses) []ttyLine {
 	text := " · " + peersAtStart(ctx, a.Socket)
+	var cache []ttyLine
 	if a.Registry != "" {
 		text += " · registry " + localName(a.Registry)
+		cache = []ttyLine{nextStep("to cache an image", "docker pull "+pullAddress(a.Registry)+"/docker.io/library/redis")}
 	}
-	return []ttyLine{
-		{toneOK, "ready", text},
-		{tonePlain, "  to publish images   " + g.commandLine("publish IMAGE"), ""},
-		{tonePlain, "  to find images      " + g.commandLine("search WORD"), ""},
+	return slices.Concat([]ttyLine{{toneOK, "ready", text}}, cache, []ttyLine{
+		nextStep("to keep an image", g.commandLine("pin IMAGE")),
+		nextStep("to publish images", g.commandLine("publish IMAGE")),
+		nextStep("to find images", g.commandLine("search WORD")),
+	})
+}
+
+func nextStep(purpose, command string) ttyLine {
+	return ttyLine{tonePlain, fmt.Sprintf("  %-20s%s", purpose, command), ""}
+}
+
+// pullAddress returns how a client on this machine names the registry that listens on address.
+func pullAddress(address string) string {
+	if at, err := netip.ParseAddrPort(address); err == nil && at.Addr().IsUnspecified() {
+		return fmt.Sprint("localhost:", at.Port())
 	}
+	return localName(address)
 }
 
 // printWebHint suggests "dockchain web", on a terminal only.

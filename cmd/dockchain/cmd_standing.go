@@ -70,11 +70,12 @@ func countedView(s api.Standings) view {
 
 func authorStandingView(u *ui, s api.Standings, author string) view {
 	v := view{
-		value:     s,
-		shortIDs:  true,
-		header:    []string{"IMAGE", "STANDING"},
-		reason:    "STANDING",
-		emptyHint: "nobody whose opinion counts has said anything about the images of " + shorten(author, 80),
+		value:    s,
+		shortIDs: true,
+		header:   []string{"IMAGE", "STANDING"},
+		reason:   "STANDING",
+		emptyHint: "nobody whose opinion counts has said anything about the images of " + shorten(author, 80) +
+			"; runs on this machine can take an hour to count",
 	}
 	for _, r := range s.Repositories {
 		v.names = append(v.names, r.Ref)

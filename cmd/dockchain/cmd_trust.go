@@ -89,6 +89,10 @@ func (g *global) keysFor(cmd *cobra.Command, arg string) ([]string, error) {
 			return []string{arg}, nil // an id, or a name that the node knows
 		}
 	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, &nameError{err, "check the path of the key file; for a name that an author has claimed, " +
+			"run dockchain alias add NAME HOST/NAMESPACE, and then dockchain trust add NAME"}
+	}
 	if err != nil {
 		return nil, err
 	}

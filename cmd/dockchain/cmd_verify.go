@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -131,11 +133,28 @@ func verifyName(ctx context.Context, g *global, c *api.Client, o verifyOptions, 
 	if err := checkVerifyRevision(ctx, c, checked, res, err); err != nil {
 		return res, err
 	}
+	if errors.Is(err, api.ErrNotFound) && hasDetachedSignature(target) {
+		return res, &nameError{fmt.Errorf("verifying %s: %w", shorten(target, 80), err),
+			"verify does not read the signature files beside it; dockchain load checks those"}
+	}
 	if err != nil {
 		return res, fmt.Errorf("verifying %s: %w%s", shorten(target, 80),
 			g.wrapNoPeers(ctx, c, target, err), withFileHint(target))
 	}
 	return res, nil
+}
+
+// hasDetachedSignature reports whether target is a file with a signature beside it, as dockchain save writes one.
+func hasDetachedSignature(target string) bool {
+	_, path, _, isPath := splitPath(target)
+	if !isPath || !pathExists(path) {
+		return false
+	}
+	siblings, _ := os.ReadDir(filepath.Dir(path)) // the result only chooses a hint
+	return slices.ContainsFunc(siblings, func(e os.DirEntry) bool {
+		ext := filepath.Ext(e.Name())
+		return strings.HasPrefix(e.Name(), filepath.Base(path)+".") && (ext == ".sig" || ext == ".asc")
+	})
 }
 
 // verifyTarget verifies the published image named target. If there is none, it treats target as an image source of the

@@ -12,12 +12,12 @@ import (
 // everydayHeadings returns the commands that "dockchain --help" lists.
 func everydayHeadings() []heading {
 	return []heading{
-		newHeading("Get started", "quickstart setup web"),
-		newHeading("Run a node", "run stop restart config"),
+		newHeading("Run a node", "quickstart run stop restart config web"),
+		newHeading("Cache images of Docker Hub and other registries", "setup pin pulls"),
 		newHeading("Get images", "search fetch images rm"),
 		newHeading("Publish images", "publish share network"),
 		newHeading("Check signatures", "verify trust alias"),
-		newHeading("Troubleshoot", "status pulls doctor"),
+		newHeading("Troubleshoot", "status doctor"),
 	}
 }
 

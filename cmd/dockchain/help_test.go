@@ -168,3 +168,20 @@ func TestCompletionOffersEverything(t *testing.T) {
 		}
 	}
 }
+
+// The first help texts that a user reads name the cache, and how to keep an image in it.
+func TestHelpLeadsToCache(t *testing.T) {
+	t.Parallel()
+	root := manualCommands(t)
+	run, _, err := root.Find([]string{"run"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range []string{shortHelp(root, 1000), abridgedHelp(run, 1000)} {
+		for _, word := range []string{" cache", " setup", " pin "} {
+			if !strings.Contains(text, word) {
+				t.Errorf("%q is missing from:\n%s", word, text)
+			}
+		}
+	}
+}

@@ -202,7 +202,8 @@ func hints() []errorHint {
 		{errPartial, "the lines above show what was left out"},
 		{syscall.EROFS, doctor.ReadOnlyFix},
 		{syscall.EADDRINUSE, "dockchain doctor shows which program uses the port, and the flag for another one; " +
-			"a second node, with --home DIR, finds free ports unless a flag, a variable or --config sets them"},
+			"to move the registry for good: dockchain config set registry 127.0.0.1:5001; " +
+			"a second node needs --home DIR"},
 	}
 }
 

@@ -159,7 +159,7 @@ func Problems() []Problem {
 		{ErrNotFounder, "not_founder", http.StatusForbidden, 4, "ask the founder; dockchain network shows who that is"},
 		{ErrNoMember, "no_member", http.StatusNotFound, 10, "dockchain network lists the members"},
 		{ErrMemberExists, "member_exists", http.StatusConflict, 4,
-			"choose another name; dockchain network rm NAME frees only a name that has no releases"},
+			"choose another name; to invite the same member again, first run dockchain network rm NAME"},
 		{ErrNoNetwork, "no_network", http.StatusNotFound, 10,
 			"dockchain network lists this node's networks; dockchain network join adds one"},
 		{ErrNetworkTaken, "network_taken", http.StatusConflict, 4,

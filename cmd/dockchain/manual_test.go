@@ -78,6 +78,31 @@ func TestManualIndex(t *testing.T) {
 	}
 }
 
+// TestManualNeedsNoSource checks that the pages for users neither link to Go files nor name a release by its commit.
+func TestManualNeedsNoSource(t *testing.T) {
+	t.Parallel()
+	pages, err := filepath.Glob("../../docs/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	faults := []string{".go)", ".go#"}
+	releaseHeading := regexp.MustCompile(`(?m)^## [0-9-]+ \(.*-([0-9a-f]{7})[0-9a-f]*\)$`)
+	for _, m := range releaseHeading.FindAllStringSubmatch(readPage(t, "../../CHANGELOG.md"), -1) {
+		faults = append(faults, " "+m[1])
+	}
+	for _, page := range append(pages, "../../README.md", "../../CHANGELOG.md") {
+		if name := filepath.Base(page); name == "design.md" || name == "measured.md" {
+			continue
+		}
+		text := readPage(t, page)
+		for _, fault := range faults {
+			if strings.Contains(text, fault) {
+				t.Errorf("%s contains %q", page, fault)
+			}
+		}
+	}
+}
+
 // TestManualFaults checks that TestManual's checks detect broken input.
 func TestManualFaults(t *testing.T) {
 	t.Parallel()

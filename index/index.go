@@ -50,6 +50,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -59,7 +60,7 @@ var (
 	// again.
 	ErrRebuild = errors.New("index must be rebuilt")
 	// ErrNotFound says that no release is known by that name.
-	ErrNotFound = errors.New("not in the index")
+	ErrNotFound = sentinel.ErrNotIndexed
 	// ErrBadQuery says that a query is too long or does not parse.
 	ErrBadQuery = errors.New("bad query")
 )

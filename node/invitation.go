@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/libp2p/go-libp2p/core/crypto"
+
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/ledger"
@@ -19,6 +22,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/network/members"
 	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -97,7 +101,7 @@ func initPrimary(ctx context.Context, cfg Config, req api.NetworkRequest) (met b
 		now = cfg.Now
 	}
 	if i.Founder != placeholderFounder() {
-		if met, err = members.ProbeInvitation(ctx, cfg.Sockets, i, cfg.Bootstrap, now()); err != nil {
+		if met, err = members.ProbeInvitation(ctx, cfg.newProbeHost, i, cfg.Bootstrap, now()); err != nil {
 			return met, err
 		}
 	}
@@ -166,4 +170,21 @@ func InvitedBy(home, author string, log *slog.Logger) (_ []string, err error) {
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
 	return members.InvitedNames(db, ledger.New(db.Ledgers(), p.Network), p.Founder, time.Now())
+}
+
+// newProbeHost is a [members.NewProbeHost]. The host has a temporary peer ID, and does not listen.
+func (c Config) newProbeHost(probe *members.Probe, bootstrap []string) (members.ProbeHost, error) {
+	key, _, err := crypto.GenerateEd25519Key(rand.Reader)
+	if err != nil {
+		return nil, err
+	}
+	return p2p.New(p2p.Config{
+		Sockets:   c.Sockets,
+		Network:   probe.WireName(),
+		Members:   probe,
+		Key:       key,
+		Listen:    []string{},
+		Bootstrap: bootstrap,
+		DHT:       p2p.ModeClient,
+	}, slog.New(slog.DiscardHandler))
 }

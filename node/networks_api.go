@@ -168,7 +168,7 @@ func (all networksAPI) checkJoin(
 		err = all.checkName(ctx, localName)
 	}
 	if err == nil && i.Founder != placeholderFounder() {
-		met, err = members.ProbeInvitation(ctx, all.primary.cfg.Sockets, i, nil, all.primary.safeNow())
+		met, err = members.ProbeInvitation(ctx, all.primary.cfg.newProbeHost, i, nil, all.primary.safeNow())
 	}
 	if err != nil || known == nil {
 		return nil, met, err

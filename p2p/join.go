@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	mathrand "math/rand/v2"
 	"slices"
 	"sync"
@@ -16,6 +15,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/sec"
 	ma "github.com/multiformats/go-multiaddr"
 	madns "github.com/multiformats/go-multiaddr-dns"
+
+	"github.com/dockchains/dockchain/internal/peeraddr"
 )
 
 const (
@@ -46,25 +47,11 @@ func newJoinState(bootstrap []string) *joinState {
 	for _, s := range bootstrap {
 		if info, err := ParseAddr(s); err == nil {
 			j.named[info.ID] = true
-		} else if a, err := parseJoinAddr(s); err == nil {
+		} else if a, err := peeraddr.ParseWithoutID(s); err == nil {
 			j.addrs = append(j.addrs, a)
 		}
 	}
 	return j
-}
-
-// parseJoinAddr parses a multiaddr without a peer ID, such as /dns/seed.example/tcp/4747 or /dnsaddr/seed.example.
-func parseJoinAddr(s string) (ma.Multiaddr, error) {
-	a, err := ma.NewMultiaddr(s)
-	if err != nil {
-		return nil, fmt.Errorf("%w %q: %w", ErrBadAddress, s, err)
-	}
-	first, rest := ma.SplitFirst(a)
-	_, noID := a.ValueForProtocol(ma.P_P2P)
-	if noID == nil || first.Protocol().Code != ma.P_DNSADDR && len(rest) == 0 {
-		return nil, fmt.Errorf("%w %q: use a host and a port", ErrBadAddress, s)
-	}
-	return a, nil
 }
 
 // IsNamed reports whether id is a bootstrap peer, configured by ID or found at a bootstrap address.

@@ -8,6 +8,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 	ma "github.com/multiformats/go-multiaddr"
+
+	"github.com/dockchains/dockchain/internal/peeraddr"
 )
 
 // at is where a host listens, without its id.
@@ -75,7 +77,7 @@ func FuzzPlace(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		if a, err := parseJoinAddr(s); err == nil && (strings.Contains(a.String(), "/p2p/") || len(a) < 1) {
+		if a, err := peeraddr.ParseWithoutID(s); err == nil && (strings.Contains(a.String(), "/p2p/") || len(a) < 1) {
 			t.Errorf("%q is read as %s", s, a)
 		}
 	})

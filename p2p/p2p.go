@@ -135,6 +135,9 @@ import (
 	"errors"
 	"fmt"
 	"syscall"
+
+	"github.com/dockchains/dockchain/internal/peeraddr"
+	"github.com/dockchains/dockchain/internal/sentinel"
 )
 
 // Message size limits, in bytes.
@@ -151,16 +154,16 @@ const (
 // requester gets a [*RemoteError] that matches it with errors.Is.
 var (
 	ErrNotFound    = errors.New("not found")               // no such item or DHT record; code "not-found"
-	ErrBusy        = errors.New("peer is busy")            // code "busy": over the peer's limit of concurrent requests
+	ErrBusy        = sentinel.ErrPeerBusy                  // code "busy": over the peer's limit of concurrent requests
 	ErrBadRequest  = errors.New("bad request")             // the request is invalid; code "bad-request"
-	ErrTooLarge    = errors.New("too large")               // a local or remote size limit is exceeded; code "too-large"
+	ErrTooLarge    = sentinel.ErrMessageTooLarge           // a local or remote size limit is exceeded; code "too-large"
 	ErrDenied      = errors.New("denied")                  // the peer refuses the request; code "denied"
 	ErrUnknownOp   = errors.New("unknown operation")       // the peer has no handler for the request; code "unknown-op"
 	ErrInternal    = errors.New("internal error")          // the peer's handler failed; code "internal"
 	ErrBadFrame    = errors.New("malformed frame")         // a peer's request or response cannot be parsed
 	ErrNoPeers     = errors.New("no peers to ask")         // the routing table is empty
 	ErrBlocked     = errors.New("peer is blocked")         // the peer was banned with Host.Block
-	ErrBadAddress  = errors.New("bad peer address")        // not a multiaddr that ends in /p2p/ID
+	ErrBadAddress  = peeraddr.ErrInvalid                   // not a multiaddr that ends in /p2p/ID
 	ErrAddrInUse   = fmt.Errorf("%w", syscall.EADDRINUSE)  // another program uses the listen address
 	ErrBadRecord   = errors.New("bad record")              // key or value of a DHT record out of bounds
 	ErrStale       = errors.New("a newer record is known") // PutValue was given an outdated DHT record

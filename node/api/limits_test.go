@@ -8,8 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/bandwidth"
-	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
 // fakeLimits remembers what was asked of it.
@@ -17,8 +17,8 @@ type fakeLimits struct{ asked LimitsRequest }
 
 func (f *fakeLimits) LimitsStatus(context.Context) (LimitsStatus, error) {
 	return LimitsStatus{
-		Rates: swarm.Rates{Upload: 5}, LimitLAN: true, Paused: true, PausedBy: bandwidth.ByCommand, PausedUntil: statsTime,
-		Classes: []LimitsClass{{Name: "lan", Rates: swarm.Rates{Download: 7}, Connections: 2}}, Budget: LimitsBudget{Peers: 3}, Active: 1,
+		Rates: swarmdefs.Rates{Upload: 5}, LimitLAN: true, Paused: true, PausedBy: bandwidth.ByCommand, PausedUntil: statsTime,
+		Classes: []LimitsClass{{Name: "lan", Rates: swarmdefs.Rates{Download: 7}, Connections: 2}}, Budget: LimitsBudget{Peers: 3}, Active: 1,
 	}, nil
 }
 
@@ -46,7 +46,7 @@ func TestLimits(t *testing.T) {
 	}
 	rate, lan := int64(1<<20), false
 	req := LimitsRequest{
-		Change: LimitsChange{Upload: &rate, LimitLAN: &lan, Classes: map[string]swarm.Rates{"client": {Upload: 1 << 20}}},
+		Change: LimitsChange{Upload: &rate, LimitLAN: &lan, Classes: map[string]swarmdefs.Rates{"client": {Upload: 1 << 20}}},
 		Pause:  true, For: time.Hour, Reset: true,
 	}
 	if got, err = c.SetLimits(t.Context(), req); err != nil || !cmp.Equal(got, want) {

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/kv"
-	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
 // ErrBadLimit means that a bandwidth limit is invalid, or names an unknown class of peers.
@@ -16,10 +16,10 @@ var ErrBadLimit = errors.New("bad limit")
 
 // Change is a partial update of the limits; unset fields stay unchanged. Rates are bytes per second, 0 for no limit.
 type Change struct {
-	Upload   *int64                 `json:"upload,omitempty"`
-	Download *int64                 `json:"download,omitempty"`
-	Classes  map[string]swarm.Rates `json:"classes,omitempty"` // new rate limits for each class of peers: lan, node, client, relay, guests
-	LimitLAN *bool                  `json:"limit_lan,omitempty"`
+	Upload   *int64                     `json:"upload,omitempty"`
+	Download *int64                     `json:"download,omitempty"`
+	Classes  map[string]swarmdefs.Rates `json:"classes,omitempty"` // new rate limits for each class of peers: lan, node, client, relay, guests
+	LimitLAN *bool                      `json:"limit_lan,omitempty"`
 }
 
 func (c Change) isEmpty() bool {
@@ -28,7 +28,7 @@ func (c Change) isEmpty() bool {
 
 // apply overwrites the limits in l with those that c sets. It ignores classes of peers that package swarm does not
 // know.
-func (c Change) apply(l *swarm.Limits) {
+func (c Change) apply(l *swarmdefs.Limits) {
 	if c.Upload != nil {
 		l.Upload = *c.Upload
 	}
@@ -36,7 +36,7 @@ func (c Change) apply(l *swarm.Limits) {
 		l.Download = *c.Download
 	}
 	for name, r := range c.Classes {
-		if class, ok := swarm.ClassNamed(name); ok {
+		if class, ok := swarmdefs.ClassNamed(name); ok {
 			l.Classes[class] = r
 		}
 	}
@@ -47,13 +47,13 @@ func (c Change) apply(l *swarm.Limits) {
 
 func (c Change) validate() error {
 	for name := range c.Classes {
-		if _, ok := swarm.ClassNamed(name); !ok && name != Guests {
-			return fmt.Errorf("%w: %q is not a class of peers: use one of %v, or %s", ErrBadLimit, name, swarm.Classes(), Guests)
+		if _, ok := swarmdefs.ClassNamed(name); !ok && name != Guests {
+			return fmt.Errorf("%w: %q is not a class of peers: use one of %v, or %s", ErrBadLimit, name, swarmdefs.Classes(), Guests)
 		}
 	}
-	var l swarm.Limits
+	var l swarmdefs.Limits
 	c.apply(&l)
-	if err := errors.Join(l.Validate(), swarm.Limits{Rates: c.Classes[Guests]}.Validate()); err != nil {
+	if err := errors.Join(l.Validate(), swarmdefs.Limits{Rates: c.Classes[Guests]}.Validate()); err != nil {
 		return fmt.Errorf("%w: %w", ErrBadLimit, err)
 	}
 	return nil
@@ -73,7 +73,7 @@ func (c Change) merged(other Change) Change {
 	if len(other.Classes) > 0 {
 		c.Classes = maps.Clone(c.Classes)
 		if c.Classes == nil {
-			c.Classes = map[string]swarm.Rates{}
+			c.Classes = map[string]swarmdefs.Rates{}
 		}
 		maps.Copy(c.Classes, other.Classes)
 	}
@@ -105,7 +105,7 @@ func (r Request) Validate() error {
 
 // Config holds the configured limits and their schedule.
 type Config struct {
-	Limits   swarm.Limits
+	Limits   swarmdefs.Limits
 	Schedule Schedule
 	// Guests limits the total upload to clients without a node, in bytes per second. 0 means Limits.Upload.
 	Guests int64
@@ -129,7 +129,7 @@ const maxWindows = 100
 // Validate returns all configuration errors, joined.
 func (c Config) Validate() error {
 	var errs []error
-	if err := errors.Join(c.Limits.Validate(), swarm.Limits{Rates: swarm.Rates{Upload: c.Guests}}.Validate()); err != nil {
+	if err := errors.Join(c.Limits.Validate(), swarmdefs.Limits{Rates: swarmdefs.Rates{Upload: c.Guests}}.Validate()); err != nil {
 		errs = append(errs, fmt.Errorf("%w: %w", ErrBadLimit, err))
 	}
 	if len(c.Schedule) > maxWindows {

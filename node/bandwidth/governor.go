@@ -6,15 +6,15 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 )
 
 // Swarm is the part of swarm.Swarm that a Governor controls.
 type Swarm interface {
-	SetLimits(swarm.Limits) error
+	SetLimits(swarmdefs.Limits) error
 	SetPaused(bool)
-	Traffic() [swarm.NumClasses]swarm.Traffic
-	Stats() swarm.Stats
+	Traffic() [swarmdefs.NumClasses]swarmdefs.Traffic
+	Stats() swarmdefs.Stats
 }
 
 // A Governor applies the configured, scheduled and user-set bandwidth limits to a swarm.
@@ -28,7 +28,7 @@ type Governor struct {
 	mu         sync.Mutex
 	override   override
 	applied    *state // the rate limits and pause state last applied to peer transfers
-	meters     [swarm.NumClasses]meter
+	meters     [swarmdefs.NumClasses]meter
 	measuredAt time.Time // when the traffic rates were last measured
 
 	guests     func() (bytes int64, connections int) // returns the traffic to clients that run no node; nil if none are served
@@ -37,7 +37,7 @@ type Governor struct {
 
 // state holds the effective limits at one time.
 type state struct {
-	limits   swarm.Limits
+	limits   swarmdefs.Limits
 	guests   int64
 	paused   bool
 	by       string
@@ -210,7 +210,7 @@ func (m *meter) add(up, down int64, elapsed float64) {
 // Class holds the rate limits and traffic of one kind of peer, such as those on the LAN or behind a relay.
 type Class struct {
 	Name string `json:"class"`
-	swarm.Rates
+	swarmdefs.Rates
 	UploadRate   float64 `json:"upload_rate"` // recent upload rate to these peers, in bytes per second
 	DownloadRate float64 `json:"download_rate"`
 	Uploaded     int64   `json:"uploaded"` // bytes sent to these peers since the node started
@@ -220,7 +220,7 @@ type Class struct {
 
 // Status holds the current limits and traffic.
 type Status struct {
-	swarm.Rates
+	swarmdefs.Rates
 	LimitLAN     bool      `json:"limit_lan"`
 	UploadRate   float64   `json:"upload_rate"`
 	DownloadRate float64   `json:"download_rate"`
@@ -262,12 +262,12 @@ func (g *Governor) Status() Status {
 		out.UploadRate += m.up
 		out.DownloadRate += m.down
 		out.Classes = append(out.Classes, Class{
-			Name: swarm.Class(c).String(), Rates: s.limits.Classes[c], UploadRate: m.up, DownloadRate: m.down,
+			Name: swarmdefs.Class(c).String(), Rates: s.limits.Classes[c], UploadRate: m.up, DownloadRate: m.down,
 			Uploaded: t.TorrentUp + t.RequestUp, Downloaded: t.TorrentDown + t.RequestDown, Connections: t.Conns,
 		})
 	}
 	if g.guests != nil {
-		c := Class{Name: Guests, Rates: swarm.Rates{Upload: s.guestRate()}, UploadRate: g.guestMeter.up}
+		c := Class{Name: Guests, Rates: swarmdefs.Rates{Upload: s.guestRate()}, UploadRate: g.guestMeter.up}
 		c.Uploaded, c.Connections = g.guests()
 		out.Classes = append(out.Classes, c)
 	}

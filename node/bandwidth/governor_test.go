@@ -12,19 +12,19 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 )
 
 // A fake swarm remembers what it was told.
 type fake struct {
 	mu      sync.Mutex
-	limits  swarm.Limits
+	limits  swarmdefs.Limits
 	paused  bool
 	told    int
-	traffic [swarm.NumClasses]swarm.Traffic
+	traffic [swarmdefs.NumClasses]swarmdefs.Traffic
 }
 
-func (f *fake) SetLimits(l swarm.Limits) error {
+func (f *fake) SetLimits(l swarmdefs.Limits) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.limits = l
@@ -38,15 +38,17 @@ func (f *fake) SetPaused(p bool) {
 	f.paused = p
 }
 
-func (f *fake) Traffic() [swarm.NumClasses]swarm.Traffic {
+func (f *fake) Traffic() [swarmdefs.NumClasses]swarmdefs.Traffic {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.traffic
 }
 
-func (f *fake) Stats() swarm.Stats { return swarm.Stats{Traffic: f.Traffic(), Loaded: 3, Active: 2} }
+func (f *fake) Stats() swarmdefs.Stats {
+	return swarmdefs.Stats{Traffic: f.Traffic(), Loaded: 3, Active: 2}
+}
 
-func (f *fake) pass(c swarm.Class, up int64) {
+func (f *fake) pass(c swarmdefs.Class, up int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.traffic[c].TorrentUp += up
@@ -109,7 +111,7 @@ func expect(t *testing.T, f *fake, when string, upload int64, paused bool) {
 func TestScheduleHolds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		cfg := Config{Limits: swarm.Limits{Rates: swarm.Rates{Upload: 20 * mb}}, Schedule: Schedule{
+		cfg := Config{Limits: swarmdefs.Limits{Rates: swarmdefs.Rates{Upload: 20 * mb}}, Schedule: Schedule{
 			{From: 2 * 60, To: 3 * 60, Pause: true},
 			{From: 8 * 60, To: 18 * 60, Days: 0b0111110, Change: upTo(mb)},
 			{From: 22 * 60, To: 6 * 60, Days: 1 << time.Sunday, Change: upTo(0)},
@@ -169,16 +171,16 @@ func TestUserOverSchedule(t *testing.T) {
 		}
 		one := int64(mb)
 		lan := true
-		set(t, g, Request{Change: Change{Download: &one, LimitLAN: &lan, Classes: map[string]swarm.Rates{"lan": {Upload: mb}}}})
-		want := swarm.Limits{Rates: swarm.Rates{Upload: 5 * mb, Download: mb}, LimitLAN: true}
-		want.Classes[swarm.LAN].Upload = mb
+		set(t, g, Request{Change: Change{Download: &one, LimitLAN: &lan, Classes: map[string]swarmdefs.Rates{"lan": {Upload: mb}}}})
+		want := swarmdefs.Limits{Rates: swarmdefs.Rates{Upload: 5 * mb, Download: mb}, LimitLAN: true}
+		want.Classes[swarmdefs.LAN].Upload = mb
 		if diff := cmp.Diff(want, f.limits); diff != "" {
 			t.Errorf("limits (-want +got):\n%s", diff)
 		}
 		set(t, g, Request{Reset: true})
 		expect(t, f, "after reset", mb, false)
 		for _, bad := range []Request{
-			{Change: upTo(1)}, {Change: Change{Classes: map[string]swarm.Rates{"wan": {}}}}, {Pause: true, Resume: true},
+			{Change: upTo(1)}, {Change: Change{Classes: map[string]swarmdefs.Rates{"wan": {}}}}, {Pause: true, Resume: true},
 			{For: time.Second}, {Pause: true, For: -1},
 		} {
 			if err := g.Set(bad); !errors.Is(err, ErrBadLimit) {
@@ -236,11 +238,11 @@ func TestRatesAreMeasured(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g, f := start(t, Config{})
 		for range 300 {
-			f.pass(swarm.Client, mb/10)
+			f.pass(swarmdefs.Client, mb/10)
 			time.Sleep(100 * time.Millisecond)
 		}
 		s := g.Status()
-		c := s.Classes[swarm.Client]
+		c := s.Classes[swarmdefs.Client]
 		if c.Name != "client" || c.UploadRate < 0.9*mb || c.UploadRate > 1.1*mb || s.UploadRate != c.UploadRate || c.Uploaded != 30*mb || c.DownloadRate != 0 {
 			t.Errorf("%+v", s)
 		}
@@ -257,10 +259,10 @@ func TestRatesAreMeasured(t *testing.T) {
 func TestConfigIsChecked(t *testing.T) {
 	t.Parallel()
 	for name, cfg := range map[string]Config{
-		"rate":   {Limits: swarm.Limits{Rates: swarm.Rates{Upload: 1}}},
+		"rate":   {Limits: swarmdefs.Limits{Rates: swarmdefs.Rates{Upload: 1}}},
 		"empty":  {Schedule: Schedule{{From: 60, To: 120}}},
 		"window": {Schedule: Schedule{{From: 60, To: 120, Change: upTo(-1)}}},
-		"class":  {Schedule: Schedule{{Change: Change{Classes: map[string]swarm.Rates{"x": {}}}}}},
+		"class":  {Schedule: Schedule{{Change: Change{Classes: map[string]swarmdefs.Rates{"x": {}}}}}},
 		"many":   {Schedule: make(Schedule, maxWindows+1)},
 	} {
 		if _, err := New(cfg, &fake{}, nil, slog.Default()); err == nil {

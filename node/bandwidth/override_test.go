@@ -11,22 +11,22 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/kv"
-	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
 // User overrides survive a restart and keep their expiry.
 func TestOverrideSurvivesRestart(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		cfg := Config{Limits: swarm.Limits{Rates: swarm.Rates{Upload: 20 * mb, Download: 9 * mb}}, Kept: new(kv.Mem)}
+		cfg := Config{Limits: swarmdefs.Limits{Rates: swarmdefs.Rates{Upload: 20 * mb, Download: 9 * mb}}, Kept: new(kv.Mem)}
 		first, _ := start(t, cfg)
 		change := upTo(5 * mb)
-		change.Classes = map[string]swarm.Rates{"client": {Upload: mb}}
+		change.Classes = map[string]swarmdefs.Rates{"client": {Upload: mb}}
 		set(t, first, Request{Change: change, Pause: true, For: time.Hour})
 
 		second, f := start(t, cfg)
-		if s := second.Status(); s.Upload != 5*mb || s.Download != 9*mb || s.Classes[swarm.Client].Upload != mb || !s.Changed || !s.Paused || s.PausedBy != ByCommand {
+		if s := second.Status(); s.Upload != 5*mb || s.Download != 9*mb || s.Classes[swarmdefs.Client].Upload != mb || !s.Changed || !s.Paused || s.PausedBy != ByCommand {
 			t.Errorf("after a start: %+v", s)
 		}
 		time.Sleep(time.Hour)

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"sync"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
+	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -18,7 +18,7 @@ const aliasPrefix = "alias/" // + alias -> aliasRecord
 const maxAliases = 10_000
 
 // ErrBadAlias means that an alias is invalid; see [CheckAlias].
-var ErrBadAlias = errors.New("invalid alias")
+var ErrBadAlias = sentinel.ErrBadAlias
 
 // Alias is a short name that the user chose for an author. It is local to this node.
 type Alias struct {

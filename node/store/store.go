@@ -37,6 +37,7 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 
 	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/store/internal/fsck"
 )
@@ -44,7 +45,7 @@ import (
 // Errors of the store, other than I/O errors.
 var (
 	// ErrNotFound says that there is no such record.
-	ErrNotFound = errors.New("not found")
+	ErrNotFound = sentinel.ErrNoRecord
 	// ErrCorrupt says that a record cannot be read back.
 	ErrCorrupt = errors.New("corrupt record")
 	// ErrLocked says that another process has the data directory open; the

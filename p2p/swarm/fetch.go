@@ -59,7 +59,7 @@ type fetch struct {
 //
 // A fetched layer stays loaded and is served from the file, even after a rename, until it is idle or Unseed is called.
 func (s *Swarm) Fetch(ctx context.Context, job Job) (Result, error) {
-	if err := job.validate(); err != nil {
+	if err := validateJob(job); err != nil {
 		return Result{}, err
 	}
 	f, err := s.beginFetch(job)
@@ -83,7 +83,7 @@ func (s *Swarm) beginFetch(job Job) (*fetch, error) {
 		if InfohashOf(job.Info) != job.Infohash {
 			return nil, fmt.Errorf("%w: it has infohash %s", ErrBadInfo, InfohashOf(job.Info))
 		}
-		if _, err := job.check(job.Info); err != nil {
+		if _, err := checkJobInfo(job, job.Info); err != nil {
 			return nil, err
 		}
 	}
@@ -146,7 +146,7 @@ func newFetch(s *Swarm, job Job) *fetch {
 	}
 	f.lastVerified = f.began
 	f.chunk = nodeChunk
-	if job.allowsClients() {
+	if allowsClients(job) {
 		f.chunk = standardChunk
 	}
 	f.activeWebSeeds.Store(int32(len(f.webSeeds())))
@@ -183,8 +183,8 @@ func (f *fetch) fail(err error) {
 
 func (f *fetch) cannotWrite(err error) { f.fail(fmt.Errorf("writing download: %w", err)) }
 
-// check verifies that an info dict matches the job and returns its layout.
-func (j Job) check(info []byte) (*metainfo.Layout, error) {
+// checkJobInfo verifies that an info dict matches the job and returns its layout.
+func checkJobInfo(j Job, info []byte) (*metainfo.Layout, error) {
 	l, err := metainfo.Parse(info)
 	if err != nil {
 		return nil, err
@@ -262,7 +262,7 @@ func (f *fetch) awaitInfo(ctx context.Context) ([]byte, *metainfo.Layout, error)
 	if InfohashOf(info) != f.job.Infohash {
 		return nil, nil, fmt.Errorf("%w: it is not version 1", ErrBadInfo)
 	}
-	l, err := f.job.check(info)
+	l, err := checkJobInfo(f.job, info)
 	return info, l, err
 }
 

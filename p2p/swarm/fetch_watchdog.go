@@ -280,7 +280,7 @@ func (f *fetch) checkInfo(now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	timeout := infoIdleTimeout
-	if f.job.allowsClients() {
+	if allowsClients(f.job) {
 		timeout = clientInfoIdleTimeout
 	}
 	timeout = min(timeout, f.s.cfg.Stall)

@@ -8,13 +8,15 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 )
 
 // The BitTorrent port also acts as an HTTP tracker (BEP 3) for local torrents. Magnet links list it, because many
 // clients ignore x.pe. It returns only this node; clients find each other by peer exchange.
 const (
 	// AnnouncePath is the URL path of the built-in tracker.
-	AnnouncePath = "/announce"
+	AnnouncePath = swarmdefs.AnnouncePath
 
 	maxAnnounce  = 8 << 10 // request size limit in bytes
 	announceWait = 1800    // announce interval in seconds

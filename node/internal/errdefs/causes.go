@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -54,7 +54,7 @@ func causes() []cause {
 		{metainfo.ErrBadMagnet,
 			"copy the whole link, as dockchain show prints it, and put it in quotes: 'magnet:?xt=urn:btih:…'"},
 		{ledger.ErrBadAuthor, "dockchain author show prints your own id, dockchain search -o json the ids of others"},
-		{store.ErrBadAlias, "dockchain alias add alice AUTHOR-ID"},
+		{sentinel.ErrBadAlias, "dockchain alias add alice AUTHOR-ID"},
 		{upstream.ErrBadReference, "an image of a registry is HOST/REPO[:TAG], such as quay.io/org/app:1.0"},
 		{image.ErrNoPlatform, "a platform is OS/ARCH, such as linux/amd64"},
 		{typed.ErrBadWord, "write it as the message shows"},

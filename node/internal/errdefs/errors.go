@@ -8,10 +8,9 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -195,9 +194,9 @@ func (e *RejectedError) Unwrap() error { return ErrRejected }
 
 // IsNotFound reports whether err is a not-found error of this package, the stores, the ledger or the search index.
 func IsNotFound(err error) bool {
-	return errors.Is(err, ErrNotFound) || errors.Is(err, store.ErrNotFound) ||
+	return errors.Is(err, ErrNotFound) || errors.Is(err, sentinel.ErrNoRecord) ||
 		errors.Is(err, blobs.ErrNotFound) || errors.Is(err, ledger.ErrUnknownAuthor) ||
-		errors.Is(err, index.ErrNotFound)
+		errors.Is(err, sentinel.ErrNotIndexed)
 }
 
 // IsNoRelease reports whether err means that an image name matches no release in an author's log. The name may still

@@ -10,7 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 )
 
 // Client represents a registry client during one HTTP request.
@@ -19,7 +19,7 @@ type Client struct {
 	Reads bool
 
 	id           clientID
-	sent, unsent swarm.Extent // the two parts of the requested range
+	sent, unsent swarmdefs.Extent // the two parts of the requested range
 	fromDisk     bool
 	blob         *blobProgress               // nil if it reads no pull's blob
 	sending      int64                       // this request's part of blob.sending
@@ -50,7 +50,7 @@ func (c *Client) Machine() string { return c.id.machine }
 
 // SetRange records that the response was for the bytes [from, to), and has sent those before reached.
 func (c *Client) SetRange(from, reached, to int64) {
-	c.sent, c.unsent = swarm.Extent{From: from, To: reached}, swarm.Extent{From: reached, To: to}
+	c.sent, c.unsent = swarmdefs.Extent{From: from, To: reached}, swarmdefs.Extent{From: reached, To: to}
 }
 
 // Finish records the end of the request: whether the client received everything, and any error. err may be nil if the

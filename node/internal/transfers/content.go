@@ -12,13 +12,13 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
 // ErrRetracted ends a read that has returned provisional bytes, which were then discarded. Another read can succeed.
-var ErrRetracted = fmt.Errorf("%w; a member may have a damaged copy, so pull again", swarm.ErrWrongContent)
+var ErrRetracted = fmt.Errorf("%w; a member may have a damaged copy, so pull again", swarmdefs.ErrWrongContent)
 
 // Content is a readable blob that may still be downloading. Read blocks until bytes arrive that the reader may see
 // ([PartialBlob]), and withholds the end until the whole digest matches. Seek never blocks.
@@ -273,7 +273,7 @@ func (c *partialReader) joinAttempt(attempt int) error {
 	case c.read && c.hasFollowed:
 		return ErrRetracted
 	case c.read && !c.blob.canResume(c.attempt):
-		return swarm.ErrWrongContent
+		return swarmdefs.ErrWrongContent
 	}
 	c.attempt, c.hasFollowed = attempt, false
 	return c.closeFile()

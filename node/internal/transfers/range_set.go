@@ -3,8 +3,8 @@ package transfers
 import (
 	"slices"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
-	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
 // maxRanges limits a rangeSet. Beyond it, its first two ranges are joined.
@@ -14,7 +14,7 @@ const maxRanges = 64
 type rangeSet blobfetch.Set
 
 // add adds e, and returns how many of its bytes are new.
-func (s *rangeSet) add(e swarm.Extent) (added int64) {
+func (s *rangeSet) add(e swarmdefs.Extent) (added int64) {
 	all := blobfetch.Set(*s).With(blobfetch.Range(e))
 	added = all.Len() - blobfetch.Set(*s).Len()
 	if len(all) > maxRanges {

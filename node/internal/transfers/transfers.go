@@ -12,12 +12,19 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/clock"
-	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/kv"
 )
+
+// A Database holds the origins of blobs and the history of pulls. store.Store implements it.
+type Database interface {
+	Upstream() kv.Bucket
+	Sync() error
+	SyncRequests() <-chan struct{}
+}
 
 // Deps are the dependencies of [Transfers].
 type Deps struct {
-	Store *store.Store
+	Store Database
 	Blobs *blobs.Store
 	Clock clock.Source
 	// IsPrivate says whether the node's network is private.

@@ -3,6 +3,7 @@ package notices
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"strconv"
 	"sync/atomic"
 	"testing"
@@ -13,7 +14,6 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -35,7 +35,7 @@ func (n *fakeNode) start(s *Store, kept ledger.AuthorID) *fakeNode {
 		Kept:      func() map[ledger.AuthorID]bool { return map[ledger.AuthorID]bool{kept: true} },
 		OnChange:  func(ledger.AuthorID) {},
 		OnForgery: func(peer.ID) { n.penalties.Add(1) },
-	}, nodetest.DiscardLogger)
+	}, slog.New(slog.DiscardHandler))
 	return n
 }
 

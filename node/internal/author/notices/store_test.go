@@ -1,6 +1,7 @@
 package notices
 
 import (
+	"log/slog"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,7 +13,6 @@ import (
 	"github.com/dockchains/dockchain/ledger/evidence"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -78,7 +78,7 @@ func (h *history) statement(step string) ledger.Statement {
 // open returns a store beside the log h.
 func (h *history) open(records kv.Bucket) *Store {
 	isHeld := func(_ ledger.AuthorID, r *ledger.Revoke) bool { return r.Tag == "" }
-	s, err := OpenStore(StoreDeps{Records: records, Ledger: h.ledger, Concerns: isHeld}, nodetest.DiscardLogger)
+	s, err := OpenStore(StoreDeps{Records: records, Ledger: h.ledger, Concerns: isHeld}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		h.t.Fatal(err)
 	}

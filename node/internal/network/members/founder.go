@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/peeraddr"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -127,7 +127,7 @@ func (s *Service) addressesFor(asked []string) ([]string, error) {
 		return nil, fmt.Errorf("%w: an invitation has at most %d addresses", errdefs.ErrBadRequest, MaxAddresses)
 	}
 	for _, addr := range asked {
-		if p2p.CheckBootstrap(addr) != nil || strings.ContainsAny(addr, "&>|\\ \t\r\n") {
+		if peeraddr.Check(addr) != nil || strings.ContainsAny(addr, "&>|\\ \t\r\n") {
 			return nil, fmt.Errorf("%w: %q is not HOST:PORT or a multiaddr", errdefs.ErrBadRequest, addr)
 		}
 	}

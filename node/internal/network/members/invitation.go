@@ -14,9 +14,9 @@ import (
 	"unicode"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/internal/peeraddr"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/p2p"
 )
 
 const (
@@ -196,7 +196,7 @@ func parseLine(body string) (i Invitation, err error) {
 			_, err = fmt.Sscan(value, &seconds)
 			i.Until = time.Unix(seconds, 0).UTC()
 		case "at":
-			err = p2p.CheckBootstrap(value)
+			err = peeraddr.Check(value)
 			i.At = append(i.At, value)
 		case "founder":
 			i.Founder, err = ledger.ParseAuthorID(value)

@@ -3,27 +3,32 @@ package members
 import (
 	"context"
 	"crypto/ed25519"
-	"crypto/rand"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/libp2p/go-libp2p/core/crypto"
-
-	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/p2p"
 )
 
 // probeTimeout is how long a test of an invitation waits for a node of the private network to respond.
 const probeTimeout = 5 * time.Second
 
+// A ProbeHost connects to its bootstrap addresses while it runs. p2p.Host implements it.
+type ProbeHost interface {
+	Run(ctx context.Context) error
+	Close() error
+}
+
+// NewProbeHost returns a host that presents the credentials of probe at the bootstrap addresses.
+type NewProbeHost func(probe *Probe, bootstrap []string) (ProbeHost, error)
+
 // ProbeInvitation tests whether members accept an invitation, by connecting to its addresses and those in more. It
 // writes nothing to disk. A permanent refusal is returned as an error. met is false if no member responded.
-func ProbeInvitation(ctx context.Context, stack sockets.Stack, i Invitation, more []string, now time.Time) (met bool, err error) {
+func ProbeInvitation(
+	ctx context.Context, newHost NewProbeHost, i Invitation, more []string, now time.Time,
+) (met bool, err error) {
 	if isExpired(i.Until, now) {
 		return false, fmt.Errorf("%w: %w", errdefs.ErrNotMember, expiredError(i.Member, i.Network, i.Until))
 	}
@@ -31,22 +36,10 @@ func ProbeInvitation(ctx context.Context, stack sockets.Stack, i Invitation, mor
 	if len(at) == 0 {
 		return false, nil
 	}
-	key, _, err := crypto.GenerateEd25519Key(rand.Reader)
-	if err != nil {
-		return false, err
-	}
 	asking, cancel := context.WithCancel(ctx)
 	defer cancel()
-	t := &invitationProbe{Invitation: i, answered: cancel}
-	host, err := p2p.New(p2p.Config{
-		Sockets:   stack,
-		Network:   i.WireName(),
-		Members:   t,
-		Key:       key,
-		Listen:    []string{},
-		Bootstrap: at,
-		DHT:       p2p.ModeClient,
-	}, slog.New(slog.DiscardHandler))
+	t := &Probe{Invitation: i, answered: cancel}
+	host, err := newHost(t, at)
 	if err != nil {
 		return false, err
 	}
@@ -63,8 +56,8 @@ func ProbeInvitation(ctx context.Context, stack sockets.Stack, i Invitation, mor
 	return t.connected, err
 }
 
-// invitationProbe is a minimal p2p.Members for testing an invitation before joining, when there is no member list yet.
-type invitationProbe struct {
+// A Probe is a minimal p2p.Members for testing an invitation before joining, when there is no member list yet.
+type Probe struct {
 	Invitation
 	answered func()
 
@@ -73,11 +66,17 @@ type invitationProbe struct {
 	refusal   string
 }
 
-func (t *invitationProbe) Secret() []byte                            { return t.secret }
-func (t *invitationProbe) Credentials() (ed25519.PrivateKey, []byte) { return t.key, nil }
-func (t *invitationProbe) Admit(ed25519.PublicKey, []byte) error     { return nil }
+// Secret returns the network's secret.
+func (t *Probe) Secret() []byte { return t.secret }
 
-func (t *invitationProbe) Heard(_ ed25519.PrivateKey, refusal string) {
+// Credentials returns the invitation's key, without a proof of membership.
+func (t *Probe) Credentials() (ed25519.PrivateKey, []byte) { return t.key, nil }
+
+// Admit accepts every peer that knows the secret.
+func (t *Probe) Admit(ed25519.PublicKey, []byte) error { return nil }
+
+// Heard ends the probe at the first acceptance or permanent refusal.
+func (t *Probe) Heard(_ ed25519.PrivateKey, refusal string) {
 	if refusal != "" && !isPermanent(refusal) {
 		return
 	}

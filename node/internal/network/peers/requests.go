@@ -8,9 +8,9 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/reputation"
 )
 
@@ -62,16 +62,16 @@ func (ps *Peers) Reward(p peer.ID, bytes int64, took time.Duration) {
 
 // ObserveSwarm records a BitTorrent event in a peer's reputation. from is a peer ID, or the host:port of an ordinary
 // client.
-func (ps *Peers) ObserveSwarm(from string, e swarm.Event) {
+func (ps *Peers) ObserveSwarm(from string, e swarmdefs.Event) {
 	s := reputation.Subject{Kind: reputation.Peer, ID: from}
 	switch e.Kind {
-	case swarm.Verified:
+	case swarmdefs.Verified:
 		ps.deps.Reputation.Observe(s, reputation.Verified, e.Bytes)
-	case swarm.BadPiece:
+	case swarmdefs.BadPiece:
 		ps.deps.Reputation.Observe(s, reputation.BadPiece, 1)
-	case swarm.BadInfo, swarm.Garbage:
+	case swarmdefs.BadInfo, swarmdefs.Garbage:
 		ps.deps.Reputation.Observe(s, reputation.BrokenPromise, 1)
-	case swarm.Timeout, swarm.Unreachable:
+	case swarmdefs.Timeout, swarmdefs.Unreachable:
 		ps.deps.Reputation.Observe(s, reputation.Timeout, 1)
 	}
 }

@@ -13,10 +13,10 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/reputation"
 )
 
@@ -223,11 +223,11 @@ func (c *Client) askNewerHeads(ctx context.Context, p peer.ID, authors map[ledge
 // penalize lowers p's reputation according to err, the outcome of a request.
 func (c *Client) penalize(p peer.ID, err error) {
 	switch {
-	case err == nil, errors.Is(err, context.Canceled), errors.Is(err, p2p.ErrBusy):
+	case err == nil, errors.Is(err, context.Canceled), errors.Is(err, sentinel.ErrPeerBusy):
 		return
 	case errdefs.IsForgery(err):
 		c.deps.Peers.Penalize(p, reputation.BadSignature)
-	case errors.Is(err, errdefs.ErrMalformed), errors.Is(err, p2p.ErrTooLarge):
+	case errors.Is(err, errdefs.ErrMalformed), errors.Is(err, sentinel.ErrMessageTooLarge):
 		c.deps.Peers.Penalize(p, reputation.BrokenPromise)
 	default:
 		c.deps.Peers.Penalize(p, reputation.Timeout)

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/dockchains/dockchain/internal/cache"
-	"github.com/dockchains/dockchain/p2p"
+	"github.com/dockchains/dockchain/internal/sentinel"
 )
 
 // Limits of an index node. A search takes up to two requests.
@@ -42,11 +42,11 @@ func newLimiter() *limiter {
 	return &limiter{slots: make(slots, maxRunning), peers: cache.New[peer.ID, peerLimits](trackedPeers)}
 }
 
-// acquire admits a request from a peer, or returns p2p.ErrBusy.
+// acquire admits a request from a peer, or returns sentinel.ErrPeerBusy.
 func (l *limiter) acquire(ctx context.Context, from peer.ID) (release func(), err error) {
 	own := l.limitsOf(from)
 	if !own.rate.Allow() {
-		return nil, fmt.Errorf("%w: over %d requests a second", p2p.ErrBusy, peerRate)
+		return nil, fmt.Errorf("%w: over %d requests a second", sentinel.ErrPeerBusy, peerRate)
 	}
 	ctx, cancel := context.WithTimeout(ctx, queueTimeout)
 	defer cancel()
@@ -82,7 +82,7 @@ func (s slots) acquire(ctx context.Context) error {
 	case s <- struct{}{}:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("%w: too many searches at once", p2p.ErrBusy)
+		return fmt.Errorf("%w: too many searches at once", sentinel.ErrPeerBusy)
 	}
 }
 

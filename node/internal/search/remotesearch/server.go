@@ -13,12 +13,12 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/search/descriptions"
-	"github.com/dockchains/dockchain/p2p"
 )
 
 const (
@@ -108,7 +108,7 @@ func (s *Server) checkReady() error {
 	case !s.cfg.FullIndex:
 		return errdefs.ErrNotFound
 	case s.deps.Lag().Total > 0:
-		return fmt.Errorf("%w: the index is being rebuilt", p2p.ErrBusy)
+		return fmt.Errorf("%w: the index is being rebuilt", sentinel.ErrPeerBusy)
 	}
 	return nil
 }
@@ -153,7 +153,7 @@ func (s *Server) limited(ctx context.Context, from peer.ID, respond func(context
 	res, err := respond(ctx)
 	switch {
 	case ctx.Err() != nil:
-		return nil, fmt.Errorf("%w: the request took too long", p2p.ErrBusy)
+		return nil, fmt.Errorf("%w: the request took too long", sentinel.ErrPeerBusy)
 	case errors.Is(err, index.ErrBadQuery):
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	case err != nil:

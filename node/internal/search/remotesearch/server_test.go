@@ -11,10 +11,10 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/p2p"
 )
 
 const oneResult = `{"text":"app","limit":1}`
@@ -32,7 +32,7 @@ func TestThreatQueryFloodFromOnePeer(t *testing.T) {
 		for range peerBurst {
 			search("flooder", nil)
 		}
-		search("flooder", p2p.ErrBusy)
+		search("flooder", sentinel.ErrPeerBusy)
 		search("other", nil)
 		time.Sleep(time.Second)
 		search("flooder", nil)
@@ -56,11 +56,11 @@ func TestThreatQueryFloodFromManyPeers(t *testing.T) {
 		}
 		acquire("a", nil)
 		release := acquire("a", nil)
-		acquire("a", p2p.ErrBusy)
+		acquire("a", sentinel.ErrPeerBusy)
 		acquire("b", nil)
 		acquire("c", nil)
-		acquire("d", p2p.ErrBusy)
-		acquire("d", p2p.ErrBusy)
+		acquire("d", sentinel.ErrPeerBusy)
+		acquire("d", sentinel.ErrPeerBusy)
 		time.AfterFunc(queueTimeout/2, release)
 		acquire("d", nil)
 	})
@@ -126,7 +126,7 @@ func FuzzWire(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		s := log.server()
 		check := func(res []byte, err error) {
-			if len(res) > maxResponse || err != nil && !errors.Is(err, errdefs.ErrMalformed) && !errors.Is(err, p2p.ErrBusy) {
+			if len(res) > maxResponse || err != nil && !errors.Is(err, errdefs.ErrMalformed) && !errors.Is(err, sentinel.ErrPeerBusy) {
 				t.Errorf("%d bytes, %v", len(res), err)
 			}
 		}

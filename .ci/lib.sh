@@ -1,4 +1,4 @@
-# Functions and settings that .ci/run and .ci/nightly share.
+# Functions and settings that .ci/run, .ci/lint and .ci/nightly share.
 # shellcheck shell=bash
 
 # Compilers and linters need a quarter less time with one thread each, and with fewer garbage collections.

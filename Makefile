@@ -1,0 +1,19 @@
+# Short names for the commands in CONTRIBUTING.md. To check fewer packages: make test PACKAGES=./ledger/...
+
+export CGO_ENABLED = 0
+
+.PHONY: build test lint e2e
+
+build:
+	go build -trimpath ./cmd/dockchain
+
+test:
+	go test -trimpath -vet=off $(or $(PACKAGES),./...)
+
+# Needs Debian's shellcheck, eslint and node-typescript.
+lint:
+	.ci/lint $(PACKAGES)
+
+# Needs Debian, root and a Docker Engine.
+e2e:
+	go test -trimpath -vet=off -tags e2e -timeout 40m $(or $(PACKAGES),./...)

@@ -3,6 +3,7 @@
 package install
 
 import (
+	"net"
 	"regexp"
 	"slices"
 	"strings"
@@ -26,7 +27,7 @@ const prepareClone = `git init -q --bare /srv/dockchain.git
 	chmod 755 /usr/bin/sudo`
 
 // TestReadme types the README's install and first example, on a machine without a Docker Engine or a network.
-// TestService types the same example after it has installed the package.
+// Another program has port 5000. TestService types the same example after it has installed the package.
 func TestReadme(t *testing.T) {
 	t.Parallel()
 	if !sandbox.Enter(t, sandbox.Bookworm) {
@@ -43,6 +44,11 @@ func TestReadme(t *testing.T) {
 	}
 	root.Must("git -C /srv/clone diff --exit-code; rm -r /srv/clone; sudo dockchain version")
 
+	other, err := net.Listen("tcp", "127.0.0.1:5000") // like the AirPlay receiver of macOS
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer other.Close()
 	alice := tool.New(t, "runuser", "--login", "alice", "--command")
 	typeFirstExample(t, func(script string) string { return alice.Must(script) })
 }

@@ -1,7 +1,6 @@
 package authorlog
 
 import (
-	"context"
 	"sync"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -51,21 +50,6 @@ func (c *Catalog) ExposeLog() error {
 		return err
 	}
 	return c.advertiseHead(head)
-}
-
-// ExposeLog stops withholding this node's still empty log from peers, and gossips its head.
-func (signer *Signer) ExposeLog(ctx context.Context) error {
-	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
-	if err != nil || !signer.deps.Catalog.isWithheld(head) {
-		return err
-	}
-	if err := signer.deps.Catalog.ExposeLog(); err != nil {
-		return err
-	}
-	if signer.deps.Net != nil {
-		signer.deps.Witnesses.gossipLast(ctx, head)
-	}
-	return nil
 }
 
 // isWithheld reports whether head belongs to this node's log, and that log is hidden from peers because it has only

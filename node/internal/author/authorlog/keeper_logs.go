@@ -15,7 +15,7 @@ import (
 // EnsureCurrent implements [keeper.Logs].
 func (syncer *Syncer) EnsureCurrent(ctx context.Context, author ledger.AuthorID) error {
 	st := syncer.deps.Validator.notices.Status(author)
-	if st.Head.After(st.Log) || syncer.localSize(ctx, author) == 1 { // the signer may have lost the rest too
+	if st.Head.After(st.Log) || syncer.LocalSize(ctx, author) == 1 { // the signer may have lost the rest too
 		syncer.LookUp(ctx, author)
 		st = syncer.deps.Validator.notices.Status(author)
 	}
@@ -72,7 +72,7 @@ func (syncer *Syncer) AppendAt(ctx context.Context, author ledger.AuthorID, b ke
 func (syncer *Syncer) Spread(ctx context.Context, author ledger.AuthorID) {
 	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
 	defer cancel()
-	p, err := syncer.deps.Ledger.Prove(ctx, author, syncer.localSize(ctx, author)-1)
+	p, err := syncer.deps.Ledger.Prove(ctx, author, syncer.LocalSize(ctx, author)-1)
 	if err == nil {
 		err = syncer.deps.Net.Publish(ctx, p.Encode())
 	}

@@ -19,21 +19,21 @@ type ownUsage struct {
 	log quota.Log
 }
 
-// QuotaWarning returns a warning if this node's log is close to the quota that other nodes give it, or "".
-func (signer *Signer) QuotaWarning(ctx context.Context) string {
-	if signer.deps.Catalog.IsPrivate() {
+// OwnLogWarning returns a warning if this node's log is close to the quota that other nodes give it, or "".
+func (q *Quotas) OwnLogWarning(ctx context.Context) string {
+	if q.deps.Catalog.IsPrivate() {
 		return "" // members have no quotas
 	}
-	own, err := signer.deps.Quotas.measureOwn(ctx)
+	own, err := q.measureOwn(ctx)
 	if err != nil {
-		signer.log.Debug("cannot measure this node's log", "err", err)
+		q.log.Debug("cannot measure this node's log", "err", err)
 		return ""
 	}
 	// Other nodes' settings are unknown. Most have the defaults, and those of one team have this node's.
 	if text := quotaWarning(own, quota.Config{}.WithDefaults()); text != "" {
 		return text
 	}
-	return quotaWarning(own, signer.deps.Quotas.State.Config())
+	return quotaWarning(own, q.State.Config())
 }
 
 func (q *Quotas) measureOwn(ctx context.Context) (quota.Log, error) {

@@ -51,7 +51,9 @@ type Signer struct {
 	onKeyChange []func(ledger.Key) // callbacks that get each new signing key; guarded by appendMu
 	quickChecks quickChecks
 	knownHead   knownHead
-	checkedIn   int // the Syncer.onlinePeriod in which peers last answered a full check; guarded by appendMu
+	lastCheck   fullCheck // guarded by appendMu
+	// peerConflicts counts the answers to quick checks that showed a longer or different log.
+	peerConflicts atomic.Uint64
 }
 
 // NewSigner returns a Signer. From now on, the ledger calls [Signer.EnsureReady] whenever a program appends to the

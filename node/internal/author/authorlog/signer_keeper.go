@@ -63,7 +63,7 @@ func (signer *Signer) OpenKeeper(ctx context.Context, opts SignOptions) (*keeper
 
 // offerNewLog lets a keeper fetch this node's log while that has only its first entry.
 func (signer *Signer) offerNewLog(ctx context.Context, to peer.ID) error {
-	if me := signer.deps.Me; me.Again || signer.deps.Syncer.localSize(ctx, me.ID) > 1 {
+	if me := signer.deps.Me; me.Again || signer.deps.Syncer.LocalSize(ctx, me.ID) > 1 {
 		return nil
 	}
 	signer.deps.Catalog.ExposeLogTo(to)
@@ -115,7 +115,7 @@ func (signer *Signer) appendViaKeeper(ctx context.Context, s *keeper.Session, al
 		if err = signer.takeTurn(ctx, s, all); !errors.Is(err, keeper.ErrMoved) {
 			break
 		}
-		if signer.deps.Syncer.localSize(ctx, signer.deps.Me.ID) > s.Head.Size {
+		if signer.deps.Syncer.LocalSize(ctx, signer.deps.Me.ID) > s.Head.Size {
 			s.Close() // the keeper may lack entries, which it fetches at the next connection
 		}
 	}
@@ -222,7 +222,7 @@ func (signer *Signer) checkAnswered(ctx context.Context) error {
 	if errors.Is(err, kv.ErrNotFound) {
 		return nil
 	}
-	if string(position) == strconv.FormatUint(signer.deps.Syncer.localSize(ctx, signer.deps.Me.ID), 10) {
+	if string(position) == strconv.FormatUint(signer.deps.Syncer.LocalSize(ctx, signer.deps.Me.ID), 10) {
 		return errdefs.ErrUnanswered
 	}
 	return err

@@ -146,9 +146,7 @@ func (signer *Signer) Gossip(ctx context.Context, p *ledger.Proved) {
 	if err := signer.deps.Net.Publish(ctx, p.Encode()); err != nil {
 		signer.log.Debug("not announced", "what", "entry", "index", p.Index, "err", err)
 	}
-	if isUrgent(p) {
-		signer.deps.Syncer.offerOwn(ctx) // before the command ends, because the author may then leave
-	}
+	signer.deps.Syncer.OfferIfUrgent(ctx, p) // before the command ends, because the author may then leave
 }
 
 // WrapBadEntry wraps a ledger.ErrBadEntry in ErrBadRequest. Other errors are returned unchanged.
@@ -188,4 +186,9 @@ func (signer *Signer) describeQuota(ctx context.Context, author ledger.AuthorID,
 	}
 	s.QuotaWarning = signer.QuotaWarning(ctx)
 	return nil
+}
+
+// QuotaWarning returns a warning if this node's log is close to the quota that other nodes give it, or "".
+func (signer *Signer) QuotaWarning(ctx context.Context) string {
+	return signer.deps.Quotas.OwnLogWarning(ctx)
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
-	"github.com/dockchains/dockchain/reputation"
 )
 
 // knownHeadKey is the database key of the knownHead, an encoded ledger.Proved.
@@ -76,8 +75,7 @@ func (k *knownHead) add(head *ledger.Proved) error {
 // checkKnownHead returns ErrBehind if the local log provably lacks entries. If they change the keys and opts would
 // abandon them, it returns ErrReplaced. It asks nobody.
 func (signer *Signer) checkKnownHead(opts checkOptions) error {
-	if st := signer.deps.Validator.notices.Status(signer.deps.Me.ID); st.Head.After(st.Log) {
-		head, _ := ledger.DecodeProved(st.Proof) // the store has decoded it
+	if head := signer.deps.Syncer.NewerOwnHead(); head != nil {
 		if err := signer.knownHead.add(head); err != nil {
 			return err
 		}
@@ -95,22 +93,9 @@ func (signer *Signer) checkKnownHead(opts checkOptions) error {
 	}
 }
 
-// requestOwnHead asks p for the newest entry of this node's log, and verifies it. If it reveals a fork, the log is
-// frozen.
+// requestOwnHead is Syncer.RequestOwnHead, limited to ownLogTimeout.
 func (signer *Signer) requestOwnHead(ctx context.Context, p peer.ID) (*ledger.Proved, error) {
 	ctx, cancel := context.WithTimeout(ctx, ownLogTimeout)
 	defer cancel()
-	syncer := signer.deps.Syncer
-	head, err := (&LogFetch{Syncer: syncer, Author: signer.deps.Me.ID, From: p}).requestHead(ctx)
-	if err != nil {
-		return nil, err
-	}
-	_, err = syncer.deps.Forks.Check(ctx, head)
-	if errors.As(err, new(*ledger.Behind)) {
-		return head, nil
-	}
-	if errdefs.IsForgery(err) {
-		syncer.deps.Peers.Penalize(p, reputation.BadSignature)
-	}
-	return head, err
+	return signer.deps.Syncer.RequestOwnHead(ctx, p)
 }

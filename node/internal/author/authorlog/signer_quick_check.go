@@ -114,7 +114,7 @@ func (signer *Signer) firstDifferingPeers(ctx context.Context, asked []peer.ID, 
 			}
 			answers <- quickResponse{p, other, any}
 			if other {
-				signer.deps.Witnesses.InvalidateOwnLog() // blocks until the current check has finished
+				signer.peerConflicts.Add(1) // the answer may come too late for the current check
 			}
 		}()
 	}

@@ -44,7 +44,7 @@ type Restoration struct {
 	signer *Signer
 	copies *CopyFinder
 
-	// holders are the peers that have reported the size of this node's log since the node started. Witnesses.Own.Mu
+	// holders are the peers that have reported the size of this node's log since the node started. Signer.appendMu
 	// guards this map and the next.
 	holders   map[peer.ID]bool
 	witnesses map[string]bool // names of the witnesses that have reported the log's size
@@ -89,7 +89,7 @@ func (r *Restoration) awaitPeers(ctx context.Context, met int, pause time.Durati
 }
 
 // confirmLogSize fetches the entries that a restored log lacks. It returns an error until enough peers or witnesses
-// have confirmed the size. The caller is about to sign and holds Own.Mu.
+// have confirmed the size. The caller is about to sign and holds appendMu.
 func (r *Restoration) confirmLogSize(ctx context.Context, opts checkOptions) error {
 	x := r.signer
 	if !x.deps.Me.Restored.Unsure() {
@@ -207,14 +207,13 @@ func (r *Restoration) findHolders(ctx context.Context) []peer.ID {
 	syncer, me := r.signer.deps.Syncer, r.signer.deps.Me.ID
 	search, cancel := context.WithTimeout(ctx, ownLogTimeout)
 	defer cancel()
-	var copies, holders, indexNodes []peer.ID
+	var copies, holders []peer.ID
 	var wg sync.WaitGroup
 	wg.Go(func() { syncer.LookUp(ctx, me) })
 	wg.Go(func() { copies = r.copies.LogProviders(search) })
-	wg.Go(func() { holders = slices.Collect(syncer.logHolders(me)(search)) })
-	wg.Go(func() { indexNodes = slices.Collect(syncer.indexNodes(search)) })
+	wg.Go(func() { holders = syncer.OwnLogHolders(search) })
 	wg.Wait()
-	all := slices.Concat(r.signer.ownLogPeers(), copies, holders, indexNodes)
+	all := slices.Concat(r.signer.ownLogPeers(), copies, holders)
 	slices.Sort(all)
 	return slices.Compact(all)
 }

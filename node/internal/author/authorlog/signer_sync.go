@@ -45,6 +45,13 @@ const (
 	knownPeerTimeout = 5 * time.Second
 )
 
+// fullCheck is the result of asking peers, the DHT and witnesses about this node's log.
+type fullCheck struct {
+	isComplete   bool   // the local copy lacked no entries
+	conflicts    uint64 // how many conflicts peers and witnesses had reported before the check
+	onlinePeriod int    // the Syncer.OnlinePeriod in which peers last answered
+}
+
 // checkOptions are the exceptions that a change of keys needs from the checks before signing.
 type checkOptions struct {
 	besideCopy     bool // sign although another node signs with the same key; the copy that changes the keys continues
@@ -73,11 +80,9 @@ func (signer *Signer) ensureReady(ctx context.Context, opts checkOptions) error 
 }
 
 // ensureLogComplete checks that this node has all of its own log and that no other node signs with its key. After a
-// start, an outage or InvalidateOwnLog, it asks peers, the DHT and witnesses. Otherwise it only waits briefly for the
-// first few peers. The caller holds appendMu.
+// start, an outage or a reported conflict, it asks peers, the DHT and witnesses. Otherwise it only waits briefly for
+// the first few peers. The caller holds appendMu.
 func (signer *Signer) ensureLogComplete(ctx context.Context, opts checkOptions) (err error) {
-	signer.deps.Witnesses.Own.Mu.Lock()
-	defer signer.deps.Witnesses.Own.Mu.Unlock()
 	defer func() {
 		signer.updateIdentity()
 		err = signer.Restoration.orReplaced(err)
@@ -98,9 +103,10 @@ func (signer *Signer) ensureLogComplete(ctx context.Context, opts checkOptions) 
 
 // updateOwnLog runs quickCheck if the last full check still holds, and otherwise a full check.
 func (signer *Signer) updateOwnLog(ctx context.Context, opts checkOptions) error {
-	own := &signer.deps.Witnesses.Own
-	mustAsk := signer.deps.Syncer.hasPeers() && signer.checkedIn != signer.deps.Syncer.onlinePeriod()
-	if own.Complete && !mustAsk && signer.checkKnownHead(opts) == nil {
+	last := &signer.lastCheck
+	conflicts := signer.peerConflicts.Load() + signer.deps.Witnesses.OwnLogConflicts()
+	mustAsk := signer.deps.Syncer.HasPeers() && last.onlinePeriod != signer.deps.Syncer.OnlinePeriod()
+	if last.isComplete && last.conflicts == conflicts && !mustAsk && signer.checkKnownHead(opts) == nil {
 		left, err := signer.checkSoleSigner(ctx, opts)
 		if err != nil {
 			return err
@@ -110,7 +116,7 @@ func (signer *Signer) updateOwnLog(ctx context.Context, opts checkOptions) error
 		}
 	}
 	err := signer.syncOwnLog(ctx, opts)
-	own.Complete = err == nil
+	last.isComplete, last.conflicts = err == nil, conflicts
 	return err
 }
 
@@ -127,7 +133,7 @@ func (signer *Signer) syncOwnLog(ctx context.Context, opts checkOptions) error {
 	signer.awaitKnownPeers(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() { signer.findCopies(ctx) })
-	period, hadPeers := signer.deps.Syncer.onlinePeriod(), signer.deps.Syncer.hasPeers()
+	period, hadPeers := signer.deps.Syncer.OnlinePeriod(), signer.deps.Syncer.HasPeers()
 	wg.Go(func() { signer.deps.Syncer.LookUp(ctx, signer.deps.Me.ID) })
 	answered, synced := signer.syncFromPeers(ctx)
 	wg.Wait()
@@ -135,7 +141,7 @@ func (signer *Signer) syncOwnLog(ctx context.Context, opts checkOptions) error {
 		return err
 	}
 	if hadPeers && answered { // after a suspend, dead connections still look open
-		signer.checkedIn = period
+		signer.lastCheck.onlinePeriod = period
 	}
 	if _, err := signer.checkSoleSigner(ctx, opts); err != nil {
 		return err

@@ -111,7 +111,7 @@ func (syncer *Syncer) process(ctx context.Context, c syncJob) {
 	if c.author == "" {
 		err = syncer.compare(ctx, from)
 	} else {
-		before := syncer.localSize(ctx, c.author)
+		before := syncer.LocalSize(ctx, c.author)
 		if head, herr := syncer.deps.Ledger.Head(c.author); herr != nil || head.Size < c.size || c.size == 0 {
 			err = syncer.fetchJob(ctx, c, from)
 		}
@@ -119,7 +119,7 @@ func (syncer *Syncer) process(ctx context.Context, c syncJob) {
 		if c.size > 0 {
 			syncer.Notices.OnLogStored(ctx, c.author)
 		}
-		if syncer.localSize(ctx, c.author) > before {
+		if syncer.LocalSize(ctx, c.author) > before {
 			c.tries = 0
 		}
 	}
@@ -138,15 +138,15 @@ func (syncer *Syncer) fetchJob(ctx context.Context, c syncJob, from peer.ID) err
 	if errdefs.IsNotFound(err) && c.gossip != nil {
 		err = syncer.appendGossip(ctx, c.gossip, from)
 	}
-	if c.tries == lookupAfterTries && !errors.Is(err, errdefs.ErrOverQuota) && syncer.localSize(ctx, c.author) < c.size {
+	if c.tries == lookupAfterTries && !errors.Is(err, errdefs.ErrOverQuota) && syncer.LocalSize(ctx, c.author) < c.size {
 		syncer.catchUpFromAll(ctx, c.author)
 	}
 	return err
 }
 
-// localSize returns how many entries of author's log are stored, including those of an unfinished download. It returns
+// LocalSize returns how many entries of author's log are stored, including those of an unfinished download. It returns
 // 0 on error.
-func (syncer *Syncer) localSize(ctx context.Context, author ledger.AuthorID) uint64 {
+func (syncer *Syncer) LocalSize(ctx context.Context, author ledger.AuthorID) uint64 {
 	size, _, err := syncer.deps.Ledger.Reached(ctx, author)
 	if err != nil {
 		return 0

@@ -84,7 +84,7 @@ func (syncer *Syncer) Require(ctx context.Context, author ledger.AuthorID) {
 		return
 	}
 	if !q.Partial() { // it has its peers' logs, but they may have left this one out
-		if (!syncer.hasLog(author) || syncer.isUnsaved(author)) && syncer.hasPeers() {
+		if (!syncer.hasLog(author) || syncer.isUnsaved(author)) && syncer.HasPeers() {
 			q.State.MarkRequested(author)
 			syncer.updateLog(ctx, author)
 		}
@@ -128,7 +128,7 @@ func (syncer *Syncer) RequireImage(ctx context.Context, text string) {
 		return
 	}
 	syncer.RequireTarget(ctx, t)
-	if t.Magnet != nil && syncer.hasPeers() && !syncer.knowsLink(ctx, t) {
+	if t.Magnet != nil && syncer.HasPeers() && !syncer.knowsLink(ctx, t) {
 		syncer.fetchLogsOfLink(ctx, t)
 	}
 }

@@ -143,7 +143,7 @@ func (syncer *Syncer) appendGossip(ctx context.Context, p *ledger.Proved, from p
 	if err != nil {
 		return err
 	}
-	if head.Size != p.Index+1 || syncer.localSize(ctx, p.Author()) != p.Index {
+	if head.Size != p.Index+1 || syncer.LocalSize(ctx, p.Author()) != p.Index {
 		return errCheckpointUnavailable
 	}
 	part := reconcile.Part{Size: head.Size, Leaves: [][]byte{p.Entry}, Checkpoint: p.Checkpoint}

@@ -33,15 +33,15 @@ const (
 func (syncer *Syncer) FetchFromHolders(ctx context.Context, author ledger.AuthorID, keys ...[]byte) {
 	id := fmt.Sprintf("%s %s", author, keys)
 	at, _ := syncer.holdersAsked.Get(id)
-	if len(keys) == 0 || author == syncer.deps.Me.ID || time.Since(at) < holdersTTL || !syncer.hasPeers() {
+	if len(keys) == 0 || author == syncer.deps.Me.ID || time.Since(at) < holdersTTL || !syncer.HasPeers() {
 		return
 	}
 	syncer.deps.Quotas.State.MarkRequested(author)
-	before := syncer.localSize(ctx, author)
+	before := syncer.LocalSize(ctx, author)
 	syncer.searchLog(ctx, author, func(ctx context.Context) iter.Seq[peer.ID] {
 		return syncer.liveProviders(ctx, peers.MaxProviders, keys...)
 	})
-	if syncer.localSize(ctx, author) > before {
+	if syncer.LocalSize(ctx, author) > before {
 		syncer.StartLookUp(author)(ctx) // the holder may lack a revocation
 	}
 	if ctx.Err() == nil {

@@ -133,7 +133,7 @@ func (syncer *Syncer) catchUpAfter(ctx context.Context, author ledger.AuthorID, 
 	case syncer.deps.Net == nil:
 	case st.Head.After(st.Log):
 		syncer.searchLog(ctx, author, syncer.logHolders(author))
-	case author == syncer.deps.Me.ID && syncer.usesDHT() && syncer.hasPeers() && !l.FoundLog():
+	case author == syncer.deps.Me.ID && syncer.usesDHT() && syncer.HasPeers() && !l.FoundLog():
 		// Custodians without the log learn of a head late, if its signer has left at once.
 		syncer.searchLog(ctx, author, syncer.logHolders(author), syncer.indexNodes)
 	}

@@ -36,19 +36,20 @@ func (o *outages) check(hasPeers bool) int {
 	return o.count
 }
 
-// onlinePeriod identifies the time since the latest outage.
-func (syncer *Syncer) onlinePeriod() int { return syncer.outages.check(syncer.hasPeers()) }
+// OnlinePeriod identifies the time since the latest outage, which is a suspend or a time without peers. It is never 0.
+func (syncer *Syncer) OnlinePeriod() int { return syncer.outages.check(syncer.HasPeers()) }
 
-func (syncer *Syncer) hasPeers() bool {
+// HasPeers reports whether any peer is connected.
+func (syncer *Syncer) HasPeers() bool {
 	return syncer.deps.Net != nil && len(syncer.deps.Net.Connected()) > 0
 }
 
 // OnDisconnect records the loss of the last peer, however soon the next one connects.
-func (syncer *Syncer) OnDisconnect(peer.ID) { syncer.onlinePeriod() }
+func (syncer *Syncer) OnDisconnect(peer.ID) { syncer.OnlinePeriod() }
 
 func (syncer *Syncer) watchOutages(ctx context.Context) {
 	for retry.Sleep(ctx, onlinePoll) {
-		syncer.onlinePeriod()
+		syncer.OnlinePeriod()
 	}
 }
 
@@ -57,10 +58,10 @@ func (syncer *Syncer) watchOutages(ctx context.Context) {
 func (syncer *Syncer) whileOnline(ctx context.Context, interval time.Duration, update func(context.Context)) {
 	var wait, next time.Duration
 	for period, wasPartial := 0, false; retry.Sleep(ctx, onlinePoll); {
-		if now, isPartial := syncer.onlinePeriod(), syncer.deps.Quotas.Partial(); now != period || isPartial != wasPartial {
+		if now, isPartial := syncer.OnlinePeriod(), syncer.deps.Quotas.Partial(); now != period || isPartial != wasPartial {
 			period, wasPartial, wait, next = now, isPartial, 0, settleTime
 		}
-		if wait -= onlinePoll; wait <= 0 && syncer.hasPeers() {
+		if wait -= onlinePoll; wait <= 0 && syncer.HasPeers() {
 			update(ctx)
 			wait, next = next, interval
 		}

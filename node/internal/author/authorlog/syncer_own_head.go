@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/ledger"
 )
 
 // This node gives the DHT a head of its own log only once a peer has the entries. Package notices says why.
@@ -58,7 +59,7 @@ func (syncer *Syncer) confirmCopiesLoop(ctx context.Context) {
 func (syncer *Syncer) confirmCopy(ctx context.Context, p peer.ID) {
 	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
 	defer cancel()
-	fetch, size := LogFetch{Syncer: syncer, Author: syncer.deps.Me.ID, From: p}, syncer.localSize(ctx, syncer.deps.Me.ID)
+	fetch, size := LogFetch{Syncer: syncer, Author: syncer.deps.Me.ID, From: p}, syncer.LocalSize(ctx, syncer.deps.Me.ID)
 	for try := 0; ctx.Err() == nil && !syncer.IsCopied(size); try++ {
 		head, err := fetch.requestHead(ctx)
 		if err == nil {
@@ -77,6 +78,13 @@ func (syncer *Syncer) offerOwnLoop(ctx context.Context) {
 	for awaitSignal(ctx, syncer.ownLogCopied) {
 		syncer.Notices.Offer(ctx, syncer.deps.Me.ID)
 		retry.Sleep(ctx, offerPause)
+	}
+}
+
+// OfferIfUrgent updates the DHT at once if p, a new entry of this node's log, is a revocation or a key change.
+func (syncer *Syncer) OfferIfUrgent(ctx context.Context, p *ledger.Proved) {
+	if isUrgent(p) {
+		syncer.offerOwn(ctx)
 	}
 }
 

@@ -133,7 +133,7 @@ func (x *fixture) gossip(t *testing.T, from peer.ID, p *ledger.Proved) {
 
 func (x *fixture) wantSize(t *testing.T, what string, a *nodetest.Author, want uint64) {
 	t.Helper()
-	if got := x.Syncer.localSize(t.Context(), a.ID); got != want {
+	if got := x.Syncer.LocalSize(t.Context(), a.ID); got != want {
 		t.Errorf("%s: %d entries are stored, want %d", what, got, want)
 	}
 }

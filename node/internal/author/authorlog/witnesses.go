@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -43,12 +44,12 @@ type WitnessesDeps struct {
 
 // Witnesses requests cosignatures from the witnesses in the policy, and serves peers' requests to cosign.
 type Witnesses struct {
-	deps           WitnessesDeps
-	log            *slog.Logger
-	Set            *WitnessSet
-	Own            OwnLog
-	recentSearches *recentSearches
-	connected      connectedWitnesses // wakes journal cosigning when a witness connects
+	deps            WitnessesDeps
+	log             *slog.Logger
+	Set             *WitnessSet
+	ownLogConflicts atomic.Uint64
+	recentSearches  *recentSearches
+	connected       connectedWitnesses // wakes journal cosigning when a witness connects
 }
 
 // NewWitnesses returns a client for the witnesses in the validator's policy, and lets them read this node's log.

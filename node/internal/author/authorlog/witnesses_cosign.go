@@ -136,7 +136,7 @@ func (witnesses *Witnesses) cosignHead(ctx context.Context) (done bool, err erro
 	n, failed := witness.Collect(ask, r.note.Encode(), witnesses.proveGrowth(witnesses.deps.Me.ID), r.pending(witnesses.Set.Clients), enough)
 	if errors.Is(failed, witness.ErrAhead) || errors.Is(failed, witness.ErrFork) || errors.Is(failed, witness.ErrInconsistent) {
 		witnesses.log.Warn("a witness has seen a longer log of this author than is here, or a different one: was it restored from a backup?", "err", failed)
-		witnesses.InvalidateOwnLog()
+		witnesses.ownLogConflicts.Add(1)
 	}
 	r.note = n
 	signed := n.Encode()

@@ -1,22 +1,25 @@
 package authorlog
 
-import (
-	"github.com/dockchains/dockchain/internal/iolock"
-)
-
-// OwnLog records whether this node is known to have all entries of its own log.
-type OwnLog struct {
-	Mu       iolock.Lock
-	Complete bool // peers and witnesses were asked, and the local copy of this node's log lacks no entries
-}
+import "context"
 
 // Wake makes the background loop ask the witnesses to cosign this node's log now.
 func (witnesses *Witnesses) Wake() { wake(witnesses.Set.grown) }
 
-// InvalidateOwnLog makes the next append to this node's log first ask peers and witnesses whether the local copy lacks
-// entries.
-func (witnesses *Witnesses) InvalidateOwnLog() {
-	witnesses.Own.Mu.Lock()
-	defer witnesses.Own.Mu.Unlock()
-	witnesses.Own.Complete = false
+// OwnLogConflicts returns how often a witness has reported a longer or different version of this node's log. When the
+// number changes, the local copy must be checked before the next append.
+func (witnesses *Witnesses) OwnLogConflicts() uint64 { return witnesses.ownLogConflicts.Load() }
+
+// ExposeOwnLog stops withholding this node's still empty log from peers, and gossips its head.
+func (witnesses *Witnesses) ExposeOwnLog(ctx context.Context) error {
+	head, err := witnesses.deps.Ledger.Head(witnesses.deps.Me.ID)
+	if err != nil || !witnesses.deps.Catalog.isWithheld(head) {
+		return err
+	}
+	if err := witnesses.deps.Catalog.ExposeLog(); err != nil {
+		return err
+	}
+	if witnesses.deps.Net != nil {
+		witnesses.gossipLast(ctx, head)
+	}
+	return nil
 }

@@ -55,7 +55,7 @@ type CollectorDeps struct {
 	PinState      *PinState
 	Fetches       *Fetches
 	Pinner        *Pinner
-	Donor         *Donor
+	Donor         donatedSpace
 }
 
 // imageRecords is the part of [store.Store] that records local images and their torrents.

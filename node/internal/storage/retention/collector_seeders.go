@@ -61,7 +61,7 @@ func (gc *Collector) countUnpinned(ctx context.Context) {
 		}
 		c, known := gc.deps.PinState.counts.Get(ih)
 		if !known || gc.deps.Clock.Now().Sub(c.At) > gc.deps.PinState.Cfg.CheckEvery {
-			gc.deps.Pinner.CountHolders(ctx, ih, v.root)
+			gc.deps.Pinner.countHolders(ctx, ih, v.root)
 		}
 	}
 }

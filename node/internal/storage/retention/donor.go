@@ -4,15 +4,27 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
+
+// DonorConfig configures a [Donor].
+type DonorConfig struct {
+	Capacity int64         // the donated space in bytes; 0 donates none
+	Interval time.Duration // the pause between two passes over the shared images
+}
 
 // DonorDeps are the dependencies of [Donor].
 type DonorDeps struct {
@@ -23,15 +35,14 @@ type DonorDeps struct {
 	Net       peers.Network // the peer-to-peer network; nil if the node is offline
 	Pause     peers.Pause
 	Transfers interface{ IsBusy(fetches int) bool }
-	Validator validator
+	Validator donorValidator
 	Catalog   authorTrust
-	Shares    shareIndex
-	Seeder    imageRemover
+	Shares    donorShares
+	Seeder    donorSeeder
 	Inventory *images.Inventory
-	Approver  releaseChecker
-	PinState  *PinState
-	Pinner    *Pinner
-	Pulls     pullService
+	Approver  donorApprover
+	Pinner    donorPinner
+	Pulls     donorPulls
 }
 
 // A sharedImageLister lists the images of other registries that authors share with peers, each with up to maxAuthors
@@ -45,9 +56,43 @@ type authorTrust interface {
 	Trusts(ledger.AuthorID) (bool, error)
 }
 
+// A donorValidator reports whether an image has an accepted release.
+type donorValidator interface {
+	MayServe(context.Context, metainfo.Infohash) bool
+}
+
+// A donorShares finds the authors who share an image.
+type donorShares interface {
+	Of(image string) (sharers []authorlog.Sharer, more int, err error)
+}
+
+// A donorSeeder stops seeding images, and knows those that the user removed.
+type donorSeeder interface {
+	Unregister(context.Context, metainfo.Infohash) error
+	IsRemoved(infohash string) bool
+}
+
+// A donorApprover applies the user's trust rules.
+type donorApprover interface {
+	CheckRelease(target string) images.Approve
+}
+
+// A donorPinner knows which images the user keeps, and counts holders. The Pinner of package retention implements it.
+type donorPinner interface {
+	Keeps(ih metainfo.Infohash, root digest.Digest) bool
+	FindHolders(ctx context.Context, ih metainfo.Infohash, root digest.Digest) []peer.ID
+	LastCount(metainfo.Infohash) (others int, at time.Time)
+}
+
+// A donorPulls downloads images.
+type donorPulls interface {
+	Fetch(context.Context, images.FetchRequest, pull.Options) (images.Fetched, error)
+}
+
 // Donor fills donated disk space (--share-room) with shared images of other registries that few nodes hold. It fetches
 // them one at a time, while the node is idle.
 type Donor struct {
+	cfg       DonorConfig
 	deps      DonorDeps
 	log       *slog.Logger
 	mu        sync.Mutex
@@ -55,8 +100,8 @@ type Donor struct {
 }
 
 // NewDonor returns a Donor. It loads the list of images already stored in donated disk space from deps.Records.
-func NewDonor(deps DonorDeps, log *slog.Logger) (*Donor, error) {
-	d := &Donor{deps: deps, log: log, donations: map[metainfo.Infohash]donation{}}
+func NewDonor(cfg DonorConfig, deps DonorDeps, log *slog.Logger) (*Donor, error) {
+	d := &Donor{cfg: cfg, deps: deps, log: log, donations: map[metainfo.Infohash]donation{}}
 	return d, d.load()
 }
 
@@ -65,11 +110,9 @@ func NewDonor(deps DonorDeps, log *slog.Logger) (*Donor, error) {
 func (d *Donor) Run(ctx context.Context) {
 	for {
 		d.prune(ctx)
-		if d.capacity() <= 0 || !d.awaitRound(ctx) {
+		if d.cfg.Capacity <= 0 || !d.awaitRound(ctx) {
 			return
 		}
 		d.fill(ctx)
 	}
 }
-
-func (d *Donor) capacity() int64 { return d.deps.PinState.Cfg.ShareRoom }

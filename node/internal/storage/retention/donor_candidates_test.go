@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-const room = 800
+const donatedBytes = 800
 
 func of(n byte, size int64, holders int) candidate {
 	return candidate{infohash: metainfo.Infohash{n}, size: size, holders: holders, orderKey: []byte{n}}
@@ -31,11 +31,11 @@ func TestChooseRarest(t *testing.T) {
 		c.trusted = []ledger.AuthorID{ledger.AuthorID(fmt.Sprint("friend ", n))}
 		all = append(all, c)
 	}
-	chosen, as := chooseCandidates(all, []donation{{Size: 100}}, room)
+	chosen, as := chooseCandidates(all, []donation{{Size: 100}}, donatedBytes)
 	if got := names(chosen); !slices.Equal(got, []byte{1, 4, 0}) || len(as) != 3 || len(as[0].Sponsors) != 1 || as[0].Subnets != nil {
 		t.Errorf("chosen %v as %+v", got, as)
 	}
-	chosen, _ = chooseCandidates(all, []donation{{Size: 300, Sponsors: []ledger.AuthorID{"friend 1"}}}, room)
+	chosen, _ = chooseCandidates(all, []donation{{Size: 300, Sponsors: []ledger.AuthorID{"friend 1"}}}, donatedBytes)
 	if got := names(chosen); !slices.Equal(got, []byte{4, 0}) {
 		t.Errorf("beside much of one friend: %v", got)
 	}
@@ -47,7 +47,7 @@ func TestChooseLimitsFakeAuthors(t *testing.T) {
 	for _, tt := range []struct {
 		from []string
 		most int64
-	}{{nil, 0}, {[]string{"192.0.2.0/24"}, 0}, {[]string{"192.0.2.0/24", "198.51.100.0/24"}, room / untrustedQuotaDivisor}} {
+	}{{nil, 0}, {[]string{"192.0.2.0/24"}, 0}, {[]string{"192.0.2.0/24", "198.51.100.0/24"}, donatedBytes / untrustedQuotaDivisor}} {
 		var all []candidate
 		for n := range 250 {
 			c := of(byte(n), 10, 1)
@@ -57,7 +57,7 @@ func TestChooseLimitsFakeAuthors(t *testing.T) {
 			c.subnets = tt.from
 			all = append(all, c)
 		}
-		chosen, as := chooseCandidates(all, nil, room)
+		chosen, as := chooseCandidates(all, nil, donatedBytes)
 		got := int64(0)
 		for _, r := range as {
 			got += r.Size

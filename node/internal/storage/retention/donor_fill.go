@@ -35,7 +35,7 @@ const (
 
 // awaitRound sleeps until the Donor should next look for images to store. It returns false if ctx ends first.
 func (d *Donor) awaitRound(ctx context.Context) bool {
-	return retry.Sleep(ctx, d.deps.PinState.Cfg.CheckEvery)
+	return retry.Sleep(ctx, d.cfg.Interval)
 }
 
 // prune removes images from donated disk space if they are revoked, are rejected by the user's rules, or no longer
@@ -43,8 +43,8 @@ func (d *Donor) awaitRound(ctx context.Context) bool {
 func (d *Donor) prune(ctx context.Context) {
 	held := d.all()
 	order := slices.SortedFunc(maps.Keys(held), func(a, b metainfo.Infohash) int {
-		i, _ := d.deps.PinState.otherHolders(a)
-		j, _ := d.deps.PinState.otherHolders(b)
+		i, _ := d.deps.Pinner.LastCount(a)
+		j, _ := d.deps.Pinner.LastCount(b)
 		return cmp.Or(cmp.Compare(j, i), cmp.Compare(a.String(), b.String()))
 	})
 	_, used := d.Usage()
@@ -53,7 +53,7 @@ func (d *Donor) prune(ctx context.Context) {
 			return
 		}
 		_, here := d.deps.Inventory.Complete(ih)
-		if here && used <= d.capacity() && d.deps.Validator.MayServe(ctx, ih) && d.isAllowed(ctx, ih) {
+		if here && used <= d.cfg.Capacity && d.deps.Validator.MayServe(ctx, ih) && d.isAllowed(ctx, ih) {
 			continue
 		}
 		if ctx.Err() != nil {
@@ -69,7 +69,7 @@ func (d *Donor) prune(ctx context.Context) {
 // pinned it.
 func (d *Donor) drop(ctx context.Context, ih metainfo.Infohash) bool {
 	img, ok := d.deps.Inventory.Get(ih)
-	if ok && !d.deps.PinState.IsPinned(img.Record.Root.Digest) && !d.deps.PinState.isKept(ih.String()) {
+	if ok && !d.deps.Pinner.Keeps(ih, img.Record.Root.Digest) {
 		if err := d.deps.Seeder.Unregister(ctx, ih); err != nil {
 			d.log.Warn("cannot remove an image from donated space", "infohash", ih, "err", err)
 			return false
@@ -93,7 +93,7 @@ func (d *Donor) isAllowed(ctx context.Context, ih metainfo.Infohash) bool {
 // fill downloads up to fetchesPerRound images that few nodes have into the disk space that the user donates.
 func (d *Donor) fill(ctx context.Context) {
 	held, wanted := d.all(), d.candidates(ctx)
-	chosen, as := chooseCandidates(wanted, slices.Collect(maps.Values(held)), d.capacity())
+	chosen, as := chooseCandidates(wanted, slices.Collect(maps.Values(held)), d.cfg.Capacity)
 	if len(chosen) == 0 {
 		d.evictReplicated(ctx, held, wanted)
 	}
@@ -110,22 +110,22 @@ func (d *Donor) fill(ctx context.Context) {
 	}
 }
 
-// evictReplicated removes from donated space one image in held that enough other nodes have, if that makes room for a
+// evictReplicated removes from donated space one image in held that enough other nodes have, if that frees space for a
 // rarer image in wanted. The Donor's next pass fetches the rarer image.
 func (d *Donor) evictReplicated(ctx context.Context, held map[metainfo.Infohash]donation, wanted []candidate) {
 	oldest := slices.SortedFunc(maps.Keys(held), func(a, b metainfo.Infohash) int {
-		i, _ := d.deps.PinState.counts.Get(a)
-		j, _ := d.deps.PinState.counts.Get(b)
-		return cmp.Or(i.At.Compare(j.At), cmp.Compare(a.String(), b.String()))
+		_, i := d.deps.Pinner.LastCount(a)
+		_, j := d.deps.Pinner.LastCount(b)
+		return cmp.Or(i.Compare(j), cmp.Compare(a.String(), b.String()))
 	})
 	for _, ih := range oldest[:min(len(oldest), recountsPerRound)] {
 		without := maps.Clone(held)
 		delete(without, ih)
-		if chosen, _ := chooseCandidates(wanted, slices.Collect(maps.Values(without)), d.capacity()); len(chosen) == 0 {
+		if chosen, _ := chooseCandidates(wanted, slices.Collect(maps.Values(without)), d.cfg.Capacity); len(chosen) == 0 {
 			continue
 		}
 		hold, here := d.deps.Inventory.Complete(ih)
-		if !here || len(d.deps.Pinner.CountHolders(ctx, ih, hold.Record.Root.Digest).Peers) < enoughHolders ||
+		if !here || len(d.deps.Pinner.FindHolders(ctx, ih, hold.Record.Root.Digest)) < enoughHolders ||
 			ctx.Err() != nil {
 			continue
 		}
@@ -195,13 +195,13 @@ func (d *Donor) describe(ctx context.Context, c *candidate) bool {
 		}
 	}
 	c.size = sharers[0].Size
-	if len(c.trusted) == 0 && len(c.untrusted) < minSponsors || c.size > d.capacity() {
+	if len(c.trusted) == 0 && len(c.untrusted) < minSponsors || c.size > d.cfg.Capacity {
 		return false
 	}
-	n := d.deps.Pinner.CountHolders(ctx, c.infohash, sharers[0].Image.Digest)
-	c.holders = len(n.Peers)
+	holders := d.deps.Pinner.FindHolders(ctx, c.infohash, sharers[0].Image.Digest)
+	c.holders = len(holders)
 	for _, p := range d.deps.Net.PeerInfos() {
-		if !slices.Contains(n.Peers, p.ID) {
+		if !slices.Contains(holders, p.ID) {
 			continue
 		}
 		for _, addr := range p.Status.Addrs {

@@ -84,7 +84,7 @@ func TestEvictionOrder(t *testing.T) {
 					img := n.images[i]
 					img.holders = s.holders
 					s.is(n, img)
-					n.pinner.CountHolders(t.Context(), img.infohash, img.Digest)
+					n.pinner.countHolders(t.Context(), img.infohash, img.Digest)
 					n.inventory.Use(img.infohash, time.Now().Add(-s.idle))
 				}
 				to := int64(imageSize * 3 / 2)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
@@ -160,7 +159,7 @@ func (f *Fetches) finishAttempt(e *fetchEntry, got images.Fetched, err error, st
 	case stopped: // the node is stopping
 	case f.isTransient(err):
 		e.State = Waiting
-		e.Why, e.Code = explain(err)
+		e.Why, e.Code = errdefs.Summarize(err)
 		e.backoff = retry.Backoff{Min: minFetchBackoff, Max: maxFetchBackoff}.Next(e.backoff)
 		if isNoSpace(err) {
 			e.backoff = min(e.backoff, maxNoSpaceBackoff)
@@ -177,7 +176,7 @@ func (f *Fetches) finishAttempt(e *fetchEntry, got images.Fetched, err error, st
 
 func (f *Fetches) fail(e *fetchEntry, err error) {
 	e.State, e.Ended = Failed, f.deps.Clock.Now().UTC()
-	e.Why, e.Code = explain(err)
+	e.Why, e.Code = errdefs.Summarize(err)
 	var rejected *errdefs.RejectedError
 	if errors.As(err, &rejected) {
 		e.Verdict = &rejected.Verdict
@@ -214,14 +213,4 @@ const maxNoSpaceBackoff = time.Minute
 
 func isNoSpace(err error) bool {
 	return errors.Is(err, errdefs.ErrNoSpace) || errors.Is(err, errdefs.ErrStorageQuota)
-}
-
-// explain returns the truncated message and the API code of err.
-func explain(err error) (why, code string) {
-	code = "internal"
-	if p, ok := errdefs.Lookup(err); ok && p.Code != "" {
-		code = p.Code
-	}
-	why = err.Error()
-	return strings.ToValidUTF8(why[:min(len(why), maxErrorText)], ""), code
 }

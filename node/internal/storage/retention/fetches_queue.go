@@ -19,8 +19,7 @@ const (
 	maxEnded = 100
 	endedTTL = 24 * time.Hour
 	// maxTarget limits the bytes in a requested image name or magnet link. Magnet links can contain many addresses.
-	maxTarget    = 16 << 10
-	maxErrorText = 1000
+	maxTarget = 16 << 10
 )
 
 // States of a Record.
@@ -184,7 +183,7 @@ func (f *Fetches) recordOf(e *fetchEntry) Record {
 	}
 	if err != nil {
 		r.State, r.Rate, r.Peers = Waiting, 0, 0
-		r.Why, r.Code = explain(err)
+		r.Why, r.Code = errdefs.Summarize(err)
 	}
 	return r
 }

@@ -215,7 +215,7 @@ func (l *Loads) prepare(ctx context.Context, by Loader, key string) (job LoadJob
 // Docker. The load is retried later, because missing signatures may still arrive.
 func (l *Loads) refuse(key string, d digest.Digest, why error) {
 	s := loadFailure{Digest: d, State: LoadRefused, Backoff: minLoadBackoff}
-	s.Reason, _ = explain(why)
+	s.Reason, _ = errdefs.Summarize(why)
 	if isThirdPartyKey(key) {
 		s.Backoff = l.deps.PinState.Cfg.FollowEvery // each retry queries the registry for signatures
 	}
@@ -276,7 +276,7 @@ func (l *Loads) ReportLoad(_ context.Context, r LoadReport) error {
 		return nil
 	}
 	l.job, l.lastProbe = nil, job.assigned
-	why := strings.ToValidUTF8(r.Why[:min(len(r.Why), maxErrorText)], "")
+	why := strings.ToValidUTF8(r.Why[:min(len(r.Why), errdefs.MaxSummary)], "")
 	switch r.State {
 	case LoadNoEngine:
 		l.problem = &LoadProblem{Why: why, Fix: r.Fix}

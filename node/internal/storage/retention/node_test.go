@@ -123,18 +123,25 @@ func (n *testNode) restart(cfg StorageConfig) {
 		Puller: mir, Tags: mir, Pulls: n.fetcher, PinState: state, Loads: n.loads,
 	}, log)
 	n.check(err)
-	n.donor, err = NewDonor(DonorDeps{
-		Store: db, Records: &n.records, Blobs: n.blobs, Net: net, Pause: n.paused.Load, Transfers: registry,
-		Validator: policy, Approver: policy, Catalog: cat, Shares: cat, Seeder: seeder, Inventory: n.inventory,
-		Pulls: n.fetcher, PinState: state, Pinner: n.pinner,
-	}, log)
-	n.check(err)
+	n.openDonor()
 	n.gc = NewCollector(CollectorDeps{
 		Me: me, Store: db, Documents: db, Publisher: db, Upstream: &n.upstream, Blobs: n.blobs, Layers: layers,
 		LocalRegistry: registry, Clients: registry, Validator: policy, Catalog: cat, Shares: cat, Seeder: seeder,
 		Inventory: n.inventory, Pulled: mir, Puller: mir, Sharer: mir, Reads: transfers.NewReadLog(time.Now),
 		PinState: state, Fetches: n.fetches, Pinner: n.pinner, Donor: n.donor, Cache: cached,
 	}, log)
+}
+
+// openDonor replaces the Donor by one that reads the saved records.
+func (n *testNode) openDonor() {
+	cfg, cat, policy := n.pinner.deps.PinState.Cfg, fakeCatalog{n: n}, fakePolicy{n}
+	var err error
+	n.donor, err = NewDonor(DonorConfig{Capacity: cfg.ShareRoom, Interval: cfg.CheckEvery}, DonorDeps{
+		Store: fakeStore{n}, Records: &n.records, Blobs: n.blobs, Net: fakeNet{n: n}, Pause: n.paused.Load,
+		Transfers: fakeRegistry{n}, Validator: policy, Approver: policy, Catalog: cat, Shares: cat,
+		Seeder: fakeSeeder{n: n}, Inventory: n.inventory, Pulls: n.fetcher, Pinner: n.pinner,
+	}, n.pinner.log)
+	n.check(err)
 }
 
 func (fakeSeeder) Origins(context.Context, string, digest.Digest) []access.Origin {
@@ -302,7 +309,10 @@ func plain(*testNode, *fakeImage)          {}
 func pinned(n *testNode, img *fakeImage)   { n.pin(PinRequest{Target: img.name}) }
 func followed(n *testNode, img *fakeImage) { n.pin(PinRequest{Target: img.name, Follow: true}) }
 func donated(n *testNode, img *fakeImage) {
-	n.check(n.donor.save(img.infohash, donation{Size: img.Size}))
+	record := fmt.Appendf(nil, `{"size":%d}`, img.Size)
+	n.check(n.records.Update(func(tx kv.Txn) error { return tx.Set("spare/"+img.Infohash, record) }))
+	n.openDonor()
+	n.gc.deps.Donor = n.donor
 }
 func shared(_ *testNode, img *fakeImage)      { img.shared = true }
 func pushed(_ *testNode, img *fakeImage)      { img.pushed = true }

@@ -188,7 +188,7 @@ func (pn *Pinner) recordCheck(key string, checked time.Time, failed error) error
 			return
 		}
 		f.Asked = pn.deps.Clock.Now().UTC()
-		f.Failed, _ = explain(failed)
+		f.Failed, _ = errdefs.Summarize(failed)
 		if limit, ok := errors.AsType[*upstream.RateError](failed); ok {
 			f.RetryAfter = limit.Until.Sub(f.Asked)
 		}

@@ -62,9 +62,21 @@ func (pn *Pinner) isUnderReplicated(rec pinRecord) bool {
 	return known && holders < pn.deps.PinState.Cfg.KeepSeeders
 }
 
-// CountHolders asks connected peers and the DHT's providers whether they have an image, and caches the count. Answers
+// LastCount returns how many other nodes had an image when they were last counted, and when that was. Both are zero if
+// there was no count.
+func (pn *Pinner) LastCount(ih metainfo.Infohash) (others int, at time.Time) {
+	n, _ := pn.deps.PinState.counts.Get(ih)
+	return n.others, n.At
+}
+
+// FindHolders counts the other nodes that claim to have an image, and returns them.
+func (pn *Pinner) FindHolders(ctx context.Context, ih metainfo.Infohash, root digest.Digest) []peer.ID {
+	return pn.countHolders(ctx, ih, root).Peers
+}
+
+// countHolders asks connected peers and the DHT's providers whether they have an image, and caches the count. Answers
 // are not verified, so each lying peer can raise the count by one.
-func (pn *Pinner) CountHolders(ctx context.Context, ih metainfo.Infohash, root digest.Digest) holderCount {
+func (pn *Pinner) countHolders(ctx context.Context, ih metainfo.Infohash, root digest.Digest) holderCount {
 	ctx, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
 	var mu sync.Mutex
@@ -116,7 +128,7 @@ func holderOrderKey(ih metainfo.Infohash, p peer.ID) [sha256.Size]byte {
 // checkHolders counts the nodes that have r, and asks peers to store copies if there are too few. It is a check.
 func (pn *Pinner) checkHolders(ctx context.Context, r release, tries *int) time.Duration {
 	cfg, ih := pn.deps.PinState.Cfg, r.infohash
-	n := pn.CountHolders(ctx, ih, r.digest)
+	n := pn.countHolders(ctx, ih, r.digest)
 	hold, whole := pn.deps.Inventory.Complete(ih)
 	if cfg.KeepSeeders <= 0 || !whole || ctx.Err() != nil {
 		return cfg.CheckEvery

@@ -143,3 +143,8 @@ func (pn *Pinner) OnEntries(entries []*ledger.Entry) {
 		pn.deps.PinState.Pins.wake()
 	}
 }
+
+// Keeps reports whether an image is pinned or otherwise in the wanted set.
+func (pn *Pinner) Keeps(ih metainfo.Infohash, root digest.Digest) bool {
+	return pn.deps.PinState.IsPinned(root) || pn.deps.PinState.isKept(ih.String())
+}

@@ -29,12 +29,17 @@ const (
 // PreheaterDeps are the dependencies of [Preheater].
 type PreheaterDeps struct {
 	Net   peers.Network // the peer-to-peer network; nil if the node is offline
-	Site  site
-	Pulls pullService
+	Site  siteMembers
+	Pulls preheatPulls
 }
 
-// site is the part of [site.Site] that a Preheater uses.
-type site interface {
+// A preheatPulls downloads images.
+type preheatPulls interface {
+	Fetch(context.Context, images.FetchRequest, pull.Options) (images.Fetched, error)
+}
+
+// siteMembers is the part of [mirror.Site] that a Preheater uses.
+type siteMembers interface {
 	HasSecret() bool
 	AcceptsPreheats() bool
 	IsMember(peer.ID) bool
@@ -100,7 +105,7 @@ func (h *Preheater) HandlePreheat(_ context.Context, from peer.ID, req []byte) (
 	}
 	if !h.deps.Site.AcceptsPreheats() {
 		return peers.Encode(preheatResponse{
-			State: Failed,
+			State: stateFailed,
 			Code:  "refused",
 			Why:   "it fetches nothing for others (--accept-preheat=false)",
 		}), nil
@@ -123,13 +128,13 @@ func (h *Preheater) startOrPoll(by string, q preheatQuery) preheatResponse {
 		if a != nil {
 			h.removeWaiter(key, a)
 		}
-		return preheatResponse{State: Failed, Why: "stopped"}
+		return preheatResponse{State: stateFailed, Why: "stopped"}
 	}
 	if a == nil {
 		task, leave, err := h.tasks.Join(what, func() *preheatTask { return &preheatTask{began: time.Now()} },
 			func(ctx context.Context, t *transfers.Task[*preheatTask]) error { return h.fetch(ctx, q, t.Value) })
 		if errors.Is(err, transfers.ErrBusy) {
-			return preheatResponse{State: Waiting}
+			return preheatResponse{State: stateWaiting}
 		}
 		if err != nil {
 			return failedPreheat(err)
@@ -156,8 +161,8 @@ func (h *Preheater) removeWaiter(key string, a *preheatWaiter) {
 }
 
 func failedPreheat(err error) preheatResponse {
-	a := preheatResponse{State: Failed}
-	a.Why, a.Code = explain(err)
+	a := preheatResponse{State: stateFailed}
+	a.Why, a.Code = errdefs.Summarize(err)
 	return a
 }
 
@@ -203,16 +208,16 @@ func (pt *preheatTask) response(t *transfers.Task[*preheatTask]) preheatResponse
 	defer pt.mu.Unlock()
 	switch {
 	case !t.IsDone() && !pt.running:
-		return preheatResponse{State: Waiting}
+		return preheatResponse{State: stateWaiting}
 	case !t.IsDone():
-		return preheatResponse{State: Running, Done: pt.done, Total: pt.total}
+		return preheatResponse{State: stateRunning, Done: pt.done, Total: pt.total}
 	case transfers.IsStopping(t.Err):
-		return preheatResponse{State: Waiting} // the requester retries after this node restarts
+		return preheatResponse{State: stateWaiting} // the requester retries after this node restarts
 	case t.Err != nil:
 		return failedPreheat(t.Err)
 	}
 	return preheatResponse{
-		State:  Done,
+		State:  stateDone,
 		Done:   pt.result.Size,
 		Total:  pt.result.Size,
 		Digest: pt.result.Digest,

@@ -205,7 +205,7 @@ func (m *memberPreheat) poll(ctx context.Context) error {
 			item += " " + p.Image
 		}
 		m.report(transfers.Progress{Step: "fetch", Item: item, Done: a.Done, Total: a.Total})
-		if a.State != Done && a.State != Failed {
+		if a.State != stateDone && a.State != stateFailed {
 			i++
 			continue
 		}
@@ -229,7 +229,7 @@ func (m *memberPreheat) stop(ctx context.Context) {
 
 func (m *memberPreheat) fail(code, why string) {
 	for _, p := range m.pending {
-		p.State, p.Code, p.Why = Failed, code, why
+		p.State, p.Code, p.Why = stateFailed, code, why
 	}
 }
 

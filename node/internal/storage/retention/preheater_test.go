@@ -126,7 +126,7 @@ func TestPreheatManyImages(t *testing.T) {
 		expectError(t, err, nil)
 		expect(t, "fetches", len(n.fetcher.attempts()), 2*len(req.Images))
 		for _, r := range results {
-			expect(t, r.Name+" "+r.Image, r.State, Done)
+			expect(t, r.Name+" "+r.Image, r.State, stateDone)
 		}
 	})
 }

@@ -18,6 +18,16 @@ const (
 	MaxPreheatResponse = 16 << 10
 	// maxPreheatText limits each string in a preheat response, in bytes.
 	maxPreheatText = 1000
+	// maxImageName limits the bytes in a requested reference or magnet link. Magnet links can contain many addresses.
+	maxImageName = 16 << 10
+)
+
+// States of a preheatResponse.
+const (
+	stateWaiting = "waiting"
+	stateRunning = "running"
+	stateDone    = "done"
+	stateFailed  = "failed"
 )
 
 // preheatQuery asks a peer to prefetch an image and report its progress. The first query with a given ID starts the
@@ -44,7 +54,7 @@ func decodePreheatQuery(b []byte) (q preheatQuery, err error) {
 	if err := json.Unmarshal(b, &q); err != nil {
 		return q, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if q.ID == "" || len(q.ID) > 64 || q.Image == "" || len(q.Image) > maxTarget || len(q.Platform) > 100 {
+	if q.ID == "" || len(q.ID) > 64 || q.Image == "" || len(q.Image) > maxImageName || len(q.Platform) > 100 {
 		return q, fmt.Errorf("%w: nothing to fetch", errdefs.ErrMalformed)
 	}
 	return q, nil
@@ -54,7 +64,7 @@ func decodePreheatResponse(b []byte) (a preheatResponse, err error) {
 	if err := json.Unmarshal(b, &a); err != nil {
 		return a, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if !slices.Contains([]string{Waiting, Running, Done, Failed}, a.State) || a.Done < 0 || a.Total < 0 ||
+	if !slices.Contains([]string{stateWaiting, stateRunning, stateDone, stateFailed}, a.State) || a.Done < 0 || a.Total < 0 ||
 		!(a.Took >= 0) ||
 		a.Digest != "" && image.CheckDigest(digest.Digest(a.Digest)) != nil {
 		return a, fmt.Errorf("%w: invalid preheat response", errdefs.ErrMalformed)

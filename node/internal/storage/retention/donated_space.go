@@ -5,16 +5,24 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
+
+// donatedSpace lists the images that the node keeps only for others. The Donor of package donation implements it.
+type donatedSpace interface {
+	Has(metainfo.Infohash) bool
+	Forget(metainfo.Infohash)
+	Usage() (count int, bytes int64)
+}
 
 // UserPulls downloads images that a user asked for. They no longer count as donated space, which is evicted first.
 type UserPulls struct {
 	pullService
-	donor *Donor
+	donor donatedSpace
 }
 
 // NewUserPulls returns a UserPulls that downloads through pulls.
-func NewUserPulls(pulls pullService, donor *Donor) UserPulls { return UserPulls{pulls, donor} }
+func NewUserPulls(pulls pullService, donor donatedSpace) UserPulls { return UserPulls{pulls, donor} }
 
 // Fetch is [pull.Service.Fetch]. It sets opts.OnFetched.
 func (p UserPulls) Fetch(ctx context.Context, req images.FetchRequest, opts pull.Options) (images.Fetched, error) {

@@ -8,6 +8,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/internal/author/notices"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
@@ -42,7 +43,7 @@ type fixture struct {
 	CopyFinder *CopyFinder
 	Syncer     *Syncer
 	Witnesses  *Witnesses
-	Signer     *Signer
+	Signer     *signing.Signer
 }
 
 // open builds the services on stores.
@@ -158,7 +159,7 @@ func open(t testing.TB, stores *nodetest.Stores, cfg fixtureConfig) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Signer = NewSigner(SignerDeps{
+	s.Signer = signing.New(signing.Deps{
 		Me:         s.Me,
 		Store:      s.Store,
 		Ledger:     s.Ledger,

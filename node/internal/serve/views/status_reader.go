@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
-	"github.com/dockchains/dockchain/node/internal/cache/site"
-	"github.com/dockchains/dockchain/node/internal/cache/tags"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/images"
@@ -31,7 +31,7 @@ type StatusReaderDeps struct {
 	Quotas     *authorlog.Quotas
 	Reader     *authorlog.Reader
 	CopyFinder *authorlog.CopyFinder
-	Signer     *authorlog.Signer
+	Signer     *signing.Signer
 	Seeder     *images.Seeder
 	Site       *site.Site
 	Tags       *tags.Resolver

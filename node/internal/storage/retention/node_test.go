@@ -30,6 +30,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
+	"github.com/dockchains/dockchain/node/internal/storage/donation"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
@@ -68,7 +69,7 @@ type testNode struct {
 	fetches *Fetches
 	loads   *Loads
 	pinner  *Pinner
-	donor   *Donor
+	donor   *donation.Donor
 	gc      *Collector
 }
 
@@ -136,7 +137,7 @@ func (n *testNode) restart(cfg StorageConfig) {
 func (n *testNode) openDonor() {
 	cfg, cat, policy := n.pinner.deps.PinState.Cfg, fakeCatalog{n: n}, fakePolicy{n}
 	var err error
-	n.donor, err = NewDonor(DonorConfig{Capacity: cfg.ShareRoom, Interval: cfg.CheckEvery}, DonorDeps{
+	n.donor, err = donation.New(donation.Config{Capacity: cfg.ShareRoom, Interval: cfg.CheckEvery}, donation.Deps{
 		Store: fakeStore{n}, Records: &n.records, Blobs: n.blobs, Net: fakeNet{n: n}, Pause: n.paused.Load,
 		Transfers: fakeRegistry{n}, Validator: policy, Approver: policy, Catalog: cat, Shares: cat,
 		Seeder: fakeSeeder{n: n}, Inventory: n.inventory, Pulls: n.fetcher, Pinner: n.pinner,

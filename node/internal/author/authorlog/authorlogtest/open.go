@@ -8,6 +8,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
@@ -39,7 +40,7 @@ type Logs struct {
 	CopyFinder *authorlog.CopyFinder
 	Syncer     *authorlog.Syncer
 	Witnesses  *authorlog.Witnesses
-	Signer     *authorlog.Signer
+	Signer     *signing.Signer
 }
 
 // Open builds the services on stores.
@@ -155,7 +156,7 @@ func Open(t testing.TB, stores *nodetest.Stores, cfg Config) *Logs {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Signer = authorlog.NewSigner(authorlog.SignerDeps{
+	s.Signer = signing.New(signing.Deps{
 		Me:         s.Me,
 		Store:      s.Store,
 		Ledger:     s.Ledger,

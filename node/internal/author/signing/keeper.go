@@ -1,0 +1,229 @@
+package signing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/keeper"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+// With a keeper, its copy of the log replaces the checks in signer_sync.go. No lock is held while the signer waits for
+// it, so it cannot hold up a change of keys.
+
+const (
+	// unansweredKey is the database key of the position of a batch that a keeper may have appended.
+	unansweredKey = "own-unanswered"
+	// maxTurns limits how often one batch is signed because another signer was faster.
+	maxTurns = 10
+)
+
+// KeeperConfig says where this author's entries go first.
+type KeeperConfig struct {
+	Address string // the setting; "" for none
+	MinSize uint64 // the log is known to have had this many entries
+}
+
+// OpenKeeper connects to the keeper that opts or the setting names, and makes both copies of the log equal. It returns
+// nil if there is no keeper.
+func (signer *Signer) OpenKeeper(ctx context.Context, opts SignOptions) (*keeper.Session, error) {
+	address, err := keepers.Normalize(cmp.Or(opts.Keeper, signer.deps.Keeper.Address, keepers.None))
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("%w: the keeper: %w", errdefs.ErrBadRequest, err)
+	case address == keepers.None || opts.Propose:
+		return nil, nil
+	case signer.deps.KeeperNet == nil:
+		return nil, fmt.Errorf("asking the keeper: %w", errdefs.ErrOffline)
+	}
+	me := signer.deps.Me
+	own := keeper.Signer{Author: me.ID, Ledger: signer.deps.Ledger, OnConnect: signer.offerNewLog}
+	signer.appendMu.Lock()
+	own.Key = me.Key
+	signer.appendMu.Unlock()
+	s, err := keeper.Open(ctx, signer.deps.KeeperNet, address, own)
+	if err == nil {
+		err = signer.catchUpWithKeeper(ctx, s)
+	}
+	if err != nil {
+		s.Close()
+		return nil, err
+	}
+	return s, nil
+}
+
+// offerNewLog lets a keeper fetch this node's log while that has only its first entry.
+func (signer *Signer) offerNewLog(ctx context.Context, to peer.ID) error {
+	if me := signer.deps.Me; me.Again || signer.deps.Syncer.LocalSize(ctx, me.ID) > 1 {
+		return nil
+	}
+	signer.deps.Catalog.ExposeLogTo(to)
+	if signer.deps.Membership == nil {
+		return nil
+	}
+	return signer.EnsureReady(ctx) // no member accepts a log without its proof of membership
+}
+
+func (signer *Signer) catchUpWithKeeper(ctx context.Context, s *keeper.Session) (err error) {
+	me := signer.deps.Me.ID
+	if least := signer.deps.Keeper.MinSize; s.Head.Size < least {
+		return fmt.Errorf("%w: %d entries, and the keeper has %d", errdefs.ErrBehind, least, s.Head.Size)
+	}
+	return s.Retry(ctx, func(ctx context.Context) error {
+		if root, err := signer.deps.Ledger.RootAt(me, s.Head.Size); err == nil && root == s.Head.Root {
+			return nil
+		}
+		err := signer.deps.Syncer.CatchUp(ctx, me, s.Peer)
+		if err == nil || signer.deps.Validator.IsFrozen(me) { // signing says so
+			return nil
+		}
+		s.Close()
+		return fmt.Errorf("%w: %v", errdefs.ErrKeeperAbsent, err)
+	})
+}
+
+func (signer *Signer) appendBatches(ctx context.Context, s *keeper.Session, all []*Pending) error {
+	for batch := range slices.Chunk(all, keeper.MaxBatch-1) { // one more may prove the membership
+		if err := signer.appendViaKeeper(ctx, s, batch); err != nil {
+			for _, p := range batch {
+				p.Proved = nil // a refused entry must never be spread
+			}
+			return err
+		}
+	}
+	return nil
+}
+
+// appendViaKeeper signs the new ones among all in its turn, and stores them once the keeper has.
+func (signer *Signer) appendViaKeeper(ctx context.Context, s *keeper.Session, all []*Pending) (err error) {
+	for range maxTurns {
+		if err := s.Lease(ctx); err != nil {
+			return err
+		}
+		if err := signer.catchUpWithKeeper(ctx, s); err != nil {
+			return err
+		}
+		if err = signer.takeTurn(ctx, s, all); !errors.Is(err, keeper.ErrMoved) {
+			break
+		}
+		if signer.deps.Syncer.LocalSize(ctx, signer.deps.Me.ID) > s.Head.Size {
+			s.Close() // the keeper may lack entries, which it fetches at the next connection
+		}
+	}
+	return err
+}
+
+func (signer *Signer) takeTurn(ctx context.Context, s *keeper.Session, all []*Pending) error {
+	b, err := signer.signBatch(ctx, s.Head, all)
+	if err != nil {
+		return err
+	}
+	err = s.Append(ctx, b)
+	switch {
+	case errors.Is(err, keeper.ErrUnsure):
+		return err
+	case err != nil:
+		return errors.Join(err, signer.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Delete(unansweredKey) }))
+	case len(b.Leaves) == 0:
+		return nil
+	}
+	return errdefs.SpaceError(signer.deps.Syncer.AppendAt(context.WithoutCancel(ctx), signer.deps.Me.ID, b))
+}
+
+// signBatch signs the new ones among all as the entries after head, without storing them.
+func (signer *Signer) signBatch(ctx context.Context, head keeper.Head, all []*Pending) (b keeper.Batch, err error) {
+	var statements []ledger.Statement
+	if signer.deps.Membership != nil {
+		st, err := signer.deps.Membership(ctx)
+		if err != nil {
+			return b, err
+		}
+		if st != nil {
+			statements = append(statements, st)
+		}
+	}
+	unlock, err := signer.deps.Quotas.LogLock.Lock(ctx, string(signer.deps.Me.ID))
+	if err != nil {
+		return b, err
+	}
+	unlock() // entries that came by gossip are indexed now
+	signer.appendMu.Lock()
+	defer signer.appendMu.Unlock()
+	if err := signer.checkReadyAt(ctx, head); err != nil {
+		return b, err
+	}
+	var fresh []*Pending
+	for _, p := range all {
+		var index uint64
+		if index, p.Existed, err = p.FindExisting(); err == nil && p.Existed {
+			p.Proved, err = signer.deps.Ledger.Prove(ctx, signer.deps.Me.ID, index)
+		}
+		if err != nil {
+			return b, err
+		}
+		if !p.Existed {
+			fresh, statements = append(fresh, p), append(statements, p.Statement)
+		}
+	}
+	proved, err := signer.deps.Ledger.SignAll(ctx, signer.deps.Me.ID, signedBy(signer.deps.Me.Key, statements...))
+	if len(proved) == 0 {
+		return b, WrapBadEntry(err)
+	}
+	b.First, b.Checkpoint = proved[0].Index, proved[0].Checkpoint
+	for _, p := range proved {
+		b.Leaves = append(b.Leaves, p.Entry)
+	}
+	for i, p := range fresh {
+		p.Proved = proved[len(proved)-len(fresh)+i]
+	}
+	return b, errdefs.SpaceError(signer.deps.Store.Storage().Update(func(tx kv.Txn) error {
+		return tx.Set(unansweredKey, strconv.AppendUint(nil, b.First, 10))
+	}))
+}
+
+// checkReadyAt returns an error unless this node may sign the entry after the keeper's head. The caller holds appendMu.
+func (signer *Signer) checkReadyAt(ctx context.Context, head keeper.Head) error {
+	if err := signer.CheckSingleKey(false); err != nil {
+		return err
+	}
+	if own, err := signer.deps.Ledger.Head(signer.deps.Me.ID); err != nil || own.Root != head.Root {
+		return cmp.Or(err, keeper.ErrMoved)
+	}
+	err := signer.checkKnownHead(checkOptions{})
+	if err == nil {
+		err = signer.checkWitnessedSize(ctx)
+	}
+	if errors.Is(err, errdefs.ErrBehind) { // perhaps only because the lease has ended
+		return fmt.Errorf("%w: %w", keeper.ErrMoved, err)
+	}
+	if err != nil {
+		return err
+	}
+	signer.updateIdentity()
+	return signer.Restoration.done()
+}
+
+// checkAnswered returns an error if a keeper may hold another entry for the log's next position.
+func (signer *Signer) checkAnswered(ctx context.Context) error {
+	var position []byte
+	err := signer.deps.Store.Storage().View(func(tx kv.Txn) (err error) {
+		position, err = tx.Get(unansweredKey)
+		return err
+	})
+	if errors.Is(err, kv.ErrNotFound) {
+		return nil
+	}
+	if string(position) == strconv.FormatUint(signer.deps.Syncer.LocalSize(ctx, signer.deps.Me.ID), 10) {
+		return errdefs.ErrUnanswered
+	}
+	return err
+}

@@ -1,0 +1,138 @@
+package signing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// KeyChange requests a proposal to change an author's keys. The new key set consists of this node's next key and the
+// keys of Holders.
+type KeyChange struct {
+	Threshold int      `json:"threshold"`           // how many of the keys must sign
+	Holders   []string `json:"holders,omitempty"`   // the other key holders, each an encoded ledger.Holder
+	VoidFrom  uint64   `json:"void_from,omitempty"` // revokes entries from this one on; 0: none
+	// WithoutMissing abandons entries that other nodes have seen but that no peer serves. It needs VoidFrom.
+	WithoutMissing bool `json:"without_missing,omitempty"`
+}
+
+// ProposeKeys returns a proposal to change the author's keys. The new keys must sign it.
+func (signer *Signer) ProposeKeys(ctx context.Context, req KeyChange) (Appended, error) {
+	signer.appendMu.Lock()
+	defer signer.appendMu.Unlock()
+	next, err := signer.deps.Me.Files.Next()
+	if err != nil {
+		return Appended{}, fmt.Errorf("reading the next key: %w", err)
+	}
+	upcoming, err := signer.deps.Me.Files.Upcoming()
+	if err != nil {
+		return Appended{}, fmt.Errorf("creating the key after the next: %w", err)
+	}
+	holders, err := parseHolders(req.Holders)
+	if err != nil {
+		return Appended{}, err
+	}
+	set := ledger.KeySet{Keys: []ledger.PublicKey{next.Public()}, Next: []string{upcoming.Public().Fingerprint()}}.With(req.Threshold, holders...)
+	var st ledger.Statement = &ledger.Rotate{KeySet: set}
+	if req.VoidFrom > 0 {
+		st = &ledger.Recover{KeySet: set, VoidFrom: req.VoidFrom}
+	}
+	opts := checkOptions{withoutMissing: req.WithoutMissing && req.VoidFrom > 0}
+	if err := signer.ensureReady(ctx, opts); err != nil {
+		return Appended{}, err
+	}
+	return signer.propose(ctx, st, next)
+}
+
+func parseHolders(lines []string) ([]ledger.Holder, error) {
+	var holders []ledger.Holder
+	for _, line := range lines {
+		h, err := ledger.ParseHolder([]byte(line))
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		}
+		holders = append(holders, h)
+	}
+	return holders, nil
+}
+
+// propose returns a proposal for st that is signed with key, for the other key holders to sign. The caller holds
+// appendMu, and has called ensureReady.
+func (signer *Signer) propose(ctx context.Context, st ledger.Statement, key ledger.Key) (Appended, error) {
+	out := Appended{Type: st.Type(), What: authorlog.DescribeStatement(st), Author: string(signer.deps.Me.ID)}
+	p, err := signer.deps.Ledger.Propose(ctx, signer.deps.Me.ID, st, key)
+	if err != nil {
+		return out, errdefs.SpaceError(WrapBadEntry(err))
+	}
+	said, err := p.Verify()
+	if err != nil {
+		return out, err
+	}
+	out.Entry, out.Proposal = said.Entry.Index, string(p.Encode())
+	return out, nil
+}
+
+// AppendProposal adds this node's signature to an entry that enough other key holders have signed, and appends it. Once
+// the entry is in the log it is returned, even with an error. The caller announces it.
+func (signer *Signer) AppendProposal(ctx context.Context, prop *ledger.Proposal) (Appended, *ledger.Proved, error) {
+	signer.appendMu.Lock()
+	defer signer.appendMu.Unlock()
+	said, err := prop.Verify()
+	if err != nil {
+		return Appended{}, nil, WrapBadEntry(err)
+	}
+	me, e, changesKeys := signer.deps.Me, said.Entry, said.MustChange > 0
+	out := Appended{Type: e.Type, What: authorlog.DescribeEntry(e), Author: string(e.Author), Entry: e.Index}
+	if e.Author != me.ID {
+		return out, nil, fmt.Errorf("%w: the proposal belongs to %s", errdefs.ErrNotYours, e.Author)
+	}
+	_, recovers := e.Statement.(*ledger.Recover) // its signers have agreed to void all later entries
+	if err := signer.ensureReady(ctx, checkOptions{withoutMissing: recovers}); err != nil {
+		return out, nil, err
+	}
+	key := me.Key
+	if changesKeys {
+		if next, err := me.Files.Next(); err == nil {
+			key = next
+		}
+	}
+	if _, err := prop.Sign(key); err != nil && !errors.Is(err, ledger.ErrBadSignature) { // our key may not be a signer
+		return out, nil, err
+	}
+	proved, err := signer.deps.Ledger.AppendProposal(ctx, prop)
+	if err != nil {
+		return out, nil, errdefs.SpaceError(WrapBadEntry(err))
+	}
+	if changesKeys {
+		if key, err = signer.settleKeyFiles(); err == nil {
+			signer.setKey(key)
+			err = me.Restored.Settle() // the log is complete, or the rest was given up
+		}
+		signer.updateIdentity()
+	}
+	return out, proved, errors.Join(err, signer.indexOwn(ctx, proved))
+}
+
+// CheckSingleKey returns ErrNeedsOthers if one key alone cannot sign for this node's author. If change is true, it
+// checks for a key change. Otherwise it checks for an ordinary log entry, and also fails if the log is frozen.
+func (signer *Signer) CheckSingleKey(change bool) error {
+	if f, err := signer.deps.Ledger.Fault(signer.deps.Me.ID); err == nil && !change && !f.Final() {
+		return fmt.Errorf("%w: its first %d entries stay valid", errdefs.ErrOwnFrozen, f.Common)
+	}
+	keys, err := signer.deps.Ledger.Keys(signer.deps.Me.ID)
+	if err != nil {
+		return err
+	}
+	must := keys.Threshold
+	if change {
+		must = keys.NextThreshold
+	}
+	if must > 1 {
+		return fmt.Errorf("%w: %d keys", errdefs.ErrNeedsOthers, must)
+	}
+	return nil
+}

@@ -1,0 +1,235 @@
+package imagesearch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/signatures"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/search/remotesearch"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// Config configures [Images].
+type Config struct {
+	NoRemoteSearch bool // never send a query to index nodes
+	Offline        bool
+}
+
+// Deps are the dependencies of [Images].
+type Deps struct {
+	Ledger     *ledger.Ledger
+	Index      *index.Index
+	Validator  *authorlog.Validator
+	Catalog    *authorlog.Catalog
+	Quotas     *authorlog.Quotas
+	Syncer     *authorlog.Syncer
+	Seeder     *images.Seeder
+	Fetcher    *images.Fetcher
+	Documents  *images.Documents
+	Approver   *trustpolicy.Approver
+	Rater      *trustpolicy.Rater
+	Remote     *remotesearch.Client
+	Recent     *remotesearch.Recent
+	Cache      *listing.Cache
+	Signatures *signatures.Finder
+	Contents   *images.ContentsReader
+	// NamesPrivate reports whether a search term refers to another network that is private. It may be nil.
+	NamesPrivate func(ctx context.Context, terms []string) bool
+}
+
+// Service searches and describes the images that this node knows of.
+type Service struct {
+	cfg  Config
+	deps Deps
+}
+
+// New returns an Images.
+func New(cfg Config, deps Deps) Service { return Service{cfg, deps} }
+
+// Search returns the results and the total of [Images.SearchPage].
+func (x Service) Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
+	page, err := x.SearchPage(ctx, req)
+	return page.Results, page.Total, err
+}
+
+// SearchPage returns a page of matching images. It uses the network only if req.Remote or req.Site is set.
+func (x Service) SearchPage(ctx context.Context, req authorlog.SearchRequest) (SearchPage, error) {
+	q, err := x.query(ctx, req)
+	if err != nil {
+		return SearchPage{}, err
+	}
+	var cached []cachedHit
+	if req.Cached {
+		if cached, err = x.searchCache(ctx, q, req.Site); err != nil {
+			return SearchPage{}, err
+		}
+	}
+	state := x.remoteState(ctx, q, req.Query)
+	if req.Remote && state == RemoteAvailable {
+		return x.searchEverywhere(ctx, q, cached)
+	}
+	page, err := x.searchHere(ctx, q, cached)
+	if state != "" {
+		page.Remote = &RemoteSearch{State: state}
+	}
+	return page, err
+}
+
+// searchHere returns a page of the cached hits and those of the local index.
+func (x Service) searchHere(ctx context.Context, q index.Query, cached []cachedHit) (SearchPage, error) {
+	if len(cached) > 0 {
+		hits, total, err := x.searchIndex(ctx, upToPage(q))
+		if err != nil {
+			return SearchPage{}, err
+		}
+		return x.mergedPage(ctx, q, cached, hits, total, nil)
+	}
+	hits, total, err := x.searchIndex(ctx, q)
+	if err == nil && total == 0 {
+		err = x.deps.Quotas.RefusalReason(ledger.AuthorID(q.Author))
+	}
+	if err != nil {
+		return SearchPage{}, err
+	}
+	return x.page(ctx, q, hits, total, nil)
+}
+
+// upToPage returns the query for q's page and all before it.
+func upToPage(q index.Query) index.Query {
+	q.Offset, q.Limit = 0, q.Offset+q.Limit
+	return q
+}
+
+// query converts req to a query of the index.
+func (x Service) query(ctx context.Context, req authorlog.SearchRequest) (index.Query, error) {
+	q, err := parseQuery(req.Query)
+	if err != nil {
+		return q, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	q.Group = req.Group
+	q.Line = (req.Group || req.Line) && q.Tag != "" && !slices.Contains(strings.Fields(req.Query), "tag:"+q.Tag)
+	q.Offset, q.Limit = max(req.Offset, 0), authorlog.DefaultResults
+	if req.Limit > 0 {
+		q.Limit = min(req.Limit, authorlog.MaxResults)
+	}
+	if req.Platform != "" {
+		q.Platform = req.Platform
+	}
+	q.Platform = normalizePlatform(q.Platform)
+	if name := authorlog.FirstNonEmpty(req.Author, q.Author); name != "" {
+		author, err := x.deps.Catalog.ResolveAuthor(name)
+		if err != nil {
+			return q, err
+		}
+		q.Author = string(author)
+	}
+	err = x.addLocalFilters(ctx, &q, req)
+	return q, err
+}
+
+func (x Service) searchIndex(ctx context.Context, q index.Query) ([]index.Hit, int, error) {
+	hits, total, err := x.deps.Index.Search(ctx, q)
+	if errors.Is(err, index.ErrBadQuery) {
+		err = fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	return hits, total, err
+}
+
+// page converts hits to results. Hits that are not in remote come from the local index.
+func (x Service) page(
+	ctx context.Context, q index.Query, hits []index.Hit, total int, remote remoteResults,
+) (SearchPage, error) {
+	shared, err := x.sharedAmong(ctx, hits)
+	if err != nil {
+		return SearchPage{}, err
+	}
+	page := SearchPage{Total: total, Results: make([]authorlog.Found, 0, len(hits))}
+	for _, h := range hits {
+		var f authorlog.Found
+		switch ref := h.Ref(); {
+		case remote[ref] != nil:
+			f, err = x.remoteResult(ctx, h, remote[ref])
+		case h.Author != "":
+			f = x.releaseResult(ctx, h.Record)
+			f.Unwitnessed, err = x.deps.Validator.UnwitnessedReason(h.Author, h.Index)
+		case shared[ref] != nil && shared[ref].HasPlatform(q.Platform):
+			f = x.sharedResult(ctx, ref, shared[ref])
+		default:
+			page.Total-- // the share was revoked meanwhile, or is for another platform
+			continue
+		}
+		if err != nil {
+			return SearchPage{}, err
+		}
+		if f.Shared == nil || f.Shared.LooksLike == nil {
+			f.LooksLike = x.resembledName(h)
+		}
+		f.Score, f.OtherTags, f.Standing = h.Score, h.OtherTags, x.standingOf(h.Record)
+		page.Results = append(page.Results, f)
+	}
+	return page, nil
+}
+
+// normalizePlatform converts a platform filter to the search index's spelling. It adds no default variant, so os/arch
+// matches all variants.
+func normalizePlatform(s string) string {
+	p, err := image.ParsePlatform(typed.Word(s))
+	if err != nil {
+		return s
+	}
+	if strings.Count(s, "/") < 2 {
+		p.Variant = ""
+	}
+	return image.FormatPlatform(p)
+}
+
+// parseQuery parses the user's search text. It also accepts a pasted magnet link, which becomes a search for its
+// infohash.
+func parseQuery(text string) (index.Query, error) {
+	q, err := index.Parse(text)
+	if err == nil && q.Infohash != "" || !metainfo.IsMagnet(text) {
+		return q, err
+	}
+	m, err := metainfo.ParseMagnet(text)
+	return index.Query{Infohash: m.Infohash.String()}, err
+}
+
+// releaseResult converts a search index record to a result, adding local aliases, trust and storage status.
+func (x Service) releaseResult(ctx context.Context, r index.Record) authorlog.Found {
+	f := authorlog.Found{
+		Ref: x.deps.Catalog.RefOf(r.Author, r.Repo, r.Tag), Digest: r.Digest.String(), Author: string(r.Author),
+		Title: r.Title, Description: r.Description, Labels: r.Labels, Platforms: r.Platforms,
+		Size: r.Size, Created: r.Created, Names: x.deps.Catalog.Claims().NamesOf(r.Author),
+	}
+	f.Signer, f.SignerName = x.deps.Approver.SignerOf(r.Author)
+	f.SignedBy = x.deps.Approver.SignedBy(ctx, r.Ref(), r.Digest)
+	if ih, err := metainfo.ParseInfohash(r.Infohash); err == nil {
+		x.deps.Seeder.FillLocalStatus(ih, &f)
+		f.Magnet = x.deps.Seeder.LinkTo(ih, r.Author, r.Repo+":"+r.Tag, r.Size).String()
+	}
+	return f
+}
+
+// sharedAmong looks up who shares each search hit that is an image of another registry. The result is keyed by image
+// name.
+func (x Service) sharedAmong(ctx context.Context, hits []index.Hit) (map[string]*authorlog.KnownImage, error) {
+	var names []string
+	for _, h := range hits {
+		if h.Author == "" {
+			names = append(names, h.Ref())
+		}
+	}
+	return x.deps.Catalog.Shares.Known(ctx, x.deps.Approver.People(), names...)
+}

@@ -1,5 +1,5 @@
-// Package authorlog verifies, stores, indexes and replicates the authors' signed append-only logs, and appends to this
-// node's own log.
+// Package authorlog verifies, stores, indexes and replicates the authors' signed append-only logs. Package signing
+// appends to this node's own log.
 //
 // [Validator] decides whether an image is acceptable. It is the only caller of the ledger's verdict, so fetching and
 // serving apply the same rules. It stores the witness cosignatures that verdicts depend on, and caches verdicts until
@@ -46,8 +46,4 @@
 //
 // Copies notice each other directly, through a peer or on the local network. After four to five seconds of silence, a
 // copy counts as stopped.
-//
-// [Signer] appends key changes, revocations, endorsements and other statements to this node's log. Before signing, it
-// asks peers whether the local log is complete and whether another node signs with the same key. With a
-// keeper, it takes turns with such nodes instead; see package keeper.
 package authorlog

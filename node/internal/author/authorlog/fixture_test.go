@@ -8,7 +8,6 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/internal/author/notices"
-	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
@@ -43,7 +42,6 @@ type fixture struct {
 	CopyFinder *CopyFinder
 	Syncer     *Syncer
 	Witnesses  *Witnesses
-	Signer     *signing.Signer
 }
 
 // open builds the services on stores.
@@ -159,20 +157,5 @@ func open(t testing.TB, stores *nodetest.Stores, cfg fixtureConfig) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Signer = signing.New(signing.Deps{
-		Me:         s.Me,
-		Store:      s.Store,
-		Ledger:     s.Ledger,
-		Reputation: s.Reputation,
-		Clock:      cfg.Clock,
-		Net:        cfg.Net,
-		Validator:  s.Validator,
-		Catalog:    s.Catalog,
-		Quotas:     s.Quotas,
-		Reader:     s.Reader,
-		CopyFinder: s.CopyFinder,
-		Syncer:     s.Syncer,
-		Witnesses:  s.Witnesses,
-	}, log)
 	return s
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// NewerOwnHead returns the head of this node's log that was last seen in the DHT, or nil unless it is ahead of the local
-// copy. It asks nobody.
+// NewerOwnHead returns the head of this node's log that was last seen in the DHT, or nil unless it is ahead of the
+// local copy. It asks nobody.
 func (syncer *Syncer) NewerOwnHead() *ledger.Proved {
 	st := syncer.deps.Validator.notices.Status(syncer.deps.Me.ID)
 	if !st.Head.After(st.Log) {

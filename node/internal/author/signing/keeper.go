@@ -17,7 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// With a keeper, its copy of the log replaces the checks in signer_sync.go. No lock is held while the signer waits for
+// With a keeper, its copy of the log replaces the checks in sync.go. No lock is held while the signer waits for
 // it, so it cannot hold up a change of keys.
 
 const (

@@ -1,4 +1,4 @@
-package signing
+package signing_test
 
 import (
 	"errors"
@@ -6,6 +6,8 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
@@ -15,7 +17,7 @@ func TestKnownHead(t *testing.T) {
 	t.Parallel()
 	key, next := ledgertest.Key(1), ledgertest.Key(2)
 	incept := func(t *testing.T, l *ledger.Ledger) *nodetest.Author {
-		set := singleKey(key, next)
+		set := signing.SingleKey(key, next)
 		in := ledger.Inception{Network: "public", Keys: set.Keys, Threshold: 1, Next: set.Next, NextThreshold: 1}
 		id, err := l.Incept(t.Context(), in, key)
 		if err != nil {
@@ -25,7 +27,7 @@ func TestKnownHead(t *testing.T) {
 	}
 	rotate := func(t *testing.T, a *nodetest.Author) *ledger.Proved {
 		p, err := a.Ledger.AppendUnguarded(t.Context(), a.ID,
-			signedBy(next, &ledger.Rotate{KeySet: singleKey(next, ledgertest.Key(3))}))
+			signing.SignedBy(next, &ledger.Rotate{KeySet: signing.SingleKey(next, ledgertest.Key(3))}))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -60,22 +62,19 @@ func TestKnownHead(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			stores := nodetest.OpenStores(t)
 			me := incept(t, stores.Ledger)
-			known := knownHead{bucket: stores.Store.Storage(), ledger: stores.Ledger}
-			for _, head := range tt.heads {
-				if err := known.add(head); err != nil {
-					t.Fatal(err)
-				}
+			if err := signing.AddKnownHeads(stores.Store.Storage(), stores.Ledger, tt.heads); err != nil {
+				t.Fatal(err)
 			}
 			if tt.then != nil {
 				tt.then(t, me)
 			}
 			stores.Me.ID, stores.Me.Key = me.ID, me.Key
-			signer := open(t, stores, fixtureConfig{}).Signer
-			if err := signer.ensureReady(t.Context(), checkOptions{withoutMissing: true}); !errors.Is(err, tt.withoutMissing) {
+			signer := authorlogtest.Open(t, stores, authorlogtest.Config{}).Signer
+			if err := signer.EnsureReadyWithoutMissing(t.Context()); !errors.Is(err, tt.withoutMissing) {
 				t.Errorf("without the missing entries: got %v, want %v", err, tt.withoutMissing)
 			}
 			r := ledgertest.Release("app", "3", 3)
-			released := signer.AppendAll(t.Context(), nil, []*Pending{signer.PlanRelease(t.Context(), r)})
+			released := signer.AppendAll(t.Context(), nil, []*signing.Pending{signer.PlanRelease(t.Context(), r)})
 			_, proposed := signer.ProposeRelease(t.Context(), r)
 			_, direct := stores.Ledger.AppendRelease(t.Context(), me.ID, me.Key, r)
 			for what, err := range map[string]error{"release": released, "proposal": proposed, "direct append": direct} {

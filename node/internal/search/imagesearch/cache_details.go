@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// MaxCacheDetails limits the images in one call of [Images.CacheDetails].
-const MaxCacheDetails = 2 * listing.MaxHolderQuery
+// MaxCacheDetails limits the images in one call of [Service.CacheDetails].
+const MaxCacheDetails = 2 * mirror.MaxHolderQuery
 
 // CacheDetails returns the details of each HOST/REPO@DIGEST in names. The images need not be cached on this node.
 func (x Service) CacheDetails(ctx context.Context, names []string) ([]authorlog.CacheDetails, error) {

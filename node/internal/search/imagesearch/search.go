@@ -21,13 +21,13 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Config configures [Images].
+// Config configures [Service].
 type Config struct {
 	NoRemoteSearch bool // never send a query to index nodes
 	Offline        bool
 }
 
-// Deps are the dependencies of [Images].
+// Deps are the dependencies of [Service].
 type Deps struct {
 	Ledger     *ledger.Ledger
 	Index      *index.Index
@@ -55,10 +55,10 @@ type Service struct {
 	deps Deps
 }
 
-// New returns an Images.
+// New returns a Service.
 func New(cfg Config, deps Deps) Service { return Service{cfg, deps} }
 
-// Search returns the results and the total of [Images.SearchPage].
+// Search returns the results and the total of [Service.SearchPage].
 func (x Service) Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
 	page, err := x.SearchPage(ctx, req)
 	return page.Results, page.Total, err

@@ -1,3 +1,3 @@
-// Package views defines and assembles the API responses that draw on several services: search results, image
-// descriptions, signature proofs, node status, repositories, statistics and events.
+// Package views defines and assembles the API responses that draw on several services: signature proofs, node status,
+// repositories, statistics and events. Package imagesearch does so for search results and the details of an image.
 package views

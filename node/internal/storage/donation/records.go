@@ -13,7 +13,7 @@ import (
 
 const recordKey = "spare/"
 
-// record records an image stored in the disk space that the user donates to the network. It names the authors and
+// A record describes an image stored in the disk space that the user donates to the network. It names the authors and
 // subnets against whose quotas the image's size counts.
 type record struct {
 	Size     int64             `json:"size"`

@@ -2,17 +2,25 @@ package preheat
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
-	"github.com/dockchains/dockchain/node/internal/storage/retention"
+	"github.com/dockchains/dockchain/node/internal/pull"
+	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -41,13 +49,63 @@ func (s *fakeSite) QueryMember(ctx context.Context, _ peer.ID, _ string, req []b
 	return s.other.HandlePreheat(ctx, fakeNet{}.ID(), req)
 }
 
-// preheat runs the command on web-1. Both members download with n.fetcher.
-func (n *testNode) preheat(ctx context.Context, s fakeSite, req Request) ([]Preheated, error) {
-	deps := Deps{Net: fakeNet{}, Site: &s, Pulls: n.fetcher}
+type fakeNet struct{ peers.Network }
+
+func (fakeNet) ID() peer.ID { return "self" }
+
+// fakePulls counts downloads.
+type fakePulls struct {
+	delay time.Duration // how long a download takes
+	err   error         // how it ends
+
+	started, active, inBackground, withLoad atomic.Int64
+}
+
+func (f *fakePulls) Fetch(ctx context.Context, req images.FetchRequest, _ pull.Options) (images.Fetched, error) {
+	f.started.Add(1)
+	if transfers.IsBackground(ctx) {
+		f.inBackground.Add(1)
+	}
+	if req.Load {
+		f.withLoad.Add(1)
+	}
+	f.active.Add(1)
+	defer f.active.Add(-1)
+	if !retry.Sleep(ctx, f.delay) {
+		return images.Fetched{}, ctx.Err()
+	}
+	return images.Fetched{Digest: digest.FromString(req.Target).String(), Size: 1000}, f.err
+}
+
+// run runs a parallel subtest in a synctest bubble.
+func run(t *testing.T, name string, test func(*testing.T)) {
+	t.Run(name, func(t *testing.T) {
+		t.Parallel()
+		synctest.Test(t, test)
+	})
+}
+
+func expect[T comparable](t *testing.T, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Errorf("%s = %v, want %v", what, got, want)
+	}
+}
+
+func expectError(t *testing.T, got, want error) {
+	t.Helper()
+	if !errors.Is(got, want) {
+		t.Errorf("error = %v, want %v", got, want)
+	}
+}
+
+// preheat runs the command on web-1. Both members download with pulls.
+func preheat(ctx context.Context, t *testing.T, pulls *fakePulls, s fakeSite, req Request) ([]Preheated, error) {
+	deps := Deps{Net: fakeNet{}, Site: &s, Pulls: pulls}
 	self := New(deps, nodetest.DiscardLogger)
 	s.other = New(deps, nodetest.DiscardLogger)
-	n.t.Cleanup(self.Stop)
-	n.t.Cleanup(s.other.Stop)
+	t.Cleanup(self.Stop)
+	t.Cleanup(s.other.Stop)
 	return self.Preheat(ctx, req, func(transfers.Progress) {})
 }
 
@@ -60,7 +118,7 @@ func TestPreheat(t *testing.T) {
 		members   []string
 		untrusted bool
 		want      string
-		fetches   int
+		fetches   int64
 		err       error
 	}{
 		"site":              {want: "web-1 done, web-2 done", fetches: 2},
@@ -73,23 +131,22 @@ func TestPreheat(t *testing.T) {
 		"not a member":      {site: fakeSite{excludesUs: true}, want: "web-1 done, web-2 failed", fetches: 1},
 		"against the rules": {untrusted: true, want: "web-1 failed, web-2 failed", fetches: 2},
 	} {
-		runNode(t, name, retention.StorageConfig{}, func(t *testing.T, n *testNode) {
-			n.fetcher.delay = 2 * idleTimeout // polling keeps the fetch alive
-			img := n.release("alice/app:1")
-			img.untrusted = tt.untrusted
-			req := Request{Images: []string{img.name}, Site: tt.members == nil, Members: tt.members, Load: true}
-			results, err := n.preheat(t.Context(), tt.site, req)
+		run(t, name, func(t *testing.T) {
+			pulls := &fakePulls{delay: 2 * idleTimeout} // polling keeps the fetch alive
+			if tt.untrusted {
+				pulls.err = errors.New("no trusted signature")
+			}
+			req := Request{Images: []string{"alice/app:1"}, Site: tt.members == nil, Members: tt.members, Load: true}
+			results, err := preheat(t.Context(), t, pulls, tt.site, req)
 			expectError(t, err, tt.err)
 			var got []string
 			for _, r := range results {
 				got = append(got, r.Name+" "+r.State)
 			}
 			expect(t, "results", strings.Join(got, ", "), tt.want)
-			expect(t, "fetches", len(n.fetcher.attempts()), tt.fetches)
-			for _, call := range n.fetcher.attempts() {
-				expect(t, "yields to clients", call.background, true)
-				expect(t, "loads into Docker", call.Load, true)
-			}
+			expect(t, "fetches", pulls.started.Load(), tt.fetches)
+			expect(t, "fetches that yield to clients", pulls.inBackground.Load(), tt.fetches)
+			expect(t, "loads into Docker", pulls.withLoad.Load(), tt.fetches)
 		})
 	}
 }
@@ -98,34 +155,39 @@ func TestPreheat(t *testing.T) {
 func TestPreheatStops(t *testing.T) {
 	t.Parallel()
 	for count, active := range map[int]int64{1: 2, 5: 6} {
-		runNode(t, fmt.Sprint(count, " images"), retention.StorageConfig{}, func(t *testing.T, n *testNode) {
-			n.fetcher.delay = time.Hour
+		run(t, fmt.Sprint(count, " images"), func(t *testing.T) {
+			pulls := &fakePulls{delay: time.Hour}
 			req := Request{Site: true}
 			for i := range count {
 				req.Images = append(req.Images, fmt.Sprint("alice/app:", i))
 			}
-			stop := n.start(func(ctx context.Context) {
-				_, err := n.preheat(ctx, fakeSite{}, req)
+			ctx, stop := context.WithCancel(t.Context())
+			var command sync.WaitGroup
+			command.Go(func() {
+				_, err := preheat(ctx, t, pulls, fakeSite{}, req)
 				expectError(t, err, context.Canceled)
 			})
-			expect(t, "active downloads", n.fetcher.active.Load(), active)
+			synctest.Wait()
+			expect(t, "active downloads", pulls.active.Load(), active)
 			stop()
-			advance(2 * time.Second)
-			expect(t, "active downloads after the stop", n.fetcher.active.Load(), 0)
+			command.Wait()
+			time.Sleep(2 * time.Second)
+			synctest.Wait()
+			expect(t, "active downloads after the stop", pulls.active.Load(), 0)
 		})
 	}
 }
 
 func TestPreheatManyImages(t *testing.T) {
 	t.Parallel()
-	runNode(t, "more than are polled at once", retention.StorageConfig{}, func(t *testing.T, n *testNode) {
-		req := Request{Site: true}
+	run(t, "more than are polled at once", func(t *testing.T) {
+		pulls, req := &fakePulls{}, Request{Site: true}
 		for i := range 2*maxPolledImages + 1 {
-			req.Images = append(req.Images, n.release(fmt.Sprint("alice/app:", i)).name)
+			req.Images = append(req.Images, fmt.Sprint("alice/app:", i))
 		}
-		results, err := n.preheat(t.Context(), fakeSite{}, req)
+		results, err := preheat(t.Context(), t, pulls, fakeSite{}, req)
 		expectError(t, err, nil)
-		expect(t, "fetches", len(n.fetcher.attempts()), 2*len(req.Images))
+		expect(t, "fetches", pulls.started.Load(), int64(2*len(req.Images)))
 		for _, r := range results {
 			expect(t, r.Name+" "+r.Image, r.State, stateDone)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// The rules tested here are those of --share-room in share.md. The Donor runs with the real pins, holder counts and quota.
+// The rules tested here are those of --share-room in share.md. The Donor runs with the real Pinner and quota.
 
 // donorRound is long enough for one round of the Donor.
 const donorRound = 11 * time.Minute

@@ -26,7 +26,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/release/images"
-	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -383,8 +382,7 @@ type fakeFetcher struct {
 
 type fetchCall struct {
 	images.FetchRequest
-	at         time.Time
-	background bool
+	at time.Time
 }
 
 func (f *fakeFetcher) attempts() []fetchCall {
@@ -395,7 +393,7 @@ func (f *fakeFetcher) attempts() []fetchCall {
 
 func (f *fakeFetcher) Fetch(ctx context.Context, req images.FetchRequest, opts pull.Options) (images.Fetched, error) {
 	f.mu.Lock()
-	f.calls = append(f.calls, fetchCall{req, time.Now(), transfers.IsBackground(ctx)})
+	f.calls = append(f.calls, fetchCall{req, time.Now()})
 	f.mu.Unlock()
 	f.active.Add(1)
 	defer f.active.Add(-1)

@@ -50,8 +50,8 @@ type StorageConfig struct {
 	// Lend is the space, in bytes, for replicas of under-replicated images that peers ask this node to keep. Default
 	// 0: none.
 	Lend int64
-	// ShareRoom is the space, in bytes, donated to rare upstream images that others share (see [Donor]). Default 0:
-	// none.
+	// ShareRoom is the space, in bytes, donated to rare upstream images that others share (see package donation).
+	// Default 0: none.
 	ShareRoom int64
 	// ContainerdContent is containerd's directory io.containerd.content.v1.content. The node only reads it. It serves
 	// layers from there, and deletes its own copies of cached ones. Default: none.

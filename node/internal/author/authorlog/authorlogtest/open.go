@@ -8,6 +8,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/notices"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
@@ -21,12 +22,13 @@ type Config struct {
 	Quota      quota.Config
 	Clock      clock.Source
 	Net        peers.Network
+	Router     notices.Router
 	Witness    *witness.Witness
 	Claims     authorlog.Claims
 	IsRegistry func(host string) bool
 }
 
-// Logs are the services of package authorlog and the stores below them.
+// Logs are the services of package authorlog, a Signer, and the stores below them.
 type Logs struct {
 	*nodetest.Stores
 	Peers      *peers.Peers
@@ -139,6 +141,7 @@ func Open(t testing.TB, stores *nodetest.Stores, cfg Config) *Logs {
 		Quotas:     s.Quotas,
 		Forks:      s.Forks,
 		CopyFinder: s.CopyFinder,
+		Router:     cfg.Router,
 	}, log)
 	s.Witnesses, err = authorlog.NewWitnesses(authorlog.WitnessesDeps{
 		Me:        s.Me,

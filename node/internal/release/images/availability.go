@@ -1,25 +1,13 @@
 package images
 
 import (
-	"context"
-	"errors"
-	"slices"
 	"time"
 
-	"github.com/libp2p/go-libp2p/core/peer"
-	"github.com/opencontainers/go-digest"
-
 	"github.com/dockchains/dockchain/internal/cache"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/network/docfetch"
-	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
-	"github.com/dockchains/dockchain/reputation"
 )
 
 const (
-	// probeTimeout is how long a probe waits for a holder. With findHoldersTimeout, show stays under three seconds.
-	probeTimeout = 2400 * time.Millisecond
 	// unansweredTTL is how long lists repeat that no holder of an image answered.
 	unansweredTTL = 10 * time.Minute
 	maxUnanswered = 4096
@@ -35,50 +23,16 @@ func newAvailability() availability {
 	return availability{cache.New[metainfo.Infohash, time.Time](maxUnanswered)}
 }
 
-func (a availability) record(ih metainfo.Infohash, answered bool) {
+// RecordAvailability notes whether any holder of image ih answered a probe or a download.
+func (s *Seeder) RecordAvailability(ih metainfo.Infohash, answered bool) {
 	if answered {
-		a.unansweredAt.Delete(ih)
+		s.availability.unansweredAt.Delete(ih)
 	} else {
-		a.unansweredAt.Set(ih, time.Now())
+		s.availability.unansweredAt.Set(ih, time.Now())
 	}
 }
 
 func (a availability) isUnanswered(ih metainfo.Infohash) bool {
 	at, ok := a.unansweredAt.Peek(ih)
 	return ok && time.Since(at) < unansweredTTL
-}
-
-// ProbeHolders asks peers for the manifest root of image ih, unless the image is stored here. [Seeder.FillLocalStatus]
-// reports the outcome. A DHT record would prove nothing, because it outlives its node and the node's copy.
-func (f *Fetcher) ProbeHolders(ctx context.Context, ih metainfo.Infohash, root digest.Digest) {
-	if _, here := f.deps.Seeder.Inventory.Get(ih); here || f.deps.Net == nil || f.deps.Pause.Active() {
-		return
-	}
-	probe, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	_, err := docfetch.New(f.deps.Net, f.deps.Peers).Search(probe, docfetch.Request{
-		Op:      peers.OpBlob,
-		Body:    peers.Encode(peers.BlobRequest{Digest: root}),
-		Digest:  root,
-		Timeout: probeTimeout,
-		Penalty: reputation.BrokenPromise,
-	}, docfetch.Once, peers.InfohashKey(ih))
-	if ctx.Err() == nil {
-		f.deps.Seeder.availability.record(ih, err == nil)
-	}
-}
-
-// lacksHolders reports whether the download, which ran under ctx and failed with err, timed out because no peer has
-// sent anything, or because all holders have left.
-func (d *download) lacksHolders(ctx context.Context, err error) bool {
-	if !errors.Is(context.Cause(ctx), errdefs.ErrTimeout) || d.fetcher.deps.Pause.Active() {
-		return false
-	}
-	if p, ok := errdefs.Lookup(err); ok && p.Err != errdefs.ErrTimeout {
-		return false
-	}
-	received, _ := d.sources()
-	connected := d.fetcher.deps.Net.Connected()
-	isConnected := func(p peer.ID) bool { return slices.Contains(connected, p) }
-	return received == 0 || !slices.ContainsFunc(d.holders.Holders(), isConnected)
 }

@@ -80,3 +80,15 @@ func (r *Documents) plan(
 		return last.Entry, last.Document == *st.Content, nil
 	}}, nil
 }
+
+// describeReadme returns the media type, digest and size of a README, or nil if text is empty.
+func describeReadme(text string) *authorlog.AttestedContent {
+	if text == "" {
+		return nil
+	}
+	return &authorlog.AttestedContent{
+		MediaType: ReadmeKind.mediaType,
+		Digest:    digest.FromString(text).String(),
+		Size:      int64(len(text)),
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -42,6 +43,30 @@ func (r *Documents) save(ctx context.Context, s SignedDocument, document []byte)
 		}
 		return tx.Set(s.Kind.recordKey(s.Author, s.Image), []byte(s.Document.Digest))
 	}))
+}
+
+// Adopt records the documents that author attached to image, if they are among the blobs that author has uploaded.
+func (r *Documents) Adopt(
+	ctx context.Context, author ledger.AuthorID, image digest.Digest, uploaded map[digest.Digest]bool,
+) error {
+	gate := r.deps.Seeder.gateTo(func(_ context.Context, d digest.Digest) bool { return uploaded[d] })
+	for _, kind := range documentKinds {
+		s, err := r.Of(kind, author, image)
+		if err != nil {
+			return err
+		}
+		if s == nil || !uploaded[s.Document.Digest] {
+			continue
+		}
+		b, err := r.deps.Seeder.ReadBehind(ctx, gate, access.As(access.Local), s.Document.Digest, kind.limit)
+		if err == nil {
+			err = r.save(ctx, *s, b)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // restore recreates the blob of a document, such as a README, that this node's author attached to image. It uses the
@@ -114,7 +139,7 @@ func (r *Documents) load(kind *DocumentKind, author ledger.AuthorID, image, docu
 	}
 	// Only save writes the record, and only with the document's bytes in hand.
 	saved := r.deps.Seeder.gateTo(func(_ context.Context, d digest.Digest) bool { return string(d) == string(noted) })
-	b, err := r.deps.Seeder.readVerified(openFor(context.Background(), saved, stranger), document, kind.limit)
+	b, err := r.deps.Seeder.ReadBehind(context.Background(), saved, access.As(access.Stranger), document, kind.limit)
 	return b, ignoreMissing(err)
 }
 

@@ -23,23 +23,6 @@ type testDocuments struct {
 	ledger *ledger.Ledger
 }
 
-func newTestSeeder(t testing.TB, l *authorlogtest.Logs) *Seeder {
-	t.Helper()
-	s, err := NewSeeder(SeederConfig{}, SeederDeps{
-		Me:        l.Me,
-		Store:     l.Store,
-		Blobs:     l.Blobs,
-		Origins:   l.Transfers.Origins,
-		Ledger:    l.Ledger,
-		Validator: l.Validator,
-		Catalog:   l.Catalog,
-	}, nodetest.DiscardLogger)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s
-}
-
 func newTestDocuments(t testing.TB) testDocuments {
 	t.Helper()
 	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})

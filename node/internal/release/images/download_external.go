@@ -221,7 +221,7 @@ func (d *download) prefill(ctx context.Context, gate *access.Gate, info []byte) 
 }
 
 func copyLocal(ctx context.Context, gate *access.Gate, to *os.File, file layoutFile) error {
-	b, err := gate.Open(ctx, stranger, "", file.digest)
+	b, err := gate.Open(ctx, access.As(access.Stranger), "", file.digest)
 	if err != nil {
 		return nil // not local, so it will be downloaded
 	}
@@ -319,7 +319,7 @@ func (d *download) deriveMap(ctx context.Context, c *Candidate, info []byte, get
 		return err
 	}
 	if want := c.Release.Torrents; digest.FromBytes(got.MapBytes) != want.Digest {
-		return d.fetcher.rejectContent(ctx, c, "", errors.New("its bytes do not match the torrents of the release"))
+		return d.fetcher.rejectContent(ctx, c, "", ErrTorrentMismatch)
 	}
 	if err := d.fetcher.deps.Seeder.RecordTorrent(got); err != nil {
 		return err

@@ -44,7 +44,7 @@ func (d *download) fetchPreemptible(
 		attempt := *job
 		slotCtx, end := d.yieldToReads(ctx, b.Digest, &attempt)
 		attempt.Content = content()
-		res, err := FetchBlob(slotCtx, d.fetcher.deps.Seeder, b.Digest, attempt)
+		res, err := d.fetcher.fetchPartial(slotCtx, b.Digest, attempt)
 		end()
 		for p, n := range res.FromPeers {
 			all.FromPeers[p] += n
@@ -82,4 +82,21 @@ func (d *download) yieldToReads(ctx context.Context, blob digest.Digest, job *sw
 		}
 	}
 	return ctx, end
+}
+
+// fetchPartial downloads a layer torrent into the partial file of blob d, and syncs the file to disk as it grows.
+func (f *Fetcher) fetchPartial(ctx context.Context, d digest.Digest, job swarm.Job) (swarm.Result, error) {
+	ahead := f.deps.Blobs.Ahead(d)
+	reached := job.Reached
+	job.Reached = func(n int64) {
+		ahead.Reached(n)
+		if reached != nil {
+			reached(n)
+		}
+	}
+	res, err := f.deps.Swarm.Fetch(ctx, job)
+	if lost := ahead.End(); lost != nil {
+		return swarm.Result{}, errors.Join(err, lost)
+	}
+	return res, err
 }

@@ -175,7 +175,7 @@ func (f *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m image.To
 	ctx, cancel := context.WithTimeout(ctx, torrentMapTimeout)
 	defer cancel()
 	from := &documentGetter{
-		stored: f.deps.Seeder.documentsBehind(f.deps.Seeder.released), peers: f.deps.Peers, net: f.deps.Net,
+		stored: f.deps.Seeder.documentsBehind(f.deps.Seeder.ServedGate()), peers: f.deps.Peers, net: f.deps.Net,
 		ih: ih, budget: image.MaxManifest,
 	}
 	b, err := from.get(ctx, image.Descriptor{Digest: r.Torrents.Digest, Size: r.Torrents.Size})

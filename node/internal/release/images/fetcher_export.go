@@ -46,9 +46,9 @@ func (f *Fetcher) newStreamingExport(
 // exportSource returns the stored blobs that an export of c may contain. fetchParentIndex must have accepted c.
 func (f *Fetcher) exportSource(ctx context.Context, c *Candidate, m image.TorrentMap) Source {
 	proven := f.deps.Seeder.ReleaseGate(m.Blobs)
-	return openFor(ctx, f.deps.Seeder.gateTo(func(ctx context.Context, d digest.Digest) bool {
-		return c.hasParentIndex(d) || proven.Allows(ctx, self, "", d)
-	}), self)
+	return sourceBehind(ctx, f.deps.Seeder.gateTo(func(ctx context.Context, d digest.Digest) bool {
+		return hasParentIndex(c.NamedImage, d) || proven.Allows(ctx, self, "", d)
+	}))
 }
 
 // exportHooks returns hooks that start h once the manifests and configs are downloaded. It returns nil if h is nil.
@@ -97,12 +97,12 @@ func ExportLocal(
 		downloaded[b.Digest] = true
 	}
 	gate := x.deps.Seeder.gateTo(func(ctx context.Context, d digest.Digest) bool {
-		return downloaded[d] || c.hasParentIndex(d) || x.deps.Seeder.IsPublic(ctx, d)
+		return downloaded[d] || hasParentIndex(c, d) || x.deps.Seeder.IsPublic(ctx, d)
 	})
-	return x.deliver(ctx, req, &Candidate{NamedImage: c}, root, openFor(ctx, gate, self), report)
+	return x.deliver(ctx, req, &Candidate{NamedImage: c}, root, sourceBehind(ctx, gate), report)
 }
 
-func (c NamedImage) hasParentIndex(d digest.Digest) bool {
+func hasParentIndex(c NamedImage, d digest.Digest) bool {
 	return c.Share != nil && c.Share.Index != nil && c.Share.Index.Digest == d
 }
 

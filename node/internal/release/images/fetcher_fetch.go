@@ -150,7 +150,7 @@ func (f *Fetcher) ensureContent(
 	if f.deps.Seeder.Inventory.isLost(ih) {
 		pick = nil
 	}
-	if held, ok := f.selectLocal(ctx, c, ih, pick); ok {
+	if held, ok := f.deps.Seeder.selectLocal(ctx, c.Release, c.root(), ih, pick); ok {
 		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, f.checkFirstUse(ctx, t, c)
 	}
 	err = f.download(ctx, t, c, ih, report, func(ctx context.Context, dl *download) error {
@@ -200,11 +200,11 @@ func (f *Fetcher) download(
 	}
 	if err != nil && dl.lacksHolders(ctx, err) {
 		f.log.Debug("no holder answers", "infohash", ih, "err", err)
-		f.deps.Seeder.availability.record(ih, false)
+		f.deps.Seeder.RecordAvailability(ih, false)
 		return errdefs.ErrNoHolderAnswers
 	}
 	if err == nil {
-		f.deps.Seeder.availability.record(ih, true)
+		f.deps.Seeder.RecordAvailability(ih, true)
 		dl.close()
 		if err := f.deps.Blobs.DropPartial(dl.flatKey()); err != nil {
 			f.log.Warn("cannot remove the partial download of the image torrent", "err", err)
@@ -228,7 +228,7 @@ func (f *Fetcher) downloadContent(
 		if err := dl.fetchDocuments(ctx, c, m); err != nil {
 			return nil, err
 		}
-		if picked, err = f.selectPlatform(ctx, c, m, pick); err != nil {
+		if picked, err = f.deps.Seeder.selectPlatform(ctx, c.root(), m, pick); err != nil {
 			return nil, err
 		}
 	}
@@ -262,7 +262,10 @@ func (f *Fetcher) downloadContent(
 	if err := f.deps.Seeder.syncBlobs(want); err != nil {
 		return nil, err
 	}
-	held, err := f.registerSelection(ctx, c, m, mapDigest, picked)
+	held, err := f.deps.Seeder.registerSelection(ctx, m, mapDigest, picked)
+	if errors.Is(err, ErrTorrentMismatch) {
+		return nil, f.rejectContent(ctx, c, "", err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -275,10 +278,7 @@ func (f *Fetcher) downloadContent(
 	readme()
 	fromPeers, sources := dl.sources()
 	f.deps.Reputation.Observe(peers.AuthorSubject(c.Author), reputation.Verified, max(fromPeers, 1))
-	select {
-	case f.deps.Seeder.AnnounceQueue <- held:
-	default: // announced at the next start
-	}
+	f.deps.Seeder.AnnounceLater(held)
 	return &fetchResult{
 		local:     held,
 		infohash:  dl.ih,
@@ -313,7 +313,7 @@ func (f *Fetcher) verifyContent(
 		if f.deps.Seeder.checkLocal(ctx, m.Blobs, report) {
 			return nil, errdefs.ErrDamaged // this disk is at fault, not the author
 		}
-		return nil, f.rejectContent(ctx, c, d.Infohash.String(), errors.New("its bytes do not match the torrents of the release"))
+		return nil, f.rejectContent(ctx, c, d.Infohash.String(), ErrTorrentMismatch)
 	}
 	if err := f.deps.Seeder.RecordTorrent(d); err != nil {
 		return nil, err

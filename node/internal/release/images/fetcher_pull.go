@@ -223,7 +223,7 @@ func (f *Fetcher) OpenReleased(
 	if !peek {
 		pull = f.deps.Transfers.PullList.BeginRead(ctx, name, d)
 	}
-	if c, err := openFor(ctx, f.deps.Seeder.released, who).content(d); !errors.Is(err, errdefs.ErrNotFound) {
+	if c, err := f.deps.Seeder.OpenServed(ctx, who, d); !errors.Is(err, errdefs.ErrNotFound) {
 		f.deps.Transfers.Reads.Record(d)
 		return c, err
 	}
@@ -231,7 +231,8 @@ func (f *Fetcher) OpenReleased(
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
 	t, release := s.release()
-	if b := release.blockOf(f.deps.Blocks); b != nil { // it may have been blocked since the preview
+	// The image may have been blocked since the preview.
+	if b := f.deps.Blocks.OfImage(release.Author, release.Release, release.Share); b != nil {
 		return nil, b.Refusal(t.Text)
 	}
 	if _, ok := s.documents[d]; ok {
@@ -282,4 +283,28 @@ func (f *Fetcher) openDocument(
 	}
 	content, err := f.deps.Seeder.OpenDocument(ctx, s.gate, who, "", d)
 	return content, notFoundError(d, err)
+}
+
+// canDeliver reports whether this node can serve all blobs of the stored manifest that t names by digest, either from
+// disk or by downloading them on demand.
+func (f *Fetcher) canDeliver(t authorlog.Target) bool {
+	seeder := f.deps.Seeder
+	all := seeder.Inventory.WithBlob(t.Ref.Digest)
+	for _, ih := range all {
+		if hold, ok := seeder.Inventory.Get(ih); ok && seeder.checkBlobsExist(hold.Map.Blobs) == nil {
+			return true
+		}
+	}
+	if len(all) == 0 {
+		return true // the image is still being fetched
+	}
+	s, ok := f.previews.find(authorlog.RepoName(t), t.Ref.Digest)
+	if ok {
+		s.recordRequest(t) // starts a new delivery
+	}
+	return ok
+}
+
+func infohashOf(r *ledger.Release) (metainfo.Infohash, error) {
+	return metainfo.ParseInfohash(r.Infohash)
 }

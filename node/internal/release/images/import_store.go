@@ -28,7 +28,7 @@ type ImportStore struct {
 	borrowed map[digest.Digest]bool
 }
 
-// NewImportStore returns the store into which an [Importer] copies one image. It adds the image's blobs to lease.
+// NewImportStore returns the store into which an import copies one image. It adds the image's blobs to lease.
 func NewImportStore(store *blobs.Store, seeder *Seeder, lease *blobs.Lease) *ImportStore {
 	return &ImportStore{
 		store:    store,
@@ -146,6 +146,7 @@ func (s *ImportStore) checkLayers(ctx context.Context, manifest image.Descriptor
 	return nil
 }
 
+// document reads a manifest, index or config that this import has stored. It is an image.Getter.
 func (s *ImportStore) document(_ context.Context, d image.Descriptor) ([]byte, error) {
 	f, err := s.Open(d.Digest)
 	if err != nil {

@@ -120,6 +120,7 @@ func (h *Inventory) SetLost(ih metainfo.Infohash, lost bool) {
 	}
 }
 
+// isLost reports whether image ih was marked with [Inventory.SetLost].
 func (h *Inventory) isLost(ih metainfo.Infohash) bool {
 	h.mu.RLock()
 	defer h.mu.RUnlock()

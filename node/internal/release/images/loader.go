@@ -4,24 +4,16 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 )
-
-// A Source provides the blobs of an image that is being loaded or exported.
-type Source interface {
-	Open(d digest.Digest) (*os.File, error)
-	Stat(d digest.Digest) (int64, error)
-}
 
 // Engine loads images into the Docker Engine. It connects on demand.
 type Engine interface {
@@ -59,23 +51,6 @@ type Exporter func(
 	ctx context.Context, root image.Descriptor, src Source, path, refName, platform string,
 	report func(item string, done, total int64),
 ) error
-
-// ExportName returns an image's name in Docker or in an exported file, which omits the author: me/team/app:1.0 becomes
-// team/app:1.0. It returns "" if target has only a digest, as docker pull NAME@DIGEST sets no tag.
-func ExportName(names *authorlog.Catalog, target, repo, tag string) string {
-	if t, err := names.ParseTarget(target); err == nil && t.Magnet == nil && t.Ref.Tag == "" {
-		return ""
-	}
-	return repo + ":" + tag
-}
-
-// Repo identifies a repository of an author or of an upstream registry.
-type Repo struct {
-	Author ledger.AuthorID // an author ID, or the host of an upstream registry
-	Name   string
-}
-
-func (r Repo) String() string { return string(r.Author) + "/" + r.Name }
 
 // LoaderDeps are the dependencies of [Loader].
 type LoaderDeps struct {

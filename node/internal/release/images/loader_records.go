@@ -20,7 +20,7 @@ func Loaded(records kv.Bucket, name string) (repo Repo, id digest.Digest, ok boo
 		}
 		at, of, _ := strings.Cut(string(noted), " ")
 		author, rest, _ := strings.Cut(of, "/")
-		repo, id = Repo{ledger.AuthorID(author), rest}, digest.Digest(at)
+		repo, id = Repo{Author: ledger.AuthorID(author), Name: rest}, digest.Digest(at)
 		return nil
 	})
 	if _, notAuthor := ledger.ParseAuthorID(string(repo.Author)); notAuthor != nil {

@@ -73,3 +73,20 @@ func (c NamedImage) ExportName(names *authorlog.Catalog, target string) string {
 	}
 	return name
 }
+
+// ExportName returns an image's name in Docker or in an exported file, which omits the author: me/team/app:1.0 becomes
+// team/app:1.0. It returns "" if target has only a digest, as docker pull NAME@DIGEST sets no tag.
+func ExportName(names *authorlog.Catalog, target, repo, tag string) string {
+	if t, err := names.ParseTarget(target); err == nil && t.Magnet == nil && t.Ref.Tag == "" {
+		return ""
+	}
+	return repo + ":" + tag
+}
+
+// Repo identifies a repository of an author or of an upstream registry.
+type Repo struct {
+	Author ledger.AuthorID // an author ID, or the host of an upstream registry
+	Name   string
+}
+
+func (r Repo) String() string { return string(r.Author) + "/" + r.Name }

@@ -2,6 +2,7 @@ package images
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
@@ -93,7 +94,7 @@ func (s *platformSplitter) add(ctx context.Context, d image.Descriptor, doc *ima
 		if err != nil {
 			return err
 		}
-		if p, err := image.ParsePlatform(readConfig(config).platform); err == nil {
+		if p, err := image.ParsePlatform(configPlatform(config)); err == nil {
 			name = image.FormatPlatform(p)
 		}
 	}
@@ -131,6 +132,15 @@ func (s *platformSplitter) mergeAttestations() (out []platformManifest) {
 func isAttestation(d image.Descriptor) bool {
 	return d.Annotations["vnd.docker.reference.type"] == "attestation-manifest" ||
 		d.Platform != nil && d.Platform.OS == "unknown" && d.Platform.Architecture == "unknown"
+}
+
+// configPlatform returns the platform in an image config, or "" if b is something else, such as an artifact's config.
+func configPlatform(b []byte) string {
+	var c ocispec.Image
+	if err := json.Unmarshal(b, &c); err != nil || c.OS == "" {
+		return ""
+	}
+	return image.FormatPlatform(c.Platform)
 }
 
 // platformName returns the normalized os/arch[/variant] of p, or "" if p is invalid.

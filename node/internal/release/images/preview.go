@@ -8,14 +8,17 @@ import (
 	"sync"
 	"time"
 
+	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 const (
@@ -278,4 +281,37 @@ func (f *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candid
 	}
 	s.platforms, err = platformManifests(ctx, c.root(), get)
 	return s, err
+}
+
+// Previewed is a release whose manifests a registry client has recently read.
+type Previewed struct {
+	Author  ledger.AuthorID
+	Release *ledger.Release
+	Blobs   []image.TorrentBlob
+	Holders []peer.ID // peers known to have the image
+}
+
+// Previewed returns the release in the repository name (AUTHOR-ID/REPO) that contains manifest. It considers stored
+// images, and images whose manifests a registry client has recently read.
+func (f *Fetcher) Previewed(ctx context.Context, name string, manifest digest.Digest) (Previewed, bool) {
+	if s, ok := f.previews.find(name, manifest); ok {
+		_, c := s.release()
+		isWithheld := func(b image.TorrentBlob) bool { return f.deps.Seeder.isWithheld(ctx, s.gate, self, b.Digest) }
+		ok = c.Share == nil && !slices.ContainsFunc(s.torrents.Blobs, isWithheld)
+		return Previewed{c.Author, c.Release, s.torrents.Blobs, c.holders}, ok
+	}
+	for _, ih := range f.deps.Seeder.Inventory.WithBlob(manifest) {
+		hold, ok := f.deps.Seeder.Inventory.Get(ih)
+		places, err := f.deps.Store.ReleasesOf(ih.String())
+		if !ok || err != nil {
+			continue
+		}
+		for _, at := range places {
+			e, revoked, err := f.deps.Catalog.EntryAt(store.EntryAt(at))
+			if err == nil && revoked == "" && e.Release != nil && string(at.Author)+"/"+e.Release.Repo == name {
+				return Previewed{Author: at.Author, Release: e.Release, Blobs: hold.Map.Blobs}, ctx.Err() == nil
+			}
+		}
+	}
+	return Previewed{}, false
 }

@@ -3,7 +3,6 @@ package images
 import (
 	"context"
 	"fmt"
-	"net/netip"
 	"slices"
 	"sync"
 
@@ -143,11 +142,5 @@ func (pub *publication) link(d *DerivedTorrents) metainfo.Magnet {
 	if pub.keeper == nil {
 		return m
 	}
-	m.Addrs, m.Peers, m.Trackers = []string{pub.keeper.Address}, nil, deps.Seeder.Links.Trackers
-	for _, text := range pub.keeper.BitTorrent {
-		if at, err := netip.ParseAddrPort(text); err == nil && at.Addr().Zone() == "" && len(m.Peers) < maxLinkNodes {
-			m.Peers = append(m.Peers, at.String())
-		}
-	}
-	return withTracker(m)
+	return deps.Seeder.LinkVia(m, pub.keeper.Address, pub.keeper.BitTorrent)
 }

@@ -1,6 +1,7 @@
 package images
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -295,4 +296,24 @@ func (p *Publisher) proposeRelease(ctx context.Context, ref image.Ref, r ledger.
 		Layers: r.Layers,
 		Magnet: p.deps.Seeder.LinkTo(ih, p.deps.Me.ID, ref.Repo+":"+ref.Tag, r.Size).String(), Proposal: said.Proposal,
 	}, err
+}
+
+// checkNotBlocked returns an error if the image to publish, or its repository, is on the blocklist.
+func (p *Publisher) checkNotBlocked(repo string, root digest.Digest) error {
+	blocks := p.deps.Blocks
+	if b := cmp.Or(blocks.Of(root.String()), blocks.OfRepository(p.deps.Me.ID, repo)); b != nil {
+		return b.Refusal(authorlog.SelfAuthor + "/" + repo)
+	}
+	return nil
+}
+
+// checkReadme validates the README of req, if it has one.
+func checkReadme(req PublishRequest) error {
+	if req.Readme == "" {
+		return nil
+	}
+	if req.Propose {
+		return fmt.Errorf("%w: a README cannot be proposed to others yet; propose the release without it", errdefs.ErrBadRequest)
+	}
+	return ValidateReadme(req.Readme)
 }

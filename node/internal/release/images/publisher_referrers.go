@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 	"github.com/opencontainers/image-spec/specs-go"
@@ -163,6 +164,9 @@ func (p *Publisher) addAttached(
 	return n, nil
 }
 
+// referrersFetchTimeout is how long the download of an index of referrers may go without progress.
+const referrersFetchTimeout = 5 * time.Second
+
 // fetchReferrersIndex downloads the list of subject's referrers that another machine has released, if there is one.
 // The next list would drop them otherwise.
 func (p *Publisher) fetchReferrersIndex(ctx context.Context, pub *publication, subject digest.Digest) {
@@ -173,7 +177,7 @@ func (p *Publisher) fetchReferrersIndex(ctx context.Context, pub *publication, s
 	ih, _ := metainfo.ParseInfohash(rec.Infohash) // the ledger has checked it
 	link := metainfo.Magnet{Infohash: ih, Author: string(rec.Author), Addrs: []string{pub.keeper.Address}}
 	pub.lease.AddImage(rec.Digest)
-	req := FetchRequest{Target: link.String(), Timeout: documentFetchTimeout}
+	req := FetchRequest{Target: link.String(), Timeout: referrersFetchTimeout}
 	_, _ = p.deps.Fetcher.FetchReleased(ctx, req, ApproveAll, nil) // lastReferrersIndex warns
 }
 

@@ -3,7 +3,6 @@ package images
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/opencontainers/go-digest"
 
@@ -24,25 +23,19 @@ func (p *Publisher) checkStored(ctx context.Context, named digest.Digest, root i
 			return err // a push must supply its blobs
 		}
 	}
-	seeder := p.deps.Seeder
-	from := seeder.deps.Origins.Of(named)
-	releases, err := seeder.releasesOf(named)
+	gate, hasOrigin, err := p.deps.Seeder.OriginGate(named)
 	if err != nil {
 		return err
 	}
-	if len(from)+len(releases) == 0 {
+	if !hasOrigin {
 		return p.checkImported(named) // so must an import
 	}
-	proven := seeder.gateOfAny(releases)
-	gate := seeder.gateTo(func(ctx context.Context, d digest.Digest) bool {
-		return cameAlong(from, seeder.deps.Origins.Of(d)) || proven.Allows(ctx, self, "", d)
-	})
-	img, err := image.Walk(ctx, root, seeder.documentsBehind(gate))
+	img, err := image.Walk(ctx, root, p.deps.Seeder.documentsBehind(gate))
 	if err != nil {
 		return err
 	}
 	for _, b := range img.Blobs {
-		if !gate.Allows(ctx, self, "", b.Digest) {
+		if !gate.Allows(ctx, access.As(access.Local), "", b.Digest) {
 			return fmt.Errorf("%w: %s was not downloaded with this image; fetch the image first", errdefs.ErrNotFound, b.Digest)
 		}
 	}
@@ -60,12 +53,4 @@ func (p *Publisher) checkImported(d digest.Digest) error {
 			errdefs.ErrNotFound, d)
 	}
 	return err
-}
-
-// cameAlong reports whether a blob came from its manifest's repository, or is open to all who can reach that.
-func cameAlong(manifest, blob []access.Origin) bool {
-	return slices.ContainsFunc(manifest, func(m access.Origin) bool {
-		return access.Decide(access.As(access.Guest), m.Repository, blob...) == access.Allow ||
-			slices.ContainsFunc(blob, func(b access.Origin) bool { return b.Repository == m.Repository })
-	})
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
@@ -44,8 +43,7 @@ func (r *Receiver) IsPublic(ctx context.Context, d digest.Digest) bool {
 
 // Bases implements [keeper.Images].
 func (r *Receiver) Bases(ctx context.Context, author ledger.AuthorID, repo string) []digest.Digest {
-	layers, _ := r.deps.Updater.repoLayers(ctx, author, repo)
-	return layers[:min(len(layers), maxBaseLayers)]
+	return r.deps.Updater.Bases(ctx, author, repo)
 }
 
 // Chunks implements [keeper.Images].
@@ -53,16 +51,13 @@ func (r *Receiver) Chunks(ctx context.Context, d digest.Digest) (chunks.List, er
 	return r.deps.Updater.chunkList(ctx, d)
 }
 
-func (r *Receiver) gateTo(u *keeper.Uploads) *access.Gate {
-	return r.deps.Seeder.gateTo(func(_ context.Context, d digest.Digest) bool { return u.Blobs[d] })
-}
-
 // Verify implements [keeper.Images].
 func (r *Receiver) Verify(ctx context.Context, u *keeper.Uploads, repo string, root image.Descriptor) error {
 	if cmp.Or(r.deps.Blocks.Of(root.Digest.String()), r.deps.Blocks.OfRepository(u.Author, repo)) != nil {
 		return fmt.Errorf("%w: its operator has blocked this image", errdefs.ErrKeeperRefused)
 	}
-	img, err := image.Walk(ctx, root, r.deps.Seeder.documentsBehind(r.gateTo(u)))
+	uploaded := r.deps.Seeder.gateTo(func(_ context.Context, d digest.Digest) bool { return u.Blobs[d] })
+	img, err := image.Walk(ctx, root, r.deps.Seeder.documentsBehind(uploaded))
 	if err != nil {
 		return err
 	}
@@ -102,7 +97,7 @@ func (r *Receiver) Adopt(ctx context.Context, u *keeper.Uploads) error {
 		if isReleased {
 			r.deps.Quotas.Touch(u.Author, true)
 			_, err = r.deps.Seeder.Register(ctx, m, mapDigest)
-			err = errors.Join(err, r.adoptDocuments(ctx, u, m.Image.Digest))
+			err = errors.Join(err, r.deps.Documents.Adopt(ctx, u.Author, m.Image.Digest, u.Blobs))
 		}
 		if err != nil {
 			return err
@@ -120,26 +115,6 @@ func (r *Receiver) releaseOf(author ledger.AuthorID, m image.TorrentMap) (index 
 		}
 	}
 	return index, ok, err
-}
-
-func (r *Receiver) adoptDocuments(ctx context.Context, u *keeper.Uploads, root digest.Digest) error {
-	for _, kind := range documentKinds {
-		s, err := r.deps.Documents.Of(kind, u.Author, root)
-		if err != nil {
-			return err
-		}
-		if s == nil || !u.Blobs[s.Document.Digest] {
-			continue
-		}
-		b, err := r.deps.Seeder.readVerified(openFor(ctx, r.gateTo(u), self), s.Document.Digest, kind.limit)
-		if err == nil {
-			err = r.deps.Documents.save(ctx, *s, b)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // Announce implements [keeper.Images]. It also prepares the chunk lists for the next upload.

@@ -11,20 +11,9 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
-
-type localCheckKey struct{}
-
-// WithLocalCheck returns a context that makes a fetch also verify the digests of blobs that are already stored.
-func WithLocalCheck(ctx context.Context) context.Context {
-	return context.WithValue(ctx, localCheckKey{}, true)
-}
-
-// WantsLocalCheck reports whether ctx comes from [WithLocalCheck].
-func WantsLocalCheck(ctx context.Context) bool { return ctx.Value(localCheckKey{}) != nil }
 
 // checkLocal verifies the digests of the stored blobs in all, and quarantines damaged ones. It reports whether any was
 // damaged.
@@ -93,48 +82,4 @@ func (s *Seeder) WithdrawBlob(d digest.Digest) (incomplete []metainfo.Infohash) 
 		}
 	}
 	return incomplete
-}
-
-// Refetch downloads what is missing of the given images, and seeds them again.
-func (f *Fetcher) Refetch(ctx context.Context, all []metainfo.Infohash) error {
-	var errs []error
-	for _, ih := range all {
-		errs = append(errs, f.refetch(ctx, ih))
-	}
-	return errors.Join(errs...)
-}
-
-func (f *Fetcher) refetch(ctx context.Context, ih metainfo.Infohash) error {
-	seeder := f.deps.Seeder
-	hold, held := seeder.Inventory.Complete(ih)
-	if !held && !seeder.Inventory.isLost(ih) || !f.deps.Validator.MayServe(ctx, ih) {
-		return nil // the image was removed, revoked or blocked
-	}
-	if held && seeder.IsIntact(ctx, ih, hold) {
-		return seeder.seed(ctx, hold)
-	}
-	// The image is only stored and seeded as before, so the user's rules do not apply.
-	req := FetchRequest{Target: metainfo.Magnet{Infohash: ih}.String(), Behind: true}
-	_, err := f.FetchReleased(ctx, req, ApproveAll, nil)
-	return err
-}
-
-// canDeliver reports whether this node can serve all blobs of the stored manifest that t names by digest, either from
-// disk or by downloading them on demand.
-func (f *Fetcher) canDeliver(t authorlog.Target) bool {
-	seeder := f.deps.Seeder
-	all := seeder.Inventory.WithBlob(t.Ref.Digest)
-	for _, ih := range all {
-		if hold, ok := seeder.Inventory.Get(ih); ok && seeder.checkBlobsExist(hold.Map.Blobs) == nil {
-			return true
-		}
-	}
-	if len(all) == 0 {
-		return true // the image is still being fetched
-	}
-	s, ok := f.previews.find(authorlog.RepoName(t), t.Ref.Digest)
-	if ok {
-		s.recordRequest(t) // starts a new delivery
-	}
-	return ok
 }

@@ -57,7 +57,7 @@ type Seeder struct {
 	log           *slog.Logger
 	Links         Links // the addresses to put in magnet links
 	Inventory     *Inventory
-	AnnounceQueue chan *LocalImage // fetched images to be announced
+	announceQueue chan *LocalImage // fetched images to be announced
 	released      *access.Gate     // opens the blobs of valid releases
 	reusable      *access.Gate     // opens the layers from which downloads may copy chunks
 	overflow      *overflow
@@ -89,7 +89,7 @@ func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, er
 		log:           log,
 		Links:         cfg.Links,
 		Inventory:     NewInventory(),
-		AnnounceQueue: make(chan *LocalImage, maxAnnounceQueue),
+		announceQueue: make(chan *LocalImage, maxAnnounceQueue),
 		dhtRecords:    dhtRecords{waiting: map[string]waitingRecord{}},
 		overflow:      newOverflow(maxOverflowBytes),
 		availability:  newAvailability(),

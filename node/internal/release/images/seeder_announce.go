@@ -166,13 +166,21 @@ func (s *Seeder) announceOwn(ctx context.Context, given []*LocalImage) {
 	_ = g.Wait() // each goroutine logs its own error
 }
 
-// announceLoop announces the newly fetched images in AnnounceQueue, until ctx ends.
+// AnnounceLater queues a fetched image for announcement. If the queue is full, it is announced at the next start.
+func (s *Seeder) AnnounceLater(local *LocalImage) {
+	select {
+	case s.announceQueue <- local:
+	default:
+	}
+}
+
+// announceLoop announces the newly fetched images in announceQueue, until ctx ends.
 func (s *Seeder) announceLoop(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case hold := <-s.AnnounceQueue:
+		case hold := <-s.announceQueue:
 			ih, err := metainfo.ParseInfohash(hold.Record.Infohash)
 			if err != nil {
 				continue

@@ -34,10 +34,10 @@ func TestAnnounceLoop(t *testing.T) {
 	local := subsetOf(store.Held{Infohash: partial.String()}, image.TorrentMap{}, nil, nil)
 	s.Inventory.Add(partial, local)
 	synctest.Test(t, func(t *testing.T) {
-		s.AnnounceQueue = make(chan *LocalImage)
+		s.announceQueue = make(chan *LocalImage)
 		go s.announceLoop(t.Context())
-		s.AnnounceQueue <- local
-		s.AnnounceQueue <- &LocalImage{Record: store.Held{Infohash: removed.String()}}
+		s.announceQueue <- local
+		s.announceQueue <- &LocalImage{Record: store.Held{Infohash: removed.String()}}
 	})
 	if want := [][]byte{peers.InfohashKey(partial)}; !slices.EqualFunc(dht.keys, want, bytes.Equal) {
 		t.Errorf("announced %q, want %q", dht.keys, want)

@@ -59,6 +59,26 @@ func (s *Seeder) OpenBlob(d digest.Digest) (*os.File, error) {
 	return f, nil
 }
 
+// ServedGate returns the gate to the blobs of the local images that have a valid release.
+func (s *Seeder) ServedGate() *access.Gate { return s.released }
+
+// OpenServed opens blob d for who. It returns ErrNotFound unless [Seeder.ServedGate] lets who read it.
+func (s *Seeder) OpenServed(ctx context.Context, who access.Requester, d digest.Digest) (transfers.Content, error) {
+	return openFor(ctx, s.released, who).content(d)
+}
+
+// OpenReusable opens layer d if its chunks may be copied into a download.
+func (s *Seeder) OpenReusable(ctx context.Context, d digest.Digest) (*os.File, error) {
+	return s.reusable.Open(ctx, stranger, "", d)
+}
+
+// ReadBehind is like [Seeder.ReadBlob], but reads a stored blob only if gate lets who read it.
+func (s *Seeder) ReadBehind(
+	ctx context.Context, gate *access.Gate, who access.Requester, d digest.Digest, limit int64,
+) ([]byte, error) {
+	return s.readVerified(openFor(ctx, gate, who), d, limit)
+}
+
 // notFoundError returns the same ErrNotFound for a missing blob and a withheld one. It leaves other errors unchanged.
 func notFoundError(d digest.Digest, err error) error {
 	if errdefs.IsNotFound(err) {
@@ -67,22 +87,12 @@ func notFoundError(d digest.Digest, err error) error {
 	return err
 }
 
-// An opener opens stored blobs. It implements [Source].
+// An opener opens stored blobs.
 type opener func(digest.Digest) (*os.File, error)
 
 // openFor returns an opener of the blobs that gate lets who read.
 func openFor(ctx context.Context, gate *access.Gate, who access.Requester) opener {
 	return func(d digest.Digest) (*os.File, error) { return gate.Open(ctx, who, "", d) }
-}
-
-func (open opener) Open(d digest.Digest) (*os.File, error) { return open(d) }
-
-func (open opener) Stat(d digest.Digest) (int64, error) {
-	c, err := open.content(d)
-	if err != nil {
-		return 0, err
-	}
-	return c.Size(), c.Close()
 }
 
 func (open opener) content(d digest.Digest) (transfers.Content, error) {

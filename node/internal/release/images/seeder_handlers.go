@@ -20,7 +20,7 @@ func (s *Seeder) HandleBlob(ctx context.Context, from peer.ID, req []byte) ([]by
 	if err := q.Digest.Validate(); err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	b, err := s.readVerified(openFor(ctx, s.released, stranger), q.Digest, peers.MaxDirectBlob)
+	b, err := s.ReadBehind(ctx, s.released, stranger, q.Digest, peers.MaxDirectBlob)
 	if errdefs.IsNotFound(err) {
 		return nil, errdefs.ErrNotFound
 	}

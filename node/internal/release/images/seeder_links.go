@@ -2,7 +2,7 @@ package images
 
 import (
 	"context"
-	"errors"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -11,9 +11,6 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
-
-// ErrMapMismatch means that a release's signed blob list differs from the blobs that the image's manifests reference.
-var ErrMapMismatch = errors.New("its torrent map lists other blobs than the image has")
 
 // Swarm is the part of the BitTorrent client that seeding and fetching use.
 type Swarm interface {
@@ -79,6 +76,17 @@ func (s *Seeder) LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name strin
 	}
 	m.Addrs = m.Addrs[:min(len(m.Addrs), maxLinkNodes)]
 	return m
+}
+
+// LinkVia returns m with another node's libp2p address and BitTorrent addresses in place of those that it had.
+func (s *Seeder) LinkVia(m metainfo.Magnet, address string, bittorrent []string) metainfo.Magnet {
+	m.Addrs, m.Peers, m.Trackers = []string{address}, nil, s.Links.Trackers
+	for _, text := range bittorrent {
+		if at, err := netip.ParseAddrPort(text); err == nil && at.Addr().Zone() == "" && len(m.Peers) < maxLinkNodes {
+			m.Peers = append(m.Peers, at.String())
+		}
+	}
+	return withTracker(m)
 }
 
 // withTracker makes m's first peer its tracker if it has none, because many clients ignore the x.pe parameter.

@@ -49,6 +49,28 @@ func (s *Seeder) gateOfAny(releases []*ledger.Release) *access.Gate {
 	})
 }
 
+// OriginGate returns a gate to the stored blobs that came with the image root from a registry, or that one of its
+// releases proves. It reports false if root came from neither a registry nor a release.
+func (s *Seeder) OriginGate(root digest.Digest) (_ *access.Gate, ok bool, _ error) {
+	from := s.deps.Origins.Of(root)
+	releases, err := s.releasesOf(root)
+	if err != nil || len(from)+len(releases) == 0 {
+		return nil, false, err
+	}
+	proven := s.gateOfAny(releases)
+	return s.gateTo(func(ctx context.Context, d digest.Digest) bool {
+		return cameAlong(from, s.deps.Origins.Of(d)) || proven.Allows(ctx, self, "", d)
+	}), true, nil
+}
+
+// cameAlong reports whether a blob came from its manifest's repository, or is open to all who can reach that.
+func cameAlong(manifest, blob []access.Origin) bool {
+	return slices.ContainsFunc(manifest, func(m access.Origin) bool {
+		return access.Decide(access.As(access.Guest), m.Repository, blob...) == access.Allow ||
+			slices.ContainsFunc(blob, func(b access.Origin) bool { return b.Repository == m.Repository })
+	})
+}
+
 // releasesOf returns one release of image root for each torrent map that the local logs have for it.
 func (s *Seeder) releasesOf(root digest.Digest) ([]*ledger.Release, error) {
 	places, err := s.deps.Store.ReleasesOfDigest(root)
@@ -76,7 +98,7 @@ func (s *Seeder) ReadReleased(ctx context.Context, root, d digest.Digest, limit 
 			return nil, err
 		}
 	}
-	return s.readVerified(openFor(ctx, s.gateOfAny(releases), self), d, limit)
+	return s.ReadBehind(ctx, s.gateOfAny(releases), self, d, limit)
 }
 
 // matchesStored reports whether b has the size and infohash of the stored blob with its digest.
@@ -107,6 +129,6 @@ func (s *Seeder) isWithheld(ctx context.Context, gate *access.Gate, who access.R
 // documentsBehind returns a getter of the manifests and configs that gate lets this node read.
 func (s *Seeder) documentsBehind(gate *access.Gate) image.Getter {
 	return func(ctx context.Context, d image.Descriptor) ([]byte, error) {
-		return s.readVerified(openFor(ctx, gate, self), d.Digest, image.MaxManifest)
+		return s.ReadBehind(ctx, gate, self, d.Digest, image.MaxManifest)
 	}
 }

@@ -238,3 +238,17 @@ func (s *Seeder) isGone(layer digest.Digest) bool {
 	_, _, err := s.CompressionOf(layer)
 	return errors.Is(err, blobs.ErrNotFound)
 }
+
+// IndexOf builds the file index of a local, uncompressed layer.
+func (s *Seeder) IndexOf(ctx context.Context, layer digest.Digest) ([]byte, error) {
+	f, err := s.OpenLayer(layer)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+	return layerindex.Build(ctx, f, info.Size())
+}

@@ -44,7 +44,7 @@ func TestAuthorsSignOnlyWhatEarlierReleasesServe(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := s.indexLayer(t.Context(), d); (err == nil) != (name == "tar" || name == "gzip") {
+		if _, _, err := indexLayer(t.Context(), s, d); (err == nil) != (name == "tar" || name == "gzip") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -3,6 +3,7 @@ package images
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 
@@ -16,6 +17,12 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
+
+// ErrMapMismatch means that a release's signed blob list differs from the blobs that the image's manifests reference.
+var ErrMapMismatch = errors.New("its torrent map lists other blobs than the image has")
+
+// ErrTorrentMismatch means that the torrents computed from an image's blobs differ from those that its release lists.
+var ErrTorrentMismatch = errors.New("its bytes do not match the torrents of the release")
 
 // ReadBlob reads a blob of at most limit bytes into memory, and verifies its digest to detect disk corruption. It
 // also finds blobs in the overflow, and does not check who may read them.
@@ -204,6 +211,7 @@ func (s *Seeder) RecordTorrent(d *DerivedTorrents) error {
 	return nil
 }
 
+// recordOf returns the database record of the image that m describes, as stored now. mapDigest is m's digest.
 func (s *Seeder) recordOf(m image.TorrentMap, mapDigest digest.Digest) store.Held {
 	return store.Held{Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: s.deps.Clock.Now().UTC()}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/p2p/press"
@@ -33,7 +34,7 @@ func (u *Updater) HandleChunks(ctx context.Context, _ peer.ID, req []byte) ([]by
 	if err := image.CheckDigest(q.Digest); err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if !u.deps.Seeder.released.Allows(ctx, stranger, "", q.Digest) {
+	if !u.deps.Seeder.ServedGate().Allows(ctx, access.As(access.Stranger), "", q.Digest) {
 		return nil, errdefs.ErrNotFound
 	}
 	l, err := u.chunkList(ctx, q.Digest)

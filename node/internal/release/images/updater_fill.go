@@ -102,11 +102,6 @@ func (u *Updater) orderBases(old []digest.Digest, wanted chunks.Sketch) []digest
 	return old[:min(len(old), maxBaseLayers)]
 }
 
-// openBase opens a layer from which to copy chunks.
-func (u *Updater) openBase(ctx context.Context, d digest.Digest) (*os.File, error) {
-	return u.deps.Seeder.reusable.Open(ctx, stranger, "", d)
-}
-
 // A layerFiller copies chunks from local layers into the partial file of a new layer.
 type layerFiller struct {
 	updater *Updater
@@ -146,7 +141,7 @@ func (f *layerFiller) chunkList(ctx context.Context, d digest.Digest) chunks.Lis
 	if l, ok := f.updater.cachedList(d, size); ok {
 		return l
 	}
-	old, err := f.updater.openBase(ctx, d)
+	old, err := f.updater.deps.Seeder.OpenReusable(ctx, d)
 	if err != nil {
 		return nil
 	}
@@ -168,7 +163,7 @@ func (f *layerFiller) copyChunks(ctx context.Context, d digest.Digest, all []chu
 	if len(all) == 0 {
 		return nil
 	}
-	old, err := f.updater.openBase(ctx, d) // an open file survives garbage collection
+	old, err := f.updater.deps.Seeder.OpenReusable(ctx, d) // an open file survives garbage collection
 	if err != nil {
 		for _, c := range all {
 			f.wanted.Lacks(c)

@@ -21,6 +21,12 @@ const (
 	minSimilarity = 4
 )
 
+// Bases returns the local layers of a repository from which its next release can most likely reuse chunks.
+func (u *Updater) Bases(ctx context.Context, author ledger.AuthorID, repo string) []digest.Digest {
+	layers, _ := u.repoLayers(ctx, author, repo)
+	return layers[:min(len(layers), maxBaseLayers)]
+}
+
 // repoLayers returns the large, uncompressed layers of a repository's newest local images, as sources for a delta
 // update. known reports whether the repository has any local image.
 func (u *Updater) repoLayers(

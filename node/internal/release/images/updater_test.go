@@ -317,3 +317,17 @@ func TestListIsMadeLater(t *testing.T) {
 	stop()
 	<-ended
 }
+
+// A publish that was never signed leaves chunk lists behind.
+func TestFillSkipsPrivateLayer(t *testing.T) {
+	t.Parallel()
+	next := layer(t, 40)
+	x, _ := newTestUpdater(t, []byte("public"), func() ([]byte, error) { return listOf(t, next), nil })
+	private, err := x.deps.Seeder.PutBytes(t.Context(), layer(t, 10))
+	must(t, err)
+	_, err = x.chunkList(t.Context(), private)
+	must(t, err)
+	if n, _ := x.Fill(t.Context(), wanted(next)); n > 0 {
+		t.Errorf("copied %d private bytes", n)
+	}
+}

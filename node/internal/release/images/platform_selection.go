@@ -2,7 +2,6 @@ package images
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -15,10 +14,10 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// A picker selects the platform manifest to download from an image. A nil picker selects all platforms.
+// A picker selects the platform manifest to download from an image. A nil Picker selects all platforms.
 type picker func(ctx context.Context, root image.Descriptor, get image.Getter) (digest.Digest, error)
 
-// pickPlatform returns a picker for platform, or nil (all platforms) if platform is empty.
+// pickPlatform returns a Picker for platform, or nil (all platforms) if platform is empty.
 func pickPlatform(platform string) (picker, error) {
 	platform = typed.Word(platform)
 	if platform == "" {
@@ -34,11 +33,12 @@ func pickPlatform(platform string) (picker, error) {
 	}, nil
 }
 
+// pickManifest returns a Picker that selects the manifest d.
 func pickManifest(d digest.Digest) picker {
 	return func(context.Context, image.Descriptor, image.Getter) (digest.Digest, error) { return d, nil }
 }
 
-// A selection is the platform manifest chosen for download. A nil selection means the whole image.
+// A selection is the platform manifest chosen for download. A nil Selection means the whole image.
 type selection struct {
 	manifest  digest.Digest
 	platforms []platformManifest
@@ -53,18 +53,18 @@ func (p *selection) filter(m image.TorrentMap) image.TorrentMap {
 }
 
 // selectPlatform applies pick to an image whose manifests are local. It returns nil if the whole image is needed.
-func (f *Fetcher) selectPlatform(
-	ctx context.Context, c *Candidate, m image.TorrentMap, pick picker,
+func (s *Seeder) selectPlatform(
+	ctx context.Context, root image.Descriptor, m image.TorrentMap, pick picker,
 ) (*selection, error) {
 	if pick == nil {
 		return nil, nil
 	}
-	get := f.deps.Seeder.documentsBehind(f.deps.Seeder.ReleaseGate(m.Blobs))
-	d, err := pick(ctx, c.root(), get)
+	get := s.documentsBehind(s.ReleaseGate(m.Blobs))
+	d, err := pick(ctx, root, get)
 	if err != nil {
 		return nil, err
 	}
-	all, err := platformManifests(ctx, c.root(), get)
+	all, err := platformManifests(ctx, root, get)
 	if err != nil {
 		return nil, err
 	}
@@ -76,41 +76,39 @@ func (f *Fetcher) selectPlatform(
 	return p, nil
 }
 
-// selectLocal returns the partially stored image ih, if it includes the platform that pick selects.
-func (f *Fetcher) selectLocal(
-	ctx context.Context, c *Candidate, ih metainfo.Infohash, pick picker,
+// selectLocal returns the partially stored image ih, if it includes the platform that pick selects. r is the
+// image's release, and root its index.
+func (s *Seeder) selectLocal(
+	ctx context.Context, r *ledger.Release, root image.Descriptor, ih metainfo.Infohash, pick picker,
 ) (*LocalImage, bool) {
-	if hold, ok := f.deps.Seeder.Inventory.Get(ih); pick == nil || !ok || hold.Map.Image.Digest != c.Release.Image.Digest {
+	if hold, ok := s.Inventory.Get(ih); pick == nil || !ok || hold.Map.Image.Digest != r.Image.Digest {
 		return nil, false
 	}
-	d, err := pick(ctx, c.root(), f.deps.Seeder.documentsBehind(f.deps.Seeder.gateOf(c.Release)))
+	d, err := pick(ctx, root, s.documentsBehind(s.gateOf(r)))
 	if err != nil {
 		return nil, false
 	}
-	return f.deps.Seeder.localSubset(ctx, ih, d)
+	return s.localSubset(ctx, ih, d)
 }
 
 // registerSelection adds the downloaded platform p of an image to the inventory. The caller has verified the blobs'
 // digests. registerSelection also checks their infohashes against m, because peers request layers by infohash. If all
-// platforms are now stored, it returns nil and the caller must register the whole image.
-func (f *Fetcher) registerSelection(
-	ctx context.Context, c *Candidate, m image.TorrentMap, mapDigest digest.Digest, p *selection,
+// platforms are now stored, it returns nil and the caller must register the whole image. A wrong infohash is an
+// [ErrTorrentMismatch].
+func (s *Seeder) registerSelection(
+	ctx context.Context, m image.TorrentMap, mapDigest digest.Digest, p *selection,
 ) (*LocalImage, error) {
-	if p == nil || f.deps.Seeder.checkBlobsExist(m.Blobs) == nil {
+	if p == nil || s.checkBlobsExist(m.Blobs) == nil {
 		return nil, nil
 	}
 	for _, b := range p.filter(m).Blobs {
-		ih, err := f.deps.Seeder.layerTorrent(ctx, b.Digest, b.Size)
+		ih, err := s.layerTorrent(ctx, b.Digest, b.Size)
 		if err != nil {
 			return nil, fmt.Errorf("verifying %s: %w", b.Digest, err)
 		}
 		if ih != b.Infohash {
-			return nil, f.rejectContent(ctx, c, "", errors.New("its bytes do not match the torrents of the release"))
+			return nil, ErrTorrentMismatch
 		}
 	}
-	return f.deps.Seeder.registerPlatform(m, mapDigest, p.platforms, p.manifest)
-}
-
-func infohashOf(r *ledger.Release) (metainfo.Infohash, error) {
-	return metainfo.ParseInfohash(r.Infohash)
+	return s.registerPlatform(m, mapDigest, p.platforms, p.manifest)
 }

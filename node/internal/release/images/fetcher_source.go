@@ -1,0 +1,38 @@
+package images
+
+import (
+	"context"
+	"errors"
+	"os"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/access"
+)
+
+// A Source provides the blobs of an image that is being loaded or exported.
+type Source interface {
+	Open(d digest.Digest) (*os.File, error)
+	Stat(d digest.Digest) (int64, error)
+}
+
+// sourceBehind returns a Source of the stored blobs that gate lets this node read.
+func sourceBehind(ctx context.Context, gate *access.Gate) Source {
+	return sourceFunc(func(d digest.Digest) (*os.File, error) { return gate.Open(ctx, self, "", d) })
+}
+
+type sourceFunc func(digest.Digest) (*os.File, error)
+
+func (open sourceFunc) Open(d digest.Digest) (*os.File, error) { return open(d) }
+
+func (open sourceFunc) Stat(d digest.Digest) (int64, error) {
+	f, err := open(d)
+	if err != nil {
+		return 0, notFoundError(d, err)
+	}
+	info, err := f.Stat()
+	if err != nil {
+		return 0, errors.Join(err, f.Close())
+	}
+	return info.Size(), f.Close()
+}

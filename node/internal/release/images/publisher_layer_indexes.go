@@ -1,0 +1,87 @@
+package images
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dockchains/dockchain/internal/early/layerindex"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// startIndexing builds, in the background, the [Indexes] document that lets img's layers be mounted before they are
+// downloaded. The returned function waits for the encoded document, which is nil if the image gets none.
+func (p *Publisher) startIndexing(
+	ctx context.Context, img *image.Image,
+) (document func(report func(transfers.Progress)) []byte) {
+	ready := make(chan []byte, 1)
+	go func() {
+		defer close(ready)
+		all := Indexes{
+			Layers: map[digest.Digest]digest.Digest{},
+			Tars:   map[digest.Digest]SignedTar{},
+		}
+		var size int64
+		var mu sync.Mutex
+		var g errgroup.Group
+		g.SetLimit(runtime.GOMAXPROCS(0))
+		for _, b := range img.Blobs {
+			if b.Role != image.RoleLayer || b.Digest.Algorithm() != digest.SHA256 || img.Size() < MinIndexedSize {
+				continue
+			}
+			g.Go(func() error {
+				index, tar, err := indexLayer(ctx, p.deps.Seeder, b.Digest)
+				if err != nil {
+					p.log.Debug("a layer gets no index", "digest", b.Digest, "err", err)
+					return nil
+				}
+				mu.Lock()
+				defer mu.Unlock()
+				if all.Layers[b.Digest], size = digest.FromBytes(index), size+b.Size; tar.Size > 0 {
+					all.Tars[b.Digest] = tar
+				}
+				return nil
+			})
+		}
+		_ = g.Wait() // the goroutines return no errors
+		if b := peers.Encode(all); size >= MinIndexedSize && len(b) <= MaxDocument {
+			ready <- b
+		}
+	}()
+	return func(report func(transfers.Progress)) []byte {
+		select {
+		case b := <-ready:
+			return b
+		case <-time.After(time.Second):
+			report(transfers.Progress{Step: "index", Item: "the files of its layers"})
+			return <-ready
+		}
+	}
+}
+
+// indexLayer builds the file index of a layer. For a gzip layer, it also describes the uncompressed tar.
+func indexLayer(
+	ctx context.Context, s *Seeder, layer digest.Digest,
+) (index []byte, _ SignedTar, err error) {
+	if format, _, _ := s.CompressionOf(layer); format != layerindex.Gzip { // IndexOf reports errors
+		index, err = s.IndexOf(ctx, layer)
+		return index, SignedTar{}, err
+	}
+	s.ForgetAdopted(layer) // its streams must be counted
+	t, err := s.TarOf(ctx, layer)
+	if err != nil {
+		return nil, SignedTar{}, err
+	}
+	if t.SeveralStreams { // earlier releases cannot serve its pieces
+		return nil, SignedTar{}, fmt.Errorf("%w: it has several gzip streams", layerindex.ErrUnmountable)
+	}
+	return t.Index, SignedTar{Digest: t.Digest, Size: t.Size, Infohash: metainfo.InfohashOf(t.Info).String()}, nil
+}

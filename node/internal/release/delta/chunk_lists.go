@@ -1,10 +1,9 @@
-package images
+package delta
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -15,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/press"
 )
 
@@ -37,7 +37,7 @@ func (u *Updater) HandleChunks(ctx context.Context, _ peer.ID, req []byte) ([]by
 	if !u.deps.Seeder.ServedGate().Allows(ctx, access.As(access.Stranger), "", q.Digest) {
 		return nil, errdefs.ErrNotFound
 	}
-	l, err := u.chunkList(ctx, q.Digest)
+	l, err := u.ChunkList(ctx, q.Digest)
 	if err != nil {
 		u.log.Debug("cannot serve the chunk list of a layer", "digest", q.Digest, "err", err)
 		return nil, errdefs.ErrNotFound
@@ -45,8 +45,8 @@ func (u *Updater) HandleChunks(ctx context.Context, _ peer.ID, req []byte) ([]by
 	return l.Encode(), nil
 }
 
-// chunkList returns the chunk list of a local layer, computing it if it is not cached.
-func (u *Updater) chunkList(ctx context.Context, d digest.Digest) (chunks.List, error) {
+// ChunkList returns the chunk list of a local layer, computing it if it is not cached.
+func (u *Updater) ChunkList(ctx context.Context, d digest.Digest) (chunks.List, error) {
 	size, err := u.deps.Blobs.Stat(d)
 	if err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func (u *Updater) chunkList(ctx context.Context, d digest.Digest) (chunks.List, 
 	if l, ok := u.cachedList(d, size); ok {
 		return l, nil // another goroutine computed it meanwhile
 	}
-	l, err := chunks.Cut(contextReader{ctx, f})
+	l, err := chunks.Cut(transfers.ContextReader(ctx, f))
 	if err != nil {
 		u.requeueIfCanceled(ctx, d)
 		return nil, fmt.Errorf("chunking layer %s: %w", d, err)
@@ -88,7 +88,7 @@ func (u *Updater) chunkList(ctx context.Context, d digest.Digest) (chunks.List, 
 // if the cause is errNoCommonChunks, which means that d is useless for the current download.
 func (u *Updater) requeueIfCanceled(ctx context.Context, d digest.Digest) {
 	if ctx.Err() != nil && !errors.Is(context.Cause(ctx), errNoCommonChunks) {
-		u.enqueueChunking(d)
+		u.EnqueueChunking(d)
 	}
 }
 
@@ -116,19 +116,6 @@ func (u *Updater) addSketch(d digest.Digest, s chunks.Sketch) {
 	if len(u.sketches) < maxSketches {
 		u.sketches[d] = s
 	}
-}
-
-// contextReader reads until ctx ends.
-type contextReader struct {
-	ctx context.Context
-	r   io.Reader
-}
-
-func (u contextReader) Read(b []byte) (int, error) {
-	if u.ctx.Err() != nil {
-		return 0, context.Cause(u.ctx)
-	}
-	return u.r.Read(b)
 }
 
 func isCompressed(f *os.File) bool {

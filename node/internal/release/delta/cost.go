@@ -1,4 +1,4 @@
-package images
+package delta
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 // Cost returns how many bytes someone who has the previous release must download to update to img. The previous
@@ -33,7 +34,7 @@ func (u *Updater) Cost(
 		if had[b.Digest] = true; here[b.Digest] {
 			continue
 		}
-		if l, err := u.chunkList(ctx, b.Digest); err == nil {
+		if l, err := u.ChunkList(ctx, b.Digest); err == nil {
 			old = append(old, l)
 		}
 	}
@@ -41,7 +42,7 @@ func (u *Updater) Cost(
 		if had[b.Digest] {
 			continue
 		}
-		l, err := u.chunkList(ctx, b.Digest)
+		l, err := u.ChunkList(ctx, b.Digest)
 		if err != nil { // no delta: the whole blob is downloaded
 			n += b.Size
 			continue
@@ -70,11 +71,11 @@ func (u *Updater) CompressedCost(
 	for _, b := range last.Map.Blobs {
 		had[b.Digest] = true
 	}
-	return u.compressedBytes(img, func(d digest.Digest) bool { return !had[d] })
+	return u.CompressedBytes(img, func(d digest.Digest) bool { return !had[d] })
 }
 
-// compressedBytes returns the size of img's large compressed layers that are new.
-func (u *Updater) compressedBytes(img *image.Image, isNew func(digest.Digest) bool) (n int64) {
+// CompressedBytes returns the size of img's large compressed layers that are new.
+func (u *Updater) CompressedBytes(img *image.Image, isNew func(digest.Digest) bool) (n int64) {
 	for _, b := range img.Blobs {
 		isPacked := strings.HasSuffix(b.MediaType, "gzip") || strings.HasSuffix(b.MediaType, "zstd")
 		if isPacked && isNew(b.Digest) && b.Size >= minChunkedLayerSize && u.isCompressedBlob(b.Digest) {
@@ -99,7 +100,7 @@ func (u *Updater) isCompressedBlob(d digest.Digest) bool {
 // result would be current itself.
 func (u *Updater) previousImage(
 	ctx context.Context, author ledger.AuthorID, repo, tag string, current digest.Digest, before time.Time,
-) (last *LocalImage) {
+) (last *seed.LocalImage) {
 	for _, hold := range u.releasedIn(ctx, author, repo) {
 		if hold.Record.Added.After(before) {
 			continue // usually the new release itself
@@ -120,8 +121,8 @@ func (u *Updater) previousImage(
 // maxChunkQueue limits the layers that wait to be split into chunks in the background, for delta updates.
 const maxChunkQueue = 64
 
-// enqueueChunking queues layer d for background chunking, so that its chunk list is ready for the next request.
-func (u *Updater) enqueueChunking(d digest.Digest) {
+// EnqueueChunking queues layer d for background chunking, so that its chunk list is ready for the next request.
+func (u *Updater) EnqueueChunking(d digest.Digest) {
 	select {
 	case u.chunkQueue <- d:
 	default:
@@ -135,7 +136,7 @@ func (u *Updater) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case d := <-u.chunkQueue:
-			if _, err := u.chunkList(ctx, d); err != nil {
+			if _, err := u.ChunkList(ctx, d); err != nil {
 				u.log.Debug("cannot chunk a layer", "digest", d, "err", err)
 			}
 		}

@@ -1,4 +1,4 @@
-package images
+package delta
 
 import (
 	"bytes"
@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 // fillTimeout limits the time spent finding the parts of a new layer that local layers already contain, and copying
@@ -58,7 +59,7 @@ func (u *Updater) Fill(ctx context.Context, l WantedLayer) (n int64, missing []c
 	chunkCtx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	if len(old) > 0 && u.lists.dir != "" { // chunk the old layer while the peer chunks the new one
-		chunking.Go(func() { _, _ = u.chunkList(chunkCtx, old[0]) })
+		chunking.Go(func() { _, _ = u.ChunkList(chunkCtx, old[0]) })
 	}
 	list := u.requestChunks(ctx, l.Blob, l.Holders)
 	if list == nil {
@@ -150,7 +151,7 @@ func (f *layerFiller) chunkList(ctx context.Context, d digest.Digest) chunks.Lis
 		f.stop(errNoCommonChunks)
 		return nil
 	}
-	l, err := f.updater.chunkList(ctx, d)
+	l, err := f.updater.ChunkList(ctx, d)
 	if err != nil {
 		return nil
 	}
@@ -190,7 +191,7 @@ func (f *layerFiller) copyChunks(ctx context.Context, d digest.Digest, all []chu
 	if damaged > 0 {
 		f.updater.log.Warn("a layer on the disk is damaged", "digest", d, "chunks", damaged)
 		f.updater.lists.drop(d)
-		MarkSuspect(f.updater.deps.Seeder, image.TorrentBlob{Digest: d})
+		seed.MarkSuspect(f.updater.deps.Seeder, image.TorrentBlob{Digest: d})
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package images
+package delta
 
 import (
 	"cmp"
@@ -8,11 +8,12 @@ import (
 	"sync"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 // taggedImage is a local image with the tags that it was released under in one repository.
 type taggedImage struct {
-	*LocalImage
+	*seed.LocalImage
 	tags []string
 }
 

@@ -1,4 +1,4 @@
-package images
+package delta
 
 import (
 	"log/slog"
@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -24,7 +25,7 @@ type UpdaterDeps struct {
 	Reputation *reputation.Book
 	Net        peers.Network // the peer-to-peer network; nil if the node is offline
 	Pause      peers.Pause
-	Seeder     *Seeder
+	Seeder     *seed.Seeder
 }
 
 // An Updater performs delta updates: it fills a layer download with the chunks that local layers already contain.

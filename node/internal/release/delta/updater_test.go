@@ -1,4 +1,4 @@
-package images
+package delta
 
 import (
 	"archive/tar"
@@ -20,9 +20,9 @@ import (
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/internal/release/seed/seedtest"
 )
 
 // answers is a network in which every peer says the same.
@@ -68,21 +68,21 @@ func layer(t testing.TB, changed int) []byte {
 // newTestUpdater has one layer, which was cut.
 func newTestUpdater(t *testing.T, here []byte, say func() ([]byte, error)) (*Updater, digest.Digest) {
 	t.Helper()
-	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
+	l := seedtest.OpenLogs(t)
 	x := NewUpdater(filepath.Join(t.TempDir(), "chunks"), UpdaterDeps{
 		Store:      l.Store,
 		Blobs:      l.Blobs,
 		Ledger:     l.Ledger,
 		Reputation: l.Reputation,
 		Net:        answers{say: say},
-		Seeder:     newTestSeeder(t, l),
+		Seeder:     seedtest.NewSeeder(t, l),
 	}, nodetest.DiscardLogger)
 	of := digest.FromBytes(here)
 	if err := l.Blobs.Put(t.Context(), of, int64(len(here)), bytes.NewReader(here)); err != nil {
 		t.Fatal(err)
 	}
-	addOrigin(t, x.deps.Seeder, of, access.Public)
-	if _, err := x.chunkList(t.Context(), of); err != nil && !errors.Is(err, errCompressed) {
+	seedtest.AddOrigin(t, l, of, access.Public)
+	if _, err := x.ChunkList(t.Context(), of); err != nil && !errors.Is(err, errCompressed) {
 		t.Fatal(err)
 	}
 	return x, of
@@ -305,7 +305,7 @@ func TestListIsMadeLater(t *testing.T) {
 	}
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := x.chunkList(gone, d); err == nil {
+	if _, err := x.ChunkList(gone, d); err == nil {
 		t.Fatal("the list is made for nobody")
 	}
 	ctx, stop := context.WithCancel(t.Context())
@@ -324,9 +324,13 @@ func TestFillSkipsPrivateLayer(t *testing.T) {
 	next := layer(t, 40)
 	x, _ := newTestUpdater(t, []byte("public"), func() ([]byte, error) { return listOf(t, next), nil })
 	private, err := x.deps.Seeder.PutBytes(t.Context(), layer(t, 10))
-	must(t, err)
-	_, err = x.chunkList(t.Context(), private)
-	must(t, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = x.ChunkList(t.Context(), private)
+	if err != nil {
+		t.Fatal(err)
+	}
 	if n, _ := x.Fill(t.Context(), wanted(next)); n > 0 {
 		t.Errorf("copied %d private bytes", n)
 	}

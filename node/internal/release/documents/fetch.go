@@ -1,4 +1,4 @@
-package images
+package documents
 
 import (
 	"context"
@@ -31,7 +31,7 @@ type Readme struct {
 }
 
 // Readme returns the README of a release, from disk or from peers.
-func (r *Documents) Readme(ctx context.Context, rec index.Record) (Readme, error) {
+func (r *Service) Readme(ctx context.Context, rec index.Record) (Readme, error) {
 	s, err := r.readmeOf(rec)
 	if err != nil {
 		return Readme{}, fmt.Errorf("looking up the README: %w", err)
@@ -54,7 +54,7 @@ func (r *Documents) Readme(ctx context.Context, rec index.Record) (Readme, error
 }
 
 // LocalReadme returns the README of a release if it is on disk, and "" otherwise. It contacts no peers.
-func (r *Documents) LocalReadme(rec index.Record) (string, error) {
+func (r *Service) LocalReadme(rec index.Record) (string, error) {
 	s, err := r.readmeOf(rec)
 	if s == nil || err != nil {
 		return "", err
@@ -64,7 +64,7 @@ func (r *Documents) LocalReadme(rec index.Record) (string, error) {
 }
 
 // ReadmeRef returns the descriptor of a release's README, or nil if it has none.
-func (r *Documents) ReadmeRef(rec index.Record) (*authorlog.AttestedContent, error) {
+func (r *Service) ReadmeRef(rec index.Record) (*authorlog.AttestedContent, error) {
 	s, err := r.readmeOf(rec)
 	if s == nil || err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func (r *Documents) ReadmeRef(rec index.Record) (*authorlog.AttestedContent, err
 
 // Get returns the attached document s, such as a README, from disk or else from peers that have the image with the
 // given infohash.
-func (r *Documents) Get(ctx context.Context, s SignedDocument, infohash string) ([]byte, error) {
+func (r *Service) Get(ctx context.Context, s Signed, infohash string) ([]byte, error) {
 	b, err := r.load(s.Kind, s.Author, s.Image, s.Document.Digest)
 	if b != nil || err != nil {
 		return b, err
@@ -104,7 +104,7 @@ type documentTask = transfers.Task[*documentResult]
 
 // startFetch downloads the document s, such as a README, in the background from peers that have the image with the
 // given infohash, or joins a running download of s. The caller must call leave when it stops waiting for t.
-func (r *Documents) startFetch(s SignedDocument, infohash string) (t *documentTask, leave func(), err error) {
+func (r *Service) startFetch(s Signed, infohash string) (t *documentTask, leave func(), err error) {
 	if r.deps.Net == nil {
 		return nil, nil, errdefs.ErrOffline
 	}
@@ -125,12 +125,12 @@ func (r *Documents) startFetch(s SignedDocument, infohash string) (t *documentTa
 
 // fetch downloads the document s, such as a README, from peers that have image ih, and saves it. A failure to save is
 // only logged.
-func (r *Documents) fetch(ctx context.Context, s SignedDocument, ih metainfo.Infohash) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, documentFetchTimeout)
+func (r *Service) fetch(ctx context.Context, s Signed, ih metainfo.Infohash) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	req := docfetch.Request{
 		Op:      s.Kind.op,
-		Body:    peers.Encode(ReadmeRequest{Image: s.Image, Author: string(s.Author), Digest: s.Document.Digest}),
+		Body:    peers.Encode(request{Image: s.Image, Author: string(s.Author), Digest: s.Document.Digest}),
 		Digest:  s.Document.Digest,
 		Size:    &s.Document.Size,
 		Penalty: reputation.BadPiece,
@@ -148,17 +148,17 @@ func (r *Documents) fetch(ctx context.Context, s SignedDocument, ih metainfo.Inf
 	return doc.Data, nil
 }
 
-// ReadmeRequest asks a peer for a README or another document that an author attached to an image.
-type ReadmeRequest struct {
+// request asks a peer for a README or another document that an author attached to an image.
+type request struct {
 	Image  digest.Digest `json:"image"`
 	Author string        `json:"author"`
 	Digest digest.Digest `json:"digest"` // digest of the requested document
 }
 
-// HandleDocument answers a peer's ReadmeRequest with the stored document. It returns ErrNotFound if the image is
+// HandleDocument answers a peer's request with the stored document. It returns ErrNotFound if the image is
 // revoked or blocked, or if the author's log is frozen.
-func (r *Documents) HandleDocument(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
-	var q ReadmeRequest
+func (r *Service) HandleDocument(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
+	var q request
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
 	}
@@ -167,7 +167,7 @@ func (r *Documents) HandleDocument(_ context.Context, _ peer.ID, req []byte) ([]
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	var b []byte
-	for _, kind := range documentKinds {
+	for _, kind := range kinds {
 		if b == nil && err == nil {
 			b, err = r.load(kind, author, q.Image, q.Digest)
 		}

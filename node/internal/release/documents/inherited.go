@@ -1,4 +1,4 @@
-package images
+package documents
 
 import (
 	"github.com/opencontainers/go-digest"
@@ -12,7 +12,7 @@ import (
 // under that earlier image, also by nodes that do not have it.
 
 // readmeOf returns the README that the release rec has or inherits, or nil.
-func (r *Documents) readmeOf(rec index.Record) (*SignedDocument, error) {
+func (r *Service) readmeOf(rec index.Record) (*Signed, error) {
 	s, err := r.Of(ReadmeKind, rec.Author, rec.Digest)
 	if s != nil || err != nil || rec.Revoked != "" {
 		return s, err
@@ -32,7 +32,7 @@ func (r *Documents) readmeOf(rec index.Record) (*SignedDocument, error) {
 }
 
 // releasedInfohash returns the infohash of a valid release of image by author, or "".
-func (r *Documents) releasedInfohash(author ledger.AuthorID, image digest.Digest) string {
+func (r *Service) releasedInfohash(author ledger.AuthorID, image digest.Digest) string {
 	for _, rec := range r.deps.Catalog.ReleasesBy(author, image) {
 		if rec.Revoked == "" {
 			return rec.Infohash
@@ -42,8 +42,8 @@ func (r *Documents) releasedInfohash(author ledger.AuthorID, image digest.Digest
 }
 
 // inheritedBy returns the READMEs that author's releases of image inherit.
-func (r *Documents) inheritedBy(author ledger.AuthorID, image digest.Digest) map[SignedDocument]bool {
-	all := map[SignedDocument]bool{}
+func (r *Service) inheritedBy(author ledger.AuthorID, image digest.Digest) map[Signed]bool {
+	all := map[Signed]bool{}
 	for _, rec := range r.deps.Catalog.ReleasesBy(author, image) {
 		s, err := r.readmeOf(rec)
 		if err != nil {
@@ -57,7 +57,7 @@ func (r *Documents) inheritedBy(author ledger.AuthorID, image digest.Digest) map
 }
 
 // heirs returns the local images that inherit a README, by the image that it is attached to.
-func (r *Documents) heirs() (map[digest.Digest][]digest.Digest, error) {
+func (r *Service) heirs() (map[digest.Digest][]digest.Digest, error) {
 	authors, err := r.readmeAuthors()
 	if len(authors) == 0 || err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package images
+package documents
 
 import (
 	"github.com/opencontainers/go-digest"
@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 )
 
-// DocumentKind is a kind of document, such as a README, that authors sign and attach to their images.
-type DocumentKind struct {
+// Kind is a kind of document, such as a README, that authors sign and attach to their images.
+type Kind struct {
 	name      string // prefix of the database keys
 	predicate string
 	mediaType string
@@ -17,22 +17,22 @@ type DocumentKind struct {
 	op        string // the wire operation that requests such a document
 }
 
-// MaxDocument is the maximum size, in bytes, of any document that an author attaches to an image, such as a README.
-const MaxDocument = 1 << 20
+// MaxSize is the maximum size, in bytes, of any document that an author attaches to an image, such as a README.
+const MaxSize = 1 << 20
 
 // The kinds of documents that authors can attach to an image.
 var (
-	ReadmeKind = &DocumentKind{"readme", ledger.ReadmePredicate, "text/markdown", ledger.MaxReadme, peers.OpReadme}
+	ReadmeKind = &Kind{"readme", ledger.ReadmePredicate, "text/markdown", ledger.MaxReadme, peers.OpReadme}
 	// IndexesKind is the kind of an [Indexes] document, which lets a node mount an image's layers before it has
 	// downloaded them.
-	IndexesKind = &DocumentKind{"indexes", authorlog.IndexesPredicate,
-		"application/vnd.dockchain.layer-indexes.v1+json", MaxDocument, peers.OpDocument}
+	IndexesKind = &Kind{"indexes", authorlog.IndexesPredicate,
+		"application/vnd.dockchain.layer-indexes.v1+json", MaxSize, peers.OpDocument}
 
-	documentKinds = []*DocumentKind{ReadmeKind, IndexesKind}
+	kinds = []*Kind{ReadmeKind, IndexesKind}
 )
 
 // statement returns the attestation that attaches document to image. name is the image's display name.
-func (k *DocumentKind) statement(image digest.Digest, name string, document []byte) *ledger.Attest {
+func (k *Kind) statement(image digest.Digest, name string, document []byte) *ledger.Attest {
 	return &ledger.Attest{
 		Name: name[max(len(name)-ledger.MaxTitle, 0):], Subject: image, PredicateType: k.predicate,
 		Content: &ledger.Descriptor{MediaType: k.mediaType, Digest: digest.FromBytes(document), Size: int64(len(document))},
@@ -40,15 +40,15 @@ func (k *DocumentKind) statement(image digest.Digest, name string, document []by
 }
 
 // signedDocumentOf returns the document, such as a README, that log entry e attaches to an image, or nil.
-func signedDocumentOf(e *ledger.Entry) *SignedDocument {
+func signedDocumentOf(e *ledger.Entry) *Signed {
 	a, ok := e.Statement.(*ledger.Attest)
 	if !ok || a.Content == nil {
 		return nil
 	}
-	for _, k := range documentKinds {
+	for _, k := range kinds {
 		if a.PredicateType == k.predicate && a.Content.MediaType == k.mediaType && a.Content.Size >= 1 &&
 			a.Content.Size <= k.limit {
-			return &SignedDocument{Kind: k, Author: e.Author, Image: a.Subject, Entry: e.Index, Document: *a.Content}
+			return &Signed{Kind: k, Author: e.Author, Image: a.Subject, Entry: e.Index, Document: *a.Content}
 		}
 	}
 	return nil

@@ -1,4 +1,4 @@
-package images
+package documents
 
 import (
 	"time"
@@ -10,9 +10,9 @@ import (
 
 // Prefetch starts downloading an image's attached documents, such as its README, in the background. Call wait once the
 // image is downloaded: it blocks briefly so that the documents can finish too. Errors are ignored.
-func (r *Documents) Prefetch(author ledger.AuthorID, image digest.Digest, infohash string) (wait func()) {
+func (r *Service) Prefetch(author ledger.AuthorID, image digest.Digest, infohash string) (wait func()) {
 	var waits []func()
-	for _, kind := range documentKinds {
+	for _, kind := range kinds {
 		s, err := r.Of(kind, author, image)
 		if err != nil {
 			r.log.Warn("cannot check which documents an image has", "image", image, "err", err)
@@ -31,7 +31,7 @@ func (r *Documents) Prefetch(author ledger.AuthorID, image digest.Digest, infoha
 	}
 }
 
-func (r *Documents) prefetch(s SignedDocument, infohash string) (wait func()) {
+func (r *Service) prefetch(s Signed, infohash string) (wait func()) {
 	if b, err := r.load(s.Kind, s.Author, s.Image, s.Document.Digest); b != nil || err != nil {
 		return func() {}
 	}
@@ -49,7 +49,7 @@ func (r *Documents) prefetch(s SignedDocument, infohash string) (wait func()) {
 }
 
 // OnEntries starts downloading the documents that new log entries attach to local images.
-func (r *Documents) OnEntries(entries []*ledger.Entry) {
+func (r *Service) OnEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
 		s := signedDocumentOf(e)
 		if s == nil || e.Author == r.deps.Me.ID || r.deps.Net == nil {
@@ -75,7 +75,7 @@ func (r *Documents) OnEntries(entries []*ledger.Entry) {
 }
 
 // localImage returns the infohash of the local image with the given root digest, if there is one.
-func (r *Documents) localImage(image digest.Digest) (infohash string, held bool) {
+func (r *Service) localImage(image digest.Digest) (infohash string, held bool) {
 	for _, ih := range r.deps.Seeder.Inventory.WithBlob(image) {
 		if hold, ok := r.deps.Seeder.Inventory.Get(ih); ok && hold.Map.Image.Digest == image {
 			return ih.String(), true

@@ -1,4 +1,4 @@
-package images
+package documents
 
 import (
 	"log/slog"
@@ -8,21 +8,22 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 )
 
 const (
-	// documentFetchTimeout is how long peers are asked for a document attached to an image, such as a README.
-	documentFetchTimeout = 5 * time.Second
+	// fetchTimeout is how long peers are asked for a document attached to an image, such as a README.
+	fetchTimeout = 5 * time.Second
 	// readmeGracePeriod is how long a finished image download waits for an attached document, such as the README.
 	readmeGracePeriod = time.Second
-	// maxDocumentFetches limits the concurrent downloads of documents that are attached to images, such as READMEs.
-	maxDocumentFetches = 64
+	// maxFetches limits the concurrent downloads of documents that are attached to images, such as READMEs.
+	maxFetches = 64
 )
 
-// DocumentsDeps are the dependencies of [Documents].
-type DocumentsDeps struct {
+// Deps are the dependencies of [Service].
+type Deps struct {
 	Me        *identity.Author
 	Store     *store.Store
 	Blobs     *blobs.Store
@@ -31,24 +32,24 @@ type DocumentsDeps struct {
 	Peers     *peers.Peers
 	Validator *authorlog.Validator
 	Catalog   *authorlog.Catalog
-	Seeder    *Seeder
+	Seeder    *seed.Seeder
 }
 
-// Documents stores, fetches and serves the documents that authors attach to their images, such as READMEs.
-type Documents struct {
-	deps       DocumentsDeps
+// Service stores, fetches and serves the documents that authors attach to their images, such as READMEs.
+type Service struct {
+	deps       Deps
 	log        *slog.Logger
 	fetchTasks *transfers.Tasks[*documentResult]
 }
 
-// NewDocuments returns a Documents. Call [Documents.Stop] to end its background fetches.
-func NewDocuments(deps DocumentsDeps, log *slog.Logger) *Documents {
-	return &Documents{
+// NewService returns a Service. Call [Service.Stop] to end its background fetches.
+func NewService(deps Deps, log *slog.Logger) *Service {
+	return &Service{
 		deps:       deps,
 		log:        log,
-		fetchTasks: transfers.NewTasks[*documentResult](maxDocumentFetches, documentFetchTimeout),
+		fetchTasks: transfers.NewTasks[*documentResult](maxFetches, fetchTimeout),
 	}
 }
 
 // Stop cancels all running fetches.
-func (r *Documents) Stop() { r.fetchTasks.StopAll() }
+func (r *Service) Stop() { r.fetchTasks.StopAll() }

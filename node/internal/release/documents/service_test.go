@@ -1,4 +1,4 @@
-package images
+package documents
 
 import (
 	"os"
@@ -9,31 +9,31 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/internal/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
 var anImage = digest.FromString("an image")
 
 type testDocuments struct {
-	*Documents
+	*Service
 	ledger *ledger.Ledger
 }
 
 func newTestDocuments(t testing.TB) testDocuments {
 	t.Helper()
-	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
-	return testDocuments{NewDocuments(DocumentsDeps{
+	l := seedtest.OpenLogs(t)
+	return testDocuments{NewService(Deps{
 		Me:        l.Me,
 		Store:     l.Store,
 		Blobs:     l.Blobs,
 		Peers:     l.Peers,
 		Validator: l.Validator,
 		Catalog:   l.Catalog,
-		Seeder:    newTestSeeder(t, l),
+		Seeder:    seedtest.NewSeeder(t, l),
 	}, nodetest.DiscardLogger), l.Ledger}
 }
 
@@ -52,7 +52,7 @@ func (r testDocuments) say(t testing.TB, st ledger.Statement) {
 	}
 }
 
-// Documents.Of finds the latest unrevoked README, despite other log entries about the image.
+// Service.Of finds the latest unrevoked README, despite other log entries about the image.
 func TestLatestReadme(t *testing.T) {
 	t.Parallel()
 	x := newTestDocuments(t)
@@ -96,7 +96,7 @@ func TestValidateReadme(t *testing.T) {
 func TestReferencedDocuments(t *testing.T) {
 	t.Parallel()
 	x := newTestDocuments(t)
-	said := SignedDocument{Kind: ReadmeKind, Author: x.deps.Me.ID, Image: anImage, Document: *ledger.NewReadme(anImage, "app:1", []byte("text")).Content}
+	said := Signed{Kind: ReadmeKind, Author: x.deps.Me.ID, Image: anImage, Document: *ledger.NewReadme(anImage, "app:1", []byte("text")).Content}
 	if err := x.save(t.Context(), said, []byte("text")); err != nil {
 		t.Fatal(err)
 	}
@@ -128,16 +128,16 @@ func TestReferencedDocuments(t *testing.T) {
 func FuzzAnswer(f *testing.F) {
 	x := newTestDocuments(f)
 	document := *ledger.NewReadme(anImage, "app:1", []byte("text")).Content
-	if err := x.save(f.Context(), SignedDocument{Kind: ReadmeKind, Author: x.deps.Me.ID, Image: anImage, Document: document}, []byte("text")); err != nil {
+	if err := x.save(f.Context(), Signed{Kind: ReadmeKind, Author: x.deps.Me.ID, Image: anImage, Document: document}, []byte("text")); err != nil {
 		f.Fatal(err)
 	}
 	private, err := x.deps.Seeder.PutBytes(f.Context(), []byte("private"))
 	if err != nil {
 		f.Fatal(err)
 	}
-	good := ReadmeRequest{Image: anImage, Author: string(x.deps.Me.ID), Digest: document.Digest}
+	good := request{Image: anImage, Author: string(x.deps.Me.ID), Digest: document.Digest}
 	f.Add(peers.Encode(good))
-	f.Add(peers.Encode(ReadmeRequest{Image: anImage, Author: string(x.deps.Me.ID), Digest: private}))
+	f.Add(peers.Encode(request{Image: anImage, Author: string(x.deps.Me.ID), Digest: private}))
 	f.Add([]byte(`{"image":"sha256:../../x","author":"","digest":""}`))
 	f.Fuzz(func(t *testing.T, req []byte) {
 		b, err := x.HandleDocument(t.Context(), "", req)
@@ -157,7 +157,7 @@ func TestOwnReadmeIsRestored(t *testing.T) {
 	x := newTestDocuments(t)
 	const text = "# App\n"
 	st := ledger.NewReadme(anImage, "app:1", []byte(text))
-	s := SignedDocument{Kind: ReadmeKind, Author: x.deps.Me.ID, Image: anImage, Document: *st.Content}
+	s := Signed{Kind: ReadmeKind, Author: x.deps.Me.ID, Image: anImage, Document: *st.Content}
 	if err := x.save(t.Context(), s, []byte(text)); err != nil {
 		t.Fatal(err)
 	}

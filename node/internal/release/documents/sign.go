@@ -1,4 +1,4 @@
-package images
+package documents
 
 import (
 	"context"
@@ -14,9 +14,9 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// SignedDocument describes a document, such as a README, that an author attached to an image with a log entry.
-type SignedDocument struct {
-	Kind     *DocumentKind
+// Signed describes a document, such as a README, that an author attached to an image with a log entry.
+type Signed struct {
+	Kind     *Kind
 	Author   ledger.AuthorID
 	Image    digest.Digest
 	Entry    uint64 // index of the author's log entry that attaches the document
@@ -28,7 +28,7 @@ type SignedDocument struct {
 const maxStatementLookback = 256
 
 // Of returns the latest unrevoked document of the given kind that author attached to image, or nil.
-func (r *Documents) Of(kind *DocumentKind, author ledger.AuthorID, image digest.Digest) (*SignedDocument, error) {
+func (r *Service) Of(kind *Kind, author ledger.AuthorID, image digest.Digest) (*Signed, error) {
 	var places []store.EntryAt // the newest last
 	err := r.deps.Store.EachAbout(string(image), author, func(at store.EntryAt) bool {
 		if places = append(places, at); len(places) >= 2*maxStatementLookback {
@@ -64,12 +64,12 @@ func ValidateReadme(text string) error {
 	return nil
 }
 
-// plan stores document, and returns the entry that attaches it to image. name is the image's display name.
-func (r *Documents) plan(
-	ctx context.Context, kind *DocumentKind, image digest.Digest, name string, document []byte,
+// Plan stores document, and returns the entry that attaches it to image. name is the image's display name.
+func (r *Service) Plan(
+	ctx context.Context, kind *Kind, image digest.Digest, name string, document []byte,
 ) (*authorlog.Pending, error) {
 	st := kind.statement(image, name, document)
-	if err := r.save(ctx, SignedDocument{Kind: kind, Author: r.deps.Me.ID, Image: image, Document: *st.Content}, document); err != nil {
+	if err := r.save(ctx, Signed{Kind: kind, Author: r.deps.Me.ID, Image: image, Document: *st.Content}, document); err != nil {
 		return nil, fmt.Errorf("storing the %s: %w", kind.name, err)
 	}
 	return &authorlog.Pending{Statement: st, FindExisting: func() (uint64, bool, error) {
@@ -81,8 +81,8 @@ func (r *Documents) plan(
 	}}, nil
 }
 
-// describeReadme returns the media type, digest and size of a README, or nil if text is empty.
-func describeReadme(text string) *authorlog.AttestedContent {
+// DescribeReadme returns the media type, digest and size of a README, or nil if text is empty.
+func DescribeReadme(text string) *authorlog.AttestedContent {
 	if text == "" {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package images
+package documents
 
 import (
 	"bytes"
@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -21,16 +22,16 @@ import (
 //	KIND-copy/IMAGE   -> a backup of a document that this node's author signed
 //
 // The backup exists because there may be no other copy, and older versions garbage-collect the blob.
-func (k *DocumentKind) recordKey(author ledger.AuthorID, image digest.Digest) string {
+func (k *Kind) recordKey(author ledger.AuthorID, image digest.Digest) string {
 	return k.name + "/" + image.String() + "/" + string(author)
 }
 
-func (k *DocumentKind) backupKey(image digest.Digest) string {
+func (k *Kind) backupKey(image digest.Digest) string {
 	return k.name + "-copy/" + image.String()
 }
 
 // save stores document as a blob, and records which image and author it belongs to.
-func (r *Documents) save(ctx context.Context, s SignedDocument, document []byte) error {
+func (r *Service) save(ctx context.Context, s Signed, document []byte) error {
 	defer r.deps.Blobs.NewLease().Add(digest.FromBytes(document)).Release()
 	if _, err := r.deps.Seeder.PutBytes(ctx, document); err != nil {
 		return err
@@ -46,11 +47,11 @@ func (r *Documents) save(ctx context.Context, s SignedDocument, document []byte)
 }
 
 // Adopt records the documents that author attached to image, if they are among the blobs that author has uploaded.
-func (r *Documents) Adopt(
+func (r *Service) Adopt(
 	ctx context.Context, author ledger.AuthorID, image digest.Digest, uploaded map[digest.Digest]bool,
 ) error {
-	gate := r.deps.Seeder.gateTo(func(_ context.Context, d digest.Digest) bool { return uploaded[d] })
-	for _, kind := range documentKinds {
+	gate := r.deps.Seeder.GateTo(func(_ context.Context, d digest.Digest) bool { return uploaded[d] })
+	for _, kind := range kinds {
 		s, err := r.Of(kind, author, image)
 		if err != nil {
 			return err
@@ -71,8 +72,8 @@ func (r *Documents) Adopt(
 
 // restore recreates the blob of a document, such as a README, that this node's author attached to image. It uses the
 // backup in the database, and returns the content, or nil if there is no backup.
-func (r *Documents) restore(
-	kind *DocumentKind, author ledger.AuthorID, image, document digest.Digest,
+func (r *Service) restore(
+	kind *Kind, author ledger.AuthorID, image, document digest.Digest,
 ) (text []byte, err error) {
 	if author != r.deps.Me.ID {
 		return nil, nil
@@ -95,7 +96,7 @@ func (r *Documents) restore(
 
 // backUpOwn copies the documents that this node's author attached to images into the database, if they have no backup
 // there yet. Older versions of dockchain made none. The keys of needs are the digests of the images to check.
-func (r *Documents) backUpOwn(kind *DocumentKind, needs map[digest.Digest][]digest.Digest) error {
+func (r *Service) backUpOwn(kind *Kind, needs map[digest.Digest][]digest.Digest) error {
 	missing := map[string][]byte{}
 	err := r.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for image := range needs {
@@ -119,7 +120,7 @@ func (r *Documents) backUpOwn(kind *DocumentKind, needs map[digest.Digest][]dige
 }
 
 // load returns the content of a stored document, or nil if it is not stored.
-func (r *Documents) load(kind *DocumentKind, author ledger.AuthorID, image, document digest.Digest) ([]byte, error) {
+func (r *Service) load(kind *Kind, author ledger.AuthorID, image, document digest.Digest) ([]byte, error) {
 	var noted []byte
 	err := r.deps.Store.Storage().View(func(tx kv.Txn) (err error) {
 		noted, err = tx.Get(kind.recordKey(author, image))
@@ -138,13 +139,13 @@ func (r *Documents) load(kind *DocumentKind, author ledger.AuthorID, image, docu
 		return r.restore(kind, author, image, document)
 	}
 	// Only save writes the record, and only with the document's bytes in hand.
-	saved := r.deps.Seeder.gateTo(func(_ context.Context, d digest.Digest) bool { return string(d) == string(noted) })
+	saved := r.deps.Seeder.GateTo(func(_ context.Context, d digest.Digest) bool { return string(d) == string(noted) })
 	b, err := r.deps.Seeder.ReadBehind(context.Background(), saved, access.As(access.Stranger), document, kind.limit)
 	return b, ignoreMissing(err)
 }
 
 // hasRecord reports whether any version of the document s has been stored.
-func (r *Documents) hasRecord(s SignedDocument) bool {
+func (r *Service) hasRecord(s Signed) bool {
 	return r.deps.Store.Storage().View(func(tx kv.Txn) error {
 		_, err := tx.Get(s.Kind.recordKey(s.Author, s.Image))
 		return err
@@ -152,7 +153,7 @@ func (r *Documents) hasRecord(s SignedDocument) bool {
 }
 
 // readmeAuthors returns the authors of the stored READMEs.
-func (r *Documents) readmeAuthors() (map[ledger.AuthorID]bool, error) {
+func (r *Service) readmeAuthors() (map[ledger.AuthorID]bool, error) {
 	authors := map[ledger.AuthorID]bool{}
 	return authors, r.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key := range tx.Each(ReadmeKind.name+"/", "") {
@@ -172,13 +173,13 @@ func ignoreMissing(err error) error {
 
 // Referenced maps each image for which isKept returns true to the digests of its attached and inherited documents.
 // For all other images, it deletes the database records of documents whose blobs no longer exist.
-func (r *Documents) Referenced(isKept func(image digest.Digest) bool) (map[digest.Digest][]digest.Digest, error) {
+func (r *Service) Referenced(isKept func(image digest.Digest) bool) (map[digest.Digest][]digest.Digest, error) {
 	heirs, err := r.heirs()
 	if err != nil {
 		return nil, err
 	}
 	needs := map[digest.Digest][]digest.Digest{}
-	for _, kind := range documentKinds {
+	for _, kind := range kinds {
 		keptWith := func(image digest.Digest) []digest.Digest {
 			images := []digest.Digest{image}
 			if kind == ReadmeKind {
@@ -193,8 +194,8 @@ func (r *Documents) Referenced(isKept func(image digest.Digest) bool) (map[diges
 	return needs, nil
 }
 
-func (r *Documents) addReferenced(
-	kind *DocumentKind, keptWith func(image digest.Digest) []digest.Digest, needs map[digest.Digest][]digest.Digest,
+func (r *Service) addReferenced(
+	kind *Kind, keptWith func(image digest.Digest) []digest.Digest, needs map[digest.Digest][]digest.Digest,
 ) error {
 	var stale []string
 	err := r.deps.Store.Storage().View(func(tx kv.Txn) error {
@@ -219,5 +220,5 @@ func (r *Documents) addReferenced(
 	if err != nil || len(stale) == 0 {
 		return err
 	}
-	return deleteKeys(r.deps.Store.Storage(), stale)
+	return seed.DeleteKeys(r.deps.Store.Storage(), stale)
 }

@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -145,7 +146,7 @@ func (f *Fetcher) tryCandidate(
 		Item:  t.Text,
 		Found: &transfers.Found{Ref: c.Ref(f.deps.Catalog), Digest: c.Release.Image.Digest, Size: c.Release.Size},
 	})
-	pick, err := pickPlatform(req.Platform)
+	pick, err := seed.PickPlatform(req.Platform)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -43,19 +44,19 @@ func (f *Fetcher) platformOf(
 	if err != nil {
 		return t, "", false
 	}
-	i := slices.IndexFunc(s.platforms, func(b platformManifest) bool {
-		return b.manifest == t.Ref.Digest && len(b.platforms) > 0
+	i := slices.IndexFunc(s.platforms, func(b seed.PlatformManifest) bool {
+		return b.Manifest == t.Ref.Digest && len(b.Platforms) > 0
 	})
 	if i < 0 {
 		return t, "", false
 	}
 	// If several manifests share a platform, as Windows versions do, a fetch can select only the first.
-	pick, err := pickPlatform(s.platforms[i].platforms[0])
+	pick, err := seed.PickPlatform(s.platforms[i].Platforms[0])
 	if err != nil {
 		return t, "", false
 	}
-	d, err := pick(ctx, c.root(), f.deps.Seeder.documentsBehind(s.gate))
-	return in, s.platforms[i].platforms[0], err == nil && d == t.Ref.Digest
+	d, err := pick(ctx, c.root(), f.deps.Seeder.DocumentsBehind(s.gate))
+	return in, s.platforms[i].Platforms[0], err == nil && d == t.Ref.Digest
 }
 
 // mayBeChildManifest reports whether t, whose release lookup failed with cause, could name a manifest inside a
@@ -175,7 +176,7 @@ func (f *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m image.To
 	ctx, cancel := context.WithTimeout(ctx, torrentMapTimeout)
 	defer cancel()
 	from := &documentGetter{
-		stored: f.deps.Seeder.documentsBehind(f.deps.Seeder.ServedGate()), peers: f.deps.Peers, net: f.deps.Net,
+		stored: f.deps.Seeder.DocumentsBehind(f.deps.Seeder.ServedGate()), peers: f.deps.Peers, net: f.deps.Net,
 		ih: ih, budget: image.MaxManifest,
 	}
 	b, err := from.get(ctx, image.Descriptor{Digest: r.Torrents.Digest, Size: r.Torrents.Size})

@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"context"
@@ -20,6 +20,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -40,7 +41,7 @@ type ContentsReaderDeps struct {
 	Peers   *peers.Peers
 	Catalog *authorlog.Catalog
 	Syncer  *authorlog.Syncer
-	Seeder  *Seeder
+	Seeder  *seed.Seeder
 	Fetcher *Fetcher
 }
 
@@ -111,7 +112,7 @@ func (r *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Content
 
 // documentsOf returns a getter of the manifests and configs of release, whose infohash is ih.
 func (r *ContentsReader) documentsOf(release *ledger.Release, ih metainfo.Infohash) *documentGetter {
-	stored := r.deps.Seeder.documentsBehind(r.deps.Seeder.gateOf(release))
+	stored := r.deps.Seeder.DocumentsBehind(r.deps.Seeder.GateOf(release))
 	return &documentGetter{stored: stored, peers: r.deps.Peers, net: r.deps.Net, ih: ih, budget: MaxContentsBytes}
 }
 

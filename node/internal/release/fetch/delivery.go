@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -57,11 +58,11 @@ func (f *Fetcher) newDelivery(s *preview, manifest digest.Digest) *delivery {
 		blobs: map[digest.Digest]image.TorrentBlob{},
 		start: make(chan struct{}), wants: make(chan digest.Digest, 64),
 	}
-	p := &selection{manifest, s.platforms}
+	p := seed.NewSelection(manifest, s.platforms)
 	if manifest == "" {
 		p = nil
 	}
-	for _, b := range p.filter(s.torrents).Blobs {
+	for _, b := range p.Filter(s.torrents).Blobs {
 		d.blobs[b.Digest] = b
 		d.size += b.Size
 	}
@@ -157,9 +158,9 @@ func (d *delivery) run(ctx context.Context) (err error) {
 	defer done.End()
 	grown := transfers.OnAdvance(stall.Progressed)
 	stall.PauseWhile(d.fetcher.deps.Pause.Active)
-	var pick picker
+	var pick seed.Picker
 	if d.manifest != "" {
-		pick = pickManifest(d.manifest)
+		pick = seed.PickManifest(d.manifest)
 	}
 	got, err := d.fetcher.ensureContent(ctx, t, c, pick, d.hooks(), func(p transfers.Progress) {
 		grown(p)
@@ -215,26 +216,26 @@ func (d *download) fetchDocuments(ctx context.Context, c *Candidate, m image.Tor
 	for _, b := range m.Blobs {
 		listed[b.Digest] = b
 	}
-	stored := d.fetcher.deps.Seeder.documentsBehind(d.fetcher.deps.Seeder.ReleaseGate(m.Blobs))
+	stored := d.fetcher.deps.Seeder.DocumentsBehind(d.fetcher.deps.Seeder.ReleaseGate(m.Blobs))
 	get := func(ctx context.Context, want image.Descriptor) ([]byte, error) {
 		b, ok := listed[want.Digest]
 		if !ok {
-			return nil, ErrMapMismatch
+			return nil, seed.ErrMapMismatch
 		}
 		if err := d.fetchDocument(ctx, b); err != nil {
 			return nil, err
 		}
 		return stored(ctx, want)
 	}
-	img, err := image.Walk(ctx, RootOf(m), get)
+	img, err := image.Walk(ctx, seed.RootOf(m), get)
 	var fetching *fetchError
 	switch {
 	case errors.As(err, &fetching):
 		return err
 	case err != nil && ctx.Err() != nil:
 		return context.Cause(ctx)
-	case err == nil && !SameBlobs(img, m):
-		err = ErrMapMismatch
+	case err == nil && !seed.SameBlobs(img, m):
+		err = seed.ErrMapMismatch
 	}
 	if err != nil {
 		return d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))

@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"bytes"
@@ -18,6 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm"
@@ -41,13 +42,13 @@ type download struct {
 
 	fetcher  *Fetcher
 	ih       metainfo.Infohash
-	repo     Repo // the image's repository; set before fetchBlobs
+	repo     seed.Repo // the image's repository; set before fetchBlobs
 	report   func(transfers.Progress)
 	holders  *peers.Sources
 	lease    *blobs.Lease // released by close
 	external externalSource
-	hashing  *ImageHashing   // computes the image torrent's piece hashes; set by fetchMetadata
-	ctx      context.Context // for background lookups; canceled by close
+	hashing  *seed.ImageHashing // computes the image torrent's piece hashes; set by fetchMetadata
+	ctx      context.Context    // for background lookups; canceled by close
 	stop     context.CancelFunc
 	lookups  sync.WaitGroup
 	downloadStats
@@ -240,7 +241,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partia
 	}
 	more, cancel := d.holders.Reachable.Feed(ctx)
 	defer cancel()
-	if b.Size >= MinProvidedBlobSize {
+	if b.Size >= seed.MinProvidedBlobSize {
 		// Peers that have other images may have this layer too.
 		lookupCtx, stop := context.WithCancel(ctx)
 		var lookups sync.WaitGroup

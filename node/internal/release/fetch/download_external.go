@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"context"
@@ -19,6 +19,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -178,7 +179,7 @@ func (d *download) fetchImageTorrent(
 		Infohash: d.ih, Name: image.LayoutName(root), Size: c.Release.Size,
 		Partial: d.partialPath(), Public: true, MorePeers: more, LeastRate: minRate,
 		Addrs: link.Peers, Trackers: link.Trackers, WebSeeds: link.WebSeeds,
-		Check: func(info []byte) error { return d.prefill(ctx, d.fetcher.deps.Seeder.gateOf(c.Release), info) },
+		Check: func(info []byte) error { return d.prefill(ctx, d.fetcher.deps.Seeder.GateOf(c.Release), info) },
 		Progress: func(p swarm.Progress) {
 			report(transfers.Progress{
 				Step:  "fetch",
@@ -278,7 +279,7 @@ func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, r
 		return err
 	}
 	defer f.Close()
-	store := NewImportStore(d.fetcher.deps.Blobs, d.fetcher.deps.Seeder, d.lease)
+	store := seed.NewImportStore(d.fetcher.deps.Blobs, d.fetcher.deps.Seeder, d.lease)
 	for _, file := range files {
 		err := store.Put(ctx, file.digest, file.Size, io.NewSectionReader(f, file.Offset, file.Size))
 		if errors.Is(err, blobs.ErrDigestMismatch) {
@@ -289,7 +290,7 @@ func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, r
 		}
 		report(transfers.Progress{Step: "verify", Item: file.digest.String(), Done: file.Size, Total: file.Size})
 	}
-	if err := d.deriveMap(ctx, c, res.Info, store.document); err != nil {
+	if err := d.deriveMap(ctx, c, res.Info, store.Document); err != nil {
 		return err
 	}
 	d.mu.Lock()
@@ -319,7 +320,7 @@ func (d *download) deriveMap(ctx context.Context, c *Candidate, info []byte, get
 		return err
 	}
 	if want := c.Release.Torrents; digest.FromBytes(got.MapBytes) != want.Digest {
-		return d.fetcher.rejectContent(ctx, c, "", ErrTorrentMismatch)
+		return d.fetcher.rejectContent(ctx, c, "", seed.ErrTorrentMismatch)
 	}
 	if err := d.fetcher.deps.Seeder.RecordTorrent(got); err != nil {
 		return err

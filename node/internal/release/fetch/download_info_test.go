@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -93,7 +94,7 @@ func TestFetchInfo(t *testing.T) {
 			net := &scriptedNet{info: c.holders, asked: make(chan peer.ID, 10)}
 			on := peers.Deps{Net: net, Reputation: reputation.New(reputation.Config{})}
 			x := &Fetcher{deps: FetcherDeps{Net: net, Reputation: on.Reputation, Peers: peers.New(on, nodetest.DiscardLogger)}, log: nodetest.DiscardLogger}
-			d := &download{fetcher: x, ih: c.ih, holders: x.deps.Peers.NewSources(t.Context()), hashing: &ImageHashing{Torrent: torrent}}
+			d := &download{fetcher: x, ih: c.ih, holders: x.deps.Peers.NewSources(t.Context()), hashing: &seed.ImageHashing{Torrent: torrent}}
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			done := make(chan struct{})

@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -32,12 +33,12 @@ func (f *Fetcher) CheckDestination(ctx context.Context, req FetchRequest) error 
 // the Docker Engine or a tar archive.
 func (f *Fetcher) newStreamingExport(
 	ctx context.Context, req FetchRequest, c *Candidate, report func(transfers.Progress),
-) *StreamingExport {
+) *streamingExport {
 	if !req.Load && !strings.HasPrefix(req.Export, "docker-archive:") && !strings.HasPrefix(req.Export, "oci-archive:") {
 		return nil
 	}
 	sourceOf := func(m image.TorrentMap) Source { return f.exportSource(ctx, c, m) }
-	return NewStreamingExport(ctx, sourceOf, f.deps.Transfers,
+	return newStreamingExport(ctx, sourceOf, f.deps.Transfers,
 		func(ctx context.Context, root image.Descriptor, src Source) (ExportResult, error) {
 			return f.deliver(ctx, req, c, root, src, report)
 		})
@@ -46,13 +47,13 @@ func (f *Fetcher) newStreamingExport(
 // exportSource returns the stored blobs that an export of c may contain. fetchParentIndex must have accepted c.
 func (f *Fetcher) exportSource(ctx context.Context, c *Candidate, m image.TorrentMap) Source {
 	proven := f.deps.Seeder.ReleaseGate(m.Blobs)
-	return sourceBehind(ctx, f.deps.Seeder.gateTo(func(ctx context.Context, d digest.Digest) bool {
+	return sourceBehind(ctx, f.deps.Seeder.GateTo(func(ctx context.Context, d digest.Digest) bool {
 		return hasParentIndex(c.NamedImage, d) || proven.Allows(ctx, self, "", d)
 	}))
 }
 
 // exportHooks returns hooks that start h once the manifests and configs are downloaded. It returns nil if h is nil.
-func exportHooks(h *StreamingExport) *downloadHooks {
+func exportHooks(h *streamingExport) *downloadHooks {
 	if h == nil {
 		return nil
 	}
@@ -85,7 +86,7 @@ func (f *Fetcher) deliver(
 // ExportLocal loads a stored image that has no signed release into Docker, or exports it to a file, as req specifies.
 // The caller has downloaded its blobs. Foreign layers are never downloaded, so private ones are left out.
 func ExportLocal(
-	ctx context.Context, x *Fetcher, req FetchRequest, c NamedImage, root image.Descriptor,
+	ctx context.Context, x *Fetcher, req FetchRequest, c seed.NamedImage, root image.Descriptor,
 	report func(transfers.Progress),
 ) (ExportResult, error) {
 	img, err := image.Walk(ctx, root, x.deps.Seeder.ReadDocument)
@@ -96,13 +97,13 @@ func ExportLocal(
 	for _, b := range img.Blobs {
 		downloaded[b.Digest] = true
 	}
-	gate := x.deps.Seeder.gateTo(func(ctx context.Context, d digest.Digest) bool {
+	gate := x.deps.Seeder.GateTo(func(ctx context.Context, d digest.Digest) bool {
 		return downloaded[d] || hasParentIndex(c, d) || x.deps.Seeder.IsPublic(ctx, d)
 	})
 	return x.deliver(ctx, req, &Candidate{NamedImage: c}, root, sourceBehind(ctx, gate), report)
 }
 
-func hasParentIndex(c NamedImage, d digest.Digest) bool {
+func hasParentIndex(c seed.NamedImage, d digest.Digest) bool {
 	return c.Share != nil && c.Share.Index != nil && c.Share.Index.Digest == d
 }
 
@@ -121,7 +122,7 @@ func (f *Fetcher) load(
 	l.Progress = func(done, total int64) {
 		report(transfers.Progress{Step: "load", Item: l.Name, Done: done, Total: total})
 	}
-	into := Loader{Log: f.log, deps: LoaderDeps{
+	into := loader{log: f.log, deps: loaderDeps{
 		Store:   f.deps.Store,
 		Catalog: f.deps.Catalog,
 		Seeder:  f.deps.Seeder,

@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"bytes"
@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -68,7 +69,7 @@ func (f *Fetcher) FetchTarget(
 	if err != nil {
 		return Fetched{}, t.WrapNotFound(transfers.StallError(ctx, errdefs.SpaceError(err)))
 	}
-	defer got.export.Abort(ErrExportAborted)
+	defer got.export.Abort(errExportAborted)
 	if t, err = f.deps.Catalog.FollowMoves(t); err != nil {
 		return Fetched{}, err
 	}
@@ -99,7 +100,7 @@ func (f *Fetcher) FetchTarget(
 	if !req.Behind {
 		f.deps.Seeder.RecordName(c.NamedImage)
 		if c.Release.Tag != "" {
-			f.deps.Transfers.PullList.RecordFetch(c.recordKey(), c.Release.Image.Digest, c.Release.Infohash)
+			f.deps.Transfers.PullList.RecordFetch(c.FullName(), c.Release.Image.Digest, c.Release.Infohash)
 		}
 	}
 	if res.Foreign, err = f.deps.Seeder.CountForeignLayers(ctx, got.local.Map); err != nil {
@@ -107,10 +108,10 @@ func (f *Fetcher) FetchTarget(
 	}
 	handed, begun, err := got.export.Commit()
 	if !begun {
-		handed, err = f.deliver(ctx, req, c, RootOf(got.local.Map), f.exportSource(ctx, c, got.local.Map), report)
+		handed, err = f.deliver(ctx, req, c, seed.RootOf(got.local.Map), f.exportSource(ctx, c, got.local.Map), report)
 	}
 	if err = errdefs.DamageError(err); errors.Is(err, errdefs.ErrDamaged) {
-		MarkSuspect(f.deps.Seeder, got.local.Map.Blobs...)
+		seed.MarkSuspect(f.deps.Seeder, got.local.Map.Blobs...)
 	}
 	res.Loaded, res.Exported = handed.Loaded, handed.Exported
 	res.Seconds = time.Since(start).Seconds()
@@ -119,19 +120,19 @@ func (f *Fetcher) FetchTarget(
 
 // fetchResult describes an image whose requested platforms are downloaded and in the inventory.
 type fetchResult struct {
-	local     *LocalImage
+	local     *seed.LocalImage
 	infohash  metainfo.Infohash
 	fromPeers int64
 	onWire    int64 // compressed size of the data from peers; 0 if uncompressed
 	fromDisk  int64
 	sources   map[string]int64
-	export    *StreamingExport // nil unless the image is exported while it downloads
+	export    *streamingExport // nil unless the image is exported while it downloads
 }
 
 // ensureContent downloads the missing content of release c for the platform that pick selects, verifies it, and
 // records the image as stored. The hooks s, which may be nil, let callers read the image during the download.
 func (f *Fetcher) ensureContent(
-	ctx context.Context, t authorlog.Target, c *Candidate, pick picker, s *downloadHooks,
+	ctx context.Context, t authorlog.Target, c *Candidate, pick seed.Picker, s *downloadHooks,
 	report func(transfers.Progress),
 ) (got *fetchResult, err error) {
 	ih, err := metainfo.ParseInfohash(c.Release.Infohash)
@@ -140,17 +141,17 @@ func (f *Fetcher) ensureContent(
 	}
 	defer c.addTo(f.deps.Blobs.NewLease()).Release() // until the image is registered
 	if held, ok := f.deps.Seeder.Inventory.Get(ih); ok && WantsLocalCheck(ctx) {
-		if f.deps.Seeder.checkLocal(ctx, held.Map.Blobs, report) && held.Subset == nil {
+		if f.deps.Seeder.CheckLocal(ctx, held.Map.Blobs, report) && held.Subset == nil {
 			f.deps.Seeder.IsIntact(ctx, ih, held) // unregisters the damaged image, even if the download fails
 		}
 	}
-	if held, ok := UseIntact(ctx, f.deps.Seeder, ih); ok && held.Map.Image.Digest == c.Release.Image.Digest {
+	if held, ok := seed.UseIntact(ctx, f.deps.Seeder, ih); ok && held.Map.Image.Digest == c.Release.Image.Digest {
 		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, f.checkFirstUse(ctx, t, c)
 	}
-	if f.deps.Seeder.Inventory.isLost(ih) {
+	if f.deps.Seeder.Inventory.IsLost(ih) {
 		pick = nil
 	}
-	if held, ok := f.deps.Seeder.selectLocal(ctx, c.Release, c.root(), ih, pick); ok {
+	if held, ok := f.deps.Seeder.SelectLocal(ctx, c.Release, c.root(), ih, pick); ok {
 		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, f.checkFirstUse(ctx, t, c)
 	}
 	err = f.download(ctx, t, c, ih, report, func(ctx context.Context, dl *download) error {
@@ -215,7 +216,7 @@ func (f *Fetcher) download(
 
 // downloadContent uses dl to download the selected platforms of c, then verifies, registers and announces the image.
 func (f *Fetcher) downloadContent(
-	ctx context.Context, dl *download, c *Candidate, pick picker, s *downloadHooks, report func(transfers.Progress),
+	ctx context.Context, dl *download, c *Candidate, pick seed.Picker, s *downloadHooks, report func(transfers.Progress),
 ) (*fetchResult, error) {
 	m, mapDigest, err := dl.fetchMetadata(ctx, c)
 	if err != nil {
@@ -223,23 +224,23 @@ func (f *Fetcher) downloadContent(
 	}
 	readme := f.deps.Documents.Prefetch(c.Author, c.Release.Image.Digest, c.Release.Infohash)
 	dl.lookups.Go(func() { dl.fetchInfo(dl.ctx) })
-	var picked *selection
+	var picked *seed.Selection
 	if s != nil || pick != nil {
 		if err := dl.fetchDocuments(ctx, c, m); err != nil {
 			return nil, err
 		}
-		if picked, err = f.deps.Seeder.selectPlatform(ctx, c.root(), m, pick); err != nil {
+		if picked, err = f.deps.Seeder.SelectPlatform(ctx, c.root(), m, pick); err != nil {
 			return nil, err
 		}
 	}
-	want := picked.filter(m)
+	want := picked.Filter(m)
 	for _, b := range want.Blobs {
 		dl.lease.Add(b.Digest) // a layer may arrive before its manifest
 	}
 	if WantsLocalCheck(ctx) {
-		f.deps.Seeder.checkLocal(ctx, want.Blobs, report)
+		f.deps.Seeder.CheckLocal(ctx, want.Blobs, report)
 	}
-	unreserve, err := f.deps.Blobs.Reserve(ctx, WantsOf(want))
+	unreserve, err := f.deps.Blobs.Reserve(ctx, seed.WantsOf(want))
 	if err != nil {
 		return nil, err
 	}
@@ -259,11 +260,11 @@ func (f *Fetcher) downloadContent(
 	if err := dl.checkNotices(ctx); err != nil {
 		return nil, err
 	}
-	if err := f.deps.Seeder.syncBlobs(want); err != nil {
+	if err := f.deps.Seeder.SyncBlobs(want); err != nil {
 		return nil, err
 	}
-	held, err := f.deps.Seeder.registerSelection(ctx, m, mapDigest, picked)
-	if errors.Is(err, ErrTorrentMismatch) {
+	held, err := f.deps.Seeder.RegisterSelection(ctx, m, mapDigest, picked)
+	if errors.Is(err, seed.ErrTorrentMismatch) {
 		return nil, f.rejectContent(ctx, c, "", err)
 	}
 	if err != nil {
@@ -293,15 +294,15 @@ func (f *Fetcher) downloadContent(
 // blob list whose digest is mapDigest, it records the image as stored. To avoid rereading blobs, it uses the piece
 // hashes in hashed, which were computed during the download or taken from the torrent's info dictionary.
 func (f *Fetcher) verifyContent(
-	ctx context.Context, c *Candidate, m image.TorrentMap, hashed *ImageHashing, mapDigest digest.Digest,
+	ctx context.Context, c *Candidate, m image.TorrentMap, hashed *seed.ImageHashing, mapDigest digest.Digest,
 	report func(transfers.Progress),
-) (*LocalImage, error) {
-	img, err := image.Walk(ctx, c.root(), f.deps.Seeder.documentsBehind(f.deps.Seeder.ReleaseGate(m.Blobs)))
+) (*seed.LocalImage, error) {
+	img, err := image.Walk(ctx, c.root(), f.deps.Seeder.DocumentsBehind(f.deps.Seeder.ReleaseGate(m.Blobs)))
 	if err != nil {
 		return nil, f.rejectContent(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))
 	}
-	if !SameBlobs(img, m) {
-		return nil, f.rejectContent(ctx, c, "", ErrMapMismatch)
+	if !seed.SameBlobs(img, m) {
+		return nil, f.rejectContent(ctx, c, "", seed.ErrMapMismatch)
 	}
 	d, err := f.deps.Seeder.DeriveTorrents(ctx, img, hashed.Torrent, func(done, total int64) {
 		report(transfers.Progress{Step: "verify", Item: img.Root.Digest.String(), Done: done, Total: total})
@@ -310,10 +311,10 @@ func (f *Fetcher) verifyContent(
 		return nil, fmt.Errorf("verifying the content: %w", err)
 	}
 	if !bytes.Equal(d.MapBytes, m.Encode()) {
-		if f.deps.Seeder.checkLocal(ctx, m.Blobs, report) {
+		if f.deps.Seeder.CheckLocal(ctx, m.Blobs, report) {
 			return nil, errdefs.ErrDamaged // this disk is at fault, not the author
 		}
-		return nil, f.rejectContent(ctx, c, d.Infohash.String(), ErrTorrentMismatch)
+		return nil, f.rejectContent(ctx, c, d.Infohash.String(), seed.ErrTorrentMismatch)
 	}
 	if err := f.deps.Seeder.RecordTorrent(d); err != nil {
 		return nil, err

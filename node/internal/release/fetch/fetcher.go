@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"log/slog"
@@ -9,6 +9,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/delta"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/search/remotesearch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
@@ -23,7 +26,7 @@ type FetcherDeps struct {
 	Ledger     *ledger.Ledger
 	Reputation *reputation.Book
 	Net        peers.Network // the peer-to-peer network; nil if the node is offline
-	Swarm      Swarm         // the BitTorrent client; nil if the node is offline
+	Swarm      seed.Swarm    // the BitTorrent client; nil if the node is offline
 	Pause      peers.Pause
 	Engine     Engine              // loads images into Docker; nil without a Docker Engine
 	Exporters  map[string]Exporter // write images to files; keyed by transport name, such as "oci"
@@ -37,9 +40,9 @@ type FetcherDeps struct {
 	Syncer     *authorlog.Syncer
 	Remote     *remotesearch.Client // knows the heads that index nodes have proven; may be nil
 	Witnesses  *authorlog.Witnesses
-	Seeder     *Seeder
-	Updater    *Updater
-	Documents  *Documents
+	Seeder     *seed.Seeder
+	Updater    *delta.Updater
+	Documents  *documents.Service
 
 	LayerOpener LayerOpener // passes on layers that do not fit; nil if the node is offline
 }

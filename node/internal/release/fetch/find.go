@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"context"
@@ -16,13 +16,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/reputation"
 )
 
 // Candidate is a release that has passed all checks that do not need its content.
 type Candidate struct {
-	NamedImage
+	seed.NamedImage
 	proved  *ledger.Proved
 	size    uint64 // number of the author's log entries to sync before accepting the content
 	trusted []ledger.Reason
@@ -187,7 +188,7 @@ func (f *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *ledger.Pr
 		return nil, fmt.Errorf("%w: ignoring what %s released under this link", errdefs.ErrMalformed, entry.Author)
 	}
 	c := &Candidate{
-		NamedImage: NamedImage{Author: entry.Author, Release: entry.Release},
+		NamedImage: seed.NamedImage{Author: entry.Author, Release: entry.Release},
 		proved:     p,
 		size:       f.requiredLogSize(entry, checkpoint),
 	}

@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -52,25 +53,25 @@ type Exporter func(
 	report func(item string, done, total int64),
 ) error
 
-// LoaderDeps are the dependencies of [Loader].
-type LoaderDeps struct {
+// loaderDeps are the dependencies of [loader].
+type loaderDeps struct {
 	Store   *store.Store
 	Engine  Engine // loads images into Docker; nil without a Docker Engine
 	Catalog *authorlog.Catalog
-	Seeder  *Seeder
+	Seeder  *seed.Seeder
 }
 
-// A Loader loads images into the Docker Engine. It avoids overwriting a Docker tag that belongs to an unrelated image.
-type Loader struct {
-	deps LoaderDeps
-	Log  *slog.Logger
+// A loader loads images into the Docker Engine. It avoids overwriting a Docker tag that belongs to an unrelated image.
+type loader struct {
+	deps loaderDeps
+	log  *slog.Logger
 }
 
 // Load loads an image into the Docker Engine, and returns its name there, or its ID if it is untagged. chosen is true
 // if the user picked loading.Name explicitly. Otherwise that name must be unused in Docker, or belong to another
 // release of repo.
-func (l *Loader) Load(
-	ctx context.Context, repo Repo, chosen bool, root image.Descriptor, src Source, loading Loading,
+func (l *loader) Load(
+	ctx context.Context, repo seed.Repo, chosen bool, root image.Descriptor, src Source, loading Loading,
 ) (string, error) {
 	if !chosen {
 		loading.Yields = func(digests []digest.Digest) bool { return l.isRelease(ctx, repo, loading.Name, digests) }
@@ -84,7 +85,7 @@ func (l *Loader) Load(
 		return id, err
 	}
 	if err := l.recordLoaded(repo, loading.Name, id, root.Digest); err != nil {
-		l.Log.Warn("the next release may not get this name in the Docker Engine", "name", loading.Name, "err", err)
+		l.log.Warn("the next release may not get this name in the Docker Engine", "name", loading.Name, "err", err)
 	}
 	return loading.Name, nil
 }
@@ -97,7 +98,7 @@ const loadedKey = "loaded/"
 // manifest or index.
 const loadedRootKey = "loaded-root/"
 
-func (l *Loader) recordLoaded(repo Repo, name, id string, root digest.Digest) error {
+func (l *loader) recordLoaded(repo seed.Repo, name, id string, root digest.Digest) error {
 	return l.deps.Store.Storage().Update(func(tx kv.Txn) error {
 		return errors.Join(tx.Set(loadedKey+name, []byte(id+" "+repo.String())),
 			tx.Set(loadedRootKey+name, []byte(id+" "+root.String())))
@@ -106,7 +107,7 @@ func (l *Loader) recordLoaded(repo Repo, name, id string, root digest.Digest) er
 
 // isRelease reports whether the Docker image that is now tagged name comes from repo. digests identify that image by
 // its index, manifest or config.
-func (l *Loader) isRelease(ctx context.Context, repo Repo, name string, digests []digest.Digest) bool {
+func (l *loader) isRelease(ctx context.Context, repo seed.Repo, name string, digests []digest.Digest) bool {
 	var record string
 	err := l.deps.Store.Storage().View(func(tx kv.Txn) error {
 		b, err := tx.Get(loadedKey + name)
@@ -135,14 +136,14 @@ func (l *Loader) isRelease(ctx context.Context, repo Repo, name string, digests 
 }
 
 // isShared reports whether a log entry shares image, given by digest or infohash, from the upstream repository repo.
-func (l *Loader) isShared(repo Repo, image string) bool {
+func (l *loader) isShared(repo seed.Repo, image string) bool {
 	all, _, err := l.deps.Catalog.Shares.Of(image)
 	return err == nil && slices.ContainsFunc(all, func(s authorlog.Sharer) bool {
 		return s.Registry == string(repo.Author) && s.Repo == repo.Name
 	})
 }
 
-func (l *Loader) anyOfRepo(ctx context.Context, repo Repo, places []store.ReleaseAt) bool {
+func (l *loader) anyOfRepo(ctx context.Context, repo seed.Repo, places []store.ReleaseAt) bool {
 	return slices.ContainsFunc(places, func(at store.ReleaseAt) bool {
 		if at.Author != repo.Author {
 			return false

@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"strings"
@@ -7,12 +7,13 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
 // Loaded returns the repository and Docker image ID of the release that this node last loaded as name. Docker may have
 // moved the name to another image since.
-func Loaded(records kv.Bucket, name string) (repo Repo, id digest.Digest, ok bool) {
+func Loaded(records kv.Bucket, name string) (repo seed.Repo, id digest.Digest, ok bool) {
 	err := records.View(func(tx kv.Txn) error {
 		noted, err := tx.Get(loadedKey + name)
 		if err != nil {
@@ -20,11 +21,11 @@ func Loaded(records kv.Bucket, name string) (repo Repo, id digest.Digest, ok boo
 		}
 		at, of, _ := strings.Cut(string(noted), " ")
 		author, rest, _ := strings.Cut(of, "/")
-		repo, id = Repo{Author: ledger.AuthorID(author), Name: rest}, digest.Digest(at)
+		repo, id = seed.Repo{Author: ledger.AuthorID(author), Name: rest}, digest.Digest(at)
 		return nil
 	})
 	if _, notAuthor := ledger.ParseAuthorID(string(repo.Author)); notAuthor != nil {
-		return Repo{}, "", false // an image of an upstream registry
+		return seed.Repo{}, "", false // an image of an upstream registry
 	}
 	return repo, id, err == nil && repo.Name != ""
 }

@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"context"
@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -35,7 +36,7 @@ type preview struct {
 	torrents  image.TorrentMap
 	gate      *access.Gate            // opens the stored blobs that the author is known to have
 	documents map[digest.Digest]int64 // indexes, manifests and configs, with their sizes
-	platforms []platformManifest
+	platforms []seed.PlatformManifest
 
 	mu        sync.Mutex
 	target    authorlog.Target
@@ -116,7 +117,7 @@ func (s *preview) takePulls() (all []*transfers.TrackedPull) {
 
 // recordRead notes which manifest a client reads.
 func (s *preview) recordRead(d digest.Digest) {
-	if !slices.ContainsFunc(s.platforms, func(b platformManifest) bool { return b.manifest == d }) {
+	if !slices.ContainsFunc(s.platforms, func(b seed.PlatformManifest) bool { return b.Manifest == d }) {
 		return
 	}
 	s.mu.Lock()
@@ -131,11 +132,11 @@ func (s *preview) manifestWith(layer digest.Digest) (manifest digest.Digest) {
 	defer s.mu.Unlock()
 	last := -1
 	for _, b := range s.platforms {
-		if !slices.Contains(b.layers, layer) {
+		if !slices.Contains(b.Layers, layer) {
 			continue
 		}
-		if at := slices.Index(s.read, b.manifest); manifest == "" || at > last {
-			manifest, last = b.manifest, at
+		if at := slices.Index(s.read, b.Manifest); manifest == "" || at > last {
+			manifest, last = b.Manifest, at
 		}
 	}
 	return manifest
@@ -258,13 +259,13 @@ func (f *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candid
 		return nil, err
 	}
 	gate := f.deps.Seeder.ReleaseGate(m.Blobs)
-	get := f.deps.Seeder.documentsBehind(gate)
+	get := f.deps.Seeder.DocumentsBehind(gate)
 	img, err := image.Walk(ctx, c.root(), get)
 	if err != nil {
 		return nil, err
 	}
-	if m.Infohash != c.Release.Infohash || !SameBlobs(img, m) {
-		return nil, ErrMapMismatch
+	if m.Infohash != c.Release.Infohash || !seed.SameBlobs(img, m) {
+		return nil, seed.ErrMapMismatch
 	}
 	s := &preview{
 		key: c.Release.Infohash + "/" + string(c.Author), target: t, candidate: c, torrents: m, gate: gate,
@@ -279,7 +280,7 @@ func (f *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candid
 		}
 		s.documents[b.Digest] = b.Size
 	}
-	s.platforms, err = platformManifests(ctx, c.root(), get)
+	s.platforms, err = seed.PlatformManifests(ctx, c.root(), get)
 	return s, err
 }
 
@@ -296,7 +297,7 @@ type Previewed struct {
 func (f *Fetcher) Previewed(ctx context.Context, name string, manifest digest.Digest) (Previewed, bool) {
 	if s, ok := f.previews.find(name, manifest); ok {
 		_, c := s.release()
-		isWithheld := func(b image.TorrentBlob) bool { return f.deps.Seeder.isWithheld(ctx, s.gate, self, b.Digest) }
+		isWithheld := func(b image.TorrentBlob) bool { return f.deps.Seeder.IsWithheld(ctx, s.gate, self, b.Digest) }
 		ok = c.Share == nil && !slices.ContainsFunc(s.torrents.Blobs, isWithheld)
 		return Previewed{c.Author, c.Release, s.torrents.Blobs, c.holders}, ok
 	}

@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"context"
@@ -16,11 +16,12 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// probeTimeout is how long a probe waits for a holder. With [Seeder.FindHolders], show stays under three seconds.
+// probeTimeout is how long a probe waits for a holder. With [seed.Seeder.FindHolders], show stays under three seconds.
 const probeTimeout = 2400 * time.Millisecond
 
-// ProbeHolders asks peers for the manifest root of image ih, unless the image is stored here. [Seeder.FillLocalStatus]
-// reports the outcome. A DHT record would prove nothing, because it outlives its node and the node's copy.
+// ProbeHolders asks peers for the manifest root of image ih, unless the image is stored here.
+// [seed.Seeder.FillLocalStatus] reports the outcome. A DHT record would prove nothing, because it outlives its node and
+// the node's copy.
 func (f *Fetcher) ProbeHolders(ctx context.Context, ih metainfo.Infohash, root digest.Digest) {
 	if _, here := f.deps.Seeder.Inventory.Get(ih); here || f.deps.Net == nil || f.deps.Pause.Active() {
 		return

@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -145,7 +146,7 @@ func (f *Fetcher) localRoot(ctx context.Context, t authorlog.Target, c *Candidat
 	if err != nil {
 		return image.Descriptor{}, false, err
 	}
-	held, ok := UseIntact(ctx, f.deps.Seeder, ih)
+	held, ok := seed.UseIntact(ctx, f.deps.Seeder, ih)
 	if !ok || held.Map.Image.Digest != c.Release.Image.Digest {
 		return image.Descriptor{}, false, nil
 	}
@@ -158,7 +159,7 @@ func (f *Fetcher) localRoot(ctx context.Context, t authorlog.Target, c *Candidat
 		return image.Descriptor{}, false, &errdefs.RejectedError{Ref: t.Text, Verdict: v}
 	}
 	f.deps.Quotas.Touch(c.Author, true)
-	return RootOf(held.Map), true, nil
+	return seed.RootOf(held.Map), true, nil
 }
 
 // localDocument returns the descriptor of the manifest that t names by digest, if it belongs to an image whose
@@ -194,7 +195,7 @@ func (f *Fetcher) recordPullSource(o *transfers.TrackedPull, name string, d dige
 		return
 	}
 	for _, ih := range f.deps.Seeder.Inventory.WithBlob(d) {
-		if hold, ok := f.deps.Seeder.Inventory.Get(ih); ok && hold.hasManifest(d) {
+		if hold, ok := f.deps.Seeder.Inventory.Get(ih); ok && hold.HasManifest(d) {
 			f.deps.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
 				if o.FromDisk+o.FromPeers == 0 {
 					o.FromDisk = hold.Map.Size
@@ -238,7 +239,7 @@ func (f *Fetcher) OpenReleased(
 	if _, ok := s.documents[d]; ok {
 		return f.openDocument(ctx, who, s, d)
 	}
-	if f.deps.Seeder.isWithheld(ctx, s.gate, who, d) {
+	if f.deps.Seeder.IsWithheld(ctx, s.gate, who, d) {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
 	e, leave, err := f.joinDelivery(s, d)
@@ -253,7 +254,7 @@ func (f *Fetcher) OpenReleased(
 		Arriving: func(o access.Origin) bool { return access.Decide(who, "", o) == access.Allow },
 		Stored: func() (*os.File, error) {
 			file, err := s.gate.Open(ctx, who, "", d)
-			return file, notFoundError(d, err)
+			return file, seed.AsNotFound(d, err)
 		},
 	}
 	c := f.deps.Transfers.OpenPartial(ctx, d, e.Value.blobs[d].Size, check, e.Done, func() error { return e.Err }, leave)
@@ -282,7 +283,7 @@ func (f *Fetcher) openDocument(
 		}
 	}
 	content, err := f.deps.Seeder.OpenDocument(ctx, s.gate, who, "", d)
-	return content, notFoundError(d, err)
+	return content, seed.AsNotFound(d, err)
 }
 
 // canDeliver reports whether this node can serve all blobs of the stored manifest that t names by digest, either from
@@ -291,7 +292,7 @@ func (f *Fetcher) canDeliver(t authorlog.Target) bool {
 	seeder := f.deps.Seeder
 	all := seeder.Inventory.WithBlob(t.Ref.Digest)
 	for _, ih := range all {
-		if hold, ok := seeder.Inventory.Get(ih); ok && seeder.checkBlobsExist(hold.Map.Blobs) == nil {
+		if hold, ok := seeder.Inventory.Get(ih); ok && seeder.CheckBlobsExist(hold.Map.Blobs) == nil {
 			return true
 		}
 	}

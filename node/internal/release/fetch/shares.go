@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -79,7 +80,7 @@ type sharerLister interface {
 // trustedParentIndex returns the upstream index to load into Docker along with the shared image c, or nil. A magnet
 // link does not cover the index, and a forged one could make Docker run another manifest. So an image that was fetched
 // by link gets its index only if a trusted author shares that index.
-func trustedParentIndex(c NamedImage, shares sharerLister) (*image.Descriptor, error) {
+func trustedParentIndex(c seed.NamedImage, shares sharerLister) (*image.Descriptor, error) {
 	if c.Share == nil || c.Share.Index == nil {
 		return nil, nil
 	}

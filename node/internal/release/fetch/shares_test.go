@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"testing"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 type fakeSharers []authorlog.Sharer
@@ -19,14 +20,14 @@ func TestTrustedParentIndex(t *testing.T) {
 	other := &ledger.Share{Index: &ledger.Descriptor{Digest: digest.FromString("other")}}
 	sharers := fakeSharers{{Share: share, Trusted: true}, {Share: other}}
 	for name, c := range map[string]struct {
-		image NamedImage
+		image seed.NamedImage
 		want  bool
 	}{
-		"release":                  {NamedImage{}, false},
-		"no index":                 {NamedImage{Share: &ledger.Share{}, ByName: true}, false},
-		"by name, from a stranger": {NamedImage{Share: other, ByName: true}, true},
-		"by link, from a stranger": {NamedImage{Share: other}, false},
-		"by link, trusted":         {NamedImage{Share: share}, true},
+		"release":                  {seed.NamedImage{}, false},
+		"no index":                 {seed.NamedImage{Share: &ledger.Share{}, ByName: true}, false},
+		"by name, from a stranger": {seed.NamedImage{Share: other, ByName: true}, true},
+		"by link, from a stranger": {seed.NamedImage{Share: other}, false},
+		"by link, trusted":         {seed.NamedImage{Share: share}, true},
 	} {
 		if got, err := trustedParentIndex(c.image, sharers); err != nil || (got != nil) != c.want {
 			t.Errorf("%s: got %v, %v", name, got, err)

@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"context"
@@ -8,7 +8,11 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
+
+// self is the requester for what this node reads on its own behalf.
+var self = access.As(access.Local)
 
 // A Source provides the blobs of an image that is being loaded or exported.
 type Source interface {
@@ -28,7 +32,7 @@ func (open sourceFunc) Open(d digest.Digest) (*os.File, error) { return open(d) 
 func (open sourceFunc) Stat(d digest.Digest) (int64, error) {
 	f, err := open(d)
 	if err != nil {
-		return 0, notFoundError(d, err)
+		return 0, seed.AsNotFound(d, err)
 	}
 	info, err := f.Stat()
 	if err != nil {

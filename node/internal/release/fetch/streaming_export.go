@@ -1,4 +1,4 @@
-package images
+package fetch
 
 import (
 	"context"
@@ -11,18 +11,19 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// ErrExportAborted cancels a streaming export whose fetch ended before the image was verified.
-var ErrExportAborted = errors.New("the fetch ended before the image was accepted")
+// errExportAborted cancels a streaming export whose fetch ended before the image was verified.
+var errExportAborted = errors.New("the fetch ended before the image was accepted")
 
-// A StreamingExport writes an image to the Docker Engine or to an archive while it is still downloading. It reads
+// A streamingExport writes an image to the Docker Engine or to an archive while it is still downloading. It reads
 // blobs as their pieces are verified, without changing the piece order. It withholds the end of its output until the
-// whole image is verified, so a rejected image never appears. A nil *StreamingExport exports nothing.
+// whole image is verified, so a rejected image never appears. A nil *streamingExport exports nothing.
 //
 // It implements [Source] and transport.Arriving.
-type StreamingExport struct {
+type streamingExport struct {
 	sourceOf  func(image.TorrentMap) Source
 	stored    Source // set by Start
 	transfers *transfers.Transfers
@@ -55,13 +56,13 @@ type exportOutcome struct {
 	err  error
 }
 
-// NewStreamingExport returns an export that has not started. [StreamingExport.Start] calls begin to write the image,
+// newStreamingExport returns an export that has not started. [streamingExport.Start] calls begin to write the image,
 // and sourceOf for its stored blobs.
-func NewStreamingExport(
+func newStreamingExport(
 	ctx context.Context, sourceOf func(image.TorrentMap) Source, t *transfers.Transfers,
 	begin func(ctx context.Context, root image.Descriptor, src Source) (ExportResult, error),
-) *StreamingExport {
-	h := &StreamingExport{
+) *streamingExport {
+	h := &streamingExport{
 		sourceOf: sourceOf, transfers: t, wants: make(chan digest.Digest, 64), export: begin,
 		fetchDone: make(chan struct{}), exportVerdict: exportVerdict{accepted: make(chan struct{})},
 		exportOutcome: exportOutcome{done: make(chan struct{})},
@@ -71,10 +72,10 @@ func NewStreamingExport(
 }
 
 // Wants returns a channel of the blobs that the export is waiting for.
-func (h *StreamingExport) Wants() <-chan digest.Digest { return h.wants }
+func (h *streamingExport) Wants() <-chan digest.Digest { return h.wants }
 
 // Start starts the export in the background. The image's manifests and configs must be stored.
-func (h *StreamingExport) Start(m image.TorrentMap) {
+func (h *streamingExport) Start(m image.TorrentMap) {
 	h.blobs = make(map[digest.Digest]image.TorrentBlob, len(m.Blobs))
 	for _, b := range m.Blobs {
 		h.blobs[b.Digest] = b
@@ -82,12 +83,12 @@ func (h *StreamingExport) Start(m image.TorrentMap) {
 	h.stored, h.started = h.sourceOf(m), true
 	go func() {
 		defer close(h.done)
-		h.out, h.err = h.export(h.ctx, RootOf(m), h)
+		h.out, h.err = h.export(h.ctx, seed.RootOf(m), h)
 	}()
 }
 
 // FetchDone signals the end of the download. If err is not nil, it aborts the export and waits for it to stop.
-func (h *StreamingExport) FetchDone(err error) {
+func (h *streamingExport) FetchDone(err error) {
 	if h == nil {
 		return
 	}
@@ -99,7 +100,7 @@ func (h *StreamingExport) FetchDone(err error) {
 }
 
 // Abort cancels the export, unless it was committed, and waits for it to stop.
-func (h *StreamingExport) Abort(cause error) {
+func (h *streamingExport) Abort(cause error) {
 	if h == nil {
 		return
 	}
@@ -112,7 +113,7 @@ func (h *StreamingExport) Abort(cause error) {
 
 // Commit tells the export that the image has passed verification, and waits for the export to finish. ok is false if
 // the export never started.
-func (h *StreamingExport) Commit() (out ExportResult, ok bool, err error) {
+func (h *streamingExport) Commit() (out ExportResult, ok bool, err error) {
 	if h == nil || !h.started {
 		return ExportResult{}, false, nil
 	}
@@ -122,16 +123,16 @@ func (h *StreamingExport) Commit() (out ExportResult, ok bool, err error) {
 }
 
 // Open opens a completely downloaded blob.
-func (h *StreamingExport) Open(d digest.Digest) (*os.File, error) { return h.stored.Open(d) }
+func (h *streamingExport) Open(d digest.Digest) (*os.File, error) { return h.stored.Open(d) }
 
 // Stat returns the size of a completely downloaded blob.
-func (h *StreamingExport) Stat(d digest.Digest) (int64, error) { return h.stored.Stat(d) }
+func (h *streamingExport) Stat(d digest.Digest) (int64, error) { return h.stored.Stat(d) }
 
 // Arrive opens a blob of the image, to be read while it arrives.
-func (h *StreamingExport) Arrive(d digest.Digest) (io.ReadCloser, error) {
+func (h *streamingExport) Arrive(d digest.Digest) (io.ReadCloser, error) {
 	b, ok := h.blobs[d]
 	if !ok {
-		return nil, ErrMapMismatch
+		return nil, seed.ErrMapMismatch
 	}
 	select {
 	case h.wants <- d:
@@ -147,7 +148,7 @@ func (h *StreamingExport) Arrive(d digest.Digest) (io.ReadCloser, error) {
 }
 
 // Accepted blocks until the whole image is verified. It returns an error if the export is aborted instead.
-func (h *StreamingExport) Accepted() error {
+func (h *streamingExport) Accepted() error {
 	select {
 	case <-h.accepted:
 		return nil

@@ -1,4 +1,4 @@
-package images
+package publish
 
 import (
 	"context"
@@ -13,28 +13,30 @@ import (
 	"github.com/dockchains/dockchain/internal/early/layerindex"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// startIndexing builds, in the background, the [Indexes] document that lets img's layers be mounted before they are
-// downloaded. The returned function waits for the encoded document, which is nil if the image gets none.
+// startIndexing builds, in the background, the [documents.Indexes] document that lets img's layers be mounted before
+// they are downloaded. The returned function waits for the encoded document, which is nil if the image gets none.
 func (p *Publisher) startIndexing(
 	ctx context.Context, img *image.Image,
 ) (document func(report func(transfers.Progress)) []byte) {
 	ready := make(chan []byte, 1)
 	go func() {
 		defer close(ready)
-		all := Indexes{
+		all := documents.Indexes{
 			Layers: map[digest.Digest]digest.Digest{},
-			Tars:   map[digest.Digest]SignedTar{},
+			Tars:   map[digest.Digest]documents.SignedTar{},
 		}
 		var size int64
 		var mu sync.Mutex
 		var g errgroup.Group
 		g.SetLimit(runtime.GOMAXPROCS(0))
 		for _, b := range img.Blobs {
-			if b.Role != image.RoleLayer || b.Digest.Algorithm() != digest.SHA256 || img.Size() < MinIndexedSize {
+			if b.Role != image.RoleLayer || b.Digest.Algorithm() != digest.SHA256 || img.Size() < documents.MinIndexedSize {
 				continue
 			}
 			g.Go(func() error {
@@ -52,7 +54,7 @@ func (p *Publisher) startIndexing(
 			})
 		}
 		_ = g.Wait() // the goroutines return no errors
-		if b := peers.Encode(all); size >= MinIndexedSize && len(b) <= MaxDocument {
+		if b := peers.Encode(all); size >= documents.MinIndexedSize && len(b) <= documents.MaxSize {
 			ready <- b
 		}
 	}()
@@ -69,19 +71,19 @@ func (p *Publisher) startIndexing(
 
 // indexLayer builds the file index of a layer. For a gzip layer, it also describes the uncompressed tar.
 func indexLayer(
-	ctx context.Context, s *Seeder, layer digest.Digest,
-) (index []byte, _ SignedTar, err error) {
+	ctx context.Context, s *seed.Seeder, layer digest.Digest,
+) (index []byte, _ documents.SignedTar, err error) {
 	if format, _, _ := s.CompressionOf(layer); format != layerindex.Gzip { // IndexOf reports errors
 		index, err = s.IndexOf(ctx, layer)
-		return index, SignedTar{}, err
+		return index, documents.SignedTar{}, err
 	}
 	s.ForgetAdopted(layer) // its streams must be counted
 	t, err := s.TarOf(ctx, layer)
 	if err != nil {
-		return nil, SignedTar{}, err
+		return nil, documents.SignedTar{}, err
 	}
 	if t.SeveralStreams { // earlier releases cannot serve its pieces
-		return nil, SignedTar{}, fmt.Errorf("%w: it has several gzip streams", layerindex.ErrUnmountable)
+		return nil, documents.SignedTar{}, fmt.Errorf("%w: it has several gzip streams", layerindex.ErrUnmountable)
 	}
-	return t.Index, SignedTar{Digest: t.Digest, Size: t.Size, Infohash: metainfo.InfohashOf(t.Info).String()}, nil
+	return t.Index, documents.SignedTar{Digest: t.Digest, Size: t.Size, Infohash: metainfo.InfohashOf(t.Info).String()}, nil
 }

@@ -1,4 +1,4 @@
-package images
+package publish
 
 import (
 	"context"
@@ -13,7 +13,9 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -34,7 +36,7 @@ type publication struct {
 
 type plannedRelease struct {
 	*authorlog.Pending
-	torrents  *DerivedTorrents
+	torrents  *seed.DerivedTorrents
 	mapDigest digest.Digest
 }
 
@@ -63,18 +65,18 @@ func (pub *publication) addContent(img *image.Image) {
 	}
 }
 
-func (pub *publication) addRelease(ctx context.Context, r ledger.Release, d *DerivedTorrents) *authorlog.Pending {
+func (pub *publication) addRelease(ctx context.Context, r ledger.Release, d *seed.DerivedTorrents) *authorlog.Pending {
 	entry := pub.publisher.deps.Signer.PlanRelease(ctx, r)
 	pub.entries, pub.releases = append(pub.entries, entry), append(pub.releases, plannedRelease{entry, d, r.Torrents.Digest})
 	return entry
 }
 
 // addDocument attaches a document to the image root, unless it is empty.
-func (pub *publication) addDocument(ctx context.Context, kind *DocumentKind, root digest.Digest, document []byte) error {
+func (pub *publication) addDocument(ctx context.Context, kind *documents.Kind, root digest.Digest, document []byte) error {
 	if len(document) == 0 {
 		return nil
 	}
-	entry, err := pub.publisher.deps.Documents.plan(ctx, kind, root, pub.ref.Repo+":"+pub.ref.Tag, document)
+	entry, err := pub.publisher.deps.Documents.Plan(ctx, kind, root, pub.ref.Repo+":"+pub.ref.Tag, document)
 	pub.entries = append(pub.entries, entry)
 	pub.unsent.Blobs = append(pub.unsent.Blobs, image.Descriptor{Digest: digest.FromBytes(document), Size: int64(len(document))})
 	return err
@@ -90,7 +92,7 @@ func (pub *publication) upload(ctx context.Context) error {
 	item := slices.Concat(offer.Images, offer.Blobs)[0].Digest.String()
 	return pub.keeper.Upload(ctx, offer, keeper.Source{
 		Open:   deps.Blobs.Open,
-		Chunks: deps.Updater.chunkList,
+		Chunks: deps.Updater.ChunkList,
 		Report: func(done, total int64) {
 			pub.report(transfers.Progress{Step: "upload", Item: item, Done: done, Total: total})
 		},
@@ -129,14 +131,14 @@ func (pub *publication) announce(ctx context.Context) {
 		if d := r.torrents; pub.keeper == nil {
 			wg.Go(func() { seeder.Announce(ctx, d.Infohash, d.Map, r.Proved) })
 		} else {
-			seeder.provide(ctx, d.Infohash, d.Map)
+			seeder.Provide(ctx, d.Infohash, d.Map)
 		}
 	}
 }
 
 // link returns the magnet link of the release with the torrents d. It leads to the keeper, if there is one, because
 // this machine may be gone soon.
-func (pub *publication) link(d *DerivedTorrents) metainfo.Magnet {
+func (pub *publication) link(d *seed.DerivedTorrents) metainfo.Magnet {
 	deps := &pub.publisher.deps
 	m := deps.Seeder.LinkTo(d.Infohash, deps.Me.ID, pub.ref.Repo+":"+pub.ref.Tag, d.Map.Size)
 	if pub.keeper == nil {

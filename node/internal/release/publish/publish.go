@@ -1,4 +1,4 @@
-package images
+package publish
 
 import (
 	"cmp"
@@ -16,6 +16,8 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/typed"
@@ -69,14 +71,14 @@ func (p *Publisher) Publish(
 	earlier, _ := p.deps.Ledger.Tags(p.deps.Me.ID, ref.Repo, "", 1) // only for advice
 	var entry *authorlog.Pending
 	referrers, err := p.commitWithReferrers(ctx, pub, referrerSources{req.Pushed, imported}, documentsOf(img), func() error {
-		err := pub.addDocument(ctx, ReadmeKind, root.Digest, []byte(req.Readme))
+		err := pub.addDocument(ctx, documents.ReadmeKind, root.Digest, []byte(req.Readme))
 		entry = pub.addRelease(ctx, release, d)
 		return err
 	})
 	if err != nil {
 		return Published{}, err
 	}
-	p.deps.Seeder.RecordName(NamedImage{Author: p.deps.Me.ID, Release: &release})
+	p.deps.Seeder.RecordName(seed.NamedImage{Author: p.deps.Me.ID, Release: &release})
 	report(transfers.Progress{Step: "announce", Item: d.Infohash.String()})
 	pub.announce(ctx)
 	out := Published{
@@ -88,13 +90,13 @@ func (p *Publisher) Publish(
 		Layers: img.Layers(),
 		Beside: Beside{Foreign: len(img.Foreign), Referrers: referrers},
 		Update: toUpdate(),
-		Entry:  entry.Proved.Index, Existed: entry.Existed, Readme: describeReadme(req.Readme),
+		Entry:  entry.Proved.Index, Existed: entry.Existed, Readme: documents.DescribeReadme(req.Readme),
 		QuotaWarning: p.deps.Signer.QuotaWarning(ctx),
 	}
 	if pub.keeper != nil {
 		out.Keeper, out.Displaced = pub.keeper.Address, strings.Join(pub.keeper.Displaced, ",")
 		if len(earlier) > 0 { // a job lacks the previous image
-			out.CompressedToUpdate = p.deps.Updater.compressedBytes(img, func(d digest.Digest) bool { return pub.keeper.Lacked[d] })
+			out.CompressedToUpdate = p.deps.Updater.CompressedBytes(img, func(d digest.Digest) bool { return pub.keeper.Lacked[d] })
 		}
 	}
 	return out, nil
@@ -123,7 +125,7 @@ func (p *Publisher) readSource(ctx context.Context, pub *publication, req Publis
 // prepare uploads, hashes and indexes img at the same time. It adds the indexes to pub, unless that is only proposed.
 func (p *Publisher) prepare(
 	ctx context.Context, pub *publication, img *image.Image, isProposed bool,
-) (d *DerivedTorrents, _ error) {
+) (d *seed.DerivedTorrents, _ error) {
 	report := pub.report
 	if pub.keeper != nil {
 		report = transfers.Reporter(nil) // the upload's progress stands for all
@@ -134,14 +136,14 @@ func (p *Publisher) prepare(
 	g.Go(func() error { return pub.upload(working) })
 	g.Go(func() (err error) {
 		indexing := p.startIndexing(working, img)
-		d, _, err = p.deps.Seeder.storeTorrents(working, pub.lease, img, report)
+		d, _, err = p.deps.Seeder.StoreTorrents(working, pub.lease, img, report)
 		indexes = indexing(report)
 		return err
 	})
 	if err := g.Wait(); err != nil || isProposed {
 		return d, err
 	}
-	return d, pub.addDocument(ctx, IndexesKind, img.Root.Digest, indexes)
+	return d, pub.addDocument(ctx, documents.IndexesKind, img.Root.Digest, indexes)
 }
 
 // startCostEstimate estimates in the background how many bytes a user of ref's previous release must download to get
@@ -247,7 +249,7 @@ func splitSource(source string, known map[string]LeasingImporter) (transport, na
 }
 
 func releaseOf(
-	req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents, mapDigest digest.Digest, now time.Time,
+	req PublishRequest, ref image.Ref, img *image.Image, d *seed.DerivedTorrents, mapDigest digest.Digest, now time.Time,
 ) ledger.Release {
 	r := ledger.Release{
 		Repo: ref.Repo,
@@ -315,5 +317,5 @@ func checkReadme(req PublishRequest) error {
 	if req.Propose {
 		return fmt.Errorf("%w: a README cannot be proposed to others yet; propose the release without it", errdefs.ErrBadRequest)
 	}
-	return ValidateReadme(req.Readme)
+	return documents.ValidateReadme(req.Readme)
 }

@@ -1,4 +1,4 @@
-package images
+package publish
 
 import (
 	"context"
@@ -14,6 +14,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/delta"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -33,10 +37,10 @@ type PublisherDeps struct {
 	Blocks    *authorlog.Blocks
 	Catalog   *authorlog.Catalog
 	Signer    *authorlog.Signer
-	Seeder    *Seeder
-	Updater   *Updater
-	Documents *Documents
-	Fetcher   *Fetcher
+	Seeder    *seed.Seeder
+	Updater   *delta.Updater
+	Documents *documents.Service
+	Fetcher   *fetch.Fetcher
 	Net       peers.Network           // nil if the node is offline
 	OnKept    func(metainfo.Infohash) // called for each image that a keeper has confirmed
 }

@@ -1,4 +1,4 @@
-package images
+package publish
 
 import (
 	"cmp"
@@ -13,7 +13,10 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/delta"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -25,9 +28,9 @@ type ReceiverDeps struct {
 	Ledger    *ledger.Ledger
 	Blocks    *authorlog.Blocks
 	Quotas    *authorlog.Quotas
-	Seeder    *Seeder
-	Updater   *Updater
-	Documents *Documents
+	Seeder    *seed.Seeder
+	Updater   *delta.Updater
+	Documents *documents.Service
 }
 
 // A Receiver takes in the images that authors upload to their keeper. It implements [keeper.Images].
@@ -48,7 +51,7 @@ func (r *Receiver) Bases(ctx context.Context, author ledger.AuthorID, repo strin
 
 // Chunks implements [keeper.Images].
 func (r *Receiver) Chunks(ctx context.Context, d digest.Digest) (chunks.List, error) {
-	return r.deps.Updater.chunkList(ctx, d)
+	return r.deps.Updater.ChunkList(ctx, d)
 }
 
 // Verify implements [keeper.Images].
@@ -56,8 +59,8 @@ func (r *Receiver) Verify(ctx context.Context, u *keeper.Uploads, repo string, r
 	if cmp.Or(r.deps.Blocks.Of(root.Digest.String()), r.deps.Blocks.OfRepository(u.Author, repo)) != nil {
 		return fmt.Errorf("%w: its operator has blocked this image", errdefs.ErrKeeperRefused)
 	}
-	uploaded := r.deps.Seeder.gateTo(func(_ context.Context, d digest.Digest) bool { return u.Blobs[d] })
-	img, err := image.Walk(ctx, root, r.deps.Seeder.documentsBehind(uploaded))
+	uploaded := r.deps.Seeder.GateTo(func(_ context.Context, d digest.Digest) bool { return u.Blobs[d] })
+	img, err := image.Walk(ctx, root, r.deps.Seeder.DocumentsBehind(uploaded))
 	if err != nil {
 		return err
 	}
@@ -67,7 +70,7 @@ func (r *Receiver) Verify(ctx context.Context, u *keeper.Uploads, repo string, r
 		}
 	}
 	u.Lease.AddImage(root.Digest)
-	d, mapDigest, err := r.deps.Seeder.storeTorrents(ctx, u.Lease, img, transfers.Reporter(nil))
+	d, mapDigest, err := r.deps.Seeder.StoreTorrents(ctx, u.Lease, img, transfers.Reporter(nil))
 	if err == nil {
 		u.Images[mapDigest] = d.Map
 	}
@@ -83,11 +86,11 @@ func (r *Receiver) Prepare(u *keeper.Uploads, e *ledger.Entry) error {
 	m, ok := u.Images[e.Release.Torrents.Digest]
 	if !ok || m.Infohash != e.Release.Infohash || m.Image.Digest != e.Release.Image.Digest {
 		for _, m := range u.Images {
-			MarkSuspect(r.deps.Seeder, m.Blobs...)
+			seed.MarkSuspect(r.deps.Seeder, m.Blobs...)
 		}
 		return fmt.Errorf("its files do not match %s:%s; it checks them now, so try again", e.Release.Repo, e.Release.Tag)
 	}
-	return r.deps.Store.PutHeld(r.deps.Seeder.recordOf(m, e.Release.Torrents.Digest))
+	return r.deps.Store.PutHeld(r.deps.Seeder.RecordOf(m, e.Release.Torrents.Digest))
 }
 
 // Adopt implements [keeper.Images].
@@ -125,7 +128,7 @@ func (r *Receiver) Announce(ctx context.Context, author ledger.AuthorID, m image
 		return
 	}
 	for _, b := range m.Blobs {
-		r.deps.Updater.enqueueChunking(b.Digest)
+		r.deps.Updater.EnqueueChunking(b.Digest)
 	}
 	p, _ := r.deps.Ledger.Prove(ctx, author, index) // without it, only this holder is announced
 	r.deps.Seeder.Announce(ctx, ih, m, p)

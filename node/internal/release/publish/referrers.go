@@ -1,4 +1,4 @@
-package images
+package publish
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -155,7 +156,7 @@ func (p *Publisher) addAttached(
 		}
 		r := pub.ref
 		r.Tag = a.Tag
-		d, mapDigest, err := p.deps.Seeder.storeTorrents(ctx, pub.lease, a.img, transfers.Reporter(nil))
+		d, mapDigest, err := p.deps.Seeder.StoreTorrents(ctx, pub.lease, a.img, transfers.Reporter(nil))
 		if err != nil {
 			return 0, fmt.Errorf("publishing %s: %w", r, err)
 		}
@@ -177,8 +178,8 @@ func (p *Publisher) fetchReferrersIndex(ctx context.Context, pub *publication, s
 	ih, _ := metainfo.ParseInfohash(rec.Infohash) // the ledger has checked it
 	link := metainfo.Magnet{Infohash: ih, Author: string(rec.Author), Addrs: []string{pub.keeper.Address}}
 	pub.lease.AddImage(rec.Digest)
-	req := FetchRequest{Target: link.String(), Timeout: referrersFetchTimeout}
-	_, _ = p.deps.Fetcher.FetchReleased(ctx, req, ApproveAll, nil) // lastReferrersIndex warns
+	req := fetch.FetchRequest{Target: link.String(), Timeout: referrersFetchTimeout}
+	_, _ = p.deps.Fetcher.FetchReleased(ctx, req, fetch.ApproveAll, nil) // lastReferrersIndex warns
 }
 
 // attachedTo returns the cosign tags and the OCI referrers index to release with the manifest subject. It collects

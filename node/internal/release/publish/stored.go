@@ -1,4 +1,4 @@
-package images
+package publish
 
 import (
 	"context"
@@ -30,7 +30,7 @@ func (p *Publisher) checkStored(ctx context.Context, named digest.Digest, root i
 	if !hasOrigin {
 		return p.checkImported(named) // so must an import
 	}
-	img, err := image.Walk(ctx, root, p.deps.Seeder.documentsBehind(gate))
+	img, err := image.Walk(ctx, root, p.deps.Seeder.DocumentsBehind(gate))
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package images
+package publish
 
 import (
 	"context"
@@ -7,22 +7,23 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/release/seed/seedtest"
 )
 
 func TestPublishOfCachedManifestNeedsItsBlobs(t *testing.T) {
 	t.Parallel()
-	n := newListingNode(t)
+	n := seedtest.NewNode(t, seedtest.OpenLogs(t))
 	stored := func(
 		context.Context, *blobs.Lease, string, PublishRequest, func(string, int64, int64),
 	) (image.Descriptor, error) {
-		return n.manifest, nil
+		return n.Manifest, nil
 	}
 	importers := map[string]LeasingImporter{storedTransport: stored}
-	p := &Publisher{deps: PublisherDeps{Seeder: n.seeder, Importers: importers}}
-	for _, d := range []image.Descriptor{n.manifest, n.config, n.layer} {
-		addOrigin(t, n.seeder, d.Digest, access.NodeLogin)
-		_, err := p.importImage(t.Context(), nil, PublishRequest{Source: "blobs:" + n.manifest.Digest.String()}, nil)
-		if (err == nil) != (d.Digest == n.layer.Digest) {
+	p := &Publisher{deps: PublisherDeps{Seeder: n.Seeder, Importers: importers}}
+	for _, d := range []image.Descriptor{n.Manifest, n.Config, n.Layer} {
+		seedtest.AddOrigin(t, n.Logs, d.Digest, access.NodeLogin)
+		_, err := p.importImage(t.Context(), nil, PublishRequest{Source: "blobs:" + n.Manifest.Digest.String()}, nil)
+		if (err == nil) != (d.Digest == n.Layer.Digest) {
 			t.Errorf("after the download of the %s: %v", d.MediaType, err)
 		}
 	}

@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"context"
@@ -98,8 +98,8 @@ func provideAll(ctx context.Context, net peers.Network, keys [][]byte) error {
 	return nil
 }
 
-// provide announces this node in the DHT as a holder of an image, and of its author's log.
-func (s *Seeder) provide(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap) {
+// Provide announces this node in the DHT as a holder of an image, and of its author's log.
+func (s *Seeder) Provide(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap) {
 	if s.deps.Net == nil {
 		return
 	}
@@ -186,7 +186,7 @@ func (s *Seeder) announceLoop(ctx context.Context) {
 				continue
 			}
 			if hold, ok := s.Inventory.Get(ih); ok { // it may have been removed
-				s.provide(ctx, ih, hold.Map)
+				s.Provide(ctx, ih, hold.Map)
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/early/layerindex"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 // HasDiffID reports whether the stored layer unpacks to a tar with the digest diffID. A config may claim any.
@@ -28,6 +29,6 @@ func (s *Seeder) HasDiffID(ctx context.Context, layer, diffID digest.Digest) boo
 		return false
 	}
 	defer tar.Close()
-	got, err := diffID.Algorithm().FromReader(io.LimitReader(contextReader{ctx, tar}, MaxTarSize(info.Size())))
+	got, err := diffID.Algorithm().FromReader(io.LimitReader(transfers.ContextReader(ctx, tar), MaxTarSize(info.Size())))
 	return err == nil && got == diffID
 }

@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"context"
@@ -28,8 +28,8 @@ func (s *Seeder) releaseOriginIf(ok bool) []access.Origin {
 	return []access.Origin{s.deps.Origins.Release()}
 }
 
-// gateTo returns a gate that treats the blobs for which isReleased returns true as parts of a release.
-func (s *Seeder) gateTo(isReleased func(context.Context, digest.Digest) bool) *access.Gate {
+// GateTo returns a gate that treats the blobs for which isReleased returns true as parts of a release.
+func (s *Seeder) GateTo(isReleased func(context.Context, digest.Digest) bool) *access.Gate {
 	return access.NewGate(s.deps.Blobs, func(ctx context.Context, _ string, d digest.Digest) []access.Origin {
 		return s.releaseOriginIf(isReleased(ctx, d))
 	})
@@ -53,7 +53,7 @@ func (s *Seeder) OpenBlob(d digest.Digest) (*os.File, error) {
 	}
 	f, err := openFor(context.Background(), s.released, stranger)(d)
 	if err != nil {
-		return nil, notFoundError(d, err)
+		return nil, AsNotFound(d, err)
 	}
 	s.deps.Blobs.CheckLater(d)
 	return f, nil
@@ -79,8 +79,8 @@ func (s *Seeder) ReadBehind(
 	return s.readVerified(openFor(ctx, gate, who), d, limit)
 }
 
-// notFoundError returns the same ErrNotFound for a missing blob and a withheld one. It leaves other errors unchanged.
-func notFoundError(d digest.Digest, err error) error {
+// AsNotFound returns the same ErrNotFound for a missing blob and a withheld one. It leaves other errors unchanged.
+func AsNotFound(d digest.Digest, err error) error {
 	if errdefs.IsNotFound(err) {
 		return fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
@@ -98,7 +98,7 @@ func openFor(ctx context.Context, gate *access.Gate, who access.Requester) opene
 func (open opener) content(d digest.Digest) (transfers.Content, error) {
 	f, err := open(d)
 	if err != nil {
-		return nil, notFoundError(d, err)
+		return nil, AsNotFound(d, err)
 	}
 	return contentOf(f)
 }

@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 // An ImportStore is the blob store as one import sees it. A source that lists the digest of a stored private blob must
@@ -61,7 +62,7 @@ func (s *ImportStore) verify(ctx context.Context, d digest.Digest, r io.Reader) 
 	if err != nil {
 		return err
 	}
-	got, err := d.Algorithm().FromReader(io.LimitReader(contextReader{ctx, r}, size+1))
+	got, err := d.Algorithm().FromReader(io.LimitReader(transfers.ContextReader(ctx, r), size+1))
 	if err == nil && got != d {
 		return fmt.Errorf("%w: got %s", blobs.ErrDigestMismatch, got)
 	}
@@ -110,7 +111,7 @@ func (s *ImportStore) Borrow(d digest.Digest) (*os.File, error) {
 // CheckBorrowed returns an error if a private layer that was borrowed for image root is not the one that Docker has.
 // Docker skips the download of a layer whose diff ID it knows, whatever digest the manifest lists for it.
 func (s *ImportStore) CheckBorrowed(ctx context.Context, root image.Descriptor) error {
-	img, err := image.Walk(ctx, root, s.document)
+	img, err := image.Walk(ctx, root, s.Document)
 	if err != nil {
 		return err
 	}
@@ -123,7 +124,7 @@ func (s *ImportStore) CheckBorrowed(ctx context.Context, root image.Descriptor) 
 }
 
 func (s *ImportStore) checkLayers(ctx context.Context, manifest image.Descriptor) error {
-	b, err := s.document(ctx, manifest)
+	b, err := s.Document(ctx, manifest)
 	if err != nil {
 		return err
 	}
@@ -132,7 +133,7 @@ func (s *ImportStore) checkLayers(ctx context.Context, manifest image.Descriptor
 		return err
 	}
 	var config struct{ RootFS ocispec.RootFS }
-	if b, err := s.document(ctx, *doc.Config); err == nil {
+	if b, err := s.Document(ctx, *doc.Config); err == nil {
 		_ = json.Unmarshal(b, &config) // without diff IDs, no layer matches
 	}
 	for i, l := range doc.Layers {
@@ -146,8 +147,8 @@ func (s *ImportStore) checkLayers(ctx context.Context, manifest image.Descriptor
 	return nil
 }
 
-// document reads a manifest, index or config that this import has stored. It is an image.Getter.
-func (s *ImportStore) document(_ context.Context, d image.Descriptor) ([]byte, error) {
+// Document reads a manifest, index or config that this import has stored. It is an image.Getter.
+func (s *ImportStore) Document(_ context.Context, d image.Descriptor) ([]byte, error) {
 	f, err := s.Open(d.Digest)
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package images
+package seed_test
 
 import (
 	"bytes"
@@ -16,30 +16,32 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/node/internal/release/seed/seedtest"
 )
 
 func TestImportMustSupplyPrivateBlob(t *testing.T) {
 	t.Parallel()
-	n := newListingNode(t)
+	n := seedtest.NewNode(t, seedtest.OpenLogs(t))
 	put := func(r io.Reader) error {
-		store := NewImportStore(n.deps.Blobs, n.seeder, n.deps.Blobs.NewLease())
-		return store.Put(t.Context(), n.layer.Digest, n.layer.Size, r)
+		store := seed.NewImportStore(n.Logs.Blobs, n.Seeder, n.Logs.Blobs.NewLease())
+		return store.Put(t.Context(), n.Layer.Digest, n.Layer.Size, r)
 	}
 	missing := iotest.ErrReader(errdefs.ErrNotFound)
 	if err := put(missing); !errors.Is(err, errdefs.ErrNotFound) {
 		t.Errorf("a source without the blob: %v", err)
 	}
-	if err := put(bytes.NewReader(make([]byte, n.layer.Size))); !errors.Is(err, blobs.ErrDigestMismatch) {
+	if err := put(bytes.NewReader(make([]byte, n.Layer.Size))); !errors.Is(err, blobs.ErrDigestMismatch) {
 		t.Errorf("a source with other bytes: %v", err)
 	}
-	must(t, put(bytes.NewReader(n.content[n.layer.Digest])))
-	addOrigin(t, n.seeder, n.layer.Digest, access.Public)
+	must(t, put(bytes.NewReader(n.Content[n.Layer.Digest])))
+	seedtest.AddOrigin(t, n.Logs, n.Layer.Digest, access.Public)
 	must(t, put(missing))
 }
 
 func TestBorrowedLayerMustMatchDiffID(t *testing.T) {
 	t.Parallel()
-	n := newListingNode(t)
+	n := seedtest.NewNode(t, seedtest.OpenLogs(t))
 	var gzipped bytes.Buffer
 	w := gzip.NewWriter(&gzipped)
 	_, err := w.Write([]byte("secret"))
@@ -48,9 +50,9 @@ func TestBorrowedLayerMustMatchDiffID(t *testing.T) {
 	must(t, err)
 	for _, content := range [][]byte{[]byte("secret"), gzipped.Bytes(), z.EncodeAll([]byte("secret"), nil)} {
 		for inDocker, want := range map[string]error{"secret": nil, "a public base": image.ErrBadManifest} {
-			layer := n.put(ocispec.MediaTypeImageLayer, content)
-			manifest, config := n.putManifest(layer, digest.FromString(inDocker))
-			store := NewImportStore(n.deps.Blobs, n.seeder, n.deps.Blobs.NewLease())
+			layer := n.Put(ocispec.MediaTypeImageLayer, content)
+			manifest, config := n.PutManifest(layer, digest.FromString(inDocker))
+			store := seed.NewImportStore(n.Logs.Blobs, n.Seeder, n.Logs.Blobs.NewLease())
 			for _, d := range []image.Descriptor{layer, config, manifest} {
 				f, err := store.Borrow(d.Digest)
 				must(t, err)
@@ -60,5 +62,12 @@ func TestBorrowedLayerMustMatchDiffID(t *testing.T) {
 				t.Errorf("%.2q as %s: got %v, want %v", content, inDocker, err, want)
 			}
 		}
+	}
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"context"
@@ -120,8 +120,8 @@ func (h *Inventory) SetLost(ih metainfo.Infohash, lost bool) {
 	}
 }
 
-// isLost reports whether image ih was marked with [Inventory.SetLost].
-func (h *Inventory) isLost(ih metainfo.Infohash) bool {
+// IsLost reports whether image ih was marked with [Inventory.SetLost].
+func (h *Inventory) IsLost(ih metainfo.Infohash) bool {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return h.lost[ih]
@@ -378,11 +378,11 @@ func (s *Seeder) ReadLocalImage(rec store.Held) (*LocalImage, metainfo.Infohash,
 	if err != nil {
 		return nil, ih, fmt.Errorf("reading its torrent map: %w", err)
 	}
-	return &LocalImage{Record: rec, Map: m}, ih, s.checkBlobsExist(m.Blobs)
+	return &LocalImage{Record: rec, Map: m}, ih, s.CheckBlobsExist(m.Blobs)
 }
 
-// checkBlobsExist returns an error unless all blobs are stored and have the expected size.
-func (s *Seeder) checkBlobsExist(blobs []image.TorrentBlob) error {
+// CheckBlobsExist returns an error unless all blobs are stored and have the expected size.
+func (s *Seeder) CheckBlobsExist(blobs []image.TorrentBlob) error {
 	for _, b := range blobs {
 		size, err := s.deps.Blobs.Stat(b.Digest)
 		if err != nil {

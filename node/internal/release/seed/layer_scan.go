@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"bufio"
@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/internal/early/gzipat"
 	"github.com/dockchains/dockchain/internal/early/layerindex"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -33,7 +34,7 @@ type layerScan struct {
 }
 
 func (c *layerScan) Read(b []byte) (int, error) {
-	n, err := contextReader{c.ctx, c.source}.Read(b)
+	n, err := transfers.ContextReader(c.ctx, c.source).Read(b)
 	if c.read += int64(n); err == io.EOF && c.read != c.size {
 		err = io.ErrUnexpectedEOF
 	}

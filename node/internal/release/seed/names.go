@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"errors"
@@ -12,13 +12,13 @@ import (
 // logs. Like a Docker tag, a name points to the latest such image.
 const nameKey = "name/"
 
-// recordKey returns the name under which the image is recorded in the database: AUTHOR-ID/REPO:TAG or HOST/REPO:TAG.
-func (c NamedImage) recordKey() string { return c.Repo().String() + ":" + c.Release.Tag }
+// FullName returns the name under which the image is recorded in the database: AUTHOR-ID/REPO:TAG or HOST/REPO:TAG.
+func (c NamedImage) FullName() string { return c.Repo().String() + ":" + c.Release.Tag }
 
 // RecordName saves c's name as a local name of its image. A failure only loses that name, and is logged.
 func (s *Seeder) RecordName(c NamedImage) {
-	key, infohash := nameKey+c.recordKey(), c.Release.Infohash
-	if c.Release.Tag == "" || s.LookupName(c.recordKey()) == infohash {
+	key, infohash := nameKey+c.FullName(), c.Release.Infohash
+	if c.Release.Tag == "" || s.LookupName(c.FullName()) == infohash {
 		return
 	}
 	if err := s.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, []byte(infohash)) }); err != nil {

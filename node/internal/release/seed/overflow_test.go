@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"context"
@@ -38,7 +38,7 @@ func TestDocumentWithoutSpace(t *testing.T) {
 		t.Errorf("right bytes: %v", err)
 	}
 	for allows, want := range map[bool]error{true: nil, false: access.ErrWithheld} {
-		gate := s.gateTo(func(context.Context, digest.Digest) bool { return allows })
+		gate := s.GateTo(func(context.Context, digest.Digest) bool { return allows })
 		if _, err := s.OpenDocument(ctx, gate, stranger, "", d); !errors.Is(err, want) {
 			t.Errorf("opening: %v, want %v", err, want)
 		}

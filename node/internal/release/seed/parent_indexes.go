@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"fmt"
@@ -64,14 +64,14 @@ func loadParentIndexes(x *Seeder) error {
 	if err != nil {
 		return err
 	}
-	return deleteKeys(x.deps.Store.Storage(), stale)
+	return DeleteKeys(x.deps.Store.Storage(), stale)
 }
 
 // keysPerTxn is how many small records are written in one transaction, whose size is limited.
 const keysPerTxn = 2000
 
-// deleteKeys deletes the given keys. It works even if the disk is full.
-func deleteKeys(from kv.Bucket, stale []string) error {
+// DeleteKeys deletes the given keys. It works even if the disk is full.
+func DeleteKeys(from kv.Bucket, stale []string) error {
 	for keys := range slices.Chunk(stale, keysPerTxn) {
 		err := kv.MakeRoom(from, func(tx kv.Txn) error {
 			for _, key := range keys {

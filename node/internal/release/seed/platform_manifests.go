@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"context"
@@ -11,16 +11,16 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// platformManifest describes one platform of an image: its manifest, its layers, and the layers of its attestations.
-type platformManifest struct {
-	manifest  digest.Digest
-	platforms []string // os/arch[/variant]; empty for artifacts that cannot run
-	layers    []digest.Digest
+// PlatformManifest describes one platform of an image: its manifest, its layers, and the layers of its attestations.
+type PlatformManifest struct {
+	Manifest  digest.Digest
+	Platforms []string // os/arch[/variant]; empty for artifacts that cannot run
+	Layers    []digest.Digest
 }
 
-// platformManifests splits an image by platform, in manifest order. image.Walk must already have validated the image.
+// PlatformManifests splits an image by platform, in manifest order. image.Walk must already have validated the image.
 // An attestation whose subject is not in the image gets its own entry.
-func platformManifests(ctx context.Context, root image.Descriptor, get image.Getter) ([]platformManifest, error) {
+func PlatformManifests(ctx context.Context, root image.Descriptor, get image.Getter) ([]PlatformManifest, error) {
 	s := platformSplitter{get: get, documents: map[digest.Digest]bool{}, subjects: map[digest.Digest]digest.Digest{}}
 	if err := s.read(ctx, root, false); err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func platformManifests(ctx context.Context, root image.Descriptor, get image.Get
 // platformSplitter collects the platform manifests of an image while walking its indexes.
 type platformSplitter struct {
 	get       image.Getter
-	all       []platformManifest
+	all       []PlatformManifest
 	documents map[digest.Digest]bool          // manifests, indexes and configs
 	subjects  map[digest.Digest]digest.Digest // maps each attestation manifest to the manifest it describes
 }
@@ -66,21 +66,21 @@ func (s *platformSplitter) read(ctx context.Context, d image.Descriptor, attests
 
 // addPlatform records an additional platform for a manifest that an index lists more than once.
 func (s *platformSplitter) addPlatform(d image.Descriptor) {
-	i := slices.IndexFunc(s.all, func(b platformManifest) bool { return b.manifest == d.Digest })
+	i := slices.IndexFunc(s.all, func(b PlatformManifest) bool { return b.Manifest == d.Digest })
 	if i < 0 || d.Platform == nil || isAttestation(d) {
 		return
 	}
-	if name := platformName(*d.Platform); name != "" && !slices.Contains(s.all[i].platforms, name) {
-		s.all[i].platforms = append(s.all[i].platforms, name)
+	if name := platformName(*d.Platform); name != "" && !slices.Contains(s.all[i].Platforms, name) {
+		s.all[i].Platforms = append(s.all[i].Platforms, name)
 	}
 }
 
 func (s *platformSplitter) add(ctx context.Context, d image.Descriptor, doc *image.Document, attests bool) error {
 	s.documents[doc.Config.Digest] = true
-	b := platformManifest{manifest: d.Digest}
+	b := PlatformManifest{Manifest: d.Digest}
 	for _, l := range doc.Layers {
 		if !image.IsForeign(l.MediaType) {
-			b.layers = append(b.layers, l.Digest)
+			b.Layers = append(b.Layers, l.Digest)
 		}
 	}
 	name := ""
@@ -99,31 +99,31 @@ func (s *platformSplitter) add(ctx context.Context, d image.Descriptor, doc *ima
 		}
 	}
 	if name != "" {
-		b.platforms = []string{name}
+		b.Platforms = []string{name}
 	}
 	s.all = append(s.all, b)
 	return nil
 }
 
 // mergeAttestations returns the platform manifests, with each attestation's layers added to its subject.
-func (s *platformSplitter) mergeAttestations() (out []platformManifest) {
+func (s *platformSplitter) mergeAttestations() (out []PlatformManifest) {
 	at := map[digest.Digest]int{}
 	for _, b := range s.all {
-		if _, attests := s.subjects[b.manifest]; !attests {
-			at[b.manifest] = len(out)
+		if _, attests := s.subjects[b.Manifest]; !attests {
+			at[b.Manifest] = len(out)
 			out = append(out, b)
 		}
 	}
 	for _, b := range s.all {
-		of, attests := s.subjects[b.manifest]
+		of, attests := s.subjects[b.Manifest]
 		if i, known := at[of]; attests && known {
-			out[i].layers = append(out[i].layers, b.layers...)
+			out[i].Layers = append(out[i].Layers, b.Layers...)
 		} else if attests {
 			out = append(out, b)
 		}
 	}
 	for i := range out { // a layer can equal a config, such as the empty blob of artifacts
-		out[i].layers = slices.DeleteFunc(out[i].layers, func(l digest.Digest) bool { return s.documents[l] })
+		out[i].Layers = slices.DeleteFunc(out[i].Layers, func(l digest.Digest) bool { return s.documents[l] })
 	}
 	return out
 }
@@ -155,14 +155,14 @@ func platformName(p ocispec.Platform) string {
 // filterBlobs returns the blobs of m that the given manifests need: their layers, and layers that belong to no
 // platform. all describes every platform of the image. The result includes every manifest and config, so that clients
 // can see every platform.
-func filterBlobs(m image.TorrentMap, all []platformManifest, manifests []digest.Digest) (out []image.TorrentBlob) {
+func filterBlobs(m image.TorrentMap, all []PlatformManifest, manifests []digest.Digest) (out []image.TorrentBlob) {
 	needed, others := map[digest.Digest]bool{}, map[digest.Digest]bool{}
 	for _, b := range all {
 		into := others
-		if slices.Contains(manifests, b.manifest) {
+		if slices.Contains(manifests, b.Manifest) {
 			into = needed
 		}
-		for _, l := range b.layers {
+		for _, l := range b.Layers {
 			into[l] = true
 		}
 	}

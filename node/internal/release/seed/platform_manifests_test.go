@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"context"
@@ -55,8 +55,8 @@ func TestPlatformManifests(t *testing.T) {
 	root := w.put(t, ocispec.MediaTypeImageIndex, ocispec.Index{
 		Versioned: specs.Versioned{SchemaVersion: 2}, MediaType: ocispec.MediaTypeImageIndex, Manifests: []image.Descriptor{one, other, said},
 	})
-	all, err := platformManifests(t.Context(), root, w.get)
-	if err != nil || len(all) != 2 || !slices.Equal(all[0].platforms, []string{"linux/amd64"}) || !slices.Equal(all[1].platforms, []string{"linux/arm64"}) {
+	all, err := PlatformManifests(t.Context(), root, w.get)
+	if err != nil || len(all) != 2 || !slices.Equal(all[0].Platforms, []string{"linux/amd64"}) || !slices.Equal(all[1].Platforms, []string{"linux/arm64"}) {
 		t.Fatalf("the image has %+v, %v", all, err)
 	}
 	img, err := image.Walk(t.Context(), root, w.get)

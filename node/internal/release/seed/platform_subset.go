@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"context"
@@ -21,7 +21,7 @@ import (
 type PlatformSubset struct {
 	FullMap           image.TorrentMap // the signed list of all the image's blobs, stored here or not
 	Platforms         []string
-	platformManifests []platformManifest
+	platformManifests []PlatformManifest
 	manifests         []digest.Digest
 }
 
@@ -54,7 +54,7 @@ func decodeSubset(b []byte) (rec subsetRecord, err error) {
 
 // subsetOf returns the image rec with only those blobs of m that the given platform manifests need. all describes
 // every platform of the image. The result is marked as partial even if manifests includes every platform.
-func subsetOf(rec store.Held, m image.TorrentMap, all []platformManifest, manifests []digest.Digest) *LocalImage {
+func subsetOf(rec store.Held, m image.TorrentMap, all []PlatformManifest, manifests []digest.Digest) *LocalImage {
 	p := &PlatformSubset{FullMap: m, platformManifests: all, manifests: manifests}
 	hold := &LocalImage{Record: rec, Map: m, Subset: p}
 	hold.Map.Blobs, hold.Map.Size = filterBlobs(m, all, manifests), 0
@@ -62,10 +62,10 @@ func subsetOf(rec store.Held, m image.TorrentMap, all []platformManifest, manife
 		hold.Map.Size += b.Size
 	}
 	for _, b := range all {
-		if !slices.Contains(manifests, b.manifest) {
+		if !slices.Contains(manifests, b.Manifest) {
 			continue
 		}
-		for _, name := range b.platforms {
+		for _, name := range b.Platforms {
 			if !slices.Contains(p.Platforms, name) {
 				p.Platforms = append(p.Platforms, name)
 			}
@@ -82,8 +82,8 @@ func (li *LocalImage) SignedMap() image.TorrentMap {
 	return li.Map
 }
 
-// hasManifest reports whether the layers of one of the image's manifests are stored.
-func (li *LocalImage) hasManifest(manifest digest.Digest) bool {
+// HasManifest reports whether the layers of one of the image's manifests are stored.
+func (li *LocalImage) HasManifest(manifest digest.Digest) bool {
 	return li.Subset == nil || slices.Contains(li.Subset.manifests, manifest)
 }
 
@@ -103,12 +103,12 @@ func (s *Seeder) HasPlatform(ctx context.Context, ih metainfo.Infohash, platform
 	if !ok || hold.Subset == nil {
 		return ok
 	}
-	pick, err := pickPlatform(platform)
+	pick, err := PickPlatform(platform)
 	if err != nil || pick == nil {
 		return false
 	}
 	d, err := pick(ctx, RootOf(hold.Map), s.ReadDocument)
-	return err == nil && hold.hasManifest(d)
+	return err == nil && hold.HasManifest(d)
 }
 
 // IsSubsetIntact reports whether a partially stored image still has all its recorded blobs. If not, it must be fetched
@@ -119,14 +119,14 @@ func (s *Seeder) IsSubsetIntact(ctx context.Context, ih metainfo.Infohash) bool 
 		return false
 	}
 	s.verifySuspects(ctx, hold.Map.Blobs)
-	return s.checkBlobsExist(hold.Map.Blobs) == nil
+	return s.CheckBlobsExist(hold.Map.Blobs) == nil
 }
 
 // registerPlatform records, in memory and in the database, that the platform with the given manifest is stored. m is
 // the verified image's blob list, and the slice all describes every platform. The caller must have stored the
 // platform's blobs and torrents, and must hold a lease that protects them from garbage collection.
 func (s *Seeder) registerPlatform(
-	m image.TorrentMap, mapDigest digest.Digest, all []platformManifest, manifest digest.Digest,
+	m image.TorrentMap, mapDigest digest.Digest, all []PlatformManifest, manifest digest.Digest,
 ) (*LocalImage, error) {
 	s.subsetMu.Lock()
 	defer s.subsetMu.Unlock()
@@ -136,7 +136,7 @@ func (s *Seeder) registerPlatform(
 	}
 	manifests := []digest.Digest{manifest}
 	if old, here := s.Inventory.Get(ih); here {
-		if old.hasManifest(manifest) {
+		if old.HasManifest(manifest) {
 			s.UseLocal(ih)
 			return old, nil
 		}
@@ -161,13 +161,13 @@ func (s *Seeder) registerPlatform(
 // were lost, so that they are fetched again.
 func (s *Seeder) localSubset(ctx context.Context, ih metainfo.Infohash, manifest digest.Digest) (*LocalImage, bool) {
 	hold, ok := s.Inventory.Get(ih)
-	if !ok || hold.Subset == nil || !hold.hasManifest(manifest) {
+	if !ok || hold.Subset == nil || !hold.HasManifest(manifest) {
 		return nil, false
 	}
 	s.UseLocal(ih)
 	needed := filterBlobs(hold.Subset.FullMap, hold.Subset.platformManifests, []digest.Digest{manifest})
 	s.verifySuspects(ctx, needed)
-	if err := s.checkBlobsExist(needed); err != nil {
+	if err := s.CheckBlobsExist(needed); err != nil {
 		s.log.Warn("a part of an image was lost", "infohash", ih, "err", err)
 		return nil, false
 	}
@@ -190,7 +190,7 @@ func (s *Seeder) loadSubsets() error {
 	if err != nil {
 		return err
 	}
-	return deleteKeys(s.deps.Store.Storage(), stale)
+	return DeleteKeys(s.deps.Store.Storage(), stale)
 }
 
 func (s *Seeder) loadSubset(b []byte) error {
@@ -219,13 +219,13 @@ func (s *Seeder) readSubset(rec subsetRecord) (*LocalImage, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading its torrent map: %w", err)
 	}
-	all, err := platformManifests(context.Background(), RootOf(m), s.ReadDocument)
+	all, err := PlatformManifests(context.Background(), RootOf(m), s.ReadDocument)
 	if err != nil {
 		return nil, err
 	}
 	var whole []digest.Digest
 	for _, manifest := range rec.Manifests {
-		if err = s.checkBlobsExist(filterBlobs(m, all, []digest.Digest{manifest})); err == nil {
+		if err = s.CheckBlobsExist(filterBlobs(m, all, []digest.Digest{manifest})); err == nil {
 			whole = append(whole, manifest)
 		}
 	}
@@ -240,5 +240,5 @@ func (s *Seeder) DeleteRecord(hold *LocalImage) error {
 	if hold.Subset == nil {
 		return s.deps.Store.DeleteHeld(hold.Record.Infohash)
 	}
-	return deleteKeys(s.deps.Store.Storage(), []string{subsetKey + hold.Record.Infohash})
+	return DeleteKeys(s.deps.Store.Storage(), []string{subsetKey + hold.Record.Infohash})
 }

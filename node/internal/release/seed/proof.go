@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"bytes"
@@ -26,25 +26,25 @@ func (s *Seeder) ReleaseGate(listed []image.TorrentBlob) *access.Gate {
 	for _, b := range listed {
 		byDigest[b.Digest] = b
 	}
-	return s.gateTo(func(ctx context.Context, d digest.Digest) bool {
+	return s.GateTo(func(ctx context.Context, d digest.Digest) bool {
 		b, ok := byDigest[d]
 		return s.IsPublic(ctx, d) || ok && s.matchesStored(ctx, b)
 	})
 }
 
-// gateOf is [Seeder.ReleaseGate] for a release whose torrent map may be missing.
-func (s *Seeder) gateOf(r *ledger.Release) *access.Gate {
+// GateOf is [Seeder.ReleaseGate] for a release whose torrent map may be missing.
+func (s *Seeder) GateOf(r *ledger.Release) *access.Gate {
 	m, _ := s.ReadMap(r.Torrents.Digest) // without it, only public blobs open
 	return s.ReleaseGate(m.Blobs)
 }
 
 // gateOfAny returns a gate to the stored blobs that any of the releases proves.
 func (s *Seeder) gateOfAny(releases []*ledger.Release) *access.Gate {
-	gates := []*access.Gate{s.gateTo(s.IsPublic)}
+	gates := []*access.Gate{s.GateTo(s.IsPublic)}
 	for _, r := range releases {
-		gates = append(gates, s.gateOf(r))
+		gates = append(gates, s.GateOf(r))
 	}
-	return s.gateTo(func(ctx context.Context, d digest.Digest) bool {
+	return s.GateTo(func(ctx context.Context, d digest.Digest) bool {
 		return slices.ContainsFunc(gates, func(g *access.Gate) bool { return g.Allows(ctx, self, "", d) })
 	})
 }
@@ -58,7 +58,7 @@ func (s *Seeder) OriginGate(root digest.Digest) (_ *access.Gate, ok bool, _ erro
 		return nil, false, err
 	}
 	proven := s.gateOfAny(releases)
-	return s.gateTo(func(ctx context.Context, d digest.Digest) bool {
+	return s.GateTo(func(ctx context.Context, d digest.Digest) bool {
 		return cameAlong(from, s.deps.Origins.Of(d)) || proven.Allows(ctx, self, "", d)
 	}), true, nil
 }
@@ -120,14 +120,14 @@ func (s *Seeder) matchesStored(ctx context.Context, b image.TorrentBlob) bool {
 	return err == nil && infohash.String() == b.Infohash
 }
 
-// isWithheld reports whether blob d is stored, but gate does not let who read it.
-func (s *Seeder) isWithheld(ctx context.Context, gate *access.Gate, who access.Requester, d digest.Digest) bool {
+// IsWithheld reports whether blob d is stored, but gate does not let who read it.
+func (s *Seeder) IsWithheld(ctx context.Context, gate *access.Gate, who access.Requester, d digest.Digest) bool {
 	isStored := func() bool { _, err := s.deps.Blobs.Stat(d); return err == nil }
 	return isStored() && !gate.Allows(ctx, who, "", d) && isStored() // the proof quarantines a damaged blob
 }
 
-// documentsBehind returns a getter of the manifests and configs that gate lets this node read.
-func (s *Seeder) documentsBehind(gate *access.Gate) image.Getter {
+// DocumentsBehind returns a getter of the manifests and configs that gate lets this node read.
+func (s *Seeder) DocumentsBehind(gate *access.Gate) image.Getter {
 	return func(ctx context.Context, d image.Descriptor) ([]byte, error) {
 		return s.ReadBehind(ctx, gate, self, d.Digest, image.MaxManifest)
 	}

@@ -1,15 +1,16 @@
-package images
+package seed_test
 
 import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/seed/seedtest"
 )
 
 func TestReadReleasedWithholdsPrivateBlob(t *testing.T) {
 	t.Parallel()
-	n := newListingNode(t)
-	if _, err := n.seeder.ReadReleased(t.Context(), n.manifest.Digest, n.config.Digest, 1<<10); !errdefs.IsNotFound(err) {
+	n := seedtest.NewNode(t, seedtest.OpenLogs(t))
+	if _, err := n.Seeder.ReadReleased(t.Context(), n.Manifest.Digest, n.Config.Digest, 1<<10); !errdefs.IsNotFound(err) {
 		t.Errorf("got %v, want not found", err)
 	}
 }

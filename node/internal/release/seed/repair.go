@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"context"
@@ -15,9 +15,9 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// checkLocal verifies the digests of the stored blobs in all, and quarantines damaged ones. It reports whether any was
+// CheckLocal verifies the digests of the stored blobs in all, and quarantines damaged ones. It reports whether any was
 // damaged.
-func (s *Seeder) checkLocal(ctx context.Context, all []image.TorrentBlob, report func(transfers.Progress)) bool {
+func (s *Seeder) CheckLocal(ctx context.Context, all []image.TorrentBlob, report func(transfers.Progress)) bool {
 	var damaged atomic.Bool
 	var g errgroup.Group
 	g.SetLimit(runtime.GOMAXPROCS(0))
@@ -64,7 +64,7 @@ func (s *Seeder) OnTorrentRequested(ih metainfo.Infohash) {
 }
 
 // WithdrawBlob closes the torrents that have the damaged blob d open. It returns the formerly complete images that
-// contain d, for [Fetcher.Refetch] to repair. Those images stay in the inventory, so their other blobs are still
+// contain d, for fetch.Fetcher.Refetch to repair. Those images stay in the inventory, so their other blobs are still
 // served.
 func (s *Seeder) WithdrawBlob(d digest.Digest) (incomplete []metainfo.Infohash) {
 	if s.deps.Swarm == nil {

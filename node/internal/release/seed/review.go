@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"context"
@@ -107,11 +107,11 @@ func (s *Seeder) review(ctx context.Context, hold *LocalImage) {
 
 // startServing seeds a local image and announces it in the DHT. It reports whether seeding succeeded.
 func (s *Seeder) startServing(ctx context.Context, ih metainfo.Infohash, hold *LocalImage) bool {
-	if err := s.seed(ctx, hold); err != nil {
+	if err := s.Seed(ctx, hold); err != nil {
 		s.log.Warn("cannot seed an image", "infohash", ih, "err", err)
 		return false
 	}
-	s.provide(ctx, ih, hold.Map)
+	s.Provide(ctx, ih, hold.Map)
 	return true
 }
 

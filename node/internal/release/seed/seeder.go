@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"context"
@@ -96,7 +96,7 @@ func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, er
 		logs:          newLogAnnouncer(deps.Store, deps.Quotas, deps.Net, log),
 		hashes:        hashCache{maxBytes: maxHashCacheBytes},
 	}
-	x.released, x.reusable = x.gateTo(x.MayServeBlob), x.gateTo(x.isReusable)
+	x.released, x.reusable = x.GateTo(x.MayServeBlob), x.GateTo(x.isReusable)
 	if cfg.CacheDir != "" {
 		x.tars.dir = filepath.Join(cfg.CacheDir, "tars")
 	}

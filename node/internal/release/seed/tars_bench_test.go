@@ -1,6 +1,6 @@
 //go:build unix
 
-package images
+package seed
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"bytes"
@@ -34,20 +34,6 @@ func newTarSeeder(t testing.TB) *Seeder {
 		t.Fatal(err)
 	}
 	return &Seeder{deps: SeederDeps{Blobs: store}, tars: tarCache{dir: t.TempDir()}}
-}
-
-func TestAuthorsSignOnlyWhatEarlierReleasesServe(t *testing.T) {
-	t.Parallel()
-	s := newTarSeeder(t)
-	for name, layer := range emptyLayers() {
-		d, err := s.PutBytes(t.Context(), layer)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, _, err := indexLayer(t.Context(), s, d); (err == nil) != (name == "tar" || name == "gzip") {
-			t.Errorf("%s: %v", name, err)
-		}
-	}
 }
 
 func TestDamagedTarIsComputedAgain(t *testing.T) {

@@ -1,4 +1,4 @@
-package images
+package seed
 
 import (
 	"bytes"
@@ -108,7 +108,7 @@ func RootOf(m image.TorrentMap) image.Descriptor {
 
 // CountForeignLayers counts the non-distributable layers of a local image. Nodes never store these.
 func (s *Seeder) CountForeignLayers(ctx context.Context, m image.TorrentMap) (int, error) {
-	img, err := image.Walk(ctx, RootOf(m), s.documentsBehind(s.ReleaseGate(m.Blobs)))
+	img, err := image.Walk(ctx, RootOf(m), s.DocumentsBehind(s.ReleaseGate(m.Blobs)))
 	if err != nil {
 		return 0, err
 	}
@@ -211,8 +211,8 @@ func (s *Seeder) RecordTorrent(d *DerivedTorrents) error {
 	return nil
 }
 
-// recordOf returns the database record of the image that m describes, as stored now. mapDigest is m's digest.
-func (s *Seeder) recordOf(m image.TorrentMap, mapDigest digest.Digest) store.Held {
+// RecordOf returns the database record of the image that m describes, as stored now. mapDigest is m's digest.
+func (s *Seeder) RecordOf(m image.TorrentMap, mapDigest digest.Digest) store.Held {
 	return store.Held{Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: s.deps.Clock.Now().UTC()}
 }
 
@@ -220,7 +220,7 @@ func (s *Seeder) recordOf(m image.TorrentMap, mapDigest digest.Digest) store.Hel
 // torrents, which must be stored, and mapDigest is m's digest. If the database write fails, Register returns both the
 // image and an error, and the image stays registered until the node restarts.
 func (s *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest) (*LocalImage, error) {
-	hold := &LocalImage{Map: m, Record: s.recordOf(m, mapDigest)}
+	hold := &LocalImage{Map: m, Record: s.RecordOf(m, mapDigest)}
 	ih, err := metainfo.ParseInfohash(m.Infohash)
 	if err != nil {
 		return nil, err
@@ -229,11 +229,11 @@ func (s *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDigest dig
 	s.Inventory.Add(ih, hold)
 	s.UseLocal(ih)
 	if s.deps.Swarm != nil {
-		if err := s.seed(ctx, hold); err != nil {
+		if err := s.Seed(ctx, hold); err != nil {
 			s.log.Warn("cannot seed an image", "infohash", ih, "err", err)
 		}
 	}
-	if err := s.syncBlobs(m); err != nil {
+	if err := s.SyncBlobs(m); err != nil {
 		return hold, err
 	}
 	if err := s.deps.Store.PutHeld(hold.Record); err != nil {
@@ -256,9 +256,9 @@ func (s *Seeder) RegisterSigned(ctx context.Context, m image.TorrentMap, mapDige
 	}
 }
 
-// seed starts seeding a local image's torrent to ordinary BitTorrent clients. Dockchain nodes do not need this: they
+// Seed starts seeding a local image's torrent to ordinary BitTorrent clients. Dockchain nodes do not need this: they
 // request single layers, which ResolveTorrent finds on demand.
-func (s *Seeder) seed(ctx context.Context, hold *LocalImage) error {
+func (s *Seeder) Seed(ctx context.Context, hold *LocalImage) error {
 	if hold.Subset != nil {
 		return nil // only nodes ask for single layers
 	}
@@ -275,8 +275,8 @@ func (s *Seeder) PutBytes(ctx context.Context, b []byte) (digest.Digest, error) 
 	return d, errdefs.SpaceError(s.deps.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
 }
 
-// syncBlobs makes an image's blobs durable. Some of them may be stored only because a pull has just cached them.
-func (s *Seeder) syncBlobs(m image.TorrentMap) error {
+// SyncBlobs makes an image's blobs durable. Some of them may be stored only because a pull has just cached them.
+func (s *Seeder) SyncBlobs(m image.TorrentMap) error {
 	all := make([]digest.Digest, len(m.Blobs))
 	for i, b := range m.Blobs {
 		all[i] = b.Digest
@@ -293,9 +293,9 @@ func WantsOf(m image.TorrentMap) []blobs.Want {
 	return out
 }
 
-// storeTorrents computes and stores the torrents of an image. It also returns the digest of the document that lists
+// StoreTorrents computes and stores the torrents of an image. It also returns the digest of the document that lists
 // the image's blobs and their torrents.
-func (s *Seeder) storeTorrents(
+func (s *Seeder) StoreTorrents(
 	ctx context.Context, lease *blobs.Lease, img *image.Image, report func(transfers.Progress),
 ) (*DerivedTorrents, digest.Digest, error) {
 	d, err := s.DeriveTorrents(ctx, img, nil, func(done, total int64) {
@@ -304,7 +304,7 @@ func (s *Seeder) storeTorrents(
 	if err != nil {
 		return nil, "", fmt.Errorf("deriving torrents: %w", err)
 	}
-	if err := s.syncBlobs(d.Map); err != nil {
+	if err := s.SyncBlobs(d.Map); err != nil {
 		return nil, "", err
 	}
 	lease.Add(digest.FromBytes(d.MapBytes))

@@ -1,0 +1,8 @@
+// Package delta lets a fetch download only the parts of a layer that changed.
+//
+// A peer that has the layer lists its chunks (package chunks). [Updater.Fill] looks for them in bases, which are local
+// layers, those of the same repository first. It copies the chunks into the partial download. The swarm verifies them
+// as it does after an interrupted fetch, so a wrong list or a damaged base costs only time.
+//
+// Compressed layers share little with their successors and are fetched whole.
+package delta

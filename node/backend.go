@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
-	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/internal/search/imagesearch"
 )
 
 // backend implements [api.Backend]. It adds the methods that only the HTTP API has. It overrides none, so that the Go
@@ -17,7 +17,7 @@ type backend struct {
 }
 
 // SearchPage is Search, and also reports whether the results are complete.
-func (b backend) SearchPage(ctx context.Context, req authorlog.SearchRequest) (views.SearchPage, error) {
+func (b backend) SearchPage(ctx context.Context, req authorlog.SearchRequest) (imagesearch.SearchPage, error) {
 	return b.node.services.Actions.Images.SearchPage(ctx, req)
 }
 

@@ -46,7 +46,7 @@ func (n *Node) shareLog(ctx context.Context) error {
 	if err := n.cfg.authorDir().MarkShared(); err != nil {
 		return err
 	}
-	return n.services.Signer.ExposeLog(ctx)
+	return n.services.Witnesses.ExposeOwnLog(ctx)
 }
 
 // MayRestore returns [ErrHasData] if home holds anything but an interrupted restore.

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/members"
 	"github.com/dockchains/dockchain/node/internal/storage/datadir"
@@ -70,8 +70,8 @@ func (n *Node) applyCIKey() error {
 	return writePrivate(c.Home, invitation, k.Network)
 }
 
-func (n *Node) keeperConfig() authorlog.KeeperConfig {
-	cfg := authorlog.KeeperConfig{Address: keepers.For(n.cfg.Keeper, cmp.Or(n.prefix(), n.cfg.Network), n.primary == nil)}
+func (n *Node) keeperConfig() signing.KeeperConfig {
+	cfg := signing.KeeperConfig{Address: keepers.For(n.cfg.Keeper, cmp.Or(n.prefix(), n.cfg.Network), n.primary == nil)}
 	if n.ciKey != nil {
 		cfg.Address, cfg.MinSize = cmp.Or(cfg.Address, n.ciKey.Keeper), n.ciKey.LogSize
 	}

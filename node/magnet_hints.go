@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/node/internal/network/linkhints"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 // peerHints returns this node's addresses for magnet links.
@@ -27,16 +27,16 @@ func (n *Node) saveHints(ctx context.Context) {
 }
 
 // links returns the addresses for magnet links. Offline, they are those that the node had when it last ran.
-func (n *Node) links() images.Links {
+func (n *Node) links() seed.Links {
 	if n.online {
-		return images.Links{
+		return seed.Links{
 			Peers:    n.peerHints,
 			Trackers: linkhints.PublicTrackers(n.cfg.Trackers),
 			WebSeeds: n.cfg.WebSeeds,
 		}
 	}
 	last := linkhints.Load(n.cfg.linksFile())
-	return images.Links{
+	return seed.Links{
 		Peers:    func() (libp2p, bittorrent []string) { return last.Nodes, last.Clients },
 		Trackers: last.Trackers,
 		WebSeeds: last.WebSeeds,

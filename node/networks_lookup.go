@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/network/multinet"
 )
 
@@ -26,7 +26,7 @@ func (n *Node) asNetwork() multinet.Network {
 			Store:     n.store,
 			Blobs:     n.blobs,
 			Ledger:    n.ledger,
-			Pushed:    authorlog.SourcesOf(nil, n.exchange.Pushed).Local,
+			Pushed:    signing.SourcesOf(nil, n.exchange.Pushed).Local,
 			Signer:    s.Signer,
 			Rater:     s.Rater,
 			Collector: s.Collector,

@@ -20,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/network/linkhints"
 	"github.com/dockchains/dockchain/node/internal/network/members"
 	"github.com/dockchains/dockchain/node/internal/release/imageio"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/serve/guests"
 	"github.com/dockchains/dockchain/node/internal/services"
 	"github.com/dockchains/dockchain/node/journal/forward"
@@ -110,8 +110,7 @@ func (n *Node) servicesDeps() services.Deps {
 		Runs:            n.tally,
 		Members:         n.members,
 		InviteAddresses: func() []string { return linkhints.Load(n.cfg.linksFile()).Nodes },
-		LayerOpener:     n.swarm,
-		Importers:       imageio.Importers(n.blobs, n.upstream, func() *images.Seeder { return n.services.Seeder }),
+		Importers:       imageio.Importers(n.blobs, n.upstream, func() *seed.Seeder { return n.services.Seeder }),
 		Exporters:       imageio.Exporters(),
 		Engine:          imageio.Engine{},
 		EngineNames:     imageio.Engine{}.Names,
@@ -134,6 +133,7 @@ func (n *Node) servicesDeps() services.Deps {
 		deps.Net = networkAdapter{n.host, n}
 		deps.Router, deps.Reannounce = n.host, n.cfg.Reannounce
 		deps.Swarm, deps.KeeperNet = n.swarm, keeperNetwork{n.host, n.swarm}
+		deps.LayerOpener = n.streamLayer
 		deps.SiteNetwork, deps.IsHere = neighbourAdapter{n}, neighbourAdapter{n}.IsHere
 		deps.Copies = copiesAdapter{n.host}
 		deps.Upstream, deps.Registries = n.upstream, access.RegistriesOf(n.upstream)

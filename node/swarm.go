@@ -5,23 +5,26 @@ import (
 	"net"
 	"net/netip"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/node/bandwidth"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
 // bitTorrent is the part of swarm.Swarm that a Node uses. With the concrete type, every package that uses Node would
 // recompile the torrent library's generic code, which takes seconds.
 type bitTorrent interface {
-	images.Swarm
-	images.LayerOpener
+	seed.Swarm
 	bandwidth.Swarm
 	lazypull.Swarm
 
 	Run(ctx context.Context) error
 	Addr() string
 	Accept(from string, c net.Conn)
+	OpenLayer(ctx context.Context, peer string, ih swarm.Infohash, d digest.Digest, size int64) (*swarm.LayerReader, error)
 	AskMainline(ctx context.Context, key [20]byte, port uint16, heard func(netip.AddrPort)) error
 
 	Paused() bool
@@ -30,4 +33,15 @@ type bitTorrent interface {
 	AwaitTurn(ctx context.Context, class swarm.Class, n int) error
 	AwaitUpload(ctx context.Context, class swarm.Class, n int)
 	Downloaded(class swarm.Class, n int)
+}
+
+// streamLayer implements [fetch.LayerOpener] with the node's swarm.
+func (n *Node) streamLayer(
+	ctx context.Context, peer string, ih swarm.Infohash, d digest.Digest, size int64,
+) (fetch.LayerStream, error) {
+	r, err := n.swarm.OpenLayer(ctx, peer, ih, d, size)
+	if err != nil {
+		return nil, err // not a nil pointer in an interface
+	}
+	return r, nil
 }

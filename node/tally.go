@@ -6,7 +6,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/journal/tally"
 )
 
@@ -39,7 +39,7 @@ func (n *Node) loadedManifest(name, config string) string {
 		networks = n.secondaries.opened()
 	}
 	for _, network := range networks {
-		if root := images.LoadedManifest(network.store.Storage(), network.index, name, config); root != "" {
+		if root := fetch.LoadedManifest(network.store.Storage(), network.index, name, config); root != "" {
 			return root
 		}
 	}

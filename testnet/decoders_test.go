@@ -19,7 +19,7 @@ var trusted = map[string]string{
 	"node/exchange.Judge":                          "forwards to ValidateGossip",
 	"node/exchange.JudgeEvidence":                  "forwards to ValidateEvidence",
 	"node/internal/network/members.readNewerEntry": "hands on to ledger.DecodeProved",
-	"node/internal/serve/views.Readme":             "finds the release of a name",
+	"node/internal/search/imagesearch.Readme":      "finds the release of a name",
 	"cmd/dockchain.readProof":                      "reads a file",
 	"index.DecodeValue":                            "gives it back as it is",
 	"node/exchange.Readme":                         "finds the release of a name",

@@ -52,7 +52,7 @@ var confined = []struct {
 	{"github.com/libp2p/", []string{"p2p"}, []string{
 		"github.com/libp2p/go-libp2p/core/peer", "github.com/libp2p/go-libp2p/core/crypto",
 	}},
-	{"github.com/multiformats/go-multiaddr", []string{"p2p"}, nil},
+	{"github.com/multiformats/go-multiaddr", []string{"p2p", "internal/peeraddr"}, nil},
 	// The bench has clients of the library as it comes, to compare with.
 	{"github.com/anacrolix/", []string{"p2p/swarm", "testnet/bench"}, nil},
 	{"github.com/dgraph-io/badger", []string{"node/store"}, nil},

@@ -51,18 +51,20 @@ var groups = []struct {
 		{"cmd/dockchain/internal/sidecar", 6, "`/dockchain-sidecar` in Kubernetes: containerd's files, taints, zones", `
 			cmd/dockchain`},
 		{"node", 5, "Config, New, Run, Close: wiring only", `
-			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/journal node/kv
-			node/notify node/registry node/store node/upstream node/web p2p p2p/swarm p2p/swarm/metainfo ~keeper
-			node/image reputation typed ~access ~authorkeys ~authorlog ~claims ~clock ~datadir ~errdefs ~guests ~identity ~imageio
-			~healing ~images ~journalcopies ~lazypull ~leakcheck ~linkhints ~listeners ~machine ~members ~metrics ~mirror ~multinet ~news
-			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
+			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/image
+			node/journal node/kv node/notify node/registry node/store node/upstream node/web p2p p2p/swarm
+			p2p/swarm/metainfo reputation typed ~access ~authorkeys ~authorlog ~claims ~clock ~datadir ~errdefs ~fetch
+			~guests ~healing ~identity ~imageio ~imagesearch ~journalcopies ~keeper ~lazypull ~leakcheck ~linkhints
+			~listeners ~machine ~members ~metrics ~mirror ~multinet ~news ~peers ~publish ~retention ~sealing ~seed
+			~services ~signing ~site ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
-			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~guests ~imagediff ~images ~journalcopies ~lazypull
-			~keeper ~machine ~members ~mirror ~news ~notices ~overview ~pull ~remotesearch ~retention ~scrub
-			~sealing ~talk ~timestamps ~trustpolicy ~views`},
+			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~delta ~documents ~donation ~fetch
+			~guests ~imagediff ~imagesearch ~journalcopies ~keeper ~lazypull ~listing ~machine ~members ~mirror ~news
+			~notices ~overview ~preheat ~publish ~pull ~pulled ~remotesearch ~retention ~scrub ~sealing ~seed ~seeders
+			~share ~signatures ~signing ~site ~tags ~talk ~timestamps ~trustpolicy ~views`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
-			node/journal p2p/swarm ~authorlog ~images ~journalcopies ~login ~mirror ~pull ~retention ~services
-			~trustpolicy ~views`},
+			node/journal ~authorlog ~delta ~documents ~donation ~fetch ~journalcopies ~login ~mirror ~preheat ~publish
+			~pull ~retention ~seed ~seeders ~services ~share ~signatures ~signing ~site ~tags ~trustpolicy ~views`},
 		{"internal/loader", 5, "has Docker pull the images that a node follows; can run apart from the node", `
 			node/api node/engine`},
 		{"internal/early/mounts", 5, "the service that mounts layers for early starts, as root: FUSE, loop devices, EROFS", `
@@ -74,48 +76,73 @@ var groups = []struct {
 	}},
 	{"Serving clients", []rule{
 		{"node/registry", 4, "OCI `/v2`: pushes, pulls, pushed repositories", `
-			node/blobs node/image node/kv node/upstream p2p/press ~access ~authorlog ~errdefs ~images ~lazypull ~login ~mirror ~pull
-			~retention ~transfers ~views`},
+			node/blobs node/image node/kv node/upstream p2p/press ~access ~authorlog ~errdefs ~lazypull ~login ~mirror
+			~publish ~pull ~retention ~seed ~transfers ~views`},
 		{"node/api", 4, "JSON `/api/v1`: handlers, guards, Go client", `
-			ledger node/bandwidth node/image node/journal node/markdown node/people p2p/swarm/metainfo
-			reputation/runs typed ~authorlog ~claims ~errdefs ~identity ~imagediff ~images ~journalcopies
-			~lazypull ~members ~mirror ~multinet ~news ~peers ~retention ~sealing ~talk ~transfers ~trustpolicy
-			~overview ~views`},
+			ledger node/bandwidth node/image node/journal node/markdown node/people p2p/swarm/metainfo reputation/runs
+			typed ~authorlog ~claims ~documents ~errdefs ~fetch ~identity ~imagediff ~imagesearch ~journalcopies
+			~lazypull ~members ~multinet ~news ~overview ~peers ~preheat ~publish ~retention ~sealing ~seed ~share
+			~signing ~site ~talk ~transfers ~trustpolicy ~views`},
 		{"node/web", 4, "the page: three files that use only `/api/v1`", ""},
 		{"node/internal/serve/actions", 3, "requests with steps in several services, for the Go API and the HTTP API", base + `
-			~authorlog ~claims ~guests ~imagediff ~images ~remotesearch ~retention ~talk ~trustpolicy ~views`},
-		{"node/internal/serve/views", 3, "queries that combine several services: search, status, statistics", base + `
-			node/journal ~authorlog ~claims ~images ~journalcopies ~members ~mirror ~news ~retention ~talk
-			~remotesearch ~trustpolicy`},
+			~authorlog ~claims ~guests ~imagediff ~imagesearch ~publish ~remotesearch ~retention ~signing ~talk
+			~trustpolicy ~views`},
+		{"node/internal/serve/views", 3, "queries that combine several services: status, statistics, proofs", base + `
+			node/journal ~authorlog ~claims ~journalcopies ~members ~mirror ~news ~retention ~seed ~signing ~site ~tags
+			~talk ~trustpolicy`},
 		{"node/internal/serve/overview", 3, "problems, traffic and images at risk, for a node or its site", base + `
-			~mirror ~retention ~views`},
+			~listing ~pulled ~retention ~site ~tags ~views`},
 		{"node/internal/serve/guests", 3, "a read-only registry and pages for people without a node", base + `
-			node/markdown ~authorlog ~images ~mirror ~views`},
+			node/markdown ~authorlog ~documents ~mirror ~publish ~pulled ~seed ~views`},
 		{"node/internal/serve/listeners", 5, "sockets, and which remote clients they serve", `
 			node/api node/upstream p2p p2p/reach typed ~errdefs`},
 		{"node/internal/serve/metrics", 5, "the Prometheus metrics, as tables", `
-			ledger node/bandwidth node/engine node/journal node/notify node/upstream p2p p2p/swarm ~authorlog
-			~lazypull ~mirror ~news ~retention ~timestamps ~transfers ~views`},
+			ledger node/bandwidth node/engine node/journal node/notify node/upstream p2p ~authorlog ~lazypull ~mirror
+			~news ~retention ~site ~tags ~timestamps ~transfers ~views`},
 		{"node/internal/errdefs", 3, "the errors that people can meet, with codes and hints", `
-			index ledger node/bandwidth node/blobs node/image node/people node/store node/transport node/upstream
-			p2p/swarm/metainfo typed`},
+			ledger node/bandwidth node/blobs node/image node/people node/transport node/upstream p2p/swarm/metainfo
+			typed`},
 		{"node/markdown", 0, "parses Markdown by strangers into trees for the page, without HTML; pure", ""},
 	}},
 	{"Getting images", []rule{
 		{"node/internal/pull", 3, "the entry for every pull and fetch: name, blocks, rules, source", base + `
-			~authorlog ~images ~mirror`},
-		{"node/internal/release/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", base + `
-			~blobfetch node/chunks p2p/press p2p/swarm ~authorlog ~descriptions ~contentstore ~docfetch ~keeper ~remotesearch`},
-		{"node/internal/cache/mirror", 3, "the pull-through cache for other registries: tags, neighbours, sites, signatures, sharing", base + `
-			p2p/swarm ~authorlog ~blobfetch ~contentstore ~docfetch ~images ~login ~machine ~response`},
+			~authorlog ~fetch ~share`},
+		{"node/internal/release/publish", 3, "imports images, and signs and announces their releases", base + `
+			node/chunks ~authorlog ~delta ~documents ~fetch ~keeper ~seed ~signing`},
+		{"node/internal/release/fetch", 3, "finds releases, and downloads, verifies, exports and loads their images", base + `
+			~authorlog ~blobfetch ~delta ~docfetch ~documents ~remotesearch ~seed`},
+		{"node/internal/release/delta", 3, "fills a download with the chunks that local layers already have", base + `
+			node/chunks p2p/press ~seed`},
+		{"node/internal/release/documents", 3, "the READMEs and layer indexes that authors attach to images", base + `
+			~authorlog ~descriptions ~docfetch ~seed ~signing`},
+		{"node/internal/release/seed", 3, "lists the stored images, announces them and serves them to peers", base + `
+			~authorlog ~contentstore`},
+		{"node/internal/cache/mirror", 3, "the pull-through cache for other registries: access checks, downloads, whole images and their copies", base + `
+			~authorlog ~blobfetch ~contentstore ~fetch ~listing ~login ~machine ~pulled ~relay ~response ~seed ~seeders
+			~signatures ~site ~tags`},
+		{"node/internal/cache/site", 3, "members and neighbours, and the blobs that they exchange", base + `
+			~blobfetch ~contentstore ~pulled ~relay ~seed ~signatures ~tags`},
+		{"node/internal/cache/tags", 3, "resolves tags, detects outages, and decides what a pull gets in one", base + `
+			~authorlog ~login ~machine ~pulled ~response`},
+		{"node/internal/cache/pulled", 3, "records of the pulled images and tags, and an index of their blobs", base + `
+			~authorlog ~seed`},
+		{"node/internal/cache/listing", 3, "lists and searches the cached images of a node and its site", base + `
+			~authorlog ~contentstore ~pulled ~seed ~site`},
+		{"node/internal/cache/signatures", 3, "finds and caches cosign's signatures", base + `
+			~login`},
+		{"node/internal/cache/share", 3, "makes another registry's image public, and fetches those that others share", base + `
+			~authorlog ~contentstore ~fetch ~mirror ~publish ~pulled ~seed ~signing`},
+		{"node/internal/cache/seeders", 3, "finds the seeders of a layer that was released or shared", base + `
+			~authorlog ~docfetch ~seed`},
+		{"node/internal/cache/relay", 3, "lets neighbours follow a download through memory", base + `
+			~blobfetch`},
 		{"node/internal/cache/blobfetch", 0, "schedules the ranges of a download between registry connections and peers", ""},
 		{"node/internal/access", 2, "who may read a blob: origins, requesters and the one check", `
 			node/blobs node/image node/kv node/upstream ~login ~response`},
 		{"node/internal/lazypull", 3, "early starts: which layers are mounted, and the pieces that containers wait for", base + `
-			internal/early/piecehash ~authorlog ~blobfetch ~images ~login ~pull`},
+			internal/early/piecehash ~authorlog ~blobfetch ~documents ~fetch ~pull ~seed`},
 		{"node/internal/transfers", 3, "downloads that clients share; the lists of fetches and pulls; saved traffic", `
-			node/blobs node/image node/kv node/store node/upstream p2p/swarm ~access ~blobfetch ~clock ~errdefs
-			~login ~response`},
+			node/blobs node/image node/kv node/upstream ~access ~blobfetch ~clock ~errdefs ~login ~response`},
 		{"node/internal/network/docfetch", 3, "requests a small document from its holders, and verifies its digest", `
 			reputation ~errdefs`},
 		{"node/upstream", 1, "requests manifests and blobs from other registries, in ranges", `
@@ -139,16 +166,18 @@ var groups = []struct {
 		{"node/lent", 2, "files that a command opens and passes to the node over its unix socket", `
 			node/transport`},
 		{"node/internal/release/imageio", 5, "connects the services to layouts, archives, registries and the Docker Engine", `
-			node/api node/blobs node/engine node/image node/lent node/transport node/upstream ~authorlog ~errdefs
-			~images ~trustpolicy`},
+			node/api node/blobs node/engine node/image node/lent node/transport node/upstream ~authorlog ~errdefs ~fetch
+			~publish ~seed ~trustpolicy`},
 		{"node/internal/release/imagediff", 3, "compares images, finds their sources, and writes the scripts that build them again", base + `
-			node/transport ~authorlog ~fsdiff ~images ~mirror ~pull ~trustpolicy`},
+			node/transport ~authorlog ~fetch ~fsdiff ~mirror ~publish ~pull ~pulled ~seed ~trustpolicy`},
 		{"node/internal/release/fsdiff", 0, "compares what two lists of layers unpack to; pure", ""},
 	}},
 	{"Authors and their logs", []rule{
 		{"ledger", 0, "Merkle logs, checkpoints, proofs and the verdict; below it witnesses, tiles, timestamps, quotas", ""},
-		{"node/internal/author/authorlog", 3, "logs of all authors: verdict, names, quotas, gossip, forks, witnesses, and signing for this node's author", base + `
+		{"node/internal/author/authorlog", 3, "logs of all authors: verdict, names, quotas, gossip, forks and witnesses", base + `
 			~descriptions ~keeper ~notices ~sealed`},
+		{"node/internal/author/signing", 3, "appends to this node's own log without forking it, and changes the author's keys", base + `
+			~authorlog ~keeper ~notices`},
 		{"node/internal/release/keeper", 3, "uploads to the node that keeps an author's releases, and turns at signing", base + `
 			node/chunks`},
 		{"internal/keepers", 0, "the setting keeper, and the key for CI", "typed"},
@@ -156,23 +185,25 @@ var groups = []struct {
 		{"node/internal/author/notices", 3, "keeps heads, revocations and evidence of forks in the DHT", base},
 		{"index", 1, "catalogue and full-text search; can be rebuilt", `
 			ledger typed`},
+		{"node/internal/search/imagesearch", 3, "searches released, shared and cached images, and shows their details", base + `
+			~authorlog ~documents ~fetch ~listing ~mirror ~remotesearch ~seed ~signatures ~trustpolicy`},
 		{"node/internal/search/remotesearch", 3, "asks index nodes about the logs that this node left out, and answers as one", `
-			index ledger node/image node/upstream p2p reputation ~authorlog ~descriptions ~errdefs ~peers`},
+			index ledger node/image node/upstream reputation ~authorlog ~descriptions ~errdefs ~peers`},
 		{"node/internal/author/identity", 3, "this node's author, and other nodes that run with its keys", `
 			ledger`},
 		{"node/internal/author/authorkeys", 4, "the author's key files, also for several key holders", `
 			ledger node/journal typed ~authorlog ~identity`},
 		{"node/internal/author/claims", 3, "checks the domains and accounts that authors claim, and remembers whom they name", base + `
-			p2p/reach ~authorlog ~machine ~mirror`},
+			p2p/reach ~authorlog ~machine ~pulled ~signing`},
 		{"internal/nameproof", 0, "the names that authors can claim, and the files and images that prove them", `
 			ledger typed`},
 		{"internal/intoto", 0, "finds in-toto statements in DSSE envelopes and Sigstore bundles", ""},
 		{"node/internal/author/timestamps", 3, "gets this node's log and journal timestamped by authorities and Bitcoin", base + `
-			node/journal ~authorlog ~views`},
+			node/journal ~authorlog ~signing ~views`},
 		{"node/internal/events/talk", 3, "questions and answers about repositories: who sees which, and private texts", base + `
-			~attachments ~authorlog`},
+			~attachments ~authorlog ~signing`},
 		{"node/internal/author/sealing", 3, "seals, opens and discloses documents and the days of journals", base + `
-			node/journal ~attachments ~authorlog ~sealed`},
+			node/journal ~attachments ~authorlog ~sealed ~signing`},
 		{"node/internal/author/sealed", 3, "formats of sealed documents and journals: age files, trustees' parts, disclosures", `
 			ledger`},
 		{"node/internal/release/attachments", 3, "stores and serves small documents that log entries name by digest", `
@@ -180,17 +211,17 @@ var groups = []struct {
 	}},
 	{"Trust and privacy", []rule{
 		{"node/internal/author/trustpolicy", 3, "whether the user's rules allow an image; the standing of images", base + `
-			node/transport ~authorlog ~images ~mirror ~pull ~remotesearch`},
+			node/transport ~authorlog ~fetch ~mirror ~pull ~remotesearch ~seed ~signing`},
 		{"node/people", 1, "`trust.toml`: people, their keys, and rules for signatures", `
 			ledger node/image node/upstream typed`},
 		{"node/gpg", 1, "signs with the user's own GnuPG, in the user's terminal", `
 			ledger typed`},
 		{"reputation/runs", 0, "how images ran: events, kinds of ends, standing; pure", ""},
 		{"node/internal/network/members", 3, "private networks: invitations, the member list, admission of peers and logs", base + `
-			p2p ~authorlog`},
+			~authorlog ~signing`},
 		{"node/internal/network/multinet", 3, "finds the network of a digest or an id, and applies blocks to all networks", `
-			ledger node/blobs node/image node/store p2p/swarm/metainfo typed ~authorlog ~errdefs ~retention ~talk
-			~trustpolicy`},
+			ledger node/blobs node/image node/store p2p/swarm/metainfo typed ~authorlog ~errdefs ~retention ~signing
+			~talk ~trustpolicy`},
 		{"node/internal/network/leakcheck", 4, "keeps layers of private networks from being published", `
 			node/blobs ~errdefs ~members ~retention`},
 	}},
@@ -202,11 +233,14 @@ var groups = []struct {
 		{"p2p/swarm/metainfo", 0, "info dicts, infohashes, magnet links, .torrent files; pure", `
 			p2p/lanes`},
 		{"node/internal/network/peers", 3, "requests to other nodes: wire format, effects on their reputation", `
-			ledger node/image p2p/swarm p2p/swarm/metainfo reputation ~clock ~errdefs`},
+			ledger node/image p2p/swarm/metainfo reputation ~clock ~errdefs`},
 		{"reputation", 0, "turns observations of peers into scores; pure, clock injected", ""},
 		{"node/bandwidth", 1, "the limits that apply now: configuration, schedule, the user's changes", `
-			node/kv p2p/swarm typed`},
+			node/kv typed`},
 		{"node/internal/network/linkhints", 4, "the node's addresses for magnet links", ""},
+		{"internal/swarmdefs", 0, "the swarm's jobs, events, limits and statistics, without the BitTorrent client", `
+			p2p/swarm/metainfo`},
+		{"internal/peeraddr", 0, "parses the addresses of peers, without the libp2p host", ""},
 		{"p2p/lan", 0, "which addresses are on the local network", ""},
 		{"p2p/mdns", 0, "multicast DNS that follows the network interfaces", `
 			p2p/lan`},
@@ -215,8 +249,12 @@ var groups = []struct {
 		{"p2p/press", 0, "adaptive compression", ""},
 	}},
 	{"Storage", []rule{
-		{"node/internal/storage/retention", 3, "pins, garbage collection, background fetches, donated space, loading into Docker", base + `
-			~authorlog ~contentstore ~images ~mirror ~pull ~trustpolicy`},
+		{"node/internal/storage/retention", 3, "pins, garbage collection, background fetches, loading into Docker", base + `
+			~authorlog ~contentstore ~fetch ~listing ~mirror ~publish ~pull ~pulled ~seed ~seeders ~trustpolicy`},
+		{"node/internal/storage/donation", 3, "fills donated space with shared images that few nodes hold", base + `
+			~authorlog ~fetch ~pull ~seed`},
+		{"node/internal/storage/preheat", 3, "has the members of a site fetch images before a rollout", base + `
+			~fetch ~pull ~site`},
 		{"node/internal/storage/scrub", 3, "finds damaged blobs in the background, and has them downloaded again", `
 			node/blobs node/kv ~contentstore`},
 		{"node/internal/storage/contentstore", 2, "uses the layers in containerd's content store instead of the node's own copies", `
@@ -238,7 +276,7 @@ var groups = []struct {
 		{"node/internal/events/journalcopies", 3, "copies of this machine's journal on other nodes, and of theirs here", base + `
 			node/journal ~authorlog ~sealing`},
 		{"node/internal/events/news", 3, "news of the images on this machine: revoked, frozen, newer, moved", base + `
-			node/journal ~authorlog ~images`},
+			node/journal ~authorlog ~fetch ~seed`},
 		{"node/notify", 4, "registry notifications in and out, statistics", `
 			node/kv ~errdefs ~views ~webhook`},
 		{"node/internal/events/webhook", 0, "the HTTP client that posts events to endpoints", ""},
@@ -256,6 +294,7 @@ var groups = []struct {
 		{"internal/ports", 0, "tests listen addresses, and finds free ports for a second node", ""},
 		{"internal/tlsbatch", 0, "reads and writes several TLS records per system call", ""},
 		{"internal/durable", 0, "replaces whole files so that they survive a power cut", ""},
+		{"internal/sentinel", 0, "errors of `index`, `node/store` and `p2p`, for packages that only match them", ""},
 		{"internal/damage", 0, "the error for a damaged file, with the way back", ""},
 		{"internal/dirtree", 0, "walks and clears directories whose folders may be on other disks", ""},
 		{"internal/filemode", 0, "file permissions, also on file systems that have none", ""},
@@ -306,8 +345,11 @@ var groups = []struct {
 			ledger node node/api node/engine testnet/harness testnet/internal testnet/internal/sim
 			testnet/internal/simnet`},
 		{"internal/testenv", 0, "the environment of tests; below it throw-away Debian machines with two generations of clients", ""},
+		{"node/internal/cache/registrytest", 3, "a small upstream registry for unit tests", "node/image"},
 		{"node/internal/nodetest", 3, "real stores and authors for unit tests", base},
 		{"node/internal/author/authorlog/authorlogtest", 3, "the logs of an offline node, for tests of other packages", `
-			ledger ~authorlog ~clock ~nodetest ~peers ~transfers`},
+			ledger ~authorlog ~clock ~nodetest ~notices ~peers ~signing ~transfers`},
+		{"node/internal/release/seed/seedtest", 3, "the seeder of an offline node, for tests of other packages", base + `
+			~authorlogtest ~nodetest ~seed`},
 	}},
 }

@@ -34,21 +34,23 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 // Request and response types, aliased from the node's internal packages.
 type (
-	PublishRequest  = images.PublishRequest
-	Published       = images.Published
-	FetchRequest    = images.FetchRequest
-	Fetched         = images.Fetched
+	PublishRequest  = publish.PublishRequest
+	Published       = publish.Published
+	FetchRequest    = fetch.FetchRequest
+	Fetched         = fetch.Fetched
 	Progress        = transfers.Progress
 	SearchRequest   = authorlog.SearchRequest
 	Found           = authorlog.Found
@@ -66,25 +68,25 @@ type (
 	SiteStatus      = site.Status
 	Addresses       = views.Addresses
 	GuestsStatus    = views.Guests
-	ForGuests       = images.ForGuests
+	ForGuests       = publish.ForGuests
 	LogRequest      = authorlog.LogRequest
 	Log             = authorlog.Log
 	LogEntry        = authorlog.LogEntry
 	LedgerProof     = authorlog.LedgerProof
 	CheckedProof    = authorlog.CheckedProof
 	ExportedLog     = authorlog.ExportedLog
-	AuthorStatus    = authorlog.AuthorStatus
-	RevokeRequest   = authorlog.RevokeRequest
-	Revoked         = authorlog.Revoked
-	KeyChange       = authorlog.KeyChange
-	Said            = authorlog.Appended
-	Way             = authorlog.Way
-	EndorseRequest  = authorlog.EndorseRequest
-	AttestRequest   = authorlog.AttestRequest
+	AuthorStatus    = signing.AuthorStatus
+	RevokeRequest   = signing.RevokeRequest
+	Revoked         = signing.Revoked
+	KeyChange       = signing.KeyChange
+	Said            = signing.Appended
+	Way             = signing.Way
+	EndorseRequest  = signing.EndorseRequest
+	AttestRequest   = signing.AttestRequest
 	AttestedContent = authorlog.AttestedContent
-	VouchRequest    = authorlog.VouchRequest
-	TransferRequest = authorlog.TransferRequest
-	AcceptRequest   = authorlog.AcceptRequest
+	VouchRequest    = signing.VouchRequest
+	TransferRequest = signing.TransferRequest
+	AcceptRequest   = signing.AcceptRequest
 	Opinions        = authorlog.Opinions
 	Endorsement     = authorlog.Endorsement
 	Voucher         = authorlog.Voucher
@@ -99,8 +101,8 @@ type (
 	PolicyWitness   = authorlog.PolicyWitness
 	PolicyGroup     = authorlog.PolicyGroup
 	ClockStatus     = peers.ClockStatus
-	RecoverRequest  = authorlog.RecoverRequest
-	Recovered       = authorlog.Recovered
+	RecoverRequest  = signing.RecoverRequest
+	Recovered       = signing.Recovered
 	RejectedError   = errdefs.RejectedError
 	Verdict         = ledger.Verdict
 )

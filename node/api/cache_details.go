@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/internal/search/imagesearch"
 )
 
 // CacheDetails are the signatures of a cached image, and the members that have it.
@@ -36,7 +36,7 @@ func (s *server) cacheDetailsRoutes(mux *router) {
 // CacheDetails returns the details of each HOST/REPO@DIGEST in names. The node asks all members of its site.
 func (c *Client) CacheDetails(ctx context.Context, names []string) ([]CacheDetails, error) {
 	var all []CacheDetails
-	for batch := range slices.Chunk(names, views.MaxCacheDetails) {
+	for batch := range slices.Chunk(names, imagesearch.MaxCacheDetails) {
 		var res cacheDetailsResponse
 		if err := c.call(ctx, http.MethodPost, "cache/details", cacheDetailsRequest{batch}, &res); err != nil {
 			return nil, err

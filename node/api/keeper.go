@@ -6,13 +6,13 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
 )
 
 // The request and the result of [Client.Sync].
 type (
-	SyncRequest = images.SyncRequest
-	Synced      = images.Synced
+	SyncRequest = publish.SyncRequest
+	Synced      = publish.Synced
 )
 
 func (s *server) sync(w http.ResponseWriter, r *http.Request) {

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/cache"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 )
 
 // Anyone with access to the node's socket can log in to its web page:
@@ -229,8 +229,8 @@ func isSession(apiToken, given string, now time.Time) bool {
 
 // Types that describe an image's layers and configuration.
 type (
-	Contents        = images.Contents
-	ContentsRequest = images.ContentsRequest
+	Contents        = fetch.Contents
+	ContentsRequest = fetch.ContentsRequest
 )
 
 // Looker looks up images that may not be stored locally.

@@ -4,13 +4,13 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/storage/retention"
+	"github.com/dockchains/dockchain/node/internal/storage/preheat"
 )
 
 // Types for preheating, which prefetches images on the nodes of a site.
 type (
-	PreheatRequest = retention.PreheatRequest
-	Preheated      = retention.Preheated
+	PreheatRequest = preheat.Request
+	Preheated      = preheat.Preheated
 )
 
 // Preheating prefetches images on the nodes of the site, and waits until they finish. [Client] implements it.

@@ -5,12 +5,12 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
 	"github.com/dockchains/dockchain/node/markdown"
 )
 
 // Readme is an image's README, signed by the image's author.
-type Readme = images.Readme
+type Readme = documents.Readme
 
 // Readmes looks up the READMEs of images. [Client] implements it.
 type Readmes interface {

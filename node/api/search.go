@@ -8,25 +8,25 @@ import (
 	"strconv"
 
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/internal/search/imagesearch"
 )
 
 // Types of search results.
 type (
-	SearchPage   = views.SearchPage
-	RemoteSearch = views.RemoteSearch
+	SearchPage   = imagesearch.SearchPage
+	RemoteSearch = imagesearch.RemoteSearch
 	Cached       = authorlog.Cached
 	CacheHolder  = authorlog.CacheHolder
 )
 
 // Values of RemoteSearch.State.
 const (
-	RemoteAvailable  = views.RemoteAvailable
-	RemoteAnswered   = views.RemoteAnswered
-	RemoteUnanswered = views.RemoteUnanswered
-	RemoteOff        = views.RemoteOff
-	RemoteOffline    = views.RemoteOffline
-	RemoteWithheld   = views.RemoteWithheld
+	RemoteAvailable  = imagesearch.RemoteAvailable
+	RemoteAnswered   = imagesearch.RemoteAnswered
+	RemoteUnanswered = imagesearch.RemoteUnanswered
+	RemoteOff        = imagesearch.RemoteOff
+	RemoteOffline    = imagesearch.RemoteOffline
+	RemoteWithheld   = imagesearch.RemoteWithheld
 )
 
 // Searcher searches images, and reports whether the results are complete. [Client] implements it.

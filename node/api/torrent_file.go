@@ -1,7 +1,7 @@
 package api
 
 import (
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -9,4 +9,4 @@ import (
 const MaxTorrentFile = metainfo.MaxTorrentFile
 
 // MagnetOf converts a .torrent file to a magnet link. It needs no node.
-func MagnetOf(torrent []byte) (string, error) { return images.MagnetOf(torrent) }
+func MagnetOf(torrent []byte) (string, error) { return fetch.MagnetOf(torrent) }

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -26,7 +26,7 @@ import (
 // used, so the client needs nothing else.
 type WebSeed interface {
 	// OpenLayout opens the file at path in an image's OCI layout. name is the image's digest, written as <alg>-<hex>.
-	OpenLayout(ctx context.Context, name, path string) (images.LayoutFile, error)
+	OpenLayout(ctx context.Context, name, path string) (seed.LayoutFile, error)
 	// TorrentFile returns the .torrent file of an image. name is the image's digest, written as <alg>-<hex>.
 	TorrentFile(ctx context.Context, name string) ([]byte, error)
 }
@@ -124,7 +124,7 @@ func webSeedURL(r *http.Request) string {
 const maxHost = 260
 
 // serveFile sends f or a range of it, with no overall deadline.
-func serveFile(w http.ResponseWriter, r *http.Request, f images.LayoutFile) {
+func serveFile(w http.ResponseWriter, r *http.Request, f seed.LayoutFile) {
 	h := w.Header()
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("X-Content-Type-Options", "nosniff")

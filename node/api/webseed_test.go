@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 type oneFile struct{ block chan struct{} }
@@ -23,14 +23,14 @@ type memory struct{ *bytes.Reader }
 
 func (memory) Close() error { return nil }
 
-func (o oneFile) OpenLayout(_ context.Context, name, path string) (images.LayoutFile, error) {
+func (o oneFile) OpenLayout(_ context.Context, name, path string) (seed.LayoutFile, error) {
 	if o.block != nil {
 		<-o.block
 	}
 	if name != "sha256-ab" || path != "blobs/sha256/cd" {
-		return images.LayoutFile{}, ErrNotFound
+		return seed.LayoutFile{}, ErrNotFound
 	}
-	return images.LayoutFile{ReadSeekCloser: memory{bytes.NewReader([]byte("0123456789"))}, Digest: "sha256:cd"}, nil
+	return seed.LayoutFile{ReadSeekCloser: memory{bytes.NewReader([]byte("0123456789"))}, Digest: "sha256:cd"}, nil
 }
 
 func (oneFile) TorrentFile(_ context.Context, name string) ([]byte, error) {

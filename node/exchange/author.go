@@ -3,8 +3,8 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 )
 
@@ -21,21 +21,21 @@ type (
 
 // Requests and results of the methods that append to this node's author log.
 type (
-	AcceptRequest   = authorlog.AcceptRequest
-	AttestRequest   = authorlog.AttestRequest
-	AuthorStatus    = authorlog.AuthorStatus
-	EndorseRequest  = authorlog.EndorseRequest
-	KeyChange       = authorlog.KeyChange
-	RecoverRequest  = authorlog.RecoverRequest
-	Recovered       = authorlog.Recovered
-	RevokeRequest   = authorlog.RevokeRequest
-	Revoked         = authorlog.Revoked
-	RevokedKey      = authorlog.RevokedKey
-	Said            = authorlog.Appended
-	TransferRequest = authorlog.TransferRequest
-	Voice           = authorlog.SigningIdentity
-	VouchRequest    = authorlog.VouchRequest
-	Way             = authorlog.Way
+	AcceptRequest   = signing.AcceptRequest
+	AttestRequest   = signing.AttestRequest
+	AuthorStatus    = signing.AuthorStatus
+	EndorseRequest  = signing.EndorseRequest
+	KeyChange       = signing.KeyChange
+	RecoverRequest  = signing.RecoverRequest
+	Recovered       = signing.Recovered
+	RevokeRequest   = signing.RevokeRequest
+	Revoked         = signing.Revoked
+	RevokedKey      = signing.RevokedKey
+	Said            = signing.Appended
+	TransferRequest = signing.TransferRequest
+	Voice           = signing.Identity
+	VouchRequest    = signing.VouchRequest
+	Way             = signing.Way
 )
 
 // NewRestored returns the state that tracks an author whose keys were restored from a backup. Such an author must not
@@ -55,7 +55,7 @@ func (x *Exchange) AppendProposal(ctx context.Context, proposal string) (Said, e
 
 // Attest signs an attestation about an image.
 func (x *Exchange) Attest(ctx context.Context, req AttestRequest) (Said, error) {
-	return x.services().Signer.Attest(ctx, req, authorlog.SourcesOf(x.services().Puller, x.Pushed))
+	return x.services().Signer.Attest(ctx, req, signing.SourcesOf(x.services().Puller, x.Pushed))
 }
 
 // Author returns the keys that sign for an author.
@@ -69,7 +69,7 @@ func (x *Exchange) Voice() Voice { return x.services().Signer.Identity() }
 
 // Endorse signs an endorsement of an image.
 func (x *Exchange) Endorse(ctx context.Context, req EndorseRequest) (Said, error) {
-	return x.services().Signer.Endorse(ctx, req, authorlog.SourcesOf(x.services().Puller, x.Pushed))
+	return x.services().Signer.Endorse(ctx, req, signing.SourcesOf(x.services().Puller, x.Pushed))
 }
 
 // ProposeKeys proposes a change of the author's keys. The new keys must also sign the proposal.

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/exchange/internal/compat"
 	"github.com/dockchains/dockchain/node/internal/clock"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/services"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/reputation"
@@ -101,7 +101,7 @@ func (c *Config) split() (services.Config, services.Deps) {
 		JournalCopies: c.JournalCopying,
 		TrustFile:     c.TrustFile,
 		CacheDir:      c.ChunkLists,
-		Links:         images.Links{Peers: c.PeerHints, Trackers: c.LinkTrackers, WebSeeds: c.LinkWebSeeds},
+		Links:         seed.Links{Peers: c.PeerHints, Trackers: c.LinkTrackers, WebSeeds: c.LinkWebSeeds},
 	}
 	return cfg, services.Deps{
 		Me:            &c.Me,

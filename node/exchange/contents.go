@@ -3,13 +3,13 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 )
 
 // Request and result types for describing an image's layers and configuration.
 type (
-	Contents        = images.Contents
-	ContentsRequest = images.ContentsRequest
+	Contents        = fetch.Contents
+	ContentsRequest = fetch.ContentsRequest
 )
 
 // Contents describes the contents of an image, which need not be local.

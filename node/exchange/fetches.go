@@ -7,18 +7,18 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 )
 
 // Types for downloading images and exporting them.
 type (
-	Engine       = images.Engine
-	Exporter     = images.Exporter
-	FetchRequest = images.FetchRequest
-	Fetched      = images.Fetched
-	Loading      = images.Loading
-	Source       = images.Source
+	Engine       = fetch.Engine
+	Exporter     = fetch.Exporter
+	FetchRequest = fetch.FetchRequest
+	Fetched      = fetch.Fetched
+	Loading      = fetch.Loading
+	Source       = fetch.Source
 )
 
 // The status record and the request of a background fetch.

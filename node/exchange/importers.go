@@ -5,13 +5,13 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
 )
 
 // withLeases adapts importers that write to store directly. Their blobs are known only once they return, so until then
 // all new blobs are protected.
-func withLeases(store *blobs.Store, importers map[string]Importer) map[string]images.LeasingImporter {
-	all := map[string]images.LeasingImporter{}
+func withLeases(store *blobs.Store, importers map[string]Importer) map[string]publish.LeasingImporter {
+	all := map[string]publish.LeasingImporter{}
 	for name, read := range importers {
 		all[name] = func(
 			ctx context.Context, lease *blobs.Lease, ref string, req PublishRequest, report func(string, int64, int64),
@@ -28,7 +28,7 @@ func withLeases(store *blobs.Store, importers map[string]Importer) map[string]im
 }
 
 // withoutLeases is the reverse of withLeases.
-func withoutLeases(store *blobs.Store, importers map[string]images.LeasingImporter) map[string]Importer {
+func withoutLeases(store *blobs.Store, importers map[string]publish.LeasingImporter) map[string]Importer {
 	all := map[string]Importer{}
 	for name, read := range importers {
 		all[name] = func(

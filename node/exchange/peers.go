@@ -6,9 +6,9 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
 // Types for sharing cached registry images within a group of nodes, called a site.
@@ -83,7 +83,7 @@ func (x *Exchange) Disconnected(p peer.ID) { x.services().Site.Disconnected(p) }
 
 // ObserveSwarm records e, a peer's good or bad behavior in a BitTorrent transfer. from is the peer's ID, or the
 // host:port of an ordinary BitTorrent client.
-func (x *Exchange) ObserveSwarm(from string, e swarm.Event) {
+func (x *Exchange) ObserveSwarm(from string, e swarmdefs.Event) {
 	x.services().Peers.ObserveSwarm(from, e)
 }
 

@@ -5,21 +5,21 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
 )
 
 // Types for importing images and publishing them as signed releases.
 type (
-	Attached       = images.Attached
-	Importer       = images.Importer
-	PublishRequest = images.PublishRequest
-	Published      = images.Published
-	Pushed         = images.Pushed
-	Tagged         = images.Tagged
+	Attached       = publish.Attached
+	Importer       = publish.Importer
+	PublishRequest = publish.PublishRequest
+	Published      = publish.Published
+	Pushed         = publish.Pushed
+	Tagged         = publish.Tagged
 )
 
 // EngineTransport is the transport name of the Docker Engine.
-const EngineTransport = images.EngineTransport
+const EngineTransport = publish.EngineTransport
 
 // Publish imports an image, derives its torrents, releases it in this node's log
 // and announces it. If its name was deleted in the node's registry, the name becomes visible again.

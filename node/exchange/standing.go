@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -56,7 +56,7 @@ func (x *Exchange) CountRuns(j trustpolicy.Journal) {
 // LoadedAs returns the manifest digest of an image that this node loaded into Docker, or "" if it is not known. name
 // is the image's name in Docker, and config is the digest of its config.
 func (x *Exchange) LoadedAs(name, config string) string {
-	return images.LoadedManifest(x.Store.Storage(), x.Index, name, config)
+	return fetch.LoadedManifest(x.Store.Storage(), x.Index, name, config)
 }
 
 // ReleasedAs returns the name under which the image with the digest root was published. It prefers this node's author,

@@ -6,21 +6,22 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // Types for seeding images over BitTorrent.
 type (
-	LayoutFile = images.LayoutFile
-	Swarm      = images.Swarm
+	LayoutFile = seed.LayoutFile
+	Swarm      = seed.Swarm
 )
 
 // MaxTorrentFile bounds a .torrent file for MagnetOf, in bytes.
 const MaxTorrentFile = metainfo.MaxTorrentFile
 
 // MagnetOf returns the magnet link for a .torrent file.
-func MagnetOf(torrent []byte) (string, error) { return images.MagnetOf(torrent) }
+func MagnetOf(torrent []byte) (string, error) { return fetch.MagnetOf(torrent) }
 
 // AddWebSeed prepends a URL to the web seeds of a file from TorrentFile.
 func AddWebSeed(torrent []byte, webSeed string) ([]byte, error) {

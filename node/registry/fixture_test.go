@@ -22,7 +22,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
@@ -36,7 +36,7 @@ type fakeExchange struct {
 	mu         sync.Mutex
 	released   map[string]image.Descriptor // by reference, without a digest
 	content    map[digest.Digest][]byte
-	published  []images.PublishRequest
+	published  []publish.PublishRequest
 	refuse     error // of Publish
 	pulled     []string
 	coming     time.Duration // before the bytes of a blob
@@ -80,7 +80,7 @@ func (f *fakeExchange) find(ref string) (image.Descriptor, error) {
 	return image.Descriptor{}, fmt.Errorf("%w: %s", errdefs.ErrNotFound, ref)
 }
 
-func (f *fakeExchange) Publish(_ context.Context, req images.PublishRequest, _ func(transfers.Progress)) (images.Published, error) {
+func (f *fakeExchange) Publish(_ context.Context, req publish.PublishRequest, _ func(transfers.Progress)) (publish.Published, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	defer func() { f.signal <- struct{}{} }()
@@ -88,10 +88,10 @@ func (f *fakeExchange) Publish(_ context.Context, req images.PublishRequest, _ f
 		f.publishing()
 	}
 	if f.refuse != nil {
-		return images.Published{}, f.refuse
+		return publish.Published{}, f.refuse
 	}
 	f.published = append(f.published, req)
-	return images.Published{Ref: req.As}, nil
+	return publish.Published{Ref: req.As}, nil
 }
 
 func (f *fakeExchange) Pull(_ context.Context, req transfers.PullRequest) (transfers.Pulled, error) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -22,7 +22,7 @@ var cosignTags = []string{".sig", ".att", ".sbom"}
 const maxAttached = 1000
 
 // Attached returns the pushed referrers and cosign tags of subject, so that they can be published with the image.
-func (k *Keeper) Attached(name string, subject digest.Digest) (a images.Attached, err error) {
+func (k *Keeper) Attached(name string, subject digest.Digest) (a publish.Attached, err error) {
 	var referrers []manifestInfo
 	err = k.repositories.bucket.View(func(tx kv.Txn) error {
 		for range tx.Each(tombstoneKey(name, tombstoneManifest, ""), "") {
@@ -68,7 +68,7 @@ func (k *Keeper) Attached(name string, subject digest.Digest) (a images.Attached
 }
 
 // tagged returns the manifest that a tag points to, or the zero value if the tag does not exist.
-func tagged(tx kv.Txn, name, tag string) (t images.Tagged, err error) {
+func tagged(tx kv.Txn, name, tag string) (t publish.Tagged, err error) {
 	var rec tagRecord
 	var m manifestRecord
 	ok, err := load(tx, tagKey(name, tag), &rec)
@@ -78,7 +78,7 @@ func tagged(tx kv.Txn, name, tag string) (t images.Tagged, err error) {
 	if !ok || err != nil {
 		return t, err
 	}
-	return images.Tagged{Tag: tag, Root: image.Descriptor{MediaType: m.MediaType, Digest: rec.Digest, Size: m.Size}}, nil
+	return publish.Tagged{Tag: tag, Root: image.Descriptor{MediaType: m.MediaType, Digest: rec.Digest, Size: m.Size}}, nil
 }
 
 // Left returns the manifests in list that were not deleted from the named repository.

@@ -19,7 +19,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
@@ -129,7 +129,7 @@ func TestPublishOnPush(t *testing.T) {
 	later := time.Now().Add(time.Hour)
 	f.restart(func(c *Config) { c.Now = func() time.Time { return later } })
 	f.publishOnce()
-	want := []images.PublishRequest{{Source: "blobs:" + img.digest.String(), As: "me/app:1"}}
+	want := []publish.PublishRequest{{Source: "blobs:" + img.digest.String(), As: "me/app:1"}}
 	if d := cmp.Diff(want, f.exchange.published); d != "" {
 		t.Error(d)
 	}

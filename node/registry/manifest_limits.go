@@ -4,16 +4,16 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 // checkLimits refuses an image that is too deep or too large to publish. It reads only the repository's own manifests,
 // so the answer reveals nothing about other content.
 func (r *Registry) checkLimits(p push) error {
-	root := images.Part{MediaType: p.document.MediaType, Digest: p.digest, Size: p.size}
-	return images.CheckLimits(root, func(d images.Part) *images.Outline {
+	root := seed.Part{MediaType: p.document.MediaType, Digest: p.digest, Size: p.size}
+	return seed.CheckLimits(root, func(d seed.Part) *seed.Outline {
 		if d == root {
-			return images.OutlineOf(p.document)
+			return seed.OutlineOf(p.document)
 		}
 		if !r.isInRepository(p, d.Digest) {
 			return nil
@@ -26,7 +26,7 @@ func (r *Registry) checkLimits(p push) error {
 		if err != nil {
 			return nil
 		}
-		return images.OutlineOf(doc)
+		return seed.OutlineOf(doc)
 	})
 }
 

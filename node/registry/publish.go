@@ -9,7 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -91,7 +91,7 @@ func (r *Registry) publishDue(ctx context.Context) (time.Duration, error) {
 func (r *Registry) publish(ctx context.Context, p pendingPublish) error {
 	name, subject, isReferrer := strings.Cut(p.ref, ":@")
 	if !isReferrer {
-		_, err := r.Exchange.Publish(ctx, images.PublishRequest{Source: "blobs:" + p.Digest.String(), As: p.ref}, nil)
+		_, err := r.Exchange.Publish(ctx, publish.PublishRequest{Source: "blobs:" + p.Digest.String(), As: p.ref}, nil)
 		return err
 	}
 	if r.Referrers == nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
@@ -28,7 +28,7 @@ type Exchange interface {
 	OwnerOf(first string) (authorlog.Owner, error)
 	// Released reports whether the local ledger has a release for ref.
 	Released(ctx context.Context, ref string) (bool, error)
-	Publish(ctx context.Context, req images.PublishRequest, report func(transfers.Progress)) (images.Published, error)
+	Publish(ctx context.Context, req publish.PublishRequest, report func(transfers.Progress)) (publish.Published, error)
 	// Pull resolves a released or upstream reference to its manifest or index.
 	Pull(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error)
 	// OpenContent opens a blob of an image that was pulled by this name.

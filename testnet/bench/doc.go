@@ -53,7 +53,7 @@
 //
 //	go run ./testnet/bench -run whole-fetch/link -rounds 9 -binary PROGRAM
 //	go test -tags e2e -v testnet/e2e/network/idle_traffic_test.go
-//	go test -run '^$' -bench ScanTar ./node/internal/release/images
+//	go test -run '^$' -bench ScanTar ./node/internal/release/seed
 //
 // # Methods
 //

@@ -7,7 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/early/layerindex"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -23,7 +23,7 @@ func (s *Starter) adoptMetadata(ctx context.Context, c *pendingLayer) error {
 	if err != nil || c.points == nil || format == layerindex.Zstd {
 		return err
 	}
-	t := &images.Tar{Digest: c.digest, Size: c.Size, Adopted: c.points.Points, Ends: c.points.Ends}
+	t := &seed.Tar{Digest: c.digest, Size: c.Size, Adopted: c.points.Points, Ends: c.points.Ends}
 	if t.Index, err = s.deps.Seeder.ReadBlob(digest.Digest(c.Index), layerindex.MaxSize); err != nil {
 		return err
 	}

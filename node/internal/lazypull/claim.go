@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -80,7 +80,7 @@ func (l *layer) claimant() peer.ID {
 	return signer
 }
 
-func claimAbout(blob digest.Digest, t *images.Tar) claim {
+func claimAbout(blob digest.Digest, t *seed.Tar) claim {
 	return claim{
 		Blob:   blob,
 		DiffID: t.Digest,
@@ -93,7 +93,7 @@ func claimAbout(blob digest.Digest, t *images.Tar) claim {
 // describe copies c into l. If c contradicts the image, it returns false and changes nothing.
 func (l *layer) describe(c claim) bool {
 	size, isPlain := l.blobSize(), c.Blob == c.DiffID
-	if c.Blob != l.blob() || c.DiffID != l.diffID || c.Size > images.MaxTarSize(size) || isPlain && c.Size != size {
+	if c.Blob != l.blob() || c.DiffID != l.diffID || c.Size > seed.MaxTarSize(size) || isPlain && c.Size != size {
 		return false
 	}
 	if !isPlain {

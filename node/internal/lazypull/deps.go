@@ -21,7 +21,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
@@ -49,7 +51,7 @@ type Deps struct {
 	Key          crypto.PrivKey // the peer key, which signs claims; nil if the node is offline
 
 	// Previewed returns the release that contains a manifest which a client requested by name, AUTHOR-ID/REPO.
-	Previewed func(ctx context.Context, name string, manifest digest.Digest) (images.Previewed, bool)
+	Previewed func(ctx context.Context, name string, manifest digest.Digest) (fetch.Previewed, bool)
 	// OpenPrefill opens the file into which the swarm downloads a blob.
 	OpenPrefill func(d digest.Digest, size int64) *transfers.Prefill
 	// Aliases returns the user's names for an author.
@@ -96,10 +98,10 @@ type seeder interface {
 type indexer interface {
 	IndexOf(context.Context, digest.Digest) ([]byte, error)
 	CompressionOf(digest.Digest) (_ layerindex.Compression, size int64, _ error)
-	SavedTar(digest.Digest) (*images.Tar, bool)
-	TarOf(context.Context, digest.Digest) (*images.Tar, error)
-	TarFrom(ctx context.Context, layer digest.Digest, size int64, r io.Reader) (*images.Tar, error)
-	AdoptTar(ctx context.Context, layer digest.Digest, t *images.Tar, windows []byte) error
+	SavedTar(digest.Digest) (*seed.Tar, bool)
+	TarOf(context.Context, digest.Digest) (*seed.Tar, error)
+	TarFrom(ctx context.Context, layer digest.Digest, size int64, r io.Reader) (*seed.Tar, error)
+	AdoptTar(ctx context.Context, layer digest.Digest, t *seed.Tar, windows []byte) error
 	ForgetAdopted(digest.Digest) bool
 	TarFile(digest.Digest) string
 	PruneTars()
@@ -108,13 +110,13 @@ type indexer interface {
 // A documentGetter finds and downloads the documents that authors attach to their images, such as the signed digests
 // of the layers' file indexes.
 type documentGetter interface {
-	Of(kind *images.DocumentKind, author ledger.AuthorID, image digest.Digest) (*images.SignedDocument, error)
-	Get(ctx context.Context, doc images.SignedDocument, infohash string) ([]byte, error)
+	Of(kind *documents.Kind, author ledger.AuthorID, image digest.Digest) (*documents.Signed, error)
+	Get(ctx context.Context, doc documents.Signed, infohash string) ([]byte, error)
 }
 
 // A fetcher downloads complete images, as opposed to the single pieces that containers wait for.
 type fetcher interface {
-	Fetch(context.Context, images.FetchRequest, pull.Options) (images.Fetched, error)
+	Fetch(context.Context, fetch.FetchRequest, pull.Options) (fetch.Fetched, error)
 	Open(context.Context, pull.Blob, pull.Options) (transfers.Content, error)
 }
 

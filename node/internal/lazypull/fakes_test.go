@@ -22,7 +22,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/reputation"
@@ -102,32 +104,32 @@ func (fakeCatalog) ParseTarget(name string) (authorlog.Target, error) {
 	return authorlog.Target{Author: ledger.AuthorID(author), Ref: image.Ref{Repo: repo}}, nil
 }
 
-func (c fakeCatalog) previewed(_ context.Context, name string, _ digest.Digest) (images.Previewed, bool) {
+func (c fakeCatalog) previewed(_ context.Context, name string, _ digest.Digest) (fetch.Previewed, bool) {
 	author, repo, _ := strings.Cut(name, "/")
 	l := c.f.layer
 	blob := image.TorrentBlob{Digest: digest.FromBytes(l.blob), Size: int64(len(l.blob)), Infohash: l.infohash()}
-	return images.Previewed{
+	return fetch.Previewed{
 		Author:  ledger.AuthorID(author),
 		Release: &ledger.Release{Repo: repo, Size: c.f.size, Infohash: l.infohash()},
 		Blobs:   []image.TorrentBlob{blob},
 	}, true
 }
 
-func (c fakeCatalog) Of(*images.DocumentKind, ledger.AuthorID, digest.Digest) (*images.SignedDocument, error) {
+func (c fakeCatalog) Of(*documents.Kind, ledger.AuthorID, digest.Digest) (*documents.Signed, error) {
 	if c.f.unsigned {
 		return nil, nil
 	}
-	return new(images.SignedDocument), nil
+	return new(documents.Signed), nil
 }
 
-func (c fakeCatalog) Get(context.Context, images.SignedDocument, string) ([]byte, error) {
+func (c fakeCatalog) Get(context.Context, documents.Signed, string) ([]byte, error) {
 	l, blob := c.f.layer, digest.FromBytes(c.f.layer.blob)
-	var doc images.Indexes
+	var doc documents.Indexes
 	if l.index != nil {
 		doc.Layers = map[digest.Digest]digest.Digest{blob: digest.FromBytes(l.index)}
 	}
 	if blob != l.diffID() {
-		doc.Tars = map[digest.Digest]images.SignedTar{
+		doc.Tars = map[digest.Digest]documents.SignedTar{
 			blob: {Digest: l.diffID(), Size: int64(len(l.tar)), Infohash: l.infohash()},
 		}
 	}
@@ -171,9 +173,9 @@ func (s fakeSeeder) IndexOf(ctx context.Context, d digest.Digest) ([]byte, error
 	return layerindex.Build(ctx, bytes.NewReader(l.tar), int64(len(l.tar)))
 }
 
-func (s fakeSeeder) TarOf(_ context.Context, d digest.Digest) (*images.Tar, error) {
+func (s fakeSeeder) TarOf(_ context.Context, d digest.Digest) (*seed.Tar, error) {
 	l := s.n.f.layerOf(d)
-	return &images.Tar{Digest: l.diffID(), Size: int64(len(l.tar)), Index: l.index, Info: l.info}, nil
+	return &seed.Tar{Digest: l.diffID(), Size: int64(len(l.tar)), Index: l.index, Info: l.info}, nil
 }
 
 func (s fakeSeeder) CompressionOf(d digest.Digest) (layerindex.Compression, int64, error) {
@@ -182,7 +184,7 @@ func (s fakeSeeder) CompressionOf(d digest.Digest) (layerindex.Compression, int6
 	return format, int64(len(b)), err
 }
 
-func (fakeSeeder) SavedTar(digest.Digest) (*images.Tar, bool) { return nil, false }
+func (fakeSeeder) SavedTar(digest.Digest) (*seed.Tar, bool) { return nil, false }
 
 func (fakeSeeder) TarFile(digest.Digest) string { return "" }
 func (fakeSeeder) PruneTars()                   {}
@@ -190,12 +192,12 @@ func (fakeSeeder) PruneTars()                   {}
 // A fakeFetcher blocks each fetch until the test sends its result.
 type fakeFetcher chan error
 
-func (f fakeFetcher) Fetch(ctx context.Context, _ images.FetchRequest, _ pull.Options) (images.Fetched, error) {
+func (f fakeFetcher) Fetch(ctx context.Context, _ fetch.FetchRequest, _ pull.Options) (fetch.Fetched, error) {
 	select {
 	case err := <-f:
-		return images.Fetched{}, err
+		return fetch.Fetched{}, err
 	case <-ctx.Done():
-		return images.Fetched{}, ctx.Err()
+		return fetch.Fetched{}, ctx.Err()
 	}
 }
 
@@ -210,7 +212,7 @@ func (s fakeSeeder) ReleaseGate([]image.TorrentBlob) *access.Gate {
 	return access.NewGate(s.n.blobs, s.Origins)
 }
 
-func (s fakeSeeder) TarFrom(ctx context.Context, d digest.Digest, _ int64, _ io.Reader) (*images.Tar, error) {
+func (s fakeSeeder) TarFrom(ctx context.Context, d digest.Digest, _ int64, _ io.Reader) (*seed.Tar, error) {
 	return s.TarOf(ctx, d)
 }
 
@@ -231,7 +233,7 @@ func (u fakeUpstream) CacheBlob(ctx context.Context, _ access.Requester, _ strin
 		u.own().put(image.MediaTypeDockerLayer, u.f.layerOf(d).blob)
 		return nil
 	}
-	_, err := u.fetcher.Fetch(ctx, images.FetchRequest{}, pull.Options{})
+	_, err := u.fetcher.Fetch(ctx, fetch.FetchRequest{}, pull.Options{})
 	return err
 }
 

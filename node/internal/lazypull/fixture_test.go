@@ -26,7 +26,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -129,7 +129,7 @@ func runCase(t *testing.T, name string, test func(*testing.T, *fixture)) {
 		must(t, err)
 		layer := newTestLayer(t, "app")
 		synctest.Test(t, func(t *testing.T) {
-			test(t, &fixture{t: t, layer: layer, size: images.MinIndexedSize, holders: 2, aliases: []string{"friend"}})
+			test(t, &fixture{t: t, layer: layer, size: documents.MinIndexedSize, holders: 2, aliases: []string{"friend"}})
 		})
 	})
 }

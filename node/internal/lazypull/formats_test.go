@@ -21,7 +21,7 @@ import (
 	"github.com/dockchains/dockchain/internal/early/layerindex"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -32,7 +32,7 @@ type realHolder struct {
 	t       *testing.T
 	id      peer.ID
 	starter *Starter
-	seeder  *images.Seeder
+	seeder  *seed.Seeder
 	blobs   *blobs.Store
 	denies  atomic.Bool
 }
@@ -44,8 +44,8 @@ func newRealHolder(t *testing.T) *realHolder {
 	must(t, err)
 	h.id, err = peer.IDFromPrivateKey(key)
 	must(t, err)
-	h.seeder, err = images.NewSeeder(images.SeederConfig{CacheDir: t.TempDir()},
-		images.SeederDeps{Store: stores.Store, Blobs: h.blobs}, nodetest.DiscardLogger)
+	h.seeder, err = seed.NewSeeder(seed.SeederConfig{CacheDir: t.TempDir()},
+		seed.SeederDeps{Store: stores.Store, Blobs: h.blobs}, nodetest.DiscardLogger)
 	must(t, err)
 	deps := Deps{Store: new(kv.Mem), Blobs: h.blobs, Seeder: h.seeder, Indexer: h.seeder, Upstream: h, Key: key}
 	h.starter, err = New(Config{Site: true}, deps, nodetest.DiscardLogger)
@@ -193,7 +193,7 @@ func (s slowIndexer) CompressionOf(d digest.Digest) (layerindex.Compression, int
 	return layerindex.Gzip, 1 << 30, nil
 }
 
-func (s slowIndexer) TarOf(ctx context.Context, d digest.Digest) (*images.Tar, error) {
+func (s slowIndexer) TarOf(ctx context.Context, d digest.Digest) (*seed.Tar, error) {
 	if d == s.tiny {
 		return s.indexer.TarOf(ctx, d)
 	}

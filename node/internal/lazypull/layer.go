@@ -19,7 +19,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -86,7 +86,7 @@ func (m Mount) requiredBlobs(key digest.Digest) []blobs.Want {
 func (l *layer) digest() digest.Digest { return digest.Digest(l.Digest) }
 func (l *layer) isPending() bool       { return !l.Whole && l.Broken == "" }
 func (l *layer) isUpstream() bool      { return l.Author == "" }
-func (l *layer) key() string           { return images.MountedKey + l.Digest + "/" + l.ID }
+func (l *layer) key() string           { return seed.MountedKey + l.Digest + "/" + l.ID }
 
 func blobsOf(layers []*layer) []digest.Digest {
 	all := make([]digest.Digest, len(layers))
@@ -122,7 +122,7 @@ func decodeLayer(b []byte) (*layer, error) {
 
 func (s *Starter) load() error {
 	err := s.deps.Store.View(func(tx kv.Txn) error {
-		for key, b := range tx.Each(images.MountedKey, "") {
+		for key, b := range tx.Each(seed.MountedKey, "") {
 			l, err := decodeLayer(b)
 			if err != nil {
 				s.log.Warn("cannot read the record of a mounted layer", "key", key, "err", err)
@@ -178,7 +178,7 @@ func (s *Starter) drop(l *layer) {
 		if err := tx.Delete(l.key()); err != nil || !left.isHeld {
 			return err
 		}
-		return tx.Set(images.HeldKey+l.Digest, peers.Encode(left))
+		return tx.Set(seed.HeldKey+l.Digest, peers.Encode(left))
 	})
 	if err != nil {
 		s.log.Warn("cannot save that a layer is no longer used", "digest", l.Digest, "err", err)

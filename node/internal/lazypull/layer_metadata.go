@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/internal/early/layerindex"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 // failureTTL is how long a layer is not indexed again after it was unmountable, or space was short. Repairs and
@@ -22,7 +22,7 @@ const failureTTL = 5 * time.Minute
 type layerMetadata struct {
 	layer   digest.Digest
 	index   []byte
-	tar     *images.Tar // nil if only the headers of an uncompressed layer were read
+	tar     *seed.Tar // nil if only the headers of an uncompressed layer were read
 	err     error
 	expires time.Time // of err
 }
@@ -33,7 +33,7 @@ func (ps *pieceServer) metadataOf(ctx context.Context, d digest.Digest) (layerMe
 }
 
 // tarOf describes the tar of the local layer d. It makes a seekable copy again if that has been evicted.
-func (s *Starter) tarOf(ctx context.Context, d digest.Digest) (*images.Tar, error) {
+func (s *Starter) tarOf(ctx context.Context, d digest.Digest) (*seed.Tar, error) {
 	if m, ok := s.server.cachedMetadata(d, true); ok && m.err == nil && m.tar.Copy != "" {
 		if _, err := s.deps.Blobs.Use(m.tar.Copy); err != nil {
 			s.server.dropMetadata(d)

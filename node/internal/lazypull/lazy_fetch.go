@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -206,7 +206,7 @@ func (s *Starter) fetch(ctx context.Context, st *lazyFetch) error {
 		return s.cacheLayers(ctx, st)
 	}
 	opts := pull.Options{SkipRules: pull.AlreadyApproved, Progress: st.progress}
-	_, err := s.deps.Pulls.Fetch(ctx, images.FetchRequest{Target: st.target}, opts)
+	_, err := s.deps.Pulls.Fetch(ctx, fetch.FetchRequest{Target: st.target}, opts)
 	return err
 }
 

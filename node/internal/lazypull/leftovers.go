@@ -13,7 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -28,11 +28,11 @@ type leftover struct {
 	IsCopy bool   `json:"copy"` // the image's own blob is compressed, so only mounts need the tar
 
 	pieces digest.Digest // names the partial file that only mounts have written, if any
-	isHeld bool          // a loop device has the tar, and a record under images.HeldKey protects it
+	isHeld bool          // a loop device has the tar, and a record under seed.HeldKey protects it
 }
 
 func (s *Starter) loadLeftovers(tx kv.Txn) {
-	for key, b := range tx.Each(images.HeldKey, "") {
+	for key, b := range tx.Each(seed.HeldKey, "") {
 		left := leftover{isHeld: true}
 		_ = json.Unmarshal(b, &left) // the tar of a damaged record is collected as usual
 		if d := digest.Digest(key); image.CheckDigest(d) == nil {
@@ -79,7 +79,7 @@ func (s *Starter) releaseLeftovers(loopFiles []string) (copies []digest.Digest) 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for d, left := range s.leftovers {
-		unprotect := func(tx kv.Txn) error { return tx.Delete(images.HeldKey + d.String()) }
+		unprotect := func(tx kv.Txn) error { return tx.Delete(seed.HeldKey + d.String()) }
 		if left.isHeld && (s.isHeld(d, loopFiles) || kv.MakeRoom(s.deps.Store, unprotect) != nil) {
 			continue
 		}

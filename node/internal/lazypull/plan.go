@@ -15,20 +15,20 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 )
 
 // mountPlan holds the layers of an image that a client is pulling.
 type mountPlan struct {
-	images.Previewed        // the release; zero for an image of another registry
-	name             string // AUTHOR-ID/REPO or HOST/REPO
-	requestedAs      string // the name in the client's request
-	ref              string // the image's display name
-	manifest         digest.Digest
-	layers           []*layer     // base layer first
-	lease            *blobs.Lease // held while the layers are being mounted
-	request          ChainRequest // of the snapshotter; zero for podman
-	omitted          error        // why some layers are not mounted
+	fetch.Previewed        // the release; zero for an image of another registry
+	name            string // AUTHOR-ID/REPO or HOST/REPO
+	requestedAs     string // the name in the client's request
+	ref             string // the image's display name
+	manifest        digest.Digest
+	layers          []*layer     // base layer first
+	lease           *blobs.Lease // held while the layers are being mounted
+	request         ChainRequest // of the snapshotter; zero for podman
+	omitted         error        // why some layers are not mounted
 
 	isAttestation bool
 	client        Client

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -82,7 +82,7 @@ func (s *Starter) mountForPodman(ctx context.Context, p *mountPlan) (int, error)
 		return 0, fmt.Errorf("it has more than %d layers, which needs podman 5", maxOldPodmanLayers)
 	}
 	// "podman image mount" needs the top layer in podman's own store. That is worth a short wait, but not a long one.
-	if top := len(layers) - 1; top > 0 && layers[top].Size < images.MinIndexedSize {
+	if top := len(layers) - 1; top > 0 && layers[top].Size < documents.MinIndexedSize {
 		layers = layers[:top]
 	}
 	deadline, _ := ctx.Deadline()
@@ -174,7 +174,7 @@ func (s *Starter) applySignedIndexes(ctx context.Context, p *mountPlan, layers [
 
 // applySignedIndex copies into l what the author signed about it: the digest of its file index, its torrent's infohash
 // and, for a gzip layer, the digest and size of the uncompressed tar. It reports whether l can be mounted.
-func (l *layer) applySignedIndex(indexes images.Indexes, torrents []image.TorrentBlob) bool {
+func (l *layer) applySignedIndex(indexes documents.Indexes, torrents []image.TorrentBlob) bool {
 	index, ok := indexes.Layers[l.digest()]
 	i := slices.IndexFunc(torrents, func(b image.TorrentBlob) bool { return b.Digest == l.digest() && b.Size == l.Size })
 	if !ok || i < 0 {
@@ -193,28 +193,28 @@ func (s *Starter) hasBlob(d digest.Digest, size int64) bool {
 	return err == nil && has == size
 }
 
-func (s *Starter) signedIndexes(ctx context.Context, p *mountPlan) (images.Indexes, error) {
+func (s *Starter) signedIndexes(ctx context.Context, p *mountPlan) (documents.Indexes, error) {
 	s.mu.Lock()
 	running := s.service.isRunning()
 	s.mu.Unlock()
 	if !running {
-		return images.Indexes{}, errNoService
+		return documents.Indexes{}, errNoService
 	}
-	signed, err := s.deps.Documents.Of(images.IndexesKind, p.Author, p.Release.Image.Digest)
+	signed, err := s.deps.Documents.Of(documents.IndexesKind, p.Author, p.Release.Image.Digest)
 	switch {
 	case err != nil:
-		return images.Indexes{}, err
-	case signed == nil && p.Release.Size < images.MinIndexedSize:
-		return images.Indexes{}, fmt.Errorf("it is smaller than %s", units.Bytes(images.MinIndexedSize))
+		return documents.Indexes{}, err
+	case signed == nil && p.Release.Size < documents.MinIndexedSize:
+		return documents.Indexes{}, fmt.Errorf("it is smaller than %s", units.Bytes(documents.MinIndexedSize))
 	case signed == nil:
-		return images.Indexes{}, errors.New("its author signed no index: " +
+		return documents.Indexes{}, errors.New("its author signed no index: " +
 			"its layers are neither tars nor gzip files, or an older program published it")
 	}
 	b, err := s.deps.Documents.Get(ctx, *signed, p.Release.Infohash)
 	if err != nil {
-		return images.Indexes{}, fmt.Errorf("getting the list of its indexes: %w", err)
+		return documents.Indexes{}, fmt.Errorf("getting the list of its indexes: %w", err)
 	}
-	return images.DecodeIndexes(b)
+	return documents.DecodeIndexes(b)
 }
 
 // checkAuthorSuffices returns an error unless the author's signature is enough to run the image in p lazily.

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/internal/early/gzipat"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 func (u fakeUpstream) OpenMounted(
@@ -24,8 +24,8 @@ func (u fakeUpstream) OpenMounted(
 	return io.NopCloser(bytes.NewReader(u.f.download[want.From:want.To])), nil
 }
 
-func (fakeSeeder) AdoptTar(context.Context, digest.Digest, *images.Tar, []byte) error { return nil }
-func (fakeSeeder) ForgetAdopted(digest.Digest) bool                                   { return false }
+func (fakeSeeder) AdoptTar(context.Context, digest.Digest, *seed.Tar, []byte) error { return nil }
+func (fakeSeeder) ForgetAdopted(digest.Digest) bool                                 { return false }
 
 // Pieces come from the download, and from the holder only if that fails. Only the holder's may be relayed.
 func TestWayOfAPiece(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -76,7 +76,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Starter, error) {
 		pending: map[digest.Digest]*pendingLayer{},
 		active:  map[digest.Digest]*lazyFetch{},
 
-		minMissing:  images.MinIndexedSize,
+		minMissing:  documents.MinIndexedSize,
 		falseClaims: map[string]FalseClaim{},
 		leftovers:   map[digest.Digest]leftover{},
 		nameable:    map[digest.Digest]func(){},

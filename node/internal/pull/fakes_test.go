@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/cache/share"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -121,7 +121,7 @@ func (r *fakeRules) CheckOpen(context.Context, access.Requester, string, digest.
 	return r.err
 }
 
-func (r *fakeRules) CheckRelease(string) images.Approve {
+func (r *fakeRules) CheckRelease(string) fetch.Approve {
 	return func(context.Context, ledger.AuthorID, string, digest.Digest, ...digest.Digest) (*ledger.Reason, error) {
 		return nil, r.err
 	}
@@ -156,7 +156,7 @@ func (s *fakeSources) Lookup(target string) (share.SharedName, bool, error) {
 	return share.SharedName{}, s.IsThirdParty(target), s.lookupErr
 }
 
-func (s *fakeSources) CheckDestination(context.Context, images.FetchRequest) error {
+func (s *fakeSources) CheckDestination(context.Context, fetch.FetchRequest) error {
 	return s.engineErr
 }
 
@@ -186,23 +186,23 @@ func (s *fakeSources) OpenUpstream(_ context.Context, _ access.Requester, name s
 }
 
 func (s *fakeSources) FetchReleased(
-	ctx context.Context, req images.FetchRequest, check images.Approve, _ func(transfers.Progress),
-) (images.Fetched, error) {
+	ctx context.Context, req fetch.FetchRequest, check fetch.Approve, _ func(transfers.Progress),
+) (fetch.Fetched, error) {
 	_, err := check(ctx, aliceID, "app", root)
-	return images.Fetched{Magnet: "magnet:?xt=urn:btih:" + infohash}, s.deliver("release", req.Target, err)
+	return fetch.Fetched{Magnet: "magnet:?xt=urn:btih:" + infohash}, s.deliver("release", req.Target, err)
 }
 
 func (s *fakeSources) FetchShared(
-	ctx context.Context, _ share.SharedName, req images.FetchRequest, check images.Approve, _ func(transfers.Progress),
-) (images.Fetched, error) {
+	ctx context.Context, _ share.SharedName, req fetch.FetchRequest, check fetch.Approve, _ func(transfers.Progress),
+) (fetch.Fetched, error) {
 	_, err := check(ctx, "", req.Target, root)
-	return images.Fetched{}, s.deliver("shares", req.Target, err)
+	return fetch.Fetched{}, s.deliver("shares", req.Target, err)
 }
 
 func (s *fakeSources) FetchUpstream(
-	ctx context.Context, ref upstream.Ref, d digest.Digest, _ images.FetchRequest,
-	check images.Approve, _ func(transfers.Progress),
-) (images.Fetched, error) {
+	ctx context.Context, ref upstream.Ref, d digest.Digest, _ fetch.FetchRequest,
+	check fetch.Approve, _ func(transfers.Progress),
+) (fetch.Fetched, error) {
 	_, err := check(ctx, "", ref.Name(), d)
-	return images.Fetched{}, s.deliver("registry", ref.Name(), err)
+	return fetch.Fetched{}, s.deliver("registry", ref.Name(), err)
 }

@@ -4,7 +4,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -26,7 +26,7 @@ type Options struct {
 	OnFetched func(metainfo.Infohash)
 }
 
-func (o Options) notifyFetched(got images.Fetched) {
+func (o Options) notifyFetched(got fetch.Fetched) {
 	if o.OnFetched == nil {
 		return
 	}

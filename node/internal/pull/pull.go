@@ -7,7 +7,7 @@
 //  1. Resolve the name. It may begin with a domain that an author claims.
 //  2. Check blocks.
 //  3. Check the user's rules, unless [Options.SkipRules] gives a reason not to.
-//  4. Choose the source: an author's signed release (package images) or another registry (package mirror).
+//  4. Choose the source: an author's signed release (package fetch) or another registry (package mirror).
 //  5. Deliver. The source verifies what it downloads.
 //
 // Only the source can turn a tag into a digest. So it receives the rules as a check, which it runs before it
@@ -22,7 +22,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -91,8 +91,8 @@ func (s *Service) Open(ctx context.Context, blob Blob, opts Options) (transfers.
 //
 // The image's source checks the blocklist, so that a refusal lists the block together with all other validation
 // results.
-func (s *Service) Fetch(ctx context.Context, req images.FetchRequest, opts Options) (images.Fetched, error) {
-	got, err := resolve(ctx, s.deps.Domains, req.Target, opts, func() (images.Fetched, error) {
+func (s *Service) Fetch(ctx context.Context, req fetch.FetchRequest, opts Options) (fetch.Fetched, error) {
+	got, err := resolve(ctx, s.deps.Domains, req.Target, opts, func() (fetch.Fetched, error) {
 		return s.fetch(ctx, req, opts)
 	})
 	if err == nil {
@@ -101,13 +101,13 @@ func (s *Service) Fetch(ctx context.Context, req images.FetchRequest, opts Optio
 	return got, err
 }
 
-func (s *Service) fetch(ctx context.Context, req images.FetchRequest, opts Options) (images.Fetched, error) {
+func (s *Service) fetch(ctx context.Context, req fetch.FetchRequest, opts Options) (fetch.Fetched, error) {
 	if opts.Interactive {
 		if err := s.deps.Releases.CheckDestination(ctx, req); err != nil {
-			return images.Fetched{}, err
+			return fetch.Fetched{}, err
 		}
 		if !req.Load && req.Export == "" { // loading and exporting verify the blobs anyway
-			ctx = images.WithLocalCheck(ctx)
+			ctx = fetch.WithLocalCheck(ctx)
 		}
 	}
 	if s.deps.Logs != nil {
@@ -116,7 +116,7 @@ func (s *Service) fetch(ctx context.Context, req images.FetchRequest, opts Optio
 	check := s.rules(opts).CheckRelease(req.Target)
 	shared, ok, err := s.deps.Shares.Lookup(req.Target)
 	if err != nil {
-		return images.Fetched{}, err
+		return fetch.Fetched{}, err
 	}
 	if ok {
 		return s.deps.Shares.FetchShared(ctx, shared, req, check, opts.Progress)
@@ -130,6 +130,6 @@ func (s *Service) Download(
 	ctx context.Context, ref upstream.Ref, d digest.Digest, platform string, opts Options,
 ) error {
 	check := s.rules(opts).CheckRelease(ref.String())
-	_, err := s.deps.Shares.FetchUpstream(ctx, ref, d, images.FetchRequest{Platform: platform}, check, opts.Progress)
+	_, err := s.deps.Shares.FetchUpstream(ctx, ref, d, fetch.FetchRequest{Platform: platform}, check, opts.Progress)
 	return err
 }

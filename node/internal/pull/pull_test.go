@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -24,7 +24,7 @@ func (f *fixture) do(t *testing.T, request string, opts Options) (err error) {
 	case "open":
 		_, err = f.service.Open(t.Context(), Blob{Name: target, Digest: root}, opts)
 	case "fetch":
-		_, err = f.service.Fetch(t.Context(), images.FetchRequest{Target: target}, opts)
+		_, err = f.service.Fetch(t.Context(), fetch.FetchRequest{Target: target}, opts)
 	case "download":
 		host, repo, _ := strings.Cut(target, "/")
 		err = f.service.Download(t.Context(), upstream.Ref{Host: host, Repo: repo}, root, "", opts)

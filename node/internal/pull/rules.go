@@ -6,7 +6,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -38,4 +38,4 @@ type noRules struct{}
 
 func (noRules) CheckPull(access.Requester, string) (transfers.Approver, bool)            { return nil, false }
 func (noRules) CheckOpen(context.Context, access.Requester, string, digest.Digest) error { return nil }
-func (noRules) CheckRelease(string) images.Approve                                       { return images.ApproveAll }
+func (noRules) CheckRelease(string) fetch.Approve                                        { return fetch.ApproveAll }

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/cache/share"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -67,18 +67,18 @@ type Blocks interface {
 type Rules interface {
 	CheckPull(who access.Requester, target string) (check transfers.Approver, ok bool)
 	CheckOpen(ctx context.Context, who access.Requester, name string, d digest.Digest) error
-	CheckRelease(target string) images.Approve
+	CheckRelease(target string) fetch.Approve
 }
 
-// Releases is the source of images that authors have signed. See [images.Fetcher].
+// Releases is the source of images that authors have signed. See [fetch.Fetcher].
 type Releases interface {
 	PullReleased(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error)
 	OpenReleased(
 		ctx context.Context, who access.Requester, repo string, d digest.Digest, peek bool,
 	) (transfers.Content, error)
-	CheckDestination(ctx context.Context, req images.FetchRequest) error
-	FetchReleased(ctx context.Context, req images.FetchRequest,
-		check images.Approve, report func(transfers.Progress)) (images.Fetched, error)
+	CheckDestination(ctx context.Context, req fetch.FetchRequest) error
+	FetchReleased(ctx context.Context, req fetch.FetchRequest,
+		check fetch.Approve, report func(transfers.Progress)) (fetch.Fetched, error)
 }
 
 // A Mirror serves the manifests and blobs of other registries' images as a client requests them. See [mirror.Puller].
@@ -93,8 +93,8 @@ type Mirror interface {
 // Shares downloads whole images that come from other registries. See [share.Sharer].
 type Shares interface {
 	Lookup(target string) (name share.SharedName, ok bool, err error)
-	FetchShared(ctx context.Context, name share.SharedName, req images.FetchRequest,
-		check images.Approve, report func(transfers.Progress)) (images.Fetched, error)
-	FetchUpstream(ctx context.Context, ref upstream.Ref, d digest.Digest, req images.FetchRequest,
-		check images.Approve, report func(transfers.Progress)) (images.Fetched, error)
+	FetchShared(ctx context.Context, name share.SharedName, req fetch.FetchRequest,
+		check fetch.Approve, report func(transfers.Progress)) (fetch.Fetched, error)
+	FetchUpstream(ctx context.Context, ref upstream.Ref, d digest.Digest, req fetch.FetchRequest,
+		check fetch.Approve, report func(transfers.Progress)) (fetch.Fetched, error)
 }

@@ -3,8 +3,8 @@ package services
 import (
 	"log/slog"
 
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/sealing"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/author/timestamps"
 	"github.com/dockchains/dockchain/node/internal/events/talk"
 )
@@ -34,7 +34,7 @@ func (s *Services) buildAuthorFeatures(f *Features, deps Deps, log *slog.Logger)
 		Catalog: s.Catalog,
 		Syncer:  s.Syncer,
 		Signer:  s.Signer,
-		Sources: authorlog.SourcesOf(s.Puller, deps.Pushed),
+		Sources: signing.SourcesOf(s.Puller, deps.Pushed),
 	}, log)
 	if err != nil {
 		return err

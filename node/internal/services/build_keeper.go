@@ -1,8 +1,8 @@
 package services
 
 import (
-	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
 )
 
 // buildKeeper builds the service that takes uploads from the authors whom this node follows.
@@ -14,7 +14,7 @@ func (s *Services) buildKeeper(cfg Config, deps Deps) error {
 		Logs:   s.Syncer,
 		Rules:  s.Pinner,
 		Hints:  cfg.Links.Peers,
-		Images: images.NewReceiver(images.ReceiverDeps{
+		Images: publish.NewReceiver(publish.ReceiverDeps{
 			Store:     deps.Store,
 			Ledger:    deps.Ledger,
 			Blocks:    s.Validator.Blocks,

@@ -6,6 +6,7 @@ import (
 	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/network/members"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
@@ -153,7 +154,7 @@ func (s *Services) buildReplication(cfg Config, deps Deps) (err error) {
 	if err != nil {
 		return err
 	}
-	s.Signer = authorlog.NewSigner(authorlog.SignerDeps{
+	s.Signer = signing.New(signing.Deps{
 		Me:         deps.Me,
 		Store:      deps.Store,
 		Ledger:     deps.Ledger,
@@ -199,9 +200,9 @@ func (s *Services) buildMembers(_ Config, deps Deps) error {
 	return nil
 }
 
-// founderKey returns the private network's member list as an authorlog.FounderKey. In an open network, which has no
+// founderKey returns the private network's member list as an signing.FounderKey. In an open network, which has no
 // member list, it returns a nil interface.
-func founderKey(deps Deps) authorlog.FounderKey {
+func founderKey(deps Deps) signing.FounderKey {
 	if deps.Members == nil {
 		return nil
 	}

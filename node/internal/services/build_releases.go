@@ -4,13 +4,17 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/delta"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // buildImages builds the services that seed, fetch and publish signed images.
 func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
-	s.Seeder, err = images.NewSeeder(images.SeederConfig{Links: cfg.Links, CacheDir: cfg.CacheDir}, images.SeederDeps{
+	s.Seeder, err = seed.NewSeeder(seed.SeederConfig{Links: cfg.Links, CacheDir: cfg.CacheDir}, seed.SeederDeps{
 		Me:        deps.Me,
 		Store:     deps.Store,
 		Blobs:     deps.Blobs,
@@ -31,7 +35,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 	if err != nil {
 		return err
 	}
-	s.Updater = images.NewUpdater(cfg.CacheDir, images.UpdaterDeps{
+	s.Updater = delta.NewUpdater(cfg.CacheDir, delta.UpdaterDeps{
 		Store:      deps.Store,
 		Blobs:      deps.Blobs,
 		Ledger:     deps.Ledger,
@@ -40,7 +44,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Pause:      deps.Pause,
 		Seeder:     s.Seeder,
 	}, s.Log)
-	s.Documents = images.NewDocuments(images.DocumentsDeps{
+	s.Documents = documents.NewService(documents.Deps{
 		Me:        deps.Me,
 		Store:     deps.Store,
 		Blobs:     deps.Blobs,
@@ -51,7 +55,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Catalog:   s.Catalog,
 		Seeder:    s.Seeder,
 	}, s.Log)
-	s.Fetcher = images.NewFetcher(images.FetcherDeps{
+	s.Fetcher = fetch.NewFetcher(fetch.FetcherDeps{
 		Me:         deps.Me,
 		Store:      deps.Store,
 		Blobs:      deps.Blobs,
@@ -78,7 +82,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 
 		LayerOpener: deps.LayerOpener,
 	}, s.Log)
-	s.ContentsReader = images.NewContentsReader(images.ContentsReaderDeps{
+	s.ContentsReader = fetch.NewContentsReader(fetch.ContentsReaderDeps{
 		Blobs:   deps.Blobs,
 		Ledger:  deps.Ledger,
 		Net:     deps.Net,
@@ -88,7 +92,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Seeder:  s.Seeder,
 		Fetcher: s.Fetcher,
 	}, s.Log)
-	s.Publisher = images.NewPublisher(images.PublisherDeps{
+	s.Publisher = publish.NewPublisher(publish.PublisherDeps{
 		Me:        deps.Me,
 		Store:     deps.Store,
 		Blobs:     deps.Blobs,

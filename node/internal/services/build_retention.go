@@ -2,6 +2,8 @@ package services
 
 import (
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
+	"github.com/dockchains/dockchain/node/internal/storage/donation"
+	"github.com/dockchains/dockchain/node/internal/storage/preheat"
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 )
 
@@ -54,7 +56,8 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 	if err != nil {
 		return err
 	}
-	s.Donor, err = retention.NewDonor(retention.DonorDeps{
+	donated := donation.Config{Capacity: s.PinState.Cfg.ShareRoom, Interval: s.PinState.Cfg.CheckEvery}
+	s.Donor, err = donation.New(donated, donation.Deps{
 		Store:     deps.Store,
 		Records:   deps.Store.Storage(),
 		Blobs:     deps.Blobs,
@@ -68,7 +71,6 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Seeder:    s.Seeder,
 		Inventory: s.Seeder.Inventory,
 		Approver:  s.Approver,
-		PinState:  s.PinState,
 		Pinner:    s.Pinner,
 		Pulls:     s.Pulls,
 	}, s.Log)
@@ -119,7 +121,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Pinner:        s.Pinner,
 		Donor:         s.Donor,
 	}, s.Log)
-	s.Preheater = retention.NewPreheater(retention.PreheaterDeps{
+	s.Preheater = preheat.New(preheat.Deps{
 		Net:   deps.Net,
 		Site:  s.Site,
 		Pulls: userPulls,

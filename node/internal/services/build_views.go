@@ -1,11 +1,14 @@
 package services
 
-import "github.com/dockchains/dockchain/node/internal/serve/views"
+import (
+	"github.com/dockchains/dockchain/node/internal/search/imagesearch"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
+)
 
 // buildViews builds the queries that combine several services.
 func (s *Services) buildViews(cfg Config, deps Deps) error {
-	search := views.ImagesConfig{NoRemoteSearch: cfg.NoRemoteSearch, Offline: deps.Net == nil}
-	s.Images = views.NewImages(search, views.ImagesDeps{
+	search := imagesearch.Config{NoRemoteSearch: cfg.NoRemoteSearch, Offline: deps.Net == nil}
+	s.Images = imagesearch.New(search, imagesearch.Deps{
 		Ledger:     deps.Ledger,
 		Index:      deps.Index,
 		Validator:  s.Validator,

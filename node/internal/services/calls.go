@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 )
 
@@ -32,7 +32,7 @@ func (s *Services) ListPeers(ctx context.Context) ([]peers.PeerStatus, error) {
 
 // AppendProposal signs a proposed log entry that needs several signatures, and appends it. If the entry is an
 // attestation it notifies the Sharer, because the entry may share an image that must now be seeded.
-func (s *Services) AppendProposal(ctx context.Context, proposal string) (authorlog.Appended, error) {
+func (s *Services) AppendProposal(ctx context.Context, proposal string) (signing.Appended, error) {
 	out, err := s.Publisher.AppendProposal(ctx, proposal)
 	if err == nil && out.Type == "attest" {
 		err = s.Sharer.OnSigned(ctx, out.Entry)

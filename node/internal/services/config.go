@@ -22,6 +22,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/author/notices"
 	"github.com/dockchains/dockchain/node/internal/author/sealing"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/author/timestamps"
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/cache/machine"
@@ -34,8 +35,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/lazypull"
 	"github.com/dockchains/dockchain/node/internal/network/members"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/serve/actions"
 	"github.com/dockchains/dockchain/node/internal/serve/guests"
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
@@ -51,7 +54,7 @@ type Config struct {
 	Quota         quota.Config
 	Dates         authorlog.DatesConfig
 	Pull          transfers.PullConfig
-	Links         images.Links
+	Links         seed.Links
 	Site          site.Config
 	Storage       retention.StorageConfig
 	JournalCopies journalcopies.Config
@@ -73,7 +76,7 @@ type Config struct {
 	NoRemoteSearch bool
 	// TrustFile is the path of trust.toml. If it is empty, there are no rules.
 	TrustFile string
-	Keeper    authorlog.KeeperConfig
+	Keeper    signing.KeeperConfig
 	// CacheDir is for chunk lists and unpacked layers, which can be recreated. If it is empty, none are kept.
 	CacheDir string
 	// OriginLog is the file for the origins of unsynced blobs. If it is empty, they are synced at once.
@@ -99,7 +102,7 @@ type Deps struct {
 
 	// Net and the other fields in this group are nil if the node is offline.
 	Net         peers.Network
-	Swarm       images.Swarm
+	Swarm       seed.Swarm
 	Router      notices.Router
 	Reannounce  time.Duration // how often records in the DHT are republished
 	KeeperNet   keeper.Network
@@ -116,12 +119,12 @@ type Deps struct {
 	MemberHost      members.Host
 	InviteAddresses func() []string
 
-	LayerOpener   images.LayerOpener // nil if the node is offline
-	Importers     map[string]images.LeasingImporter
-	Exporters     map[string]images.Exporter
-	Engine        images.Engine
+	LayerOpener   fetch.LayerOpener // nil if the node is offline
+	Importers     map[string]publish.LeasingImporter
+	Exporters     map[string]fetch.Exporter
+	Engine        fetch.Engine
 	ImageReader   trustpolicy.Reader
-	Pushed        images.Pushed
+	Pushed        publish.Pushed
 	LocalRegistry retention.Shelf
 
 	// IsRegistry reports whether a host or host:port names this node's registry.

@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
-	"github.com/dockchains/dockchain/node/internal/storage/retention"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
+	"github.com/dockchains/dockchain/node/internal/storage/preheat"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -44,12 +44,12 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: peers.OpReadme, MaxAnswer: ledger.MaxReadme, Answer: s.Documents.HandleDocument},
 		{Name: peers.OpChunks, MaxAnswer: chunks.MaxList, Answer: s.Updater.HandleChunks},
 		{Name: peers.OpTime, MaxAnswer: 20, Answer: s.Peers.HandleTime},
-		{Name: peers.OpDocument, MaxAnswer: images.MaxDocument, Answer: s.Documents.HandleDocument},
+		{Name: peers.OpDocument, MaxAnswer: documents.MaxSize, Answer: s.Documents.HandleDocument},
 		{Name: peers.OpHolds, MaxAnswer: site.MaxViewResponse, Answer: s.Cache.HandleHolds},
 		{Name: peers.OpCached, MaxAnswer: site.MaxViewResponse, Answer: s.Cache.HandleCached},
 		{Name: peers.OpSpread, MaxAnswer: site.MaxViewResponse, Answer: s.SiteCopier.HandleCopies},
 		{Name: peers.OpRecent, MaxAnswer: tags.MaxTagResponse, Answer: s.Tags.HandleRecent},
-		{Name: peers.OpPreheat, MaxAnswer: retention.MaxPreheatResponse, Answer: s.Preheater.HandlePreheat},
+		{Name: peers.OpPreheat, MaxAnswer: preheat.MaxResponse, Answer: s.Preheater.HandlePreheat},
 	}
 	ops = slices.Concat(ops, s.Site.Operations(), s.IndexServer.Operations())
 	if s.Config.Features != nil {

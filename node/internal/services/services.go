@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/claims"
 	"github.com/dockchains/dockchain/node/internal/author/sealing"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/author/timestamps"
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
@@ -29,15 +30,22 @@ import (
 	"github.com/dockchains/dockchain/node/internal/network/members"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
+	"github.com/dockchains/dockchain/node/internal/release/delta"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/release/imagediff"
-	"github.com/dockchains/dockchain/node/internal/release/images"
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/node/internal/search/imagesearch"
 	"github.com/dockchains/dockchain/node/internal/search/remotesearch"
 	"github.com/dockchains/dockchain/node/internal/serve/actions"
 	"github.com/dockchains/dockchain/node/internal/serve/guests"
 	"github.com/dockchains/dockchain/node/internal/serve/overview"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
+	"github.com/dockchains/dockchain/node/internal/storage/donation"
+	"github.com/dockchains/dockchain/node/internal/storage/preheat"
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 	"github.com/dockchains/dockchain/node/internal/storage/scrub"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -67,19 +75,19 @@ type Services struct {
 	CopyFinder *authorlog.CopyFinder
 	Syncer     *authorlog.Syncer
 	Witnesses  *authorlog.Witnesses
-	Signer     *authorlog.Signer
+	Signer     *signing.Signer
 	Members    *members.Service // manages a private network's members; nil in an open network
 
 	IndexServer   *remotesearch.Server
 	IndexClient   *remotesearch.Client
 	RecentResults *remotesearch.Recent
 
-	Seeder         *images.Seeder
-	Updater        *images.Updater
-	Documents      *images.Documents
-	Fetcher        *images.Fetcher
-	ContentsReader *images.ContentsReader
-	Publisher      *images.Publisher
+	Seeder         *seed.Seeder
+	Updater        *delta.Updater
+	Documents      *documents.Service
+	Fetcher        *fetch.Fetcher
+	ContentsReader *fetch.ContentsReader
+	Publisher      *publish.Publisher
 	Keeper         *keeper.Server
 
 	Pulled          *pulled.Index
@@ -105,13 +113,13 @@ type Services struct {
 	Fetches   *retention.Fetches
 	Loads     *retention.Loads
 	Pinner    *retention.Pinner
-	Donor     *retention.Donor
+	Donor     *donation.Donor
 	Collector *retention.Collector
-	Preheater *retention.Preheater
+	Preheater *preheat.Preheater
 	Layers    *contentstore.Overlay
 	Scrubber  *scrub.Scrubber
 
-	Images       views.Images
+	Images       imagesearch.Service
 	StatusReader *views.StatusReader
 	Overview     *overview.Reader // nil unless a complete node is running
 	Prover       *views.Prover

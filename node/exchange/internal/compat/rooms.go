@@ -4,6 +4,7 @@ package compat
 
 import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/cache/seeders"
@@ -12,8 +13,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/delta"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/services"
+	"github.com/dockchains/dockchain/node/internal/storage/donation"
+	"github.com/dockchains/dockchain/node/internal/storage/preheat"
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
@@ -32,14 +39,14 @@ type Rooms struct {
 	Logsync     *authorlog.Syncer
 	Witnesses   *authorlog.Witnesses
 	Copies      *authorlog.CopyFinder
-	Signing     *authorlog.Signer
+	Signing     *signing.Signer
 	Dates       *authorlog.Dates
-	Seeding     *images.Seeder
-	Updates     *images.Updater
-	Documents   *images.Documents
-	Fetch       *images.Fetcher
-	Contents    *images.ContentsReader
-	Publish     *images.Publisher
+	Seeding     *seed.Seeder
+	Updates     *delta.Updater
+	Documents   *documents.Service
+	Fetch       *fetch.Fetcher
+	Contents    *fetch.ContentsReader
+	Publish     *publish.Publisher
 	Site        *site.Site
 	Holders     *seeders.Finder
 	Tags        *tags.Resolver
@@ -52,8 +59,8 @@ type Rooms struct {
 	Fetches     *retention.Fetches
 	Pins        *retention.Pinner
 	Retention   *retention.Collector
-	Spare       *retention.Donor
-	Preheating  *retention.Preheater
+	Spare       *donation.Donor
+	Preheating  *preheat.Preheater
 	Loads       *retention.Loads
 }
 

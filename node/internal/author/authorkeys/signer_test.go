@@ -6,9 +6,9 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
@@ -44,12 +44,12 @@ func TestRecoverEndsWithFreshKeys(t *testing.T) {
 			_, err = s.Catalog.IndexLog(t.Context(), me.ID, 0, size)
 			check(err)
 
-			before, err := s.Signer.RecoverKeys(t.Context(), authorlog.RecoverRequest{VoidFrom: &from, DryRun: true})
+			before, err := s.Signer.RecoverKeys(t.Context(), signing.RecoverRequest{VoidFrom: &from, DryRun: true})
 			check(err)
 			if before.Size != size || len(before.Protective) != tt.revocations {
 				t.Errorf("after a dry run: %d entries, %d protective", before.Size, len(before.Protective))
 			}
-			after, err := s.Signer.RecoverKeys(t.Context(), authorlog.RecoverRequest{VoidFrom: &from})
+			after, err := s.Signer.RecoverKeys(t.Context(), signing.RecoverRequest{VoidFrom: &from})
 			check(err)
 			if want := size + 2 + uint64(tt.revocations); after.Size != want || !after.CanSign {
 				t.Errorf("got %d entries, want %d; can sign: %t", after.Size, want, after.CanSign)

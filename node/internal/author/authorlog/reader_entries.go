@@ -400,5 +400,5 @@ func withText(line, text string) string {
 }
 
 // IndexesPredicate is the predicate type with which a publisher attests the file indexes of an image's layers
-// (images.Indexes). The latest attestation wins.
+// (documents.Indexes). The latest attestation wins.
 const IndexesPredicate = "https://github.com/dockchains/dockchain/layer-indexes/v1"

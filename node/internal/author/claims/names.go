@@ -7,6 +7,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/store"
@@ -22,7 +23,7 @@ type Deps struct {
 	Resolver *Resolver
 	Catalog  *authorlog.Catalog
 	Syncer   *authorlog.Syncer
-	Signer   *authorlog.Signer
+	Signer   *signing.Signer
 }
 
 // Names handles the user's requests about claimed names. It signs the user's own claims and looks up other names on

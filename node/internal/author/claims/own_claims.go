@@ -8,14 +8,14 @@ import (
 
 	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // ClaimRequest asks to claim a name for this node's author.
 type ClaimRequest struct {
 	Name string `json:"name"` // the name to claim: a domain, github.com/ACCOUNT or REGISTRY/NAMESPACE
-	authorlog.Way
+	signing.Way
 }
 
 // OwnClaim is a name that this node's author claims.
@@ -33,7 +33,7 @@ type OwnClaim struct {
 
 // Claimed is the result of claiming a name: the log entry and the claim's status.
 type Claimed struct {
-	authorlog.Appended
+	signing.Appended
 	Claim *OwnClaim `json:"claim,omitempty"` // the claim's status; absent if the claim was only proposed
 	// Unchecked is set if name checks are disabled, so this node will never confirm the claim.
 	Unchecked bool `json:"unchecked,omitempty"`
@@ -87,18 +87,18 @@ func (n *Names) Claim(ctx context.Context, req ClaimRequest) (Claimed, error) {
 }
 
 // EndClaim appends a log entry that withdraws this author's claim to req.Name.
-func (n *Names) EndClaim(ctx context.Context, req ClaimRequest) (authorlog.Appended, error) {
+func (n *Names) EndClaim(ctx context.Context, req ClaimRequest) (signing.Appended, error) {
 	_, said, err := n.sign(ctx, req, true)
 	return said, err
 }
 
-func (n *Names) sign(ctx context.Context, req ClaimRequest, end bool) (text string, _ authorlog.Appended, err error) {
+func (n *Names) sign(ctx context.Context, req ClaimRequest, end bool) (text string, _ signing.Appended, err error) {
 	if text, err = nameproof.Parse(req.Name); err != nil {
-		return "", authorlog.Appended{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return "", signing.Appended{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	st, err := (&ledger.NameClaim{By: n.deps.Me.ID, Name: text, End: end}).Attest()
 	if err != nil {
-		return "", authorlog.Appended{}, authorlog.WrapBadEntry(err)
+		return "", signing.Appended{}, signing.WrapBadEntry(err)
 	}
 	defer n.deps.Resolver.save()
 	said, err := n.deps.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {

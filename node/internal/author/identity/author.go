@@ -6,7 +6,7 @@ import "github.com/dockchains/dockchain/ledger"
 // Author is the author that this node signs as. Users know it as "me".
 type Author struct {
 	ID    ledger.AuthorID
-	Key   ledger.Key // the current signing key; only authorlog.Signer may use it, under its lock
+	Key   ledger.Key // the current signing key; only signing.Signer may use it, under its lock
 	Files AuthorFiles
 	// Again is set if this node lost the author's log and recreated its first entry.
 	// The remaining entries must come from peers.

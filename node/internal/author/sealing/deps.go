@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/author/sealed"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/kv"
@@ -27,7 +28,7 @@ type Deps struct {
 	Catalog catalog
 	Syncer  syncer
 	Signer  signer
-	Sources authorlog.Sources // resolve the images that documents are about
+	Sources signing.Sources // resolve the images that documents are about
 }
 
 // A syncer downloads logs from peers. [authorlog.Syncer] implements it.
@@ -36,12 +37,12 @@ type syncer interface {
 	Refresh(context.Context, ledger.AuthorID) (whole bool, err error)
 }
 
-// A signer appends to this node's log. [authorlog.Signer] implements it.
+// A signer appends to this node's log. [signing.Signer] implements it.
 type signer interface {
 	AppendStatement(
-		ctx context.Context, st ledger.Statement, opts authorlog.SignOptions, exists func() (uint64, bool, error),
-	) (authorlog.Appended, error)
-	BuildAttest(context.Context, authorlog.AttestRequest, authorlog.Sources) (*ledger.Attest, error)
+		ctx context.Context, st ledger.Statement, opts signing.SignOptions, exists func() (uint64, bool, error),
+	) (signing.Appended, error)
+	BuildAttest(context.Context, signing.AttestRequest, signing.Sources) (*ledger.Attest, error)
 }
 
 // A catalog reads the stored logs and names their authors. [authorlog.Catalog] implements it.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/sealed"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -24,7 +24,7 @@ type DiscloseRequest struct {
 	Until  time.Time `json:"until,omitzero"`    // end of the journal time range to disclose; default: now
 	To     []string  `json:"to"`                // who gets the key: names or author ids, or "all"
 	DryRun bool      `json:"dry_run,omitempty"` // only report what would be disclosed
-	authorlog.Way
+	signing.Way
 }
 
 // Disclosed describes a disclosure or, in a dry run, what would be disclosed.
@@ -35,7 +35,7 @@ type Disclosed struct {
 	Until time.Time `json:"until,omitzero"`
 	// Entries are the new entries in your log. If a journal's trustees have changed over time, there is one entry for
 	// each set of trustees that includes you.
-	Entries []authorlog.Appended `json:"entries,omitempty"`
+	Entries []signing.Appended `json:"entries,omitempty"`
 }
 
 // Disclose gives others the key to an encrypted document, or to days of an encrypted journal. If this node's author

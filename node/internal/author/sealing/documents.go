@@ -11,15 +11,15 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/sealed"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/store"
 )
 
 // SealRequest asks to attach a statement to an image that only some people can read.
 type SealRequest struct {
-	authorlog.AttestRequest
+	signing.AttestRequest
 	For []string `json:"for,omitempty"` // readers besides you, by name or author id
 	Trustees
 }
@@ -40,7 +40,7 @@ type subject struct {
 
 // Seal encrypts a document about an image for the readers in req, and records it in this node's log. Any trustees in
 // req each get a share of the key.
-func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none authorlog.Appended, err error) {
+func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none signing.Appended, err error) {
 	readers, err := s.resolveAuthors(req.For)
 	if err != nil {
 		return none, err

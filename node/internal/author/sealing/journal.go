@@ -10,8 +10,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/sealed"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/journal"
 	"github.com/dockchains/dockchain/node/store"
@@ -126,7 +126,7 @@ func (s *Sealer) sealJournal(ctx context.Context) (seal, []byte, error) {
 		return seal{}, nil, err
 	}
 	said, err := s.deps.Signer.AppendStatement(ctx, made.Attest("journal", sealed.JournalSubject(s.deps.Me.ID)),
-		authorlog.Way{}, func() (uint64, bool, error) { return 0, false, nil })
+		signing.Way{}, func() (uint64, bool, error) { return 0, false, nil })
 	return seal{Seal: made, at: store.EntryAt{Author: s.deps.Me.ID, Index: said.Entry}}, secret, err
 }
 

@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/sealed"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -22,7 +22,7 @@ import (
 type ReaderKeyRequest struct {
 	// Replace creates a new key even if your log announces a key whose file is lost.
 	Replace bool `json:"replace,omitempty"`
-	authorlog.Way
+	signing.Way
 }
 
 // identity loads the private key with which this node's author decrypts documents.
@@ -70,11 +70,11 @@ func (s *Sealer) checkOwnKey() error {
 
 // ReaderKey creates, if needed, the key with which this node's author decrypts documents. It announces the public key
 // in the author's log.
-func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (authorlog.Appended, error) {
+func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (signing.Appended, error) {
 	s.keyMu.Lock()
 	defer s.keyMu.Unlock()
 	if err := s.checkOwnKey(); err != nil && !req.Replace {
-		return authorlog.Appended{}, err
+		return signing.Appended{}, err
 	}
 	id, err := s.identity()
 	if errors.Is(err, fs.ErrNotExist) {
@@ -83,7 +83,7 @@ func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (authorlog
 		}
 	}
 	if err != nil {
-		return authorlog.Appended{}, err
+		return signing.Appended{}, err
 	}
 	own := id.Recipient().String()
 	return s.deps.Signer.AppendStatement(ctx, sealed.KeyAnnouncement(s.deps.Me.ID, own), req.Way, func() (uint64, bool, error) {
@@ -95,7 +95,7 @@ func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (authorlog
 // ensureOwnKey returns the private key with which this node's author decrypts documents. On first use it creates the
 // key and announces the public key.
 func (s *Sealer) ensureOwnKey(ctx context.Context, keeper string) (*age.X25519Identity, error) {
-	if _, err := s.ReaderKey(ctx, ReaderKeyRequest{Way: authorlog.Way{Keeper: keeper}}); err != nil {
+	if _, err := s.ReaderKey(ctx, ReaderKeyRequest{Way: signing.Way{Keeper: keeper}}); err != nil {
 		return nil, fmt.Errorf("announcing your reader's key (dockchain author reader-key): %w", err)
 	}
 	return s.identity()

@@ -8,7 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/dated"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/journal"
 )
 
@@ -60,7 +60,7 @@ func (l *ownLog) saveStamp(ctx context.Context, of ledger.Checkpoint, s dated.St
 		s.Certificates, e.Certificates = nil, certificates
 	}
 	e.Stamp = s.Encode()
-	out, err := l.deps.Signer.AppendStatement(ctx, e.Attest(l.deps.Me.ID), authorlog.SignOptions{}, func() (uint64, bool, error) { return 0, false, nil })
+	out, err := l.deps.Signer.AppendStatement(ctx, e.Attest(l.deps.Me.ID), signing.SignOptions{}, func() (uint64, bool, error) { return 0, false, nil })
 	switch {
 	case err != nil:
 		return certificates, fmt.Errorf("adding its stamp to your log: %w", err)

@@ -32,6 +32,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/journal"
 	"github.com/dockchains/dockchain/node/store"
@@ -121,7 +122,7 @@ type Deps struct {
 	Validator *authorlog.Validator
 	Dates     *authorlog.Dates
 	Catalog   *authorlog.Catalog
-	Signer    *authorlog.Signer
+	Signer    *signing.Signer
 	Sockets   sockets.Stack // nil for the operating system's
 }
 

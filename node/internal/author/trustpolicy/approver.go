@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -56,7 +56,7 @@ type ApproverDeps struct {
 	Dates      *authorlog.Dates
 	Catalog    *authorlog.Catalog
 	Syncer     *authorlog.Syncer
-	Seeder     *images.Seeder
+	Seeder     *seed.Seeder
 	ThirdParty ThirdPartyImages
 	Signatures Signatures // finds cosign signatures of upstream images
 	// ReleasedSignatures finds cosign signatures of images that authors have released.

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -129,7 +129,7 @@ func (ap *Approver) document(u Use, d digest.Digest) (root image.Descriptor, ok 
 // CheckRelease returns a function that applies the user's signature rules to the release that target resolves to. It
 // is called during verification, and before a fetch starts downloading. For an image of another registry, the rules
 // for that registry's repository apply, not those for the author who shares it.
-func (ap *Approver) CheckRelease(target string) images.Approve {
+func (ap *Approver) CheckRelease(target string) fetch.Approve {
 	return func(ctx context.Context, author ledger.AuthorID, repo string, d digest.Digest, inside ...digest.Digest) (*ledger.Reason, error) {
 		if author == ap.deps.Me.ID {
 			return nil, nil

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
@@ -48,7 +49,7 @@ type RaterDeps struct {
 	Validator *authorlog.Validator
 	Catalog   *authorlog.Catalog
 	Syncer    *authorlog.Syncer
-	Signer    *authorlog.Signer
+	Signer    *signing.Signer
 	Puller    *mirror.Puller
 	Recent    *remotesearch.Recent // results of remote searches; may be nil
 	// People returns the people that the user trusts.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -21,12 +21,12 @@ import (
 type JudgementRequest struct {
 	Author string    `json:"author"` // alias or author id
 	Until  time.Time `json:"until"`  // expiry; a time in the past withdraws the trust
-	authorlog.Way
+	signing.Way
 }
 
 // TrustJudgement signs a statement that this author trusts another's judgement of images. It replaces any earlier one
 // about that author.
-func (rt *Rater) TrustJudgement(ctx context.Context, req JudgementRequest) (authorlog.Appended, error) {
+func (rt *Rater) TrustJudgement(ctx context.Context, req JudgementRequest) (signing.Appended, error) {
 	author, err := rt.deps.Catalog.ResolveAuthor(req.Author)
 	if errors.Is(err, errdefs.ErrNoAlias) {
 		if p := rt.deps.People().Person(req.Author); p != nil && len(p.Authors()) > 0 {
@@ -34,15 +34,15 @@ func (rt *Rater) TrustJudgement(ctx context.Context, req JudgementRequest) (auth
 		}
 	}
 	if err != nil {
-		return authorlog.Appended{}, err
+		return signing.Appended{}, err
 	}
 	if author == rt.deps.Me.ID {
-		return authorlog.Appended{}, fmt.Errorf("%w: you cannot vouch for your own judgement", errdefs.ErrBadRequest)
+		return signing.Appended{}, fmt.Errorf("%w: you cannot vouch for your own judgement", errdefs.ErrBadRequest)
 	}
 	j := ledger.Judgement{Of: author, Until: req.Until.UTC().Truncate(time.Second)}
 	st, err := j.Attest()
 	if err != nil {
-		return authorlog.Appended{}, authorlog.WrapBadEntry(err)
+		return signing.Appended{}, signing.WrapBadEntry(err)
 	}
 	return rt.deps.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) { return rt.isLatestJudgement(st) })
 }

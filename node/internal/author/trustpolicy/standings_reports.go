@@ -13,7 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/reputation/runs"
@@ -141,7 +141,7 @@ func (rt *Rater) publishReports(ctx context.Context) ([]RanReport, error) {
 		if err != nil {
 			return signed, err
 		}
-		out, err := rt.deps.Signer.AppendStatement(ctx, st, authorlog.Way{}, func() (uint64, bool, error) { return rt.findDuplicate(st) })
+		out, err := rt.deps.Signer.AppendStatement(ctx, st, signing.Way{}, func() (uint64, bool, error) { return rt.findDuplicate(st) })
 		if err != nil {
 			return signed, fmt.Errorf("reporting on %s: %w", r.Repository(), err)
 		}

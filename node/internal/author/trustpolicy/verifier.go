@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/transport"
 )
@@ -64,7 +64,7 @@ type VerifierDeps struct {
 	Quotas      *authorlog.Quotas
 	Syncer      *authorlog.Syncer
 	Witnesses   *authorlog.Witnesses
-	Seeder      *images.Seeder
+	Seeder      *seed.Seeder
 	Puller      *mirror.Puller
 	Approver    *Approver
 	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.

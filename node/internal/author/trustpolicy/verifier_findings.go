@@ -10,7 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -122,7 +122,7 @@ func (vf *Verifier) checkName(ctx context.Context, img Image, name string, same 
 	}
 	// Names in an archive may come from another machine. Loading an image under another author's name does not give it
 	// that name.
-	repo, id, loaded := images.Loaded(vf.deps.Store.Storage(), name)
+	repo, id, loaded := fetch.Loaded(vf.deps.Store.Storage(), name)
 	if loaded && img.ID != "" && (!ok || p.author == "" || p.author == repo.Author || !p.viaDomain && !p.viaOwnRegistry) {
 		_, p.tag = splitTag(name)
 		p.author, p.repo, p.isOrigin, ok = repo.Author, repo.Name, id == img.ID, true

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -128,11 +128,11 @@ func (v *Verified) add(why ledger.Reason) {
 }
 
 // hashContent rehashes every blob of a local image. If all platforms are stored, it also recomputes the infohash.
-func (vf *Verifier) hashContent(ctx context.Context, hold *images.LocalImage, root digest.Digest, report func(transfers.Progress)) *ledger.Content {
+func (vf *Verifier) hashContent(ctx context.Context, hold *seed.LocalImage, root digest.Digest, report func(transfers.Progress)) *ledger.Content {
 	done := int64(0)
 	for i, b := range hold.Map.Blobs {
 		if err := vf.deps.Blobs.Verify(ctx, b.Digest); err != nil {
-			images.MarkSuspect(vf.deps.Seeder, hold.Map.Blobs[i:]...)
+			seed.MarkSuspect(vf.deps.Seeder, hold.Map.Blobs[i:]...)
 			return &ledger.Content{Digest: root, Err: fmt.Errorf("blob %s: %w", b.Digest, err)}
 		}
 		done += b.Size

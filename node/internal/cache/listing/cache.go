@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/cache/site"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -28,7 +28,7 @@ type Deps struct {
 	Layers    *contentstore.Overlay // the node's blobs, and the cached layers that only containerd stores
 	Origins   *access.Origins
 	Seeder    cacheSeeder
-	Inventory *images.Inventory
+	Inventory *seed.Inventory
 	Site      *site.Site
 	IsPinned  func(root digest.Digest) bool
 	// IsRestricted reports whether a repository has needed a client's login.
@@ -36,7 +36,7 @@ type Deps struct {
 	BlockOf      func(name string, d digest.Digest) *authorlog.Block
 }
 
-// cacheSeeder is the part of images.Seeder that a Cache uses.
+// cacheSeeder is the part of seed.Seeder that a Cache uses.
 type cacheSeeder interface {
 	ReadBlob(d digest.Digest, limit int64) ([]byte, error)
 	LastAccess(root digest.Digest, otherwise time.Time) time.Time

@@ -10,11 +10,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
 // heldUpTimeout is how long a client waits for bytes while another registry's download has the partial file.
@@ -205,5 +205,5 @@ func (r *blobReader) Close() error {
 // isLocalError reports whether a download failed because of a problem on this node, such as a full disk.
 func isLocalError(err error) bool {
 	return err != nil && !isUpstreamError(err) && !errors.Is(err, errdefs.ErrTimeout) &&
-		!errors.Is(err, errdefs.ErrOffline) && !errors.Is(err, context.Canceled) && !errors.Is(err, swarm.ErrWrongContent)
+		!errors.Is(err, errdefs.ErrOffline) && !errors.Is(err, context.Canceled) && !errors.Is(err, swarmdefs.ErrWrongContent)
 }

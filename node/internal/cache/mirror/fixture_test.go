@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 )
 
@@ -24,17 +24,7 @@ func newFixture(t testing.TB) fixture {
 	t.Helper()
 	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
 	log := nodetest.DiscardLogger
-	seeder, err := images.NewSeeder(images.SeederConfig{}, images.SeederDeps{
-		Me:        l.Me,
-		Store:     l.Store,
-		Blobs:     l.Blobs,
-		Ledger:    l.Ledger,
-		Validator: l.Validator,
-		Catalog:   l.Catalog,
-	}, log)
-	if err != nil {
-		t.Fatal(err)
-	}
+	seeder := seedtest.NewSeeder(t, l)
 	index := pulled.NewIndex(pulled.Deps{
 		Store:  l.Store,
 		Blobs:  l.Blobs,

@@ -17,7 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -247,8 +247,8 @@ func (p *Puller) holdIfReleased(ctx context.Context, name string, d digest.Diges
 			target := string(rec.Author) + "/" + rec.Repo + "@" + root.Digest.String()
 			p.log.Debug("a pulled image was released", "digest", root.Digest, "author", rec.Author)
 			// The blobs are already cached and will only be seeded, so the user's rules do not apply.
-			req := images.FetchRequest{Target: target, Behind: true}
-			if _, err := p.deps.Fetcher.FetchReleased(ctx, req, images.ApproveAll, nil); err == nil {
+			req := fetch.FetchRequest{Target: target, Behind: true}
+			if _, err := p.deps.Fetcher.FetchReleased(ctx, req, fetch.ApproveAll, nil); err == nil {
 				break
 			}
 		}

@@ -24,7 +24,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
@@ -42,14 +43,14 @@ type PullerDeps struct {
 	Index        *index.Index
 	Clock        clock.Source
 	Net          peers.Network // the peer-to-peer network; nil if the node is offline
-	Swarm        images.Swarm  // transfers images between peers; nil if the node is offline
+	Swarm        seed.Swarm    // transfers images between peers; nil if the node is offline
 	Pause        peers.Pause
 	Registries   access.Registries // client for third-party registries; nil if they are not used
 	Peers        *peers.Peers
 	Transfers    *transfers.Transfers
 	Catalog      *authorlog.Catalog
-	Seeder       *images.Seeder
-	Fetcher      *images.Fetcher
+	Seeder       *seed.Seeder
+	Fetcher      *fetch.Fetcher
 	Pulled       *pulled.Index
 	Site         *site.Site
 	HolderFinder *seeders.Finder

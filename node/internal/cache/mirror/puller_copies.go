@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/clock"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -54,7 +54,7 @@ func (p *Puller) describeCopy(img listing.CachedImage, manifest digest.Digest) c
 	}
 	for _, m := range append(p.listedBy(img.Root), img.Root) {
 		if m.Digest == manifest {
-			d.Manifest = images.PartOf(m).Descriptor()
+			d.Manifest = seed.PartOf(m).Descriptor()
 		}
 	}
 	for _, ref.Tag = range img.Tags[:min(len(img.Tags), listing.MaxMemberTags)] {

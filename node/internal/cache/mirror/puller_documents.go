@@ -11,7 +11,7 @@ import (
 )
 
 // Document returns the descriptor of a manifest or index that who may read. It downloads the document unless it is
-// stored with an origin that allows who. It does not fail for lack of space: see [images.Seeder.PutDocument].
+// stored with an origin that allows who. It does not fail for lack of space: see [seed.Seeder.PutDocument].
 func (p *Puller) Document(ctx context.Context, who access.Requester, ref upstream.Ref) (d image.Descriptor, err error) {
 	err = p.retryLimited(ctx, who, func() error {
 		d, err = p.documentOnce(ctx, who, ref)

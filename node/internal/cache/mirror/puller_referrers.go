@@ -27,7 +27,7 @@ type ReferrersRequest struct {
 
 // Referrers lists the OCI referrers of a digest, such as signatures and SBOMs, except those pushed to the local
 // registry. For an image of another registry, it queries that registry. For a dockchain author's image, it reads the
-// index of referrers that the author published as a separate release (see package images). That release is verified
+// index of referrers that the author published as a separate release (see package publish). That release is verified
 // and fetched like any other.
 //
 // If no source is available it returns errdefs.ErrNotFound, so that clients fall back to the tag schema. If the

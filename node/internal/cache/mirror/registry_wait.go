@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/tags"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -69,7 +69,7 @@ func (p *Puller) swarmHas(ctx context.Context, name string, d image.Descriptor, 
 	if len(swarms) == 0 {
 		return false
 	}
-	if d.Size < images.MinProvidedBlobSize {
+	if d.Size < seed.MinProvidedBlobSize {
 		_, err := p.deps.HolderFinder.Blob(ctx, d.Digest, swarms)
 		return err == nil
 	}

@@ -13,16 +13,16 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/cache/seeders"
 	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
-	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -60,7 +60,7 @@ func (f *swarmFinder) isInMemory() bool { return f.want == nil || f.want.IsInMem
 
 // find returns at most one source. Small blobs are requested only if the registry is down.
 func (f *swarmFinder) find(ctx context.Context, registryDown bool) []blobfetch.Source {
-	p, isSmall := f.puller, f.desc.Size < images.MinProvidedBlobSize
+	p, isSmall := f.puller, f.desc.Size < seed.MinProvidedBlobSize
 	skip := func(why string) []blobfetch.Source {
 		f.Note(why)
 		return nil
@@ -149,7 +149,7 @@ type seederStream struct {
 
 func (r seederStream) Read(b []byte) (int, error) {
 	n, err := r.layer.Read(b)
-	if errors.Is(err, swarm.ErrWrongContent) {
+	if errors.Is(err, swarmdefs.ErrWrongContent) {
 		r.source.Report(blobfetch.Corrupt)
 	}
 	return n, err
@@ -160,9 +160,9 @@ func (r seederStream) Close() error {
 	return nil
 }
 
-func (s *swarmSource) job() swarm.Job {
+func (s *swarmSource) job() swarmdefs.Job {
 	deps, blob := s.finder.puller.deps, s.finder.desc
-	return swarm.Job{
+	return swarmdefs.Job{
 		Infohash: s.torrent.Infohash,
 		Info:     s.torrent.Info,
 		Name:     blob.Digest.Encoded(),
@@ -175,13 +175,13 @@ func (s *swarmSource) job() swarm.Job {
 }
 
 // fetch runs job, and penalizes the peers of a torrent with other content.
-func (s *swarmSource) fetch(ctx context.Context, job swarm.Job) error {
+func (s *swarmSource) fetch(ctx context.Context, job swarmdefs.Job) error {
 	f := s.finder
 	res, err := f.puller.deps.Swarm.Fetch(ctx, job)
 	switch {
 	case err == nil && len(job.Verified) == 0:
 		s.info = res.Info
-	case errors.Is(err, swarm.ErrWrongContent):
+	case errors.Is(err, swarmdefs.ErrWrongContent):
 		s.Report(blobfetch.Corrupt)
 		for p := range res.FromPeers {
 			if id, err := peer.Decode(p); err == nil {

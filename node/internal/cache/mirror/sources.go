@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
@@ -16,7 +17,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
-	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
 // blobSources connects one run of [blobfetch.Run] to the blob's registry, the neighbours and the swarm.
@@ -62,7 +62,7 @@ func (s *blobSources) run(ctx context.Context, job blobfetch.Job) error {
 	err := blobfetch.Run(ctx, job, policy)
 	switch _, isRegistry := errors.AsType[*blobfetch.SourceError](err); {
 	case errors.Is(err, blobfetch.ErrMismatch):
-		return fmt.Errorf("%w: %w: %w", errdefs.ErrUpstream, swarm.ErrWrongContent, blobs.ErrDigestMismatch)
+		return fmt.Errorf("%w: %w: %w", errdefs.ErrUpstream, swarmdefs.ErrWrongContent, blobs.ErrDigestMismatch)
 	case errors.Is(err, blobfetch.ErrStalled):
 		return errdefs.UpstreamError(fmt.Errorf("%w: %w", upstream.ErrUnreachable, err))
 	case isRegistry:

@@ -8,7 +8,7 @@ import (
 	"os"
 	"sync/atomic"
 
-	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -31,7 +31,7 @@ const freeStep = 4 << 20
 
 // openTorrent runs fetch for job in the background, and returns the content from offset from on.
 func openTorrent(
-	ctx context.Context, job swarm.Job, from int64, fetch func(context.Context, swarm.Job) error,
+	ctx context.Context, job swarmdefs.Job, from int64, fetch func(context.Context, swarmdefs.Job) error,
 ) (io.ReadCloser, error) {
 	f, err := os.OpenFile(job.Partial, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -42,12 +42,12 @@ func openTorrent(
 		if _, err := f.WriteAt([]byte{1}, end-1); err != nil {
 			return nil, errors.Join(err, f.Close(), os.Remove(job.Partial))
 		}
-		job.Verified = []swarm.Extent{{To: end}}
+		job.Verified = []swarmdefs.Extent{{To: end}}
 	}
 	r := &torrentReader{f: f, size: job.Size, off: from, alive: make(chan struct{}, 1), done: make(chan struct{})}
 	job.Content = r
 	job.Near = func() (int64, bool) { return max(from, r.verified.Load()), true }
-	job.Progress = func(swarm.Progress) { r.Pass(0) } // job.Patience decides when it has stalled
+	job.Progress = func(swarmdefs.Progress) { r.Pass(0) } // job.Patience decides when it has stalled
 	ctx, r.cancel = context.WithCancel(ctx)
 	go func() {
 		defer close(r.done)

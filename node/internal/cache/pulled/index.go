@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -26,7 +26,7 @@ type Deps struct {
 	Blobs  *blobs.Store
 	Clock  clock.Source
 	Blocks *authorlog.Blocks
-	Seeder *images.Seeder
+	Seeder *seed.Seeder
 }
 
 // Index is an in-memory index of the blobs that each upstream repository's pulled manifests and indexes list. It does
@@ -35,7 +35,7 @@ type Index struct {
 	deps Deps
 	log  *slog.Logger
 	// removed has the blobs of the latest images that lost their records, for clients that are still pulling them.
-	removed *cache.LRU[repoBlob, images.Part]
+	removed *cache.LRU[repoBlob, seed.Part]
 
 	mu    sync.Mutex // never held during I/O, or while waiting for a repoIndex
 	names map[string]*repoIndex
@@ -58,7 +58,7 @@ func NewIndex(deps Deps, log *slog.Logger) *Index {
 	return &Index{
 		deps:    deps,
 		log:     log,
-		removed: cache.New[repoBlob, images.Part](maxRemoved),
+		removed: cache.New[repoBlob, seed.Part](maxRemoved),
 		names:   map[string]*repoIndex{},
 	}
 }
@@ -109,7 +109,7 @@ func (g *Index) Add(name string, root image.Descriptor) error {
 // AddAt is add for a pull at the given time. It does not mark the image as used.
 func (g *Index) AddAt(name string, root image.Descriptor, at time.Time) error {
 	HasBlob(g.deps.Blobs, root) // protects it from a running garbage collection
-	p := images.PartOf(root)
+	p := seed.PartOf(root)
 	if known, err := g.admit(name, p); known || err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func (g *Index) AddAt(name string, root image.Descriptor, at time.Time) error {
 }
 
 // admit reports whether p is already recorded as pulled. If it is not, admit checks that it may be.
-func (g *Index) admit(name string, p images.Part) (known bool, err error) {
+func (g *Index) admit(name string, p seed.Part) (known bool, err error) {
 	r := g.lock(name)
 	defer g.unlock(name, r)
 	if _, err := r.outline(p); err != nil {
@@ -212,7 +212,7 @@ func (g *Index) RecordImage(name string, root image.Descriptor, at time.Time) er
 	if g.IsRecorded(name, root.Digest) {
 		return nil
 	}
-	a := Image{name, TagRecord{Root: images.PartOf(root).Descriptor(), Checked: at.UTC()}}
+	a := Image{name, TagRecord{Root: seed.PartOf(root).Descriptor(), Checked: at.UTC()}}
 	return kv.UpdateUnsynced(g.deps.Store.Upstream(), func(tx kv.Txn) error {
 		return tx.Set(a.key(), peers.Encode(a.TagRecord))
 	})

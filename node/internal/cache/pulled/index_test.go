@@ -17,7 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -34,17 +34,7 @@ func newIndexFixture(t *testing.T) indexFixture {
 	t.Parallel()
 	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
 	log := nodetest.DiscardLogger
-	seeder, err := images.NewSeeder(images.SeederConfig{}, images.SeederDeps{
-		Me:        l.Me,
-		Store:     l.Store,
-		Blobs:     l.Blobs,
-		Ledger:    l.Ledger,
-		Validator: l.Validator,
-		Catalog:   l.Catalog,
-	}, log)
-	if err != nil {
-		t.Fatal(err)
-	}
+	seeder := seedtest.NewSeeder(t, l)
 	index := NewIndex(Deps{
 		Store:  l.Store,
 		Blobs:  l.Blobs,

@@ -8,7 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -29,10 +29,10 @@ func (g *Index) ManifestsWith(name string, d digest.Digest) []image.Descriptor {
 func (g *Index) ImagesWith(name string, d digest.Digest) []image.Descriptor {
 	r := g.lock(name)
 	defer g.unlock(name, r)
-	isBlob := func(p images.Part) bool { return p.Digest == d }
-	known := map[images.Part]bool{} // nested indexes may list a document many times
-	var contains func(images.Part) bool
-	contains = func(p images.Part) bool {
+	isBlob := func(p seed.Part) bool { return p.Digest == d }
+	known := map[seed.Part]bool{} // nested indexes may list a document many times
+	var contains func(seed.Part) bool
+	contains = func(p seed.Part) bool {
 		found, ok := known[p]
 		if o := r.parsed[p].outline; !ok && o != nil {
 			found = slices.ContainsFunc(o.Blobs, isBlob) || slices.ContainsFunc(o.Documents, contains)
@@ -40,7 +40,7 @@ func (g *Index) ImagesWith(name string, d digest.Digest) []image.Descriptor {
 		}
 		return found || isBlob(p)
 	}
-	lacks := func(root image.Descriptor) bool { return !contains(images.PartOf(root)) }
+	lacks := func(root image.Descriptor) bool { return !contains(seed.PartOf(root)) }
 	return slices.DeleteFunc(slices.Clone(r.roots), lacks)
 }
 

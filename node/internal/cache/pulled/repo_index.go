@@ -7,7 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 // A repoIndex indexes the documents of one upstream repository. It parses each of them once.
@@ -19,8 +19,8 @@ type repoIndex struct {
 	pulled  map[digest.Digest]*pulledDocument
 	unread  []*pulledDocument                   // pulled, but missing from the disk
 	parents map[digest.Digest][]*pulledDocument // the pulled documents that list each blob, oldest first
-	parsed  map[images.Part]parsedDocument
-	parts   map[digest.Digest]images.Part
+	parsed  map[seed.Part]parsedDocument
+	parts   map[digest.Digest]seed.Part
 	// hasConflicts is set if documents disagree on a blob's size or media type. The latest pull then decides.
 	hasConflicts bool
 
@@ -30,13 +30,13 @@ type repoIndex struct {
 }
 
 type pulledDocument struct {
-	images.Part
+	seed.Part
 	isSaved bool  // the store has its record; otherwise the next pull tries again
 	refusal error // set if a document that arrived later put the image over a limit
 }
 
 type parsedDocument struct {
-	outline *images.Outline
+	outline *seed.Outline
 	err     error
 }
 
@@ -52,14 +52,14 @@ func newRepoIndex(read func(image.Descriptor) ([]byte, error)) *repoIndex {
 		read:    read,
 		pulled:  map[digest.Digest]*pulledDocument{},
 		parents: map[digest.Digest][]*pulledDocument{},
-		parsed:  map[images.Part]parsedDocument{},
-		parts:   map[digest.Digest]images.Part{},
+		parsed:  map[seed.Part]parsedDocument{},
+		parts:   map[digest.Digest]seed.Part{},
 		size:    emptyIndexSize,
 	}
 }
 
 // outline returns the parts that document p lists, or nil if p is missing.
-func (r *repoIndex) outline(p images.Part) (*images.Outline, error) {
+func (r *repoIndex) outline(p seed.Part) (*seed.Outline, error) {
 	if known, ok := r.parsed[p]; ok {
 		return known.outline, known.err
 	}
@@ -67,10 +67,10 @@ func (r *repoIndex) outline(p images.Part) (*images.Outline, error) {
 	if b == nil || err != nil {
 		return nil, err
 	}
-	var o *images.Outline
+	var o *seed.Outline
 	doc, err := image.Parse(p.MediaType, b)
 	if err == nil {
-		o = images.OutlineOf(doc)
+		o = seed.OutlineOf(doc)
 		r.size += len(o.Documents) + len(o.Blobs)
 	}
 	r.parsed[p] = parsedDocument{o, err}
@@ -79,7 +79,7 @@ func (r *repoIndex) outline(p images.Part) (*images.Outline, error) {
 }
 
 // validOutline is like outline, but treats an unreadable document as missing. Pulling it reports the error.
-func (r *repoIndex) validOutline(p images.Part) *images.Outline {
+func (r *repoIndex) validOutline(p seed.Part) *seed.Outline {
 	o, _ := r.outline(p)
 	return o
 }
@@ -89,17 +89,17 @@ func (r *repoIndex) validOutline(p images.Part) *images.Outline {
 func (r *repoIndex) fill(roots []image.Descriptor) {
 	n := 0
 	for ; n < len(roots) && r.size < maxEntries/2; n++ {
-		r.validOutline(images.PartOf(roots[n]))
+		r.validOutline(seed.PartOf(roots[n]))
 	}
 	for _, root := range slices.Backward(roots[:n]) {
-		r.insert(images.PartOf(root)).isSaved = true
+		r.insert(seed.PartOf(root)).isSaved = true
 	}
 	r.roots = slices.Clone(roots[:min(n, maxRecent)])
 	r.linkUnread()
 }
 
 // insert adds p to the pulled documents, unless it is one. linkUnread then indexes it.
-func (r *repoIndex) insert(p images.Part) *pulledDocument {
+func (r *repoIndex) insert(p seed.Part) *pulledDocument {
 	doc := r.pulled[p.Digest]
 	if doc == nil {
 		doc = &pulledDocument{Part: p}
@@ -110,7 +110,7 @@ func (r *repoIndex) insert(p images.Part) *pulledDocument {
 }
 
 // listed returns what doc lists directly, if it has been read.
-func (r *repoIndex) listed(doc *pulledDocument) []images.Part {
+func (r *repoIndex) listed(doc *pulledDocument) []seed.Part {
 	if o := r.parsed[doc.Part].outline; o != nil {
 		return slices.Concat(o.Documents, o.Blobs)
 	}
@@ -160,7 +160,7 @@ func (r *repoIndex) linkUnread() {
 }
 
 // remove removes doc, and returns the parts that went with it because no other pulled document lists them.
-func (r *repoIndex) remove(doc *pulledDocument) (gone []images.Part) {
+func (r *repoIndex) remove(doc *pulledDocument) (gone []seed.Part) {
 	isDoc := func(other *pulledDocument) bool { return other == doc }
 	delete(r.pulled, doc.Digest)
 	r.roots, r.unread = slices.DeleteFunc(r.roots, doc.is), slices.DeleteFunc(r.unread, isDoc)
@@ -187,9 +187,9 @@ func (r *repoIndex) remove(doc *pulledDocument) (gone []images.Part) {
 
 // addParts adds root and everything that the stored documents below it list. It reads at most [image.MaxDocuments]
 // bytes, because earlier releases cached images of any size.
-func (r *repoIndex) addParts(root images.Part) {
-	seen, budget := map[images.Part]bool{}, int64(image.MaxDocuments)
-	for next := []images.Part{root}; len(next) > 0; next = next[1:] {
+func (r *repoIndex) addParts(root seed.Part) {
+	seen, budget := map[seed.Part]bool{}, int64(image.MaxDocuments)
+	for next := []seed.Part{root}; len(next) > 0; next = next[1:] {
 		p := next[0]
 		if seen[p] {
 			continue
@@ -209,7 +209,7 @@ func (r *repoIndex) addParts(root images.Part) {
 	}
 }
 
-func (r *repoIndex) addPart(p images.Part) {
+func (r *repoIndex) addPart(p seed.Part) {
 	if old, ok := r.parts[p.Digest]; !ok {
 		r.size++
 	} else if old != p {
@@ -234,17 +234,17 @@ func (r *repoIndex) ancestors(d digest.Digest, follow func(*pulledDocument) bool
 //
 // An index that p puts over a limit is refused from then on, and no longer counts against its parts. The request for p
 // fails with it only if p lists further indexes: a client may be pulling an ordinary image by itself.
-func (r *repoIndex) checkLimits(p images.Part) (err error) {
-	if err := images.CheckLimits(p, r.validOutline); err != nil {
+func (r *repoIndex) checkLimits(p seed.Part) (err error) {
+	if err := seed.CheckLimits(p, r.validOutline); err != nil {
 		return err
 	}
 	o := r.validOutline(p)
-	isNested := o != nil && slices.ContainsFunc(o.Documents, func(child images.Part) bool {
+	isNested := o != nil && slices.ContainsFunc(o.Documents, func(child seed.Part) bool {
 		return image.IsIndex(child.MediaType)
 	})
 	isAccepted := func(doc *pulledDocument) bool { return image.IsIndex(doc.MediaType) && doc.refusal == nil }
 	for _, index := range r.ancestors(p.Digest, isAccepted) {
-		if index.refusal = images.CheckLimits(index.Part, r.validOutline); index.refusal != nil && isNested {
+		if index.refusal = seed.CheckLimits(index.Part, r.validOutline); index.refusal != nil && isNested {
 			err = index.refusal
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -19,7 +19,7 @@ type Deps struct {
 	Peers     *peers.Peers
 	Transfers *transfers.Transfers
 	Catalog   *authorlog.Catalog
-	Seeder    *images.Seeder
+	Seeder    *seed.Seeder
 }
 
 // A Finder finds the peers that have a blob of a released or shared image. Its queries reveal the digest, so

@@ -17,7 +17,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -66,9 +67,9 @@ func (s *Sharer) Lookup(target string) (name SharedName, ok bool, err error) {
 // FetchShared fetches an image from the nodes that share it, even if its registry no longer serves it. It falls back
 // to [Sharer.FetchUpstream] if nobody shares the image or the sharers time out.
 func (s *Sharer) FetchShared(
-	ctx context.Context, name SharedName, req images.FetchRequest,
-	approve images.Approve, report func(transfers.Progress),
-) (got images.Fetched, err error) {
+	ctx context.Context, name SharedName, req fetch.FetchRequest,
+	approve fetch.Approve, report func(transfers.Progress),
+) (got fetch.Fetched, err error) {
 	ref := name.ref
 	report = transfers.Reporter(report)
 	report(transfers.Progress{Step: "find", Item: ref.String()})
@@ -135,9 +136,9 @@ func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []author
 // platform or all. It tries the next variant after a timeout, because the peers that seed the smallest may be offline.
 // registryUp says whether the caller can fall back to the registry.
 func (s *Sharer) fromSharers(
-	ctx context.Context, shared []authorlog.Target, registryUp bool, req images.FetchRequest,
-	approve images.Approve, report func(transfers.Progress),
-) (got images.Fetched, err error) {
+	ctx context.Context, shared []authorlog.Target, registryUp bool, req fetch.FetchRequest,
+	approve fetch.Approve, report func(transfers.Progress),
+) (got fetch.Fetched, err error) {
 	if len(shared) > 1 {
 		soon := req
 		if soon.Timeout == 0 || soon.Timeout > sharerAttemptTimeout {
@@ -216,9 +217,9 @@ func (s *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform strin
 // FetchUpstream downloads image d as a client's pull would, from neighbours or its registry, and loads or exports it
 // if req says so. The image is not seeded.
 func (s *Sharer) FetchUpstream(
-	ctx context.Context, ref upstream.Ref, d digest.Digest, req images.FetchRequest,
-	approve images.Approve, report func(transfers.Progress),
-) (got images.Fetched, err error) {
+	ctx context.Context, ref upstream.Ref, d digest.Digest, req fetch.FetchRequest,
+	approve fetch.Approve, report func(transfers.Progress),
+) (got fetch.Fetched, err error) {
 	report = transfers.Reporter(report)
 	start := time.Now()
 	defer s.deps.Blobs.NewLease().AddImage(d).Release()
@@ -238,7 +239,7 @@ func (s *Sharer) FetchUpstream(
 		return got, err
 	}
 	img := t.img
-	got = images.Fetched{
+	got = fetch.Fetched{
 		Ref:     ref.String(),
 		Digest:  img.Root.Digest.String(),
 		Size:    img.Size(),
@@ -256,7 +257,7 @@ func (s *Sharer) FetchUpstream(
 	if why != nil {
 		got.Verdict.Reasons = append(got.Verdict.Reasons, *why)
 	}
-	if images.WantsLocalCheck(ctx) {
+	if fetch.WantsLocalCheck(ctx) {
 		if err := s.checkLocal(ctx, img); err != nil {
 			return got, err
 		}
@@ -280,7 +281,7 @@ func (s *Sharer) FetchUpstream(
 	if root.Digest != img.Root.Digest {
 		share.Index = &ledger.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size}
 	}
-	handed, err := images.ExportLocal(ctx, s.deps.Fetcher, req, images.NamedImage{Release: &share.Release, Share: share, ByName: true}, img.Root, report)
+	handed, err := fetch.ExportLocal(ctx, s.deps.Fetcher, req, seed.NamedImage{Release: &share.Release, Share: share, ByName: true}, img.Root, report)
 	got.Loaded, got.Exported, got.Seconds = handed.Loaded, handed.Exported, time.Since(start).Seconds()
 	if err = errdefs.DamageError(err); errors.Is(err, errdefs.ErrDamaged) {
 		for _, blob := range img.Blobs {

@@ -11,8 +11,9 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -60,7 +61,7 @@ func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, re
 	if err != nil {
 		return out, errdefs.SpaceError(err)
 	}
-	said, p, err := authorlog.Share(ctx, s.deps.Signer, share, req.Way)
+	said, p, err := signing.Share(ctx, s.deps.Signer, share, req.Way)
 	if err != nil {
 		return out, fmt.Errorf("signing the share of %s: %w", b.ref, err)
 	}
@@ -71,7 +72,7 @@ func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, re
 		}, nil
 	}
 	s.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
-	s.deps.Seeder.RecordName(images.NamedImage{Author: s.deps.Me.ID, Release: &share.Release, Share: share})
+	s.deps.Seeder.RecordName(seed.NamedImage{Author: s.deps.Me.ID, Release: &share.Release, Share: share})
 	s.deps.Seeder.AddParentIndex(d.Infohash, share)
 	b.report(transfers.Progress{Step: "announce", Item: share.Infohash})
 	s.deps.Seeder.Announce(ctx, d.Infohash, d.Map, p)
@@ -121,7 +122,7 @@ func (s *Sharer) OnSigned(ctx context.Context, index uint64) error {
 
 // statement builds the unsigned log entry which states that the author shares img as ref. root is the manifest or
 // index that the tag points to. d holds img's torrents, and mapDigest is the digest of the blob that lists them.
-func (s *Sharer) statement(ref upstream.Ref, root image.Descriptor, img *image.Image, d *images.DerivedTorrents, mapDigest digest.Digest) *ledger.Share {
+func (s *Sharer) statement(ref upstream.Ref, root image.Descriptor, img *image.Image, d *seed.DerivedTorrents, mapDigest digest.Digest) *ledger.Share {
 	label := func(key string) string { return authorlog.FirstNonEmpty(img.Annotations[key], img.Labels[key]) }
 	r := ledger.Release{
 		Repo: ref.Repo, Tag: ref.Tag,

@@ -11,7 +11,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -182,7 +182,7 @@ func (s *Sharer) HoldShared(ctx context.Context) error {
 				s.log.Debug("skipping a revoked share", "name", e.name, "err", err)
 				continue
 			}
-			images.RestoreOwn(ctx, s.deps.Seeder, &said.Share.Release)
+			seed.RestoreOwn(ctx, s.deps.Seeder, &said.Share.Release)
 			if ih, err := metainfo.ParseInfohash(g.Infohash); err == nil {
 				s.deps.Seeder.AddParentIndex(ih, said.Share)
 			}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -30,7 +30,7 @@ type ShareRequest struct {
 	FromPrivate bool `json:"from_private,omitempty"`
 	// PrivateLayers allows sharing only the listed layers from a private network, as comma-separated digests.
 	PrivateLayers string `json:"private_layers,omitempty"`
-	authorlog.Way
+	signing.Way
 }
 
 // Shared is an image of another registry that this node shares.

@@ -8,11 +8,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
@@ -30,10 +33,10 @@ type Deps struct {
 	Registries access.Registries // client for third-party registries; nil if they are not used
 	Transfers  *transfers.Transfers
 	Catalog    *authorlog.Catalog
-	Signer     *authorlog.Signer
-	Seeder     *images.Seeder
-	Fetcher    *images.Fetcher
-	Publisher  *images.Publisher
+	Signer     *signing.Signer
+	Seeder     *seed.Seeder
+	Fetcher    *fetch.Fetcher
+	Publisher  *publish.Publisher
 	Pulled     *pulled.Index
 	Puller     *mirror.Puller
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
@@ -50,7 +50,7 @@ type Deps struct {
 	SiteNetwork Network       // identifies and reaches nearby nodes; nil if the node is offline
 	Pause       peers.Pause
 	Transfers   *transfers.Transfers
-	Seeder      *images.Seeder
+	Seeder      *seed.Seeder
 	Pulled      *pulled.Index
 	Waivers     *tags.Waivers // nil for none
 	// Credit records verified bytes from a neighbour. It may be nil.

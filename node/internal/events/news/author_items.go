@@ -13,12 +13,12 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 // authorItem returns the most urgent notification about list, the local images of an author's repository repo. It
 // returns nil if there is nothing to report.
-func (n *News) authorItem(ctx context.Context, repo images.Repo, list []*localImage) (*Item, error) {
+func (n *News) authorItem(ctx context.Context, repo seed.Repo, list []*localImage) (*Item, error) {
 	var revoked, retagged []imageStatus
 	for _, h := range list {
 		s, err := n.statusOf(ctx, repo, h)
@@ -74,7 +74,7 @@ func (s imageStatus) replacement(tags []string) string {
 	return newest(s.image.tag, tags)
 }
 
-func (n *News) statusOf(ctx context.Context, repo images.Repo, h *localImage) (s imageStatus, err error) {
+func (n *News) statusOf(ctx context.Context, repo seed.Repo, h *localImage) (s imageStatus, err error) {
 	s.image = h
 	rec, err := n.deps.Catalog.Resolve(ctx, repo.Author, repo.Name, h.tag)
 	if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
@@ -96,7 +96,7 @@ func (n *News) statusOf(ctx context.Context, repo images.Repo, h *localImage) (s
 
 // revokedReason returns why the author of repo revoked local image h, or "" if one of h's releases is still valid. If
 // h was ever published under h.tag, only the releases under that tag are considered.
-func (n *News) revokedReason(ctx context.Context, repo images.Repo, h *localImage) (string, error) {
+func (n *News) revokedReason(ctx context.Context, repo seed.Repo, h *localImage) (string, error) {
 	var releases, tagged []index.Record
 	for _, root := range h.roots {
 		places, err := n.deps.Releases.ReleasesOfDigestBy(root, repo.Author)
@@ -126,7 +126,7 @@ func (n *News) revokedReason(ctx context.Context, repo images.Repo, h *localImag
 }
 
 // tagsOf returns the tags of repo that are not revoked.
-func (n *News) tagsOf(ctx context.Context, repo images.Repo) (all []string, err error) {
+func (n *News) tagsOf(ctx context.Context, repo seed.Repo) (all []string, err error) {
 	const page = 1000
 	for after := ""; ctx.Err() == nil; {
 		tags, err := n.deps.Tags(repo.Author, repo.Name, after, page)
@@ -147,7 +147,7 @@ func (n *News) tagsOf(ctx context.Context, repo images.Repo) (all []string, err 
 
 // revokedItem returns one notification for all revoked local images of repo; there must be at least one. newer is the
 // tag to recommend instead, or "".
-func (n *News) revokedItem(repo images.Repo, revoked []imageStatus, newer string) *Item {
+func (n *News) revokedItem(repo seed.Repo, revoked []imageStatus, newer string) *Item {
 	first := revoked[0]
 	i := &Item{Kind: Revoked, Ref: n.refOf(repo, first.image.tag), Digest: first.image.digest(), subject: repo.String()}
 	var what []string
@@ -195,7 +195,7 @@ func fetchCommand(ref string) string { return "dockchain fetch " + ref + " --loa
 
 // newerItem returns a notification that tags contains a newer version of a local image in list, or nil if it does not.
 // It compares with the running images or, if none is running, with the newest local ones.
-func (n *News) newerItem(ctx context.Context, repo images.Repo, list []*localImage, tags []string) (*Item, error) {
+func (n *News) newerItem(ctx context.Context, repo seed.Repo, list []*localImage, tags []string) (*Item, error) {
 	for at, h := range list {
 		if at > 0 && len(h.containers) == 0 && (len(list[0].containers) > 0 || !isFirstOfKind(list[:at], h)) {
 			continue
@@ -229,7 +229,7 @@ func isFirstOfKind(before []*localImage, h *localImage) bool {
 	})
 }
 
-func (n *News) newerThan(repo images.Repo, h *localImage, rec index.Record) *Item {
+func (n *News) newerThan(repo seed.Repo, h *localImage, rec index.Record) *Item {
 	i := &Item{
 		Kind: Newer, Ref: n.refOf(repo, h.tag), Digest: h.digest(), Newer: n.refOf(repo, rec.Tag),
 		subject: repo.String(), dedupKey: rec.Tag + "@" + rec.Digest.String(),
@@ -252,7 +252,7 @@ func (n *News) newerThan(repo images.Repo, h *localImage, rec index.Record) *Ite
 
 // retaggedItem returns a notification that the author has published another image under a local image's tag. Its kind
 // is Newer if the local image was revoked, and Moved otherwise.
-func (n *News) retaggedItem(repo images.Repo, s imageStatus) *Item {
+func (n *News) retaggedItem(repo seed.Repo, s imageStatus) *Item {
 	ref := n.refOf(repo, s.image.tag)
 	i := &Item{
 		Kind: Moved, Ref: ref, Digest: s.image.digest(), Newer: ref, Command: fetchCommand(ref),

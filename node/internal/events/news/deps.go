@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
@@ -111,6 +111,6 @@ type shareFinder interface {
 
 // An imageFinder looks up the images that this node stores.
 type imageFinder interface {
-	Get(metainfo.Infohash) (*images.LocalImage, bool)
+	Get(metainfo.Infohash) (*seed.LocalImage, bool)
 	WithBlob(digest.Digest) []metainfo.Infohash
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/journal/forward"
 	"github.com/dockchains/dockchain/node/journal/tally"
@@ -155,7 +155,7 @@ func (f *fixture) runContainer(r index.Record) {
 }
 
 func (f *fixture) fetch(r index.Record) {
-	ih, local := metainfo.InfohashOf([]byte(r.Digest)), new(images.LocalImage)
+	ih, local := metainfo.InfohashOf([]byte(r.Digest)), new(seed.LocalImage)
 	local.Record.Added, local.Record.Root.Digest = time.Now(), r.Digest
 	f.stored[ih], f.fetched[fullName(r)] = local, ih.String()
 }
@@ -287,9 +287,9 @@ func (fakeNames) ParseUpstreamRef(name string) (upstream.Ref, bool, error) {
 	return ref, !strings.HasPrefix(name, "alice/"), err
 }
 
-type fakeInventory map[metainfo.Infohash]*images.LocalImage
+type fakeInventory map[metainfo.Infohash]*seed.LocalImage
 
-func (v fakeInventory) Get(ih metainfo.Infohash) (*images.LocalImage, bool) {
+func (v fakeInventory) Get(ih metainfo.Infohash) (*seed.LocalImage, bool) {
 	return v[ih], v[ih] != nil
 }
 

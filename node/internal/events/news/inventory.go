@@ -11,7 +11,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/journal/tally"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -26,10 +27,10 @@ type localImage struct {
 }
 
 // inventory holds the local images by repository, either an author's or an upstream one.
-type inventory map[images.Repo][]*localImage
+type inventory map[seed.Repo][]*localImage
 
 // add adds an image, or merges it into an existing entry for the same image.
-func (s inventory) add(repo images.Repo, h localImage) {
+func (s inventory) add(repo seed.Repo, h localImage) {
 	same := func(k *localImage) bool {
 		shared := func(d digest.Digest) bool { return slices.Contains(k.roots, d) }
 		return k.tag == h.tag && (len(k.roots) == 0 || len(h.roots) == 0 || slices.ContainsFunc(h.roots, shared))
@@ -107,7 +108,7 @@ func (b *inventoryBuilder) addFetched() {
 
 // rootsOf returns the digests that a tag may point to for the image whose top-level digest is root. These are root
 // itself and, for an image that peers share from another registry, the multi-platform indexes that contain it.
-func (b *inventoryBuilder) rootsOf(repo images.Repo, infohash string, root digest.Digest) []digest.Digest {
+func (b *inventoryBuilder) rootsOf(repo seed.Repo, infohash string, root digest.Digest) []digest.Digest {
 	roots := []digest.Digest{root}
 	if !upstream.IsHost(string(repo.Author)) || infohash == "" {
 		return roots
@@ -174,7 +175,7 @@ func (b *inventoryBuilder) addDocker(ctx context.Context, list []DockerImage) {
 			roots = append(roots, digest.Digest(d))
 		}
 		for _, name := range i.Names {
-			if root := images.LoadedManifest(b.deps.Store, b.deps.Index, name, string(i.ID)); root != "" {
+			if root := fetch.LoadedManifest(b.deps.Store, b.deps.Index, name, string(i.ID)); root != "" {
 				roots = append(roots, digest.Digest(root))
 			}
 			b.addImage(ctx, name, nil, i.Pulled, append(roots, i.ID)...)
@@ -192,7 +193,7 @@ func (b *inventoryBuilder) addImage(
 	digests = slices.DeleteFunc(slices.Clone(digests), func(d digest.Digest) bool { return d.Validate() != nil })
 	ref, isName := b.parseThirdParty(name)
 	host, path, _ := strings.Cut(ref.Repository(), "/")
-	there := images.Repo{Author: ledger.AuthorID(host), Name: path}
+	there := seed.Repo{Author: ledger.AuthorID(host), Name: path}
 	isUpstream = isName && (isUpstream || len(b.inventory[there]) > 0)
 	if repo, h, ok := b.findRelease(ctx, name, isUpstream, digests); ok {
 		h.containers = runs
@@ -201,7 +202,7 @@ func (b *inventoryBuilder) addImage(
 	}
 	t, err := b.deps.Names.ParseTarget(name)
 	if err == nil && t.Magnet == nil && b.isInNetwork(name) && (len(digests) == 0 || b.isOwnRegistry(name)) {
-		b.inventory.add(images.Repo{Author: t.Author, Name: t.Ref.Repo}, localImage{tag: t.Ref.Tag, containers: runs})
+		b.inventory.add(seed.Repo{Author: t.Author, Name: t.Ref.Repo}, localImage{tag: t.Ref.Tag, containers: runs})
 		return
 	}
 	if isUpstream && len(digests) > 0 {
@@ -238,11 +239,11 @@ func (b *inventoryBuilder) parseThirdParty(name string) (ref upstream.Ref, ok bo
 }
 
 // splitName splits AUTHOR-ID/REPO:TAG or HOST/REPO:TAG.
-func splitName(name string) (repo images.Repo, tag string, ok bool) {
+func splitName(name string) (repo seed.Repo, tag string, ok bool) {
 	owner, rest, ok := strings.Cut(name, "/")
 	at := strings.LastIndexByte(rest, ':')
 	if !ok || owner == "" || at <= 0 {
 		return repo, "", false
 	}
-	return images.Repo{Author: ledger.AuthorID(owner), Name: rest[:at]}, rest[at+1:], true
+	return seed.Repo{Author: ledger.AuthorID(owner), Name: rest[:at]}, rest[at+1:], true
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -17,7 +18,7 @@ import (
 // another registry. Releases by unknown authors are then ignored, since anyone can republish such an image.
 func (b *inventoryBuilder) findRelease(
 	ctx context.Context, name string, isUpstream bool, digests []digest.Digest,
-) (images.Repo, localImage, bool) {
+) (seed.Repo, localImage, bool) {
 	var best index.Record
 	rank := 0
 	target, err := b.deps.Names.ParseTarget(name)
@@ -38,7 +39,7 @@ func (b *inventoryBuilder) findRelease(
 			}
 		}
 	}
-	repo := images.Repo{Author: best.Author, Name: best.Repo}
+	repo := seed.Repo{Author: best.Author, Name: best.Repo}
 	return repo, localImage{tag: best.Tag, roots: []digest.Digest{best.Digest}}, rank > 0
 }
 
@@ -72,8 +73,8 @@ func (b *inventoryBuilder) rank(rec index.Record, t authorlog.Target, isUpstream
 
 // wasLoaded reports whether this node loaded an image of rec's repository into Docker under name.
 func (b *inventoryBuilder) wasLoaded(rec index.Record, name string) bool {
-	repo, _, ok := images.Loaded(b.deps.Store, name)
-	return ok && repo == images.Repo{Author: rec.Author, Name: rec.Repo}
+	repo, _, ok := fetch.Loaded(b.deps.Store, name)
+	return ok && repo == seed.Repo{Author: rec.Author, Name: rec.Repo}
 }
 
 func (b *inventoryBuilder) hasAlias(author ledger.AuthorID) bool {

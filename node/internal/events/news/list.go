@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 // News returns the items that match req. If there are none, it waits up to req.Wait for one.
@@ -47,7 +47,7 @@ func (n *News) list(req Request) List {
 	}
 	for _, name := range n.state.allMuted() {
 		author, repo, _ := strings.Cut(name, "/")
-		l.Muted = append(l.Muted, n.nameOf(images.Repo{Author: ledger.AuthorID(author), Name: repo}))
+		l.Muted = append(l.Muted, n.nameOf(seed.Repo{Author: ledger.AuthorID(author), Name: repo}))
 	}
 	return l
 }
@@ -137,17 +137,17 @@ func (n *News) invalidate() {
 }
 
 // parseRepo parses a repository name such as alice/app, postgres or quay.io/org/app. It ignores a tag.
-func (n *News) parseRepo(name string) (repo images.Repo, err error) {
+func (n *News) parseRepo(name string) (repo seed.Repo, err error) {
 	ref, elsewhere, err := n.deps.Shares.ParseUpstreamRef(name)
 	if err != nil {
 		return repo, err
 	}
 	if elsewhere {
-		return images.Repo{Author: ledger.AuthorID(ref.Host), Name: ref.Repo}, nil
+		return seed.Repo{Author: ledger.AuthorID(ref.Host), Name: ref.Repo}, nil
 	}
 	t, err := n.deps.Names.ParseTarget(name)
 	if err == nil && t.Magnet != nil {
 		err = fmt.Errorf("%w: name a repository, such as alice/app", errdefs.ErrBadRequest)
 	}
-	return images.Repo{Author: t.Author, Name: t.Ref.Repo}, err
+	return seed.Repo{Author: t.Author, Name: t.Ref.Repo}, err
 }

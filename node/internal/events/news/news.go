@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/journal/forward"
 	"github.com/dockchains/dockchain/node/journal/tally"
 )
@@ -80,7 +80,7 @@ type News struct {
 	endpoints []*endpoint
 
 	scanMu  iolock.Lock // serializes scans and guards the fields below
-	found   map[images.Repo]finding
+	found   map[seed.Repo]finding
 	expires time.Time // when the cached notifications may be recomputed
 	scanned bool
 
@@ -109,7 +109,7 @@ func New(cfg Config, src Sources, deps Deps, log *slog.Logger) (*News, error) {
 		sources: src,
 		log:     log.With("component", "news"),
 		watched: newWatchList(),
-		found:   map[images.Repo]finding{},
+		found:   map[seed.Repo]finding{},
 		changed: make(chan struct{}),
 	}
 	n.docker = dockerCache{list: src.Docker, log: n.log}
@@ -203,7 +203,7 @@ func (n *News) scan(ctx context.Context) error {
 		n.watched.markStale(stale)
 		return err
 	}
-	maps.DeleteFunc(have, func(repo images.Repo, _ []*localImage) bool { return n.state.isMuted(repo) })
+	maps.DeleteFunc(have, func(repo seed.Repo, _ []*localImage) bool { return n.state.isMuted(repo) })
 	n.watched.set(have)
 	now, err := n.findItems(ctx, have, stale)
 	if err != nil {

@@ -8,15 +8,15 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // findItems returns the notifications for the local images in have, most urgent first. It may reuse a repository's
 // cached result unless the repository is in stale.
-func (n *News) findItems(ctx context.Context, have inventory, stale map[images.Repo]bool) (now []Item, err error) {
+func (n *News) findItems(ctx context.Context, have inventory, stale map[seed.Repo]bool) (now []Item, err error) {
 	now = []Item{}
-	found := make(map[images.Repo]finding, len(have))
+	found := make(map[seed.Repo]finding, len(have))
 	frozen := map[ledger.AuthorID]*Item{}
 	for repo, list := range have {
 		if ctx.Err() != nil {
@@ -94,7 +94,7 @@ func urgentFirst(a, b Item) int {
 
 // addFrozen adds list, the local images of repo, to the notification that their author's log is frozen (no longer
 // accepted) for the reason why. frozen holds one such notification per author.
-func (n *News) addFrozen(frozen map[ledger.AuthorID]*Item, repo images.Repo, list []*localImage, why string) {
+func (n *News) addFrozen(frozen map[ledger.AuthorID]*Item, repo seed.Repo, list []*localImage, why string) {
 	i := frozen[repo.Author]
 	if i == nil || len(i.RunsAs) == 0 && len(list[0].containers) > 0 {
 		runs := []string(nil)
@@ -152,7 +152,7 @@ func (h *localImage) digest() string {
 }
 
 // refOf returns an image's display name. Docker Hub names are shortened as in docker: postgres:17.
-func (n *News) refOf(repo images.Repo, tag string) string {
+func (n *News) refOf(repo seed.Repo, tag string) string {
 	name := n.nameOf(repo)
 	if tag != "" {
 		name += ":" + tag
@@ -161,7 +161,7 @@ func (n *News) refOf(repo images.Repo, tag string) string {
 }
 
 // nameOf returns the user's name for repo.
-func (n *News) nameOf(repo images.Repo) string {
+func (n *News) nameOf(repo seed.Repo) string {
 	switch {
 	case !upstream.IsHost(string(repo.Author)):
 		return n.deps.Names.NameOf(repo.Author) + "/" + repo.Name

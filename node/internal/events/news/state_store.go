@@ -13,7 +13,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -182,14 +182,14 @@ func (k *stateStore) markRead(subject string) {
 	}
 }
 
-func (k *stateStore) isMuted(repo images.Repo) bool {
+func (k *stateStore) isMuted(repo seed.Repo) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.muted[repo.String()]
 }
 
 // mute mutes the notifications about repo if on is true, and unmutes them otherwise.
-func (k *stateStore) mute(repo images.Repo, on bool) error {
+func (k *stateStore) mute(repo seed.Repo, on bool) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	err := k.bucket.Update(func(tx kv.Txn) error {
@@ -214,7 +214,7 @@ func (k *stateStore) allMuted() []string {
 }
 
 // lastReported returns the deduplication key of the last notification about repo, or "" if there was none.
-func (k *stateStore) lastReported(repo images.Repo) string {
+func (k *stateStore) lastReported(repo seed.Repo) string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.records[repo.String()].DedupKey

@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -113,7 +113,7 @@ func (n *News) recordTag(name string, d digest.Digest) {
 
 // movedItem returns a notification if the tag of an image in list now points to another digest in its registry, and
 // nil otherwise. list holds the local images of repo.
-func (n *News) movedItem(repo images.Repo, list []*localImage) *Item {
+func (n *News) movedItem(repo seed.Repo, list []*localImage) *Item {
 	for _, h := range list {
 		now := n.currentDigest(repo, h.tag)
 		if now == "" || slices.Contains(h.roots, now) {
@@ -136,7 +136,7 @@ func (n *News) movedItem(repo images.Repo, list []*localImage) *Item {
 
 // currentDigest returns the last known digest of a tag in another registry, or "". A restart empties the tag cache, so
 // it then uses the digest saved with the last notification about repo.
-func (n *News) currentDigest(repo images.Repo, tag string) digest.Digest {
+func (n *News) currentDigest(repo seed.Repo, tag string) digest.Digest {
 	if a, ok := n.cachedTag(repo.String() + ":" + tag); ok && a.digest != "" {
 		return a.digest
 	}

@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 // A watchList records which repositories with local images have new entries in their authors' logs. An entry about any
@@ -15,11 +15,11 @@ type watchList struct {
 
 	mu       sync.Mutex
 	byAuthor map[ledger.AuthorID]map[string]bool // names of repositories by author
-	stale    map[images.Repo]bool                // repositories with new entries since the last scan
+	stale    map[seed.Repo]bool                  // repositories with new entries since the last scan
 }
 
 func newWatchList() *watchList {
-	return &watchList{changed: make(chan struct{}, 1), stale: map[images.Repo]bool{}}
+	return &watchList{changed: make(chan struct{}, 1), stale: map[seed.Repo]bool{}}
 }
 
 // onEntries marks the watched repositories that the new log entries affect, so that the next scan rechecks them.
@@ -34,7 +34,7 @@ func (w *watchList) onEntries(entries []*ledger.Entry) {
 		}
 		if e.Release != nil {
 			if repos[e.Release.Repo] {
-				w.stale[images.Repo{Author: e.Author, Name: e.Release.Repo}], some = true, true
+				w.stale[seed.Repo{Author: e.Author, Name: e.Release.Repo}], some = true, true
 			}
 			continue
 		}
@@ -43,7 +43,7 @@ func (w *watchList) onEntries(entries []*ledger.Entry) {
 			continue
 		}
 		for repo := range repos { // the entry may revoke any release
-			w.stale[images.Repo{Author: e.Author, Name: repo}], some = true, true
+			w.stale[seed.Repo{Author: e.Author, Name: repo}], some = true, true
 		}
 	}
 	if some {
@@ -69,16 +69,16 @@ func (w *watchList) set(have inventory) {
 }
 
 // drainStale returns the repositories that have had new log entries since the previous call, and clears that set.
-func (w *watchList) drainStale() map[images.Repo]bool {
+func (w *watchList) drainStale() map[seed.Repo]bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	stale := w.stale
-	w.stale = map[images.Repo]bool{}
+	w.stale = map[seed.Repo]bool{}
 	return stale
 }
 
 // markStale marks repositories so that the next scan of local images recomputes their notifications.
-func (w *watchList) markStale(stale map[images.Repo]bool) {
+func (w *watchList) markStale(stale map[seed.Repo]bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	maps.Copy(w.stale, stale)

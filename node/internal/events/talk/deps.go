@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/kv"
@@ -51,11 +52,11 @@ type syncer interface {
 	Refresh(context.Context, ledger.AuthorID) (whole bool, err error)
 }
 
-// A signer appends to this node's log. [authorlog.Signer] implements it.
+// A signer appends to this node's log. [signing.Signer] implements it.
 type signer interface {
 	AppendStatement(
-		ctx context.Context, st ledger.Statement, opts authorlog.SignOptions, exists func() (uint64, bool, error),
-	) (authorlog.Appended, error)
+		ctx context.Context, st ledger.Statement, opts signing.SignOptions, exists func() (uint64, bool, error),
+	) (signing.Appended, error)
 	IsRetired(ledger.AuthorID) (bool, error)
 }
 

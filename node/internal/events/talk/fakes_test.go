@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
@@ -108,13 +109,13 @@ func (n *testNode) runFor(d time.Duration) {
 }
 
 func (n *testNode) AppendStatement(
-	_ context.Context, st ledger.Statement, _ authorlog.SignOptions, exists func() (uint64, bool, error),
-) (authorlog.Appended, error) {
+	_ context.Context, st ledger.Statement, _ signing.SignOptions, exists func() (uint64, bool, error),
+) (signing.Appended, error) {
 	entry, existed, err := exists()
 	if err == nil && !existed {
 		entry, err = n.world.Append(n.me, st)
 	}
-	return authorlog.Appended{Entry: entry, Existed: existed}, err
+	return signing.Appended{Entry: entry, Existed: existed}, err
 }
 
 func (*testNode) IsRetired(ledger.AuthorID) (bool, error) { return false, nil }

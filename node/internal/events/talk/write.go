@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -29,7 +29,7 @@ type SayRequest struct {
 
 	Mute   string `json:"mute,omitempty"` // an author whose texts are deleted here, and no longer fetched
 	Unmute string `json:"unmute,omitempty"`
-	authorlog.Way
+	signing.Way
 }
 
 // ReplyRequest replies to a thread or changes its state. Set exactly one of text, read, close and hide.
@@ -38,14 +38,14 @@ type ReplyRequest struct {
 	Read  bool   `json:"read,omitempty"`  // mark the thread as read
 	Close bool   `json:"close,omitempty"` // close the thread (owner only); deletes a private message
 	Hide  bool   `json:"hide,omitempty"`  // unpublish the thread (owner only)
-	authorlog.Way
+	signing.Way
 }
 
 // Done is the result of posting or moderating a message.
 type Done struct {
-	Thread string              `json:"thread,omitempty"`
-	Says   string              `json:"says"` // human-readable outcome
-	Signed *authorlog.Appended `json:"signed,omitempty"`
+	Thread string            `json:"thread,omitempty"`
+	Says   string            `json:"says"` // human-readable outcome
+	Signed *signing.Appended `json:"signed,omitempty"`
 }
 
 func exactlyOne(fields ...bool) error {
@@ -127,7 +127,7 @@ func (t *Talk) startThread(ctx context.Context, repo, version string, req SayReq
 
 // write posts a public message. It stores the body doc, and appends said, the entry that refers to it, to this node's
 // log. way holds the signing options.
-func (t *Talk) write(ctx context.Context, doc ledger.TalkText, said ledger.Talk, way authorlog.Way) (Done, error) {
+func (t *Talk) write(ctx context.Context, doc ledger.TalkText, said ledger.Talk, way signing.Way) (Done, error) {
 	t.writeMu.Lock()
 	defer t.writeMu.Unlock()
 	b := doc.Encode()
@@ -160,7 +160,7 @@ func (t *Talk) forget(remove func(digest.Digest) error, d digest.Digest) error {
 	return errors.Join(remove(d), t.flags.set(false, ownKey, d.String()), t.flags.set(false, sentKey, d.String()))
 }
 
-func (t *Talk) sign(ctx context.Context, said ledger.Talk, way authorlog.Way) (authorlog.Appended, error) {
+func (t *Talk) sign(ctx context.Context, said ledger.Talk, way signing.Way) (signing.Appended, error) {
 	return t.deps.Signer.AppendStatement(ctx, said.Attest(), way, func() (uint64, bool, error) { return 0, false, nil })
 }
 
@@ -195,7 +195,7 @@ func (t *Talk) checkWrite(said ledger.Talk) error {
 
 // signAction appends said, a moderation action or a retraction, to this node's log. It then deletes the message bodies
 // that are no longer visible. says is the outcome to show to the user.
-func (t *Talk) signAction(ctx context.Context, said ledger.Talk, way authorlog.Way, says string) (Done, error) {
+func (t *Talk) signAction(ctx context.Context, said ledger.Talk, way signing.Way, says string) (Done, error) {
 	if said.Act != ledger.TalkTakeBack && !t.isMine(said.Repo) {
 		return Done{}, fmt.Errorf("%w: only the author of %s decides that",
 			errdefs.ErrNotYours, t.subjectName(said.Repo, ""))
@@ -299,7 +299,7 @@ func (t *Talk) lastRead(f threadMatch) (to *message, err error) {
 }
 
 // TakeBack retracts the user's messages in a thread. Every node that receives the retraction deletes them.
-func (t *Talk) TakeBack(ctx context.Context, id string, way authorlog.Way) (Done, error) {
+func (t *Talk) TakeBack(ctx context.Context, id string, way signing.Way) (Done, error) {
 	f, err := t.find(id)
 	if err != nil {
 		return Done{}, err

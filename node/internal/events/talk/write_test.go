@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -53,7 +53,7 @@ func TestTakeBackAndMute(t *testing.T) {
 			alice.respond(id, ReplyRequest{Text: "A"})
 			carol.threads()
 			if tt.takeBack {
-				_, err := bob.TakeBack(t.Context(), id, authorlog.Way{})
+				_, err := bob.TakeBack(t.Context(), id, signing.Way{})
 				w.check(err)
 			}
 			for _, req := range tt.byCarol {

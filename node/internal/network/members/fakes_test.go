@@ -10,8 +10,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -49,13 +49,13 @@ type testNode struct {
 func (n *testNode) MemberKeys() map[peer.ID]ed25519.PublicKey { return n.connected }
 
 func (n *testNode) AppendStatement(
-	_ context.Context, st ledger.Statement, _ authorlog.SignOptions, exists func() (uint64, bool, error),
-) (authorlog.Appended, error) {
+	_ context.Context, st ledger.Statement, _ signing.SignOptions, exists func() (uint64, bool, error),
+) (signing.Appended, error) {
 	entry, existed, err := exists()
 	if err == nil && !existed {
 		entry, err = n.world.Append(n.me, st)
 	}
-	return authorlog.Appended{Entry: entry, Existed: existed}, err
+	return signing.Appended{Entry: entry, Existed: existed}, err
 }
 
 // join returns a node of the named author that holds the invitation i.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/peeraddr"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -22,12 +22,12 @@ type InviteRequest struct {
 	// At are up to three addresses by which the newcomer finds the network, as multiaddrs.
 	// Default: this node's.
 	At []string `json:"at,omitempty"`
-	authorlog.Way
+	signing.Way
 }
 
 // Invited is the result of inviting someone to a private network.
 type Invited struct {
-	authorlog.Appended
+	signing.Appended
 	Name string `json:"name"`
 	// Invitation is the one-line text that the new member needs to join. It is a secret, and the node does not store
 	// it.
@@ -40,7 +40,7 @@ type Invited struct {
 // RemoveRequest asks to remove a member from a private network.
 type RemoveRequest struct {
 	Name string `json:"name"`
-	authorlog.Way
+	signing.Way
 }
 
 // NormalizeName returns the canonical form of a member or network name.
@@ -60,16 +60,16 @@ func (s *Service) EnsureFounder(ctx context.Context) error {
 		return nil
 	}
 	founder := ledger.Member{Name: i.Member, Key: i.publicKey()}
-	_, err := s.sign(ctx, founder, authorlog.Way{}, func() error { return nil })
+	_, err := s.sign(ctx, founder, signing.Way{}, func() error { return nil })
 	return err
 }
 
 func (s *Service) sign(
-	ctx context.Context, who ledger.Member, way authorlog.Way, check func() error,
-) (authorlog.Appended, error) {
+	ctx context.Context, who ledger.Member, way signing.Way, check func() error,
+) (signing.Appended, error) {
 	st, err := who.Attest(s.list.cfg.Me)
 	if err != nil {
-		return authorlog.Appended{}, authorlog.WrapBadEntry(err)
+		return signing.Appended{}, signing.WrapBadEntry(err)
 	}
 	return s.deps.Signer.AppendStatement(ctx, st, way, func() (uint64, bool, error) { return 0, false, check() })
 }
@@ -136,7 +136,7 @@ func (s *Service) addressesFor(asked []string) ([]string, error) {
 
 // Remove removes the named member from the network by revoking all of the member's keys. The member's log entries that
 // this node already has stay valid; later ones are rejected.
-func (s *Service) Remove(ctx context.Context, req RemoveRequest) (appended authorlog.Appended, err error) {
+func (s *Service) Remove(ctx context.Context, req RemoveRequest) (appended signing.Appended, err error) {
 	if err := s.checkMayEdit(); err != nil {
 		return appended, err
 	}

@@ -22,7 +22,7 @@ func (s *snapshot) isFounder(m *member) bool { return m.Name == s.members[0].Nam
 
 // StageFounderKey generates and saves a new member key for the network's founder, without using it yet. It returns the
 // log statements that add the new key and remove the old ones, or nil if this node is not the founder's. It implements
-// authorlog.FounderKey.
+// signing.FounderKey.
 func (l *List) StageFounderKey() ([]ledger.Statement, error) {
 	l.reloadMu.Lock()
 	defer l.reloadMu.Unlock()
@@ -70,7 +70,7 @@ func (l *List) founderRemoval(snap *snapshot, key ed25519.PublicKey) ledger.Memb
 
 // RemovesFounderKey reports whether the log entry e removes a member key of the network's founder. It checks the key
 // and not the name in e, because someone who stole the signing key could put any name there. It implements
-// authorlog.FounderKey.
+// signing.FounderKey.
 func (l *List) RemovesFounderKey(e *ledger.Entry) bool {
 	removal, ok := ledger.MemberIn(e)
 	snap := l.snapshot.Load()

@@ -8,7 +8,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 )
 
 const (
@@ -21,11 +21,11 @@ type Host interface {
 	MemberKeys() map[peer.ID]ed25519.PublicKey
 }
 
-// A signer appends to this node's log. [authorlog.Signer] implements it.
+// A signer appends to this node's log. [signing.Signer] implements it.
 type signer interface {
 	AppendStatement(
-		ctx context.Context, st ledger.Statement, opts authorlog.SignOptions, exists func() (uint64, bool, error),
-	) (authorlog.Appended, error)
+		ctx context.Context, st ledger.Statement, opts signing.SignOptions, exists func() (uint64, bool, error),
+	) (signing.Appended, error)
 }
 
 // ServiceDeps are the services that a [Service] uses.

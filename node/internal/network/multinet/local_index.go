@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/events/talk"
@@ -26,8 +26,8 @@ type LocalIndex struct {
 	Store     *store.Store
 	Blobs     *blobs.Store
 	Ledger    *ledger.Ledger
-	Pushed    authorlog.LocalRegistry
-	Signer    *authorlog.Signer
+	Pushed    signing.LocalRegistry
+	Signer    *signing.Signer
 	Rater     *trustpolicy.Rater
 	Collector *retention.Collector
 	Talk      *talk.Talk

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -67,12 +68,12 @@ func ValidateReadme(text string) error {
 // Plan stores document, and returns the entry that attaches it to image. name is the image's display name.
 func (r *Service) Plan(
 	ctx context.Context, kind *Kind, image digest.Digest, name string, document []byte,
-) (*authorlog.Pending, error) {
+) (*signing.Pending, error) {
 	st := kind.statement(image, name, document)
 	if err := r.save(ctx, Signed{Kind: kind, Author: r.deps.Me.ID, Image: image, Document: *st.Content}, document); err != nil {
 		return nil, fmt.Errorf("storing the %s: %w", kind.name, err)
 	}
-	return &authorlog.Pending{Statement: st, FindExisting: func() (uint64, bool, error) {
+	return &signing.Pending{Statement: st, FindExisting: func() (uint64, bool, error) {
 		last, err := r.Of(kind, r.deps.Me.ID, image)
 		if err != nil || last == nil {
 			return 0, false, err

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -21,7 +22,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
-	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -229,7 +229,7 @@ func (d *download) hasBlob(want digest.Digest, size int64) bool {
 
 // isStalled reports whether err means that no peer was sending data.
 func isStalled(err error) bool {
-	return errors.Is(err, swarm.ErrNoPeers) || errors.Is(err, swarm.ErrStalled)
+	return errors.Is(err, swarmdefs.ErrNoPeers) || errors.Is(err, swarmdefs.ErrStalled)
 }
 
 // fetchTorrent downloads blob b through its own torrent. Clients read the arriving bytes through partial. The
@@ -256,7 +256,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partia
 		passing = d.hashing.File(b.Digest)
 		return blobTee{passing, partial.VerifiedWriter()}
 	}
-	job := swarm.Job{
+	job := swarmdefs.Job{
 		Infohash: ih, Name: b.Digest.Encoded(), Size: b.Size,
 		Partial:   d.fetcher.deps.Blobs.Partial(b.Digest),
 		Missing:   missing,
@@ -265,7 +265,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partia
 		Patience:  nodeIdleTimeout,
 		LeastRate: minRate,
 		Near:      partial.ReadOffset,
-		Progress: func(p swarm.Progress) {
+		Progress: func(p swarmdefs.Progress) {
 			now := transfers.Progress{
 				Step:  "fetch",
 				Item:  b.Digest.String(),
@@ -294,7 +294,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partia
 	if err != nil && d.hasBlob(b.Digest, b.Size) {
 		return nil // the blob arrived through the image torrent
 	}
-	if errors.Is(err, swarm.ErrWrongContent) {
+	if errors.Is(err, swarmdefs.ErrWrongContent) {
 		partial.Restart()
 	}
 	if err != nil {

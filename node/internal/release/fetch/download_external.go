@@ -14,6 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
@@ -21,7 +22,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -165,7 +165,7 @@ func (d *download) connectFetchers(ctx context.Context, met *peers.Holders) {
 
 func (d *download) fetchImageTorrent(
 	ctx context.Context, c *Candidate, report func(transfers.Progress),
-) (swarm.Result, error) {
+) (swarmdefs.Result, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var meeting sync.WaitGroup
 	defer meeting.Wait()
@@ -175,12 +175,12 @@ func (d *download) fetchImageTorrent(
 	more, stop := fetchers.Feed(ctx)
 	defer stop()
 	root, link := c.Release.Image.Digest, d.external.link
-	job := swarm.Job{
+	job := swarmdefs.Job{
 		Infohash: d.ih, Name: image.LayoutName(root), Size: c.Release.Size,
 		Partial: d.partialPath(), Public: true, MorePeers: more, LeastRate: minRate,
 		Addrs: link.Peers, Trackers: link.Trackers, WebSeeds: link.WebSeeds,
 		Check: func(info []byte) error { return d.prefill(ctx, d.fetcher.deps.Seeder.GateOf(c.Release), info) },
-		Progress: func(p swarm.Progress) {
+		Progress: func(p swarmdefs.Progress) {
 			report(transfers.Progress{
 				Step:  "fetch",
 				Item:  root.String(),
@@ -269,7 +269,7 @@ func layoutFiles(info []byte) ([]layoutFile, error) {
 
 // unpack copies the blobs of the downloaded image torrent res into the store, and computes the list of those blobs and
 // their torrents. It fails if the content does not match release c.
-func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, report func(transfers.Progress)) error {
+func (d *download) unpack(ctx context.Context, c *Candidate, res swarmdefs.Result, report func(transfers.Progress)) error {
 	files, err := layoutFiles(res.Info)
 	if err != nil {
 		return err

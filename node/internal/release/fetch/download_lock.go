@@ -8,10 +8,10 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
 // lockBlob locks b for downloading. While another download holds the lock, lockBlob reports that download's progress,
@@ -36,9 +36,9 @@ func (d *download) lockBlob(
 // downloading is waiting for other data. At the start and after each pause, it calls content for a new writer to
 // receive b's bytes. It updates job, so that another call continues the download.
 func (d *download) fetchPreemptible(
-	ctx context.Context, b image.TorrentBlob, job *swarm.Job, content func() io.Writer,
-) (swarm.Result, error) {
-	all := swarm.Result{FromPeers: map[string]int64{}}
+	ctx context.Context, b image.TorrentBlob, job *swarmdefs.Job, content func() io.Writer,
+) (swarmdefs.Result, error) {
+	all := swarmdefs.Result{FromPeers: map[string]int64{}}
 	var received int64
 	for {
 		attempt := *job
@@ -65,7 +65,7 @@ func (d *download) fetchPreemptible(
 
 // yieldToReads waits until no container waits for a read, and takes what those reads have brought of blob out of job.
 // The returned context ends with the next read.
-func (d *download) yieldToReads(ctx context.Context, blob digest.Digest, job *swarm.Job) (_ context.Context, end func()) {
+func (d *download) yieldToReads(ctx context.Context, blob digest.Digest, job *swarmdefs.Job) (_ context.Context, end func()) {
 	var verified blobfetch.Set
 	for _, e := range job.Verified {
 		verified = verified.With(blobfetch.Range(e))
@@ -73,19 +73,19 @@ func (d *download) yieldToReads(ctx context.Context, blob digest.Digest, job *sw
 	t := d.fetcher.deps.Transfers
 	resume := t.AllowPrefill(blob, verified)
 	ctx, end = t.ReadPriority.Acquire(ctx, blob, func() {
-		job.Progress(swarm.Progress{Done: verified.Len(), Moved: time.Now()})
+		job.Progress(swarmdefs.Progress{Done: verified.Len(), Moved: time.Now()})
 	})
 	missing := resume()
 	if job.Missing == nil && !job.Public && len(job.Addrs) == 0 { // ordinary clients send whole pieces
 		for _, r := range missing {
-			job.Missing = append(job.Missing, swarm.Extent(r))
+			job.Missing = append(job.Missing, swarmdefs.Extent(r))
 		}
 	}
 	return ctx, end
 }
 
 // fetchPartial downloads a layer torrent into the partial file of blob d, and syncs the file to disk as it grows.
-func (f *Fetcher) fetchPartial(ctx context.Context, d digest.Digest, job swarm.Job) (swarm.Result, error) {
+func (f *Fetcher) fetchPartial(ctx context.Context, d digest.Digest, job swarmdefs.Job) (swarmdefs.Result, error) {
 	ahead := f.deps.Blobs.Ahead(d)
 	reached := job.Reached
 	job.Reached = func(n int64) {
@@ -96,7 +96,7 @@ func (f *Fetcher) fetchPartial(ctx context.Context, d digest.Digest, job swarm.J
 	}
 	res, err := f.deps.Swarm.Fetch(ctx, job)
 	if lost := ahead.End(); lost != nil {
-		return swarm.Result{}, errors.Join(err, lost)
+		return swarmdefs.Result{}, errors.Join(err, lost)
 	}
 	return res, err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
@@ -17,7 +18,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
 	"github.com/dockchains/dockchain/typed"
@@ -251,7 +251,7 @@ func (f *Fetcher) downloadContent(
 		s.onDocuments(dl, want)
 	}
 	err = dl.fetchBlobs(ctx, want, wants)
-	if errors.Is(err, swarm.ErrWrongContent) || errors.Is(err, metainfo.ErrBadInfo) {
+	if errors.Is(err, swarmdefs.ErrWrongContent) || errors.Is(err, metainfo.ErrBadInfo) {
 		return nil, f.rejectContent(ctx, c, "", err)
 	}
 	if err != nil {

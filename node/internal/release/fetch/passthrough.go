@@ -12,23 +12,21 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// A LayerOpener reads layers from peers without using the disk. [swarm.Swarm] implements it.
-type LayerOpener interface {
-	OpenLayer(
-		ctx context.Context, peer string, ih metainfo.Infohash, d digest.Digest, size int64,
-	) (*swarm.LayerReader, error)
-}
+// A LayerOpener reads layers from peers without using the disk.
+type LayerOpener func(
+	ctx context.Context, peer string, ih metainfo.Infohash, d digest.Digest, size int64,
+) (LayerStream, error)
 
-// A layerStream reads one layer from one peer, as a [swarm.LayerReader] does.
-type layerStream interface {
+// A LayerStream reads one layer from one peer, as a swarm.LayerReader does.
+type LayerStream interface {
 	BytesAt(off int64) ([]byte, error)
 	io.Closer
 }
@@ -36,13 +34,13 @@ type layerStream interface {
 // A holderReader reads a layer in order from one holder after another. Its stream ends with ctx.
 type holderReader struct {
 	ctx      context.Context
-	open     func(peer.ID) (layerStream, error)
+	open     func(peer.ID) (LayerStream, error)
 	holders  func() []peer.ID
 	patience time.Duration // how long a read tries again
 	size     int64
 	off      int64
 
-	stream layerStream // nil between holders
+	stream LayerStream // nil between holders
 	from   peer.ID
 	liars  []peer.ID
 }
@@ -52,14 +50,14 @@ type holderReader struct {
 func (f *Fetcher) StreamLayer(ctx context.Context, layer image.TorrentBlob, offset int64, holders []peer.ID) io.Reader {
 	return &holderReader{
 		ctx:     ctx,
-		open:    func(p peer.ID) (layerStream, error) { return f.openLayer(ctx, p, layer) },
+		open:    func(p peer.ID) (LayerStream, error) { return f.openLayer(ctx, p, layer) },
 		holders: func() []peer.ID { return holders },
 		size:    layer.Size,
 		off:     offset,
 	}
 }
 
-func (f *Fetcher) openLayer(ctx context.Context, p peer.ID, layer image.TorrentBlob) (layerStream, error) {
+func (f *Fetcher) openLayer(ctx context.Context, p peer.ID, layer image.TorrentBlob) (LayerStream, error) {
 	if f.deps.LayerOpener == nil {
 		return nil, errdefs.ErrOffline
 	}
@@ -67,11 +65,7 @@ func (f *Fetcher) openLayer(ctx context.Context, p peer.ID, layer image.TorrentB
 	if err != nil {
 		return nil, err
 	}
-	r, err := f.deps.LayerOpener.OpenLayer(ctx, p.String(), ih, layer.Digest, layer.Size)
-	if err != nil {
-		return nil, err
-	}
-	return r, nil
+	return f.deps.LayerOpener(ctx, p.String(), ih, layer.Digest, layer.Size)
 }
 
 func (r *holderReader) Read(b []byte) (int, error) {
@@ -83,7 +77,7 @@ func (r *holderReader) Read(b []byte) (int, error) {
 	for began, err := time.Now(), error(peers.ErrNoCandidates); r.ctx.Err() == nil; {
 		if r.stream != nil {
 			var got []byte
-			if got, err = r.stream.BytesAt(r.off); err == nil || errors.Is(err, swarm.ErrWrongContent) {
+			if got, err = r.stream.BytesAt(r.off); err == nil || errors.Is(err, swarmdefs.ErrWrongContent) {
 				n := copy(b, got)
 				r.off += int64(n)
 				return n, err
@@ -107,7 +101,7 @@ func (r *holderReader) Read(b []byte) (int, error) {
 	return 0, context.Cause(r.ctx)
 }
 
-// A smallLayer is the layerStream of a layer that came in one response.
+// A smallLayer is the LayerStream of a layer that came in one response.
 type smallLayer []byte
 
 func (l smallLayer) BytesAt(off int64) ([]byte, error) { return l[off:], nil }
@@ -173,7 +167,7 @@ func (l *deliveredLayer) passOn(noSpace error) error {
 		dl.holders.Add(p)
 	}
 	dl.lookups.Go(func() { dl.watchRevocation(dl.ctx, t, c, refuse) })
-	open := func(p peer.ID) (layerStream, error) {
+	open := func(p peer.ID) (LayerStream, error) {
 		if l.layer.Size > peers.MaxDirectLayer {
 			return f.openLayer(ctx, p, l.layer)
 		}

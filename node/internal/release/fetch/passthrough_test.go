@@ -9,8 +9,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -31,7 +31,7 @@ func (s *breakingStream) BytesAt(off int64) ([]byte, error) {
 
 func TestHolderReader(t *testing.T) {
 	t.Parallel()
-	faults := map[peer.ID]error{"flaky": io.EOF, "liar": metainfo.ErrWrongPiece, "forged": swarm.ErrWrongContent}
+	faults := map[peer.ID]error{"flaky": io.EOF, "liar": metainfo.ErrWrongPiece, "forged": swarmdefs.ErrWrongContent}
 	for _, c := range []struct {
 		holders []peer.ID
 		want    error
@@ -39,11 +39,11 @@ func TestHolderReader(t *testing.T) {
 		{[]peer.ID{"gone", "liar", "good"}, nil},
 		{[]peer.ID{"flaky"}, nil},
 		{[]peer.ID{"liar", "gone"}, errdefs.ErrTimeout},
-		{[]peer.ID{"forged", "good"}, swarm.ErrWrongContent},
+		{[]peer.ID{"forged", "good"}, swarmdefs.ErrWrongContent},
 		{nil, errdefs.ErrTimeout},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			open := func(p peer.ID) (layerStream, error) {
+			open := func(p peer.ID) (LayerStream, error) {
 				if p == "gone" {
 					return nil, io.EOF
 				}

@@ -22,7 +22,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/transport"
@@ -37,8 +38,8 @@ type Deps struct {
 	Net       peers.Network // the peer-to-peer network; nil if the node is offline
 	Catalog   *authorlog.Catalog
 	Syncer    *authorlog.Syncer
-	Seeder    *images.Seeder
-	Publisher *images.Publisher
+	Seeder    *seed.Seeder
+	Publisher *publish.Publisher
 	Pulled    *pulled.Index
 	Puller    *mirror.Puller
 	Approver  *trustpolicy.Approver

@@ -6,7 +6,8 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -24,7 +25,7 @@ func (c *Comparer) isSameStored(ctx context.Context, sides [2]openImage, pair [2
 		return true, nil
 	case !trustpolicy.IsSource(source):
 		name = source
-	case transport != images.EngineTransport:
+	case transport != publish.EngineTransport:
 		return transport == "blobs" || transport == "docker", nil // other transports read files
 	}
 	if c.deps.EngineNames == nil {
@@ -37,7 +38,7 @@ func (c *Comparer) isSameStored(ctx context.Context, sides [2]openImage, pair [2
 	if slices.ContainsFunc(names, func(name string) bool { return c.isNameOf(ctx, name, sides[0]) }) {
 		return true, nil
 	}
-	return images.WasLoaded(c.deps.Storage, id)
+	return fetch.WasLoaded(c.deps.Storage, id)
 }
 
 // haveSameID reports whether the manifests in pair, one from each image in sides, have the same image ID (config

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -24,12 +24,12 @@ type Engine struct{}
 func (d Engine) Load(
 	ctx context.Context,
 	root image.Descriptor,
-	src images.Source,
+	src fetch.Source,
 	name,
 	platform string,
 	report func(done, total int64),
 ) error {
-	_, err := d.LoadAs(ctx, root, src, images.Loading{Name: name, Platform: platform, Progress: report})
+	_, err := d.LoadAs(ctx, root, src, fetch.Loading{Name: name, Platform: platform, Progress: report})
 	return err
 }
 
@@ -43,7 +43,7 @@ func (Engine) Ping(ctx context.Context) error {
 }
 
 // LoadAs loads an image as l specifies, and returns its ID in Docker.
-func (Engine) LoadAs(ctx context.Context, root image.Descriptor, src images.Source, l images.Loading) (string, error) {
+func (Engine) LoadAs(ctx context.Context, root image.Descriptor, src fetch.Source, l fetch.Loading) (string, error) {
 	p, err := parsePlatform(l.Platform)
 	if err != nil {
 		return "", err

@@ -9,13 +9,13 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/transport"
 )
 
 // Exporters returns the exporters of fetched images, keyed by skopeo's transport names.
-func Exporters() map[string]images.Exporter {
-	return map[string]images.Exporter{
+func Exporters() map[string]fetch.Exporter {
+	return map[string]fetch.Exporter{
 		"oci":            toLayout,
 		"oci-archive":    toOCIArchive,
 		"docker-archive": toDockerArchive,
@@ -23,7 +23,7 @@ func Exporters() map[string]images.Exporter {
 }
 
 func toLayout(
-	ctx context.Context, root image.Descriptor, src images.Source, path, refName, platform string, report progressFunc,
+	ctx context.Context, root image.Descriptor, src fetch.Source, path, refName, platform string, report progressFunc,
 ) error {
 	root, err := selectManifest(ctx, root, platform, src)
 	if err != nil {
@@ -40,7 +40,7 @@ func toLayout(
 }
 
 func toOCIArchive(
-	ctx context.Context, root image.Descriptor, src images.Source, path, refName, platform string, report progressFunc,
+	ctx context.Context, root image.Descriptor, src fetch.Source, path, refName, platform string, report progressFunc,
 ) error {
 	root, err := selectManifest(ctx, root, platform, src)
 	if err != nil {
@@ -60,7 +60,7 @@ func toOCIArchive(
 }
 
 func toDockerArchive(
-	ctx context.Context, root image.Descriptor, src images.Source, path, refName, platform string, report progressFunc,
+	ctx context.Context, root image.Descriptor, src fetch.Source, path, refName, platform string, report progressFunc,
 ) error {
 	root, err := selectManifest(ctx, root, platform, src)
 	if err != nil {
@@ -88,7 +88,7 @@ func writeArchive(ctx context.Context, file string, write func(io.Writer) error)
 
 // selectManifest returns the manifest for platform, or root if platform is empty.
 func selectManifest(
-	ctx context.Context, root image.Descriptor, platform string, src images.Source,
+	ctx context.Context, root image.Descriptor, platform string, src fetch.Source,
 ) (image.Descriptor, error) {
 	p, err := parsePlatform(platform)
 	if err != nil || p == nil {

@@ -14,7 +14,8 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -25,30 +26,30 @@ type progressFunc = func(item string, done, total int64)
 // Importers returns the importers into store, keyed by skopeo's transport names. They reach registries with the same
 // logins, mirrors and limits as pulls through this node.
 func Importers(
-	store *blobs.Store, registries *upstream.Client, seeder func() *images.Seeder,
-) map[string]images.LeasingImporter {
+	store *blobs.Store, registries *upstream.Client, seeder func() *seed.Seeder,
+) map[string]publish.LeasingImporter {
 	im := importer{store, registries, seeder}
-	return map[string]images.LeasingImporter{
-		"oci":                  im.fromLayout,
-		"oci-archive":          im.fromOCIArchive,
-		"docker-archive":       im.fromDockerArchive,
-		"blobs":                im.fromBlobs,
-		"docker":               im.fromRegistry,
-		images.EngineTransport: im.fromEngine,
+	return map[string]publish.LeasingImporter{
+		"oci":                   im.fromLayout,
+		"oci-archive":           im.fromOCIArchive,
+		"docker-archive":        im.fromDockerArchive,
+		"blobs":                 im.fromBlobs,
+		"docker":                im.fromRegistry,
+		publish.EngineTransport: im.fromEngine,
 	}
 }
 
 type importer struct {
 	blobs      *blobs.Store
 	registries *upstream.Client
-	seeder     func() *images.Seeder // knows which stored blobs are public; it is built later
+	seeder     func() *seed.Seeder // knows which stored blobs are public; it is built later
 }
 
 func (im importer) fromLayout(
-	ctx context.Context, lease *blobs.Lease, ref string, req images.PublishRequest, report progressFunc,
+	ctx context.Context, lease *blobs.Lease, ref string, req publish.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, dir, name := resolvePath(ctx, ref)
-	dst := images.NewImportStore(im.blobs, im.seeder(), lease)
+	dst := seed.NewImportStore(im.blobs, im.seeder(), lease)
 	root, err := transport.ReadLayout(ctx, dir, name, dst, report)
 	if err != nil {
 		return root, err
@@ -57,10 +58,10 @@ func (im importer) fromLayout(
 }
 
 func (im importer) fromOCIArchive(
-	ctx context.Context, lease *blobs.Lease, ref string, req images.PublishRequest, report progressFunc,
+	ctx context.Context, lease *blobs.Lease, ref string, req publish.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, path, name := resolvePath(ctx, ref)
-	dst := images.NewImportStore(im.blobs, im.seeder(), lease)
+	dst := seed.NewImportStore(im.blobs, im.seeder(), lease)
 	root, err := transport.ReadArchive(ctx, path, name, dst, report)
 	if err != nil {
 		return root, err
@@ -69,34 +70,34 @@ func (im importer) fromOCIArchive(
 }
 
 func (im importer) fromDockerArchive(
-	ctx context.Context, lease *blobs.Lease, ref string, req images.PublishRequest, report progressFunc,
+	ctx context.Context, lease *blobs.Lease, ref string, req publish.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, path, name := resolvePath(ctx, ref)
-	return transport.ReadArchive(ctx, path, name, images.NewImportStore(im.blobs, im.seeder(), lease), report)
+	return transport.ReadArchive(ctx, path, name, seed.NewImportStore(im.blobs, im.seeder(), lease), report)
 }
 
 func (im importer) fromBlobs(
-	_ context.Context, lease *blobs.Lease, ref string, _ images.PublishRequest, _ progressFunc,
+	_ context.Context, lease *blobs.Lease, ref string, _ publish.PublishRequest, _ progressFunc,
 ) (image.Descriptor, error) {
 	lease.AddImage(digest.Digest(ref))
 	return storedRoot(im.blobs, ref)
 }
 
 func (im importer) fromRegistry(
-	ctx context.Context, lease *blobs.Lease, ref string, req images.PublishRequest, report progressFunc,
+	ctx context.Context, lease *blobs.Lease, ref string, req publish.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	opts := transport.RegistryOptions{Insecure: req.Insecure, Upstream: im.registries, Attach: registryAttachFunc(req)}
-	return transport.ReadRegistry(ctx, ref, opts, images.NewImportStore(im.blobs, im.seeder(), lease), report)
+	return transport.ReadRegistry(ctx, ref, opts, seed.NewImportStore(im.blobs, im.seeder(), lease), report)
 }
 
 func (im importer) fromEngine(
-	ctx context.Context, lease *blobs.Lease, ref string, req images.PublishRequest, report progressFunc,
+	ctx context.Context, lease *blobs.Lease, ref string, req publish.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	platform, err := parsePlatform(req.Platform)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	dst := images.NewImportStore(im.blobs, im.seeder(), lease)
+	dst := seed.NewImportStore(im.blobs, im.seeder(), lease)
 	e, err := openForExport(ctx, dst.Borrow, im.registries)
 	if err != nil {
 		return image.Descriptor{}, err
@@ -113,14 +114,14 @@ func (im importer) fromEngine(
 }
 
 // attachFunc returns a function that passes an image's attachments to req.Attach, or nil if that is nil.
-func attachFunc(req images.PublishRequest) transport.Attach {
+func attachFunc(req publish.PublishRequest) transport.Attach {
 	if req.Attach == nil {
 		return nil
 	}
 	return func(subject digest.Digest, b transport.Attached) {
-		a := images.Attached{Referrers: b.Referrers}
+		a := publish.Attached{Referrers: b.Referrers}
 		for _, tag := range slices.Sorted(maps.Keys(b.Tagged)) {
-			a.Tags = append(a.Tags, images.Tagged{Tag: tag, Root: b.Tagged[tag]})
+			a.Tags = append(a.Tags, publish.Tagged{Tag: tag, Root: b.Tagged[tag]})
 		}
 		req.Attach(subject, a)
 	}
@@ -128,7 +129,7 @@ func attachFunc(req images.PublishRequest) transport.Attach {
 
 // registryAttachFunc returns a pointer to the callback that passes an image's attachments, such as signatures, to
 // req.Attach. transport.RegistryOptions takes it in this form.
-func registryAttachFunc(req images.PublishRequest) *transport.Attach {
+func registryAttachFunc(req publish.PublishRequest) *transport.Attach {
 	if attach := attachFunc(req); attach != nil {
 		return &attach
 	}
@@ -137,7 +138,7 @@ func registryAttachFunc(req images.PublishRequest) *transport.Attach {
 
 // attachLayout imports the attachments of root from the layout at path, if req wants them.
 func attachLayout(
-	ctx context.Context, path string, root image.Descriptor, b transport.Blobs, req images.PublishRequest,
+	ctx context.Context, path string, root image.Descriptor, b transport.Blobs, req publish.PublishRequest,
 ) error {
 	if attach := attachFunc(req); attach != nil {
 		return transport.AttachLayout(ctx, path, root, b, attach)

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -52,7 +52,7 @@ func (r Reader) Read(
 		img, err = hashResult(h.HashPath(ctx, path, name, report))
 		img.InFile = true
 	default:
-		img, err = r.fromEngine(ctx, strings.TrimPrefix(source, images.EngineTransport+":"), report)
+		img, err = r.fromEngine(ctx, strings.TrimPrefix(source, publish.EngineTransport+":"), report)
 	}
 	return img, errors.Join(err, h.Close())
 }

@@ -5,17 +5,17 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // AppendProposal adds this node's signature to a proposed entry that enough other key holders have signed, and appends
 // the entry to the author's log.
-func (p *Publisher) AppendProposal(ctx context.Context, proposal string) (authorlog.Appended, error) {
+func (p *Publisher) AppendProposal(ctx context.Context, proposal string) (signing.Appended, error) {
 	prop, err := ledger.DecodeProposal([]byte(proposal))
 	if err != nil {
-		return authorlog.Appended{}, authorlog.WrapBadEntry(err)
+		return signing.Appended{}, signing.WrapBadEntry(err)
 	}
 	out, proved, err := p.deps.Signer.AppendProposal(ctx, prop)
 	if proved == nil || err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/documents"
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
@@ -29,20 +29,20 @@ type publication struct {
 	keeper    *keeper.Session // nil without a keeper
 	report    func(transfers.Progress)
 
-	entries  []*authorlog.Pending
+	entries  []*signing.Pending
 	releases []plannedRelease
 	unsent   keeper.Offer // content that the keeper has not got yet
 }
 
 type plannedRelease struct {
-	*authorlog.Pending
+	*signing.Pending
 	torrents  *seed.DerivedTorrents
 	mapDigest digest.Digest
 }
 
 // begin starts a publication. The caller must close it.
 func (p *Publisher) begin(
-	ctx context.Context, ref image.Ref, opts authorlog.SignOptions, report func(transfers.Progress),
+	ctx context.Context, ref image.Ref, opts signing.SignOptions, report func(transfers.Progress),
 ) (*publication, error) {
 	s, err := p.deps.Signer.OpenKeeper(ctx, opts)
 	if err != nil {
@@ -65,7 +65,7 @@ func (pub *publication) addContent(img *image.Image) {
 	}
 }
 
-func (pub *publication) addRelease(ctx context.Context, r ledger.Release, d *seed.DerivedTorrents) *authorlog.Pending {
+func (pub *publication) addRelease(ctx context.Context, r ledger.Release, d *seed.DerivedTorrents) *signing.Pending {
 	entry := pub.publisher.deps.Signer.PlanRelease(ctx, r)
 	pub.entries, pub.releases = append(pub.entries, entry), append(pub.releases, plannedRelease{entry, d, r.Torrents.Digest})
 	return entry

@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/documents"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
@@ -69,7 +70,7 @@ func (p *Publisher) Publish(
 		return p.proposeRelease(ctx, ref, release)
 	}
 	earlier, _ := p.deps.Ledger.Tags(p.deps.Me.ID, ref.Repo, "", 1) // only for advice
-	var entry *authorlog.Pending
+	var entry *signing.Pending
 	referrers, err := p.commitWithReferrers(ctx, pub, referrerSources{req.Pushed, imported}, documentsOf(img), func() error {
 		err := pub.addDocument(ctx, documents.ReadmeKind, root.Digest, []byte(req.Readme))
 		entry = pub.addRelease(ctx, release, d)

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/delta"
@@ -36,7 +37,7 @@ type PublisherDeps struct {
 	Importers map[string]LeasingImporter // read images to publish; keyed by transport name, such as "oci"
 	Blocks    *authorlog.Blocks
 	Catalog   *authorlog.Catalog
-	Signer    *authorlog.Signer
+	Signer    *signing.Signer
 	Seeder    *seed.Seeder
 	Updater   *delta.Updater
 	Documents *documents.Service

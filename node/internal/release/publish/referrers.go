@@ -13,7 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -81,7 +81,7 @@ func (p *Publisher) PublishReferrers(ctx context.Context, name string, subject d
 	if err != nil || !covered {
 		return err
 	}
-	pub, err := p.begin(ctx, ref, authorlog.SignOptions{}, transfers.Reporter(nil))
+	pub, err := p.begin(ctx, ref, signing.SignOptions{}, transfers.Reporter(nil))
 	if err != nil {
 		return err
 	}

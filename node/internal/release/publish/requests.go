@@ -8,6 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 )
 
 // Importer reads an image into the blob store and returns its root.
@@ -45,7 +46,7 @@ type PublishRequest struct {
 	Pushed string `json:"pushed,omitempty"`
 	// Attach is called by an Importer for each manifest that has referrers in the source, after storing their blobs.
 	Attach func(subject digest.Digest, a Attached) `json:"-"`
-	authorlog.Way
+	signing.Way
 }
 
 // Published is the result of a publish.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -18,7 +18,7 @@ const storedTransport = "blobs"
 // checkStored returns an error if the stored image named came from a registry or a release, and lists a private blob
 // that did not. root is that image or one of its platforms.
 func (p *Publisher) checkStored(ctx context.Context, named digest.Digest, root image.Descriptor) error {
-	if local := authorlog.SourcesOf(nil, p.deps.Pushed).Local; local != nil {
+	if local := signing.SourcesOf(nil, p.deps.Pushed).Local; local != nil {
 		if names, err := local.NamesOf(named); err != nil || len(names) > 0 {
 			return err // a push must supply its blobs
 		}

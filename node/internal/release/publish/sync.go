@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
@@ -49,7 +49,7 @@ func (p *Publisher) Sync(ctx context.Context, req SyncRequest) (Synced, error) {
 	if err != nil {
 		return Synced{}, err
 	}
-	pub, err := p.begin(ctx, image.Ref{}, authorlog.SignOptions{Keeper: req.Keeper}, transfers.Reporter(nil))
+	pub, err := p.begin(ctx, image.Ref{}, signing.SignOptions{Keeper: req.Keeper}, transfers.Reporter(nil))
 	if err != nil {
 		return Synced{}, err
 	}

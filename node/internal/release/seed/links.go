@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -17,7 +17,7 @@ type Swarm interface {
 	Seed(ctx context.Context, info []byte, files []metainfo.Source) error
 	Unseed(ih metainfo.Infohash)
 	Keep(ih metainfo.Infohash, keep bool)
-	Fetch(ctx context.Context, job swarm.Job) (swarm.Result, error)
+	Fetch(ctx context.Context, job swarmdefs.Job) (swarmdefs.Result, error)
 }
 
 // Limits on the nodes named in a magnet link, which must stay short enough to paste.
@@ -92,7 +92,7 @@ func (s *Seeder) LinkVia(m metainfo.Magnet, address string, bittorrent []string)
 // withTracker makes m's first peer its tracker if it has none, because many clients ignore the x.pe parameter.
 func withTracker(m metainfo.Magnet) metainfo.Magnet {
 	if len(m.Trackers) == 0 && len(m.Peers) > 0 {
-		m.Trackers = []string{"http://" + m.Peers[0] + swarm.AnnouncePath}
+		m.Trackers = []string{"http://" + m.Peers[0] + swarmdefs.AnnouncePath}
 	}
 	return m
 }

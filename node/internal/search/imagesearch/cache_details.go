@@ -8,13 +8,12 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // MaxCacheDetails limits the images in one call of [Service.CacheDetails].
-const MaxCacheDetails = 2 * mirror.MaxHolderQuery
+const MaxCacheDetails = 2 * listing.MaxHolderQuery
 
 // CacheDetails returns the details of each HOST/REPO@DIGEST in names. The images need not be cached on this node.
 func (x Service) CacheDetails(ctx context.Context, names []string) ([]authorlog.CacheDetails, error) {
@@ -41,7 +40,7 @@ func (x Service) CacheDetails(ctx context.Context, names []string) ([]authorlog.
 }
 
 // detailsOf counts the images' signatures, and sends one request to each member.
-func (x Service) detailsOf(ctx context.Context, ids ...mirror.ImageID) ([]authorlog.CacheDetails, error) {
+func (x Service) detailsOf(ctx context.Context, ids ...listing.ImageID) ([]authorlog.CacheDetails, error) {
 	all := make([]authorlog.CacheDetails, len(ids))
 	for i, id := range ids {
 		signatures, err := x.deps.Signatures.CachedSignatures(ctx, access.As(access.Local), id.Repository, id.Digest)

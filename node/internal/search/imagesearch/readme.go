@@ -3,14 +3,14 @@ package imagesearch
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
 )
 
 // Readme returns the README of an image, which need not be local.
-func (x Service) Readme(ctx context.Context, target string) (images.Readme, error) {
+func (x Service) Readme(ctx context.Context, target string) (documents.Readme, error) {
 	rec, _, err := x.Release(ctx, target)
 	if err != nil {
-		return images.Readme{}, err
+		return documents.Readme{}, err
 	}
 	return x.deps.Documents.Readme(ctx, rec)
 }

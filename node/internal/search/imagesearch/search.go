@@ -15,7 +15,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/signatures"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/search/remotesearch"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/typed"
@@ -35,16 +37,16 @@ type Deps struct {
 	Catalog    *authorlog.Catalog
 	Quotas     *authorlog.Quotas
 	Syncer     *authorlog.Syncer
-	Seeder     *images.Seeder
-	Fetcher    *images.Fetcher
-	Documents  *images.Documents
+	Seeder     *seed.Seeder
+	Fetcher    *fetch.Fetcher
+	Documents  *documents.Service
 	Approver   *trustpolicy.Approver
 	Rater      *trustpolicy.Rater
 	Remote     *remotesearch.Client
 	Recent     *remotesearch.Recent
 	Cache      *listing.Cache
 	Signatures *signatures.Finder
-	Contents   *images.ContentsReader
+	Contents   *fetch.ContentsReader
 	// NamesPrivate reports whether a search term refers to another network that is private. It may be nil.
 	NamesPrivate func(ctx context.Context, terms []string) bool
 }

@@ -52,7 +52,7 @@ func (x Service) searchCache(ctx context.Context, q index.Query, site bool) ([]c
 }
 
 // hasContent applies the filters of q that need img's files: the platform, and whether it is on this node.
-func (x Service) hasContent(q index.Query, img mirror.CachedImage) bool {
+func (x Service) hasContent(q index.Query, img listing.CachedImage) bool {
 	if q.Platform == "" && q.Among == nil {
 		return true
 	}
@@ -224,7 +224,7 @@ func window[T any](all []T, offset, limit int) []T {
 	return all[clamp(offset):clamp(min(offset, len(all))+limit)]
 }
 
-func (x Service) cachedResult(ctx context.Context, h cachedHit) (authorlog.Found, mirror.CachedContent) {
+func (x Service) cachedResult(ctx context.Context, h cachedHit) (authorlog.Found, listing.CachedContent) {
 	cached, content := x.deps.Cache.Describe(h.CachedImage)
 	f := authorlog.Found{
 		Ref:       h.name,

@@ -9,7 +9,7 @@ import (
 )
 
 // listCached returns this node's cached images. If site is set, members' images that may match q follow.
-func (x Service) listCached(ctx context.Context, q index.Query, site bool) ([]mirror.CachedImage, error) {
+func (x Service) listCached(ctx context.Context, q index.Query, site bool) ([]listing.CachedImage, error) {
 	own, err := x.deps.Cache.List()
 	if err != nil || !site || q.Among != nil || x.cfg.NoRemoteSearch {
 		return own, err
@@ -20,7 +20,7 @@ func (x Service) listCached(ctx context.Context, q index.Query, site bool) ([]mi
 }
 
 // lookUpAtMembers returns members' images that may be called want, and the other tags of its repository.
-func (x Service) lookUpAtMembers(ctx context.Context, own []mirror.CachedImage, want cachedName) ([]mirror.CachedImage, error) {
+func (x Service) lookUpAtMembers(ctx context.Context, own []listing.CachedImage, want cachedName) ([]listing.CachedImage, error) {
 	others, err := x.searchMembers(ctx, own, want.repo, want.digest)
 	mayBeCut := len(own)+len(others) >= listing.MaxMemberMatches
 	if err == nil && want.digest == "" && mayBeCut && len(want.among(others)) == 0 {
@@ -31,7 +31,7 @@ func (x Service) lookUpAtMembers(ctx context.Context, own []mirror.CachedImage, 
 }
 
 // searchMembers asks the site, unless a term belongs to a private network, in which the site's members need not be.
-func (x Service) searchMembers(ctx context.Context, own []mirror.CachedImage, terms ...string) ([]mirror.CachedImage, error) {
+func (x Service) searchMembers(ctx context.Context, own []listing.CachedImage, terms ...string) ([]listing.CachedImage, error) {
 	terms = slices.DeleteFunc(terms, func(term string) bool { return term == "" })
 	if !x.deps.Cache.HasSite() || x.deps.NamesPrivate != nil && x.deps.NamesPrivate(ctx, terms) {
 		return nil, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -175,7 +175,7 @@ func tagsOf(all []listing.CachedImage, repository string) (tags []string) {
 }
 
 // Contents describes the layers and configuration of a released, shared or cached image.
-func (x Service) Contents(ctx context.Context, req images.ContentsRequest) (images.Contents, error) {
+func (x Service) Contents(ctx context.Context, req fetch.ContentsRequest) (fetch.Contents, error) {
 	out, err := x.deps.Contents.Read(ctx, req)
 	if !errdefs.IsNoRelease(err) {
 		return out, err
@@ -193,9 +193,9 @@ func (x Service) Contents(ctx context.Context, req images.ContentsRequest) (imag
 	}
 	get, manifest := x.deps.Cache.Documents(m.CachedImage), m.Root
 	if image.IsIndex(m.Root.MediaType) {
-		if manifest, err = images.ChoosePlatform(ctx, m.Root, req.Platform, get); err != nil {
+		if manifest, err = fetch.ChoosePlatform(ctx, m.Root, req.Platform, get); err != nil {
 			return out, err
 		}
 	}
-	return images.ContentsOf(ctx, m.Root, manifest, get, isHere)
+	return fetch.ContentsOf(ctx, m.Root, manifest, get, isHere)
 }

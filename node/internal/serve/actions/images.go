@@ -11,10 +11,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/claims"
 	"github.com/dockchains/dockchain/node/internal/events/talk"
 	"github.com/dockchains/dockchain/node/internal/release/imagediff"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
+	"github.com/dockchains/dockchain/node/internal/search/imagesearch"
 	"github.com/dockchains/dockchain/node/internal/search/remotesearch"
 	"github.com/dockchains/dockchain/node/internal/serve/guests"
-	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
@@ -22,9 +22,9 @@ import (
 // ImagesDeps are the services that Images uses.
 type ImagesDeps struct {
 	Node          Node
-	Images        views.Images
+	Images        imagesearch.Service
 	RecentResults *remotesearch.Recent
-	Publisher     *images.Publisher
+	Publisher     *publish.Publisher
 	Pinner        *retention.Pinner
 
 	// These services are optional.
@@ -44,7 +44,7 @@ type Images struct {
 func NewImages(deps ImagesDeps, log *slog.Logger) *Images { return &Images{deps, log} }
 
 // SearchPage returns the images that match req, each with its number of discussion threads.
-func (x *Images) SearchPage(ctx context.Context, req authorlog.SearchRequest) (views.SearchPage, error) {
+func (x *Images) SearchPage(ctx context.Context, req authorlog.SearchRequest) (imagesearch.SearchPage, error) {
 	page, err := x.deps.Images.SearchPage(ctx, req)
 	for i, f := range page.Results {
 		if len(f.Via) == 0 {
@@ -76,8 +76,8 @@ func (x *Images) countTalk(f *authorlog.Found) {
 
 // Publish publishes an image. If its name had been deleted in the local registry, the name becomes visible again.
 func (x *Images) Publish(
-	ctx context.Context, req images.PublishRequest, report func(transfers.Progress),
-) (images.Published, error) {
+	ctx context.Context, req publish.PublishRequest, report func(transfers.Progress),
+) (publish.Published, error) {
 	got, err := x.deps.Publisher.Publish(ctx, req, report)
 	if err != nil {
 		return got, err

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
@@ -46,11 +46,11 @@ func (d *Server) checkCertificate() (until time.Time, err error) {
 
 // Links returns the pull reference and page URL under which guests find a release of this node's author. It returns
 // nil for a nil Server.
-func (d *Server) Links(repo, tag string) *images.ForGuests {
+func (d *Server) Links(repo, tag string) *publish.ForGuests {
 	if d == nil {
 		return nil
 	}
-	return &images.ForGuests{Image: d.Name + "/" + repo + ":" + tag, Page: d.url(repo), Password: d.IsUser != nil}
+	return &publish.ForGuests{Image: d.Name + "/" + repo + ":" + tag, Page: d.url(repo), Password: d.IsUser != nil}
 }
 
 func (d *Server) url(path string) string { return "https://" + d.Name + "/" + path }

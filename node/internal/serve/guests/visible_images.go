@@ -18,7 +18,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/clock"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/documents"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -36,8 +37,8 @@ type Deps struct {
 	Validator  *authorlog.Validator
 	Blocks     *authorlog.Blocks
 	Catalog    *authorlog.Catalog
-	Seeder     *images.Seeder
-	Documents  *images.Documents
+	Seeder     *seed.Seeder
+	Documents  *documents.Service
 	Pulled     *pulled.Index
 	Puller     *mirror.Puller
 }

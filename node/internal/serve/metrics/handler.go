@@ -19,6 +19,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node/bandwidth"
 	"github.com/dockchains/dockchain/node/engine/watch"
@@ -36,7 +37,6 @@ import (
 	"github.com/dockchains/dockchain/node/notify"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p"
-	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
 // Sources are the functions that a scrape reads. Each is called once per scrape, and must be safe for concurrent use.
@@ -70,7 +70,7 @@ type Sources struct {
 
 	// These are nil if the node is offline, which omits their metrics.
 	Host          func() p2p.Stats
-	Swarm         func() swarm.Stats
+	Swarm         func() swarmdefs.Stats
 	Bandwidth     func() bandwidth.Status
 	JournalCopies func() JournalCopies
 	RefusedConns  func() uint64 // connections that private networks refused

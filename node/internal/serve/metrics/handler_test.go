@@ -17,11 +17,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/internal/events/news"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/journal/forward"
-	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
 var update = flag.Bool("update", false, "rewrite testdata/metrics.txt")
@@ -70,7 +70,7 @@ func fakeSources() Sources {
 	src := fake(reflect.TypeFor[Sources](), "src").Interface().(Sources)
 	stats := src.Swarm()
 	for i := range stats.Traffic {
-		stats.Traffic[i].Class = swarm.Class(i)
+		stats.Traffic[i].Class = swarmdefs.Class(i)
 	}
 	src.Swarm = returning(stats)
 	src.Journal = returning(JournalStats{Size: 9, Cosigned: 7, Gaps: 1})

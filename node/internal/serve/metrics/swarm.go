@@ -3,15 +3,15 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/bandwidth"
-	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-func swarmTable(read func() swarm.Stats) prometheus.Collector {
+func swarmTable(read func() swarmdefs.Stats) prometheus.Collector {
 	return newTable(read,
 		counterVec("traffic_bytes_total",
 			"Bytes to and from peers, including protocol overhead: of torrents, and of direct requests.",
-			labels{"direction", "class", "kind"}, func(s swarm.Stats, emit emitFunc) {
+			labels{"direction", "class", "kind"}, func(s swarmdefs.Stats, emit emitFunc) {
 				for _, t := range s.Traffic {
 					class := t.Class.String()
 					emit(float64(t.TorrentUp), "up", class, "torrent")
@@ -21,30 +21,30 @@ func swarmTable(read func() swarm.Stats) prometheus.Collector {
 				}
 			}),
 		gaugeVec("swarm_connections", "BitTorrent connections, including those inside libp2p.",
-			labels{"class"}, func(s swarm.Stats, emit emitFunc) {
+			labels{"class"}, func(s swarmdefs.Stats, emit emitFunc) {
 				for _, t := range s.Traffic {
 					emit(float64(t.Conns), t.Class.String())
 				}
 			}),
 		gaugeVec("swarm_torrents", "Torrents that are loaded, and those with connected peers.",
-			labels{"state"}, func(s swarm.Stats, emit emitFunc) {
+			labels{"state"}, func(s swarmdefs.Stats, emit emitFunc) {
 				emit(float64(s.Loaded), "loaded")
 				emit(float64(s.Active), "active")
 			}),
 		counter("swarm_dial_failures_total", "Connections to peers that could not be made.",
-			func(s swarm.Stats) float64 { return float64(s.Unreachable) }),
+			func(s swarmdefs.Stats) float64 { return float64(s.Unreachable) }),
 		counter("swarm_banned_total", "Peers that were banned, once for each torrent for which they sent wrong data.",
-			func(s swarm.Stats) float64 { return float64(s.Banned) }),
+			func(s swarmdefs.Stats) float64 { return float64(s.Banned) }),
 		counter("swarm_refused_total", "Connections of peers refused because the budget was used up.",
-			func(s swarm.Stats) float64 { return float64(s.Refused) }),
+			func(s swarmdefs.Stats) float64 { return float64(s.Refused) }),
 		counter("swarm_sent_bytes_total", "Bytes of pieces sent to peers.",
-			func(s swarm.Stats) float64 { return float64(s.Sent) }),
+			func(s swarmdefs.Stats) float64 { return float64(s.Sent) }),
 		counter("swarm_received_bytes_total", "Bytes of pieces received from peers.",
-			func(s swarm.Stats) float64 { return float64(s.Received) }),
+			func(s swarmdefs.Stats) float64 { return float64(s.Received) }),
 		counter("swarm_wasted_bytes_total", "Bytes of received pieces that were duplicates or not requested.",
-			func(s swarm.Stats) float64 { return float64(s.Wasted) }),
+			func(s swarmdefs.Stats) float64 { return float64(s.Wasted) }),
 		counter("swarm_saved_bytes_total", "Bytes saved by compression between nodes, in both directions.",
-			func(s swarm.Stats) float64 { return float64(s.Saved()) }),
+			func(s swarmdefs.Stats) float64 { return float64(s.Saved()) }),
 	)
 }
 

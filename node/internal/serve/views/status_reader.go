@@ -9,10 +9,11 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/journal/copies"
@@ -32,7 +33,7 @@ type StatusReaderDeps struct {
 	Reader     *authorlog.Reader
 	CopyFinder *authorlog.CopyFinder
 	Signer     *signing.Signer
-	Seeder     *images.Seeder
+	Seeder     *seed.Seeder
 	Site       *site.Site
 	Tags       *tags.Resolver
 	Collector  *retention.Collector

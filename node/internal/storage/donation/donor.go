@@ -15,7 +15,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -39,7 +40,7 @@ type Deps struct {
 	Catalog   authorTrust
 	Shares    shareIndex
 	Seeder    seeder
-	Inventory *images.Inventory
+	Inventory *seed.Inventory
 	Approver  releaseChecker
 	Pinner    pinner
 	Pulls     pullService
@@ -74,7 +75,7 @@ type seeder interface {
 
 // A releaseChecker applies the user's trust rules.
 type releaseChecker interface {
-	CheckRelease(target string) images.Approve
+	CheckRelease(target string) fetch.Approve
 }
 
 // A pinner knows which images the user keeps, and counts holders. The Pinner of package retention implements it.
@@ -86,7 +87,7 @@ type pinner interface {
 
 // A pullService downloads images.
 type pullService interface {
-	Fetch(context.Context, images.FetchRequest, pull.Options) (images.Fetched, error)
+	Fetch(context.Context, fetch.FetchRequest, pull.Options) (fetch.Fetched, error)
 }
 
 // Donor fills donated disk space (--share-room) with shared images of other registries that few nodes hold. It fetches

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -241,7 +241,7 @@ func (d *Donor) fetchWhileIdle(ctx context.Context, c candidate, r record) error
 		}
 	}()
 	target := metainfo.Magnet{Infohash: c.infohash}.String()
-	req := images.FetchRequest{Target: target, Timeout: idleTimeout, Behind: true}
+	req := fetch.FetchRequest{Target: target, Timeout: idleTimeout, Behind: true}
 	_, err := d.deps.Pulls.Fetch(ctx, req, pull.Options{})
 	if err != nil {
 		d.Forget(c.infohash)

@@ -158,7 +158,7 @@ func chooseMembers(all []site.MemberStatus, names []string) (chosen []site.Membe
 // block the others on its route.
 type memberPreheat struct {
 	preheater   *Preheater
-	member      mirror.Member
+	member      site.Member
 	query       query // without an image
 	namesImages bool  // progress reports include the image
 	report      func(transfers.Progress)

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -35,10 +35,10 @@ type Deps struct {
 
 // A pullService downloads images.
 type pullService interface {
-	Fetch(context.Context, images.FetchRequest, pull.Options) (images.Fetched, error)
+	Fetch(context.Context, fetch.FetchRequest, pull.Options) (fetch.Fetched, error)
 }
 
-// siteMembers is the part of [mirror.Site] that a Preheater uses.
+// siteMembers is the part of [site.Site] that a Preheater uses.
 type siteMembers interface {
 	HasSecret() bool
 	AcceptsPreheats() bool
@@ -83,7 +83,7 @@ type download struct {
 	sum     transfers.ProgressSum
 	done    int64
 	total   int64
-	result  images.Fetched
+	result  fetch.Fetched
 	took    time.Duration
 }
 
@@ -176,7 +176,7 @@ func (h *Preheater) fetch(ctx context.Context, q query, pt *download) error {
 		return context.Cause(ctx)
 	}
 	pt.update(func() { pt.running = true })
-	req := images.FetchRequest{Target: q.Image, Platform: q.Platform, Load: q.Load}
+	req := fetch.FetchRequest{Target: q.Image, Platform: q.Platform, Load: q.Load}
 	got, err := h.deps.Pulls.Fetch(transfers.WithBackground(ctx), req, pull.Options{Progress: pt.progress})
 	pt.update(func() { pt.result, pt.took = got, time.Since(pt.began) })
 	return err

@@ -15,12 +15,12 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -61,7 +61,7 @@ type fakePulls struct {
 	started, active, inBackground, withLoad atomic.Int64
 }
 
-func (f *fakePulls) Fetch(ctx context.Context, req images.FetchRequest, _ pull.Options) (images.Fetched, error) {
+func (f *fakePulls) Fetch(ctx context.Context, req fetch.FetchRequest, _ pull.Options) (fetch.Fetched, error) {
 	f.started.Add(1)
 	if transfers.IsBackground(ctx) {
 		f.inBackground.Add(1)
@@ -72,9 +72,9 @@ func (f *fakePulls) Fetch(ctx context.Context, req images.FetchRequest, _ pull.O
 	f.active.Add(1)
 	defer f.active.Add(-1)
 	if !retry.Sleep(ctx, f.delay) {
-		return images.Fetched{}, ctx.Err()
+		return fetch.Fetched{}, ctx.Err()
 	}
-	return images.Fetched{Digest: digest.FromString(req.Target).String(), Size: 1000}, f.err
+	return fetch.Fetched{Digest: digest.FromString(req.Target).String(), Size: 1000}, f.err
 }
 
 // run runs a parallel subtest in a synctest bubble.

@@ -16,7 +16,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
@@ -33,7 +34,7 @@ type CollectorDeps struct {
 	Layers        *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
 	Clock         clock.Source
 	Net           peers.Network // the peer-to-peer network; nil if the node is offline
-	Swarm         images.Swarm  // transfers images between peers; nil if the node is offline
+	Swarm         seed.Swarm    // transfers images between peers; nil if the node is offline
 	LocalRegistry Shelf         // nil without a local registry
 	MustKeep      KeepList      // may be nil
 	Clients       activePulls
@@ -43,7 +44,7 @@ type CollectorDeps struct {
 	Catalog       catalog
 	Shares        shareIndex
 	Seeder        collectorSeeder
-	Inventory     *images.Inventory
+	Inventory     *seed.Inventory
 	Documents     attachmentIndex
 	Publisher     proposalLister
 	Pulled        pulledIndex
@@ -67,7 +68,7 @@ type imageRecords interface {
 	DeleteTorrents(...store.Torrent) error
 }
 
-// collectorSeeder is the part of [images.Seeder] that a Collector uses.
+// collectorSeeder is the part of [seed.Seeder] that a Collector uses.
 type collectorSeeder interface {
 	blobReader
 	imageRemover
@@ -78,12 +79,12 @@ type collectorSeeder interface {
 	LastAccess(root digest.Digest, otherwise time.Time) time.Time
 	TouchAt(root digest.Digest, at time.Time)
 	DeleteAccessTime(root digest.Digest)
-	DeleteRecord(*images.LocalImage) error
-	Unseed(context.Context, metainfo.Infohash, *images.LocalImage)
+	DeleteRecord(*seed.LocalImage) error
+	Unseed(context.Context, metainfo.Infohash, *seed.LocalImage)
 	WithdrawBlocked(context.Context)
 }
 
-// imageNames is the part of [images.Seeder] that knows the names and links of local images.
+// imageNames is the part of [seed.Seeder] that knows the names and links of local images.
 type imageNames interface {
 	LookupName(name string) (infohash string)
 	NamesOf(infohash string) ([]string, error)
@@ -92,14 +93,14 @@ type imageNames interface {
 	LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
 }
 
-// An attachmentIndex lists the READMEs and other documents of images. [images.Documents] implements it.
+// An attachmentIndex lists the READMEs and other documents of images. [documents.Service] implements it.
 type attachmentIndex interface {
 	Referenced(isKept func(image digest.Digest) bool) (map[digest.Digest][]digest.Digest, error)
 }
 
-// A proposalLister lists releases that await signatures. [images.Publisher] implements it.
+// A proposalLister lists releases that await signatures. [publish.Publisher] implements it.
 type proposalLister interface {
-	Proposed() ([]images.ProposedRelease, error)
+	Proposed() ([]publish.ProposedRelease, error)
 }
 
 // A pulledIndex indexes the records of cached images. [pulled.Index] implements it.

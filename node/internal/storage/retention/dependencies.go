@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -59,12 +59,12 @@ type validator interface {
 
 // A releaseChecker applies the user's trust rules.
 type releaseChecker interface {
-	CheckRelease(target string) images.Approve
+	CheckRelease(target string) fetch.Approve
 }
 
 // A pullService downloads images. [pull.Service] implements it.
 type pullService interface {
-	Fetch(context.Context, images.FetchRequest, pull.Options) (images.Fetched, error)
+	Fetch(context.Context, fetch.FetchRequest, pull.Options) (fetch.Fetched, error)
 	Pull(context.Context, transfers.PullRequest, pull.Options) (transfers.Pulled, error)
 	Download(ctx context.Context, ref upstream.Ref, d digest.Digest, platform string, opts pull.Options) error
 }

@@ -24,7 +24,7 @@
 //	lent/2f72…        the time at which a replica was accepted
 //	fetching/ID       storedFetch, from before the request is answered until a day after the fetch ends
 //
-// Package images uses the same bucket, for example for access times (used/) and proposed releases (proposed/).
+// Packages seed and publish use the same bucket, such as for access times (used/) and proposed releases (proposed/).
 //
 // # The wanted set
 //

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -25,7 +25,7 @@ type UserPulls struct {
 func NewUserPulls(pulls pullService, donor donatedSpace) UserPulls { return UserPulls{pulls, donor} }
 
 // Fetch is [pull.Service.Fetch]. It sets opts.OnFetched.
-func (p UserPulls) Fetch(ctx context.Context, req images.FetchRequest, opts pull.Options) (images.Fetched, error) {
+func (p UserPulls) Fetch(ctx context.Context, req fetch.FetchRequest, opts pull.Options) (fetch.Fetched, error) {
 	opts.OnFetched = p.donor.Forget
 	return p.pullService.Fetch(ctx, req, opts)
 }

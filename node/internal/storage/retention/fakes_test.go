@@ -25,7 +25,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -89,10 +91,10 @@ func (s fakeStore) SharedImages(_ int, visit func(string, []ledger.AuthorID)) er
 	return nil
 }
 
-func (fakeStore) DeleteHeld(string) error                     { return nil }
-func (fakeStore) AllTorrents() ([]store.Torrent, error)       { return nil, nil }
-func (fakeStore) DeleteTorrents(...store.Torrent) error       { return nil }
-func (fakeStore) Proposed() ([]images.ProposedRelease, error) { return nil, nil }
+func (fakeStore) DeleteHeld(string) error                      { return nil }
+func (fakeStore) AllTorrents() ([]store.Torrent, error)        { return nil, nil }
+func (fakeStore) DeleteTorrents(...store.Torrent) error        { return nil }
+func (fakeStore) Proposed() ([]publish.ProposedRelease, error) { return nil, nil }
 
 func (fakeStore) ReleasesOfDigest(digest.Digest) ([]store.ReleaseAt, error) { return nil, nil }
 func (fakeStore) Prefetch(ledger.AuthorID, digest.Digest, string) func()    { return func() {} }
@@ -180,8 +182,8 @@ func (fakeCatalog) ParseUpstreamRef(text string) (upstream.Ref, bool, error) {
 	return ref, err == nil && isThirdPartyKey(text), nil
 }
 
-func (c fakeCatalog) Find(_ context.Context, t authorlog.Target) (*images.Candidate, error) {
-	var found images.Candidate
+func (c fakeCatalog) Find(_ context.Context, t authorlog.Target) (*fetch.Candidate, error) {
+	var found fetch.Candidate
 	found.Release = &ledger.Release{Size: c.n.find(t.Text).Size}
 	return &found, nil
 }
@@ -199,7 +201,7 @@ func (p fakePolicy) MayServe(ctx context.Context, ih metainfo.Infohash) bool {
 
 var errUntrusted = errors.New("no trusted signature")
 
-func (p fakePolicy) CheckRelease(target string) images.Approve {
+func (p fakePolicy) CheckRelease(target string) fetch.Approve {
 	return func(context.Context, ledger.AuthorID, string, digest.Digest, ...digest.Digest) (*ledger.Reason, error) {
 		if p.n.find(target).untrusted {
 			return nil, errUntrusted
@@ -214,14 +216,14 @@ type fakeSeeder struct {
 	n *testNode
 }
 
-func (fakeSeeder) LookupName(string) string              { return "" }
-func (fakeSeeder) NamesOf(string) ([]string, error)      { return nil, nil }
-func (fakeSeeder) RemoveNames(...string) error           { return nil }
-func (fakeSeeder) PruneNames() error                     { return nil }
-func (fakeSeeder) TouchAt(digest.Digest, time.Time)      {}
-func (fakeSeeder) DeleteAccessTime(digest.Digest)        {}
-func (fakeSeeder) DeleteRecord(*images.LocalImage) error { return nil }
-func (s fakeSeeder) IsRemoved(infohash string) bool      { return s.n.find(infohash).removed }
+func (fakeSeeder) LookupName(string) string            { return "" }
+func (fakeSeeder) NamesOf(string) ([]string, error)    { return nil, nil }
+func (fakeSeeder) RemoveNames(...string) error         { return nil }
+func (fakeSeeder) PruneNames() error                   { return nil }
+func (fakeSeeder) TouchAt(digest.Digest, time.Time)    {}
+func (fakeSeeder) DeleteAccessTime(digest.Digest)      {}
+func (fakeSeeder) DeleteRecord(*seed.LocalImage) error { return nil }
+func (s fakeSeeder) IsRemoved(infohash string) bool    { return s.n.find(infohash).removed }
 
 func (fakeSeeder) LastAccess(_ digest.Digest, otherwise time.Time) time.Time { return otherwise }
 
@@ -233,7 +235,7 @@ func (fakeSeeder) HasPlatform(context.Context, metainfo.Infohash, string) bool  
 func (fakeSeeder) IsSubsetIntact(context.Context, metainfo.Infohash) bool       { return true }
 func (fakeSeeder) OwnRelease(context.Context, metainfo.Infohash) *ledger.Proved { return nil }
 
-func (s fakeSeeder) IsIntact(_ context.Context, ih metainfo.Infohash, _ *images.LocalImage) bool {
+func (s fakeSeeder) IsIntact(_ context.Context, ih metainfo.Infohash, _ *seed.LocalImage) bool {
 	return s.n.hasLayer(s.n.find(ih.String()))
 }
 
@@ -244,7 +246,7 @@ func (s fakeSeeder) ReadBlob(d digest.Digest, _ int64) ([]byte, error) {
 	return os.ReadFile(s.n.blobs.Path(d))
 }
 
-func (s fakeSeeder) UseLocal(ih metainfo.Infohash) (*images.LocalImage, bool) {
+func (s fakeSeeder) UseLocal(ih metainfo.Infohash) (*seed.LocalImage, bool) {
 	return s.n.inventory.Use(ih, time.Now())
 }
 
@@ -381,7 +383,7 @@ type fakeFetcher struct {
 }
 
 type fetchCall struct {
-	images.FetchRequest
+	fetch.FetchRequest
 	at time.Time
 }
 
@@ -391,7 +393,7 @@ func (f *fakeFetcher) attempts() []fetchCall {
 	return slices.Clone(f.calls)
 }
 
-func (f *fakeFetcher) Fetch(ctx context.Context, req images.FetchRequest, opts pull.Options) (images.Fetched, error) {
+func (f *fakeFetcher) Fetch(ctx context.Context, req fetch.FetchRequest, opts pull.Options) (fetch.Fetched, error) {
 	f.mu.Lock()
 	f.calls = append(f.calls, fetchCall{req, time.Now()})
 	f.mu.Unlock()
@@ -400,21 +402,21 @@ func (f *fakeFetcher) Fetch(ctx context.Context, req images.FetchRequest, opts p
 	img := f.n.find(req.Target)
 	switch {
 	case !retry.Sleep(ctx, f.delay):
-		return images.Fetched{}, ctx.Err()
+		return fetch.Fetched{}, ctx.Err()
 	case img.dead:
 		retry.Sleep(ctx, time.Minute)
-		return images.Fetched{}, errdefs.ErrTimeout
+		return fetch.Fetched{}, errdefs.ErrTimeout
 	case f.err != nil:
-		return images.Fetched{}, f.err
+		return fetch.Fetched{}, f.err
 	case img.Digest == "":
-		return images.Fetched{}, errdefs.ErrNotFound
+		return fetch.Fetched{}, errdefs.ErrNotFound
 	case img.untrusted && opts.SkipRules == 0:
-		return images.Fetched{}, errUntrusted
+		return fetch.Fetched{}, errUntrusted
 	}
 	if opts.OnFetched != nil {
 		opts.OnFetched(img.infohash)
 	}
-	return images.Fetched{
+	return fetch.Fetched{
 		Digest:   img.Digest.String(),
 		Author:   string(img.Author),
 		Magnet:   metainfo.Magnet{Infohash: img.infohash, Name: img.Repo + ":" + img.Tag}.String(),
@@ -424,7 +426,7 @@ func (f *fakeFetcher) Fetch(ctx context.Context, req images.FetchRequest, opts p
 }
 
 func (f *fakeFetcher) Download(ctx context.Context, _ upstream.Ref, d digest.Digest, _ string, o pull.Options) error {
-	_, err := f.Fetch(ctx, images.FetchRequest{Target: d.String()}, o)
+	_, err := f.Fetch(ctx, fetch.FetchRequest{Target: d.String()}, o)
 	return err
 }
 

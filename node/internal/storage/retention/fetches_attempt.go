@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -95,7 +95,7 @@ func (f *Fetches) start(e *fetchEntry, now time.Time) {
 	f.wg.Go(func() {
 		defer stop()
 		opts := pull.Options{Progress: func(p transfers.Progress) { f.progress(e, p) }}
-		got, err := f.deps.Pulls.Fetch(ctx, images.FetchRequest{Target: e.Target}, opts)
+		got, err := f.deps.Pulls.Fetch(ctx, fetch.FetchRequest{Target: e.Target}, opts)
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.finishAttempt(e, got, err, ctx.Err() != nil)
@@ -146,7 +146,7 @@ func (f *Fetches) progress(e *fetchEntry, p transfers.Progress) {
 
 // finishAttempt records the result of trying to download the queued image e, and schedules a retry after a transient
 // error. stopped is true if the attempt was canceled, as at shutdown. The caller holds mu.
-func (f *Fetches) finishAttempt(e *fetchEntry, got images.Fetched, err error, stopped bool) {
+func (f *Fetches) finishAttempt(e *fetchEntry, got fetch.Fetched, err error, stopped bool) {
 	e.stop, e.Rate, e.Peers = nil, 0, 0
 	e.lastAttempt = time.Now()
 	if !slices.Contains(f.list, e) {

@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
@@ -43,9 +43,9 @@ type storedImage struct {
 	files    []digest.Digest
 	reason   string
 	lastUsed time.Time
-	refused  bool                   // no signed release of the image passes validation any more
-	part     *images.PlatformSubset // the platforms stored on this node; nil if all are
-	linked   int64                  // the part of size that only containerd stores
+	refused  bool                 // no signed release of the image passes validation any more
+	part     *seed.PlatformSubset // the platforms stored on this node; nil if all are
+	linked   int64                // the part of size that only containerd stores
 	holderInfo
 
 	parents, children []*storedImage // the cached indexes above an upstream image, and the manifests below it
@@ -221,7 +221,7 @@ func (gc *Collector) markLocalImages(ctx context.Context, s *liveSet) error {
 
 // markLocalImage marks the files of one seeded image as in use, for the platforms that this node stores.
 func (gc *Collector) markLocalImage(
-	ctx context.Context, s *liveSet, ih metainfo.Infohash, hold *images.LocalImage,
+	ctx context.Context, s *liveSet, ih metainfo.Infohash, hold *seed.LocalImage,
 ) (err error) {
 	rec := hold.Record
 	u := &storedImage{

@@ -28,7 +28,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/internal/storage/donation"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -56,7 +56,7 @@ type testNode struct {
 	t                 *testing.T
 	alice             *nodetest.Author
 	blobs             *blobs.Store
-	inventory         *images.Inventory
+	inventory         *seed.Inventory
 	records, upstream kv.Mem
 	images            []*fakeImage // all that exist anywhere, oldest first
 	registryErr       error        // the other registry's answer to tag checks
@@ -79,7 +79,7 @@ func runNode(t *testing.T, name string, cfg StorageConfig, test func(*testing.T,
 	t.Run(name, func(t *testing.T) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
-			n := &testNode{t: t, alice: nodetest.NewAuthor(t), inventory: images.NewInventory()}
+			n := &testNode{t: t, alice: nodetest.NewAuthor(t), inventory: seed.NewInventory()}
 			n.fetcher = &fakeFetcher{n: n}
 			var err error
 			n.blobs, err = blobs.Open(t.TempDir())
@@ -248,7 +248,7 @@ func (n *testNode) store(ctx context.Context, img *fakeImage) error {
 	}
 	if img.Author != "" || img.sharers != nil {
 		rec := store.Held{Infohash: img.Infohash, Root: img.root(), Map: img.Digest, Added: time.Now()}
-		n.inventory.Add(img.infohash, &images.LocalImage{Record: rec, Map: m})
+		n.inventory.Add(img.infohash, &seed.LocalImage{Record: rec, Map: m})
 		return nil
 	}
 	repo, _, _ := strings.Cut(img.name, ":")

@@ -18,7 +18,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
@@ -39,14 +40,14 @@ type PinnerDeps struct {
 	Reputation *reputation.Book
 	Clock      clock.Source
 	Net        peers.Network // the peer-to-peer network; nil if the node is offline
-	Swarm      images.Swarm  // transfers images between peers; nil if the node is offline
+	Swarm      seed.Swarm    // transfers images between peers; nil if the node is offline
 	Pause      peers.Pause
 	Peers      peerScorer
 	Catalog    catalog
 	Shares     shareIndex
 	Syncer     *authorlog.Syncer
 	Seeder     pinnerSeeder
-	Inventory  *images.Inventory
+	Inventory  *seed.Inventory
 	Documents  documentFetcher
 	Fetcher    releaseFinder
 	Puller     upstreamCache
@@ -57,12 +58,12 @@ type PinnerDeps struct {
 	Pulls      pullService
 }
 
-// pinnerSeeder is the part of [images.Seeder] that a Pinner uses.
+// pinnerSeeder is the part of [seed.Seeder] that a Pinner uses.
 type pinnerSeeder interface {
 	blobReader
-	UseLocal(metainfo.Infohash) (*images.LocalImage, bool)
+	UseLocal(metainfo.Infohash) (*seed.LocalImage, bool)
 	HasPlatform(ctx context.Context, ih metainfo.Infohash, platform string) bool
-	IsIntact(context.Context, metainfo.Infohash, *images.LocalImage) bool
+	IsIntact(context.Context, metainfo.Infohash, *seed.LocalImage) bool
 	IsSubsetIntact(context.Context, metainfo.Infohash) bool
 	IsRemoved(infohash string) bool
 	OwnRelease(context.Context, metainfo.Infohash) *ledger.Proved
@@ -76,12 +77,12 @@ type digestIndex interface {
 	ReleasesOfDigest(digest.Digest) ([]store.ReleaseAt, error)
 }
 
-// A releaseFinder finds a release without downloading it. [images.Fetcher] implements it.
+// A releaseFinder finds a release without downloading it. [fetch.Fetcher] implements it.
 type releaseFinder interface {
-	Find(context.Context, authorlog.Target) (*images.Candidate, error)
+	Find(context.Context, authorlog.Target) (*fetch.Candidate, error)
 }
 
-// A documentFetcher downloads the README of an image, if it is missing. [images.Documents] implements it.
+// A documentFetcher downloads the README of an image, if it is missing. [documents.Service] implements it.
 type documentFetcher interface {
 	Prefetch(author ledger.AuthorID, image digest.Digest, infohash string) (wait func())
 }

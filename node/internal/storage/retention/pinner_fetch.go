@@ -7,7 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -42,17 +42,17 @@ func (pn *Pinner) fetchesFor(ctx context.Context, wanted []wantedImage) (all []w
 			key:    w.infohash.String() + "/" + string(w.author) + "/" + w.platforms.String(),
 			isDone: !isDamaged && pn.hasPlatforms(ctx, w.infohash, w.platforms),
 		}
-		fetch := pn.fetchImage
+		run := pn.fetchImage
 		switch {
 		case w.isLent:
-			job.key, fetch = job.key+"/lent", pn.fetchReplica
+			job.key, run = job.key+"/lent", pn.fetchReplica
 		case w.rule.key != "" && !w.rule.isPattern() && !w.isReferrer:
-			job.key, fetch = job.key+"/"+w.rule.key, pn.advanceFollow
+			job.key, run = job.key+"/"+w.rule.key, pn.advanceFollow
 			_, job.isDone = pn.deps.PinState.Pins.followedPin(w.rule.key, w.digest)
 		}
 		job.run = func(ctx context.Context, report func(transfers.Progress)) error {
 			defer pn.deps.PinState.Pins.wake()
-			return fetch(ctx, w, report)
+			return run(ctx, w, report)
 		}
 		all = append(all, job)
 	}
@@ -68,9 +68,9 @@ func (pn *Pinner) fetchImage(ctx context.Context, w wantedImage, report func(tra
 	if w.tag != "" {
 		link.Name, link.Size = w.name(), w.size
 	}
-	req := images.FetchRequest{Target: link.String(), Behind: true}
+	req := fetch.FetchRequest{Target: link.String(), Behind: true}
 	if w.pin != nil && !w.isReferrer {
-		req = images.FetchRequest{Target: w.pin.target()}
+		req = fetch.FetchRequest{Target: w.pin.target()}
 	}
 	for _, req.Platform = range w.platforms.each() {
 		if _, err := pn.deps.Pulls.Fetch(ctx, req, pull.Options{SkipRules: pull.StoreOnly, Progress: report}); err != nil {

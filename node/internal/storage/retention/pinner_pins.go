@@ -18,7 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -157,8 +157,8 @@ func (pn *Pinner) findPin(ctx context.Context, req PinRequest, report func(trans
 func (pn *Pinner) pinFetched(
 	ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress),
 ) (pinRecord, error) {
-	fetch := images.FetchRequest{Target: req.Target, Timeout: req.Timeout, Platform: req.Platform}
-	got, err := pn.deps.Pulls.Fetch(ctx, fetch, pull.Options{SkipRules: pull.StoreOnly, Progress: report})
+	fetchReq := fetch.FetchRequest{Target: req.Target, Timeout: req.Timeout, Platform: req.Platform}
+	got, err := pn.deps.Pulls.Fetch(ctx, fetchReq, pull.Options{SkipRules: pull.StoreOnly, Progress: report})
 	if err != nil {
 		return rec, err
 	}

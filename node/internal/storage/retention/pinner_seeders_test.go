@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -83,7 +83,7 @@ func (s *fakeSwarm) Announce(context.Context, metainfo.Infohash, image.TorrentMa
 }
 
 type keepRecorder struct {
-	images.Swarm
+	seed.Swarm
 	kept *bool
 }
 

@@ -8,7 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 // Any pin record that decodes has a valid digest and survives a round trip.
@@ -16,7 +17,7 @@ func FuzzKeptPins(f *testing.F) {
 	const d = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 	f.Add(peers.Encode(pinRecord{Digest: d, Infohash: nodetest.FakeInfohash, Author: "bafkrei", Name: "app:1", Size: 7, Follows: "bafkrei/app"}))
 	f.Add(peers.Encode(followRecord{Digest: d}))
-	f.Add(peers.Encode(images.ProposedRelease{Root: d, Map: d}))
+	f.Add(peers.Encode(publish.ProposedRelease{Root: d, Map: d}))
 	f.Add(peers.Encode(keepResponse{New: true}))
 	f.Add([]byte("2026-11-27T00:00:00Z"))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -26,13 +27,13 @@ func FuzzKeptPins(f *testing.F) {
 		if r, err := decodeFollow(b); err == nil && r.Digest != "" && image.CheckDigest(r.Digest) != nil {
 			t.Errorf("%q is read as %+v", b, r)
 		}
-		if p, err := images.DecodeProposed(b); err == nil && (image.CheckDigest(p.Root) != nil || image.CheckDigest(p.Map) != nil) {
+		if p, err := publish.DecodeProposed(b); err == nil && (image.CheckDigest(p.Root) != nil || image.CheckDigest(p.Map) != nil) {
 			t.Errorf("%q is read as %+v", b, p)
 		}
 		if new, err := decodeKeepResponse(b); err == nil && string(peers.Encode(keepResponse{new})) != string(b) {
 			t.Errorf("%q is read as %t", b, new)
 		}
-		if at, err := images.DecodeUsed(b); err == nil && at.IsZero() && len(b) == 0 {
+		if at, err := seed.DecodeUsed(b); err == nil && at.IsZero() && len(b) == 0 {
 			t.Error("nothing is a time")
 		}
 	})

@@ -23,7 +23,7 @@ type removal struct {
 	removed     []store.Held  // images to delete, because they will have no name left
 	children    []pulledImage // platform manifests of the removed indexes
 	names       []string      // the names to remove
-	seederNames []string      // the names to remove, as images.Seeder stores them
+	seederNames []string      // the names to remove, as seed.Seeder stores them
 	otherNames  []string      // the image's remaining names
 
 	published, shared, followed []string

@@ -27,7 +27,7 @@ import (
 // selection is the set of local images that a name, digest or magnet link refers to.
 type selection struct {
 	name    string                 // display name; "" for a digest or link
-	matches func(name string) bool // reports whether a name stored by images.Seeder is the selected one
+	matches func(name string) bool // reports whether a name stored by seed.Seeder is the selected one
 	local   []store.Held
 	pulled  []pulledImage
 }

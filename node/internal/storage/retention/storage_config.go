@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/release/images"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 // Key prefixes in the bucket store.Storage. The package comment lists them all.
 const (
-	pinKey     = images.PinKey
+	pinKey     = seed.PinKey
 	followKey  = "follow/"
 	replicaKey = "lent/"
 )

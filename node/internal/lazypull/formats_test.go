@@ -47,7 +47,7 @@ func newRealHolder(t *testing.T) *realHolder {
 	h.seeder, err = seed.NewSeeder(seed.SeederConfig{CacheDir: t.TempDir()},
 		seed.SeederDeps{Store: stores.Store, Blobs: h.blobs}, nodetest.DiscardLogger)
 	must(t, err)
-	deps := Deps{Store: new(kv.Mem), Blobs: h.blobs, Seeder: h.seeder, Indexer: h.seeder, Upstream: h, Key: key}
+	deps := Deps{Store: new(kv.Mem), Blobs: h.blobs, Seeder: h.seeder, Indexer: h.seeder, Upstream: h, Site: h, Key: key}
 	h.starter, err = New(Config{Site: true}, deps, nodetest.DiscardLogger)
 	must(t, err)
 	h.stream = pipeTo(t, h.starter)

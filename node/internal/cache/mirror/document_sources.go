@@ -53,7 +53,7 @@ func (p *Puller) fetchByDigest(
 
 // documentFromNeighbours downloads and verifies the manifest or index ref.Digest.
 func (p *Puller) documentFromNeighbours(ctx context.Context, ref upstream.Ref, want *site.Want) (fetchedDocument, bool) {
-	b, origin := want.ReadDocument(ctx)
+	b, origin := want.DownloadDocument(ctx)
 	d, err := describeDocument(ref.Digest, b)
 	if err != nil {
 		return fetchedDocument{}, false

@@ -5,6 +5,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/internal/release/seed/seedtest"
 )
 
 // An accepted layer response has a canonical encoding and a positive size.
@@ -18,6 +19,19 @@ func FuzzLayerAnswer(f *testing.F) {
 		}
 		if again := peers.Encode(layerResponse{ih.String(), size}); size <= 0 || string(again) != string(b) {
 			t.Errorf("%q is read as %s, %d", b, ih, size)
+		}
+	})
+}
+
+// A node without releases names no torrent, not even that of a stored layer.
+func FuzzHandleLayer(f *testing.F) {
+	n := seedtest.NewNode(f, seedtest.OpenLogs(f))
+	f.Add(peers.Encode(LayerRequest{Digest: n.Layer.Digest}))
+	f.Add([]byte(`{"digest":"sha256:../x"}`))
+	finder := &Finder{deps: Deps{Seeder: n.Seeder}}
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if got, err := finder.HandleLayer(t.Context(), "stranger", b); err == nil {
+			t.Errorf("%q gets %s", b, got)
 		}
 	})
 }

@@ -11,8 +11,8 @@ import (
 // maxCorruptAttempts is how many neighbours may fail to send a manifest or index before the registry is asked.
 const maxCorruptAttempts = 3
 
-// ReadDocument downloads and verifies a small blob. It returns nil if no neighbour delivers it.
-func (w *Want) ReadDocument(ctx context.Context) ([]byte, access.Origin) {
+// DownloadDocument downloads and verifies a small blob. It returns nil if no neighbour delivers it.
+func (w *Want) DownloadDocument(ctx context.Context) ([]byte, access.Origin) {
 	for range maxCorruptAttempts {
 		part := w.OpenFromNeighbour(ctx, 0)
 		if part == nil {

@@ -139,7 +139,12 @@ func (c *pendingLayer) setPoints(response []byte) {
 	if err != nil || c.secretKey == "" { // the pieces of a release's plain layer are part of its download anyway
 		return
 	}
-	if c.points = points; response[0] == isCrowded {
-		c.crowdPieces = c.layout.NumPieces() / crowdShare
+	c.points = points
+	if response[0] != isCrowded {
+		return
+	}
+	c.crowdPieces = c.layout.NumPieces() / crowdShare
+	if c.claim == nil {
+		c.crowdPieces = max(c.crowdPieces, int(releaseCrowdBytes/c.layout.PieceLength))
 	}
 }

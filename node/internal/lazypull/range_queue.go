@@ -16,6 +16,8 @@ const (
 	maxRuns, runWindow = 6, 2 * maxRunBytes
 	// crowdShare is the part of a layer that nodes which start together may relay as pieces, and so download twice.
 	crowdShare = 12
+	// For a release, that part is at least releaseCrowdBytes of the tar, because its holder may be far away.
+	releaseCrowdBytes = 128 << 20
 )
 
 // A run is a sequence of adjacent pieces that come from one range of a blob.

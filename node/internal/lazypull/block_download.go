@@ -75,16 +75,16 @@ func (t *blockTable) finish(b *block, data []byte, err error) {
 	close(b.done)
 }
 
-// nextHolder takes turns among the holders that have not failed lately.
-func (t *blockTable) nextHolder(holders []peer.ID) (_ peer.ID, ok bool) {
+// usable returns the holders that have not failed lately. They take turns at coming first.
+func (t *blockTable) usable(holders []peer.ID) []peer.ID {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	holders = slices.DeleteFunc(holders, func(p peer.ID) bool { return time.Since(t.failedAt[p]) < windowPause })
 	if len(holders) == 0 {
-		return "", false
+		return nil
 	}
-	t.turn++
-	return holders[t.turn%len(holders)], true
+	t.turn = (t.turn + 1) % len(holders)
+	return slices.Concat(holders[t.turn:], holders[:t.turn])
 }
 
 func (t *blockTable) markFailed(holder peer.ID) {
@@ -100,19 +100,20 @@ func (s *Starter) openBlocks(ctx context.Context, c *pendingLayer, r blobfetch.R
 	}
 	all, due := c.blocks.cover(r)
 	if len(due) > 0 {
+		holders := c.blocks.usable(c.knownHolders())
+		if len(holders) == 0 {
+			s.fetchBlocks(c, due, nil) // fails them
+			return nil, errNotAvailable
+		}
 		s.mu.Lock()
-		s.spawn(func() { s.fetchBlocks(c, due) }) // other ranges may share them, so this outlasts ctx
+		s.spawn(func() { s.fetchBlocks(c, due, holders) }) // other ranges may share them, so this outlasts ctx
 		s.mu.Unlock()
 	}
 	return io.NopCloser(&blockReader{ctx: ctx, blocks: all, left: r}), nil
 }
 
-func (s *Starter) fetchBlocks(c *pendingLayer, due []*block) {
-	for range maxHolders {
-		holder, ok := c.blocks.nextHolder(c.knownHolders())
-		if !ok {
-			break
-		}
+func (s *Starter) fetchBlocks(c *pendingLayer, due []*block, holders []peer.ID) {
+	for _, holder := range holders {
 		n, err := s.fetchBlocksFrom(holder, c, due)
 		if err == nil {
 			return

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/early/layerindex"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -33,15 +34,20 @@ func (ss *serverStream) points(q request, format layerindex.Compression) ([]byte
 }
 
 // recordStart notes that a peer starts the layer of q. It returns isCrowded if another has just done so, or else 0.
-func (ps *pieceServer) recordStart(p peer.ID, q request) byte {
+func (ps *pieceServer) recordStart(p peer.ID, q request) (flag byte) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
-	last, _ := ps.served.Get(q)
-	ps.served.Set(q, servedPiece{to: p, at: time.Now()})
-	if last.to != p && time.Since(last.at) < busyHolderDelay {
-		return isCrowded
+	if ps.hasOtherStart(p, q.digest) {
+		flag = isCrowded
 	}
-	return 0
+	ps.served.Set(q, servedPiece{to: p, at: time.Now()})
+	return flag
+}
+
+// hasOtherStart reports whether a peer other than p has just started layer d.
+func (ps *pieceServer) hasOtherStart(p peer.ID, d digest.Digest) bool {
+	last, _ := ps.served.Get(request{kind: opPoints, digest: d})
+	return last.to != p && time.Since(last.at) < busyHolderDelay
 }
 
 // window answers opWindow.
@@ -60,6 +66,9 @@ func (ss *serverStream) window(q request) ([]byte, error) {
 
 // block answers opBlock. The bytes are valid until the next reply.
 func (ss *serverStream) block(q request) ([]byte, error) {
+	if ss.starter.server.hasOtherStart(ss.to, q.digest) {
+		return nil, errNotAvailable // the peer then asks for pieces, which the others can relay
+	}
 	l, err := ss.layer(q.digest)
 	if err != nil {
 		return nil, err

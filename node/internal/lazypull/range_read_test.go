@@ -6,6 +6,7 @@ import (
 	"io"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
@@ -89,6 +90,23 @@ func FuzzDecodePoints(f *testing.F) {
 			if _, ok := r.window(0); !ok || len(r.anchors) > maxAnchors {
 				t.Errorf("points: %+v", r)
 			}
+		}
+	})
+}
+
+func TestOnlyAnotherPeersStartMakesACrowd(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		ps, q := newPieceServer(nil), request{kind: opPoints, digest: digest.FromString("layer")}
+		if flag := ps.recordStart("first", q); flag != 0 || ps.hasOtherStart("first", q.digest) {
+			t.Error("a single peer is a crowd")
+		}
+		if flag := ps.recordStart("second", q); flag != isCrowded || !ps.hasOtherStart("first", q.digest) {
+			t.Error("one of two peers does not learn of the other")
+		}
+		time.Sleep(busyHolderDelay)
+		if ps.hasOtherStart("first", q.digest) {
+			t.Error("the crowd does not end")
 		}
 	})
 }

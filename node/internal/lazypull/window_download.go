@@ -58,7 +58,11 @@ func (r *resumePoints) missingAnchors(step int) (missing []int) {
 func (s *Starter) fetchAnchors(ctx context.Context, c *pendingLayer, step int) {
 	for batch := range slices.Chunk(c.points.missingAnchors(step), anchorBatch) {
 		if step < firstAnchors {
-			pause, cancel := context.WithTimeout(ctx, max(anchorShare*c.points.batchTime, headStart))
+			wait := max(anchorShare*c.points.batchTime, headStart)
+			if c.claim == nil { // no registry stands in for a release's holders, so its reads need no anchors
+				wait = time.Hour
+			}
+			pause, cancel := context.WithTimeout(ctx, wait)
 			_, done := s.deps.ReadPriority.Acquire(pause, c.blob(), func() {})
 			done()
 			cancel()

@@ -28,6 +28,7 @@ import (
 // A realHolder is a Starter with the real indexer, and a member's stream to it.
 type realHolder struct {
 	upstreamCache
+	memberGate
 	*stream
 	t       *testing.T
 	id      peer.ID

@@ -195,7 +195,7 @@ func FuzzKeptSignatures(f *testing.F) {
 	})
 }
 
-// newFinder asks registries anew after fresh.
+// newFinder returns a Finder whose results expire after fresh.
 func newFinder(t *testing.T, fresh time.Duration) *Finder {
 	c := upstream.New(upstream.Config{})
 	r := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})

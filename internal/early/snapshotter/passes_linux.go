@@ -40,8 +40,8 @@ type passes struct {
 
 	mu         sync.Mutex
 	waiting    map[passKey]*pass // those that nobody has taken
-	prepared   map[string]bool   // keys of the snapshots for which Apply has not been called
-	isBypassed bool              // containerd has unpacked its last layer with another differ
+	prepared   map[string]bool   // snapshots that await Apply, by key; true if their layer had to be downloaded
+	isBypassed bool              // containerd has unpacked its last download with another differ
 }
 
 type passKey struct {
@@ -81,8 +81,10 @@ func (ps *passes) begin(ctx context.Context, key, namespace, chain string) {
 		return
 	}
 	layers, _ := ps.store.pulledLayers(ctx, namespace, chain) // without them, each pass begins with take
+	isStored := len(layers) > 0 && ps.isStored(ctx, namespace, layers[0])
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
+	ps.prepared[key] = !isStored
 	var idle *time.Timer
 	idle = time.AfterFunc(abandonedAfter, func() { ps.discard(func(p *pass) bool { return p.idle == idle }) })
 	for _, blob := range layers {
@@ -98,6 +100,16 @@ func (ps *passes) begin(ctx context.Context, key, namespace, chain string) {
 			p.tar, p.err = ps.runEarly(ctx, p, namespace, blob)
 		})
 	}
+}
+
+func (ps *passes) isStored(ctx context.Context, namespace string, blob ocispec.Descriptor) bool {
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	r, err := ps.store.OpenBlob(ctx, namespace, blob)
+	if err == nil {
+		_ = r.Close() // read-only
+	}
+	return err == nil
 }
 
 func (ps *passes) runEarly(ctx context.Context, p *pass, namespace string, blob ocispec.Descriptor) (Tar, error) {
@@ -172,11 +184,13 @@ func (ps *passes) noteApply(key string) {
 	ps.isBypassed = false
 }
 
-// noteEnd notes that the active snapshot key was committed or removed. A commit without Apply ends all passes.
+// noteEnd notes that the active snapshot key was committed or removed. A commit without Apply ends all passes. Only
+// a download shows how pulls are unpacked: containerd 2.4 unpacks a stored pause image with its default differ.
 func (ps *passes) noteEnd(key string, isCommitted bool) {
 	ps.mu.Lock()
-	isBypassed := isCommitted && ps.prepared[key]
-	ps.isBypassed = ps.isBypassed || isBypassed
+	wasDownloaded, awaitsApply := ps.prepared[key]
+	isBypassed := isCommitted && awaitsApply
+	ps.isBypassed = ps.isBypassed || isBypassed && wasDownloaded
 	delete(ps.prepared, key)
 	ps.mu.Unlock()
 	ps.discard(func(*pass) bool { return isBypassed })

@@ -33,13 +33,16 @@ func (c fakeContent) follow(ctx context.Context, _ string, _ ocispec.Descriptor)
 }
 
 func (c fakeContent) OpenBlob(context.Context, string, ocispec.Descriptor) (io.ReadCloser, error) {
+	if c.stored.Size() == 0 {
+		return nil, os.ErrNotExist
+	}
 	return io.NopCloser(c.stored), nil
 }
 
 func TestPasses(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		download               string
+		download, stored       string
 		pause                  time.Duration
 		isBypassed, readsAgain bool
 	}{
@@ -47,10 +50,11 @@ func TestPasses(t *testing.T) {
 		"wrong bytes at first": {download: "blub", readsAgain: true},
 		"no download is seen":  {readsAgain: true},
 		"abandoned pull":       {download: "blob", pause: 2 * abandonedAfter, readsAgain: true},
+		"after a stored image": {download: "blob", stored: "blob", isBypassed: true},
 		"another differ":       {download: "blob", isBypassed: true, readsAgain: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			store := fakeContent{c.download, strings.NewReader("blob")}
+			store := fakeContent{c.download, strings.NewReader(c.stored)}
 			ps, err := newPasses(t.TempDir(), store)
 			if err != nil {
 				t.Fatal(err)
@@ -59,6 +63,7 @@ func TestPasses(t *testing.T) {
 			ps.noteEnd("first", c.isBypassed)
 			ps.begin(t.Context(), "second", "ns", "chain")
 			time.Sleep(time.Second + c.pause)
+			store.stored.Reset("blob")
 			got, err := ps.take(t.Context(), "ns", fakeLayer)
 			ps.close()
 			files, _ := os.ReadDir(ps.dir)

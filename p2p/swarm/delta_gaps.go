@@ -67,7 +67,7 @@ func (g *gaps) within(off, n int64) (all []Extent) {
 		return 1
 	})
 	for ; at < len(g.missing) && g.missing[at].From < off+n; at++ {
-		all = append(all, Extent{max(g.missing[at].From, off), min(g.missing[at].To, off+n)})
+		all = append(all, Extent{From: max(g.missing[at].From, off), To: min(g.missing[at].To, off+n)})
 	}
 	return all
 }
@@ -84,7 +84,7 @@ func (g *gaps) missingRanges(a blockRequest, off int64) (parts []blockRequest) {
 	}
 	all := g.within(off, int64(a.n))
 	if len(all) == 0 {
-		all = []Extent{{off, off + 1}}
+		all = []Extent{{From: off, To: off + 1}}
 	}
 	for gap := int64(minGap); ; gap *= 2 {
 		joined := all[:1:1]

@@ -17,11 +17,11 @@ func (b blob) some(t testing.TB, job *Job) (missing int64) {
 		end := min(off+piece, int64(len(b.data)))
 		switch off / piece {
 		case 3:
-			job.Missing = append(job.Missing, Extent{off, end})
+			job.Missing = append(job.Missing, Extent{From: off, To: end})
 		case 5:
 		default:
 			for at := off + 100; at+3000 < end; at += 50_000 {
-				job.Missing = append(job.Missing, Extent{at, at + 3000})
+				job.Missing = append(job.Missing, Extent{From: at, To: at + 3000})
 			}
 		}
 	}
@@ -69,7 +69,7 @@ func TestMissingPacked(t *testing.T) {
 	have := append([]byte(nil), bl.data...)
 	missing := int64(0)
 	for off := int64(0); off < 8<<20; off += 256 << 10 {
-		for _, e := range []Extent{{off, off + 100_000}, {off + 150_000, off + 200_000}} {
+		for _, e := range []Extent{{From: off, To: off + 100_000}, {From: off + 150_000, To: off + 200_000}} {
 			job.Missing = append(job.Missing, e)
 			clear(have[e.From:e.To])
 			missing += e.To - e.From

@@ -159,7 +159,7 @@ func (p *partialStorage) verifiedExtents() (out []Extent) {
 			out[last].To = off + n
 			continue
 		}
-		out = append(out, Extent{off, off + n})
+		out = append(out, Extent{From: off, To: off + n})
 	}
 	return out
 }

@@ -236,7 +236,7 @@ func progressTo(report func(transfers.Progress)) func(int64) {
 
 // complete gets the missing blobs of a manifest, unless a member has them all.
 func (c *Completer) complete(ctx context.Context, e *enginePull, m image.Descriptor, onProgress func(int64)) error {
-	holders, err := c.deps.Cache.Holders(ctx, []listing.ImageID{{e.ref.Repository(), m.Digest}})
+	holders, err := c.deps.Cache.Holders(ctx, []listing.ImageID{{Repository: e.ref.Repository(), Digest: m.Digest}})
 	if err != nil || len(holders.Of[0]) > 0 {
 		return err
 	}

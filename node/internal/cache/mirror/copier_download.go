@@ -87,7 +87,7 @@ func (c *Copier) askHolder(ctx context.Context, holder peer.ID, key string) (cop
 	}
 	ref, _ := upstream.ParseRef(d.Name) // validated
 	ref.Tag = ""
-	if copyKey(listing.ImageID{ref.Repository(), d.Root.Digest}, d.Manifest.Digest) != key {
+	if copyKey(listing.ImageID{Repository: ref.Repository(), Digest: d.Root.Digest}, d.Manifest.Digest) != key {
 		return copiedImage{}, fmt.Errorf("%w: the description of another image", errdefs.ErrMalformed)
 	}
 	err = c.deps.Site.ConnectMember(ctx, holder)

@@ -70,7 +70,7 @@ type Config struct {
 	// JournalCopying configures the replication of journals between nodes.
 	JournalCopying JournalCopying
 	// ChunkLists is a cache directory for the chunk lists of layers, which let an update download only the changes. It
-	// is safe to delete. "" disables the cache.
+	// is safe to delete. "" disables the cache. Compressed layers then get no index for early starts.
 	ChunkLists string
 	// Join is called by New to start networking: the libp2p host, the BitTorrent swarm and the witness. These may call
 	// x at once, except for x.Rooms and x.JournalCopier, which work only after New has returned. If Join is nil, the

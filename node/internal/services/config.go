@@ -77,7 +77,7 @@ type Config struct {
 	// TrustFile is the path of trust.toml. If it is empty, there are no rules.
 	TrustFile string
 	Keeper    signing.KeeperConfig
-	// CacheDir is for chunk lists and unpacked layers, which can be recreated. If it is empty, none are kept.
+	// CacheDir is for chunk lists and layer indexes, which can be recreated. If it is empty, none are kept.
 	CacheDir string
 	// OriginLog is the file for the origins of unsynced blobs. If it is empty, they are synced at once.
 	OriginLog string

@@ -25,7 +25,7 @@ import (
 type SeederConfig struct {
 	// Links has the addresses that go into magnet links.
 	Links Links
-	// CacheDir is the directory for unpacked layers, which can be recreated. If it is empty, none are kept.
+	// CacheDir is the directory for [Tar] files, which can be recreated. Without it, compressed layers get no index.
 	CacheDir string
 }
 

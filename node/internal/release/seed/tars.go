@@ -23,6 +23,9 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
+// errNoCacheDir does not wrap [layerindex.ErrUnmountable], which would blame the layer's signer.
+var errNoCacheDir = errors.New("this node has no directory for layer indexes")
+
 // MaxTarSize returns the size to which a layer of the given size may unpack. It guards against compression bombs.
 func MaxTarSize(size int64) int64 { return 50*size + 64<<20 }
 
@@ -135,6 +138,9 @@ func (s *Seeder) ForgetAdopted(layer digest.Digest) bool {
 func (s *Seeder) saveTar(
 	ctx context.Context, layer digest.Digest, describe func(windows io.Writer) (_ *Tar, written int64, _ error),
 ) (*Tar, error) {
+	if s.tars.dir == "" {
+		return nil, errNoCacheDir
+	}
 	unlock, err := s.tars.locks.Lock(ctx, layer.String())
 	if err != nil {
 		return nil, err

@@ -3,6 +3,7 @@ package seed
 import (
 	"bytes"
 	"compress/gzip"
+	"errors"
 	"os"
 	"testing"
 
@@ -34,6 +35,21 @@ func newTarSeeder(t testing.TB) *Seeder {
 		t.Fatal(err)
 	}
 	return &Seeder{deps: SeederDeps{Blobs: store}, tars: tarCache{dir: t.TempDir()}}
+}
+
+func TestNoTarWithoutDirectory(t *testing.T) {
+	t.Parallel()
+	s := newTarSeeder(t)
+	s.tars.dir = ""
+	for format, layer := range emptyLayers() {
+		d, err := s.PutBytes(t.Context(), layer)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := s.TarOf(t.Context(), d); !errors.Is(err, errNoCacheDir) {
+			t.Errorf("%s: got %v, want errNoCacheDir", format, err)
+		}
+	}
 }
 
 func TestDamagedTarIsComputedAgain(t *testing.T) {

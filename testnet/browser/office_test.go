@@ -28,6 +28,12 @@ type office struct {
 // newOffice starts a member for each name. A single node gets no site.
 func newOffice(t *testing.T, names ...string) *office {
 	t.Helper()
+	return newOfficeWith(t, func(*node.Config) {}, names...)
+}
+
+// newOfficeWith is like newOffice, but lets configure change each node's settings.
+func newOfficeWith(t *testing.T, configure func(*node.Config), names ...string) *office {
+	t.Helper()
 	secret := filepath.Join(t.TempDir(), "secret")
 	writeFile(t, secret, []byte("the secret of this test's site"))
 	s := &office{t: t, origin: fixture.NewOrigin(t)}
@@ -38,6 +44,7 @@ func newOffice(t *testing.T, names ...string) *office {
 			cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, AnswerWithin: patience}
 		}
 		cfg.Site.Machine = names[i]
+		configure(cfg)
 	}).Start().Connect()
 	for _, n := range s.Nodes() {
 		testnet.Await(t, "the members to meet", func() bool {

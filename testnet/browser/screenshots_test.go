@@ -16,16 +16,20 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
 var (
 	update        = flag.Bool("update", false, "rewrite docs/page.png")
+	shownVersion  = flag.String("version", "dev", "the nodes' `version` in docs/page.png")
 	screenshotDir = flag.String("screenshots", "", "save screenshots of the views in this `directory`")
 )
 
@@ -148,22 +152,46 @@ func publishSamples(t *testing.T, n *testnet.Node) {
 }
 
 // The README's picture shows a site of three nodes that pulled synthetic images from two registries on loopback. Each
-// figure in it comes from those pulls. With -update, the test saves it.
+// figure in it comes from those pulls, which the nodes' clocks spread over a day. With -update, the test saves it.
 func TestReadmeScreenshot(t *testing.T) {
 	const maxBytes = 100_000
-	s := newOffice(t, "ci-1", "ci-2", "ci-3")
-	for _, sample := range []struct {
-		name    string
-		size    int64
-		pullers []int
+	var hoursAgo atomic.Int64
+	hoursAgo.Store(23)
+	s := newOfficeWith(t, func(cfg *node.Config) {
+		cfg.Now = func() time.Time { return time.Now().Add(-time.Duration(hoursAgo.Load()) * time.Hour) }
+		cfg.Version = *shownVersion
+	}, "ci-1", "ci-2", "ci-3")
+	const (
+		builder = "hub.example/base/builder:1.9"
+		oldAPI  = "registry.example/shop/api:2.3"
+		api     = "registry.example/shop/api:2.4"
+		web     = "registry.example/shop/web:1.12"
+		migrate = "registry.example/shop/migrate:2.4"
+	)
+	for name, size := range map[string]int64{builder: 18, oldAPI: 12, api: 12, web: 8, migrate: 6} {
+		s.push(name, size<<20)
+	}
+	for _, pull := range []struct {
+		hoursAgo int64
+		name     string
+		nodes    []int
 	}{
-		{"registry.example/shop/api:2.4", 24 << 20, []int{0, 1, 2, 0, 1, 2}},
-		{"hub.example/base/builder:1.9", 36 << 20, []int{1, 2, 0, 1}},
-		{"registry.example/shop/web:1.12", 12 << 20, []int{2, 0, 1}},
-		{"registry.example/shop/migrate:2.4", 6 << 20, []int{1}},
+		{22, builder, []int{1, 2}},
+		{21, oldAPI, []int{0, 1, 2, 0}},
+		{20, builder, []int{0, 1}},
+		{19, oldAPI, []int{2}},
+		{13, builder, []int{2}},
+		{7, oldAPI, []int{0, 1}},
+		{6, web, []int{2, 0, 1, 2}},
+		{5, builder, []int{0, 1, 2}},
+		{4, web, []int{0, 1}},
+		{3, api, []int{0, 1, 2, 0, 1}},
+		{2, builder, []int{1, 2}},
+		{1, api, []int{2, 0}},
+		{0, migrate, []int{1}},
 	} {
-		s.push(sample.name, sample.size)
-		s.pull(sample.name, sample.pullers...)
+		hoursAgo.Store(pull.hoursAgo)
+		s.pull(pull.name, pull.nodes...)
 	}
 	window := size{"readme", desk.width, 480}
 	b := open(t, browser(t, window, chromedp.Flag("disable-lcd-text", true)), window, link(t, s.Node(0)))

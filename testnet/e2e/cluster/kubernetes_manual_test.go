@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/testnet/internal/cluster"
 )
 
@@ -28,6 +29,7 @@ func TestKubernetesManual(t *testing.T) {
 	r := newManualReader(l)
 	l.step("install", r.install)
 	l.step("pull", r.pull)
+	l.step("page", openPodPage)
 	l.step("upgrade and roll back", r.upgrade)
 	l.step("zones", r.zones)
 	l.step("early start", r.startEarly)
@@ -113,6 +115,19 @@ func (r *manualReader) pull(l *kubeLab) {
 	if report := l.machines[0].Dockchain("doctor"); strings.Contains(report, "UPnP") {
 		l.t.Errorf("doctor does not know that it runs in a pod:\n%s", report)
 	}
+}
+
+// openPodPage types the kubectl commands of docs/page.md.
+func openPodPage(l *kubeLab) {
+	control, pod := l.kube.Control, l.podOn(l.machines[1]).Metadata.Name
+	command := func(verb string) string {
+		return strings.ReplaceAll(l.shell("grep -o 'kubectl .* "+verb+" .*' docs/page.md"), "POD", pod)
+	}
+	wantText(l.t, l.shell(command("get")), pod)
+	control.StartDaemon("sh", "-c", command("port-forward"))
+	control.Await("the forwarded port", func() bool { return control.Run("ss", "-Hltn", "sport", "4780") != "" })
+	overview := testenv.OpenPage(l.t, control.Transport("127.0.0.1:4780"), l.shell(command("exec")))
+	wantText(l.t, overview, `"m2"`)
 }
 
 func (r *manualReader) upgrade(l *kubeLab) {

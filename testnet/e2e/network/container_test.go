@@ -4,6 +4,7 @@ package network
 
 import (
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -92,6 +93,13 @@ func (u *containerUser) answers() {
 	})
 }
 
+// openPage opens the node's page from the machine around the container, as docs/page.md says.
+func (u *containerUser) openPage() {
+	u.t.Helper()
+	printed := u.typed(fixture.PageCommands(u.t, testenv.ModulePath("docs/page.md"))["In a container"]...)
+	testenv.OpenPage(u.t, &http.Transport{DialContext: u.place.DialContext}, printed)
+}
+
 // again removes the container, as for an update.
 func (u *containerUser) again() {
 	u.t.Helper()
@@ -172,11 +180,13 @@ func TestContainer(t *testing.T) {
 	u.hub(l.host)
 	u.typed(start[len(start)-1])
 	u.typed(page["Commands"]...)
+	u.openPage()
 
 	u.again()
 	u.typed(page["With published ports"]...)
 	u.docker.Must("tag", "localhost:5000/docker.io/library/postgres:17", "localhost:5000/me/small:1")
 	u.docker.Must("push", "localhost:5000/me/small:1")
+	u.openPage()
 	u.refused(l.desks[0].place)
 
 	u.again()

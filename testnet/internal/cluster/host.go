@@ -250,8 +250,8 @@ func openSocket[T any](h *host, open func(network, address string) (T, error), n
 	return socket, err
 }
 
-// transport sends every request to one address in the host's network.
-func (h *host) transport(address string) *http.Transport {
+// Transport sends every request to one address in the host's network.
+func (h *host) Transport(address string) *http.Transport {
 	return &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) {
 		return openSocket(h, net.Dial, "tcp", address)
 	}}

@@ -99,7 +99,7 @@ func (k *Kubernetes) startAPIServer() {
 	h.Await("the API server's port", func() bool { return h.Run("ss", "-Hlnt", "sport", "443") != "" })
 
 	k.ca = []byte(h.ReadFile(serverCA))
-	transport := h.transport(serverAddr + ":443")
+	transport := h.Transport(serverAddr + ":443")
 	transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
 	transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(k.ca)
 	k.t.Cleanup(transport.CloseIdleConnections)

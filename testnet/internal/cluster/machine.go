@@ -172,7 +172,7 @@ func (m *Machine) Log(container string) string {
 func (m *Machine) Get(port uint16, path string) string {
 	m.t.Helper()
 	address := netip.AddrPortFrom(m.Addr, port).String()
-	client := http.Client{Transport: m.transport(address), Timeout: timeout}
+	client := http.Client{Transport: m.Transport(address), Timeout: timeout}
 	defer client.CloseIdleConnections()
 	resp, err := client.Get("http://" + address + path)
 	check(m.t, err)

@@ -88,7 +88,7 @@ func startRegistry(hub *host, programs string) *Registry {
 	hub.WriteFile("/etc/registry.yaml", backendConfig)
 	hub.StartDaemon("docker-registry", "serve", "/etc/registry.yaml")
 	hub.Await("docker-registry", func() bool { return hub.Run("ss", "-Hlnt", "src", backendAddr) != "" })
-	backend := hub.transport(backendAddr)
+	backend := hub.Transport(backendAddr)
 	t.Cleanup(backend.CloseIdleConnections)
 
 	listener, err := openSocket(hub, net.Listen, "tcp4", "0.0.0.0:443")

@@ -59,7 +59,10 @@ func TestTablesFitTerminals(t *testing.T) {
 	}
 	before := s.output(t, "images") // the node may count holders in between, once
 	shown := s.sees(t, 80, "images", "-o", "wide", "--color", "never")
-	if piped := s.output(t, "images"); !strings.Contains(shown, before) && !strings.Contains(shown, piped) {
+	piped := s.output(t, "images")
+	words := func(table string) string { return strings.Join(strings.Fields(table), " ") }
+	unmarked := words(strings.ReplaceAll(shown, ", only here", "")) // a pipe gets the plain kind, which scripts compare
+	if !strings.Contains(unmarked, words(before)) && !strings.Contains(unmarked, words(piped)) {
 		t.Errorf("-o wide shows\n%s\na pipe gets\n%s", shown, piped)
 	}
 }

@@ -68,9 +68,11 @@ func TestCtrLogin(t *testing.T) {
 	if sandbox.Current() == sandbox.Bookworm {
 		expire = func() {} // containerd 1.6 does not replace a rejected token
 	}
+	// The node requests the first layer along with the manifest, when the token is too new for containerd to replace.
+	secondLayer := bearer.BlobPath(fixture.LayerOfSize(t, l, int64(len(fixture.TarLayer(t, 70_000, "")))))
 	bearer.Set(func() {
 		bearer.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
-			if r.URL.Path == bearer.BlobPath(fixture.LargestBlob(l)) && r.Header.Get("Range") != "bytes=0-0" {
+			if r.URL.Path == secondLayer && r.Header.Get("Range") != "bytes=0-0" {
 				expire()
 			}
 			return tokens.Intercept(w, r)

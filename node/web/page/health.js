@@ -101,8 +101,8 @@ export function membersCard(members, wholeSite) {
 /** @param {Member} member */
 function memberDetails({silent, reason = "", version, bytes: used = 0, quota, free}) {
   if (silent) return smallPrint(toned("mind", "missing: ", silenceReasons[reason] ?? "no answer"));
-  return smallPrint(
-    version && ["version ", make("bdi", {}, version)],
-    bytes(used) + (quota ? " of " + bytes(quota) : "") + " used",
-    free && bytes(free) + " free");
+  return [
+    smallPrint(bytes(used) + (quota ? " of " + bytes(quota) : "") + " used", free && bytes(free) + " free"),
+    version && smallPrint(["version ", make("bdi", {}, version)]),
+  ];
 }

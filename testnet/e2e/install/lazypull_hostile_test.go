@@ -6,7 +6,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/json"
-	"errors"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,15 +20,15 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// keptTar is what a node keeps of a layer that is a gzip file.
+// keptTar is a node's cached description of a gzip layer. seed.Tar documents its file.
 type keptTar struct {
-	Digest      digest.Digest
-	Size        int64
-	Index, Info []byte
-	Places      json.RawMessage
+	Digest       digest.Digest
+	Size         int64
+	Index, Info  []byte
+	Places, Ends json.RawMessage
 }
 
-// lie has alice sign and give what is not so of the lowest layer, in the image lie:1.
+// lie has alice publish the image lie:1 with a false description of its lowest layer.
 func (l *earlyLab) lie(change func(*keptTar)) {
 	l.t.Helper()
 	img := earlyImage(l.t, "lie")
@@ -39,11 +39,19 @@ func (l *earlyLab) lie(change func(*keptTar)) {
 		l.t.Fatal(err)
 	}
 	var tar keptTar
-	begin := binary.BigEndian.Uint64(b[len(b)-8:])
-	err = json.Unmarshal(b[begin:len(b)-8], &tar)
+	offset := b[len(b)-8:]
+	begin := binary.BigEndian.Uint64(offset)
+	if err := json.Unmarshal(b[begin:len(b)-len(offset)-crc32.Size], &tar); err != nil {
+		l.t.Fatal(err)
+	}
 	change(&tar)
-	text, encoded := json.Marshal(tar)
-	if err := errors.Join(err, encoded, os.WriteFile(path, slices.Concat(b[:begin], text, b[len(b)-8:]), 0o600)); err != nil {
+	text, err := json.Marshal(tar)
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	b = slices.Concat(b[:begin], text)
+	b = binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b))
+	if err := os.WriteFile(path, append(b, offset...), 0o600); err != nil {
 		l.t.Fatal(err)
 	}
 	img.Blobs[0].DiffID = tar.Digest

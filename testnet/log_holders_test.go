@@ -55,6 +55,7 @@ func TestLogsAreFoundAtTheirHolders(t *testing.T) {
 		if err = errors.Join(err, requireErin(bob)); err != nil {
 			t.Fatal(err)
 		}
+		time.Sleep(5 * time.Second) // Erin gives the DHT her head only after she has seen Bob's copy
 		alice.Stop()
 		erin.Stop()
 

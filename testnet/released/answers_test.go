@@ -7,7 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/testnet/released"
 )
@@ -124,6 +126,13 @@ var requests = map[string][]string{"8170be9/a": {
 // partners maps a data directory to another one of the same release and network.
 var partners = map[string]string{"a": "b", "b": "a", "c": "a", "p": "q"}
 
+// onDayOfData sets a node's clock to the day on which the newest data directory was written. Some fields appear only if
+// there were pulls today, or in the last week.
+func onDayOfData(cfg *node.Config) {
+	age := time.Since(time.Date(2026, 12, 31, 12, 0, 0, 0, time.UTC))
+	cfg.Now = func() time.Time { return time.Now().Add(-age) }
+}
+
 // What the API answers has every field that it had, with the same type.
 func TestReleasedAnswers(t *testing.T) {
 	t.Parallel()
@@ -131,7 +140,8 @@ func TestReleasedAnswers(t *testing.T) {
 	for data, lines := range requests {
 		release, home, _ := strings.Cut(data, "/")
 		dir := released.Unpack(t, "testdata/"+release)
-		n, other := start(t, filepath.Join(dir, home)), start(t, filepath.Join(dir, partners[home]))
+		n := start(t, filepath.Join(dir, home), onDayOfData)
+		other := start(t, filepath.Join(dir, partners[home]), onDayOfData)
 		if err := other.Exchange().Connect(t.Context(), n.Addresses().Peer[0]); err != nil {
 			t.Fatal(err)
 		}

@@ -73,6 +73,9 @@ func (r *run) checkBurst(b *burst) {
 		passedOn := p.requestsPassedOn()
 		if passedOn > 0 && !slices.ContainsFunc(holders, reaches) {
 			allowed += float64(passedOn)
+			if passedOn < p.ranges { // the other ranges found space, so the node stored a copy
+				allowed++
+			}
 		} else if !slices.ContainsFunc(sources, reaches) {
 			allowed++
 		}

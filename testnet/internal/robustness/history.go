@@ -58,6 +58,7 @@ type pull struct {
 	image  *world.Image // the newest one when the pull began
 
 	byDigest, withLogin bool
+	ranges              int // requests for each layer, if the client splits it
 }
 
 func (p *pull) period() period { return period{p.Began, p.Began.Add(p.Took)} }

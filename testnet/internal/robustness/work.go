@@ -63,7 +63,8 @@ func (r *run) pullSomehow(m *world.Member, t *tag) {
 	p := &pull{member: m, tag: t, image: t.newest, byDigest: r.oneIn(5), withLogin: r.oneIn(2)}
 	inRanges, client := r.oneIn(8), pick(r, m.Containerd(), m.Skopeo())
 	if inRanges {
-		client = m.Containerd().InRanges(4)
+		p.ranges = 4
+		client = m.Containerd().InRanges(int64(p.ranges))
 	}
 	if client == m.Skopeo() { // only containerd can bring its own login
 		p.withLogin = false

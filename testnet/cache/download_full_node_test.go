@@ -3,7 +3,10 @@ package cache
 import (
 	"errors"
 	"testing"
+	"time"
 
+	"github.com/dockchains/dockchain/node"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
@@ -64,6 +67,46 @@ func TestDownloadOnFullNodeInRangesInOutage(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		_, app, _, full := fullNodeCase{size: streamedLayer, outage: true}.start(t)
 		full.Containerd().InRanges(5).Pull(app.Name).WantImage(app)
+	})
+}
+
+// The node does not split a layer that its client has split already.
+func TestDownloadOnFullNodeInRanges(t *testing.T) {
+	for name, limit := range map[string]func(*world.Registry){
+		"slow connections": func(r *world.Registry) { r.Throttle(2 << 20) },
+		"slow link":        func(r *world.Registry) { r.LimitLink(12 << 20) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				w := world.New(t)
+				app := w.Registry.Push("org/app:1.0", 24<<20)
+				limit(w.Registry)
+				client := w.Site(1, world.Quota(1<<20))[0].Containerd().InRanges(4)
+				p := client.Pull(app.Name).WantImage(app)
+				w.Registry.WantCopies(app, 1.1)
+				p.WantWithin(client.WithoutNode().Pull(app.Name).WantImage(app).Took * 11 / 10)
+			})
+		})
+	}
+}
+
+// The first range is passed on. The others find space, and the node stores the layer, with that range once more.
+func TestDownloadOnFullNodeFindsSpaceBetweenRanges(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		const settle = 500 * time.Millisecond
+		w := world.New(t)
+		old, app := w.Registry.Push("org/old:1.0", bufferedLayer), w.Registry.Push("org/app:1.0", bufferedLayer)
+		m := w.Site(2, world.Quota(bufferedLayer*3/2), func(cfg *node.Config) { cfg.Storage.Settle = settle })[0]
+		m.Pull(old.Name).WantImage(old)
+		w.Registry.Throttle(2 << 20) // few bytes are in flight when the client hangs up
+		layer := world.RequestFor(fixture.LargestBlob(app.Layout))
+		w.Registry.BreakRequest(layer, 2, world.Late(settle)) // the first request is a probe of one byte
+		m.Containerd().InRanges(4).Pull(app.Name).WantImage(app)
+		if lines := m.Logged("passing on a blob"); len(lines) != 1 {
+			t.Errorf("want one range that is passed on, got %q", lines)
+		}
+		testnet.Await(t, "the node to store the image", func() bool { return m.Has(app) })
+		w.Registry.WantCopies(app, 1.5)
 	})
 }
 

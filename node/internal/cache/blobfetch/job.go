@@ -133,6 +133,7 @@ type Demand struct {
 	Readers    []Range // from each reader's position to its end
 	Followers  []Range // those of Readers that may see provisional bytes
 	IsRelayed  bool    // other nodes read the blob in order
+	IsSplit    bool    // the client gets later parts from other downloads, so extra connections would repeat them
 	Background bool    // no client's pull needs the blob
 	MaxRate    int64   // bytes per second, while the download yields to other work; 0 for no limit
 	// Preempted means that other work needs the whole link. A stream that is only read slowly still fills its buffers

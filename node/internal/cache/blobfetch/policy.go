@@ -180,7 +180,7 @@ func (p *Policy) isShortRead(s *state, r Range) bool {
 
 // splits reports whether the blob is divided between transfers for speed.
 func (p *Policy) splits(s *state) bool {
-	return s.want.Len() > p.MinSplit && (s.window == 0 || s.window > p.MinSplit)
+	return !s.IsSplit && s.want.Len() > p.MinSplit && (s.window == 0 || s.window > p.MinSplit)
 }
 
 func (p *Policy) isMeasured(m meter) bool { return m.time >= p.SampleTime || m.bytes >= p.SampleSize }

@@ -20,6 +20,7 @@ func TestSchedules(t *testing.T) {
 	for seed := range n {
 		inVirtualTime(t, fmt.Sprint(seed), func(t *testing.T) {
 			l := randomLab(t, rand.New(rand.NewPCG(seed, 83)))
+			l.demand.IsSplit = seed%7 == 0
 			job := l.job()
 			job.LoginExpires = seed%5 == 0
 			took, err := l.run(job)

@@ -51,7 +51,7 @@ func (q blobRequest) startInMemory(ctx context.Context, wanted blobfetch.Range) 
 	}
 	m.window = blobfetch.NewWindow(job, wanted)
 	m.relay = relay.New(job, m.window, q.openIngest)
-	job.Store = m.relay
+	job.Store = memoryStore{m.relay, q}
 	ctx, m.cancel = context.WithCancel(ctx)
 	m.running.Go(func() { m.window.Finish(m.run(ctx, job, asksNeighbours, isWhole)) })
 	return m
@@ -63,6 +63,10 @@ func (q blobRequest) openIngest() (*os.File, bool) {
 
 func (m *memoryDownload) run(ctx context.Context, job blobfetch.Job, asksNeighbours, mayOffer bool) error {
 	transfer := m.beginTransfer(m.pull != nil)
+	if job.Range.From > 0 {
+		m.puller.laterParts.add(m.blobRequest, 1)
+		defer m.puller.laterParts.add(m.blobRequest, -1)
+	}
 	var why notes
 	defer func() { transfer.End(why.String(), nil) }() // the client's read decides whether the pull has failed
 	hooks := transfers.SourceHooks{AddOrigin: m.relay.AddOrigin, Note: why.add, Stats: transfer}

@@ -74,6 +74,7 @@ type Puller struct {
 	policy        blobfetch.Policy
 	connections   *blobfetch.Pool
 	windows       relay.Budget
+	laterParts    partCounter
 	checksums     *checksumCache
 	slowSwarms    transfers.Cooldown // repositories whose peers were slower than the registry
 	available     availabilityCache

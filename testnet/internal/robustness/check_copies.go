@@ -73,7 +73,7 @@ func (r *run) checkBurst(b *burst) {
 		passedOn := p.requestsPassedOn()
 		if passedOn > 0 && !slices.ContainsFunc(holders, reaches) {
 			allowed += float64(passedOn)
-			if passedOn < p.ranges { // the other ranges found space, so the node stored a copy
+			if passedOn < p.ranges && r.endsWithLayer(p) { // the other ranges found space
 				allowed++
 			}
 		} else if !slices.ContainsFunc(sources, reaches) {
@@ -93,6 +93,12 @@ func (r *run) checkBurst(b *burst) {
 	r.check(sent <= allowed, violation{rule: oneCopy, pull: b.pulls[0]},
 		"the registry sent %.2f copies for %d pulls, want at most %.2f; holders: %v%s",
 		sent, len(b.pulls), allowed, holders, r.w.Registry.Responses(ownLayer(img)))
+}
+
+// endsWithLayer reports whether p's node stores the image's own layer in the first sample after p.
+func (r *run) endsWithLayer(p *pull) bool {
+	samples := r.samplesAround(p.period())
+	return samples[len(samples)-1].files[p.member][fixture.LargestBlob(p.image.Layout).Encoded()] != nil
 }
 
 // evictedBriefly reports whether m, which has img in all samples of a period, evicted its layer and got it again.

@@ -189,6 +189,7 @@ func TestReleasedOutput(t *testing.T) {
 	}
 	config := filepath.Join(dir, "config.toml")
 	addFreshOutput(t, documents, strings.NewReplacer("PREDICATE", predicate, "LAYOUT", layout, "CONFIG", config))
+	addKeeperOutput(t, documents, layout)
 	env := loopbackEnv(home)
 	say := func(ctx context.Context, line ...string) (int, []byte, string) {
 		var out bytes.Buffer

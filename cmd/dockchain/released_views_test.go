@@ -66,6 +66,7 @@ func fullViews(u *ui) map[string]view {
 		"stats REPO":       full(repositoryView),
 		"stats registries": registriesView(filled[[]api.RegistryFigures](), true),
 		"status":           fullFor(u, statusView),
+		"status --outage":  full(forecastView),
 		"status --site":    fullFor(u, membersView),
 		"status --watch":   fullFor(u, activityView),
 		"talk":             fullFor(u, inboxView),

@@ -121,16 +121,24 @@ var requests = map[string][]string{"8170be9/a": {
 	`GET /api/v1/search?q=pinned&cached=true`,
 	`GET /api/v1/show?ref=registry.example/open/app:1`,
 	`POST /api/v1/cache/details {"images":["registry.example/open/app@sha256:1a069a9a39984c93822176273c375bcb370d561af2379f76cfe3b4993be2743e"]}`,
+}, "35ef913/a": {
+	`POST /api/v1/author/sync {}`,
+}, "35ef913/c": {
+	`POST /api/v1/outage {"images":["registry.example/open/app:1","registry.example/open/app:9"],"platform":"linux/amd64"}`,
 }}
 
 // partners maps a data directory to another one of the same release and network.
 var partners = map[string]string{"a": "b", "b": "a", "c": "a", "p": "q"}
 
-// onDayOfData sets a node's clock to the day on which the newest data directory was written. Some fields appear only if
-// there were pulls today, or in the last week.
-func onDayOfData(cfg *node.Config) {
-	age := time.Since(time.Date(2026, 12, 31, 12, 0, 0, 0, time.UTC))
-	cfg.Now = func() time.Time { return time.Now().Add(-age) }
+// onDayOfData sets a node's clock to the day on which a release's data was written; releases before 6e7a6d8 use its
+// day. Some fields appear only if there were pulls today, or in the last week.
+func onDayOfData(release string) func(*node.Config) {
+	day := time.Date(2026, 12, 31, 12, 0, 0, 0, time.UTC)
+	if release == "35ef913" {
+		day = time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
+	}
+	age := time.Since(day)
+	return func(cfg *node.Config) { cfg.Now = func() time.Time { return time.Now().Add(-age) } }
 }
 
 // What the API answers has every field that it had, with the same type.
@@ -140,8 +148,8 @@ func TestReleasedAnswers(t *testing.T) {
 	for data, lines := range requests {
 		release, home, _ := strings.Cut(data, "/")
 		dir := released.Unpack(t, "testdata/"+release)
-		n := start(t, filepath.Join(dir, home), onDayOfData)
-		other := start(t, filepath.Join(dir, partners[home]), onDayOfData)
+		n := start(t, filepath.Join(dir, home), onDayOfData(release))
+		other := start(t, filepath.Join(dir, partners[home]), onDayOfData(release))
 		if err := other.Exchange().Connect(t.Context(), n.Addresses().Peer[0]); err != nil {
 			t.Fatal(err)
 		}

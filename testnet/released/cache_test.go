@@ -31,7 +31,7 @@ type registryCache struct {
 	NodeLogin      cachedImage `json:"node_login"`   // pulled with the node's login
 	ClientLogin    cachedImage `json:"client_login"` // pulled with a login that the node relayed
 
-	// The data of 6e7a6d8 has these in place of ClientLogin.
+	// The data from 6e7a6d8 on has these in place of ClientLogin.
 	RegistryFiles              string `json:"registry_files"` // an OCI layout with all of Partial
 	Followed, Deleted, Refused cachedImage
 	Remembered                 cachedImage // its tag has since moved to an image that is not cached

@@ -96,7 +96,7 @@ func TestReleasedData(t *testing.T) {
 			if want.Backup.File != "" {
 				checkBackup(t, dir, want)
 			}
-			if want.Cache.ClientLogin.Repo != "" { // TestReleasedCacheInOutage checks the other cache
+			if want.Cache.ClientLogin.Repo != "" { // TestReleasedCacheInOutage checks the other caches
 				checkCache(t, filepath.Dir(file), want.Cache)
 			}
 			if want.Private.Network != "" {

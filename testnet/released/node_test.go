@@ -76,7 +76,7 @@ func start(t *testing.T, home string, configure ...func(*node.Config)) *running 
 
 // forgetPorts keeps a node from dialing the peers that a release's node met: whatever
 // listens at their ports now has nothing to do with this test.
-func forgetPorts(t *testing.T, home string) {
+func forgetPorts(t testing.TB, home string) {
 	t.Helper()
 	s, err := store.Open(filepath.Join(home, "db"), slog.New(slog.DiscardHandler))
 	if err != nil {

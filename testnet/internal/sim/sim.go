@@ -45,6 +45,12 @@ func (t *T) SetTimeout(d time.Duration) { t.timeout.Reset(d) }
 // does before runs in both processes. The scenario fails if it leaves goroutines behind.
 func Run(t *testing.T, scenario func(t *T)) {
 	t.Helper()
+	RunAt(t, time.Date(2026, time.December, 1, 12, 0, 0, 0, time.UTC), scenario)
+}
+
+// RunAt is like [Run], but virtual time begins at start.
+func RunAt(t *testing.T, start time.Time, scenario func(t *T)) {
+	t.Helper()
 	if os.Getenv(scenarioVariable) != t.Name() {
 		t.Parallel()
 		runProcess(t)
@@ -53,7 +59,7 @@ func Run(t *testing.T, scenario func(t *T)) {
 	dog := startWatchdog()
 	defer dog.stop()
 	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(time.Date(2026, time.December, 1, 12, 0, 0, 0, time.UTC)))
+		time.Sleep(time.Until(start))
 		network := simnet.New()
 		s := &T{
 			TB:      t,

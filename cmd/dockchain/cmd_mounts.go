@@ -52,12 +52,6 @@ func runMounts(ctx context.Context, g *global, cfg mounts.Config) (err error) {
 		return err
 	}
 	log := slog.New(slog.NewTextHandler(g.ui.err, nil))
-	if err := mounts.Check(); err != nil {
-		if cfg.Containerd == "" {
-			return err
-		}
-		log.Warn("serving only ordinary images", "err", err) // without its snapshotter, containerd starts nothing
-	}
 	cfg.Socket = cmp.Or(cfg.Socket, g.socket())
 	cfg.Ready = func() {
 		log.Info("mounting layers for podman and containerd", "store", mounts.StoreDir(cfg.Dir), "containerd", cfg.Containerd)

@@ -117,7 +117,8 @@ func detectEarlySupport(ctx context.Context, g *global, client string, o *setupO
 	if o.Root == "/" && inContainer() {
 		return e, fmt.Errorf("%w: this is a container, whose mounts %s on the machine does not see", mounts.ErrCannot, client)
 	}
-	if err := mounts.Check(); err != nil && !(o.print && os.Geteuid() != 0) {
+	dir := setup.MountsDir(o.Root, client)
+	if err := mounts.Check(filepath.Join(o.Root, dir)); err != nil && !(o.print && os.Geteuid() != 0) {
 		return e, err
 	}
 	s, ok := g.statusForSetup(ctx)
@@ -135,7 +136,6 @@ func detectEarlySupport(ctx context.Context, g *global, client string, o *setupO
 	if strings.Contains(program, "/go-build") {
 		return e, errors.New("a service needs an installed program, and this one is a temporary file of go run")
 	}
-	dir := setup.MountsDir(o.Root, client)
 	e = setup.Early{Root: o.Root, Store: mounts.StoreDir(dir), Command: []string{program, "mounts", "--socket", socket}}
 	if dir != mountpaths.DefaultDir {
 		e.Command = append(e.Command, "--dir", dir)

@@ -71,7 +71,7 @@ type podmanHost struct {
 }
 
 func (r *rig) early(ctx context.Context, plan []plannedRow, s series) (err error) {
-	if err := errors.Join(netns.Supported(), mounts.Check()); err != nil {
+	if err := errors.Join(netns.Supported(), mounts.Check(r.dir)); err != nil {
 		return fmt.Errorf("%w; choose rows with -run", err)
 	}
 	l := &lazyPullLab{r: r}

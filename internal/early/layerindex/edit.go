@@ -7,6 +7,28 @@ import (
 	"slices"
 )
 
+// ForContainerd removes what containerd ignores: the header of the root, and the whiteouts of an image's first layer.
+func (t *Tree) ForContainerd(isFirst bool) {
+	t.root.entry = implicitDir
+	if !isFirst {
+		return
+	}
+	dropWhiteouts(t.root)
+	if t.lateOpaque != "" { // there, containerd deletes the unlisted directories among those files
+		t.markInexact(t.lateOpaque, "follows other files in the first layer")
+	}
+}
+
+func dropWhiteouts(dir *file) {
+	dir.opaque = false
+	for base, f := range dir.children {
+		if f.deleted {
+			delete(dir.children, base)
+		}
+		dropWhiteouts(f)
+	}
+}
+
 // Inherit sets the owner, mode, time and extended attributes of the directories that the tar does not list, as
 // containerd does when it unpacks a layer. lower returns the header of a directory in the layers below, or nil.
 func (t *Tree) Inherit(lower func(name string) *tar.Header) { t.inherit(t.root, "", lower) }
@@ -18,14 +40,27 @@ func (t *Tree) inherit(dir *file, dirName string, lower func(string) *tar.Header
 		}
 		name := path.Join(dirName, base)
 		if f.entry == implicitDir {
-			if h := lower(name); h != nil {
-				if e := entryOf(h, 0); e.kind == tar.TypeDir && t.check(e) == nil {
-					f.entry = e
-				}
-			}
+			f.entry = t.inherited(name, lower(name), dir.entry)
 		}
 		t.inherit(f, name, lower)
 	}
+}
+
+// inherited returns the entry of an unlisted directory. lower is its header in the layers below, or nil.
+func (t *Tree) inherited(name string, lower *tar.Header, parent *entry) *entry {
+	if lower == nil {
+		if parent.mode&setgid != 0 {
+			t.markInexact(name, "is not listed, and its parent is setgid")
+		}
+		return implicitDir
+	}
+	e := entryOf(lower, 0)
+	if err := t.check(e); err != nil {
+		t.markInexact(name, err.Error())
+		return implicitDir
+	}
+	t.markInexact(name, inexactEntry(e))
+	return e
 }
 
 // An Extra is a file that is not part of the layer: a regular file, a symbolic link, or else a directory.

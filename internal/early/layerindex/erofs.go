@@ -2,6 +2,7 @@ package layerindex
 
 import (
 	"archive/tar"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -15,13 +16,20 @@ import (
 	"github.com/erofs/go-erofs"
 )
 
-// WriteEROFS writes the tree's metadata as an EROFS image to out, which must be empty.
+// label is the volume name of an image. Raise its version when a tar yields other files than before, so that stored
+// images are rebuilt. Version 1 had no label.
+const label = "dockchain-2\x00"
+
+// IsCurrent reports whether an EROFS image has the version that [Tree.WriteEROFS] writes.
+func IsCurrent(image io.ReaderAt) bool {
+	b := make([]byte, len(label))
+	_, err := image.ReadAt(b, labelAt)
+	return err == nil && string(b) == label
+}
+
+// WriteEROFS writes the tree's metadata as an EROFS image to out, which must be empty. Call it only once.
 func (t *Tree) WriteEROFS(out *os.File) error {
-	counts := map[*entry]int{}
-	hasLinks := countLinks(t.root, counts)
-	for e, n := range counts {
-		e.links = n
-	}
+	countLinks(t.root)
 	w := erofs.Create(out)
 	err := w.CopyFrom(treeFS{t}, erofs.MetadataOnly())
 	if err == nil {
@@ -30,21 +38,43 @@ func (t *Tree) WriteEROFS(out *os.File) error {
 	if err == nil {
 		err = w.Close()
 	}
-	var info fs.FileInfo
 	if err == nil {
-		info, err = out.Stat()
-	}
-	if err == nil && hasLinks {
-		err = t.joinLinks(out, info.Size())
-	}
-	if err == nil {
-		const page = 4096 // a loop device drops a partial last page
-		err = out.Truncate((info.Size() + page - 1) / page * page)
+		err = t.finishEROFS(out)
 	}
 	if err != nil {
 		return fmt.Errorf("writing the file system of a layer: %w", err)
 	}
 	return nil
+}
+
+// countLinks counts the names of each file below dir.
+func countLinks(dir *file) {
+	for _, f := range dir.children {
+		if f.IsDir() {
+			countLinks(f)
+		} else {
+			f.links++
+		}
+	}
+}
+
+// finishEROFS adds what the erofs package cannot write.
+func (t *Tree) finishEROFS(f *os.File) error {
+	size, err := f.Seek(0, io.SeekEnd)
+	if err != nil {
+		return err
+	}
+	const page = 4096 // a loop device drops a partial last page
+	m := make(rawImage, (size+page-1)/page*page)
+	if _, err := f.ReadAt(m[:size], 0); err != nil {
+		return err
+	}
+	m.joinLinks(t.root, m.root(), map[*entry]uint64{})
+	// overlayfs needs distinct UUIDs for xino=auto, and to keep a file's inode number when it copies the file up.
+	_, _ = rand.Read(m[uuidAt:labelAt]) // it never fails
+	copy(m[labelAt:], label)
+	_, err = f.WriteAt(m, 0)
+	return err
 }
 
 func (t *Tree) writeContents(w *erofs.Writer) error {
@@ -102,6 +132,9 @@ func (f *file) IsDir() bool                { return f.kind == tar.TypeDir }
 func (f *file) ModTime() time.Time         { return time.Unix(int64(f.seconds), int64(f.nanoseconds)) }
 
 func (f *file) Mode() fs.FileMode {
+	if f.kind == tar.TypeSymlink {
+		return fs.ModeSymlink | 0o777 // Linux has no other
+	}
 	return (&tar.Header{Typeflag: f.kind, Mode: int64(f.mode)}).FileInfo().Mode()
 }
 
@@ -119,9 +152,22 @@ func (f *file) DataRange() []erofs.DataRange {
 func (f *file) Sys() any {
 	return &erofs.Stat{
 		Mode: f.Mode(), UID: uint32(f.uid), GID: uint32(f.gid), Mtime: f.seconds, MtimeNs: uint32(f.nanoseconds), Xattrs: f.attributes(),
-		Nlink: f.links,
+		Nlink: f.linkCount(),
 		Rdev:  uint32(f.minor&0xff | f.major<<8 | f.minor&^0xff<<12), // Linux's 32-bit device number encoding
 	}
+}
+
+func (f *file) linkCount() int {
+	if !f.IsDir() {
+		return f.links
+	}
+	n := 2
+	for _, child := range f.children {
+		if child.IsDir() {
+			n++
+		}
+	}
+	return n
 }
 
 // attributes returns the extended attributes of f, with workarounds for two bugs in the erofs package. It recognizes
@@ -134,10 +180,11 @@ func (f *file) attributes() map[string]string {
 	const header, entry = 12, 4 // bytes
 	all, size := map[string]string{}, header
 	for key, value := range f.xattrs {
-		if strings.HasPrefix(key, "system.") {
+		switch space, name, _ := strings.Cut(key, "."); {
+		case space == "user" && f.kind != tar.TypeReg && f.kind != tar.TypeDir: // see xattr(7)
+		case space == "system":
 			all[key+"."], size = value, size+(entry+len(value)+3)/4*4
-		} else {
-			_, name, _ := strings.Cut(key, ".")
+		default:
 			all[key], size = value, size+(entry+len(name)+len(value)+3)/4*4
 		}
 	}

@@ -12,6 +12,9 @@
 //
 // The file system is a metadata-only EROFS image (https://erofs.docs.kernel.org). Its files point into the tar, which
 // the kernel reads as a second device. It serves as a lower layer for overlayfs, and uses overlayfs whiteouts.
+//
+// A layer is unmountable if it has no index. Authors sign indexes, so every release must accept the same tars. A layer
+// is inexact if it has an index, but also a rare header that containerd may unpack differently; see [Tree.Inexact].
 package layerindex
 
 import (

@@ -24,9 +24,10 @@ var (
 
 // A Tar describes the uncompressed content of a layer.
 type Tar struct {
-	DiffID digest.Digest
-	Size   int64
-	Index  []byte // nil if the layer cannot be mounted
+	DiffID   digest.Digest
+	Size     int64
+	Index    []byte
+	IndexErr error // why Index is nil
 }
 
 // Inflate reads the layer with the digest blob once. It verifies the layer, writes its tar of at most limit bytes to out,
@@ -56,7 +57,7 @@ func Inflate(ctx context.Context, out io.Writer, layer io.Reader, blob digest.Di
 	var t Tar
 	g.Go(func() error {
 		r := &stickyReader{ctx: ctx, r: pipe}
-		t.Index, _, _ = BuildFrom(ctx, r) // r repeats every error that is not about the tar's format
+		t.Index, _, t.IndexErr = BuildFrom(ctx, r) // r repeats every error that is not about the tar's format
 		_, err := io.Copy(io.Discard, r)
 		return cmp.Or(err, ctx.Err())
 	})

@@ -55,7 +55,10 @@ func TestInflate(t *testing.T) {
 		var out bytes.Buffer
 		from, to := cmp.Or[io.Reader](c.from, bytes.NewReader(c.blob)), cmp.Or[io.Writer](c.to, &out)
 		got, err := Inflate(t.Context(), to, from, digest.FromBytes(c.blob), 4<<20)
-		want := Tar{digest.FromBytes(c.tar), int64(len(c.tar)), c.index}
+		want := Tar{digest.FromBytes(c.tar), int64(len(c.tar)), c.index, got.IndexErr}
+		if err == nil && errors.Is(got.IndexErr, ErrUnmountable) != (c.index == nil) {
+			t.Errorf("%s: the index has the error %v", name, got.IndexErr)
+		}
 		if !errors.Is(err, c.err) || err == nil && !(reflect.DeepEqual(got, want) && bytes.Equal(out.Bytes(), c.tar)) {
 			t.Errorf("%s: got %v, %v; want %v, %v", name, got, err, want, c.err)
 		}

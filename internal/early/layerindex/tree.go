@@ -36,6 +36,9 @@ type Tree struct {
 
 	contents map[string]string // files whose content is not in the tar, by path
 
+	inexact    error
+	lateOpaque string // the name of an opaque whiteout that follows other files of its directory
+
 	files, paths, xattrs, xattrBytes int // totals of files, path bytes, xattrs and xattr bytes, to enforce limits
 }
 
@@ -52,8 +55,7 @@ var implicitDir = &entry{kind: tar.TypeDir, mode: 0o755}
 
 func newTree(size int64) *Tree { return &Tree{root: &file{entry: implicitDir, base: "."}, size: size} }
 
-// add applies e to the tree as extraction would. It rejects entries for which a mount could differ from the extracted
-// layer.
+// add applies e to the tree as extraction would. It rejects entries that make the layer unmountable.
 func (t *Tree) add(e *entry) error {
 	name := path.Clean("/" + e.name)
 	if strings.ContainsRune(name+e.link, 0) {
@@ -75,6 +77,9 @@ func (t *Tree) add(e *entry) error {
 	switch gone, deletes := strings.CutPrefix(base, whiteout); {
 	case base == opaque:
 		dir.opaque = true
+		if len(dir.children) > 0 {
+			t.lateOpaque = name
+		}
 		return nil
 	case deletes && (gone == "" || gone == "." || gone == ".." || strings.HasPrefix(gone, whiteout) || dir.children[gone] != nil):
 		return errors.New("is an invalid whiteout")
@@ -86,11 +91,18 @@ func (t *Tree) add(e *entry) error {
 			return errors.New("is a hard link whose target is not in this layer")
 		}
 		f.entry = target.entry
+		maps.DeleteFunc(e.xattrs, isDropped)
+		t.markInexact(name, inexactLink(e, target.entry))
 	}
 	if err := t.check(f.entry); err != nil {
 		return err
 	}
-	switch old := dir.children[f.base]; {
+	t.markInexact(name, inexactEntry(f.entry))
+	old := dir.children[f.base]
+	if old != nil {
+		t.markInexact(name, inexactReplacement(e, old.entry))
+	}
+	switch {
 	case old != nil && old.deleted:
 		return errors.New("is both deleted and added")
 	case old != nil && old.kind == tar.TypeDir && f.kind == tar.TypeDir:
@@ -125,15 +137,22 @@ func (t *Tree) check(e *entry) error {
 		}
 		t.xattrs, t.xattrBytes = t.xattrs+1, t.xattrBytes+len(key)+len(value)
 	}
-	maps.DeleteFunc(e.xattrs, func(key, _ string) bool {
-		space, name, _ := strings.Cut(key, ".")
-		isKnown := space == "user" || space == "security" && name != "selinux" || key == "system.posix_acl_access" || key == "system.posix_acl_default"
-		return !isKnown || name == "" || strings.ContainsRune(key, 0)
-	})
+	maps.DeleteFunc(e.xattrs, isDropped)
 	if t.xattrs > maxAllXattrs || t.xattrBytes > MaxSize {
 		return errors.New("exceeds the layer's limit on extended attributes")
 	}
 	return nil
+}
+
+// isDropped reports whether a mount omits an extended attribute.
+func isDropped(key, _ string) bool {
+	space, name, _ := strings.Cut(key, ".")
+	isKnown := space == "user" || space == "security" && name != "selinux" || isACL(key)
+	return !isKnown || name == "" || strings.ContainsRune(key, 0)
+}
+
+func isACL(key string) bool {
+	return key == "system.posix_acl_access" || key == "system.posix_acl_default"
 }
 
 func (t *Tree) put(dir, f *file, pathLength int) error {

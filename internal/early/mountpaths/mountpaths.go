@@ -17,3 +17,7 @@ func SnapshotterDir(dir string) string { return filepath.Join(dir, "containerd")
 
 // DifferName is the name of the service's differ in containerd's configuration. It shares the snapshotter's socket.
 const DifferName = SnapshotterName + "-diff"
+
+// Xino is the option that an overlay of mounted layers needs. Each such layer is a file system of its own, and the option
+// gives their files one device and distinct inode numbers. Tools that copy files find hard links by those numbers.
+const Xino = "xino=on"

@@ -2,13 +2,12 @@ package mounts
 
 import (
 	"archive/tar"
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"os"
-	"slices"
 	"sync"
 	"time"
 
@@ -29,9 +28,10 @@ const (
 // completeLayers mounts the tars in containerd's snapshots. It implements [snapshotter.Tars], and never waits for the
 // node.
 type completeLayers struct {
-	dir   string
-	state *stateFile
-	log   *slog.Logger
+	dir       string
+	state     *stateFile
+	inodesErr error // if set, all layers are unpacked
+	log       *slog.Logger
 
 	mu       sync.Mutex
 	layers   map[string]*layer // by ID
@@ -39,11 +39,16 @@ type completeLayers struct {
 }
 
 // newCompleteLayers mounts the layers of the previous run.
-func newCompleteLayers(dir string, layers map[string]*layer, state *stateFile, log *slog.Logger) *completeLayers {
-	c := &completeLayers{dir: dir, state: state, log: log, layers: layers}
+func newCompleteLayers(
+	dir string, layers map[string]*layer, state *stateFile, inodesErr error, log *slog.Logger,
+) *completeLayers {
+	c := &completeLayers{dir: dir, state: state, inodesErr: inodesErr, log: log, layers: layers}
 	c.Prune()
 	for _, l := range layers {
 		l.mounted = isMounted(l.mountPoint(dir))
+		l.needsFiles = inodesErr != nil
+		// After a crash, the loop device that awaits direct I/O is unknown.
+		l.isStale = l.needsFiles || !l.hasCurrentImage(dir) || l.mounted && l.Unsynced
 		l.isDamaged = !l.mounted && l.Unsynced && !hasDigest(l.File, digest.Digest(l.Digest))
 		if !l.mounted && !l.isDamaged {
 			c.remount(l)
@@ -64,14 +69,14 @@ func hasDigest(path string, want digest.Digest) bool {
 
 // remount mounts l, or else has it unpacked.
 func (c *completeLayers) remount(l *layer) {
-	if err := c.mount(l); err != nil {
+	if err := c.mount(l, nil); err != nil {
 		l.needsFiles = true
 		c.log.Warn("cannot mount a layer, so it is unpacked", "digest", l.Digest, "err", err)
 	}
 }
 
-func (c *completeLayers) mount(l *layer) error {
-	err := mountComplete(imagePath(c.dir, l.ID), l.File, l.mountPoint(c.dir))
+func (c *completeLayers) mount(l *layer, buffered *os.File) (err error) {
+	l.bufferedLoop, err = mountComplete(imagePath(c.dir, l.ID), l.File, buffered, l.mountPoint(c.dir))
 	l.mounted = err == nil
 	if err != nil {
 		c.failedAt = time.Now()
@@ -79,10 +84,21 @@ func (c *completeLayers) mount(l *layer) error {
 	return err
 }
 
-func (c *completeLayers) HasCapacity() bool {
+func (c *completeLayers) CheckCapacity() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return len(c.layers) < maxCompleteLayers && time.Since(c.failedAt) > mountFailurePause
+	switch {
+	case len(c.layers) >= maxCompleteLayers:
+		return fmt.Errorf("%d layers are mounted already", len(c.layers))
+	case time.Since(c.failedAt) <= mountFailurePause:
+		return errors.New("the kernel has recently refused to mount a layer")
+	}
+	return c.inodesErr
+}
+
+func (*completeLayers) NewLoop(path string) *os.File {
+	device, _ := loopOn(path, false) // Mount can do without
+	return device
 }
 
 // completeLayer returns the record of t. To earlier releases it is a layer that has arrived, so after a rollback they
@@ -105,24 +121,27 @@ func completeLayer(t snapshotter.Tar) *layer {
 		Created:    time.Now().UTC(),
 		Namespaces: []string{t.Namespace},
 		Delivered:  true,
-		Unsynced:   true,
+		Unsynced:   !t.IsSynced,
 	}
 	l.ID = l.IDFor(t.DiffID)
 	return l
 }
 
-func (c *completeLayers) Mount(t snapshotter.Tar, lowers func() ([]string, error), link func(dir string) error) error {
+func (c *completeLayers) Mount(
+	t snapshotter.Tar, isFirst bool, lowers func() ([]string, error), link func(dir string) error,
+) error {
 	tree, err := layerindex.Parse(t.Index, t.Size)
 	if err != nil {
 		return err
 	}
+	tree.ForContainerd(isFirst)
 	lowers = sync.OnceValues(lowers)
 	tree.Inherit(func(name string) *tar.Header {
 		var dirs []string
 		dirs, err = lowers()
 		return findDir(dirs, name)
 	})
-	if err := errors.Join(err, tree.Nest("diff", nil)); err != nil {
+	if err := cmp.Or(err, tree.Inexact(), tree.Nest("diff", nil)); err != nil {
 		return err
 	}
 	l := completeLayer(t)
@@ -131,16 +150,16 @@ func (c *completeLayers) Mount(t snapshotter.Tar, lowers func() ([]string, error
 	defer c.mu.Unlock()
 	c.layers[l.ID] = l
 	if err == nil {
-		err = c.save() // first, so that a crash leaves no unknown mount
+		err = c.save(l.ID) // first, so that a crash leaves no unknown mount
 	}
 	if err == nil {
-		err = c.mount(l)
+		err = c.mount(l, t.Loop)
 	}
 	if err == nil {
 		err = link(l.filesDir(c.dir))
 	}
 	if err != nil {
-		return errors.Join(err, c.remove(l), c.save())
+		return errors.Join(err, c.remove(l), c.save(l.ID))
 	}
 	return nil
 }
@@ -149,20 +168,21 @@ func (c *completeLayers) Prune() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var errs []error
+	var removed []string
 	for _, l := range c.layers {
 		link := snapshotter.LinkOf(l.File)
-		if link == l.filesDir(c.dir) || l.isUnpacking || time.Since(l.hiddenAt) < unlinkedGrace {
+		if link == l.filesDir(c.dir) || l.isReplacing || time.Since(l.hiddenAt) < unlinkedGrace {
 			continue
 		}
-		errs = append(errs, c.remove(l))
-		if !l.hiddenAt.IsZero() { // its snapshot has ordinary files now
+		errs, removed = append(errs, c.remove(l)), append(removed, l.ID)
+		if !l.hiddenAt.IsZero() && link == "" { // its snapshot has ordinary files now
 			errs = append(errs, os.RemoveAll(l.File))
 		}
 	}
-	if errs == nil {
+	if removed == nil {
 		return
 	}
-	if err := errors.Join(append(errs, c.save())...); err != nil {
+	if err := errors.Join(append(errs, c.save(removed...))...); err != nil {
 		c.log.Warn("cannot remove a layer", "err", err)
 	}
 }
@@ -173,8 +193,12 @@ func (c *completeLayers) remove(l *layer) error {
 	return errors.Join(unmount(l.mountPoint(c.dir)), removeLayer(c.dir, l))
 }
 
-func (c *completeLayers) save() error {
-	return c.state.saveComplete(slices.Collect(maps.Values(c.layers)))
+func (c *completeLayers) save(ids ...string) error {
+	changed := map[string]*layer{}
+	for _, id := range ids {
+		changed[id] = c.layers[id]
+	}
+	return c.state.saveComplete(changed)
 }
 
 // admit is [service.Admit] for the complete layers among dirs. It also returns the others.
@@ -186,12 +210,13 @@ func (c *completeLayers) admit(dirs []string, use snapshotter.Use) (ok bool, oth
 		switch l := c.layers[layerIDOf(dir)]; {
 		case l == nil:
 			others = append(others, dir)
-		case l.mounted && !use.Mapped:
+		case l.mounted && !use.Mapped && !l.isStale:
+		case l.mounted && !use.Mapped && l.settleErr != nil && c.inodesErr == nil: // a stale mount is better than none
 		case l.settleErr != nil:
 			return false, nil, fmt.Errorf("dockchain cannot restore layer %s: %w; remove the image and pull it again",
 				l.Digest, l.settleErr)
 		default:
-			ok, l.needsFiles = false, l.needsFiles || use.Mapped
+			ok, l.isAwaited, l.needsFiles = false, true, l.needsFiles || use.Mapped
 		}
 	}
 	return ok, others, nil

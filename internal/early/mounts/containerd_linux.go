@@ -91,6 +91,9 @@ func (s *service) requestChain(ctx context.Context, req api.ChainRequest) (api.M
 	if hung := s.nodeHungAt.Load(); hung != nil && time.Since(*hung) < hungNodePause {
 		return api.Mount{}, errors.New("the node does not respond")
 	}
+	if s.inodesErr != nil {
+		return api.Mount{}, s.inodesErr
+	}
 	if s.draining.Load() {
 		return api.Mount{}, errors.New("the service is stopping")
 	}
@@ -149,6 +152,8 @@ func (l *layer) admits(use snapshotter.Use) (bool, error) {
 	case !l.mounted:
 		return false, fmt.Errorf("dockchain cannot mount layer %s: %s; remove the image and pull it again", l.Digest, l.failed)
 	case use.Mapped, l.unplanned && !l.Whole: // its reads would fail until a pull mends it
+		return false, nil
+	case use.Unpacking && l.Inexact && l.settleErr == nil: // others inherit only from the unpacked layer
 		return false, nil
 	case l.Whole:
 		return true, nil

@@ -28,7 +28,7 @@ func TestAdmit(t *testing.T) {
 		l := &tt.layer
 		l.ID, l.Nested, l.Namespaces = "id", true, []string{"moby"}
 		s := &service{Config: Config{Dir: t.TempDir()}, layers: map[string]*layer{l.ID: l}}
-		s.state, s.complete = &stateFile{dir: s.Dir}, &completeLayers{}
+		s.state, s.complete = &stateFile{dir: s.Dir, planned: records{}}, &completeLayers{}
 		other := &layer{Mount: api.Mount{ID: "other", Whole: true}, Nested: true, mounted: true}
 		s.layers[other.ID] = other
 		use := snapshotter.Use{Name: "moby/c", Chains: []string{"top"}, Mapped: tt.mapped, Unpacking: tt.unpacking}

@@ -8,6 +8,7 @@
 // and reads bypass the service.
 //
 //	DIR/state.json   the layers, so that they can be mounted after a restart without the node
+//	DIR/state.log    the journal: changes that state.json lacks; see stateFile
 //	DIR/layers/ID.*  each layer's EROFS image, and its torrent info dict until the download is complete
 //	DIR/mounts/ID    each layer's mount, with its files in diff/
 //	DIR/store/       an additional image store for podman: layers.json, and links to the mounts
@@ -16,6 +17,10 @@
 // A layer stays mounted for as long as a podman image or container needs it. For containerd, the service makes its own
 // tar from the downloaded blob, and tells the node whether that is what was signed. The tar then becomes a complete layer:
 // one that belongs to a snapshot, has its own mount, and is unknown to the node. A verified pull makes only such layers.
+//
+// A complete layer equals the one that containerd would unpack. An inexact layer (see package layerindex) is therefore
+// mounted only while it arrives, and unpacked afterwards. An EROFS image of another version is stale, and is rebuilt from
+// its tar. Running containers keep the old mount.
 package mounts
 
 import (
@@ -49,6 +54,12 @@ type Config struct {
 	ReadTimeout time.Duration
 	// Ready, if not nil, is called once the layers of the previous run are mounted again.
 	Ready func()
+}
+
+// Outdated lists what must restart before all containers have one device and distinct inode numbers.
+type Outdated struct {
+	Service  bool     // it runs release 35ef913 or an earlier one
+	Overlays []string // the mount points of containers
 }
 
 // Node is the part of the node's API that the mount service uses.

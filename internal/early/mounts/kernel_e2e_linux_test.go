@@ -45,23 +45,36 @@ func mountTar(t *testing.T, headers ...tar.Header) (layer, at string) {
 	return layer, mountFile(t, layer, int64(b.Len()))
 }
 
-func mountFile(t *testing.T, layer string, size int64) (at string) {
+func mountFile(t *testing.T, path string, size int64) (at string) {
 	t.Helper()
 	testenv.Root(t)
-	if err := Check(); err != nil {
+	if err := Check(t.TempDir()); err != nil {
 		t.Fatal(err)
 	}
 	dir, at := t.TempDir(), t.TempDir()
-	f, err := os.Open(layer)
+	f, err := os.Open(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
 	index, err := layerindex.Build(t.Context(), f, size)
-	if err := errors.Join(err, writeEROFS(dir+"/erofs", index, size)); err != nil {
+	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := mountEROFS(dir+"/erofs", int(f.Fd()), true, at); err != nil {
+	tree, err := layerindex.Parse(index, size)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, l := &service{Config: Config{Dir: dir}}, &layer{} // a layer of podman, which is renumbered
+	if err := errors.Join(MakeStore(dir), writeTree(imagePath(dir, l.ID), tree)); err != nil {
+		t.Fatal(err)
+	}
+	image, err := s.openImage(l)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer image.Close()
+	if _, err := mountEROFS(image, int(f.Fd()), true, at); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = unmount(at) }) // else its directory cannot be removed
@@ -86,9 +99,7 @@ func describe(t *testing.T, dir string) map[string]string {
 		if first[s.Ino] == "" {
 			first[s.Ino] = strings.TrimPrefix(path, dir)
 		}
-		if !e.IsDir() {
-			text += fmt.Sprintf(" %d links, first %s", s.Nlink, first[s.Ino])
-		}
+		text += fmt.Sprintf(" %d links, first %s", s.Nlink, first[s.Ino])
 		list, value := make([]byte, 1000), make([]byte, 1000)
 		n, listed := unix.Llistxattr(path, list)
 		for _, key := range slices.Sorted(strings.SplitSeq(string(list[:max(n, 0)]), "\x00")) {

@@ -1,9 +1,6 @@
 package mounts
 
 import (
-	"archive/tar"
-	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,11 +9,10 @@ import (
 	"strconv"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/dockchains/dockchain/internal/early/layerindex"
 )
 
 const (
+	blockSize    = 512 // of a tar
 	loopMajor    = 7
 	loopChangeFD = 0x4C06 // LOOP_CHANGE_FD in linux/loop.h
 )
@@ -39,7 +35,7 @@ func newLoop(file int, direct bool) (device *os.File, n int, err error) {
 		return nil, 0, err
 	}
 	defer control.Close()
-	cfg := unix.LoopConfig{Fd: uint32(file), Size: 512}
+	cfg := unix.LoopConfig{Fd: uint32(file), Size: blockSize}
 	if cfg.Info.Flags = unix.LO_FLAGS_READ_ONLY | unix.LO_FLAGS_AUTOCLEAR; direct { // avoids double caching
 		cfg.Info.Flags |= unix.LO_FLAGS_DIRECT_IO
 	}
@@ -77,13 +73,8 @@ func changeLoop(n, file int) error {
 // mountEROFS mounts the EROFS file image on the directory at. tar is the descriptor of the archive that holds the
 // files' content, and the result is the number of its loop device. The mount is nodev and nosuid. That does not affect
 // containers, which see the flags of their overlayfs mount.
-func mountEROFS(image string, tar int, direct bool, at string) (loop int, err error) {
-	f, err := os.Open(image)
-	if err != nil {
-		return 0, err
-	}
-	defer f.Close()
-	names, _, err := newLoop(int(f.Fd()), false)
+func mountEROFS(image *os.File, tar int, direct bool, at string) (loop int, err error) {
+	names, _, err := newLoop(int(image.Fd()), false)
 	if err != nil {
 		return 0, err
 	}
@@ -102,24 +93,6 @@ func mountDevices(image, tar, at string) error {
 		return fmt.Errorf("mounting EROFS: %w", err)
 	}
 	return nil
-}
-
-// mountComplete is mountEROFS for a tar that is never replaced. Since Linux 6.12, that needs no loop devices. Reads go through
-// the tar's page cache, because direct I/O would wait until a new tar is on the disk.
-func mountComplete(image, tar, at string) error {
-	if err := os.MkdirAll(at, 0o700); err != nil {
-		return err
-	}
-	if err := mountDevices(image, tar, at); err == nil {
-		return nil
-	}
-	f, err := os.Open(tar)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	_, err = mountEROFS(image, int(f.Fd()), false, at)
-	return err
 }
 
 // selinuxOption returns the mount option that labels a layer's files as readable for containers. It is empty unless
@@ -149,71 +122,4 @@ func unmount(at string) error {
 		return nil
 	}
 	return unix.Unmount(at, unix.MNT_DETACH)
-}
-
-func writeEROFS(path string, index []byte, size int64) error {
-	tree, err := layerindex.Parse(index, size)
-	if err != nil {
-		return err
-	}
-	return writeTree(path, tree)
-}
-
-func writeTree(path string, tree *layerindex.Tree) error {
-	_ = os.Remove(path) // a loop device may still be reading the old file
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	return errors.Join(tree.WriteEROFS(f), f.Sync(), f.Close())
-}
-
-// Check returns an error if this machine cannot mount layers. It mounts a tiny test layer, because the kernel version
-// does not tell which features are available.
-func Check() error {
-	if os.Geteuid() != 0 {
-		return fmt.Errorf("%w: it needs root, and podman without root cannot use the mounts", ErrCannot)
-	}
-	for device, lacks := range map[string]string{"/dev/fuse": "FUSE", "/dev/loop-control": "loop devices"} {
-		f, err := os.OpenFile(device, os.O_RDWR, 0)
-		if err != nil {
-			return fmt.Errorf("%w: it has no %s: %w", ErrCannot, lacks, err)
-		}
-		_ = f.Close() // nothing was written
-	}
-	if err := tryMount(); err != nil {
-		return fmt.Errorf("%w: it needs EROFS with blocks of 512 bytes, as in Linux 6.4 and later: %w", ErrCannot, err)
-	}
-	return nil
-}
-
-func tryMount() error {
-	dir, err := os.MkdirTemp("", "dockchain-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	var b bytes.Buffer
-	w := tar.NewWriter(&b)
-	_ = w.WriteHeader(&tar.Header{Name: "file", Size: 2, Mode: 0o644}) // writing to a buffer cannot fail
-	_, _ = w.Write([]byte("ok"))
-	_ = w.Close()
-	index, err := layerindex.Build(context.Background(), bytes.NewReader(b.Bytes()), int64(b.Len()))
-	image, layer, at := filepath.Join(dir, "erofs"), filepath.Join(dir, "tar"), filepath.Join(dir, "mount")
-	if err := errors.Join(err, writeEROFS(image, index, int64(b.Len())), os.WriteFile(layer, b.Bytes(), 0o600), os.Mkdir(at, 0o700)); err != nil {
-		return err
-	}
-	f, err := os.Open(layer)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	if _, err := mountEROFS(image, int(f.Fd()), true, at); err != nil {
-		return err
-	}
-	got, err := os.ReadFile(filepath.Join(at, "file"))
-	if err == nil && string(got) != "ok" {
-		err = errors.New("the mounted test file has the wrong content")
-	}
-	return errors.Join(err, unmount(at))
 }

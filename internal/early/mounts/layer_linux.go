@@ -20,8 +20,7 @@ import (
 // sourceTimeout limits a request to the node for a layer's index.
 const sourceTimeout = 30 * time.Second
 
-func imagePath(dir, id string) string { return filepath.Join(dir, "layers", id+".erofs") }
-func infoPath(dir, id string) string  { return filepath.Join(dir, "layers", id+".info") }
+func infoPath(dir, id string) string { return filepath.Join(dir, "layers", id+".info") }
 
 func nestedMountPoint(dir, id string) string { return filepath.Join(dir, "mounts", id) }
 func flatMountPoint(dir, id string) string   { return filepath.Join(layerDir(dir, id), "diff") }
@@ -77,8 +76,10 @@ func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 	switch {
 	case m.Broken != "":
 		return errors.New(m.Broken)
-	case l.mounted && !s.canNest(l), l.Chain != "" && !l.isAttached():
+	case l.mounted && !s.canRebuild(l), l.Chain != "" && !l.isAttached():
 		return nil
+	case s.inodesErr != nil:
+		return s.inodesErr
 	case !retries && l.failed != "":
 		return errors.New(l.failed)
 	}
@@ -98,10 +99,11 @@ func (s *service) relocate(ctx context.Context, l *layer) {
 	}
 }
 
-// canNest reports whether l was mounted by an earlier release, and can now get the present layout.
-func (s *service) canNest(l *layer) bool {
+// canRebuild reports whether l is a layer of podman with a stale image, and can now get a new one. A layer of containerd
+// gets that when it settles.
+func (s *service) canRebuild(l *layer) bool {
 	parent := s.layers[l.Parent]
-	return !l.Nested && l.Plain && (parent == nil || parent.Nested)
+	return l.Chain == "" && l.Plain && !l.hasCurrentImage(s.Dir) && (parent == nil || parent.Nested)
 }
 
 func (s *service) source(ctx context.Context, l *layer) (api.MountSource, error) {
@@ -138,12 +140,13 @@ func (s *service) prepare(ctx context.Context, l *layer) error {
 	}
 	l.File, l.Partial, l.Blob, l.Owner, l.Whole = src.File, src.Partial, src.Blob, ownerOf(socket), len(src.Info) == 0
 	if l.Whole {
-		return nil
+		return durable.SyncDir(filepath.Dir(imagePath(s.Dir, l.ID)))
 	}
-	return durable.Write(infoPath(s.Dir, l.ID), src.Info, 0o600)
+	return durable.Write(infoPath(s.Dir, l.ID), src.Info, 0o600) // it syncs the same directory
 }
 
-// writeImage writes the EROFS image of l. It depends on the layers below, which must be mounted.
+// writeImage writes the EROFS image of l, and unmounts the one that it replaces. It depends on the layers below, which
+// must be mounted.
 func (s *service) writeImage(l *layer, index []byte) error {
 	if !s.ancestorsMounted(l) {
 		return errors.New("a layer below it is not mounted")
@@ -157,11 +160,23 @@ func (s *service) writeImage(l *layer, index []byte) error {
 	for lower := s.layers[l.Parent]; lower != nil; lower = s.layers[lower.Parent] {
 		below, lowers = append(below, lower), append(lowers, lower.filesDir(s.Dir))
 	}
+	if l.Chain != "" {
+		tree.ForContainerd(len(lowers) == 0)
+	}
 	tree.Inherit(func(name string) *tar.Header { return findDir(lowers, name) })
+	l.Inexact = l.Chain != "" && tree.Inexact() != nil
 	if err := tree.Nest("diff", podmanFiles(l, below)); err != nil {
 		return err
 	}
-	return writeTree(imagePath(s.Dir, l.ID), tree)
+	path := imagePath(s.Dir, l.ID)
+	defer os.Remove(path + partialSuffix)
+	if err := writeTree(path+partialSuffix, tree); err != nil {
+		return err
+	}
+	if l.mounted {
+		s.withdraw(l)
+	}
+	return os.Rename(path+partialSuffix, path)
 }
 
 // mount mounts l, backed by its regular file if it is complete and by FUSE otherwise. If l is already mounted,
@@ -182,7 +197,12 @@ func (s *service) mount(l *layer) error {
 		if err := os.MkdirAll(at, 0o700); err != nil {
 			return err
 		}
-		l.Loop, err = mountEROFS(imagePath(s.Dir, l.ID), file, true, at)
+		image, err := s.openImage(l)
+		if err != nil {
+			return err
+		}
+		defer image.Close()
+		l.Loop, err = mountEROFS(image, file, true, at)
 		l.mounted = err == nil
 		return err
 	}
@@ -202,7 +222,7 @@ func (s *service) mount(l *layer) error {
 // boot ID.
 func (s *service) hasDevice(l *layer) bool {
 	b, err := os.ReadFile(fmt.Sprintf("/sys/block/loop%d/size", l.Loop))
-	return err == nil && string(b) == fmt.Sprintln(l.Size/512) && l.Boot == bootID()
+	return err == nil && string(b) == fmt.Sprintln(l.Size/blockSize) && l.Boot == bootID()
 }
 
 func bootID() string {
@@ -279,7 +299,7 @@ func removeLayer(dir string, l *layer) error {
 	errs := []error{unlinkLayer(dir, l)}
 	for _, path := range []string{
 		l.mountPoint(dir), imagePath(dir, l.ID), infoPath(dir, l.ID), tarSplitPath(dir, l.ID),
-		tarPath(dir, l.ID), tarPath(dir, l.ID) + partialSuffix,
+		tarPath(dir, l.ID), tarPath(dir, l.ID) + partialSuffix, imagePath(dir, l.ID) + partialSuffix,
 	} {
 		errs = append(errs, os.RemoveAll(path))
 	}

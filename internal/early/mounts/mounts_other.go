@@ -9,10 +9,10 @@ import (
 )
 
 // Check returns [ErrCannot], because only Linux can mount layers.
-func Check() error { return fmt.Errorf("%w: it does not run Linux", ErrCannot) }
+func Check(string) error { return fmt.Errorf("%w: it does not run Linux", ErrCannot) }
 
 // Run returns [ErrCannot] on this platform.
-func Run(context.Context, Node, Config, *slog.Logger) error { return Check() }
+func Run(context.Context, Node, Config, *slog.Logger) error { return Check("") }
 
 // CheckUnused returns nil, because no layers are mounted on this platform.
 func CheckUnused(_, _ string) error { return nil }
@@ -21,7 +21,7 @@ func CheckUnused(_, _ string) error { return nil }
 func Remove(_ string, first func() error) error { return first() }
 
 // MakeStore returns [ErrCannot] on this platform.
-func MakeStore(string) error { return Check() }
+func MakeStore(dir string) error { return Check(dir) }
 
 // CheckSnapshotsUnused returns nil, because there are no snapshots on this platform.
 func CheckSnapshotsUnused(string) error { return nil }
@@ -34,3 +34,6 @@ func RemoveIncomplete(context.Context, string, string) ([]string, error) { retur
 
 // UnmountComplete does nothing on this platform.
 func UnmountComplete(string) error { return nil }
+
+// FindOutdated finds nothing on this platform.
+func FindOutdated(string) (Outdated, error) { return Outdated{}, nil }

@@ -33,6 +33,7 @@ const arrivalPollInterval = 200 * time.Millisecond
 type service struct {
 	Config
 	log           *slog.Logger
+	inodesErr     error // if set, no new layer is mounted
 	reads         *readState
 	state         *stateFile
 	complete      *completeLayers
@@ -56,6 +57,16 @@ type service struct {
 // first lets those layers arrive.
 func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 	cfg.Grace, cfg.ReadTimeout = cmp.Or(cfg.Grace, time.Minute), cmp.Or(cfg.ReadTimeout, time.Minute)
+	var inodesErr error
+	switch err := Check(cfg.Dir); {
+	case errors.Is(err, errSharedInodes):
+		inodesErr = errSharedInodes
+		log.Warn("layers are unpacked instead of mounted", "err", err)
+	case err != nil && cfg.Containerd == "":
+		return err
+	case err != nil:
+		log.Warn("serving only ordinary images", "err", err) // without its snapshotter, containerd starts nothing
+	}
 	if err := MakeStore(cfg.Dir); err != nil {
 		return fmt.Errorf("making the store for podman: %w", err)
 	}
@@ -72,14 +83,20 @@ func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
+	defer func() {
+		if err := state.close(); err != nil {
+			log.Warn("cannot save the layers for earlier releases", "err", err)
+		}
+	}()
 	s := &service{
-		state:    state,
-		layers:   planned,
-		complete: newCompleteLayers(cfg.Dir, complete, state, log),
-		Config:   cfg,
-		log:      log,
-		reads:    &readState{ctx: reading, node: node, dir: cfg.Dir, timeout: cfg.ReadTimeout},
-		released: map[string]uint64{},
+		inodesErr: inodesErr,
+		state:     state,
+		layers:    planned,
+		complete:  newCompleteLayers(cfg.Dir, complete, state, inodesErr, log),
+		Config:    cfg,
+		log:       log,
+		reads:     &readState{ctx: reading, node: node, dir: cfg.Dir, timeout: cfg.ReadTimeout},
+		released:  map[string]uint64{},
 	}
 	files := takeInherited()
 	s.restore(files.conns)

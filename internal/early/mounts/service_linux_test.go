@@ -18,7 +18,7 @@ func TestLateLayerStaysHidden(t *testing.T) {
 	t.Parallel()
 	for _, left := range []time.Duration{time.Hour, -time.Second} {
 		s := &service{Config: Config{Dir: t.TempDir()}, log: slog.New(slog.DiscardHandler), layers: map[string]*layer{}}
-		s.state = &stateFile{dir: s.Dir}
+		s.state = &stateFile{dir: s.Dir, planned: records{}}
 		if err := MakeStore(s.Dir); err != nil {
 			t.Fatal(err)
 		}

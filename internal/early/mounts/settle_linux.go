@@ -149,14 +149,11 @@ func (s *service) adopt(ctx context.Context, l *layer, key string) error {
 	if err != nil {
 		return err
 	}
-	if s.complete.HasCapacity() {
-		err := s.snapshots.Adopt(ctx, key, t)
-		if err == nil || errors.Is(err, snapshotter.ErrLowerPending) {
-			return err
-		}
-		s.log.Info("cannot mount a layer, so it is unpacked", "digest", l.Digest, "err", err)
+	err = s.complete.CheckCapacity()
+	if err == nil {
+		err = s.snapshots.Adopt(ctx, key, t)
 	}
-	return unpackTar(ctx, s.snapshots, key, t.Path, t.DiffID)
+	return unpackIfRefused(ctx, s.snapshots, key, t, err, s.log)
 }
 
 func (s *service) switchToOwnTar(id string) error {

@@ -2,22 +2,17 @@ package mounts
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
-	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sys/unix"
 
-	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -44,6 +39,7 @@ type layer struct {
 	Holds      []string `json:"holds,omitempty"`      // see api.MountsPlan
 	Users      []string `json:"users,omitempty"`      // what has used the layer unverified
 	Unsynced   bool     `json:"unsynced,omitempty"`   // a power cut may damage File
+	Inexact    bool     `json:"inexact,omitempty"`    // its mount may differ from the unpacked layer
 
 	attaching     int    // containerd's running requests for the layer
 	attachedOffer uint64 // Offered at the last of them
@@ -54,7 +50,10 @@ type layer struct {
 
 	// These fields are only for complete layers.
 	isDamaged, syncFailed   bool
-	needsFiles, isUnpacking bool
+	needsFiles, isReplacing bool
+	isStale                 bool   // it must be mounted again, with a new image
+	isAwaited               bool   // a snapshot waits for that
+	bufferedLoop            string // see mountComplete
 
 	settleErr   error
 	settlePause time.Duration
@@ -92,88 +91,11 @@ func checkPlanned(m api.Mount) error {
 	return checkMount(m)
 }
 
-func decodeState(b []byte) (map[string]*layer, error) {
-	var all []*layer
-	if err := json.Unmarshal(b, &all); err != nil {
-		return nil, err
-	}
-	byID := map[string]*layer{}
-	for _, l := range all {
-		if l == nil {
-			return nil, errors.New("a layer is null")
-		}
-		if err := checkMount(l.Mount); err != nil {
-			return nil, err
-		}
-		byID[l.ID] = l
-	}
-	return byID, nil
-}
-
 // completePrefix begins the Chain of a complete layer, which has a random name instead of a chain ID.
 const completePrefix = "complete:"
 
-// A stateFile saves the node's layers and the complete ones, which have different locks, in one list.
-type stateFile struct {
-	dir string
-
-	mu                sync.Mutex
-	planned, complete []layer
-}
-
-// openState returns the saved layers by ID.
-func openState(dir string) (f *stateFile, planned, complete map[string]*layer, err error) {
-	planned, err = loadState(dir)
-	f, complete = &stateFile{dir: dir}, map[string]*layer{}
-	for id, l := range planned {
-		if strings.HasPrefix(l.Chain, completePrefix) && l.isAttached() {
-			f.complete, complete[id] = append(f.complete, *l), l
-			delete(planned, id)
-		} else {
-			f.planned = append(f.planned, *l)
-		}
-	}
-	return f, planned, complete, err
-}
-
-func (f *stateFile) savePlanned(all []*layer) error  { return f.save(&f.planned, all) }
-func (f *stateFile) saveComplete(all []*layer) error { return f.save(&f.complete, all) }
-
-func (f *stateFile) save(part *[]layer, all []*layer) error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	*part = nil
-	for _, l := range all {
-		*part = append(*part, *l)
-	}
-	return saveState(f.dir, slices.Concat(f.planned, f.complete))
-}
-
-func loadState(dir string) (map[string]*layer, error) {
-	b, err := os.ReadFile(filepath.Join(dir, "state.json"))
-	if errors.Is(err, fs.ErrNotExist) {
-		b, err = []byte("[]"), nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	all, err := decodeState(b)
-	if err != nil {
-		return nil, fmt.Errorf("reading %s/state.json: %w", dir, err)
-	}
-	return all, nil
-}
-
-func saveState(dir string, all []layer) error {
-	b, err := json.Marshal(all)
-	if err != nil {
-		return err
-	}
-	path := filepath.Join(dir, "state.json")
-	if hasContent(path, b) {
-		return nil
-	}
-	return durable.Write(path, b, 0o600)
+func (l *layer) isComplete() bool {
+	return strings.HasPrefix(l.Chain, completePrefix) && l.isAttached()
 }
 
 // hasContent reports whether the file at path consists of b. That is much quicker than a durable write.

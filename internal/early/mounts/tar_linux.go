@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"log/slog"
 	"math"
 	"os"
 	"path/filepath"
@@ -23,7 +24,7 @@ import (
 // and has the layer's diff ID.
 func tarPath(dir, id string) string { return filepath.Join(dir, "layers", id+".tar") }
 
-// partialSuffix ends the name of a tar while it is written.
+// partialSuffix ends the name of a file while it is written.
 const partialSuffix = ".partial"
 
 func (l *layer) blob() ocispec.Descriptor {
@@ -51,15 +52,25 @@ func writeTar(ctx context.Context, path string, blob io.Reader, l *layer, limit 
 	return t, errors.Join(err, durable.SyncDir(filepath.Dir(path)))
 }
 
+// indexTar describes the file at path, which is the verified tar of l.
+func (l *layer) indexTar(ctx context.Context, path string) (snapshotter.Tar, error) {
+	t := snapshotter.Tar{Path: path, Blob: l.blob(), Namespace: l.Namespaces[0], IsSynced: !l.Unsynced}
+	f, err := os.Open(path)
+	if err != nil {
+		return t, err
+	}
+	defer f.Close()
+	t.DiffID = digest.Digest(l.Digest)
+	t.Size, err = f.Seek(0, io.SeekEnd)
+	t.Index, t.IndexErr = layerindex.Build(ctx, f, t.Size)
+	return t, cmp.Or(err, ctx.Err())
+}
+
 // ownTar returns the service's tar of l, which it first makes from the node's blob if necessary.
-func (s *service) ownTar(ctx context.Context, l *layer) (t snapshotter.Tar, _ error) {
-	t = snapshotter.Tar{Path: tarPath(s.Dir, l.ID), Blob: l.blob(), Namespace: l.Namespaces[0]}
-	if f, err := os.Open(t.Path); err == nil {
-		defer f.Close()
-		t.DiffID = digest.Digest(l.Digest)
-		t.Size, err = f.Seek(0, io.SeekEnd)
-		t.Index, _ = layerindex.Build(ctx, f, t.Size) // nil if it cannot be mounted
-		return t, cmp.Or(err, ctx.Err())
+func (s *service) ownTar(ctx context.Context, l *layer) (snapshotter.Tar, error) {
+	t, err := l.indexTar(ctx, tarPath(s.Dir, l.ID))
+	if !errors.Is(err, os.ErrNotExist) {
+		return t, err
 	}
 	blob, err := l.open(l.Blob)
 	if err != nil {
@@ -122,6 +133,20 @@ func (s *service) judge(ctx context.Context, l *layer) (verdict string, _ error)
 		return "it has other bytes than its piece hashes", nil
 	}
 	return "", err
+}
+
+// unpackIfRefused unpacks t into the snapshot key if mountErr, the result of mounting it there, is final.
+func unpackIfRefused(
+	ctx context.Context, snapshots *snapshotter.Snapshotter, key string, t snapshotter.Tar, mountErr error, log *slog.Logger,
+) error {
+	if mountErr == nil || errors.Is(mountErr, snapshotter.ErrLowerPending) {
+		return mountErr
+	}
+	err := unpackTar(ctx, snapshots, key, t.Path, t.DiffID)
+	if err == nil {
+		log.Info("unpacked a layer", "digest", t.DiffID, "reason", mountErr)
+	}
+	return err
 }
 
 func unpackTar(ctx context.Context, snapshots *snapshotter.Snapshotter, key, path string, diffID digest.Digest) error {

@@ -51,7 +51,7 @@ func (d *differ) Apply(ctx context.Context, req *diffapi.ApplyRequest) (*diffapi
 		return &diffapi.ApplyResponse{Applied: applied}, nil
 	}
 	if !errors.Is(err, errOrdinary) && ctx.Err() == nil {
-		d.log.Info("containerd unpacks a layer, because it cannot be mounted", "digest", req.GetDiff().GetDigest(), "err", err)
+		d.log.Info("containerd unpacks a layer", "digest", req.GetDiff().GetDigest(), "reason", err)
 	}
 	d.handedBack.Store(key, true)
 	defer d.handedBack.Delete(key)
@@ -66,14 +66,17 @@ func (d *differ) mount(ctx context.Context, namespace string, req *diffapi.Apply
 		return t, errOrdinary
 	}
 	d.passes.noteApply(key)
-	if !isPlainLayer(diff.GetMediaType()) || !s.tars.HasCapacity() {
-		return t, errOrdinary
+	if !isPlainLayer(diff.GetMediaType()) {
+		return t, fmt.Errorf("it has the media type %.100q", diff.GetMediaType())
+	}
+	if err := s.tars.CheckCapacity(); err != nil {
+		return t, err
 	}
 	t, err := d.passes.take(ctx, namespace, ocispec.Descriptor{Digest: digest.Digest(diff.GetDigest()), Size: diff.GetSize()})
 	if err != nil {
 		return t, err
 	}
-	defer os.Remove(t.Path)
+	defer t.discard()
 	err = s.Adopt(ctx, key, t)
 	if errors.Is(err, ErrLowerPending) {
 		err = s.wait(ctx, key)

@@ -35,6 +35,7 @@ type contentStore interface {
 type passes struct {
 	dir     string
 	store   contentStore
+	newLoop func(path string) *os.File
 	slots   chan struct{} // limits the passes that began early and are running
 	running sync.WaitGroup
 
@@ -60,10 +61,11 @@ type pass struct {
 }
 
 // newPasses returns passes that write to dir. It deletes what a crash has left there.
-func newPasses(dir string, store contentStore) (*passes, error) {
+func newPasses(dir string, store contentStore, newLoop func(path string) *os.File) (*passes, error) {
 	p := &passes{
 		dir:      dir,
 		store:    store,
+		newLoop:  newLoop,
 		slots:    make(chan struct{}, min(max(runtime.GOMAXPROCS(0), 3), 8)),
 		waiting:  map[passKey]*pass{},
 		prepared: map[string]bool{},
@@ -141,14 +143,16 @@ func (ps *passes) write(ctx context.Context, namespace string, blob ocispec.Desc
 	if err != nil {
 		return Tar{}, err
 	}
-	t, err := layerindex.Inflate(ctx, f, r, blob.Digest, math.MaxInt64)
+	t := Tar{Path: f.Name(), Blob: blob, Namespace: namespace, Loop: ps.newLoop(f.Name())}
+	t.Tar, err = layerindex.Inflate(ctx, f, r, blob.Digest, math.MaxInt64)
 	if err := errors.Join(err, f.Close()); err != nil {
-		return Tar{}, errors.Join(err, os.Remove(f.Name()))
+		t.discard()
+		return Tar{}, err
 	}
-	return Tar{Tar: t, Path: f.Name(), Blob: blob, Namespace: namespace}, nil
+	return t, nil
 }
 
-// take returns the tar of a blob that containerd has. The caller removes its file.
+// take returns the tar of a blob that containerd has. The caller discards it.
 func (ps *passes) take(ctx context.Context, namespace string, blob ocispec.Descriptor) (Tar, error) {
 	r, err := ps.store.OpenBlob(ctx, namespace, blob) // a pass may have followed the download of another namespace
 	if err != nil {
@@ -208,7 +212,7 @@ func (ps *passes) discard(match func(*pass) bool) {
 		p.cancel()
 		ps.running.Go(func() {
 			<-p.done
-			_ = os.Remove(p.tar.Path) // a failed pass has none
+			p.tar.discard()
 		})
 	}
 }

@@ -55,7 +55,7 @@ func TestPasses(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			store := fakeContent{c.download, strings.NewReader(c.stored)}
-			ps, err := newPasses(t.TempDir(), store)
+			ps, err := newPasses(t.TempDir(), store, func(string) *os.File { return nil })
 			if err != nil {
 				t.Fatal(err)
 			}

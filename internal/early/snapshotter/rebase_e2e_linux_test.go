@@ -83,8 +83,8 @@ func (p *pull) Attach(_ context.Context, chain, _ string, lowers []string) (stri
 
 type noTars struct{ Tars }
 
-func (noTars) HasCapacity() bool { return false }
-func (noTars) Prune()            {}
+func (noTars) CheckCapacity() error { return errOrdinary }
+func (noTars) Prune()               {}
 
 func (p *pull) Admit([]string, Use) (bool, error) { return p.refusals.Add(-1) < 0, nil }
 

@@ -80,7 +80,7 @@ func New(root string, layers Layers, tars Tars, content *Content) (*Snapshotter,
 		return nil, fmt.Errorf("opening the snapshots in %s: %w", root, err)
 	}
 	s := &Snapshotter{Snapshotter: base, root: root, meta: meta, layers: layers, tars: tars, content: content}
-	s.passes, err = newPasses(filepath.Join(root, "passes"), content)
+	s.passes, err = newPasses(filepath.Join(root, "passes"), content, tars.NewLoop)
 	if err != nil {
 		return nil, errors.Join(err, base.Close())
 	}
@@ -162,7 +162,7 @@ func (s *Snapshotter) Prepare(ctx context.Context, key, parent string, opts ...s
 	if err != nil {
 		return nil, err
 	}
-	if chain != "" && !use.Mapped && s.tars.HasCapacity() {
+	if chain != "" && !use.Mapped && s.tars.CheckCapacity() == nil {
 		s.passes.begin(ctx, key, namespace, chain)
 	}
 	return s.gated(ctx, key, mounts)
@@ -182,12 +182,19 @@ func (s *Snapshotter) Mounts(ctx context.Context, key string) ([]mount.Mount, er
 	if err := s.wait(ctx, key); err != nil {
 		return nil, err
 	}
-	return s.Snapshotter.Mounts(ctx, key)
+	mounts, err := s.Snapshotter.Mounts(ctx, key)
+	if err != nil {
+		return nil, err
+	}
+	return mounts, s.addXino(ctx, key, &mounts[0])
 }
 
 // gated returns the mounts of a new snapshot. If it may not use its layers yet, they lead through the gate.
 func (s *Snapshotter) gated(ctx context.Context, key string, mounts []mount.Mount) ([]mount.Mount, error) {
 	id, ok, err := s.check(ctx, key)
+	if err == nil {
+		err = s.addXino(ctx, key, &mounts[0])
+	}
 	if err == nil && !ok {
 		err = s.gate.redirect(id, mounts)
 	}

@@ -21,16 +21,25 @@ type Tar struct {
 	layerindex.Tar
 	Path      string
 	Blob      ocispec.Descriptor
-	Namespace string // one in which containerd has Blob
+	Namespace string   // one in which containerd has Blob
+	IsSynced  bool     // the file is on the disk
+	Loop      *os.File // see [Tars.NewLoop]; may be nil
 }
+
+// discard removes the file and closes its device, if t has them. A mount keeps both.
+func (t Tar) discard() { _, _ = os.Remove(t.Path), t.Loop.Close() }
 
 // Tars mounts complete layers.
 type Tars interface {
-	// HasCapacity reports whether another layer can probably be mounted.
-	HasCapacity() bool
+	// CheckCapacity returns nil if another layer can probably be mounted.
+	CheckCapacity() error
+	// NewLoop returns a loop device for a file that is about to get a tar, or nil. Linux syncs a file when it attaches
+	// it, so a pull that did so later would wait for the disk.
+	NewLoop(path string) *os.File
 	// Mount mounts t, and calls link with the directory of its files. The mount lasts for as long as [LinkOf] t.Path is
-	// that directory. Mount calls lowers only if t inherits directories from the layers below it.
-	Mount(t Tar, lowers func() ([]string, error), link func(dir string) error) error
+	// that directory. Mount calls lowers only if t inherits directories from the layers below it. isFirst says that
+	// there are none.
+	Mount(t Tar, isFirst bool, lowers func() ([]string, error), link func(dir string) error) error
 	// Prune unmounts the layers whose snapshots are gone.
 	Prune()
 }
@@ -44,24 +53,31 @@ func tarOf(dir string) string { return filepath.Join(filepath.Dir(dir), tarName)
 func LinkOf(path string) string { return linkTarget(filepath.Join(filepath.Dir(path), "fs")) }
 
 // Adopt gives the snapshot key a hard link to t, and atomically makes the mounted tar its content. It returns
-// [ErrLowerPending] if t inherits directories from a layer that may still change.
-func (s *Snapshotter) Adopt(ctx context.Context, key string, t Tar) error {
+// [ErrLowerPending] if t inherits directories from a layer that may still change. t may be the snapshot's own tar.
+func (s *Snapshotter) Adopt(ctx context.Context, key string, t Tar) (err error) {
 	if t.Index == nil {
-		return layerindex.ErrUnmountable
+		return t.IndexErr
 	}
 	id, info, err := s.find(ctx, key)
 	if err != nil {
 		return err
 	}
 	dir := s.dirOf(id)
-	if err := errors.Join(os.RemoveAll(tarOf(dir)), os.Link(t.Path, tarOf(dir))); err != nil {
-		return err
+	if t.Path != tarOf(dir) {
+		if err := errors.Join(os.RemoveAll(tarOf(dir)), os.Link(t.Path, tarOf(dir))); err != nil {
+			return err
+		}
+		t.Path = tarOf(dir)
+		defer func() {
+			if err != nil {
+				err = errors.Join(err, os.Remove(t.Path))
+			}
+		}()
 	}
-	t.Path = tarOf(dir)
+	isFirst := info.Parent == "" && futureParent(info) == ""
 	lowers := func() ([]string, error) { return s.finalLowers(ctx, info) }
-	err = s.tars.Mount(t, lowers, func(target string) error { return replaceByLink(dir, target) })
-	if err != nil {
-		return errors.Join(err, os.Remove(t.Path))
+	if err := s.tars.Mount(t, isFirst, lowers, func(target string) error { return replaceByLink(dir, target) }); err != nil {
+		return err
 	}
 	if futureParent(info) != "" {
 		_ = os.Mkdir(stagedDir(dir), 0o700) // without it, containerd unpacks the layers that inherit from this one

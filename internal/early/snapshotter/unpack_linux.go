@@ -81,8 +81,11 @@ func extract(ctx context.Context, dir string, tar io.Reader, diffID digest.Diges
 	}
 	verifier := diffID.Verifier()
 	r := bufio.NewReaderSize(io.TeeReader(tar, verifier), 256<<10)
-	_, err := archive.Apply(ctx, dir, r, archive.WithConvertWhiteout(archive.OverlayConvertWhiteout), archive.WithParents(lowers))
-	if err != nil {
+	var opts []archive.ApplyOpt
+	if len(lowers) > 0 { // a first layer keeps no whiteouts
+		opts = append(opts, archive.WithConvertWhiteout(archive.OverlayConvertWhiteout), archive.WithParents(lowers))
+	}
+	if _, err := archive.Apply(ctx, dir, r, opts...); err != nil {
 		return fmt.Errorf("unpacking: %w", err)
 	}
 	if _, err := io.Copy(io.Discard, r); err != nil {

@@ -104,7 +104,7 @@ func newEarlyLab(t *testing.T, n int, configure func(*node.Config)) *earlyLab {
 
 func earlyLabWith(t *testing.T, n int, configure func(*node.Config), packed bool) *earlyLab {
 	t.Helper()
-	if err := mounts.Check(); err != nil {
+	if err := mounts.Check(t.TempDir()); err != nil {
 		t.Fatal(err)
 	}
 	l := (&earlyLab{t: t}).another()

@@ -15,7 +15,7 @@ import (
 // power during a download.
 func TestEarlyService(t *testing.T) {
 	t.Parallel()
-	if err := mounts.Check(); err != nil {
+	if err := mounts.Check(t.TempDir()); err != nil {
 		t.Fatal(err)
 	}
 	m := newMachine(t, "podman crun", "--device", "/dev/fuse", "--device", "/dev/loop-control", "--device-cgroup-rule", "b 7:* rmw", "--security-opt", "seccomp=unconfined", "--volume", "/var/lib")

@@ -10,12 +10,18 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/early/mountpaths"
 )
 
 // podmanStore is the "store" section of "podman info".
 type podmanStore struct {
 	setup.Storage
 	GraphOptions json.RawMessage `json:"graphOptions"`
+}
+
+// lacksXino reports whether podman is known to mount containers without [mountpaths.Xino].
+func (s podmanStore) lacksXino() bool {
+	return s.Driver != "" && !bytes.Contains(s.GraphOptions, []byte(mountpaths.Xino))
 }
 
 // queryPodman returns the storage settings of root's podman. They are empty for other users, and with --root.
@@ -51,6 +57,8 @@ func (o *setupOptions) checkPodmanStore(ctx context.Context, store string) []str
 	case info.Driver != "" && !bytes.Contains(info.GraphOptions, []byte(store)):
 		return []string{"podman info does not list " + store + ", so images may not start early: " +
 			"check whether another file or CONTAINERS_STORAGE_CONF overrides additionalimagestores"}
+	case info.lacksXino():
+		return []string{"another file overrides podman's mountopt: add " + mountpaths.Xino + " there"}
 	}
 	return nil
 }

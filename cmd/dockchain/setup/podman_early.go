@@ -1,15 +1,12 @@
 package setup
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 )
 
 // Names and paths for setting up podman's lazy pulls, which start containers before the download ends. That setup has
@@ -110,11 +107,16 @@ func ForEarly(e Early) (Plan, error) {
 	return p, err
 }
 
-// editStores adds e.Store to the additional image stores of root's podman.
+// editStores adds e.Store to the additional image stores of root's podman, and the mount option that its layers need.
 func (p *Plan) editStores(e Early) error {
 	// Since version 6, rootless users read storage.conf too, and their podman fails on a store that they cannot read.
 	if versionAtLeast(e.PodmanVersion, 6, 0) {
 		lines := fmt.Sprintf("[storage.options]\nadditionalimagestores = [%q, {append = true}]\n", e.Store)
+		options, err := podman6MountOptions(e.Root)
+		if err != nil {
+			return err
+		}
+		lines += "[storage.options.overlay]\n" + assignment("mountopt", withXino(options))
 		return p.edit(storageDropIn(e.Root), ownFile(lines), p.old)
 	}
 	defaults, err := readConfig(filepath.Join(systemDirs(Options{Root: e.Root})[1], "storage.conf"))
@@ -128,7 +130,7 @@ func storageDropIn(root string) string {
 	return filepath.Join(root, "etc", "containers", "storage.rootful.conf.d", "90-dockchain.conf")
 }
 
-// storageEditor adds an entry to additionalimagestores in storage.conf.
+// storageEditor adds to additionalimagestores and mountopt in storage.conf.
 type storageEditor struct {
 	Early
 	defaults []byte // storage.conf from /usr/share, which a file in /etc replaces entirely
@@ -144,48 +146,21 @@ func (s storageEditor) add(text []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := stringList(lookup(doc, storesKey...))
-	if slices.Contains(all, s.Store) {
-		return text, nil
+	options := map[string]any{}
+	if all, _ := lookup(doc, storesKey...).([]any); !slices.Contains(stringList(all), s.Store) {
+		options["additionalimagestores"] = append(all, s.Store)
 	}
-	all = append(all, s.Store)
-	o, err := parseOutline(text)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrUnreadable, err)
+	// podman prefers the driver's own options, but reads them only if the file names the driver.
+	var m mountOptions
+	m.update(doc)
+	if driver, _ := lookup(doc, "storage", "driver").(string); m.general != "" || m.overlay == "" || driver == "" {
+		options["mountopt"] = withXino(m.general)
 	}
-	after := insertBlock(o.text, len(o.text), "[storage.options]\n"+storesLine(all))
-	if heading, ok := o.heading(storesKey[:2]); ok {
-		after = insertBlock(o.text, o.lineEnd(heading.keys[0].from), storesLine(all))
+	text, err = setValues(text, "storage.options", options)
+	if err != nil || m.overlay == "" {
+		return text, err
 	}
-	if old, ok := o.valueOf(storesKey); ok && len(old.keys) == 1 {
-		after = replaceValue(o, old, storesLine(all))
-	}
-	if doc, err := parseTOML(after); err != nil || !slices.Equal(stringList(lookup(doc, storesKey...)), all) {
-		return nil, fmt.Errorf("%w: add %q to its additionalimagestores yourself", ErrUnreadable, s.Store)
-	}
-	return after, nil
-}
-
-func storesLine(all []string) string {
-	quoted := make([]string, len(all))
-	for i, dir := range all {
-		quoted[i] = strconv.Quote(dir)
-	}
-	return "additionalimagestores = [" + strings.Join(quoted, ", ") + "]\n"
-}
-
-// replaceValue comments out the assignment old, and inserts line before it in a marked block.
-func replaceValue(o tomlOutline, old tomlEntry, line string) []byte {
-	from := o.lineStart(old.keys[0].from)
-	to := o.lineEnd(from)
-	for validateTOML(o.text[from:to]) != nil && to < len(o.text) {
-		to = o.lineEnd(to)
-	}
-	out := slices.Concat(o.text[:from], []byte(wrapInMarkers(line)))
-	for l := range bytes.Lines(o.text[from:to]) {
-		out = append(append(out, disabledPrefix...), l...)
-	}
-	return append(out, o.text[to:]...)
+	return setValues(text, "storage.options.overlay", map[string]any{"mountopt": withXino(m.overlay)})
 }
 
 // newFile returns a complete storage.conf for a machine that has none in /etc. podman rejects a file without storage

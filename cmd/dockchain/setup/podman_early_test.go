@@ -81,3 +81,44 @@ func TestNeedsNetwork(t *testing.T) {
 		}
 	}
 }
+
+// The setup adds xino=on to the mount options that are in effect, and undoing it restores them.
+func TestEarlyMountOptions(t *testing.T) {
+	t.Parallel()
+	const driver, general, overlay = "[storage]\ndriver = 'overlay'\n", "[storage.options]\n", "[storage.options.overlay]\n"
+	for before, want := range map[string]struct{ general, overlay, podman6 string }{
+		driver: {"xino=on", "", "xino=on"},
+		driver + general + "mountopt = 'nodev' # mine":                       {"nodev,xino=on", "", "nodev,xino=on"},
+		driver + overlay + "mountopt = 'xino=off,nodev'\r\n":                 {"", "nodev,xino=on", "nodev,xino=on"},
+		driver + overlay + "mountopt = 'xino=on,nodev'\n":                    {"", "xino=on,nodev", "xino=on,nodev"},
+		overlay + "mountopt = 'nodev'\n":                                     {"xino=on", "nodev,xino=on", "nodev,xino=on"},
+		driver + general + "mountopt = 'a'\n" + overlay + "mountopt = 'b'\n": {"a,xino=on", "b,xino=on", "b,xino=on"},
+	} {
+		e := Early{Root: t.TempDir(), Store: "/store", Command: []string{"/dockchain", "mounts"}}
+		conf := storageConf(e.Root)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(conf), 0o755), os.WriteFile(conf, []byte(before), 0o644)); err != nil {
+			t.Fatal(err)
+		}
+		setUp := func(version, path string) (got mountOptions) {
+			e.PodmanVersion = version
+			for range 2 {
+				if p, err := ForEarly(e); err != nil || p.Apply() != nil {
+					t.Fatalf("%q: %v", before, err)
+				}
+			}
+			text, _ := os.ReadFile(path)
+			doc, _ := parseTOML(text)
+			got.update(doc)
+			return got
+		}
+		if got := setUp("5.8.0", conf); got != (mountOptions{want.general, want.overlay}) {
+			t.Errorf("%q: got %+v", before, got)
+		}
+		if got := setUp("6.0.0", storageDropIn(e.Root)); got.overlay != want.podman6 {
+			t.Errorf("%q: podman 6 gets %+v", before, got)
+		}
+		if after, _ := os.ReadFile(conf); string(after) != before {
+			t.Errorf("%q was restored as %q", before, after)
+		}
+	}
+}

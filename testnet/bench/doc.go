@@ -34,7 +34,7 @@
 // -scale divides the number of releases, the newcomer's budget and its ten minutes.
 //
 // The rows early/… (podman) and snapshotter/… (Docker and CRI) need root and mmdebstrap. They start images over
-// 100 Mbit/s and 20 ms. Their first run builds images/Dockerfile, and keeps the result in dockchain-bench too. Only the
+// 100 Mbit/s and 20 ms. Their first run builds the images of package debianimages, into dockchain-bench too. Only the
 // rows snapshotter/…/stargz build stargz-snapshotter. The rows snapshotter/before/… are skipped unless -before names a
 // program from before the differ, such as release 6e7a6d8.
 //

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
+	"github.com/dockchains/dockchain/testnet/internal/debianimages"
 )
 
 // erofs is the name of containerd's own EROFS snapshotter, and of its differ.
@@ -29,7 +30,7 @@ func (d debianImages) mkfsEROFS() string {
 // addEROFSUtils extracts Debian's erofs-utils beside the images, where all machines can read them.
 func (d debianImages) addEROFSUtils(ctx context.Context) error {
 	dir, program := filepath.Split(d.mkfsEROFS())
-	return buildOnce(filepath.Clean(dir), func(partial string) error {
+	return debianimages.BuildOnce(filepath.Clean(dir), func(partial string) error {
 		mirror, options, err := sandbox.AptMirror(ctx)
 		if err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/testenv"
+	"github.com/dockchains/dockchain/testnet/internal/debianimages"
 )
 
 const (
@@ -34,7 +35,7 @@ func (d debianImages) convertToStargz(ctx context.Context, program, name string)
 	if err != nil {
 		return err
 	}
-	return buildOnce(from.path+stargzSuffix, func(partial string) error {
+	return debianimages.BuildOnce(from.path+stargzSuffix, func(partial string) error {
 		to := imageDir{path: partial}
 		if err := os.MkdirAll(to.blobs(), 0o755); err != nil {
 			return err
@@ -56,7 +57,7 @@ func (d debianImages) convertToStargz(ctx context.Context, program, name string)
 // images share is converted once.
 func (d debianImages) convertLayer(ctx context.Context, program, file string, to imageDir) (string, any, error) {
 	dir := filepath.Join(string(d), "converted", filepath.Base(file))
-	err := buildOnce(dir, func(partial string) error {
+	err := debianimages.BuildOnce(dir, func(partial string) error {
 		out, err := exec.CommandContext(ctx, program, "convert", file, partial+"/layer").CombinedOutput()
 		if err != nil {
 			return fmt.Errorf("converting a layer: %w: %s", err, out)

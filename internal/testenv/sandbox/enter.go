@@ -39,14 +39,30 @@ func Enter(t *testing.T, releases ...Release) bool {
 	for _, release := range releases {
 		t.Run(string(release), func(t *testing.T) {
 			t.Parallel()
-			rerun(t, release, test)
+			rerun(t, release, test, nil)
 		})
 	}
 	return false
 }
 
+// sharedVariable lists the directories of EnterWith in a sandbox.
+const sharedVariable = "SANDBOX_SHARED"
+
+// EnterWith is [Enter] for a test that needs directories of the real machine. There, it calls prepare to get them. In the
+// sandbox, it returns them.
+func EnterWith(t *testing.T, release Release, prepare func() []string) (dirs []string, isInside bool) {
+	t.Helper()
+	if Current() != "" {
+		return filepath.SplitList(os.Getenv(sharedVariable)), true
+	}
+	testenv.Root(t)
+	test, dirs := t.Name(), prepare()
+	t.Run(string(release), func(t *testing.T) { rerun(t, release, test, dirs) })
+	return nil, false
+}
+
 // rerun runs a test of this binary in a sandbox, and fails t unless it passes.
-func rerun(t *testing.T, release Release, test string) {
+func rerun(t *testing.T, release Release, test string, shared []string) {
 	config, err := release.WithGo()
 	if err != nil {
 		t.Fatal(err)
@@ -60,6 +76,7 @@ func rerun(t *testing.T, release Release, test string) {
 		t.Fatal(err)
 	}
 	config.Dir, config.Copy = dir, append(config.Copy, binary)
+	config.Bind, config.Env = shared, append(config.Env, sharedVariable+"="+strings.Join(shared, ":"))
 	cmd, err := config.Command(t.Context(), binary, testFlags(t, test)...)
 	if err != nil {
 		t.Fatal(err)

@@ -28,7 +28,7 @@ func newCtrLab(t *testing.T) *dockerLab {
 	writeFile(t, "/etc/containerd/config.toml", config)
 	command(t, l.node, "setup", "containerd", "--early", "--yes")
 	t.Log(containerd.Must("--version"), "rebase:", strings.Contains(containerd.Must("config", "dump"), "'rebase'"))
-	l.startContainerd()
+	l.startContainerd(fixture.Program(t))
 	return l
 }
 

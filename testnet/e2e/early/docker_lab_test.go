@@ -61,8 +61,7 @@ func newSite(t *testing.T) *dockerLab {
 	return l
 }
 
-func newDockerLab(t *testing.T) *dockerLab {
-	l := newSite(t)
+func configureContainerd(t *testing.T) {
 	writeFile(t, "/etc/containerd/config.toml", fmt.Sprintf(`version = 3
 disabled_plugins = ["io.containerd.grpc.v1.cri"]
 [proxy_plugins.dockchain]
@@ -74,16 +73,25 @@ address = %[1]q
 [plugins."io.containerd.service.v1.diff-service"]
 default = ["dockchain-diff", "walking"]
 `, mountpaths.DefaultSnapshotterSocket))
+}
+
+func newDockerLab(t *testing.T) *dockerLab { return newDockerLabWith(t, fixture.Program(t)) }
+
+// newDockerLabWith returns a lab whose snapshotter runs program.
+func newDockerLabWith(t *testing.T, program string) *dockerLab {
+	l := newSite(t)
+	configureContainerd(t)
 	writeFile(t, "/etc/docker/certs.d/_default/hosts.toml", "[host.\"http://127.0.0.1:5000\"]\ncapabilities = [\"pull\", \"resolve\"]\n")
-	l.startContainerd()
+	l.startContainerd(program)
+	must(t, os.Setenv("BUILDKIT_DEBUG_FORCE_OVERLAY_DIFF", "true")) // a build fails instead of reading its whole base
 	l.dockerd = startDaemon(t, "/run/docker.sock", "dockerd", "--containerd", containerdSocket, "--bridge", "none",
 		"--iptables=false", "--ip6tables=false", "--shutdown-timeout", "1", "--log-level", "warn",
 		"--feature", "containerd-snapshotter=true", "--storage-driver", mountpaths.SnapshotterName)
 	return l
 }
 
-func (l *dockerLab) startContainerd() {
-	l.snapshotter = startDaemon(l.t, mountpaths.DefaultSnapshotterSocket, fixture.Program(l.t), "mounts",
+func (l *dockerLab) startContainerd(program string) {
+	l.snapshotter = startDaemon(l.t, mountpaths.DefaultSnapshotterSocket, program, "mounts",
 		"--socket", l.node.Addresses.Socket, "--containerd", containerdSocket, "--dir", snapshotterDir, "--grace", "6s")
 	l.containerd = startDaemon(l.t, containerdSocket, "containerd", "--log-level", "warn")
 	awaitMounts(l.t, l.node, "the snapshotter", func(m api.MountsStatus) bool { return m.Snapshotter })

@@ -45,18 +45,25 @@ func dir(name string, mode int64, uid int) entry {
 	return entry{Header: tar.Header{Typeflag: tar.TypeDir, Name: name + "/", Mode: mode, Uid: uid}}
 }
 
-func gzipLayer(t *testing.T, entries ...entry) testnet.Blob {
+func tarOf(t *testing.T, entries []entry) []byte {
 	var b bytes.Buffer
-	z, _ := gzip.NewWriterLevel(&b, gzip.NoCompression)
-	diffID := digest.SHA256.Digester()
-	w := tar.NewWriter(io.MultiWriter(z, diffID.Hash()))
+	w := tar.NewWriter(&b)
 	for _, e := range entries {
 		e.Size = int64(len(e.content))
 		must(t, w.WriteHeader(&e.Header))
 		_, _ = w.Write(e.content) // Close reports errors
 	}
-	must(t, w.Close(), z.Close())
-	return testnet.Blob{MediaType: ocispec.MediaTypeImageLayerGzip, Data: b.Bytes(), DiffID: diffID.Digest()}
+	must(t, w.Close())
+	return b.Bytes()
+}
+
+func gzipLayer(t *testing.T, entries ...entry) testnet.Blob {
+	var b bytes.Buffer
+	z, _ := gzip.NewWriterLevel(&b, gzip.NoCompression)
+	plain := tarOf(t, entries)
+	_, err := z.Write(plain)
+	must(t, err, z.Close())
+	return testnet.Blob{MediaType: ocispec.MediaTypeImageLayerGzip, Data: b.Bytes(), DiffID: digest.FromBytes(plain)}
 }
 
 // baseLayer has /shell, /word and /data.

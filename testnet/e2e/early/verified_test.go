@@ -35,6 +35,12 @@ func (l *dockerLab) wantTars(n int) {
 	})
 }
 
+func (l *dockerLab) awaitReconnect() {
+	testnet.AwaitNil(l.t, "containerd to reconnect", func() error {
+		return exec.Command("ctr", "-n", "moby", "snapshots", "--snapshotter", mountpaths.SnapshotterName, "ls").Run()
+	})
+}
+
 // An image that no member has is inflated while it arrives, and is never unpacked.
 func TestDockerVerifiedPull(t *testing.T) {
 	t.Parallel()
@@ -62,9 +68,7 @@ func TestDockerVerifiedPull(t *testing.T) {
 	l.snapshotter.stop(os.Kill)
 	c.read(39)()
 	l.snapshotter.start()
-	testnet.AwaitNil(t, "containerd to reconnect", func() error {
-		return exec.Command("ctr", "-n", "moby", "snapshots", "--snapshotter", mountpaths.SnapshotterName, "ls").Run()
-	})
+	l.awaitReconnect()
 	l.wantOrdinaryTree(l.tree(mountpaths.SnapshotterName))
 	ctr := tool.New(t, "ctr", "-n", "moby", "snapshots", "--snapshotter", mountpaths.SnapshotterName)
 	fixture.WantWords(t, "usage", ctr.Must("usage", l.base.DiffID.String()), "MiB")

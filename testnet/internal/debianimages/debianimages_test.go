@@ -1,4 +1,4 @@
-package main
+package debianimages
 
 import (
 	"errors"
@@ -15,7 +15,7 @@ func TestBuildOnce(t *testing.T) {
 		file string
 		err  error
 	}{{"interrupted", io.ErrUnexpectedEOF}, {"complete", nil}, {"needless", nil}} {
-		err := buildOnce(dir, func(partial string) error {
+		err := BuildOnce(dir, func(partial string) error {
 			return errors.Join(os.WriteFile(filepath.Join(partial, build.file), nil, 0o600), build.err)
 		})
 		if !errors.Is(err, build.err) {

@@ -1,0 +1,185 @@
+//go:build e2e
+
+package early
+
+import (
+	"archive/tar"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/dockchains/dockchain/internal/early/mountpaths"
+	"github.com/dockchains/dockchain/internal/early/mounts"
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/tool"
+)
+
+// linkedImage has two layers of the same shape with hard links, so that their inode numbers would collide.
+func linkedImage(t *testing.T, base testnet.Blob) testnet.Image {
+	image := imageOn(t, base, "linked")
+	for _, name := range []string{"app/one", "app/two"} {
+		link := file(name+".link", nil)
+		link.Typeflag, link.Linkname = tar.TypeLink, name
+		image.Blobs = append(image.Blobs, gzipLayer(t, dir("app", 0o755, 0), file(name, []byte(name)), link))
+	}
+	image.Blobs = append(image.Blobs, gzipLayer(t, dir(".", 0o755, 1000), file("last", nil)))
+	return image
+}
+
+// wantLinkedFiles checks the contents and inode numbers of linkedImage's files below root.
+func wantLinkedFiles(t *testing.T, what, root string) {
+	t.Helper()
+	files := listTree(t, root+"/app")
+	for _, name := range []string{"one", "one.link", "two", "two.link"} {
+		fixture.WantWords(t, what, files["./"+name].text, "inode=./"+name[:3]+" ", checksum(strings.NewReader("app/"+name[:3])))
+	}
+}
+
+// wantOneDevice checks the newest container of linkedImage, and returns its root directory.
+func wantOneDevice(t *testing.T, client tool.Client) string {
+	t.Helper()
+	pid := lastLine(client.Must("inspect", "-f", "{{.State.Pid}}", lastLine(client.Must("ps", "-lq"))))
+	root := "/proc/" + pid + "/root"
+	wantLinkedFiles(t, "the container", root)
+	for name, f := range listTree(t, root+"/app") {
+		fixture.WantWords(t, name, f.text, "device=. ")
+	}
+	return root
+}
+
+// push puts an image into the registry, and returns a name by which it does not start early.
+func (l *dockerLab) push(image testnet.Image, tag string) string {
+	l.node.Kill()
+	l.throttle(fullSpeed)
+	l.origin.Push(image.Lay(l.t), tag)
+	return l.origin.Host + "/org/app:" + tag
+}
+
+// wantCopies checks a container of linkedImage, and what Docker copies from that image.
+func (l *dockerLab) wantCopies(image string) {
+	t, copied, built := l.t, l.t.TempDir(), l.t.TempDir()
+	l.run(image)
+	var root syscall.Stat_t
+	if err := syscall.Stat(wantOneDevice(t, l.docker), &root); err != nil || root.Uid != 0 {
+		t.Errorf("/ belongs to %d: %v", root.Uid, err)
+	}
+	l.docker.Must("cp", lastLine(l.docker.Must("create", image))+":/app", copied)
+	wantLinkedFiles(t, "docker cp", copied)
+	writeFile(t, "/build/Dockerfile", "FROM scratch\nCOPY --from="+image+" /app /app\n")
+	l.docker.Must("build", "--no-cache", "-t", "built", "/build")
+	l.docker.Must("cp", lastLine(l.docker.Must("create", "built", "none"))+":/app", built)
+	wantLinkedFiles(t, "COPY --from", built)
+}
+
+func TestDockerCopies(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newDockerLab(t)
+	image := linkedImage(t, l.base)
+	l.wantCopies(l.push(image, "linked"))
+
+	image.Blobs = image.Blobs[:1] // its view is a bind mount
+	writeFile(t, "/build/Dockerfile", fmt.Sprintf(`FROM %s
+RUN --mount=from=%[1]s,target=/single ["/shell", "cp", "single/word", "copy"]`, l.push(image, "single")))
+	l.docker.Must("build", "--network", "none", "-t", "built", "/build")
+	l.run("built").send("cat copy")("true")
+}
+
+func wantOutdated(t *testing.T, dir string, service bool, containers int) {
+	t.Helper()
+	if got, err := mounts.FindOutdated(dir); err != nil || got.Service != service || len(got.Overlays) != containers {
+		t.Errorf("outdated: %+v, %v; want %t and %d containers", got, err, service, containers)
+	}
+}
+
+// The layers of release 35ef913 are rebuilt under a running container, and that release can take them back.
+func TestDockerUpgrade(t *testing.T) {
+	t.Parallel()
+	released := fixture.ProgramOf(t, "35ef913")
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newDockerLabWith(t, released)
+	switchTo := func(program string) {
+		l.snapshotter.stop(syscall.SIGTERM)
+		l.snapshotter.line[0] = program
+		l.snapshotter.start()
+		l.awaitReconnect()
+	}
+	layers := linkedImage(t, l.base)
+	layers.Blobs[2] = gzipLayer(t, file("inexact/file", nil), dir("inexact", 0o700, 0))
+	image := l.push(layers, "linked")
+	c := l.run(image)
+	l.wantTars(6)
+	writeFile(t, "/build/Dockerfile", "FROM scratch\nCOPY --from="+image+" /app /app\n")
+	l.docker.Must("build", "/build")
+	wantOutdated(t, snapshotterDir, true, 1)
+
+	switchTo(fixture.Program(t))
+	l.wantCopies(image)
+	wantOutdated(t, snapshotterDir, false, 1)
+	l.docker.Must("container", "prune", "-f")
+	l.docker.Must("image", "prune", "-af")
+	l.docker.Must("builder", "prune", "-af")
+	l.wantTars(5)
+	c.read(30)()
+
+	switchTo(released)
+	l.reboot()
+	l.run(image).read(20)()
+}
+
+// After an upgrade from release 35ef913, doctor names each step that podman's containers need.
+func TestPodmanInodes(t *testing.T) {
+	t.Parallel()
+	released := fixture.ProgramOf(t, "35ef913")
+	if !fixture.EnterSandbox(t) {
+		return
+	}
+	l := newPodmanLab(t, released)
+	wantSteps := func(want int) {
+		t.Helper()
+		out, _ := exec.Command(fixture.Program(t), "doctor", "-o", "json", "--home", l.node.Home()).Output()
+		for i, step := range []string{"mounted without xino=on: 1", "podman lacks the mount option", "dockchain-mounts is older"} {
+			if strings.Contains(string(out), step) != (i < want) {
+				t.Errorf("doctor is wrong about %q with %d steps left:\n%s", step, want, out)
+			}
+		}
+	}
+	tool.New(t, released).Must("setup", "podman", "--early", "--home", l.node.Home())
+	image := l.publish(linkedImage(t, baseLayer(t, "true")))
+	c := l.run(image)
+	wantSteps(3)
+
+	l.service.stop(syscall.SIGTERM)
+	l.node.Stop()
+	l.start(fixture.Program(t), l.node.Home())
+	testnet.Await(t, "renumbered layers", func() bool {
+		dirs, _ := filepath.Glob(mountpaths.DefaultDir + "/mounts/*/diff")
+		return len(dirs) == 5 && !slices.ContainsFunc(dirs, func(dir string) bool {
+			var s syscall.Stat_t
+			return syscall.Stat(dir, &s) != nil || s.Ino < 1<<32
+		})
+	})
+	wantSteps(2)
+	c.read(30)()
+	wantLinkedFiles(t, "podman image mount", lastLine(l.podman.Must("image", "mount", image)))
+
+	command(t, l.node, "setup", "podman", "--early")
+	wantSteps(1)
+	l.podman.Must("rm", "-af", "-t0")
+	l.run(image)
+	wantOneDevice(t, l.podman)
+	wantSteps(0)
+	exported := t.TempDir()
+	tool.New(t, "sh").Must("-c", `podman export "$(podman create "$0")" | tar x -C "$1" app`, image, exported)
+	wantLinkedFiles(t, "podman export", exported)
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/containerd/continuity/sysx"
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
+	"github.com/opencontainers/go-digest"
 )
 
 const (
@@ -108,4 +110,17 @@ func copyXattrs(to, from string) error {
 		return nil
 	}
 	return err
+}
+
+// resetRootOwner gives the root directory of a new snapshot to root, if its parent is the top of a mounted image. The
+// overlay snapshotter copies the parent's owner, which can be wrong if an earlier release has mounted the image.
+func (s *Snapshotter) resetRootOwner(ctx context.Context, key string, below []lower) error {
+	if !slices.ContainsFunc(below, lower.isMounted) || digest.Digest(below[0].chain).Validate() != nil {
+		return nil
+	}
+	id, _, err := s.find(ctx, key)
+	if err != nil {
+		return err
+	}
+	return os.Lchown(s.dirOf(id), 0, 0)
 }

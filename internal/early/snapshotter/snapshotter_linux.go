@@ -159,6 +159,9 @@ func (s *Snapshotter) Prepare(ctx context.Context, key, parent string, opts ...s
 	if err == nil && parallel {
 		mounts, err = s.parallelMounts(mounts[0].Source)
 	}
+	if err == nil && !use.Mapped {
+		err = s.resetRootOwner(ctx, key, below)
+	}
 	if err != nil {
 		return nil, err
 	}

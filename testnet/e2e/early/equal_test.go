@@ -171,10 +171,13 @@ func TestCachedOnce(t *testing.T) {
 	if _, err := direct.Read(aligned); !slices.Equal(aligned, data(1)) {
 		t.Errorf("O_DIRECT reads other bytes: %v", err)
 	}
-	testnet.Await(t, "the tar to leave the page cache", func() bool { return !isCached(t, tarFiles()[0]) })
-	if b, err := os.ReadFile(model); !slices.Equal(b, data(1)) || isCached(t, tarFiles()[0]) {
-		t.Errorf("the file has other bytes, or is cached twice: %v", err)
-	}
+	testnet.Await(t, "a cold read that bypasses the tar's cache", func() bool {
+		must(t, unix.Fadvise(int(direct.Fd()), 0, 0, unix.FADV_DONTNEED))
+		if b, err := os.ReadFile(model); !slices.Equal(b, data(1)) {
+			t.Fatalf("the file has other bytes: %v", err)
+		}
+		return !isCached(t, tarFiles()[0])
+	})
 }
 
 // isCached reports whether the page cache has any of the first MiB of a file.

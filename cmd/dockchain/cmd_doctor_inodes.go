@@ -39,7 +39,8 @@ func checkInodes(ctx context.Context, clients []string) (lines []doctor.Line) {
 	}
 	if n := len(outdated.Overlays); n > 0 {
 		warn(fmt.Sprintf("containers that were mounted without %s: %d", mountpaths.Xino, n), harm,
-			"restart them last, or create them again if that does not help; their files are in "+
+			"once the service and the setup are current, stop them and then start them; restart keeps the old mount, "+
+				"and podman's privileged ones must be created again; their files are in "+
 				strings.Join(outdated.Overlays, ", "))
 	}
 	return lines

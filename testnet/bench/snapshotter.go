@@ -285,7 +285,9 @@ func (l *snapshotterLab) measureComplete(t testing.TB, holder *labMachine) {
 		// The file behind a mount has a page cache of its own.
 		m.Run("sh", "-c", `find /var/lib/dockchain -xdev -type f -size +1M -exec dd if={} iflag=nocache count=0 \;`)
 		fatalIf(t, l.warm.settleFor(largeImage))
+		cached := m.cached(t)
 		run("cold", readAll)
+		l.record("complete/cache/"+m.snapshotter, m.cached(t)-cached)
 		run("warm", readAll)
 		for range 5 {
 			run("start", "true")

@@ -43,6 +43,8 @@ func snapshotterRows() (rows []plannedRow) {
 	row("cri-near", "the same through CRI", ordinary, 0.2)
 	row("complete/start", "docker run of a complete image", overlayfs, 1.1)
 	row("complete/cold", "reading all its files from disk", overlayfs, 1.2)
+	add("complete/cache", "page cache that this fills", memory,
+		"complete/cache/"+ourSnapshotter, overlayfs, "complete/cache/"+overlayfs, 1.15)
 	row("complete/warm", "reading all its files again", overlayfs, 1.2)
 	return append(rows, beforeRows(rows)...)
 }

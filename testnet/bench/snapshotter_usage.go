@@ -27,6 +27,14 @@ func (m *labMachine) written(t testing.TB) float64 {
 	return m.number(t, `cat /proc/[0-9]*/io | awk '/^write_bytes/ {n += $2} /^cancelled/ {n -= $2} END {print n / 1e6}'`)
 }
 
+// cached returns the megabytes that the machine has in the page cache, with either version of cgroups.
+func (m *labMachine) cached(t testing.TB) float64 {
+	if m.Exists("/sys/fs/cgroup/cgroup.controllers") {
+		return m.number(t, `sed -n 's/^file //p' /sys/fs/cgroup/memory.stat`) / 1e6
+	}
+	return m.number(t, `sed -n 's/^total_cache //p' /sys/fs/cgroup/memory/memory.stat`) / 1e6
+}
+
 // sent returns the megabytes that the machine's network has sent.
 func (m *labMachine) sent(t testing.TB) float64 {
 	return m.number(t, `tr : ' ' </proc/net/dev | awk '{n += $10} END {print n / 1e6}'`)

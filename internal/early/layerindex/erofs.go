@@ -2,7 +2,6 @@ package layerindex
 
 import (
 	"archive/tar"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -70,8 +69,6 @@ func (t *Tree) finishEROFS(f *os.File) error {
 		return err
 	}
 	m.joinLinks(t.root, m.root(), map[*entry]uint64{})
-	// overlayfs needs distinct UUIDs for xino=auto, and to keep a file's inode number when it copies the file up.
-	_, _ = rand.Read(m[uuidAt:labelAt]) // it never fails
 	copy(m[labelAt:], label)
 	_, err = f.WriteAt(m, 0)
 	return err

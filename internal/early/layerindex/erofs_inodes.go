@@ -3,13 +3,11 @@ package layerindex
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
-	"io"
 	"iter"
 	"slices"
 )
 
-// This file edits the inode numbers of a finished image. The offsets are those of fs/erofs/erofs_fs.h in Linux.
+// This file reads and edits a finished image. The offsets are those of fs/erofs/erofs_fs.h in Linux.
 const (
 	superblock      = 1024
 	rootInodeAt     = superblock + 14
@@ -32,6 +30,7 @@ const direntSize = 12
 func (d dirent) inode() uint64     { return binary.LittleEndian.Uint64(d) }
 func (d dirent) setInode(n uint64) { binary.LittleEndian.PutUint64(d, n) }
 func (d dirent) nameAt() int       { return int(binary.LittleEndian.Uint16(d[8:])) }
+func (d dirent) isSymlink() bool   { return d[10] == 7 }
 func (d dirent) isDir() bool       { return d[10] == 2 }
 
 // slice returns size bytes at an offset, or nil.
@@ -51,10 +50,14 @@ func (m rawImage) number(at, size uint64) uint64 {
 
 func (m rawImage) root() uint64 { return m.number(rootInodeAt, 2) }
 
+func (m rawImage) offsetOf(inode uint64) uint64 {
+	return m.number(metadataBlockAt, 4)*blockSize + inode*inodeUnit
+}
+
 // directory returns the blocks of a directory. The erofs package puts them either wholly behind the inode, or elsewhere.
 func (m rawImage) directory(inode uint64) []byte {
 	const inlineLayout = 2
-	at := m.number(metadataBlockAt, 4)*blockSize + inode*inodeUnit
+	at := m.offsetOf(inode)
 	format, xattrs, size := m.number(at, 2), m.number(at+2, 2), m.number(at+8, 4)
 	if format>>1&7 != inlineLayout {
 		return m.slice(m.number(at+16, 4)*blockSize, size)
@@ -100,28 +103,4 @@ func (m rawImage) joinLinks(dir *file, inode uint64, seen map[*entry]uint64) {
 			seen[f.entry] = d.inode()
 		}
 	}
-}
-
-// Renumber writes an EROFS image to out, with inode numbers that are reserved for the layer at this depth of a stack.
-// They begin at 2^35, above those of ext4, and of XFS up to 8 TiB. So the files of an overlay have distinct numbers
-// whatever its mount options are. The result is a sparse file of over 1 TiB. Renumber changes the bytes of image.
-func Renumber(out io.WriterAt, image []byte, depth int) error {
-	const base, span = 1 << 40, 1 << 30 // bytes; block numbers have 32 bits, which allows 1024 layers
-	m, offset := rawImage(image), base+int64(depth)*span
-	root, seen := m.root(), map[uint64]bool{}
-	for todo := []uint64{root}; len(todo) > 0; todo = todo[1:] {
-		for _, d := range m.entries(todo[0]) {
-			inode := d.inode()
-			if inode == root || inode >= span/inodeUnit { // the root's number has only 16 bits
-				continue
-			}
-			if d.isDir() && !seen[inode] {
-				todo, seen[inode] = append(todo, inode), true
-			}
-			d.setInode(inode + uint64(offset/inodeUnit))
-		}
-	}
-	_, errBlocks := out.WriteAt(m, 0)
-	_, errInodes := out.WriteAt(m, offset)
-	return errors.Join(errBlocks, errInodes)
 }

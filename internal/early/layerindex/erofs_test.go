@@ -16,6 +16,7 @@ func testImage(t testing.TB) []byte {
 	tree, err := Parse(indexOf(512,
 		entry{kind: tar.TypeReg, name: "a/b/file"},
 		entry{kind: tar.TypeLink, name: "a/c/link", link: "a/b/file"},
+		entry{kind: tar.TypeSymlink, name: "a/soft", link: "b"},
 	), 512)
 	if err != nil {
 		t.Fatal(err)
@@ -37,35 +38,44 @@ func (f sparseFile) WriteAt(b []byte, at int64) (int, error) {
 }
 
 func (f sparseFile) ReadAt(b []byte, at int64) (int, error) {
-	return bytes.NewReader(f[at>>30<<30]).ReadAt(b, at%(1<<30))
+	clear(b)
+	for from, part := range f {
+		if from < at+int64(len(b)) && at < from+int64(len(part)) {
+			copy(b[max(from-at, 0):], part[max(at-from, 0):])
+		}
+	}
+	return len(b), nil
 }
 
 func TestRenumber(t *testing.T) {
 	t.Parallel()
-	inodes := map[int64]bool{}
-	for depth := range 3 {
-		out := sparseFile{}
-		if err := Renumber(out, testImage(t), depth); err != nil || !IsCurrent(out) {
+	image, inodes := testImage(t), map[int64]bool{}
+	for slot := range Slots {
+		out, rounded := sparseFile{}, map[float64]bool{}
+		if err := Renumber(out, image, slot); err != nil || !IsCurrent(out) {
 			t.Fatalf("the image is not current: %v", err)
 		}
 		files, err := erofs.Open(out, erofs.WithExtraDevices(bytes.NewReader(nil)))
 		if err != nil {
 			t.Fatal(err)
 		}
-		for name, links := range map[string]int{"a": 4, "a/b": 2, "a/b/file": 2, "a/c/link": 2} {
-			info, err := fs.Stat(files, name)
+		for name, links := range map[string]int{"a": 4, "a/b": 2, "a/b/file": 2, "a/c/link": 2, "a/soft": 1} {
+			info, err := fs.Lstat(files, name)
 			if err != nil {
 				t.Fatal(err)
 			}
 			stat := info.Sys().(*erofs.Stat)
-			inodes[stat.Ino] = true
-			if stat.Ino < 1<<35 || stat.Nlink != links {
+			inodes[stat.Ino], rounded[float64(1<<63|uint64(stat.Ino))] = true, true
+			if stat.Ino < 1<<34 || stat.Nlink != links {
 				t.Errorf("%s is %+v", name, stat)
 			}
 		}
+		if len(rounded) != 4 {
+			t.Errorf("JavaScript sees the inodes %v", rounded)
+		}
 	}
-	if len(inodes) != 9 {
-		t.Errorf("three layers of three files have the inodes %v", inodes)
+	if len(inodes) != 4*Slots {
+		t.Errorf("four files in each of %d slots have %d numbers", Slots, len(inodes))
 	}
 }
 
@@ -75,7 +85,7 @@ func FuzzRenumber(f *testing.F) {
 	f.Add(image)
 	f.Add(image[:1600])
 	f.Fuzz(func(t *testing.T, image []byte) {
-		if err := Renumber(sparseFile{}, slices.Clone(image), 1); err != nil {
+		if err := Renumber(sparseFile{}, image, 1); err != nil {
 			t.Error(err)
 		}
 	})

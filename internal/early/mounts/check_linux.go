@@ -62,9 +62,9 @@ func tryMounts(dir string) error {
 		}
 		defer unmount(at + name)
 	}
-	err = mountLoops(files+"/early.erofs", files+"/early.tar", nil, at+"/early")
+	err = mountLoops(storedImage{files + "/early.erofs", 0}, files+"/early.tar", nil, at+"/early")
 	if err == nil {
-		_, err = mountComplete(files+"/whole.erofs", files+"/whole.tar", nil, at+"/whole")
+		_, err = mountComplete(storedImage{files + "/whole.erofs", layerindex.Slots - 1}, files+"/whole.tar", nil, at+"/whole")
 	}
 	if err != nil {
 		return fmt.Errorf("it needs EROFS with blocks of 512 bytes, as in Linux 6.4 and later: %w", err)

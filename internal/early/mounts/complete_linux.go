@@ -47,13 +47,17 @@ func newCompleteLayers(
 	for _, l := range layers {
 		l.mounted = isMounted(l.mountPoint(dir))
 		l.needsFiles = inodesErr != nil
-		// After a crash, the loop device that awaits direct I/O is unknown.
-		l.isStale = l.needsFiles || !l.hasCurrentImage(dir) || l.mounted && l.Unsynced
+		l.isStale = l.needsFiles || !l.hasCurrentImage(dir)
 		l.isDamaged = !l.mounted && l.Unsynced && !hasDigest(l.File, digest.Digest(l.Digest))
+		if l.mounted && (l.Slot == 0 || l.Unsynced) { // the mount lacks its own inode numbers, or direct I/O
+			l.mounted = unmount(l.mountPoint(dir)) != nil
+		}
+		state.assignSlot(l)
 		if !l.mounted && !l.isDamaged {
 			c.remount(l)
 		}
 	}
+	_ = state.saveComplete(layers) // at worst, the next run mounts them again
 	return c
 }
 
@@ -76,7 +80,7 @@ func (c *completeLayers) remount(l *layer) {
 }
 
 func (c *completeLayers) mount(l *layer, buffered *os.File) (err error) {
-	l.bufferedLoop, err = mountComplete(imagePath(c.dir, l.ID), l.File, buffered, l.mountPoint(c.dir))
+	l.bufferedLoop, err = mountComplete(l.image(c.dir), l.File, buffered, l.mountPoint(c.dir))
 	l.mounted = err == nil
 	if err != nil {
 		c.failedAt = time.Now()
@@ -145,6 +149,7 @@ func (c *completeLayers) Mount(
 		return err
 	}
 	l := completeLayer(t)
+	c.state.assignSlot(l)
 	err = writeTree(imagePath(c.dir, l.ID), tree)
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,6 +1,7 @@
 package mounts
 
 import (
+	"errors"
 	"syscall"
 	"testing"
 
@@ -28,5 +29,14 @@ func TestAdmitStaleLayer(t *testing.T) {
 		if err := c.CheckCapacity(); err != tt.inodesErr {
 			t.Errorf("%s: a new layer gets %v", name, err)
 		}
+	}
+}
+
+func TestUnpackNeedsSpace(t *testing.T) {
+	t.Parallel()
+	tar := snapshotter.Tar{Path: t.TempDir()}
+	tar.Size = 1 << 62
+	if err := unpackIfRefused(t.Context(), nil, "", tar, syscall.EINVAL, nil); !errors.Is(err, syscall.ENOSPC) {
+		t.Errorf("got %v", err)
 	}
 }

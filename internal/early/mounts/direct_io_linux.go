@@ -17,18 +17,18 @@ const maxReadAhead = 512 << 10
 //
 // Direct I/O would wait until a new tar is on the disk. Such a tar comes with a buffered loop device; else that is nil.
 // The result is the path of that device if it awaits useDirectIO.
-func mountComplete(image, tar string, buffered *os.File, at string) (string, error) {
+func mountComplete(image storedImage, tar string, buffered *os.File, at string) (string, error) {
 	if err := os.MkdirAll(at, 0o700); err != nil {
 		return "", err
 	}
-	if !allowsDirectIO(image) {
-		if err := mountDevices(image, tar, at); err == nil {
+	if !allowsDirectIO(image.path) {
+		if err := mountFiles(image, tar, at); err == nil {
 			return "", nil
 		}
 		return "", mountLoops(image, tar, buffered, at)
 	}
 	if err := mountLoops(image, tar, buffered, at); err != nil { // max_loop may limit the devices
-		return "", mountDevices(image, tar, at)
+		return "", mountFiles(image, tar, at)
 	}
 	if buffered == nil {
 		return "", nil
@@ -36,9 +36,18 @@ func mountComplete(image, tar string, buffered *os.File, at string) (string, err
 	return buffered.Name(), nil
 }
 
+func mountFiles(image storedImage, tar, at string) error {
+	names, err := image.open(false)
+	if err != nil {
+		return err
+	}
+	defer names.Close()
+	return mountDevices(names.Name(), tar, at)
+}
+
 // mountLoops mounts a tar through loop devices. data is the tar's device, or nil for a new one with direct I/O.
-func mountLoops(image, tar string, data *os.File, at string) error {
-	names, err := loopOn(image, false)
+func mountLoops(image storedImage, tar string, data *os.File, at string) error {
+	names, err := image.open(true)
 	if err != nil {
 		return err
 	}
@@ -50,7 +59,7 @@ func mountLoops(image, tar string, data *os.File, at string) error {
 		}
 		defer data.Close()
 	}
-	if err := unix.IoctlSetInt(int(data.Fd()), unix.LOOP_SET_CAPACITY, 0); err != nil { // the tar may have grown
+	if err := growLoop(data); err != nil {
 		return err
 	}
 	if blocks, _ := unix.IoctlGetInt(int(names.Fd()), unix.BLKRAGET); blocks > maxReadAhead/blockSize {

@@ -2,9 +2,9 @@ package mounts
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"golang.org/x/sys/unix"
 
@@ -31,31 +31,51 @@ func (l *layer) hasCurrentImage(dir string) bool {
 	return layerindex.IsCurrent(f)
 }
 
-// openImage returns the EROFS image to mount for l. A layer of podman gets a renumbered copy, because podman ignores its
-// configured mount options when it mounts an image. That copy has no name, so that its huge hole never reaches a backup.
-func (s *service) openImage(l *layer) (*os.File, error) {
-	path := imagePath(s.Dir, l.ID)
-	if l.Chain != "" {
-		return os.Open(path)
-	}
-	image, err := os.ReadFile(path)
+// A storedImage is an EROFS image, and the slot of the inode numbers with which it is mounted.
+type storedImage struct {
+	path string
+	slot int
+}
+
+func (l *layer) image(dir string) storedImage { return storedImage{imagePath(dir, l.ID), l.Slot} }
+
+// open returns a renumbered copy of the image, or a loop device with that copy. The result's name is
+// the source for a mount. The copy is in no directory, so that its huge holes never reach a backup.
+func (i storedImage) open(asLoop bool) (*os.File, error) {
+	image, err := os.ReadFile(i.path)
 	if err != nil {
 		return nil, err
 	}
-	below, _ := s.ancestors(l) // without them, podman does not see l
-	renumber := func(fd int, err error) (*os.File, error) {
+	if fd, err := unix.Open(filepath.Dir(i.path), unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC, 0o600); err == nil {
+		if source, err := i.renumberInto(fd, image, asLoop); err == nil {
+			return source, nil
+		}
+	}
+	fd, err := unix.MemfdCreate("dockchain", unix.MFD_CLOEXEC) // the disk is full, or has no such files
+	if err != nil {
+		return nil, err
+	}
+	return i.renumberInto(fd, image, asLoop)
+}
+
+// renumberInto is open for the empty file fd, which it takes over.
+func (i storedImage) renumberInto(fd int, image []byte, asLoop bool) (source *os.File, err error) {
+	f := os.NewFile(uintptr(fd), fmt.Sprint("/proc/self/fd/", fd))
+	_ = unix.Fadvise(fd, 0, 0, unix.FADV_RANDOM) // read-ahead would fill the page cache with holes
+	source = f
+	if asLoop {
+		defer f.Close()
+		source, _, err = newLoop(fd, false) // while the file is empty, because the kernel syncs it
 		if err != nil {
 			return nil, err
 		}
-		f := os.NewFile(uintptr(fd), path)
-		if err := layerindex.Renumber(f, slices.Clone(image), len(below)); err != nil {
-			return nil, errors.Join(err, f.Close())
-		}
-		return f, nil
 	}
-	f, err := renumber(unix.Open(filepath.Dir(path), unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC, 0o600))
-	if err != nil { // the disk is full, or has no such files
-		return renumber(unix.MemfdCreate("dockchain", unix.MFD_CLOEXEC))
+	err = errors.Join(f.Truncate(layerindex.RenumberedSize), layerindex.Renumber(f, image, i.slot))
+	if err == nil && asLoop {
+		err = growLoop(source)
 	}
-	return f, nil
+	if err != nil {
+		return nil, errors.Join(err, source.Close())
+	}
+	return source, nil
 }

@@ -65,16 +65,8 @@ func mountFile(t *testing.T, path string, size int64) (at string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, l := &service{Config: Config{Dir: dir}}, &layer{} // a layer of podman, which is renumbered
-	if err := errors.Join(MakeStore(dir), writeTree(imagePath(dir, l.ID), tree)); err != nil {
-		t.Fatal(err)
-	}
-	image, err := s.openImage(l)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer image.Close()
-	if _, err := mountEROFS(image, int(f.Fd()), true, at); err != nil {
+	must(t, writeTree(dir+"/erofs", tree))
+	if _, err := mountEROFS(storedImage{dir + "/erofs", layerindex.Slots - 1}, int(f.Fd()), true, at); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = unmount(at) }) // else its directory cannot be removed

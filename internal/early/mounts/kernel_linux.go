@@ -56,6 +56,11 @@ func newLoop(file int, direct bool) (device *os.File, n int, err error) {
 	return nil, 0, fmt.Errorf("making a loop device: %w", err)
 }
 
+// growLoop gives a loop device the present size of its file.
+func growLoop(device *os.File) error {
+	return unix.IoctlSetInt(int(device.Fd()), unix.LOOP_SET_CAPACITY, 0)
+}
+
 // changeLoop replaces the backing file of loop device n with a file of the same size. Containers may keep reading
 // meanwhile.
 func changeLoop(n, file int) error {
@@ -73,8 +78,8 @@ func changeLoop(n, file int) error {
 // mountEROFS mounts the EROFS file image on the directory at. tar is the descriptor of the archive that holds the
 // files' content, and the result is the number of its loop device. The mount is nodev and nosuid. That does not affect
 // containers, which see the flags of their overlayfs mount.
-func mountEROFS(image *os.File, tar int, direct bool, at string) (loop int, err error) {
-	names, _, err := newLoop(int(image.Fd()), false)
+func mountEROFS(image storedImage, tar int, direct bool, at string) (loop int, err error) {
+	names, err := image.open(true)
 	if err != nil {
 		return 0, err
 	}

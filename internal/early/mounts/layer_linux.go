@@ -99,11 +99,11 @@ func (s *service) relocate(ctx context.Context, l *layer) {
 	}
 }
 
-// canRebuild reports whether l is a layer of podman with a stale image, and can now get a new one. A layer of containerd
+// canRebuild reports whether l is a layer of podman with a stale mount, and can now get a new one. A layer of containerd
 // gets that when it settles.
 func (s *service) canRebuild(l *layer) bool {
 	parent := s.layers[l.Parent]
-	return l.Chain == "" && l.Plain && !l.hasCurrentImage(s.Dir) && (parent == nil || parent.Nested)
+	return l.Chain == "" && l.Plain && (l.Slot == 0 || !l.hasCurrentImage(s.Dir)) && (parent == nil || parent.Nested)
 }
 
 func (s *service) source(ctx context.Context, l *layer) (api.MountSource, error) {
@@ -197,12 +197,8 @@ func (s *service) mount(l *layer) error {
 		if err := os.MkdirAll(at, 0o700); err != nil {
 			return err
 		}
-		image, err := s.openImage(l)
-		if err != nil {
-			return err
-		}
-		defer image.Close()
-		l.Loop, err = mountEROFS(image, file, true, at)
+		s.state.assignSlot(l)
+		l.Loop, err = mountEROFS(l.image(s.Dir), file, true, at)
 		l.mounted = err == nil
 		return err
 	}

@@ -26,8 +26,8 @@ func FindOutdated(dir string) (found Outdated, _ error) {
 	overlays, err := mountinfo.GetMounts(mountinfo.FSTypeFilter("overlay"))
 	for _, m := range overlays {
 		isOurs := strings.Contains(m.VFSOptions, dir+"/") || strings.Contains(m.VFSOptions, "/"+innerLink+",")
-		// podman mounts images read-only, and always without the option; see openImage.
-		isContainer := isOurs && strings.HasPrefix(m.Options, "rw")
+		// Read-only mounts do without the option; see layerindex.Renumber.
+		isContainer := isOurs && strings.HasPrefix(m.VFSOptions, "rw")
 		if isContainer && !strings.Contains(m.VFSOptions, mountpaths.Xino) && hasSeveralDevices(m.Mountpoint) {
 			found.Overlays = append(found.Overlays, m.Mountpoint)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/early/layerindex"
 )
 
 // minJournalSize is how many bytes a journal may have, even if state.json is smaller.
@@ -31,7 +32,9 @@ type stateFile struct {
 
 	mu                sync.Mutex
 	planned, complete records
-	journalSpace      int // bytes until the next merge; negative if the journal is not usable
+	journalSpace      int                      // bytes until the next merge; negative if the journal is not usable
+	owners            [layerindex.Slots]string // the layer that last got each slot
+	lastSlot          int
 }
 
 // records are encoded layers, by ID.
@@ -51,6 +54,7 @@ func openState(dir string) (f *stateFile, planned, complete map[string]*layer, _
 	f = &stateFile{dir: dir, planned: records{}, complete: records{}, journalSpace: -1}
 	planned, complete = map[string]*layer{}, map[string]*layer{}
 	for id, l := range all {
+		f.owners[l.Slot], f.lastSlot = id, max(f.lastSlot, l.Slot)
 		b, err := json.Marshal(l)
 		switch {
 		case err != nil:
@@ -62,6 +66,19 @@ func openState(dir string) (f *stateFile, planned, complete map[string]*layer, _
 		}
 	}
 	return f, planned, complete, nil
+}
+
+// assignSlot gives l a slot that no saved layer has, unless it has one. There are twice as many slots as layers. They are
+// used in turn, because running containers may still have a removed layer, and a new one may not be saved yet.
+func (f *stateFile) assignSlot(l *layer) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for tries := 0; l.Slot == 0 && tries < layerindex.Slots; tries++ {
+		f.lastSlot = f.lastSlot%(layerindex.Slots-1) + 1
+		if id := f.owners[f.lastSlot]; f.planned[id] == nil && f.complete[id] == nil {
+			l.Slot, f.owners[f.lastSlot] = f.lastSlot, l.ID
+		}
+	}
 }
 
 // savePlanned replaces all of the node's layers.
@@ -206,6 +223,9 @@ func decodeState(state, changes []byte) (map[string]*layer, error) {
 	maps.DeleteFunc(all, func(_ string, l *layer) bool { return l == nil })
 	for id, l := range all {
 		l.ID = id
+		if l.Slot < 0 || l.Slot >= layerindex.Slots {
+			l.Slot = 0
+		}
 		if err := checkMount(l.Mount); err != nil {
 			return nil, err
 		}

@@ -110,3 +110,22 @@ func TestStateFileIsRarelyRewritten(t *testing.T) {
 		t.Errorf("%d bytes were written for a list of %d", written, size)
 	}
 }
+
+func TestSlotOfSavedLayerIsNotReused(t *testing.T) {
+	t.Parallel()
+	f, _, _, err := openState(t.TempDir())
+	must(t, err)
+	base := newCompleteLayer()
+	f.assignSlot(base)
+	must(t, f.saveComplete(map[string]*layer{base.ID: base}))
+	f, _, _, err = openState(f.dir)
+	must(t, err)
+	for previous := 0; previous <= f.lastSlot; { // until it has wrapped around
+		previous = f.lastSlot
+		l := newCompleteLayer()
+		f.assignSlot(l)
+		if l.Slot == 0 || l.Slot == base.Slot || l.Slot == previous {
+			t.Fatalf("got slot %d after %d; the base has %d", l.Slot, previous, base.Slot)
+		}
+	}
+}

@@ -4,15 +4,18 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"math"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/internal/diskspace"
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/early/layerindex"
 	"github.com/dockchains/dockchain/internal/early/piecehash"
@@ -141,6 +144,10 @@ func unpackIfRefused(
 ) error {
 	if mountErr == nil || errors.Is(mountErr, snapshotter.ErrLowerPending) {
 		return mountErr
+	}
+	// The layer is usable meanwhile, so an attempt must not fill the disk of running containers.
+	if space, err := diskspace.Of(t.Path); err == nil && int64(space.Free) < t.Size+t.Size/4 {
+		return fmt.Errorf("unpacking: %w", syscall.ENOSPC)
 	}
 	err := unpackTar(ctx, snapshots, key, t.Path, t.DiffID)
 	if err == nil {

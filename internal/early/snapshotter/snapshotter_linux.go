@@ -189,14 +189,14 @@ func (s *Snapshotter) Mounts(ctx context.Context, key string) ([]mount.Mount, er
 	if err != nil {
 		return nil, err
 	}
-	return mounts, s.addXino(ctx, key, &mounts[0])
+	return mounts, s.adaptMount(ctx, key, &mounts[0])
 }
 
 // gated returns the mounts of a new snapshot. If it may not use its layers yet, they lead through the gate.
 func (s *Snapshotter) gated(ctx context.Context, key string, mounts []mount.Mount) ([]mount.Mount, error) {
 	id, ok, err := s.check(ctx, key)
 	if err == nil {
-		err = s.addXino(ctx, key, &mounts[0])
+		err = s.adaptMount(ctx, key, &mounts[0])
 	}
 	if err == nil && !ok {
 		err = s.gate.redirect(id, mounts)

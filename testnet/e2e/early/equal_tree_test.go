@@ -27,6 +27,7 @@ import (
 //   - the times of directories that a layer does not list, which containerd takes from the clock;
 //   - access and change times, the sizes of directories, block counts, and the order of names;
 //   - the values of inode numbers;
+//   - the devices of a read-only mount, which may number its directories separately;
 //   - SELinux labels in a layer, and global PAX headers, which no seed has.
 type listing map[string]listed
 
@@ -67,6 +68,7 @@ func checksum(r io.Reader) string {
 // listTree lists the files below root. It names each inode number, and each device, by the first file that has it.
 func listTree(t *testing.T, root string) listing {
 	all, inodes, devices := listing{}, map[uint64]string{}, map[uint64]string{}
+	rounded, isReadOnly := map[float64]uint64{}, errors.Is(unix.Access(root, unix.W_OK), unix.EROFS)
 	must(t, filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
 		must(t, err)
 		name := "." + strings.TrimPrefix(path, root)
@@ -76,7 +78,19 @@ func listTree(t *testing.T, root string) listing {
 			return nil
 		}
 		device := uint64(s.Dev)
+		if isReadOnly {
+			device = 0
+		}
+		if isReadOnly && e.IsDir() {
+			s.Ino += 1 << 50
+		}
 		inodes[s.Ino], devices[device] = cmp.Or(inodes[s.Ino], name), cmp.Or(devices[device], name)
+		if e.IsDir() || e.Type() == fs.ModeSymlink || s.Nlink > 1 {
+			rounded[float64(s.Ino)] = cmp.Or(rounded[float64(s.Ino)], s.Ino)
+			if rounded[float64(s.Ino)] != s.Ino {
+				t.Errorf("JavaScript takes %s for %s", name, inodes[rounded[float64(s.Ino)]])
+			}
+		}
 		content, _ := os.Readlink(path)
 		if e.Type().IsRegular() {
 			f, err := os.Open(path)

@@ -5,6 +5,7 @@ package early
 import (
 	"archive/tar"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -84,7 +85,30 @@ func TestDockerCopies(t *testing.T) {
 	}
 	l := newDockerLab(t)
 	image := linkedImage(t, l.base)
-	l.wantCopies(l.push(image, "linked"))
+	linked := l.push(image, "linked")
+	l.wantCopies(linked)
+
+	writeFile(t, "/build/Dockerfile", "FROM "+linked+"\n"+`RUN ["/shell", "cat", "/proc/mounts"]`)
+	fixture.WantWords(t, "a build step", l.docker.Must("build", "--network", "none", "/build"), mountpaths.Xino)
+
+	writeFile(t, "/build/Dockerfile", "FROM "+linked+`
+COPY --link Dockerfile /
+RUN ["/shell", "cp", "app/two", "copy"]`)
+	l.docker.Must("build", "--network", "none", "-t", "built", "/build")
+	l.run("built").send("cat copy")("app/two")
+
+	// In two overlays, the layers one and two are at the same depth.
+	one, two, copied := image.Blobs[3], image.Blobs[4], t.TempDir()
+	image.Blobs = []testnet.Blob{l.base, one}
+	first := l.push(image, "one")
+	image.Blobs = []testnet.Blob{l.base, two}
+	second := l.push(image, "two")
+	l.docker.Must("pull", second)
+	id := lastLine(l.docker.Must("run", "-di", "--network", "none", "--mount", "type=image,dst=/app/z,src="+second, first))
+	l.docker.Must("cp", id+":/app", copied)
+	if b, err := os.ReadFile(copied + "/app/z/app/two"); string(b) != "app/two" {
+		t.Errorf("the copy from an image mount has %q, %v", b, err)
+	}
 
 	image.Blobs = image.Blobs[:1] // its view is a bind mount
 	writeFile(t, "/build/Dockerfile", fmt.Sprintf(`FROM %s

@@ -34,7 +34,8 @@ func setValues(text []byte, table string, values map[string]any) ([]byte, error)
 	}
 	for _, key := range keysOf(values) {
 		if !has(key) {
-			return nil, fmt.Errorf("%w: set %s.%s yourself", ErrUnreadable, table, strings.TrimSpace(assignment(key, values[key])))
+			line := strings.TrimSpace(assignment(key, values[key]))
+			return nil, fmt.Errorf("%w: set %s.%s yourself", ErrUnreadable, table, line)
 		}
 	}
 	return text, nil

@@ -82,7 +82,8 @@ func loopOn(path string, direct bool) (*os.File, error) {
 	return device, err
 }
 
-// useDirectIO makes the loop device at path bypass the page cache of its file, and empties that cache. The file must be synced.
+// useDirectIO makes the loop device at path bypass the page cache of its file, and empties that cache. The file
+// must be synced.
 func useDirectIO(path string, file *os.File) error {
 	device, err := os.Open(path)
 	if err != nil {

@@ -56,7 +56,7 @@ var confined = []struct {
 	// The bench has clients of the library as it comes, to compare with.
 	{"github.com/anacrolix/", []string{"p2p/swarm", "testnet/bench"}, nil},
 	{"github.com/dgraph-io/badger", []string{"node/store"}, nil},
-	{"github.com/moby/", []string{"node/engine"}, nil},
+	{"github.com/moby/", []string{"node/engine"}, []string{"github.com/moby/sys/mountinfo"}},
 	{"github.com/docker/", []string{"node/engine"}, nil},
 	{"github.com/google/go-containerregistry", []string{"node/transport", "node/upstream", "internal/nameproof", "cmd/release", "testnet/internal", "testnet/bench"}, nil},
 	{"github.com/spf13/", []string{"cmd"}, nil},

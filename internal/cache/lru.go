@@ -14,23 +14,45 @@ import (
 // An LRU is a map of bounded size that evicts its least recently used entry to make room for a new one.
 // It is safe for concurrent use, starts no goroutine and allocates memory as it fills.
 type LRU[K comparable, V any] struct {
-	entries *lru.Cache[K, V]
+	entries untypedLRU
+}
+
+// untypedLRU hides the library's generic types. Go compiles the methods of a generic type again in every package that
+// can reach it through struct fields. For the library's, that would double the time to compile this module.
+type untypedLRU interface {
+	Get(key any) (value any, ok bool)
+	Peek(key any) (value any, ok bool)
+	Add(key, value any) (evicted bool)
+	Remove(key any) (present bool)
+	Purge()
+	Len() int
+	Keys() []any
 }
 
 // New returns an empty LRU that holds at most size entries. It panics if size is not positive.
-func New[K comparable, V any](size int) *LRU[K, V] {
-	entries, err := lru.New[K, V](size)
+func New[K comparable, V any](size int) *LRU[K, V] { return &LRU[K, V]{newUntypedLRU(size)} }
+
+func newUntypedLRU(size int) untypedLRU {
+	entries, err := lru.New[any, any](size)
 	if err != nil {
 		panic("cache: " + err.Error())
 	}
-	return &LRU[K, V]{entries}
+	return entries
 }
 
 // Get returns the value for key and marks it as recently used. If there is none, it returns the zero value and false.
-func (c *LRU[K, V]) Get(key K) (value V, ok bool) { return c.entries.Get(key) }
+func (c *LRU[K, V]) Get(key K) (value V, ok bool) {
+	stored, ok := c.entries.Get(key)
+	value, _ = stored.(V)
+	return value, ok
+}
 
 // Peek is like Get, but does not mark the entry as used. Concurrent calls do not block each other.
-func (c *LRU[K, V]) Peek(key K) (value V, ok bool) { return c.entries.Peek(key) }
+func (c *LRU[K, V]) Peek(key K) (value V, ok bool) {
+	stored, ok := c.entries.Peek(key)
+	value, _ = stored.(V)
+	return value, ok
+}
 
 // Set stores the value for key and marks it as recently used.
 func (c *LRU[K, V]) Set(key K, value V) { c.entries.Add(key, value) }
@@ -48,7 +70,8 @@ func (c *LRU[K, V]) Len() int { return c.entries.Len() }
 // The cache may be modified during the iteration; entries that are added or removed meanwhile are skipped.
 func (c *LRU[K, V]) All() iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
-		for _, key := range c.entries.Keys() {
+		for _, stored := range c.entries.Keys() {
+			key, _ := stored.(K)
 			if value, ok := c.Peek(key); ok && !yield(key, value) {
 				return
 			}

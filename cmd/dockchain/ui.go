@@ -123,10 +123,10 @@ func writeJSON(b *bytes.Buffer, v any, indent string) error {
 		return fmt.Errorf("encoding the output: %w", err)
 	}
 	// The encoder passes through some runes that move a terminal's cursor. Escaping them is safe, because they can
-	// only occur inside strings.
+	// only occur inside strings. Versions of Go differ in whether they escape the replacement for invalid UTF-8.
 	for _, r := range raw.String() {
 		switch {
-		case r == '\n' || r == ' ' || unicode.IsPrint(r):
+		case r == '\n' || unicode.IsPrint(r) && r != unicode.ReplacementChar:
 			b.WriteRune(r)
 		case r > 0xffff:
 			hi, lo := surrogates(r)

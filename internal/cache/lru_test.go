@@ -2,8 +2,11 @@ package cache
 
 import (
 	"maps"
+	"strings"
 	"sync"
 	"testing"
+
+	lru "github.com/hashicorp/golang-lru/v2"
 )
 
 func TestEviction(t *testing.T) {
@@ -83,4 +86,20 @@ func TestNewPanicsWithoutSize(t *testing.T) {
 		}
 	}()
 	New[int, int](0)
+}
+
+// BenchmarkGet compares a hit with one in the library's typed cache.
+func BenchmarkGet(b *testing.B) {
+	key := strings.Repeat("a", 71)
+	own := New[string, int](1)
+	library, _ := lru.New[string, int](1)
+	own.Set(key, 1)
+	library.Add(key, 1)
+	for name, get := range map[string]func(string) (int, bool){"own": own.Get, "library": library.Get} {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				get(key)
+			}
+		})
+	}
 }

@@ -72,6 +72,9 @@ func (r ramp) after(p *Policy, d time.Duration, n int64, total usage) ramp {
 	if r.pause == 0 && inUse < min(total.useful, p.MaxConnections) && s.connections() > 0.6*float64(r.limit) &&
 		s.rate() >= p.MinConnectionRate*s.connections() && (isSteady || r.proven > 0) {
 		r.before, r.limitBefore, r.limit = s, r.limit, min(inUse+more, p.MaxConnections)
+		// Bytes count in whole reads, a quarter of MinClaim each. A sample ends with one, so it may have most of a read
+		// too much. On a slow connection, that would be enough to hide a full gain.
+		r.before.bytes -= p.MinClaim / 8
 	}
 	return r
 }

@@ -122,7 +122,7 @@ func (index *Index) each(q query, f func(Record) error) error {
 
 // eachOf calls f with the decoded record of each matching document, in ID order.
 func eachOf[T any](x *Index, q query, f func(*T) error) error {
-	req := listRequest(q, maxBatch)
+	req := listRequest(q, 32) // Bleve allocates the whole page, and most queries have few matches
 	for {
 		var res *bleve.SearchResult
 		err := catchCorruption(func() (err error) {
@@ -141,10 +141,10 @@ func eachOf[T any](x *Index, q query, f func(*T) error) error {
 				return err
 			}
 		}
-		if len(res.Hits) < maxBatch {
+		if len(res.Hits) < req.Size {
 			return nil
 		}
-		req.SearchAfter = []string{res.Hits[len(res.Hits)-1].ID}
+		req.Size, req.SearchAfter = maxBatch, []string{res.Hits[len(res.Hits)-1].ID}
 	}
 }
 

@@ -6,9 +6,12 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"golang.org/x/crypto/scrypt"
+
+	"github.com/dockchains/dockchain/internal/cache"
 )
 
 // These scrypt parameters make each guess at a site's secret cost tens of milliseconds.
@@ -22,14 +25,22 @@ type siteKey struct {
 	dhtKey   [32]byte // DHT key under which nodes with the same secret announce themselves
 }
 
+// derivedKeys caches the results of newSiteKey by the hash of its input, for processes that start several nodes.
+var derivedKeys = cache.New[[sha256.Size]byte, siteKey](4)
+
 // newSiteKey derives a siteKey from the secret, the site's name and the network's name.
 func newSiteKey(secret []byte, site, network string) (k siteKey, err error) {
 	salt := fmt.Appendf(nil, "dockchain site 1\n%q\n%q\n", network, site)
+	input := sha256.Sum256(slices.Concat(salt, secret))
+	if k, ok := derivedKeys.Get(input); ok {
+		return k, nil
+	}
 	b, err := scrypt.Key(secret, salt, scryptN, scryptR, scryptP, len(k.proofKey)+len(k.dhtKey))
 	if err != nil {
 		return k, fmt.Errorf("deriving the site key: %w", err)
 	}
 	copy(k.dhtKey[:], b[copy(k.proofKey[:], b):])
+	derivedKeys.Set(input, k)
 	return k, nil
 }
 

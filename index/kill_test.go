@@ -21,6 +21,7 @@ const (
 
 // TestMain lets the test binary be the process that is killed.
 func TestMain(m *testing.M) {
+	testenv.UseHugePages()
 	if dir := os.Getenv(killDir); dir != "" {
 		applyUntilKilled(dir)
 	}

@@ -35,6 +35,7 @@ func TestMain(m *testing.M) {
 	inContainer = func() bool { return false }
 	testenv.Parallel(6)
 	testenv.TempInMemory()
+	testenv.UseHugePages()
 	testscript.Main(withoutDocker{m}, map[string]func(){
 		"dockchain":        main,
 		relayServer:        serveRelay,

@@ -162,6 +162,7 @@ func TestMain(m *testing.M) {
 		writeUntilKilled(dir)
 	}
 	testenv.TempInMemory()
+	testenv.UseHugePages()
 	os.Exit(m.Run())
 }
 

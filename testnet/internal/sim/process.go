@@ -47,6 +47,9 @@ func output(t *testing.T, env ...string) (string, error) {
 	defaults := []string{"GOMAXPROCS=1"} // more threads would mostly wake each other
 	cmd.Env = slices.Concat(defaults, os.Environ(), env, []string{scenarioVariable + "=" + t.Name()})
 	out, err := cmd.CombinedOutput()
+	if state := cmd.ProcessState; state != nil {
+		t.Logf("the scenario took %.2f s of CPU", (state.UserTime() + state.SystemTime()).Seconds())
+	}
 	return keepAliveError.ReplaceAllString(string(out), ""), err
 }
 

@@ -9,5 +9,6 @@ import (
 func TestMain(m *testing.M) {
 	testenv.Parallel(4)
 	testenv.TempInMemory()
+	testenv.UseHugePages()
 	m.Run()
 }

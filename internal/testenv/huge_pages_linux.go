@@ -2,6 +2,8 @@ package testenv
 
 import (
 	"runtime"
+	"strings"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -14,7 +16,12 @@ func UseHugePages() {
 	if E2E || Race() {
 		return
 	}
-	// The advice stays with the addresses, which the runtime reuses. They take no memory until then.
-	_ = unix.Madvise(make([]byte, 512<<20), unix.MADV_HUGEPAGE) // the kernel may lack them
+	// The advice stays with the addresses, which the runtime reuses. They take no memory until then, because a Builder
+	// does not clear them, as make may do.
+	var heap strings.Builder
+	heap.Grow(512 << 20)
+	heap.WriteByte(0)
+	_ = unix.Madvise(unsafe.Slice(unsafe.StringData(heap.String()), heap.Cap()), unix.MADV_HUGEPAGE) // if the kernel can
+	heap.Reset()
 	runtime.GC()
 }

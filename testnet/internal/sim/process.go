@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -15,10 +16,15 @@ import (
 // scenarioVariable is the environment variable with the name of the test that this process simulates.
 const scenarioVariable = "SCENARIO"
 
+// cores limits the processes that run at once. A scenario never waits, so more would only compete for the CPU's caches.
+var cores = make(chan struct{}, runtime.GOMAXPROCS(0))
+
 // runProcess runs the test t again in a new process, and fails unless it passes there. If it fails, the files that it
 // left in os.TempDir stay.
 func runProcess(t *testing.T) {
 	t.Helper()
+	cores <- struct{}{}
+	defer func() { <-cores }()
 	temp, err := os.MkdirTemp("", "scenario-")
 	if err != nil {
 		t.Fatal(err)

@@ -5,17 +5,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/archive"
 	"github.com/dockchains/dockchain/node/people"
@@ -160,6 +163,35 @@ func addFreshOutput(t *testing.T, documents map[string][]byte, paths *strings.Re
 	run("stop") // with a running node it would wait for the end of this process
 }
 
+// addNewerOutput adds what the commands of newerOutput print on the day after their data was written. Some show only
+// recent days.
+func addNewerOutput(t *testing.T, documents map[string][]byte, author string) {
+	t.Helper()
+	age := time.Since(time.Date(2026, time.December, 23, 12, 0, 0, 0, time.UTC))
+	cfg := node.Loopback(filepath.Join(released.Unpack(t, promises+"e6f5ef7"), "a"))
+	cfg.Now = func() time.Time { return time.Now().Add(-age) }
+	n, err := node.New(cfg, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer n.Close()
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	running.Go(func() { _ = n.Run(ctx) }) // the commands fail without it
+	for _, line := range newerOutput {
+		var out, stderr bytes.Buffer
+		u := newUI(&out, &stderr)
+		u.now = cfg.Now
+		args := strings.Fields(strings.Replace(line, "AUTHOR", author, 1) + " -o json")
+		if code := execute(ctx, args, u, loopbackEnv(cfg.Home)); code != 0 {
+			t.Errorf("%s: exit code %d: %s", line, code, &stderr)
+		}
+		documents["dockchain "+line] = out.Bytes()
+	}
+}
+
 // -o json keeps every released field and its type, both for fully populated values and for a real node's responses.
 func TestReleasedOutput(t *testing.T) {
 	t.Parallel()
@@ -227,14 +259,6 @@ func TestReleasedOutput(t *testing.T) {
 	}
 	stop()
 	<-done
-	newer := at{t, filepath.Join(released.Unpack(t, promises+"e6f5ef7"), "a")}
-	defer newer.runNode()()
-	for _, line := range newerOutput {
-		code, out, stderr := newer.sayAt(strings.Fields(strings.Replace(line, "AUTHOR", strings.TrimSpace(string(author)), 1) + " -o json")...)
-		if code != 0 {
-			t.Errorf("%s: exit code %d: %s", line, code, stderr)
-		}
-		documents["dockchain "+line] = []byte(out)
-	}
+	addNewerOutput(t, documents, strings.TrimSpace(string(author)))
 	released.Compare(t, promises+"output.txt", *update, documents)
 }

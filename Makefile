@@ -7,8 +7,9 @@ export CGO_ENABLED = 0
 build:
 	go build -trimpath ./cmd/dockchain
 
+# With the long tests: make test TAGS=long
 test:
-	go test -trimpath -vet=off $(or $(PACKAGES),./...)
+	go test -trimpath -vet=off -tags=$(TAGS) $(or $(PACKAGES),./...)
 
 # Needs Debian's shellcheck, eslint and node-typescript.
 lint:
@@ -16,4 +17,4 @@ lint:
 
 # Needs Debian, root and a Docker Engine.
 e2e:
-	go test -trimpath -vet=off -tags e2e -timeout 40m $(or $(PACKAGES),./...)
+	go test -trimpath -vet=off -tags e2e,long -timeout 40m $(or $(PACKAGES),./...)

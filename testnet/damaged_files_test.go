@@ -1,3 +1,5 @@
+//go:build long
+
 package main_test
 
 import (
@@ -257,24 +259,4 @@ func (n *crashedNode) outcome(t *sim.T, pattern string) (byte, error) {
 		return 'H', nil
 	}
 	return '.', nil
-}
-
-func wantNoError(t *sim.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func nodeStatus(t *sim.T, m *world.Member) api.Status {
-	t.Helper()
-	status, err := m.API().Status(t.Context())
-	wantNoError(t, err)
-	return status
-}
-
-func collectNow(t *sim.T, m *world.Member) {
-	t.Helper()
-	_, err := m.API().Collect(t.Context(), api.CollectRequest{Grace: new(time.Duration)}, nil)
-	wantNoError(t, err)
 }

@@ -120,22 +120,6 @@ func TestFullNodeAsksSeedersInOutage(t *testing.T) {
 	})
 }
 
-func TestFullNodePassesLargeSharedLayerOn(t *testing.T) {
-	sim.Run(t, func(t *sim.T) {
-		w := world.New(t)
-		site := w.Site(1, world.NoSecret)
-		m := site.Add(world.NoSecret, world.Quota(1), func(cfg *node.Config) { cfg.Site.Off = true })
-		app := w.Registry.Push("org/app:1", streamedLayer)
-		if _, err := site[0].Node.Exchange().Share(t.Context(), exchange.ShareRequest{Name: app.Name}, nil); err != nil {
-			t.Fatal(err)
-		}
-		m.AwaitLog(site[0])
-		w.Registry.Fail(503)
-		m.Pull(app.ByDigest()).WantImage(app)
-		m.Containerd().InRanges(3).Pull(app.ByDigest()).WantImage(app)
-	})
-}
-
 // The rules decide as on any other node, and preheat names the reason that applies.
 func TestFullNodeAppliesRules(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {

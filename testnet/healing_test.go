@@ -226,3 +226,23 @@ func TestCloneTakesANewPeerID(t *testing.T) {
 		})
 	}
 }
+
+func wantNoError(t *sim.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func nodeStatus(t *sim.T, m *world.Member) api.Status {
+	t.Helper()
+	status, err := m.API().Status(t.Context())
+	wantNoError(t, err)
+	return status
+}
+
+func collectNow(t *sim.T, m *world.Member) {
+	t.Helper()
+	_, err := m.API().Collect(t.Context(), api.CollectRequest{Grace: new(time.Duration)}, nil)
+	wantNoError(t, err)
+}

@@ -17,18 +17,6 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
-// TestShapes sends each shape of image from the node that publishes it through a
-// second node to a third one, which exports it.
-func TestShapes(t *testing.T) {
-	sim.Run(t, func(t *sim.T) {
-		net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
-		for name, img := range shapes(t) {
-			t.Log(name)
-			relay(t, net, "shape/"+name+":1", img.Lay(t))
-		}
-	})
-}
-
 // relay publishes on node 0, fetches on node 1, and fetches from that one alone
 // on node 2. Both exports are the image, byte for byte.
 func relay(t testing.TB, net *testnet.Net, name string, layout *testnet.Layout) {

@@ -11,13 +11,18 @@ permissions:
 
 jobs:
   go:
-    name: ${{ matrix.command }}
+    name: Go ${{ matrix.go }}, ${{ matrix.command }}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
-        command: [make build test, .ci/vulncheck]
+        go: ["1.26", "1.27"]
+        command:
+          - make build test TAGS=long
+          - .ci/vulncheck
+          - CGO_ENABLED=1 go build ./...
+          - CGO_ENABLED=0 GOWORK=off go build ./...
     steps:
       - uses: actions/checkout@v5
         with:
@@ -25,7 +30,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: ${{ matrix.go }}
           check-latest: true
       - run: ${{ matrix.command }}
 

@@ -63,9 +63,11 @@ func runWithoutTerminal() {
 	os.Exit(cmd.ProcessState.ExitCode())
 }
 
-// TestScripts runs testdata/script. Only dockchain and scriptPrograms are in PATH, so the result does not depend on
+func TestScripts(t *testing.T) { runScripts(t, "testdata/script") }
+
+// runScripts runs the scripts in dir. Only dockchain and scriptPrograms are in PATH, so the result does not depend on
 // what is installed. Most commands of a script share one process, unless DOCKCHAIN_NIGHTLY=1: see internal/relay.
-func TestScripts(t *testing.T) {
+func runScripts(t *testing.T, dir string) {
 	t.Parallel()
 	relay, path := buildRelay(t), scriptPath(t)
 	params := scriptParams(t, func(e *testscript.Env) error {
@@ -75,7 +77,7 @@ func TestScripts(t *testing.T) {
 		}
 		return relayCommands(e, relay)
 	})
-	params.Dir = "testdata/script"
+	params.Dir = dir
 	testscript.Run(t, params)
 }
 

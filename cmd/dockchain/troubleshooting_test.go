@@ -13,10 +13,10 @@ import (
 // so that nobody is the first to try one in an emergency.
 func TestBackupDocCommandsAreTested(t *testing.T) {
 	t.Parallel()
-	const scripts = "testdata/script/"
+	const scripts = "testdata/"
 	var tried []string
 	var text string
-	for _, name := range []string{"baddays", "backups", "lostmachine"} {
+	for _, name := range []string{"long/baddays", "script/backups", "long/lostmachine"} {
 		text += readPage(t, scripts+name+".txtar")
 	}
 	for line := range strings.Lines(text) {

@@ -8,5 +8,7 @@
 //
 //	gpg := testenv.Program(t, "gpg")
 //
+// The tag long marks tests that need no more than Go and git, but a second or more of CPU.
+//
 // Tests that start Docker, containerd or podman run in a [github.com/dockchains/dockchain/internal/testenv/sandbox].
 package testenv

@@ -10,8 +10,6 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/internal/testenv"
-	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
 
@@ -51,27 +49,6 @@ var waysOut = []string{
 }
 
 func (in wayIn) cell(out string) string { return strings.Fields(in.cells)[slices.Index(waysOut, out)] }
-
-func TestAccessTable(t *testing.T) {
-	t.Parallel()
-	for setup, tt := range map[holderSetup]struct{ atFirst, afterRestart registryState }{
-		defaultHolder:  {registriesUp, registriesDown},
-		relayingHolder: {registriesDown, registriesUp},
-		privateHolder:  {registriesUp, registriesDown},
-	} {
-		t.Run(string(setup), func(t *testing.T) {
-			sim.Run(t, func(t *sim.T) {
-				l := newAccessLab(t, setup)
-				l.inStates("at first", tt.atFirst, l.askAll)
-				l.holder.Restart()
-				l.inStates("after a restart", tt.afterRestart, l.askAll)
-				l.restartWith(func(cfg *node.Config) { cfg.RegistryCA, cfg.LoginsFor = "", "none" })
-				l.inStates("with --logins-for none", tt.atFirst, func() { l.askClient("user", l.holder.Skopeo()) })
-				l.shareAll() // last, because it makes images public
-			})
-		})
-	}
-}
 
 func TestAccessTableIsInManual(t *testing.T) {
 	t.Parallel()

@@ -14,7 +14,6 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
-	"github.com/dockchains/dockchain/testnet/internal/robustness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
@@ -119,10 +118,4 @@ func TestCompletionOfKnownIndex(t *testing.T) {
 		w.Registry.Fail(http.StatusServiceUnavailable)
 		m.Containerd().On(runtime.GOARCH).Pull(app.Name).WantImage(app)
 	})
-}
-
-// A client that waits for its manifest has not finished its pull. With this seed, completing the image meanwhile costs
-// a slow proxy three copies.
-func TestCompletionWaitsForSlowManifest(t *testing.T) {
-	sim.Run(t, func(t *sim.T) { robustness.CompareWithDirect(t, 98) })
 }

@@ -109,6 +109,14 @@
 // Every node that has the preceding entries rejects an entry with a wrong state root. Such an entry
 // proves that its author broke the rules, and freezes the log.
 //
+// # Replaced releases
+//
+// A release is replaced once its tag is released again. It stays valid for requests by digest or
+// infohash. But the revocation of a tag also covers the repository's replaced releases of the image
+// that the tag has at that entry, unless lastValid spares them or the tag's own release. So a version
+// does not survive its revocation because it once was "latest". This follows from the entries and is
+// not part of the state, so a proof without the log cannot show it.
+//
 // # Restrictions
 //
 // A restriction is an entry that takes something away: a revocation, a recover that voids entries,

@@ -32,6 +32,8 @@ type Ledger struct {
 	tails   *cache.LRU[tailKey, []*Entry] // see frozenTail
 	freezes atomic.Uint64                 // grows after a fault is saved, and before the state is rolled back
 
+	histories *cache.LRU[AuthorID, *tagHistories]
+
 	proven    atomic.Pointer[func(AuthorID) []*Entry]
 	guard     atomic.Pointer[signGuard]
 	noticed   atomic.Pointer[func(*Entry, []string) string]
@@ -63,10 +65,11 @@ const (
 // New returns a Ledger for the named network. s must not hold logs of any other network.
 func New(s Store, network string) *Ledger {
 	return &Ledger{
-		store:   s,
-		network: network,
-		states:  map[AuthorID]*logState{},
-		tails:   cache.New[tailKey, []*Entry](maxTails),
+		store:     s,
+		network:   network,
+		states:    map[AuthorID]*logState{},
+		tails:     cache.New[tailKey, []*Entry](maxTails),
+		histories: cache.New[AuthorID, *tagHistories](maxTagHistories),
 	}
 }
 

@@ -92,7 +92,7 @@ func (l *Ledger) frozenTail(author AuthorID) ([]*Entry, error) {
 }
 
 // readTail returns the restrictions and key events among the entries [from, to), without the void ones. Of a tag's
-// releases it keeps the first that moves it.
+// releases it keeps the first that moves it, and the last.
 func (l *Ledger) readTail(author AuthorID, from, to uint64) (tail []*Entry, err error) {
 	valid, err := l.authorStateAt(author, from) // the stored state is rolled back only after the fault is saved
 	if err != nil {
@@ -108,14 +108,20 @@ func (l *Ledger) readTail(author AuthorID, from, to uint64) (tail []*Entry, err 
 		return nil
 	})
 	var kept []*Entry
-	isMoved := map[string]bool{}
+	isMoved, last := map[string]bool{}, map[string]*Entry{}
+	for _, e := range tail {
+		if r := e.Release; r != nil {
+			last[tagItem(r.Repo, r.Tag)] = e
+		}
+	}
 	for _, e := range tail {
 		if r := e.Release; r != nil {
 			tag := tagItem(r.Repo, r.Tag)
 			was, err := decodeTagValue(valid.get(tag))
 			// In a repository that the author has accepted, a new tag can replace an earlier owner's.
 			isNew := err != nil && valid.repo(r.Repo).status == isOwned
-			if isMoved[tag] || isNew || was.digest == r.Image.Digest {
+			isFirstMove := !isMoved[tag] && !isNew && was.digest != r.Image.Digest
+			if !isFirstMove && (!isMoved[tag] || e != last[tag]) {
 				continue
 			}
 			isMoved[tag] = true

@@ -85,6 +85,9 @@ func (c revocationCheck) releaseReason(r *Release) (string, error) {
 	if why, err := c.find(Revoke{Repo: r.Repo, Tag: r.Tag}, r.Repo+":"+r.Tag); why != "" || err != nil {
 		return why, err
 	}
+	if why, err := c.replacedReason(r); why != "" || err != nil {
+		return why, err
+	}
 	o, err := c.ledger.Ownership(c.entry.Author, r.Repo)
 	if o.Transferred != "" && c.entry.Index > o.Index {
 		return fmt.Sprintf("the repository %s was transferred to %s in entry %d", r.Repo, o.Transferred, o.Index), nil
@@ -153,10 +156,15 @@ func (c revocationCheck) find(target Revoke, what string) (string, error) {
 			last, _ = e.Statement.(*Revoke)
 		}
 	}
-	if last != nil && last.Reason != "" {
-		what += fmt.Sprintf(", saying %q", last.Reason)
+	return explainRevocation(sum.index, what, last), nil
+}
+
+// explainRevocation says that the entry at index revokes what. r, which may be nil, adds the author's words.
+func explainRevocation(index uint64, what string, r *Revoke) string {
+	if r != nil && r.Reason != "" {
+		what += fmt.Sprintf(", saying %q", r.Reason)
 	}
-	return fmt.Sprintf("entry %d revokes %s", sum.index, what), nil
+	return fmt.Sprintf("entry %d revokes %s", index, what)
 }
 
 // mayRevokeKey reports whether a revocation of the key at index leaves enough keys. If in doubt, it does.

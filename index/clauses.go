@@ -24,6 +24,13 @@ func term(field, value string, boost float64) query {
 func allOf(qs ...query) query { return simplifyClauses(qs, bleve.NewConjunctionQuery(qs...)) }
 func anyOf(qs ...query) query { return simplifyClauses(qs, bleve.NewDisjunctionQuery(qs...)) }
 
+// atLeast matches the documents that match n or more of qs.
+func atLeast(n int, qs []query) query {
+	q := bleve.NewDisjunctionQuery(qs...)
+	q.SetMin(float64(n))
+	return q
+}
+
 // simplifyClauses returns qs[0] if it is the only clause. Otherwise it returns the argument all, the compound query
 // built from qs. Unwrapping is faster: in unscored searches Bleve combines bare term queries as bitmaps, but iterates
 // over a term that is nested in a compound query.
@@ -62,15 +69,29 @@ func literalIn(fields []textField) func(w string) query {
 	}
 }
 
+// covering matches the documents that have the word w anywhere, also as a part of a word.
+func covering(w string) query {
+	if len(w) < minPart {
+		return literalIn(anywhere)(w)
+	}
+	return anyOf(literalIn(anywhere)(w), exact(fieldPrefixes, wordPrefixMark+w), textPart(w))
+}
+
+func textPart(w string) query { return exact(fieldPrefixes, textPartMark+stem(w)) }
+
 // minFuzzyLen is the minimum word length, in characters, for typo-tolerant matching.
 const minFuzzyLen = 4
 
 // fuzzyIn returns a function that builds a typo-tolerant query for one word in any of the fields. The query matches
-// the exact word, prefixes of name words, and name or title words within edit distance 1 (including transposition).
-// Longer fields are not fuzzy-matched, because filling them with misspellings would slow down every search.
+// the exact word, either end of name words, parts of other words, and name or title words within edit distance 1
+// (including transposition). Longer fields are not fuzzy-matched, because filling them with misspellings would slow
+// down every search.
 func fuzzyIn(fields []textField) func(w string) query {
 	return func(w string) query {
 		qs := []query{literalIn(fields)(w), exact(fieldPrefixes, wordPrefixMark+w)}
+		if len(fields) > len(inName) {
+			qs = append(qs, textPart(w))
+		}
 		if utf8.RuneCountInString(w) >= minFuzzyLen {
 			for _, f := range fields[:min(len(fields), len(inTitle))] {
 				qs = append(qs, fuzzy(f.raw, w))

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+
+	"github.com/dockchains/dockchain/internal/tags"
 )
 
 // candidate is a matching document with its sort keys.
@@ -82,5 +84,19 @@ func (t *topCollector) compare(a, b *candidate) int {
 	idA, errA := a.doc.id()
 	idB, errB := b.doc.id()
 	t.err = cmp.Or(t.err, errA, errB)
-	return bytes.Compare(idA, idB)
+	if a.repo != b.repo {
+		return bytes.Compare(idA, idB)
+	}
+	if order := tags.Compare(tagOf(idB), tagOf(idA)); order != 0 {
+		return order
+	}
+	if _, isShared := sharedNameOf(idA); isShared {
+		return bytes.Compare(idA, idB)
+	}
+	indexA, errA := a.doc.logIndex()
+	indexB, errB := b.doc.logIndex()
+	t.err = cmp.Or(t.err, errA, errB)
+	return cmp.Or(cmp.Compare(indexB, indexA), bytes.Compare(idA, idB))
 }
+
+func tagOf(id []byte) string { return string(id[bytes.LastIndexByte(id, ':')+1:]) }

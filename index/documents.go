@@ -79,7 +79,7 @@ const (
 	fieldInfohash = "infohash" // infohash of the image's torrent
 	fieldPlatform = "platform" // the image's platforms, as os/arch and os/arch/variant
 	fieldLabel    = "label"    // the image's labels, each as key and as key=value
-	fieldPrefixes = "begins"   // prefixes of the name and of its words
+	fieldPrefixes = "begins"   // prefixes of the name and of its words, and parts of compound words
 	fieldName     = "name"     // words of the repository
 	fieldTitle    = "title"    // words of the title
 	fieldText     = "text"     // words of the description
@@ -190,7 +190,7 @@ func (r Record) document(x *Index) (map[string]any, error) {
 		fieldInfohash:  r.Infohash,
 		fieldPlatform:  platformTerms(r.Platforms),
 		fieldLabel:     labelTerms(r.Labels),
-		fieldPrefixes:  joinTerms(prefixTerms(r.Repo, base)...),
+		fieldPrefixes:  joinTerms(append(prefixTerms(r.Repo, base), partTerms(base, r.Title+" "+r.Description)...)...),
 		fieldName:      wordForms(r.Repo),
 		fieldRawName:   distinctWords(r.Repo),
 		fieldTitle:     wordForms(r.Title),
@@ -238,7 +238,8 @@ const (
 // Markers for indexed prefixes. They distinguish a prefix of a whole repository name from a prefix of one word in it.
 const (
 	namePrefixMark = "^"
-	wordPrefixMark = "~"
+	wordPrefixMark = "~" // also for the end of a word
+	textPartMark   = "+" // a part of a word in the title or description
 )
 
 func prefixTerms(repo, base string) []string {

@@ -1,7 +1,6 @@
 package index
 
 import (
-	"bytes"
 	"context"
 
 	"github.com/dockchains/dockchain/internal/tags"
@@ -81,7 +80,7 @@ func (res *result) consider(doc docAddress) error {
 		res.sharedNames = append(res.sharedNames, name)
 		return nil
 	}
-	tag, order := string(id[bytes.LastIndexByte(id, ':')+1:]), 1
+	tag, order := tagOf(id), 1
 	if res.hit.Tag != "" {
 		order = tags.Compare(tag, res.hit.Tag)
 	}

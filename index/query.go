@@ -40,6 +40,9 @@ type Query struct {
 	Group    bool              // one hit for each repository; see [Index.Search]
 	Limit    int               // maximum number of results; 0 means 25
 	Offset   int               // number of results to skip
+	// NamedAuthor is the author whom the first word of Text, up to a slash, stands for. Unlike Author, it is no filter:
+	// her images that match the rest of Text come first.
+	NamedAuthor ledger.AuthorID
 }
 
 // Among restricts a search to a set of images.
@@ -121,6 +124,9 @@ func (q *Query) parseWord(w string) (rest string, err error) {
 		return "", setOnce(&q.Tag, key, value)
 	case "label":
 		return "", q.label(value)
+	}
+	if i := strings.LastIndexByte(w, ':'); strings.Contains(w[len(key):i], "/") { // the first colon begins a port
+		key, value = w[:i], w[i+1:]
 	}
 	if len(splitWords(key)) > 0 && tagRegexp().MatchString(value) {
 		return key, setOnce(&q.Tag, "tag", value)

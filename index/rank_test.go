@@ -44,7 +44,7 @@ func TestRankForeignHits(t *testing.T) {
 		{Record: RecordOf(entry("friend", 1, "your-app", "1")), OtherTags: -1},
 	}
 	for group, want := range map[bool][]string{
-		false: {"your-app:1+0", "my-app:1+0", "my-app:2+0"},
+		false: {"your-app:1+0", "my-app:2+0", "my-app:1+0"},
 		true:  {"your-app:1+0", "my-app:2+7"},
 	} {
 		got := rank(t, x, Query{Text: "app", Group: group, Offset: 1, Limit: 1}, hits)

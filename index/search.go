@@ -3,6 +3,7 @@ package index
 import (
 	"context"
 	"fmt"
+	"slices"
 )
 
 // Hit is a search result: a release, or a shared image from another registry, which has no author.
@@ -16,6 +17,8 @@ type Hit struct {
 	// LooksLike is a repository of a preferred author whose name this one's could be mistaken for. It is zero if there is
 	// none, and for the images of preferred authors.
 	LooksLike Repo
+	// Missing are the words of the query that a partial match lacks.
+	Missing []string
 }
 
 // Search runs a query and ranks the results in these tiers:
@@ -27,18 +30,21 @@ type Hit struct {
 //     elsewhere; then anywhere in a preferred image; then in the name; then in name or title; then anywhere, including
 //     description, labels, tag and platforms.
 //  4. The name starts with the query or is one typo away.
-//  5. Every word matches a word of the name exactly, as a prefix or with one typo (from four letters); then the title
-//     and exact matches anywhere count too.
-//  6. Some words are in the name; then anywhere.
+//  5. Every word matches a word of the name exactly, as its start or end, or with one typo (from four letters); then
+//     the title, exact matches anywhere, and the parts of words in mixed case, such as OpenJDK, count too.
+//  6. Some words match, the more the better. Among equally many, a word in the name comes first.
 //
-// Words match by their English stems, and punctuation and stop words do not matter.
+// Words match by their English stems, and punctuation and stop words do not matter. Before these tiers come the images
+// of [Query.NamedAuthor]. A registry's host at the start of the text counts only for shared and preferred images that
+// have it in their name.
 //
 // Preferred authors' images of tiers 1 and 2 precede all others. So do those whose name has similar-looking characters,
 // or is one typo away from a query that no preferred image mentions.
 //
 // Within a tier, images of preferred authors come first, then higher standing (see [Index.Stand]), which tier 6
 // ignores. Tiers 3 and 6 then sort by tf-idf, counting repeated words once, and the others by shorter name. Ties
-// follow a node-specific order; see [Index.Shuffle]. The number of sharers never matters.
+// follow a node-specific order; see [Index.Shuffle]. The tags of one repository have the order described below. The
+// number of sharers never matters.
 //
 // A query without words lists all images that pass the filters, by preference, standing and owner. total is the number
 // of all matches. An invalid query returns ErrBadQuery.
@@ -67,10 +73,11 @@ func (index *Index) search(ctx context.Context, source *Index, q Query, words []
 	if err != nil {
 		return nil, 0, err
 	}
-	if len(words) > 0 {
-		clauses = append(clauses, anyTier(q.Text, words))
+	levels, inAnyTier := plan(q)
+	if inAnyTier != nil {
+		clauses = append(clauses, inAnyTier)
 	}
-	s := searcher{query: q, matching: allOf(clauses...), tiers: tiers(q.Text, words), seen: map[resultKey]bool{}}
+	s := searcher{query: q, matching: allOf(clauses...), tiers: levels, seen: map[resultKey]bool{}}
 	if q.Group && q.Platform != "" {
 		if s.matching, err = index.withSharedPlatform(ctx, source, s.matching, q.Platform); err != nil {
 			return nil, 0, err
@@ -183,10 +190,28 @@ func (s *searcher) addTier(ctx context.Context, r *reader, t tier, matches docSe
 		added = append(added, &result{candidate: c, hit: Hit{Score: min(score, s.maxScore)}})
 	}
 	s.page = append(s.page, added...)
-	if !s.query.Group || len(added) == 0 {
-		return nil
+	if s.query.Group && len(added) > 0 {
+		if err := r.pickTags(ctx, matches, added); err != nil {
+			return err
+		}
 	}
-	return r.pickTags(ctx, matches, added)
+	return r.markMissing(ctx, t.words, added)
+}
+
+// markMissing sets Hit.Missing to those of words that each result lacks.
+func (r *reader) markMissing(ctx context.Context, words []string, results []*result) error {
+	for _, w := range words {
+		set, err := r.match(ctx, covering(w), nil)
+		if err != nil {
+			return err
+		}
+		for _, res := range results {
+			if !set[slices.Index(r.segments, res.doc.segment)].Contains(res.doc.number) {
+				res.hit.Missing = append(res.hit.Missing, w)
+			}
+		}
+	}
+	return nil
 }
 
 // matchTier returns the matches that belong to t.
@@ -194,7 +219,11 @@ func (r *reader) matchTier(ctx context.Context, t tier, matches docSet) (docSet,
 	if t.q == nil {
 		return matches, nil
 	}
-	set, err := r.match(ctx, t.q, matches)
+	q := t.q
+	if t.filter != nil {
+		q = allOf(t.filter, q)
+	}
+	set, err := r.match(ctx, q, matches)
 	if err != nil || t.unless == nil || set.len() == 0 {
 		return set, err
 	}

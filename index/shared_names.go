@@ -57,7 +57,7 @@ func (n *sharedName) document(x *Index) (map[string]any, error) {
 		fieldWords:       joinTerms(nameTerm(repo), nameTerm(known), nameTerm(base)),
 		fieldShortened:   joinTerms(withoutEndings(nameTerm(base))...),
 		fieldLine:        joinTerms(tags.Lines(tag)...),
-		fieldPrefixes:    joinTerms(prefixTerms(known, base)...),
+		fieldPrefixes:    joinTerms(append(prefixTerms(known, base), partTerms(base, "")...)...),
 		fieldName:        wordForms(known),
 		fieldRawName:     distinctWords(known),
 		fieldExtra:       wordForms(distinctWords(repo, tag)),

@@ -3,6 +3,7 @@ package index
 import (
 	"crypto/rand"
 	mathrand "math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -168,7 +169,7 @@ func applyFrom(t *testing.T, x *Index, l Ledger, entries ...*ledger.Entry) {
 func wantStanding(t *testing.T, after string, x *Index, id ledger.AuthorID, found []string, tags map[string]at) {
 	t.Helper()
 	hits, total := find(t, x, Query{Text: "app", Limit: 50})
-	if diff := cmp.Diff(found, names(hits)); diff != "" || total != len(found) {
+	if diff := cmp.Diff(found, slices.Sorted(slices.Values(names(hits)))); diff != "" || total != len(found) {
 		t.Errorf("after %s: found %d:\n%s", after, total, diff)
 	}
 	if n, err := x.Len(); err != nil || n != len(found) {

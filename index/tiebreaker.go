@@ -42,7 +42,7 @@ func (s *tiebreaker) key(id []byte) uint64 {
 		s.value = uint64(binary.BigEndian.Uint32(s.mac[:])) << 32
 	}
 	var next [4]byte
-	copy(next[:], rest)
+	copy(next[:], rest[:bytes.IndexByte(rest, ':')+1]) // tags have an order of their own
 	return s.value | uint64(binary.BigEndian.Uint32(next[:]))
 }
 

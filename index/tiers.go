@@ -9,20 +9,20 @@ import (
 // tier is one ranking level of search results; see Index.Search.
 type tier struct {
 	q        query
-	unless   query   // skip the tier if any match also matches this; may be nil
-	sortMask uint16  // selects the sort criteria: trusted author, reputation, name length
-	scored   bool    // break ties by match score
-	lo, hi   float64 // range of Hit.Score in this tier
+	filter   query    // a further condition, which does not affect the score; may be nil
+	unless   query    // skip the tier if any match also matches this; may be nil
+	sortMask uint16   // selects the sort criteria: trusted author, reputation, name length
+	scored   bool     // break ties by match score
+	words    []string // if set, a match may lack some of these
+	lo, hi   float64  // range of Hit.Score in this tier
 }
 
-// tiers returns the queries that make up a search, from the closest kind of match to the loosest. ws holds the words
-// of the search text. If there are none, a single tier matches everything.
-func tiers(text string, ws []string) []tier {
+// tiers returns the queries for images that match all of text, from the closest kind of match to the loosest. If text
+// has no words, a single tier matches everything.
+func tiers(text string) []tier {
+	ws := splitWords(text)
 	if len(ws) == 0 {
 		return []tier{{sortMask: byPreferred | byStanding}}
-	}
-	whole := func(q query, score float64) tier {
-		return tier{q: q, sortMask: byPreferred | byStanding | byLength, lo: score, hi: score}
 	}
 	scored := func(by uint16, q query, lo, hi float64) tier {
 		return tier{q: q, sortMask: by, scored: true, lo: lo, hi: hi}
@@ -32,7 +32,7 @@ func tiers(text string, ws []string) []tier {
 	words := slices.Concat(tokens...)
 	mentioned, misspelled := matchAllTokens(tokens, anywhere), misspelledName(name)
 	near := anyOf(otherEnding(name), exact(fieldShape, typed.Shape(name)), allOf(misspelled, mentioned))
-	corrected := whole(preferred(misspelled), 0.85)
+	corrected := nameTier(preferred(misspelled), 0.85)
 	corrected.unless = preferred(mentioned) // a word that preferred authors use is not a typo
 	if len(tokens) > 1 {                    // the last word of "app 16" is neither an ending nor a typo
 		near, corrected.q = exact(fieldWords, name), preferred(exact(fieldWords, name))
@@ -40,13 +40,13 @@ func tiers(text string, ws []string) []tier {
 	named, titled := matchAllTokens(tokens, inName), matchAllTokens(tokens, inTitle)
 	begins := exact(fieldPrefixes, namePrefixMark+joinWords(ws))
 	return []tier{
-		whole(preferred(exact(fieldRepo, text)), 1),
-		whole(preferred(exact(fieldWords, name)), 0.9),
-		whole(preferred(near), 0.85),
+		nameTier(preferred(exact(fieldRepo, text)), 1),
+		nameTier(preferred(exact(fieldWords, name)), 0.9),
+		nameTier(preferred(near), 0.85),
 		corrected,
-		whole(exact(fieldRepo, text), 1),
-		whole(exact(fieldWords, name), 0.9),
-		whole(near, 0.85),
+		nameTier(exact(fieldRepo, text), 1),
+		nameTier(exact(fieldWords, name), 0.9),
+		nameTier(near, 0.85),
 		scored(byPreferred|byStanding, preferred(named), 0.75, 0.8),
 		scored(byPreferred|byStanding, allOf(begins, named), 0.72, 0.75),
 		scored(byPreferred|byStanding, allOf(begins, mentioned), 0.7, 0.72),
@@ -54,16 +54,44 @@ func tiers(text string, ws []string) []tier {
 		scored(byPreferred|byStanding, named, 0.6, 0.65),
 		scored(byPreferred|byStanding, titled, 0.55, 0.6),
 		scored(byPreferred|byStanding, mentioned, 0.5, 0.55),
-		whole(anyOf(begins, misspelled), 0.45),
-		whole(matchAllWords(words, fuzzyIn(inName)), 0.4),
-		whole(matchAllWords(words, fuzzyIn(anywhere)), 0.35),
-		scored(byPreferred, matchAnyWord(words, inName), 0.2, 0.3),
-		scored(byPreferred, matchAnyWord(words, anywhere), 0.1, 0.2),
+		nameTier(anyOf(begins, misspelled), 0.45),
+		nameTier(matchAllWords(words, fuzzyIn(inName)), 0.4),
+		nameTier(matchAllWords(words, fuzzyIn(anywhere)), 0.35),
 	}
 }
 
-// anyTier matches the documents of all tiers. ws must not be empty.
-func anyTier(text string, ws []string) query {
+// partialTiers returns the tiers for images that have only some words of text: those with the most first, and among
+// them those with a word in their name.
+func partialTiers(text string) (all []tier) {
+	var words []string
+	var each []query
+	for _, w := range slices.Concat(queryTokens(text)...) {
+		if !slices.Contains(words, w) {
+			words, each = append(words, w), append(each, covering(w))
+		}
+	}
+	const highest, lowest = 0.3, 0.1
+	for n := len(words) - 1; n > 0; n-- {
+		for _, fields := range [][]textField{inName, anywhere} {
+			step := (highest - lowest) / float64(2*(len(words)-1))
+			hi := highest - step*float64(len(all))
+			all = append(all, tier{
+				q:        matchAnyWord(words, fields),
+				filter:   atLeast(n, each),
+				sortMask: byPreferred,
+				scored:   true,
+				words:    words,
+				lo:       hi - step,
+				hi:       hi,
+			})
+		}
+	}
+	return all
+}
+
+// anyTier matches the documents of all tiers and partial tiers. text must have a word.
+func anyTier(text string) query {
+	ws := splitWords(text)
 	name, tokens := compound(ws), queryTokens(text)
 	words := slices.Concat(tokens...)
 	qs := []query{

@@ -18,7 +18,7 @@ func TestGuesses(t *testing.T) {
 	)
 	trust(t, x, "a")
 	for text, want := range map[string]string{
-		"postgres":           "postgres:17.6+2 postgres:17.9+1",
+		"postgres":           "postgres:17.6+2 postgres:17.9+1 pooler:1+0",
 		"postgres:17":        "postgres:17.6+1 postgres:17+0",
 		"postgres:17-alpine": "postgres:17.6-alpine+0",
 		"postgres tag:17":    "postgres:17+0",

@@ -56,6 +56,40 @@ func wordForms(text string) string {
 	return joinTerms(slices.Compact(terms)...)
 }
 
+// minPart is the least length, in bytes, at which a part of a compound word can be found.
+const minPart = 3
+
+// partTerms returns the terms for the parts of the compound words in a name and a text. A name has no capitals that
+// would show the parts of openjdk, so all ends of its words count. Names are ASCII.
+func partTerms(name, text string) (terms []string) {
+	for _, w := range splitWords(name) {
+		for i := max(minPrefix, len(w)-maxPrefix); i <= len(w)-minPart; i++ {
+			terms = append(terms, wordPrefixMark+w[i:])
+		}
+	}
+	for _, part := range splitWords(joinTerms(mixedCaseParts(text)...)) {
+		terms = append(terms, textPartMark+stem(part))
+	}
+	return terms
+}
+
+// mixedCaseParts returns the parts of the words of text that change their case, as OpenJDK and HTTPServer do.
+func mixedCaseParts(text string) (parts []string) {
+	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return !unicode.IsLetter(r) }) {
+		letters, start := []rune(word), 0
+		for i := 1; i < len(letters); i++ {
+			endsAcronym := i+2 < len(letters) && unicode.IsLower(letters[i+1]) // unlike the plural in GPUs
+			if unicode.IsUpper(letters[i]) && (unicode.IsLower(letters[i-1]) || endsAcronym) {
+				parts, start = append(parts, string(letters[start:i])), i
+			}
+		}
+		if start > 0 {
+			parts = append(parts, string(letters[start:]))
+		}
+	}
+	return slices.DeleteFunc(parts, func(part string) bool { return len(part) < minPart })
+}
+
 // maxCompound limits the words of a compound. Longer tokens are URLs, or sentences in a script without spaces.
 const maxCompound = 4
 

@@ -116,3 +116,9 @@ func Lines(tag string) (lines []string) {
 	}
 	return lines
 }
+
+// CompareNames orders image names for a list: by repository, and then the best tag first. See [Compare].
+func CompareNames(a, b string) int {
+	i, j := strings.LastIndexByte(a, ':')+1, strings.LastIndexByte(b, ':')+1
+	return cmp.Or(strings.Compare(a[:i], b[:j]), Compare(b[j:], a[i:]), strings.Compare(a, b))
+}

@@ -98,5 +98,6 @@ func (g *global) noteProposalLimits(ctx context.Context, c *api.Client, change a
 	for _, e := range preview.Protective {
 		g.ui.note("This voids %s. If that entry is yours, propose it again afterwards.", sanitize(protectiveText(e)))
 	}
+	g.noteMovedTags(preview.MovedBack)
 	return err
 }

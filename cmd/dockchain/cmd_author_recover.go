@@ -38,6 +38,9 @@ are yours, name the first one to revoke, or the number of entries to revoke none
 Revocations and removals in the other history are offered too, with numbers such as 1003 for its
 entry 3.
 
+A tag that either history had moved goes back to its earlier image. The command names each such tag,
+with both digests and the command that publishes it again.
+
 Replace the keys in one place only. Two changes cancel each other, and the log is frozen for good.
 
 Use --alone if another node runs with a copy of this data directory and cannot be stopped. Restart
@@ -115,6 +118,11 @@ func runAuthorRecover(ctx context.Context, g *global, req api.RecoverRequest, as
 			return fmt.Errorf("recovering keys: %w", err)
 		}
 		v := recoveredView(res)
+		if g.ui.isTable() {
+			v.lines = append(v.lines, g.movedTagLines(res.MovedBack)...)
+		} else {
+			g.noteMovedTags(res.MovedBack)
+		}
 		if req.Alone {
 			v.lines = append(v.lines, "copies of this data directory can no longer sign; restart the node: it then gets a peer id of its own")
 		}
@@ -144,4 +152,34 @@ func recoveredView(r api.Recovered) view {
 		v.lines = append(v.lines, outcome+protectiveText(e))
 	}
 	return v
+}
+
+// movedTagLines names the tags that a recovery moves back, each with the command that undoes that.
+func (g *global) movedTagLines(all []api.MovedTag) (lines []string) {
+	for _, t := range all {
+		where, source, explanation := "", "blobs:"+t.From, ""
+		if t.OtherHistory {
+			where = " (in the other history, which may be a thief's)"
+		}
+		if !t.Local {
+			source, explanation = "SOURCE", "; this node lacks the image, so SOURCE is your own copy"
+		}
+		lines = append(lines,
+			fmt.Sprintf("moved back: %s from %s%s to %s", t.Ref, t.From, where, t.To),
+			"  if that release was yours, publish it again"+explanation+":",
+			"  dockchain publish "+source+" --as "+t.Ref+g.networkArgs())
+		if t.WasRevoked {
+			lines = append(lines,
+				"  the earlier image was revoked, and this tag may make it valid again; to revoke it for good:",
+				"  dockchain revoke "+t.To+g.networkArgs())
+		}
+	}
+	return lines
+}
+
+// noteMovedTags prints movedTagLines on standard error.
+func (g *global) noteMovedTags(all []api.MovedTag) {
+	for _, line := range g.movedTagLines(all) {
+		fmt.Fprintln(g.ui.err, sanitize(line)) // a note would wrap the command
+	}
 }

@@ -50,8 +50,9 @@ three dots), if only one known author matches.
 
 --load loads the image into the Docker Engine that the docker command uses here.
 alice/team/app:1.0 is called team/app:1.0 there, if that name is free or belongs to another
-release of the same repository. Choose any other name with --load-as. Without a tag in TARGET, an
-image that you name by digest gets no name.
+release of the same repository. It keeps its author's name if it could otherwise pass for another
+image. Choose any other name with --load-as. Without a tag in TARGET, an image that you name by
+digest gets no name.
 
 --export writes files with your permissions, not the node's; docker-archive:- is standard output.
 An existing oci:DIR gets the image added. To choose the name in the file, use oci:DIR:NAME or

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -30,6 +31,9 @@ Other files were pushed to the local registry but not published, are incomplete 
 unneeded (dockchain gc removes them), or belong to the database with its logs and index. Files
 that several images use count once in the totals. The last line has the number of images and the
 size of all image files, as in dockchain status, and then the size of the whole data directory.
+
+An image has a row for each name that a known log gives it. "former" marks a tag that now means
+another image, and "copy" a stranger's release of the same bytes.
 
 Revoked images are marked, with the reason. A terminal also marks cached images that are private
 or incomplete, counts their signatures, and names the members of the site that have them. If some
@@ -100,7 +104,6 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 	}
 	var states []*api.Cached
 	for _, i := range here.Images {
-		states = append(states, i.Cached)
 		holders := "-"
 		if i.Holders != nil {
 			holders = strconv.Itoa(*i.Holders)
@@ -118,14 +121,19 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 			kind += ", only here"
 		}
 		if i.Revoked != "" {
-			kind += ", revoked"
 			v.lines = append(v.lines, fmt.Sprintf("revoked: %s: %s", i.Ref, i.Revoked))
 		}
 		v.names = append(v.names, i.Ref)
-		v.rows = append(v.rows, []string{i.Ref, units.Bytes(i.Size), kind, holders, formatTimestamp(i.Used), i.Digest})
-		if partly {
-			row := v.rows[len(v.rows)-1]
-			v.rows[len(v.rows)-1] = slices.Insert(row, len(row)-1, localPlatforms(i))
+		names := shownNames(i)
+		if n := 1 + len(i.Names) - len(names); n > 0 {
+			v.lines = append(v.lines, fmt.Sprintf("%s: -o json lists %s by strangers", i.Ref, plural(n, "more name")))
+		}
+		for _, name := range names {
+			row := []string{name, units.Bytes(i.Size), kindCell(i, name, kind), holders, formatTimestamp(i.Used)}
+			if partly {
+				row = append(row, localPlatforms(i))
+			}
+			v.rows, states = append(v.rows, append(row, i.Digest)), append(states, i.Cached)
 		}
 	}
 	if u.isTableOnTerminal() {
@@ -133,6 +141,44 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 	}
 	v.lines = append(v.lines, diskUsageLines(here)...)
 	return v
+}
+
+// shownNames returns the names of an image. Anyone can publish a copy, so it includes only a few of other strangers.
+func shownNames(i api.ImageHere) []string {
+	const maxCopies = 5
+	names, copies := []string{i.Ref}, 0
+	for _, name := range i.Names {
+		if isStrangersCopy(i, name) {
+			copies++
+			if copies > maxCopies {
+				continue
+			}
+		}
+		names = append(names, name)
+	}
+	return names
+}
+
+// isStrangersCopy reports whether name begins with the id of another author than that of the image's first name.
+func isStrangersCopy(i api.ImageHere, name string) bool {
+	author, _, _ := strings.Cut(name, "/")
+	_, err := ledger.ParseAuthorID(author)
+	return err == nil && !strings.HasPrefix(i.Ref, author+"/")
+}
+
+// kindCell returns the KIND cell for one name of an image of the given kind.
+func kindCell(i api.ImageHere, name, kind string) string {
+	if isStrangersCopy(i, name) {
+		kind = "copy"
+	}
+	isFormer := slices.Contains(i.FormerNames, name)
+	switch {
+	case slices.Contains(i.RevokedNames, name), i.Revoked != "" && (name == i.Ref || isFormer):
+		return kind + ", revoked"
+	case isFormer:
+		return kind + ", former"
+	}
+	return kind
 }
 
 // noteOnlyHere warns on stderr, because scripts count the lines of the table.

@@ -15,7 +15,7 @@ import (
 )
 
 type publishOptions struct {
-	as          string
+	as          []string
 	title       string
 	description string
 	labels      []string
@@ -48,6 +48,8 @@ SOURCE is one of
 If a file or directory has several images, NAME chooses one, as REPO:TAG; @0 is the first. The
 command reads files with your permissions, not the node's.
 
+Repeat --as for up to 32 names. They are signed together or not at all, and each has its own link.
+
 On the public network, everybody can see what you publish, for good. With --as NETWORK/me/NAME:TAG,
 --network NETWORK or the setting default_network, only the members of that private network can.
 
@@ -59,6 +61,7 @@ Only this node has the image until another one fetches it. A keeper is a node th
 everything. Machines that name the same keeper can sign at the same time. See also author ci-key.`,
 		Example: `  dockchain publish debian:12 --as me/debian:12
   dockchain publish me/app:1.0
+  dockchain publish app.tar --as me/app:1.2.3 --as me/app:1.2 --as me/app:latest
   dockchain publish oci:./layout --as me/tools/app:1.0 --title "My app" --label team=blue
   dockchain publish docker://ghcr.io/org/app:1.0 --platform linux/arm64
   dockchain publish me/app:1.0 --readme README.md
@@ -76,7 +79,7 @@ everything. Machines that name the same keeper can sign at the same time. See al
 func (o *publishOptions) addFlags(cmd *cobra.Command) {
 	o.addFlag(cmd)
 	f := cmd.Flags()
-	f.StringVar(&o.as, "as", "", "`me/NAME:TAG`: name of the image (default: derived from SOURCE)")
+	f.StringArrayVar(&o.as, "as", nil, "`me/NAME:TAG`: name of the image, if not derived from SOURCE; repeatable")
 	f.StringVar(&o.title, "title", "", "`text`: title, for search")
 	f.StringVar(&o.description, "description", "", "`text`: description, for search")
 	f.StringArrayVar(&o.labels, "label", nil, "`key=value`: label, for search; repeatable")
@@ -116,7 +119,7 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 		if pushed, _, _ := strings.Cut(source, ":"); strings.HasPrefix(source, "me/") && strings.HasPrefix(req.Source, "blobs:") {
 			req.Pushed = pushed // include the signatures pushed to that repository
 		}
-		if err = o.confirmPublish(ctx, g, c, req.As, req.Source); err != nil {
+		if err = o.confirmPublish(ctx, g, c, allNames(req), req.Source); err != nil {
 			return fmt.Errorf("publishing %s: %w", source, err)
 		}
 		req.Keeper = g.signing.keeper // now with its peer id
@@ -138,18 +141,50 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 				Proposal: res.Proposal,
 			})
 		}
-		if g.network != "" && api.NetworkOfLink(res.Magnet) != "" {
-			res.Ref = g.network + "/" + res.Ref
-		}
-		if res.QuotaWarning != "" {
-			g.ui.note("%s", res.QuotaWarning)
-		}
-		g.ui.adviseUncompressed(res.CompressedToUpdate, res.Size)
-		g.noteCopies(ctx, c, res)
-		v := publishedView(res)
-		v.tty = publishedTTYLines(res)
-		return g.ui.print(v)
+		return g.printPublished(ctx, c, res)
 	})
+}
+
+// allNames returns the names of req, for a sentence about one image.
+func allNames(req api.PublishRequest) string {
+	if len(req.AlsoAs) == 0 {
+		return req.As
+	}
+	return req.As + " (also " + strings.Join(req.AlsoAs, ", ") + ")"
+}
+
+func (g *global) printPublished(ctx context.Context, c *api.Client, res api.Published) error {
+	if g.network != "" && api.NetworkOfLink(res.Magnet) != "" {
+		res.Ref = g.network + "/" + res.Ref
+		for i, also := range furtherNames(res) {
+			(*res.Also)[i].Ref = g.network + "/" + also.Ref
+		}
+	}
+	if res.RevokedWarning != "" {
+		g.ui.note("warning: %s", res.RevokedWarning)
+	}
+	if res.QuotaWarning != "" {
+		g.ui.note("%s", res.QuotaWarning)
+	}
+	g.ui.adviseUncompressed(res.CompressedToUpdate, res.Size)
+	g.noteCopies(ctx, c, res)
+	v := publishedView(res)
+	v.tty = publishedTTYLines(res)
+	return g.ui.print(v)
+}
+
+func furtherNames(p api.Published) []api.PublishedName {
+	if p.Also == nil {
+		return nil
+	}
+	return *p.Also
+}
+
+func publishedWord(existed bool) string {
+	if existed {
+		return "already published"
+	}
+	return "published"
 }
 
 // sourceWaitMessage returns the status text to show while waiting for the first byte of source.
@@ -162,14 +197,14 @@ func sourceWaitMessage(source string) string {
 
 // publishedTTYLines returns the terminal summary of a release, including the command that others use to fetch it.
 func publishedTTYLines(p api.Published) []ttyLine {
-	done := "published"
-	if p.Existed {
-		done = "already published"
-	}
+	done := publishedWord(p.Existed)
 	if network := api.NetworkOfLink(p.Magnet); network != "" {
 		done += " for all members of " + network
 	}
 	lines := []ttyLine{{toneOK, done, "  " + p.Ref + "  " + briefDigest(p.Digest)}}
+	for _, also := range furtherNames(p) {
+		lines = append(lines, ttyLine{toneOK, publishedWord(also.Existed), "  " + also.Ref})
+	}
 	for _, l := range foreignLines(p.Foreign) {
 		lines = append(lines, ttyLine{toneWarn, l, ""})
 	}
@@ -178,8 +213,11 @@ func publishedTTYLines(p api.Published) []ttyLine {
 
 func (o *publishOptions) request(source string) (api.PublishRequest, error) {
 	req := api.PublishRequest{
-		As: o.as, Title: o.title, Description: o.description, Platform: o.platform, Insecure: o.insecure,
+		Title: o.title, Description: o.description, Platform: o.platform, Insecure: o.insecure,
 		FromPrivate: o.fromPrivate.all, PrivateLayers: o.fromPrivate.String(), Way: o.mode(),
+	}
+	if len(o.as) > 0 {
+		req.As, req.AlsoAs = o.as[0], o.as[1:]
 	}
 	for _, l := range o.labels {
 		key, value, ok := typed.Pair(l)
@@ -198,7 +236,7 @@ func (o *publishOptions) request(source string) (api.PublishRequest, error) {
 	if req.Source, err = absoluteSource(source); err != nil {
 		return req, err
 	}
-	if req.As == "" {
+	if req.As == "" && len(req.AlsoAs) == 0 {
 		if req.As = refFromSource(source); req.As == "" {
 			err = &usageError{err: fmt.Errorf("%s has no name: choose one with --as me/NAME:TAG", source), command: "dockchain publish"}
 		}
@@ -232,14 +270,15 @@ func pushedSource(ctx context.Context, c *api.Client, source string) (string, er
 }
 
 func publishedView(p api.Published) view {
-	done := "published"
-	if p.Existed {
-		done = "already published"
-	}
+	done := publishedWord(p.Existed)
 	lines := append([]string{
 		fmt.Sprintf("%s %s  %s  %s, %s", done, p.Ref, p.Digest, plural(p.Layers, "layer"), units.Bytes(p.Size)),
 		p.Magnet,
 	}, foreignLines(p.Foreign)...)
+	names := []string{p.Ref}
+	for _, also := range furtherNames(p) {
+		names, lines = append(names, also.Ref), append(lines, publishedWord(also.Existed)+" "+also.Ref, also.Magnet)
+	}
 	if p.ToUpdate > 0 {
 		lines = append(lines, fmt.Sprintf("update from the last release: %s of %s", units.Bytes(p.ToUpdate), units.Bytes(p.Size)))
 	}
@@ -249,5 +288,5 @@ func publishedView(p api.Published) view {
 	if p.Readme != nil {
 		lines = append(lines, "with its README, "+units.Bytes(p.Readme.Size))
 	}
-	return view{value: p, names: []string{p.Ref}, lines: append(lines, guestLines(p.Guests)...)}
+	return view{value: p, names: names, lines: append(lines, guestLines(p.Guests)...)}
 }

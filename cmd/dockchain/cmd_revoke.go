@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -24,6 +25,9 @@ endorsements and statements about an image. To revoke what a key signed, use doc
 A revoked tag is valid again with its next release. A revoked digest is revoked for good, under
 all names. Every node that learns of it rejects the image from then on. Existing copies are not
 deleted. On a terminal, the command asks first, unless CI is set or -o is json, jsonl or name.
+
+Other tags that point to the same image stay valid, and the command names them. Tags of the
+repository that have moved on, as latest does, no longer keep the image valid.
 
 The founder of a private network can also revoke a release of a removed or expired member, as
 NAME/REPO:TAG or NAME/REPO@DIGEST. Then --last-valid is an entry of that member's log.`,
@@ -86,6 +90,7 @@ func runRevoke(ctx context.Context, g *global, p proposeFlag, req api.RevokeRequ
 		if err != nil {
 			return fmt.Errorf("revoking %s: %w", shorten(req.Target+req.Key, 80), err)
 		}
+		defer g.noteStillValid(res)
 		if res.Proposal != "" {
 			return g.saveProposal(p, api.Said{Type: "revoke", What: res.What, Author: res.Author, Entry: res.Entry, Proposal: res.Proposal})
 		}
@@ -110,6 +115,19 @@ func (g *global) confirmRevoke(ctx context.Context, c *api.Client, req api.Revok
 	}
 	g.ui.note("Nodes reject what you revoke, and you cannot delete a revocation.")
 	return a.ask("Revoke "+sanitize(what)+"?", errAudienceDeclined)
+}
+
+// noteStillValid warns if the image of a revoked tag has other valid releases.
+func (g *global) noteStillValid(r api.Revoked) {
+	if r.ValidDigest == "" {
+		return
+	}
+	how := "by its digest, because of an earlier release"
+	if r.ValidTags != "" {
+		how = "as " + strings.ReplaceAll(r.ValidTags, ",", ", ")
+	}
+	g.ui.note("The same image stays valid %s. To revoke it under all names, for good:", how)
+	fmt.Fprintln(g.ui.err, "  dockchain revoke "+sanitize(r.ValidDigest)+g.networkArgs()) // a note would wrap it
 }
 
 func revokedView(r api.Revoked) view {

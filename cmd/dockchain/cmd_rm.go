@@ -25,7 +25,9 @@ need stay. Images in Docker stay too: docker rmi removes those.
 
 IMAGE is a name or a digest, as dockchain images lists them, or a magnet link. If you published,
 shared, fetched or pulled an image by several names, it loses the name you give, and is deleted with
-its last name, as with docker rmi. A digest or link removes it under all names.
+its last name, as with docker rmi. A digest or link removes it under all names. The command first
+lists the other names that go with the image. Names that are only in an author's log stay listed
+until then, and cannot be removed one by one.
 
 hello:1 is enough if only one image on this disk has that name. Among several, it means your own.
 
@@ -51,6 +53,7 @@ func runRemove(ctx context.Context, g *global, yes bool, targets []string) error
 	return g.withData(ctx, func(c *api.Client) error {
 		var removed []api.RemovedImage
 		err := g.forEach(targets, "removing", func(target string) error {
+			g.noteOtherNames(ctx, c, target, targets)
 			got, err := c.Remove(ctx, api.RemoveRequest{Image: target, Yes: yes})
 			if errors.Is(err, api.ErrKept) {
 				if err = g.confirmRemove(target, err); err == nil {
@@ -72,6 +75,15 @@ func runRemove(ctx context.Context, g *global, yes bool, targets []string) error
 		}
 		return err
 	})
+}
+
+// noteOtherNames says which other names the removal of target takes with it, unless the user gave them too.
+func (g *global) noteOtherNames(ctx context.Context, c *api.Client, target string, given []string) {
+	plan, _ := c.Remove(ctx, api.RemoveRequest{Image: target, DryRun: true}) // the removal itself reports errors
+	plan.Names = slices.DeleteFunc(plan.Names, func(name string) bool { return slices.Contains(given, name) })
+	if len(plan.Names) > 0 {
+		g.ui.note("Removing %s also removes %s, which is the same image.", plan.Ref, strings.Join(plan.Names, ", "))
+	}
 }
 
 // explainNotRemoved adds a hint to an error from rm. If target exists only in the local registry, it points to "repo

@@ -40,6 +40,9 @@ func searchView(u *ui, found []api.Found) view {
 		if f.NoHolder {
 			text = "[" + noHolderMark + "] " + text
 		}
+		if len(f.Missing) > 0 {
+			text = "[" + missingText(f) + "] " + text
+		}
 		here := yesNo(f.Local)
 		if f.Cached != nil {
 			if here = hereText(f); f.Shared == nil {
@@ -70,6 +73,8 @@ func searchView(u *ui, found []api.Found) view {
 	return v
 }
 
+func missingText(f api.Found) string { return "missing: " + strings.Join(f.Missing, " ") }
+
 // otherTagsText formats the number of a result's other tags, or returns "" if it has none. An index node's count has
 // no proof, so it is shown as approximate.
 func otherTagsText(f api.Found) string {
@@ -96,6 +101,9 @@ func searchTTYLines(u *ui, found []api.Found) []ttyLine {
 		lines = append(lines, ttyLine{t, by, rest})
 		if f.NoHolder {
 			lines = append(lines, ttyLine{toneWarn, "  " + noHolderMark, ""})
+		}
+		if len(f.Missing) > 0 {
+			lines = append(lines, ttyLine{toneWarn, truncateWidth("  "+sanitize(missingText(f)), width), ""})
 		}
 		if f.Cached != nil && len(f.Cached.Members) > 0 {
 			lines = append(lines, ttyLine{tonePlain, truncateWidth("  held by "+holderNames(f.Cached), width), ""})

@@ -52,8 +52,11 @@ func imageNames(cmd *cobra.Command, args []string) (names []*string) {
 		if strings.HasPrefix(rest, "me/") && !strings.Contains(args[0][:len(args[0])-len(rest)], ":") {
 			names = append(names, &args[0])
 		}
-		as := cmd.Flags().Lookup("as").Value.String()
-		return append(names, &as) // a copy: the node strips the prefix of --as itself
+		all, _ := cmd.Flags().GetStringArray("as") // publish has this flag
+		for _, as := range all {
+			names = append(names, &as) // a copy: the node strips the prefix of --as itself
+		}
+		return names
 	}
 	for i := range args {
 		names = append(names, &args[i])
@@ -85,4 +88,12 @@ func (g *global) networks(ctx context.Context) []api.Network {
 		all, _ = c.Networks(ctx) // the command reports node errors later
 	}
 	return all
+}
+
+// networkArgs returns the flag with which a suggested command works in this command's network, or "".
+func (g *global) networkArgs() string {
+	if g.network == "" {
+		return ""
+	}
+	return " --network " + g.network
 }

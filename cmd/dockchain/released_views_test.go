@@ -46,7 +46,7 @@ func fullViews(u *ui) map[string]view {
 		"pin":              pinsView(filled[[]api.Pin](), u.now()),
 		"pin ls":           pinListView(u, filled[api.Pins](), u.now()),
 		"preheat":          fullFor(u, preheatedView),
-		"publish":          full(publishedView),
+		"publish":          publishedView(publishedUnderOneName()),
 		"pulls":            fullFor(u, pullsView),
 		"quickstart":       filled[quickstartResult]().view(),
 		"repo show":        fullFor(u, repoView),
@@ -92,6 +92,13 @@ func filled[T any]() T {
 	var v T
 	fill(reflect.ValueOf(&v).Elem(), "", nil)
 	return v
+}
+
+// publishedUnderOneName returns a filled result as the releases knew it. Further names add lines.
+func publishedUnderOneName() api.Published {
+	p := filled[api.Published]()
+	p.Also = nil
+	return p
 }
 
 // filler begins every filled string, because some views shorten digests.

@@ -41,7 +41,7 @@ func TestDockerScripts(t *testing.T) {
 		return
 	}
 	startDocker(t)
-	runE2EScripts(t, "docker", "docker_names")
+	runE2EScripts(t, "docker", "docker_links", "docker_names")
 }
 
 // The scripts try to change /etc and the service, so they run in a sandbox.

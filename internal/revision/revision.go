@@ -17,6 +17,8 @@ const (
 	FetchedPins
 	// CachedImages searches and shows cached images.
 	CachedImages
+	// SeveralNames publishes an image under several names at once.
+	SeveralNames
 
 	// Current is the revision of this program.
 	Current = iota - 1

@@ -78,6 +78,8 @@ type (
 	AuthorStatus    = signing.AuthorStatus
 	RevokeRequest   = signing.RevokeRequest
 	Revoked         = signing.Revoked
+	MovedTag        = signing.MovedTag
+	PublishedName   = publish.PublishedName
 	KeyChange       = signing.KeyChange
 	Said            = signing.Appended
 	Way             = signing.Way

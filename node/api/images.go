@@ -42,6 +42,9 @@ func (s *server) removeRoutes(mux *router) {
 	mux.HandleFunc("DELETE /api/v1/images", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(ctx context.Context) (RemovedImage, error) {
 			q := r.URL.Query()
+			if q.Has("preview") {
+				return s.Remover.Remove(ctx, RemoveRequest{Image: q.Get("preview"), DryRun: true})
+			}
 			return s.Remover.Remove(ctx, RemoveRequest{Image: q.Get("image"), Yes: q.Get("yes") == "true"})
 		})
 	})
@@ -75,6 +78,9 @@ func (c *Client) Remove(ctx context.Context, req RemoveRequest) (RemovedImage, e
 	q := url.Values{"image": {req.Image}}
 	if req.Yes {
 		q.Set("yes", "true")
+	}
+	if req.DryRun { // earlier releases would ignore a flag, and remove the image
+		q = url.Values{"preview": {req.Image}}
 	}
 	var res RemovedImage
 	err := c.call(ctx, http.MethodDelete, "images?"+q.Encode(), nil, &res)

@@ -15,7 +15,8 @@ func storageRouteDocs() []Route {
 		{
 			Pattern: "DELETE /api/v1/images",
 			Does: "Removes an image from the node's disk, and stops serving it. Files that other images need " +
-				"stay. Images that you published, shared or pinned need `yes=true`.",
+				"stay. Images that you published, shared or pinned need `yes=true`. `preview=TARGET` in place of " +
+				"`image` only returns the names that would go.",
 			Query:  "image=TARGET yes=true",
 			Answer: RemovedImage{},
 		},

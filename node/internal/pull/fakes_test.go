@@ -122,7 +122,7 @@ func (r *fakeRules) CheckOpen(context.Context, access.Requester, string, digest.
 }
 
 func (r *fakeRules) CheckRelease(string) fetch.Approve {
-	return func(context.Context, ledger.AuthorID, string, digest.Digest, ...digest.Digest) (*ledger.Reason, error) {
+	return func(context.Context, fetch.Subject) (*ledger.Reason, error) {
 		return nil, r.err
 	}
 }
@@ -188,14 +188,14 @@ func (s *fakeSources) OpenUpstream(_ context.Context, _ access.Requester, name s
 func (s *fakeSources) FetchReleased(
 	ctx context.Context, req fetch.FetchRequest, check fetch.Approve, _ func(transfers.Progress),
 ) (fetch.Fetched, error) {
-	_, err := check(ctx, aliceID, "app", root)
+	_, err := check(ctx, fetch.Subject{Author: aliceID, Repo: "app", Digest: root})
 	return fetch.Fetched{Magnet: "magnet:?xt=urn:btih:" + infohash}, s.deliver("release", req.Target, err)
 }
 
 func (s *fakeSources) FetchShared(
 	ctx context.Context, _ share.SharedName, req fetch.FetchRequest, check fetch.Approve, _ func(transfers.Progress),
 ) (fetch.Fetched, error) {
-	_, err := check(ctx, "", req.Target, root)
+	_, err := check(ctx, fetch.Subject{Repo: req.Target, Digest: root})
 	return fetch.Fetched{}, s.deliver("shares", req.Target, err)
 }
 
@@ -203,6 +203,6 @@ func (s *fakeSources) FetchUpstream(
 	ctx context.Context, ref upstream.Ref, d digest.Digest, _ fetch.FetchRequest,
 	check fetch.Approve, _ func(transfers.Progress),
 ) (fetch.Fetched, error) {
-	_, err := check(ctx, "", ref.Name(), d)
+	_, err := check(ctx, fetch.Subject{Repo: ref.Name(), Digest: d})
 	return fetch.Fetched{}, s.deliver("registry", ref.Name(), err)
 }

@@ -1,6 +1,7 @@
 package authorlog
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
@@ -63,7 +64,7 @@ func (c *Catalog) parseName(text string) (t Target, err error) {
 }
 
 // byDigest finds the image whose digest starts with prefix, and returns t with the author and reference of that
-// image's first release. It prefers releases that are not revoked. It fails unless exactly one known image matches.
+// image's best release. It fails unless exactly one known image matches.
 func byDigest(x *Catalog, t Target, prefix string) (Target, error) {
 	all, err := x.deps.Store.DigestsFrom(prefix)
 	switch {
@@ -74,26 +75,15 @@ func byDigest(x *Catalog, t Target, prefix string) (Target, error) {
 	case len(all) > 1:
 		return t, fmt.Errorf("%w: several images have digests that begin with %s; add more digits", errdefs.ErrBadRequest, prefix)
 	}
-	places, err := x.deps.Store.ReleasesOfDigest(all[0])
+	releases, err := x.Releases(context.Background(), Target{Ref: image.Ref{Digest: all[0]}})
 	if err != nil {
 		return t, err
 	}
-	for _, at := range places {
-		e, revoked, err := x.EntryAt(store.EntryAt(at))
-		if err != nil {
-			return t, err
-		}
-		if e.Release == nil || t.Author != "" && revoked != "" {
-			continue
-		}
-		t.Author, t.Ref = at.Author, image.Ref{Author: x.NameOf(at.Author), Repo: e.Release.Repo, Digest: all[0]}
-		if revoked == "" {
-			break
-		}
-	}
-	if t.Author == "" {
+	if len(releases) == 0 {
 		return t, fmt.Errorf("%w: nobody released %s", errdefs.ErrNotFound, all[0])
 	}
+	best := releases[0]
+	t.Author, t.Ref = best.Author, image.Ref{Author: x.NameOf(best.Author), Repo: best.Repo, Digest: best.Digest}
 	return t, nil
 }
 

@@ -2,8 +2,6 @@ package authorlog
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -11,7 +9,6 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -21,67 +18,6 @@ const (
 	MaxResults     = 100
 )
 
-// LocalRecords returns the releases in the local ledger that match t, best first. An empty result is not an error. If
-// the repository's current owner has no match, the previous owners are tried.
-func (c *Catalog) LocalRecords(ctx context.Context, t Target) ([]index.Record, error) {
-	if len(t.owners) == 0 {
-		return c.recordsOf(ctx, t)
-	}
-	for _, owner := range t.owners {
-		t.Author = owner
-		if records, err := c.recordsOf(ctx, t); err != nil || len(records) > 0 {
-			return records, err
-		}
-	}
-	return nil, nil
-}
-
-// recordsOf returns the releases in the local ledger that match t. Unlike LocalRecords, it does not fall back to the
-// repository's previous owners.
-func (c *Catalog) recordsOf(ctx context.Context, t Target) ([]index.Record, error) {
-	if t.Magnet == nil && t.Ref.Digest == "" {
-		rec, err := c.Resolve(ctx, t.Author, t.Ref.Repo, t.Ref.Tag)
-		if errdefs.IsNotFound(err) {
-			return nil, nil
-		}
-		return []index.Record{rec}, err
-	}
-	var places []store.ReleaseAt
-	var err error
-	if t.Magnet != nil {
-		places, err = c.deps.Store.ReleasesOf(t.Infohash())
-	} else {
-		places, err = c.deps.Store.ReleasesOfDigest(t.Ref.Digest)
-	}
-	if err != nil {
-		return nil, err
-	}
-	var records []index.Record
-	for _, at := range places {
-		rec, err := c.RecordAt(ctx, at)
-		if err != nil {
-			return nil, err
-		}
-		if c.matchesTarget(rec, t) {
-			records = append(records, rec)
-		}
-	}
-	return records, nil
-}
-
-// Resolve returns the release that author/repo:tag points to, or ErrNotFound. It reads the ledger, which may be ahead
-// of the index. A revoked release is returned with the reason.
-func (c *Catalog) Resolve(ctx context.Context, author ledger.AuthorID, repo, tag string) (index.Record, error) {
-	at, err := c.deps.Ledger.Tagged(author, repo, tag)
-	if errors.Is(err, ledger.ErrNotFound) {
-		return c.deps.Index.Resolve(author, repo, tag) // for a tag whose last release is void
-	}
-	if err != nil {
-		return index.Record{}, err
-	}
-	return c.RecordAt(ctx, store.ReleaseAt{Author: author, Index: at})
-}
-
 // Newest returns author's latest unrevoked release of repo whose tag satisfies wanted, or ErrNotFound.
 func (c *Catalog) Newest(ctx context.Context, author ledger.AuthorID, repo string, wanted func(tag string) bool) (index.Record, error) {
 	at, err := c.deps.Ledger.Newest(author, repo, wanted)
@@ -89,33 +25,6 @@ func (c *Catalog) Newest(ctx context.Context, author ledger.AuthorID, repo strin
 		return index.Record{}, errdefs.WrapNotFound(err)
 	}
 	return c.RecordAt(ctx, store.ReleaseAt{Author: author, Index: at})
-}
-
-// matchesTarget reports whether r has the author, repository and tag that t specifies.
-func (c *Catalog) matchesTarget(r index.Record, t Target) bool {
-	if t.Author != "" && r.Author != t.Author {
-		return false
-	}
-	return t.Magnet != nil || r.Repo == t.Ref.Repo && (t.Ref.Tag == "" || r.Tag == t.Ref.Tag)
-}
-
-// RecordAt reads a release from the ledger and returns it as an index record.
-func (c *Catalog) RecordAt(ctx context.Context, at store.ReleaseAt) (index.Record, error) {
-	leaves, err := c.deps.Ledger.Range(ctx, at.Author, at.Index, at.Index+1, peers.MaxPage)
-	if err != nil {
-		return index.Record{}, err
-	}
-	e, err := ledger.DecodeEntry(at.Author, at.Index, leaves[0])
-	if err != nil {
-		return index.Record{}, err
-	}
-	if e.Release == nil { // the history was replaced since the caller found at
-		return index.Record{}, fmt.Errorf("%w: entry %d of %s is not a release", errdefs.ErrNotFound, at.Index, at.Author)
-	}
-	rec := index.RecordOf(e)
-	standing, err := c.deps.Ledger.Standing(e)
-	rec.Revoked = standing.Revoked
-	return rec, err
 }
 
 // DescribeBlob describes a blob of an image, including whether it is stored locally.
@@ -195,6 +104,8 @@ type Found struct {
 	Score          float64  `json:"score"`
 	// LooksLike is a repository of yours, or of someone you trust, whose name this image's could be mistaken for.
 	LooksLike string `json:"looks_like,omitempty"`
+	// Missing lists the words of the query that the image lacks, if it matches only some.
+	Missing []string `json:"missing,omitempty"`
 	// NoHolder is set if no node with the image answered the last show, fetch or pull, at most ten minutes ago.
 	NoHolder bool `json:"no_holder,omitempty"`
 	// Unwitnessed says how many witnesses have cosigned the release, if this node's policy requires more.

@@ -41,20 +41,3 @@ func (shares Shares) Names(image string, limit int) ([]Sharer, error) {
 func shareKey(s *ledger.Share) string {
 	return s.Name() + " " + s.Infohash + " " + string(s.Root().Digest)
 }
-
-// SortByLinkName reorders all, log entries that announce seeding an upstream image, so that those with the image name
-// in t's magnet link come first. The same image may be seeded under several names.
-func (t Target) SortByLinkName(all []*ledger.Proved) []*ledger.Proved {
-	if t.Magnet == nil || t.Magnet.Name == "" || len(all) < 2 {
-		return all
-	}
-	var called, others []*ledger.Proved
-	for _, p := range all {
-		if e, _, err := p.Verify(); err == nil && e.Share != nil && e.Share.Name() == t.Magnet.Name {
-			called = append(called, p)
-		} else {
-			others = append(others, p)
-		}
-	}
-	return append(called, others...)
-}

@@ -128,6 +128,9 @@ func (syncer *Syncer) RequireImage(ctx context.Context, text string) {
 		return
 	}
 	syncer.RequireTarget(ctx, t)
+	if syncer.HasPeers() && syncer.deps.Catalog.LacksLinkName(ctx, t) {
+		_, _ = syncer.Refresh(ctx, t.Author) // the caller then sees the stored log
+	}
 	if t.Magnet != nil && syncer.HasPeers() && !syncer.knowsLink(ctx, t) {
 		syncer.fetchLogsOfLink(ctx, t)
 	}

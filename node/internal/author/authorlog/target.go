@@ -3,6 +3,7 @@ package authorlog
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
@@ -48,6 +49,37 @@ func (t Target) Claim(p *ledger.Proved) ledger.Claim {
 		Proved: p, Infohash: t.Infohash(), Digest: t.Ref.Digest,
 		Tagged: t.IsByTag(),
 	}
+}
+
+// ShowsName reports whether t is a magnet link that shows the given name. That text is not signed.
+func (t Target) ShowsName(name string) bool { return t.Magnet != nil && t.Magnet.Name == name }
+
+// ShowsNameOf reports whether t is a magnet link that shows the name of the release or share in p.
+func (t Target) ShowsNameOf(p *ledger.Proved) bool {
+	e, err := ledger.DecodeEntry(p.Author(), p.Index, p.Entry)
+	switch {
+	case err != nil:
+		return false
+	case e.Share != nil:
+		return t.ShowsName(e.Share.Name())
+	}
+	return e.Release != nil && t.ShowsName(e.Release.Repo+":"+e.Release.Tag)
+}
+
+// SortByLinkName returns the releases and shares in all, first those whose name t shows.
+func (t Target) SortByLinkName(all []*ledger.Proved) []*ledger.Proved {
+	if t.Magnet == nil || t.Magnet.Name == "" || len(all) < 2 {
+		return all
+	}
+	var named, others []*ledger.Proved
+	for _, p := range all {
+		if t.ShowsNameOf(p) {
+			named = append(named, p)
+		} else {
+			others = append(others, p)
+		}
+	}
+	return append(named, others...)
 }
 
 // IsByTag reports whether t names a mutable tag rather than a digest or magnet link.
@@ -108,6 +140,16 @@ func (c *Catalog) ResolveAuthor(name string) (ledger.AuthorID, error) {
 		return "", fmt.Errorf("%w: %s", errdefs.ErrNoAlias, name)
 	}
 	return id, err
+}
+
+// AuthorIn returns the author whom the first path element of name stands for, if name has further elements.
+func (c *Catalog) AuthorIn(name string) (_ ledger.AuthorID, ok bool) {
+	first, _, ok := strings.Cut(name, "/")
+	if !ok {
+		return "", false
+	}
+	author, err := c.ResolveAuthor(first)
+	return author, err == nil
 }
 
 // RefOf formats AUTHOR/REPO:TAG with the author's display name.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -69,23 +68,75 @@ type Pending struct {
 	Existed bool
 }
 
+// MaxAtomic is how many statements at the end of a call of [Signer.AppendAll] enter the log together or not at all.
+const MaxAtomic = keeper.MaxBatch - 1 // one more may prove the membership
+
 // AppendAll appends the statements that the log lacks, through the keeper of s unless that is nil. The caller
 // announces the releases among them, once it can seed their images.
-func (signer *Signer) AppendAll(ctx context.Context, s *keeper.Session, all []*Pending) error {
-	if s != nil {
-		return signer.appendBatches(ctx, s, all)
-	}
-	for _, p := range all {
-		out, proved, err := signer.appendAndProve(ctx, p.Statement, SignOptions{Keeper: keepers.None}, p.FindExisting)
+func (signer *Signer) AppendAll(ctx context.Context, s *keeper.Session, all []*Pending) (err error) {
+	for len(all) > 0 {
+		batch := all[:(len(all)-1)%MaxAtomic+1] // only the first may be short
+		all = all[len(batch):]
+		if s != nil {
+			err = signer.appendViaKeeper(ctx, s, batch)
+		} else {
+			err = signer.appendHere(ctx, batch)
+		}
+		for _, p := range batch {
+			if err != nil {
+				p.Proved = nil // a refused entry must never be spread
+			} else if s == nil && !p.Existed && p.Statement.Type() != ledger.TypeRelease {
+				signer.Gossip(ctx, p.Proved)
+			}
+		}
 		if err != nil {
 			return err
 		}
-		p.Proved, p.Existed = proved, out.Existed
-		if !out.Existed && out.Type != ledger.TypeRelease {
-			signer.Gossip(ctx, proved)
-		}
 	}
 	return nil
+}
+
+// appendHere appends the new ones among all to this node's log, in one commit.
+func (signer *Signer) appendHere(ctx context.Context, all []*Pending) error {
+	signer.appendMu.Lock()
+	defer signer.appendMu.Unlock()
+	if err := signer.ensureReady(ctx, checkOptions{}); err != nil {
+		return err
+	}
+	fresh, statements, err := signer.newAmong(ctx, all)
+	if err != nil || len(fresh) == 0 {
+		return err
+	}
+	proved, err := signer.commitAll(ctx, statements)
+	if proved == nil {
+		return err
+	}
+	if err != nil { // the entries are committed; the next start indexes them
+		signer.log.Warn("your new entry is missing from the search index", "entry", proved[0].Index, "err", err)
+	}
+	for i, p := range fresh {
+		p.Proved = proved[i]
+	}
+	return nil
+}
+
+// newAmong returns those among all that the log lacks, and their statements. It gives the others their proofs.
+func (signer *Signer) newAmong(
+	ctx context.Context, all []*Pending,
+) (fresh []*Pending, statements []ledger.Statement, err error) {
+	for _, p := range all {
+		var index uint64
+		if index, p.Existed, err = p.FindExisting(); err == nil && p.Existed {
+			p.Proved, err = signer.deps.Ledger.Prove(ctx, signer.deps.Me.ID, index)
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		if !p.Existed {
+			fresh, statements = append(fresh, p), append(statements, p.Statement)
+		}
+	}
+	return fresh, statements, nil
 }
 
 // appendIfNew appends a statement to this node's log without announcing it to peers. Once the entry is in the log it is
@@ -101,7 +152,7 @@ func (signer *Signer) appendIfNew(
 	if s != nil {
 		defer s.Close()
 		p := &Pending{Statement: st, FindExisting: findExisting}
-		if err := signer.appendBatches(ctx, s, []*Pending{p}); err != nil {
+		if err := signer.AppendAll(ctx, s, []*Pending{p}); err != nil {
 			return out, nil, err
 		}
 		out.Entry, out.Existed = p.Proved.Index, p.Existed
@@ -129,14 +180,23 @@ func (signer *Signer) appendIfNew(
 // commit signs, appends and indexes st. Once the entry is in the log it is returned, even with an error. The caller
 // holds appendMu, and has checked that the log is complete.
 func (signer *Signer) commit(ctx context.Context, st ledger.Statement) (*ledger.Proved, error) {
+	proved, err := signer.commitAll(ctx, []ledger.Statement{st})
+	if proved == nil {
+		return nil, err
+	}
+	return proved[0], err
+}
+
+// commitAll is commit for statements that enter the log together or not at all.
+func (signer *Signer) commitAll(ctx context.Context, all []ledger.Statement) ([]*ledger.Proved, error) {
 	if err := cmp.Or(signer.CheckSingleKey(false), signer.checkAnswered(ctx)); err != nil {
 		return nil, err
 	}
-	proved, err := signer.deps.Ledger.AppendUnguarded(ctx, signer.deps.Me.ID, signedBy(signer.deps.Me.Key, st))
+	proved, err := signer.deps.Ledger.AppendUnguarded(ctx, signer.deps.Me.ID, signedBy(signer.deps.Me.Key, all...))
 	if err != nil {
 		return nil, errdefs.SpaceError(WrapBadEntry(err))
 	}
-	return proved[0], signer.indexOwn(ctx, proved[0])
+	return proved, signer.indexOwn(ctx, proved...)
 }
 
 // signMembership appends the entry that declares membership in a private network to this node's log, if it is needed.

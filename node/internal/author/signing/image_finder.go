@@ -209,14 +209,14 @@ func (i imageFinder) findByDigest(ctx context.Context, d digest.Digest) (signTar
 // knownImage resolves a name, magnet link or digest to a release in the local ledger.
 func (signer *Signer) knownImage(ctx context.Context, text string) (index.Record, error) {
 	if d, ok := image.MeantDigest(text); ok {
-		places, err := signer.deps.Store.ReleasesOfDigest(d)
+		records, err := signer.deps.Catalog.LocalRecords(ctx, authorlog.Target{Ref: image.Ref{Digest: d}})
 		if err != nil {
 			return index.Record{}, err
 		}
-		if len(places) == 0 {
+		if len(records) == 0 {
 			return index.Record{}, fmt.Errorf("%w: no author known to this node has released %s", errdefs.ErrNotFound, text)
 		}
-		return signer.deps.Catalog.RecordAt(ctx, places[0])
+		return records[0], nil
 	}
 	signer.deps.Syncer.RequireImage(ctx, text)
 	t, err := signer.deps.Catalog.MovedTarget(text)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -91,18 +90,6 @@ func (signer *Signer) catchUpWithKeeper(ctx context.Context, s *keeper.Session) 
 	})
 }
 
-func (signer *Signer) appendBatches(ctx context.Context, s *keeper.Session, all []*Pending) error {
-	for batch := range slices.Chunk(all, keeper.MaxBatch-1) { // one more may prove the membership
-		if err := signer.appendViaKeeper(ctx, s, batch); err != nil {
-			for _, p := range batch {
-				p.Proved = nil // a refused entry must never be spread
-			}
-			return err
-		}
-	}
-	return nil
-}
-
 // appendViaKeeper signs the new ones among all in its turn, and stores them once the keeper has.
 func (signer *Signer) appendViaKeeper(ctx context.Context, s *keeper.Session, all []*Pending) (err error) {
 	for range maxTurns {
@@ -161,19 +148,11 @@ func (signer *Signer) signBatch(ctx context.Context, head keeper.Head, all []*Pe
 	if err := signer.checkReadyAt(ctx, head); err != nil {
 		return b, err
 	}
-	var fresh []*Pending
-	for _, p := range all {
-		var index uint64
-		if index, p.Existed, err = p.FindExisting(); err == nil && p.Existed {
-			p.Proved, err = signer.deps.Ledger.Prove(ctx, signer.deps.Me.ID, index)
-		}
-		if err != nil {
-			return b, err
-		}
-		if !p.Existed {
-			fresh, statements = append(fresh, p), append(statements, p.Statement)
-		}
+	fresh, more, err := signer.newAmong(ctx, all)
+	if err != nil {
+		return b, err
 	}
+	statements = append(statements, more...)
 	proved, err := signer.deps.Ledger.SignAll(ctx, signer.deps.Me.ID, signedBy(signer.deps.Me.Key, statements...))
 	if len(proved) == 0 {
 		return b, WrapBadEntry(err)

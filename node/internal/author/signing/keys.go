@@ -129,10 +129,10 @@ func (signer *Signer) IsRetired(author ledger.AuthorID) (bool, error) {
 	return err == nil, err
 }
 
-// indexOwn indexes a new entry of this node's log. It ignores cancellation of ctx, because the entry is already
-// committed.
-func (signer *Signer) indexOwn(ctx context.Context, p *ledger.Proved) error {
-	_, err := signer.deps.Catalog.IndexLog(context.WithoutCancel(ctx), signer.deps.Me.ID, p.Index, p.Index+1)
+// indexOwn indexes consecutive new entries of this node's log.
+func (signer *Signer) indexOwn(ctx context.Context, all ...*ledger.Proved) error {
+	from, to := all[0].Index, all[len(all)-1].Index+1
+	_, err := signer.deps.Catalog.IndexLog(context.WithoutCancel(ctx), signer.deps.Me.ID, from, to)
 	return err
 }
 

@@ -40,6 +40,8 @@ type Recovered struct {
 	Protective []authorlog.LogEntry `json:"protective,omitempty"`
 	// SignedAgain are the indexes of the voided entries that the new key has signed again.
 	SignedAgain []uint64 `json:"signed_again,omitempty"`
+	// MovedBack lists the tags that had another image in a voided entry or in another history.
+	MovedBack []MovedTag `json:"moved_back,omitempty"`
 }
 
 // maxDropped limits how many invalidated log entries the result of a key recovery lists.
@@ -123,6 +125,9 @@ func (signer *Signer) planRecovery(ctx context.Context, req RecoverRequest) (Rec
 	})
 	if err == nil {
 		err = signer.eachForeignRestriction(offer)
+	}
+	if err == nil {
+		out.MovedBack, err = signer.movedTags(ctx, from)
 	}
 	if err != nil || req.SignAgain == nil {
 		return out, plan, err

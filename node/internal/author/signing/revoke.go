@@ -10,8 +10,10 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/tags"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -35,12 +37,55 @@ type Revoked struct {
 	Existed bool   `json:"existed,omitempty"` // the log already had this revocation
 	// Proposal is the revocation for the other key holders to sign, if a proposal was requested.
 	Proposal string `json:"proposal,omitempty"`
+	// ValidDigest is the image of a revoked tag, if other releases of its author keep it valid.
+	ValidDigest string `json:"valid_digest,omitempty"`
+	// ValidTags lists that author's tags that still point to the image, separated by commas.
+	ValidTags string `json:"valid_tags,omitempty"`
 }
 
 // Revoke revokes a tag, a digest or a key. A revoked tag can be released again. Revoking a digest is permanent, and
 // also works for images that were only endorsed or attested. The founder of a private network can also revoke a former
 // member's release.
 func (signer *Signer) Revoke(ctx context.Context, req RevokeRequest) (Revoked, error) {
+	res, err := signer.revoke(ctx, req)
+	if err != nil || req.Key != "" {
+		return res, err
+	}
+	if err := signer.addValidNames(ctx, &res, req.Target); err != nil {
+		signer.log.Warn("cannot list the other tags of a revoked image", "err", err)
+	}
+	return res, nil
+}
+
+// addValidNames adds to res what keeps the image of target valid, if target is a tag.
+func (signer *Signer) addValidNames(ctx context.Context, res *Revoked, target string) error {
+	catalog := signer.deps.Catalog
+	t, err := catalog.ParseTarget(target)
+	if err != nil || !t.IsByTag() {
+		return nil
+	}
+	revoked, err := catalog.Resolve(ctx, t.Author, t.Ref.Repo, t.Ref.Tag)
+	if err != nil {
+		return err
+	}
+	all, err := catalog.Releases(ctx, authorlog.Target{Author: t.Author, Ref: image.Ref{Digest: revoked.Digest}})
+	var names []string
+	for _, r := range all {
+		isProposed := res.Proposal != "" && r.Repo == revoked.Repo && (r.Tag == revoked.Tag || !r.IsCurrent)
+		if r.Revoked != "" || isProposed {
+			continue
+		}
+		res.ValidDigest = r.Digest.String()
+		if r.IsCurrent {
+			names = append(names, catalog.RefOf(r.Author, r.Repo, r.Tag))
+		}
+	}
+	slices.SortFunc(names, tags.CompareNames)
+	res.ValidTags = strings.Join(names, ",")
+	return err
+}
+
+func (signer *Signer) revoke(ctx context.Context, req RevokeRequest) (Revoked, error) {
 	w, err := signer.withdrawalFor(ctx, req)
 	if err != nil {
 		return Revoked{}, err

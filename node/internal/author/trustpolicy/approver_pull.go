@@ -130,22 +130,26 @@ func (ap *Approver) document(u Use, d digest.Digest) (root image.Descriptor, ok 
 // is called during verification, and before a fetch starts downloading. For an image of another registry, the rules
 // for that registry's repository apply, not those for the author who shares it.
 func (ap *Approver) CheckRelease(target string) fetch.Approve {
-	return func(ctx context.Context, author ledger.AuthorID, repo string, d digest.Digest, inside ...digest.Digest) (*ledger.Reason, error) {
-		if author == ap.deps.Me.ID {
+	return func(ctx context.Context, s fetch.Subject) (*ledger.Reason, error) {
+		for _, name := range s.LocalNames {
+			if reason := ap.checkLocalName(ctx, s, name); !reason.OK {
+				return &reason, cmp.Or(context.Cause(ctx), Refusal(target, reason))
+			}
+		}
+		if s.Author == ap.deps.Me.ID {
 			return nil, nil
 		}
-		if author == "" {
-			u := Use{Repositories: []string{repo}, Outside: repo, Digest: d, Inside: inside}
-			return decide(ctx, ap, repo, u)
+		if s.Author == "" {
+			return decide(ctx, ap, s.Repo, useOf(s))
 		}
 		u, _, err := ap.repositories(target)
 		if err != nil {
 			return nil, err
 		}
-		if name := string(author) + "/" + repo; !slices.Contains(u.Repositories, name) {
+		if name := string(s.Author) + "/" + s.Repo; !slices.Contains(u.Repositories, name) {
 			u.Repositories = append(u.Repositories, name)
 		}
-		u.Digest, u.Publisher, u.Domains = d, author, ap.domainNames(u.Repositories)
+		u.Digest, u.Publisher, u.Domains = s.Digest, s.Author, ap.domainNames(u.Repositories)
 		return decide(ctx, ap, target, u)
 	}
 }

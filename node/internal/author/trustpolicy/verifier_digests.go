@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/refhost"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
@@ -199,12 +200,11 @@ func splitTag(name string) (repo, tag string) {
 
 // qualifyName adds Docker's default registry and namespace to name if they are missing.
 func qualifyName(name string) string {
-	first, _, more := strings.Cut(name, "/")
-	switch {
-	case !more:
-		return "docker.io/library/" + name
-	case strings.ContainsAny(first, ".:") || first == "localhost":
+	if _, _, hasHost := refhost.Cut(name); hasHost {
 		return name
+	}
+	if !strings.Contains(name, "/") {
+		return "docker.io/library/" + name
 	}
 	return "docker.io/" + name
 }

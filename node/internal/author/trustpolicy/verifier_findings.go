@@ -1,6 +1,7 @@
 package trustpolicy
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,8 +11,9 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/release/fetch"
-	"github.com/dockchains/dockchain/node/store"
 )
 
 // Verification states of an image. An image with several names gets the worst of their states.
@@ -95,7 +97,7 @@ func (vf *Verifier) evaluate(ctx context.Context, img Image) (finding, error) {
 		owned = owned || f.owned
 	}
 	if out.state == Unknown && out.Author == "" && !owned {
-		f, err := vf.findTrustedRelease(ctx, same)
+		f, err := vf.findTrustedRelease(ctx, img, same)
 		if err != nil || f.worse(out) {
 			out = f
 		}
@@ -134,6 +136,9 @@ func (vf *Verifier) checkName(ctx context.Context, img Image, name string, same 
 		return vf.checkRegistryName(ctx, img, name, p.full, same)
 	}
 	f, err := vf.checkAuthorName(ctx, img, name, p, same)
+	if err == nil && loaded {
+		f = vf.withRulesOfName(ctx, f, img, name, p)
+	}
 	if err != nil || !img.InFile || f.state != Unknown {
 		return f, err
 	}
@@ -142,6 +147,19 @@ func (vf *Verifier) checkName(ctx context.Context, img Image, name string, same 
 		return ruled, err
 	}
 	return f, nil
+}
+
+// withRulesOfName adds the rules for name to f, the finding for an image that was loaded from the repository of p.
+func (vf *Verifier) withRulesOfName(ctx context.Context, f finding, img Image, name string, p imageLocation) finding {
+	s := fetch.Subject{Author: p.author, Repo: p.repo, Digest: cmp.Or(digest.Digest(f.Digest), img.Root)}
+	if f.state == Refused || f.state == Altered || f.Author == "" && !p.isOrigin {
+		return f
+	}
+	if why := vf.deps.Approver.checkLocalName(ctx, s, name); !why.OK {
+		f.Ref, f.state, f.reason = cmp.Or(f.Ref, name), Refused, why.Text
+		f.add(why)
+	}
+	return f
 }
 
 // checkRegistryName applies the user's signature rules for full, a HOST/REPO:TAG or AUTHOR-ID/REPO, to img. same
@@ -310,46 +328,56 @@ func failedReasons(v ledger.Verdict) string {
 // findTrustedRelease looks for a release with one of the digests in same, under any name, by the user or a trusted
 // person. An untrusted author's release does not make the image trusted, nor does that author's revocation make it
 // refused.
-func (vf *Verifier) findTrustedRelease(ctx context.Context, same []digest.Digest) (finding, error) {
+func (vf *Verifier) findTrustedRelease(ctx context.Context, img Image, same []digest.Digest) (finding, error) {
 	out := finding{state: Unknown, reason: reasonUnknown}
-	var stranger *store.ReleaseAt
-	for _, d := range same {
-		places, err := vf.deps.Store.ReleasesOfDigest(d)
-		if err != nil {
-			return out, err
-		}
-		for _, at := range places {
-			if !vf.deps.Approver.Trusts(at.Author) {
-				if stranger == nil {
-					stranger = &at
-				}
-				continue
-			}
-			rec, err := vf.deps.Catalog.RecordAt(ctx, at)
-			if err != nil {
-				return out, err
-			}
-			f, err := vf.checkRelease(ctx, rec, same)
-			if err != nil || f.state == Trusted {
-				return f, err
-			}
-			if f.worse(out) {
-				out = f
-			}
-		}
-	}
-	if out.Ref != "" || stranger == nil {
-		return out, nil
-	}
-	rec, err := vf.deps.Catalog.RecordAt(ctx, *stranger)
-	if err != nil || rec.Revoked != "" {
+	releases, err := vf.releasesMeantBy(ctx, img, same)
+	if err != nil {
 		return out, err
 	}
+	for _, rec := range releases {
+		if !vf.deps.Approver.Trusts(rec.Author) {
+			continue
+		}
+		f, err := vf.checkRelease(ctx, rec, same)
+		if err != nil || f.state == Trusted {
+			return f, err
+		}
+		if f.worse(out) {
+			out = f
+		}
+	}
+	i := slices.IndexFunc(releases, func(r index.Record) bool { return r.Revoked == "" })
+	if out.Ref != "" || i < 0 {
+		return out, nil
+	}
+	rec := releases[i]
 	f, err := vf.checkRelease(ctx, rec, same)
 	if f.state == Refused && !isRefusedByRule(f.Verdict) {
 		return out, err
 	}
 	return f, err
+}
+
+// releasesMeantBy returns the releases of the digests in same, best first. If an author signed one of img's names for
+// them, as after an export, only that release of hers counts. Of several such names, a revoked one does.
+func (vf *Verifier) releasesMeantBy(ctx context.Context, img Image, same []digest.Digest) ([]index.Record, error) {
+	var all []index.Record
+	for _, d := range same {
+		records, err := vf.deps.Catalog.LocalRecords(ctx, authorlog.Target{Ref: image.Ref{Digest: d}})
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, records...)
+	}
+	named, seen := map[ledger.AuthorID]uint64{}, map[string]bool{}
+	for _, r := range all {
+		isSame := func(name string) bool { return qualifyName(name) == qualifyName(r.Repo+":"+r.Tag) }
+		if !seen[r.Ref()] && slices.ContainsFunc(img.Names, isSame) && (named[r.Author] == 0 || r.Revoked != "") {
+			named[r.Author] = r.Index
+		}
+		seen[r.Ref()] = true
+	}
+	return slices.DeleteFunc(all, func(r index.Record) bool { return cmp.Or(named[r.Author], r.Index) != r.Index }), nil
 }
 
 func isRefusedByRule(v ledger.Verdict) bool {

@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -62,13 +63,17 @@ func (vf *Verifier) VerifyRelease(ctx context.Context, req VerifyRequest, report
 		}
 		return Verified{}, vf.deps.Catalog.NotFoundError(t)
 	}
-	var out Verified
-	for _, rec := range records {
-		if out, err = vf.verifyRecord(ctx, t, rec, req.Quick, report); err != nil || out.Verdict.Accepted {
-			break
+	var best Verified
+	for i, rec := range records {
+		v, err := vf.verifyRecord(ctx, t, rec, req.Quick, report)
+		if err != nil || v.Verdict.Accepted {
+			return v, err
+		}
+		if i == 0 {
+			best = v
 		}
 	}
-	return out, err
+	return best, nil
 }
 
 func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec index.Record, quick bool, report func(transfers.Progress)) (Verified, error) {
@@ -100,7 +105,8 @@ func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec in
 		}
 	}
 	v.Verdict = vf.deps.Witnesses.Verdict(ctx, &claim)
-	why, err := vf.deps.Approver.CheckRelease(t.Text)(ctx, rec.Author, rec.Repo, rec.Digest)
+	subject := fetch.Subject{Author: rec.Author, Repo: rec.Repo, Digest: rec.Digest}
+	why, err := vf.deps.Approver.CheckRelease(t.Text)(ctx, subject)
 	if why != nil {
 		v.add(*why)
 	} else if err != nil {

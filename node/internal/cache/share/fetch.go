@@ -250,7 +250,7 @@ func (s *Sharer) FetchUpstream(
 			Text: fmt.Sprintf("The content is %s, as %s provides it.", img.Root.Digest, ref.Host),
 		}}},
 	}
-	why, err := approve(ctx, "", ref.Name(), img.Root.Digest, root.Digest)
+	why, err := approve(ctx, fetch.Subject{Repo: ref.Name(), Digest: img.Root.Digest, Index: root.Digest})
 	if err != nil {
 		return got, err
 	}

@@ -136,6 +136,9 @@ func (f *Fetcher) tryCandidate(
 	}
 	err := f.fetchParentIndex(ctx, c, onProgress)
 	if err == nil {
+		c.name, err = f.localName(ctx, t, c.NamedImage)
+	}
+	if err == nil {
 		err = req.checkApproved(ctx, c)
 	}
 	if err != nil {

@@ -75,6 +75,9 @@ func (f *Fetcher) pullChildManifest(
 		return image.Descriptor{}, cause
 	}
 	in, c, err := f.releaseWithBlob(ctx, t)
+	if errors.Is(err, errdefs.ErrRejected) {
+		return image.Descriptor{}, err
+	}
 	if err != nil {
 		return image.Descriptor{}, cause
 	}

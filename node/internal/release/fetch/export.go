@@ -1,7 +1,9 @@
 package fetch
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -75,7 +77,7 @@ func (f *Fetcher) deliver(
 		}
 	}
 	if req.Export != "" {
-		if err := f.export(ctx, root, src, req, c.ExportName(f.deps.Catalog, req.Target), report); err != nil {
+		if err := f.export(ctx, root, src, req, c.name, report); err != nil {
 			return out, fmt.Errorf("exporting %s: %w", ref, errdefs.SpaceError(err))
 		}
 		out.Exported = req.Export
@@ -100,7 +102,8 @@ func ExportLocal(
 	gate := x.deps.Seeder.GateTo(func(ctx context.Context, d digest.Digest) bool {
 		return downloaded[d] || hasParentIndex(c, d) || x.deps.Seeder.IsPublic(ctx, d)
 	})
-	return x.deliver(ctx, req, &Candidate{NamedImage: c}, root, sourceBehind(ctx, gate), report)
+	named := &Candidate{NamedImage: c, name: upstreamName(req.Target, c.Share)}
+	return x.deliver(ctx, req, named, root, sourceBehind(ctx, gate), report)
 }
 
 func hasParentIndex(c seed.NamedImage, d digest.Digest) bool {
@@ -115,10 +118,7 @@ func (f *Fetcher) load(
 	if err != nil {
 		return "", err
 	}
-	l := Loading{Name: req.LoadAs, Platform: req.Platform, Index: index}
-	if l.Name == "" {
-		l.Name = c.ExportName(f.deps.Catalog, req.Target)
-	}
+	l := Loading{Name: cmp.Or(req.LoadAs, c.name), Platform: req.Platform, Index: index}
 	l.Progress = func(done, total int64) {
 		report(transfers.Progress{Step: "load", Item: l.Name, Done: done, Total: total})
 	}
@@ -128,7 +128,19 @@ func (f *Fetcher) load(
 		Seeder:  f.deps.Seeder,
 		Engine:  f.deps.Engine,
 	}}
-	return into.Load(ctx, c.Repo(), req.LoadAs != "" || c.ByName, root, src, l)
+	if req.LoadAs != "" || c.ByName { // the user chose the name
+		return into.Load(ctx, c.Repo(), root, src, l)
+	}
+	if l.Name != "" && f.hasMovedOn(ctx, c.NamedImage) {
+		l.Yields = func([]digest.Digest) bool { return false }
+		name, err := into.Load(ctx, c.Repo(), root, src, l)
+		if !errors.Is(err, errdefs.ErrNameTaken) || l.Name == f.nameWithAuthor(c.NamedImage) {
+			return name, err
+		}
+		l.Name = f.nameWithAuthor(c.NamedImage)
+	}
+	l.Yields = func(digests []digest.Digest) bool { return into.isRelease(ctx, c.Repo(), l.Name, digests) }
+	return into.Load(ctx, c.Repo(), root, src, l)
 }
 
 func (f *Fetcher) export(

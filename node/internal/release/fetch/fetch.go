@@ -98,7 +98,7 @@ func (f *Fetcher) FetchTarget(
 	f.deps.Seeder.AddParentIndex(got.infohash, c.Share)
 	f.deps.Quotas.Touch(c.Author, true)
 	if !req.Behind {
-		f.deps.Seeder.RecordName(c.NamedImage)
+		f.recordName(ctx, c.NamedImage)
 		if c.Release.Tag != "" {
 			f.deps.Transfers.PullList.RecordFetch(c.FullName(), c.Release.Image.Digest, c.Release.Infohash)
 		}

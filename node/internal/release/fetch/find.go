@@ -24,6 +24,7 @@ import (
 // Candidate is a release that has passed all checks that do not need its content.
 type Candidate struct {
 	seed.NamedImage
+	name    string // in Docker and in exports; set by a fetch
 	proved  *ledger.Proved
 	size    uint64 // number of the author's log entries to sync before accepting the content
 	trusted []ledger.Reason
@@ -59,6 +60,9 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 	if f.knowsAuthor(t.Author) || t.Magnet == nil || t.Author == "" {
 		f.deps.Syncer.RequireTarget(ctx, t) // otherwise the link's holders have the log
 	}
+	if f.deps.Net != nil && f.deps.Catalog.LacksLinkName(ctx, t) {
+		f.updateLogOfLink(ctx, t)
+	}
 	c, refused, err := f.findLocal(ctx, t)
 	if refused != nil && f.completeLog(ctx, t) {
 		c, refused, err = f.findLocal(ctx, t)
@@ -73,7 +77,7 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 		return f.findRenewed(ctx, t, refused)
 	}
 	if t.Magnet != nil && f.deps.Net != nil {
-		return f.findAmongPeers(ctx, t, refused, func() bool { return false })
+		return f.findLink(ctx, t, refused)
 	}
 	if refused != nil && (f.deps.Net == nil || authorlog.LacksWitnesses(refused.Verdict)) {
 		return nil, refused // there is no one left to ask
@@ -131,7 +135,8 @@ func (f *Fetcher) findLocal(
 			if err == nil {
 				return c, nil, nil
 			}
-			if r := (*errdefs.RejectedError)(nil); errors.As(err, &r) && (refused == nil || f.isFinal(t, refused)) {
+			r, isRejected := errors.AsType[*errdefs.RejectedError](err)
+			if isRejected && (refused == nil || f.isFinal(t, refused) && !f.isFinal(t, r)) {
 				refused = r
 			}
 			again = again || !authorlog.SameText(f.deps.Validator.NewestCheckpoint(p), p.Checkpoint) // the log grew meanwhile
@@ -251,17 +256,11 @@ func (f *Fetcher) findAmongPeers(
 	keys := peers.LogKeys(t.Author)
 	if t.Magnet != nil {
 		keys = [][]byte{peers.InfohashKey(t.Magnet.Infohash)}
-		for id, addrs := range peers.GroupByPeer(t.Magnet.Addrs) {
-			others.Add(1)
-			wg.Go(func() {
-				defer others.Add(-1)
-				if err := f.deps.Net.Connect(ctx, addrs...); err != nil {
-					f.log.Debug("peer in the link does not answer", "peer", id, "err", err)
-					return
-				}
-				take(f.queryPeer(ctx, t, id))
-			})
-		}
+		others.Add(1)
+		wg.Go(func() {
+			defer others.Add(-1)
+			f.eachNodeOfLink(ctx, t, func(id peer.ID) { take(f.queryPeer(ctx, t, id)) })
+		})
 	}
 	f.deps.Peers.EachPeerOf(ctx, keys, func(p peer.ID) { take(f.queryPeer(ctx, t, p)) }, func() bool {
 		mu.Lock()
@@ -305,7 +304,11 @@ func (f *Fetcher) queryDHT(ctx context.Context, t authorlog.Target) (*Candidate,
 	if _, err := f.deps.Forks.Check(ctx, p); err != nil {
 		f.log.Debug("record could not be checked", "err", err)
 	}
-	return f.evaluate(ctx, t, p)
+	c, err := f.evaluate(ctx, t, p)
+	if err != nil && !t.ShowsNameOf(p) { // the DHT has one release of an image, and another may be valid
+		return nil, errdefs.ErrNotFound
+	}
+	return c, err
 }
 
 // queryPeer requests a peer's releases of t, and returns the first valid one. It syncs each author's log up to the
@@ -331,6 +334,9 @@ func (f *Fetcher) queryPeer(ctx context.Context, t authorlog.Target, p peer.ID) 
 	}
 	var last error
 	for _, proved := range t.SortByLinkName(releases) {
+		if t.Magnet != nil && !t.AcceptsAuthor(proved.Author()) {
+			continue // the verdict on another author's copy says nothing about t
+		}
 		c, err := f.evaluateRemote(ctx, t, proved, p)
 		if err == nil {
 			return c, nil

@@ -61,21 +61,16 @@ type loaderDeps struct {
 	Seeder  *seed.Seeder
 }
 
-// A loader loads images into the Docker Engine. It avoids overwriting a Docker tag that belongs to an unrelated image.
+// A loader loads images into the Docker Engine, and records where the names there came from.
 type loader struct {
 	deps loaderDeps
 	log  *slog.Logger
 }
 
-// Load loads an image into the Docker Engine, and returns its name there, or its ID if it is untagged. chosen is true
-// if the user picked loading.Name explicitly. Otherwise that name must be unused in Docker, or belong to another
-// release of repo.
+// Load loads an image into the Docker Engine, and returns its name there, or its ID if it is untagged.
 func (l *loader) Load(
-	ctx context.Context, repo seed.Repo, chosen bool, root image.Descriptor, src Source, loading Loading,
+	ctx context.Context, repo seed.Repo, root image.Descriptor, src Source, loading Loading,
 ) (string, error) {
-	if !chosen {
-		loading.Yields = func(digests []digest.Digest) bool { return l.isRelease(ctx, repo, loading.Name, digests) }
-	}
 	guarded, ok := l.deps.Engine.(GuardedEngine)
 	if !ok {
 		return loading.Name, l.deps.Engine.Load(ctx, root, src, loading.Name, loading.Platform, loading.Progress)

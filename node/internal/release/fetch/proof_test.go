@@ -236,6 +236,7 @@ func TestLocalExportOmitsForeignLayer(t *testing.T) {
 		},
 	}
 	c, _ := n.release("")
+	c.Share = &ledger.Share{Registry: "registry.example", Release: *c.Release}
 	_, err := ExportLocal(t.Context(), n.Fetcher, FetchRequest{Export: "oci:dir"}, c.NamedImage, root, nil)
 	must(t, err)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/opencontainers/go-digest"
 
@@ -77,7 +78,7 @@ func (f *Fetcher) pullLatest(
 func (f *Fetcher) pullCurrent(
 	ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull,
 ) (image.Descriptor, error) {
-	if d, ok := f.localDocument(ctx, t); ok && f.canDeliver(t) {
+	if d, ok := f.localDocument(ctx, t); ok && f.isInValidRelease(ctx, t) && f.canDeliver(t) {
 		if err := req.Approve(ctx, d); err != nil {
 			return image.Descriptor{}, err
 		}
@@ -186,6 +187,23 @@ func (f *Fetcher) localDocument(ctx context.Context, t authorlog.Target) (image.
 		return image.Descriptor{}, false
 	}
 	return image.Descriptor{MediaType: doc.MediaType, Digest: t.Ref.Digest, Size: int64(len(b))}, true
+}
+
+// isInValidRelease reports whether the manifest that t names by digest is part of an unrevoked release in t's
+// repository. It may be on this node for another repository's sake.
+func (f *Fetcher) isInValidRelease(ctx context.Context, t authorlog.Target) bool {
+	images := slices.Clone(f.deps.Seeder.Inventory.WithBlob(t.Ref.Digest))
+	if s, ok := f.previews.find(authorlog.RepoName(t), t.Ref.Digest); ok {
+		if ih, err := metainfo.ParseInfohash(s.torrents.Infohash); err == nil {
+			images = append(images, ih)
+		}
+	}
+	t, err := f.deps.Catalog.FollowMoves(t)
+	return err == nil && slices.ContainsFunc(images, func(ih metainfo.Infohash) bool {
+		t.Magnet = &metainfo.Magnet{Infohash: ih}
+		all, err := f.deps.Catalog.Releases(ctx, t)
+		return err == nil && len(all) > 0 && all[0].Revoked == ""
+	})
 }
 
 // recordPullSource records, in the statistics of pull o, where the image with manifest d comes from. A stored image

@@ -1,6 +1,7 @@
 package fetch
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -17,13 +18,14 @@ type FetchRequest struct {
 	Target string `json:"target"`
 	// Timeout is the longest time without progress, during both the search and the download. 0: one minute.
 	Timeout time.Duration `json:"timeout,omitempty"`
-	// Load loads the image into the Docker Engine, with the tag LoadAs. The default is the reference's tag, if Docker
-	// does not use that tag for an image of another repository. An image requested only by digest gets no tag.
+	// Load loads the image into the Docker Engine, with the tag LoadAs. The default is the release's signed name, if
+	// Docker does not use that for an image of another repository. It begins with the author if the image could
+	// otherwise pass for another. An image requested only by digest gets no tag.
 	Load   bool   `json:"load,omitempty"`
 	LoadAs string `json:"load_as,omitempty"`
 	// Export writes the image as "oci:DIR[:NAME]", as "docker-archive:FILE[:NAME:TAG]" (a tar for
 	// docker load, skopeo and podman), or as "oci-archive:FILE[:NAME]". Paths are absolute. The
-	// default name is that of the reference, as with Load.
+	// default name is that of the release, as with Load.
 	Export string `json:"export,omitempty"`
 	// Platform fetches only this platform, os/arch[/variant]. "": all of them.
 	Platform string `json:"platform,omitempty"`
@@ -31,17 +33,22 @@ type FetchRequest struct {
 	Behind bool `json:"-"`
 }
 
+// A Subject is an image that the user's trust rules are asked about.
+type Subject struct {
+	Author ledger.AuthorID // "" for an image of another registry
+	Repo   string          // for such an image, it starts with the registry's host
+	Digest digest.Digest
+	Index  digest.Digest // a multi-platform index that contains the image, or ""
+	// LocalNames are the names that the image is about to get in Docker or in an exported file.
+	LocalNames []string
+}
+
 // Approve returns an error if the user's trust rules forbid an image. Otherwise it may return a reason for accepting
-// the image, to add to the verification result. For an image from another registry, author is "", repo starts with the
-// registry host, and inside lists the multi-platform indexes that contain the image.
-type Approve func(
-	ctx context.Context, author ledger.AuthorID, repo string, image digest.Digest, inside ...digest.Digest,
-) (*ledger.Reason, error)
+// the image, to add to the verification result.
+type Approve func(context.Context, Subject) (*ledger.Reason, error)
 
 // ApproveAll is the Approve that accepts every release.
-func ApproveAll(context.Context, ledger.AuthorID, string, digest.Digest, ...digest.Digest) (*ledger.Reason, error) {
-	return nil, nil
-}
+func ApproveAll(context.Context, Subject) (*ledger.Reason, error) { return nil, nil }
 
 // An approvalRequest is a FetchRequest together with the function that checks the image against the user's trust
 // rules.
@@ -53,11 +60,17 @@ type approvalRequest struct {
 // checkApproved checks the release c against the user's trust rules, and records the result in c. It is called before
 // the download.
 func (a approvalRequest) checkApproved(ctx context.Context, c *Candidate) error {
-	repo, inside := c.Release.Repo, []digest.Digest(nil)
+	s := Subject{Author: c.Publisher(), Repo: c.Release.Repo, Digest: c.Release.Image.Digest}
 	if c.Share != nil {
-		repo, inside = c.Repo().String(), []digest.Digest{c.Share.Root().Digest}
+		s.Repo, s.Index = c.Repo().String(), c.Share.Root().Digest
 	}
-	why, err := a.approve(ctx, c.Publisher(), repo, c.Release.Image.Digest, inside...)
+	if a.Load && !c.ByName {
+		s.LocalNames = append(s.LocalNames, cmp.Or(a.LoadAs, c.name))
+	}
+	if a.Export != "" && !c.ByName {
+		s.LocalNames = append(s.LocalNames, exportedName(a.Export, c.name))
+	}
+	why, err := a.approve(ctx, s)
 	c.refused = err != nil && c.Share != nil
 	if why != nil {
 		c.trusted = []ledger.Reason{*why}

@@ -39,7 +39,7 @@ type Logs interface {
 // Rules says what a keeper keeps.
 type Rules interface {
 	FollowedAuthors() []ledger.AuthorID
-	WouldKeep(ctx context.Context, author ledger.AuthorID, repo, tag string) (isKept bool, displaced []string, err error)
+	WouldKeep(ctx context.Context, author ledger.AuthorID, names ...string) (isKept bool, displaced []string, err error)
 	KeepNow(context.Context, ledger.AuthorID) error
 }
 

@@ -178,6 +178,7 @@ func (s *serverSession) append(ctx context.Context, b Batch) (res response, _ er
 	if len(b.Leaves) > MaxBatch {
 		return res, fmt.Errorf("%w: a batch may have %d entries", errdefs.ErrKeeperRefused, MaxBatch)
 	}
+	var names []string
 	for i, leaf := range b.Leaves {
 		e, err := ledger.DecodeEntry(author, b.First+uint64(i), leaf)
 		if err == nil {
@@ -187,7 +188,8 @@ func (s *serverSession) append(ctx context.Context, b Batch) (res response, _ er
 			return res, fmt.Errorf("%w: %w", errdefs.ErrKeeperRefused, err)
 		}
 		if r := e.Release; r != nil && !image.IsBesideTag(r.Tag) {
-			if res.Displaced, err = s.checkKept(ctx, r.Repo, r.Tag); err != nil {
+			names = append(names, r.Repo+":"+r.Tag)
+			if res.Displaced, err = s.checkKept(ctx, names...); err != nil {
 				return res, err
 			}
 		}
@@ -204,10 +206,11 @@ func (s *serverSession) append(ctx context.Context, b Batch) (res response, _ er
 	return res, nil
 }
 
-func (s *serverSession) checkKept(ctx context.Context, repo, tag string) (displaced []string, _ error) {
-	isKept, displaced, err := s.deps.Rules.WouldKeep(ctx, s.uploads.Author, repo, tag)
+// checkKept returns an error unless the last of names would be kept if all were released, in this order.
+func (s *serverSession) checkKept(ctx context.Context, names ...string) (displaced []string, _ error) {
+	isKept, displaced, err := s.deps.Rules.WouldKeep(ctx, s.uploads.Author, names...)
 	if err == nil && !isKept {
-		err = fmt.Errorf("%w for %s:%s", errdefs.ErrNotFollowed, repo, tag)
+		err = fmt.Errorf("%w for %s", errdefs.ErrNotFollowed, names[len(names)-1])
 	}
 	return displaced, err
 }

@@ -34,7 +34,7 @@ type baseChunk struct {
 }
 
 func (s *serverSession) offer(ctx context.Context, o Offer) (res response, err error) {
-	if _, err := s.checkKept(ctx, o.Repo, o.Tag); err != nil {
+	if _, err := s.checkKept(ctx, o.Repo+":"+o.Tag); err != nil {
 		return res, err
 	}
 	p := &pendingUpload{Offer: o, copies: map[digest.Digest][]baseChunk{}}

@@ -24,7 +24,7 @@ import (
 // thus know its documents and referrers.
 type publication struct {
 	publisher *Publisher
-	ref       image.Ref
+	refs      []image.Ref // uploads go under the first
 	lease     *blobs.Lease
 	keeper    *keeper.Session // nil without a keeper
 	report    func(transfers.Progress)
@@ -36,24 +36,34 @@ type publication struct {
 
 type plannedRelease struct {
 	*signing.Pending
-	torrents  *seed.DerivedTorrents
-	mapDigest digest.Digest
+	torrents *seed.DerivedTorrents
+	release  ledger.Release
 }
 
 // begin starts a publication. The caller must close it.
 func (p *Publisher) begin(
-	ctx context.Context, ref image.Ref, opts signing.SignOptions, report func(transfers.Progress),
+	ctx context.Context, refs []image.Ref, opts signing.SignOptions, report func(transfers.Progress),
 ) (*publication, error) {
 	s, err := p.deps.Signer.OpenKeeper(ctx, opts)
 	if err != nil {
 		return nil, err
 	}
-	return &publication{publisher: p, ref: ref, lease: p.deps.Blobs.NewLease(), keeper: s, report: report}, nil
+	return &publication{publisher: p, refs: refs, lease: p.deps.Blobs.NewLease(), keeper: s, report: report}, nil
 }
 
 func (pub *publication) close() {
 	pub.keeper.Close()
 	pub.lease.Release()
+}
+
+// repositories returns the first name in each repository.
+func (pub *publication) repositories() (first []image.Ref) {
+	for _, ref := range pub.refs {
+		if !slices.ContainsFunc(first, func(r image.Ref) bool { return r.Repo == ref.Repo }) {
+			first = append(first, ref)
+		}
+	}
+	return first
 }
 
 // addContent lets the next upload send img.
@@ -65,18 +75,20 @@ func (pub *publication) addContent(img *image.Image) {
 	}
 }
 
-func (pub *publication) addRelease(ctx context.Context, r ledger.Release, d *seed.DerivedTorrents) *signing.Pending {
-	entry := pub.publisher.deps.Signer.PlanRelease(ctx, r)
-	pub.entries, pub.releases = append(pub.entries, entry), append(pub.releases, plannedRelease{entry, d, r.Torrents.Digest})
-	return entry
+func (pub *publication) addRelease(ctx context.Context, r ledger.Release, d *seed.DerivedTorrents) plannedRelease {
+	planned := plannedRelease{pub.publisher.deps.Signer.PlanRelease(ctx, r), d, r}
+	pub.entries, pub.releases = append(pub.entries, planned.Pending), append(pub.releases, planned)
+	return planned
 }
 
 // addDocument attaches a document to the image root, unless it is empty.
-func (pub *publication) addDocument(ctx context.Context, kind *documents.Kind, root digest.Digest, document []byte) error {
+func (pub *publication) addDocument(
+	ctx context.Context, kind *documents.Kind, ref image.Ref, root digest.Digest, document []byte,
+) error {
 	if len(document) == 0 {
 		return nil
 	}
-	entry, err := pub.publisher.deps.Documents.Plan(ctx, kind, root, pub.ref.Repo+":"+pub.ref.Tag, document)
+	entry, err := pub.publisher.deps.Documents.Plan(ctx, kind, root, ref.Repo+":"+ref.Tag, document)
 	pub.entries = append(pub.entries, entry)
 	pub.unsent.Blobs = append(pub.unsent.Blobs, image.Descriptor{Digest: digest.FromBytes(document), Size: int64(len(document))})
 	return err
@@ -88,7 +100,7 @@ func (pub *publication) upload(ctx context.Context) error {
 	if pub.unsent = (keeper.Offer{}); pub.keeper == nil || len(offer.Blobs) == 0 {
 		return nil
 	}
-	offer.Repo, offer.Tag = pub.ref.Repo, pub.ref.Tag
+	offer.Repo, offer.Tag = pub.refs[0].Repo, pub.refs[0].Tag
 	item := slices.Concat(offer.Images, offer.Blobs)[0].Digest.String()
 	return pub.keeper.Upload(ctx, offer, keeper.Source{
 		Open:   deps.Blobs.Open,
@@ -111,7 +123,7 @@ func (pub *publication) commit(ctx context.Context) error {
 		if r.Proved == nil {
 			continue
 		}
-		deps.Seeder.RegisterSigned(ctx, r.torrents.Map, r.mapDigest)
+		deps.Seeder.RegisterSigned(ctx, r.torrents.Map, r.release.Torrents.Digest)
 		if pub.keeper != nil {
 			deps.OnKept(r.torrents.Infohash)
 		}
@@ -136,11 +148,32 @@ func (pub *publication) announce(ctx context.Context) {
 	}
 }
 
-// link returns the magnet link of the release with the torrents d. It leads to the keeper, if there is one, because
+// result describes the committed releases of pub.refs.
+func (pub *publication) result(named []plannedRelease) Published {
+	names := make([]PublishedName, len(named))
+	for i, r := range named {
+		names[i] = PublishedName{pub.refs[i].String(), pub.link(r).String(), r.Proved.Index, r.Existed}
+	}
+	out := Published{
+		Ref:     names[0].Ref,
+		Digest:  named[0].release.Image.Digest.String(),
+		Author:  string(pub.publisher.deps.Me.ID),
+		Magnet:  names[0].Magnet,
+		Size:    named[0].release.Size,
+		Entry:   names[0].Entry,
+		Existed: names[0].Existed,
+	}
+	if len(names) > 1 {
+		out.Also = new(names[1:])
+	}
+	return out
+}
+
+// link returns the magnet link of r. It leads to the keeper, if there is one, because
 // this machine may be gone soon.
-func (pub *publication) link(d *seed.DerivedTorrents) metainfo.Magnet {
+func (pub *publication) link(r plannedRelease) metainfo.Magnet {
 	deps := &pub.publisher.deps
-	m := deps.Seeder.LinkTo(d.Infohash, deps.Me.ID, pub.ref.Repo+":"+pub.ref.Tag, d.Map.Size)
+	m := deps.Seeder.LinkTo(r.torrents.Infohash, deps.Me.ID, r.release.Repo+":"+r.release.Tag, r.release.Size)
 	if pub.keeper == nil {
 		return m
 	}

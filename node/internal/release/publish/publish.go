@@ -3,7 +3,6 @@ package publish
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -15,7 +14,6 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/documents"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
@@ -33,14 +31,14 @@ func (p *Publisher) Publish(
 	ctx context.Context, req PublishRequest, report func(transfers.Progress),
 ) (Published, error) {
 	report = transfers.Reporter(report)
-	ref, err := p.ownRef(req.As)
+	refs, err := p.ownRefs(req)
 	if err != nil {
 		return Published{}, err
 	}
 	if err := checkReadme(req); err != nil {
 		return Published{}, err
 	}
-	pub, err := p.begin(ctx, ref, req.Way, report)
+	pub, err := p.begin(ctx, refs, req.Way, report)
 	if err != nil {
 		return Published{}, err
 	}
@@ -55,7 +53,7 @@ func (p *Publisher) Publish(
 	if err != nil {
 		return Published{}, err
 	}
-	root := img.Root
+	ref, root := refs[0], img.Root
 	toUpdate, stop := p.startCostEstimate(ctx, ref, img)
 	defer stop()
 	d, err := p.prepare(ctx, pub, img, req.Propose)
@@ -70,30 +68,32 @@ func (p *Publisher) Publish(
 		return p.proposeRelease(ctx, ref, release)
 	}
 	earlier, _ := p.deps.Ledger.Tags(p.deps.Me.ID, ref.Repo, "", 1) // only for advice
-	var entry *signing.Pending
+	revoked := p.revokedWarning(ctx, root.Digest)
+	var named []plannedRelease
 	referrers, err := p.commitWithReferrers(ctx, pub, referrerSources{req.Pushed, imported}, documentsOf(img), func() error {
-		err := pub.addDocument(ctx, documents.ReadmeKind, root.Digest, []byte(req.Readme))
-		entry = pub.addRelease(ctx, release, d)
-		return err
+		for _, ref := range pub.repositories() { // later releases there inherit it
+			if err := pub.addDocument(ctx, documents.ReadmeKind, ref, root.Digest, []byte(req.Readme)); err != nil {
+				return err
+			}
+		}
+		for _, ref := range refs {
+			r := releaseOf(req, ref, img, d, release.Torrents.Digest, release.Created)
+			named = append(named, pub.addRelease(ctx, r, d))
+		}
+		return nil
 	})
 	if err != nil {
 		return Published{}, err
 	}
-	p.deps.Seeder.RecordName(seed.NamedImage{Author: p.deps.Me.ID, Release: &release})
+	for _, r := range named {
+		p.deps.Seeder.RecordName(seed.NamedImage{Author: p.deps.Me.ID, Release: &r.release})
+	}
 	report(transfers.Progress{Step: "announce", Item: d.Infohash.String()})
 	pub.announce(ctx)
-	out := Published{
-		Ref:    ref.String(),
-		Digest: root.Digest.String(),
-		Author: string(p.deps.Me.ID),
-		Magnet: pub.link(d).String(),
-		Size:   d.Map.Size,
-		Layers: img.Layers(),
-		Beside: Beside{Foreign: len(img.Foreign), Referrers: referrers},
-		Update: toUpdate(),
-		Entry:  entry.Proved.Index, Existed: entry.Existed, Readme: documents.DescribeReadme(req.Readme),
-		QuotaWarning: p.deps.Signer.QuotaWarning(ctx),
-	}
+	out := pub.result(named)
+	out.Beside, out.Update = Beside{Foreign: len(img.Foreign), Referrers: referrers}, toUpdate()
+	out.Readme, out.QuotaWarning = documents.DescribeReadme(req.Readme), p.deps.Signer.QuotaWarning(ctx)
+	out.Layers, out.RevokedWarning = img.Layers(), revoked
 	if pub.keeper != nil {
 		out.Keeper, out.Displaced = pub.keeper.Address, strings.Join(pub.keeper.Displaced, ",")
 		if len(earlier) > 0 { // a job lacks the previous image
@@ -117,8 +117,10 @@ func (p *Publisher) readSource(ctx context.Context, pub *publication, req Publis
 	if err := image.CheckLayers(ctx, root, p.deps.Seeder.ReadDocument); err != nil {
 		return nil, err
 	}
-	if err := p.checkNotBlocked(pub.ref.Repo, root.Digest); err != nil {
-		return nil, err
+	for _, ref := range pub.refs {
+		if err := p.checkNotBlocked(ref.Repo, root.Digest); err != nil {
+			return nil, err
+		}
 	}
 	return img, p.deps.Seeder.CheckLeak(ctx, root.Digest, req.FromPrivate, req.PrivateLayers)
 }
@@ -144,7 +146,7 @@ func (p *Publisher) prepare(
 	if err := g.Wait(); err != nil || isProposed {
 		return d, err
 	}
-	return d, pub.addDocument(ctx, documents.IndexesKind, img.Root.Digest, indexes)
+	return d, pub.addDocument(ctx, documents.IndexesKind, pub.refs[0], img.Root.Digest, indexes)
 }
 
 // startCostEstimate estimates in the background how many bytes a user of ref's previous release must download to get
@@ -171,37 +173,6 @@ func (p *Publisher) startCostEstimate(
 		<-done
 		return n
 	}, stop
-}
-
-// ownRef parses a tagged name that must belong to this node's author. A name without a slash gets the prefix "me/".
-func (p *Publisher) ownRef(s string) (image.Ref, error) {
-	name := p.deps.Catalog.Normalize(s)
-	if name != "" && !strings.Contains(name, "/") {
-		name = authorlog.SelfAuthor + "/" + name
-	}
-	ref, err := image.ParseRef(name)
-	if err != nil {
-		return ref, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
-	}
-	if !strings.Contains(s, ref.Repo) && strings.Contains(strings.ToLower(s), ref.Repo) { // signed names are permanent
-		return ref, fmt.Errorf("%w: %w %.300q: names have lower-case letters only; write %s",
-			errdefs.ErrBadRequest, image.ErrBadReference, s, ref)
-	}
-	if ref.Digest != "" {
-		return ref, fmt.Errorf("%w: a release is named by a tag, not by a digest: %s", errdefs.ErrBadRequest, s)
-	}
-	author, err := p.deps.Catalog.ResolveAuthor(ref.Author)
-	if errors.Is(err, errdefs.ErrNoAlias) {
-		return ref, fmt.Errorf("%w: %w", err, errdefs.ErrOwnName)
-	}
-	if err != nil {
-		return ref, err
-	}
-	if author != p.deps.Me.ID {
-		return ref, fmt.Errorf("%w: %s", errdefs.ErrNotYours, s)
-	}
-	ref.Author = authorlog.SelfAuthor
-	return ref, nil
 }
 
 // importImage copies the image into the blob store. It returns its root, or the manifest of req.Platform if that is

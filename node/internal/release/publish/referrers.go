@@ -81,7 +81,7 @@ func (p *Publisher) PublishReferrers(ctx context.Context, name string, subject d
 	if err != nil || !covered {
 		return err
 	}
-	pub, err := p.begin(ctx, ref, signing.SignOptions{}, transfers.Reporter(nil))
+	pub, err := p.begin(ctx, []image.Ref{ref}, signing.SignOptions{}, transfers.Reporter(nil))
 	if err != nil {
 		return err
 	}
@@ -99,10 +99,12 @@ func (p *Publisher) commitWithReferrers(
 ) (n int, err error) {
 	p.referrersMu.Lock()
 	defer p.referrersMu.Unlock()
-	if p.deps.Pushed != nil {
-		if n, err = p.addAttached(ctx, pub, others, subjects); err != nil {
+	for _, ref := range pub.repositories() {
+		added, err := p.addAttached(ctx, pub, ref, others, subjects)
+		if err != nil {
 			return 0, err
 		}
+		n = max(n, added)
 	}
 	if err := addRest(); err != nil {
 		return 0, err
@@ -125,11 +127,14 @@ func (p *Publisher) isManifestReleased(ctx context.Context, ref image.Ref, d dig
 	return false, nil
 }
 
-// addAttached adds the referrers of subjects to pub, and their referrers in turn. It collects them from pub's
+// addAttached adds the referrers of subjects to pub, and their referrers in turn. It collects them from ref's
 // repository and the other given sources, and returns their number.
 func (p *Publisher) addAttached(
-	ctx context.Context, pub *publication, others referrerSources, subjects []digest.Digest,
+	ctx context.Context, pub *publication, ref image.Ref, others referrerSources, subjects []digest.Digest,
 ) (n int, err error) {
+	if p.deps.Pushed == nil {
+		return 0, nil
+	}
 	var all []attachment // each follows its subject
 	seen := map[digest.Digest]bool{}
 	for len(subjects) > 0 {
@@ -139,7 +144,7 @@ func (p *Publisher) addAttached(
 			continue
 		}
 		seen[subject] = true
-		more, err := p.attachedTo(ctx, pub, others, subject)
+		more, err := p.attachedTo(ctx, pub, ref, others, subject)
 		if err != nil {
 			return 0, fmt.Errorf("reading the referrers of %s: %w", subject, err)
 		}
@@ -154,7 +159,7 @@ func (p *Publisher) addAttached(
 		if a.existed {
 			continue
 		}
-		r := pub.ref
+		r := ref
 		r.Tag = a.Tag
 		d, mapDigest, err := p.deps.Seeder.StoreTorrents(ctx, pub.lease, a.img, transfers.Reporter(nil))
 		if err != nil {
@@ -170,8 +175,8 @@ const referrersFetchTimeout = 5 * time.Second
 
 // fetchReferrersIndex downloads the list of subject's referrers that another machine has released, if there is one.
 // The next list would drop them otherwise.
-func (p *Publisher) fetchReferrersIndex(ctx context.Context, pub *publication, subject digest.Digest) {
-	rec, err := p.deps.Catalog.Resolve(ctx, p.deps.Me.ID, pub.ref.Repo, image.ReferrersTag(subject))
+func (p *Publisher) fetchReferrersIndex(ctx context.Context, pub *publication, repo string, subject digest.Digest) {
+	rec, err := p.deps.Catalog.Resolve(ctx, p.deps.Me.ID, repo, image.ReferrersTag(subject))
 	if err != nil || rec.Revoked != "" || pub.keeper == nil || p.deps.Seeder.Inventory.HasComplete(rec.Infohash) {
 		return
 	}
@@ -183,11 +188,11 @@ func (p *Publisher) fetchReferrersIndex(ctx context.Context, pub *publication, s
 }
 
 // attachedTo returns the cosign tags and the OCI referrers index to release with the manifest subject. It collects
-// them from pub's repository and from the sources in others.
+// them from ref's repository and from the sources in others.
 func (p *Publisher) attachedTo(
-	ctx context.Context, pub *publication, others referrerSources, subject digest.Digest,
+	ctx context.Context, pub *publication, ref image.Ref, others referrerSources, subject digest.Digest,
 ) ([]attachment, error) {
-	lease, ref := pub.lease, pub.ref
+	lease := pub.lease
 	pushed, err := p.collectReferrers(ctx, lease, ref, others, subject)
 	if err != nil {
 		return nil, err
@@ -204,7 +209,7 @@ func (p *Publisher) attachedTo(
 	if len(pushed.Referrers) == 0 && !pushed.Deleted {
 		return all, nil
 	}
-	p.fetchReferrersIndex(ctx, pub, subject)
+	p.fetchReferrersIndex(ctx, pub, ref.Repo, subject)
 	l, err := p.buildReferrersIndex(ctx, lease, ref, subject, pushed.Referrers)
 	if err != nil || l.Root.Digest == "" {
 		return all, err

@@ -33,6 +33,8 @@ type PublishRequest struct {
 	Title       string            `json:"title,omitempty"`
 	Description string            `json:"description,omitempty"`
 	Labels      map[string]string `json:"labels,omitempty"`
+	// AlsoAs lists further names, up to 32 in all. They are signed together or not at all.
+	AlsoAs []string `json:"also_as,omitempty"`
 	// Readme is a Markdown document about the image, of at most 64 KiB, which is signed too.
 	Readme string `json:"readme,omitempty"`
 	// Insecure allows plain HTTP and unverified TLS for a docker:// source.
@@ -72,6 +74,18 @@ type Published struct {
 	Displaced string `json:"displaced,omitempty"`
 	// Guests describes how users without a node can pull the image, if this node serves guests.
 	Guests *ForGuests `json:"guests,omitempty"`
+	// Also has the releases under the further names, if there were any.
+	Also *[]PublishedName `json:"also,omitempty"`
+	// RevokedWarning says that you had revoked a tag of this image.
+	RevokedWarning string `json:"revoked_warning,omitempty"`
+}
+
+// PublishedName is the release of an image under one of several names.
+type PublishedName struct {
+	Ref     string `json:"ref"`
+	Magnet  string `json:"magnet"`
+	Entry   uint64 `json:"entry"`
+	Existed bool   `json:"existed,omitempty"`
 }
 
 // ForGuests describes how users without a node can pull an image.

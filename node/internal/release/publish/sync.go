@@ -49,7 +49,7 @@ func (p *Publisher) Sync(ctx context.Context, req SyncRequest) (Synced, error) {
 	if err != nil {
 		return Synced{}, err
 	}
-	pub, err := p.begin(ctx, image.Ref{}, signing.SignOptions{Keeper: req.Keeper}, transfers.Reporter(nil))
+	pub, err := p.begin(ctx, nil, signing.SignOptions{Keeper: req.Keeper}, transfers.Reporter(nil))
 	if err != nil {
 		return Synced{}, err
 	}
@@ -81,7 +81,7 @@ func (pub *publication) handOver(ctx context.Context, from uint64) error {
 		if err != nil {
 			return err
 		}
-		pub.ref.Repo, pub.ref.Tag = r.Repo, r.Tag
+		pub.refs = []image.Ref{{Repo: r.Repo, Tag: r.Tag}}
 		pub.addContent(img)
 		return nil
 	})

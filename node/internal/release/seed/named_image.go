@@ -1,11 +1,8 @@
 package seed
 
 import (
-	"strings"
-
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // NamedImage is an image with the name that a log entry gives it. The entry either releases an author's own image, or
@@ -56,31 +53,6 @@ func (c NamedImage) Ref(names *authorlog.Catalog) string {
 		return c.Share.Name()
 	}
 	return names.RefOf(c.Author, c.Release.Repo, c.Release.Tag)
-}
-
-// ExportName returns the name in Docker or in an exported file for an image that was requested as target. Like Docker,
-// it omits "docker.io/" and "library/".
-func (c NamedImage) ExportName(names *authorlog.Catalog, target string) string {
-	switch {
-	case c.Share == nil:
-		return ExportName(names, target, c.Release.Repo, c.Release.Tag)
-	case !metainfo.IsMagnet(target) && strings.Contains(target, "@"):
-		return ""
-	}
-	name, isHub := strings.CutPrefix(c.Share.Name(), "docker.io/")
-	if short := strings.TrimPrefix(name, "library/"); isHub && !strings.Contains(short, "/") {
-		return short
-	}
-	return name
-}
-
-// ExportName returns an image's name in Docker or in an exported file, which omits the author: me/team/app:1.0 becomes
-// team/app:1.0. It returns "" if target has only a digest, as docker pull NAME@DIGEST sets no tag.
-func ExportName(names *authorlog.Catalog, target, repo, tag string) string {
-	if t, err := names.ParseTarget(target); err == nil && t.Magnet == nil && t.Ref.Tag == "" {
-		return ""
-	}
-	return repo + ":" + tag
 }
 
 // Repo identifies a repository of an author or of an upstream registry.

@@ -116,11 +116,11 @@ func upToPage(q index.Query) index.Query {
 
 // query converts req to a query of the index.
 func (x Service) query(ctx context.Context, req authorlog.SearchRequest) (index.Query, error) {
-	q, err := parseQuery(req.Query)
+	q, err := parseQuery(x.normalizeNames(req.Query))
 	if err != nil {
 		return q, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	q.Group = req.Group
+	q.Group, q.NamedAuthor = req.Group, x.namedAuthor(q.Text)
 	q.Line = (req.Group || req.Line) && q.Tag != "" && !slices.Contains(strings.Fields(req.Query), "tag:"+q.Tag)
 	q.Offset, q.Limit = max(req.Offset, 0), authorlog.DefaultResults
 	if req.Limit > 0 {
@@ -136,6 +136,9 @@ func (x Service) query(ctx context.Context, req authorlog.SearchRequest) (index.
 			return q, err
 		}
 		q.Author = string(author)
+	}
+	if r, ok := x.linkedRelease(ctx, req.Query); ok && q.Author == "" {
+		q.Author, q.Repo, q.Tag = string(r.Author), r.Repo, r.Tag
 	}
 	err = x.addLocalFilters(ctx, &q, req)
 	return q, err
@@ -163,13 +166,13 @@ func (x Service) page(
 		switch ref := h.Ref(); {
 		case remote[ref] != nil:
 			f, err = x.remoteResult(ctx, h, remote[ref])
-		case h.Author != "":
+		case h.Author != "" && x.deps.Catalog.MovedAfterFork(ctx, h.Record) == "":
 			f = x.releaseResult(ctx, h.Record)
 			f.Unwitnessed, err = x.deps.Validator.UnwitnessedReason(h.Author, h.Index)
 		case shared[ref] != nil && shared[ref].HasPlatform(q.Platform):
 			f = x.sharedResult(ctx, ref, shared[ref])
 		default:
-			page.Total-- // the share was revoked meanwhile, or is for another platform
+			page.Total-- // the tag has moved, or the share was revoked meanwhile or is for another platform
 			continue
 		}
 		if err != nil {
@@ -179,6 +182,7 @@ func (x Service) page(
 			f.LooksLike = x.resembledName(h)
 		}
 		f.Score, f.OtherTags, f.Standing = h.Score, h.OtherTags, x.standingOf(h.Record)
+		f.Missing = h.Missing
 		page.Results = append(page.Results, f)
 	}
 	return page, nil

@@ -108,7 +108,7 @@ func (f nameFilter) hitsOf(img listing.CachedImage) (hits []cachedHit) {
 	if f.tag == "" && f.digest == "" && isAttachment(img) {
 		return nil
 	}
-	for _, name := range img.Names() {
+	for _, name := range slices.SortedFunc(slices.Values(img.Names()), tags.CompareNames) {
 		text := img.Repository
 		if len(img.Tags) > 0 {
 			text = strings.ToLower(name)

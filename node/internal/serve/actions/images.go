@@ -82,14 +82,23 @@ func (x *Images) Publish(
 	if err != nil {
 		return got, err
 	}
-	name, _ := strings.CutPrefix(got.Ref, authorlog.SelfAuthor+"/")
-	if err := x.deps.Node.Undelete(name, digest.Digest(got.Digest)); err != nil {
-		x.log.Warn("a released image stays deleted in the registry", "ref", got.Ref, "err", err)
+	x.undelete(got.Ref, got.Digest)
+	if got.Also != nil {
+		for _, also := range *got.Also {
+			x.undelete(also.Ref, got.Digest)
+		}
 	}
+	name := strings.TrimPrefix(got.Ref, authorlog.SelfAuthor+"/")
 	if repo, tag, ok := strings.Cut(name, ":"); ok && got.Proposal == "" {
 		got.Guests = x.deps.Guests.Links(repo, tag)
 	}
 	return got, nil
+}
+
+func (x *Images) undelete(ref, image string) {
+	if err := x.deps.Node.Undelete(strings.TrimPrefix(ref, authorlog.SelfAuthor+"/"), digest.Digest(image)); err != nil {
+		x.log.Warn("a released image stays deleted in the registry", "ref", ref, "err", err)
+	}
 }
 
 // Pin protects an image from garbage collection. If the image's name starts with a domain that hosts no registry, Pin

@@ -3,6 +3,7 @@ package views
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/opencontainers/go-digest"
 
@@ -42,7 +43,7 @@ func (p *Prover) ProveSignatures(ctx context.Context, text string) (authorlog.Le
 		return proof, err
 	}
 	at := store.EntryAt{Author: ledger.AuthorID(proof.Author), Index: proof.Entry}
-	e, _, err := p.deps.Catalog.EntryAt(at)
+	e, revoked, err := p.deps.Catalog.EntryAt(at)
 	if err != nil {
 		return proof, err
 	}
@@ -50,7 +51,23 @@ func (p *Prover) ProveSignatures(ctx context.Context, text string) (authorlog.Le
 	if err != nil {
 		return proof, err
 	}
-	return p.addSignatures(ctx, proof, signs.Repository, signs.Digest, &at)
+	proof, err = p.addSignatures(ctx, proof, signs.Repository, signs.Digest, &at)
+	if err == nil && revoked != "" && showsAsValid(proof, at) { // the author's state does not have every revocation
+		return authorlog.LedgerProof{}, fmt.Errorf("%w: %s", ledger.ErrRevoked, revoked)
+	}
+	return proof, err
+}
+
+// showsAsValid reports whether a reader of proof would take the entry at for unrevoked.
+func showsAsValid(proof authorlog.LedgerProof, at store.EntryAt) bool {
+	signed, err := ledger.DecodeSigned([]byte(proof.Proof))
+	if err != nil {
+		return false
+	}
+	all, _ := signed.Verify() // none after an error
+	return slices.ContainsFunc(all, func(s ledger.Signature) bool {
+		return s.Entry.Author == at.Author && s.Entry.Index == at.Index && s.Revoked == ""
+	})
 }
 
 func (p *Prover) proveThirdParty(ctx context.Context, text string) (authorlog.LedgerProof, error) {

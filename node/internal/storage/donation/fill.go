@@ -86,7 +86,8 @@ func (d *Donor) isAllowed(ctx context.Context, ih metainfo.Infohash) bool {
 		return false
 	}
 	s := sharers[0]
-	_, err = d.deps.Approver.CheckRelease(s.Name())(ctx, "", s.Registry+"/"+s.Repo, s.Image.Digest, s.Root().Digest)
+	subject := fetch.Subject{Repo: s.Registry + "/" + s.Repo, Digest: s.Image.Digest, Index: s.Root().Digest}
+	_, err = d.deps.Approver.CheckRelease(s.Name())(ctx, subject)
 	return err == nil || ctx.Err() != nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 )
 
 // RevokedImage is an image on this node that its author revoked.
@@ -39,12 +40,13 @@ func (gc *Collector) Revoked(ctx context.Context) ([]RevokedImage, error) {
 	}
 	all := []RevokedImage{}
 	for _, held := range gc.deps.Inventory.All() {
-		ref, why, err := gc.revocationOf(ctx, held.Record.Infohash)
+		releases, err := gc.readReleases(ctx, held.Record.Infohash)
 		if err != nil {
 			return nil, fmt.Errorf("looking for revoked images: %w", err)
 		}
-		if why != "" {
-			all = append(all, RevokedImage{ref, held.Record.Root.Digest.String(), why})
+		if r := gc.revokedRelease(releases); r.Revoked != "" {
+			ref := gc.deps.Catalog.RefOf(r.Author, r.Repo, r.Tag)
+			all = append(all, RevokedImage{ref, held.Record.Root.Digest.String(), r.Revoked})
 		}
 	}
 	slices.SortFunc(all, func(a, b RevokedImage) int { return cmp.Compare(a.Ref, b.Ref) })
@@ -52,31 +54,24 @@ func (gc *Collector) Revoked(ctx context.Context) ([]RevokedImage, error) {
 	return l.all, nil
 }
 
-// revocationOf returns an image's name and the reason if some author has revoked all their releases of it. Otherwise
-// both are empty.
-func (gc *Collector) revocationOf(ctx context.Context, infohash string) (ref, why string, err error) {
-	places, err := gc.deps.Store.ReleasesOf(infohash)
-	if err != nil {
-		return "", "", err
+// revokedRelease returns a revoked release of an image whose author has no valid current tag for it, or the zero value.
+// Anyone can publish a copy. So other authors' tags do not count, and neither do strangers' revocations if the user
+// knows one of the image's authors, or has it under one's name.
+func (gc *Collector) revokedRelease(releases []authorlog.Release) authorlog.Release {
+	if !slices.ContainsFunc(releases, func(r authorlog.Release) bool { return r.Revoked != "" }) {
+		return authorlog.Release{}
 	}
-	stand, refs := map[ledger.AuthorID]bool{}, map[ledger.AuthorID][2]string{}
-	var authors []ledger.AuthorID
-	for _, at := range places {
-		rec, err := gc.deps.Catalog.RecordAt(ctx, at)
-		if err != nil {
-			return "", "", err
-		}
-		if rec.Revoked == "" {
-			stand[at.Author] = true
-			continue
-		}
-		authors = append(authors, at.Author)
-		refs[at.Author] = [2]string{gc.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), rec.Revoked}
-	}
-	for _, author := range authors {
-		if !stand[author] {
-			return refs[author][0], refs[author][1], nil
+	hasTag, isChosen := map[ledger.AuthorID]bool{}, map[ledger.AuthorID]bool{}
+	for _, r := range releases {
+		hasTag[r.Author] = hasTag[r.Author] || r.IsCurrent && r.Revoked == ""
+		if r.IsKnown || gc.deps.Seeder.LookupName(r.Ref()) == r.Infohash {
+			isChosen[r.Author] = true
 		}
 	}
-	return "", "", nil
+	for _, r := range releases {
+		if r.Revoked != "" && !hasTag[r.Author] && (isChosen[r.Author] || len(isChosen) == 0) {
+			return r
+		}
+	}
+	return authorlog.Release{}
 }

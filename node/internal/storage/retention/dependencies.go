@@ -33,6 +33,7 @@ type nameResolver interface {
 
 // A releaseCatalog finds releases in the local logs and names them. [authorlog.Catalog] implements it.
 type releaseCatalog interface {
+	Releases(context.Context, authorlog.Target) ([]authorlog.Release, error)
 	LocalRecords(context.Context, authorlog.Target) ([]index.Record, error)
 	RecordAt(context.Context, store.ReleaseAt) (index.Record, error)
 	Newest(ctx context.Context, author ledger.AuthorID, repo string, match func(tag string) bool) (index.Record, error)

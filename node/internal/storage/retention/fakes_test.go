@@ -155,6 +155,15 @@ func (c fakeCatalog) LocalRecords(_ context.Context, t authorlog.Target) ([]inde
 	return nil, nil
 }
 
+func (c fakeCatalog) Releases(_ context.Context, t authorlog.Target) (all []authorlog.Release, _ error) {
+	for _, img := range slices.Backward(c.n.images) {
+		if img.Author != "" && (img.Infohash == t.Infohash() || img.Digest == t.Ref.Digest) {
+			all = append(all, authorlog.Release{Record: img.Record, IsCurrent: c.n.find(img.name) == img})
+		}
+	}
+	return all, nil
+}
+
 func (c fakeCatalog) RecordAt(_ context.Context, at store.ReleaseAt) (index.Record, error) {
 	return c.n.images[at.Index].Record, nil
 }
@@ -202,7 +211,7 @@ func (p fakePolicy) MayServe(ctx context.Context, ih metainfo.Infohash) bool {
 var errUntrusted = errors.New("no trusted signature")
 
 func (p fakePolicy) CheckRelease(target string) fetch.Approve {
-	return func(context.Context, ledger.AuthorID, string, digest.Digest, ...digest.Digest) (*ledger.Reason, error) {
+	return func(context.Context, fetch.Subject) (*ledger.Reason, error) {
 		if p.n.find(target).untrusted {
 			return nil, errUntrusted
 		}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/tags"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -66,6 +66,10 @@ type ImageHere struct {
 	Platforms []string  `json:"platforms,omitempty"` // the platforms on this node, os/arch[/variant]
 	Partial   bool      `json:"partial,omitempty"`   // the image has other platforms too
 	Revoked   string    `json:"revoked,omitempty"`   // why its author revoked it
+	// RevokedNames are those of ref and names under which the image is revoked.
+	RevokedNames []string `json:"revoked_names,omitempty"`
+	// FormerNames are those of ref and names that are not revoked, but now mean another image.
+	FormerNames []string `json:"former_names,omitempty"`
 	// Cached is set if the image was pulled from another registry.
 	Cached *authorlog.Cached `json:"cached,omitempty"`
 	// OnlyHere marks the current release of one of your tags, if no other node is known to hold it.
@@ -314,9 +318,20 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached [
 	}
 	var names []string
 	if ih, err := metainfo.ParseInfohash(u.infohash); err == nil {
-		_, i.Revoked, _ = gc.revocationOf(ctx, u.infohash) // optional in a listing
-		for n, rec := range gc.sortOwnFirst(gc.releasesOf(ctx, u.infohash)) {
-			if names = append(names, gc.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)); n == 0 {
+		releases := gc.releasesOf(ctx, u.infohash)
+		i.Revoked = gc.revokedRelease(releases).Revoked
+		for n, rec := range gc.sortOwnFirst(releases) {
+			name := gc.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)
+			switch {
+			case slices.Contains(names, name): // its best release came first
+				continue
+			case rec.Revoked != "":
+				i.RevokedNames = append(i.RevokedNames, name)
+			case !rec.IsCurrent:
+				i.FormerNames = append(i.FormerNames, name)
+			}
+			names = append(names, name)
+			if n == 0 {
 				i.Magnet = gc.deps.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, signed).String()
 				i.Signer, _ = gc.deps.Approver.SignerOf(rec.Author)
 			}
@@ -343,7 +358,7 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached [
 			i.Platforms, i.Partial = content.Here, len(content.Here) < len(content.Platforms)
 		}
 	}
-	slices.Sort(names[min(1, len(names)):])
+	slices.SortFunc(names[min(1, len(names)):], tags.CompareNames)
 	names = slices.Compact(names)
 	if i.Ref = i.Digest; len(names) > 0 {
 		i.Ref, i.Names = names[0], names[1:]
@@ -353,8 +368,8 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached [
 
 // sortOwnFirst sorts releases so that names that the user published or requested come first. Ties go to the user's own
 // releases, because earlier versions did not record such names.
-func (gc *Collector) sortOwnFirst(all []index.Record) []index.Record {
-	rank := func(r index.Record) (rank int) {
+func (gc *Collector) sortOwnFirst(all []authorlog.Release) []authorlog.Release {
+	rank := func(r authorlog.Release) (rank int) {
 		if gc.deps.Seeder.LookupName(string(r.Author)+"/"+r.Repo+":"+r.Tag) != r.Infohash {
 			rank += 2
 		}
@@ -363,6 +378,6 @@ func (gc *Collector) sortOwnFirst(all []index.Record) []index.Record {
 		}
 		return rank
 	}
-	slices.SortStableFunc(all, func(a, b index.Record) int { return cmp.Compare(rank(a), rank(b)) })
+	slices.SortStableFunc(all, func(a, b authorlog.Release) int { return cmp.Compare(rank(a), rank(b)) })
 	return all
 }

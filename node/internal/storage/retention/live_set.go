@@ -306,11 +306,8 @@ func (gc *Collector) isRevoked(ctx context.Context, ih metainfo.Infohash) bool {
 
 // imageName returns the display name of an image.
 func (gc *Collector) imageName(ctx context.Context, ih metainfo.Infohash, root digest.Digest) string {
-	places, err := gc.deps.Store.ReleasesOf(ih.String())
-	if err == nil && len(places) > 0 {
-		if rec, err := gc.deps.Catalog.RecordAt(ctx, places[0]); err == nil {
-			return gc.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)
-		}
+	if all := gc.releasesOf(ctx, ih.String()); len(all) > 0 {
+		return gc.deps.Catalog.RefOf(all[0].Author, all[0].Repo, all[0].Tag)
 	}
 	if all, _, err := gc.deps.Shares.Of(ih.String()); err == nil && len(all) > 0 {
 		return all[0].Name()

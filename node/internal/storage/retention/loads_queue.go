@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -201,7 +202,8 @@ func (l *Loads) prepare(ctx context.Context, by Loader, key string) (job LoadJob
 		}
 		name, author, repo = l.deps.Catalog.RefOf(r.Author, r.Repo, r.Tag), r.Author, r.Repo
 	}
-	if _, err := l.deps.Approver.CheckRelease(name)(ctx, author, repo, f.Digest); err != nil {
+	subject := fetch.Subject{Author: author, Repo: repo, Digest: f.Digest}
+	if _, err := l.deps.Approver.CheckRelease(name)(ctx, subject); err != nil {
 		return job, err
 	}
 	job.Name = path.Join(by.Registry, l.deps.RegistryPrefix, name)

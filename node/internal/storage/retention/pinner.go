@@ -74,7 +74,6 @@ type pinnerSeeder interface {
 // A digestIndex finds the releases of an image. [store.Store] implements it.
 type digestIndex interface {
 	ReleasesOf(infohash string) ([]store.ReleaseAt, error)
-	ReleasesOfDigest(digest.Digest) ([]store.ReleaseAt, error)
 }
 
 // A releaseFinder finds a release without downloading it. [fetch.Fetcher] implements it.

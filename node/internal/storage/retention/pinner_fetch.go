@@ -70,7 +70,11 @@ func (pn *Pinner) fetchImage(ctx context.Context, w wantedImage, report func(tra
 	}
 	req := fetch.FetchRequest{Target: link.String(), Behind: true}
 	if w.pin != nil && !w.isReferrer {
-		req = fetch.FetchRequest{Target: w.pin.target()}
+		pin := *w.pin
+		if !pn.isValidAs(ctx, pin.target()) {
+			pin.Name = "" // a pin keeps its image for as long as any name is valid
+		}
+		req = fetch.FetchRequest{Target: pin.target()}
 	}
 	for _, req.Platform = range w.platforms.each() {
 		if _, err := pn.deps.Pulls.Fetch(ctx, req, pull.Options{SkipRules: pull.StoreOnly, Progress: report}); err != nil {
@@ -93,4 +97,14 @@ func (pn *Pinner) advanceFollow(ctx context.Context, w wantedImage, report func(
 	defer unlock()
 	_, err := pn.pinNewest(ctx, w.rule.key, PinRequest{}, false, report)
 	return err
+}
+
+// isValidAs reports whether the release that a magnet link means is not known to be revoked.
+func (pn *Pinner) isValidAs(ctx context.Context, link string) bool {
+	t, err := pn.deps.Catalog.ParseTarget(link)
+	if err != nil {
+		return true // the fetch reports errors
+	}
+	all, _ := pn.deps.Catalog.LocalRecords(ctx, t)
+	return len(all) == 0 || all[0].Revoked == ""
 }

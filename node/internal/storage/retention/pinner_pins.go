@@ -202,15 +202,11 @@ func (pn *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Targe
 func (pn *Pinner) pinDigest(
 	ctx context.Context, rec pinRecord, d digest.Digest, req PinRequest, report func(transfers.Progress),
 ) (pinRecord, error) {
-	places, err := pn.deps.Store.ReleasesOfDigest(d)
+	releases, err := pn.deps.Catalog.Releases(ctx, authorlog.Target{Ref: image.Ref{Digest: d}})
 	if err != nil {
 		return rec, err
 	}
-	for _, at := range places {
-		r, err := pn.deps.Catalog.RecordAt(ctx, at)
-		if err != nil {
-			return rec, err
-		}
+	for _, r := range releases {
 		target := pinRecord{Infohash: r.Infohash, Author: r.Author, Name: r.Repo + ":" + r.Tag, Size: r.Size}.target()
 		byLink := PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: req.Platform}
 		if got, err := pn.findPin(ctx, byLink, report); err == nil {

@@ -102,11 +102,11 @@ func (pn *Pinner) completeFacts(ctx context.Context, author ledger.AuthorID, f w
 	return f, err
 }
 
-// WouldKeep reports whether a follow rule would keep all platforms of a release of repo:tag that author made now. The
-// tag of a signature is kept if its subject is kept already. displaced has the other tags, as REPO:TAG, whose images
-// would no longer be kept.
+// WouldKeep reports whether a follow rule would keep all platforms of the last of names, if author released one image
+// under all of them now. A name is REPO:TAG. The tag of a signature is kept if its subject is kept already. displaced
+// has the other names whose images would no longer be kept.
 func (pn *Pinner) WouldKeep(
-	ctx context.Context, author ledger.AuthorID, repo, tag string,
+	ctx context.Context, author ledger.AuthorID, names ...string,
 ) (isKept bool, displaced []string, err error) {
 	reasons, err := pn.reasonsByAuthor()
 	if err != nil {
@@ -116,7 +116,7 @@ func (pn *Pinner) WouldKeep(
 	if err != nil {
 		return false, nil, err
 	}
-	isKept, displaced = forecast(f, repo, tag)
+	isKept, displaced = forecast(f, names...)
 	return isKept, displaced, nil
 }
 

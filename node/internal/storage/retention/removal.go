@@ -21,6 +21,8 @@ type RemoveRequest struct {
 	Image string // a name, digest or magnet link
 	// Yes confirms the removal of an image that the user published, shares or pinned.
 	Yes bool
+	// DryRun only returns the names that the image would lose and keep.
+	DryRun bool
 }
 
 // Removed is the result of a removal.
@@ -54,6 +56,9 @@ func (gc *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, er
 	r, err := gc.newRemoval(ctx, c)
 	if err != nil {
 		return Removed{}, err
+	}
+	if req.DryRun {
+		return r.describe(newLiveSet()), nil
 	}
 	if why := r.keepReason(); why != "" && !req.Yes {
 		return Removed{}, fmt.Errorf("%w: %s", errdefs.ErrKept, why)

@@ -113,7 +113,8 @@ func (r *removal) dropName(noted, others, shared []string) error {
 		r.otherNames = append(r.otherNames, r.gc.displayName(name))
 	}
 	if len(noted) == 0 && len(r.pulled) == 0 {
-		return fmt.Errorf("%w: it is here only as %s", errdefs.ErrNotFound, strings.Join(compacted(r.otherNames), ", "))
+		return fmt.Errorf("%w: it is here only as %s; remove that, or its digest",
+			errdefs.ErrNotFound, strings.Join(compacted(r.otherNames), ", "))
 	}
 	if len(noted) > 0 {
 		r.names, r.seederNames = append(r.names, r.name), append(r.seederNames, noted...)

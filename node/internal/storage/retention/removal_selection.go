@@ -285,7 +285,7 @@ func (gc *Collector) byRelease(ctx context.Context, t authorlog.Target) ([]store
 		return newest(now), err
 	}
 	before, err := gc.filterLocal(func(rec store.Held) bool {
-		return slices.ContainsFunc(gc.releasesOf(ctx, rec.Infohash), func(r index.Record) bool {
+		return slices.ContainsFunc(gc.releasesOf(ctx, rec.Infohash), func(r authorlog.Release) bool {
 			return t.AcceptsAuthor(r.Author) && r.Repo == t.Ref.Repo && r.Tag == t.Ref.Tag && t.Ref.Digest == ""
 		})
 	})
@@ -300,18 +300,21 @@ func newest(all []store.Held) []store.Held {
 	return []store.Held{slices.MaxFunc(all, func(a, b store.Held) int { return a.Added.Compare(b.Added) })}
 }
 
-// releasesOf returns the signed releases of an image. It skips those whose log entries cannot be read.
-func (gc *Collector) releasesOf(ctx context.Context, infohash string) (all []index.Record) {
-	places, err := gc.deps.Store.ReleasesOf(infohash)
+// releasesOf returns the signed releases of an image, best first, or none if they cannot be read.
+func (gc *Collector) releasesOf(ctx context.Context, infohash string) []authorlog.Release {
+	all, err := gc.readReleases(ctx, infohash)
 	if err != nil {
 		gc.log.Debug("cannot read an image's releases", "infohash", infohash, "err", err)
 	}
-	for _, at := range places {
-		if r, err := gc.deps.Catalog.RecordAt(ctx, at); err == nil {
-			all = append(all, r)
-		}
-	}
 	return all
+}
+
+func (gc *Collector) readReleases(ctx context.Context, infohash string) ([]authorlog.Release, error) {
+	ih, err := metainfo.ParseInfohash(infohash)
+	if err != nil {
+		return nil, err
+	}
+	return gc.deps.Catalog.Releases(ctx, authorlog.Target{Magnet: &metainfo.Magnet{Infohash: ih}})
 }
 
 // notFoundError explains why there is nothing to remove.

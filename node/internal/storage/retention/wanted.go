@@ -158,23 +158,27 @@ func (f wantedFacts) withReferrers(wanted []wantedImage, tags []tagHistory) []wa
 	return wanted
 }
 
-// forecast reports whether a follow rule would keep all platforms of a new release of repo:tag, and which other tags
-// would no longer be kept once that is here.
-func forecast(f wantedFacts, repo, tag string) (isKept bool, displaced []string) {
+// forecast implements [Pinner.WouldKeep].
+func forecast(f wantedFacts, names ...string) (isKept bool, displaced []string) {
 	f.named = slices.DeleteFunc(slices.Clone(f.named), func(w wantedImage) bool {
 		return w.isLent || w.pin.Follows != "" // such a pin moves with its rule
 	})
 	before := wantedImages(f)
-	next, isHere := release{repo: repo, tag: tag}, f.isHere
-	f.releases = append(slices.Clip(f.releases), next)
-	f.isHere = func(r release, p platforms) bool { return r == next || isHere(r, p) }
+	var added []release
+	for _, name := range names {
+		repo, tag, _ := strings.Cut(name, ":")
+		added = append(added, release{repo: repo, tag: tag})
+	}
+	next, isHere := added[len(added)-1], f.isHere
+	f.releases = slices.Concat(f.releases, added)
+	f.isHere = func(r release, p platforms) bool { return slices.Contains(added, r) || isHere(r, p) }
 	stays := map[metainfo.Infohash]bool{}
 	for _, w := range wantedImages(f) {
 		stays[w.infohash] = true
 		isKept = isKept || w.release == next && w.rule.key != "" && w.rule.platforms == nil
 	}
 	for _, w := range before {
-		if !stays[w.infohash] && !w.isReferrer && w.name() != next.name() {
+		if !stays[w.infohash] && !w.isReferrer && !slices.Contains(names, w.name()) {
 			displaced = append(displaced, w.name())
 		}
 	}

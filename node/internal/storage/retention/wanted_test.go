@@ -103,11 +103,18 @@ func TestForecast(t *testing.T) {
 	} {
 		f := factsOf(tt.log, tt.rules, tt.keep)
 		repo, tag := splitName(tt.next)
-		isKept, displaced := forecast(f, repo, tag)
+		isKept, displaced := forecast(f, repo+":"+tag)
 		expect(t, name+": kept", isKept, tt.isKept)
 		expect(t, name+": displaced", strings.Join(displaced, " "), tt.displaced)
 		f.rules[0].platforms = platforms{"linux/arm64"}
-		isKept, _ = forecast(f, repo, tag)
+		isKept, _ = forecast(f, repo+":"+tag)
 		expect(t, name+": kept by a rule for one platform", isKept, false)
 	}
+}
+
+func TestForecastOfSeveralNames(t *testing.T) {
+	t.Parallel()
+	isKept, displaced := forecast(factsOf("app:1=a app:2=b", "*", 2), "app:3.0", "app:3", "app:latest")
+	expect(t, "kept", isKept, true)
+	expect(t, "displaced", strings.Join(displaced, " "), "app:1 app:2")
 }

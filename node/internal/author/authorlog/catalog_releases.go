@@ -1,0 +1,187 @@
+package authorlog
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// A Release is a release in a local log, with its status.
+type Release struct {
+	index.Record
+	IsCurrent bool // its tag was not released again
+	IsKnown   bool // the user is its author, or has named or trusts her
+}
+
+// Releases returns the releases in the local logs that t can mean, best first. It is the resolver for all names,
+// digests and links. An empty result is not an error.
+//
+//   - A tag means its latest release, even if that is revoked.
+//   - A link means the release that it names, if the author signed that name for its image.
+//   - Other links, and digests, mean any release of the image.
+//
+// Valid releases come first. Among them, the order is: the link's name, known authors, current tags, newer entries. If
+// the repository's current owner has no match, the previous owners are tried.
+func (c *Catalog) Releases(ctx context.Context, t Target) ([]Release, error) {
+	if len(t.owners) == 0 {
+		return c.releasesOfOwner(ctx, t)
+	}
+	for _, t.Author = range t.owners {
+		if all, err := c.releasesOfOwner(ctx, t); err != nil || len(all) > 0 {
+			return all, err
+		}
+	}
+	return nil, nil
+}
+
+// LocalRecords returns the records of [Catalog.Releases].
+func (c *Catalog) LocalRecords(ctx context.Context, t Target) (records []index.Record, _ error) {
+	all, err := c.Releases(ctx, t)
+	for _, r := range all {
+		records = append(records, r.Record)
+	}
+	return records, err
+}
+
+func (c *Catalog) releasesOfOwner(ctx context.Context, t Target) ([]Release, error) {
+	if t.IsByTag() {
+		rec, err := c.Resolve(ctx, t.Author, t.Ref.Repo, t.Ref.Tag)
+		if errdefs.IsNotFound(err) {
+			return nil, nil
+		}
+		rec.Revoked = cmp.Or(rec.Revoked, c.MovedAfterFork(ctx, rec))
+		isKnown, trustErr := c.Trusts(rec.Author)
+		return []Release{{rec, true, isKnown}}, cmp.Or(err, trustErr)
+	}
+	all, err := c.releasesOfImage(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	hasName := map[ledger.AuthorID]bool{}
+	for i, r := range all {
+		hasName[r.Author] = hasName[r.Author] || t.ShowsName(r.name())
+		if all[i].IsKnown, err = c.Trusts(r.Author); err != nil {
+			return nil, err
+		}
+	}
+	all = slices.DeleteFunc(all, func(r Release) bool { return hasName[r.Author] && !t.ShowsName(r.name()) })
+	slices.SortStableFunc(all, func(a, b Release) int {
+		return cmp.Or(
+			trueFirst(a.Revoked == "", b.Revoked == ""),
+			trueFirst(hasName[a.Author], hasName[b.Author]),
+			trueFirst(a.IsKnown, b.IsKnown),
+			trueFirst(a.IsCurrent, b.IsCurrent),
+		)
+	})
+	return all, nil
+}
+
+func (r Release) name() string { return r.Repo + ":" + r.Tag }
+
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
+
+// releasesOfImage returns the releases of t's link or digest with t's author, repository and tag, where those are set.
+func (c *Catalog) releasesOfImage(ctx context.Context, t Target) (all []Release, err error) {
+	var places []store.ReleaseAt
+	image := cmp.Or(digest.Digest(t.Infohash()), t.Ref.Digest) // the store indexes both alike
+	if t.Author != "" {                                        // strangers' copies must not use up the store's limit
+		places, err = c.deps.Store.ReleasesOfDigestBy(image, t.Author)
+	} else {
+		places, err = c.deps.Store.ReleasesOfDigest(image)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, at := range places {
+		r, err := c.releaseAt(ctx, at)
+		if err != nil {
+			return nil, err
+		}
+		if (t.Ref.Repo == "" || r.Repo == t.Ref.Repo) && (t.Ref.Tag == "" || r.Tag == t.Ref.Tag) {
+			r.IsCurrent = r.IsCurrent && c.MovedAfterFork(ctx, r.Record) == ""
+			all = append(all, r)
+		}
+	}
+	return all, nil
+}
+
+// Resolve returns the release that author/repo:tag points to, or ErrNotFound. It reads the ledger, which may be ahead
+// of the index. A revoked release is returned with the reason.
+func (c *Catalog) Resolve(ctx context.Context, author ledger.AuthorID, repo, tag string) (index.Record, error) {
+	at, err := c.deps.Ledger.Tagged(author, repo, tag)
+	if errors.Is(err, ledger.ErrNotFound) {
+		return c.deps.Index.Resolve(author, repo, tag) // for a tag whose last release is void
+	}
+	if err != nil {
+		return index.Record{}, err
+	}
+	return c.RecordAt(ctx, store.ReleaseAt{Author: author, Index: at})
+}
+
+// RecordAt reads a release from the ledger and returns it as an index record.
+func (c *Catalog) RecordAt(ctx context.Context, at store.ReleaseAt) (index.Record, error) {
+	r, err := c.releaseAt(ctx, at)
+	return r.Record, err
+}
+
+func (c *Catalog) releaseAt(ctx context.Context, at store.ReleaseAt) (Release, error) {
+	leaves, err := c.deps.Ledger.Range(ctx, at.Author, at.Index, at.Index+1, peers.MaxPage)
+	if err != nil {
+		return Release{}, err
+	}
+	e, err := ledger.DecodeEntry(at.Author, at.Index, leaves[0])
+	if err != nil {
+		return Release{}, err
+	}
+	if e.Release == nil { // the history was replaced since the caller found at
+		return Release{}, fmt.Errorf("%w: entry %d of %s is not a release", errdefs.ErrNotFound, at.Index, at.Author)
+	}
+	rec := index.RecordOf(e)
+	standing, err := c.deps.Ledger.Standing(e)
+	rec.Revoked = standing.Revoked
+	return Release{Record: rec, IsCurrent: standing.Latest == e.Index}, err
+}
+
+// MovedAfterFork returns an explanation if rec is the last valid release of a tag that a history of its frozen log has
+// moved, and otherwise "". Such a tag means no image.
+func (c *Catalog) MovedAfterFork(ctx context.Context, rec index.Record) string {
+	if !c.deps.Validator.IsFrozen(rec.Author) {
+		return ""
+	}
+	p, _ := c.deps.Ledger.Prove(ctx, rec.Author, rec.Index) // without a proof, the verdict says nothing of the tag
+	for _, r := range c.deps.Ledger.Verdict(ctx, ledger.Claim{Proved: p, Tagged: true}).Reasons {
+		if r.Rule == ledger.RuleLatest && !r.OK {
+			return "the tag moved after the point at which its author's log is frozen"
+		}
+	}
+	return ""
+}
+
+// LacksLinkName reports whether t is a link whose author's stored log has its image only under other names. The link
+// may then be newer than that copy of the log.
+func (c *Catalog) LacksLinkName(ctx context.Context, t Target) bool {
+	if t.Magnet == nil || t.Author == "" || !strings.Contains(t.Magnet.Name, ":") {
+		return false
+	}
+	all, _ := c.Releases(ctx, t) // a later read of the release reports errors
+	return len(all) > 0 && !t.ShowsName(all[0].name())
+}

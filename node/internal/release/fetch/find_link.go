@@ -1,0 +1,87 @@
+package fetch
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+// linkUpdateTimeout limits the request for a newer log, if a link names a release that the stored log lacks.
+const linkUpdateTimeout = 2 * time.Second
+
+// findLink asks peers for the release that the magnet link t means. A peer can prove that the image has a name, but
+// not that it lacks the link's. So any other answer only leads to the author's log, which then decides.
+func (f *Fetcher) findLink(
+	ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError,
+) (*Candidate, error) {
+	offered, err := f.findAmongPeers(ctx, t, refused, func() bool { return false })
+	if err != nil || offered.Share != nil || t.ShowsName(offered.Name()) {
+		return offered, err
+	}
+	if !t.IsAnyAuthor() { // otherwise a stranger could hold up the fetch by withholding a log
+		dl := f.newDownload(ctx, t.Magnet.Infohash, transfers.Reporter(nil))
+		defer dl.close()
+		dl.lookups.Go(func() { f.eachNodeOfLink(dl.ctx, t, dl.holders.Add) })
+		if err := f.ensureLog(ctx, offered, dl.holders); err != nil {
+			return nil, fmt.Errorf("fetching the author's log: %w", err)
+		}
+	}
+	if ok, err := f.hasLog(offered); !ok || err != nil {
+		return offered, err
+	}
+	if err := f.awaitIndexed(ctx, offered.Author); err != nil {
+		return nil, err
+	}
+	c, refused, err := f.findLocal(ctx, t)
+	switch {
+	case c != nil || err != nil:
+		return c, err
+	case refused != nil:
+		return nil, refused
+	}
+	return offered, nil // it belongs to another history, which the final verdict refuses
+}
+
+// awaitIndexed waits for a running download of author's log. Its releases can be looked up only afterwards.
+func (f *Fetcher) awaitIndexed(ctx context.Context, author ledger.AuthorID) error {
+	unlock, err := f.deps.Quotas.LogLock.Lock(ctx, string(author))
+	if err == nil {
+		unlock()
+	}
+	return err
+}
+
+// eachNodeOfLink dials all nodes in the magnet link t at once, and calls fn for each that answers.
+func (f *Fetcher) eachNodeOfLink(ctx context.Context, t authorlog.Target, fn func(peer.ID)) {
+	var dials sync.WaitGroup
+	defer dials.Wait()
+	for id, addrs := range peers.GroupByPeer(t.Magnet.Addrs) {
+		dials.Go(func() {
+			if err := f.deps.Net.Connect(ctx, addrs...); err != nil {
+				f.log.Debug("peer in the link does not answer", "peer", id, "err", err)
+				return
+			}
+			fn(id)
+		})
+	}
+}
+
+// updateLogOfLink makes a short attempt to get the newest entries of the author of the magnet link t.
+func (f *Fetcher) updateLogOfLink(ctx context.Context, t authorlog.Target) {
+	ctx, cancel := context.WithTimeout(ctx, linkUpdateTimeout)
+	defer cancel()
+	var refresh sync.WaitGroup
+	defer refresh.Wait()
+	// After errors, the stored log counts.
+	refresh.Go(func() { _, _ = f.deps.Syncer.Refresh(ctx, t.Author) })
+	f.eachNodeOfLink(ctx, t, func(id peer.ID) { _ = f.deps.Syncer.CatchUp(ctx, t.Author, id) })
+}

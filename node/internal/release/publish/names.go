@@ -1,0 +1,86 @@
+package publish
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// maxNames limits the names of one publish. Their releases must fit one transaction, and signing.MaxAtomic.
+const maxNames = 32
+
+// ownRefs returns the distinct names of req, in order.
+func (p *Publisher) ownRefs(req PublishRequest) (refs []image.Ref, _ error) {
+	if len(req.AlsoAs) >= maxNames {
+		return nil, fmt.Errorf("%w: %d names, the limit is %d", errdefs.ErrBadRequest, len(req.AlsoAs)+1, maxNames)
+	}
+	for _, name := range append([]string{req.As}, req.AlsoAs...) {
+		ref, err := p.ownRef(name)
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(refs, ref) {
+			refs = append(refs, ref)
+		}
+	}
+	if len(refs) > 1 && req.Propose {
+		return nil, fmt.Errorf("%w: a proposal has one name; propose the names in turn", errdefs.ErrBadRequest)
+	}
+	return refs, nil
+}
+
+// ownRef parses a tagged name that must belong to this node's author. A name without a slash gets the prefix "me/".
+func (p *Publisher) ownRef(s string) (image.Ref, error) {
+	name := p.deps.Catalog.Normalize(s)
+	if name != "" && !strings.Contains(name, "/") {
+		name = authorlog.SelfAuthor + "/" + name
+	}
+	ref, err := image.ParseRef(name)
+	if err != nil {
+		return ref, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	if !strings.Contains(s, ref.Repo) && strings.Contains(strings.ToLower(s), ref.Repo) { // signed names are permanent
+		return ref, fmt.Errorf("%w: %w %.300q: names have lower-case letters only; write %s",
+			errdefs.ErrBadRequest, image.ErrBadReference, s, ref)
+	}
+	if ref.Digest != "" {
+		return ref, fmt.Errorf("%w: a release is named by a tag, not by a digest: %s", errdefs.ErrBadRequest, s)
+	}
+	author, err := p.deps.Catalog.ResolveAuthor(ref.Author)
+	if errors.Is(err, errdefs.ErrNoAlias) {
+		return ref, fmt.Errorf("%w: %w", err, errdefs.ErrOwnName)
+	}
+	if err != nil {
+		return ref, err
+	}
+	if author != p.deps.Me.ID {
+		return ref, fmt.Errorf("%w: %s", errdefs.ErrNotYours, s)
+	}
+	ref.Author = authorlog.SelfAuthor
+	return ref, nil
+}
+
+// revokedWarning returns a warning if a release of the image root by this author is revoked, or "". A name that is
+// valid again does not count, nor does a release that a recovery has voided.
+func (p *Publisher) revokedWarning(ctx context.Context, root digest.Digest) string {
+	t := authorlog.Target{Author: p.deps.Me.ID, Ref: image.Ref{Digest: root}}
+	all, _ := p.deps.Catalog.Releases(ctx, t) // only for advice
+	isValid := map[string]bool{}
+	for _, r := range all { // valid ones come first
+		name := p.deps.Catalog.RefOf(r.Author, r.Repo, r.Tag)
+		if r.Revoked == "" {
+			isValid[name] = true
+		} else if !isValid[name] && strings.Contains(r.Revoked, " revokes ") {
+			return fmt.Sprintf("This image was revoked as %s: %s. Nodes accept it under the new release.", name, r.Revoked)
+		}
+	}
+	return ""
+}

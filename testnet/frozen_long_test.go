@@ -80,6 +80,10 @@ func TestThreatForkUndoesRevocation(t *testing.T) {
 		if err != nil || !slices.Equal(got.SignedAgain, []uint64{6, 1006}) {
 			t.Fatalf("recovered %+v, %v", got, err)
 		}
+		if m := got.MovedBack; len(m) != 2 || m[0].Ref != "me/app:moved" || m[0].OtherHistory ||
+			m[1].To != images["moved-there"].Digest || !m[1].OtherHistory {
+			t.Errorf("the tags that moved back: %+v", m)
+		}
 		deceived.Start().Connect(server)
 		fixture.AwaitSameLog(t, author, got.Size, alice, server, deceived)
 		for _, n := range []*testnet.Node{server, deceived} {

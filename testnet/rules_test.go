@@ -300,6 +300,7 @@ var groups = []struct {
 		{"internal/filemode", 0, "file permissions, also on file systems that have none", ""},
 		{"internal/contentdir", 0, "finds files in containerd's content store", ""},
 		{"internal/diskspace", 0, "the size and free space of a file system", ""},
+		{"internal/refhost", 0, "finds the registry's host in an image name", ""},
 		{"internal/tags", 0, "orders image tags as versions", ""},
 		{"internal/units", 0, "formats sizes and durations", ""},
 		{"internal/early/mountpaths", 0, "the names and paths of the mount service", ""},

@@ -52,7 +52,8 @@ func TestBuildsAgree(t *testing.T) {
 				t.Fatal(err)
 			}
 			file := filepath.Join(t.TempDir(), "image.tar.gz")
-			_, fetchErr := nodes[1-i].Fetch(t.Context(), api.FetchRequest{Target: published.Magnet, Export: "oci-archive:" + file}, nil)
+			export := api.FetchRequest{Target: published.Magnet, Export: "oci-archive:" + file}
+			_, fetchErr := nodes[1-i].Fetch(t.Context(), export, nil)
 			exported, err := os.ReadFile(file)
 			if err := errors.Join(fetchErr, err); err != nil {
 				t.Fatal(err)

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/units"
-	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -162,8 +161,7 @@ func shownNames(i api.ImageHere) []string {
 // isStrangersCopy reports whether name begins with the id of another author than that of the image's first name.
 func isStrangersCopy(i api.ImageHere, name string) bool {
 	author, _, _ := strings.Cut(name, "/")
-	_, err := ledger.ParseAuthorID(author)
-	return err == nil && !strings.HasPrefix(i.Ref, author+"/")
+	return authorIDRegexp.MatchString(author) && !strings.HasPrefix(i.Ref, author+"/")
 }
 
 // kindCell returns the KIND cell for one name of an image of the given kind.

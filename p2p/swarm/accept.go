@@ -80,18 +80,28 @@ func (v *inboundConn) SendFile(head []byte, f *os.File, off, n int64) error {
 // Accept handles a stream opened by a dockchain peer: it reads the preamble, loads the named torrent and serves it. It
 // returns once the stream is handed over or closed, at the latest after the handshake timeout.
 func (s *Swarm) Accept(from string, c net.Conn) {
-	if !validPeer(from) || !s.admit(from, maxPerPeer) {
+	if !validPeer(from) || s.paused.Load() && !s.cfg.BesideMeters || !s.admit(from, maxPerPeer) {
 		_ = c.Close()
 		return
 	}
-	c = s.meterPeer(c, from)
 	v := &inboundConn{Conn: c, release: func() { s.gate.release(from) }}
+	if !s.cfg.BesideMeters {
+		v.Conn = s.meterPeer(c, from)
+	}
 	magic, err := s.readStreamStart(v)
 	if err == nil && string(magic[:]) == sideStreamMagic && s.cfg.Beside != nil {
 		s.gate.handshakeDone()
 		_ = v.SetDeadline(time.Time{})
 		s.cfg.Beside(from, v)
 		return
+	}
+	if s.paused.Load() {
+		s.gate.handshakeDone()
+		_ = v.Close()
+		return
+	}
+	if s.cfg.BesideMeters {
+		v.Conn = s.meterPeer(c, from)
 	}
 	greeted, err := s.handlePreamble(from, v, magic[:], err)
 	s.gate.handshakeDone()
@@ -106,12 +116,9 @@ func (s *Swarm) Accept(from string, c net.Conn) {
 // maxConnsPerIP is how many connections may come from one IP address.
 func (s *Swarm) maxConnsPerIP() int { return max(s.gate.limit/2, maxPerPeer) }
 
-// admit reserves a slot for an inbound connection from the peer who. It returns false if the swarm is paused or full,
-// or if that peer already has limit connections.
+// admit reserves a slot for an inbound connection from the peer who. It returns false if the swarm is full, or if that
+// peer already has limit connections.
 func (s *Swarm) admit(who string, limit int) bool {
-	if s.paused.Load() {
-		return false
-	}
 	if !s.gate.acquire(who, limit) {
 		s.refused.Add(1)
 		return false
@@ -191,7 +198,7 @@ func (s *Swarm) acceptTCP(ctx context.Context) error {
 
 func (s *Swarm) handleTCP(c net.Conn) {
 	who, _, err := net.SplitHostPort(c.RemoteAddr().String())
-	if err != nil || !s.admit(who, s.maxConnsPerIP()) {
+	if err != nil || s.paused.Load() || !s.admit(who, s.maxConnsPerIP()) {
 		_ = c.Close()
 		return
 	}

@@ -128,7 +128,7 @@ func (s *Swarm) meter(c net.Conn, ours bool) *meteredConn {
 }
 
 // meterPeer is meter for a stream to a dockchain peer, whose writes it reports to Config.Sent.
-func (s *Swarm) meterPeer(c net.Conn, peer string) net.Conn {
+func (s *Swarm) meterPeer(c net.Conn, peer string) *meteredConn {
 	m := s.meter(c, true)
 	if s.cfg.Sent != nil {
 		m.onSent = func(bytes int64) { s.cfg.Sent(peer, bytes) }

@@ -7,11 +7,13 @@ import (
 	"io"
 	"net"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 )
 
 // sideStreamMagic replaces the preamble on a side stream, a stream between nodes that carries no torrent. The opener
 // and Config.Beside define the rest of the protocol. Rate and connection limits still apply.
-const sideStreamMagic = "dcnb"
+const sideStreamMagic = swarmdefs.SideStreamMagic
 
 // OpenBeside opens a rate-limited, non-BitTorrent side stream to a dockchain peer, which handles it with
 // Config.Beside.
@@ -35,6 +37,13 @@ func (s *Swarm) OpenBeside(ctx context.Context, peer string) (net.Conn, error) {
 		return nil, errors.Join(fmt.Errorf("writing preamble: %w", err), c.Close())
 	}
 	return c, c.SetDeadline(time.Time{})
+}
+
+// Meter returns a view of a stream to a dockchain peer that counts as traffic, and obeys the rate limits. A pause closes
+// the stream. That ends when the view is closed, or when release is called, which leaves c open.
+func (s *Swarm) Meter(peer string, c net.Conn) (_ net.Conn, release func()) {
+	m := s.meterPeer(c, peer)
+	return m, m.release
 }
 
 // Ban bans a dockchain peer from all torrents, for example after corrupt data on a side stream.

@@ -22,6 +22,9 @@ func (s *Swarm) classOf(c net.Conn, ours bool) Class {
 
 // remoteIP returns c's remote IP, if known, and whether c is relayed.
 func remoteIP(c net.Conn) (addr netip.Addr, relayed bool) {
+	if v, ok := c.(*inboundConn); ok {
+		c = v.Conn
+	}
 	if v, ok := c.(routedConn); ok {
 		return v.Via()
 	}

@@ -1,0 +1,4 @@
+package swarmdefs
+
+// SideStreamMagic begins a stream between nodes that carries no torrent.
+const SideStreamMagic = "dcnb"

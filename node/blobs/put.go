@@ -21,7 +21,7 @@ const blobMode = 0o400
 
 // Put stores r's content as the blob d. It returns [ErrDigestMismatch] or [ErrSizeMismatch] for other content, and
 // stops reading once size is exceeded. A size of -1 means unknown; the caller must then limit r. If the blob is
-// already stored and intact, r is not read.
+// already stored and intact, r is not read. Put uses the space that is reserved for d.
 func (s *Store) Put(ctx context.Context, d digest.Digest, size int64, r io.Reader) error {
 	if err := checkDigest(d); err != nil {
 		return err
@@ -30,12 +30,12 @@ func (s *Store) Put(ctx context.Context, d digest.Digest, size int64, r io.Reade
 		return s.syncName(d)
 	}
 	if size >= 0 && size < math.MaxInt64 {
-		if err := s.Fits(ctx, size); err != nil { // fail before evicting anything for a partial blob
+		if err := s.fits(ctx, toKeep, Want{d, size}); err != nil { // fail before evicting anything for a partial blob
 			return fmt.Errorf("storing blob %s: %w", d, err)
 		}
 		r = io.LimitReader(r, size+1) // the extra byte detects oversized content
 	}
-	_, _, err := s.stage(ctx, d.Algorithm(), r, func(got digest.Digest, n int64) error {
+	_, _, err := s.stage(ctx, d.Algorithm(), d, r, func(got digest.Digest, n int64) error {
 		if err := compareSize(d, n, size); err != nil {
 			return err
 		}
@@ -67,7 +67,7 @@ func (l *Lease) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) (
 	if err := checkAlgorithm(alg); err != nil {
 		return "", 0, err
 	}
-	d, n, err := s.stage(ctx, alg, r, func(d digest.Digest, _ int64) error {
+	d, n, err := s.stage(ctx, alg, "", r, func(d digest.Digest, _ int64) error {
 		l.Add(d)
 		_ = s.CheckCached(ctx, d, nil) // so that the Monitor learns of a damaged file that this one replaces
 		return nil
@@ -79,13 +79,15 @@ func (l *Lease) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) (
 }
 
 // stage copies r to a temporary file, and stores that file as a blob if check accepts its digest and size. It returns
-// both. The temporary file is removed on error, or by Open after a crash.
-func (s *Store) stage(ctx context.Context, alg digest.Algorithm, r io.Reader, check func(digest.Digest, int64) error) (digest.Digest, int64, error) {
+// both. The temporary file is removed on error, or by Open after a crash. expected may be "".
+func (s *Store) stage(
+	ctx context.Context, alg digest.Algorithm, expected digest.Digest, r io.Reader, check func(digest.Digest, int64) error,
+) (digest.Digest, int64, error) {
 	f, err := s.files.Create(s.putDir())
 	if err != nil {
 		return "", 0, fmt.Errorf("making staging file: %w", noSpace(err))
 	}
-	w := &putWriter{ctx: ctx, s: s, w: f}
+	w := &putWriter{ctx: ctx, s: s, blob: expected, w: f}
 	defer w.release()
 	h := s.hashes.New(alg)
 	d, n, err := fill(ctx, f, alg, h, io.TeeReader(r, w), check)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 
 	"github.com/opencontainers/go-digest"
@@ -30,6 +29,21 @@ func (s *Store) SetLimits(l Limits, room MakeRoom) {
 	defer s.mu.Unlock()
 	s.limits, s.reclaim = l, room
 }
+
+// SetCacheEviction sets another eviction callback for [Store.ReserveCached] and [Store.PutUnsynced].
+func (s *Store) SetCacheEviction(evict MakeRoom) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.reclaimCache = evict
+}
+
+// A purpose says why a blob is written, which decides what may be evicted for it.
+type purpose int
+
+const (
+	toKeep purpose = iota
+	toCache
+)
 
 // QuotaError reports that a write would exceed the quota. It matches ErrQuota.
 type QuotaError struct{ Need, Used, Quota int64 }
@@ -102,6 +116,15 @@ type reservation struct {
 // needed, and returns ErrQuota or ErrNoSpace if that is not enough. A completed blob consumes its reservation. release
 // frees the rest, and is idempotent. Reserved partial downloads are not garbage-collected.
 func (s *Store) Reserve(ctx context.Context, wants []Want) (release func(), err error) {
+	return s.reserveFor(ctx, toKeep, wants)
+}
+
+// ReserveCached is [Store.Reserve] for blobs that nobody has asked the node to keep.
+func (s *Store) ReserveCached(ctx context.Context, wants ...Want) (release func(), err error) {
+	return s.reserveFor(ctx, toCache, wants)
+}
+
+func (s *Store) reserveFor(ctx context.Context, why purpose, wants []Want) (release func(), err error) {
 	missing := wants[:0:0]
 	for _, w := range wants {
 		if err := checkDigest(w.Digest); err != nil {
@@ -111,7 +134,7 @@ func (s *Store) Reserve(ctx context.Context, wants []Want) (release func(), err 
 			missing = append(missing, w)
 		}
 	}
-	if err := s.withReclaim(ctx, func() error { return s.reserve(missing) }); err != nil {
+	if err := s.withReclaim(ctx, why, func() error { return s.reserve(missing) }); err != nil {
 		return nil, err
 	}
 	var given bool
@@ -130,7 +153,7 @@ const maxReclaims = 4
 
 // withReclaim calls try. While that fails for lack of space, it evicts content and retries. Writers take turns, so
 // that none evicts for a shortfall that another has just resolved.
-func (s *Store) withReclaim(ctx context.Context, try func() error) error {
+func (s *Store) withReclaim(ctx context.Context, why purpose, try func() error) error {
 	var full *fullError
 	if err := try(); !errors.As(err, &full) {
 		return err
@@ -147,6 +170,9 @@ func (s *Store) withReclaim(ctx context.Context, try func() error) error {
 		}
 		s.mu.Lock()
 		reclaim, stored := s.reclaim, s.bytes
+		if why == toCache && s.reclaimCache != nil {
+			reclaim = s.reclaimCache
+		}
 		s.mu.Unlock()
 		if reclaim == nil || stored == before || n == maxReclaims {
 			s.recordRefusal(full.shortfall)
@@ -177,7 +203,7 @@ func (s *Store) reserve(wants []Want) error {
 		more += w.Size - s.partialSizes[w.Digest]
 		largest = max(largest, w.Size)
 	}
-	if err := s.checkSpace(more, more+s.unwrittenBytes(), largest); err != nil {
+	if err := s.checkSpace(more, more+s.unwrittenBytes(), largest); err != nil && more > 0 {
 		return err
 	}
 	if s.reserved == nil {
@@ -218,11 +244,18 @@ func (s *Store) unreserve(wants []Want) {
 
 // Fits checks that n more bytes fit, evicting content if needed. It returns ErrQuota or ErrNoSpace otherwise. It
 // reserves nothing.
-func (s *Store) Fits(ctx context.Context, n int64) error {
-	return s.withReclaim(ctx, func() error {
+func (s *Store) Fits(ctx context.Context, n int64) error { return s.fits(ctx, toKeep, Want{Size: n}) }
+
+// fits checks that a blob fits, with the space that is reserved for it.
+func (s *Store) fits(ctx context.Context, why purpose, w Want) error {
+	return s.withReclaim(ctx, why, func() error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		return s.checkSpace(n, n, n)
+		more := w.Size
+		if r := s.reserved[w.Digest]; r != nil {
+			more -= r.size
+		}
+		return s.checkSpace(more, more, w.Size)
 	})
 }
 
@@ -244,23 +277,3 @@ func (s *Store) releaseSpace(n int64) {
 	defer s.mu.Unlock()
 	s.putting -= n
 }
-
-// putWriter reserves space before each write of Put and Ingest, and fails if there is none.
-type putWriter struct {
-	ctx context.Context
-	s   *Store
-	w   io.Writer
-	n   int64
-}
-
-func (w *putWriter) Write(b []byte) (int, error) {
-	n := int64(len(b))
-	if err := w.s.withReclaim(w.ctx, func() error { return w.s.acquireSpace(n, w.n+n) }); err != nil {
-		return 0, err
-	}
-	w.n += n
-	return w.w.Write(b)
-}
-
-// release frees w's reservation, once the file is committed or discarded.
-func (w *putWriter) release() { w.s.releaseSpace(w.n) }

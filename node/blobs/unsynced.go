@@ -127,14 +127,14 @@ func (s *Store) stageUnsynced(ctx context.Context, d digest.Digest, b []byte) er
 	if err := compare(d.Algorithm().FromBytes(b), d); err != nil {
 		return err
 	}
-	if err := s.Fits(ctx, int64(len(b))); err != nil {
+	if err := s.fits(ctx, toCache, Want{d, int64(len(b))}); err != nil {
 		return err
 	}
 	f, err := s.files.Create(s.putDir())
 	if err != nil {
 		return err
 	}
-	w := &putWriter{ctx: ctx, s: s, w: f}
+	w := &putWriter{ctx: ctx, s: s, why: toCache, blob: d, w: f}
 	defer w.release()
 	_, err = w.Write(b)
 	if err = errors.Join(err, f.Close()); err == nil {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -75,11 +76,14 @@ func unpinNames(pins []api.Pin) (names []string) {
 	return names
 }
 
-func isFollowPattern(name string) bool { return strings.HasSuffix(name, "*") }
+func isFollowPattern(name string) bool { return strings.Contains(name, "*") }
 
 func followLine(f api.Followed, now time.Time) string {
 	line := "follows " + f.Name
-	if f.Keep > 0 {
+	_, tags, hasTags := strings.Cut(f.Name, ":")
+	if hasLatest, _ := path.Match(tags, "latest"); f.Keep > 0 && hasTags && !hasLatest {
+		line += " (the last " + plural(f.Keep, "tag") + ")"
+	} else if f.Keep > 0 {
 		line += " (latest and the last " + plural(f.Keep, "tag") + ")"
 	}
 	if f.Images > 0 {

@@ -88,7 +88,7 @@ type seeder interface {
 	ReadBlob(d digest.Digest, limit int64) ([]byte, error)
 	ReadDocument(context.Context, image.Descriptor) ([]byte, error)
 	RecordUpload(to peer.ID, d digest.Digest)
-	PutBytes(context.Context, []byte) (digest.Digest, error)
+	CacheBytes(context.Context, []byte) (digest.Digest, error)
 	Origins(ctx context.Context, repository string, d digest.Digest) []access.Origin
 	ReleaseGate([]image.TorrentBlob) *access.Gate
 	KnownLayer(digest.Digest) (store.Torrent, error)

@@ -149,7 +149,7 @@ func (s fakeSeeder) ReadDocument(_ context.Context, d image.Descriptor) ([]byte,
 
 func (fakeSeeder) RecordUpload(peer.ID, digest.Digest) {}
 
-func (s fakeSeeder) PutBytes(ctx context.Context, b []byte) (digest.Digest, error) {
+func (s fakeSeeder) CacheBytes(ctx context.Context, b []byte) (digest.Digest, error) {
 	d := digest.FromBytes(b)
 	return d, s.n.blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b))
 }

@@ -247,7 +247,7 @@ func (n *testNode) report(r MountsReport) MountsPlan {
 }
 
 func (n *testNode) put(mediaType string, b []byte) image.Descriptor {
-	d, err := fakeSeeder{n}.PutBytes(n.f.t.Context(), b)
+	d, err := fakeSeeder{n}.CacheBytes(n.f.t.Context(), b)
 	must(n.f.t, err)
 	return image.Descriptor{MediaType: mediaType, Digest: d, Size: int64(len(b))}
 }

@@ -54,7 +54,7 @@ func (s *Starter) reserve(ctx context.Context, st *lazyFetch, layers []*layer) e
 			return w.Digest == l.SecretKey
 		})...)
 	}
-	release, err := s.deps.Blobs.Reserve(ctx, wants)
+	release, err := s.deps.Blobs.ReserveCached(ctx, wants...)
 	if err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func (s *Starter) reserve(ctx context.Context, st *lazyFetch, layers []*layer) e
 		if c.secretKey == "" {
 			continue
 		}
-		unreserve, err := s.deps.Blobs.Reserve(ctx, []blobs.Want{{Digest: c.secretKey, Size: c.Size + c.points.recordsSize()}})
+		unreserve, err := s.deps.Blobs.ReserveCached(ctx, blobs.Want{Digest: c.secretKey, Size: c.Size + c.points.recordsSize()})
 		if err != nil {
 			st.release()
 			return err

@@ -36,7 +36,7 @@ func (s *Starter) unpack(ctx context.Context, m Mount) error {
 		return unpackError(ctx, s.checkTar(ctx, m))
 	}
 	key := s.unpackKey(m)
-	release, err := s.deps.Blobs.Reserve(ctx, m.requiredBlobs(key))
+	release, err := s.deps.Blobs.ReserveCached(ctx, m.requiredBlobs(key)...)
 	if err != nil {
 		return errdefs.SpaceError(err)
 	}

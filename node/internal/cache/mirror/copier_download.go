@@ -18,6 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -169,7 +170,7 @@ func (dl copyDownload) storeBlob(ctx context.Context, blob image.Descriptor) err
 		switch {
 		case from == 0:
 			body := io.TeeReader(yieldingReader{r, p.deps.Transfers}, transfers.ProgressWriter(dl.onProgress))
-			err = p.deps.Blobs.Put(ctx, blob.Digest, blob.Size, body)
+			err = seed.PutCached(ctx, p.deps.Blobs, blob.Digest, blob.Size, body)
 		case !p.HasLayer(blob):
 			err = p.deps.Layers.Link(blob.Digest, blob.Size)
 		}

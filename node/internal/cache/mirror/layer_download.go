@@ -102,7 +102,7 @@ func (l *layerDownload) downloadOnce(ctx context.Context) error {
 	}
 	// A size near the end of int64 must not wrap around.
 	space := blobs.Want{Digest: l.desc.Digest, Size: max(l.desc.Size, blobfetch.MaxFileSize(l.desc.Size))}
-	unreserve, err := x.deps.Blobs.Reserve(ctx, []blobs.Want{space})
+	unreserve, err := x.deps.Blobs.ReserveCached(ctx, space)
 	if err != nil {
 		return errdefs.SpaceError(err)
 	}
@@ -247,7 +247,7 @@ func (p *Puller) holdIfReleased(ctx context.Context, name string, d digest.Diges
 			target := string(rec.Author) + "/" + rec.Repo + "@" + root.Digest.String()
 			p.log.Debug("a pulled image was released", "digest", root.Digest, "author", rec.Author)
 			// The blobs are already cached and will only be seeded, so the user's rules do not apply.
-			req := fetch.FetchRequest{Target: target, Behind: true}
+			req := fetch.FetchRequest{Target: target, Behind: true, OnlyCached: true}
 			if _, err := p.deps.Fetcher.FetchReleased(ctx, req, fetch.ApproveAll, nil); err == nil {
 				break
 			}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
@@ -62,10 +63,13 @@ func (p *Puller) prepareSpace(
 	ctx context.Context, root digest.Digest, missing []image.Descriptor,
 ) (release func(), _ error) {
 	lease := p.deps.Blobs.NewLease().AddImage(root)
-	if err := p.deps.Blobs.Fits(ctx, p.spaceFor(missing)); err != nil {
+	space := blobs.Want{Digest: digest.FromString("missing from " + root.String()), Size: p.spaceFor(missing)}
+	unreserve, err := p.deps.Blobs.ReserveCached(ctx, space)
+	if err != nil {
 		lease.Release()
 		return nil, errdefs.SpaceError(err)
 	}
+	unreserve() // each download makes its own reservation
 	return lease.Release, nil
 }
 

@@ -33,7 +33,11 @@ func (k *Kind) backupKey(image digest.Digest) string {
 // save stores document as a blob, and records which image and author it belongs to.
 func (r *Service) save(ctx context.Context, s Signed, document []byte) error {
 	defer r.deps.Blobs.NewLease().Add(digest.FromBytes(document)).Release()
-	if _, err := r.deps.Seeder.PutBytes(ctx, document); err != nil {
+	put := r.deps.Seeder.CacheBytes
+	if s.Author == r.deps.Me.ID {
+		put = r.deps.Seeder.PutBytes
+	}
+	if _, err := put(ctx, document); err != nil {
 		return err
 	}
 	return errdefs.SpaceError(r.deps.Store.Storage().Update(func(tx kv.Txn) error {

@@ -154,7 +154,7 @@ func (f *Fetcher) tryCandidate(
 		return nil, err
 	}
 	export := f.newStreamingExport(outer, req.FetchRequest, c, report)
-	got, err := f.ensureContent(ctx, t, c, pick, exportHooks(export), onProgress)
+	got, err := f.ensureContent(ctx, t, c, pick, exportHooks(export), req.OnlyCached, onProgress)
 	err = orUnavailable(err)
 	export.FetchDone(err)
 	if err != nil {

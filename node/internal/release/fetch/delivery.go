@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
@@ -162,7 +163,8 @@ func (d *delivery) run(ctx context.Context) (err error) {
 	if d.manifest != "" {
 		pick = seed.PickManifest(d.manifest)
 	}
-	got, err := d.fetcher.ensureContent(ctx, t, c, pick, d.hooks(), func(p transfers.Progress) {
+	const onlyCached = true
+	got, err := d.fetcher.ensureContent(ctx, t, c, pick, d.hooks(), onlyCached, func(p transfers.Progress) {
 		grown(p)
 		done.Update(p)
 	})
@@ -253,7 +255,10 @@ func (d *download) fetchDocuments(ctx context.Context, c *Candidate, m image.Tor
 // fetchDocument downloads a manifest or config, if it is missing. Its error is a *fetchError.
 func (d *download) fetchDocument(ctx context.Context, b image.TorrentBlob) (err error) {
 	if b.Size > peers.MaxDirectLayer && !d.hasBlob(b.Digest, b.Size) {
-		err = d.fetcher.deps.Blobs.Fits(ctx, b.Size) // its torrent does not check
+		var release func()
+		if release, err = d.reserve(ctx, blobs.Want{Digest: b.Digest, Size: b.Size}); err == nil { // its torrent does not
+			defer release()
+		}
 	}
 	if err == nil {
 		err = d.fetchBlob(ctx, b)

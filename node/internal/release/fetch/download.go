@@ -53,6 +53,7 @@ type download struct {
 	lookups  sync.WaitGroup
 	downloadStats
 
+	onlyCached  bool // see FetchRequest.OnlyCached
 	mayOverflow bool // documents that do not fit may stay in memory
 }
 
@@ -317,4 +318,12 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partia
 	return d.fetcher.deps.Store.PutTorrent(store.Torrent{
 		Infohash: b.Infohash, Kind: store.LayerTorrent, Digest: b.Digest, Size: b.Size, Info: res.Info,
 	})
+}
+
+// reserve makes space for blobs of this download.
+func (d *download) reserve(ctx context.Context, wants ...blobs.Want) (release func(), _ error) {
+	if d.onlyCached {
+		return d.fetcher.deps.Blobs.ReserveCached(ctx, wants...)
+	}
+	return d.fetcher.deps.Blobs.Reserve(ctx, wants)
 }

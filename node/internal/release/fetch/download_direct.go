@@ -79,7 +79,11 @@ func (d *download) storeBlob(ctx context.Context, want digest.Digest, doc docfet
 	d.countPeerBytes(doc.Peer, size)
 	d.holders.Prefer(doc.Peer)
 	d.report(transfers.Progress{Step: "fetch", Item: want.String(), Done: size, Total: size, Peers: 1})
-	if err := d.fetcher.deps.Seeder.PutDocument(ctx, want, doc.Data); !d.mayOverflow || !errdefs.IsFull(err) {
+	err := d.fetcher.deps.Seeder.PutDocument(ctx, want, doc.Data)
+	if errdefs.IsFull(err) && !d.onlyCached {
+		err = d.fetcher.deps.Seeder.FlushDocument(ctx, want)
+	}
+	if !d.mayOverflow || !errdefs.IsFull(err) {
 		return err
 	}
 	return nil

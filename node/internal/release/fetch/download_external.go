@@ -89,7 +89,7 @@ func (d *download) fetchExternal(
 		return
 	}
 	// Unpacking the torrent into the store needs space for two copies.
-	unreserve, err := d.fetcher.deps.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.flatKey(), Size: 2 * c.Release.Size}})
+	unreserve, err := d.reserve(ctx, blobs.Want{Digest: d.flatKey(), Size: 2 * c.Release.Size})
 	if err != nil {
 		d.fetcher.log.Info("no node has the image, and there is not enough disk space to fetch it "+
 			"from ordinary BitTorrent clients", "infohash", d.ih, "err", err)

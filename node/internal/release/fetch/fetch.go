@@ -132,7 +132,7 @@ type fetchResult struct {
 // ensureContent downloads the missing content of release c for the platform that pick selects, verifies it, and
 // records the image as stored. The hooks s, which may be nil, let callers read the image during the download.
 func (f *Fetcher) ensureContent(
-	ctx context.Context, t authorlog.Target, c *Candidate, pick seed.Picker, s *downloadHooks,
+	ctx context.Context, t authorlog.Target, c *Candidate, pick seed.Picker, s *downloadHooks, onlyCached bool,
 	report func(transfers.Progress),
 ) (got *fetchResult, err error) {
 	ih, err := metainfo.ParseInfohash(c.Release.Infohash)
@@ -154,7 +154,7 @@ func (f *Fetcher) ensureContent(
 	if held, ok := f.deps.Seeder.SelectLocal(ctx, c.Release, c.root(), ih, pick); ok {
 		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, f.checkFirstUse(ctx, t, c)
 	}
-	err = f.download(ctx, t, c, ih, report, func(ctx context.Context, dl *download) error {
+	err = f.download(ctx, t, c, ih, onlyCached, report, func(ctx context.Context, dl *download) error {
 		got, err = f.downloadContent(ctx, dl, c, pick, s, report)
 		return err
 	})
@@ -164,8 +164,8 @@ func (f *Fetcher) ensureContent(
 // download sets up a download of image ih and passes it to run. It cancels run if the release is revoked or disk space
 // runs out.
 func (f *Fetcher) download(
-	ctx context.Context, t authorlog.Target, c *Candidate, ih metainfo.Infohash, report func(transfers.Progress),
-	run func(context.Context, *download) error,
+	ctx context.Context, t authorlog.Target, c *Candidate, ih metainfo.Infohash, onlyCached bool,
+	report func(transfers.Progress), run func(context.Context, *download) error,
 ) error {
 	if f.deps.Net == nil {
 		return errdefs.ErrOffline
@@ -176,7 +176,7 @@ func (f *Fetcher) download(
 	ctx, refuse := context.WithCancelCause(ctx)
 	defer refuse(nil)
 	dl := f.newDownload(ctx, ih, report)
-	dl.repo = c.Repo()
+	dl.repo, dl.onlyCached = c.Repo(), onlyCached
 	for _, p := range c.holders {
 		dl.holders.Add(p)
 	}
@@ -240,7 +240,7 @@ func (f *Fetcher) downloadContent(
 	if WantsLocalCheck(ctx) {
 		f.deps.Seeder.CheckLocal(ctx, want.Blobs, report)
 	}
-	unreserve, err := f.deps.Blobs.Reserve(ctx, seed.WantsOf(want))
+	unreserve, err := dl.reserve(ctx, seed.WantsOf(want)...)
 	if err != nil {
 		return nil, err
 	}

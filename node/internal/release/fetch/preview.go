@@ -225,7 +225,9 @@ func (f *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Can
 	if err != nil {
 		return nil, err
 	}
-	err = f.download(ctx, t, c, ih, transfers.OnAdvance(stall.Progressed), func(ctx context.Context, dl *download) error {
+	const onlyCached = true
+	report := transfers.OnAdvance(stall.Progressed)
+	err = f.download(ctx, t, c, ih, onlyCached, report, func(ctx context.Context, dl *download) error {
 		dl.mayOverflow = true
 		m, _, err := dl.fetchMetadata(ctx, c)
 		if err != nil {
@@ -315,4 +317,17 @@ func (f *Fetcher) Previewed(ctx context.Context, name string, manifest digest.Di
 		}
 	}
 	return Previewed{}, false
+}
+
+// FetchDocuments downloads the torrent map, manifests and configs of a valid release, but no layer.
+func (f *Fetcher) FetchDocuments(ctx context.Context, target string) error {
+	t, err := f.deps.Catalog.ParseTarget(target)
+	if err != nil {
+		return err
+	}
+	c, t, err := f.findToPull(ctx, t)
+	if err == nil {
+		_, err = f.preview(ctx, t, c)
+	}
+	return err
 }

@@ -31,6 +31,8 @@ type FetchRequest struct {
 	Platform string `json:"platform,omitempty"`
 	// Behind marks a background fetch, which does not take priority over other transfers.
 	Behind bool `json:"-"`
+	// OnlyCached marks a fetch that the user has not asked for. Like a pull, it evicts only cached images.
+	OnlyCached bool `json:"-"`
 }
 
 // A Subject is an image that the user's trust rules are asked about.

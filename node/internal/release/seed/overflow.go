@@ -70,9 +70,9 @@ func (o *overflow) remove(d digest.Digest) {
 	o.blobs.Remove(d)
 }
 
-// PutDocument stores b as the small blob d. If the error satisfies [errdefs.IsFull], b is in the overflow instead.
+// PutDocument caches b as the small blob d. If the error satisfies [errdefs.IsFull], b is in the overflow instead.
 func (s *Seeder) PutDocument(ctx context.Context, d digest.Digest, b []byte) error {
-	return s.afterPut(d, b, s.deps.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
+	return s.afterPut(d, b, PutCached(ctx, s.deps.Blobs, d, int64(len(b)), bytes.NewReader(b)))
 }
 
 // CacheDocument is [Seeder.PutDocument], but does not wait for the disk. Record d's origin first.
@@ -99,7 +99,7 @@ func (s *Seeder) FlushDocument(ctx context.Context, d digest.Digest) error {
 		if err := s.deps.Blobs.Sync(); err != nil { // its origin first
 			return errdefs.SpaceError(err)
 		}
-		return s.PutDocument(ctx, d, b)
+		return s.afterPut(d, b, s.deps.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
 	}
 	return nil
 }

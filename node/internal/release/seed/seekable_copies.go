@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/early/gzipat"
 	"github.com/dockchains/dockchain/internal/early/layerindex"
+	"github.com/dockchains/dockchain/node/blobs"
 )
 
 // A zstd frame can be read only from its start. So the pieces of a zstd layer come from a seekable copy: the same tar
@@ -31,9 +32,12 @@ const (
 func (s *Seeder) scanZstd(c *layerScan, r io.Reader) (*Tar, error) {
 	lease := s.deps.Blobs.NewLease().Add(c.layer)
 	defer lease.Release()
-	if c.ioErr = s.deps.Blobs.Fits(c.ctx, c.size); c.ioErr != nil {
-		return nil, c.ioErr
+	space := blobs.Want{Digest: digest.FromString(c.layer.String() + copySuffix), Size: c.size}
+	unreserve, err := s.deps.Blobs.ReserveCached(c.ctx, space)
+	if c.ioErr = err; err != nil {
+		return nil, err
 	}
+	unreserve() // the store counts the copy as it is written
 	z, err := layerindex.OpenTar(r, maxIndexedWindow)
 	if err != nil {
 		return nil, err

@@ -242,7 +242,7 @@ func (d *Donor) fetchWhileIdle(ctx context.Context, c candidate, r record) error
 		}
 	}()
 	target := metainfo.Magnet{Infohash: c.infohash}.String()
-	req := fetch.FetchRequest{Target: target, Timeout: idleTimeout, Behind: true}
+	req := fetch.FetchRequest{Target: target, Timeout: idleTimeout, Behind: true, OnlyCached: true}
 	_, err := d.deps.Pulls.Fetch(ctx, req, pull.Options{})
 	if err != nil {
 		d.Forget(c.infohash)

@@ -75,7 +75,8 @@ type collection struct {
 	grace      time.Duration
 	wantBytes  int64     // bytes that a blocked writer needs; 0 if none is waiting
 	usedBefore time.Time // if set, images that were used since are not evicted
-	isUrgent   bool      // the kubelet may evict pods, so StorageConfig.Settle does not apply
+	isUrgent   bool      // StorageConfig.Settle does not apply, as when the kubelet may evict pods
+	forCache   bool      // the space is for cached content, so replaced releases stay
 	res        Collected
 	trimmed    map[digest.Digest]bool // the files that trimmed images had
 	tags       pulled.TagIndex        // nil until the first cached image is evicted
@@ -170,7 +171,7 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	}
 	c.dropStale(s)
 	c.dropEmpty(ctx, s, began)
-	target, overLimit := c.target()
+	target, overLimit := c.target(c.gc.deps.Blobs.Usage().Quota / lowWater)
 	if overLimit { // delete leftover files before evicting images
 		before = began
 	}
@@ -238,7 +239,8 @@ func (c *collection) uploadCutoff(before time.Time) time.Time {
 }
 
 // target returns the disk usage that garbage collection should reach, and whether that is below the current usage.
-func (c *collection) target() (bytes int64, overLimit bool) {
+// If the quota is the reason, slack more bytes are freed.
+func (c *collection) target(slack int64) (bytes int64, overLimit bool) {
 	u := c.gc.deps.Blobs.Usage()
 	used := u.Used()
 	bytes = used
@@ -246,11 +248,11 @@ func (c *collection) target() (bytes int64, overLimit bool) {
 		bytes = min(bytes, *c.req.To)
 	}
 	if u.Quota > 0 && used > u.Quota {
-		bytes = min(bytes, u.Quota-u.Quota/lowWater)
+		bytes = min(bytes, u.Quota-slack)
 	}
 	bytes = min(bytes, used-diskShortfall(u, 0))
 	if c.wantBytes > 0 {
-		bytes = min(bytes, used-c.wantBytes-u.Quota/lowWater)
+		bytes = min(bytes, used-c.wantBytes-slack)
 	}
 	return max(bytes, 0), bytes < used
 }

@@ -122,6 +122,7 @@ type Collector struct {
 	log        *slog.Logger
 	disk       *diskState
 	duplicates *deduplicator
+	reclaim    blobs.MakeRoom
 
 	useMu sync.Mutex // held from draining deps.Reads until the access times have them
 }
@@ -130,7 +131,9 @@ type Collector struct {
 func NewCollector(deps CollectorDeps, log *slog.Logger) *Collector {
 	gc := &Collector{deps: deps, log: log, disk: newDiskState()}
 	gc.duplicates = &deduplicator{gc: gc, dropper: contentstore.NewDropper(deps.Layers), kept: map[digest.Digest]bool{}}
+	gc.reclaim = gc.reclaimer(false)
 	deps.Blobs.SetLimits(deps.PinState.Cfg.Limits(deps.Blobs.Usage().Disk), gc.reclaim)
+	deps.Blobs.SetCacheEviction(gc.reclaimer(true))
 	return gc
 }
 

@@ -38,7 +38,7 @@ func (gc *Collector) makeSpace(ctx context.Context, need int64, usedAt time.Time
 	if need == 0 || short == 0 {
 		return nil
 	}
-	c := &collection{gc: gc, grace: gc.deps.PinState.Cfg.Grace, wantBytes: short, usedBefore: usedAt}
+	c := &collection{gc: gc, grace: gc.deps.PinState.Cfg.Grace, wantBytes: short, usedBefore: usedAt, forCache: true}
 	if err := c.runExclusive(ctx, func(transfers.Progress) {}); err != nil {
 		return err
 	}

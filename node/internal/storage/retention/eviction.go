@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -39,8 +40,14 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 	if err != nil {
 		return err
 	}
-	queue := evictionQueue(s.images, c.gc.deps.PinState.Cfg.KeepSeeders, c.gc.deps.Clock.Now())
-	victims := p.choose(queue, target, func(u *storedImage) bool { return c.isInUse(s, u, before) })
+	pins := c.gc.deps.PinState
+	cached, replaced := pins.splitReplaced(evictionQueue(s.images, pins.Cfg.KeepSeeders, c.gc.deps.Clock.Now()))
+	inUse := func(u *storedImage) bool { return c.isInUse(s, u, before) }
+	victims := p.choose(cached, target, inUse)
+	if limit, _ := c.target(0); p.used > limit && len(replaced) > 0 && !c.forCache {
+		c.isUrgent = true // even recently used images go before these
+		victims = append(victims, p.choose(slices.Concat(cached, replaced), limit, inUse)...)
+	}
 	if c.wantBytes > 0 && p.used > c.gc.deps.Blobs.Usage().Used()-c.wantBytes {
 		return nil
 	}
@@ -59,6 +66,9 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 		}
 		if !evicted[v] || p.trimmed[v] && p.frees[v] == 0 {
 			continue
+		}
+		if !c.req.DryRun && slices.Contains(replaced, v) {
+			c.gc.log.Warn("evicted a replaced release for lack of space", "ref", v.name, "digest", v.root)
 		}
 		c.res.Images++
 		c.add(CollectedItem{
@@ -214,27 +224,25 @@ func (c *collection) indexTags() {
 	}
 }
 
-// reclaim tries to free need bytes of disk space. The blob store calls it, as its blobs.MakeRoom callback, when a
-// write does not fit.
-func (gc *Collector) reclaim(ctx context.Context, need int64) {
-	st := gc.disk
-	st.mu.Lock()
-	failedRecently := time.Now().Before(st.reclaimAfter) && need >= st.reclaimFailedBytes
-	st.mu.Unlock()
-	if failedRecently {
-		st.refused.Add(1)
-		return
-	}
-	c := &collection{gc: gc, grace: gc.deps.PinState.Cfg.Grace, wantBytes: need}
-	if err := c.runExclusive(ctx, func(transfers.Progress) {}); err != nil {
-		gc.log.Warn("cannot free space", "err", err)
-	}
-	if c.res.Freed < need {
-		st.refused.Add(1)
-		cooldown := min(cooldownFactor*time.Duration(c.res.Seconds*float64(time.Second)), maxCooldown)
-		st.mu.Lock()
-		st.reclaimAfter, st.reclaimFailedBytes = time.Now().Add(cooldown), need
-		st.mu.Unlock()
+// reclaimer returns the callback with which the blob store frees space when a write does not fit. The store makes one
+// call at a time.
+func (gc *Collector) reclaimer(forCache bool) blobs.MakeRoom {
+	var retryAt time.Time
+	var failedBytes int64
+	return func(ctx context.Context, need int64) {
+		if time.Now().Before(retryAt) && need >= failedBytes {
+			gc.disk.refused.Add(1)
+			return
+		}
+		c := &collection{gc: gc, grace: gc.deps.PinState.Cfg.Grace, wantBytes: need, forCache: forCache}
+		if err := c.runExclusive(ctx, func(transfers.Progress) {}); err != nil {
+			gc.log.Warn("cannot free space", "err", err)
+		}
+		if c.res.Freed < need {
+			gc.disk.refused.Add(1)
+			cooldown := min(cooldownFactor*time.Duration(c.res.Seconds*float64(time.Second)), maxCooldown)
+			retryAt, failedBytes = time.Now().Add(cooldown), need
+		}
 	}
 }
 

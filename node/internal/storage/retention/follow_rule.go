@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"strings"
 
 	"github.com/dockchains/dockchain/node/image"
@@ -14,7 +15,7 @@ import (
 // followPatternKey is the key prefix for followed patterns, which earlier releases must not read as repositories.
 const followPatternKey = "followset/"
 
-// wildcard stands for all repositories of an author, or for all tags of a repository.
+// wildcard stands for all repositories of an author, or for any part of a tag.
 const wildcard = "*"
 
 // A followRule selects releases of one author:
@@ -22,7 +23,8 @@ const wildcard = "*"
 //	AUTHOR/REPO      the release that was made last
 //	AUTHOR/REPO:TAG  the current release of that tag
 //	AUTHOR/REPO:*    every tag (a pattern)
-//	AUTHOR/*         every tag of every repository (a pattern)
+//	AUTHOR/REPO:v*   the tags that match (a pattern)
+//	AUTHOR/*[:TAG]   the same in every repository (a pattern)
 type followRule struct {
 	key       string // one of the forms above, with the author's id
 	keep      int    // limits a pattern to latest and this many other tags of each repository; 0 for all
@@ -30,7 +32,7 @@ type followRule struct {
 }
 
 func isPattern(name string) bool {
-	return strings.HasSuffix(name, "/"+wildcard) || strings.HasSuffix(name, ":"+wildcard)
+	return strings.Contains(name, wildcard) && !strings.Contains(name, ":?") // a link may have any text
 }
 
 func (r followRule) isPattern() bool { return isPattern(r.key) }
@@ -42,22 +44,36 @@ func (r followRule) matches(repo, tag string) bool {
 	if ruleRepo != wildcard && ruleRepo != repo {
 		return false
 	}
-	return ruleTag == tag || (ruleTag == "" || ruleTag == wildcard) && !image.IsBesideTag(tag)
+	isMatch, _ := path.Match(ruleTag, tag) // a tag has no other special character
+	return ruleTag == tag || (ruleTag == "" || isMatch) && !image.IsBesideTag(tag)
 }
 
-// parsePattern returns the canonical form of AUTHOR/* or AUTHOR/REPO:*.
-func (pn *Pinner) parsePattern(pattern string) (key string, err error) {
-	const placeholder = "x" // valid as a repository and as a tag
-	key, err = pn.parseFollow(strings.TrimSuffix(pattern, wildcard) + placeholder)
+// parsePattern returns the canonical form of a pattern.
+func (pn *Pinner) parsePattern(pattern string) (string, error) {
+	const placeholder = "x" // valid as a repository and in a tag
+	malformed := fmt.Errorf("%w: a pattern is AUTHOR/*, or has * in its tag as AUTHOR/REPO:v* has, "+
+		"and cannot name another registry", errdefs.ErrBadRequest)
+	dir, last := path.Split(strings.TrimSpace(pattern))
+	repo, tag, hasTag := strings.Cut(last, ":")
+	if isPattern(dir) || repo != wildcard && isPattern(repo) {
+		return "", malformed
+	}
+	key, err := pn.parseFollow(dir + strings.ReplaceAll(last, wildcard, placeholder))
 	if err != nil && !errors.Is(err, errdefs.ErrBadRequest) {
 		return "", err
 	}
-	isNested := strings.Count(key, "/") > 1 && !strings.Contains(key, ":")
-	if err != nil || isNested || isThirdPartyKey(key) {
-		return "", fmt.Errorf("%w: a pattern is AUTHOR/* or AUTHOR/REPO:*, and cannot name another registry",
-			errdefs.ErrBadRequest)
+	name, parsedTag, _ := strings.Cut(key, ":")
+	isNested := repo == wildcard && strings.Count(name, "/") > 1
+	if err != nil || isNested || isThirdPartyKey(key) || len(parsedTag) != len(tag) {
+		return "", malformed
 	}
-	return strings.TrimSuffix(key, placeholder) + wildcard, nil
+	if repo == wildcard {
+		name = strings.TrimSuffix(name, placeholder) + wildcard
+	}
+	if !hasTag || repo == wildcard && tag == wildcard {
+		return name, nil
+	}
+	return name + ":" + tag, nil
 }
 
 // followPattern saves the rule key. The author's log and images are fetched in the background, and need not exist yet.

@@ -68,7 +68,7 @@ func (pn *Pinner) fetchImage(ctx context.Context, w wantedImage, report func(tra
 	if w.tag != "" {
 		link.Name, link.Size = w.name(), w.size
 	}
-	req := fetch.FetchRequest{Target: link.String(), Behind: true}
+	req := fetch.FetchRequest{Target: link.String(), Behind: true, OnlyCached: w.isLent}
 	if w.pin != nil && !w.isReferrer {
 		pin := *w.pin
 		if !pn.isValidAs(ctx, pin.target()) {

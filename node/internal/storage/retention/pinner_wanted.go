@@ -14,8 +14,9 @@ import (
 
 // A wantedSet is the last result of wantedImages for all authors. It is never changed.
 type wantedSet struct {
-	images  []wantedImage
-	authors map[ledger.AuthorID]bool
+	images   []wantedImage
+	replaced []wantedImage // oldest first
+	authors  map[ledger.AuthorID]bool
 	// kept has the images that are safe from eviction without a pin of their own, with the keys of their rules.
 	kept map[metainfo.Infohash][]string
 }
@@ -47,8 +48,11 @@ func (pn *Pinner) updateWanted(ctx context.Context) ([]wantedImage, error) {
 		if f, err = pn.completeFacts(ctx, author, f); err != nil {
 			return nil, err
 		}
-		set.authors[author], set.images = true, append(set.images, wantedImages(f)...)
+		wanted := wantedImages(f)
+		set.authors[author], set.images = true, append(set.images, wanted...)
+		set.replaced = append(set.replaced, replacedImages(f, wanted)...)
 	}
+	slices.SortStableFunc(set.replaced, func(a, b wantedImage) int { return a.created.Compare(b.created) })
 	for _, w := range set.images {
 		switch rules := set.kept[w.infohash]; {
 		case w.rule.key != "":

@@ -63,7 +63,8 @@ func TestBadPatterns(t *testing.T) {
 			{Target: "alice/*", Follow: true, Keep: -1},
 			{Target: "alice/app", Follow: true, Keep: 1},
 			{Target: "alice/team/*", Follow: true},
-			{Target: "alice/app:1.*", Follow: true},
+			{Target: "alice/app*", Follow: true},
+			{Target: "alice/app:[12]*", Follow: true},
 			{Target: "*/*", Follow: true},
 			{Target: registryHost + "/org/app:*", Follow: true},
 		} {

@@ -65,11 +65,9 @@ type diskState struct {
 
 	runs, collected, evicted, refused atomic.Int64
 
-	mu                 sync.Mutex
-	lastRun            time.Time // when the last collection ended
-	reclaimAfter       time.Time // the end of the cooldown after a failed attempt to free space
-	reclaimFailedBytes int64     // bytes requested in the last failed attempt to free disk space
-	listed             inventoryCache
+	mu      sync.Mutex
+	lastRun time.Time // when the last collection ended
+	listed  inventoryCache
 
 	revoked revokedCache
 }

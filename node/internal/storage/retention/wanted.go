@@ -59,7 +59,7 @@ func wantedImages(f wantedFacts) []wantedImage {
 			wanted = append(wanted, wantedImage{release: r, platforms: rule.platforms, rule: rule})
 		}
 	}
-	return f.withReferrers(wanted, tags)
+	return f.withReferrers(wanted, referrersBySubject(tags))
 }
 
 // A tagHistory holds the releases of one tag, newest first.
@@ -118,9 +118,8 @@ func (f wantedFacts) imagesOf(h tagHistory, p platforms) (missing, here []releas
 	return h[:1], here
 }
 
-// withReferrers appends the signatures and SBOMs of the wanted images, of their platforms, and of those referrers in
-// turn. Those of replicas must fit into the lent space.
-func (f wantedFacts) withReferrers(wanted []wantedImage, tags []tagHistory) []wantedImage {
+// referrersBySubject returns the tags of signatures and SBOMs, by the [image.ReferrersTag] of their subject.
+func referrersBySubject(tags []tagHistory) map[string][]tagHistory {
 	bySubject := map[string][]tagHistory{}
 	for _, h := range tags {
 		if image.IsBesideTag(h[0].tag) {
@@ -128,6 +127,12 @@ func (f wantedFacts) withReferrers(wanted []wantedImage, tags []tagHistory) []wa
 			bySubject[subject] = append(bySubject[subject], h)
 		}
 	}
+	return bySubject
+}
+
+// withReferrers appends the signatures and SBOMs of the wanted images, of their platforms, and of those referrers in
+// turn. Those of replicas must fit into the lent space.
+func (f wantedFacts) withReferrers(wanted []wantedImage, bySubject map[string][]tagHistory) []wantedImage {
 	type visit struct {
 		subject digest.Digest
 		rule    string
@@ -173,9 +178,11 @@ func forecast(f wantedFacts, names ...string) (isKept bool, displaced []string) 
 	f.releases = slices.Concat(f.releases, added)
 	f.isHere = func(r release, p platforms) bool { return slices.Contains(added, r) || isHere(r, p) }
 	stays := map[metainfo.Infohash]bool{}
-	for _, w := range wantedImages(f) {
+	after := wantedImages(f)
+	for _, w := range slices.Concat(after, replacedImages(f, after)) {
 		stays[w.infohash] = true
-		isKept = isKept || w.release == next && w.rule.key != "" && w.rule.platforms == nil
+		isNext := w.infohash == next.infohash && w.name() == next.name()
+		isKept = isKept || isNext && w.rule.key != "" && w.rule.platforms == nil
 	}
 	for _, w := range before {
 		if !stays[w.infohash] && !w.isReferrer && !slices.Contains(names, w.name()) {

@@ -60,6 +60,8 @@ func TestWantedImages(t *testing.T) {
 		"author":                  {"app:1=a app:2=b? db:1=c", "*", 0, "abc"},
 		"repository":              {"app:1=a app:2=b db:1=c", "app:*", 0, "ab"},
 		"newest":                  {"app:2=a app:1=b app:@a=c", "app", 0, "b"},
+		"tag patterns":            {"app:v1=a app:v2=b app:pr-1=c app:pr-2=d app:latest=e", "app:v* *:pr-*", 1, "bd"},
+		"inner wildcard":          {"app:1-rc1=a app:1=b app:@b=c", "app:*-*", 0, "a"},
 		"one tag":                 {"app:1=a app:2=b", "app:1", 0, "a"},
 		"moved tag":               {"app:1=a app:1=b", "*", 0, "b"},
 		"moving tag":              {"app:1=a app:1=b app:1=c! app:1=d? app:1=e?", "*", 0, "be"},
@@ -92,14 +94,15 @@ func TestForecast(t *testing.T) {
 		isKept     bool
 		displaced  string
 	}{
-		"first release":           {"", "*", 0, "app:1", true, ""},
-		"other repository":        {"app:1=a", "app:*", 1, "db:1", false, ""},
-		"limit":                   {"app:1=a app:@a=b app:2=c", "*", 2, "app:3", true, "app:1"},
-		"same tag":                {"app:1=a app:2=b", "*", 2, "app:1", true, ""},
-		"newest":                  {"app:1=a", "app", 0, "app:2", true, "app:1"},
-		"pinned too":              {"app:1=ap", "*", 1, "app:2", true, ""},
-		"signature":               {"app:1=a", "*", 1, "app:@a", true, ""},
-		"signature of an old tag": {"app:1=a app:2=b", "*", 1, "app:@a", false, ""},
+		"first release":                 {"", "*", 0, "app:1", true, ""},
+		"other repository":              {"app:1=a", "app:*", 1, "db:1", false, ""},
+		"limit":                         {"app:1=a app:@a=b app:2=c", "*", 2, "app:3", true, "app:1"},
+		"same tag":                      {"app:1=a app:2=b", "*", 2, "app:1", true, ""},
+		"newest":                        {"app:1=a", "app", 0, "app:2", true, "app:1"},
+		"pinned too":                    {"app:1=ap", "*", 1, "app:2", true, ""},
+		"signature":                     {"app:1=a", "*", 1, "app:@a", true, ""},
+		"signature of a replaced image": {"app:1=a app:1=b", "*", 0, "app:@a", true, ""},
+		"signature of an old tag":       {"app:1=a app:2=b", "*", 1, "app:@a", false, ""},
 	} {
 		f := factsOf(tt.log, tt.rules, tt.keep)
 		repo, tag := splitName(tt.next)
@@ -117,4 +120,28 @@ func TestForecastOfSeveralNames(t *testing.T) {
 	isKept, displaced := forecast(factsOf("app:1=a app:2=b", "*", 2), "app:3.0", "app:3", "app:latest")
 	expect(t, "kept", isKept, true)
 	expect(t, "displaced", strings.Join(displaced, " "), "app:1 app:2")
+}
+
+func TestReplacedImages(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		log, rules string
+		keep       int
+		want       string
+	}{
+		"oldest first":       {"app:1=a db:1=b app:1=c db:1=d app:1=e", "*", 0, "abc"},
+		"released again":     {"app:1=a app:1=b app:1=a app:1=c", "*", 0, "ba"},
+		"with its signature": {"app:1=a app:1=b app:1=c app:@a=d app:@a=e", "*", 0, "aeb"},
+		"still has a tag":    {"app:1=a app:2=a app:1=b", "*", 0, ""},
+		"revoked":            {"app:1=a! app:1=b app:1=c!", "*", 0, "b"},
+		"never here":         {"app:1=a? app:1=b", "*", 0, ""},
+		"limit":              {"app:1=a app:1=b", "*", 5, ""},
+		"no pattern matches": {"app:1=a app:1=b", "app app:1 app:v*", 0, ""},
+	} {
+		f, got := factsOf(tt.log, tt.rules, tt.keep), ""
+		for _, w := range replacedImages(f, wantedImages(f)) {
+			got += string(w.infohash[:1])
+		}
+		expect(t, name, got, tt.want)
+	}
 }

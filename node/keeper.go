@@ -5,18 +5,25 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"slices"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/members"
+	"github.com/dockchains/dockchain/node/internal/release/keeper"
+	"github.com/dockchains/dockchain/node/internal/services"
 	"github.com/dockchains/dockchain/node/internal/storage/datadir"
+	"github.com/dockchains/dockchain/node/registry"
 	"github.com/dockchains/dockchain/p2p"
 )
 
@@ -81,14 +88,38 @@ func (n *Node) keeperConfig() signing.KeeperConfig {
 // keeperNetwork implements keeper.Network.
 type keeperNetwork struct {
 	*p2p.Host
-	swarm bitTorrent
+	keeper.Limiter
 }
 
 func (k keeperNetwork) OpenStream(ctx context.Context, p peer.ID) (net.Conn, error) {
-	return k.swarm.OpenBeside(ctx, p.String())
+	c, err := k.DialStream(ctx, p)
+	if err == nil {
+		_, _ = io.WriteString(c, swarmdefs.SideStreamMagic) // the next write fails too
+	}
+	return c, err
 }
 
 func (k keeperNetwork) Lacks(ctx context.Context, p peer.ID, op string) bool {
 	_, err := k.Request(ctx, p, op, nil)
 	return errors.Is(err, p2p.ErrUnknownOp)
+}
+
+// keeperAPI implements api.Options.ViaKeeper.
+type keeperAPI struct {
+	services *services.Services
+	registry *registry.Registry
+}
+
+func (k keeperAPI) AppendProposal(ctx context.Context, proposal string, way api.Way) (api.Said, error) {
+	return k.services.AppendProposal(ctx, proposal, way)
+}
+
+func (k keeperAPI) AttachProof(
+	ctx context.Context, name string, subject image.Descriptor, proof []byte, way api.Way,
+) (digest.Digest, error) {
+	d, err := k.registry.StoreAttachment(ctx, name, subject, api.ProofType, proof)
+	if err != nil {
+		return "", err
+	}
+	return d, k.services.Publisher.PublishReferrers(ctx, name, subject.Digest, way)
 }

@@ -19,6 +19,7 @@ func (n *Node) openRegistry() error {
 	cfg.Pulls = n.services.Pulls
 	cfg.Requesters = requesterAdapter{n.services.Puller, n}
 	cfg.Referrers = n.exchange
+	cfg.AwaitPublish = n.ciKey != nil
 	cfg.Observer = n.notify
 	cfg.Sockets = n.cfg.Sockets
 	cfg.IsOwn = n.isRegistry
@@ -94,6 +95,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 		Images:       s.Verifier,
 		Restored:     s.Signer.Restoration,
 		Sync:         s.Publisher.Sync,
+		ViaKeeper:    keeperAPI{s, n.registry},
 		Backups:      n,
 		Stop:         n.stopSignal.stopper(n.online),
 		Limits:       n.apiLimits(),

@@ -125,14 +125,18 @@ func (n *Node) routeSideStream(from string, c net.Conn) {
 	if err == nil {
 		_, err = io.ReadFull(c, first)
 	}
-	switch {
-	case err != nil:
+	if err == nil && first[0] == keeper.StreamMagic {
+		n.services.Keeper.ServeStream(p, c) // it meters only uploads
+		return
+	}
+	if err != nil || n.swarm.Paused() {
 		_ = c.Close()
-	case first[0] == keeper.StreamMagic:
-		n.services.Keeper.ServeStream(p, c)
-	case first[0] == lazypull.StreamMagic:
+		return
+	}
+	c, _ = n.swarm.Meter(from, c) // until it is closed
+	if first[0] == lazypull.StreamMagic {
 		n.services.Starter.ServeStream(p, c)
-	default:
+	} else {
 		n.services.Site.ServeStream(context.Background(), p, &prefixedConn{c, first})
 	}
 }

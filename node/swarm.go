@@ -28,6 +28,7 @@ type bitTorrent interface {
 	AskMainline(ctx context.Context, key [20]byte, port uint16, heard func(netip.AddrPort)) error
 
 	Paused() bool
+	Meter(peer string, c net.Conn) (_ net.Conn, release func())
 	ClassOf(addr netip.Addr, relayed bool) swarm.Class
 	ClientAt(addr netip.Addr) swarm.Class
 	AwaitTurn(ctx context.Context, class swarm.Class, n int) error

@@ -23,14 +23,15 @@ var rawBlobExceptions = []exception{
 	{"node/backup", `^addBlob:`, "copies the data directory"},
 	{"node/internal/release/imagediff", `^openLocalBlob:`, "reads an image that was just imported"},
 	{"node/internal/release/imageio", `^(storedRoot|fromEngine|ReadEngine):`, "import and hash images"},
-	{"node/internal/release/publish", `^(readSource|handOver|selectPlatform|attachedTo|readSignatureManifest):`, "read what is published"},
-	{"node/internal/release/publish", `^(buildReferrersIndex|lastReferrersIndex):`, "read the author's own documents"},
+	{"node/internal/release/publish", `^(readSource|addImageOf|selectPlatform|attachedTo|readSignatureManifest):`, "read what is published"},
+	{"node/internal/release/publish", `^(extend|mergeIndex|listedIn):`, "read the author's own documents"},
 	{"node/internal/release/documents", `^backUpOwn:`, "reads the author's own documents"},
 	{"node/internal/release/publish/publication.go", `^upload:`, "sends the keeper what is published"},
 	{"node/internal/cache/listing/content.go", `^(Documents|Outline|config):`, "describe cached images, as the gate allows"},
 	{"node/internal/cache/share", `^(share|FetchUpstream):`, "have just downloaded each blob for their requester"},
 
 	// They send no content to anybody.
+	{"node/internal/release/publish", `^isStored:`, "checks whether an image is complete"},
 	{"node/internal/cache/listing/content.go", `^WholePlatforms:`, "reads the type of a manifest, and then asks the gate"},
 	{"node/internal/storage/retention", `.`, "finds the blobs to keep, and their sizes"},
 	{"node/registry", `^(addReferences|childrenOf|describeManifest):`, "list what was pushed"},

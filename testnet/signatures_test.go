@@ -70,7 +70,7 @@ func TestSignaturesArePublished(t *testing.T) {
 			t.Errorf("cosign's signature: %v", err)
 		}
 
-		// Both have another signature in the old form now, under one tag.
+		// Both have another signature in the old form now, under one tag. The published one stays.
 		for _, at := range []fixture.Repo{there, mine} {
 			if err := remote.Write(at.Repo.Tag(cosign), at.Image()); err != nil {
 				t.Fatal(err)
@@ -79,13 +79,13 @@ func TestSignaturesArePublished(t *testing.T) {
 		later := there.Attach(img)
 		publish(true, 4)
 		theirs.AwaitReferrers(img, signature, later)
-		testnet.Await(t, "both signatures of the old form", func() bool {
-			both, err := remote.Image(theirs.Repo.Tag(cosign))
+		testnet.Await(t, "all signatures of the old form", func() bool {
+			all, err := remote.Image(theirs.Repo.Tag(cosign))
 			if err != nil {
 				return false
 			}
-			layers, err := both.Layers()
-			return err == nil && len(layers) == 2
+			layers, err := all.Layers()
+			return err == nil && len(layers) == 3
 		})
 	})
 }

@@ -187,7 +187,7 @@ func (g *global) offlineWith(log *slog.Logger, policy, network string, work int,
 	}
 	cfg := o.node
 	cfg.Home, cfg.Version, cfg.Network = g.home, version(), network
-	cfg.WorkBits, cfg.File = work, g.file.path
+	cfg.WorkBits, cfg.File, cfg.CIKey = work, g.file.path, g.ciKey
 	if policy != "" {
 		cfg.Policy = policy
 	}

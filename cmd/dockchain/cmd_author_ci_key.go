@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -89,8 +90,7 @@ func (g *global) readCIKey() (k keepers.CIKey, _ error) {
 	return k, nil
 }
 
-// useCIKey starts the node of a job that has a key for CI. Its data directory is temporary, unless the user has named a
-// new one, or it comes from an earlier command with that key. So jobs can share a machine, also with another node.
+// useCIKey starts the node of a job that has a key for CI.
 func (g *global) useCIKey(ctx context.Context) error {
 	k, err := g.readCIKey()
 	if err != nil || g.ciKey == "" {
@@ -103,6 +103,15 @@ func (g *global) useCIKey(ctx context.Context) error {
 	if strings.HasPrefix(k.Keeper, s.keeper+"/p2p/") {
 		s.keeper = k.Keeper
 	}
+	if err := g.chooseJobHome(); err != nil {
+		return err
+	}
+	return g.ensureNode(ctx)
+}
+
+// chooseJobHome makes the data directory a temporary one, unless the user has named a new one, or it comes from an
+// earlier command with the key for CI. So jobs can share a machine, also with another node.
+func (g *global) chooseJobHome() error {
 	cfg := node.Config{Home: g.home, CIKey: g.ciKey}
 	if isUsable := g.homeErr == nil && cfg.AcceptsCIKey() && (g.homeSet || cfg.HasAuthor()); !isUsable {
 		dir, err := os.MkdirTemp("", "dockchain-job-")
@@ -116,5 +125,41 @@ func (g *global) useCIKey(ctx context.Context) error {
 	if err := os.MkdirAll(g.home, 0o700); err != nil {
 		return fmt.Errorf("making the data directory: %w", err)
 	}
-	return g.ensureNode(ctx)
+	return nil
+}
+
+// adoptCIKey lets a command that signs nothing use the key for CI, where it would otherwise create an author. Such a
+// command also works in a job that gets no secrets.
+func (g *global) adoptCIKey(cmd *cobra.Command) error {
+	if text, _ := g.env(ciKeyEnv); strings.TrimSpace(text) == "" {
+		return nil
+	}
+	if _, err := g.readCIKey(); err != nil {
+		return err
+	}
+	cfg := node.Config{Home: g.home, CIKey: g.ciKey}
+	wantsNode, _ := cmd.Flags().GetBool("temp-node") // false for other commands than fetch
+	g.needsOwnLog = slices.ContainsFunc(cmd.Flags().Args(), func(name string) bool {
+		parts := strings.SplitN(strings.ToLower(name), "/", 3) // a network may come first
+		return slices.Contains(parts[:len(parts)-1], "me")
+	})
+	if wantsNode && (g.needsOwnLog || !g.useService && !cfg.HasAuthor()) {
+		return g.chooseJobHome()
+	}
+	if g.useService || !cfg.AcceptsCIKey() {
+		g.ciKey = ""
+	}
+	return nil
+}
+
+// catchUpJob gives the node of a job the author's log, so that its first answers know the releases of earlier jobs.
+func (g *global) catchUpJob(ctx context.Context, socket string) {
+	if g.ciKey == "" {
+		return
+	}
+	c := api.NewSocketClient(socket)
+	defer c.Close()
+	if _, err := c.Sync(ctx, api.SyncRequest{}); err != nil && ctx.Err() == nil {
+		g.warn("the node may not know your releases: %s", oneLine(err.Error()))
+	}
 }

@@ -214,7 +214,7 @@ func runLedgerAppend(ctx context.Context, g *global, name string) error {
 		if err := g.confirmAudience(ctx, c, api.Way{}); err != nil {
 			return err
 		}
-		res, err := c.AppendProposal(ctx, proposal)
+		res, err := c.WithKeeper(g.signing.keeper).AppendProposal(ctx, proposal)
 		if err != nil {
 			return err
 		}

@@ -48,6 +48,9 @@ func (g *global) withNodeOrTemp(ctx context.Context, wantTemp bool, do func(c *a
 	if err != nil {
 		return err
 	}
+	if g.needsOwnLog {
+		g.catchUpJob(ctx, g.socket())
+	}
 	return errors.Join(g.withNode(ctx, func(c *api.Client) error { return do(c, true) }), stop())
 }
 

@@ -139,7 +139,7 @@ func runLedgerAttach(ctx context.Context, g *global, target string) error {
 		if err := g.beforeSigning(ctx, c); err != nil {
 			return err
 		}
-		res, err := c.AttachProof(ctx, target)
+		res, err := c.WithKeeper(g.signing.keeper).AttachProof(ctx, target)
 		if err != nil {
 			return fmt.Errorf("attaching a proof to %s: %w", shorten(target, 80), err)
 		}

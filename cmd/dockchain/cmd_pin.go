@@ -47,9 +47,10 @@ With --load too, Docker pulls each new release from the node in the background, 
 docker pull has nothing left to do. dockchain pin ls shows the progress. Run the same command again
 to load the newest release at once.
 
---follow also takes the patterns 'AUTHOR/*' and 'AUTHOR/REPO:*', even before the first release. The
-node fetches every tag in the background, and keeps it. With --keep N, it keeps latest and the N
-other tags of each repository that were released last. Signatures do not count.
+--follow also takes patterns such as 'alice/*' and 'alice/app:v*', even before the first release. The
+node fetches every matching tag in the background, and keeps it. The earlier images of a tag stay
+while there is space. With --keep N, it keeps only the N matching tags of each repository that were
+released last, and latest if that matches. Signatures do not count.
 
 With --platform, the node fetches an image for one platform only, and with --follow its new
 releases for the same platform. Pins for several platforms add up.

@@ -42,7 +42,8 @@ SOURCE is one of
   -                              such an archive from a pipe: docker save NAME | dockchain publish -
   docker://HOST/REPO[:TAG]       an image in a registry
   blobs:DIGEST                   an image that is already on this node
-  me/NAME[:TAG]                  an image pushed to this node's registry, else one in Docker
+  me/NAME[:TAG]                  an image pushed to this node, else one in Docker, else your release
+  me/NAME@DIGEST                 your release of that image
   sample:                        an image of this program, to try things out
 
 If a file or directory has several images, NAME chooses one, as REPO:TAG; @0 is the first. The
@@ -62,6 +63,7 @@ everything. Machines that name the same keeper can sign at the same time. See al
 		Example: `  dockchain publish debian:12 --as me/debian:12
   dockchain publish me/app:1.0
   dockchain publish app.tar --as me/app:1.2.3 --as me/app:1.2 --as me/app:latest
+  dockchain publish me/app:rc --as me/app:stable
   dockchain publish oci:./layout --as me/tools/app:1.0 --title "My app" --label team=blue
   dockchain publish docker://ghcr.io/org/app:1.0 --platform linux/arm64
   dockchain publish me/app:1.0 --readme README.md
@@ -128,6 +130,8 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 		})
 		if errors.Is(err, api.ErrNoEngine) && !strings.HasPrefix(req.Source, "docker-daemon:") && !strings.HasPrefix(req.Source, "me/") {
 			err = fmt.Errorf("%w (docker://%s is the image in its registry)", err, req.Source)
+		} else if errors.As(err, new(noEngineError)) && strings.HasPrefix(req.Source, "me/") {
+			err = fmt.Errorf("you have no such release, and Docker gives no image: %w", err)
 		}
 		if err != nil {
 			return fmt.Errorf("publishing %s: %w%s", source, err, withFileHint(source))
@@ -159,6 +163,9 @@ func (g *global) printPublished(ctx context.Context, c *api.Client, res api.Publ
 		for i, also := range furtherNames(res) {
 			(*res.Also)[i].Ref = g.network + "/" + also.Ref
 		}
+	}
+	if res.FromRelease {
+		g.ui.note("The source is your release, because Docker gives no image of that name.")
 	}
 	if res.RevokedWarning != "" {
 		g.ui.note("warning: %s", res.RevokedWarning)
@@ -237,7 +244,8 @@ func (o *publishOptions) request(source string) (api.PublishRequest, error) {
 		return req, err
 	}
 	if req.As == "" && len(req.AlsoAs) == 0 {
-		if req.As = refFromSource(source); req.As == "" {
+		isOwnDigest := strings.HasPrefix(source, "me/") && strings.Contains(source, "@") // it must not move latest
+		if req.As = refFromSource(source); req.As == "" || isOwnDigest {
 			err = &usageError{err: fmt.Errorf("%s has no name: choose one with --as me/NAME:TAG", source), command: "dockchain publish"}
 		}
 	}

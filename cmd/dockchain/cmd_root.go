@@ -42,8 +42,9 @@ type global struct {
 	file      fileConfig // the parsed configuration file, for settings without a flag
 	started   bool       // the command line was parsed, so later errors are not usage errors
 
-	signing signing
-	ciKey   string // the key for CI, if the command uses one
+	signing     signing
+	ciKey       string // the key for CI, if the command uses one
+	needsOwnLog bool   // with that key, the command names an image under me/
 	// isHomeTemporary and hasTempNode say what exists only for this command, until cleanups have run.
 	isHomeTemporary, hasTempNode bool
 	cleanups                     []func() error

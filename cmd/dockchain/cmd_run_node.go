@@ -164,6 +164,7 @@ func serveAndNotify(parent context.Context, g *global, n *node.Node, readyFile s
 		if err := waitForSocket(ctx, n.Addresses().Socket); err != nil {
 			return parent.Err()
 		}
+		g.catchUpJob(ctx, n.Addresses().Socket)
 		if err := writeReadyFile(readyFile, n.Addresses()); err != nil {
 			return err
 		}

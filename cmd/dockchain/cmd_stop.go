@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -18,7 +19,7 @@ func newStopCommand(g *global) *cobra.Command {
 		Use:   "stop",
 		Short: "Stop the running node",
 		Long: `Stop the node that runs with this data directory, and wait until it has ended. If none
-runs, there is nothing to do, and the exit code is 0.`,
+runs, there is nothing to do, and the exit code is 0. Pushes that still wait to be published are named.`,
 		Example: `  dockchain run --detach
   dockchain stop`,
 		Args: cobra.NoArgs,
@@ -36,7 +37,12 @@ func runStop(ctx context.Context, g *global) error {
 	if g.useService {
 		return errStopService
 	}
-	err := g.withNode(ctx, func(c *api.Client) error { return c.Stop(ctx) })
+	err := g.withNode(ctx, func(c *api.Client) error {
+		if names := unpublishedPushes(ctx, c); len(names) > 0 {
+			g.ui.note("Not published until the node runs again: %s", strings.Join(names, ", "))
+		}
+		return c.Stop(ctx)
+	})
 	res := stopResult{Home: g.home, Stopped: err == nil}
 	line := "stopped the node of " + g.home
 	switch {
@@ -46,4 +52,34 @@ func runStop(ctx context.Context, g *global) error {
 		return fmt.Errorf("stopping the node: %w", err)
 	}
 	return g.ui.print(view{value: res, names: []string{g.home}, lines: []string{line}})
+}
+
+// unpublishedPushes returns the names in the publish queues of all networks. No error may keep a node from stopping.
+func unpublishedPushes(ctx context.Context, c *api.Client) (names []string) {
+	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
+	defer cancel()
+	networks, _ := c.Networks(ctx)
+	for i, network := range networks {
+		in, prefix := c.In(""), ""
+		if i > 0 {
+			in, prefix = c.In(network.Name), network.Name+"/"
+		}
+		repos, _ := in.Repos(ctx)
+		for _, listed := range repos {
+			if listed.Waiting == 0 {
+				continue
+			}
+			repo, _ := in.Repo(ctx, listed.Name)
+			for _, t := range repo.Tags {
+				if t.Waiting {
+					names = append(names, prefix+repo.Name+":"+t.Tag)
+					repo.Waiting--
+				}
+			}
+			if repo.Waiting > 0 {
+				names = append(names, "signatures or SBOMs in "+prefix+repo.Name)
+			}
+		}
+	}
+	return names
 }

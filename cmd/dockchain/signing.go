@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -67,6 +68,9 @@ func (g *global) prepareSigning(cmd *cobra.Command) (err error) {
 	if _, s.name, _ = strings.Cut(cmd.CommandPath(), " "); s.name == "run" {
 		_, err := g.readCIKey()
 		return err
+	}
+	if group, _, _ := strings.Cut(s.name, " "); slices.Contains([]string{"fetch", "trust", "repo"}, group) {
+		return g.adoptCIKey(cmd)
 	}
 	if !slices.Contains(signingCommands(), s.name) || s.name == "ledger prove" && !s.has("attach") {
 		return nil
@@ -184,7 +188,11 @@ func (g *global) afterSigning(ctx context.Context, c *api.Client) error {
 	if g.signing.from = logSize(ctx, c); g.signing.from == s.from && !strings.HasPrefix(s.name, "revoke") {
 		return nil
 	}
-	switch synced, err := s.sync(ctx, c, api.SyncRequest{From: s.from}); {
+	var req api.SyncRequest
+	if has, _ := c.Revision(ctx); has < revision.KeeperFirst {
+		req.From = s.from
+	}
+	switch synced, err := s.sync(ctx, c, req); {
 	case isUnsupported(err) && !s.hasKeeper():
 	case err != nil:
 		return &nameError{fmt.Errorf("%w: it is signed, but the keeper has not confirmed it: %v", errPartial, err),

@@ -19,6 +19,8 @@ const (
 	CachedImages
 	// SeveralNames publishes an image under several names at once.
 	SeveralNames
+	// KeeperFirst gives the keeper the content of proposals and attached proofs before it appends them.
+	KeeperFirst
 
 	// Current is the revision of this program.
 	Current = iota - 1

@@ -25,6 +25,7 @@ type Client struct {
 	engine  string // id under which the node can use this client's Docker Engine; empty: none
 	files   string // id under which the node can ask this client for open files; empty: none
 	network string // network that requests apply to; empty: the primary network
+	keeper  string // see WithKeeper
 	http    *http.Client
 }
 

@@ -56,6 +56,8 @@ type Options struct {
 	Forecast func(context.Context, ForecastRequest) (Forecast, error)
 	// Sync serves /api/v1/author/sync. If it is nil, that route returns 404.
 	Sync func(context.Context, SyncRequest) (Synced, error)
+	// ViaKeeper appends proposals and attaches proofs with the keeper that a request names. Other programs leave it nil.
+	ViaKeeper keeperRoutes
 	// CacheDetails serves /api/v1/cache/details. If it is nil, that route returns 404.
 	CacheDetails func(ctx context.Context, names []string) ([]CacheDetails, error)
 

@@ -6,6 +6,9 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/release/publish"
 )
 
@@ -27,6 +30,19 @@ func (s *server) sync(w http.ResponseWriter, r *http.Request) {
 func (c *Client) Sync(ctx context.Context, req SyncRequest) (res Synced, err error) {
 	err = c.call(ctx, http.MethodPost, "author/sync", req, &res)
 	return res, err
+}
+
+// keeperRoutes has the calls whose counterparts in [Backend] and [Shelf] cannot name a keeper.
+type keeperRoutes interface {
+	AppendProposal(ctx context.Context, proposal string, way Way) (Said, error)
+	AttachProof(ctx context.Context, name string, subject image.Descriptor, proof []byte, way Way) (digest.Digest, error)
+}
+
+// WithKeeper returns a client whose AppendProposal and AttachProof use a keeper, written as in [Way].
+func (c *Client) WithKeeper(address string) *Client {
+	with := *c
+	with.keeper = address
+	return &with
 }
 
 // wayQuery returns the query that carries way in a request without a body.

@@ -186,6 +186,7 @@ func statementRouteDocs() []Route {
 		{
 			Pattern: "POST /api/v1/ledger/append",
 			Does:    "Adds a proposal to the log, once enough people have signed it.",
+			Query:   "keeper=ADDRESS",
 			Body:    appendRequest{},
 			Answer:  Said{},
 		},
@@ -217,6 +218,7 @@ func ledgerRouteDocs() []Route {
 		{
 			Pattern: "POST /api/v1/ledger/attach",
 			Does:    "Proves who signed an image of yours, and attaches the proof to the image in the registry.",
+			Query:   "keeper=ADDRESS",
 			Body:    attachRequest{},
 			Answer:  AttachedProof{},
 		},

@@ -84,7 +84,12 @@ func (s *server) attachProof(w http.ResponseWriter, r *http.Request) {
 			return out, err
 		}
 		name, _, _ := strings.Cut(p.Ref, ":")
-		d, err := shelf.Attach(ctx, name, subject, ProofType, []byte(p.Proof))
+		var d digest.Digest
+		if s.ViaKeeper != nil {
+			d, err = s.ViaKeeper.AttachProof(ctx, name, subject, []byte(p.Proof), wayOf(r))
+		} else {
+			d, err = shelf.Attach(ctx, name, subject, ProofType, []byte(p.Proof))
+		}
 		return AttachedProof{p.Ref, subject.Digest.String(), d.String(), len(p.Proof)}, err
 	})
 }
@@ -93,6 +98,6 @@ func (s *server) attachProof(w http.ResponseWriter, r *http.Request) {
 // referrer.
 func (c *Client) AttachProof(ctx context.Context, ref string) (AttachedProof, error) {
 	var res AttachedProof
-	err := c.call(ctx, http.MethodPost, "ledger/attach", attachRequest{ref}, &res)
+	err := c.call(ctx, http.MethodPost, "ledger/attach"+wayQuery(Way{Keeper: c.keeper}), attachRequest{ref}, &res)
 	return res, err
 }

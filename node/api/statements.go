@@ -16,6 +16,9 @@ func (s *server) proposeKeys(w http.ResponseWriter, r *http.Request) {
 }
 func (s *server) appendProposal(w http.ResponseWriter, r *http.Request) {
 	handleJSON(w, r, func(ctx context.Context, req appendRequest) (Said, error) {
+		if s.ViaKeeper != nil {
+			return s.ViaKeeper.AppendProposal(ctx, req.Proposal, wayOf(r))
+		}
 		return s.backend.AppendProposal(ctx, req.Proposal)
 	})
 }
@@ -56,7 +59,7 @@ func (c *Client) ProposeKeys(ctx context.Context, req KeyChange) (Said, error) {
 
 // AppendProposal appends a proposed entry that has enough signatures to the log of the node's author.
 func (c *Client) AppendProposal(ctx context.Context, proposal string) (Said, error) {
-	return c.postStatement(ctx, "ledger/append", appendRequest{proposal})
+	return c.postStatement(ctx, "ledger/append"+wayQuery(Way{Keeper: c.keeper}), appendRequest{proposal})
 }
 
 func (c *Client) postStatement(ctx context.Context, route string, req any) (Said, error) {

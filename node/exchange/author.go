@@ -50,7 +50,7 @@ func (x *Exchange) AcceptRepository(ctx context.Context, req AcceptRequest) (Sai
 // AppendProposal signs a draft log entry that enough of the author's other key holders have signed, and appends it to
 // the author's log.
 func (x *Exchange) AppendProposal(ctx context.Context, proposal string) (Said, error) {
-	return x.services().AppendProposal(ctx, proposal)
+	return x.services().AppendProposal(ctx, proposal, Way{})
 }
 
 // Attest signs an attestation about an image.

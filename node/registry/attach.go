@@ -21,6 +21,18 @@ const maxReplaced = 100
 // name must be a repository of this node's author, such as "me/app". Older referrers of the same artifact type are
 // deleted.
 func (r *Registry) Attach(ctx context.Context, name string, subject image.Descriptor, artifactType string, content []byte) (digest.Digest, error) {
+	d, err := r.StoreAttachment(ctx, name, subject, artifactType, content)
+	if err != nil || r.Referrers == nil {
+		return d, err
+	}
+	repo, _ := r.parseRepository(name) // it was just accepted
+	return d, r.Referrers.PublishReferrers(ctx, repo.name, subject.Digest)
+}
+
+// StoreAttachment is [Registry.Attach], but leaves the publishing to the caller.
+func (r *Registry) StoreAttachment(
+	ctx context.Context, name string, subject image.Descriptor, artifactType string, content []byte,
+) (digest.Digest, error) {
 	repo, err := r.parseRepository(name)
 	if err != nil || repo.owner != ownMine {
 		return "", fmt.Errorf("%w: you cannot attach anything to the images of %s here", errdefs.ErrNotYours, name)
@@ -64,13 +76,7 @@ func (r *Registry) Attach(ctx context.Context, name string, subject image.Descri
 	if _, err := r.repositories.put(p); err != nil {
 		return "", err
 	}
-	if err := r.replaceAttachments(repo.name, subject.Digest, artifactType, manifest.Digest); err != nil {
-		return "", err
-	}
-	if r.Referrers == nil {
-		return manifest.Digest, nil
-	}
-	return manifest.Digest, r.Referrers.PublishReferrers(ctx, repo.name, subject.Digest)
+	return manifest.Digest, r.replaceAttachments(repo.name, subject.Digest, artifactType, manifest.Digest)
 }
 
 // replaceAttachments deletes subject's referrers of the given artifact type, except the one with digest by.

@@ -25,7 +25,7 @@ func (r *Registry) getManifest(x *requestState) error {
 		return err
 	}
 	defer r.newIdleTimer(x).stop()
-	m, open, err := r.findManifest(x, ref)
+	m, open, err := r.findForClient(x, ref)
 	if err != nil {
 		return err
 	}

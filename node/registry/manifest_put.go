@@ -44,6 +44,7 @@ func (r *Registry) putManifest(x *requestState) error {
 	}
 	ctx := x.req.Context()
 	p := push{name: x.repo.name, mine: x.repo.owner == ownMine, digest: d, size: int64(len(b)), document: doc, tags: tags}
+	p.awaited = r.AwaitPublish
 	if p.adopted, err = r.adopt(x, doc); err != nil {
 		return err
 	}
@@ -65,6 +66,11 @@ func (r *Registry) putManifest(x *requestState) error {
 	if queued {
 		r.wake()
 		r.setAudienceWarning(x.w)
+	}
+	if queued && p.awaited {
+		if isPublished, err := r.awaitPublish(x, p); !isPublished {
+			return err
+		}
 	}
 	r.observePush(x, p)
 	r.writePushResponse(x, ref, p)
@@ -92,9 +98,9 @@ func (r *Registry) leaseReferences(lease *blobs.Lease, doc *image.Document) erro
 	return nil
 }
 
-// adopt finds the blobs that the manifest doc references and that were never pushed to the repository, but are on disk
-// as part of an image that this node published under its name. Clients skip uploading such blobs. It returns their
-// sizes by digest, so that the push can add them to the repository.
+// adopt finds the blobs that the manifest doc references and that were never pushed to the repository, but are part of
+// an image that this author published under its name. Clients skip uploading such blobs, so it downloads missing ones.
+// It returns their sizes by digest, so that the push can add them to the repository.
 func (r *Registry) adopt(x *requestState, doc *image.Document) (map[digest.Digest]int64, error) {
 	if x.repo.owner != ownMine {
 		return nil, nil
@@ -105,17 +111,21 @@ func (r *Registry) adopt(x *requestState, doc *image.Document) (map[digest.Diges
 		if err != nil {
 			return nil, err
 		}
-		if ok || gone {
+		if ok || gone || image.IsForeign(d.MediaType) {
 			continue
+		}
+		if len(doc.Manifests) > 0 {
+			_, _, _ = r.findManifest(x, reference{digest: d.Digest}) // fetches a released one; the open fails too
 		}
 		c, err := r.openPulled(x, d.Digest)
 		if err != nil {
 			continue // not part of a release
 		}
-		if transfers.CompleteFile(c) != nil {
-			found[d.Digest] = c.Size()
+		if found[d.Digest] = c.Size(); transfers.CompleteFile(c) == nil {
+			x.w.clearDeadlines()
+			err = transfers.AwaitContent(c, func(int64) {})
 		}
-		if err := c.Close(); err != nil {
+		if err = errors.Join(err, c.Close()); err != nil {
 			return nil, err
 		}
 	}

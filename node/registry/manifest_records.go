@@ -15,6 +15,7 @@ import (
 type push struct {
 	name     string
 	mine     bool
+	awaited  bool // see Config.AwaitPublish
 	digest   digest.Digest
 	size     int64
 	document *image.Document
@@ -25,7 +26,7 @@ type push struct {
 }
 
 // put checks that the repository has all blobs that a manifest references, and records the manifest. queued reports
-// whether it was queued for publishing.
+// whether it is to be published.
 func (s *repoStore) put(p push) (queued bool, err error) {
 	err = s.writes.update(func(tx kv.Txn) error {
 		queued = false
@@ -40,7 +41,7 @@ func (s *repoStore) put(p push) (queued bool, err error) {
 		publish := p.mine && repo.PublishOnPush && !image.IsBuildCache(p.document)
 		queued = publish && (len(p.tags) > 0 || p.document.Subject != nil)
 		errs := []error{s.ensureRepo(tx, p.name, known), s.write(tx, p), s.writeTags(tx, p, publish)}
-		if publish && p.document.Subject != nil {
+		if publish && !p.awaited && p.document.Subject != nil {
 			errs = append(errs, save(tx, pendingKey(p.name, "@"+p.document.Subject.Digest.String()), pendingRecord{Digest: p.digest, Since: s.now().UTC()}))
 		}
 		for d, size := range p.adopted {
@@ -70,7 +71,10 @@ func (s *repoStore) writeTags(tx kv.Txn, p push, queued bool) error {
 			tx.Delete(tombstoneKey(p.name, tombstoneTag, tag)),
 			save(tx, tagKey(p.name, tag), tagRecord{Digest: p.digest, Time: s.now().UTC()}),
 		)
-		if queued {
+		if _, isSignature := signedBy(tag); queued && p.awaited && !isSignature {
+			errs = append(errs, tx.Delete(tagKey(p.name, tag)))
+		}
+		if queued && !p.awaited {
 			errs = append(errs, save(tx, pendingKey(p.name, tag), pendingRecord{Digest: p.digest, Since: s.now().UTC()}))
 		} else {
 			errs = append(errs, tx.Delete(pendingKey(p.name, tag))) // the tag has moved, so cancel any queued publish

@@ -71,6 +71,8 @@ type Config struct {
 	// Referrers supplies released and upstream referrers. If it is nil, only pushed referrers are listed.
 	Referrers Referrers
 	Observer  Observer // may be nil
+	// AwaitPublish makes a push that publishes succeed only once it is published.
+	AwaitPublish bool
 	// Guests decides which clients may not use this node's registry logins. If it is nil, all clients may.
 	Guests Guests
 	// Challenger supplies the WWW-Authenticate header for a failed request. It may be nil.
@@ -152,9 +154,10 @@ type Registry struct {
 	lists        Lists // lists published and upstream images; if nil, only pushed ones are listed
 	counter      Counter
 	uploads      *blobs.Uploads
-	requests     chan struct{}       // semaphore for concurrent requests
-	documents    *semaphore.Weighted // bytes of manifests in memory
-	queued       chan struct{}       // wakes the publish queue
+	requests     chan struct{}               // semaphore for concurrent requests
+	documents    *semaphore.Weighted         // bytes of manifests in memory
+	queued       chan struct{}               // wakes the publish queue
+	publishing   *transfers.Tasks[time.Time] // of awaited pushes, with the time of their start
 	rangeReaders *rangeReaders
 	intact       *cache.LRU[repoManifest, time.Time] // when each manifest was last found complete on disk
 	slowHosts    *slowHosts
@@ -187,6 +190,7 @@ func New(cfg Config) (*Registry, error) {
 		requests:     make(chan struct{}, cfg.Requests),
 		documents:    semaphore.NewWeighted(cfg.Manifests),
 		queued:       make(chan struct{}, 1),
+		publishing:   transfers.NewTasks[time.Time](cfg.Requests, publishLinger),
 		rangeReaders: newRangeReaders(),
 		intact:       cache.New[repoManifest, time.Time](maxIntact),
 		slowHosts:    newSlowHosts(),
@@ -210,6 +214,7 @@ func (r *Registry) Run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
+			r.publishing.StopAll()
 			<-done
 			return nil
 		case <-tick.C:

@@ -8,12 +8,13 @@ import (
 // buildKeeper builds the service that takes uploads from the authors whom this node follows.
 func (s *Services) buildKeeper(cfg Config, deps Deps) error {
 	s.Keeper = keeper.NewServer(keeper.ServerDeps{
-		Net:    deps.Net,
-		Ledger: deps.Ledger,
-		Blobs:  deps.Blobs,
-		Logs:   s.Syncer,
-		Rules:  s.Pinner,
-		Hints:  cfg.Links.Peers,
+		Net:     deps.Net,
+		Ledger:  deps.Ledger,
+		Blobs:   deps.Blobs,
+		Limiter: deps.KeeperNet,
+		Logs:    s.Syncer,
+		Rules:   s.Pinner,
+		Hints:   cfg.Links.Peers,
 		Images: publish.NewReceiver(publish.ReceiverDeps{
 			Store:     deps.Store,
 			Ledger:    deps.Ledger,

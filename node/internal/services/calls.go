@@ -32,8 +32,8 @@ func (s *Services) ListPeers(ctx context.Context) ([]peers.PeerStatus, error) {
 
 // AppendProposal signs a proposed log entry that needs several signatures, and appends it. If the entry is an
 // attestation it notifies the Sharer, because the entry may share an image that must now be seeded.
-func (s *Services) AppendProposal(ctx context.Context, proposal string) (signing.Appended, error) {
-	out, err := s.Publisher.AppendProposal(ctx, proposal)
+func (s *Services) AppendProposal(ctx context.Context, proposal string, way signing.Way) (signing.Appended, error) {
+	out, err := s.Publisher.AppendProposal(ctx, proposal, way)
 	if err == nil && out.Type == "attest" {
 		err = s.Sharer.OnSigned(ctx, out.Entry)
 	}

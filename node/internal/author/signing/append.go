@@ -35,8 +35,8 @@ type Way = SignOptions
 // AppendStatement appends st to this node's log and gossips it. It first calls findExisting, and appends nothing if
 // that returns the index of an equivalent entry.
 func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, opts SignOptions, findExisting func() (uint64, bool, error)) (Appended, error) {
-	out, p, err := signer.appendIfNew(ctx, st, opts, findExisting)
-	if p != nil {
+	out, p, err := signer.appendAndProve(ctx, st, opts, findExisting)
+	if p != nil && !out.Existed {
 		signer.Gossip(ctx, p)
 	}
 	return out, err
@@ -47,21 +47,30 @@ func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, 
 func (signer *Signer) appendAndProve(
 	ctx context.Context, st ledger.Statement, opts SignOptions, findExisting func() (uint64, bool, error),
 ) (Appended, *ledger.Proved, error) {
-	out, p, err := signer.appendIfNew(ctx, st, opts, findExisting)
-	switch {
-	case err != nil && p != nil: // the entry is committed; the next start indexes it
-		signer.log.Warn("your new entry is missing from the search index", "entry", p.Index, "err", err)
-		err = nil
-	case err == nil && out.Existed:
-		p, err = signer.deps.Ledger.Prove(ctx, signer.deps.Me.ID, out.Entry)
+	out := Appended{Type: st.Type(), What: authorlog.DescribeStatement(st), Author: string(signer.deps.Me.ID)}
+	p := &Pending{Statement: st, FindExisting: findExisting}
+	s, err := signer.OpenKeeper(ctx, opts)
+	if err != nil {
+		return out, nil, err
 	}
-	return out, p, err
+	defer s.Close()
+	if opts.Propose {
+		proposed, err := signer.proposeIfNew(ctx, p)
+		if err != nil || !p.Existed {
+			return proposed, nil, err
+		}
+	} else if err := signer.appendBatch(ctx, s, []*Pending{p}); err != nil {
+		return out, nil, err
+	}
+	out.Entry, out.Existed = p.Proved.Index, p.Existed
+	return out, p.Proved, nil
 }
 
 // A Pending is a statement for [Signer.AppendAll].
 type Pending struct {
 	Statement ledger.Statement
-	// FindExisting returns the index of an equivalent entry, if the log has one.
+	// FindExisting returns the index of an equivalent entry, if the log has one. It sees the log as the entry will
+	// find it, and its error stops the append.
 	FindExisting func() (uint64, bool, error)
 
 	Proved  *ledger.Proved // the entry, once it is in the log
@@ -77,11 +86,7 @@ func (signer *Signer) AppendAll(ctx context.Context, s *keeper.Session, all []*P
 	for len(all) > 0 {
 		batch := all[:(len(all)-1)%MaxAtomic+1] // only the first may be short
 		all = all[len(batch):]
-		if s != nil {
-			err = signer.appendViaKeeper(ctx, s, batch)
-		} else {
-			err = signer.appendHere(ctx, batch)
-		}
+		err = signer.appendBatch(ctx, s, batch)
 		for _, p := range batch {
 			if err != nil {
 				p.Proved = nil // a refused entry must never be spread
@@ -94,6 +99,14 @@ func (signer *Signer) AppendAll(ctx context.Context, s *keeper.Session, all []*P
 		}
 	}
 	return nil
+}
+
+// appendBatch appends the new ones among all together, through the keeper of s unless that is nil.
+func (signer *Signer) appendBatch(ctx context.Context, s *keeper.Session, all []*Pending) error {
+	if s == nil {
+		return signer.appendHere(ctx, all)
+	}
+	return signer.appendViaKeeper(ctx, s, func() (keeper.Batch, error) { return signer.signBatch(ctx, s.Head, all) })
 }
 
 // appendHere appends the new ones among all to this node's log, in one commit.
@@ -139,55 +152,8 @@ func (signer *Signer) newAmong(
 	return fresh, statements, nil
 }
 
-// appendIfNew appends a statement to this node's log without announcing it to peers. Once the entry is in the log it is
-// returned, even with an error.
-func (signer *Signer) appendIfNew(
-	ctx context.Context, st ledger.Statement, opts SignOptions, findExisting func() (uint64, bool, error),
-) (Appended, *ledger.Proved, error) {
-	out := Appended{Type: st.Type(), What: authorlog.DescribeStatement(st), Author: string(signer.deps.Me.ID)}
-	s, err := signer.OpenKeeper(ctx, opts)
-	if err != nil {
-		return out, nil, err
-	}
-	if s != nil {
-		defer s.Close()
-		p := &Pending{Statement: st, FindExisting: findExisting}
-		if err := signer.AppendAll(ctx, s, []*Pending{p}); err != nil {
-			return out, nil, err
-		}
-		out.Entry, out.Existed = p.Proved.Index, p.Existed
-		return out, p.Proved, nil
-	}
-	signer.appendMu.Lock()
-	defer signer.appendMu.Unlock()
-	if err := signer.ensureReady(ctx, checkOptions{}); err != nil {
-		return out, nil, err
-	}
-	if out.Entry, out.Existed, err = findExisting(); err != nil || out.Existed {
-		return out, nil, err
-	}
-	if opts.Propose {
-		out, err := signer.propose(ctx, st, signer.deps.Me.Key)
-		return out, nil, err
-	}
-	p, err := signer.commit(ctx, st)
-	if p != nil {
-		out.Entry = p.Index
-	}
-	return out, p, err
-}
-
-// commit signs, appends and indexes st. Once the entry is in the log it is returned, even with an error. The caller
-// holds appendMu, and has checked that the log is complete.
-func (signer *Signer) commit(ctx context.Context, st ledger.Statement) (*ledger.Proved, error) {
-	proved, err := signer.commitAll(ctx, []ledger.Statement{st})
-	if proved == nil {
-		return nil, err
-	}
-	return proved[0], err
-}
-
-// commitAll is commit for statements that enter the log together or not at all.
+// commitAll signs, appends and indexes statements, together or not at all. Once the entries are in the log they are
+// returned, even with an error. The caller holds appendMu, and has checked that the log is complete.
 func (signer *Signer) commitAll(ctx context.Context, all []ledger.Statement) ([]*ledger.Proved, error) {
 	if err := cmp.Or(signer.CheckSingleKey(false), signer.checkAnswered(ctx)); err != nil {
 		return nil, err
@@ -208,8 +174,8 @@ func (signer *Signer) signMembership(ctx context.Context) error {
 	if st == nil || err != nil || signer.deps.Validator.IsFrozen(signer.deps.Me.ID) {
 		return err
 	}
-	p, err := signer.commit(ctx, st)
-	if p != nil {
+	proved, err := signer.commitAll(ctx, []ledger.Statement{st})
+	for _, p := range proved {
 		signer.Gossip(ctx, p)
 	}
 	return err

@@ -90,8 +90,12 @@ func (signer *Signer) catchUpWithKeeper(ctx context.Context, s *keeper.Session) 
 	})
 }
 
-// appendViaKeeper signs the new ones among all in its turn, and stores them once the keeper has.
-func (signer *Signer) appendViaKeeper(ctx context.Context, s *keeper.Session, all []*Pending) (err error) {
+// A batchFunc returns the entries that follow the keeper's head. After an error, the session still has its turn.
+type batchFunc func() (keeper.Batch, error)
+
+// appendViaKeeper is the way of every entry to a keeper. It calls build in its turn, and stores the result once the
+// keeper has.
+func (signer *Signer) appendViaKeeper(ctx context.Context, s *keeper.Session, build batchFunc) (err error) {
 	for range maxTurns {
 		if err := s.Lease(ctx); err != nil {
 			return err
@@ -99,9 +103,10 @@ func (signer *Signer) appendViaKeeper(ctx context.Context, s *keeper.Session, al
 		if err := signer.catchUpWithKeeper(ctx, s); err != nil {
 			return err
 		}
-		if err = signer.takeTurn(ctx, s, all); !errors.Is(err, keeper.ErrMoved) {
+		if err = signer.takeTurn(ctx, s, build); !errors.Is(err, keeper.ErrMoved) {
 			break
 		}
+		s.EndTurn()
 		if signer.deps.Syncer.LocalSize(ctx, signer.deps.Me.ID) > s.Head.Size {
 			s.Close() // the keeper may lack entries, which it fetches at the next connection
 		}
@@ -109,11 +114,22 @@ func (signer *Signer) appendViaKeeper(ctx context.Context, s *keeper.Session, al
 	return err
 }
 
-func (signer *Signer) takeTurn(ctx context.Context, s *keeper.Session, all []*Pending) error {
-	b, err := signer.signBatch(ctx, s.Head, all)
+func (signer *Signer) takeTurn(ctx context.Context, s *keeper.Session, build batchFunc) error {
+	unlock, err := signer.deps.Quotas.LogLock.Lock(ctx, string(signer.deps.Me.ID))
 	if err != nil {
 		return err
 	}
+	unlock() // entries that came by gossip are indexed now
+	b, err := build()
+	if err == nil && len(b.Leaves) > 0 {
+		err = signer.deps.Store.Storage().Update(func(tx kv.Txn) error {
+			return tx.Set(unansweredKey, strconv.AppendUint(nil, b.First, 10))
+		})
+	}
+	if err != nil {
+		return errdefs.SpaceError(err)
+	}
+	defer s.EndTurn()
 	err = s.Append(ctx, b)
 	switch {
 	case errors.Is(err, keeper.ErrUnsure):
@@ -138,13 +154,11 @@ func (signer *Signer) signBatch(ctx context.Context, head keeper.Head, all []*Pe
 			statements = append(statements, st)
 		}
 	}
-	unlock, err := signer.deps.Quotas.LogLock.Lock(ctx, string(signer.deps.Me.ID))
-	if err != nil {
-		return b, err
-	}
-	unlock() // entries that came by gossip are indexed now
 	signer.appendMu.Lock()
 	defer signer.appendMu.Unlock()
+	if err := signer.CheckSingleKey(false); err != nil {
+		return b, err
+	}
 	if err := signer.checkReadyAt(ctx, head); err != nil {
 		return b, err
 	}
@@ -164,16 +178,11 @@ func (signer *Signer) signBatch(ctx context.Context, head keeper.Head, all []*Pe
 	for i, p := range fresh {
 		p.Proved = proved[len(proved)-len(fresh)+i]
 	}
-	return b, errdefs.SpaceError(signer.deps.Store.Storage().Update(func(tx kv.Txn) error {
-		return tx.Set(unansweredKey, strconv.AppendUint(nil, b.First, 10))
-	}))
+	return b, nil
 }
 
 // checkReadyAt returns an error unless this node may sign the entry after the keeper's head. The caller holds appendMu.
 func (signer *Signer) checkReadyAt(ctx context.Context, head keeper.Head) error {
-	if err := signer.CheckSingleKey(false); err != nil {
-		return err
-	}
 	if own, err := signer.deps.Ledger.Head(signer.deps.Me.ID); err != nil || own.Root != head.Root {
 		return cmp.Or(err, keeper.ErrMoved)
 	}

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/keeper"
 )
 
 // KeyChange requests a proposal to change an author's keys. The new key set consists of this node's next key and the
@@ -60,6 +62,19 @@ func parseHolders(lines []string) ([]ledger.Holder, error) {
 	return holders, nil
 }
 
+// proposeIfNew returns a proposal for p, unless the log has it.
+func (signer *Signer) proposeIfNew(ctx context.Context, p *Pending) (Appended, error) {
+	signer.appendMu.Lock()
+	defer signer.appendMu.Unlock()
+	if err := signer.ensureReady(ctx, checkOptions{}); err != nil {
+		return Appended{}, err
+	}
+	if fresh, _, err := signer.newAmong(ctx, []*Pending{p}); len(fresh) == 0 {
+		return Appended{}, err
+	}
+	return signer.propose(ctx, p.Statement, signer.deps.Me.Key)
+}
+
 // propose returns a proposal for st that is signed with key, for the other key holders to sign. The caller holds
 // appendMu, and has called ensureReady.
 func (signer *Signer) propose(ctx context.Context, st ledger.Statement, key ledger.Key) (Appended, error) {
@@ -76,36 +91,96 @@ func (signer *Signer) propose(ctx context.Context, st ledger.Statement, key ledg
 	return out, nil
 }
 
+// An Upload gives the keeper of s the image of r.
+type Upload func(s *keeper.Session, r *ledger.Release) error
+
 // AppendProposal adds this node's signature to an entry that enough other key holders have signed, and appends it. Once
 // the entry is in the log it is returned, even with an error. The caller announces it.
-func (signer *Signer) AppendProposal(ctx context.Context, prop *ledger.Proposal) (Appended, *ledger.Proved, error) {
-	signer.appendMu.Lock()
-	defer signer.appendMu.Unlock()
+func (signer *Signer) AppendProposal(
+	ctx context.Context, prop *ledger.Proposal, opts SignOptions, upload Upload,
+) (_ Appended, proved *ledger.Proved, _ error) {
 	said, err := prop.Verify()
 	if err != nil {
 		return Appended{}, nil, WrapBadEntry(err)
 	}
-	me, e, changesKeys := signer.deps.Me, said.Entry, said.MustChange > 0
+	e, changesKeys := said.Entry, said.MustChange > 0
 	out := Appended{Type: e.Type, What: authorlog.DescribeEntry(e), Author: string(e.Author), Entry: e.Index}
-	if e.Author != me.ID {
+	if e.Author != signer.deps.Me.ID {
 		return out, nil, fmt.Errorf("%w: the proposal belongs to %s", errdefs.ErrNotYours, e.Author)
 	}
+	if changesKeys {
+		opts.Keeper = keepers.None
+	}
+	s, err := signer.OpenKeeper(ctx, SignOptions{Keeper: opts.Keeper})
+	if err != nil {
+		return out, nil, err
+	}
+	if s == nil {
+		proved, err = signer.appendProposalHere(ctx, prop, e, changesKeys)
+		return out, proved, err
+	}
+	defer s.Close()
+	build := func() (keeper.Batch, error) { return signer.completeProposal(ctx, s.Head, prop) }
+	if _, err = build(); err == nil && e.Release != nil { // one that is stale already is not worth an upload
+		err = upload(s, e.Release)
+	}
+	if err == nil {
+		err = signer.appendViaKeeper(ctx, s, build)
+	}
+	if err == nil {
+		proved, err = signer.deps.Ledger.Prove(context.WithoutCancel(ctx), e.Author, e.Index)
+	}
+	return out, proved, err
+}
+
+// completeProposal signs prop, and returns it if it can follow the keeper's head.
+func (signer *Signer) completeProposal(
+	ctx context.Context, head keeper.Head, prop *ledger.Proposal,
+) (b keeper.Batch, _ error) {
+	signer.appendMu.Lock()
+	defer signer.appendMu.Unlock()
+	if _, err := prop.Sign(signer.deps.Me.Key); err != nil && !errors.Is(err, ledger.ErrBadSignature) {
+		return b, err
+	}
+	said, err := prop.Verify()
+	switch {
+	case err != nil:
+		return b, WrapBadEntry(err)
+	case !said.IsComplete():
+		return b, fmt.Errorf("%w: the entry has %d of %d signatures, the checkpoint %d",
+			ledger.ErrUnsigned, len(said.Signed), said.Must, len(said.Confirmed))
+	case said.Entry.Index != head.Size:
+		return b, fmt.Errorf("%w: the proposal is for entry %d, the next is %d", ledger.ErrConflict, said.Entry.Index, head.Size)
+	}
+	b = keeper.Batch{First: head.Size, Leaves: [][]byte{prop.Entry}, Checkpoint: prop.Checkpoint}
+	return b, signer.checkReadyAt(ctx, head)
+}
+
+// appendProposalHere signs prop, whose entry is e, and appends it without a keeper.
+func (signer *Signer) appendProposalHere(
+	ctx context.Context, prop *ledger.Proposal, e *ledger.Entry, changesKeys bool,
+) (*ledger.Proved, error) {
+	signer.appendMu.Lock()
+	defer signer.appendMu.Unlock()
+	me := signer.deps.Me
 	_, recovers := e.Statement.(*ledger.Recover) // its signers have agreed to void all later entries
 	if err := signer.ensureReady(ctx, checkOptions{withoutMissing: recovers}); err != nil {
-		return out, nil, err
+		return nil, err
 	}
 	key := me.Key
 	if changesKeys {
 		if next, err := me.Files.Next(); err == nil {
 			key = next
 		}
+	} else if err := signer.checkAnswered(ctx); err != nil {
+		return nil, err
 	}
 	if _, err := prop.Sign(key); err != nil && !errors.Is(err, ledger.ErrBadSignature) { // our key may not be a signer
-		return out, nil, err
+		return nil, err
 	}
 	proved, err := signer.deps.Ledger.AppendProposal(ctx, prop)
 	if err != nil {
-		return out, nil, errdefs.SpaceError(WrapBadEntry(err))
+		return nil, errdefs.SpaceError(WrapBadEntry(err))
 	}
 	if changesKeys {
 		if key, err = signer.settleKeyFiles(); err == nil {
@@ -114,7 +189,7 @@ func (signer *Signer) AppendProposal(ctx context.Context, prop *ledger.Proposal)
 		}
 		signer.updateIdentity()
 	}
-	return out, proved, errors.Join(err, signer.indexOwn(ctx, proved))
+	return proved, errors.Join(err, signer.indexOwn(ctx, proved))
 }
 
 // CheckSingleKey returns ErrNeedsOthers if one key alone cannot sign for this node's author. If change is true, it

@@ -34,11 +34,11 @@ func (signer *Signer) findRelease(ctx context.Context, r ledger.Release) (uint64
 		return 0, false, err
 	}
 	e, _, err := proved.Verify()
-	return rec.Index, err == nil && e.Release != nil && sameRelease(*e.Release, r), nil
+	return rec.Index, err == nil && e.Release != nil && SameRelease(*e.Release, r), nil
 }
 
-// sameRelease reports whether a and b have the same image, metadata and torrents.
-func sameRelease(a, b ledger.Release) bool {
+// SameRelease reports whether a and b have the same image, metadata and torrents.
+func SameRelease(a, b ledger.Release) bool {
 	return a.Image == b.Image && a.Title == b.Title && a.Description == b.Description && maps.Equal(a.Labels, b.Labels) &&
 		a.Torrents.Digest == b.Torrents.Digest // releases by older versions may name torrents that no node seeds
 }

@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -23,14 +23,24 @@ import (
 const (
 	// dialTimeout is how long a keeper may be silent before it counts as absent.
 	dialTimeout = 10 * time.Second
+	// firstDials limits the attempts within that time. The pause between them doubles from redialDelay.
+	firstDials, redialDelay = 4, 400 * time.Millisecond
 	// reconnectTimeout is how long a session waits for a keeper that has answered before, such as one that restarts.
 	reconnectTimeout = time.Minute
 	// maxAttempts limits how often one request is sent.
 	maxAttempts = 8
 )
 
+// A Limiter applies a node's pause and rate limits. A session uses it only for the bytes of blobs.
+type Limiter interface {
+	Paused() bool
+	// Meter returns a limited view of c. Until release is called, a pause closes c.
+	Meter(peer string, c net.Conn) (_ net.Conn, release func())
+}
+
 // Network reaches keepers.
 type Network interface {
+	Limiter
 	ID() peer.ID
 	// ConnectAt connects to the node at a multiaddr, whose peer ID is optional.
 	ConnectAt(ctx context.Context, address string) (peer.ID, error)
@@ -53,20 +63,22 @@ type Session struct {
 	Peer       peer.ID
 	Address    string                 // with the peer ID
 	Head       Head                   // of the keeper's log, at the last connection or lease
+	IsPaused   bool                   // at the last connection
 	BitTorrent []string               // the keeper's addresses for ordinary clients
-	Displaced  []string               // the tags that the keeper no longer keeps because of this session's release
+	Displaced  []string               // the releases that the keeper no longer keeps because of this session's release
 	Lacked     map[digest.Digest]bool // the offered blobs that the keeper did not have
 
 	net      Network
 	signer   Signer
 	conn     *conn                         // nil after an error
+	hasTurn  bool                          // unless the lease has expired
 	uploaded []func(context.Context) error // repeats the uploads on a new stream
 }
 
 // Open connects to the keeper at address, and proves the signer's key.
 func Open(ctx context.Context, network Network, address string, signer Signer) (*Session, error) {
 	s := &Session{Address: address, Lacked: map[digest.Digest]bool{}, net: network, signer: signer}
-	if err := s.dial(ctx); err != nil {
+	if err := s.dialFirst(ctx); err != nil {
 		return nil, s.explain(ctx, err)
 	}
 	err := s.greet(ctx)
@@ -83,7 +95,7 @@ func Open(ctx context.Context, network Network, address string, signer Signer) (
 func (s *Session) Close() {
 	if s != nil && s.conn != nil {
 		_ = s.conn.Close() // nothing is in flight that still matters
-		s.conn = nil
+		s.conn, s.hasTurn = nil, false
 	}
 }
 
@@ -94,8 +106,24 @@ func (s *Session) explain(ctx context.Context, err error) error {
 	return fmt.Errorf("asking %s: %w", keepers.Host(s.Address), cmp.Or(context.Cause(ctx), err))
 }
 
-func (s *Session) dial(ctx context.Context) (err error) {
-	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
+func (s *Session) dialFirst(ctx context.Context) error {
+	deadline := time.Now().Add(dialTimeout)
+	var earlier error
+	for attempt, pause := 1, redialDelay; ; attempt, pause = attempt+1, 2*pause {
+		err := s.dial(ctx, time.Until(deadline))
+		if err != nil && time.Until(deadline) <= 0 {
+			return cmp.Or(earlier, err) // this attempt was cut short
+		}
+		earlier = err
+		if !errors.Is(err, errdefs.ErrKeeperAbsent) || attempt == firstDials || time.Until(deadline) <= pause {
+			return err
+		}
+		retry.Sleep(ctx, pause)
+	}
+}
+
+func (s *Session) dial(ctx context.Context, timeout time.Duration) (err error) {
+	dialing, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	id, err := s.net.ConnectAt(dialing, s.Address)
 	if err != nil {
@@ -124,7 +152,7 @@ func (s *Session) greet(ctx context.Context) error {
 	s.conn = newConn(stream)
 	_, _ = stream.Write([]byte{StreamMagic}) // the request fails too
 	res, err := s.call(ctx, request{Hello: &hello{s.signer.Author, key[:], signature, Head{head.Size, head.Root}}}, nil)
-	s.Head, s.BitTorrent = res.Head, res.BitTorrent
+	s.Head, s.BitTorrent, s.IsPaused = res.Head, res.BitTorrent, res.IsPaused
 	for _, upload := range s.uploaded {
 		if err == nil {
 			err = upload(ctx)
@@ -135,14 +163,14 @@ func (s *Session) greet(ctx context.Context) error {
 
 // call sends q, and then calls writeBody, which may be nil. It reads the response meanwhile, because a refusal may come
 // early.
-func (s *Session) call(ctx context.Context, q request, writeBody func(io.Writer)) (res response, err error) {
+func (s *Session) call(ctx context.Context, q request, writeBody func(net.Conn)) (res response, err error) {
 	c := s.conn
 	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
 	var sending sync.WaitGroup
 	defer sending.Wait()
 	sending.Go(func() {
 		if err := c.send(q); err == nil && writeBody != nil { // after an error, the read fails too
-			writeBody(c)
+			writeBody(c.Conn)
 		}
 	})
 	if err = receive(c.r, maxLine, &res); err != nil {
@@ -169,7 +197,7 @@ func (s *Session) Retry(ctx context.Context, do func(context.Context) error) (er
 
 func (s *Session) reconnect(ctx context.Context) (err error) {
 	for began := time.Now(); s.conn == nil; {
-		if err = s.dial(ctx); err == nil {
+		if err = s.dial(ctx, dialTimeout); err == nil {
 			err = s.greet(ctx)
 		}
 		if !errors.Is(err, errdefs.ErrKeeperAbsent) || time.Since(began) > reconnectTimeout || !retry.Sleep(ctx, time.Second) {
@@ -179,14 +207,37 @@ func (s *Session) reconnect(ctx context.Context) (err error) {
 	return err
 }
 
-// Lease waits for this signer's turn, and updates s.Head.
+// Download calls get, which fetches from the keeper outside the session. If that fails and the session has broken too,
+// it connects again and repeats the call.
+func (s *Session) Download(ctx context.Context, get func(context.Context) error) error {
+	return s.Retry(ctx, func(ctx context.Context) error {
+		if s.IsPaused {
+			return ErrPaused
+		}
+		err := get(ctx)
+		if err == nil {
+			return nil
+		}
+		s.EndTurn()
+		_, broken := s.call(ctx, request{Append: &Batch{}}, nil)
+		return cmp.Or(broken, err)
+	})
+}
+
+// Lease waits for this signer's turn, and updates s.Head. Until [Session.EndTurn], further calls do nothing.
 func (s *Session) Lease(ctx context.Context) error {
+	if s.hasTurn {
+		return nil
+	}
 	return s.Retry(ctx, func(ctx context.Context) error {
 		res, err := s.call(ctx, request{Lease: &struct{}{}}, nil)
-		s.Head = res.Head
+		s.Head, s.hasTurn = res.Head, err == nil
 		return err
 	})
 }
+
+// EndTurn makes the next [Session.Lease] ask the keeper.
+func (s *Session) EndTurn() { s.hasTurn = false }
 
 // Append returns nil once the keeper has b and the session's uploads durably. Unless an error is [ErrUnsure], b is not
 // in the log.
@@ -196,7 +247,9 @@ func (s *Session) Append(ctx context.Context, b Batch) error {
 		res, err := s.call(ctx, request{Append: &b}, nil)
 		isUnsure = isUnsure || errors.Is(err, errdefs.ErrKeeperAbsent) || errors.Is(err, errFailed)
 		for _, tag := range res.Displaced {
-			s.Displaced = append(s.Displaced, printable(tag))
+			if tag = printable(tag); !slices.Contains(s.Displaced, tag) {
+				s.Displaced = append(s.Displaced, tag)
+			}
 		}
 		return err
 	})

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net"
 	"net/http/httputil"
 	"os"
 	"slices"
@@ -20,8 +21,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// A Source has the blobs of an offer.
+// A Source has those blobs of an offer that the keeper lacks.
 type Source struct {
+	Stat func(digest.Digest) (size int64, _ error)
 	Open func(digest.Digest) (*os.File, error)
 	// Chunks returns the chunk list of a large uncompressed layer, and an error for other blobs.
 	Chunks func(context.Context, digest.Digest) (chunks.List, error)
@@ -43,7 +45,14 @@ func (s *Session) Upload(ctx context.Context, o Offer, from Source) error {
 			return err
 		}
 		var readErr error
-		_, err = s.call(ctx, request{Upload: &struct{}{}}, func(w io.Writer) { readErr = from.write(w, parts) })
+		_, err = s.call(ctx, request{Upload: &struct{}{}}, func(c net.Conn) {
+			if len(parts) > 0 {
+				metered, release := s.net.Meter(s.Peer.String(), c)
+				defer release()
+				c = metered
+			}
+			readErr = from.write(c, parts)
+		})
 		if _, isLocal := errors.AsType[*fs.PathError](readErr); isLocal {
 			return readErr
 		}
@@ -66,10 +75,16 @@ func (s *Session) negotiate(ctx context.Context, o Offer, from Source, usesBases
 	if err != nil {
 		return nil, err
 	}
+	if len(offered.Missing) > 0 && s.net.Paused() {
+		return nil, errdefs.ErrPaused
+	}
 	for _, d := range offered.Missing {
 		i := slices.IndexFunc(o.Blobs, func(b image.Descriptor) bool { return b.Digest == d })
 		if i < 0 {
 			return nil, fmt.Errorf("%w: it asks for a blob that was not offered", errdefs.ErrMalformed)
+		}
+		if _, err := from.Stat(d); err != nil {
+			return nil, err
 		}
 		res := response{Runs: []chunks.Run{{To: o.Blobs[i].Size}}}
 		var list chunks.List

@@ -15,6 +15,9 @@
 //	lease    waits for the signer's turn; the response has the log's head
 //	append   has a batch, and ends the turn; the response is the receipt for entries and uploads
 //
+// An offer claims its missing blobs. Another session of that author waits for a claimed blob, for as long as it keeps
+// arriving. A pause or a rate limit of either node applies only to the bytes of an upload.
+//
 // Uploads get no origin, so nobody can read them until a release lists them. When their session ends, they are
 // unused files, which garbage collection deletes.
 //

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 )
@@ -38,13 +40,52 @@ func TestLeases(t *testing.T) {
 	})
 }
 
+func TestClaims(t *testing.T) {
+	for name, c := range map[string]struct {
+		author     ledger.AuthorID
+		size, rate int
+		want       time.Duration
+	}{
+		"arriving":       {"alice", minClaimed, claimQuantum / 5, time.Minute},
+		"frozen":         {"alice", minClaimed, 0, claimTTL},
+		"crawling":       {"alice", minClaimed, claimQuantum / 20, claimTTL},
+		"small":          {"alice", 2, claimQuantum, 0},
+		"another author": {"bob", minClaimed, claimQuantum, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			all, began := &claims{byBlob: map[authorBlob]*claim{}}, time.Now()
+			first, second := &claimant{claims: all, author: "alice"}, &claimant{claims: all, author: c.author}
+			wants := []blobs.Want{{Digest: "base", Size: int64(c.size)}}
+			first.take(t.Context(), wants)
+			var uploading sync.WaitGroup
+			uploading.Go(func() {
+				for range 60 {
+					time.Sleep(time.Second)
+					_, _ = first.Write(make([]byte, c.rate))
+				}
+				first.release(wants...)
+			})
+			for ok := false; !ok; {
+				ok = second.take(t.Context(), wants)
+			}
+			waited := time.Since(began)
+			uploading.Wait()
+			if second.release(wants...); waited != c.want || len(all.byBlob) > 0 {
+				t.Errorf("%s: waited %v, want %v; %d claims are left", name, waited, c.want, len(all.byBlob))
+			}
+		})
+	}
+}
+
 type followed struct {
 	Rules
+	Limiter
 	peers.Network
 	author ledger.AuthorID
 }
 
 func (f followed) FollowedAuthors() []ledger.AuthorID { return []ledger.AuthorID{f.author} }
+func (followed) Paused() bool                         { return false }
 func (followed) ID() peer.ID                          { return "keeper" }
 
 func TestHello(t *testing.T) {
@@ -57,7 +98,7 @@ func TestHello(t *testing.T) {
 	}
 	head, _ := l.Head(author)
 	fake := followed{author: author}
-	deps := &ServerDeps{Net: fake, Rules: fake, Ledger: l, Hints: func() (_, _ []string) { return }}
+	deps := &ServerDeps{Net: fake, Rules: fake, Limiter: fake, Ledger: l, Hints: func() (_, _ []string) { return }}
 	for name, c := range map[string]struct {
 		shown, signs ledger.Key
 		from, to     peer.ID

@@ -9,6 +9,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
+	"golang.org/x/time/rate"
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
@@ -40,6 +41,8 @@ type Logs interface {
 type Rules interface {
 	FollowedAuthors() []ledger.AuthorID
 	WouldKeep(ctx context.Context, author ledger.AuthorID, names ...string) (isKept bool, displaced []string, err error)
+	// WatchReplaced returns a function that names the old images of moved tags that were evicted since the call.
+	WatchReplaced(ledger.AuthorID) (evicted func() []string)
 	KeepNow(context.Context, ledger.AuthorID) error
 }
 
@@ -69,33 +72,38 @@ type Uploads struct {
 
 // ServerDeps are the dependencies of [Server].
 type ServerDeps struct {
-	Net    peers.Network
-	Ledger *ledger.Ledger
-	Blobs  *blobs.Store
-	Logs   Logs
-	Rules  Rules
-	Images Images
+	Net     peers.Network
+	Ledger  *ledger.Ledger
+	Blobs   *blobs.Store
+	Limiter Limiter
+	Logs    Logs
+	Rules   Rules
+	Images  Images
 	// Hints returns this node's addresses for magnet links.
 	Hints func() (libp2p, bitTorrent []string)
 }
 
 // A Server is the keeper of the authors that its node follows.
 type Server struct {
-	deps     ServerDeps
-	log      *slog.Logger
-	leases   leases
-	uploader *cache.LRU[digest.Digest, ledger.AuthorID]
-	accepted chan *serverSession
+	deps      ServerDeps
+	log       *slog.Logger
+	leases    leases
+	claims    claims
+	strangers *rate.Limiter // of log lines about peers that have proved no key
+	uploader  *cache.LRU[digest.Digest, ledger.AuthorID]
+	accepted  chan *serverSession
 }
 
 // NewServer returns a Server, which answers while [Server.Run] runs.
 func NewServer(deps ServerDeps, log *slog.Logger) *Server {
 	return &Server{
-		deps:     deps,
-		log:      log,
-		leases:   leases{turns: map[ledger.AuthorID]chan struct{}{}},
-		uploader: cache.New[digest.Digest, ledger.AuthorID](maxRemembered),
-		accepted: make(chan *serverSession),
+		deps:      deps,
+		log:       log,
+		leases:    leases{turns: map[ledger.AuthorID]chan struct{}{}},
+		claims:    claims{byBlob: map[authorBlob]*claim{}},
+		strangers: rate.NewLimiter(rate.Every(10*time.Second), 20),
+		uploader:  cache.New[digest.Digest, ledger.AuthorID](maxRemembered),
+		accepted:  make(chan *serverSession),
 	}
 }
 

@@ -29,6 +29,7 @@ type serverSession struct {
 	key     ledger.PublicKey
 	uploads Uploads // its Author is set once the key is proved
 	offered *pendingUpload
+	evicted []func() []string // the results of Rules.WatchReplaced, one for each offer
 	endTurn func()
 }
 
@@ -45,6 +46,7 @@ func (s *serverSession) run(nodeCtx context.Context) {
 		Images: map[digest.Digest]image.TorrentMap{},
 	}
 	defer s.uploads.Lease.Release()
+	defer s.endUpload()
 	defer func() { s.endTurn() }()
 	for limit := maxHello; ; limit = maxLine {
 		var q request
@@ -64,7 +66,8 @@ func (s *serverSession) run(nodeCtx context.Context) {
 			return // the signer will ask again
 		}
 		if err != nil {
-			s.server.log.Debug("a signer's request failed", "peer", s.from, "author", s.uploads.Author, "err", err)
+			s.endUpload()
+			s.logRefusal(q, err)
 			res = errorResponse(err)
 		}
 		_ = s.conn.send(res) // the next read fails too
@@ -74,6 +77,24 @@ func (s *serverSession) run(nodeCtx context.Context) {
 		}
 		s.conn.timeout = idleTimeout
 	}
+}
+
+// logRefusal tells the operator why q failed, in more detail than a stranger gets.
+func (s *serverSession) logRefusal(q request, err error) {
+	if errors.Is(err, ErrMoved) {
+		return // the signer tries again
+	}
+	author := s.uploads.Author
+	if author == "" {
+		if isAllowed := s.server.strangers.Allow(); !isAllowed || q.Hello == nil {
+			return
+		}
+		author, _ = ledger.ParseAuthorID(string(q.Hello.Author)) // other text is left out
+		if errors.Is(err, errdefs.ErrNotFollowed) && s.follows(author) {
+			err = errors.New("it has no key of this author")
+		}
+	}
+	s.server.log.Warn("refused a signer", "peer", s.from, "author", author, "err", err)
 }
 
 func (s *serverSession) startHeartbeat(ctx context.Context, onBroken func()) (stop func()) {
@@ -136,7 +157,7 @@ func (s *serverSession) greet(ctx context.Context, h hello) (response, error) {
 	}
 	s.uploads.Author = h.Author
 	_, bitTorrent := s.deps.Hints()
-	return response{Head: Head{head.Size, head.Root}, BitTorrent: bitTorrent}, nil
+	return response{Head: Head{head.Size, head.Root}, BitTorrent: bitTorrent, IsPaused: s.deps.Limiter.Paused()}, nil
 }
 
 func (s *serverSession) follows(author ledger.AuthorID) bool {
@@ -203,6 +224,11 @@ func (s *serverSession) append(ctx context.Context, b Batch) (res response, _ er
 	if err := errors.Join(s.deps.Images.Adopt(ctx, &s.uploads), s.deps.Rules.KeepNow(ctx, author)); err != nil {
 		return res, errors.New(err.Error()) // the log has changed, so this is none of the refusals
 	}
+	for _, evicted := range s.evicted {
+		res.Displaced = append(res.Displaced, evicted()...)
+	}
+	slices.Sort(res.Displaced)
+	res.Displaced = slices.Compact(res.Displaced)
 	return res, nil
 }
 

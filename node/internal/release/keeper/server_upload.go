@@ -22,9 +22,11 @@ import (
 // A pendingUpload is an offer whose bytes have not arrived.
 type pendingUpload struct {
 	Offer
-	missing []blobs.Want
-	bases   []digest.Digest
-	copies  map[digest.Digest][]baseChunk // for each missing layer, in the order of its bytes
+	missing   []blobs.Want
+	claimant  *claimant
+	unreserve func()
+	bases     []digest.Digest
+	copies    map[digest.Digest][]baseChunk // for each missing layer, in the order of its bytes
 }
 
 // A baseChunk is a part of an uploaded layer that an earlier layer has.
@@ -34,31 +36,61 @@ type baseChunk struct {
 }
 
 func (s *serverSession) offer(ctx context.Context, o Offer) (res response, err error) {
+	s.endUpload()
 	if _, err := s.checkKept(ctx, o.Repo+":"+o.Tag); err != nil {
 		return res, err
 	}
-	p := &pendingUpload{Offer: o, copies: map[digest.Digest][]baseChunk{}}
+	p := &pendingUpload{
+		Offer:    o,
+		claimant: &claimant{claims: &s.server.claims, author: s.uploads.Author},
+		copies:   map[digest.Digest][]baseChunk{},
+	}
+	for isClaimed := false; !isClaimed; isClaimed = p.claimant.take(ctx, p.missing) {
+		if p.missing, err = s.missingOf(ctx, o); err != nil {
+			return res, err
+		}
+		if len(p.missing) > 0 && s.deps.Limiter.Paused() {
+			return res, ErrPaused
+		}
+	}
+	evicted := s.deps.Rules.WatchReplaced(s.uploads.Author)
+	if p.unreserve, err = s.deps.Blobs.Reserve(ctx, p.missing); err != nil {
+		p.claimant.release(p.missing...)
+		return res, explainFull(err)
+	}
+	for _, b := range p.missing {
+		res.Missing = append(res.Missing, b.Digest)
+	}
+	p.bases = s.deps.Images.Bases(ctx, s.uploads.Author, o.Repo)
+	s.offered, s.evicted, res.HasBases = p, append(s.evicted, evicted), len(p.bases) > 0
+	return res, nil
+}
+
+// missingOf leases the blobs of o, and returns those that must be uploaded.
+func (s *serverSession) missingOf(ctx context.Context, o Offer) (missing []blobs.Want, _ error) {
 	seen := map[digest.Digest]bool{}
 	for _, b := range o.Blobs {
 		if err := image.CheckDigest(b.Digest); err != nil || b.Size < 0 {
-			return res, fmt.Errorf("%w: a blob's digest or size is invalid", errdefs.ErrKeeperRefused)
+			return nil, fmt.Errorf("%w: a blob's digest or size is invalid", errdefs.ErrKeeperRefused)
 		}
 		s.uploads.Lease.Add(b.Digest)
 		if s.mayReuse(ctx, b) {
 			s.uploads.Blobs[b.Digest] = true
 		} else if !seen[b.Digest] {
-			p.missing, res.Missing = append(p.missing, blobs.Want{Digest: b.Digest, Size: b.Size}), append(res.Missing, b.Digest)
+			missing = append(missing, blobs.Want{Digest: b.Digest, Size: b.Size})
 		}
 		seen[b.Digest] = true
 	}
-	unreserve, err := s.deps.Blobs.Reserve(ctx, p.missing)
-	if err != nil {
-		return res, explainFull(err)
+	return missing, ctx.Err()
+}
+
+// endUpload gives up the space and the claims of the last offer, if it still has them.
+func (s *serverSession) endUpload() {
+	if p := s.offered; p != nil {
+		p.unreserve()
+		p.claimant.release(p.missing...)
+		s.offered = nil
 	}
-	unreserve() // the store counts uploaded bytes as they arrive
-	p.bases = s.deps.Images.Bases(ctx, s.uploads.Author, o.Repo)
-	s.offered, res.HasBases = p, len(p.bases) > 0
-	return res, nil
 }
 
 // mayReuse reports whether b is stored and intact, and makes it durable. A digest is not a permission, so a private
@@ -99,7 +131,13 @@ func (s *serverSession) match(ctx context.Context, m match) (response, error) {
 
 // upload stores the missing blobs, and verifies the offered images.
 func (s *serverSession) upload(ctx context.Context) error {
-	defer func() { s.offered = nil }()
+	defer s.endUpload()
+	if len(s.offered.missing) > 0 {
+		metered, release := s.deps.Limiter.Meter(s.from.String(), s.conn.Conn)
+		defer release()
+		s.conn.source = metered
+		defer func() { s.conn.source = s.conn.Conn }()
+	}
 	body, err := zstd.NewReader(httputil.NewChunkedReader(s.conn.r),
 		zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(zstdWindow))
 	if err != nil {
@@ -112,6 +150,7 @@ func (s *serverSession) upload(ctx context.Context) error {
 		}
 		s.uploads.Blobs[b.Digest] = true
 		s.server.uploader.Set(b.Digest, s.uploads.Author)
+		s.offered.claimant.release(b)
 	}
 	if _, err := io.ReadFull(body, make([]byte, 1)); err != io.EOF {
 		return cmp.Or(err, errors.New("the upload is longer than its blobs"))
@@ -140,10 +179,13 @@ func (s *serverSession) store(ctx context.Context, b blobs.Want, body io.Reader)
 		parts = append(parts, io.LimitReader(body, c.To-at), io.NewSectionReader(files[c.base], c.From, int64(c.Len)))
 		at = c.To + int64(c.Len)
 	}
-	content := io.MultiReader(append(parts, io.LimitReader(body, b.Size-at))...)
-	// Unlike Put, Ingest also reads a blob that is stored, so the signer must have it.
-	got, _, err := s.uploads.Lease.Ingest(ctx, b.Digest.Algorithm(), content)
-	if err == nil && got != b.Digest {
+	parts = append(parts, io.LimitReader(body, b.Size-at))
+	content := &io.LimitedReader{R: io.TeeReader(io.MultiReader(parts...), s.offered.claimant), N: b.Size}
+	got, err := b.Digest, s.deps.Blobs.Put(ctx, b.Digest, b.Size, content)
+	if err == nil && content.N == b.Size { // Put skips a stored blob, but the signer must show that it has it
+		got, err = b.Digest.Algorithm().FromReader(content)
+	}
+	if err == nil && got != b.Digest || errors.Is(err, blobs.ErrDigestMismatch) || errors.Is(err, blobs.ErrSizeMismatch) {
 		return fmt.Errorf("%w: the bytes of %s do not match", errdefs.ErrDamaged, b.Digest)
 	}
 	return err

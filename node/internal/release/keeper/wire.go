@@ -8,6 +8,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"time"
@@ -87,6 +88,7 @@ type response struct {
 
 	Head       Head            `json:"head,omitzero"`
 	BitTorrent []string        `json:"bittorrent,omitempty"` // addresses for ordinary clients
+	IsPaused   bool            `json:"paused,omitempty"`
 	Missing    []digest.Digest `json:"missing,omitempty"`
 	HasBases   bool            `json:"has_bases,omitempty"` // match is worth asking
 	Runs       []chunks.Run    `json:"runs,omitempty"`
@@ -98,6 +100,8 @@ var (
 	ErrMoved = errors.New("the log has grown meanwhile")
 	// ErrUnsure means that the keeper may have appended a batch, but gave no receipt.
 	ErrUnsure = errors.New("it may have stored the entry")
+	// ErrPaused means that the keeper moves no layers now.
+	ErrPaused = fmt.Errorf("%w: its traffic is paused, until dockchain limits --resume runs there", errdefs.ErrKeeperRefused)
 )
 
 // refusals are the errors that keep their identity on the wire. After any of them, the log is unchanged.
@@ -171,19 +175,20 @@ func signHello(key ledger.Key, text []byte) ([]byte, error) {
 // A conn is the stream of a session.
 type conn struct {
 	net.Conn
+	source  io.Reader // Conn, or its metered view during an upload
 	r       *bufio.Reader
 	timeout time.Duration // of each read
 }
 
 func newConn(stream net.Conn) *conn {
-	c := &conn{Conn: stream, timeout: stallTimeout}
+	c := &conn{Conn: stream, source: stream, timeout: stallTimeout}
 	c.r = bufio.NewReaderSize(c, 64<<10)
 	return c
 }
 
 func (c *conn) Read(b []byte) (int, error) {
 	_ = c.SetReadDeadline(time.Now().Add(c.timeout)) // the read fails too
-	return c.Conn.Read(b)
+	return c.source.Read(b)
 }
 
 func (c *conn) send(message any) error { return json.NewEncoder(c).Encode(message) }

@@ -54,8 +54,11 @@ func (p *Publisher) mergeManifests(
 			first.config.RootFS.DiffIDs = append(first.config.RootFS.DiffIDs, second.config.RootFS.DiffIDs[i])
 		}
 	}
-	if len(first.Layers) == n {
+	switch len(first.Layers) {
+	case n:
 		return a, nil
+	case len(second.Layers):
+		return b, nil
 	}
 	config, err := p.putJSON(ctx, lease, first.Config.MediaType, first.config)
 	if err != nil {

@@ -7,17 +7,29 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/keeper"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // AppendProposal adds this node's signature to a proposed entry that enough other key holders have signed, and appends
 // the entry to the author's log.
-func (p *Publisher) AppendProposal(ctx context.Context, proposal string) (signing.Appended, error) {
+func (p *Publisher) AppendProposal(
+	ctx context.Context, proposal string, opts signing.SignOptions,
+) (signing.Appended, error) {
 	prop, err := ledger.DecodeProposal([]byte(proposal))
 	if err != nil {
 		return signing.Appended{}, signing.WrapBadEntry(err)
 	}
-	out, proved, err := p.deps.Signer.AppendProposal(ctx, prop)
+	pub := &publication{publisher: p, lease: p.deps.Blobs.NewLease(), report: transfers.Reporter(nil)}
+	defer pub.close()
+	out, proved, err := p.deps.Signer.AppendProposal(ctx, prop, opts, func(s *keeper.Session, r *ledger.Release) error {
+		pub.keeper = s
+		if err := pub.addImageOf(ctx, r); err != nil {
+			return fmt.Errorf("%w; append the proposal on the machine that made it", err)
+		}
+		return pub.upload(ctx)
+	})
 	if proved == nil || err != nil {
 		return out, err
 	}
@@ -25,6 +37,9 @@ func (p *Publisher) AppendProposal(ctx context.Context, proposal string) (signin
 	if err != nil || e.Release == nil {
 		p.deps.Signer.Gossip(ctx, proved)
 		return out, err
+	}
+	if ih, err := metainfo.ParseInfohash(e.Release.Infohash); err == nil && pub.keeper != nil {
+		defer p.deps.OnKept(ih)
 	}
 	return out, p.announceRelease(ctx, e, proved)
 }

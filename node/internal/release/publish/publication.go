@@ -40,6 +40,9 @@ type plannedRelease struct {
 	release  ledger.Release
 }
 
+// isStored is false for a promoted image whose layers only the keeper has.
+func (r plannedRelease) isStored() bool { return r.torrents.Info != nil }
+
 // begin starts a publication. The caller must close it.
 func (p *Publisher) begin(
 	ctx context.Context, refs []image.Ref, opts signing.SignOptions, report func(transfers.Progress),
@@ -75,6 +78,29 @@ func (pub *publication) addContent(img *image.Image) {
 	}
 }
 
+// addImageOf lets the next upload send the stored image of r, under r's name.
+func (pub *publication) addImageOf(ctx context.Context, r *ledger.Release) error {
+	pub.lease.AddImage(r.Image.Digest)
+	img, err := image.Walk(ctx, rootOf(r), pub.publisher.deps.Seeder.ReadDocument)
+	if err != nil {
+		return fmt.Errorf("reading the image of %s:%s: %w", r.Repo, r.Tag, err)
+	}
+	pub.refs = []image.Ref{{Repo: r.Repo, Tag: r.Tag}}
+	pub.addContent(img)
+	return nil
+}
+
+// require makes the commit fail if check does, just before r would be signed.
+func (r plannedRelease) require(check func() error) {
+	find := r.FindExisting
+	r.FindExisting = func() (uint64, bool, error) {
+		if err := check(); err != nil {
+			return 0, false, err
+		}
+		return find()
+	}
+}
+
 func (pub *publication) addRelease(ctx context.Context, r ledger.Release, d *seed.DerivedTorrents) plannedRelease {
 	planned := plannedRelease{pub.publisher.deps.Signer.PlanRelease(ctx, r), d, r}
 	pub.entries, pub.releases = append(pub.entries, planned.Pending), append(pub.releases, planned)
@@ -103,6 +129,7 @@ func (pub *publication) upload(ctx context.Context) error {
 	offer.Repo, offer.Tag = pub.refs[0].Repo, pub.refs[0].Tag
 	item := slices.Concat(offer.Images, offer.Blobs)[0].Digest.String()
 	return pub.keeper.Upload(ctx, offer, keeper.Source{
+		Stat:   deps.Blobs.Stat,
 		Open:   deps.Blobs.Open,
 		Chunks: deps.Updater.ChunkList,
 		Report: func(done, total int64) {
@@ -120,7 +147,7 @@ func (pub *publication) commit(ctx context.Context) error {
 	deps := &pub.publisher.deps
 	err := deps.Signer.AppendAll(ctx, pub.keeper, pub.entries)
 	for _, r := range pub.releases {
-		if r.Proved == nil {
+		if r.Proved == nil || !r.isStored() {
 			continue
 		}
 		deps.Seeder.RegisterSigned(ctx, r.torrents.Map, r.release.Torrents.Digest)
@@ -142,7 +169,7 @@ func (pub *publication) announce(ctx context.Context) {
 	for _, r := range pub.releases {
 		if d := r.torrents; pub.keeper == nil {
 			wg.Go(func() { seeder.Announce(ctx, d.Infohash, d.Map, r.Proved) })
-		} else {
+		} else if r.isStored() {
 			seeder.Provide(ctx, d.Infohash, d.Map)
 		}
 	}

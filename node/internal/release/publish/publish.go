@@ -11,7 +11,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -19,7 +18,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
-	"github.com/dockchains/dockchain/typed"
 )
 
 // EngineTransport is the transport name of the Docker Engine, the default source of images.
@@ -48,12 +46,16 @@ func (p *Publisher) Publish(
 			return Published{}, fmt.Errorf("signing the release: nothing was read yet: %w", err)
 		}
 	}
-	imported := newImportedReferrers(&req, pub.lease)
-	img, err := p.readSource(ctx, pub, req)
+	others := referrerSources{pushed: req.Pushed, imported: newImportedReferrers(&req, pub.lease)}
+	src, err := p.readSource(ctx, pub, req)
 	if err != nil {
 		return Published{}, err
 	}
-	ref, root := refs[0], img.Root
+	if req = src.inherit(req); src.entry != nil {
+		others.released = src.entry.Release.Repo
+		others.pushed = authorlog.SelfAuthor + "/" + others.released
+	}
+	ref, img, root := refs[0], src.Image, src.Root
 	toUpdate, stop := p.startCostEstimate(ctx, ref, img)
 	defer stop()
 	d, err := p.prepare(ctx, pub, img, req.Propose)
@@ -70,17 +72,9 @@ func (p *Publisher) Publish(
 	earlier, _ := p.deps.Ledger.Tags(p.deps.Me.ID, ref.Repo, "", 1) // only for advice
 	revoked := p.revokedWarning(ctx, root.Digest)
 	var named []plannedRelease
-	referrers, err := p.commitWithReferrers(ctx, pub, referrerSources{req.Pushed, imported}, documentsOf(img), func() error {
-		for _, ref := range pub.repositories() { // later releases there inherit it
-			if err := pub.addDocument(ctx, documents.ReadmeKind, ref, root.Digest, []byte(req.Readme)); err != nil {
-				return err
-			}
-		}
-		for _, ref := range refs {
-			r := releaseOf(req, ref, img, d, release.Torrents.Digest, release.Created)
-			named = append(named, pub.addRelease(ctx, r, d))
-		}
-		return nil
+	referrers, err := p.commitWithReferrers(ctx, pub, others, documentsOf(img), func() (err error) {
+		named, err = p.addNames(ctx, pub, req, src, d)
+		return err
 	})
 	if err != nil {
 		return Published{}, err
@@ -93,7 +87,7 @@ func (p *Publisher) Publish(
 	out := pub.result(named)
 	out.Beside, out.Update = Beside{Foreign: len(img.Foreign), Referrers: referrers}, toUpdate()
 	out.Readme, out.QuotaWarning = documents.DescribeReadme(req.Readme), p.deps.Signer.QuotaWarning(ctx)
-	out.Layers, out.RevokedWarning = img.Layers(), revoked
+	out.Layers, out.RevokedWarning, out.FromRelease = img.Layers(), revoked, src.entry != nil
 	if pub.keeper != nil {
 		out.Keeper, out.Displaced = pub.keeper.Address, strings.Join(pub.keeper.Displaced, ",")
 		if len(earlier) > 0 { // a job lacks the previous image
@@ -103,32 +97,43 @@ func (p *Publisher) Publish(
 	return out, nil
 }
 
-// readSource imports the image of req, and checks that it may be published.
-func (p *Publisher) readSource(ctx context.Context, pub *publication, req PublishRequest) (*image.Image, error) {
-	root, err := p.importImage(ctx, pub.lease, req, pub.report)
-	if err != nil {
-		return nil, fmt.Errorf("importing %s: %w", req.Source, errdefs.SpaceError(err))
-	}
-	pub.lease.AddImage(root.Digest) // with the documents that are attached to it
-	img, err := image.Walk(ctx, root, p.deps.Seeder.ReadDocument)
-	if err != nil {
-		return nil, fmt.Errorf("reading the image: %w", err)
-	}
-	if err := image.CheckLayers(ctx, root, p.deps.Seeder.ReadDocument); err != nil {
-		return nil, err
-	}
-	for _, ref := range pub.refs {
-		if err := p.checkNotBlocked(ref.Repo, root.Digest); err != nil {
+// addNames adds the README to pub, and a release of src under each of its names.
+func (p *Publisher) addNames(
+	ctx context.Context, pub *publication, req PublishRequest, src source, d *seed.DerivedTorrents,
+) (named []plannedRelease, err error) {
+	for _, ref := range pub.repositories() { // later releases there inherit it
+		if err := pub.addDocument(ctx, documents.ReadmeKind, ref, src.Root.Digest, []byte(req.Readme)); err != nil {
 			return nil, err
 		}
 	}
-	return img, p.deps.Seeder.CheckLeak(ctx, root.Digest, req.FromPrivate, req.PrivateLayers)
+	now := p.deps.Clock.Now()
+	for _, ref := range pub.refs {
+		var r plannedRelease
+		if image.IsBesideTag(ref.Tag) {
+			r, err = p.addBesideTag(ctx, pub, ref, src.Root)
+		} else {
+			r = pub.addRelease(ctx, releaseOf(req, ref, src.Image, d, digest.FromBytes(d.MapBytes), now), d)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if named = append(named, r); src.entry != nil {
+			p.guardSource(r, src)
+		}
+	}
+	return named, nil
 }
 
 // prepare uploads, hashes and indexes img at the same time. It adds the indexes to pub, unless that is only proposed.
 func (p *Publisher) prepare(
 	ctx context.Context, pub *publication, img *image.Image, isProposed bool,
 ) (d *seed.DerivedTorrents, _ error) {
+	if signed, err := pub.promote(ctx, img); err != nil || signed != nil {
+		return signed, err
+	}
+	if err := pub.fetchReleasedParts(ctx, img); err != nil {
+		return nil, err
+	}
 	report := pub.report
 	if pub.keeper != nil {
 		report = transfers.Reporter(nil) // the upload's progress stands for all
@@ -173,51 +178,6 @@ func (p *Publisher) startCostEstimate(
 		<-done
 		return n
 	}, stop
-}
-
-// importImage copies the image into the blob store. It returns its root, or the manifest of req.Platform if that is
-// set.
-func (p *Publisher) importImage(
-	ctx context.Context, lease *blobs.Lease, req PublishRequest, report func(transfers.Progress),
-) (image.Descriptor, error) {
-	transport, name := splitSource(req.Source, p.deps.Importers)
-	imp, ok := p.deps.Importers[transport]
-	if !ok {
-		return image.Descriptor{}, fmt.Errorf("%w: unknown transport %q", errdefs.ErrBadRequest, transport)
-	}
-	req.Platform = typed.Word(req.Platform)
-	root, err := imp(ctx, lease, name, req, func(item string, done, total int64) {
-		report(transfers.Progress{Step: "import", Item: item, Done: done, Total: total})
-	})
-	named := root.Digest
-	if err == nil && req.Platform != "" {
-		root, err = p.selectPlatform(ctx, root, req.Platform)
-	}
-	if err == nil && transport == storedTransport {
-		err = p.checkStored(ctx, named, root)
-	}
-	return root, err
-}
-
-func (p *Publisher) selectPlatform(
-	ctx context.Context, root image.Descriptor, platform string,
-) (image.Descriptor, error) {
-	parsed, err := image.ParsePlatform(platform)
-	if err != nil {
-		return root, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
-	}
-	return image.Select(ctx, root, parsed, p.deps.Seeder.ReadDocument)
-}
-
-// splitSource splits "transport:name"; a source without a known transport is the
-// Docker Engine's.
-func splitSource(source string, known map[string]LeasingImporter) (transport, name string) {
-	if t, rest, ok := strings.Cut(source, ":"); ok {
-		if _, ok := known[t]; ok {
-			return t, strings.TrimPrefix(rest, "//")
-		}
-	}
-	return EngineTransport, source
 }
 
 func releaseOf(

@@ -14,6 +14,7 @@ import (
 // repository.
 type referrerSources struct {
 	pushed   string             // another local repository to search, as "me/NAME"; may be ""
+	released string             // the repository of a promoted release, as "NAME"; may be ""
 	imported *importedReferrers // referrers that were imported with the image; may be nil
 }
 
@@ -47,13 +48,20 @@ func (b *importedReferrers) attached(subject digest.Digest) Attached {
 // collectReferrers gathers the referrers of subject from all sources. It merges cosign signatures that several sources
 // have under the same tag.
 func (p *Publisher) collectReferrers(
-	ctx context.Context, lease *blobs.Lease, ref image.Ref, others referrerSources, subject digest.Digest,
+	ctx context.Context, pub *publication, ref image.Ref, others referrerSources, subject digest.Digest,
 ) (all Attached, err error) {
-	names := []string{ref.Name()}
+	lease, names := pub.lease, []string{ref.Name()}
 	if others.pushed != "" && others.pushed != ref.Name() {
 		names = append(names, others.pushed)
 	}
 	found := []Attached{others.imported.attached(subject)}
+	if others.released != "" && others.released != ref.Repo {
+		a, err := p.releasedReferrers(ctx, pub, others.released, subject)
+		if err != nil {
+			return all, err
+		}
+		found = append(found, a)
+	}
 	for _, name := range names {
 		a, err := p.deps.Pushed.Attached(name, subject)
 		if err != nil {
@@ -70,6 +78,29 @@ func (p *Publisher) collectReferrers(
 		}
 	}
 	return all, nil
+}
+
+// releasedReferrers downloads the referrers that subject has in a repository.
+func (p *Publisher) releasedReferrers(
+	ctx context.Context, pub *publication, repo string, subject digest.Digest,
+) (a Attached, _ error) {
+	for _, suffix := range []string{"", ".sig", ".att", ".sbom"} {
+		tag := image.ReferrersTag(subject) + suffix
+		e, err := p.validRelease(ctx, image.Ref{Repo: repo, Tag: tag})
+		if err == nil && e != nil {
+			err = pub.fetchImage(ctx, e.Release)
+		}
+		switch {
+		case err != nil:
+			return a, err
+		case e == nil:
+		case suffix == "":
+			a.Referrers = p.listedIn(rootOf(e.Release))
+		default:
+			a.Tags = append(a.Tags, Tagged{tag, rootOf(e.Release)})
+		}
+	}
+	return a, nil
 }
 
 func (a Attached) addTo(lease *blobs.Lease) {

@@ -2,21 +2,15 @@ package publish
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/opencontainers/go-digest"
-	"github.com/opencontainers/image-spec/specs-go"
-	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
-	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // Signatures, SBOMs and attestations are published with their image, as separate releases. The referrers of each
@@ -64,13 +58,15 @@ type Tagged struct {
 type attachment struct {
 	Tagged
 	img       *image.Image
-	referrers int  // number of referrers in the attachment
-	existed   bool // the author's log already has a release of this attachment
+	referrers int           // number of referrers in the attachment
+	base      digest.Digest // the tag's valid release, which this one includes; "" if there is none
 }
 
 // PublishReferrers releases the referrers of subject that were pushed to name, such as "me/app". If subject is not yet
 // part of an image released there, it does nothing: publishing the image will include them.
-func (p *Publisher) PublishReferrers(ctx context.Context, name string, subject digest.Digest) error {
+func (p *Publisher) PublishReferrers(
+	ctx context.Context, name string, subject digest.Digest, opts signing.SignOptions,
+) error {
 	ref, err := p.ownRef(name + ":" + image.ReferrersTag(subject))
 	if err != nil || p.deps.Pushed == nil {
 		return err
@@ -81,7 +77,7 @@ func (p *Publisher) PublishReferrers(ctx context.Context, name string, subject d
 	if err != nil || !covered {
 		return err
 	}
-	pub, err := p.begin(ctx, []image.Ref{ref}, signing.SignOptions{}, transfers.Reporter(nil))
+	pub, err := p.begin(ctx, []image.Ref{ref}, signing.SignOptions{Keeper: opts.Keeper}, transfers.Reporter(nil))
 	if err != nil {
 		return err
 	}
@@ -93,38 +89,57 @@ func (p *Publisher) PublishReferrers(ctx context.Context, name string, subject d
 	return err
 }
 
-// commitWithReferrers adds the referrers of subjects to pub, calls addRest, and commits. It returns their number.
+// errStale means that another machine has released referrers since an attachment was built.
+var errStale = errors.New("other machines keep changing the image's referrers")
+
+// maxRebuilds limits how often that is answered by building it again.
+const maxRebuilds = 50
+
+// commitWithReferrers adds the referrers of subjects to pub, calls addRest, and commits. It returns their number. After
+// errStale it starts over, still in its turn at the keeper.
 func (p *Publisher) commitWithReferrers(
 	ctx context.Context, pub *publication, others referrerSources, subjects []digest.Digest, addRest func() error,
 ) (n int, err error) {
 	p.referrersMu.Lock()
 	defer p.referrersMu.Unlock()
-	for _, ref := range pub.repositories() {
-		added, err := p.addAttached(ctx, pub, ref, others, subjects)
-		if err != nil {
-			return 0, err
+	earlier := len(pub.entries)
+	attempt := func() error {
+		pub.entries, pub.releases = pub.entries[:earlier], nil
+		for _, ref := range pub.repositories() {
+			added, err := p.addAttached(ctx, pub, ref, others, subjects)
+			if err != nil {
+				return err
+			}
+			n = max(n, added)
 		}
-		n = max(n, added)
+		if err := addRest(); err != nil {
+			return err
+		}
+		return pub.commit(ctx)
 	}
-	if err := addRest(); err != nil {
-		return 0, err
+	for range maxRebuilds {
+		if err = attempt(); !errors.Is(err, errStale) {
+			break
+		}
 	}
-	return n, pub.commit(ctx)
+	return n, err
 }
 
 // isManifestReleased reports whether a manifest is in an image that was released in a repository.
 func (p *Publisher) isManifestReleased(ctx context.Context, ref image.Ref, d digest.Digest) (bool, error) {
+	roots := []digest.Digest{d}
 	for _, ih := range p.deps.Seeder.Inventory.WithBlob(d) {
-		hold, ok := p.deps.Seeder.Inventory.Complete(ih)
-		if !ok {
-			continue
+		if hold, ok := p.deps.Seeder.Inventory.Complete(ih); ok {
+			roots = append(roots, hold.Map.Image.Digest)
 		}
-		released, err := p.deps.Catalog.IsReleased(ctx, ref.Name()+"@"+hold.Map.Image.Digest.String())
-		if released || err != nil {
+	}
+	for _, root := range roots { // perhaps by an earlier owner
+		if released, err := p.deps.Catalog.IsReleased(ctx, ref.Name()+"@"+root.String()); released || err != nil {
 			return released, err
 		}
 	}
-	return false, nil
+	e, err := p.releaseWith(ctx, ref.Repo, d)
+	return e != nil, err
 }
 
 // addAttached adds the referrers of subjects to pub, and their referrers in turn. It collects them from ref's
@@ -151,40 +166,54 @@ func (p *Publisher) addAttached(
 		for _, a := range more {
 			subjects = append(subjects, documentsOf(a.img)...)
 		}
+		if len(more) == 0 { // a released SBOM may have got a signature
+			subjects = append(subjects, p.knownReferrers(ctx, ref.Repo, subject)...)
+		}
 		all = append(all, more...)
 	}
 	for _, a := range slices.Backward(all) {
 		n += a.referrers
-		pub.addContent(a.img) // a new keeper may lack it
-		if a.existed {
-			continue
+		if _, err := p.addAttachment(ctx, pub, ref, a); err != nil {
+			return 0, err
 		}
-		r := ref
-		r.Tag = a.Tag
-		d, mapDigest, err := p.deps.Seeder.StoreTorrents(ctx, pub.lease, a.img, transfers.Reporter(nil))
-		if err != nil {
-			return 0, fmt.Errorf("publishing %s: %w", r, err)
-		}
-		pub.addRelease(ctx, releaseOf(PublishRequest{}, r, a.img, d, mapDigest, p.deps.Clock.Now()), d)
 	}
 	return n, nil
 }
 
-// referrersFetchTimeout is how long the download of an index of referrers may go without progress.
-const referrersFetchTimeout = 5 * time.Second
-
-// fetchReferrersIndex downloads the list of subject's referrers that another machine has released, if there is one.
-// The next list would drop them otherwise.
-func (p *Publisher) fetchReferrersIndex(ctx context.Context, pub *publication, repo string, subject digest.Digest) {
-	rec, err := p.deps.Catalog.Resolve(ctx, p.deps.Me.ID, repo, image.ReferrersTag(subject))
-	if err != nil || rec.Revoked != "" || pub.keeper == nil || p.deps.Seeder.Inventory.HasComplete(rec.Infohash) {
-		return
+// knownReferrers returns the released referrers of subject, if their index is here.
+func (p *Publisher) knownReferrers(ctx context.Context, repo string, subject digest.Digest) (all []digest.Digest) {
+	if e, _ := p.validRelease(ctx, image.Ref{Repo: repo, Tag: image.ReferrersTag(subject)}); e != nil {
+		for _, d := range p.listedIn(rootOf(e.Release)) {
+			all = append(all, d.Digest)
+		}
 	}
-	ih, _ := metainfo.ParseInfohash(rec.Infohash) // the ledger has checked it
-	link := metainfo.Magnet{Infohash: ih, Author: string(rec.Author), Addrs: []string{pub.keeper.Address}}
-	pub.lease.AddImage(rec.Digest)
-	req := fetch.FetchRequest{Target: link.String(), Timeout: referrersFetchTimeout}
-	_, _ = p.deps.Fetcher.FetchReleased(ctx, req, fetch.ApproveAll, nil) // lastReferrersIndex warns
+	return all
+}
+
+// addAttachment adds the release of a in ref's repository to pub. It is signed only while a's base is current.
+func (p *Publisher) addAttachment(
+	ctx context.Context, pub *publication, ref image.Ref, a attachment,
+) (plannedRelease, error) {
+	ref.Tag = a.Tag
+	d, mapDigest, err := p.deps.Seeder.StoreTorrents(ctx, pub.lease, a.img, transfers.Reporter(nil))
+	if err != nil {
+		return plannedRelease{}, fmt.Errorf("publishing %s: %w", ref, err)
+	}
+	pub.addContent(a.img)
+	r := pub.addRelease(ctx, releaseOf(PublishRequest{}, ref, a.img, d, mapDigest, p.deps.Clock.Now()), d)
+	r.require(func() error { return p.checkBase(ctx, ref, a.base) })
+	return r, nil
+}
+
+// addBesideTag adds root to pub under ref, a tag for referrers that a client maintains itself.
+func (p *Publisher) addBesideTag(
+	ctx context.Context, pub *publication, ref image.Ref, root image.Descriptor,
+) (plannedRelease, error) {
+	a, err := p.extendTag(ctx, pub, ref, root)
+	if err != nil {
+		return plannedRelease{}, err
+	}
+	return p.addAttachment(ctx, pub, ref, a)
 }
 
 // attachedTo returns the cosign tags and the OCI referrers index to release with the manifest subject. It collects
@@ -192,32 +221,35 @@ func (p *Publisher) fetchReferrersIndex(ctx context.Context, pub *publication, r
 func (p *Publisher) attachedTo(
 	ctx context.Context, pub *publication, ref image.Ref, others referrerSources, subject digest.Digest,
 ) ([]attachment, error) {
-	lease := pub.lease
-	pushed, err := p.collectReferrers(ctx, lease, ref, others, subject)
+	pushed, err := p.collectReferrers(ctx, pub, ref, others, subject)
 	if err != nil {
 		return nil, err
 	}
 	var all []attachment
 	for _, t := range pushed.Tags {
-		img, err := image.Walk(ctx, t.Root, p.deps.Seeder.ReadDocument)
-		if err != nil {
+		if _, err := image.Walk(ctx, t.Root, p.deps.Seeder.ReadDocument); err != nil {
 			p.log.Warn("a tag attached to an image was not published with it", "tag", t.Tag, "err", err)
 			continue
 		}
-		all = append(all, attachment{Tagged: t, img: img, referrers: 1, existed: p.isReleased(ctx, ref.Repo, t)})
+		ref.Tag = t.Tag
+		a, err := p.extendTag(ctx, pub, ref, t.Root)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, a)
 	}
 	if len(pushed.Referrers) == 0 && !pushed.Deleted {
 		return all, nil
 	}
-	p.fetchReferrersIndex(ctx, pub, ref.Repo, subject)
-	l, err := p.buildReferrersIndex(ctx, lease, ref, subject, pushed.Referrers)
-	if err != nil || l.Root.Digest == "" {
+	ref.Tag = image.ReferrersTag(subject)
+	a, err := p.extend(ctx, pub, ref, func(base image.Descriptor) (image.Descriptor, error) {
+		return p.mergeIndex(ctx, pub.lease, ref, base, pushed.Referrers)
+	})
+	if err != nil || a.img == nil {
 		return all, err
 	}
-	if l.img, err = image.Walk(ctx, l.Root, p.deps.Seeder.ReadDocument); err != nil {
-		return nil, err
-	}
-	return append(all, l), nil
+	a.referrers = len(p.listedIn(a.Root))
+	return append(all, a), nil
 }
 
 // documentsOf returns the digests of an image's manifests and indexes.
@@ -228,90 +260,4 @@ func documentsOf(img *image.Image) (all []digest.Digest) {
 		}
 	}
 	return all
-}
-
-// isReleased reports whether this author's latest release of t.Tag is t.Root, is not revoked, and is stored locally.
-func (p *Publisher) isReleased(ctx context.Context, repo string, t Tagged) bool {
-	rec, err := p.deps.Catalog.Resolve(ctx, p.deps.Me.ID, repo, t.Tag)
-	return err == nil && rec.Revoked == "" && rec.Digest == t.Root.Digest && len(p.deps.Seeder.Inventory.WithBlob(rec.Digest)) > 0
-}
-
-// buildReferrersIndex builds the OCI index that lists the referrers of subject. It keeps the previous index's entries
-// unless they were explicitly deleted, even if the local registry no longer has them, and appends pushed. The result's
-// Root is empty if subject never had referrers.
-func (p *Publisher) buildReferrersIndex(
-	ctx context.Context, lease *blobs.Lease, ref image.Ref, subject digest.Digest, pushed []image.Descriptor,
-) (attachment, error) {
-	l := attachment{Tagged: Tagged{Tag: image.ReferrersTag(subject)}}
-	last, had := p.lastReferrersIndex(ctx, ref.Repo, l.Tag)
-	all, err := p.deps.Pushed.Left(ref.Name(), had)
-	if err != nil {
-		return l, err
-	}
-	for _, d := range pushed {
-		if slices.ContainsFunc(all, func(b image.Descriptor) bool { return b.Digest == d.Digest }) {
-			continue
-		}
-		if _, err := image.Walk(ctx, d, p.deps.Seeder.ReadDocument); ctx.Err() != nil {
-			return l, context.Cause(ctx)
-		} else if err != nil {
-			p.log.Warn("a referrer of an image was not published with it", "digest", d.Digest, "subject", subject, "err", err)
-			continue
-		}
-		all = append(all, d)
-	}
-	if newest := newestOf(all); len(newest) < len(all) {
-		p.log.Warn("only the newest referrers of an image were published with it",
-			"subject", subject, "of", len(all), "published", len(newest))
-		all = newest
-	}
-	l.referrers = len(all)
-	if sameList(all, had) && (last.Digest == "" || len(p.deps.Seeder.Inventory.WithBlob(last.Digest)) > 0) {
-		l.Root, l.existed = last, true
-		return l, nil
-	}
-	b, err := json.Marshal(ocispec.Index{
-		Versioned: specs.Versioned{SchemaVersion: 2}, MediaType: ocispec.MediaTypeImageIndex, Manifests: all,
-	})
-	if err != nil {
-		return l, err
-	}
-	lease.AddImage(digest.FromBytes(b))
-	d, err := p.deps.Seeder.PutBytes(ctx, b)
-	l.Root = image.Descriptor{MediaType: ocispec.MediaTypeImageIndex, Digest: d, Size: int64(len(b))}
-	return l, err
-}
-
-// lastReferrersIndex returns the latest index released under tag and its entries, or zero values.
-func (p *Publisher) lastReferrersIndex(ctx context.Context, repo, tag string) (image.Descriptor, []image.Descriptor) {
-	rec, err := p.deps.Catalog.Resolve(ctx, p.deps.Me.ID, repo, tag)
-	if err != nil || rec.Revoked != "" || !image.IsIndex(rec.MediaType) {
-		return image.Descriptor{}, nil
-	}
-	b, err := p.deps.Seeder.ReadBlob(rec.Digest, image.MaxManifest)
-	if err != nil {
-		p.log.Warn("the last list of an image's referrers is missing", "tag", tag, "err", err)
-		return image.Descriptor{}, nil
-	}
-	doc, err := image.Parse(rec.MediaType, b)
-	if err != nil {
-		return image.Descriptor{}, nil
-	}
-	return image.Descriptor{MediaType: rec.MediaType, Digest: rec.Digest, Size: int64(len(b))}, doc.Manifests
-}
-
-// newestOf returns as many descriptors from the end of all as fit into one OCI index of an image's referrers, such as
-// signatures.
-func newestOf(all []image.Descriptor) []image.Descriptor {
-	budget := int64(maxReferrerBytes)
-	for i, d := range slices.Backward(all) {
-		if budget -= d.Size + referrerBytes; budget < 0 || len(all)-i > maxReferrers {
-			return all[i+1:]
-		}
-	}
-	return all
-}
-
-func sameList(a, b []image.Descriptor) bool {
-	return slices.EqualFunc(a, b, func(a, b image.Descriptor) bool { return a.Digest == b.Digest })
 }

@@ -26,7 +26,8 @@ type LeasingImporter func(
 type PublishRequest struct {
 	// Source names the image to publish, in skopeo's syntax: "debian:12" or "docker-daemon:debian:12" (Docker Engine),
 	// "oci:DIR[:REF]", "docker-archive:FILE[:NAME]", "oci-archive:FILE[:NAME]", "docker://HOST/REPO:TAG" or
-	// "blobs:DIGEST" (already in the blob store). Paths are absolute.
+	// "blobs:DIGEST" (already in the blob store). Paths are absolute. If Docker lacks "me/NAME:TAG" or
+	// "me/NAME@DIGEST", that is your release.
 	Source      string            `json:"source"`
 	As          string            `json:"as"`                 // the name to publish under: "me/repo:tag"
 	Platform    string            `json:"platform,omitempty"` // publishes only this platform of an index
@@ -70,12 +71,15 @@ type Published struct {
 	QuotaWarning string `json:"quota_warning,omitempty"`
 	// Keeper is the address of the keeper that has stored the release.
 	Keeper string `json:"keeper,omitempty"`
-	// Displaced lists the tags that the keeper no longer keeps because of this release, separated by commas.
+	// Displaced lists the tags that the keeper no longer keeps because of this release, separated by commas. The
+	// earlier image of a tag is written NAME:TAG@DIGEST.
 	Displaced string `json:"displaced,omitempty"`
 	// Guests describes how users without a node can pull the image, if this node serves guests.
 	Guests *ForGuests `json:"guests,omitempty"`
 	// Also has the releases under the further names, if there were any.
 	Also *[]PublishedName `json:"also,omitempty"`
+	// FromRelease is set if the source was an earlier release.
+	FromRelease bool `json:"from_release,omitempty"`
 	// RevokedWarning says that you had revoked a tag of this image.
 	RevokedWarning string `json:"revoked_warning,omitempty"`
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
@@ -76,14 +75,7 @@ func (pub *publication) handOver(ctx context.Context, from uint64) error {
 		if r == nil || !deps.Seeder.Inventory.HasComplete(r.Infohash) {
 			return nil
 		}
-		root := image.Descriptor{MediaType: r.Image.MediaType, Digest: r.Image.Digest, Size: r.Image.Size}
-		img, err := image.Walk(ctx, root, deps.Seeder.ReadDocument)
-		if err != nil {
-			return err
-		}
-		pub.refs = []image.Ref{{Repo: r.Repo, Tag: r.Tag}}
-		pub.addContent(img)
-		return nil
+		return pub.addImageOf(ctx, r)
 	})
 	if err == nil {
 		err = pub.upload(ctx) // under the last name, because referrers precede their image

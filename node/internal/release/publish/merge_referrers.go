@@ -1,0 +1,161 @@
+package publish
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+	"github.com/opencontainers/image-spec/specs-go"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// A mergeFunc adds this machine's referrers to base, which is stored or zero. A zero result means that there are none.
+type mergeFunc func(base image.Descriptor) (image.Descriptor, error)
+
+// extend returns the successor of the valid release of ref, a tag for referrers. It fails rather than leave out a
+// release that it cannot get.
+func (p *Publisher) extend(ctx context.Context, pub *publication, ref image.Ref, merge mergeFunc) (attachment, error) {
+	a := attachment{Tagged: Tagged{Tag: ref.Tag}, referrers: 1}
+	e, err := p.validRelease(ctx, ref)
+	if err != nil {
+		return a, err
+	}
+	if a.Root, err = merge(image.Descriptor{}); err != nil { // that may restore the release, and save its download
+		return a, err
+	}
+	if e != nil {
+		a.base = e.Release.Image.Digest
+	}
+	if e != nil && a.base != a.Root.Digest {
+		if err := pub.fetchImage(ctx, e.Release); err != nil {
+			return a, cmp.Or(p.checkBase(ctx, ref, a.base), explainLost(err, ref))
+		}
+		a.Root, err = merge(rootOf(e.Release))
+	}
+	if err == nil && a.Root.Digest != "" {
+		a.img, err = image.Walk(ctx, a.Root, p.deps.Seeder.ReadDocument)
+	}
+	return a, err
+}
+
+func explainLost(err error, ref image.Ref) error {
+	if errors.Is(err, errdefs.ErrKeeperRefused) || errors.Is(err, errdefs.ErrKeeperAbsent) {
+		return err
+	}
+	return fmt.Errorf("%w; if those earlier referrers are lost for good, run dockchain revoke %s", err, ref)
+}
+
+// checkBase returns errStale unless base is the digest of ref's valid release, or "" and there is none.
+func (p *Publisher) checkBase(ctx context.Context, ref image.Ref, base digest.Digest) error {
+	e, err := p.validRelease(ctx, ref)
+	if err != nil || e == nil && base == "" || e != nil && e.Release.Image.Digest == base {
+		return err
+	}
+	return errStale
+}
+
+// extendTag is extend for the manifest root that a client has made for that tag.
+func (p *Publisher) extendTag(
+	ctx context.Context, pub *publication, ref image.Ref, root image.Descriptor,
+) (attachment, error) {
+	return p.extend(ctx, pub, ref, func(base image.Descriptor) (image.Descriptor, error) {
+		if base.Digest == "" || strings.HasSuffix(ref.Tag, ".sbom") { // cosign allows one SBOM there
+			return root, nil
+		}
+		if isKnown, err := p.wasPushedOrDeleted(ref, base); err != nil || isKnown {
+			return root, err // its client has seen base, and dropped the rest on purpose
+		}
+		if image.IsIndex(root.MediaType) {
+			return p.mergeIndex(ctx, pub.lease, ref, base, p.listedIn(root))
+		}
+		return p.mergeManifests(ctx, pub.lease, root, base)
+	})
+}
+
+// wasPushedOrDeleted reports whether a client of this node's registry has pushed or deleted d in ref's repository.
+func (p *Publisher) wasPushedOrDeleted(ref image.Ref, d image.Descriptor) (bool, error) {
+	local := signing.SourcesOf(nil, p.deps.Pushed).Local
+	if local == nil {
+		return false, nil
+	}
+	names, err := local.NamesOf(d.Digest)
+	if err != nil {
+		return false, err
+	}
+	left, err := p.deps.Pushed.Left(ref.Name(), []image.Descriptor{d})
+	return slices.Contains(names, ref.Name()) || len(left) == 0, err
+}
+
+// mergeIndex returns an index with the referrers of base that were not deleted in ref's repository, and then more.
+func (p *Publisher) mergeIndex(
+	ctx context.Context, lease *blobs.Lease, ref image.Ref, base image.Descriptor, more []image.Descriptor,
+) (_ image.Descriptor, err error) {
+	had := p.listedIn(base)
+	all := slices.Clone(had)
+	if p.deps.Pushed != nil {
+		if all, err = p.deps.Pushed.Left(ref.Name(), had); err != nil {
+			return base, err
+		}
+	}
+	for _, d := range more {
+		if slices.ContainsFunc(all, func(b image.Descriptor) bool { return b.Digest == d.Digest }) {
+			continue
+		}
+		if _, err := image.Walk(ctx, d, p.deps.Seeder.ReadDocument); ctx.Err() != nil {
+			return base, context.Cause(ctx)
+		} else if err != nil {
+			p.log.Warn("a referrer of an image was not published with it", "digest", d.Digest, "tag", ref.Tag, "err", err)
+			continue
+		}
+		all = append(all, d)
+	}
+	if newest := newestOf(all); len(newest) < len(all) {
+		p.log.Warn("only the newest referrers of an image were published with it",
+			"tag", ref.Tag, "of", len(all), "published", len(newest))
+		all = newest
+	}
+	if sameList(all, had) {
+		return base, nil
+	}
+	return p.putJSON(ctx, lease, ocispec.MediaTypeImageIndex, ocispec.Index{
+		Versioned: specs.Versioned{SchemaVersion: 2}, MediaType: ocispec.MediaTypeImageIndex, Manifests: all,
+	})
+}
+
+// listedIn returns the manifests of a stored index, and nil for anything else.
+func (p *Publisher) listedIn(index image.Descriptor) []image.Descriptor {
+	if !image.IsIndex(index.MediaType) {
+		return nil
+	}
+	b, _ := p.deps.Seeder.ReadBlob(index.Digest, image.MaxManifest) // parsing fails too
+	doc, err := image.Parse(index.MediaType, b)
+	if err != nil {
+		return nil
+	}
+	return doc.Manifests
+}
+
+// newestOf returns as many descriptors from the end of all as fit into one OCI index of an image's referrers, such as
+// signatures.
+func newestOf(all []image.Descriptor) []image.Descriptor {
+	budget := int64(maxReferrerBytes)
+	for i, d := range slices.Backward(all) {
+		if budget -= d.Size + referrerBytes; budget < 0 || len(all)-i > maxReferrers {
+			return all[i+1:]
+		}
+	}
+	return all
+}
+
+func sameList(a, b []image.Descriptor) bool {
+	return slices.EqualFunc(a, b, func(a, b image.Descriptor) bool { return a.Digest == b.Digest })
+}

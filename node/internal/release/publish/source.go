@@ -1,0 +1,147 @@
+package publish
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// A source is an image to publish.
+type source struct {
+	*image.Image
+	entry   *ledger.Entry // the release that the user has named, or nil
+	isByTag bool
+}
+
+// readSource imports the image of req, and checks that it may be published. Released layers may be missing.
+func (p *Publisher) readSource(ctx context.Context, pub *publication, req PublishRequest) (src source, _ error) {
+	root, entry, err := p.findSource(ctx, pub, req)
+	if err != nil {
+		return src, fmt.Errorf("importing %s: %w", req.Source, errdefs.SpaceError(err))
+	}
+	pub.lease.AddImage(root.Digest) // with the documents that are attached to it
+	img, err := image.Walk(ctx, root, p.deps.Seeder.ReadDocument)
+	if err != nil {
+		return src, fmt.Errorf("reading the image: %w", err)
+	}
+	if err := image.CheckLayers(ctx, root, p.deps.Seeder.ReadDocument); err != nil {
+		return src, err
+	}
+	for _, ref := range pub.refs {
+		if err := p.checkNotBlocked(ref.Repo, root.Digest); err != nil {
+			return src, err
+		}
+	}
+	src = source{Image: img, entry: entry, isByTag: !strings.Contains(req.Source, "@")}
+	return src, p.deps.Seeder.CheckLeak(ctx, root.Digest, req.FromPrivate, req.PrivateLayers)
+}
+
+// findSource is importImage, but falls back to this author's release if Docker lacks the name. It returns that release.
+func (p *Publisher) findSource(
+	ctx context.Context, pub *publication, req PublishRequest,
+) (image.Descriptor, *ledger.Entry, error) {
+	root, importErr := p.importImage(ctx, pub.lease, req, pub.report)
+	_, name := splitSource(req.Source, p.deps.Importers)
+	if importErr == nil || name != req.Source {
+		return root, nil, importErr
+	}
+	t, err := p.deps.Catalog.ParseTarget(name)
+	isAbsent := errdefs.IsNotFound(importErr) ||
+		errors.Is(importErr, errdefs.ErrNoEngine) && !errors.Is(importErr, errdefs.ErrEngineDenied)
+	if err != nil || t.Magnet != nil || t.Author != p.deps.Me.ID || t.IsByTag() && !isAbsent {
+		return root, nil, importErr
+	}
+	e, err := p.releaseNamed(ctx, t.Ref)
+	if err != nil || e == nil {
+		return root, nil, cmp.Or(err, fmt.Errorf("you have no such release, and Docker gives no image: %w", importErr))
+	}
+	root, err = rootOf(e.Release), pub.fetchDocuments(ctx, e.Release)
+	if err == nil && !p.isProven(ctx, e.Release) {
+		err = seed.ErrTorrentMismatch
+	}
+	if platform := typed.Word(req.Platform); err == nil && platform != "" {
+		root, err = p.selectPlatform(ctx, root, platform)
+	}
+	return root, e, err
+}
+
+// inherit gives req the title, description and labels of the source's release, where it has none.
+func (src source) inherit(req PublishRequest) PublishRequest {
+	if src.entry == nil {
+		return req
+	}
+	r, labels := src.entry.Release, map[string]string{}
+	maps.Copy(labels, r.Labels)
+	maps.Copy(labels, req.Labels)
+	req.Title, req.Description, req.Labels = cmp.Or(req.Title, r.Title), cmp.Or(req.Description, r.Description), labels
+	return req
+}
+
+// guardSource keeps r from undoing what happens to its source meanwhile: a revocation, or a move of that same tag.
+func (p *Publisher) guardSource(r plannedRelease, src source) {
+	from, was := src.entry, src.entry.Release
+	if src.isByTag && was.Repo == r.release.Repo && was.Tag == r.release.Tag && signing.SameRelease(*was, r.release) {
+		r.FindExisting = func() (uint64, bool, error) { return from.Index, true, nil }
+	}
+	r.require(func() error {
+		_, err := p.validEntry(from.Index)
+		return err
+	})
+}
+
+// importImage copies the image into the blob store. It returns its root, or the manifest of req.Platform if that is
+// set.
+func (p *Publisher) importImage(
+	ctx context.Context, lease *blobs.Lease, req PublishRequest, report func(transfers.Progress),
+) (image.Descriptor, error) {
+	transport, name := splitSource(req.Source, p.deps.Importers)
+	imp, ok := p.deps.Importers[transport]
+	if !ok {
+		return image.Descriptor{}, fmt.Errorf("%w: unknown transport %q", errdefs.ErrBadRequest, transport)
+	}
+	req.Platform = typed.Word(req.Platform)
+	root, err := imp(ctx, lease, name, req, func(item string, done, total int64) {
+		report(transfers.Progress{Step: "import", Item: item, Done: done, Total: total})
+	})
+	named := root.Digest
+	if err == nil && req.Platform != "" {
+		root, err = p.selectPlatform(ctx, root, req.Platform)
+	}
+	if err == nil && transport == storedTransport {
+		err = p.checkStored(ctx, named, root)
+	}
+	return root, err
+}
+
+func (p *Publisher) selectPlatform(
+	ctx context.Context, root image.Descriptor, platform string,
+) (image.Descriptor, error) {
+	parsed, err := image.ParsePlatform(platform)
+	if err != nil {
+		return root, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	return image.Select(ctx, root, parsed, p.deps.Seeder.ReadDocument)
+}
+
+// splitSource splits "transport:name"; a source without a known transport is the
+// Docker Engine's.
+func splitSource(source string, known map[string]LeasingImporter) (transport, name string) {
+	if t, rest, ok := strings.Cut(source, ":"); ok {
+		if _, ok := known[t]; ok {
+			return t, strings.TrimPrefix(rest, "//")
+		}
+	}
+	return EngineTransport, source
+}

@@ -79,7 +79,6 @@ func TestKeeperRefusalsComeAtOnce(t *testing.T) {
 				x.must(x.laptop.API().RotateKeys(t.Context()))
 				x.laptop.CIKey()
 			}, job, "app:1", x.image(100), "has replaced this key"},
-			{x.server.Stop, x.laptop, "app:1", x.image(100), "does not answer"},
 		} {
 			c.prepare()
 			time.Sleep(time.Second)
@@ -88,7 +87,22 @@ func TestKeeperRefusalsComeAtOnce(t *testing.T) {
 			if _, err := c.by.Node.Exchange().Ledger.Tagged(c.by.Node.Exchange().Me.ID, "app", "1"); err == nil || time.Since(began) > time.Second {
 				t.Errorf("%s: after %v, the tag has the error %v", c.want, time.Since(began), err)
 			}
+			if len(x.server.Logged(c.want)) == 0 {
+				t.Errorf("%s: the keeper has not logged it", c.want)
+			}
 		}
+
+		x.server.Stop()
+		time.Sleep(time.Second)
+		began := time.Now()
+		x.wantError(x.laptop.StartPublish("app:1", x.image(100)).Wait().Err, "does not answer")
+		if time.Since(began) > 4*time.Second {
+			t.Errorf("an absent keeper took %v", time.Since(began))
+		}
+		p := x.laptop.StartPublish("app:1", x.image(100))
+		time.Sleep(time.Second)
+		x.server.Start()
+		x.must(nil, p.Wait().Err)
 	})
 }
 

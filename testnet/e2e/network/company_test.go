@@ -50,11 +50,11 @@ func (l *companyLab) pull(u hostUser, tag string, code int, words ...string) {
 		u.Addresses.Registry, companyRegistry, tag, l.t.TempDir()), code, words...)
 }
 
-// serveProxy starts a proxy on p that tunnels to the lab's web server for me:hunter2, and returns its address.
-func (l *companyLab) serveProxy(p *netns.Place) string {
+// serveProxy starts a proxy on p that tunnels to target for me:hunter2, and returns its address.
+func serveProxy(t *testing.T, p *netns.Place, target string) string {
 	listener, err := p.Listen(p.Addr.String() + ":3128")
 	if err != nil {
-		l.t.Fatal(err)
+		t.Fatal(err)
 	}
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.Header.Set("Authorization", r.Header.Get("Proxy-Authorization"))
@@ -62,7 +62,7 @@ func (l *companyLab) serveProxy(p *netns.Place) string {
 			w.WriteHeader(http.StatusProxyAuthRequired)
 			return
 		}
-		far, err := p.DialContext(r.Context(), "tcp", l.servers.Addr.String()+":443")
+		far, err := p.DialContext(r.Context(), "tcp", target)
 		if err != nil {
 			w.WriteHeader(http.StatusBadGateway)
 			return
@@ -78,7 +78,7 @@ func (l *companyLab) serveProxy(p *netns.Place) string {
 		_, _ = io.Copy(near, far)
 	})}
 	go func() { _ = server.Serve(listener) }()
-	l.t.Cleanup(func() { _ = server.Close() })
+	t.Cleanup(func() { _ = server.Close() })
 	return listener.Addr().String()
 }
 
@@ -119,7 +119,7 @@ func TestProxy(t *testing.T) {
 		return
 	}
 	l := newCompanyLab(t)
-	proxy := l.serveProxy(l.place())
+	proxy := serveProxy(t, l.place(), l.servers.Addr.String()+":443")
 	says := func(u hostUser, line string, words ...string) {
 		t.Helper()
 		out, _ := u.command("env DOCKER_HOST=unix://" + l.dir + "/none HTTPS_PROXY=me:hunter2@" + proxy +

@@ -3,6 +3,7 @@
 package network
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,7 @@ func TestPublishFromCI(t *testing.T) {
 	}
 	const page = "publish-from-ci.md"
 	tut := newTutorial(t, page)
+	tut.remaining = slices.DeleteFunc(tut.remaining, isPipelineRecipe)
 	must := func(p *netns.Place, err error) *netns.Place {
 		if err != nil {
 			t.Fatal(err)
@@ -67,4 +69,7 @@ func TestPublishFromCI(t *testing.T) {
 	wantOutput(t, job.run("dockchain publish app --as me/app:4; test $? = 4"), "has replaced this key")
 	alice.run("dockchain author ci-key > ci.key")
 	job.run("dockchain publish app --as me/app:4")
+
+	tut.step("7. Keep pull requests apart")
+	job.run("dockchain publish me/app:4 --as me/app:v4 --as me/app:latest --as me/app:pr-1")
 }

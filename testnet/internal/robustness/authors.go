@@ -20,11 +20,46 @@ const (
 	maxJobFault = 40 * time.Second
 )
 
+// A task is what a job does: it publishes image as tag, unless from or kind is set.
+type task struct {
+	tag   string
+	image *world.Image
+	from  string // the release to promote
+	kind  string // of the referrer to attach
+}
+
+// newTask returns a task with that unique id. Most build on the first release, so that they meet.
+func (r *run) newTask(id string, earlier []*job) task {
+	sources := slices.DeleteFunc(slices.Clone(earlier), func(j *job) bool { return j.Err != nil || j.tag == "app:latest" })
+	tag := pick(r, "app:latest", "app:"+id, "tool:"+id)
+	if len(sources) == 0 || r.dice.IntN(3) == 0 {
+		return task{tag: tag, image: r.w.Registry.Push("org/source:1", 1+r.dice.Int64N(200_000))}
+	}
+	source := pick(r, sources[0], sources[0], pick(r, sources...))
+	attach := task{tag: source.tag, image: source.image, kind: "kind" + id}
+	return pick(r, attach, attach, task{tag: tag, image: source.image, from: source.tag})
+}
+
+func (r *run) startJob(m *world.Member, do task) *job {
+	latency := pick(r, time.Millisecond, 20*time.Millisecond, 150*time.Millisecond)
+	m.Host.SetLink(simnet.Link{Latency: latency, Bandwidth: pick(r, 1e5, 1e7)})
+	j := &job{machine: m, task: do}
+	switch {
+	case do.from != "":
+		j.Publication = m.StartPromote(do.from, do.tag, do.image)
+	case do.kind != "":
+		j.Publication = m.StartAttach(do.tag, do.image, do.kind, pick(r, 100, 100_000))
+	default:
+		j.Publication = m.StartPublish(do.tag, do.image)
+	}
+	return j
+}
+
 // A job is one machine's publish.
 type job struct {
 	*world.Publication
-	machine   *world.Member
-	tag       string
+	machine *world.Member
+	task
 	wasKilled bool
 	// wasEarly means that a fault hit before the job had reached the keeper, which it then reports at once.
 	wasEarly bool
@@ -41,21 +76,16 @@ func RunAuthors(t *sim.T, seed uint64) {
 	var all, failed []*job
 	for round := range authorRounds + 1 {
 		var jobs []*job
-		start := func(m *world.Member, tag string, img *world.Image) {
-			latency := pick(r, time.Millisecond, 20*time.Millisecond, 150*time.Millisecond)
-			m.Host.SetLink(simnet.Link{Latency: latency, Bandwidth: pick(r, 1e5, 1e7)})
-			jobs = append(jobs, &job{Publication: m.StartPublish(tag, img), machine: m, tag: tag})
-		}
 		for _, j := range failed[:min(len(failed), maxJobs)] {
-			start(r.w.Job(key), j.tag, j.Image)
+			jobs = append(jobs, r.startJob(r.w.Job(key), j.task))
 		}
 		isLast := round == authorRounds // it only repeats jobs, without faults
 		for i, n := len(jobs), 1+r.dice.IntN(maxJobs); i <= n && !isLast; i++ {
-			m, tag := laptop, pick(r, "app:latest", fmt.Sprintf("app:%d.%d", round, i), fmt.Sprintf("tool:%d.%d", round, i))
+			m := laptop
 			if i < n {
 				m = r.w.Job(key)
 			}
-			start(m, tag, r.w.Registry.Push("org/source:1", 1+r.dice.Int64N(200_000)))
+			jobs = append(jobs, r.startJob(m, r.newTask(fmt.Sprintf("%d.%d", round, i), all)))
 		}
 		if !isLast {
 			r.disturb(keeper, laptop, jobs)
@@ -131,5 +161,9 @@ func (r *run) checkTags(keeper, stranger *world.Member, jobs []*job) {
 		})
 		isUnreleased := j.Err != nil && p.Status() == http.StatusNotFound
 		r.check(isNoOlder || isUnreleased, violation{rule: releaseWorks, pull: p}, "%s published it with the error %v", j.machine, j.Err)
+		if j.kind != "" && j.Err == nil {
+			kinds := stranger.Referrers(j.Image)
+			r.check(slices.Contains(kinds, j.kind), violation{rule: releaseWorks}, "%s has %v, but no %s", j.tag, kinds, j.kind)
+		}
 	}
 }

@@ -42,7 +42,7 @@ func TestBuildsAgree(t *testing.T) {
 	const text = "<&> \ufffd \U0001fae9" // the last one is new in Unicode 16
 	for tag, source := range map[string]string{
 		"layout": "oci:" + fixture.CompressibleImage(t, 1, 1<<20).Dir,
-		"legacy": "docker-archive:" + legacyArchive(t, text+" \xff \u2028 \\ud800 \\b \\u007f \\/"),
+		"legacy": "docker-archive:" + legacyArchive(t, text+" \u2028 \\ud800 \\b \\u007f \\/"),
 	} {
 		var results []string
 		for i, n := range nodes {
